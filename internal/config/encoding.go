@@ -18,7 +18,7 @@ func checkEncoding(path string, b []byte) error {
 		return zeroBytesError(path, b, at)
 	}
 	if page := codePage(b); page != "" {
-		at := 0
+		at := 0 // advances to the first byte that is zero or not UTF-8
 		for at < len(b) && b[at] != 0 {
 			r, size := utf8.DecodeRune(b[at:])
 			if r == utf8.RuneError && size <= 1 {
@@ -31,19 +31,19 @@ func checkEncoding(path string, b []byte) error {
 	}
 	var all []error
 	for n, line := range strings.Split(string(b), "\n") {
-		indent, comment := true, false
+		inIndent, inComment := true, false
 		column := 0
 		for i, r := range line {
 			column++
-			comment = comment || r == '#' && (i == 0 || strings.ContainsRune(" \t", rune(line[i-1])))
-			if comment && !isControl(r) { // YAML rejects control characters even in comments
+			inComment = inComment || r == '#' && (i == 0 || strings.ContainsRune(" \t", rune(line[i-1])))
+			if inComment && !isControl(r) { // YAML rejects control characters even in comments
 				continue
 			}
-			if what := characterProblem(r, indent); !what.IsZero() {
+			if what := characterProblem(r, inIndent); !what.IsZero() {
 				all = append(all, i18n.Errorf("%s:%d:%d: %s", path, n+1, column, what))
 				break // report one problem per line
 			}
-			indent = indent && (r == ' ' || r == '-')
+			inIndent = inIndent && (r == ' ' || r == '-')
 		}
 		if len(all) == 5 {
 			break
@@ -89,13 +89,13 @@ func position(b []byte, at int) (line, column int) {
 
 // characterProblem describes an invisible or look-alike character. It returns the zero Text for any
 // other.
-func characterProblem(r rune, indent bool) i18n.Text {
+func characterProblem(r rune, inIndent bool) i18n.Text {
 	switch {
 	case r == 0x1b:
 		return i18n.Textf("found an escape character (ESC), probably from terminal colors or arrow keys: delete it and the code after it, such as [0m")
 	case isControl(r):
 		return i18n.Textf("found an invisible character (U+%04X): delete it", r)
-	case r == '\t' && indent:
+	case r == '\t' && inIndent:
 		return i18n.Textf("found a tab: indent YAML with spaces only")
 	case r == '\u00a0' || r == '\u202f' || r == '\u2007':
 		return i18n.Textf("found a no-break space: replace it with an ordinary space")
@@ -113,11 +113,11 @@ func characterProblem(r rune, indent bool) i18n.Text {
 	return i18n.Text{}
 }
 
-// visible rejects an etcd directory whose name ends in an invisible character. Its data would
+// checkVisibleEnd rejects an etcd directory whose name ends in an invisible character. Its data would
 // appear to be lost.
-func (j *validator) visible(path []any, value string) {
+func (v *validator) checkVisibleEnd(path []any, value string) {
 	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && !characterProblem(r, false).IsZero() {
-		j.add(path, "ends in an invisible character (U+%04X): delete it", r)
+		v.add(path, "ends in an invisible character (U+%04X): delete it", r)
 	}
 }
 
@@ -131,18 +131,18 @@ func codePage(b []byte) string {
 	}
 	// GBK encodes a common Chinese character as two bytes of 0xA1 or higher. In Western text, such bytes
 	// usually appear alone or inside a word.
-	pairs := true
+	likeGBK := true
 	for i := 0; i < len(b); {
 		run := 0
 		for i+run < len(b) && b[i+run] >= 0x80 {
-			pairs = pairs && b[i+run] >= 0xa1
+			likeGBK = likeGBK && b[i+run] >= 0xa1
 			run++
 		}
 		inWord := run == 2 && i > 0 && i+run < len(b) && isLower(b[i-1]) && isLower(b[i+run]) && b[i] >= 0xdf && b[i+1] >= 0xdf
-		pairs = pairs && run%2 == 0 && !inWord
+		likeGBK = likeGBK && run%2 == 0 && !inWord
 		i += run + 1
 	}
-	if pairs {
+	if likeGBK {
 		return "GBK"
 	}
 	return "WINDOWS-1252"

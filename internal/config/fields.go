@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/spelling"
 )
 
-// problem is one validation error in a configuration.
 type problem struct {
 	// path leads to the value: field names and list indices.
 	path []any
@@ -33,6 +32,7 @@ func (p problem) Text() i18n.Text {
 	return i18n.Textf("%s: %s", pathName(p.path), p.text)
 }
 
+// pathName formats a path as in "hosts[0].name".
 func pathName(path []any) string {
 	var b strings.Builder
 	for _, step := range path {
@@ -49,7 +49,8 @@ func pathName(path []any) string {
 	return b.String()
 }
 
-func at(path []any, more ...any) []any { return append(slices.Clone(path), more...) }
+// subPath returns a copy of a field's path with more steps appended.
+func subPath(path []any, more ...any) []any { return append(slices.Clone(path), more...) }
 
 // lineOf returns the line of a problem's value, or of its nearest ancestor that is in the file.
 func lineOf(root *yaml.Node, p problem) int {
@@ -92,17 +93,18 @@ func deref(n *yaml.Node) *yaml.Node {
 // every value must have the right type.
 func checkFields(root *yaml.Node) []problem {
 	c := fieldCheck{}
-	c.node(root, reflect.TypeFor[cluster.Config](), nil)
-	return c.bad
+	c.checkValue(root, reflect.TypeFor[cluster.Config](), nil)
+	return c.problems
 }
 
-type fieldCheck struct{ bad []problem }
+type fieldCheck struct{ problems []problem }
 
 func (c *fieldCheck) add(n *yaml.Node, path []any, format string, args ...any) {
-	c.bad = append(c.bad, problem{path: path, text: i18n.Textf(format, args...), line: n.Line})
+	c.problems = append(c.problems, problem{path: path, text: i18n.Textf(format, args...), line: n.Line})
 }
 
-func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
+// checkValue records a problem if a YAML node cannot be decoded into type t.
+func (c *fieldCheck) checkValue(n *yaml.Node, t reflect.Type, path []any) {
 	n = deref(n)
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -111,19 +113,19 @@ func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
 		return // same as an absent field
 	}
 	if text, ok := reflect.New(t).Interface().(encoding.TextUnmarshaler); ok {
-		c.text(n, text, path)
+		c.checkText(n, text, path)
 		return
 	}
 	switch t.Kind() {
 	case reflect.Struct:
-		c.mapping(n, t, path)
+		c.checkMapping(n, t, path)
 	case reflect.Slice:
 		if n.Kind != yaml.SequenceNode {
 			c.add(n, path, "must be a list")
 			return
 		}
 		for i, item := range n.Content {
-			c.node(item, t.Elem(), at(path, i))
+			c.checkValue(item, t.Elem(), subPath(path, i))
 		}
 	case reflect.Bool:
 		if n.Kind != yaml.ScalarNode || n.Tag != "!!bool" {
@@ -140,7 +142,7 @@ func (c *fieldCheck) node(n *yaml.Node, t reflect.Type, path []any) {
 	}
 }
 
-func (c *fieldCheck) text(n *yaml.Node, into encoding.TextUnmarshaler, path []any) {
+func (c *fieldCheck) checkText(n *yaml.Node, into encoding.TextUnmarshaler, path []any) {
 	if n.Kind != yaml.ScalarNode {
 		c.add(n, path, "must be a string, not a %s", kindName(n.Kind))
 		return
@@ -157,7 +159,8 @@ func kindName(k yaml.Kind) i18n.Text {
 	return i18n.Textf("mapping")
 }
 
-func (c *fieldCheck) mapping(n *yaml.Node, t reflect.Type, path []any) {
+// checkMapping checks the fields of a YAML mapping against the struct type t.
+func (c *fieldCheck) checkMapping(n *yaml.Node, t reflect.Type, path []any) {
 	if n.Kind != yaml.MappingNode {
 		c.add(n, path, "must be a mapping with the fields %s", strings.Join(fieldNames(t), ", "))
 		return
@@ -175,7 +178,7 @@ func (c *fieldCheck) mapping(n *yaml.Node, t reflect.Type, path []any) {
 			c.add(key, path, "unknown field %q: %s", key.Value, suggestion(key.Value, t))
 			continue
 		}
-		c.node(value, f.Type, at(path, key.Value))
+		c.checkValue(value, f.Type, subPath(path, key.Value))
 	}
 }
 

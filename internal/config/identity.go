@@ -32,7 +32,8 @@ func SaveIdentity(path string, id cluster.RecordedIdentity) error {
 	return nil
 }
 
-func rewriteIdentity(path string, want cluster.Config) error {
+// rewriteIdentity writes updated.Identity into the file, unless that edit would change anything else.
+func rewriteIdentity(path string, updated cluster.Config) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return err
@@ -45,15 +46,16 @@ func rewriteIdentity(path string, want cluster.Config) error {
 	if err != nil {
 		return err
 	}
-	if text, err = withIdentity(text, want.Identity); err != nil {
+	if text, err = withIdentity(text, updated.Identity); err != nil {
 		return err
 	}
-	if got, err := Parse(path, text); err != nil || !reflect.DeepEqual(got, want) {
-		return i18n.Errorf("cannot edit this YAML layout: set identity.kubeSystemUID to %s by hand, and remove identity.ca and identity.revision", want.Identity.KubeSystemUID)
+	if got, err := Parse(path, text); err != nil || !reflect.DeepEqual(got, updated) {
+		return i18n.Errorf("cannot edit this YAML layout: set identity.kubeSystemUID to %s by hand, and remove identity.ca and identity.revision", updated.Identity.KubeSystemUID)
 	}
 	return durable.WriteFile(path, text, info.Mode().Perm())
 }
 
+// withIdentity returns a YAML text with its identity field replaced, or appended if it has none.
 func withIdentity(text []byte, id cluster.RecordedIdentity) ([]byte, error) {
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
@@ -80,12 +82,12 @@ func lastLine(n *yaml.Node) int {
 	return last
 }
 
-func (j *validator) identity() {
-	id := j.cfg.Identity
+func (v *validator) checkIdentity() {
+	id := v.cfg.Identity
 	if id != (cluster.RecordedIdentity{}) && strings.TrimSpace(id.KubeSystemUID) == "" {
-		j.add([]any{"identity", "kubeSystemUID"}, "is required; remove the section, then run `salvor init --new-cluster`")
+		v.add([]any{"identity", "kubeSystemUID"}, "is required; remove the section, then run `salvor init --new-cluster`")
 	}
 	if id.Revision < 0 {
-		j.add([]any{"identity", "revision"}, "must not be negative")
+		v.add([]any{"identity", "revision"}, "must not be negative")
 	}
 }

@@ -54,7 +54,7 @@ func parse(path string, b []byte) (cluster.Config, error) {
 		return cfg, i18n.Errorf("%s:1: the file is empty: generate one with `salvor init`", path)
 	}
 	root := doc.Content[0]
-	if err := oneDocument(path, b); err != nil {
+	if err := checkOneDocument(path, b); err != nil {
 		return cfg, err
 	}
 	if bad := checkFields(root); len(bad) > 0 {
@@ -66,11 +66,11 @@ func parse(path string, b []byte) (cluster.Config, error) {
 		return cluster.Config{}, withLocation(path, err)
 	}
 	cleanPaths(reflect.ValueOf(&cfg))
-	return cfg, joinProblems(path, root, problems(cfg))
+	return cfg, joinProblems(path, root, findProblems(cfg))
 }
 
-// oneDocument rejects a second YAML document, which would otherwise be silently ignored.
-func oneDocument(path string, b []byte) error {
+// checkOneDocument rejects a second YAML document, which would otherwise be silently ignored.
+func checkOneDocument(path string, b []byte) error {
 	decoder := yaml.NewDecoder(strings.NewReader(string(b)))
 	var first, second yaml.Node
 	if err := decoder.Decode(&first); err != nil {

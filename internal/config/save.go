@@ -153,7 +153,7 @@ func sections(cfg cluster.Config) []section {
 	}
 }
 
-// comment wraps text into comment lines of at most 80 columns.
+// comment wraps text into comment lines of at most 80 columns. indent starts all but the first.
 func comment(text, indent string) string {
 	var b strings.Builder
 	line := "#"

@@ -132,19 +132,19 @@ func TestSchemaPatternsMatchValidate(t *testing.T) {
 		ok   func(string) bool
 		text []string
 	}{
-		{"path", func(v string) bool { j := validator{}; return j.absolute(nil, v) }, []string{"/", "/a", "/var/lib/etcd", "/a/", "a/b", "", "."}},
+		{"path", func(v string) bool { j := validator{}; return j.checkAbsolute(nil, v) }, []string{"/", "/a", "/var/lib/etcd", "/a/", "a/b", "", "."}},
 		{"url", func(v string) bool { return urlProblem(v).IsZero() }, []string{"http://a:1", "https://10.0.0.1:2379", "https://[::1]:2379", "https://h",
 			"ftp://h:1", "https://u:p@h:1", "https://h:1/x", "unix:///run/x.sock", "h:1"}},
 		{"name", func(v string) bool {
 			j := validator{}
-			j.name(nil, "x", v, map[string]int{}, 0)
+			j.checkName(nil, "x", v, map[string]int{}, 0)
 			return len(j.problems) == 0
 		}, []string{"a", "etcd-1.x", "a b", "a=b", "", "a/b"}},
 		{"address", func(v string) bool { _, err := cluster.ParseSSHAddress(v); return err == nil }, []string{"10.0.0.1", "root@cp-1", "a.b@cp-1.example:2222",
 			"root@[fd00::1]:22", "fd00::1", "", "root@", "@h", "a b", "h:", "-h", "-oProxyCommand=x@h", "h/x", "ssh://h", "a;b", "$(x)@h"}},
-		{"manifest", func(v string) bool { j := validator{}; j.manifest(nil, v); return len(j.problems) == 0 }, []string{"/m/etcd.yaml", "/m/a.yml", "/m/a.manifest", "/m/.a.yaml",
+		{"manifest", func(v string) bool { j := validator{}; j.checkManifest(nil, v); return len(j.problems) == 0 }, []string{"/m/etcd.yaml", "/m/a.yml", "/m/a.manifest", "/m/.a.yaml",
 			"m/a.yaml", "/m/a.yaml.bak", "/m//a.yaml", "/a.json", "/m/a.yaml/", ""}},
-		{"origin", func(v string) bool { j := validator{}; j.origin(nil, v); return len(j.problems) == 0 }, []string{"https://10.0.0.1:6443", "https://api.example", "https://[::1]:6443/",
+		{"origin", func(v string) bool { j := validator{}; j.checkOrigin(nil, v); return len(j.problems) == 0 }, []string{"https://10.0.0.1:6443", "https://api.example", "https://[::1]:6443/",
 			"http://h:1", "https://u:p@h:1", "https://h:1/x", "h:1", ""}},
 		{"duration", func(v string) bool { var d cluster.Duration; return d.UnmarshalText([]byte(v)) == nil }, []string{"15m", "1h30m", "1.5h", "15", "x", ""}},
 		{"span", func(v string) bool { var d cluster.Span; return d.UnmarshalText([]byte(v)) == nil }, []string{"7d", "1d12h", "5y", "12h", "7", "x", "", "d", "1h2d"}},

@@ -8,48 +8,42 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// kubernetes checks the kubernetes section.
-func (j *validator) kubernetes() {
-	k := j.cfg.Kubernetes
+func (v *validator) checkKubernetes() {
+	k := v.cfg.Kubernetes
 	if k.LoadBalancer != "" {
-		j.origin([]any{"kubernetes", "loadBalancer"}, k.LoadBalancer)
+		v.checkOrigin([]any{"kubernetes", "loadBalancer"}, k.LoadBalancer)
 		if len(k.Nodes) == 0 {
-			j.add([]any{"kubernetes", "nodes"}, "is required: the hosts behind the load balancer")
+			v.add([]any{"kubernetes", "nodes"}, "is required: the hosts behind the load balancer")
 		}
 	}
-	hosts, names, apis, files := map[string]int{}, map[string]int{}, map[string]string{}, map[string]i18n.Text{}
+	hosts, names, hostByAPI, manifestOwners := map[string]int{}, map[string]int{}, map[string]string{}, map[string]i18n.Text{}
 	for i, n := range k.Nodes {
 		path := []any{"kubernetes", "nodes", i}
-		j.hostExists(path, n.Host)
+		v.checkHostExists(path, n.Host)
 		if first, twice := hosts[n.Host]; twice && n.Host != "" {
-			j.add(at(path, "host"), "host %s is already used by nodes[%d]: a host can be only one node", n.Host, first)
+			v.add(subPath(path, "host"), "host %s is already used by nodes[%d]: a host can be only one node", n.Host, first)
 		}
 		hosts[n.Host] = i
 		if n.NodeName() != "" {
-			j.name(at(path, "name"), "node", n.NodeName(), names, i)
+			v.checkName(subPath(path, "name"), "node", n.NodeName(), names, i)
 		}
 		if n.Kubelet != "" {
-			j.unit(at(path, "kubelet"), n.Kubelet)
+			v.checkUnit(subPath(path, "kubelet"), n.Kubelet)
 		}
-		if n.CRI != "" {
-			j.absolute(at(path, "cri"), n.CRI)
-		}
-		if n.Kubeconfig != "" {
-			j.absolute(at(path, "kubeconfig"), n.Kubeconfig)
-		}
-		j.apiServer(path, n, apis)
+		v.checkOptionalPath(subPath(path, "cri"), n.CRI)
+		v.checkOptionalPath(subPath(path, "kubeconfig"), n.Kubeconfig)
+		v.checkAPIServer(path, n, hostByAPI)
 		for _, r := range cluster.Roles() {
-			j.component(at(path, roleField(r)), n, r, files)
+			v.checkComponent(subPath(path, roleField(r)), n, r, manifestOwners)
 		}
 	}
-	for i, m := range j.cfg.Members {
-		if f := m.Run.StaticPod; f != "" && !files[m.Host+":"+f].IsZero() {
-			j.add([]any{"members", i, "run", "staticPod"}, "%s is already the manifest of %s", f, files[m.Host+":"+f])
+	for i, m := range v.cfg.Members {
+		if f := m.Run.StaticPod; f != "" && !manifestOwners[m.Host+":"+f].IsZero() {
+			v.add([]any{"members", i, "run", "staticPod"}, "%s is already the manifest of %s", f, manifestOwners[m.Host+":"+f])
 		}
 	}
 }
 
-// roleField returns the name of a role's field in salvor.yaml.
 func roleField(r cluster.Role) string {
 	switch r {
 	case cluster.RoleControllerManager:
@@ -61,70 +55,73 @@ func roleField(r cluster.Role) string {
 	return "apiServer"
 }
 
-// apiServer checks that a node has all the settings needed to query its API server, or none.
-func (j *validator) apiServer(path []any, n cluster.Node, owners map[string]string) {
-	has := n.APIServer != (cluster.Component{})
+// checkAPIServer checks that a node has all the settings needed to query its API server, or none.
+func (v *validator) checkAPIServer(path []any, n cluster.Node, hostByAPI map[string]string) {
+	hasAPIServer := n.APIServer != (cluster.Component{})
 	switch {
-	case has && n.API == "":
-		j.add(at(path, "api"), "is required: the URL of this host's own API server")
-	case has && n.Kubeconfig == "":
-		j.add(at(path, "kubeconfig"), "is required: a kubeconfig on this host for its API server, such as /etc/kubernetes/admin.conf")
-	case !has && n.API != "":
-		j.add(at(path, "apiServer"), "is required if api is set: it specifies how the API server is started and stopped")
+	case hasAPIServer && n.API == "":
+		v.add(subPath(path, "api"), "is required: the URL of this host's own API server")
+	case hasAPIServer && n.Kubeconfig == "":
+		v.add(subPath(path, "kubeconfig"), "is required: a kubeconfig on this host for its API server, such as /etc/kubernetes/admin.conf")
+	case !hasAPIServer && n.API != "":
+		v.add(subPath(path, "apiServer"), "is required if api is set: it specifies how the API server is started and stopped")
 	}
 	if n.API == "" {
 		return
 	}
-	j.origin(at(path, "api"), n.API)
-	switch owner, taken := owners[n.API]; {
+	v.checkOrigin(subPath(path, "api"), n.API)
+	owner, taken := hostByAPI[n.API]
+	switch {
 	case taken:
-		j.add(at(path, "api"), "%s is already the API server of host %s: use this host's own API server, not the load balancer", n.API, owner)
-	case n.API == j.cfg.Kubernetes.LoadBalancer && len(j.cfg.APIServers()) > 1:
-		j.add(at(path, "api"), "%s is the load balancer: use this host's own API server", n.API)
+		v.add(subPath(path, "api"), "%s is already the API server of host %s: use this host's own API server, not the load balancer", n.API, owner)
+	case n.API == v.cfg.Kubernetes.LoadBalancer && len(v.cfg.APIServers()) > 1:
+		v.add(subPath(path, "api"), "%s is the load balancer: use this host's own API server", n.API)
 	}
-	owners[n.API] = n.Host
+	hostByAPI[n.API] = n.Host
 }
 
-func (j *validator) component(path []any, n cluster.Node, r cluster.Role, files map[string]i18n.Text) {
+// checkComponent checks how a node runs a component. manifestOwners maps each HOST:PATH that was seen
+// so far to the component whose manifest it is.
+func (v *validator) checkComponent(path []any, n cluster.Node, r cluster.Role, manifestOwners map[string]i18n.Text) {
 	c := n.Component(r)
 	switch {
 	case c.StaticPod != "" && c.Systemd != "":
-		j.add(path, "staticPod and systemd are mutually exclusive: only one of them can run the %s", r)
+		v.add(path, "staticPod and systemd are mutually exclusive: only one of them can run the %s", r)
 	case c.Systemd != "":
-		j.unit(at(path, "systemd"), c.Systemd)
+		v.checkUnit(subPath(path, "systemd"), c.Systemd)
 	case c.StaticPod != "":
-		j.manifest(at(path, "staticPod"), c.StaticPod)
+		v.checkManifest(subPath(path, "staticPod"), c.StaticPod)
 		key := n.Host + ":" + c.StaticPod
-		if owner, taken := files[key]; taken {
-			j.add(at(path, "staticPod"), "%s is already the manifest of %s", c.StaticPod, owner)
+		if owner, taken := manifestOwners[key]; taken {
+			v.add(subPath(path, "staticPod"), "%s is already the manifest of %s", c.StaticPod, owner)
 		}
-		files[key] = i18n.Textf("the %s on %s", r, n.Host)
+		manifestOwners[key] = i18n.Textf("the %s on %s", r, n.Host)
 	}
 }
 
-// manifest checks that a path names a file that a kubelet would read.
-func (j *validator) manifest(path []any, value string) {
+// checkManifest checks that a path names a file that a kubelet would read.
+func (v *validator) checkManifest(path []any, value string) {
 	if !nonUTF8Problem(value).IsZero() { // moving a symlink aside would leave the kubelet with the file itself
-		j.add(path, "%q is not valid UTF-8, so it cannot appear in a plan: rename the manifest, or refer to it through a symlink to its directory", value)
+		v.add(path, "%q is not valid UTF-8, so it cannot appear in a plan: rename the manifest, or refer to it through a symlink to its directory", value)
 		return
 	}
-	if !j.absolute(path, value) {
+	if !v.checkAbsolute(path, value) {
 		return
 	}
 	if !staticpod.IsManifestName(value) {
-		j.add(path, "%q is not a valid manifest name: it must not start with a dot, and must end in .yaml, .yml, .json or .manifest", value)
+		v.add(path, "%q is not a valid manifest name: it must not start with a dot, and must end in .yaml, .yml, .json or .manifest", value)
 	}
 }
 
-// origin checks for an https URL without a path, query or credentials.
-func (j *validator) origin(path []any, value string) {
+// checkOrigin checks for an https URL without a path, query or credentials.
+func (v *validator) checkOrigin(path []any, value string) {
 	u, err := url.Parse(value)
 	switch {
 	case err != nil || u.Scheme != "https" || u.Hostname() == "":
-		j.add(path, "%q must be a URL like https://10.0.0.11:6443", value)
+		v.add(path, "%q must be a URL like https://10.0.0.11:6443", value)
 	case u.User != nil:
-		j.add(path, "%q must not contain a user or a password", value)
+		v.add(path, "%q must not contain a user or a password", value)
 	case u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "":
-		j.add(path, "%q must end after the port", value)
+		v.add(path, "%q must end after the port", value)
 	}
 }

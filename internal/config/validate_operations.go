@@ -12,105 +12,107 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-func (j *validator) hooks() {
-	if _, known := j.cfg.Host(j.cfg.Hooks.Host); j.cfg.Hooks.Host != "" && !known {
-		j.add([]any{"hooks", "host"}, "unknown host %q", j.cfg.Hooks.Host)
+func (v *validator) checkHooks() {
+	if _, known := v.cfg.Host(v.cfg.Hooks.Host); v.cfg.Hooks.Host != "" && !known {
+		v.add([]any{"hooks", "host"}, "unknown host %q", v.cfg.Hooks.Host)
 	}
-	j.hook("fence", j.cfg.Hooks.Fence)
-	j.hook("powerOn", j.cfg.Hooks.PowerOn)
-	j.hook("replace", j.cfg.Hooks.Replace)
+	v.checkHook("fence", v.cfg.Hooks.Fence)
+	v.checkHook("powerOn", v.cfg.Hooks.PowerOn)
+	v.checkHook("replace", v.cfg.Hooks.Replace)
 }
 
-// hook rejects a command that has no placeholder for the host, and so would do the same for every
+// checkHook rejects a command that has no placeholder for the host, and so would do the same for every
 // host.
-func (j *validator) hook(name string, command []string) {
+func (v *validator) checkHook(name string, command []string) {
 	if len(command) > 0 && !regexp.MustCompile(`\{(node|address|providerID)\}`).MatchString(strings.Join(command, " ")) {
-		j.add([]any{"hooks", name}, `must identify the host with "{node}", "{address}" or "{providerID}"`)
+		v.add([]any{"hooks", name}, `must identify the host with "{node}", "{address}" or "{providerID}"`)
 	}
 }
 
-func (j *validator) applications() {
+func (v *validator) checkApplications() {
 	names := map[string]int{}
-	for i, a := range j.cfg.Applications {
+	for i, a := range v.cfg.Applications {
 		path := []any{"applications", i}
-		j.name(at(path, "name"), "application", a.Name, names, i)
+		v.checkName(subPath(path, "name"), "application", a.Name, names, i)
 		if a.Namespace == "" || a.Selector == "" {
-			j.add(path, "namespace and selector are required to find its pods, such as selector: app=db")
+			v.add(path, "namespace and selector are required to find its pods, such as selector: app=db")
 		}
 		if a.Priority < 0 || a.Timeout < 0 {
-			j.add(path, "priority and timeout must not be negative")
+			v.add(path, "priority and timeout must not be negative")
 		}
 		switch a.Kind {
 		case cluster.AppPostgreSQL, cluster.AppMySQL, cluster.AppMariaDB:
 		case cluster.AppHTTP:
 			if a.Port < 1 || a.Port > 65535 {
-				j.add(at(path, "port"), "kind http requires the pod's port, from 1 to 65535")
+				v.add(subPath(path, "port"), "kind http requires the pod's port, from 1 to 65535")
 			}
 		case cluster.AppCommand:
 			if len(a.Command) == 0 {
-				j.add(at(path, "command"), "is required for kind command")
+				v.add(subPath(path, "command"), "is required for kind command")
 			}
 		default:
-			j.add(at(path, "kind"), "unknown kind %q: use postgresql, mysql, mariadb, http or command", a.Kind)
+			v.add(subPath(path, "kind"), "unknown kind %q: use postgresql, mysql, mariadb, http or command", a.Kind)
 		}
 	}
 }
 
-func (j *validator) watch() {
-	if every := time.Duration(j.cfg.Watch.Every); every != 0 && (every < time.Second || every > 10*time.Minute) {
-		j.add([]any{"watch", "every"}, "must be between 1s and 10m; 1m is a good default")
+func (v *validator) checkWatchAndContacts() {
+	if every := time.Duration(v.cfg.Watch.Every); every != 0 && (every < time.Second || every > 10*time.Minute) {
+		v.add([]any{"watch", "every"}, "must be between 1s and 10m; 1m is a good default")
 	}
 	known := []cluster.WebhookFormat{"", cluster.Alertmanager, cluster.Slack, cluster.DingTalk, cluster.Feishu, cluster.WeCom}
-	if b := j.cfg.Backup; b != nil && !slices.Contains(known, b.WebhookFormat) {
-		j.add([]any{"backup", "webhookFormat"}, "unknown format %q: use one of %v", b.WebhookFormat, known[1:])
+	if b := v.cfg.Backup; b != nil && !slices.Contains(known, b.WebhookFormat) {
+		v.add([]any{"backup", "webhookFormat"}, "unknown format %q: use one of %v", b.WebhookFormat, known[1:])
 	}
-	for i, c := range j.cfg.Runbook.Contacts {
+	for i, c := range v.cfg.Runbook.Contacts {
 		if c.Name == "" || c.Reach == "" {
-			j.add([]any{"runbook", "contacts", i}, "name and reach are required")
+			v.add([]any{"runbook", "contacts", i}, "name and reach are required")
 		}
 	}
 }
 
-func (j *validator) unattended() {
-	if _, err := cron.Parse(j.cfg.Drill.Schedule); err != nil && j.cfg.Drill.Schedule != "" {
-		j.add([]any{"drill", "schedule"}, "%v", err)
+// checkUnattended checks the settings for work without an operator: drills, power events and self-healing.
+func (v *validator) checkUnattended() {
+	if _, err := cron.Parse(v.cfg.Drill.Schedule); err != nil && v.cfg.Drill.Schedule != "" {
+		v.add([]any{"drill", "schedule"}, "%v", err)
 	}
-	p, h := j.cfg.Power, j.cfg.Heal
+	p, h := v.cfg.Power, v.cfg.Heal
 	if p.UPS != "" && !regexp.MustCompile(`^[\w.-]+@([\w.-]+|\[[\w:]+\])(:\d+)?$`).MatchString(p.UPS) {
-		j.add([]any{"power", "ups"}, "must be NAME@HOST, such as ups@localhost")
+		v.add([]any{"power", "ups"}, "must be NAME@HOST, such as ups@localhost")
 	}
-	if on := j.cfg.Hooks.PowerOn; len(on) > 0 && (strings.Contains(strings.Join(on, " "), "{providerID}") ||
-		j.cfg.Hooks.Host == "" && !slices.ContainsFunc(j.cfg.Hosts, func(h cluster.Host) bool { return h.Via == cluster.ViaLocal })) {
-		j.add([]any{"hooks", "powerOn"}, "runs while the cluster is off, so it cannot use {providerID} and needs a host that stays on, such as {name: desk, via: local}")
+	powerOn := v.cfg.Hooks.PowerOn
+	hasHookHost := v.cfg.Hooks.Host != "" || slices.ContainsFunc(v.cfg.Hosts, func(h cluster.Host) bool { return h.Via == cluster.ViaLocal })
+	if len(powerOn) > 0 && (strings.Contains(strings.Join(powerOn, " "), "{providerID}") || !hasHookHost) {
+		v.add([]any{"hooks", "powerOn"}, "runs while the cluster is off, so it cannot use {providerID} and needs a host that stays on, such as {name: desk, via: local}")
 	}
 	if p.Margin < 0 || p.Flicker < 0 {
-		j.add([]any{"power"}, "margin and flicker must not be negative")
+		v.add([]any{"power"}, "margin and flicker must not be negative")
 	}
 	for i, r := range h.May {
-		if lacks := repairProblem(j.cfg, r); !lacks.IsZero() {
-			j.add([]any{"heal", "may", i}, "%s", lacks)
+		if lacks := repairProblem(v.cfg, r); !lacks.IsZero() {
+			v.add([]any{"heal", "may", i}, "%s", lacks)
 		}
 	}
 	if len(h.May) > 0 && h.ApprovedBy == "" {
-		j.add([]any{"heal", "approvedBy"}, "is required: who approved these repairs, to be recorded in each journal")
+		v.add([]any{"heal", "approvedBy"}, "is required: who approved these repairs, to be recorded in each journal")
 	}
 	if every := h.Every.Or(time.Minute); h.PerDay < 0 || h.GoneAfter < 0 || time.Duration(h.GoneAfter) > 12*time.Hour || every < time.Second || every > 10*time.Minute {
-		j.add([]any{"heal"}, "every must be between 1s and 10m, goneAfter must be at most 12h, and no value may be negative")
+		v.add([]any{"heal"}, "every must be between 1s and 10m, goneAfter must be at most 12h, and no value may be negative")
 	}
 }
 
-func (j *validator) standby() {
-	s, b := j.cfg.Standby, j.cfg.Balancer
+func (v *validator) checkStandbyAndBalancer() {
+	s, b := v.cfg.Standby, v.cfg.Balancer
 	if s != (cluster.Standby{}) && (!filepath.IsAbs(strings.TrimPrefix(s.Of, "~")) || s.Every < 0) {
-		j.add([]any{"standby"}, "of must be the absolute path of the primary's salvor.yaml, and every must not be negative")
+		v.add([]any{"standby"}, "of must be the absolute path of the primary's salvor.yaml, and every must not be negative")
 	}
 	for i, name := range b.Hosts {
-		if _, known := j.cfg.Host(name); !known {
-			j.add([]any{"balancer", "hosts", i}, "unknown host %q", name)
+		if _, known := v.cfg.Host(name); !known {
+			v.add([]any{"balancer", "hosts", i}, "unknown host %q", name)
 		}
 	}
 	if (len(b.Hosts) == 0) != (b.Backend == "") {
-		j.add([]any{"balancer"}, "hosts and backend (the name of the HAProxy backend) must be set together")
+		v.add([]any{"balancer"}, "hosts and backend (the name of the HAProxy backend) must be set together")
 	}
 }
 

@@ -14,25 +14,24 @@ func redactJSON(b []byte) ([]byte, bool) {
 		return nil, false
 	}
 	r := jsonReader{text: b, in: json.NewDecoder(bytes.NewReader(b)),
-		classifier: &classifier{word: memoize(redactWord), secret: memoize(func(name string) bool { return namesSecret(name, false) }), user: memoize(namesUser)}}
+		classifier: &classifier{redactWord: memoize(redactWord), namesSecret: memoize(func(name string) bool { return namesSecret(name, false) }), namesUser: memoize(namesUser)}}
 	r.in.UseNumber()
 	var out []byte
-	done := 0
+	copied := 0
 	r.next().redact(false, func(n jsonNode, value string) {
 		quoted := quoteJSON(value)
-		out = append(append(out, b[done:n.from]...), quoted...)
-		done = n.to
+		out = append(append(out, b[copied:n.from]...), quoted...)
+		copied = n.to
 	})
-	return append(out, b[done:]...), true
+	return append(out, b[copied:]...), true
 }
 
 // classifier caches the results for the names and strings of one document, since most of them repeat.
 type classifier struct {
-	word         func(string) string
-	secret, user func(string) bool
+	redactWord             func(string) string
+	namesSecret, namesUser func(string) bool
 }
 
-// memoize returns a function that calls f only once for each string.
 func memoize[T any](f func(string) T) func(string) T {
 	known := map[string]T{}
 	return func(s string) T {
@@ -96,8 +95,8 @@ func (r jsonReader) next() jsonNode {
 	return n
 }
 
-// text returns the string value of an object's member, or "" if there is none.
-func (n jsonNode) text(name string) string {
+// stringMember returns the string value of an object's member, or "" if there is none.
+func (n jsonNode) stringMember(name string) string {
 	for i, k := range n.children {
 		if i < len(n.names) && strings.EqualFold(n.names[i], name) {
 			s, _ := k.value.(string)
@@ -107,105 +106,108 @@ func (n jsonNode) text(name string) string {
 	return ""
 }
 
-// nameOf returns the name that belongs to a "value" or "variable-value" member, which is stored in
+// pairedName returns the name that belongs to a "value" or "variable-value" member, which is stored in
 // the sibling "name" or "variable-name". It returns "" for other members.
-func (n jsonNode) nameOf(member string) string {
+func (n jsonNode) pairedName(member string) string {
 	if stem, half := halfOfPair(member); half == "value" {
-		return n.text(stem + "name")
+		return n.stringMember(stem + "name")
 	}
 	return ""
 }
 
-// redact calls put with the replacement for every value that contains a secret, in document order.
-func (n jsonNode) redact(secret bool, put func(jsonNode, string)) {
+// redact calls replace with the replacement for every value that contains a secret, in document order.
+// isSecret is true if the name that the node is stored under shows that it is a secret.
+func (n jsonNode) redact(isSecret bool, replace func(jsonNode, string)) {
 	switch v := n.value.(type) {
 	case string:
-		if clean := n.classifier.word(v); secret && !harmless("", v) {
-			put(n, redacted)
+		if clean := n.classifier.redactWord(v); isSecret && !isHarmless("", v) {
+			replace(n, redacted)
 		} else if clean != v {
-			put(n, clean)
+			replace(n, clean)
 		}
 		return
 	case json.Number:
-		if secret {
-			put(n, redacted)
+		if isSecret {
+			replace(n, redacted)
 		}
 		return
 	}
 	if n.names == nil {
-		n.redactList(secret, put)
+		n.redactList(isSecret, replace)
 		return
 	}
-	for i, k := range n.children {
+	for i, child := range n.children {
 		name := n.names[i]
-		text, isText := k.value.(string)
-		_, isNumber := k.value.(json.Number)
-		called := n.nameOf(name)
+		text, isText := child.value.(string)
+		_, isNumber := child.value.(json.Number)
+		pairedName := n.pairedName(name)
 		switch {
-		case n.text("kind") == "Secret" && (name == "data" || name == "stringData"):
-			for _, v := range k.children {
-				v.redact(true, put)
+		case n.stringMember("kind") == "Secret" && (name == "data" || name == "stringData"):
+			for _, v := range child.children {
+				v.redact(true, replace)
 			}
-		case name == "env" && k.names == nil:
-			k.redactEnvironment(put)
-		case isText && called != "" && !n.classifier.secret(name):
-			if clean := redactValue(called, text); namesSecret(called, true) && !harmless(called, text) {
-				put(k, redacted)
+		case name == "env" && child.names == nil:
+			child.redactEnvironment(replace)
+		case isText && pairedName != "" && !n.classifier.namesSecret(name):
+			if clean := redactValue(pairedName, text); namesSecret(pairedName, true) && !isHarmless(pairedName, text) {
+				replace(child, redacted)
 			} else if clean != text {
-				put(k, clean)
+				replace(child, clean)
 			}
-		case isText && (n.classifier.secret(name) || n.classifier.user(name)):
+		case isText && (n.classifier.namesSecret(name) || n.classifier.namesUser(name)):
 			if clean := redactValue(name, text); clean != text {
-				put(k, clean)
+				replace(child, clean)
 			}
 		case isNumber:
-			k.redact(n.classifier.secret(name) && strings.Contains(strings.ToLower(name), "pass"), put)
+			// Only a password can be a number. Under other secret names, it is a count or a duration.
+			child.redact(n.classifier.namesSecret(name) && strings.Contains(strings.ToLower(name), "pass"), replace)
 		default:
-			k.redact(k.names == nil && n.classifier.secret(name), put)
+			child.redact(child.names == nil && n.classifier.namesSecret(name), replace)
 		}
 	}
 }
 
 // redactList redacts an array. An array of strings is treated as a command line, where one argument
 // can name the next.
-func (n jsonNode) redactList(secret bool, put func(jsonNode, string)) {
+func (n jsonNode) redactList(isSecret bool, replace func(jsonNode, string)) {
 	var texts []string
 	for _, k := range n.children {
 		if s, ok := k.value.(string); ok {
 			texts = append(texts, s)
 		}
 	}
-	if secret || len(texts) != len(n.children) {
+	if isSecret || len(texts) != len(n.children) {
 		for _, k := range n.children {
-			k.redact(secret, put)
+			k.redact(isSecret, replace)
 		}
 		return
 	}
 	for i, clean := range Args(texts) {
 		if clean != texts[i] {
-			put(n.children[i], clean)
+			replace(n.children[i], clean)
 		}
 	}
 }
 
 // redactEnvironment redacts the environment of a process. Only the variables that etcd and Go read
 // matter for a diagnosis. Almost all others are redacted, because they could contain anything.
-func (n jsonNode) redactEnvironment(put func(jsonNode, string)) {
-	for _, k := range n.children {
-		s, ok := k.value.(string)
-		name, value, pair := strings.Cut(s, "=")
-		switch clean := redactWord(s); {
-		case !ok:
-			k.redact(false, put)
-		case pair && !isPlainVariable(name) && !harmless(name, value):
-			put(k, name+"="+redacted)
+func (n jsonNode) redactEnvironment(replace func(jsonNode, string)) {
+	for _, entry := range n.children {
+		s, isString := entry.value.(string)
+		name, value, hasValue := strings.Cut(s, "=")
+		clean := redactWord(s)
+		switch {
+		case !isString:
+			entry.redact(false, replace)
+		case hasValue && !isDiagnosticVariable(name) && !isHarmless(name, value):
+			replace(entry, name+"="+redacted)
 		case clean != s:
-			put(k, clean)
+			replace(entry, clean)
 		}
 	}
 }
 
-func isPlainVariable(name string) bool {
+func isDiagnosticVariable(name string) bool {
 	return strings.HasPrefix(name, "ETCD_") || strings.HasPrefix(name, "GO") || strings.HasPrefix(name, "LC_") ||
 		slices.Contains([]string{"PATH", "HOME", "LANG", "TZ", "USER", "TMPDIR", "SSL_CERT_DIR", "SSL_CERT_FILE"}, name)
 }

@@ -31,24 +31,23 @@ func redactMessages(b []byte) []byte {
 	return out
 }
 
-// redactMessagesIn implements redactMessages for one valid JSON document.
 func redactMessagesIn(doc []byte) []byte {
 	r := jsonReader{text: doc, in: json.NewDecoder(bytes.NewReader(doc))}
 	r.in.UseNumber()
 	redact := memoize(redactWord)
 	var out []byte
-	done := 0
+	copied := 0
 	var visit func(name string, n jsonNode)
 	visit = func(name string, n jsonNode) {
-		key, english := n.text("key"), n.text("en")
+		key, english := n.stringMember("key"), n.stringMember("en")
 		// Scripts depend on message IDs, so a message with an ID keeps it, and its arguments are
 		// redacted one by one. The exception is the sibling of an English field, such as whyText,
 		// which must not reveal more than that field.
 		replaceable := strings.Contains(key, "%") || strings.HasSuffix(name, "Text")
 		if key != "" && replaceable && redact(english) != english {
 			replacement, _ := json.Marshal(i18n.Verbatim(redact(english))) // marshaling strings cannot fail
-			out = append(append(out, doc[done:n.from]...), replacement...)
-			done = n.to
+			out = append(append(out, doc[copied:n.from]...), replacement...)
+			copied = n.to
 			return
 		}
 		for i, child := range n.children {
@@ -60,5 +59,5 @@ func redactMessagesIn(doc []byte) []byte {
 		}
 	}
 	visit("", r.next())
-	return append(out, doc[done:]...)
+	return append(out, doc[copied:]...)
 }

@@ -9,44 +9,45 @@ import (
 // manifests, unit files, command lines and configuration files.
 func redactNamed(s string) string {
 	var out strings.Builder
-	done := 0
-	names := map[string]bool{} // a cache, because logs repeat their words and classifying one is slow
+	copied := 0
+	maybeSecret := map[string]bool{} // a cache, because logs repeat their words and classifying one is slow
 	for i := 0; i < len(s); {
-		if !wordByte(s[i]) {
+		if !isWordByte(s[i]) {
 			i++
 			continue
 		}
 		end := i
-		for end < len(s) && wordByte(s[end]) {
+		for end < len(s) && isWordByte(s[end]) {
 			end++
 		}
-		if _, judged := names[s[i:end]]; !judged {
-			names[s[i:end]] = mayNameSecret(s[i:end])
+		if _, judged := maybeSecret[s[i:end]]; !judged {
+			maybeSecret[s[i:end]] = mayNameSecret(s[i:end])
 		}
 		var from, to int
-		if names[s[i:end]] {
-			from, to = secretOf(s, span{i, end})
+		if maybeSecret[s[i:end]] {
+			from, to = secretAfter(s, span{i, end})
 		}
 		if to <= from {
 			i = end
 			continue
 		}
-		out.WriteString(s[done:from])
+		out.WriteString(s[copied:from])
 		out.WriteString(redacted)
-		i, done = to, to
+		i, copied = to, to
 	}
-	if done == 0 {
+	if copied == 0 {
 		return s
 	}
-	out.WriteString(s[done:])
+	out.WriteString(s[copied:])
 	return out.String()
 }
 
+// mayNameSecret reports whether the value that follows a name needs a closer look.
 func mayNameSecret(name string) bool {
-	return namesPair(name) || namesSecret(name, false) || namesUser(name)
+	return isHalfOfPair(name) || namesSecret(name, false) || namesUser(name)
 }
 
-func namesPair(name string) bool {
+func isHalfOfPair(name string) bool {
 	_, half := halfOfPair(name)
 	return half != ""
 }
@@ -66,26 +67,26 @@ func halfOfPair(name string) (stem, half string) {
 // span is the start and end offset of a part of a text.
 type span struct{ from, to int }
 
-// secretOf returns the offsets of the secret that follows the name at w, or 0, 0 if there is none.
-func secretOf(s string, w span) (from, to int) {
-	name := s[w.from:w.to]
-	if w.from > 0 && s[w.from-1] == '*' && strings.Contains(name, ".") {
+// secretAfter returns the offsets of the secret that follows the name at word, or 0, 0 if there is none.
+func secretAfter(s string, word span) (from, to int) {
+	name := s[word.from:word.to]
+	if word.from > 0 && s[word.from-1] == '*' && strings.Contains(name, ".") {
 		return 0, 0 // a Go type in an error, such as *core.Secret; the text after it matters for the diagnosis
 	}
-	if namesPair(name) {
-		if from, to = pairedValue(s, w); to > from {
+	if isHalfOfPair(name) {
+		if from, to = pairedValue(s, word); to > from {
 			return from, to
 		}
 	}
 	switch {
 	case namesSecret(name, false):
-		v, ok := valueAfter(s, w)
-		if !ok || harmless(name, s[v.from:v.to]) {
+		v, ok := valueAfter(s, word)
+		if !ok || isHarmless(name, s[v.from:v.to]) {
 			return 0, 0
 		}
 		return v.from, v.to
 	case namesUser(name):
-		v, ok := valueAfter(s, w)
+		v, ok := valueAfter(s, word)
 		if !ok {
 			return 0, 0
 		}
@@ -101,17 +102,17 @@ func secretOf(s string, w span) (from, to int) {
 
 // pairedValue finds the secret in an environment variable whose name and value are separate entries,
 // in either order.
-func pairedValue(s string, w span) (from, to int) {
-	first, ok := valueAfter(s, w)
+func pairedValue(s string, word span) (from, to int) {
+	first, ok := valueAfter(s, word)
 	if !ok {
 		return 0, 0
 	}
 	next := first.to + len(pairGap.FindString(s[first.to:]))
 	end := next
-	for end < len(s) && wordByte(s[end]) {
+	for end < len(s) && isWordByte(s[end]) {
 		end++
 	}
-	stem, half := halfOfPair(s[w.from:w.to])
+	stem, half := halfOfPair(s[word.from:word.to])
 	if otherStem, other := halfOfPair(s[next:end]); otherStem != stem || other == "" || other == half {
 		return 0, 0
 	}
@@ -123,25 +124,26 @@ func pairedValue(s string, w span) (from, to int) {
 	if half == "value" {
 		name, value = second, first
 	}
-	called, held := s[name.from:name.to], s[value.from:value.to]
-	if namesSecret(called, true) && !harmless(called, held) {
+	variable, content := s[name.from:name.to], s[value.from:value.to]
+	if namesSecret(variable, true) && !isHarmless(variable, content) {
 		return value.from, value.to
 	}
-	if at := passwordIn(held); at > 0 && namesUser(called) {
+	if at := passwordIn(content); at > 0 && namesUser(variable) {
 		return value.from + at, value.to
 	}
 	return 0, 0
 }
 
-// valueAfter finds the value that belongs to a name.
-func valueAfter(s string, w span) (span, bool) {
-	before, at := quoteBefore(s, w.from), w.to
-	if before != "" && strings.HasPrefix(s[at:], before) {
-		at += len(before) // the name is quoted separately
-		before = ""
+// valueAfter finds the value that follows the name at word in s: after "=" or ":", as the argument of a
+// flag, or after a space in a configuration file.
+func valueAfter(s string, word span) (span, bool) {
+	openQuote, at := quoteBefore(s, word.from), word.to
+	if openQuote != "" && strings.HasPrefix(s[at:], openQuote) {
+		at += len(openQuote) // the name is quoted separately
+		openQuote = ""
 	}
-	flag := s[w.from] == '-'
-	sep := at + blanks(s[at:])
+	isFlag := s[word.from] == '-'
+	sep := at + leadingBlanks(s[at:])
 	switch {
 	case sep < len(s) && (s[sep] == '=' || s[sep] == ':'):
 		colon := s[sep] == ':'
@@ -152,25 +154,25 @@ func valueAfter(s string, w span) (span, bool) {
 		if colon && strings.HasPrefix(s[sep:], "//") {
 			return span{}, false
 		}
-		sep += blanks(s[sep:])
+		sep += leadingBlanks(s[sep:])
 		sep += len(lineContinuation.FindString(s[sep:]))
 		if open := listOpen.FindString(s[sep:]); open != "" {
 			sep += len(open)
 		}
-		return valueAt(s, w, sep, before, colon)
-	case flag:
+		return valueAt(s, word, sep, openQuote, colon)
+	case isFlag:
 		gap := flagGap.FindString(s[at:])
 		if gap == "" || at+len(gap) >= len(s) || s[at+len(gap)] == '-' {
 			return span{}, false
 		}
-		return valueAt(s, w, at+len(gap), "", true)
-	case sep > at && (lineBegins(s, w.from) || isDirective(s[w.from:w.to])):
+		return valueAt(s, word, at+len(gap), "", true)
+	case sep > at && (isFirstOnLine(s, word.from) || isDirective(s[word.from:word.to])):
 		// auth_pass VALUE, password VALUE in a .netrc
-		v, ok := valueAt(s, w, sep, "", true)
+		v, ok := valueAt(s, word, sep, "", true)
 		rest, _, _ := strings.Cut(s[min(v.to, len(s)):], "\n")
-		return v, ok && (isDirective(s[w.from:w.to]) || strings.Trim(rest, " \t\r\"'") == "")
-	case sep > at && (afterLogin.MatchString(s[max(0, w.from-120):w.from]) || s[w.from:w.to] == "auth"):
-		return valueAt(s, w, sep, "", true)
+		return v, ok && (isDirective(s[word.from:word.to]) || strings.Trim(rest, " \t\r\"'") == "")
+	case sep > at && (afterLogin.MatchString(s[max(0, word.from-120):word.from]) || s[word.from:word.to] == "auth"):
+		return valueAt(s, word, sep, "", true)
 	}
 	return span{}, false
 }
@@ -203,16 +205,16 @@ func isDirective(name string) bool {
 	return (len(words) > 1 || len(last) > len("password")) && (strings.HasSuffix(last, "pass") || strings.HasSuffix(last, "password") || last == "masterauth")
 }
 
-func lineBegins(s string, at int) bool {
+func isFirstOnLine(s string, at int) bool {
 	return lineHead.MatchString(s[strings.LastIndexByte(s[:at], '\n')+1 : at])
 }
 
-func blanks(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
+func leadingBlanks(s string) int { return len(s) - len(strings.TrimLeft(s, " \t")) }
 
-// valueAt returns the span of the value that starts at offset at. around is a quote that was opened
-// before the name and closes after the value. prose is true if the name might be followed by an error
+// valueAt returns the span of the value that starts at offset at. openQuote is a quote that was opened
+// before the name and closes after the value. mayBeProse is true if the name might be followed by an error
 // message instead of a value.
-func valueAt(s string, w span, at int, around string, prose bool) (span, bool) {
+func valueAt(s string, word span, at int, openQuote string, mayBeProse bool) (span, bool) {
 	if at >= len(s) {
 		return span{}, false
 	}
@@ -221,18 +223,19 @@ func valueAt(s string, w span, at int, around string, prose bool) (span, bool) {
 			return v, true
 		}
 		from := at + len(q)
-		return span{from, closingQuote(s, from, q, lineBegins(s, w.from))}, true
+		return span{from, closingQuote(s, from, q, isFirstOnLine(s, word.from))}, true
 	}
+	// Without quotes, the value ends at a delimiter. After the first name on a line, it takes the whole line.
 	bare := span{at, at + bareEnd(s[at:])}
-	head := lineBegins(s, w.from)
+	firstOnLine := isFirstOnLine(s, word.from)
 	switch {
-	case prose && !head && startsError(s[bare.from:bare.to]):
+	case mayBeProse && !firstOnLine && startsError(s[bare.from:bare.to]):
 		return span{}, false
-	case around != "":
-		return span{at, closingQuote(s, at, around, false)}, true
-	case head && (s[at] == '|' || s[at] == '>'):
-		return span{at, blockEnd(s, w.from, at)}, true
-	case head && (s[w.from] != '-' || strings.HasSuffix(s[:w.from], "- ")) && !inFlow(s[at:]):
+	case openQuote != "":
+		return span{at, closingQuote(s, at, openQuote, false)}, true
+	case firstOnLine && (s[at] == '|' || s[at] == '>'):
+		return span{at, blockEnd(s, word.from, at)}, true
+	case firstOnLine && (s[word.from] != '-' || strings.HasSuffix(s[:word.from], "- ")) && !flowContinues.MatchString(s[at:]):
 		return span{at, at + lineEnd(s[at:])}, true
 	}
 	return bare, bare.to > bare.from
@@ -254,8 +257,6 @@ func tripleQuoted(s string, at int, quote string) (span, bool) {
 
 // flowContinues matches a value that is followed by more names on the same line.
 var flowContinues = regexp.MustCompile(`^[^\s,]+,\s*["']?[A-Za-z_.-]+["']?\s*[:=]`)
-
-func inFlow(s string) bool { return flowContinues.MatchString(s) }
 
 func lineEnd(s string) int {
 	if end := strings.IndexAny(s, "\r\n"); end >= 0 {
@@ -281,8 +282,8 @@ var nextOption = regexp.MustCompile(`[,&;][A-Za-z_][A-Za-z0-9_.-]*[=:]|\\n`)
 
 // blockEnd returns where a YAML block scalar ends: before the first line that is not indented more
 // than its key.
-func blockEnd(s string, name, at int) int {
-	indent := name - (strings.LastIndexByte(s[:name], '\n') + 1)
+func blockEnd(s string, keyAt, at int) int {
+	indent := keyAt - (strings.LastIndexByte(s[:keyAt], '\n') + 1)
 	end := at + lineEnd(s[at:])
 	for end < len(s) {
 		line := s[end+1:]
@@ -320,23 +321,23 @@ func quoteBefore(s string, at int) string {
 }
 
 // closingQuote returns where a quoted value ends: at the same quote with the same level of escaping,
-// or at the end of the line. If lines is true, as in a configuration file, it can span several lines.
-func closingQuote(s string, from int, quote string, lines bool) int {
-	c, deep := quote[len(quote)-1], len(quote)-1
+// or at the end of the line. If multiline is true, as in a configuration file, it can span several lines.
+func closingQuote(s string, from int, quote string, multiline bool) int {
+	mark, escapes := quote[len(quote)-1], len(quote)-1
 	slashes := 0
 	for i := from; i < len(s); i++ {
 		switch {
 		case s[i] == '\\':
 			slashes++
 			continue
-		case s[i] == '\n' && (!lines || strings.Count(s[from:i], "\n") > 20):
+		case s[i] == '\n' && (!multiline || strings.Count(s[from:i], "\n") > 20):
 			return i
-		case s[i] != c:
-		case deep > 0 && slashes <= deep:
+		case s[i] != mark: // an ordinary character
+		case escapes > 0 && slashes <= escapes:
 			return i - slashes
-		case deep == 0 && c == '\'' && i+1 < len(s) && s[i+1] == '\'' && i > from:
+		case escapes == 0 && mark == '\'' && i+1 < len(s) && s[i+1] == '\'' && i > from:
 			i++ // an escaped single quote in YAML
-		case deep == 0 && (slashes%2 == 0 || c != '"'):
+		case escapes == 0 && (slashes%2 == 0 || mark != '"'):
 			return i
 		}
 		slashes = 0
@@ -362,17 +363,17 @@ func redactSecretObjects(s string) string {
 			continue
 		}
 		var out []string
-		indent := -1
+		dataIndent := -1 // the indentation of the "data:" key, or -1 outside its block
 		for line := range strings.SplitSeq(doc, "\n") {
-			in := len(line) - len(strings.TrimLeft(line, " "))
-			if indent >= 0 && strings.TrimSpace(line) != "" && in <= indent {
-				indent = -1
+			indent := len(line) - len(strings.TrimLeft(line, " "))
+			if dataIndent >= 0 && strings.TrimSpace(line) != "" && indent <= dataIndent {
+				dataIndent = -1
 			}
 			if m := dataBegins.FindStringSubmatch(line); m != nil {
-				indent = len(m[1])
-			} else if m := dataEntry.FindStringSubmatch(line); m != nil && indent >= 0 {
+				dataIndent = len(m[1])
+			} else if m := dataEntry.FindStringSubmatch(line); m != nil && dataIndent >= 0 {
 				line = m[1] + redacted
-			} else if indent >= 0 {
+			} else if dataIndent >= 0 {
 				continue // a continuation line of a value
 			}
 			out = append(out, line)

@@ -10,7 +10,7 @@ import (
 // --db-password. In an environment, every kind of key counts, such as STRIPE_KEY.
 func namesSecret(name string, environment bool) bool {
 	words := wordsOf(name)
-	if len(words) == 0 || aboutSecret(words[len(words)-1]) {
+	if len(words) == 0 || isMetadataWord(words[len(words)-1]) {
 		return false
 	}
 	if strings.Contains(strings.Join(words, " "), "initial cluster token") {
@@ -18,7 +18,9 @@ func namesSecret(name string, environment bool) bool {
 	}
 	environment = environment || len(words) > 1 && strings.ToUpper(name) == name && strings.Contains(name, "_")
 	for i, w := range words {
-		if isSecretWord(w) || isKey(w) && (environment || i > 0 && isKindOfKey(words[i-1])) {
+		// The word "key" alone is too common: it needs a qualifier, as in "access key".
+		isSecretKey := (w == "key" || w == "keys") && (environment || i > 0 && isKindOfKey(words[i-1]))
+		if isSecretWord(w) || isSecretKey {
 			return true
 		}
 	}
@@ -30,28 +32,26 @@ func namesSecret(name string, environment bool) bool {
 func wordsOf(name string) []string {
 	var out []string
 	var word []rune
-	end := func() {
+	endWord := func() {
 		if w := strings.TrimRight(strings.ToLower(string(word)), "0123456789"); w != "" {
 			out = append(out, w)
 		}
 		word = nil
 	}
-	all := []rune(name)
-	for i, r := range all {
+	runes := []rune(name)
+	for i, r := range runes {
 		switch {
 		case !unicode.IsLetter(r) && !unicode.IsDigit(r):
-			end()
+			endWord()
 			continue
-		case i > 0 && unicode.IsUpper(r) && (unicode.IsLower(all[i-1]) || i+1 < len(all) && unicode.IsLower(all[i+1])):
-			end()
+		case i > 0 && unicode.IsUpper(r) && (unicode.IsLower(runes[i-1]) || i+1 < len(runes) && unicode.IsLower(runes[i+1])):
+			endWord()
 		}
 		word = append(word, r)
 	}
-	end()
+	endWord()
 	return out
 }
-
-func isKey(w string) bool { return w == "key" || w == "keys" }
 
 func isKindOfKey(w string) bool {
 	return slices.Contains([]string{"access", "account", "aes", "api", "auth", "ca", "certificate", "client", "cipher", "crypt", "encryption", "hmac",
@@ -79,9 +79,9 @@ func isSecretWord(w string) bool {
 	return false
 }
 
-// aboutSecret reports whether a name that ends in w holds metadata about a secret, such as its
+// isMetadataWord reports whether a name that ends in w holds metadata about a secret, such as its
 // location, lifetime or identity, rather than the secret itself.
-func aboutSecret(w string) bool {
+func isMetadataWord(w string) bool {
 	for _, s := range []string{"file", "path", "dir", "directory", "folder"} {
 		if strings.HasSuffix(w, s) || strings.HasSuffix(w, s+"s") {
 			return true
@@ -93,9 +93,9 @@ func aboutSecret(w string) bool {
 		"timeout", "total", "ttl", "type", "uri", "url", "version", "volume"}, w)
 }
 
-// harmless reports whether a value is not a secret even though its name suggests one: a boolean, a
+// isHarmless reports whether a value is not a secret even though its name suggests one: a boolean, a
 // path, a variable reference, or a value that is already redacted.
-func harmless(name, value string) bool {
+func isHarmless(name, value string) bool {
 	value = strings.TrimSpace(value)
 	switch strings.ToLower(value) {
 	case "", "true", "false", "null", "nil", "<nil>", "none", "yes", "no", "on", "off", "~", "simple", "{}", "[]", "{", "[", "|", ">", "-", "#":
@@ -141,6 +141,7 @@ func namesUser(name string) bool {
 // namesLogin reports whether name is the one that Docker and npm use for base64 user:password.
 func namesLogin(name string) bool { return strings.Trim(name, "_") == "auth" }
 
+// isLogin reports whether value looks like base64 user:password rather than a word or a URL.
 func isLogin(value string) bool {
 	return !strings.ContainsAny(value, " :/") && !isRedacted(value) && notAWord(value)
 }
@@ -177,13 +178,13 @@ func startsError(w string) bool {
 // isName reports whether s could be the name of a variable or a flag.
 func isName(s string) bool {
 	for i := range len(s) {
-		if !wordByte(s[i]) {
+		if !isWordByte(s[i]) {
 			return false
 		}
 	}
 	return s != ""
 }
 
-func wordByte(c byte) bool {
+func isWordByte(c byte) bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '_' || c == '-' || c == '.'
 }

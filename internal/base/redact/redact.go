@@ -32,7 +32,7 @@ func Secrets(b []byte) []byte {
 func redactText(s string) string {
 	lower := strings.ToLower(s)
 	for _, f := range secretPatterns() {
-		if f.hinted(lower) {
+		if f.hasHintIn(lower) {
 			s = f.redact(s)
 		}
 	}
@@ -126,7 +126,7 @@ func secretPatterns() []secretPattern {
 	}
 }
 
-func (f secretPattern) hinted(lower string) bool {
+func (f secretPattern) hasHintIn(lower string) bool {
 	for hint := range strings.SplitSeq(f.hints, "|") {
 		if strings.Contains(lower, hint) {
 			return true
@@ -135,22 +135,23 @@ func (f secretPattern) hinted(lower string) bool {
 	return false
 }
 
+// redact returns s with every secret that the pattern finds replaced.
 func (f secretPattern) redact(s string) string {
 	var out strings.Builder
-	done := 0
+	copied := 0
 	for _, at := range f.find.FindAllStringSubmatchIndex(s, -1) {
 		from, to := at[len(at)-2], at[len(at)-1]
 		if value := s[from:to]; isRedacted(value) || f.isSecret != nil && !f.isSecret(value) {
 			continue
 		}
-		out.WriteString(s[done:from])
+		out.WriteString(s[copied:from])
 		out.WriteString(redacted)
-		done = to
+		copied = to
 	}
-	if done == 0 {
+	if copied == 0 {
 		return s
 	}
-	out.WriteString(s[done:])
+	out.WriteString(s[copied:])
 	return out.String()
 }
 
@@ -214,11 +215,13 @@ func isNotIPv6Suffix(s string) bool {
 func Args(args []string) []string {
 	var out []string
 	for i, a := range args {
-		if i > 1 && len(args[i-1]) == 2 && args[i-1][0] == '-' && takesPassword(args[:i]) {
+		followsShortFlag := i > 1 && len(args[i-1]) == 2 && args[i-1][0] == '-'
+		if followsShortFlag && takesPassword(args[:i]) {
 			out = append(out, redacted)
 			continue
 		}
-		if i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.ContainsAny(args[i-1], "= \n") && !strings.HasPrefix(a, "-") {
+		isFlagValue := i > 0 && strings.HasPrefix(args[i-1], "-") && !strings.ContainsAny(args[i-1], "= \n") && !strings.HasPrefix(a, "-")
+		if isFlagValue {
 			out = append(out, redactValue(args[i-1], a))
 			continue
 		}
@@ -250,7 +253,7 @@ func redactWord(s string) string {
 // redactValue redacts a value according to its name and its content.
 func redactValue(name, value string) string {
 	switch {
-	case namesSecret(name, false) && !harmless(name, value):
+	case namesSecret(name, false) && !isHarmless(name, value):
 		return redacted
 	case namesLogin(name) && isLogin(value):
 		return redacted

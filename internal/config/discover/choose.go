@@ -13,11 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// layout is a way of running etcd that this version does not support, and the directory that reveals it.
-type layout struct{ name, dir string }
+// unsupportedLayout is a way of running etcd that this version does not support, and the directory that reveals it.
+type unsupportedLayout struct{ name, dir string }
 
-func layouts() []layout {
-	return []layout{
+func unsupportedLayouts() []unsupportedLayout {
+	return []unsupportedLayout{
 		{"k3s with embedded etcd", "/var/lib/rancher/k3s/server/db/etcd"},
 		{"RKE2", "/var/lib/rancher/rke2/server/db/etcd"},
 		{"k0s", "/var/lib/k0s/etcd"},
@@ -27,41 +27,42 @@ func layouts() []layout {
 }
 
 // checkSupported returns an error for a layout that this version does not support. If the host also
-// has supported members, the other etcd only causes a warning.
+// has supported members, the unsupported one only causes a warning.
 func (d *discovery) checkSupported() error {
-	handles := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
-	var seen []i18n.Text
-	for _, l := range layouts() {
-		if !isDir(filepath.Join(d.o.Root, l.dir)) {
+	supported := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
+	var unsupported []i18n.Text
+	for _, l := range unsupportedLayouts() {
+		if !isDir(filepath.Join(d.options.Root, l.dir)) {
 			continue
 		}
-		seen = append(seen, i18n.Textf("%s (%s)", l.name, l.dir))
-		for _, dir := range d.o.DataDirs {
+		unsupported = append(unsupported, i18n.Textf("%s (%s)", l.name, l.dir))
+		for _, dir := range d.options.DataDirs {
 			if strings.HasPrefix(dir+"/", l.dir+"/") {
-				return i18n.Errorf("%s belongs to %s: %s", dir, seen[len(seen)-1], handles)
+				return i18n.Errorf("%s belongs to %s: %s", dir, unsupported[len(unsupported)-1], supported)
 			}
 		}
 	}
-	for _, p := range d.foreign {
+	for _, p := range d.containerized {
 		if slices.ContainsFunc(d.members, func(m *member) bool { return m.dataDir == dataDirOf(p) }) {
 			continue // a systemd unit starts the container, and was found already
 		}
-		if pod := p.Group().Pod; pod && len(seen) == 0 {
-			seen = append(seen, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.PID))
+		pod := p.Group().Pod
+		if pod && len(unsupported) == 0 { // otherwise the pod probably belongs to a layout that is listed already
+			unsupported = append(unsupported, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.PID))
 		} else if !pod {
-			seen = append(seen, i18n.Textf("etcd in a container (process %d)", p.PID))
+			unsupported = append(unsupported, i18n.Textf("etcd in a container (process %d)", p.PID))
 		}
 	}
-	if name := d.kube.managed(); name != "" {
+	if name := d.kube.managedService(); name != "" {
 		return i18n.Errorf("this host is a node of %s (%s), whose control plane is managed by the provider; nothing was written", name, d.kube.loadBalancer)
 	}
-	if len(d.members) == 0 && d.o.Survey && d.kube.found && len(seen) == 0 {
-		return nil
+	if len(d.members) == 0 && d.options.Survey && d.kube.found && len(unsupported) == 0 {
+		return nil // a node without etcd is expected among several hosts
 	}
-	if len(d.members) == 0 && len(seen) > 0 {
-		return i18n.Errorf("this host has %s: %s", i18n.Join(seen, ", "), handles)
+	if len(d.members) == 0 && len(unsupported) > 0 {
+		return i18n.Errorf("this host has %s: %s", i18n.Join(unsupported, ", "), supported)
 	}
-	for _, s := range seen {
+	for _, s := range unsupported {
 		d.warn("this host also has %s, which is ignored: this version supports static pods, systemd units and processes", s)
 	}
 	if len(d.members) == 0 {
@@ -75,22 +76,23 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// choose keeps only the members of one cluster.
-func (d *discovery) choose() error {
-	groups := d.groups()
+// chooseCluster keeps only the members of one cluster. Of several clusters, it takes the one that
+// --data-dir selects, or else the only one that is running or has data.
+func (d *discovery) chooseCluster() error {
+	groups := d.groupByCluster()
 	if len(groups) == 0 {
 		return nil
 	}
-	if len(groups) > 1 && len(d.o.DataDirs) > 0 {
-		groups = slices.DeleteFunc(groups, func(g []*member) bool { return !slices.ContainsFunc(g, d.wanted) })
+	if len(groups) > 1 && len(d.options.DataDirs) > 0 {
+		groups = slices.DeleteFunc(groups, func(g []*member) bool { return !slices.ContainsFunc(g, d.hasGivenDataDir) })
 	}
 	if len(groups) > 1 {
 		live := slices.DeleteFunc(slices.Clone(groups), func(g []*member) bool {
-			return !slices.ContainsFunc(g, (*member).alive)
+			return !slices.ContainsFunc(g, (*member).isRunningOrHasData)
 		})
 		if len(live) > 0 {
 			for _, g := range groups {
-				if !slices.ContainsFunc(g, (*member).alive) {
+				if !slices.ContainsFunc(g, (*member).isRunningOrHasData) {
 					d.warn("ignoring %s: it is not running, has no data, and is not a peer of a member that is running or has data", describe(g))
 				}
 			}
@@ -109,8 +111,8 @@ func (d *discovery) choose() error {
 	return nil
 }
 
-func (d *discovery) wanted(m *member) bool {
-	return slices.ContainsFunc(d.o.DataDirs, func(dir string) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) })
+func (d *discovery) hasGivenDataDir(m *member) bool {
+	return slices.ContainsFunc(d.options.DataDirs, func(dir string) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) })
 }
 
 func describe(group []*member) string {
@@ -121,15 +123,15 @@ func describe(group []*member) string {
 	return strings.Join(parts, ", ")
 }
 
-// groups groups the members by cluster. Two members belong together if they have the same cluster
+// groupByCluster groups the members by cluster. Two members belong together if they have the same cluster
 // ID, or one lists the other as a peer.
-func (d *discovery) groups() [][]*member {
+func (d *discovery) groupByCluster() [][]*member {
 	d.dropDuplicates()
 	var groups [][]*member
 	for _, m := range d.members {
 		merged := []*member{m}
 		groups = slices.DeleteFunc(groups, func(g []*member) bool {
-			if !slices.ContainsFunc(g, func(o *member) bool { return related(m, o) || related(o, m) }) {
+			if !slices.ContainsFunc(g, func(o *member) bool { return inSameCluster(m, o) || inSameCluster(o, m) }) {
 				return false
 			}
 			merged = append(slices.Clone(g), merged...)
@@ -145,8 +147,10 @@ func (d *discovery) groups() [][]*member {
 func (d *discovery) dropDuplicates() {
 	var kept []*member
 	for _, m := range d.members {
-		i := slices.IndexFunc(d.members, func(o *member) bool { return o != m && o.alive() && cluster.SharesURL(o.peer, m.peer) })
-		if i >= 0 && !m.alive() {
+		i := slices.IndexFunc(d.members, func(o *member) bool {
+			return o != m && o.isRunningOrHasData() && cluster.SharesURL(o.peerURLs, m.peerURLs)
+		})
+		if i >= 0 && !m.isRunningOrHasData() {
 			d.warn("ignoring %s: it is not running, has no data, and %s has the same peer URL", describe([]*member{m}), d.members[i].name)
 			continue
 		}
@@ -155,17 +159,18 @@ func (d *discovery) dropDuplicates() {
 	d.members = kept
 }
 
-func related(a, b *member) bool {
+// inSameCluster reports whether two members have the same cluster ID, or a lists b as a peer.
+func inSameCluster(a, b *member) bool {
 	if a.disk.ClusterID.OK && b.disk.ClusterID.OK && a.disk.ClusterID.Value == b.disk.ClusterID.Value {
 		return true
 	}
-	return slices.ContainsFunc(a.peers(), func(p cluster.MemberEntry) bool { return cluster.SharesURL(p.PeerURLs, b.peer) })
+	return slices.ContainsFunc(a.peers(), func(p cluster.MemberEntry) bool { return cluster.SharesURL(p.PeerURLs, b.peerURLs) })
 }
 
 // peers returns the member list from a member's db, or else from its --initial-cluster.
 func (m *member) peers() []cluster.MemberEntry {
 	if !m.disk.DB.OK || len(m.disk.DB.Value.Members) == 0 {
-		return m.set.InitialCluster()
+		return m.settings.InitialCluster()
 	}
 	return m.disk.DB.Value.Members
 }
@@ -177,30 +182,27 @@ func (d *discovery) findRemoteMembers() {
 	for _, m := range d.members {
 		for _, p := range m.peers() {
 			key := strings.Join(p.PeerURLs, ",")
-			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return cluster.SharesURL(p.PeerURLs, o.peer) || o.name == p.Name }) {
+			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return cluster.SharesURL(p.PeerURLs, o.peerURLs) || o.name == p.Name }) {
 				continue
 			}
 			reported[key] = true
 			if slices.ContainsFunc(p.PeerURLs, isLocalURL) {
 				d.ask("member %s of this cluster (%s) has an address of this host, but no process or unit shows where its data dir is: specify it with --data-dir, or add it to the file", p.Name, key)
 			} else {
-				d.elsewhere = append(d.elsewhere, RemoteMember{Name: p.Name, PeerURLs: p.PeerURLs, Host: d.hostsName(peerHost(p.PeerURLs))})
-				if !d.o.Survey {
+				d.remoteMembers = append(d.remoteMembers, RemoteMember{Name: p.Name, PeerURLs: p.PeerURLs, Host: d.nameInHostsFile(peerHost(p.PeerURLs))})
+				if !d.options.Survey {
 					d.warn("member %s of this cluster (%s) is on another host: specify all hosts with --host, or Salvor will not see it", p.Name, key)
 				}
 			}
 		}
 		d.warnIfMoved(m)
 	}
-	d.endpoints(reported)
+	d.addAPIServerEndpoints(reported)
 }
 
-// hostsName returns the first name of an address in /etc/hosts (hosts(5)), without its domain.
-func (d *discovery) hostsName(address string) string {
-	b, err := os.ReadFile(filepath.Join(d.o.Root, "/etc/hosts"))
-	if err != nil {
-		return ""
-	}
+// nameInHostsFile returns the first name of an address in /etc/hosts (hosts(5)), without its domain.
+func (d *discovery) nameInHostsFile(address string) string {
+	b, _ := os.ReadFile(filepath.Join(d.options.Root, "/etc/hosts")) // the file is optional
 	for line := range strings.Lines(string(b)) {
 		line, _, _ = strings.Cut(line, "#")
 		if f := strings.Fields(line); len(f) > 1 && f[0] == address {
@@ -211,20 +213,20 @@ func (d *discovery) hostsName(address string) string {
 	return ""
 }
 
-// endpoints adds the etcd endpoints of this host's API server. On a host without a member, they are
+// addAPIServerEndpoints adds the etcd endpoints of this host's API server. On a host without a member, they are
 // the only trace of the members.
-func (d *discovery) endpoints(reported map[string]bool) {
+func (d *discovery) addAPIServerEndpoints(reported map[string]bool) {
 	if len(d.members) > 0 {
 		return
 	}
-	for _, raw := range d.kube.etcd {
+	for _, raw := range d.kube.etcdServers {
 		u, err := url.Parse(raw)
 		if err != nil || isLocalURL(raw) || reported[raw] {
 			continue
 		}
 		reported[raw] = true
 		u.Host = net.JoinHostPort(u.Hostname(), "2380")
-		d.elsewhere = append(d.elsewhere, RemoteMember{PeerURLs: []string{u.String()}})
+		d.remoteMembers = append(d.remoteMembers, RemoteMember{PeerURLs: []string{u.String()}})
 	}
 }
 
@@ -234,13 +236,12 @@ func (d *discovery) warnIfMoved(m *member) {
 		return
 	}
 	for _, e := range m.disk.DB.Value.Members {
-		if e.ID == m.disk.MemberID.Value && !cluster.SharesURL(e.PeerURLs, m.peer) {
-			d.warn("%s: its flags have the peer URL %s, but the member list has %s", m.name, strings.Join(m.peer, ","), strings.Join(e.PeerURLs, ","))
+		if e.ID == m.disk.MemberID.Value && !cluster.SharesURL(e.PeerURLs, m.peerURLs) {
+			d.warn("%s: its flags have the peer URL %s, but the member list has %s", m.name, strings.Join(m.peerURLs, ","), strings.Join(e.PeerURLs, ","))
 		}
 	}
 }
 
-// isLocalURL reports whether a URL points to this host.
 func isLocalURL(raw string) bool {
 	u, err := url.Parse(raw)
 	if err != nil {

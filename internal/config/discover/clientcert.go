@@ -31,83 +31,82 @@ type tlsSearch struct {
 	warnings  []i18n.Text
 }
 
-// serverTLS is one member's TLS configuration.
 type serverTLS struct {
 	member, cert, key, ca string
-	demands               bool
-	leaf                  []*x509.Certificate
-	trust                 []*x509.Certificate
+	requiresClientCert    bool
+	chain                 []*x509.Certificate
+	trustedCAs            []*x509.Certificate
 }
 
-// candidate is a client certificate with its key.
 type candidate struct {
 	cert, key string
 	expired   bool
 	rank      int
 }
 
+// find returns the TLS files for the members that use TLS. It records a question for each that is missing.
 func (s *tlsSearch) find(members []*member) cluster.TLS {
-	var all []serverTLS
+	var servers []serverTLS
 	dirs := map[string]bool{}
 	for _, m := range members {
-		if !slices.ContainsFunc(m.client, config.UsesTLS) {
+		if !slices.ContainsFunc(m.clientURLs, config.UsesTLS) {
 			continue
 		}
 		s.root = m.root
 		v := serverTLS{member: m.name, cert: m.path("cert-file"), key: m.path("key-file"), ca: m.path("trusted-ca-file")}
-		v.demands = v.ca != "" || truthy(m.set["client-cert-auth"])
-		v.leaf, v.trust = certificatesIn(s.root, v.cert), certificatesIn(s.root, v.ca)
-		all = append(all, v)
+		v.requiresClientCert = v.ca != "" || truthy(m.settings["client-cert-auth"])
+		v.chain, v.trustedCAs = certificatesIn(s.root, v.cert), certificatesIn(s.root, v.ca)
+		servers = append(servers, v)
 		for _, f := range []string{"cert-file", "client-cert-file", "trusted-ca-file", "peer-cert-file"} {
 			if p := m.path(f); p != "" {
 				dirs[filepath.Dir(p)] = true
 			}
 		}
 	}
-	if len(all) == 0 {
+	if len(servers) == 0 {
 		return cluster.TLS{}
 	}
 	for _, d := range []string{"/etc/ssl/etcd/ssl", "/etc/etcd/pki", "/etc/etcd/ssl", "/etc/etcd", "/etc/kubernetes/pki/etcd", "/etc/kubernetes/pki", "/etc/kubernetes/ssl/etcd", "/etc/kubernetes/ssl"} {
 		dirs[d] = true
 	}
-	files := s.list(slices.Sorted(maps.Keys(dirs)))
-	found := cluster.TLS{CA: s.authority(all, files)}
-	if best := s.certificate(all, files); best.cert != "" {
-		found.Cert, found.Key = best.cert, best.key
-	}
+	files := s.listCertFiles(slices.Sorted(maps.Keys(dirs)))
+	found := cluster.TLS{CA: s.findCA(servers, files)}
+	found.Cert, found.Key = s.findClientCert(servers, files)
 	return found
 }
 
-// authority returns the first CA file that verifies every member's server certificate.
-func (s *tlsSearch) authority(all []serverTLS, files []string) string {
-	var tries []string
-	for _, v := range all {
+// findCA returns the first CA file that verifies every member's server certificate.
+func (s *tlsSearch) findCA(servers []serverTLS, files []string) string {
+	var configured []string
+	for _, v := range servers {
 		if v.ca != "" {
-			tries = append(tries, v.ca)
+			configured = append(configured, v.ca)
 		}
 	}
-	unread := slices.ContainsFunc(all, func(v serverTLS) bool { return len(v.leaf) == 0 })
-	for _, f := range append(slices.Clone(tries), files...) {
+	someUnreadable := slices.ContainsFunc(servers, func(v serverTLS) bool { return len(v.chain) == 0 })
+	for _, f := range append(slices.Clone(configured), files...) {
 		cas := certificatesIn(s.root, f)
 		if len(cas) == 0 || !cas[0].IsCA {
 			continue
 		}
-		if !slices.ContainsFunc(all, func(v serverTLS) bool {
-			return len(v.leaf) > 0 && !signed(v.leaf, cas, x509.ExtKeyUsageServerAuth, s.now).ok
-		}) && (!unread || slices.Contains(tries, f)) {
+		rejectsOne := slices.ContainsFunc(servers, func(v serverTLS) bool {
+			return len(v.chain) > 0 && !verifyChain(v.chain, cas, x509.ExtKeyUsageServerAuth, s.now).ok
+		})
+		// If a server certificate cannot be verified, accept only a CA that a member's flags name.
+		if !rejectsOne && (!someUnreadable || slices.Contains(configured, f)) {
 			return f
 		}
 	}
-	v := all[0]
+	v := servers[0]
 	s.questions = append(s.questions, i18n.Textf(
 		"client.ca: which file contains the CA that signed the server certificate of %s (%s)? No matching CA was found.", v.member, orNone(v.cert)))
 	return ""
 }
 
-// certificate returns the best client certificate that every member accepts.
-func (s *tlsSearch) certificate(all []serverTLS, files []string) candidate {
-	if !slices.ContainsFunc(all, func(v serverTLS) bool { return v.demands }) {
-		return candidate{} // no member requires one
+// findClientCert returns the files of the best client certificate that every member accepts, or "".
+func (s *tlsSearch) findClientCert(servers []serverTLS, files []string) (cert, key string) {
+	if !slices.ContainsFunc(servers, func(v serverTLS) bool { return v.requiresClientCert }) {
+		return "", "" // no member requires one
 	}
 	var good []candidate
 	unreadable := map[string]bool{}
@@ -116,33 +115,31 @@ func (s *tlsSearch) certificate(all []serverTLS, files []string) candidate {
 		if len(chain) == 0 || chain[0].IsCA {
 			continue
 		}
-		expired, ok := s.accepted(all, chain)
+		expired, ok := s.checkAccepted(servers, chain)
 		if !ok {
 			continue
 		}
-		key, denied := s.keyOf(f, all)
+		key := s.keyOf(f, servers)
 		if key == "" {
-			if denied {
-				unreadable[f] = true
-			}
+			unreadable[f] = true
 			continue
 		}
-		good = append(good, candidate{cert: f, key: key, expired: expired, rank: s.rank(f, all)})
+		good = append(good, candidate{cert: f, key: key, expired: expired, rank: s.rank(f, servers)})
 	}
 	if len(good) == 0 {
-		s.questions = append(s.questions, s.missing(all, unreadable))
-		return candidate{}
+		s.questions = append(s.questions, s.noClientCertQuestion(servers, unreadable))
+		return "", ""
 	}
 	slices.SortFunc(good, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.cert, b.cert)) })
 	if i := slices.IndexFunc(good, func(c candidate) bool { return !c.expired }); i >= 0 {
-		return good[i]
+		return good[i].cert, good[i].key
 	}
 	s.warnings = append(s.warnings, i18n.Textf("the client certificate %s is expired or not yet valid, and no valid one was found", good[0].cert))
-	return good[0]
+	return good[0].cert, good[0].key
 }
 
-func (s *tlsSearch) missing(all []serverTLS, unreadable map[string]bool) i18n.Text {
-	v := all[0]
+func (s *tlsSearch) noClientCertQuestion(servers []serverTLS, unreadable map[string]bool) i18n.Text {
+	v := servers[0]
 	if len(unreadable) > 0 {
 		return i18n.Textf("client.cert and client.key: %s is suitable, but its key is missing or unreadable: run salvor init as root, or set both fields.",
 			slices.Sorted(maps.Keys(unreadable))[0])
@@ -151,16 +148,16 @@ func (s *tlsSearch) missing(all []serverTLS, unreadable map[string]bool) i18n.Te
 		"(it must be signed by that CA, have the extended key usage clientAuth, and have its key next to it).", v.member, orNone(v.ca))
 }
 
-// accepted reports whether every member would accept the chain from a client, apart from its dates.
-func (s *tlsSearch) accepted(all []serverTLS, chain []*x509.Certificate) (expired, ok bool) {
-	for _, v := range all {
-		if len(v.trust) == 0 {
-			if v.demands {
+// checkAccepted reports whether every member would accept the chain from a client, apart from its dates.
+func (s *tlsSearch) checkAccepted(servers []serverTLS, chain []*x509.Certificate) (expired, ok bool) {
+	for _, v := range servers {
+		if len(v.trustedCAs) == 0 {
+			if v.requiresClientCert {
 				return false, false
 			}
 			continue
 		}
-		r := signed(chain, v.trust, x509.ExtKeyUsageClientAuth, s.now)
+		r := verifyChain(chain, v.trustedCAs, x509.ExtKeyUsageClientAuth, s.now)
 		if !r.ok {
 			return false, false
 		}
@@ -171,17 +168,17 @@ func (s *tlsSearch) accepted(all []serverTLS, chain []*x509.Certificate) (expire
 
 type verdict struct{ ok, expired bool }
 
-// signed verifies a chain. A chain that fails only because of its dates is reported as ok and
+// verifyChain verifies a chain. A chain that fails only because of its dates is reported as ok and
 // expired, so that an expired certificate can still be found and pointed out.
-func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) verdict {
-	roots, between := x509.NewCertPool(), x509.NewCertPool()
+func verifyChain(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Time) verdict {
+	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
 	for _, c := range trust {
 		roots.AddCert(c)
 	}
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	o := x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{use}, CurrentTime: now}
+	o := x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{use}, CurrentTime: now}
 	if _, err := chain[0].Verify(o); err == nil {
 		return verdict{ok: true}
 	}
@@ -189,36 +186,35 @@ func signed(chain, trust []*x509.Certificate, use x509.ExtKeyUsage, now time.Tim
 	return verdict{ok: fits, expired: fits}
 }
 
-// keyOf finds a certificate's private key, using the flags and common file names, and checks that
-// they match.
-func (s *tlsSearch) keyOf(cert string, all []serverTLS) (key string, denied bool) {
+// keyOf returns the file with the private key that matches a certificate, or "". It tries the members'
+// flags and common file names.
+func (s *tlsSearch) keyOf(cert string, servers []serverTLS) string {
 	stem := strings.TrimSuffix(cert, filepath.Ext(cert))
 	tries := []string{stem + "-key.pem", stem + ".key", stem + "-key" + filepath.Ext(cert), stem + ".key.pem", strings.Replace(cert, "cert", "key", 1), cert}
-	for _, v := range all {
+	for _, v := range servers {
 		if v.cert == cert {
 			tries = append([]string{v.key}, tries...)
 		}
 	}
-	c, err := os.ReadFile(s.at(cert))
+	c, err := os.ReadFile(s.underRoot(cert))
 	if err != nil {
-		return "", true
+		return ""
 	}
-	denied = true
 	for _, k := range tries {
-		b, err := os.ReadFile(s.at(k))
+		b, err := os.ReadFile(s.underRoot(k))
 		if err != nil {
 			continue
 		}
 		if _, err := tls.X509KeyPair(c, b); err == nil {
-			return k, false
+			return k
 		}
 	}
-	return "", denied
+	return ""
 }
 
 // rank orders certificates, lowest first. Admin and client certificates come before the members'
 // own. Among equals, one with this host's name comes first.
-func (s *tlsSearch) rank(file string, all []serverTLS) int {
+func (s *tlsSearch) rank(file string, servers []serverTLS) int {
 	base := strings.ToLower(filepath.Base(file))
 	rank := 6
 	switch {
@@ -227,7 +223,7 @@ func (s *tlsSearch) rank(file string, all []serverTLS) int {
 		rank = 0
 	case strings.Contains(base, "client"):
 		rank = 2
-	case slices.ContainsFunc(all, func(v serverTLS) bool { return v.cert == file }):
+	case slices.ContainsFunc(servers, func(v serverTLS) bool { return v.cert == file }):
 		rank = 4
 	}
 	short, _, _ := strings.Cut(strings.ToLower(s.host), ".")
@@ -237,11 +233,10 @@ func (s *tlsSearch) rank(file string, all []serverTLS) int {
 	return rank
 }
 
-// list returns the certificate files in the directories.
-func (s *tlsSearch) list(dirs []string) []string {
+func (s *tlsSearch) listCertFiles(dirs []string) []string {
 	var out []string
 	for _, d := range dirs {
-		entries, err := os.ReadDir(s.at(d))
+		entries, err := os.ReadDir(s.underRoot(d))
 		if err != nil {
 			if os.IsPermission(err) {
 				s.warnings = append(s.warnings, i18n.Textf("%s is not readable by this user, so it was not searched for certificates", d))
@@ -258,7 +253,7 @@ func (s *tlsSearch) list(dirs []string) []string {
 	return out
 }
 
-func (s *tlsSearch) at(path string) string { return filepath.Join(s.root, path) }
+func (s *tlsSearch) underRoot(path string) string { return filepath.Join(s.root, path) }
 
 // certificatesIn returns the valid certificates in a PEM file, or nil if it is not one.
 func certificatesIn(root, path string) (out []*x509.Certificate) {

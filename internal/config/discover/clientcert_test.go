@@ -41,7 +41,7 @@ func TestServerOnlyCertificateIsNotUsedAsClient(t *testing.T) {
 	}
 	save("ca", ca)
 	save("server", leaf(x509.ExtKeyUsageServerAuth))
-	m := &member{name: "m", dir: dir, client: []string{"https://h:1"}, set: etcdflags.Settings{"cert-file": "server.pem", "key-file": "server-key.pem", "trusted-ca-file": "ca.pem"}}
+	m := &member{name: "m", workDir: dir, clientURLs: []string{"https://h:1"}, settings: etcdflags.Settings{"cert-file": "server.pem", "key-file": "server-key.pem", "trusted-ca-file": "ca.pem"}}
 
 	s := tlsSearch{host: "h", now: now}
 	if got := s.find([]*member{m}); got.CA != filepath.Join(dir, "ca.pem") || got.Cert != "" || len(s.questions) != 1 {
@@ -61,7 +61,7 @@ func TestServerOnlyCertificateIsNotUsedAsClient(t *testing.T) {
 		t.Errorf("%+v, questions %q, warnings %q: want zz, with a warning that it has expired", got, s.questions, s.warnings)
 	}
 	// Without a trusted CA, etcd does not require a client certificate.
-	m.set = etcdflags.Settings{"cert-file": "server.pem", "key-file": "server-key.pem"}
+	m.settings = etcdflags.Settings{"cert-file": "server.pem", "key-file": "server-key.pem"}
 	s = tlsSearch{host: "h", now: now.Add(2 * time.Hour)}
 	if got := s.find([]*member{m}); got.CA != filepath.Join(dir, "ca.pem") || got.Cert != "" || len(s.questions) != 0 {
 		t.Errorf("%+v, questions %q: want only the CA, found by what it signed", got, s.questions)

@@ -21,28 +21,29 @@ import (
 
 // collect finds the members that run as processes or are defined by systemd units.
 func (d *discovery) collect() (err error) {
-	if d.defined, err = node.ReadDefinitions(d.o.Root, d.host); err != nil {
+	if d.defined, err = node.ReadDefinitions(d.options.Root, d.host); err != nil {
 		return err
 	}
-	table, err := proc.List(cmp.Or(d.o.Proc, proc.Root))
+	table, err := proc.List(cmp.Or(d.options.Proc, proc.Root))
 	if err != nil {
 		return err
 	}
 	running := map[string]bool{}
 	for _, p := range table {
-		m, ok := d.fromProcess(p)
+		m, ok := d.memberOfProcess(p)
 		if !ok {
 			continue
 		}
-		switch group := p.Group(); {
+		group := p.Group()
+		switch {
 		case group.Container:
-			d.foreign = append(d.foreign, p)
+			d.containerized = append(d.containerized, p)
 			continue
-		case slices.ContainsFunc(d.defined.Units, func(u unitfile.Unit) bool { return u.Name == group.Unit && runsEtcd(d.o.Root, u) }):
+		case slices.ContainsFunc(d.defined.Units, func(u unitfile.Unit) bool { return u.Name == group.Unit && runsEtcd(d.options.Root, u) }):
 			running[group.Unit] = true
 			m.run, m.source = cluster.Supervisor{Systemd: group.Unit}, "unit "+group.Unit
 		default:
-			d.asProcess(m, group.Unit)
+			d.recordProcess(m, group.Unit)
 		}
 		d.members = append(d.members, m)
 	}
@@ -53,7 +54,7 @@ func (d *discovery) collect() (err error) {
 		case u.Masked && strings.Contains(u.Name, "etcd"):
 			d.warn("unit %s is masked (linked to /dev/null): it cannot be started until you run `systemctl unmask`", u.Name)
 		case etcdflags.IsServer(u.Command()):
-			d.fromUnit(u)
+			d.addUnitMember(u)
 		case regexp.MustCompile(`^etcd[0-9]*(@.*|-events)?\.service$`).MatchString(u.Name):
 			d.warn("unit %s runs %q: cannot determine which member that is while the unit is stopped", u.Name, strings.Join(u.Command(), " "))
 		}
@@ -64,35 +65,34 @@ func (d *discovery) collect() (err error) {
 // dropLaunchers handles several processes with the same data dir. It keeps the one that has the
 // files open, because the others only launched it.
 func (d *discovery) dropLaunchers() {
-	user := map[string]int{}
+	pidByDataDir := map[string]int{}
 	for _, m := range d.members {
-		if yes, _ := m.hasFilesOpen(); yes || user[m.dataDir] == 0 {
-			user[m.dataDir] = m.process.PID
+		if usesDataDir, _ := m.hasFilesOpen(); usesDataDir || pidByDataDir[m.dataDir] == 0 {
+			pidByDataDir[m.dataDir] = m.process.PID
 		}
 	}
-	d.members = slices.DeleteFunc(d.members, func(m *member) bool { return user[m.dataDir] != m.process.PID })
+	d.members = slices.DeleteFunc(d.members, func(m *member) bool { return pidByDataDir[m.dataDir] != m.process.PID })
 }
 
-// fromProcess reads a running etcd's settings. ok is false when the process
-// turns out to be something else.
-func (d *discovery) fromProcess(p proc.Process) (*member, bool) {
-	sure := etcdflags.Recognize(p.Command, p.Link("exe"))
-	if sure == etcdflags.NotEtcd {
+// memberOfProcess returns the member that a process runs, or false if the process is not etcd.
+func (d *discovery) memberOfProcess(p proc.Process) (*member, bool) {
+	confidence := etcdflags.Recognize(p.Command, p.Link("exe"))
+	if confidence == etcdflags.NotEtcd {
 		return nil, false
 	}
 	flags, dir := cmdline.Flags(p.Command[1:]), p.Link("cwd")
 	env, envErr := p.Environ()
-	if sure == etcdflags.MaybeEtcd {
+	if confidence == etcdflags.MaybeEtcd {
 		env = nil // only etcd's own main function reads the environment
 	}
 	set, err := etcdflags.Read(p.Command[1:], env, dir, os.ReadFile)
 	if err != nil {
-		if sure == etcdflags.SurelyEtcd {
+		if confidence == etcdflags.SurelyEtcd {
 			d.warn("process %d (%s) is etcd, but its settings cannot be read (%s): run salvor init as root or as the process's user", p.PID, p.Command[0], err)
 		}
 		return nil, false
 	}
-	if sure == etcdflags.MaybeEtcd && flags["config-file"] != "" {
+	if confidence == etcdflags.MaybeEtcd && flags["config-file"] != "" {
 		if !set.LooksLikeEtcd() {
 			return nil, false
 		}
@@ -106,12 +106,12 @@ func (d *discovery) fromProcess(p proc.Process) (*member, bool) {
 	}
 	m := newMember(set, dir, "")
 	m.process, m.source = p, "process"
-	if sure == etcdflags.MaybeEtcd {
-		yes, err := m.hasFilesOpen()
+	if confidence == etcdflags.MaybeEtcd {
+		usesDataDir, err := m.hasFilesOpen()
 		if err != nil {
 			d.warn("process %d (%s) has etcd's flags, but its open files cannot be inspected: run salvor init as root", p.PID, p.Command[0])
 		}
-		return m, yes
+		return m, usesDataDir
 	}
 	if dir == "" && !filepath.IsAbs(set["data-dir"]) {
 		d.ask("%s: its data dir is relative to the working directory of process %d, which cannot be read: run salvor init as root", m.name, p.PID)
@@ -125,24 +125,24 @@ func (d *discovery) fromProcess(p proc.Process) (*member, bool) {
 func newMember(set etcdflags.Settings, dir, root string) *member {
 	dir = cmp.Or(dir, "/")
 	return &member{
-		name: set.Name(), set: set, dir: dir, root: root, dataDir: set.DataDir(dir), wal: set.WALDir(dir),
-		client: set.ClientURLs(), peer: set.PeerURLs(),
+		name: set.Name(), settings: set, workDir: dir, root: root, dataDir: set.DataDir(dir), walDir: set.WALDir(dir),
+		clientURLs: set.ClientURLs(), peerURLs: set.PeerURLs(),
 	}
 }
 
-// asProcess records how Salvor can restart the member's process. unit is the unit of its cgroup.
-func (d *discovery) asProcess(m *member, unit string) {
+// recordProcess records how Salvor can restart the member's process. unit is the unit of its cgroup.
+func (d *discovery) recordProcess(m *member, unit string) {
 	p := m.process
-	env, _ := p.Environ() // fromProcess has reported a failure
+	env, _ := p.Environ() // memberOfProcess has reported a failure
 	program, err := binaryOf(p, env)
 	if err != nil {
 		d.ask("%s: run.process.command: process %d was started as %q, but %s. Which binary should start it?", m.name, p.PID, p.Command[0], err)
 	}
-	command, leftFlags := safeCommand(p.Command)
+	command, droppedFlags := safeCommand(p.Command)
 	command = append([]string{program}, command[1:]...)
-	env, leftEnv := neededEnv(env)
-	if left := append(leftFlags, leftEnv...); len(left) > 0 {
-		d.warn("%s: omitted from its command and environment because they are secret or dangerous: %s", m.name, strings.Join(left, ", "))
+	env, droppedEnv := neededEnv(env)
+	if dropped := append(droppedFlags, droppedEnv...); len(dropped) > 0 {
+		d.warn("%s: omitted from its command and environment because they are secret or dangerous: %s", m.name, strings.Join(dropped, ", "))
 	}
 	if program == "" {
 		command = nil
@@ -154,14 +154,14 @@ func (d *discovery) asProcess(m *member, unit string) {
 	}
 }
 
-// fromUnit reads the settings of a unit that is not running.
-func (d *discovery) fromUnit(u unitfile.Unit) {
-	set, err := node.UnitEtcdSettings(d.o.Root, u)
+// addUnitMember reads the settings of a unit that is not running.
+func (d *discovery) addUnitMember(u unitfile.Unit) {
+	set, err := node.UnitEtcdSettings(d.options.Root, u)
 	if err != nil {
 		d.ask("unit %s runs etcd, but its settings cannot be read: %s", u.Name, err)
 		return
 	}
-	m := newMember(set, u.Dir(), d.o.Root)
+	m := newMember(set, u.Dir(), d.options.Root)
 	m.run, m.source = cluster.Supervisor{Systemd: u.Name}, "unit "+u.Name
 	for _, f := range u.EnvFiles.Missing {
 		d.warn("unit %s: environment file %s: its variables are unknown, and systemd will not start the unit without it", u.Name, f)
@@ -174,10 +174,10 @@ func (d *discovery) fromUnit(u unitfile.Unit) {
 	d.members = append(d.members, m)
 }
 
-// namedDirs adds the data dirs from --data-dir that were not found through a process, unit or
+// addGivenDataDirs adds the data dirs from --data-dir that were not found through a process, unit or
 // manifest.
-func (d *discovery) namedDirs(ctx context.Context) error {
-	for _, dir := range d.o.DataDirs {
+func (d *discovery) addGivenDataDirs(ctx context.Context) error {
+	for _, dir := range d.options.DataDirs {
 		if slices.ContainsFunc(d.members, func(m *member) bool { return sameDir(filepath.Join(m.root, m.dataDir), dir) }) {
 			continue
 		}
@@ -188,7 +188,7 @@ func (d *discovery) namedDirs(ctx context.Context) error {
 		if disk.State != cluster.DirData {
 			return i18n.Errorf("%s is not an etcd data dir: its state is %s", dir, disk.State)
 		}
-		m := &member{name: filepath.Base(dir), dir: "/", dataDir: dir, disk: disk, source: "data dir", onlyDataDir: true}
+		m := &member{name: filepath.Base(dir), workDir: "/", dataDir: dir, disk: disk, source: "data dir", onlyDataDir: true}
 		d.identify(m)
 		d.ask("%s: run: cannot determine how the member in %s is started: specify a systemd unit, or a process and its command", m.name, dir)
 		d.members = append(d.members, m)
@@ -204,7 +204,10 @@ func (d *discovery) identify(m *member) {
 	}
 	list := m.disk.DB.Value.Members
 	i := slices.IndexFunc(list, func(e cluster.MemberEntry) bool {
-		return m.disk.MemberID.OK && e.ID == m.disk.MemberID.Value || !m.disk.MemberID.OK && len(list) == 1
+		if m.disk.MemberID.OK {
+			return e.ID == m.disk.MemberID.Value
+		}
+		return len(list) == 1 // without an ID, only a sole member is certain
 	})
 	if i < 0 {
 		var names []string
@@ -217,8 +220,8 @@ func (d *discovery) identify(m *member) {
 	if list[i].Name != "" {
 		m.name = list[i].Name
 	}
-	m.client, m.peer = list[i].ClientURLs, list[i].PeerURLs
-	if len(m.client) == 0 {
+	m.clientURLs, m.peerURLs = list[i].ClientURLs, list[i].PeerURLs
+	if len(m.clientURLs) == 0 {
 		d.ask("%s: clientURLs: they are not recorded in its db", m.name)
 	}
 }

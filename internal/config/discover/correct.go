@@ -1,6 +1,8 @@
 package discover
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
@@ -8,9 +10,7 @@ import (
 // were discovered on it. It returns false if none of the host's configured members was found. Host
 // and member names are kept, because other parts of the configuration refer to them.
 func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
-	hosts := append([]cluster.Host{}, cfg.Hosts...)
-	members := append([]cluster.Member{}, cfg.Members...)
-	nodes := append([]cluster.Node{}, cfg.Kubernetes.Nodes...)
+	hosts, members, nodes := slices.Clone(cfg.Hosts), slices.Clone(cfg.Members), append([]cluster.Node{}, cfg.Kubernetes.Nodes...)
 	known := false
 	for i, m := range members {
 		for _, x := range f.Config.Members {
@@ -36,12 +36,13 @@ func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
 		if n.Host != host || len(f.Config.Kubernetes.Nodes) == 0 {
 			continue
 		}
-		own := f.Config.Kubernetes.Nodes[0]
-		if own.Name = own.NodeName(); own.Name == host {
-			own.Name = ""
+		discovered := f.Config.Kubernetes.Nodes[0]
+		discovered.Name = discovered.NodeName()
+		if discovered.Name == host { // a node's name defaults to that of its host
+			discovered.Name = ""
 		}
-		own.Host = host
-		nodes[i] = own
+		discovered.Host = host
+		nodes[i] = discovered
 	}
 	cfg.Hosts, cfg.Members, cfg.Kubernetes.Nodes = hosts, members, nodes
 	return cfg, true

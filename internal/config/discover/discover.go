@@ -101,35 +101,37 @@ var ErrNoMembers = i18n.Errorf("no etcd member was found on this host")
 
 // member is a discovered member, before it is added to the configuration.
 type member struct {
-	name         string
-	set          etcdflags.Settings
-	dir          string // the base for relative paths
-	root         string
-	dataDir, wal string
-	client, peer []string
-	run          cluster.Supervisor
-	process      proc.Process // zero if it is not running
-	source       string
-	onlyDataDir  bool // nothing is known of its flags
-	disk         cluster.DataDir
+	name                 string
+	settings             etcdflags.Settings
+	workDir              string // the base for relative paths
+	root                 string // prefixed to its paths if it was found in the files under Options.Root
+	dataDir, walDir      string
+	clientURLs, peerURLs []string
+	run                  cluster.Supervisor
+	process              proc.Process // zero if it is not running
+	source               string       // where it was found, for messages
+	onlyDataDir          bool         // nothing is known of its flags
+	disk                 cluster.DataDir
 }
 
 // path returns the value of a file flag as an absolute path.
-func (m *member) path(flag string) string { return m.set.Path(flag, m.dir) }
+func (m *member) path(flag string) string { return m.settings.Path(flag, m.workDir) }
 
-// alive reports whether the member is running or has data, rather than only being configured.
-func (m *member) alive() bool { return m.process.PID != 0 || m.disk.State == cluster.DirData }
+// isRunningOrHasData reports whether the member is running or has data, rather than only being configured.
+func (m *member) isRunningOrHasData() bool {
+	return m.process.PID != 0 || m.disk.State == cluster.DirData
+}
 
 type discovery struct {
-	o         Options
-	host      string
-	members   []*member
-	defined   node.Definitions
-	foreign   []proc.Process // etcd in containers
-	kube      kubeHost
-	elsewhere []RemoteMember
-	questions []i18n.Text
-	warnings  []i18n.Text
+	options       Options
+	host          string
+	members       []*member
+	defined       node.Definitions
+	containerized []proc.Process // etcd in containers
+	kube          kubeHost
+	remoteMembers []RemoteMember
+	questions     []i18n.Text
+	warnings      []i18n.Text
 }
 
 func (d *discovery) ask(format string, args ...any) {
@@ -145,45 +147,49 @@ func (d *discovery) warn(format string, args ...any) {
 // and makes no network requests. It fails if the host has no member (ErrNoMembers), has an
 // unsupported layout, or has members of several clusters.
 func Host(ctx context.Context, o Options) (Found, error) {
-	d := &discovery{o: o}
-	if err := d.defaults(); err != nil {
-		return Found{}, i18n.Errorf("discover: %w", err)
-	}
-	if err := d.collect(); err != nil {
-		return Found{}, i18n.Errorf("discover: %w", err)
-	}
-	d.kubernetes()
-	if err := d.namedDirs(ctx); err != nil {
-		return Found{}, i18n.Errorf("discover: %w", err)
-	}
-	if err := d.inspect(ctx); err != nil {
-		return Found{}, i18n.Errorf("discover: %w", err)
-	}
-	if err := d.checkSupported(); err != nil {
-		return Found{}, i18n.Errorf("discover: %w", err)
-	}
-	if err := d.choose(); err != nil {
+	d := &discovery{options: o}
+	if err := d.findMembers(ctx); err != nil {
 		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	d.findRemoteMembers()
-	return d.found(), nil
+	return d.result(), nil
 }
 
-func (d *discovery) defaults() error {
+// findMembers fills d.members with the members of one cluster.
+func (d *discovery) findMembers(ctx context.Context) error {
+	if err := d.applyDefaults(); err != nil {
+		return err
+	}
+	if err := d.collect(); err != nil {
+		return err
+	}
+	d.findKubernetes()
+	if err := d.addGivenDataDirs(ctx); err != nil {
+		return err
+	}
+	if err := d.inspectDataDirs(ctx); err != nil {
+		return err
+	}
+	if err := d.checkSupported(); err != nil {
+		return err
+	}
+	return d.chooseCluster()
+}
+func (d *discovery) applyDefaults() error {
 	host, err := os.Hostname()
 	if err != nil {
 		return i18n.Errorf("read the hostname: %w", err)
 	}
 	d.host = host
-	if d.o.StateDir == "" && os.Geteuid() != 0 {
+	if d.options.StateDir == "" && os.Geteuid() != 0 {
 		home, err := os.UserHomeDir()
 		if err != nil {
 			return i18n.Errorf("find Salvor's state directory: %w; specify it with --state-dir", err)
 		}
-		d.o.StateDir = filepath.Join(home, ".local", "state", "salvor")
+		d.options.StateDir = filepath.Join(home, ".local", "state", "salvor")
 	}
-	d.o.DataDirs, d.o.Snapshots = slices.Clone(d.o.DataDirs), slices.Clone(d.o.Snapshots)
-	for _, list := range [][]string{d.o.DataDirs, d.o.Snapshots} {
+	d.options.DataDirs, d.options.Snapshots = slices.Clone(d.options.DataDirs), slices.Clone(d.options.Snapshots)
+	for _, list := range [][]string{d.options.DataDirs, d.options.Snapshots} {
 		for i, p := range list {
 			if list[i], err = filepath.Abs(p); err != nil {
 				return err
@@ -193,13 +199,13 @@ func (d *discovery) defaults() error {
 	return nil
 }
 
-// inspect reads every member's data dir.
-func (d *discovery) inspect(ctx context.Context) error {
+// inspectDataDirs reads the data dirs that have not been read yet.
+func (d *discovery) inspectDataDirs(ctx context.Context) error {
 	for _, m := range d.members {
 		if m.disk.Path != "" || m.dataDir == "" {
 			continue
 		}
-		wal := m.wal
+		wal := m.walDir
 		if wal != "" {
 			wal = filepath.Join(m.root, wal)
 		}
@@ -215,19 +221,18 @@ func (d *discovery) inspect(ctx context.Context) error {
 	return nil
 }
 
-// found builds the result from the chosen members.
-func (d *discovery) found() Found {
+func (d *discovery) result() Found {
 	slices.SortStableFunc(d.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
-	host := cluster.Host{Name: d.host, Via: cluster.ViaLocal, StateDir: cmp.Or(d.o.StateDir, cluster.DefaultStateDir)}
-	cfg := cluster.Config{Cluster: cmp.Or(d.o.Name, d.kube.cluster, d.host), Hosts: []cluster.Host{host}}
-	f := Found{Layout: d.layout(), Strangers: d.elsewhere}
+	host := cluster.Host{Name: d.host, Via: cluster.ViaLocal, StateDir: cmp.Or(d.options.StateDir, cluster.DefaultStateDir)}
+	cfg := cluster.Config{Cluster: cmp.Or(d.options.Name, d.kube.clusterName, d.host), Hosts: []cluster.Host{host}}
+	f := Found{Layout: d.layout(), Strangers: d.remoteMembers}
 	if d.kube.found {
 		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.loadBalancer, Nodes: []cluster.Node{d.kube.node}}
 	}
 	for _, m := range d.members {
 		d.finish(m, host.StateDir)
 		cfg.Members = append(cfg.Members, cluster.Member{
-			Name: m.name, Host: d.host, DataDir: m.dataDir, WALDir: m.wal, ClientURLs: m.client, PeerURLs: m.peer, Run: m.run,
+			Name: m.name, Host: d.host, DataDir: m.dataDir, WALDir: m.walDir, ClientURLs: m.clientURLs, PeerURLs: m.peerURLs, Run: m.run,
 			Certificates: cluster.MemberCertificates{
 				Server: m.path("cert-file"), Peer: m.path("peer-cert-file"), CA: m.path("trusted-ca-file"), PeerCA: m.path("peer-trusted-ca-file"),
 			},
@@ -237,8 +242,8 @@ func (d *discovery) found() Found {
 	search := tlsSearch{host: d.host, now: time.Now()}
 	cfg.Client = search.find(d.members)
 	d.questions, d.warnings = append(d.questions, search.questions...), append(d.warnings, search.warnings...)
-	for _, s := range d.o.Snapshots {
-		if _, err := os.Stat(s); err != nil && d.o.Survey {
+	for _, s := range d.options.Snapshots {
+		if _, err := os.Stat(s); err != nil && d.options.Survey {
 			continue // it may be on another host
 		} else if err != nil {
 			d.warn("snapshots: %s", err)
@@ -253,14 +258,14 @@ func (d *discovery) found() Found {
 
 // layout returns how etcd was installed on this host.
 func (d *discovery) layout() string {
-	kubespray := isDir(filepath.Join(d.o.Root, "/etc/kubernetes/ssl")) || isFile(filepath.Join(d.o.Root, "/etc/kubernetes/kubeadm-config.yaml"))
+	kubespray := isDir(filepath.Join(d.options.Root, "/etc/kubernetes/ssl")) || isFile(filepath.Join(d.options.Root, "/etc/kubernetes/kubeadm-config.yaml"))
 	for _, m := range d.members {
 		switch {
 		case m.run.StaticPod != "" && kubespray:
 			return "kubespray with kubeadm's etcd"
 		case m.run.StaticPod != "":
 			return "kubeadm"
-		case m.run.Systemd != "" && isFile(filepath.Join(d.o.Root, "/etc/etcd.env")):
+		case m.run.Systemd != "" && isFile(filepath.Join(d.options.Root, "/etc/etcd.env")):
 			return "kubespray"
 		case m.run.Systemd != "":
 			return "systemd"
@@ -283,10 +288,10 @@ func (d *discovery) finish(m *member, stateDir string) {
 		p.Log = filepath.Join(stateDir, "log", m.name+".log")
 		d.warn("%s: its output is not written to a file; when Salvor starts it, the output will go to %s", m.name, p.Log)
 	}
-	if truthy(m.set["auto-tls"]) {
+	if truthy(m.settings["auto-tls"]) {
 		d.ask("%s uses --auto-tls, so its certificate cannot be verified. Which CA and client certificate should Salvor use?", m.name)
 	}
-	if truthy(m.set["unsafe-no-fsync"]) {
+	if truthy(m.settings["unsafe-no-fsync"]) {
 		d.warn("%s runs with --unsafe-no-fsync: a power loss can destroy acknowledged writes", m.name)
 	}
 }

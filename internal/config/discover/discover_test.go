@@ -129,8 +129,8 @@ func awaitMembership(t *testing.T, members []cluster.Member) {
 	for range wait.Attempts() {
 		ready := 0
 		for _, m := range members {
-			d := discovery{members: []*member{{dataDir: m.DataDir, wal: m.WALDir}}}
-			if err := d.inspect(t.Context()); err == nil && d.members[0].disk.DB.OK {
+			d := discovery{members: []*member{{dataDir: m.DataDir, walDir: m.WALDir}}}
+			if err := d.inspectDataDirs(t.Context()); err == nil && d.members[0].disk.DB.OK {
 				n := 0
 				for _, e := range d.members[0].disk.DB.Value.Members {
 					if len(e.ClientURLs) > 0 {

@@ -18,53 +18,54 @@ import (
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
-// kubeHost holds the Kubernetes settings that were found on this host.
 type kubeHost struct {
 	found        bool
 	node         cluster.Node
 	loadBalancer string
-	cluster      string
-	// etcd holds the API server's --etcd-servers.
-	etcd []string
+	clusterName  string
+	// etcdServers holds the API server's --etcd-servers.
+	etcdServers []string
 }
 
-// kubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not
+// findKubernetes finds the kubelet and its static pods. It reads only files, so it works whether or not
 // they are running. A static pod that runs etcd becomes a member.
-func (d *discovery) kubernetes() {
+func (d *discovery) findKubernetes() {
 	conf, pods := d.defined.Kubelet, d.defined.Pods
 	d.warnings = append(d.warnings, d.defined.Warnings...)
 	if !conf.Found && len(pods) == 0 {
 		return
 	}
-	m := kubeHost{found: true, node: cluster.Node{Host: d.host}}
+	kube := kubeHost{found: true, node: cluster.Node{Host: d.host}}
 	if name := d.nodeName(conf.Name); name != d.host {
-		m.node.Name = name
+		kube.node.Name = name
 	}
-	if s := strings.TrimPrefix(conf.Runtime, "unix://"); s != "" && filepath.Clean(s) != cluster.DefaultCRI && s != "/var/run/containerd/containerd.sock" {
-		m.node.CRI = filepath.Clean(s)
+	socket := strings.TrimPrefix(conf.Runtime, "unix://")
+	if socket != "" && filepath.Clean(socket) != cluster.DefaultCRI && socket != "/var/run/containerd/containerd.sock" {
+		kube.node.CRI = filepath.Clean(socket)
 	}
 	for _, p := range pods {
-		switch program, args := p.Command(); {
+		program, args := p.Command()
+		switch {
 		case cmdline.IsEtcd(program):
-			d.staticMember(p)
+			d.addStaticPodMember(p)
 		case program == string(cluster.RoleAPIServer):
-			m.node.APIServer.StaticPod = p.File
-			m.addAPIServer(p.WithHostPaths(cmdline.Flags(args)))
+			kube.node.APIServer.StaticPod = p.File
+			kube.addAPIServer(p.WithHostPaths(cmdline.Flags(args)))
 		case program == string(cluster.RoleControllerManager):
-			m.node.ControllerManager.StaticPod = p.File
+			kube.node.ControllerManager.StaticPod = p.File
 		case program == string(cluster.RoleScheduler):
-			m.node.Scheduler.StaticPod = p.File
+			kube.node.Scheduler.StaticPod = p.File
 		}
 	}
-	d.componentUnits(&m)
-	d.kubeconfigs(&m)
-	d.kube = m
+	d.findComponentUnits(&kube)
+	d.readKubeconfigs(&kube)
+	d.kube = kube
 }
 
 // nodeName returns the node name from the kubelet's client certificate. Without one, it returns
 // override, or else the hostname.
 func (d *discovery) nodeName(override string) string {
-	for _, c := range certificatesIn(d.o.Root, "/var/lib/kubelet/pki/kubelet-client-current.pem") {
+	for _, c := range certificatesIn(d.options.Root, "/var/lib/kubelet/pki/kubelet-client-current.pem") {
 		if name, ok := strings.CutPrefix(c.Subject.CommonName, "system:node:"); ok {
 			return name
 		}
@@ -72,19 +73,19 @@ func (d *discovery) nodeName(override string) string {
 	return strings.ToLower(cmp.Or(override, d.host))
 }
 
-// staticMember adds a member for a static pod that runs etcd. A running process with the same data
+// addStaticPodMember adds a member for a static pod that runs etcd. A running process with the same data
 // dir is merged into that member.
-func (d *discovery) staticMember(p node.StaticPod) {
+func (d *discovery) addStaticPodMember(p node.StaticPod) {
 	set, err := p.EtcdSettings()
 	if err != nil {
 		d.ask("static pod %s runs etcd, but its settings cannot be read: %s", p.File, err)
 		return
 	}
-	inside := set.DataDir("/")
-	m := newMember(p.WithHostPaths(set), "/", d.o.Root)
-	if on, ok := p.Main().OnHost(inside); !ok {
+	dirInContainer := set.DataDir("/")
+	m := newMember(p.WithHostPaths(set), "/", d.options.Root)
+	if on, ok := p.Main().OnHost(dirInContainer); !ok {
 		d.warn("%s: %s does not mount its --data-dir %s, so etcd writes into its container and the data is lost with the container. Add the directory to volumeMounts and volumes; see `salvor explain static-pod-data-not-mounted`",
-			m.name, p.File, inside)
+			m.name, p.File, dirInContainer)
 	} else {
 		m.dataDir = on
 	}
@@ -94,16 +95,16 @@ func (d *discovery) staticMember(p node.StaticPod) {
 		}
 	}
 	m.run, m.source = cluster.Supervisor{StaticPod: p.File}, "static pod "+p.File
-	same := func(dir string) bool { return filepath.Clean(p.HostPath(dir)) == filepath.Clean(m.dataDir) }
+	isMemberDataDir := func(dir string) bool { return filepath.Clean(p.HostPath(dir)) == filepath.Clean(m.dataDir) }
 	d.members = slices.DeleteFunc(d.members, func(o *member) bool {
-		if o.process.PID != 0 && same(o.dataDir) {
+		if o.process.PID != 0 && isMemberDataDir(o.dataDir) {
 			m.process = o.process
 			return true
 		}
 		return false
 	})
-	d.foreign = slices.DeleteFunc(d.foreign, func(o proc.Process) bool {
-		if same(dataDirOf(o)) {
+	d.containerized = slices.DeleteFunc(d.containerized, func(o proc.Process) bool {
+		if isMemberDataDir(dataDirOf(o)) {
 			m.process = o
 			return true
 		}
@@ -119,39 +120,39 @@ func (m *kubeHost) addAPIServer(s map[string]string) {
 		host = "127.0.0.1"
 	}
 	m.node.API = "https://" + net.JoinHostPort(host, port)
-	m.etcd = etcdflags.URLs(s["etcd-servers"])
+	m.etcdServers = etcdflags.URLs(s["etcd-servers"])
 }
 
-// componentUnits finds the control plane components and the kubelet among the systemd units.
-func (d *discovery) componentUnits(m *kubeHost) {
+// findComponentUnits finds the control plane components and the kubelet among the systemd units.
+func (d *discovery) findComponentUnits(kube *kubeHost) {
 	for _, u := range d.defined.Units {
-		switch name := u.Name; u.Program() {
+		switch u.Program() {
 		case string(cluster.RoleAPIServer):
-			if m.node.APIServer == (cluster.Component{}) {
-				m.node.APIServer.Systemd = name
-				m.addAPIServer(cmdline.Flags(u.Command()[1:]))
+			if kube.node.APIServer == (cluster.Component{}) {
+				kube.node.APIServer.Systemd = u.Name
+				kube.addAPIServer(cmdline.Flags(u.Command()[1:]))
 			}
 		case string(cluster.RoleControllerManager):
-			if m.node.ControllerManager == (cluster.Component{}) {
-				m.node.ControllerManager.Systemd = name
+			if kube.node.ControllerManager == (cluster.Component{}) {
+				kube.node.ControllerManager.Systemd = u.Name
 			}
 		case string(cluster.RoleScheduler):
-			if m.node.Scheduler == (cluster.Component{}) {
-				m.node.Scheduler.Systemd = name
+			if kube.node.Scheduler == (cluster.Component{}) {
+				kube.node.Scheduler.Systemd = u.Name
 			}
 		case node.KubeletBinary:
-			if name != cluster.DefaultKubelet {
-				m.node.Kubelet = name
+			if u.Name != cluster.DefaultKubelet {
+				kube.node.Kubelet = u.Name
 			}
 		}
 	}
 }
 
-// kubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points
+// readKubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points
 // to a server other than this host's own API server, that server is taken to be the load balancer.
-func (d *discovery) kubeconfigs(m *kubeHost) {
+func (d *discovery) readKubeconfigs(kube *kubeHost) {
 	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config", "/etc/kubernetes/kubelet.conf"} {
-		b, err := os.ReadFile(filepath.Join(d.o.Root, file))
+		b, err := os.ReadFile(filepath.Join(d.options.Root, file))
 		if err != nil {
 			continue
 		}
@@ -166,30 +167,30 @@ func (d *discovery) kubeconfigs(m *kubeHost) {
 		if yaml.Unmarshal(b, &k) != nil || len(k.Clusters) == 0 {
 			continue
 		}
-		if m.node.Kubeconfig == "" && m.node.API != "" && file != "/etc/kubernetes/kubelet.conf" {
-			m.node.Kubeconfig = file
+		if kube.node.Kubeconfig == "" && kube.node.API != "" && file != "/etc/kubernetes/kubelet.conf" {
+			kube.node.Kubeconfig = file
 		}
-		if name := k.Clusters[0].Name; m.cluster == "" && name != "kubernetes" && name != "default-cluster" {
-			m.cluster = name
+		if name := k.Clusters[0].Name; kube.clusterName == "" && name != "kubernetes" && name != "default-cluster" { // kubeadm's default names identify nothing
+			kube.clusterName = name
 		}
 		server := strings.TrimSuffix(k.Clusters[0].Cluster.Server, "/")
 		u, err := url.Parse(server)
-		if err != nil || u.Scheme != "https" || server == m.node.API || m.loadBalancer != "" {
+		if err != nil || u.Scheme != "https" || server == kube.node.API || kube.loadBalancer != "" {
 			continue
 		}
 		if ip := net.ParseIP(u.Hostname()); ip != nil && ip.IsLoopback() || u.Hostname() == "localhost" {
 			continue
 		}
-		m.loadBalancer = server
+		kube.loadBalancer = server
 	}
-	if m.node.API != "" && m.node.Kubeconfig == "" {
+	if kube.node.API != "" && kube.node.Kubeconfig == "" {
 		d.ask("kubernetes.nodes[%s].kubeconfig: which kubeconfig on this host should Salvor use for the API server? /etc/kubernetes/admin.conf was not found", d.host)
 	}
 }
 
-// managed returns the managed Kubernetes service that this node belongs to, judging by the server
+// managedService returns the managed Kubernetes service that this node belongs to, judging by the server
 // in its kubeconfig, or "" if it is not a known one.
-func (m kubeHost) managed() string {
+func (m kubeHost) managedService() string {
 	u, err := url.Parse(m.loadBalancer)
 	if err != nil || m.node.API != "" {
 		return ""

@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -35,61 +36,55 @@ func Merge(list []Surveyed, name string) (Found, error) {
 	if len(m.out.Config.Members) == 0 {
 		return Found{}, i18n.Errorf("discover: %w: none of the hosts that responded runs one; specify the etcd hosts with --host", ErrNoMembers)
 	}
-	m.clients()
+	m.chooseClientTLS()
 	m.addAbsent(list)
-	m.balancer()
-	if m.out.Config.Cluster == "" {
-		m.out.Config.Cluster = m.out.Config.Hosts[0].Name
-	}
+	m.dropFalseLoadBalancer()
+	m.out.Config.Cluster = cmp.Or(m.out.Config.Cluster, m.out.Config.Hosts[0].Name)
 	return m.out, nil
 }
 
 type merger struct {
 	out Found
-	// own holds the client TLS files that were found on each host.
-	own    []cluster.TLS
-	remote []RemoteMember
+	// clientTLS holds the client TLS files that were found on each host.
+	clientTLS []cluster.TLS
+	remote    []RemoteMember
 }
 
 // add merges one host's result, under the name that the host reported.
 func (m *merger) add(s Surveyed) {
 	cfg := &m.out.Config
-	own := s.Found.Config
+	hostConfig := s.Found.Config
 	h := s.Host
-	h.Name = own.Hosts[0].Name
+	h.Name = hostConfig.Hosts[0].Name
 	if _, taken := cfg.Host(h.Name); taken {
 		h.Name = hostOf(s.Host.Address)
-		m.out.Warn(i18n.Textf("two hosts are named %s, so the second is recorded as %s", own.Hosts[0].Name, h.Name))
+		m.out.Warn(i18n.Textf("two hosts are named %s, so the second is recorded as %s", hostConfig.Hosts[0].Name, h.Name))
 	}
-	if own.Hosts[0].StateDir != cluster.DefaultStateDir {
-		h.StateDir = own.Hosts[0].StateDir
+	if hostConfig.Hosts[0].StateDir != cluster.DefaultStateDir {
+		h.StateDir = hostConfig.Hosts[0].StateDir
 	}
 	cfg.Hosts = append(cfg.Hosts, h)
-	m.own = append(m.own, own.Client)
-	for i, x := range own.Members {
+	m.clientTLS = append(m.clientTLS, hostConfig.Client)
+	for i, x := range hostConfig.Members {
 		x.Host = h.Name
 		cfg.Members = append(cfg.Members, x)
 		m.out.Members = append(m.out.Members, s.Found.Members[i])
 	}
-	for _, n := range own.Kubernetes.Nodes {
+	for _, n := range hostConfig.Kubernetes.Nodes {
 		n.Host = h.Name
 		if n.Name == h.Name {
 			n.Name = ""
 		}
 		cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
 	}
-	if cfg.Kubernetes.LoadBalancer == "" {
-		cfg.Kubernetes.LoadBalancer = own.Kubernetes.LoadBalancer
+	cfg.Kubernetes.LoadBalancer = cmp.Or(cfg.Kubernetes.LoadBalancer, hostConfig.Kubernetes.LoadBalancer)
+	if cfg.Cluster == "" && hostConfig.Cluster != hostConfig.Hosts[0].Name { // the hostname is only a fallback
+		cfg.Cluster = hostConfig.Cluster
 	}
-	if cfg.Cluster == "" && own.Cluster != own.Hosts[0].Name {
-		cfg.Cluster = own.Cluster
-	}
-	for _, p := range own.Snapshots {
+	for _, p := range hostConfig.Snapshots {
 		cfg.Snapshots = append(cfg.Snapshots, cluster.SnapshotPlace{Host: h.Name, Path: p.Path})
 	}
-	if m.out.Layout == "" {
-		m.out.Layout = s.Found.Layout
-	}
+	m.out.Layout = cmp.Or(m.out.Layout, s.Found.Layout)
 	m.remote = append(m.remote, s.Found.Strangers...)
 	for _, q := range s.Found.ExplainQuestions() {
 		m.out.Ask(i18n.Textf("%s: %s", h.Name, q))
@@ -99,30 +94,27 @@ func (m *merger) add(s Surveyed) {
 	}
 }
 
-// clients sets the most common client TLS files as the default, and overrides them for the hosts
+// chooseClientTLS sets the most common client TLS files as the default, and overrides them for the hosts
 // that differ.
-func (m *merger) clients() {
+func (m *merger) chooseClientTLS() {
 	count := map[cluster.TLS]int{}
-	for _, c := range m.own {
+	for _, c := range m.clientTLS {
 		if c != (cluster.TLS{}) {
 			count[c]++
 		}
 	}
 	best := cluster.TLS{}
-	for _, c := range m.own {
+	for _, c := range m.clientTLS {
 		if count[c] > count[best] {
 			best = c
 		}
 	}
 	cfg := &m.out.Config
-	if len(count) == 0 {
-		return
-	}
 	if count[best] > 1 || len(count) == 1 {
 		cfg.Client = best
 	}
 	for i := range cfg.Hosts {
-		if c := m.own[i]; c != (cluster.TLS{}) && c != cfg.Client {
+		if c := m.clientTLS[i]; c != (cluster.TLS{}) && c != cfg.Client {
 			cfg.Hosts[i].Client = c
 		}
 	}
@@ -144,7 +136,7 @@ func (m *merger) addAbsent(list []Surveyed) {
 				orUnnamed(s.Name), strings.Join(s.PeerURLs, ",")))
 			continue
 		}
-		m.assume(list[at], s)
+		m.addAssumedMember(list[at], s)
 	}
 	for _, s := range list {
 		if s.Err != nil && !slices.ContainsFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Address == s.Host.Address }) {
@@ -160,48 +152,46 @@ func orUnnamed(name string) i18n.Text {
 	return i18n.Verbatim(name)
 }
 
-// assume adds a member whose host is unreachable, by adapting the first member's settings.
+// addAssumedMember adds a member whose host is unreachable, by adapting the first member's settings.
 // Installers set up all hosts in the same way.
-func (m *merger) assume(s Surveyed, who RemoteMember) {
+func (m *merger) addAssumedMember(s Surveyed, remote RemoteMember) {
 	cfg := &m.out.Config
-	like := cfg.Members[0]
-	from, to := peerHost(like.PeerURLs), peerHost(who.PeerURLs)
+	model := cfg.Members[0]
+	from, to := peerHost(model.PeerURLs), peerHost(remote.PeerURLs)
 	h := s.Host
 	h.Assumed = true
-	if h.Name = who.Host; h.Name == "" {
-		h.Name = who.Name
-	}
+	h.Name = cmp.Or(remote.Host, remote.Name)
 	if _, taken := cfg.Host(h.Name); taken {
 		h.Name = hostOf(s.Host.Address)
 	}
-	next := like
-	next.Name, next.Host, next.PeerURLs = who.Name, h.Name, who.PeerURLs
-	next.DataDir, next.WALDir = strings.ReplaceAll(like.DataDir, like.Name, who.Name), strings.ReplaceAll(like.WALDir, like.Name, who.Name)
-	next.ClientURLs = nil
-	for _, u := range like.ClientURLs {
-		next.ClientURLs = append(next.ClientURLs, strings.Replace(u, from, to, 1))
+	assumed := model
+	assumed.Name, assumed.Host, assumed.PeerURLs = remote.Name, h.Name, remote.PeerURLs
+	assumed.DataDir, assumed.WALDir = strings.ReplaceAll(model.DataDir, model.Name, remote.Name), strings.ReplaceAll(model.WALDir, model.Name, remote.Name)
+	assumed.ClientURLs = nil
+	for _, u := range model.ClientURLs {
+		assumed.ClientURLs = append(assumed.ClientURLs, strings.Replace(u, from, to, 1))
 	}
-	likeHost := like.Host
-	rename := func(path string) string { return strings.ReplaceAll(path, likeHost, h.Name) }
-	c := like.Certificates
-	next.Certificates = cluster.MemberCertificates{Server: rename(c.Server), Peer: rename(c.Peer), CA: rename(c.CA), PeerCA: rename(c.PeerCA)}
-	if x, ok := cfg.Host(likeHost); ok && x.Client != (cluster.TLS{}) {
+	modelHost := model.Host
+	rename := func(path string) string { return strings.ReplaceAll(path, modelHost, h.Name) }
+	c := model.Certificates
+	assumed.Certificates = cluster.MemberCertificates{Server: rename(c.Server), Peer: rename(c.Peer), CA: rename(c.CA), PeerCA: rename(c.PeerCA)}
+	if x, ok := cfg.Host(modelHost); ok && x.Client != (cluster.TLS{}) {
 		h.Client = cluster.TLS{CA: rename(x.Client.CA), Cert: rename(x.Client.Cert), Key: rename(x.Client.Key)}
 	}
-	cfg.Hosts, m.own = append(cfg.Hosts, h), append(m.own, h.Client)
-	cfg.Members = append(cfg.Members, next)
-	m.out.Members = append(m.out.Members, FoundMember{Name: next.Name, Source: "other hosts; its own is unreachable"})
-	if n, ok := cfg.Node(likeHost); ok {
+	cfg.Hosts, m.clientTLS = append(cfg.Hosts, h), append(m.clientTLS, h.Client)
+	cfg.Members = append(cfg.Members, assumed)
+	m.out.Members = append(m.out.Members, FoundMember{Name: assumed.Name, Source: "other hosts; its own is unreachable"})
+	if n, ok := cfg.Node(modelHost); ok {
 		n.Host, n.Name = h.Name, ""
 		n.API = strings.Replace(n.API, from, to, 1)
 		cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
 	}
 	m.out.Warn(i18n.Textf("%s (%s) is unreachable (%s), so its settings were guessed from %s (hosts[].assumed); its actual settings are used as soon as it responds",
-		h.Name, s.Host.Address, s.Err, like.Host))
+		h.Name, s.Host.Address, s.Err, model.Host))
 }
 
-// balancer clears the load balancer if it is really one of the API servers.
-func (m *merger) balancer() {
+// dropFalseLoadBalancer clears the load balancer if it is really one of the API servers.
+func (m *merger) dropFalseLoadBalancer() {
 	k := &m.out.Config.Kubernetes
 	for _, n := range k.Nodes {
 		if n.API != "" && n.API == k.LoadBalancer {
@@ -210,6 +200,7 @@ func (m *merger) balancer() {
 	}
 }
 
+// hostOf returns the host part of an SSH address.
 func hostOf(address string) string {
 	a, err := cluster.ParseSSHAddress(address)
 	if err != nil {
@@ -218,6 +209,7 @@ func hostOf(address string) string {
 	return a.Host
 }
 
+// peerHost returns the host name in the first URL, or "".
 func peerHost(urls []string) string {
 	if len(urls) == 0 {
 		return ""

@@ -70,7 +70,7 @@ func dataDirOf(p proc.Process) string {
 func (m *member) hasFilesOpen() (bool, error) {
 	files, err := m.process.OpenFiles()
 	for _, path := range files {
-		if strings.HasPrefix(path, m.dataDir+"/") || m.wal != "" && strings.HasPrefix(path, m.wal+"/") {
+		if strings.HasPrefix(path, m.dataDir+"/") || m.walDir != "" && strings.HasPrefix(path, m.walDir+"/") {
 			return true, nil
 		}
 	}

@@ -19,45 +19,45 @@ func isSecret(name, value string) bool {
 }
 
 // neededEnv keeps etcd's own variables and a few for the Go runtime, certificates and the time
-// zone. Nothing else is written to the configuration. left names the secret or dangerous variables
+// zone. Nothing else is written to the configuration. dropped names the secret or dangerous variables
 // that were dropped.
-func neededEnv(env []string) (kept, left []string) {
+func neededEnv(env []string) (kept, dropped []string) {
 	for _, e := range env {
 		name, value, ok := strings.Cut(e, "=")
 		switch {
 		case !ok || value == "":
 		case !strings.HasPrefix(name, "ETCD_") && !slices.Contains([]string{"GOGC", "GOMEMLIMIT", "GOMAXPROCS", "GODEBUG", "SSL_CERT_FILE", "SSL_CERT_DIR", "TZ"}, name):
 		case isSecret(name, value), name == "ETCD_FORCE_NEW_CLUSTER":
-			left = append(left, name)
+			dropped = append(dropped, name)
 		default:
 			kept = append(kept, e)
 		}
 	}
 	slices.Sort(kept)
-	return kept, left
+	return kept, dropped
 }
 
 // safeCommand removes secret flags with their values, and --force-new-cluster.
-func safeCommand(argv []string) (kept, left []string) {
+func safeCommand(argv []string) (kept, dropped []string) {
 	for i := 0; i < len(argv); i++ {
 		a := argv[i]
 		name, value, has := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(a, "-"), "-"), "=")
-		flag := i > 0 && strings.HasPrefix(a, "-")
-		separate := flag && !has && i+1 < len(argv) && !strings.HasPrefix(argv[i+1], "-")
-		if separate {
+		isFlag := i > 0 && strings.HasPrefix(a, "-")
+		valueIsNext := isFlag && !has && i+1 < len(argv) && !strings.HasPrefix(argv[i+1], "-")
+		if valueIsNext {
 			value = argv[i+1]
 		}
 		switch {
-		case flag && name == "force-new-cluster":
-			left = append(left, "--"+name)
-		case flag && isSecret(name, value):
-			left = append(left, "--"+name)
-			if separate {
+		case isFlag && name == "force-new-cluster":
+			dropped = append(dropped, "--"+name)
+		case isFlag && isSecret(name, value):
+			dropped = append(dropped, "--"+name)
+			if valueIsNext {
 				i++
 			}
 		default:
 			kept = append(kept, a)
 		}
 	}
-	return kept, left
+	return kept, dropped
 }

@@ -41,31 +41,32 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Ti
 	defer cancel()
 	ctx = observation
 	f := cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: cfg, Hosts: make([]cluster.HostFacts, len(hosts))}
-	p := newConnectTracker(len(hosts))
+	tracker := newConnectTracker(len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
-		wg.Go(func() { f.Hosts[i] = ask(ctx, cfg, h, p) })
+		wg.Go(func() { f.Hosts[i] = observeHost(ctx, cfg, h, tracker) })
 	}
 	wg.Wait()
 	settle(ctx, cfg, hosts, &f)
 	rereadLaggingWALs(ctx, cfg, hosts, &f)
-	var more sync.WaitGroup
-	more.Go(func() { countChanges(ctx, cfg, hosts, &f) })
-	more.Go(func() { collectHashes(ctx, cfg, hosts, &f, wanted) })
-	more.Wait()
+	var queries sync.WaitGroup
+	queries.Go(func() { countChanges(ctx, cfg, hosts, &f) })
+	queries.Go(func() { collectHashes(ctx, cfg, hosts, &f, wanted) })
+	queries.Wait()
 	compareStoppedHashes(ctx, cfg, hosts, &f)
 	return f
 }
 
-func ask(ctx context.Context, cfg cluster.Config, h Target, p *connectTracker) cluster.HostFacts {
+// observeHost connects to a host and returns its facts. On failure, Reached is unknown and gives the reason.
+func observeHost(ctx context.Context, cfg cluster.Config, h Target, tracker *connectTracker) cluster.HostFacts {
 	err := h.Err
 	if err == nil {
-		err = p.reach(ctx, h.Asker)
+		err = tracker.reach(ctx, h.Asker)
 	} else {
-		p.failed()
+		tracker.failed()
 	}
 	if err == nil {
-		defer p.answered()
+		defer tracker.answered()
 		var f cluster.HostFacts
 		asked := time.Now()
 		if f, err = h.Asker.Observe(ctx, cfg); err == nil {

@@ -27,7 +27,8 @@ func ProbeGoneHosts(ctx context.Context, facts *cluster.Facts) {
 			continue
 		}
 		wg.Go(func() {
-			if h.Heard = accepting(ctx, EndpointsOn(facts.Config, h.Name)); len(h.Heard) > 0 {
+			h.Heard = acceptingAddresses(ctx, EndpointsOn(facts.Config, h.Name))
+			if len(h.Heard) > 0 {
 				h.Reached = probe.WithWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.Heard, ", ")))
 			}
 		})
@@ -35,7 +36,8 @@ func ProbeGoneHosts(ctx context.Context, facts *cluster.Facts) {
 	wg.Wait()
 }
 
-// EndpointsOn lists where the etcd members and the API server of a host listen.
+// EndpointsOn lists where the etcd members and the API server of a host listen. It leaves out the
+// loopback addresses of a remote host, which would lead to the coordinator itself.
 func EndpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
 	var urls []string
 	for _, m := range cfg.Members {
@@ -56,8 +58,7 @@ func EndpointsOn(cfg cluster.Config, host string) []endpoint.Endpoint {
 	return out
 }
 
-// accepting returns the addresses that accept a connection.
-func accepting(ctx context.Context, all []endpoint.Endpoint) []string {
+func acceptingAddresses(ctx context.Context, all []endpoint.Endpoint) []string {
 	accepts := make([]bool, len(all))
 	var wg sync.WaitGroup
 	for i, e := range all {

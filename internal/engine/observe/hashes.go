@@ -33,19 +33,19 @@ const hashTimeout = 5 * time.Second
 // each member's latest revision would be comparable only if there were no writes. The members are
 // asked one at a time, so that at most one of them is slowed down.
 func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts, wanted Hashes) {
-	lowest, members, largest := int64(0), 0, int64(0)
-	comparable := func(host int, m *cluster.MemberFacts) bool {
+	lowestRevision, members, largestSize := int64(0), 0, int64(0)
+	canHash := func(host int, m *cluster.MemberFacts) bool {
 		return hosts[host].Asker != nil && m.Live.OK && !m.Live.Value.Learner && m.Live.Value.Revision > 0
 	}
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
-		if !comparable(host, m) {
+		if !canHash(host, m) {
 			return
 		}
 		members++
-		if l := m.Live.Value; lowest == 0 || l.Revision < lowest {
-			lowest = l.Revision
+		if l := m.Live.Value; lowestRevision == 0 || l.Revision < lowestRevision {
+			lowestRevision = l.Revision
 		}
-		largest = max(largest, inUse(m.Live.Value))
+		largestSize = max(largestSize, bytesToHash(m.Live.Value))
 	})
 	if members < 2 {
 		return
@@ -53,25 +53,25 @@ func collectHashes(ctx context.Context, cfg cluster.Config, hosts []Target, f *c
 	if wanted != HashNone && anyStoppedByCorruptionCheck(f) {
 		wanted = HashAll // the repair depends on whether the serving members agree
 	}
-	skipped := wanted.skipReason(largest)
+	skipReason := wanted.skipReason(largestSize)
 	ctx, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	eachMember(f, func(host int, m *cluster.MemberFacts) {
 		switch {
-		case !comparable(host, m):
-		case !skipped.IsZero():
-			m.Live.Value.HashSkipped, m.Live.Value.HashSkippedText = i18n.Record(skipped)
+		case !canHash(host, m):
+		case !skipReason.IsZero():
+			m.Live.Value.HashSkipped, m.Live.Value.HashSkippedText = i18n.Record(skipReason)
 		case ctx.Err() != nil: // the previous member may still be hashing, so do not start another
 			m.Live.Value.CommonHash = cluster.Unknown[cluster.HashKV]("no time left to request the hash")
 		default:
-			one := ctx
+			memberCtx := ctx
 			if wanted != HashAll {
 				var cancel context.CancelFunc
-				one, cancel = context.WithTimeout(ctx, hashTimeout)
+				memberCtx, cancel = context.WithTimeout(ctx, hashTimeout)
 				defer cancel()
 			}
-			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(one, cfg, m.Name, lowest))
-			if one.Err() != nil {
+			m.Live.Value.CommonHash = cluster.From(hosts[host].Asker.HashAt(memberCtx, cfg, m.Name, lowestRevision))
+			if memberCtx.Err() != nil {
 				giveUp()
 			}
 		}
@@ -90,9 +90,9 @@ func (h Hashes) skipReason(largest int64) i18n.Text {
 	return i18n.Textf("skipped because a member has %d MiB of data, and hashing it blocks writes (use diagnose --hash to force it)", largest>>20)
 }
 
-// inUse returns how many bytes a member has to hash. For an old etcd that does not report the size in
+// bytesToHash returns how many bytes a member has to hash. For an old etcd that does not report the size in
 // use, it returns the size of the whole db.
-func inUse(l cluster.LiveMember) int64 {
+func bytesToHash(l cluster.LiveMember) int64 {
 	if l.DBInUse > 0 {
 		return l.DBInUse
 	}

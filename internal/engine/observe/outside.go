@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-
 // maxTries limits how many times a load balancer is probed. Each probe may reach another API server.
 const maxTries = 5
 
@@ -23,7 +22,8 @@ const maxTries = 5
 func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
 	var targets []cluster.APIServer
 	for _, n := range cfg.Kubernetes.Nodes {
-		if n.API != "" && reachable(cfg, n) {
+		remoteLoopback := cfg.IsRemote(n.Host) && isLoopbackURL(n.API)
+		if n.API != "" && !remoteLoopback {
 			targets = append(targets, cluster.APIServer{URL: strings.TrimSuffix(n.API, "/"), Direct: true, Named: "salvor.yaml"})
 		}
 	}
@@ -35,10 +35,10 @@ func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
 	return probeOutside(ctx, targets)
 }
 
-// reachable reports whether an API server's address is meaningful on the coordinator. A loopback
-// address of a remote host is not.
-func reachable(cfg cluster.Config, n cluster.Node) bool {
-	return !cfg.IsRemote(n.Host) || !strings.Contains(n.API, "//127.") && !strings.Contains(n.API, "//localhost") && !strings.Contains(n.API, "//[::1]")
+// isLoopbackURL reports whether a URL leads to the host that uses it. The coordinator cannot probe such
+// an address of a remote host.
+func isLoopbackURL(url string) bool {
+	return strings.Contains(url, "//127.") || strings.Contains(url, "//localhost") || strings.Contains(url, "//[::1]")
 }
 
 // OutsideNamed probes, from the coordinator, the addresses that appear only in the hosts' kubeconfigs
@@ -58,8 +58,8 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 	var targets []cluster.APIServer
 	for _, h := range f.Hosts {
 		for _, a := range h.Node.APIServers {
-			local := strings.Contains(a.URL, "//127.") || strings.Contains(a.URL, "//localhost") || strings.Contains(a.URL, "//[::1]")
-			if !seen[a.URL] && !(local && f.Config.IsRemote(h.Name)) && a.URL != "" {
+			remoteLoopback := f.Config.IsRemote(h.Name) && isLoopbackURL(a.URL)
+			if a.URL != "" && !seen[a.URL] && !remoteLoopback {
 				seen[a.URL] = true
 				targets = append(targets, cluster.APIServer{URL: a.URL, Named: h.Name + ":" + a.Named})
 			}
@@ -75,9 +75,9 @@ func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.AP
 	var wg sync.WaitGroup
 	for i, a := range targets {
 		wg.Go(func() {
-			missed := a
-			missed.Why, missed.WhyText, missed.At = probe.NotFinished, i18n.Textf(probe.NotFinished), time.Now().UTC()
-			targets[i] = probe.InTime(ctx, missed, func() cluster.APIServer {
+			timedOut := a
+			timedOut.Why, timedOut.WhyText, timedOut.At = probe.NotFinished, i18n.Textf(probe.NotFinished), time.Now().UTC()
+			targets[i] = probe.InTime(ctx, timedOut, func() cluster.APIServer {
 				probe.FillAPIServer(&a, client.Probe(ctx, a.URL))
 				a.At = time.Now().UTC()
 				return a
@@ -88,9 +88,9 @@ func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.AP
 	var out []cluster.APIServer
 	seen := map[string]bool{}
 	for _, a := range targets {
-		same := fmt.Sprint(a.URL, a.Layer, a.Certificate.Value.SHA256, a.Ready.OK, a.Ready.Value.Status, a.Ready.Value.Failed)
-		if !seen[same] {
-			seen[same] = true
+		key := fmt.Sprint(a.URL, a.Layer, a.Certificate.Value.SHA256, a.Ready.OK, a.Ready.Value.Status, a.Ready.Value.Failed)
+		if !seen[key] {
+			seen[key] = true
 			out = append(out, a)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
 
-
 // A status is a single sample: an election, a busy host or a write between two reads can look like a
 // failure. A running member that appears unhealthy is therefore queried again after everything else
 // has been read, following a pause that is longer than an election. Overloaded hosts get more retries.
@@ -31,29 +30,34 @@ const overloadThreshold = 50
 // settle queries the members again until none appears unhealthy, or the retries are used up.
 func settle(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	for round := 1; ; round++ {
-		doubted, ahead := reasonsToRetry(cfg, *f)
+		notServing, filesAhead := reasonsToRetry(cfg, *f)
 		// Files that are ahead of the serving members are explained by a status taken after they were read.
-		settled := !doubted && (!ahead || f.AskedLast)
+		settled := !notServing && (!filesAhead || f.AskedLast)
 		// An overloaded host gets extra rounds, unless no plan could follow whatever it answers.
-		extraRound := doubted && round <= settleWhileBusy && overloaded(*f) && !undecidable(cfg, *f)
+		extraRound := notServing && round <= settleWhileBusy && anyOverloaded(*f) && !isUndecidable(cfg, *f)
 		if settled || round > settleRounds && !extraRound {
 			return
 		}
-		if doubted && wait.Sleep(ctx, settlePause) != nil {
+		if notServing && wait.Sleep(ctx, settlePause) != nil {
 			return
 		}
-		if end, ok := ctx.Deadline(); ctx.Err() != nil || ok && time.Until(end) < minRetryTime {
+		if !hasTimeToRetry(ctx) {
 			return
 		}
 		askAgain(ctx, cfg, hosts, f)
 	}
 }
 
+func hasTimeToRetry(ctx context.Context) bool {
+	end, hasDeadline := ctx.Deadline()
+	return ctx.Err() == nil && (!hasDeadline || time.Until(end) >= minRetryTime)
+}
+
 // askAgain concurrently queries every member whose etcd may be running. The earlier status is kept
 // unless the new one is better.
 func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	limit := settleTimeout
-	if overloaded(*f) {
+	if anyOverloaded(*f) {
 		limit = probe.LiveTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
@@ -66,7 +70,7 @@ func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluste
 		}
 		wg.Go(func() {
 			later, err := hosts[host].Asker.Live(ctx, cfg, m.Name)
-			if err != nil || !better(later, m.Live) {
+			if err != nil || !isBetterStatus(later, m.Live) {
 				return
 			}
 			m.Live = later
@@ -78,24 +82,23 @@ func askAgain(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluste
 	wg.Wait()
 }
 
-// better reports whether a later status replaces an earlier one. A serving status always does, and any
+// isBetterStatus reports whether a later status replaces an earlier one. A serving status always does, and any
 // response replaces one that was not serving. A quorum that was seen a moment ago is trusted.
-func better(later, earlier cluster.Known[cluster.LiveMember]) bool {
+func isBetterStatus(later, earlier cluster.Known[cluster.LiveMember]) bool {
 	return probe.Serving(later) || later.OK && !probe.Serving(earlier)
 }
 
-// mayRun reports whether a member's etcd is running or might be.
 func mayRun(m cluster.MemberFacts) bool {
 	return m.Live.OK || !m.Process.OK || m.Process.Value.Running
 }
 
-// reasonsToRetry returns doubted if a running member is not serving although a quorum could be up. It
-// returns ahead if a file on disk appears newer than the serving members, which may only mean that it
+// reasonsToRetry returns notServing if a running member is not serving although a quorum could be up. It
+// returns filesAhead if a file on disk appears newer than the serving members, which may only mean that it
 // was read later.
-func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
-	up, silent := 0, false
-	var index uint64
-	var revision int64
+func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (notServing, filesAhead bool) {
+	up, anyNotServing := 0, false
+	var servingIndex uint64
+	var servingRevision int64
 	for _, c := range cfg.Members {
 		h, _ := f.Host(c.Host)
 		m, known := f.Member(c.Name)
@@ -103,26 +106,26 @@ func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (doubted, ahead bool) {
 			up++
 		}
 		if known && probe.Serving(m.Live) {
-			index, revision = max(index, m.Live.Value.Index), max(revision, m.Live.Value.Revision)
+			servingIndex, servingRevision = max(servingIndex, m.Live.Value.Index), max(servingRevision, m.Live.Value.Revision)
 		} else if known && mayRun(m) && worthRetrying(m.Live) {
-			silent = true
+			anyNotServing = true
 		}
 	}
-	if index == 0 {
-		return silent && up > len(cfg.Members)/2, false
+	if servingIndex == 0 { // no member is serving
+		return anyNotServing && up > len(cfg.Members)/2, false
 	}
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {
-			ahead = ahead || !m.Live.OK && m.Disk.OK && (m.Disk.Value.Log.Value.Commit > index || m.Disk.Value.DB.Value.Revision > revision)
+			filesAhead = filesAhead || !m.Live.OK && m.Disk.OK && (m.Disk.Value.Log.Value.Commit > servingIndex || m.Disk.Value.DB.Value.Revision > servingRevision)
 		}
 		for _, s := range h.Snapshots {
-			ahead = ahead || s.DB.Value.Revision > revision
+			filesAhead = filesAhead || s.DB.Value.Revision > servingRevision
 		}
 		for _, c := range h.Copies {
-			ahead = ahead || c.Disk.Value.DB.Value.Revision+c.Disk.Value.Log.Value.RevisionsBeyondDB > revision
+			filesAhead = filesAhead || c.Disk.Value.DB.Value.Revision+c.Disk.Value.Log.Value.RevisionsBeyondDB > servingRevision
 		}
 	}
-	return silent, ahead || restoredMemberIsFarBehind(f)
+	return anyNotServing, filesAhead || restoredMemberIsFarBehind(f)
 }
 
 // restoredMemberIsFarBehind reports whether a restored member serves at less than half the commit
@@ -138,10 +141,10 @@ func restoredMemberIsFarBehind(f cluster.Facts) (behind bool) {
 	return behind
 }
 
-// undecidable reports whether no member is serving and a quorum would need hosts that were not reached.
+// isUndecidable reports whether no member is serving and a quorum would need hosts that were not reached.
 // No plan can follow from that, however often the others are queried. Hosts that the operator has
 // declared gone do not count as unreached.
-func undecidable(cfg cluster.Config, f cluster.Facts) bool {
+func isUndecidable(cfg cluster.Config, f cluster.Facts) bool {
 	up := 0
 	for _, c := range cfg.Members {
 		h, _ := cfg.Host(c.Host)
@@ -165,8 +168,8 @@ func worthRetrying(l cluster.Known[cluster.LiveMember]) bool {
 	return l.Reason != cluster.ReasonLogin && l.Reason != cluster.ReasonDenied
 }
 
-// overloaded reports whether a host with a member is under heavy CPU or I/O pressure.
-func overloaded(f cluster.Facts) bool {
+// anyOverloaded reports whether a host with a member is under heavy CPU or I/O pressure.
+func anyOverloaded(f cluster.Facts) bool {
 	for _, h := range f.Hosts {
 		if p := h.Node.Pressure.Value; len(h.Members) > 0 && (p.CPU.Value.Some >= overloadThreshold || p.IO.Value.Full >= overloadThreshold) {
 			return true

@@ -111,7 +111,7 @@ func TestUndecidable(t *testing.T) {
 		"m3 is declared gone": {stories.Serving().Dead("m2").NoQuorum("m1").Unreached("m3").GivenUp("m3"), true},
 		"m1 serves at all":    {stories.Serving().Unreached("m2", "m3"), true},
 	} {
-		if undecidable(x.w.Facts.Config, x.w.Facts) == x.more {
+		if isUndecidable(x.w.Facts.Config, x.w.Facts) == x.more {
 			t.Errorf("%s: extra rounds = %v, want %v", name, !x.more, x.more)
 		}
 	}

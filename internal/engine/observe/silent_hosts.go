@@ -25,11 +25,11 @@ type connectTracker struct {
 	silent, asked, reached int
 	slowest                time.Duration
 	timer                  *time.Timer
-	over                   chan struct{}
+	giveUp                 chan struct{}
 }
 
 func newConnectTracker(hosts int) *connectTracker {
-	return &connectTracker{began: time.Now(), silent: hosts, over: make(chan struct{})}
+	return &connectTracker{began: time.Now(), silent: hosts, giveUp: make(chan struct{})}
 }
 
 // reach connects to a host, and gives up if the host stays silent for too long.
@@ -37,15 +37,15 @@ func (p *connectTracker) reach(ctx context.Context, a Asker) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	done := make(chan error, 1)
-	if way, is := a.(Reacher); is {
-		go func() { done <- way.Reach(ctx) }()
+	if reacher, ok := a.(Reacher); ok {
+		go func() { done <- reacher.Reach(ctx) }()
 	} else {
 		done <- nil
 	}
 	var err error
 	select {
 	case err = <-done:
-	case <-p.over:
+	case <-p.giveUp:
 		if hasResponded(a) {
 			err = <-done // the host is responding, and may be receiving the binary
 			break
@@ -60,7 +60,7 @@ func (p *connectTracker) reach(ctx context.Context, a Asker) error {
 			}
 		}
 	}
-	p.change(func() {
+	p.update(func() {
 		p.silent--
 		if err == nil {
 			p.asked++
@@ -78,19 +78,19 @@ func hasResponded(a Asker) bool {
 }
 
 // answered records that a connected host has returned its facts.
-func (p *connectTracker) answered() { p.change(func() { p.asked-- }) }
+func (p *connectTracker) answered() { p.update(func() { p.asked-- }) }
 
 // failed records a host that cannot be reached at all.
-func (p *connectTracker) failed() { p.change(func() { p.silent-- }) }
+func (p *connectTracker) failed() { p.update(func() { p.silent-- }) }
 
-// change applies an update. It starts the timer once only silent hosts remain, provided that at least
+// update applies an update. It starts the timer once only silent hosts remain, provided that at least
 // one other host has connected.
-func (p *connectTracker) change(note func()) {
+func (p *connectTracker) update(apply func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	note()
+	apply()
 	if p.silent > 0 && p.asked == 0 && p.reached > 0 && p.timer == nil {
 		left := max(minSilence, silenceFactor*p.slowest) - time.Since(p.began)
-		p.timer = time.AfterFunc(max(left, 0), func() { close(p.over) })
+		p.timer = time.AfterFunc(max(left, 0), func() { close(p.giveUp) })
 	}
 }

@@ -35,6 +35,8 @@ func compareStoppedHashes(ctx context.Context, cfg cluster.Config, hosts []Targe
 	})
 }
 
+// compareWithServing sorts the serving members by whether they have the hash of a stopped member's db,
+// at that db's revision.
 func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, db cluster.Known[cluster.HashKV]) *cluster.HashComparison {
 	if db.Reason == cluster.ReasonInUse {
 		return &cluster.HashComparison{} // the member is starting again, and may pass this time
@@ -47,7 +49,8 @@ func compareWithServing(ctx context.Context, hosts []Target, f *cluster.Facts, d
 		if !m.Live.Value.CommonHash.OK {
 			return
 		}
-		switch h, err := hosts[host].Asker.HashAt(ctx, f.Config, m.Name, db.Value.Revision); {
+		h, err := hosts[host].Asker.HashAt(ctx, f.Config, m.Name, db.Value.Revision)
+		switch {
 		case err != nil && !isRevisionUnavailable(err):
 			if c.Error == "" {
 				c.Error, c.ErrorText = i18n.Record(i18n.Textf("hash %s: %s", m.Name, err))
@@ -76,7 +79,8 @@ func servingHashesDiffer(f *cluster.Facts) (differ bool, failure i18n.Text) {
 	var failures []i18n.Text
 	var first cluster.Known[cluster.HashKV]
 	eachMember(f, func(_ int, m *cluster.MemberFacts) {
-		switch h := m.Live.Value.CommonHash; {
+		h := m.Live.Value.CommonHash
+		switch {
 		case h.Why != "":
 			failures = append(failures, i18n.Textf("hash %s: %s", m.Name, h.Explain()))
 		case !h.OK: // not requested

@@ -30,20 +30,20 @@ type observationContext struct {
 // withObservationTimeout returns a context that is done after budget of observing, or with its parent.
 func withObservationTimeout(parent context.Context, budget time.Duration, hosts []Target) (ctx *observationContext, cancel func()) {
 	b := &observationContext{Context: parent, done: make(chan struct{}), left: budget}
-	over := make(chan struct{})
-	go b.run(over, uploadMonitor(hosts))
-	return b, sync.OnceFunc(func() { close(over); b.end(context.Canceled) })
+	stop := make(chan struct{})
+	go b.run(stop, uploadMonitor(hosts))
+	return b, sync.OnceFunc(func() { close(stop); b.end(context.Canceled) })
 }
 
 // run counts down the time that is not spent uploading.
-func (b *observationContext) run(over <-chan struct{}, uploading func() bool) {
+func (b *observationContext) run(stop <-chan struct{}, uploading func() bool) {
 	last := time.Now()
 	for {
 		b.mu.Lock()
 		next := min(b.left, 100*time.Millisecond)
 		b.mu.Unlock()
 		select {
-		case <-over:
+		case <-stop:
 			return
 		case <-b.Context.Done():
 			b.end(b.Context.Err())
@@ -65,6 +65,7 @@ func (b *observationContext) run(over <-chan struct{}, uploading func() bool) {
 	}
 }
 
+// end makes the context done with err, unless it is done already.
 func (b *observationContext) end(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -105,11 +106,11 @@ func uploadMonitor(hosts []Target) func() bool {
 	return func() bool {
 		progressing := false
 		for i, h := range hosts {
-			t, is := h.Asker.(Uploader)
-			if !is {
+			uploader, ok := h.Asker.(Uploader)
+			if !ok {
 				continue
 			}
-			moved, uploading := t.Travels()
+			moved, uploading := uploader.Travels()
 			if moved != seen[i].moved || seen[i].at.IsZero() || !uploading {
 				seen[i] = progress{moved, time.Now()}
 			}

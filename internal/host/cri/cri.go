@@ -4,6 +4,7 @@ package cri
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +58,8 @@ func Dial(ctx context.Context, socket string) (*Client, error) {
 	v, err := c.runtime.Version(ctx, &cri.VersionRequest{})
 	if status.Code(err) == codes.Unimplemented {
 		p.v1alpha2 = true
-		if v, err = c.runtime.Version(ctx, &cri.VersionRequest{}); status.Code(err) == codes.Unimplemented {
+		v, err = c.runtime.Version(ctx, &cri.VersionRequest{})
+		if status.Code(err) == codes.Unimplemented {
 			err = ErrNoCRI
 		}
 	}
@@ -136,14 +138,14 @@ func (c *Client) Sandboxes(ctx context.Context, p Pod) ([]Sandbox, error) {
 func (c *Client) Containers(ctx context.Context, p Pod) ([]Container, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	out, err := c.list(ctx, p.labels())
+	out, err := c.listContainers(ctx, p.labels())
 	if err != nil {
 		return nil, i18n.Errorf("list containers of %s: %w", p.Name, err)
 	}
 	return out, nil
 }
 
-func (c *Client) list(ctx context.Context, labels map[string]string) ([]Container, error) {
+func (c *Client) listContainers(ctx context.Context, labels map[string]string) ([]Container, error) {
 	r, err := c.runtime.ListContainers(ctx, &cri.ListContainersRequest{Filter: &cri.ContainerFilter{LabelSelector: labels}})
 	if err != nil {
 		return nil, err
@@ -163,18 +165,11 @@ func (c *Client) IsRunning(ctx context.Context, p Pod) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, k := range containers {
-		if k.Running {
-			return true, nil
-		}
+	if slices.ContainsFunc(containers, func(k Container) bool { return k.Running }) {
+		return true, nil
 	}
 	sandboxes, err := c.Sandboxes(ctx, p)
-	for _, s := range sandboxes {
-		if s.Ready {
-			return true, nil
-		}
-	}
-	return false, err
+	return slices.ContainsFunc(sandboxes, func(s Sandbox) bool { return s.Ready }), err
 }
 
 // annotationSource records where the kubelet got a pod's definition from

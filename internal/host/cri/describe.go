@@ -33,10 +33,10 @@ func (c *Client) Describe(ctx context.Context, uids []string) ([]byte, error) {
 	defer cancel()
 	out := map[string][]description{}
 	for _, uid := range uids {
-		of := map[string]string{labelUID: uid}
-		sandboxes, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: of}})
-		containers, failed := c.list(ctx, of)
-		if err = errors.Join(err, failed); err != nil {
+		labels := map[string]string{labelUID: uid}
+		sandboxes, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{Filter: &cri.PodSandboxFilter{LabelSelector: labels}})
+		containers, listErr := c.listContainers(ctx, labels)
+		if err = errors.Join(err, listErr); err != nil {
 			return nil, i18n.Errorf("describe pod %s: %w", uid, err)
 		}
 		for _, s := range sandboxes.Items {
@@ -77,9 +77,10 @@ func (c *Client) Volumes(ctx context.Context) (map[string][]string, error) {
 // pods/UID/volume-subpaths/NAME. It returns a path outside the pod's directory unchanged, and ""
 // for an emptyDir volume or any other file of the pod.
 func volumeAt(path, uid string) string {
-	_, below, own := strings.Cut(path, "/pods/"+uid+"/")
-	switch parts := strings.Split(below, "/"); {
-	case !own:
+	_, below, inPodDir := strings.Cut(path, "/pods/"+uid+"/")
+	parts := strings.Split(below, "/")
+	switch {
+	case !inPodDir:
 		return path
 	case len(parts) > 2 && parts[0] == "volumes" && parts[1] != "kubernetes.io~empty-dir":
 		return parts[2]

@@ -16,7 +16,7 @@ import (
 func (c *Client) InNamespace(ctx context.Context, namespace string) ([]Container, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	out, err := c.list(ctx, map[string]string{labelNamespace: namespace})
+	out, err := c.listContainers(ctx, map[string]string{labelNamespace: namespace})
 	if err != nil {
 		return nil, i18n.Errorf("list containers of %s: %w", namespace, err)
 	}
@@ -68,7 +68,8 @@ func (c *Client) FullName(ctx context.Context, name string) (string, error) {
 		return "", i18n.Errorf("get the status of image %s: %w", name, err)
 	}
 	all := slices.Concat(r.GetImage().GetRepoTags(), r.GetImage().GetRepoDigests(), []string{r.GetImage().GetId()})
-	return all[max(0, slices.IndexFunc(all, func(full string) bool { return strings.HasSuffix(full, name) }))], nil
+	match := slices.IndexFunc(all, func(full string) bool { return strings.HasSuffix(full, name) })
+	return all[max(0, match)], nil // without a match, any of its names will do
 }
 
 // SandboxImage returns the image that the runtime uses for pod sandboxes, or "" if it does not
@@ -77,10 +78,7 @@ func (c *Client) FullName(ctx context.Context, name string) (string, error) {
 func (c *Client) SandboxImage(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	r, err := c.runtime.Status(ctx, &cri.StatusRequest{Verbose: true})
-	if err != nil {
-		return ""
-	}
+	r, _ := c.runtime.Status(ctx, &cri.StatusRequest{Verbose: true}) // a failure reports no image
 	var conf struct {
 		SandboxImage string `json:"sandboxImage"`
 	}

@@ -17,7 +17,6 @@ func notServers() []string {
 	}
 }
 
-// serverFlags returns flags that are typical of the etcd server.
 func serverFlags() []string {
 	return []string{
 		"listen-peer-urls", "initial-advertise-peer-urls", "initial-cluster", "initial-cluster-state", "advertise-client-urls",
@@ -52,9 +51,9 @@ func Recognize(argv []string, exe string) Confidence {
 	if _, ok := flags["config-file"]; ok {
 		return MaybeEtcd
 	}
-	_, data := flags["data-dir"]
+	_, hasDataDir := flags["data-dir"]
 	for _, f := range serverFlags() {
-		if _, ok := flags[f]; ok && data {
+		if _, ok := flags[f]; ok && hasDataDir {
 			return MaybeEtcd
 		}
 	}
@@ -81,9 +80,9 @@ func IsServer(argv []string) bool {
 	case MaybeEtcd:
 		// There are no open files to confirm it, so rely on flags that only etcd has.
 		f := cmdline.Flags(argv[1:])
-		_, peers := f["listen-peer-urls"]
-		_, first := f["initial-cluster"]
-		return peers || first
+		_, hasPeerURLs := f["listen-peer-urls"]
+		_, hasInitialCluster := f["initial-cluster"]
+		return hasPeerURLs || hasInitialCluster
 	}
 	return false
 }

@@ -49,6 +49,7 @@ func Read(args, env []string, dir string, readFile func(string) ([]byte, error))
 	return s, nil
 }
 
+// add copies the fields of a configuration file into s, except for nested sections.
 func (s Settings) add(prefix string, fields map[string]any) {
 	for name, value := range fields {
 		if _, nested := value.(map[string]any); !nested && value != nil {

@@ -60,9 +60,9 @@ func (c Component) Process() (cluster.ProcessFacts, error) {
 	if len(named) == 0 {
 		return cluster.ProcessFacts{}, nil
 	}
-	own := c.Command()
-	exact := slices.IndexFunc(named, func(p proc.Process) bool { return slices.Equal(p.Command, own) })
-	return factsOf(named[max(exact, 0)]), nil
+	configured := c.Command()
+	exact := slices.IndexFunc(named, func(p proc.Process) bool { return slices.Equal(p.Command, configured) })
+	return factsOf(named[max(exact, 0)]), nil // without an exact match, take the first
 }
 
 // Command returns the command line in the manifest, or nil if there is none. It distinguishes the
@@ -117,8 +117,8 @@ func (c Component) Down(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	doubles, err := m.Duplicates(pod)
-	return err == nil && len(doubles) == 0 && !exists(m.Enabled()), err
+	duplicates, err := m.Duplicates(pod)
+	return err == nil && len(duplicates) == 0 && !exists(m.Enabled()), err
 }
 
 // Traces are the signs that a component is still running on its host.
@@ -179,7 +179,7 @@ func (c Component) Traces(ctx context.Context) (Traces, error) {
 	if err != nil {
 		return t, err
 	}
-	t.Sandbox = sandboxOf(ctx, c.Node.Socket(), c.InRuntime(pod))
+	t.Sandbox = isRunningInRuntime(ctx, c.Node.Socket(), c.InRuntime(pod))
 	if t.Sandbox.OK && !t.Sandbox.Value && c.Member == nil {
 		// Trust the runtime: a process with the same name belongs to another cluster. An orphaned API
 		// server is still detected by its port.
@@ -188,7 +188,7 @@ func (c Component) Traces(ctx context.Context) (Traces, error) {
 	return t, nil
 }
 
-func sandboxOf(ctx context.Context, socket string, p cri.Pod) cluster.Known[bool] {
+func isRunningInRuntime(ctx context.Context, socket string, p cri.Pod) cluster.Known[bool] {
 	runtime, err := cri.Dial(ctx, socket)
 	if err != nil {
 		return cluster.Unknown[bool]("%v", err)

@@ -17,7 +17,7 @@ func TestUnresponsiveRuntimeIsUnknown(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if k := sandboxOf(t.Context(), socket, cri.Pod{Name: "etcd-cp-1"}); k.OK {
+	if k := isRunningInRuntime(t.Context(), socket, cri.Pod{Name: "etcd-cp-1"}); k.OK {
 		t.Errorf("got %+v, want unknown", k)
 	}
 }

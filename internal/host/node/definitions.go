@@ -34,7 +34,7 @@ func ReadDefinitions(root, hostname string) (d Definitions, err error) {
 		return d, err
 	}
 	for _, u := range d.Units {
-		if u.Name == cluster.DefaultKubelet || d.KubeletUnit == "" && u.Program() == KubeletBinary {
+		if u.Name == cluster.DefaultKubelet || d.KubeletUnit == "" && u.Program() == KubeletBinary { // the default unit takes precedence
 			d.KubeletUnit = u.Name
 		}
 	}

@@ -111,32 +111,32 @@ func Resolve(path string) string {
 
 // match returns the member's processes: first those that write its files, then those that match
 // only by their command line or environment.
-func (k matcher) match(table []proc.Process) ([]proc.Process, error) {
-	var holders, named, hidden []proc.Process
+func (m matcher) match(table []proc.Process) ([]proc.Process, error) {
+	var writers, byArguments, uninspectable []proc.Process
 	for _, p := range table {
-		writes, err := writesAny(p, k.ownsFile)
+		writes, err := writesAny(p, m.ownsFile)
 		switch {
 		case writes:
-			holders = append(holders, p)
-		case k.matchesArguments(p):
-			named = append(named, p)
+			writers = append(writers, p)
+		case m.matchesArguments(p):
+			byArguments = append(byArguments, p)
 		case err != nil && p.Name() == "etcd":
-			hidden = append(hidden, p)
+			uninspectable = append(uninspectable, p)
 		}
 	}
-	all := append(holders, named...)
-	if len(all) > 0 || len(hidden) == 0 {
+	all := append(writers, byArguments...)
+	if len(all) > 0 || len(uninspectable) == 0 {
 		return all, nil
 	}
-	unused := unusedByOthers(k.member, os.Geteuid())
-	hidden = slices.DeleteFunc(hidden, func(p proc.Process) bool {
+	unused := unusedByOthers(m.member, os.Geteuid())
+	uninspectable = slices.DeleteFunc(uninspectable, func(p proc.Process) bool {
 		// Another user's etcd is not the member if the member's files and ports are unused.
 		_, ofAnotherUser := p.OtherUser()
-		unrelated := unused && ofAnotherUser && !mayServeFromContainer(p.PID, k.member)
+		unrelated := unused && ofAnotherUser && !mayServeFromContainer(p.PID, m.member)
 		return unrelated || p.Exiting()
 	})
-	if len(hidden) > 0 {
-		return nil, i18n.Errorf("cannot inspect the open files of etcd process %d (%w): run salvor as root or as etcd's user", hidden[0].PID, fs.ErrPermission)
+	if len(uninspectable) > 0 {
+		return nil, i18n.Errorf("cannot inspect the open files of etcd process %d (%w): run salvor as root or as etcd's user", uninspectable[0].PID, fs.ErrPermission)
 	}
 	return nil, nil
 }
@@ -161,17 +161,17 @@ func writesAny(p proc.Process, wanted func(path, link string) bool) (bool, error
 // ownsFile reports whether a file that a process has open belongs to the member. The prefix includes
 // the "member" directory, so that /var/lib/etcd does not match /var/lib/etcd-2. The inode is compared
 // only for a file that could be the db.
-func (k matcher) ownsFile(path, link string) bool {
-	for _, d := range k.dirs {
+func (m matcher) ownsFile(path, link string) bool {
+	for _, d := range m.dirs {
 		if strings.HasPrefix(path, filepath.Join(d, "member")+"/") {
 			return true
 		}
 	}
-	if k.db == nil || filepath.Base(path) != "db" {
+	if m.db == nil || filepath.Base(path) != "db" {
 		return false
 	}
 	info, err := os.Stat(link)
-	return err == nil && os.SameFile(info, k.db)
+	return err == nil && os.SameFile(info, m.db)
 }
 
 // notMembers returns the executables that can have a data dir argument without being etcd.
@@ -180,14 +180,14 @@ func notMembers() []string {
 }
 
 // matchesArguments reports whether a process's command line or environment identifies the member.
-func (k matcher) matchesArguments(p proc.Process) bool {
+func (m matcher) matchesArguments(p proc.Process) bool {
 	if len(p.Command) == 0 || slices.Contains(notMembers(), p.Name()) {
 		return false
 	}
 	if len(p.Command) > 1 && p.Command[1] == "snapshot" {
 		return false // salvor's own snapshot restore also takes --data-dir
 	}
-	if k.matchesCommand(p) {
+	if m.matchesCommand(p) {
 		return true
 	}
 	dir, ok := cmdline.Flags(p.Command[1:])["data-dir"]
@@ -202,32 +202,34 @@ func (k matcher) matchesArguments(p proc.Process) bool {
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(cmp.Or(p.Link("cwd"), "/"), dir)
 	}
-	return slices.Contains(k.dirs, filepath.Clean(dir)) || slices.Contains(k.dirs, Resolve(dir))
+	return slices.Contains(m.dirs, filepath.Clean(dir)) || slices.Contains(m.dirs, Resolve(dir))
 }
 
 // matchesCommand reports whether a process runs the member's configured command. Other members on the
 // host can have the same command, and differ only in their environment, their working directory or
 // the files that they have open.
-func (k matcher) matchesCommand(p proc.Process) bool {
-	if own, _ := cmdline.Without(p.Command, cmdline.IsBootstrapFlag); len(k.command) == 0 || !slices.Equal(own, k.command) {
+func (m matcher) matchesCommand(p proc.Process) bool {
+	command, _ := cmdline.Without(p.Command, cmdline.IsBootstrapFlag)
+	if len(m.command) == 0 || !slices.Equal(command, m.command) {
 		return false
 	}
-	if flags := cmdline.Flags(k.command[1:]); filepath.IsAbs(flags["data-dir"]) || filepath.IsAbs(flags["config-file"]) {
-		return true
+	if flags := cmdline.Flags(m.command[1:]); filepath.IsAbs(flags["data-dir"]) || filepath.IsAbs(flags["config-file"]) {
+		return true // the command alone determines the data dir
 	}
 	env, _ := p.Environ()
-	for _, e := range k.env {
+	for _, e := range m.env {
 		name, want, _ := strings.Cut(e, "=")
 		if cmdline.Lookup(env, name) != want {
 			return false
 		}
 	}
-	others, _ := writesAny(p, func(path, _ string) bool { return strings.HasSuffix(path, "/member/snap/db") })
-	return len(k.env) > 0 || !others
+	writesOtherDB, _ := writesAny(p, func(path, _ string) bool { return strings.HasSuffix(path, "/member/snap/db") })
+	return len(m.env) > 0 || !writesOtherDB
 }
 
 // Alive reports whether a process that was found earlier is still running, and its PID has not been
-// reused.
+// reused. Start times are derived from the boot time, so a step of the system clock in between makes
+// a running process appear to be gone.
 func Alive(f cluster.ProcessFacts) bool {
 	p, ok := proc.Find(f.PID)
 	return ok && p.Started.Equal(f.Since)

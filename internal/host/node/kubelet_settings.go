@@ -58,7 +58,7 @@ func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	flags := kubeletFlags(root, hostname, UnitName(cmp.Or(unit, cluster.DefaultKubelet)))
 	k := KubeletSettings{Found: len(flags) > 0, Name: flags["hostname-override"], Flags: flags}
 	var conf kubeletConfiguration
-	read := func(file string) bool {
+	read := func(file string) bool { // merges a file into conf, if it is valid
 		b, err := os.ReadFile(filepath.Join(root, file))
 		next := conf
 		if err != nil || yaml.Unmarshal(b, &next) != nil {
@@ -78,21 +78,18 @@ func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	for _, file := range kubeletDropIns(root, flags["config-dir"]) {
 		read(file)
 	}
-	k.StaticPodPath, k.Runtime, k.ClientCA = conf.StaticPodPath, conf.Runtime, conf.Authentication.X509.ClientCA
-	k.Certificate, k.Key, k.Port = conf.Certificate, conf.Key, conf.Port
-	for flag, to := range map[string]*string{"pod-manifest-path": &k.StaticPodPath, "container-runtime-endpoint": &k.Runtime, "client-ca-file": &k.ClientCA,
-		"tls-cert-file": &k.Certificate, "tls-private-key-file": &k.Key, "port": &k.Port} {
-		if v := flags[flag]; v != "" {
-			*to = v
-		}
-	}
+	k.StaticPodPath = cmp.Or(flags["pod-manifest-path"], conf.StaticPodPath)
+	k.Runtime = cmp.Or(flags["container-runtime-endpoint"], conf.Runtime)
+	k.ClientCA = cmp.Or(flags["client-ca-file"], conf.Authentication.X509.ClientCA)
+	k.Certificate = cmp.Or(flags["tls-cert-file"], conf.Certificate)
+	k.Key = cmp.Or(flags["tls-private-key-file"], conf.Key)
+	k.Port = cmp.Or(flags["port"], conf.Port)
 	if k.StaticPodPath != "" {
 		k.StaticPodPath = filepath.Clean(k.StaticPodPath)
 	}
 	return k
 }
 
-// kubeletDropIns returns the .conf files under --config-dir.
 func kubeletDropIns(root, dir string) []string {
 	var out []string
 	if dir == "" {

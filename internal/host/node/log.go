@@ -37,10 +37,7 @@ func PodFatalLogLine(p cri.Pod) string { return fatalLogLine(podLog(p)) }
 // podLog reads a pod's newest log without the runtime's prefix (k8s.io/cri-client/pkg/logs:
 // TIME STREAM TAG LINE).
 func podLog(p cri.Pod) string {
-	files, err := filepath.Glob(filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_*", "*", "*.log"))
-	if err != nil {
-		return ""
-	}
+	files, _ := filepath.Glob(filepath.Join("/var/log/pods", p.Namespace+"_"+p.Name+"_*", "*", "*.log")) // a malformed pattern matches nothing
 	newest, at := "", time.Time{}
 	for _, f := range files {
 		if info, err := os.Stat(f); err == nil && info.ModTime().After(at) {

@@ -58,8 +58,8 @@ func (m Manifest) Path() string {
 func (m Manifest) Pod() (staticpod.Pod, error) {
 	p, err := staticpod.Load(m.Enabled())
 	if err != nil {
-		if kept, err := staticpod.Load(m.Disabled()); err == nil {
-			return kept, nil
+		if disabled, err := staticpod.Load(m.Disabled()); err == nil {
+			return disabled, nil
 		}
 	}
 	return p, err

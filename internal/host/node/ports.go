@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 )
 
-// dialTimeout is how long a port may take to accept a connection.
 const dialTimeout = time.Second
 
 // Accepts reports whether one of the member's client ports accepts connections.

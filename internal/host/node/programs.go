@@ -46,13 +46,14 @@ func Programs(root string) ([]Program, error) {
 		return nil, err
 	}
 	var out []Program
-	var wrong []error
+	var errs []error
 	for _, p := range d.Pods {
-		switch name, args := p.Command(); {
+		name, args := p.Command()
+		switch {
 		case cmdline.IsEtcd(name):
 			flags, err := p.EtcdSettings()
 			if err != nil {
-				flags, wrong = cmdline.Flags(args), append(wrong, i18n.Errorf("static pod %s: %w", p.File, err))
+				flags, errs = cmdline.Flags(args), append(errs, i18n.Errorf("static pod %s: %w", p.File, err))
 			}
 			out = append(out, Program{Name: "etcd", Source: p.File, Flags: p.WithHostPaths(flags)})
 		case cluster.IsComponent(name):
@@ -60,11 +61,12 @@ func Programs(root string) ([]Program, error) {
 		}
 	}
 	for _, u := range d.Units {
-		switch argv := u.Command(); {
+		argv := u.Command()
+		switch {
 		case etcdflags.IsServer(argv):
 			flags, err := UnitEtcdSettings(root, u)
 			if err != nil {
-				flags, wrong = cmdline.Flags(argv[1:]), append(wrong, i18n.Errorf("unit %s: %w", u.Name, err))
+				flags, errs = cmdline.Flags(argv[1:]), append(errs, i18n.Errorf("unit %s: %w", u.Name, err))
 			}
 			out = append(out, Program{Name: "etcd", Source: u.Name, Flags: resolvePaths(flags, u.Dir())})
 		case cluster.IsComponent(u.Program()):
@@ -78,7 +80,7 @@ func Programs(root string) ([]Program, error) {
 	if root == "" {
 		setStartTimes(out)
 	}
-	return out, errors.Join(wrong...)
+	return out, errors.Join(errs...)
 }
 
 // ProgramOf returns the program for a member that runs as an ordinary process.
@@ -100,7 +102,6 @@ func resolvePaths(s etcdflags.Settings, dir string) etcdflags.Settings {
 	return s
 }
 
-// setStartTimes sets Since for the programs that are running.
 func setStartTimes(list []Program) {
 	table, _ := proc.List(proc.Root) // on failure, the start times stay unknown
 	starts := map[string][]time.Time{}

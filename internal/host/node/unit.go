@@ -37,7 +37,7 @@ type Unit struct {
 
 // ShowUnit queries systemd for a unit's properties.
 func ShowUnit(ctx context.Context, name string) (Unit, error) {
-	out, err := show(ctx, name, "LoadState,ActiveState,SubState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
+	out, err := showProperties(ctx, name, "LoadState,ActiveState,SubState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
 	if err != nil {
 		return Unit{}, err
 	}
@@ -46,13 +46,13 @@ func ShowUnit(ctx context.Context, name string) (Unit, error) {
 	return u, nil
 }
 
-// show returns the given properties of a unit, one per line.
-func show(ctx context.Context, name, properties string) (string, error) {
+// showProperties returns the given properties of a unit, one per line.
+func showProperties(ctx context.Context, name, properties string) (string, error) {
 	out, err := exec.CommandContext(ctx, "systemctl", "show", "--no-pager", "--property="+properties, UnitName(name)).Output()
 	if err != nil {
-		var ended *exec.ExitError
-		if errors.As(err, &ended) && len(ended.Stderr) > 0 {
-			err = i18n.Verbatim(strings.TrimSpace(string(ended.Stderr))).Err()
+		var exitErr *exec.ExitError
+		if errors.As(err, &exitErr) && len(exitErr.Stderr) > 0 {
+			err = i18n.Verbatim(strings.TrimSpace(string(exitErr.Stderr))).Err()
 		}
 		return "", i18n.Errorf("systemctl show %s: %w", UnitName(name), err)
 	}

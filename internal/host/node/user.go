@@ -35,7 +35,7 @@ func User(ctx context.Context, m cluster.Member) (uid, gid int, ok bool) {
 	if m.Run.Systemd == "" {
 		return 0, 0, false
 	}
-	out, err := show(ctx, m.Run.Systemd, "User,Group")
+	out, err := showProperties(ctx, m.Run.Systemd, "User,Group")
 	if err != nil {
 		return 0, 0, false
 	}
@@ -51,7 +51,7 @@ func userOf(out string) (uid, gid int, ok bool) {
 	}
 	uid, gid, err := LookupUser(name)
 	if group := cmdline.Lookup(properties, "Group"); err == nil && group != "" {
-		if g, unknown := user.LookupGroup(group); unknown == nil {
+		if g, lookupErr := user.LookupGroup(group); lookupErr == nil {
 			gid, err = strconv.Atoi(g.Gid)
 		}
 	}

@@ -55,7 +55,7 @@ func List(root string) ([]Process, error) {
 	sort.Sort(all)
 	var out []Process
 	for _, entry := range all {
-		if p, ok := read(root, entry, boot); ok && p.PID != os.Getpid() {
+		if p, ok := readStat(root, entry, boot); ok && p.PID != os.Getpid() {
 			p.Command, _ = p.ReadCommand()
 			out = append(out, p)
 		}
@@ -73,7 +73,7 @@ func Find(pid int) (Process, bool) {
 	if err != nil {
 		return Process{}, false
 	}
-	return read(Root, entry, boot)
+	return readStat(Root, entry, boot)
 }
 
 // open returns a process table, and the time at which the host was booted.
@@ -89,20 +89,22 @@ func open(root string) (procfs.FS, time.Time, error) {
 	return table, time.Unix(int64(stat.BootTime), 0), err
 }
 
-func read(root string, entry procfs.Proc, boot time.Time) (Process, bool) {
+// readStat returns a process without its command, or false if it has exited.
+func readStat(root string, entry procfs.Proc, boot time.Time) (Process, bool) {
 	stat, err := entry.Stat()
 	// If only the main thread has exited (state Z), the files and ports stay open until the last thread
 	// exits. /proc/PID/task cannot be used instead: its listing is cut short when a thread exits.
-	if exited := (stat.State == "Z" || stat.State == "X") && stat.NumThreads <= 1; err != nil || exited {
+	exited := (stat.State == "Z" || stat.State == "X") && stat.NumThreads <= 1
+	if err != nil || exited {
 		return Process{}, false
 	}
 	return Process{PID: entry.PID, Parent: stat.PPID, Frozen: stat.State == "T" || stat.State == "t", root: root,
 		Started: boot.Add(time.Duration(stat.Starttime) * (time.Second / clockTick))}, true
 }
 
-// words reads a list of zero-terminated strings. procfs would drop empty arguments at the end of a
+// readStrings reads a list of zero-terminated strings. procfs would drop empty arguments at the end of a
 // command line, with which the process could neither be recognized nor started again.
-func (p Process) words(file string) ([]string, error) {
+func (p Process) readStrings(file string) ([]string, error) {
 	b, err := os.ReadFile(p.Path(file))
 	if len(b) == 0 {
 		return nil, err
@@ -133,10 +135,10 @@ func (p Process) Name() string {
 }
 
 // ReadCommand returns the process's command line. It can block while the process waits for a hung disk.
-func (p Process) ReadCommand() ([]string, error) { return p.words("cmdline") }
+func (p Process) ReadCommand() ([]string, error) { return p.readStrings("cmdline") }
 
 // Environ returns the environment that the process was started with.
-func (p Process) Environ() ([]string, error) { return p.words("environ") }
+func (p Process) Environ() ([]string, error) { return p.readStrings("environ") }
 
 // Link returns the target of a link such as "exe", "cwd" or "fd/2". It returns "" if the link is
 // unreadable or its target was deleted.
@@ -155,8 +157,8 @@ func (p Process) Exiting() bool {
 	return len(command) == 0 && !errors.Is(err, fs.ErrPermission)
 }
 
-// OtherUser returns the process's effective user ID. ok is false if that is this process's too, or
-// is unknown.
+// OtherUser returns the process's effective user ID. ok is false if it is unknown, or is the one that
+// Salvor runs as.
 func (p Process) OtherUser() (uid int, ok bool) {
 	entry, err := p.entry()
 	if err != nil {
@@ -195,11 +197,11 @@ func (p Process) Writes(fd string) bool {
 
 // OnHostNetwork reports whether the process is in the network namespace of PID 1. It returns true if
 // that cannot be determined.
-func (p Process) OnHostNetwork() bool { return !p.separatedFrom("1", "ns/net") }
+func (p Process) OnHostNetwork() bool { return !p.inOtherNamespaceThan("1", "ns/net") }
 
-// separatedFrom reports whether p is known not to share a namespace with another process, which is
+// inOtherNamespaceThan reports whether p is known not to share a namespace with another process, which is
 // given by its name in /proc.
-func (p Process) separatedFrom(other, namespace string) bool {
+func (p Process) inOtherNamespaceThan(other, namespace string) bool {
 	theirs, err := os.Readlink(filepath.Join(cmp.Or(p.root, Root), other, namespace))
 	own := p.Link(namespace)
 	return err == nil && own != "" && own != theirs
@@ -230,7 +232,7 @@ func (p Process) Group() (g Group) {
 	runtime := regexp.MustCompile(`kubepods|docker|libpod|containerd|crio|nerdctl|/lxc`)
 	for _, c := range groups {
 		g.Pod = g.Pod || strings.Contains(c.Path, "kubepods")
-		g.Container = g.Container || runtime.MatchString(c.Path) && p.separatedFrom("self", "ns/mnt")
+		g.Container = g.Container || runtime.MatchString(c.Path) && p.inOtherNamespaceThan("self", "ns/mnt")
 		ofSystemd := len(c.Controllers) == 0 || slices.Equal(c.Controllers, []string{"name=systemd"})
 		for part := range strings.SplitSeq(c.Path, "/") {
 			if ofSystemd && strings.HasSuffix(part, ".service") {

@@ -14,8 +14,8 @@ import (
 // change times, so that chown and chmod count.
 func (s Start) lastChange(m cluster.Member) (last time.Time) {
 	paths := append(s.Files(), m.DataDir, filepath.Dir(m.DB()), m.DB(), m.WAL())
-	if len(s.etcd) > 0 && m.Run.StaticPod == "" {
-		paths = append(paths, s.etcd[0])
+	if len(s.etcdArgv) > 0 && m.Run.StaticPod == "" {
+		paths = append(paths, s.etcdArgv[0])
 	}
 	for _, cert := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
 		if cert == "" {

@@ -7,7 +7,7 @@ import "strings"
 // is, because the setting is then a flag in the unit.
 func JoinEnvFile(text, initialCluster string) string {
 	var b strings.Builder
-	named, state := false, false
+	hasCluster, hasState := false, false
 	write := func(name, old, value string) {
 		if q := strings.TrimSpace(old); len(q) > 1 && (q[0] == '"' || q[0] == '\'') && q[len(q)-1] == q[0] {
 			value = q[:1] + value + q[:1]
@@ -18,19 +18,19 @@ func JoinEnvFile(text, initialCluster string) string {
 		name, value, _ := strings.Cut(strings.TrimRight(line, "\r\n"), "=")
 		switch strings.TrimSpace(name) {
 		case "ETCD_INITIAL_CLUSTER":
-			named = true
+			hasCluster = true
 			write(name, value, initialCluster)
 		case "ETCD_INITIAL_CLUSTER_STATE":
-			state = true
+			hasState = true
 			write(name, value, "existing")
 		default:
 			b.WriteString(line)
 		}
 	}
-	if !named {
+	if !hasCluster {
 		return text
 	}
-	if !state {
+	if !hasState {
 		if !strings.HasSuffix(b.String(), "\n") {
 			b.WriteString("\n")
 		}

@@ -10,14 +10,15 @@ import (
 // forcedBy returns the files that set --force-new-cluster, or all of the member's files if the
 // setting cannot be located.
 func (s Start) forcedBy() []string {
-	all, says := s.Files(), regexp.MustCompile(`(?i)force[-_]new[-_]cluster`)
-	if s.commandSource != "" && slices.ContainsFunc(slices.Concat(s.argv, s.env), says.MatchString) {
+	all, mentionsForce := s.Files(), regexp.MustCompile(`(?i)force[-_]new[-_]cluster`)
+	if s.commandSource != "" && slices.ContainsFunc(slices.Concat(s.argv, s.env), mentionsForce.MatchString) {
 		return []string{s.commandSource}
 	}
-	if found := slices.DeleteFunc(slices.Clone(all), func(f string) bool {
+	found := slices.DeleteFunc(slices.Clone(all), func(f string) bool {
 		b, err := os.ReadFile(f)
-		return err == nil && !says.Match(b)
-	}); len(found) > 0 {
+		return err == nil && !mentionsForce.Match(b) // an unreadable file may contain it
+	})
+	if len(found) > 0 {
 		return found
 	}
 	return all
@@ -27,9 +28,9 @@ func (s Start) forcedBy() []string {
 // an environment file or etcd's configuration file.
 func WithoutForce(text string) string {
 	const value = `(?:"[^"\s]*"|'[^'\s]*'|\$\{[^}]*\}|\$?\w*)`
-	whole := regexp.MustCompile(`^\s*(?:(?:export\s+)?["']?ETCD_FORCE_NEW_CLUSTER\s*=\s*` + value + `["']?|(?i:force-new-cluster)\s*:\s*\w+)\s*(?:#.*)?\s*$`)
+	wholeLine := regexp.MustCompile(`^\s*(?:(?:export\s+)?["']?ETCD_FORCE_NEW_CLUSTER\s*=\s*` + value + `["']?|(?i:force-new-cluster)\s*:\s*\w+)\s*(?:#.*)?\s*$`)
 	field := regexp.MustCompile(`((?i:force-new-cluster)["']?\s*:\s*)\w+`) // set to false: removing it could leave a stray comma in JSON
-	part := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=` + value + `)?`)
+	flagOrVariable := regexp.MustCompile(`(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)(=` + value + `)?`)
 	assigned := regexp.MustCompile(`ETCD_FORCE_NEW_CLUSTER=(?:"?\$\([^)]*\)"?|` + "`[^`]*`|" + value + `)`)
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -39,24 +40,12 @@ func WithoutForce(text string) string {
 			out.WriteString(line)
 		case assigned.MatchString(line) && inShellSyntax(out.String(), line):
 			out.WriteString(assigned.ReplaceAllString(line, "ETCD_FORCE_NEW_CLUSTER=false"))
-		case whole.MatchString(line):
+		case wholeLine.MatchString(line):
 			out.WriteString(removedLine(out.String()))
-		case !part.MatchString(line):
+		case !flagOrVariable.MatchString(line):
 			out.WriteString(field.ReplaceAllString(line, "${1}false"))
 		default:
-			next := line
-			for from := 0; ; {
-				at := part.FindStringIndex(next[from:])
-				if at == nil {
-					break
-				}
-				a, b := from+at[0], from+at[1]
-				if a > 0 && (wordByte(next[a-1]) || next[a-1] == '$' || next[a-1] == '{') || b < len(next) && wordByte(next[b]) {
-					from = b // a flag with a similar name, or a reference to the variable
-					continue
-				}
-				next, from = cutWord(next, a, b)
-			}
+			next := cutMatches(line, flagOrVariable)
 			if key := strings.TrimSpace(next); key != "Environment=" && key != "" {
 				out.WriteString(next)
 			} else {
@@ -65,6 +54,22 @@ func WithoutForce(text string) string {
 		}
 	}
 	return out.String()
+}
+
+// cutMatches removes the matches of pattern from a line, where they are whole words.
+func cutMatches(line string, pattern *regexp.Regexp) string {
+	for from := 0; ; {
+		at := pattern.FindStringIndex(line[from:])
+		if at == nil {
+			return line
+		}
+		start, end := from+at[0], from+at[1]
+		if start > 0 && (isWordByte(line[start-1]) || line[start-1] == '$' || line[start-1] == '{') || end < len(line) && isWordByte(line[end]) {
+			from = end // a flag with a similar name, or a reference to the variable
+			continue
+		}
+		line, from = cutWord(line, start, end)
+	}
 }
 
 // inShellSyntax reports whether removing the assignment in line could break a shell script, because
@@ -83,15 +88,16 @@ func removedLine(before string) string {
 	return ""
 }
 
-func wordByte(c byte) bool {
+func isWordByte(c byte) bool {
 	return c == '-' || c == '_' || c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
 // cutWord removes line[a:b], along with any quotes that enclose only that word and the spaces before
 // it. It returns the new line and the position of the cut.
 func cutWord(line string, a, b int) (string, int) {
-	if a > 0 && b < len(line) && line[a-1] == line[b] && (line[b] == '"' || line[b] == '\'') &&
-		(!strings.HasSuffix(line[:a-1], "=") || strings.TrimSpace(line[:a-1]) == "Environment=") {
+	quoted := a > 0 && b < len(line) && line[a-1] == line[b] && (line[b] == '"' || line[b] == '\'')
+	// In NAME="word", the quotes belong to the assignment, and stay.
+	if quoted && (!strings.HasSuffix(line[:a-1], "=") || strings.TrimSpace(line[:a-1]) == "Environment=") {
 		a, b = a-1, b+1
 	}
 	before := strings.TrimRight(line[:a], " \t")

@@ -46,7 +46,7 @@ func (s Start) Join(initialCluster, dataDir string) (j JoinSettings, err error) 
 	}
 	j.Env = []string{"ETCD_INITIAL_CLUSTER=" + initialCluster, "ETCD_INITIAL_CLUSTER_STATE=existing"}
 	flags := []string{"--initial-cluster", initialCluster, "--initial-cluster-state", "existing"}
-	if config := s.configFile(); config != "" && (len(s.etcd) == 0 || cmdline.IsEtcd(s.etcd[0])) {
+	if config := s.configFile(); config != "" && (len(s.etcdArgv) == 0 || cmdline.IsEtcd(s.etcdArgv[0])) {
 		j.File = filepath.Join(filepath.Dir(dataDir), "."+filepath.Base(dataDir)+".salvor-join.yaml")
 		if j.Config, err = joinConfig(config, initialCluster); err != nil {
 			return j, err
@@ -54,63 +54,67 @@ func (s Start) Join(initialCluster, dataDir string) (j JoinSettings, err error) 
 		j.Env = []string{"ETCD_CONFIG_FILE=" + j.File}
 		flags = []string{"--config-file", j.File}
 	}
-	_, had := cmdline.Without(s.etcd, cmdline.IsBootstrapFlag)
-	if j.Changed = had || len(s.etcd) > 0 && (j.File != "" || !s.takesEnvironment()); j.Changed {
+	_, hasBootstrapFlags := cmdline.Without(s.etcdArgv, cmdline.IsBootstrapFlag)
+	// The settings go into flags if etcd's flags would override the variables, or etcd would not get them.
+	j.Changed = hasBootstrapFlags || len(s.etcdArgv) > 0 && (j.File != "" || !s.takesEnvironment())
+	if j.Changed {
 		j.Env = nil
 	} else {
 		j.Unset = slices.DeleteFunc(j.Unset, func(name string) bool {
 			return slices.ContainsFunc(j.Env, func(e string) bool { return strings.HasPrefix(e, name+"=") })
 		})
 	}
-	return j, j.command(s, flags)
+	return j, j.addFlags(s, flags)
 }
 
 // takesEnvironment reports whether etcd reads the variables that the command is started with. A
 // program that embeds etcd ignores them, a launcher may drop them, and a script can override them.
 func (s Start) takesEnvironment() bool {
-	return cmdline.IsEtcd(s.etcd[0]) && (cmdline.IsEtcd(s.argv[0]) || cmdline.IsShell(s.argv[0])) && len(s.joinVariables()) == 0
+	return cmdline.IsEtcd(s.etcdArgv[0]) && (cmdline.IsEtcd(s.argv[0]) || cmdline.IsShell(s.argv[0])) && len(s.joinVariables()) == 0
 }
 
-// command adds the flags to the command line, or returns an error if that is not possible.
-func (j *JoinSettings) command(s Start, flags []string) error {
-	switch at := cmdline.ScriptIndex(s.argv); {
-	case s.script != "":
-		return checkScriptUsesEnvironment(s.script)
-	case at < 0 && len(s.joinVariables()) > 0 && s.exports():
-		return i18n.Errorf("its start script (%s) sets %s: remove that setting from the script", strings.Join(append(s.sourced(), s.wrapper), ", "), s.joinVariables()[0])
+// addFlags adds the flags to the command line, or returns an error if that is not possible.
+func (j *JoinSettings) addFlags(s Start, flags []string) error {
+	scriptAt := cmdline.ScriptIndex(s.argv) // negative unless a shell runs an inline script
+	switch {
+	case s.opaqueScript != "":
+		return checkScriptUsesEnvironment(s.opaqueScript)
+	case scriptAt < 0 && len(s.joinVariables()) > 0 && s.mayExport():
+		return i18n.Errorf("its start script (%s) sets %s: remove that setting from the script", strings.Join(append(s.sourcedFiles(), s.wrapper), ", "), s.joinVariables()[0])
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
 		return i18n.Errorf("its start script sets ETCD_CONFIG_FILE: pass --config-file to etcd instead")
-	case at < 0 && j.Changed:
-		own, _ := cmdline.Without(s.etcd, cmdline.IsBootstrapFlag)
-		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), own, flags)
-	case at >= 0 && len(s.etcd) == 0:
-		return i18n.Errorf("no etcd command found in its start script: %.200q", s.argv[at])
-	case at >= 0 && j.Changed:
-		return j.shell(s, at, flags)
+	case scriptAt < 0 && j.Changed:
+		otherArgs, _ := cmdline.Without(s.etcdArgv, cmdline.IsBootstrapFlag)
+		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), otherArgs, flags)
+	case scriptAt >= 0 && len(s.etcdArgv) == 0:
+		return i18n.Errorf("no etcd command found in its start script: %.200q", s.argv[scriptAt])
+	case scriptAt >= 0 && j.Changed:
+		return j.addFlagsToScript(s, scriptAt, flags)
 	}
 	return nil
 }
 
-// shell adds flags to the etcd command in an inline shell script. A flag that comes from one of the
+// addFlagsToScript adds flags to the etcd command in an inline shell script. A flag that comes from one of the
 // script's variables cannot be removed, only overridden.
-func (j *JoinSettings) shell(s Start, at int, flags []string) error {
-	var more []string
-	for _, w := range s.etcd[1:] {
-		switch name, _, _ := cmdline.Flag(w); name {
+func (j *JoinSettings) addFlagsToScript(s Start, scriptAt int, flags []string) error {
+	var added []string
+	for _, w := range s.etcdArgv[1:] {
+		name, _, _ := cmdline.Flag(w)
+		switch name {
 		case "discovery", "discovery-srv", "discovery-token":
-			more = append(more, "--"+name+"=")
+			added = append(added, "--"+name+"=")
 		case "discovery-endpoints":
-			if !strings.Contains(s.argv[at], w) {
+			if !strings.Contains(s.argv[scriptAt], w) {
 				return i18n.Errorf("a variable in its start script sets %s, which etcd does not accept together with --initial-cluster: remove it from the script", w)
 			}
 		}
 	}
 	for i := 0; i+1 < len(flags); i += 2 {
-		more = append(more, flags[i]+"="+flags[i+1])
+		added = append(added, flags[i]+"="+flags[i+1])
 	}
-	script, _ := cmdline.EditShell(s.argv[at], s.env, cmdline.IsBootstrapFlag, more)
+	script, _ := cmdline.EditShell(s.argv[scriptAt], s.env, cmdline.IsBootstrapFlag, added)
 	j.Argv = slices.Clone(s.argv)
-	j.Argv[at] = cmdline.Unset(script, s.env, s.joinVariables())
+	j.Argv[scriptAt] = cmdline.Unset(script, s.env, s.joinVariables())
 	return nil
 }
 
@@ -124,8 +128,8 @@ func (s Start) joinVariables() (names []string) {
 	return names
 }
 
-// exports reports whether a script might export its variables to etcd.
-func (s Start) exports() bool {
+// mayExport reports whether a script might export its variables to etcd.
+func (s Start) mayExport() bool {
 	return regexp.MustCompile(`\b(export|allexport|set -\w*a)\b|\bETCD_\w+=[^\s;]*[ \t]+[^\s#]`).MatchString(s.shellText())
 }
 
@@ -188,16 +192,16 @@ func joinConfig(from, initialCluster string) ([]byte, error) {
 	return yaml.Marshal(conf)
 }
 
-// joinable returns an error if the member's start cannot be changed to join another cluster.
-func (s Start) joinable(m cluster.Member) error {
-	const list = "a=http://a"
+// checkJoinable returns an error if the member's start cannot be changed to join another cluster.
+func (s Start) checkJoinable(m cluster.Member) error {
+	const anyCluster = "a=http://a"
 	if m.Run.StaticPod == "" {
-		_, err := s.Join(list, m.DataDir)
+		_, err := s.Join(anyCluster, m.DataDir)
 		return err
 	}
 	b, err := staticpod.ReadFile(s.files[0])
 	if err == nil {
-		_, _, err = JoinManifest(b, list)
+		_, _, err = JoinManifest(b, anyCluster)
 	}
 	return err
 }

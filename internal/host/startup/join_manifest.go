@@ -19,21 +19,21 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 		return nil, false, i18n.Errorf("read manifest: its container has no command with etcd's flags")
 	}
 	start := ofPod(p)
-	flags := cmdline.Flags(start.etcd)
-	_, more := cmdline.Without(start.etcd, func(f string) bool {
+	flags := cmdline.Flags(start.etcdArgv)
+	_, hasOtherBootstrapFlags := cmdline.Without(start.etcdArgv, func(f string) bool {
 		return cmdline.IsBootstrapFlag(f) && f != "initial-cluster" && f != "initial-cluster-state"
 	})
-	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !more && !slices.ContainsFunc(start.env, joinsByVariable) {
+	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !hasOtherBootstrapFlags && !slices.ContainsFunc(start.env, joinsByVariable) {
 		return manifest, true, nil
 	}
-	if set := start.joinVariables(); len(set) > 0 && start.exports() {
+	if set := start.joinVariables(); len(set) > 0 && start.mayExport() {
 		return nil, false, i18n.Errorf("read manifest: its script sets %s, which would conflict with etcd's flag: move the variable to the container's env", set[0])
 	}
 	if at := cmdline.ScriptIndex(start.argv); at >= 0 {
-		if len(start.etcd) == 0 {
+		if len(start.etcdArgv) == 0 {
 			return nil, false, i18n.Errorf("read manifest: no etcd command found in its script: %.200q", start.argv[at])
 		}
-		if err := new(JoinSettings).shell(start, at, nil); err != nil {
+		if err := new(JoinSettings).addFlagsToScript(start, at, nil); err != nil {
 			return nil, false, err
 		}
 	}

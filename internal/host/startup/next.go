@@ -36,12 +36,12 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 // are missing too, the host was reset, and the member cannot be recreated from what is left.
 func withoutStartFiles(m cluster.Member) cluster.NextStart {
 	out := cluster.NextStart{Gone: []string{m.Run.StaticPod + m.Run.Systemd}}
-	named, gone := 0, 0
+	configured, gone := 0, 0
 	for _, f := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
 		if f == "" {
 			continue
 		}
-		named++
+		configured++
 		if _, err := os.Stat(f); errors.Is(err, fs.ErrNotExist) {
 			gone++
 			if !slices.Contains(out.Gone, f) {
@@ -49,7 +49,7 @@ func withoutStartFiles(m cluster.Member) cluster.NextStart {
 			}
 		}
 	}
-	out.Reset = named > 0 && gone == named
+	out.Reset = configured > 0 && gone == configured
 	return out
 }
 
@@ -61,20 +61,20 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	}
 	if set["data-dir"] == "" && s.startsEtcdDirectly() && m.Run.Systemd != "" { // the unit may still exist although its settings were deleted
 		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
-		if left := withoutStartFiles(m); left.Reset && errors.Is(err, fs.ErrNotExist) {
-			return cluster.NextStart{Gone: left.Gone[1:], Reset: true}, nil
+		if missing := withoutStartFiles(m); missing.Reset && errors.Is(err, fs.ErrNotExist) {
+			return cluster.NextStart{Gone: missing.Gone[1:], Reset: true}, nil // Gone[0] is the unit
 		}
 	}
 	var out cluster.NextStart
-	if truthy(set[cmdline.ForceNewCluster]) || s.scriptForces() || slices.ContainsFunc(s.written, forceWord) {
+	if truthy(set[cmdline.ForceNewCluster]) || s.scriptForces() || slices.ContainsFunc(s.pendingArgv, isForceFlag) {
 		out.Forced = s.forcedBy()
 	}
 	out.Forced = append(out.Forced, s.forcingDuplicates...)
-	out.Deletes, out.Uses = s.deletions(m), s.uses(m)
-	if err := s.joinable(m); err != nil {
+	out.Deletes, out.Uses = s.deletions(m), s.usedPathsInDataDir(m)
+	if err := s.checkJoinable(m); err != nil {
 		out.Refuses, out.RefusesText = i18n.Record(i18n.ErrorText(err))
 	}
-	s.checkDirs(m, set, &out)
+	s.recordDirs(m, set, &out)
 	out.PeerURLs, out.ListenURLs = urls(set["initial-advertise-peer-urls"]), urls(set["listen-client-urls"]+","+set["listen-peer-urls"])
 	return out, nil
 }
@@ -84,9 +84,9 @@ func urls(list string) []string {
 	return slices.Collect(strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || r == ' ' }))
 }
 
-// checkDirs records where etcd would look for its data and its WAL. It records nothing that a script
+// recordDirs records where etcd would look for its data and its WAL. It records nothing that a script
 // could override.
-func (s Start) checkDirs(m cluster.Member, set etcdflags.Settings, out *cluster.NextStart) {
+func (s Start) recordDirs(m cluster.Member, set etcdflags.Settings, out *cluster.NextStart) {
 	dir := set["data-dir"]
 	if dir == "" && s.startsEtcdDirectly() && m.Run.Process == nil {
 		dir = set.DataDir(s.dir)
@@ -97,8 +97,8 @@ func (s Start) checkDirs(m cluster.Member, set etcdflags.Settings, out *cluster.
 	if !filepath.IsAbs(dir) {
 		dir = filepath.Join(s.dir, dir)
 	}
-	there, mounted := s.onHost(dir)
-	out.DataDir, out.Unmounted = there, !mounted
+	hostDir, mounted := s.onHost(dir)
+	out.DataDir, out.Unmounted = hostDir, !mounted
 	if !mounted {
 		return
 	}
@@ -133,13 +133,13 @@ func truthy(value string) bool {
 	return on && err == nil
 }
 
-func forceWord(word string) bool {
+func isForceFlag(word string) bool {
 	name, value, has := cmdline.Flag(word)
 	return name == cmdline.ForceNewCluster && (!has || truthy(value))
 }
 
 // scriptForces reports whether a start script sets --force-new-cluster.
 func (s Start) scriptForces() bool {
-	says := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
-	return says.MatchString(s.shellText())
+	setsForce := regexp.MustCompile(`(^|[\s"'])(--?force-new-cluster(=["']?(?i:true|t|1))?|ETCD_FORCE_NEW_CLUSTER=["']?(?i:true|t|1))($|[\s"';)\\])`)
+	return setsForce.MatchString(s.shellText())
 }

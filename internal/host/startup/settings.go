@@ -19,7 +19,7 @@ func (s Start) Files() []string {
 			all = append(all, f)
 		}
 	}
-	for _, f := range s.sourced() {
+	for _, f := range s.sourcedFiles() {
 		if !slices.Contains(all, f) {
 			all = append(all, f)
 		}
@@ -42,7 +42,7 @@ func (s Start) scripts() string {
 // shellText returns the scripts and the files that they source, without comments.
 func (s Start) shellText() string {
 	text := s.scripts()
-	for _, f := range s.sourced() {
+	for _, f := range s.sourcedFiles() {
 		if b, err := os.ReadFile(f); err == nil {
 			text += "\n" + string(b)
 		}
@@ -50,8 +50,7 @@ func (s Start) shellText() string {
 	return regexp.MustCompile(`(?m)^\s*#.*$`).ReplaceAllString(text, "")
 }
 
-// sourced returns the files that the scripts source.
-func (s Start) sourced() []string {
+func (s Start) sourcedFiles() []string {
 	var out []string
 	for _, m := range regexp.MustCompile(`(?m)^(?:[^#\n]*[\s;&])?(?:\.|source)[ \t]+["']?(/[^\s"';&]+)`).FindAllStringSubmatch(s.scripts(), -1) {
 		if f, ok := s.onHost(m[1]); ok && exists(f) {
@@ -62,7 +61,7 @@ func (s Start) sourced() []string {
 }
 
 // args returns etcd's arguments, as far as they are known.
-func (s Start) args() []string { return s.etcd[min(1, len(s.etcd)):] }
+func (s Start) args() []string { return s.etcdArgv[min(1, len(s.etcdArgv)):] }
 
 // configFile returns the host path of etcd's configuration file, or "" if there is none. When it has
 // one, etcd ignores its other flags and its environment.
@@ -77,7 +76,7 @@ func (s Start) configFile() string {
 // settings returns the effective value of each flag, as far as the files determine it.
 func (s Start) settings() (etcdflags.Settings, error) {
 	set, err := etcdflags.Read(s.args(), s.env, s.dir, func(string) ([]byte, error) { return os.ReadFile(s.configFile()) })
-	if err != nil || len(s.etcd) == 0 || cmdline.IsEtcd(s.etcd[0]) {
+	if err != nil || len(s.etcdArgv) == 0 || cmdline.IsEtcd(s.etcdArgv[0]) {
 		return set, err
 	}
 	// A program that embeds etcd may apply its flags in addition to the configuration file.

@@ -14,20 +14,20 @@ import (
 // ExecStartPre= or a similar setting, an init container, or a shell script.
 type command struct {
 	words []string
-	// host converts a path in the command to the path on the host.
-	host func(string) (string, bool)
+	// onHost converts a path in the command to the path on the host.
+	onHost func(string) (string, bool)
 }
 
 // unitCommands returns the commands that a unit runs before and after its main process
 // (systemd.service(5)).
 func unitCommands(lines [][2]string, spec *strings.Replacer, env []string) []command {
-	by := map[string][]command{}
+	bySetting := map[string][]command{}
 	for _, l := range lines {
 		if !slices.Contains([]string{"ExecStartPre", "ExecStop", "ExecStopPost"}, l[0]) {
 			continue
 		}
-		if l[1] == "" {
-			delete(by, l[0])
+		if l[1] == "" { // an empty assignment resets the list
+			delete(bySetting, l[0])
 			continue
 		}
 		var words []string
@@ -35,23 +35,23 @@ func unitCommands(lines [][2]string, spec *strings.Replacer, env []string) []com
 			words = append(words, spec.Replace(w))
 		}
 		words[0] = strings.TrimLeft(words[0], "@-:+!|")
-		by[l[0]] = append(by[l[0]], commandsOf(cmdline.Expand(words, env), env, samePath)...)
+		bySetting[l[0]] = append(bySetting[l[0]], commandsOf(cmdline.Expand(words, env), env, samePath)...)
 	}
-	return slices.Concat(by["ExecStartPre"], by["ExecStop"], by["ExecStopPost"])
+	return slices.Concat(bySetting["ExecStartPre"], bySetting["ExecStop"], bySetting["ExecStopPost"])
 }
 
 // samePath is the path conversion for a command that runs directly on the host.
 func samePath(path string) (string, bool) { return path, true }
 
 // commandsOf returns the commands in a shell's inline script, or argv itself if it is not one.
-func commandsOf(argv, env []string, host func(string) (string, bool)) []command {
+func commandsOf(argv, env []string, onHost func(string) (string, bool)) []command {
 	all := [][]string{argv}
 	if at := cmdline.ScriptIndex(argv); at >= 0 {
 		all = cmdline.UnconditionalCommands(argv[at], env)
 	}
 	var out []command
 	for _, words := range all {
-		out = append(out, command{words, host})
+		out = append(out, command{words, onHost})
 	}
 	return out
 }
@@ -63,10 +63,11 @@ func (s Start) deletions(m cluster.Member) []string {
 		if len(c.words) < 2 || !slices.Contains([]string{"rm", "mv", "shred"}, filepath.Base(c.words[0])) {
 			continue
 		}
-		if slices.ContainsFunc(c.words[1:], func(w string) bool {
-			on, ok := c.host(strings.TrimSuffix(w, "/*"))
+		namesData := slices.ContainsFunc(c.words[1:], func(w string) bool {
+			on, ok := c.onHost(strings.TrimSuffix(w, "/*"))
 			return ok && filepath.IsAbs(on) && holdsData(on, m)
-		}) {
+		})
+		if namesData {
 			out = append(out, strings.Join(c.words, " "))
 		}
 	}

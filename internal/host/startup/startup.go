@@ -19,9 +19,9 @@ import (
 
 // Start holds the settings of a member's next start, as read from the files that define it.
 type Start struct {
-	// argv is the full command, with variables expanded. etcd is etcd's own part of it, which is
+	// argv is the full command, with variables expanded. etcdArgv is etcd's own part of it, which is
 	// extracted from an inline shell script if necessary. It is empty if a script file starts etcd.
-	argv, etcd []string
+	argv, etcdArgv []string
 	// prefix holds the special characters before the executable in ExecStart.
 	prefix string
 	env    []string
@@ -30,12 +30,12 @@ type Start struct {
 	files []string
 	// commandSource names the source of a command that is not in any of the files.
 	commandSource string
-	// script is set if a script file is started instead of etcd and the flags that it passes are
+	// opaqueScript is set if a script file is started instead of etcd and the flags that it passes are
 	// unknown. wrapper is set for any script file that is started instead of etcd.
-	script, wrapper string
-	// written is the command in the unit's files, if it differs from the one that systemd has loaded.
+	opaqueScript, wrapper string
+	// pendingArgv is the command in the unit's files, if it differs from the one that systemd has loaded.
 	// It takes effect after the next reboot.
-	written []string
+	pendingArgv []string
 	// sideCommands are the other commands that run at every start.
 	sideCommands []command
 	// forcingDuplicates are other files in the manifest directory that define the same pod with
@@ -46,18 +46,19 @@ type Start struct {
 	onHost func(string) (string, bool)
 }
 
+// newStart finds etcd's own command in argv, which may start it through a shell, a launcher or a script.
 func newStart(argv, env []string, dir string) Start {
-	s := Start{argv: argv, etcd: argv, env: env, dir: cmp.Or(dir, "/"), onHost: samePath}
+	s := Start{argv: argv, etcdArgv: argv, env: env, dir: cmp.Or(dir, "/"), onHost: samePath}
 	switch {
 	case cmdline.ScriptIndex(argv) >= 0:
-		s.etcd = cmdline.InsideShell(argv, env)
+		s.etcdArgv = cmdline.InsideShell(argv, env)
 	case cmdline.EtcdIndex(argv) > 0:
-		s.etcd = argv[cmdline.EtcdIndex(argv):]
+		s.etcdArgv = argv[cmdline.EtcdIndex(argv):]
 		s.env = slices.Concat(env, slices.DeleteFunc(slices.Clone(s.launcher()), func(w string) bool { return !cmdline.IsAssignment(w) }))
 	case len(argv) == 1 && isScript(argv[0]):
-		s.etcd, s.script, s.wrapper = nil, argv[0], argv[0] // the flags that the script passes to etcd are unknown
+		s.etcdArgv, s.opaqueScript, s.wrapper = nil, argv[0], argv[0] // the flags that the script passes to etcd are unknown
 	case len(argv) == 2 && cmdline.IsShell(argv[0]) && exists(argv[1]):
-		s.etcd, s.script, s.wrapper = nil, argv[1], argv[1]
+		s.etcdArgv, s.opaqueScript, s.wrapper = nil, argv[1], argv[1]
 	case len(argv) > 1 && isScript(argv[0]):
 		s.wrapper = argv[0]
 	}
@@ -73,7 +74,6 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// isScript reports whether a file starts with "#!".
 func isScript(path string) bool {
 	f, err := os.Open(path)
 	if err != nil {
@@ -132,10 +132,11 @@ func OfUnit(u node.Unit) (Start, error) {
 	}
 	start, env := unit.Start, unit.Env
 	argv := start.Argv
-	var written []string
+	var pendingArgv []string
 	if loaded, err := u.Argv(); err == nil && strings.Join(argv, " ") != strings.Join(loaded, " ") {
 		// The unit uses a specifier that is not supported here, or systemd has not reloaded its files.
-		if argv, written = loaded, start.Argv; cmdline.ScriptIndex(loaded) >= 0 {
+		argv, pendingArgv = loaded, start.Argv
+		if cmdline.ScriptIndex(loaded) >= 0 { // a script cannot be recovered from the unquoted words
 			return Start{}, i18n.Errorf("the loaded unit %s differs from its files: run `systemctl daemon-reload` and try again", u.Name)
 		}
 	}
@@ -143,7 +144,7 @@ func OfUnit(u node.Unit) (Start, error) {
 		return Start{}, i18n.Errorf("read environment of unit %s: %w", u.Name, err)
 	}
 	s := newStart(cmdline.Expand(argv, env), env, start.Dir)
-	s.prefix, s.written = start.Prefix, cmdline.Expand(written, env)
+	s.prefix, s.pendingArgv = start.Prefix, cmdline.Expand(pendingArgv, env)
 	s.sideCommands = append(s.sideCommands, unitCommands(unit.Lines, cmdline.Specifiers(u.Name, host), env)...)
 	s.files = slices.DeleteFunc(append(files, unit.EnvFiles.Paths...), func(f string) bool {
 		return filepath.Base(f) == node.OnceConf || filepath.Base(f) == node.OnceEnv
@@ -178,7 +179,7 @@ func ofPod(p staticpod.Pod) Start {
 	c := p.Main()
 	s := newStart(c.Argv(), c.Env, c.Dir)
 	if s.wrapper != "" {
-		s.etcd, s.script, s.wrapper = s.argv, "", "" // the executable is in the image, not on the host
+		s.etcdArgv, s.opaqueScript, s.wrapper = s.argv, "", "" // the executable is in the image, not on the host
 	}
 	s.onHost = c.OnHost
 	s.sideCommands = commandsOf(s.argv, c.Env, c.OnHost)
@@ -191,12 +192,9 @@ func ofPod(p staticpod.Pod) Start {
 // forcingDuplicates returns the other files in the manifest directory that define the same pod with
 // --force-new-cluster.
 func forcingDuplicates(m node.Manifest, pod staticpod.Pod) []string {
-	doubles, err := m.Duplicates(pod)
-	if err != nil {
-		return nil
-	}
+	duplicates, _ := m.Duplicates(pod) // none are known if the directory is unreadable
 	var out []string
-	for name, p := range doubles {
+	for name, p := range duplicates {
 		if set, err := ofPod(p).settings(); err == nil && truthy(set[cmdline.ForceNewCluster]) {
 			out = append(out, filepath.Join(m.Dir, name))
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// uses returns the paths in the data dir, other than etcd's data, that a start depends on: keys,
+// usedPathsInDataDir returns the paths in the data dir, other than etcd's data, that a start depends on: keys,
 // configuration files, the working directory or a log file.
-func (s Start) uses(m cluster.Member) (out []string) {
+func (s Start) usedPathsInDataDir(m cluster.Member) (out []string) {
 	config, _ := os.ReadFile(s.configFile()) // there may be none
 	text := strings.Join(slices.Concat(s.argv, s.env, []string{s.shellText(), string(config)}), "\n")
 	paths := s.Files()

@@ -28,7 +28,8 @@ func Fields(text []byte) (map[string]any, error) {
 // normalize converts keys to lower case, and YAML 1.1 booleans to their YAML 1.2 spelling.
 func normalize(n *yaml.Node) {
 	for i, c := range n.Content {
-		switch word := strings.ToLower(c.Value); {
+		word := strings.ToLower(c.Value)
+		switch {
 		case n.Kind == yaml.MappingNode && i%2 == 0:
 			c.Value = word
 		case c.Kind != yaml.ScalarNode || c.Style != 0:

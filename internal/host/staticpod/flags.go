@@ -29,7 +29,7 @@ func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out
 	if err != nil {
 		return nil, false, err
 	}
-	if !dropVariables(child(c, "env"), drop) && !changed {
+	if !dropVariables(fieldOf(c, "env"), drop) && !changed {
 		return manifest, true, nil
 	}
 	var b bytes.Buffer
@@ -44,10 +44,10 @@ func WithFlags(manifest []byte, drop func(flag string) bool, more []string) (out
 
 // laterDocuments returns the YAML documents after the one that starts at the given line. The kubelet
 // ignores them.
-func laterDocuments(manifest []byte, begins int) []byte {
+func laterDocuments(manifest []byte, firstLine int) []byte {
 	n, at := 0, 0
 	for line := range bytes.Lines(manifest) {
-		if words := bytes.Fields(line); n >= begins && line[0] == '-' && string(words[0]) == "---" {
+		if words := bytes.Fields(line); n >= firstLine && line[0] == '-' && string(words[0]) == "---" {
 			return manifest[at:]
 		}
 		n, at = n+1, at+len(line)
@@ -58,14 +58,14 @@ func laterDocuments(manifest []byte, begins int) []byte {
 // changeCommand edits the flags in a container's command and args, or in its inline shell script.
 func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (changed bool, err error) {
 	var words []*yaml.Node
-	var last *yaml.Node
+	var lastList *yaml.Node
 	for _, field := range []string{"command", "args"} {
-		if l := child(c, field); l != nil && l.Kind == yaml.SequenceNode && len(l.Content) > 0 {
-			last, changed = l, dropAssignments(l, drop) || changed
+		if l := fieldOf(c, field); l != nil && l.Kind == yaml.SequenceNode && len(l.Content) > 0 {
+			lastList, changed = l, dropAssignments(l, drop) || changed
 			words = append(words, l.Content...)
 		}
 	}
-	if last == nil {
+	if lastList == nil {
 		return false, i18n.Errorf("read manifest: its container has no command with etcd's flags")
 	}
 	var argv []string
@@ -81,12 +81,12 @@ func changeCommand(c *yaml.Node, drop func(flag string) bool, more []string) (ch
 		return changed || len(more) > 0 || next != argv[at], nil
 	}
 	for _, field := range []string{"command", "args"} {
-		if l := child(c, field); l != nil {
+		if l := fieldOf(c, field); l != nil {
 			changed = dropWords(l, field == "command", drop) || changed
 		}
 	}
 	for _, f := range more {
-		last.Content = append(last.Content, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: f})
+		lastList.Content = append(lastList.Content, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: f})
 	}
 	return changed || len(more) > 0, nil
 }
@@ -95,21 +95,21 @@ func firstContainer(doc *yaml.Node) *yaml.Node {
 	if len(doc.Content) == 0 {
 		return nil
 	}
-	containers := child(child(doc.Content[0], "spec"), "containers")
+	containers := fieldOf(fieldOf(doc.Content[0], "spec"), "containers")
 	if containers == nil || containers.Kind != yaml.SequenceNode || len(containers.Content) == 0 {
 		return nil
 	}
 	return containers.Content[0]
 }
 
-// dropWords removes flags and their values from a list of words. If program is true, the first word
+// dropWords removes flags and their values from a list of words. If startsWithProgram is true, the first word
 // is the executable and is kept.
-func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
+func dropWords(list *yaml.Node, startsWithProgram bool, drop func(string) bool) bool {
 	var kept []*yaml.Node
 	for i := 0; i < len(list.Content); i++ {
 		w := list.Content[i]
 		name, _, inline := cmdline.Flag(w.Value)
-		if i == 0 && program || name == "" || !drop(name) {
+		if i == 0 && startsWithProgram || name == "" || !drop(name) {
 			kept = append(kept, w)
 			continue
 		}
@@ -117,26 +117,26 @@ func dropWords(list *yaml.Node, program bool, drop func(string) bool) bool {
 			i++
 		}
 	}
-	had := len(kept) < len(list.Content)
+	dropped := len(kept) < len(list.Content)
 	list.Content = kept
-	return had
+	return dropped
 }
 
 // dropAssignments removes the NAME=value words, as passed to env(1), that stand for dropped flags.
 func dropAssignments(list *yaml.Node, drop func(string) bool) bool {
-	all := len(list.Content)
+	before := len(list.Content)
 	list.Content = slices.DeleteFunc(list.Content, func(w *yaml.Node) bool {
 		return cmdline.IsAssignment(w.Value) && len(strings.Fields(w.Value)) == 1 && drop(cmdline.FlagOf(w.Value)) // a single word, not a script
 	})
-	return len(list.Content) < all
+	return len(list.Content) < before
 }
 
 // variables returns the container's environment variables that have a literal value.
 func variables(container *yaml.Node) []string {
 	var out []string
-	if l := child(container, "env"); l != nil {
+	if l := fieldOf(container, "env"); l != nil {
 		for _, e := range l.Content {
-			if name, value := child(e, "name"), child(e, "value"); name != nil && value != nil {
+			if name, value := fieldOf(e, "name"), fieldOf(e, "value"); name != nil && value != nil {
 				out = append(out, name.Value+"="+value.Value)
 			}
 		}
@@ -144,19 +144,21 @@ func variables(container *yaml.Node) []string {
 	return out
 }
 
+// dropVariables removes the entries of a container's env that stand for dropped flags, and reports
+// whether there were any.
 func dropVariables(env *yaml.Node, drop func(string) bool) bool {
 	if env == nil {
 		return false
 	}
 	before := len(env.Content)
 	env.Content = slices.DeleteFunc(env.Content, func(e *yaml.Node) bool {
-		name := child(e, "name")
+		name := fieldOf(e, "name")
 		return name != nil && drop(cmdline.FlagOf(name.Value))
 	})
 	return len(env.Content) < before
 }
 
-func child(n *yaml.Node, field string) *yaml.Node {
+func fieldOf(n *yaml.Node, field string) *yaml.Node {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}

@@ -3,6 +3,7 @@
 package staticpod
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -112,15 +113,12 @@ func Read(text []byte) (Pod, error) {
 	case len(m.Spec.Containers) == 0:
 		return Pod{}, i18n.Errorf("read static pod: the pod has no container")
 	}
-	p := Pod{Namespace: m.Metadata.Namespace, Name: m.Metadata.Name}
-	if p.Namespace == "" {
-		p.Namespace = "default"
-	}
+	p := Pod{Namespace: cmp.Or(m.Metadata.Namespace, "default"), Name: m.Metadata.Name}
 	for _, c := range m.Spec.Init {
-		p.Init = append(p.Init, c.with(m.Spec.Volumes))
+		p.Init = append(p.Init, c.resolveMounts(m.Spec.Volumes))
 	}
 	for _, c := range m.Spec.Containers {
-		p.Containers = append(p.Containers, c.with(m.Spec.Volumes))
+		p.Containers = append(p.Containers, c.resolveMounts(m.Spec.Volumes))
 	}
 	return p, nil
 }
@@ -138,10 +136,7 @@ func Load(path string) (Pod, error) {
 // the manifest. The pod may still be running from before the file was changed.
 func Identify(text []byte) (Pod, bool) {
 	m, err := decode(text)
-	if m.Metadata.Namespace == "" {
-		m.Metadata.Namespace = "default"
-	}
-	return Pod{Namespace: m.Metadata.Namespace, Name: m.Metadata.Name}, err == nil && m.Kind == "Pod" && m.Metadata.Name != ""
+	return Pod{Namespace: cmp.Or(m.Metadata.Namespace, "default"), Name: m.Metadata.Name}, err == nil && m.Kind == "Pod" && m.Metadata.Name != ""
 }
 
 // decode parses a manifest. As in the kubelet, the last of duplicate keys wins.
@@ -160,6 +155,7 @@ func decode(text []byte) (m manifest, err error) {
 	return m, nil
 }
 
+// dropDuplicateKeys keeps only the last of equal keys in every mapping below n.
 func dropDuplicateKeys(n *yaml.Node) {
 	if n.Kind == yaml.MappingNode {
 		seen := map[string]bool{}
@@ -176,7 +172,8 @@ func dropDuplicateKeys(n *yaml.Node) {
 	}
 }
 
-func (c container) with(volumes []volume) Container {
+// resolveMounts converts a manifest's container, with its mounts mapped to the pod's hostPath volumes.
+func (c container) resolveMounts(volumes []volume) Container {
 	out := Container{Image: c.Image, Command: c.Command, Args: c.Args, Dir: c.Dir}
 	for _, e := range c.Env {
 		out.Env = append(out.Env, e.Name+"="+e.Value)

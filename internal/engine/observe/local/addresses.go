@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// device is a network interface with its addresses.
 type device struct {
 	name string
 	// noARP is set for devices that neither send nor answer ARP requests: loopback, and those with
@@ -49,16 +48,16 @@ func (d device) answersFor(ip net.IP) bool {
 	return !d.noARP && !d.arpIgnore && slices.ContainsFunc(d.addresses, func(n *net.IPNet) bool { return n.Contains(ip) })
 }
 
-// devices returns the host's network interfaces.
 func devices() ([]device, error) {
 	list, err := net.Interfaces()
 	if err != nil {
 		return nil, err
 	}
 	ignoresAll := readKernelSetting("/proc/sys/net/ipv4/conf/all/arp_ignore") > 0
+	const iffNoARP = 0x80
 	var out []device
 	for _, i := range list {
-		d := device{name: i.Name, noARP: i.Flags&net.FlagLoopback != 0 || readKernelSetting(filepath.Join("/sys/class/net", i.Name, "flags"))&0x80 != 0,
+		d := device{name: i.Name, noARP: i.Flags&net.FlagLoopback != 0 || readKernelSetting(filepath.Join("/sys/class/net", i.Name, "flags"))&iffNoARP != 0,
 			arpIgnore: ignoresAll || readKernelSetting(filepath.Join("/proc/sys/net/ipv4/conf", i.Name, "arp_ignore")) > 0}
 		addresses, err := i.Addrs()
 		if err != nil {
@@ -76,16 +75,13 @@ func devices() ([]device, error) {
 
 // readKernelSetting reads a number from /proc or /sys. It returns 0 if the file is unreadable.
 func readKernelSetting(path string) uint64 {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return 0
-	}
+	b, _ := os.ReadFile(path)
 	n, _ := strconv.ParseUint(strings.TrimSpace(string(b)), 0, 64)
 	return n
 }
 
 // addresses returns the host's addresses, and the quiet ones among them. See ownAddresses.
-func (m localHost) addresses() (cluster.Known[[]string], []string) {
+func (h localHost) addresses() (cluster.Known[[]string], []string) {
 	list, err := devices()
 	if err != nil {
 		return cluster.Unknown[[]string]("%v", err), nil

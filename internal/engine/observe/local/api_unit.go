@@ -9,7 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
-// apiServerManifests returns the manifests that define an API server.
 func apiServerManifests(ms []cluster.Manifest) []cluster.Manifest {
 	return slices.DeleteFunc(slices.Clone(ms), func(f cluster.Manifest) bool {
 		return !f.Pod.OK || !strings.HasPrefix(f.Pod.Value.Name, "kube-apiserver")
@@ -19,8 +18,8 @@ func apiServerManifests(ms []cluster.Manifest) []cluster.Manifest {
 func hasAPIServerManifest(ms []cluster.Manifest) bool { return len(apiServerManifests(ms)) > 0 }
 
 // mainContainer reads the main container of a manifest. It returns the zero Container on failure.
-func (m localHost) mainContainer(f cluster.Manifest) staticpod.Container {
-	b, _ := m.read(f.Path)
+func (h localHost) mainContainer(f cluster.Manifest) staticpod.Container {
+	b, _ := h.read(f.Path)
 	if p, err := staticpod.Read(b); err == nil {
 		return p.Main()
 	}
@@ -29,22 +28,22 @@ func (m localHost) mainContainer(f cluster.Manifest) staticpod.Container {
 
 // apiServerCommand returns the command line of the API server that is running on this host. It is
 // used when there is no manifest, because the server is a systemd unit or its manifest was removed.
-func (m localHost) apiServerCommand() (cluster.StaticPod, bool) {
-	all, err := m.running()
+func (h localHost) apiServerCommand() (cluster.StaticPod, bool) {
+	all, err := h.runningProcesses()
 	s, runs := all["kube-apiserver"]
 	return cluster.StaticPod{Command: s.Command}, err == nil && runs && len(s.Command) > 0
 }
 
 // unknownAPIServerFlags explains why the flags of this host's API server are unknown: it is a systemd
 // unit that is not running. It returns the zero Text if they are known or there is no API server.
-func (m localHost) unknownAPIServerFlags(ms cluster.Known[[]cluster.Manifest]) i18n.Text {
+func (h localHost) unknownAPIServerFlags(ms cluster.Known[[]cluster.Manifest]) i18n.Text {
 	if hasAPIServerManifest(ms.Value) {
 		return i18n.Text{}
 	}
-	if _, seen := m.apiServerCommand(); seen {
+	if _, seen := h.apiServerCommand(); seen {
 		return i18n.Text{}
 	}
-	if len(m.glob("/etc/systemd/system/kube-apiserver*.service", "/usr/lib/systemd/system/kube-apiserver*.service", "/lib/systemd/system/kube-apiserver*.service")) > 0 {
+	if len(h.glob("/etc/systemd/system/kube-apiserver*.service", "/usr/lib/systemd/system/kube-apiserver*.service", "/lib/systemd/system/kube-apiserver*.service")) > 0 {
 		return i18n.Textf("the API server's flags are unknown because its systemd unit is not running")
 	}
 	return i18n.Text{}

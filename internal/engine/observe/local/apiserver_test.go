@@ -127,7 +127,7 @@ func (c *controlPlane) flags(port int, more ...string) []string {
 }
 
 func (c *controlPlane) api() cluster.APIServer {
-	for _, a := range c.node(context.Background()).APIServers {
+	for _, a := range c.observeNode(context.Background()).APIServers {
 		if a.Direct {
 			return a
 		}
@@ -197,7 +197,7 @@ func (c *controlPlane) checkLeases() {
 	if err := c.post(bindings, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRoleBinding","metadata":{"name":"reader"},`+reader); err != nil {
 		c.t.Fatal(err)
 	}
-	if o := c.node(context.Background()).Objects.Value; !o.Leases.OK || len(o.Leases.Value) != 0 || o.LeasesAt.IsZero() {
+	if o := c.observeNode(context.Background()).Objects.Value; !o.Leases.OK || len(o.Leases.Value) != 0 || o.LeasesAt.IsZero() {
 		c.t.Errorf("before any lease exists: got %+v at %s, want an empty list", o.Leases, o.LeasesAt)
 	}
 	lease := func(renewed time.Time) string {
@@ -205,7 +205,7 @@ func (c *controlPlane) checkLeases() {
 			renewed.UTC().Format("2006-01-02T15:04:05.000000Z") + `"}}`
 	}
 	const path = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
-	if o := c.node(context.Background()).Objects.Value; o.Missing.OK || o.Missing.Why != "" {
+	if o := c.observeNode(context.Background()).Objects.Value; o.Missing.OK || o.Missing.Why != "" {
 		c.t.Errorf("host not set up by kubeadm: Missing = %+v, want it unchecked", o.Missing)
 	}
 	c.write("/var/lib/kubelet/kubeadm-flags.env", nil)
@@ -215,7 +215,7 @@ func (c *controlPlane) checkLeases() {
 	if err := c.post("/api/v1/namespaces/kube-system/configmaps", config("kubelet-config")); err != nil {
 		c.t.Fatal(err)
 	}
-	if n := c.node(context.Background()).Objects.Value.Missing; n.Value.Count != 3 || n.Value.First[1] != "kube-system/configmaps/kubeadm-config" {
+	if n := c.observeNode(context.Background()).Objects.Value.Missing; n.Value.Count != 3 || n.Value.First[1] != "kube-system/configmaps/kubeadm-config" {
 		c.t.Errorf("missing: %+v", n)
 	}
 	if f := diagnosed(c.fakeHost)[rules.EssentialsMissing]; len(f.Evidence) != 3 {
@@ -230,7 +230,7 @@ func (c *controlPlane) checkLeases() {
 	if err := c.post(path, lease(time.Now())); err != nil {
 		c.t.Fatal(err)
 	}
-	o := c.node(context.Background()).Objects.Value
+	o := c.observeNode(context.Background()).Objects.Value
 	if l := o.Leases.Value; len(l) != 1 || l[0].Holder != "cp-1_x" || o.LeasesAt.Sub(l[0].Renewed).Abs() > time.Minute {
 		c.t.Errorf("held: %+v at %s", o.Leases, o.LeasesAt)
 	}

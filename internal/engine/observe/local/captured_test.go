@@ -39,7 +39,7 @@ func (c *controlPlane) clusterFacts(place string, beside ...fakeHost) cluster.Fa
 	for i := range h.Node.Places {
 		h.Node.Places[i].Path = filepath.Join(c.root, h.Node.Places[i].Path)
 	}
-	h.Members = []cluster.MemberFacts{c.member(ctx, m, cluster.TLS{}, &memberState{known: make(chan struct{})})}
+	h.Members = []cluster.MemberFacts{c.observeMember(ctx, m, cluster.TLS{}, &memberState{known: make(chan struct{})})}
 	here := c.localHost
 	here.cfg.Members, here.cfg.Snapshots = cfg.Members, cfg.Snapshots
 	h.Snapshots = here.snapshots().Find(ctx, func() bool { return false }).Snapshots

@@ -12,10 +12,8 @@ import (
 // db is readable.
 func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64) map[string][]cluster.Changes {
 	out := map[string][]cluster.Changes{}
-	for _, m := range cfg.Members {
-		if m.Host != host {
-			continue
-		}
+	here, _ := localHostOf(cfg, host)
+	for _, m := range here.members() {
 		for _, rev := range since {
 			if c, err := datadir.ChangesSince(ctx, m.DB(), rev, datadir.ChangeListOptions{Routine: kube.IsRoutine, Describe: describeChange}); err == nil {
 				out[m.Name] = append(out[m.Name], c)
@@ -28,10 +26,10 @@ func Changes(ctx context.Context, cfg cluster.Config, host string, since []int64
 // describeChange adds the details that help to redo a lost change: the object's images, and when it
 // was written.
 func describeChange(o *cluster.ChangedObject, value []byte) {
-	if said, err := kube.Decode(o.Key, value); err == nil {
-		o.Written, o.Images = said.Written, kube.Images(value)
+	if object, err := kube.Decode(o.Key, value); err == nil {
+		o.Written, o.Images = object.Written, kube.Images(value)
 		if o.Written.IsZero() {
-			o.Written = said.Created
+			o.Written = object.Created
 		}
 	}
 }

@@ -30,34 +30,32 @@ func clientProblem(cfg cluster.Config, host string, now time.Time) error {
 			return err
 		}
 	}
-	var own []*x509.Certificate
+	var clientChain []*x509.Certificate
 	if files.Cert != "" || files.Key != "" {
 		pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 		if err != nil {
 			return i18n.Errorf("read client certificate %s with key %s: %w", files.Cert, files.Key, err)
 		}
-		own, _ = readCertificates(files.Cert)
+		clientChain, _ = readCertificates(files.Cert)
 		if leaf := pair.Leaf; now.After(leaf.NotAfter) || now.Before(leaf.NotBefore) {
 			return i18n.Errorf("client certificate %s is valid from %s to %s, but the current time is %s", files.Cert,
 				leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 		}
 	}
-	for _, m := range cfg.Members {
-		if m.Host != host {
-			continue
-		}
-		if err := mismatch(files, own, trusted, m); err != nil {
+	here, _ := localHostOf(cfg, host)
+	for _, m := range here.members() {
+		if err := checkAgainstMember(files, clientChain, trusted, m); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// mismatch checks the client's certificate and CA against those of one member. A file that is not
+// checkAgainstMember checks the client's certificate and CA against those of one member. A file that is not
 // configured or cannot be read is not a mismatch. Validity periods are checked elsewhere.
-func mismatch(files cluster.TLS, own []*x509.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
-	if theirs, err := readCertificates(m.Certificates.CA); err == nil && own != nil {
-		if err := verify(own, theirs, x509.ExtKeyUsageClientAuth); err != nil {
+func checkAgainstMember(files cluster.TLS, clientChain []*x509.Certificate, trusted []*x509.Certificate, m cluster.Member) error {
+	if memberCAs, err := readCertificates(m.Certificates.CA); err == nil && clientChain != nil {
+		if err := verify(clientChain, memberCAs, x509.ExtKeyUsageClientAuth); err != nil {
 			return i18n.Errorf("%s trusts %s, which did not issue the client certificate %s: %w", m.Name, m.Certificates.CA, files.Cert, err)
 		}
 	}

@@ -15,11 +15,11 @@ import (
 const staUnsync = 0x40
 
 // clock reads the host's system clock, hardware clock and synchronization status.
-func (m localHost) clock() (cluster.ClockFacts, error) {
+func (h localHost) clock() (cluster.ClockFacts, error) {
 	now := time.Now()
 	c := cluster.ClockFacts{System: now.UTC(), RTC: cluster.Unknown[time.Time]("%v", errOffline),
 		Synchronized: cluster.Unknown[bool]("%v", errOffline)}
-	if !m.isLive() {
+	if !h.isLive() {
 		return c, nil
 	}
 	var t unix.Timex

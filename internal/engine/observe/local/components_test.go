@@ -71,7 +71,7 @@ func TestRunningCommand(t *testing.T) {
 		if len(seen.Command) >= 2 {
 			break
 		}
-		all, err := localHost{}.running()
+		all, err := localHost{}.runningProcesses()
 		if err != nil {
 			t.Fatal(err)
 		}

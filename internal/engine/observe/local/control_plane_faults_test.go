@@ -44,7 +44,7 @@ func (c *controlPlane) checkWrongBackend() {
 	c.run("other", "/tmp/other.log", c.program, c.flags(port, "--tls-cert-file=/etc/kubernetes/other/apiserver.crt", "--tls-private-key-file=/etc/kubernetes/other/apiserver.key")...)
 	c.kubeconfig("controller-manager", fmt.Sprintf("https://127.0.0.1:%d", port), c.issue("controller-manager", now.Add(-time.Hour), now.Add(year)))
 	c.waitForAPI("an API server behind the address", func(cluster.APIServer) bool {
-		return slices.ContainsFunc(c.node(context.Background()).APIServers, func(a cluster.APIServer) bool { return !a.Direct && a.Ready.OK && !a.Ready.Value.OK })
+		return slices.ContainsFunc(c.observeNode(context.Background()).APIServers, func(a cluster.APIServer) bool { return !a.Direct && a.Ready.OK && !a.Ready.Value.OK })
 	})
 	c.captureAs(captured.Fixture{Code: rules.BalancerUnready, Cause: rules.BalancerUnready, Also: []rules.Code{rules.BalancerOther}, Facts: c.clusterFacts("")})
 	c.kill("other")

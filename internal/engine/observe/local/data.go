@@ -43,10 +43,10 @@ func (r *memberState) serves() bool {
 	return probe.Serving(r.live)
 }
 
-// young waits for the member's status, and reports whether its cluster has recently started
+// isYoungCluster waits for the member's status, and reports whether its cluster has recently started
 // empty or was restored by hand. A restore keeps the revision, but restarts the raft index.
 // built lists the clusters that Salvor restored.
-func (r *memberState) young(built []cluster.ID) bool {
+func (r *memberState) isYoungCluster(built []cluster.ID) bool {
 	<-r.known
 	live := r.live.Value
 	newLog := live.Index < cluster.YoungClusterLimit && !slices.Contains(built, live.ClusterID)
@@ -88,31 +88,31 @@ func (l inspection) close() {
 	}
 }
 
-// data reads a member's files once, both to check them and to find the hazards that a rebuild from
+// inspectData reads a member's files once, both to check them and to find the hazards that a rebuild from
 // them would bring back. If the member is serving, only the db's header is read. If it is running
 // without quorum, everything is read without taking the db's lock.
-func (m localHost) data(ctx context.Context, c cluster.Member, state *memberState) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
-	l := inspectDataDir(ctx, c, datadir.InspectObjects)
+func (h localHost) inspectData(ctx context.Context, member cluster.Member, state *memberState) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
+	result := inspectDataDir(ctx, member, datadir.InspectObjects)
 	switch {
-	case !l.disk.OK || !l.disk.Value.DB.OK: // the disk facts already describe the problem
-		l.close()
-		return l.disk, cluster.Known[cluster.Hazards]{}
-	case l.objects.InUse():
-		l.close()
-		return m.dataInUse(ctx, c, state, l.disk)
+	case !result.disk.OK || !result.disk.Value.DB.OK: // the disk facts already describe the problem
+		result.close()
+		return result.disk, cluster.Known[cluster.Hazards]{}
+	case result.objects.InUse():
+		result.close()
+		return h.inspectDataInUse(ctx, member, state, result.disk)
 	case state.serves():
-		l.close()
-		return l.disk, cluster.Known[cluster.Hazards]{}
+		result.close()
+		return result.disk, cluster.Known[cluster.Hazards]{}
 	case state.runs():
-		l.close()
-		return l.disk, cluster.Unknown[cluster.Hazards]("the db is locked by a running etcd: stop it, or save a snapshot and inspect that")
+		result.close()
+		return result.disk, cluster.Unknown[cluster.Hazards]("the db is locked by a running etcd: stop it, or save a snapshot and inspect that")
 	}
-	return l.disk, probe.Hazards(ctx, l.objects, m.hazardInputs).Hazards
+	return result.disk, probe.Hazards(ctx, result.objects, h.hazardInputs).Hazards
 }
 
-// dataInUse reads the files of a member whose etcd has locked the db, unless the member is serving.
+// inspectDataInUse reads the files of a member whose etcd has locked the db, unless the member is serving.
 // head holds the facts that were available without a full read.
-func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *memberState, head cluster.Known[cluster.DataDir]) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
+func (h localHost) inspectDataInUse(ctx context.Context, member cluster.Member, state *memberState, head cluster.Known[cluster.DataDir]) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
 	select {
 	case <-state.known:
 	case <-time.After(lockedDBWait):
@@ -124,28 +124,30 @@ func (m localHost) dataInUse(ctx context.Context, c cluster.Member, state *membe
 			stop()
 		}
 	}()
+	// Read while the member's status is pending, and discard the result if it turns out to be serving.
 	disk, hazards := head, cluster.Known[cluster.Hazards]{}
 	for range 2 { // retry once if a commit interfered, since it may have been the last one
 		if state.isKnown() && state.serves() {
 			break
 		}
-		l := inspectDataDir(reading, c, datadir.InspectUnlocked)
-		var s probe.HazardScan
+		result := inspectDataDir(reading, member, datadir.InspectUnlocked)
+		var scan probe.HazardScan
 		switch {
-		case l.disk.OK && l.disk.Value.DB.OK:
-			disk = l.disk
-			s = probe.Hazards(reading, l.objects, m.hazardInputs)
+		case result.disk.OK && result.disk.Value.DB.OK:
+			disk = result.disk
+			scan = probe.Hazards(reading, result.objects, h.hazardInputs)
 		case reading.Err() != nil:
-			l.close()
-			s.Hazards = probe.TimedOut[cluster.Hazards]()
-		case l.disk.OK:
-			l.close()
-			s.Hazards = cluster.Unknown[cluster.Hazards]("%s", l.disk.Value.DB.Explain())
+			result.close()
+			scan.Hazards = probe.TimedOut[cluster.Hazards]()
+		case result.disk.OK:
+			result.close()
+			scan.Hazards = cluster.Unknown[cluster.Hazards]("%s", result.disk.Value.DB.Explain())
 		default:
-			l.close()
-			s = probe.HazardScan{Hazards: cluster.Unknown[cluster.Hazards]("%s", l.disk.Explain()), Err: l.err}
+			result.close()
+			scan = probe.HazardScan{Hazards: cluster.Unknown[cluster.Hazards]("%s", result.disk.Explain()), Err: result.err}
 		}
-		if hazards = s.Hazards; !errors.Is(s.Err, datadir.ErrConcurrentWrite) {
+		hazards = scan.Hazards
+		if !errors.Is(scan.Err, datadir.ErrConcurrentWrite) {
 			break
 		}
 	}
@@ -170,7 +172,7 @@ func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx cont
 	})
 }
 
-// recordLocation records whether the data dir is a symbolic link, and whether the WAL dir is fixed.
+// recordLocation records whether the data dir is a symbolic link, and whether the WAL dir cannot be renamed.
 func recordLocation(d *cluster.DataDir, m cluster.Member) {
 	d.WALFixed = m.WALDir != "" && isMountOrLink(m.WALDir)
 	if _, err := os.Readlink(m.DataDir); err != nil {

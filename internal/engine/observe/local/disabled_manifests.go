@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -16,10 +17,10 @@ import (
 // case (see node.Manifest). They are in a sibling directory, or in a hidden subdirectory if the
 // manifest directory is a mount point. Older versions of a manifest, and pods that have an enabled
 // manifest again, are omitted.
-func (m localHost) disabledManifests(live cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Manifest] {
+func (h localHost) disabledManifests(enabled cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Manifest] {
 	out := []cluster.Manifest{}
-	for _, dir := range m.disabledDirs() {
-		entries, err := os.ReadDir(m.underRoot(dir))
+	for _, dir := range h.disabledDirs() {
+		entries, err := os.ReadDir(h.underRoot(dir))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -30,8 +31,8 @@ func (m localHost) disabledManifests(live cluster.Known[[]cluster.Manifest]) clu
 			if strings.HasPrefix(e.Name(), ".") || e.IsDir() || strings.Contains(e.Name(), ".older-") {
 				continue
 			}
-			f := m.manifest(dir, e)
-			if f.Pod.OK && !definesPod(live.Value, f.Pod.Value) {
+			f := h.readManifest(dir, e)
+			if f.Pod.OK && !definesPod(enabled.Value, f.Pod.Value) {
 				out = append(out, f)
 			}
 		}
@@ -40,20 +41,20 @@ func (m localHost) disabledManifests(live cluster.Known[[]cluster.Manifest]) clu
 }
 
 // disabledUnits returns the drop-ins with which Salvor has disabled this host's units during a case.
-func (m localHost) disabledUnits() ([]string, error) { return node.DisabledUnits(m.underRoot("/")) }
+func (h localHost) disabledUnits() ([]string, error) { return node.DisabledUnits(h.underRoot("/")) }
 
 // disabledDirs returns the directories in which Salvor keeps this host's disabled manifests.
-func (m localHost) disabledDirs() []string {
-	dirs := []string{m.staticPodPath()}
+func (h localHost) disabledDirs() []string {
+	dirs := []string{h.staticPodPath()}
 	add := func(manifest string) {
 		if manifest != "" {
 			dirs = append(dirs, filepath.Dir(manifest))
 		}
 	}
-	for _, c := range m.members() {
+	for _, c := range h.members() {
 		add(c.Run.StaticPod)
 	}
-	if n, ok := m.cfg.Node(m.host); ok {
+	if n, ok := h.cfg.Node(h.host); ok {
 		for _, c := range []cluster.Component{n.APIServer, n.ControllerManager, n.Scheduler} {
 			add(c.StaticPod)
 		}
@@ -61,12 +62,13 @@ func (m localHost) disabledDirs() []string {
 	seen := map[string]bool{}
 	var out []string
 	for _, d := range dirs {
-		if m.isLive() {
+		if h.isLive() {
 			if to, err := filepath.EvalSymlinks(d); err == nil {
 				d = to
 			}
 		}
-		if d = filepath.Clean(d); !seen[d] {
+		d = filepath.Clean(d)
+		if !seen[d] {
 			seen[d] = true
 			out = append(out, d+".salvor", filepath.Join(d, ".salvor"))
 		}
@@ -75,12 +77,9 @@ func (m localHost) disabledDirs() []string {
 }
 
 func definesPod(manifests []cluster.Manifest, p cluster.StaticPod) bool {
-	for _, f := range manifests {
-		if f.Pod.OK && f.Pod.Value.Name == p.Name && f.Pod.Value.Namespace == p.Namespace {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(manifests, func(f cluster.Manifest) bool {
+		return f.Pod.OK && f.Pod.Value.Name == p.Name && f.Pod.Value.Namespace == p.Namespace
+	})
 }
 
 // journalLine holds the fields of a journal entry that show which case disabled a pod. Package
@@ -100,7 +99,6 @@ type plannedStep struct {
 	} `json:"do"`
 }
 
-// podsOf returns the names of the pods that the manifests define.
 func podsOf(all []cluster.Manifest) []string {
 	var out []string
 	for _, f := range all {
@@ -113,20 +111,20 @@ func podsOf(all []cluster.Manifest) []string {
 
 // componentsOfDropIns returns the components in the units that the drop-ins disable, under the names
 // that they would have as static pods.
-func (m localHost) componentsOfDropIns(dropIns []string) []string {
-	as := map[string]string{}
-	for _, c := range m.members() {
-		as[strings.TrimSuffix(c.Run.Systemd, ".service")] = "etcd"
+func (h localHost) componentsOfDropIns(dropIns []string) []string {
+	componentByUnit := map[string]string{}
+	for _, c := range h.members() {
+		componentByUnit[strings.TrimSuffix(c.Run.Systemd, ".service")] = "etcd"
 	}
-	if n, ok := m.cfg.Node(m.host); ok {
+	if n, ok := h.cfg.Node(h.host); ok {
 		for _, r := range cluster.Roles() {
-			as[strings.TrimSuffix(n.Component(r).Systemd, ".service")] = string(r)
+			componentByUnit[strings.TrimSuffix(n.Component(r).Systemd, ".service")] = string(r)
 		}
 	}
 	var out []string
 	for _, d := range dropIns {
 		unit := strings.TrimSuffix(strings.TrimSuffix(filepath.Base(filepath.Dir(d)), ".d"), ".service")
-		if name := as[unit]; name != "" {
+		if name := componentByUnit[unit]; name != "" {
 			unit = name
 		}
 		out = append(out, unit)
@@ -134,27 +132,27 @@ func (m localHost) componentsOfDropIns(dropIns []string) []string {
 	return out
 }
 
-// disabledBy returns the newest case that disabled one of the given pods or units on this host and
+// caseThatDisabled returns the newest case that disabled one of the given pods or units on this host and
 // has not enabled it since, according to the mirrored plans and journals. It returns "" if there is none.
-func (m localHost) disabledBy(kept []string) string {
-	released := map[string]bool{} // enabled by a newer case, so older cases do not count
-	for _, journal := range m.journals() {
-		held := m.disabledIn(filepath.Dir(journal))
-		for _, pod := range kept {
-			if held[pod] && !released[pod] {
+func (h localHost) caseThatDisabled(pods []string) string {
+	enabledLater := map[string]bool{} // enabled by a newer case, so older cases do not count
+	for _, journal := range h.journals() {
+		disabled := h.podsDisabledIn(filepath.Dir(journal))
+		for _, pod := range pods {
+			if disabled[pod] && !enabledLater[pod] {
 				return filepath.Base(filepath.Dir(journal))
 			}
 		}
-		for pod, still := range held {
-			released[pod] = released[pod] || !still
+		for pod, still := range disabled {
+			enabledLater[pod] = enabledLater[pod] || !still
 		}
 	}
 	return ""
 }
 
-// disabledIn returns the pods that a case acted on, on this host. The value is true if the pod is
+// podsDisabledIn returns the pods that a case acted on, on this host. The value is true if the pod is
 // still disabled, and false if the case enabled it again.
-func (m localHost) disabledIn(dir string) map[string]bool {
+func (h localHost) podsDisabledIn(dir string) map[string]bool {
 	var plan struct {
 		Steps []plannedStep `json:"steps"`
 	}
@@ -168,23 +166,23 @@ func (m localHost) disabledIn(dir string) map[string]bool {
 	}
 	steps := map[string]plannedStep{}
 	for _, s := range plan.Steps {
-		if s.Host == m.host {
+		if s.Host == h.host {
 			steps[s.ID] = s
 		}
 	}
-	held := map[string]bool{}
+	disabled := map[string]bool{}
 	for line := range strings.Lines(string(journal)) {
 		var e journalLine
 		if json.Unmarshal([]byte(line), &e) == nil {
-			steps[e.Step].apply(e.Event, held)
+			steps[e.Step].apply(e.Event, disabled)
 		}
 	}
-	return held
+	return disabled
 }
 
 // apply records a step's event. A pod counts as disabled as soon as that step has started, but as
 // enabled only when that step is done.
-func (s plannedStep) apply(event string, held map[string]bool) {
+func (s plannedStep) apply(event string, disabled map[string]bool) {
 	pod := s.Do.Role
 	switch s.Kind {
 	case "stop-member", "start-member":
@@ -193,10 +191,11 @@ func (s plannedStep) apply(event string, held map[string]bool) {
 	default:
 		return
 	}
-	switch holds := s.Kind == "stop-member" || s.Kind == "fence-component"; {
-	case holds && (event == "started" || event == "done"):
-		held[pod] = true
-	case !holds && event == "done":
-		held[pod] = false
+	disables := s.Kind == "stop-member" || s.Kind == "fence-component"
+	switch {
+	case disables && (event == "started" || event == "done"):
+		disabled[pod] = true
+	case !disables && event == "done":
+		disabled[pod] = false
 	}
 }

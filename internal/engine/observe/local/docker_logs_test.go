@@ -24,7 +24,7 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 	if err := os.Symlink(docker, filepath.Join(dir, "0.log")); err != nil {
 		t.Fatal(err)
 	}
-	logs := m.podLogs()
+	logs := m.scanPodLogs()
 	if len(logs) != 1 || len(logs[0].Signs.Value) != 1 || logs[0].Signs.Value[0].Cause != cluster.CauseDefragBegun || logs[0].Fatal == "" || logs[0].Newest.Second() != 6 {
 		t.Errorf("%+v", logs)
 	}
@@ -32,7 +32,7 @@ func TestLogsUnderCRIDockerd(t *testing.T) {
 		"/run/cri-dockerd.sock": {"cri-docker", "cri-dockerd"}, "/var/run/dockershim.sock": {"docker", "dockerd"},
 		"/run/containerd/containerd.sock": {"containerd", "containerd"}, "/var/run/crio/crio.sock": {"crio", "crio"},
 	} {
-		if unit := unitOf(socket); unit != want[0] || processOf(unit) != want[1] {
+		if unit := runtimeUnitOf(socket); unit != want[0] || processOf(unit) != want[1] {
 			t.Errorf("%s: %s, %s", socket, unit, processOf(unit))
 		}
 	}

@@ -47,9 +47,9 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 	var out []EvidenceFile
 	here, isRealHost := localHostOf(cfg, host)
 	for _, m := range here.members() {
-		half, done := context.WithTimeout(ctx, probe.DefaultHostTimeout/2)
-		out = append(out, probe.InTime(half, EvidenceFile{m.Name + "-files.json", []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return listing(half, m) }))
-		done()
+		listCtx, cancelList := context.WithTimeout(ctx, probe.DefaultHostTimeout/2)
+		out = append(out, probe.InTime(listCtx, EvidenceFile{m.Name + "-files.json", []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return listDataDir(listCtx, m) }))
+		cancelList()
 		if p := m.Run.Process; p != nil && p.Log != "" {
 			out = append(out, textFile(m.Name+"-log.txt", func() ([]byte, error) { return node.Tail(p.Log, 0, logTail) }))
 		}
@@ -63,6 +63,7 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 	return out
 }
 
+// textFile returns what read returns as an evidence file. An error is appended to the text.
 func textFile(name string, read func() ([]byte, error)) EvidenceFile {
 	b, err := read()
 	if err != nil {
@@ -82,7 +83,7 @@ func fileTimeout(ctx context.Context) time.Duration {
 }
 
 // evidence collects the evidence that belongs to the host rather than to a member.
-func (m localHost) evidence(ctx context.Context) []EvidenceFile {
+func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
 	add := func(name string, read func() ([]byte, error)) {
 		if ctx.Err() != nil {
@@ -93,14 +94,14 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 		defer cancel()
 		out = append(out, probe.InTime(ctx, EvidenceFile{name, []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
 	}
-	if m.isLive() {
+	if h.isLive() {
 		units := []string{"kubelet"}
-		_, runtime := m.runtimeSocket()
+		_, runtime := h.runtimeSocket()
 		units = append(units, runtime)
 		if runtime == "cri-docker" {
 			units = append(units, "docker")
 		}
-		for _, c := range m.members() {
+		for _, c := range h.members() {
 			if c.Run.Systemd != "" {
 				units = append(units, c.Run.Systemd)
 			}
@@ -109,29 +110,29 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 			add("journal-"+u+".txt", func() ([]byte, error) { return journalctl(ctx, "--unit="+u) })
 		}
 		add("units.txt", func() ([]byte, error) {
-			out, err := showUnits(ctx, m.serviceUnits())
+			out, err := showUnits(ctx, h.serviceUnits())
 			return []byte(out), err
 		})
 		add("containers.json", func() ([]byte, error) {
-			runs, images := m.containers(ctx), m.images(ctx, cluster.From(m.manifests()))
+			runs, images := h.containers(ctx), h.images(ctx, cluster.From(h.manifests()))
 			return json.MarshalIndent(map[string]any{"containers": runs, "images": images}, "", " ")
 		})
 		add("kernel.txt", func() ([]byte, error) { return journalctl(ctx, kernelLines) })
 	}
-	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/proc/self/mountinfo")) })
-	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(m.underRoot("/etc/fstab")) })
-	for _, f := range m.smallFiles() {
-		add("files"+f, func() ([]byte, error) { return m.read(f) })
+	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(h.underRoot("/proc/self/mountinfo")) })
+	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(h.underRoot("/etc/fstab")) })
+	for _, f := range h.smallFiles() {
+		add("files"+f, func() ([]byte, error) { return h.read(f) })
 	}
-	for _, f := range m.certificateFiles() {
+	for _, f := range h.certificateFiles() {
 		add("certificates"+f, func() ([]byte, error) {
-			b, err := m.read(f)
+			b, err := h.read(f)
 			return onlyCertificates(b), err
 		})
 	}
-	for _, f := range m.podLogFiles() {
+	for _, f := range h.podLogFiles() {
 		add("pods/"+strings.TrimPrefix(f, podLogDir+"/"), func() ([]byte, error) {
-			b, err := node.Tail(m.underRoot(f), 0, logTail)
+			b, err := node.Tail(h.underRoot(f), 0, logTail)
 			return cri.NormalizeLog(b), err
 		})
 	}
@@ -140,22 +141,21 @@ func (m localHost) evidence(ctx context.Context) []EvidenceFile {
 
 // smallFiles returns the manifests, unit files and kubelet settings. It never includes a kubeconfig
 // or an encryption configuration.
-func (m localHost) smallFiles() []string {
-	patterns := append(m.kubeletSettings().Files, m.staticPodPath()+"/*", m.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
+func (h localHost) smallFiles() []string {
+	patterns := append(h.kubeletSettings().Files, h.staticPodPath()+"/*", h.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
 		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet")
-	out := slices.DeleteFunc(m.glob(patterns...), func(f string) bool {
-		info, err := os.Stat(m.underRoot(f))
+	out := slices.DeleteFunc(h.glob(patterns...), func(f string) bool {
+		info, err := os.Stat(h.underRoot(f))
 		return err != nil || !info.Mode().IsRegular() || info.Size() >= 256<<10
 	})
 	sort.Strings(out)
 	return out
 }
 
-// certificateFiles returns the control plane's certificate files.
-func (m localHost) certificateFiles() []string {
+func (h localHost) certificateFiles() []string {
 	var out []string
-	for _, dir := range append(m.pkiDirs(), kubeletDir+"/pki") {
-		out = append(out, m.glob(dir+"/*.crt", dir+"/etcd/*.crt", dir+"/*.pem")...)
+	for _, dir := range append(h.pkiDirs(), kubeletDir+"/pki") {
+		out = append(out, h.glob(dir+"/*.crt", dir+"/etcd/*.crt", dir+"/*.pem")...)
 	}
 	sort.Strings(out)
 	return out
@@ -173,9 +173,9 @@ func onlyCertificates(b []byte) []byte {
 }
 
 // podLogFiles returns the last two log files of each control plane container.
-func (m localHost) podLogFiles() []string {
+func (h localHost) podLogFiles() []string {
 	var out []string
-	for _, l := range m.podLogs() {
+	for _, l := range h.scanPodLogs() {
 		if strings.HasSuffix(l.Source, ".log") {
 			out = append(out, l.Source)
 		}
@@ -183,7 +183,6 @@ func (m localHost) podLogFiles() []string {
 	return out
 }
 
-// listingEntry is one entry in the listing of a data dir.
 type listingEntry struct {
 	Path     string    `json:"path"`
 	Size     int64     `json:"size"`
@@ -192,7 +191,8 @@ type listingEntry struct {
 	SHA256   string    `json:"sha256,omitempty"`
 }
 
-func listing(ctx context.Context, m cluster.Member) EvidenceFile {
+// listDataDir returns a JSON listing of a member's files, with the digests of all but the large ones.
+func listDataDir(ctx context.Context, m cluster.Member) EvidenceFile {
 	var all []listingEntry
 	roots := []string{m.DataDir}
 	if m.WALDir != "" {

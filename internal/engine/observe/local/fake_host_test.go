@@ -157,6 +157,6 @@ func newNamedCA(t *testing.T, name string) *pki.Authority {
 
 // facts returns the host's facts, as the input of a diagnosis.
 func (m fakeHost) facts() cluster.HostFacts {
-	return cluster.HostFacts{Name: m.host, Node: m.node(context.Background()),
+	return cluster.HostFacts{Name: m.host, Node: m.observeNode(context.Background()),
 		Reached: cluster.Is(cluster.HostInfo{Hostname: m.host, Clock: time.Now()})}
 }

@@ -34,7 +34,8 @@ func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.P
 	defer cancel()
 	var urls []string
 	for _, u := range slices.Concat(metricsURLs(p.Value), m.ClientURLs) {
-		if u = strings.TrimSuffix(u, "/"); !slices.Contains(urls, u) {
+		u = strings.TrimSuffix(u, "/")
+		if !slices.Contains(urls, u) {
 			urls = append(urls, u)
 		}
 	}
@@ -78,7 +79,7 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 		return h
 	}
 	defer transport.CloseIdleConnections()
-	ask := func(path string) (int, []byte, error) {
+	get := func(path string) (int, []byte, error) {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+path, nil)
 		if err != nil {
 			return 0, nil, err
@@ -93,25 +94,25 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		h.Live = probe.Value(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/livez?verbose")) })
+		h.Live = probe.Value(ctx, func() (cluster.APIHealth, error) { return parseHealthChecks(get("/livez?verbose")) })
 		if !h.Live.OK {
 			h.Health = cluster.Unknown[cluster.HealthAnswer]("skipped because /livez is not served: %s", h.Live.Explain())
 			return
 		}
-		h.Health = probe.Value(ctx, func() (cluster.HealthAnswer, error) { return healthAnswer(ask("/health")) })
+		h.Health = probe.Value(ctx, func() (cluster.HealthAnswer, error) { return parseHealthAnswer(get("/health")) })
 	})
 	wg.Go(func() {
-		h.Ready = probe.Value(ctx, func() (cluster.APIHealth, error) { return healthChecks(ask("/readyz?verbose")) })
+		h.Ready = probe.Value(ctx, func() (cluster.APIHealth, error) { return parseHealthChecks(get("/readyz?verbose")) })
 	})
-	local := cluster.Known[cluster.APIHealth]{}
+	withoutQuorumCheck := cluster.Known[cluster.APIHealth]{}
 	wg.Go(func() {
-		local = probe.Value(ctx, func() (cluster.APIHealth, error) {
-			return healthChecks(ask("/readyz?verbose&exclude=" + quorumCheck))
+		withoutQuorumCheck = probe.Value(ctx, func() (cluster.APIHealth, error) {
+			return parseHealthChecks(get("/readyz?verbose&exclude=" + quorumCheck))
 		})
 	})
 	wg.Wait()
-	if !h.Ready.OK && local.OK {
-		h.Ready = local
+	if !h.Ready.OK && withoutQuorumCheck.OK { // only the quorum check did not answer
+		h.Ready = withoutQuorumCheck
 		h.Ready.Value.OK, h.Ready.Value.Failed = false, append(h.Ready.Value.Failed, quorumCheck+noAnswer)
 	}
 	return h
@@ -124,24 +125,24 @@ const quorumCheck = "linearizable_read"
 // noAnswer is appended to the name of a check that did not finish within healthTimeout.
 const noAnswer = " (no answer)"
 
-// healthAnswer parses a response such as {"health":"false","reason":"ALARM NOSPACE"}. Before etcd
+// parseHealthAnswer parses a response such as {"health":"false","reason":"ALARM NOSPACE"}. Before etcd
 // 3.5, it has no reason.
-func healthAnswer(status int, body []byte, err error) (cluster.HealthAnswer, error) {
+func parseHealthAnswer(status int, body []byte, err error) (cluster.HealthAnswer, error) {
 	if err != nil {
 		return cluster.HealthAnswer{}, err
 	}
-	var said struct {
+	var answer struct {
 		Health, Reason string
 	}
-	if err := json.Unmarshal(body, &said); err != nil || said.Health == "" {
+	if err := json.Unmarshal(body, &answer); err != nil || answer.Health == "" {
 		return cluster.HealthAnswer{}, i18n.Errorf("unexpected health response with HTTP status %d", status)
 	}
-	return cluster.HealthAnswer{OK: status == http.StatusOK && said.Health == "true", Status: status, Reason: said.Reason}, nil
+	return cluster.HealthAnswer{OK: status == http.StatusOK && answer.Health == "true", Status: status, Reason: answer.Reason}, nil
 }
 
-// healthChecks parses lines such as "[-]linearizable_read failed: …" and
+// parseHealthChecks parses lines such as "[-]linearizable_read failed: …" and
 // "[+]data_corruption ok".
-func healthChecks(status int, body []byte, err error) (cluster.APIHealth, error) {
+func parseHealthChecks(status int, body []byte, err error) (cluster.APIHealth, error) {
 	if err != nil {
 		return cluster.APIHealth{}, err
 	}

@@ -148,7 +148,7 @@ func (e oneEtcd) alarm(t *testing.T, kind pb.AlarmType) {
 // observe queries the health endpoints as an observation does, and checks that both URLs were used.
 func (e oneEtcd) observe(t *testing.T) []cluster.EtcdHealth {
 	t.Helper()
-	out := etcdHealth(t.Context(), e.member, process(t.Context(), e.member), cluster.TLS{})
+	out := etcdHealth(t.Context(), e.member, observeProcess(t.Context(), e.member), cluster.TLS{})
 	if len(out) != 2 || out[0].URL != e.metrics || out[1].URL != e.member.ClientURLs[0] {
 		t.Fatalf("queried %+v, want %s and %s", out, e.metrics, e.member.ClientURLs[0])
 	}

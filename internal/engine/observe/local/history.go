@@ -26,26 +26,28 @@ func compareAllHistories(ctx context.Context, cfg cluster.Config, f cluster.Host
 }
 
 // compareHistories compares a member's WAL with the snapshots that could change the choice of a source.
-func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDir, all []cluster.SnapshotFacts) {
+func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDir, snapshots []cluster.SnapshotFacts) {
 	if !disk.Log.OK {
 		return
 	}
-	var asked []int
-	for i, s := range all {
+	var indices []int
+	for i, s := range snapshots {
 		if s.DB.OK && s.Trailer == cluster.TrailerGood && len(s.Damage) == 0 && worthComparing(s.DB.Value, disk) {
-			asked = append(asked, i)
+			indices = append(indices, i)
 		}
 	}
-	if len(asked) == 0 {
+	if len(indices) == 0 {
 		return
 	}
-	slices.SortStableFunc(asked, func(a, b int) int { return cmp.Compare(all[b].DB.Value.Revision, all[a].DB.Value.Revision) })
+	slices.SortStableFunc(indices, func(a, b int) int { return cmp.Compare(snapshots[b].DB.Value.Revision, snapshots[a].DB.Value.Revision) })
 	var files []cluster.SnapshotFacts
-	for _, i := range asked[:min(len(asked), maxHistoryComparisons)] {
-		files = append(files, all[i])
+	for _, i := range indices[:min(len(indices), maxHistoryComparisons)] {
+		files = append(files, snapshots[i])
 	}
-	for n, relation := range probe.AtLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) }) {
-		switch s := &all[asked[n]]; relation {
+	relations := probe.AtLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) })
+	for n, relation := range relations {
+		s := &snapshots[indices[n]]
+		switch relation {
 		case datadir.SameHistory:
 			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)
 		case datadir.Forked:

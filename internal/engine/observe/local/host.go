@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"os"
@@ -27,12 +28,9 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 	ctx, cancel := probe.WithEarlierDeadline(ctx)
 	defer cancel()
 	cfg = cfg.ForHost(host)
-	name, err := os.Hostname()
-	if err != nil {
-		name = host
-	}
+	name, _ := os.Hostname()
 	f := cluster.HostFacts{Name: host, Reached: cluster.Is(cluster.HostInfo{
-		Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
+		Hostname: cmp.Or(name, host), OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
 	here, isRealHost := localHostOf(cfg, host)
 	var wg sync.WaitGroup
 	members := here.members()
@@ -42,16 +40,17 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 	states := make([]*memberState, len(members))
 	for i, m := range members {
 		states[i] = &memberState{known: make(chan struct{})}
-		wg.Go(func() { f.Members[i] = here.member(ctx, m, cfg.Client, states[i]) })
+		wg.Go(func() { f.Members[i] = here.observeMember(ctx, m, cfg.Client, states[i]) })
 	}
 	built := sync.OnceValue(func() []cluster.ID { return probe.InTime(ctx, nil, here.builtClusters) })
 	wg.Go(func() {
-		young := func(r *memberState) bool { return r.young(built()) }
-		k := here.snapshots().Find(ctx, func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) })
-		f.Snapshots, f.Copies = k.Snapshots, k.Copies
+		young := func(r *memberState) bool { return r.isYoungCluster(built()) }
+		mayNeedRestore := func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) }
+		found := here.snapshots().Find(ctx, mayNeedRestore)
+		f.Snapshots, f.Copies = found.Snapshots, found.Copies
 	})
 	wg.Go(func() { f.Built = built() })
-	wg.Go(func() { f.Witnesses = witnesses(ctx, cfg, host) })
+	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
 			f.ClientProblem, f.ClientProblemText = i18n.Record(i18n.ErrorText(err))
@@ -59,35 +58,35 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 		}
 	})
 	if isRealHost {
-		wg.Go(func() { f.Node = here.node(ctx) })
+		wg.Go(func() { f.Node = here.observeNode(ctx) })
 	}
 	wg.Wait()
 	for _, m := range members {
 		if m.Run.Process != nil && m.Run.Process.Log != "" {
-			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return memberLog(m) }))
+			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return scanMemberLog(m) }))
 		}
 	}
 	compareAllHistories(ctx, cfg, f)
 	return f
 }
 
-// member observes one member, and publishes in state whether it is running.
-func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS, state *memberState) cluster.MemberFacts {
+// observeMember observes one member, and publishes in state whether it is running.
+func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls cluster.TLS, state *memberState) cluster.MemberFacts {
 	f := cluster.MemberFacts{Name: m.Name}
-	var wg, runs sync.WaitGroup
-	runs.Go(func() {
-		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return process(ctx, m) })
+	var wg, stateProbes sync.WaitGroup
+	stateProbes.Go(func() {
+		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return observeProcess(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
 			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
 		})
 	})
-	wg.Go(func() { f.Disk, f.Hazards = h.data(ctx, m, state) })
-	runs.Go(func() {
+	wg.Go(func() { f.Disk, f.Hazards = h.inspectData(ctx, m, state) })
+	stateProbes.Go(func() {
 		live, cancel := context.WithTimeout(ctx, probe.LiveTimeout)
 		defer cancel()
 		f.Live = probe.Fact(live, func() cluster.Known[cluster.LiveMember] {
-			return etcd.Live(live, h.beforeMove(live, m), tls, h.cfg.Members...)
+			return etcd.Live(live, h.withOldClientURL(live, m), tls, h.cfg.Members...)
 		})
 	})
 	wg.Go(func() {
@@ -109,7 +108,7 @@ func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS
 	wg.Go(func() {
 		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
 	})
-	runs.Wait()
+	stateProbes.Wait()
 	state.process, state.live = f.Process, f.Live
 	close(state.known)
 	wg.Wait()
@@ -120,7 +119,6 @@ func (h localHost) member(ctx context.Context, m cluster.Member, tls cluster.TLS
 // reported as read-only.
 const syncTimeout = 2 * time.Second
 
-// memberSpace measures the file system of a member's directory.
 func (h localHost) memberSpace(ctx context.Context, dir string, state *memberState) (cluster.Space, error) {
 	s, err := space(dir)
 	if err != nil {
@@ -154,13 +152,14 @@ func (h localHost) refusesWrites(ctx context.Context, s cluster.Space, state *me
 	return probe.InTime(ctx, false, func() bool { return refusesSync(s.Path) })
 }
 
-// process finds the member's process, and redacts any secrets in its command line.
-func process(ctx context.Context, m cluster.Member) cluster.Known[cluster.ProcessFacts] {
+// observeProcess finds the member's process, and redacts any secrets in its command line.
+func observeProcess(ctx context.Context, m cluster.Member) cluster.Known[cluster.ProcessFacts] {
 	f := cluster.From(node.Find(ctx, m))
 	if !f.OK {
 		return f
 	}
-	if f.Value.Version = node.Version(ctx, m, f.Value); f.Value.Version == "" {
+	f.Value.Version = node.Version(ctx, m, f.Value)
+	if f.Value.Version == "" {
 		f.Value.Version = imageVersion(m)
 	}
 	f.Value.Command = redact.Args(f.Value.Command)
@@ -210,7 +209,7 @@ func relevantCertificates(certs []cluster.Certificate, use string) []cluster.Cer
 	if use != "ca" || len(certs) < 2 {
 		return certs
 	}
-	return []cluster.Certificate{bestOf(use, certs)}
+	return []cluster.Certificate{mostRelevant(use, certs)}
 }
 
 // mountOf returns the file system that holds a member's data dir, and any mount that the host's
@@ -221,15 +220,15 @@ func mountOf(m cluster.Member) cluster.Known[cluster.FileSystem] {
 	if err != nil {
 		return cluster.Unknown[cluster.FileSystem]("%v", err)
 	}
-	of := func(role, dir string) (cluster.FileSystem, error) {
+	measure := func(role, dir string) (cluster.FileSystem, error) {
 		f, err := here.fileSystem(role, dir, table)
 		if link, target, ok := probe.DanglingLink(dir); ok && f.Expected == "" {
 			f.Expected, f.ExpectedBy = target, link+" (symlink)"
 		}
 		return f, err
 	}
-	f, err := of("etcd-data", m.DataDir)
-	if wal, _ := of("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the disk facts report any error for the WAL dir
+	f, err := measure("etcd-data", m.DataDir)
+	if wal, _ := measure("etcd-wal", m.WAL()); f.Expected == "" && wal.Expected != "" { // the disk facts report any error for the WAL dir
 		f.Expected, f.ExpectedBy, f.ExpectedFor = wal.Expected, wal.ExpectedBy, m.WAL()
 	}
 	return cluster.From(f, err)
@@ -254,18 +253,19 @@ func servedCertificates(ctx context.Context, m cluster.Member) []cluster.Known[c
 	return out
 }
 
-func witnesses(ctx context.Context, cfg cluster.Config, host string) []cluster.WitnessFacts {
+func readWitnesses(ctx context.Context, cfg cluster.Config, host string) []cluster.WitnessFacts {
 	var out []cluster.WitnessFacts
 	for _, p := range cfg.Witnesses {
 		if p.Host == host {
 			out = append(out, probe.InTime(ctx, cluster.WitnessFacts{Path: p.Path, Revision: probe.TimedOut[int64]()},
-				func() cluster.WitnessFacts { return witness(p.Path) }))
+				func() cluster.WitnessFacts { return readWitness(p.Path) }))
 		}
 	}
 	return out
 }
 
-func witness(path string) cluster.WitnessFacts {
+// readWitness reads a file that records the highest revision that the cluster was seen to have.
+func readWitness(path string) cluster.WitnessFacts {
 	f := cluster.WitnessFacts{Path: path}
 	var w struct {
 		Revision int64     `json:"revision"`
@@ -292,6 +292,6 @@ func Snapshots(cfg cluster.Config, host string) snapshots.Host {
 	return m.snapshots()
 }
 
-func (m localHost) snapshots() snapshots.Host {
-	return snapshots.Host{Config: m.cfg, Name: m.host, Root: m.root, HazardInputs: m.hazardInputs}
+func (h localHost) snapshots() snapshots.Host {
+	return snapshots.Host{Config: h.cfg, Name: h.host, Root: h.root, HazardInputs: h.hazardInputs}
 }

@@ -11,15 +11,16 @@ import (
 
 // images checks whether the runtime has the image of each static pod on this host, and the sandbox
 // image. It makes the same request as the kubelet does before a pull. Without manifests, it checks nothing.
-func (m localHost) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
-	if !m.isLive() || len(manifests.Value) == 0 {
+func (h localHost) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
+	if !h.isLive() || len(manifests.Value) == 0 {
 		return cluster.Known[[]cluster.Image]{}
 	}
-	socket, _ := m.runtimeSocket()
-	return cluster.From(m.imagesAt(ctx, socket, manifests.Value))
+	socket, _ := h.runtimeSocket()
+	return cluster.From(h.imagesAt(ctx, socket, manifests.Value))
 }
 
-func (m localHost) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
+// imagesAt asks the runtime at socket which of the manifests' images and the sandbox image it has.
+func (h localHost) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
 	c, err := cri.Dial(ctx, socket)
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func (m localHost) imagesAt(ctx context.Context, socket string, manifests []clus
 	}
 	sandbox := c.SandboxImage(ctx)
 	if sandbox == "" {
-		sandbox = m.configuredSandbox()
+		sandbox = h.configuredSandbox()
 	}
 	add(sandbox, cluster.SandboxImage)
 	for i := range out {
@@ -56,10 +57,10 @@ var sandboxImageSetting = regexp.MustCompile(`(?m)^\s*(?:sandbox|sandbox_image|p
 
 // configuredSandbox returns the sandbox image in the runtime's configuration files. It returns "" if
 // they leave it at the runtime's built-in default, which is unknown.
-func (m localHost) configuredSandbox() string {
+func (h localHost) configuredSandbox() string {
 	found := ""
-	for _, f := range m.glob("/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf") {
-		b, _ := m.read(f)
+	for _, f := range h.glob("/etc/containerd/config.toml", "/etc/containerd/conf.d/*.toml", "/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*.conf") {
+		b, _ := h.read(f)
 		if at := sandboxImageSetting.FindSubmatch(b); at != nil {
 			found = string(at[1])
 		}

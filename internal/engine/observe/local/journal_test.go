@@ -23,13 +23,13 @@ esac
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	if f := journal(context.Background(), "etcd", "m", "etcd.service"); !f.Signs.OK || len(f.Signs.Value) != 1 {
+	if f := scanJournal(context.Background(), "etcd", "m", "etcd.service"); !f.Signs.OK || len(f.Signs.Value) != 1 {
 		t.Errorf("an old incident: %+v", f.Signs)
 	}
-	if f := (localHost{}).kernel(context.Background()); !f.OK || len(f.Value) != 1 {
+	if f := (localHost{}).scanKernelLog(context.Background()); !f.OK || len(f.Value) != 1 {
 		t.Errorf("kernel messages from an earlier boot: %+v", f)
 	}
-	if f := journal(context.Background(), "kubelet", "", "kubelet"); f.Signs.OK || !strings.Contains(f.Signs.Why, "no entries") {
+	if f := scanJournal(context.Background(), "kubelet", "", "kubelet"); f.Signs.OK || !strings.Contains(f.Signs.Why, "no entries") {
 		t.Errorf("an empty journal: %+v", f.Signs)
 	}
 }

@@ -11,19 +11,19 @@ import (
 )
 
 // journals returns the journal paths of the cases mirrored on this host, newest first.
-func (m localHost) journals() []string {
-	h, ok := m.cfg.Host(m.host)
+func (h localHost) journals() []string {
+	host, ok := h.cfg.Host(h.host)
 	if !ok {
 		return nil
 	}
-	all, _ := filepath.Glob(filepath.Join(m.underRoot(h.StatePath()), "cases", "*", "journal.jsonl"))
+	all, _ := filepath.Glob(filepath.Join(h.underRoot(host.StatePath()), "cases", "*", "journal.jsonl"))
 	slices.Reverse(all) // Glob sorts by name, and a case's name starts with its time
 	return all
 }
 
 // builtClusters returns the IDs of the clusters that were built by the cases mirrored on this host.
-func (m localHost) builtClusters() (ids []cluster.ID) {
-	for _, path := range m.journals() {
+func (h localHost) builtClusters() (ids []cluster.ID) {
+	for _, path := range h.journals() {
 		journal, _ := os.ReadFile(path) // an unreadable journal contributes no IDs
 		for line := range bytes.Lines(journal) {
 			var e struct {

@@ -8,7 +8,7 @@ import (
 // checkKubeadmForce uploads a kubeadm configuration with force-new-cluster, as a manual repair leaves it.
 func (c *controlPlane) checkKubeadmForce() {
 	c.t.Helper()
-	if got := c.node(c.t.Context()).Objects.Value.KubeadmForces; !cluster.Equal(got, cluster.Is(false)) {
+	if got := c.observeNode(c.t.Context()).Objects.Value.KubeadmForces; !cluster.Equal(got, cluster.Is(false)) {
 		c.t.Errorf("without a kubeadm-config: %+v", got)
 	}
 	const config = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"kubeadm-config"},"data":{"ClusterConfiguration":

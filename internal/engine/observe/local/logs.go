@@ -23,27 +23,27 @@ import (
 // scanTail is how many bytes from the end of a log are scanned.
 const scanTail = 1 << 20
 
-// logs scans the end of every relevant log: the journals of the members and services, and the log
+// scanLogs scans the end of every relevant log: the journals of the members and services, and the log
 // files of the static pods, including their previous runs.
-func (m localHost) logs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
+func (h localHost) scanLogs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
 	var out []cluster.LogFacts
-	for _, c := range m.members() {
-		if c.Run.Systemd != "" && m.isLive() {
-			out = append(out, journal(ctx, "etcd", c.Name, c.Run.Systemd))
+	for _, c := range h.members() {
+		if c.Run.Systemd != "" && h.isLive() {
+			out = append(out, scanJournal(ctx, "etcd", c.Name, c.Run.Systemd))
 		}
 	}
 	if k.OK && k.Value.Present {
-		if m.isLive() {
-			_, unit := m.runtimeSocket()
-			out = append(out, journal(ctx, "kubelet", "", "kubelet"), journal(ctx, "containerd", "", unit))
+		if h.isLive() {
+			_, unit := h.runtimeSocket()
+			out = append(out, scanJournal(ctx, "kubelet", "", "kubelet"), scanJournal(ctx, "containerd", "", unit))
 		}
-		out = append(out, m.podLogs()...)
+		out = append(out, h.scanPodLogs()...)
 	}
 	return out
 }
 
-// scanned returns f with the causes in a log, or with the error from reading it.
-func scanned(f cluster.LogFacts, log []byte, err error) cluster.LogFacts {
+// withScanResult returns f with the causes in a log, or with the error from reading it.
+func withScanResult(f cluster.LogFacts, log []byte, err error) cluster.LogFacts {
 	if err != nil {
 		f.Signs = cluster.Unknown[[]cluster.LogMatch]("%v", err)
 	} else {
@@ -52,21 +52,19 @@ func scanned(f cluster.LogFacts, log []byte, err error) cluster.LogFacts {
 	return f
 }
 
-// memberLog scans the log of a member that runs as a plain process.
-func memberLog(m cluster.Member) cluster.LogFacts {
+// scanMemberLog scans the log of a member that runs as a plain process.
+func scanMemberLog(m cluster.Member) cluster.LogFacts {
 	b, err := node.Tail(m.Run.Process.Log, 0, scanTail)
-	return scanned(cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}, b, err)
+	return withScanResult(cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}, b, err)
 }
 
-// timedOutLog returns the facts for a log that could not be read in time.
 func timedOutLog(component, member, source string) cluster.LogFacts {
 	return cluster.LogFacts{Component: component, Member: member, Source: source, Signs: probe.TimedOut[[]cluster.LogMatch]()}
 }
 
-// journal scans the end of a unit's journal.
-func journal(ctx context.Context, component, member, unit string) cluster.LogFacts {
+func scanJournal(ctx context.Context, component, member, unit string) cluster.LogFacts {
 	b, err := journalctl(ctx, "--unit="+unit)
-	return scanned(cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}, b, err)
+	return withScanResult(cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}, b, err)
 }
 
 // journalTail limits how many bytes of a journal are kept, because its lines can be long.
@@ -83,8 +81,8 @@ func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 	cmd.Stderr = &errs
 	out, err := cmd.Output()
 	if err != nil {
-		if said := strings.TrimSpace(errs.String()); said != "" {
-			return nil, i18n.Errorf("journalctl: %s", said)
+		if stderr := strings.TrimSpace(errs.String()); stderr != "" {
+			return nil, i18n.Errorf("journalctl: %s", stderr)
 		}
 		return nil, i18n.Errorf("journalctl: %w", err)
 	}
@@ -97,19 +95,19 @@ func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 // kernelLines selects kernel messages from all boots. --dmesg would return only the current boot.
 const kernelLines = "_TRANSPORT=kernel"
 
-// kernel scans the kernel messages in the journal, or else in a log file.
-func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.LogMatch] {
+// scanKernelLog scans the kernel messages in the journal, or else in a log file.
+func (h localHost) scanKernelLog(ctx context.Context) cluster.Known[[]cluster.LogMatch] {
 	f := cluster.LogFacts{Component: "kernel"}
-	if m.isLive() {
+	if h.isLive() {
 		if b, err := journalctl(ctx, kernelLines); err == nil {
-			return scanned(f, b, nil).Signs
+			return withScanResult(f, b, nil).Signs
 		}
 	}
 	var last error
 	for _, path := range []string{"/var/log/kern.log", "/var/log/messages"} {
-		b, err := node.Tail(m.underRoot(path), 0, scanTail)
+		b, err := node.Tail(h.underRoot(path), 0, scanTail)
 		if err == nil {
-			return scanned(f, b, nil).Signs
+			return withScanResult(f, b, nil).Signs
 		}
 		last = err
 	}
@@ -118,25 +116,26 @@ func (m localHost) kernel(ctx context.Context) cluster.Known[[]cluster.LogMatch]
 
 // containerLogDirs returns the log directories of the containers in kube-system
 // (k8s.io/kubernetes pkg/kubelet/kuberuntime: /var/log/pods/NAMESPACE_NAME_UID/CONTAINER/N.log).
-func (m localHost) containerLogDirs() ([]string, error) {
-	_, err := os.ReadDir(m.underRoot(podLogDir)) // glob would not report the error
-	return m.glob(podLogDir + "/kube-system_*_*/*"), err
+func (h localHost) containerLogDirs() ([]string, error) {
+	_, err := os.ReadDir(h.underRoot(podLogDir)) // glob would not report the error
+	return h.glob(podLogDir + "/kube-system_*_*/*"), err
 }
 
-// podLogs reads the last two logs of every static pod's container.
-func (m localHost) podLogs() (out []cluster.LogFacts) {
-	dirs, err := m.containerLogDirs()
+// scanPodLogs reads the last two logs of every static pod's container.
+func (h localHost) scanPodLogs() (out []cluster.LogFacts) {
+	dirs, err := h.containerLogDirs()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return []cluster.LogFacts{scanned(cluster.LogFacts{Component: "other", Source: podLogDir}, nil, err)}
+		return []cluster.LogFacts{withScanResult(cluster.LogFacts{Component: "other", Source: podLogDir}, nil, err)}
 	}
 	for _, dir := range dirs {
 		if component, ok := componentOf(filepath.Base(dir)); ok {
-			out = append(out, m.containerLogs(component, dir)...)
+			out = append(out, h.scanContainerLogs(component, dir)...)
 		}
 	}
 	return out
 }
 
+// componentOf returns the component that a container runs, or false if it is not part of the control plane.
 func componentOf(container string) (string, bool) {
 	switch container {
 	case "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler":
@@ -147,8 +146,9 @@ func componentOf(container string) (string, bool) {
 	return "", false
 }
 
-func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
-	entries, err := os.ReadDir(m.underRoot(dir))
+// scanContainerLogs scans the two newest logs in dir: those of the current and the previous run.
+func (h localHost) scanContainerLogs(component, dir string) []cluster.LogFacts {
+	entries, err := os.ReadDir(h.underRoot(dir))
 	if err != nil {
 		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
 	}
@@ -158,7 +158,7 @@ func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
 	}
 	var all []log
 	for _, e := range entries {
-		if info, err := os.Stat(filepath.Join(m.underRoot(dir), e.Name())); err == nil && strings.HasSuffix(e.Name(), ".log") {
+		if info, err := os.Stat(filepath.Join(h.underRoot(dir), e.Name())); err == nil && strings.HasSuffix(e.Name(), ".log") {
 			all = append(all, log{filepath.Join(dir, e.Name()), info.ModTime()})
 		}
 	}
@@ -166,13 +166,13 @@ func (m localHost) containerLogs(component, dir string) []cluster.LogFacts {
 	var out []cluster.LogFacts
 	for i, l := range all[:min(2, len(all))] {
 		f := cluster.LogFacts{Component: component, Source: l.path, Previous: i > 0}
-		for _, c := range m.members() {
+		for _, c := range h.members() {
 			if component == "etcd" {
 				f.Member = c.Name
 			}
 		}
-		b, err := node.Tail(m.underRoot(l.path), 0, scanTail)
-		out = append(out, scanned(f, cri.NormalizeLog(b), err))
+		b, err := node.Tail(h.underRoot(l.path), 0, scanTail)
+		out = append(out, withScanResult(f, cri.NormalizeLog(b), err))
 	}
 	return out
 }

@@ -13,7 +13,7 @@ func TestPodLogs(t *testing.T) {
 	m.write(dir+"3.log", []byte("2026-01-02T04:00:03Z stderr F Error: unknown flag: --insecure-port\n"))
 	m.write(dir+"2.log", []byte("2026-01-02T04:00:02Z stderr F error creating storage factory: context deadline exceeded\n"))
 	m.write("/var/log/pods/default_x_0/kube-apiserver/0.log", []byte("unknown flag: --x\n"))
-	logs := m.podLogs()
+	logs := m.scanPodLogs()
 	causes := map[cluster.Cause]bool{}
 	for _, l := range logs {
 		for _, s := range l.Signs.Value {
@@ -23,7 +23,7 @@ func TestPodLogs(t *testing.T) {
 	if len(logs) != 2 || !causes[cluster.CauseBadFlag] || !causes[cluster.CauseEtcdUnreachable] {
 		t.Fatalf("read %+v", logs)
 	}
-	r, err := m.restarts()
+	r, err := m.restartCounts()
 	if err != nil || r["kube-apiserver"] != "3" {
 		t.Errorf("restarts %v, %v", r, err)
 	}

@@ -23,7 +23,6 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// metricsTimeout limits the time to read one member's metrics.
 const metricsTimeout = 2 * time.Second
 
 // metrics reads the member's metrics from its client URL. They show how fast its disk is without
@@ -88,10 +87,11 @@ func (s series) p99() float64 {
 	if total == 0 {
 		return 0
 	}
-	for _, highest = range slices.Sorted(maps.Keys(counts)) {
-		if counts[highest] >= 0.99*total {
-			return highest
+	for _, bound := range slices.Sorted(maps.Keys(counts)) {
+		if counts[bound] >= 0.99*total {
+			return bound
 		}
+		highest = bound
 	}
 	return 2 * highest
 }
@@ -130,11 +130,14 @@ func readSeries(r io.Reader, wanted map[string]*series) error {
 	in.Buffer(nil, 1<<20)
 	for in.Scan() {
 		name := string(in.Bytes()[:max(0, bytes.IndexAny(in.Bytes(), "{ "))])
-		if to := wanted[name]; to != nil {
-			if families, err := parser.TextToMetricFamilies(strings.NewReader(in.Text() + "\n")); err == nil && families[name] != nil {
-				samples, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, families[name]) // fails only for an unknown metric type
-				*to = append(*to, samples...)
-			}
+		to := wanted[name]
+		if to == nil {
+			continue
+		}
+		families, err := parser.TextToMetricFamilies(strings.NewReader(in.Text() + "\n"))
+		if err == nil && families[name] != nil {
+			samples, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, families[name]) // fails only for an unknown metric type
+			*to = append(*to, samples...)
 		}
 	}
 	return in.Err()

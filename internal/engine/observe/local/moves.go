@@ -12,29 +12,29 @@ import (
 )
 
 // addressUse reads where the host's files refer to its addresses and its name.
-func (m localHost) addressUse(ctx context.Context) (cluster.AddressFacts, error) {
-	facts, _, err := readdress.Host{Config: m.cfg, Name: m.host}.Observe(ctx)
+func (h localHost) addressUse(ctx context.Context) (cluster.AddressFacts, error) {
+	facts, _, err := readdress.Host{Config: h.cfg, Name: h.host}.Observe(ctx)
 	return facts, err
 }
 
-// beforeMove returns a member with the client URL at which it answers while it still runs
+// withOldClientURL returns a member with the client URL at which it answers while it still runs
 // with its old address. It may be serving, and a plan has to know that.
-func (m localHost) beforeMove(ctx context.Context, member cluster.Member) cluster.Member {
-	if len(m.cfg.Moves) == 0 || len(member.ClientURLs) == 0 {
+func (h localHost) withOldClientURL(ctx context.Context, member cluster.Member) cluster.Member {
+	if len(h.cfg.Moves) == 0 || len(member.ClientURLs) == 0 {
 		return member
 	}
 	start, err := startup.Next(ctx, member)
-	if err != nil || !slices.ContainsFunc(start.ListenURLs, m.cfg.Moves.Mentioned) {
+	if err != nil || !slices.ContainsFunc(start.ListenURLs, h.cfg.Moves.Mentioned) {
 		return member
 	}
 	client, err := url.Parse(member.ClientURLs[0])
 	if err != nil {
 		return member
 	}
-	old := m.cfg.Moves.Reverse().Replace(member.ClientURLs[0])
+	old := h.cfg.Moves.Reverse().Replace(member.ClientURLs[0])
 	for _, u := range start.ListenURLs {
 		if e, err := url.Parse(u); err == nil && e.Port() == client.Port() && net.ParseIP(e.Hostname()).IsLoopback() {
-			old = u // this one works even if the old address is gone
+			old = u // a loopback URL works even if the old address is gone
 		}
 	}
 	member.ClientURLs = []string{old}

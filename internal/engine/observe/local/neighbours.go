@@ -12,12 +12,12 @@ import (
 
 // neighbours returns the host's neighbor table (ARP and NDP) entries for the cluster's addresses: those
 // of its hosts, members and API servers, and those in kubeconfigs. Host names are not resolved.
-func (m localHost) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, error) {
+func (h localHost) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, error) {
 	all, err := neighbourTable()
 	if err != nil {
 		return nil, err
 	}
-	wanted := m.addressesOfCluster(k)
+	wanted := h.addressesOfCluster(k)
 	out := slices.DeleteFunc(all, func(n cluster.Neighbour) bool { return !wanted[n.Address] })
 	sort.Slice(out, func(i, j int) bool {
 		return out[i].Address+out[i].Device < out[j].Address+out[j].Device
@@ -25,7 +25,8 @@ func (m localHost) neighbours(k cluster.KubernetesFacts) ([]cluster.Neighbour, e
 	return out, nil
 }
 
-func (m localHost) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool {
+// addressesOfCluster returns the set of IP addresses in the configuration and the kubeconfigs, except loopback.
+func (h localHost) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool {
 	out := map[string]bool{}
 	add := func(host string) {
 		if a, err := netip.ParseAddr(host); err == nil && !a.IsLoopback() {
@@ -37,27 +38,26 @@ func (m localHost) addressesOfCluster(k cluster.KubernetesFacts) map[string]bool
 			add(u.Hostname())
 		}
 	}
-	for _, h := range m.cfg.Hosts {
-		if a, err := cluster.ParseSSHAddress(h.Address); err == nil {
+	for _, host := range h.cfg.Hosts {
+		if a, err := cluster.ParseSSHAddress(host.Address); err == nil {
 			add(a.Host)
 		}
 	}
-	for _, c := range m.cfg.Members {
+	for _, c := range h.cfg.Members {
 		for _, u := range slices.Concat(c.PeerURLs, c.ClientURLs) {
 			addURL(u)
 		}
 	}
-	for _, n := range m.cfg.Kubernetes.Nodes {
+	for _, n := range h.cfg.Kubernetes.Nodes {
 		addURL(n.API)
 	}
-	addURL(m.cfg.Kubernetes.LoadBalancer)
+	addURL(h.cfg.Kubernetes.LoadBalancer)
 	for _, c := range k.Configs {
 		addURL(c.Server.Value)
 	}
 	return out
 }
 
-// hardwareAddresses returns the MAC addresses of the host's interfaces.
 func hardwareAddresses() ([]string, error) {
 	all, err := net.Interfaces()
 	if err != nil {

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net"
@@ -40,9 +41,7 @@ func neighbourTable() ([]cluster.Neighbour, error) {
 			continue
 		}
 		if n, index, ok := parseNeighbour(m.Data); ok {
-			if n.Device = devices[index]; n.Device == "" {
-				n.Device = fmt.Sprint(index)
-			}
+			n.Device = cmp.Or(devices[index], fmt.Sprint(index))
 			out = append(out, n)
 		}
 	}
@@ -67,7 +66,8 @@ func parseNeighbour(b []byte) (n cluster.Neighbour, index int, ok bool) {
 		if size < unix.SizeofRtAttr || size > len(rest) {
 			break
 		}
-		switch value := rest[unix.SizeofRtAttr:size]; kind {
+		value := rest[unix.SizeofRtAttr:size]
+		switch kind {
 		case unix.NDA_DST:
 			if a, valid := netip.AddrFromSlice(value); valid {
 				n.Address = a.Unmap().String()
@@ -79,7 +79,7 @@ func parseNeighbour(b []byte) (n cluster.Neighbour, index int, ok bool) {
 				n.Seconds = float64(binary.NativeEndian.Uint32(value)) / ticks
 			}
 		}
-		rest = rest[min(len(rest), (size+3)&^3):]
+		rest = rest[min(len(rest), (size+3)&^3):] // attributes are aligned to four bytes
 	}
 	return n, index, n.Address != "" && n.Hardware != "" && n.Hardware != "00:00:00:00:00:00"
 }

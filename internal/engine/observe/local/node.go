@@ -38,27 +38,27 @@ var errContainer = i18n.Errorf("not visible from Salvor's container: connect to 
 var errOffline = i18n.Errorf("only the host's files are available, not the running system")
 
 // underRoot converts a path on the host to the path under root.
-func (m localHost) underRoot(path string) string {
-	if m.isLive() {
+func (h localHost) underRoot(path string) string {
+	if h.isLive() {
 		return path
 	}
-	return filepath.Join(m.root, path)
+	return filepath.Join(h.root, path)
 }
 
 // hostPath is the inverse of underRoot. Facts report paths in this form.
-func (m localHost) hostPath(path string) string {
-	if rel, err := filepath.Rel(m.root, path); err == nil && !m.isLive() {
+func (h localHost) hostPath(path string) string {
+	if rel, err := filepath.Rel(h.root, path); err == nil && !h.isLive() {
 		return "/" + rel
 	}
 	return path
 }
 
 // isLive reports whether this is the running host, rather than a directory with its files.
-func (m localHost) isLive() bool { return m.root == "" || m.root == "/" }
+func (h localHost) isLive() bool { return h.root == "" || h.root == "/" }
 
 // read returns the contents of a small file on the host.
-func (m localHost) read(path string) ([]byte, error) {
-	f, err := os.Open(m.underRoot(path))
+func (h localHost) read(path string) ([]byte, error) {
+	f, err := os.Open(h.underRoot(path))
 	if err != nil {
 		return nil, err
 	}
@@ -71,73 +71,73 @@ func (m localHost) read(path string) ([]byte, error) {
 }
 
 // glob returns the host's paths that match the patterns, in the order of the patterns.
-func (m localHost) glob(patterns ...string) (paths []string) {
+func (h localHost) glob(patterns ...string) (paths []string) {
 	for _, pattern := range patterns {
-		found, _ := filepath.Glob(m.underRoot(pattern)) // a malformed pattern matches nothing
+		found, _ := filepath.Glob(h.underRoot(pattern)) // a malformed pattern matches nothing
 		for _, f := range found {
-			paths = append(paths, m.hostPath(f))
+			paths = append(paths, h.hostPath(f))
 		}
 	}
 	return paths
 }
 
-// members returns the etcd members on this host.
-func (m localHost) members() []cluster.Member {
-	return slices.DeleteFunc(slices.Clone(m.cfg.Members), func(c cluster.Member) bool { return c.Host != m.host })
+func (h localHost) members() []cluster.Member {
+	return slices.DeleteFunc(slices.Clone(h.cfg.Members), func(c cluster.Member) bool { return c.Host != h.host })
 }
 
-// node observes everything about the host other than its members. It changes nothing, and reports
+// observeNode observes everything about the host other than its members. It changes nothing, and reports
 // whatever it cannot read as unknown.
-func (m localHost) node(ctx context.Context) cluster.NodeFacts {
+func (h localHost) observeNode(ctx context.Context) cluster.NodeFacts {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	var n cluster.NodeFacts
 	var wg sync.WaitGroup
-	wg.Go(func() { n.Clock = probe.Value(ctx, m.clock) })
+	wg.Go(func() { n.Clock = probe.Value(ctx, h.clock) })
 	wg.Go(func() {
-		n.FileSystems = probe.InTime(ctx, []cluster.Known[cluster.FileSystem]{probe.TimedOut[cluster.FileSystem]()}, m.fileSystems)
+		n.FileSystems = probe.InTime(ctx, []cluster.Known[cluster.FileSystem]{probe.TimedOut[cluster.FileSystem]()}, h.fileSystems)
+	})
+	wg.Go(func() { n.Addresses, n.Quiet = h.addresses() })
+	wg.Go(func() {
+		n.Kernel = probe.Fact(ctx, func() cluster.Known[[]cluster.LogMatch] { return h.scanKernelLog(ctx) })
 	})
 	wg.Go(func() {
-		n.Addresses, n.Quiet = m.addresses()
-	})
-	wg.Go(func() { n.Kernel = probe.Fact(ctx, func() cluster.Known[[]cluster.LogMatch] { return m.kernel(ctx) }) })
-	wg.Go(func() {
-		if n.DisabledUnits = probe.Value(ctx, m.disabledUnits); len(n.DisabledUnits.Value) > 0 {
-			n.UnitsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(m.componentsOfDropIns(n.DisabledUnits.Value)) })
+		n.DisabledUnits = probe.Value(ctx, h.disabledUnits)
+		if len(n.DisabledUnits.Value) > 0 {
+			n.UnitsDisabledBy = probe.InTime(ctx, "", func() string { return h.caseThatDisabled(h.componentsOfDropIns(n.DisabledUnits.Value)) })
 		}
 	})
 	wg.Go(func() {
-		n.Pods = probe.Fact(ctx, func() cluster.Known[[]cluster.RunningPod] { return m.runningPods(ctx) })
+		n.Pods = probe.Fact(ctx, func() cluster.Known[[]cluster.RunningPod] { return h.runningPods(ctx) })
 	})
-	wg.Go(func() { n.Units = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.units(ctx) }) })
+	wg.Go(func() { n.Units = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return h.units(ctx) }) })
 	wg.Go(func() {
-		n.Containers = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return m.containers(ctx) })
+		n.Containers = probe.Fact(ctx, func() cluster.Known[[]cluster.Run] { return h.containers(ctx) })
 	})
-	if m.isLive() {
+	if h.isLive() {
 		wg.Go(func() { n.Hardware = probe.Value(ctx, hardwareAddresses) })
 		wg.Go(func() {
-			n.AddressUse = probe.Value(ctx, func() (cluster.AddressFacts, error) { return m.addressUse(ctx) })
+			n.AddressUse = probe.Value(ctx, func() (cluster.AddressFacts, error) { return h.addressUse(ctx) })
 		})
 	}
 	wg.Go(func() {
-		n.Places = probe.AtLowPriority(ctx, m.snapshots().TimedOutLocations(), func() []cluster.BackupPlace { return m.snapshots().Locations(ctx) })
+		n.Places = probe.AtLowPriority(ctx, h.snapshots().TimedOutLocations(), func() []cluster.BackupPlace { return h.snapshots().Locations(ctx) })
 	})
 	wg.Go(func() {
-		n.Pressure = probe.Fact(ctx, func() cluster.Known[cluster.PressureFacts] { return m.pressure(ctx) })
+		n.Pressure = probe.Fact(ctx, func() cluster.Known[cluster.PressureFacts] { return h.pressure(ctx) })
 	})
 	wg.Go(func() {
-		n.Kubernetes = m.kubernetes(ctx)
+		n.Kubernetes = h.observeKubernetes(ctx)
 		var more sync.WaitGroup
 		more.Go(func() {
-			n.APIServers = probe.InTime(ctx, []cluster.APIServer{{Why: probe.NotFinished}}, func() []cluster.APIServer { return m.apiServers(ctx, n.Kubernetes) })
+			n.APIServers = probe.InTime(ctx, []cluster.APIServer{{Why: probe.NotFinished}}, func() []cluster.APIServer { return h.probeAPIServers(ctx, n.Kubernetes) })
 			// The probes have just contacted these addresses, so the kernel's neighbor entries are current.
-			if m.isLive() {
-				n.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return m.neighbours(n.Kubernetes.Value) })
+			if h.isLive() {
+				n.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return h.neighbours(n.Kubernetes.Value) })
 			}
-			n.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return m.objects(ctx, n.Kubernetes, n.APIServers) })
+			n.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return h.objects(ctx, n.Kubernetes, n.APIServers) })
 		})
 		more.Go(func() {
-			n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return m.logs(ctx, n.Kubernetes) })
+			n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return h.scanLogs(ctx, n.Kubernetes) })
 		})
 		more.Wait()
 	})

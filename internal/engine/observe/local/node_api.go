@@ -16,11 +16,11 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-// apiServers probes the host's own API server, as its manifest describes it, the load balancer, and
+// probeAPIServers probes the host's own API server, as its manifest describes it, the load balancer, and
 // every address in the host's kubeconfigs.
-func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
+func (h localHost) probeAPIServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
 	var out []cluster.APIServer
-	direct := map[string]bool{}
+	seen := map[string]bool{}
 	for _, f := range apiServerManifests(k.Value.Manifests.Value) {
 		port, ok := f.Pod.Value.Flag("secure-port")
 		if !ok {
@@ -31,23 +31,22 @@ func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.Kuber
 			address = "127.0.0.1"
 		}
 		u := "https://" + net.JoinHostPort(address, port)
-		if !direct[u] {
-			direct[u], direct["https://"+net.JoinHostPort("127.0.0.1", port)] = true, true
+		if !seen[u] {
+			seen[u], seen["https://"+net.JoinHostPort("127.0.0.1", port)] = true, true
 			out = append(out, cluster.APIServer{URL: u, Direct: true, Named: f.Path})
 		}
 	}
-	if n, ok := m.cfg.Node(m.host); ok && n.API != "" && len(out) == 0 {
-		direct[n.API] = true
+	if n, ok := h.cfg.Node(h.host); ok && n.API != "" && len(out) == 0 {
+		seen[n.API] = true
 		out = append(out, cluster.APIServer{URL: n.API, Direct: true, Named: "salvor.yaml"})
 	}
-	seen := map[string]bool{}
-	if u := strings.TrimSuffix(m.cfg.Kubernetes.LoadBalancer, "/"); u != "" && !direct[u] {
+	if u := strings.TrimSuffix(h.cfg.Kubernetes.LoadBalancer, "/"); u != "" && !seen[u] {
 		seen[u] = true
 		out = append(out, cluster.APIServer{URL: u, Named: "salvor.yaml"})
 	}
 	for _, c := range k.Value.Configs {
 		u := strings.TrimSuffix(c.Server.Value, "/")
-		if !c.Server.OK || direct[u] || seen[u] {
+		if !c.Server.OK || seen[u] {
 			continue
 		}
 		seen[u] = true
@@ -55,14 +54,15 @@ func (m localHost) apiServers(ctx context.Context, k cluster.Known[cluster.Kuber
 	}
 	var wg sync.WaitGroup
 	for i := range out {
-		wg.Go(func() { m.probe(ctx, &out[i]) })
+		wg.Go(func() { h.probeAPIServer(ctx, &out[i]) })
 	}
 	wg.Wait()
 	return out
 }
 
-func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
-	if !m.isLive() && !m.probeAPI {
+// probeAPIServer probes a.URL, and stores the result in a.
+func (h localHost) probeAPIServer(ctx context.Context, a *cluster.APIServer) {
+	if !h.isLive() && !h.probeAPI {
 		a.Layer = ""
 		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(errOffline))
 		return
@@ -71,14 +71,14 @@ func (m localHost) probe(ctx context.Context, a *cluster.APIServer) {
 	defer cancel()
 	p := client.Probe(ctx, a.URL)
 	probe.FillAPIServer(a, p)
-	a.Certificate.Value.Stranger = p.Served != nil && m.notIssuedByClusterCA(p.Served)
+	a.Certificate.Value.Stranger = p.Served != nil && h.notIssuedByClusterCA(p.Served)
 	a.At = time.Now().UTC()
 }
 
 // notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.
 // It checks the signature, because the CAs of all kubeadm clusters have the same name.
-func (m localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
-	ca, _ := m.read(m.clusterCA())
+func (h localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
+	ca, _ := h.read(h.clusterCA())
 	issued, err := pki.Issued(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), ca)
 	return err == nil && !issued
 }

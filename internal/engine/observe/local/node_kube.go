@@ -28,73 +28,74 @@ const (
 	maxSmallFile = 4 << 20
 )
 
-func (m localHost) kubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
+// observeKubernetes observes the host's manifests, certificates, kubelet, runtime and components.
+func (h localHost) observeKubernetes(ctx context.Context) cluster.Known[cluster.KubernetesFacts] {
 	var k cluster.KubernetesFacts
-	present := probe.Value(ctx, m.hasKubernetes)
+	present := probe.Value(ctx, h.hasKubernetes)
 	if !present.OK {
 		return cluster.Unknown[cluster.KubernetesFacts]("%s", present.Explain())
 	}
-	if k.Present = present.Value; !k.Present {
+	k.Present = present.Value
+	if !k.Present {
 		return cluster.Is(k)
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { k.Manifests = probe.Value(ctx, m.manifests) })
+	wg.Go(func() { k.Manifests = probe.Value(ctx, h.manifests) })
 	wg.Go(func() {
-		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, m.credentials)
+		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, h.credentials)
 		k.Certs, k.Configs = c.certs, c.configs
 	})
 	wg.Go(func() {
-		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: probe.TimedOut[string]()}}, m.identity)
+		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: probe.TimedOut[string]()}}, h.fingerprints)
 	})
 	wg.Go(func() {
-		k.Kubelet = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.kubelet(ctx) })
+		k.Kubelet = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return h.kubelet(ctx) })
 	})
 	wg.Go(func() {
-		k.Runtime = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return m.runtime(ctx) })
+		k.Runtime = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return h.runtime(ctx) })
 	})
-	wg.Go(func() { k.Running = probe.Value(ctx, m.running) })
-	wg.Go(func() { k.Served = m.servedByComponents(ctx) })
-	wg.Go(func() { k.Restarts = probe.Value(ctx, m.restarts) })
+	wg.Go(func() { k.Running = probe.Value(ctx, h.runningProcesses) })
+	wg.Go(func() { k.Served = h.servedByComponents(ctx) })
+	wg.Go(func() { k.Restarts = probe.Value(ctx, h.restartCounts) })
 	wg.Wait()
-	k.Images = probe.Fact(ctx, func() cluster.Known[[]cluster.Image] { return m.images(ctx, k.Manifests) })
-	k.Encrypt = probe.Fact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return m.encryption(k.Manifests) })
-	k.DisabledManifests = probe.Fact(ctx, func() cluster.Known[[]cluster.Manifest] { return m.disabledManifests(k.Manifests) })
+	k.Images = probe.Fact(ctx, func() cluster.Known[[]cluster.Image] { return h.images(ctx, k.Manifests) })
+	k.Encrypt = probe.Fact(ctx, func() cluster.Known[cluster.EncryptionFacts] { return h.encryption(k.Manifests) })
+	k.DisabledManifests = probe.Fact(ctx, func() cluster.Known[[]cluster.Manifest] { return h.disabledManifests(k.Manifests) })
 	if len(k.DisabledManifests.Value) > 0 {
-		k.ManifestsDisabledBy = probe.InTime(ctx, "", func() string { return m.disabledBy(podsOf(k.DisabledManifests.Value)) })
+		k.ManifestsDisabledBy = probe.InTime(ctx, "", func() string { return h.caseThatDisabled(podsOf(k.DisabledManifests.Value)) })
 	}
 	return cluster.Is(k)
 }
 
 // hasKubernetes reports whether the host has any Kubernetes files.
-func (m localHost) hasKubernetes() (bool, error) {
-	is := false
+func (h localHost) hasKubernetes() (bool, error) {
+	found := false
 	for _, dir := range []string{kubeDir, kubeletDir} {
-		_, err := os.Stat(m.underRoot(dir))
+		_, err := os.Stat(h.underRoot(dir))
 		switch {
 		case err == nil:
-			is = true
+			found = true
 		case !errors.Is(err, fs.ErrNotExist):
 			return false, err
 		}
 	}
-	return is, nil
+	return found, nil
 }
 
-// credentials holds the certificates and kubeconfigs of a host.
 type credentials struct {
 	certs   []cluster.KubeCertificate
 	configs []cluster.KubeConfig
 }
 
-func (m localHost) credentials() credentials {
-	certs, configs := m.kubeCertificates()
+func (h localHost) credentials() credentials {
+	certs, configs := h.kubeCertificates()
 	return credentials{certs, configs}
 }
 
 // manifests reads every file that the kubelet would load.
-func (m localHost) manifests() ([]cluster.Manifest, error) {
-	dir := m.staticPodPath()
-	entries, err := os.ReadDir(m.underRoot(dir))
+func (h localHost) manifests() ([]cluster.Manifest, error) {
+	dir := h.staticPodPath()
+	entries, err := os.ReadDir(h.underRoot(dir))
 	out := []cluster.Manifest{}
 	if errors.Is(err, fs.ErrNotExist) {
 		return out, nil // a worker may have no manifest directory, and so no static pods
@@ -106,40 +107,40 @@ func (m localHost) manifests() ([]cluster.Manifest, error) {
 		if strings.HasPrefix(e.Name(), ".") || e.IsDir() {
 			continue
 		}
-		out = append(out, m.manifest(dir, e))
+		out = append(out, h.readManifest(dir, e))
 	}
 	return out, nil
 }
 
-func (m localHost) manifest(dir string, e fs.DirEntry) cluster.Manifest {
+func (h localHost) readManifest(dir string, e fs.DirEntry) cluster.Manifest {
 	f := cluster.Manifest{Path: filepath.Join(dir, e.Name())}
 	if info, err := e.Info(); err == nil {
 		f.Size, f.Modified = info.Size(), info.ModTime().UTC()
 	}
-	b, err := m.read(f.Path)
+	b, err := h.read(f.Path)
 	if err != nil {
 		f.Pod = cluster.Unknown[cluster.StaticPod]("%v", err)
 		return f
 	}
-	f.Pod = m.staticPod(b)
+	f.Pod = h.parseStaticPod(b)
 	return f
 }
 
 // staticPodPath returns the manifest directory from the kubelet's configuration, or the default.
-func (m localHost) staticPodPath() string {
-	if p := m.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
+func (h localHost) staticPodPath() string {
+	if p := h.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
 		return p
 	}
 	return node.DefaultManifestDir
 }
 
-// kubeletSettings reads the settings of the host's kubelet.
-func (m localHost) kubeletSettings() node.KubeletSettings {
-	n, _ := m.cfg.Node(m.host)
-	return node.ReadKubelet(m.underRoot("/"), m.host, n.Kubelet)
+func (h localHost) kubeletSettings() node.KubeletSettings {
+	n, _ := h.cfg.Node(h.host)
+	return node.ReadKubelet(h.underRoot("/"), h.host, n.Kubelet)
 }
 
-func (m localHost) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
+// parseStaticPod parses a manifest, and lists the files that its flags name but the host lacks.
+func (h localHost) parseStaticPod(b []byte) cluster.Known[cluster.StaticPod] {
 	p, err := staticpod.Read(b)
 	if err != nil {
 		return cluster.Unknown[cluster.StaticPod]("%v", err)
@@ -151,14 +152,13 @@ func (m localHost) staticPod(b []byte) cluster.Known[cluster.StaticPod] {
 		if !ok {
 			continue // the file is inside the image, so it cannot be checked
 		}
-		if _, err := os.Stat(m.underRoot(host)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(h.underRoot(host)); errors.Is(err, fs.ErrNotExist) {
 			out.Missing = append(out.Missing, host)
 		}
 	}
 	return cluster.Is(out)
 }
 
-// certificateFile is a control plane certificate, with its key and its CA.
 type certificateFile struct{ role, file, key, authority string }
 
 func kubeadmCertificates() []certificateFile {
@@ -178,12 +178,12 @@ func kubeadmCertificates() []certificateFile {
 
 // kubeCertificates reads the certificates in the PKI directories, the kubelet's certificates, and
 // those embedded in kubeconfigs.
-func (m localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
+func (h localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
 	var out []cluster.KubeCertificate
-	for _, dir := range m.pkiDirs() {
+	for _, dir := range h.pkiDirs() {
 		for _, l := range kubeadmCertificates() {
 			path := filepath.Join(dir, l.file)
-			if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
+			if _, err := os.Lstat(h.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 			c := cluster.KubeCertificate{Role: l.role, Path: path}
@@ -191,31 +191,31 @@ func (m localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.Kube
 			if l.authority != "" {
 				authority = filepath.Join(dir, l.authority)
 			}
-			out = append(out, m.checkCertificateFile(c, authority, filepath.Join(dir, l.key)))
+			out = append(out, h.checkCertificateFile(c, authority, filepath.Join(dir, l.key)))
 		}
 	}
 	for role, file := range map[string]string{"kubelet-client": "kubelet-client-current.pem", "kubelet-server": "kubelet.crt"} {
 		path := filepath.Join(kubeletDir, "pki", file)
-		if _, err := os.Lstat(m.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(h.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		key, authority := path, m.clusterCA()
+		key, authority := path, h.clusterCA()
 		if role == "kubelet-server" {
 			key, authority = strings.TrimSuffix(path, ".crt")+".key", ""
 		}
-		out = append(out, m.checkCertificateFile(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
+		out = append(out, h.checkCertificateFile(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
 	}
-	configs, embedded := m.kubeconfigs()
+	configs, embedded := h.kubeconfigs()
 	out = append(out, embedded...)
 	sort.Slice(out, func(i, j int) bool { return out[i].Path < out[j].Path })
 	return out, configs
 }
 
 // clusterCA returns the path of the cluster's CA certificate, or "" if there is none.
-func (m localHost) clusterCA() string {
-	for _, dir := range m.pkiDirs() {
+func (h localHost) clusterCA() string {
+	for _, dir := range h.pkiDirs() {
 		path := filepath.Join(dir, "ca.crt")
-		if _, err := os.Stat(m.underRoot(path)); err == nil {
+		if _, err := os.Stat(h.underRoot(path)); err == nil {
 			return path
 		}
 	}
@@ -223,25 +223,26 @@ func (m localHost) clusterCA() string {
 }
 
 // checkCertificateFile reads a certificate file, and checks it against its CA and its key.
-func (m localHost) checkCertificateFile(c cluster.KubeCertificate, authority, key string) cluster.KubeCertificate {
-	data, err := m.read(c.Path)
+func (h localHost) checkCertificateFile(c cluster.KubeCertificate, authority, key string) cluster.KubeCertificate {
+	data, err := h.read(c.Path)
 	if err != nil {
 		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
 		return c
 	}
-	return m.checkCertificate(c, data, authority, key)
+	return h.checkCertificate(c, data, authority, key)
 }
 
-func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, authority, key string) cluster.KubeCertificate {
+// checkCertificate parses PEM data into c, and checks it against the CA file and the key file, unless they are "".
+func (h localHost) checkCertificate(c cluster.KubeCertificate, data []byte, authority, key string) cluster.KubeCertificate {
 	certs, err := pki.Parse(data, c.Path, c.Role)
 	if err != nil {
 		c.Certificate = cluster.Unknown[cluster.Certificate]("%v", err)
 		return c
 	}
-	c.Certificate = cluster.Is(bestOf(c.Role, certs))
+	c.Certificate = cluster.Is(mostRelevant(c.Role, certs))
 	if authority != "" {
 		c.Authority = authority
-		ca, err := m.read(authority)
+		ca, err := h.read(authority)
 		if err != nil {
 			c.Issued = cluster.Unknown[bool]("%v", err)
 		} else {
@@ -249,7 +250,7 @@ func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, auth
 		}
 	}
 	if key != "" {
-		k, err := m.read(key)
+		k, err := h.read(key)
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			// a CA's key is often kept elsewhere
@@ -262,9 +263,9 @@ func (m localHost) checkCertificate(c cluster.KubeCertificate, data []byte, auth
 	return c
 }
 
-// bestOf picks the certificate that matters in a file. For a leaf, that is the first one. For a CA
+// mostRelevant picks the certificate that matters in a file. For a leaf, that is the first one. For a CA
 // bundle, it is the one that expires last, because an expired CA next to a valid one is harmless.
-func bestOf(role string, certs []cluster.Certificate) cluster.Certificate {
+func mostRelevant(role string, certs []cluster.Certificate) cluster.Certificate {
 	best := certs[0]
 	if !strings.HasSuffix(role, "ca") {
 		return best
@@ -277,12 +278,13 @@ func bestOf(role string, certs []cluster.Certificate) cluster.Certificate {
 	return best
 }
 
-func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
+// kubeconfigs reads kubeadm's kubeconfigs, and checks the client certificates that are embedded in them.
+func (h localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
 	var configs []cluster.KubeConfig
 	var certs []cluster.KubeCertificate
 	for _, name := range []string{"admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf", "bootstrap-kubelet.conf"} {
 		path := filepath.Join(kubeDir, name)
-		b, err := m.read(path)
+		b, err := h.read(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -299,7 +301,7 @@ func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificat
 		c.Server, c.ClientFile = cluster.Is(a.Server), a.ClientFile
 		ca := a.CA
 		if len(ca) == 0 && a.CAFile != "" {
-			ca, err = m.read(a.CAFile)
+			ca, err = h.read(a.CAFile)
 		}
 		if err != nil {
 			c.CA = cluster.Unknown[string]("%v", err)
@@ -308,22 +310,22 @@ func (m localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificat
 		}
 		configs = append(configs, c)
 		if len(a.Client) > 0 {
-			certs = append(certs, m.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, m.clusterCA(), ""))
+			certs = append(certs, h.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, h.clusterCA(), ""))
 		}
 	}
 	return configs, certs
 }
 
-// identity returns the fingerprints that must match on all hosts of a control plane.
-func (m localHost) identity() []cluster.Fingerprint {
+// fingerprints returns the fingerprints that must match on all hosts of a control plane.
+func (h localHost) fingerprints() []cluster.Fingerprint {
 	var out []cluster.Fingerprint
-	for _, dir := range m.pkiDirs() {
+	for _, dir := range h.pkiDirs() {
 		for _, f := range []struct{ name, file string }{
 			{"ca", "ca.crt"}, {"etcd-ca", "etcd/ca.crt"}, {"front-proxy-ca", "front-proxy-ca.crt"},
 			{"service-account-public", "sa.pub"}, {"service-account-private", "sa.key"},
 		} {
 			path := filepath.Join(dir, f.file)
-			b, err := m.read(path)
+			b, err := h.read(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
@@ -336,25 +338,25 @@ func (m localHost) identity() []cluster.Fingerprint {
 			out = append(out, p)
 		}
 	}
-	if path := m.encryptionPath(cluster.From(m.manifests())); path != "" {
-		e, err := m.readEncryption(path)
+	if path := h.encryptionPath(cluster.From(h.manifests())); path != "" {
+		e, err := h.readEncryption(path)
 		out = append(out, cluster.Fingerprint{Name: "encryption-config", Path: path, Digest: cluster.From(e.Digest(), err)})
 	}
 	return out
 }
 
 // encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
-func (m localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
+func (h localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 	for _, f := range apiServerManifests(ms.Value) {
 		if inside, ok := f.Pod.Value.Flag("encryption-provider-config"); ok {
-			if host, ok := m.mainContainer(f).OnHost(inside); ok {
+			if host, ok := h.mainContainer(f).OnHost(inside); ok {
 				return host
 			}
 			return inside
 		}
 	}
 	if !hasAPIServerManifest(ms.Value) {
-		if s, ok := m.apiServerCommand(); ok {
+		if s, ok := h.apiServerCommand(); ok {
 			path, _ := s.Flag("encryption-provider-config")
 			return path
 		}
@@ -362,23 +364,24 @@ func (m localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 	return ""
 }
 
-func (m localHost) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
+// encryption returns how the API server on this host encrypts objects at rest.
+func (h localHost) encryption(ms cluster.Known[[]cluster.Manifest]) cluster.Known[cluster.EncryptionFacts] {
 	if !ms.OK {
 		return cluster.Unknown[cluster.EncryptionFacts]("%s", ms.Explain())
 	}
-	path := m.encryptionPath(ms)
+	path := h.encryptionPath(ms)
 	if path == "" {
-		if why := m.unknownAPIServerFlags(ms); !why.IsZero() {
+		if why := h.unknownAPIServerFlags(ms); !why.IsZero() {
 			return cluster.Unknown[cluster.EncryptionFacts]("%s", why)
 		}
 		return cluster.Is(cluster.EncryptionFacts{Keys: []string{}, Identity: true})
 	}
-	e, err := m.readEncryption(path)
+	e, err := h.readEncryption(path)
 	return cluster.From(cluster.EncryptionFacts{Path: path, Keys: e.Names, Identity: e.Identity}, err)
 }
 
-func (m localHost) readEncryption(path string) (kube.Encryption, error) {
-	b, err := m.read(path)
+func (h localHost) readEncryption(path string) (kube.Encryption, error) {
+	b, err := h.read(path)
 	if err != nil {
 		return kube.Encryption{}, err
 	}

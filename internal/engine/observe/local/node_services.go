@@ -25,35 +25,35 @@ import (
 
 // kubelet returns the state of the kubelet: its unit, its process, and whether its health port
 // accepts connections.
-func (m localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+func (h localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
 	unit := "kubelet"
-	if n, ok := m.cfg.Node(m.host); ok {
+	if n, ok := h.cfg.Node(h.host); ok {
 		unit = strings.TrimSuffix(n.Unit(), ".service")
 	}
-	s := m.service(ctx, unit, "kubelet")
+	s := h.service(ctx, unit, "kubelet")
 	s.Endpoint = "127.0.0.1:10248"
-	s.Answers = m.acceptsConnections(ctx, "tcp", s.Endpoint)
+	s.Answers = h.acceptsConnections(ctx, "tcp", s.Endpoint)
 	return cluster.Is(s)
 }
 
-// runtime returns the state of the container runtime.
-func (m localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
-	socket, unit := m.runtimeSocket()
-	s := m.service(ctx, unit, processOf(unit))
+func (h localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+	socket, unit := h.runtimeSocket()
+	s := h.service(ctx, unit, processOf(unit))
 	s.Endpoint = socket
-	if s.Answers = m.acceptsConnections(ctx, "unix", m.underRoot(socket)); s.Answers.OK && s.Answers.Value {
-		s.Answers = m.servesCRI(ctx, m.underRoot(socket))
+	s.Answers = h.acceptsConnections(ctx, "unix", h.underRoot(socket))
+	if s.Answers.OK && s.Answers.Value {
+		s.Answers = h.servesCRI(ctx, h.underRoot(socket))
 	}
 	return cluster.Is(s)
 }
 
 // servesCRI reports whether a runtime answers the CRI version request. A runtime with a damaged
 // database or a disabled CRI plugin does not, although its unit is active and it accepts connections.
-func (m localHost) servesCRI(ctx context.Context, socket string) cluster.Known[bool] {
+func (h localHost) servesCRI(ctx context.Context, socket string) cluster.Known[bool] {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	c, err := cri.Dial(ctx, socket)
-	if errors.Is(err, cri.ErrNoCRI) && !m.needsCRI() {
+	if errors.Is(err, cri.ErrNoCRI) && !h.needsCRI() {
 		return probe.WithWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
 	}
 	if err != nil {
@@ -65,19 +65,19 @@ func (m localHost) servesCRI(ctx context.Context, socket string) cluster.Known[b
 
 // runtimeSocket returns the runtime socket that the kubelet is configured to use, or containerd's
 // default, and the unit that serves it.
-func (m localHost) runtimeSocket() (socket, unit string) {
+func (h localHost) runtimeSocket() (socket, unit string) {
 	socket = cluster.DefaultCRI
-	if n, ok := m.cfg.Node(m.host); ok && n.CRI != "" {
-		return n.Socket(), unitOf(n.Socket())
+	if n, ok := h.cfg.Node(h.host); ok && n.CRI != "" {
+		return n.Socket(), runtimeUnitOf(n.Socket())
 	}
-	if s, ok := strings.CutPrefix(m.kubeletSettings().Runtime, "unix://"); ok {
+	if s, ok := strings.CutPrefix(h.kubeletSettings().Runtime, "unix://"); ok {
 		socket = s
 	}
-	return socket, unitOf(socket)
+	return socket, runtimeUnitOf(socket)
 }
 
-// unitOf returns the systemd unit that listens on a runtime's socket.
-func unitOf(socket string) string {
+// runtimeUnitOf returns the systemd unit that listens on a runtime's socket.
+func runtimeUnitOf(socket string) string {
 	switch {
 	case strings.Contains(socket, "crio"):
 		return "crio"
@@ -98,8 +98,8 @@ func processOf(unit string) string {
 	return unit
 }
 
-func (m localHost) acceptsConnections(ctx context.Context, network, address string) cluster.Known[bool] {
-	if !m.isLive() {
+func (h localHost) acceptsConnections(ctx context.Context, network, address string) cluster.Known[bool] {
+	if !h.isLive() {
 		return cluster.Unknown[bool]("%v", errOffline)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -111,21 +111,22 @@ func (m localHost) acceptsConnections(ctx context.Context, network, address stri
 		return cluster.Is(true)
 	case errors.Is(err, fs.ErrPermission):
 		return cluster.Unknown[bool]("%v", err)
-	case errors.Is(err, fs.ErrNotExist) && m.container:
+	case errors.Is(err, fs.ErrNotExist) && h.container:
 		return cluster.Unknown[bool]("%v", errContainer)
 	}
 	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 }
 
-func (m localHost) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
+// service returns the state of a systemd unit, and whether a process with the given name is running.
+func (h localHost) service(ctx context.Context, unit, process string) cluster.ServiceFacts {
 	s := cluster.ServiceFacts{Unit: unit}
-	if running, err := m.running(); err != nil {
+	if running, err := h.runningProcesses(); err != nil {
 		s.Process = cluster.Unknown[bool]("%v", err)
 	} else {
 		_, is := running[process]
 		s.Process = cluster.Is(is)
 	}
-	if !m.isLive() {
+	if !h.isLive() {
 		return s
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
@@ -147,12 +148,12 @@ func isControlPlaneProcess(name string) bool {
 	return false
 }
 
-// running finds the control plane's processes in /proc.
-func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
-	if !m.isLive() {
+// runningProcesses finds the control plane's processes in /proc.
+func (h localHost) runningProcesses() (map[string]cluster.ProcessInfo, error) {
+	if !h.isLive() {
 		return nil, errOffline
 	}
-	if m.container {
+	if h.container {
 		return nil, errContainer
 	}
 	table, err := proc.List(proc.Root)
@@ -176,13 +177,13 @@ func (m localHost) running() (map[string]cluster.ProcessInfo, error) {
 	return out, nil
 }
 
-// restarts returns the highest log file number of each static pod's container. The kubelet names the
+// restartCounts returns the highest log file number of each static pod's container. The kubelet names the
 // log files after the restart count.
-func (m localHost) restarts() (map[string]string, error) {
-	dirs, err := m.containerLogDirs()
+func (h localHost) restartCounts() (map[string]string, error) {
+	dirs, err := h.containerLogDirs()
 	out := map[string]string{}
 	for _, dir := range dirs {
-		if n, ok := newestLog(m.underRoot(dir)); ok && isControlPlaneProcess(filepath.Base(dir)) {
+		if n, ok := newestLog(h.underRoot(dir)); ok && isControlPlaneProcess(filepath.Base(dir)) {
 			out[filepath.Base(dir)] = strconv.Itoa(n)
 		}
 	}
@@ -191,10 +192,7 @@ func (m localHost) restarts() (map[string]string, error) {
 
 // newestLog returns the highest N among the files N.log in a container's log directory.
 func newestLog(dir string) (int, bool) {
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		return 0, false
-	}
+	files, _ := os.ReadDir(dir) // an unreadable directory has no logs
 	best, found := 0, false
 	for _, f := range files {
 		if n, err := strconv.Atoi(strings.TrimSuffix(f.Name(), ".log")); err == nil && strings.HasSuffix(f.Name(), ".log") {
@@ -206,8 +204,8 @@ func newestLog(dir string) (int, bool) {
 
 // servedByComponents returns the certificates that the host's components present on their ports. It
 // skips ports that do not respond. Other facts show whether each component is running.
-func (m localHost) servedByComponents(ctx context.Context) []cluster.KubeCertificate {
-	if !m.isLive() {
+func (h localHost) servedByComponents(ctx context.Context) []cluster.KubeCertificate {
+	if !h.isLive() {
 		return nil
 	}
 	ports := []struct{ role, url string }{{"kubelet", "https://127.0.0.1:10250"}, {"kube-controller-manager", "https://127.0.0.1:10257"}, {"kube-scheduler", "https://127.0.0.1:10259"}}
@@ -231,14 +229,15 @@ func (m localHost) servedByComponents(ctx context.Context) []cluster.KubeCertifi
 // needsCRI reports whether the host has a kubelet that uses the CRI, rather than the dockershim of
 // versions before 1.24. The shim's socket disappears on reboot, and its directory remains even after
 // an upgrade, so the directory counts only together with a flag that was removed with the shim.
-func (m localHost) needsCRI() bool {
-	k := m.kubeletSettings()
+func (h localHost) needsCRI() bool {
+	k := h.kubeletSettings()
 	if k.Runtime != "" || k.Flags["container-runtime"] == "remote" {
 		return !strings.Contains(k.Runtime, "dockershim")
 	}
-	_, noSocket := os.Stat(m.underRoot("/var/run/dockershim.sock"))
-	_, noState := os.Stat(m.underRoot("/var/lib/dockershim"))
-	old := slices.ContainsFunc([]string{"container-runtime", "network-plugin", "docker-endpoint", "cni-conf-dir", "cni-bin-dir"},
+	_, socketErr := os.Stat(h.underRoot("/var/run/dockershim.sock"))
+	_, stateErr := os.Stat(h.underRoot("/var/lib/dockershim"))
+	hasShimFlag := slices.ContainsFunc([]string{"container-runtime", "network-plugin", "docker-endpoint", "cni-conf-dir", "cni-bin-dir"},
 		func(flag string) bool { return k.Flags[flag] != "" })
-	return k.Found && noSocket != nil && (noState != nil || !old)
+	usesShim := socketErr == nil || stateErr == nil && hasShimFlag
+	return k.Found && !usesShim
 }

@@ -37,7 +37,7 @@ func diagnosed(ms ...fakeHost) map[rules.Code]rules.Finding {
 // TestHealthyFiles checks that a host with valid files has no findings.
 func TestHealthyFiles(t *testing.T) {
 	m := newFakeHost(t, newCA(t))
-	k := m.node(context.Background()).Kubernetes
+	k := m.observeNode(context.Background()).Kubernetes
 	if !k.OK || !k.Value.Present || len(k.Value.Manifests.Value) != 4 || len(k.Value.Certs) != 14 || len(k.Value.Identity) != 6 || len(k.Value.Configs) != 3 {
 		t.Fatalf("read %d manifests, %d certificates, %d fingerprints, %d kubeconfigs: %+v", len(k.Value.Manifests.Value), len(k.Value.Certs), len(k.Value.Identity), len(k.Value.Configs), k)
 	}

@@ -27,12 +27,18 @@ const (
 	terminatingLimit = 5 * time.Minute
 )
 
+// isLiveWithKubernetes reports whether the host can have a container runtime to query.
+func (h localHost) isLiveWithKubernetes() bool {
+	found, err := h.hasKubernetes()
+	return err == nil && found && h.isLive()
+}
+
 // runningPods asks the container runtime for its pods. It skips a host without Kubernetes.
-func (m localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
-	if is, err := m.hasKubernetes(); err != nil || !is || !m.isLive() {
+func (h localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
+	if !h.isLiveWithKubernetes() {
 		return cluster.Known[[]cluster.RunningPod]{}
 	}
-	socket, _ := m.runtimeSocket()
+	socket, _ := h.runtimeSocket()
 	c, err := cri.Dial(ctx, socket)
 	if err != nil {
 		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
@@ -43,11 +49,11 @@ func (m localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.Runn
 		return cluster.Unknown[[]cluster.RunningPod]("%v", err)
 	}
 	images, _ := c.RunningImages(ctx) // images and volumes are optional
-	written, _ := c.Volumes(ctx)
+	volumes, _ := c.Volumes(ctx)
 	out := []cluster.RunningPod{}
 	for _, p := range all {
 		if !p.Static && p.UID != "" {
-			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID], Volumes: written[p.UID]})
+			out = append(out, cluster.RunningPod{Namespace: p.Namespace, Name: p.Name, UID: p.UID, Created: p.Created.UTC(), Images: images[p.UID], Volumes: volumes[p.UID]})
 		}
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Namespace+"/"+out[i].Name < out[j].Namespace+"/"+out[j].Name })
@@ -56,23 +62,23 @@ func (m localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.Runn
 
 // objects reads the API objects that show whether the cluster works, beyond its API responding. It
 // skips a host without credentials.
-func (m localHost) objects(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], apis []cluster.APIServer) cluster.Known[cluster.APIObjects] {
-	conf, control := m.credentialFile(k.Value)
-	if conf == "" || !m.isLive() && !m.probeAPI {
+func (h localHost) objects(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], apis []cluster.APIServer) cluster.Known[cluster.APIObjects] {
+	kubeconfig, isAdmin := h.credentialFile(k.Value)
+	if kubeconfig == "" || !h.isLive() && !h.probeAPI {
 		return cluster.Known[cluster.APIObjects]{}
 	}
 	server := bestServer(apis)
 	if server == "" {
 		return cluster.Unknown[cluster.APIObjects]("no API server is reachable from this host")
 	}
-	c, err := client.Open(m.underRoot(conf), server)
+	c, err := client.Open(h.underRoot(kubeconfig), server)
 	if err != nil {
 		return cluster.Unknown[cluster.APIObjects]("%v", err)
 	}
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, objectsLimit(apis, server))
 	defer cancel()
-	return cluster.Is(m.askObjects(ctx, c.WithoutRetries(), server, control))
+	return cluster.Is(h.askObjects(ctx, c.WithoutRetries(), server, isAdmin))
 }
 
 // objectsLimit returns the timeout for the object requests to an API server. One that has just
@@ -114,8 +120,8 @@ func bestServer(apis []cluster.APIServer) string {
 
 // credentialFile picks one of the host's kubeconfigs: an administrator's on a control plane host, and
 // the kubelet's elsewhere.
-func (m localHost) credentialFile(k cluster.KubernetesFacts) (path string, control bool) {
-	if n, ok := m.cfg.Node(m.host); ok && n.Kubeconfig != "" {
+func (h localHost) credentialFile(k cluster.KubernetesFacts) (path string, isAdmin bool) {
+	if n, ok := h.cfg.Node(h.host); ok && n.Kubeconfig != "" {
 		return n.Kubeconfig, true
 	}
 	for _, name := range []string{"super-admin.conf", "admin.conf", "kubelet.conf"} {
@@ -128,11 +134,11 @@ func (m localHost) credentialFile(k cluster.KubernetesFacts) (path string, contr
 	return "", false
 }
 
-// askObjects sends all object requests concurrently.
-func (m localHost) askObjects(ctx context.Context, c *client.Client, server string, control bool) cluster.APIObjects {
+// askObjects sends all object requests concurrently. Without isAdmin, it asks only for this node's pods.
+func (h localHost) askObjects(ctx context.Context, c *client.Client, server string, isAdmin bool) cluster.APIObjects {
 	o := cluster.APIObjects{URL: server}
 	var wg sync.WaitGroup
-	names := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
+	askForNames := func(into *cluster.Known[cluster.Names], ask func(context.Context) ([]string, error)) {
 		wg.Go(func() {
 			*into = probe.Value(ctx, func() (cluster.Names, error) {
 				list, err := ask(ctx)
@@ -140,8 +146,8 @@ func (m localHost) askObjects(ctx context.Context, c *client.Client, server stri
 			})
 		})
 	}
-	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, m.nodeName()) }) })
-	if control {
+	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, h.nodeName()) }) })
+	if isAdmin {
 		wg.Go(func() { o.Nodes = probe.Value(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
 		wg.Go(func() { o.Endpoints = probe.Value(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
 		wg.Go(func() { o.Closed = probe.Value(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
@@ -152,16 +158,16 @@ func (m localHost) askObjects(ctx context.Context, c *client.Client, server stri
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
 		wg.Go(func() { o.Definitions = probe.Value(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
 		wg.Go(func() { o.Hooks = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
-		if m.byKubeadm() {
-			names(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
+		if h.isSetUpByKubeadm() {
+			askForNames(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
 			wg.Go(func() {
 				o.KubeadmForces = probe.Value(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
 			})
 		}
-		names(&o.Quarantine, c.LongQuarantine)
-		names(&o.LostClaims, c.LostClaims)
-		names(&o.Unavailable, c.Unavailable)
-		names(&o.Terminating, func(ctx context.Context) ([]string, error) {
+		askForNames(&o.Quarantine, c.LongQuarantine)
+		askForNames(&o.LostClaims, c.LostClaims)
+		askForNames(&o.Unavailable, c.Unavailable)
+		askForNames(&o.Terminating, func(ctx context.Context) ([]string, error) {
 			return c.Terminating(ctx, time.Now().Add(-terminatingLimit))
 		})
 	}
@@ -188,12 +194,11 @@ func namespaces(ctx context.Context, c *client.Client) (cluster.Known[[]string],
 	return cluster.Is(a.Value.names), cluster.Is(a.Value.system)
 }
 
-// nodeName returns the name of this host's Kubernetes Node.
-func (m localHost) nodeName() string {
-	if n, ok := m.cfg.Node(m.host); ok {
+func (h localHost) nodeName() string {
+	if n, ok := h.cfg.Node(h.host); ok {
 		return n.NodeName()
 	}
-	return m.host
+	return h.host
 }
 
 func namesOf(list []string) cluster.Names {
@@ -210,8 +215,8 @@ func endpoints(ctx context.Context, c *client.Client) ([]string, error) {
 	list, err := c.Endpoints(ctx)
 	out := []string{}
 	for _, e := range list {
-		host, _, splits := net.SplitHostPort(e)
-		if splits != nil {
+		host, _, splitErr := net.SplitHostPort(e)
+		if splitErr != nil {
 			host = e
 		}
 		if !slices.Contains(out, host) {
@@ -234,6 +239,7 @@ func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, err
 	return out, err
 }
 
+// closedHooks returns the admission webhooks that reject requests when they fail.
 func closedHooks(ctx context.Context, c *client.Client) ([]cluster.Webhook, error) {
 	all, err := c.ClosedHooks(ctx)
 	out := []cluster.Webhook{}
@@ -260,9 +266,9 @@ func leases(ctx context.Context, c *client.Client) ([]cluster.LeaseState, error)
 	return out, nil
 }
 
-// byKubeadm reports whether the host was set up by kubeadm, directly or through kubespray.
-func (m localHost) byKubeadm() bool {
-	_, err := os.Stat(m.underRoot(kubeletDir + "/kubeadm-flags.env"))
+// isSetUpByKubeadm reports whether the host was set up by kubeadm, directly or through kubespray.
+func (h localHost) isSetUpByKubeadm() bool {
+	_, err := os.Stat(h.underRoot(kubeletDir + "/kubeadm-flags.env"))
 	return err == nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 
@@ -20,12 +21,12 @@ const (
 )
 
 // permissionProblem describes the first path in the data dir that etcd's user cannot access, or
-// returns "". An etcd that cannot list its WAL directory assumes that it is a new member, and logs
+// returns the zero Text. An etcd that cannot list its WAL directory assumes that it is a new member, and logs
 // nothing about permissions. ACLs and supplementary groups are not checked: if the group has access,
 // etcd is assumed to belong to it.
 func permissionProblem(ctx context.Context, m cluster.Member) i18n.Text {
 	paths := dataDirPaths(m)
-	if len(paths) == 0 || !suspicious(paths) && m.Run.Process == nil {
+	if len(paths) == 0 || !hasOddPermissions(paths) && m.Run.Process == nil {
 		return i18n.Text{}
 	}
 	uid, gid, ok := node.User(ctx, m)
@@ -40,7 +41,6 @@ func permissionProblem(ctx context.Context, m cluster.Member) i18n.Text {
 	return i18n.Text{}
 }
 
-// ownedPath is a file or directory with its owner and group.
 type ownedPath struct {
 	path         string
 	info         os.FileInfo
@@ -50,12 +50,9 @@ type ownedPath struct {
 // dataDirPaths returns the directories of a data dir, its db and its WAL files, parents first.
 func dataDirPaths(m cluster.Member) []ownedPath {
 	paths := []string{m.DataDir, filepath.Join(m.DataDir, "member"), filepath.Join(m.DataDir, "member", "snap"), filepath.Join(m.DataDir, "member", "snap", "db"), m.WAL()}
-	entries, err := os.ReadDir(m.WAL())
-	if err == nil {
-		for _, e := range entries {
-			if ext := filepath.Ext(e.Name()); ext != ".wal" && ext != ".tmp" {
-				continue // etcd ignores other files
-			}
+	entries, _ := os.ReadDir(m.WAL()) // an unreadable directory is itself among the paths
+	for _, e := range entries {
+		if ext := filepath.Ext(e.Name()); ext == ".wal" || ext == ".tmp" { // etcd ignores other files
 			paths = append(paths, filepath.Join(m.WAL(), e.Name()))
 		}
 	}
@@ -72,15 +69,12 @@ func dataDirPaths(m cluster.Member) []ownedPath {
 	return out
 }
 
-// suspicious reports whether the paths have different owners, or the owner lacks access to one. Only
+// hasOddPermissions reports whether the paths have different owners, or the owner lacks access to one. Only
 // then is it worth querying systemd for etcd's user.
-func suspicious(paths []ownedPath) bool {
-	for _, p := range paths {
-		if p.owner != paths[0].owner || !p.accessibleBy(p.owner, p.group) {
-			return true
-		}
-	}
-	return false
+func hasOddPermissions(paths []ownedPath) bool {
+	return slices.ContainsFunc(paths, func(p ownedPath) bool {
+		return p.owner != paths[0].owner || !p.accessibleBy(p.owner, p.group)
+	})
 }
 
 // accessibleBy reports whether a user has the permissions that etcd needs on the path.
@@ -89,14 +83,15 @@ func (p ownedPath) accessibleBy(uid, gid uint32) bool {
 	if p.info.IsDir() {
 		needed = dirPermissions
 	}
-	of := func(shift int) bool { return mode>>shift&needed == needed }
+	const owner, group, others = 6, 3, 0 // the positions of their permission bits
+	grants := func(shift int) bool { return mode>>shift&needed == needed }
 	switch {
 	case uid == p.owner:
-		return of(6)
+		return grants(owner)
 	case gid == p.group:
-		return of(3)
+		return grants(group)
 	}
-	return of(0) || of(3)
+	return grants(others) || grants(group) // the user may have the file's group as a supplementary one
 }
 
 // userName returns a user's name, or the numeric ID if there is no name.

@@ -10,21 +10,21 @@ import (
 // pkiDirs returns the directories that may hold the control plane's certificates. Those that the host's
 // own configuration refers to come first, because kubeadm's certificatesDir can be anywhere. The
 // defaults of kubeadm and kubespray follow.
-func (m localHost) pkiDirs() []string {
+func (h localHost) pkiDirs() []string {
 	var dirs []string
 	add := func(file string) {
 		if dir := filepath.Dir(file); filepath.IsAbs(file) && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
-	manifests, _ := m.manifests() // without them, the kubelet's configuration still names the CA
+	manifests, _ := h.manifests() // without them, the kubelet's configuration still names the CA
 	for _, f := range apiServerManifests(manifests) {
-		c := m.mainContainer(f)
+		c := h.mainContainer(f)
 		if host, ok := c.OnHost(cmdline.Flags(c.Words())["client-ca-file"]); ok {
 			add(host)
 		}
 	}
-	add(m.kubeletSettings().ClientCA)
+	add(h.kubeletSettings().ClientCA)
 	for _, usual := range []string{"/etc/kubernetes/pki", "/etc/kubernetes/ssl"} {
 		add(usual + "/ca.crt")
 	}

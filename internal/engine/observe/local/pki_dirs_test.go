@@ -36,7 +36,7 @@ spec:
 			m.write("/srv/pki/apiserver-etcd-client.crt", old.Cert)
 			m.write("/srv/pki/apiserver-etcd-client.key", old.Key)
 			tell(m)
-			if k := m.node(context.Background()).Kubernetes.Value; len(k.Certs) != 14 || len(k.Identity) < 5 {
+			if k := m.observeNode(context.Background()).Kubernetes.Value; len(k.Certs) != 14 || len(k.Identity) < 5 {
 				t.Errorf("read %d certificates and %d fingerprints, want 14 and at least 5", len(k.Certs), len(k.Identity))
 			}
 			if found := diagnosed(m); found[rules.APIEtcdClientExpired].Code == "" {

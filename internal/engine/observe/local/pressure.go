@@ -22,26 +22,25 @@ import (
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
-// stealWindow is how long CPU time is sampled to measure the steal time.
 const stealWindow = 400 * time.Millisecond
 
 // pressure reads the host's pressure stall information, steal time and CPU throttling. Steal time is
 // unknown if only the host's files are available, as in tests.
-func (m localHost) pressure(ctx context.Context) cluster.Known[cluster.PressureFacts] {
-	p := cluster.PressureFacts{CPU: m.psi("cpu"), IO: m.psi("io"), Memory: m.psi("memory")}
-	p.Steal = probe.Value(ctx, func() (float64, error) { return m.steal(ctx) })
-	if running, err := m.running(); err == nil {
+func (h localHost) pressure(ctx context.Context) cluster.Known[cluster.PressureFacts] {
+	p := cluster.PressureFacts{CPU: h.psi("cpu"), IO: h.psi("io"), Memory: h.psi("memory")}
+	p.Steal = probe.Value(ctx, func() (float64, error) { return h.steal(ctx) })
+	if running, err := h.runningProcesses(); err == nil {
 		if e, ok := running["etcd"]; ok {
-			p.Throttled = probe.Value(ctx, func() (float64, error) { return m.throttled(e.PID) })
+			p.Throttled = probe.Value(ctx, func() (float64, error) { return h.throttledPercent(e.PID) })
 		}
 	}
 	return cluster.Is(p)
 }
 
 // psi reads one file of /proc/pressure (Linux, Documentation/accounting/psi.rst).
-func (m localHost) psi(what string) cluster.Known[cluster.Pressure] {
+func (h localHost) psi(what string) cluster.Known[cluster.Pressure] {
 	var stats procfs.PSIStats
-	table, err := procfs.NewFS(m.underRoot(proc.Root))
+	table, err := procfs.NewFS(h.underRoot(proc.Root))
 	if err == nil {
 		stats, err = table.PSIStatsForResource(what)
 	}
@@ -55,25 +54,25 @@ func (m localHost) psi(what string) cluster.Known[cluster.Pressure] {
 }
 
 // steal returns the percentage of CPU time that the hypervisor took during stealWindow.
-func (m localHost) steal(ctx context.Context) (float64, error) {
-	if !m.isLive() {
+func (h localHost) steal(ctx context.Context) (float64, error) {
+	if !h.isLive() {
 		return 0, errOffline
 	}
-	all, stolen, err := cpuTimes()
+	totalBefore, stolenBefore, err := cpuTimes()
 	if err != nil {
 		return 0, err
 	}
 	if err := wait.Sleep(ctx, stealWindow); err != nil {
 		return 0, err
 	}
-	allThen, stolenThen, err := cpuTimes()
+	totalAfter, stolenAfter, err := cpuTimes()
 	if err != nil {
 		return 0, err
 	}
-	if allThen <= all || stolenThen < stolen {
+	if totalAfter <= totalBefore || stolenAfter < stolenBefore {
 		return 0, i18n.Errorf("the CPU time counters did not advance")
 	}
-	return 100 * (stolenThen - stolen) / (allThen - all), nil
+	return 100 * (stolenAfter - stolenBefore) / (totalAfter - totalBefore), nil
 }
 
 // cpuTimes returns the total and the stolen time of all CPUs, in seconds.
@@ -87,17 +86,17 @@ func cpuTimes() (all, stolen float64, err error) {
 	return c.User + c.Nice + c.System + c.Idle + c.Iowait + c.IRQ + c.SoftIRQ + c.Steal, c.Steal, err
 }
 
-// throttled returns the percentage of scheduling periods in which a process's cgroup was throttled,
+// throttledPercent returns the percentage of scheduling periods in which a process's cgroup was throttled,
 // since the cgroup was created.
-func (m localHost) throttled(pid int) (float64, error) {
-	groups, err := proc.At(m.underRoot(proc.Root), pid).Cgroups()
+func (h localHost) throttledPercent(pid int) (float64, error) {
+	groups, err := proc.At(h.underRoot(proc.Root), pid).Cgroups()
 	if err != nil {
 		return 0, err
 	}
 	worst, seen := 0.0, false
 	for _, group := range groups {
 		for _, dir := range cpuGroups(group) {
-			if share, err := m.throttledIn(dir); err == nil {
+			if share, err := h.throttledIn(dir); err == nil {
 				worst, seen = max(worst, share), true
 			}
 		}
@@ -125,12 +124,12 @@ func cpuGroups(group procfs.Cgroup) []string {
 }
 
 // throttledIn reads one cgroup's cpu.stat.
-func (m localHost) throttledIn(dir string) (float64, error) {
-	b, err := os.ReadFile(m.underRoot(filepath.Join(dir, "cpu.stat")))
+func (h localHost) throttledIn(dir string) (float64, error) {
+	b, err := os.ReadFile(h.underRoot(filepath.Join(dir, "cpu.stat")))
 	if err != nil {
 		return 0, err
 	}
-	var periods, stopped float64
+	var periods, throttled float64
 	for line := range strings.Lines(string(b)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		n, err := strconv.ParseFloat(value, 64)
@@ -141,11 +140,11 @@ func (m localHost) throttledIn(dir string) (float64, error) {
 		case "nr_periods":
 			periods = n
 		case "nr_throttled":
-			stopped = n
+			throttled = n
 		}
 	}
 	if periods == 0 {
 		return 0, nil // no quota was ever set
 	}
-	return 100 * stopped / periods, nil
+	return 100 * throttled / periods, nil
 }

@@ -57,16 +57,16 @@ func TestPressureOfFiles(t *testing.T) {
 	write("/proc/7/cgroup", "0::/kubepods/pod1/etcd\n")
 	write("/sys/fs/cgroup/kubepods/pod1/etcd/cpu.stat", "usage_usec 10\nnr_periods 0\nnr_throttled 0\nthrottled_usec 0\n")
 	write("/sys/fs/cgroup/kubepods/pod1/cpu.stat", "usage_usec 10\nnr_periods 200\nnr_throttled 90\nthrottled_usec 4000000\n")
-	if share, err := m.throttled(7); err != nil || share != 45 {
+	if share, err := m.throttledPercent(7); err != nil || share != 45 {
 		t.Errorf("version 2: %g %v", share, err)
 	}
 	write("/proc/8/cgroup", "4:memory:/x\n2:cpu,cpuacct:/etcd\n1:name=systemd:/y\n")
 	write("/sys/fs/cgroup/cpu,cpuacct/etcd/cpu.stat", "nr_periods 10\nnr_throttled 1\nthrottled_time 5\n")
-	if share, err := m.throttled(8); err != nil || share != 10 {
+	if share, err := m.throttledPercent(8); err != nil || share != 10 {
 		t.Errorf("version 1: %g %v", share, err)
 	}
 	write("/proc/9/cgroup", "4:memory:/x\n")
-	if _, err := m.throttled(9); err == nil {
+	if _, err := m.throttledPercent(9); err == nil {
 		t.Error("got a result for a process without a CPU cgroup, want an error")
 	}
 }

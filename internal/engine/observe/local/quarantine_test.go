@@ -24,7 +24,7 @@ func (c *controlPlane) checkForgottenQuarantine() {
 		if len(got) != 0 {
 			break
 		}
-		got = c.node(c.t.Context()).Objects.Value.Quarantine.Value.First
+		got = c.observeNode(c.t.Context()).Objects.Value.Quarantine.Value.First
 	}
 	if !slices.Equal(got, []string{"webhooks"}) {
 		c.t.Errorf("long quarantines = %v, want [webhooks]", got)

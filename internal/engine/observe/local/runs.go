@@ -16,26 +16,25 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
-// serviceUnit is a systemd unit to query, and the component that it runs.
 type serviceUnit struct{ unit, component, member string }
 
 // serviceUnits returns the control plane services that this host may have.
-func (m localHost) serviceUnits() []serviceUnit {
+func (h localHost) serviceUnits() []serviceUnit {
 	var out []serviceUnit
 	add := func(unit, component, member string) {
 		if unit != "" && !slices.ContainsFunc(out, func(a serviceUnit) bool { return a.unit == node.UnitName(unit) }) {
 			out = append(out, serviceUnit{node.UnitName(unit), component, member})
 		}
 	}
-	for _, c := range m.members() {
+	for _, c := range h.members() {
 		add(c.Run.Systemd, "etcd", c.Name)
 	}
-	n, ok := m.cfg.Node(m.host)
+	n, isNode := h.cfg.Node(h.host)
 	for _, r := range cluster.Roles() {
 		add(n.Component(r).Systemd, string(r), "")
 	}
-	if is, err := m.hasKubernetes(); ok || is && err == nil {
-		_, runtime := m.runtimeSocket()
+	if hasKubernetes, err := h.hasKubernetes(); isNode || hasKubernetes && err == nil {
+		_, runtime := h.runtimeSocket()
 		add(n.Unit(), "kubelet", "")
 		add(runtime, runtime, "")
 	}
@@ -46,11 +45,11 @@ func (m localHost) serviceUnits() []serviceUnit {
 
 // units asks systemd how the last run of each service ended. It returns nothing on a host without
 // systemd (sd_booted(3)).
-func (m localHost) units(ctx context.Context) cluster.Known[[]cluster.Run] {
-	if !node.HasSystemd() || !m.isLive() {
+func (h localHost) units(ctx context.Context) cluster.Known[[]cluster.Run] {
+	if !node.HasSystemd() || !h.isLive() {
 		return cluster.Known[[]cluster.Run]{}
 	}
-	here := m.serviceUnits()
+	here := h.serviceUnits()
 	out, err := showUnits(ctx, here)
 	if err != nil {
 		return cluster.Unknown[[]cluster.Run]("%v", err)
@@ -81,20 +80,20 @@ func showUnits(ctx context.Context, units []serviceUnit) (string, error) {
 func parseUnits(units []serviceUnit, show string) []cluster.Run {
 	out := []cluster.Run{}
 	for block := range strings.SplitSeq(show, "\n\n") {
-		v := map[string]string{}
+		properties := map[string]string{}
 		for line := range strings.Lines(block) {
 			if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
-				v[key] = value
+				properties[key] = value
 			}
 		}
-		i := slices.IndexFunc(units, func(a serviceUnit) bool { return a.unit == v["Id"] })
-		if i < 0 || v["LoadState"] != "loaded" {
+		i := slices.IndexFunc(units, func(a serviceUnit) bool { return a.unit == properties["Id"] })
+		if i < 0 || properties["LoadState"] != "loaded" {
 			continue
 		}
-		r := cluster.Run{Component: units[i].component, Member: units[i].member, Source: "systemd:" + units[i].unit, State: v["ActiveState"] + "/" + v["SubState"],
-			Boot: v["UnitFileState"]}
-		r.Restarts, _ = strconv.Atoi(v["NRestarts"])
-		if end, ok := unitEnd(v); ok {
+		r := cluster.Run{Component: units[i].component, Member: units[i].member, Source: "systemd:" + units[i].unit, State: properties["ActiveState"] + "/" + properties["SubState"],
+			Boot: properties["UnitFileState"]}
+		r.Restarts, _ = strconv.Atoi(properties["NRestarts"])
+		if end, ok := unitEnd(properties); ok {
 			r.Last = cluster.Is(end)
 		}
 		out = append(out, r)
@@ -104,20 +103,20 @@ func parseUnits(units []serviceUnit, show string) []cluster.Run {
 
 // unitEnd returns how a unit's main process ended. It returns false if the process is running, has
 // never run, or systemd does not report it.
-func unitEnd(v map[string]string) (cluster.RunEnd, bool) {
-	code, err := strconv.Atoi(v["ExecMainCode"])
-	status, serr := strconv.Atoi(v["ExecMainStatus"])
-	ended, terr := unitTime(v["ExecMainExitTimestamp"])
+func unitEnd(properties map[string]string) (cluster.RunEnd, bool) {
+	code, err := strconv.Atoi(properties["ExecMainCode"])
+	status, serr := strconv.Atoi(properties["ExecMainStatus"])
+	ended, terr := unitTime(properties["ExecMainExitTimestamp"])
 	if err != nil || serr != nil || terr != nil || code < 1 || code > 3 {
 		return cluster.RunEnd{}, false
 	}
-	e := cluster.RunEnd{Exit: status, Reason: v["Result"], Ended: ended}
-	if code > 1 {
+	e := cluster.RunEnd{Exit: status, Reason: properties["Result"], Ended: ended}
+	if code > 1 { // killed by a signal
 		e.Exit, e.Signal = 128+status, status
 	}
-	e.Started, _ = unitTime(v["ExecMainStartTimestamp"])
-	from, ferr := strconv.ParseInt(v["ExecMainStartTimestampMonotonic"], 10, 64)
-	to, uerr := strconv.ParseInt(v["ExecMainExitTimestampMonotonic"], 10, 64)
+	e.Started, _ = unitTime(properties["ExecMainStartTimestamp"])
+	from, ferr := strconv.ParseInt(properties["ExecMainStartTimestampMonotonic"], 10, 64)
+	to, uerr := strconv.ParseInt(properties["ExecMainExitTimestampMonotonic"], 10, 64)
 	if ferr == nil && uerr == nil && from > 0 && to >= from {
 		e.Seconds = seconds(time.Duration(to-from) * time.Microsecond)
 	}
@@ -134,14 +133,15 @@ func seconds(d time.Duration) float64 {
 
 // containers asks the runtime how the last runs of the control plane's static
 // pods ended.
-func (m localHost) containers(ctx context.Context) cluster.Known[[]cluster.Run] {
-	if is, err := m.hasKubernetes(); err != nil || !is || !m.isLive() {
+func (h localHost) containers(ctx context.Context) cluster.Known[[]cluster.Run] {
+	if !h.isLiveWithKubernetes() {
 		return cluster.Known[[]cluster.Run]{}
 	}
-	socket, _ := m.runtimeSocket()
+	socket, _ := h.runtimeSocket()
 	return cluster.From(containerRuns(ctx, socket))
 }
 
+// containerRuns returns the state of each control plane container, and how its last exited run ended.
 func containerRuns(ctx context.Context, socket string) ([]cluster.Run, error) {
 	c, err := cri.Dial(ctx, socket)
 	if err != nil {
@@ -155,19 +155,19 @@ func containerRuns(ctx context.Context, socket string) ([]cluster.Run, error) {
 	sort.Slice(all, func(i, j int) bool { return all[i].Created.After(all[j].Created) })
 	out := []cluster.Run{}
 	ended := map[string]bool{}
-	for _, k := range all { // newest first
-		if _, ok := componentOf(k.Name); !ok {
+	for _, container := range all { // newest first
+		if _, ok := componentOf(container.Name); !ok {
 			continue
 		}
-		source := "cri:" + k.Pod
-		i := slices.IndexFunc(out, func(r cluster.Run) bool { return r.Source == source && r.Component == k.Name })
+		source := "cri:" + container.Pod
+		i := slices.IndexFunc(out, func(r cluster.Run) bool { return r.Source == source && r.Component == container.Name })
 		if i < 0 {
 			i = len(out)
-			out = append(out, cluster.Run{Component: k.Name, Source: source, State: k.State, Restarts: int(k.Attempt)})
+			out = append(out, cluster.Run{Component: container.Name, Source: source, State: container.State, Restarts: int(container.Attempt)})
 		}
-		if id := source + "/" + k.Name; k.State == cri.Exited && !ended[id] {
+		if id := source + "/" + container.Name; container.State == cri.Exited && !ended[id] {
 			ended[id] = true
-			out[i].Last = cluster.From(containerEnd(ctx, c, k.ID))
+			out[i].Last = cluster.From(containerEnd(ctx, c, container.ID))
 		}
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Component+out[i].Source < out[j].Component+out[j].Source })

@@ -116,7 +116,7 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 		}
 	}
 	c.checkLiveObjects()
-	serving := c.node(context.Background())
+	serving := c.observeNode(context.Background())
 	c.provokeLogErrors()
 	place := c.storeLegacyObjects()
 	c.kill("kube-apiserver")
@@ -127,7 +127,7 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 	delete(c.procs, "etcd")
 	rests := &memberState{known: make(chan struct{})}
 	close(rests.known)
-	_, h := c.data(t.Context(), cluster.Member{Name: "cp-1", Host: "cp-1", DataDir: filepath.Join(c.root, "var/lib/etcd")}, rests)
+	_, h := c.inspectData(t.Context(), cluster.Member{Name: "cp-1", Host: "cp-1", DataDir: filepath.Join(c.root, "var/lib/etcd")}, rests)
 	if !h.OK {
 		t.Fatal(h.Why)
 	}
@@ -244,7 +244,7 @@ func (c *controlPlane) checkLiveObjects() {
 	c.t.Helper()
 	var o cluster.APIObjects
 	for range wait.Attempts() {
-		n := c.node(context.Background())
+		n := c.observeNode(context.Background())
 		if !n.Objects.OK {
 			continue
 		}

@@ -17,7 +17,6 @@ func imageVersion(m cluster.Member) string {
 	return tagVersion(pod.Main().Image)
 }
 
-// tagVersion parses an image's tag as an etcd version.
 func tagVersion(image string) string {
 	image, _, _ = strings.Cut(image, "@")
 	_, tag, ok := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")

@@ -12,21 +12,20 @@ import (
 	"github.com/salvor-project/salvor/internal/base/redact"
 )
 
-// sampleLength is the maximum length of the sample line of a sign.
 const sampleLength = 300
 
 // Scan counts the known causes in the last run of a log, and stores them in f.
 func Scan(f *cluster.LogFacts, b []byte) {
 	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
-	counts := map[cluster.Cause]*cluster.LogMatch{}
+	matches := map[cluster.Cause]*cluster.LogMatch{}
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
-	table, last := patterns(), ""
-	for _, l := range lines {
-		if l == "" {
+	table, lastFatal := patterns(), ""
+	for _, line := range lines {
+		if line == "" {
 			continue
 		}
-		at := timeOf(l)
+		at := timeOf(line)
 		if f.Oldest.IsZero() {
 			f.Oldest = at
 		}
@@ -36,24 +35,24 @@ func Scan(f *cluster.LogFacts, b []byte) {
 		if at.IsZero() {
 			at = f.Newest // a line without a timestamp, as in a panic, is as old as the lines before it
 		}
-		if fatal(l) {
-			last = l
+		if isFatal(line) {
+			lastFatal = line
 		}
-		for _, p := range signsOf(table, f.Component, l) {
-			s := counts[p]
+		for _, cause := range causesOf(table, f.Component, line) {
+			s := matches[cause]
 			if s == nil {
-				s = &cluster.LogMatch{Cause: p}
-				counts[p] = s
-				order = append(order, p)
+				s = &cluster.LogMatch{Cause: cause}
+				matches[cause] = s
+				order = append(order, cause)
 			}
 			s.Count++
-			times[p] = append(times[p], at)
-			s.Sample, s.Names, s.Last = l, cluster.NamesInLogLine(p, l), at
+			times[cause] = append(times[cause], at)
+			s.Sample, s.Names, s.Last = line, cluster.NamesInLogLine(cause, line), at
 		}
 	}
 	signs := []cluster.LogMatch{}
 	for _, c := range order {
-		s := counts[c]
+		s := matches[c]
 		s.Sample = sample(s.Sample)
 		for _, at := range times[c] {
 			if s.Last.Sub(at) > cluster.RecentWindow {
@@ -63,8 +62,8 @@ func Scan(f *cluster.LogFacts, b []byte) {
 		signs = append(signs, *s)
 	}
 	f.Signs = cluster.Is(signs)
-	if last != "" {
-		f.Fatal = sample(last)
+	if lastFatal != "" {
+		f.Fatal = sample(lastFatal)
 	}
 }
 
@@ -88,30 +87,31 @@ func lastRun(component string, lines []string, now time.Time) []string {
 		return lines
 	}
 	const serves = "ready to serve client requests"
-	last, crashed := 0, -1
+	lastStart, crashedStart := 0, -1 // where the last run began, and a crashed run just before it, if any
 	for i, l := range lines {
 		if isStartLine(l) {
 			// A run has several first lines, so the fatal one decides where the crashed run began.
-			if slices.ContainsFunc(lines[last:i], fatal) {
-				crashed = last
-			} else if timeOf(l).Sub(timeOf(lines[last])) > crashWithin {
-				crashed = -1
+			if slices.ContainsFunc(lines[lastStart:i], isFatal) {
+				crashedStart = lastStart
+			} else if timeOf(l).Sub(timeOf(lines[lastStart])) > crashWithin {
+				crashedStart = -1
 			}
-			last = i
+			lastStart = i
 		}
 	}
-	undecided := !slices.ContainsFunc(lines[last:], func(l string) bool { return fatal(l) || strings.Contains(l, serves) })
-	if component == "etcd" && crashed >= 0 && undecided && now.Sub(timeOf(lines[last])) < crashWithin {
-		return lines[crashed:]
+	undecided := !slices.ContainsFunc(lines[lastStart:], func(l string) bool { return isFatal(l) || strings.Contains(l, serves) })
+	if component == "etcd" && crashedStart >= 0 && undecided && now.Sub(timeOf(lines[lastStart])) < crashWithin {
+		return lines[crashedStart:]
 	}
-	return lines[last:]
+	return lines[lastStart:]
 }
 
-// fatal reports whether a line reports a crash.
-func fatal(line string) bool {
+// isFatal reports whether a line reports a crash.
+func isFatal(line string) bool {
 	return strings.HasPrefix(line, "panic: ") || containsAny(line, `"level":"fatal"`, `"level":"panic"`, "fatal error: ", "SIGBUS", "level=fatal", " F | ", " C | ")
 }
 
+// sample returns a log line redacted and shortened, for use as evidence.
 func sample(line string) string {
 	line = string(redact.Secrets([]byte(strings.TrimSpace(line))))
 	if len(line) > sampleLength {

@@ -100,7 +100,7 @@ func TestSigns(t *testing.T) {
 		{"etcd", `Managed etcd cluster membership has been reset`, ""},
 		{"kube-apiserver", `stats.go:119] "Error getting keys" err="Timeout: Too large resource version: 4499, current: 4398"`, ""},
 	} {
-		got := signsOf(patterns(), c.component, c.line)
+		got := causesOf(patterns(), c.component, c.line)
 		switch {
 		case c.want == "" && len(got) > 0:
 			t.Errorf("%s: %q matches %v, want nothing", c.component, c.line, got)

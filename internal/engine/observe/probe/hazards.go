@@ -12,7 +12,6 @@ import (
 // HazardTimeout limits the time to scan the objects of one candidate.
 const HazardTimeout = 8 * time.Second
 
-// minHazardTime is the least remaining time for which a scan is worth starting.
 const minHazardTime = 500 * time.Millisecond
 
 // HazardScan is the result of scanning a db's objects. Err is set if the scan failed.

@@ -16,7 +16,7 @@ const niceIncrement = 5
 const lowestIOPriority = 2<<13 | 7
 
 // cpuAllowance is how much CPU time a read may use before its CPU priority is lowered. Inspecting a
-// Serving member takes less than that. At a low priority, it might never finish on a saturated host.
+// serving member takes less than that. At a low priority, it might never finish on a saturated host.
 const cpuAllowance = 300 * time.Millisecond
 
 // lowerPriority makes the calling goroutine yield to the host's own work. It lowers the I/O priority
@@ -29,7 +29,7 @@ func lowerPriority() (done func()) {
 	_, _, _ = unix.Syscall(unix.SYS_IOPRIO_SET, 1, uintptr(thread), lowestIOPriority) // IOPRIO_WHO_PROCESS
 	var mu sync.Mutex
 	ended := false
-	later := func() (again bool) {
+	lowerIfDue := func() (keepWatching bool) {
 		mu.Lock()
 		defer mu.Unlock()
 		if ended || threadCPUTime(thread) < cpuAllowance {
@@ -41,7 +41,7 @@ func lowerPriority() (done func()) {
 		return false
 	}
 	go func() {
-		for later() {
+		for lowerIfDue() {
 			time.Sleep(cpuAllowance / 3)
 		}
 	}()

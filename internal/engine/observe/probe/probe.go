@@ -22,7 +22,7 @@ func TimedOut[T any]() cluster.Known[T] {
 	return cluster.Unknown[T]("%s", NotFinishedText()).WithReason(cluster.ReasonSilent)
 }
 
-// NotFinishedText returns notFinished as a translatable message.
+// NotFinishedText returns NotFinished as a translatable message.
 func NotFinishedText() i18n.Text { return i18n.Textf(NotFinished) }
 
 // DefaultHostTimeout limits the observation of one host if the caller sets no deadline.
@@ -59,7 +59,7 @@ func InTime[T any](ctx context.Context, otherwise T, probe func() T) T {
 	}
 }
 
-// AtLowPriority is inTime for probes that read a lot of data. It lowers their priority, because a
+// AtLowPriority is InTime for probes that read a lot of data. It lowers their priority, because a
 // running etcd is the first to suffer from the extra load.
 func AtLowPriority[T any](ctx context.Context, otherwise T, probe func() T) T {
 	return InTime(ctx, otherwise, func() T {
@@ -68,7 +68,7 @@ func AtLowPriority[T any](ctx context.Context, otherwise T, probe func() T) T {
 	})
 }
 
-// Fact is inTime for one fact.
+// Fact is InTime for one fact.
 func Fact[T any](ctx context.Context, probe func() cluster.Known[T]) cluster.Known[T] {
 	return ExplainTimeout(ctx, InTime(ctx, TimedOut[T](), probe))
 }
@@ -118,7 +118,7 @@ func WithWhy[T any](k cluster.Known[T], why i18n.Text) cluster.Known[T] {
 	return k
 }
 
-// Value is probeFact for a probe that returns a value and an error.
+// Value is Fact for a probe that returns a value and an error.
 func Value[T any](ctx context.Context, probe func() (T, error)) cluster.Known[T] {
 	return Fact(ctx, func() cluster.Known[T] { return cluster.From(probe()) })
 }

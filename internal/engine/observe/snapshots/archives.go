@@ -19,15 +19,15 @@ import (
 // A snapshot that is or may be inside is reported as unread, because its contents have not been
 // checked. It returns the last commit of the db in the archive, if there is one.
 func inspectArchive(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
-	var in []string
+	var layers []string
 	var written time.Time
 	kind, err := archive.Walk(ctx, s.Path, func(f archive.File, r *bufio.Reader) error {
 		head, _ := r.Peek(archive.HeadSize)
-		mark, is := datadir.LastCommitID(head)
-		if !is {
+		id, isDB := datadir.LastCommitID(head)
+		if !isDB {
 			return nil
 		}
-		commit, in, written = mark, f.In, f.Modified
+		commit, layers, written = id, f.In, f.Modified
 		return archive.ErrStop
 	})
 	switch {
@@ -38,12 +38,12 @@ func inspectArchive(ctx context.Context, s *cluster.SnapshotFacts) (commit strin
 		return ""
 	case commit == "":
 		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive that cannot be read: %v", kind, err)
-		in = []string{kind}
+		layers = []string{kind}
 	default:
 		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive", kind)
 	}
-	s.Packed, s.Trailer, s.Damage = strings.Join(in, " + "), "", nil
-	s.Unpack = archive.Command(s.Path, kind, slices.Contains(in, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
+	s.Packed, s.Trailer, s.Damage = strings.Join(layers, " + "), "", nil
+	s.Unpack = archive.Command(s.Path, kind, slices.Contains(layers, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
 	if !written.IsZero() && written.Add(2*time.Second).Before(s.Modified) { // archives round modification times down
 		s.Modified = written
 	}
@@ -75,7 +75,8 @@ func headOf(paths ...string) (head []byte) {
 		}
 		b, err := io.ReadAll(io.LimitReader(f, int64(archive.HeadSize-len(head))))
 		_ = f.Close()
-		if head = append(head, b...); err != nil || len(head) == archive.HeadSize {
+		head = append(head, b...)
+		if err != nil || len(head) == archive.HeadSize {
 			break
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -31,18 +32,19 @@ var errSearchLimit = i18n.Errorf("too many files to search")
 
 // partSearch is the state of one search: what it has found, and how many more archive bytes it may read.
 type partSearch struct {
-	found map[string]bool
-	left  int64
+	found     map[string]bool
+	bytesLeft int64
 }
 
-// parts reports which of the control plane's keys and configuration a snapshot location contains. Keys
+// findParts reports which of the control plane's keys and configuration a snapshot location contains. Keys
 // are recognized by file name, and the encryption configuration by its kind. No contents are kept.
-func parts(ctx context.Context, place string) ([]string, error) {
-	s := &partSearch{found: map[string]bool{}, left: maxArchiveBytes}
+func findParts(ctx context.Context, place string) ([]string, error) {
+	s := &partSearch{found: map[string]bool{}, bytesLeft: maxArchiveBytes}
 	var unread error
 	entries := 0
 	err := filepath.WalkDir(place, func(p string, d fs.DirEntry, err error) error {
-		if entries++; err == nil && entries > maxPartsEntries {
+		entries++
+		if err == nil && entries > maxPartsEntries {
 			err = errSearchLimit
 		}
 		if err == nil {
@@ -66,16 +68,11 @@ func parts(ctx context.Context, place string) ([]string, error) {
 		}
 		return nil
 	})
-	if err == nil && len(s.found) < 4 {
+	wanted := []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption}
+	if err == nil && len(s.found) < len(wanted) {
 		err = unread // an unreadable file may contain the missing parts
 	}
-	out := []string{}
-	for _, p := range []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption} {
-		if s.found[p] {
-			out = append(out, p)
-		}
-	}
-	return out, err
+	return slices.DeleteFunc(wanted, func(part string) bool { return !s.found[part] }), err
 }
 
 // checkFile looks in one file of a backup directory for the keys and configuration that a restore
@@ -100,7 +97,7 @@ func (s *partSearch) checkFile(file string) error {
 	if isConfig {
 		return s.noteConfig(f)
 	}
-	return s.inArchive(f, archive == "gz")
+	return s.searchArchive(f, archive == "gz")
 }
 
 // kindOf classifies a file by its name. An archive that is encrypted or in an unsupported format is
@@ -117,7 +114,6 @@ func kindOf(name string) (isConfig bool, archive string, opaque bool) {
 		if strings.HasSuffix(strings.ToLower(name), ".tar.gz") {
 			return false, "gz", false
 		}
-		return false, "", false
 	case ".zip", ".xz", ".zst", ".bz2", ".7z", ".age", ".gpg", ".pgp", ".enc", ".txz", ".tbz":
 		return false, "", true
 	}
@@ -154,8 +150,9 @@ func (s *partSearch) noteConfig(r io.Reader) error {
 	return err
 }
 
-func (s *partSearch) inArchive(r io.Reader, packed bool) error {
-	if packed {
+// searchArchive looks for the keys and the encryption configuration in a tar archive.
+func (s *partSearch) searchArchive(r io.Reader, gzipped bool) error {
+	if gzipped {
 		z, err := gzip.NewReader(r)
 		if err != nil {
 			return err
@@ -163,8 +160,8 @@ func (s *partSearch) inArchive(r io.Reader, packed bool) error {
 		defer z.Close()
 		r = z
 	}
-	limited := &io.LimitedReader{R: r, N: s.left}
-	defer func() { s.left = limited.N }()
+	limited := &io.LimitedReader{R: r, N: s.bytesLeft}
+	defer func() { s.bytesLeft = limited.N }()
 	in := tar.NewReader(limited)
 	for n := 0; n < maxPartsEntries; n++ {
 		h, err := in.Next()

@@ -19,8 +19,8 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 	all = all[:min(len(all), maxCopies)]
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
-		d, ok := withFileTimeout(ctx, func() (cluster.Known[cluster.DataDir], bool) {
-			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true)), true
+		d, ok := withFileTimeout(ctx, func() cluster.Known[cluster.DataDir] {
+			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true))
 		})
 		if !ok {
 			d = probe.TimedOut[cluster.DataDir]()

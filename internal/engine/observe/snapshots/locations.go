@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"sort"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
@@ -29,18 +28,19 @@ func (h Host) Locations(ctx context.Context) []cluster.BackupPlace {
 			continue
 		}
 		b := cluster.BackupPlace{Path: p.Path, Parts: cluster.Unknown[[]string]("not a readable directory")}
-		info, err := os.Stat(filepath.Join(h.Root, p.Path))
+		path := filepath.Join(h.Root, p.Path)
+		info, err := os.Stat(path)
 		switch {
 		case err != nil:
-			b.Files = probe.Inaccessible[int](filepath.Join(h.Root, p.Path), err)
+			b.Files = probe.Inaccessible[int](path, err)
 		case !info.IsDir():
 			b.Files = cluster.Is(1)
 		default:
-			if _, err := os.ReadDir(filepath.Join(h.Root, p.Path)); err != nil {
+			if entries, err := os.ReadDir(path); err != nil {
 				b.Files = cluster.Unknown[int]("%v", err)
 			} else {
-				b.Files = cluster.Is(len(regularFiles(filepath.Join(h.Root, p.Path))))
-				b.Parts = probe.Value(ctx, func() ([]string, error) { return parts(ctx, filepath.Join(h.Root, p.Path)) })
+				b.Files = cluster.Is(countFinishedFiles(entries))
+				b.Parts = probe.Value(ctx, func() ([]string, error) { return findParts(ctx, path) })
 			}
 		}
 		out = append(out, b)
@@ -48,25 +48,12 @@ func (h Host) Locations(ctx context.Context) []cluster.BackupPlace {
 	return out
 }
 
-// regularFiles returns path itself or, for a directory, its sorted regular files except *.part.
-func regularFiles(path string) []string {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil
-	}
-	if !info.IsDir() {
-		return []string{path}
-	}
-	entries, err := os.ReadDir(path)
-	if err != nil {
-		return nil
-	}
-	var out []string
+// countFinishedFiles counts the regular files, except for snapshots that are still being saved.
+func countFinishedFiles(entries []os.DirEntry) (n int) {
 	for _, e := range entries {
-		if e.Type().IsRegular() && filepath.Ext(e.Name()) != ".part" {
-			out = append(out, filepath.Join(path, e.Name()))
+		if e.Type().IsRegular() && filepath.Ext(e.Name()) != partSuffix {
+			n++
 		}
 	}
-	sort.Strings(out)
-	return out
+	return n
 }

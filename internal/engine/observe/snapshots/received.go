@@ -17,26 +17,26 @@ import (
 // host. It caches the result next to the file, so that later observations do not read it again unless
 // it changes. Only ctx limits its time. A problem with the snapshot is returned as an error, and later
 // observations report it.
-func (h Host) CheckReceived(ctx context.Context, path string, a datadir.Received) error {
+func (h Host) CheckReceived(ctx context.Context, path string, received datadir.Received) error {
 	in := h.HazardInputs()
 	scan := hazard.New(in)
-	l, err := datadir.VerifyReceived(ctx, path, a, func(key, value []byte) { scan.Add(string(key), value) })
+	verified, err := datadir.VerifyReceived(ctx, path, received, func(key, value []byte) { scan.Add(string(key), value) })
 	if err != nil {
 		return err
 	}
-	l.Snapshot.Device = probe.Device(path)
-	l.Snapshot.Hazards, l.Inputs = cluster.Is(scan.Done()), fingerprint(in)
-	return l.Save()
+	verified.Snapshot.Device = probe.Device(path)
+	verified.Snapshot.Hazards, verified.Inputs = cluster.Is(scan.Done()), fingerprint(in)
+	return verified.Save()
 }
 
 // Cached returns the facts that CheckReceived cached for a snapshot. The hazards are
 // omitted if their inputs have changed since.
 func (h Host) Cached(path string) (cluster.SnapshotFacts, bool) {
-	l, ok := datadir.LoadVerified(path)
-	if ok && l.Inputs != fingerprint(h.HazardInputs()) {
-		l.Snapshot.Hazards = cluster.Known[cluster.Hazards]{}
+	verified, ok := datadir.LoadVerified(path)
+	if ok && verified.Inputs != fingerprint(h.HazardInputs()) {
+		verified.Snapshot.Hazards = cluster.Known[cluster.Hazards]{}
 	}
-	return l.Snapshot, ok
+	return verified.Snapshot, ok
 }
 
 // fingerprint returns a digest of the inputs of a hazard scan.

@@ -38,6 +38,9 @@ const maxDanglingLinks = 20
 // hangs does not hide the others.
 const fileProbeTimeout = 2 * time.Second
 
+// maxHung is how many files may exceed fileProbeTimeout before the rest are skipped.
+const maxHung = 2
+
 // snapshotFile is a file that may be a snapshot.
 type snapshotFile struct {
 	path     string
@@ -47,12 +50,11 @@ type snapshotFile struct {
 	pieces []string
 	// id detects two names for the same file. It is zero if it is unknown.
 	id fileID
-	// named is set if salvor.yaml lists the file or its directory. Such a file is reported even if it
+	// configured is set if salvor.yaml lists the file or its directory. Such a file is reported even if it
 	// is not a snapshot. stray is set if it was found outside the configured locations.
-	named, stray bool
+	configured, stray bool
 }
 
-// fileID identifies a file on its host.
 type fileID struct{ device, inode uint64 }
 
 func idOf(info fs.FileInfo) fileID {
@@ -71,10 +73,10 @@ type snapshotSearch struct {
 	unread map[string]i18n.Text
 	// links are the symbolic links that could not be followed.
 	links []cluster.SnapshotFacts
-	// seen holds the visited directories, because links can form cycles. own holds the members' data
+	// seen holds the visited directories, because links can form cycles. memberDirs holds the members' data
 	// dirs, which are visited only if salvor.yaml lists them.
-	seen, own map[fileID]bool
-	dirs      int
+	seen, memberDirs map[fileID]bool
+	dirs             int
 	// entries counts the directory entries read, and shows whether a listing is making progress.
 	entries atomic.Int64
 }
@@ -89,14 +91,14 @@ type dataDirCopy struct {
 
 // newSnapshotSearch starts a search that skips the members' own data.
 func (h Host) newSnapshotSearch() *snapshotSearch {
-	s := &snapshotSearch{seen: map[fileID]bool{}, own: map[fileID]bool{}, unread: map[string]i18n.Text{}}
+	s := &snapshotSearch{seen: map[fileID]bool{}, memberDirs: map[fileID]bool{}, unread: map[string]i18n.Text{}}
 	for _, c := range h.Config.Members {
 		if c.Host != h.Name {
 			continue
 		}
 		for _, dir := range []string{c.DataDir, filepath.Join(c.DataDir, "member"), c.WAL()} {
 			if info, err := os.Stat(dir); err == nil {
-				s.own[idOf(info)] = true
+				s.memberDirs[idOf(info)] = true
 			}
 		}
 	}
@@ -113,23 +115,24 @@ func (s *snapshotSearch) found() (files []snapshotFile, copies []dataDirCopy, un
 	return slices.Clone(s.files), copies, maps.Clone(s.unread)
 }
 
-// keepNewest drops all but the newest most files. s.mu must be held.
-func (s *snapshotSearch) keepNewest(most int) {
+// keepNewest drops all but the newest limit files. s.mu must be held.
+func (s *snapshotSearch) keepNewest(limit int) {
 	slices.SortStableFunc(s.files, func(a, b snapshotFile) int {
 		return cmp.Or(b.modified.Compare(a.modified), strings.Compare(b.path, a.path)) // for equal times, a later name is usually a newer file
 	})
-	s.files = s.files[:min(len(s.files), most)]
+	s.files = s.files[:min(len(s.files), limit)]
 }
 
 func (s *snapshotSearch) add(f snapshotFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.files = append(s.files, f); len(s.files) >= 2*maxSearchFiles {
+	s.files = append(s.files, f)
+	if len(s.files) >= 2*maxSearchFiles {
 		s.keepNewest(maxSearchFiles)
 	}
 }
 
-func (s *snapshotSearch) fail(path string, why i18n.Text) {
+func (s *snapshotSearch) recordUnread(path string, why i18n.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.unread[path] = why
@@ -138,12 +141,12 @@ func (s *snapshotSearch) fail(path string, why i18n.Text) {
 // noteLink records a dangling link that may have pointed to snapshots. It uses the link's own
 // modification time, which distinguishes a stale link from one to the newest snapshot.
 func (s *snapshotSearch) noteLink(f snapshotFile, cause error) {
-	own, err := os.Lstat(f.path)
-	if err != nil || own.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
+	link, err := os.Lstat(f.path)
+	if err != nil || link.Mode()&fs.ModeSymlink == 0 || !f.looksLikeSnapshot(cluster.SnapshotFacts{}) {
 		return // removed in the meantime, or not something that would be taken for a snapshot
 	}
 	db := probe.Inaccessible[cluster.DB](f.path, cause).WithReason(cluster.ReasonDangling)
-	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.BytesIfInvalidUTF8(f.path), Modified: own.ModTime(), DB: db}
+	facts := cluster.SnapshotFacts{Path: f.path, PathBytes: cluster.BytesIfInvalidUTF8(f.path), Modified: link.ModTime(), DB: db}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.links = append(s.links, facts)
@@ -160,11 +163,11 @@ func (s *snapshotSearch) deadLinks() []cluster.SnapshotFacts {
 }
 
 // enter reports whether to visit a directory, and marks it as visited.
-func (s *snapshotSearch) enter(info fs.FileInfo, named bool) bool {
+func (s *snapshotSearch) enter(info fs.FileInfo, configured bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	id := idOf(info)
-	if s.seen[id] || s.own[id] && !named || s.dirs >= maxSearchDirs {
+	if s.seen[id] || s.memberDirs[id] && !configured || s.dirs >= maxSearchDirs {
 		return false
 	}
 	s.seen[id] = true
@@ -172,7 +175,6 @@ func (s *snapshotSearch) enter(info fs.FileInfo, named bool) bool {
 	return true
 }
 
-// pendingDir is a directory that has yet to be visited.
 type pendingDir struct {
 	path     string
 	modified time.Time
@@ -187,7 +189,7 @@ func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 		return // the facts of the location report the error
 	}
 	if !info.IsDir() {
-		s.add(snapshotFile{path: place, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: !stray, stray: stray})
+		s.add(snapshotFile{path: place, modified: info.ModTime(), size: info.Size(), id: idOf(info), configured: !stray, stray: stray})
 		return
 	}
 	if isBareMemberDir(place) {
@@ -197,58 +199,57 @@ func (s *snapshotSearch) search(ctx context.Context, place string, stray bool) {
 	if !s.enter(info, true) {
 		return
 	}
-	hung := 0
-	for next := []pendingDir{{path: place}}; len(next) > 0 && ctx.Err() == nil; {
-		f := next[0]
-		next = next[1:]
-		var below []pendingDir
-		others, ok := s.listWithTimeout(ctx, f, stray)
+	hung := 0 // after maxHung, the whole location counts as unreadable
+	for queue := []pendingDir{{path: place}}; len(queue) > 0 && ctx.Err() == nil; {
+		dir := queue[0]
+		queue = queue[1:]
+		var subdirs []pendingDir
+		dirsAndLinks, ok := s.listWithTimeout(ctx, dir, stray)
 		if !ok {
-			s.fail(f.path, probe.NotFinishedText())
+			s.recordUnread(dir.path, probe.NotFinishedText())
 			hung++
 		}
-		for _, path := range others {
-			info, ok := withFileTimeout(ctx, func() (fs.FileInfo, bool) {
+		for _, path := range dirsAndLinks {
+			info, ok := withFileTimeout(ctx, func() fs.FileInfo {
 				info, err := os.Stat(path) // follows links
 				if err != nil {
 					s.noteLink(snapshotFile{path: path, stray: stray}, err)
-					return nil, true
 				}
-				return info, true
+				return info
 			})
 			switch {
 			case !ok:
-				s.fail(path, probe.NotFinishedText())
+				s.recordUnread(path, probe.NotFinishedText())
 				hung++
-			case info == nil:
+			case info == nil: // a dangling link
 			case info.Mode().IsRegular():
-				s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: f.depth == 0 && !stray, stray: stray})
+				s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), configured: dir.depth == 0 && !stray, stray: stray})
 			case info.IsDir() && filepath.Base(path) == "member" && isMemberDir(path):
-				s.addCopy(dataDirCopy{path: f.path, stray: stray}, info)
+				s.addCopy(dataDirCopy{path: dir.path, stray: stray}, info)
 			case info.IsDir() && isBareMemberDir(path):
 				s.addCopy(dataDirCopy{path: path, stray: stray, bare: true}, info)
-			case info.IsDir() && f.depth < maxSearchDepth && s.enter(info, false):
-				below = append(below, pendingDir{path, info.ModTime(), f.depth + 1})
+			case info.IsDir() && dir.depth < maxSearchDepth && s.enter(info, false):
+				subdirs = append(subdirs, pendingDir{path, info.ModTime(), dir.depth + 1})
 			}
-			if hung > 2 {
-				s.fail(place, probe.NotFinishedText())
+			if hung > maxHung {
+				s.recordUnread(place, probe.NotFinishedText())
 				return
 			}
 		}
-		slices.SortStableFunc(below, func(a, b pendingDir) int { return b.modified.Compare(a.modified) })
-		next = append(next, below...)
+		slices.SortStableFunc(subdirs, func(a, b pendingDir) int { return b.modified.Compare(a.modified) })
+		queue = append(queue, subdirs...)
 	}
 }
 
 // listWithTimeout calls list, and gives up if it makes no progress for fileProbeTimeout.
-func (s *snapshotSearch) listWithTimeout(ctx context.Context, in pendingDir, stray bool) (others []string, ok bool) {
+func (s *snapshotSearch) listWithTimeout(ctx context.Context, in pendingDir, stray bool) (dirsAndLinks []string, ok bool) {
 	answer := make(chan []string, 1)
 	go func() { answer <- s.list(ctx, in, stray) }()
 	for {
 		before := s.entries.Load()
 		select {
-		case others = <-answer:
-			return others, ctx.Err() == nil
+		case dirsAndLinks = <-answer:
+			return dirsAndLinks, ctx.Err() == nil
 		case <-ctx.Done():
 			return nil, false
 		case <-time.After(fileProbeTimeout):
@@ -261,26 +262,19 @@ func (s *snapshotSearch) listWithTimeout(ctx context.Context, in pendingDir, str
 
 // withFileTimeout runs a probe that could hang on a dead network mount. ok is false if it does not
 // finish within fileProbeTimeout.
-func withFileTimeout[T any](ctx context.Context, read func() (T, bool)) (answer T, ok bool) {
-	type result struct {
-		value T
-		ok    bool
-	}
+func withFileTimeout[T any](ctx context.Context, read func() T) (answer T, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, fileProbeTimeout)
 	defer cancel()
-	r := probe.InTime(ctx, result{}, func() result {
-		v, ok := read()
-		return result{v, ok}
-	})
-	return r.value, r.ok
+	result := probe.InTime(ctx, cluster.Known[T]{}, func() cluster.Known[T] { return cluster.Is(read()) })
+	return result.Value, result.OK
 }
 
 // list records the regular files in a directory. It returns the subdirectories and links, because
 // calling stat on those could hang.
-func (s *snapshotSearch) list(ctx context.Context, in pendingDir, stray bool) (others []string) {
+func (s *snapshotSearch) list(ctx context.Context, in pendingDir, stray bool) (dirsAndLinks []string) {
 	dir, err := os.Open(in.path)
 	if err != nil {
-		s.fail(in.path, i18n.ErrorText(err))
+		s.recordUnread(in.path, i18n.ErrorText(err))
 		return nil
 	}
 	defer dir.Close()
@@ -290,18 +284,19 @@ func (s *snapshotSearch) list(ctx context.Context, in pendingDir, stray bool) (o
 		for _, e := range entries {
 			s.entries.Add(1)
 			path := filepath.Join(in.path, e.Name())
-			switch kind := e.Type(); {
+			kind := e.Type()
+			switch {
 			case strings.Contains(e.Name(), ".salvor-"), e.Name() == "lost+found":
 			case kind.IsDir(), kind&fs.ModeSymlink != 0:
-				others = append(others, path)
+				dirsAndLinks = append(dirsAndLinks, path)
 			case kind.IsRegular():
 				if info, err := e.Info(); err == nil {
-					s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), named: in.depth == 0 && !stray, stray: stray})
+					s.add(snapshotFile{path: path, modified: info.ModTime(), size: info.Size(), id: idOf(info), configured: in.depth == 0 && !stray, stray: stray})
 				}
 			}
 		}
 	}
-	return others
+	return dirsAndLinks
 }
 
 // isMemberDir reports whether dir has the layout of a data dir's "member" directory
@@ -344,12 +339,12 @@ func (h Host) strayLocations() []string {
 		if c.Host != h.Name || c.DataDir == "" {
 			continue
 		}
-		beside, err := os.ReadDir(filepath.Dir(c.DataDir))
+		siblings, err := os.ReadDir(filepath.Dir(c.DataDir))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		for _, e := range beside {
-			if namedAfter(e.Name(), filepath.Base(c.DataDir)) || e.Name() == "member" || namedAfter(e.Name(), "member") {
+		for _, e := range siblings {
+			if isNamedAfter(e.Name(), filepath.Base(c.DataDir)) || e.Name() == "member" || isNamedAfter(e.Name(), "member") {
 				out = append(out, filepath.Join(filepath.Dir(c.DataDir), e.Name()))
 			}
 		}
@@ -362,7 +357,7 @@ func (h Host) strayLocations() []string {
 		}
 		out = append(out, filesNextToDB(c)...)
 	}
-	if own, ok := h.Config.Host(h.Name); ok && own.Via != cluster.ViaChild {
+	if host, ok := h.Config.Host(h.Name); ok && host.Via != cluster.ViaChild {
 		for _, dir := range []string{"/etc/kubernetes/tmp", "/var/backups", "/var/lib/etcd-backup", "/opt/etcd-backup", "/backup"} {
 			out = append(out, filepath.Join(h.Root, dir))
 		}
@@ -375,13 +370,15 @@ func (h Host) strayLocations() []string {
 // It omits etcd's own files: raft snapshots, dbs sent by a leader, and those that are being received or
 // defragmented (server/etcdserver/api/snap).
 func filesNextToDB(c cluster.Member) (out []string) {
-	own := regexp.MustCompile(`^(db|db\.tmp\..*|tmp\d+|.*\.snap(\.db|\.broken)?|.*\.salvor.*)$`)
+	ofEtcd := regexp.MustCompile(`^(db|db\.tmp\..*|tmp\d+|.*\.snap(\.db|\.broken)?|.*\.salvor.*)$`)
 	snap := filepath.Dir(c.DB())
 	for _, dir := range []string{snap, filepath.Dir(snap)} {
 		entries, _ := os.ReadDir(dir) // the member's facts report any error
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
-			if dir == snap && !own.MatchString(e.Name()) || dir != snap && (!e.IsDir() || namedAfter(e.Name(), "snap")) {
+			besideDB := dir == snap && !ofEtcd.MatchString(e.Name())
+			besideSnapDir := dir != snap && (!e.IsDir() || isNamedAfter(e.Name(), "snap"))
+			if besideDB || besideSnapDir {
 				out = append(out, path)
 			}
 		}
@@ -389,19 +386,19 @@ func filesNextToDB(c cluster.Member) (out []string) {
 	return out
 }
 
-// namedAfter reports whether name is derived from a data dir's own name, such as etcd.old, etcd-backup,
+// isNamedAfter reports whether name is derived from a data dir's own name, such as etcd.old, etcd-backup,
 // etcd_2026-12-17, etcdbak or old-etcd. Directories that Salvor moved aside belong to its cases and
 // do not count.
-func namedAfter(name, own string) bool {
-	name, own = strings.ToLower(name), strings.ToLower(own)
-	if name == own || strings.Contains(name, ".salvor") || strings.HasSuffix(name, ".log") {
+func isNamedAfter(name, original string) bool {
+	name, original = strings.ToLower(name), strings.ToLower(original)
+	if name == original || strings.Contains(name, ".salvor") || strings.HasSuffix(name, ".log") {
 		return false
 	}
-	const joints = "-_.~ +@("
-	glued := regexp.MustCompile(`^(old|bak|back|bk|orig|copy|save|\d{4})`)
-	if rest, ok := strings.CutPrefix(name, own); ok && (strings.ContainsRune(joints, rune(rest[0])) || glued.MatchString(rest)) {
+	const separators = "-_.~ +@("
+	copyMark := regexp.MustCompile(`^(old|bak|back|bk|orig|copy|save|\d{4})`)
+	if rest, ok := strings.CutPrefix(name, original); ok && (strings.ContainsRune(separators, rune(rest[0])) || copyMark.MatchString(rest)) {
 		return true
 	}
-	rest, ok := strings.CutSuffix(name, own)
-	return ok && (strings.ContainsRune(joints, rune(rest[len(rest)-1])) || glued.MatchString(rest))
+	rest, ok := strings.CutSuffix(name, original)
+	return ok && (strings.ContainsRune(separators, rune(rest[len(rest)-1])) || copyMark.MatchString(rest))
 }

@@ -8,7 +8,7 @@ func TestNamedAfter(t *testing.T) {
 	for name, want := range map[string]bool{"etcd.old": true, "etcd.bak": true, "etcd-backup": true, "etcd_2026-12-17": true, "old-etcd": true, "ETCD.old": true, "etcd~": true,
 		"etcdbak": true, "oldetcd": true, "etcd20261217": true,
 		"etcd": false, "etcd2": false, "etcdkeeper": false, "kubelet": false, "etcd.salvor-20261218-1": false, "etcd.log": false} {
-		if got := namedAfter(name, "etcd"); got != want {
+		if got := isNamedAfter(name, "etcd"); got != want {
 			t.Errorf("namedAfter(%q) = %v, want %v", name, got, want)
 		}
 	}

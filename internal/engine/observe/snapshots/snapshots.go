@@ -52,44 +52,46 @@ type Found struct {
 // true. It spends part of the time on the search and on peeking at each file, and the rest on reading
 // the most relevant files in full.
 func (h Host) Find(ctx context.Context, strays func() bool) Found {
-	s := probe.InTime(ctx, &snapshotSearch{}, h.newSnapshotSearch)
-	h.searchAll(ctx, s, strays)
-	files, copies, unread := s.found()
-	var k Found
+	search := probe.InTime(ctx, &snapshotSearch{}, h.newSnapshotSearch)
+	h.searchAll(ctx, search, strays)
+	files, copies, unread := search.found()
+	var found Found
 	var wg sync.WaitGroup
-	wg.Go(func() { k.Copies = h.readCopies(ctx, copies) })
-	k.Snapshots = h.readSnapshots(ctx, files)
+	wg.Go(func() { found.Copies = h.readCopies(ctx, copies) })
+	found.Snapshots = h.readSnapshots(ctx, files)
 	wg.Wait()
 	for _, place := range slices.Sorted(maps.Keys(unread)) {
-		k.Snapshots = append(k.Snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
+		found.Snapshots = append(found.Snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
 	}
-	k.Snapshots = append(k.Snapshots, s.deadLinks()...)
-	return k
+	found.Snapshots = append(found.Snapshots, search.deadLinks()...)
+	return found
 }
 
 // searchAll searches the configured locations concurrently, and then the stray ones. Each pass gets
 // only a fraction of the remaining time.
 func (h Host) searchAll(ctx context.Context, s *snapshotSearch, strays func() bool) {
-	var named []string
+	var configured []string
 	for _, p := range h.Config.Snapshots {
 		if p.Host == h.Name {
-			named = append(named, p.Path)
+			configured = append(configured, p.Path)
 		}
 	}
-	s.searchLocations(ctx, named, false)
+	s.searchLocations(ctx, configured, false)
 	if strays() {
 		s.searchLocations(ctx, probe.InTime(ctx, nil, h.strayLocations), true)
 	}
 }
 
+// searchLocations searches the places concurrently. One that hangs is reported, unless it is a stray one.
 func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, stray bool) {
 	ctx, cancel := probe.WithFractionOfTime(ctx, 4)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range places {
 		wg.Go(func() {
-			if !probe.InTime(ctx, false, func() bool { s.search(ctx, p, stray); return true }) && !stray {
-				s.fail(p, probe.NotFinishedText())
+			finished := probe.InTime(ctx, false, func() bool { s.search(ctx, p, stray); return true })
+			if !finished && !stray {
+				s.recordUnread(p, probe.NotFinishedText())
 			}
 		})
 	}
@@ -99,17 +101,17 @@ func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, s
 // readSnapshots peeks at every file, and reads the most relevant ones in full.
 func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster.SnapshotFacts {
 	files = gatherPieces(ctx, files)
-	r := snapshotReader{host: h, files: files, facts: make([]cluster.SnapshotFacts, len(files)), packed: map[int]string{}}
+	r := snapshotReader{host: h, files: files, facts: make([]cluster.SnapshotFacts, len(files)), archiveCommits: map[int]string{}}
 	r.peekAll(ctx)
 	r.readBest(ctx)
-	plain := r.unpackedCommits(ctx)
+	unpacked := r.unpackedCommits(ctx)
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
 		f.Stray, f.PathBytes = files[i].stray, cluster.BytesIfInvalidUTF8(files[i].path)
 		if f.Unfinished && f.Trailer == "" {
 			continue // the save finished and the file was renamed in the meantime
 		}
-		if !f.DB.OK && !files[i].looksLikeSnapshot(f) || plain[r.packed[i]] {
+		if !f.DB.OK && !files[i].looksLikeSnapshot(f) || unpacked[r.archiveCommits[i]] {
 			continue // not a snapshot, or an archive of a snapshot that is also present unpacked
 		}
 		out = append(out, f)
@@ -133,7 +135,7 @@ func (f snapshotFile) looksLikeSnapshot(s cluster.SnapshotFacts) bool {
 	if s.Unfinished {
 		return len(s.Damage) > 0 // it starts like a db
 	}
-	return s.Packed == "" && (f.named || unread && !f.stray)
+	return s.Packed == "" && (f.configured || unread && !f.stray)
 }
 
 // snapshotReader reads a set of snapshots. facts[i] describes files[i].
@@ -141,16 +143,16 @@ type snapshotReader struct {
 	host  Host
 	files []snapshotFile
 	facts []cluster.SnapshotFacts
-	// packed holds the last commit of the db in each archive, by index in files.
-	packed map[int]string
-	hung   int
+	// archiveCommits holds the last commit of the db in each archive, by index in files.
+	archiveCommits map[int]string
+	hung           int
 }
 
 // unpackedCommits returns the last commits of the unpacked snapshots that are intact as far as they were
 // read. An archive with one of these commits is a duplicate.
 func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
 	out := map[string]bool{}
-	if len(r.packed) == 0 {
+	if len(r.archiveCommits) == 0 {
 		return out
 	}
 	for i, s := range r.facts {
@@ -158,7 +160,7 @@ func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
 			break
 		}
 		if s.DB.OK && len(s.Damage) == 0 && (s.Trailer == cluster.TrailerGood || s.Trailer == cluster.TrailerUnread) {
-			commit, _ := withFileTimeout(ctx, func() (string, bool) { return commitOf(r.files[i].path), true })
+			commit, _ := withFileTimeout(ctx, func() string { return commitOf(r.files[i].path) })
 			out[commit] = commit != ""
 		}
 	}
@@ -169,24 +171,24 @@ func (r *snapshotReader) unpackedCommits(ctx context.Context) map[string]bool {
 func (r *snapshotReader) peekAll(ctx context.Context) {
 	ctx, cancel := probe.WithFractionOfTime(ctx, 2)
 	defer cancel()
-	first := map[fileID]int{}
+	firstIndex := map[fileID]int{}
 	for i, f := range r.files {
 		r.facts[i] = cluster.SnapshotFacts{Path: f.path, Modified: f.modified, DB: probe.TimedOut[cluster.DB]()}
-		if ctx.Err() != nil || r.hung > 2 {
+		if ctx.Err() != nil || r.hung > maxHung {
 			continue
 		}
-		if o, known := first[f.id]; known && f.id != (fileID{}) {
-			r.facts[i] = renamed(r.facts[o], f.path)
+		if o, known := firstIndex[f.id]; known && f.id != (fileID{}) {
+			r.facts[i] = withPath(r.facts[o], f.path)
 			continue
 		}
-		first[f.id] = i
+		firstIndex[f.id] = i
 		type look struct {
 			facts  cluster.SnapshotFacts
 			commit string
 		}
-		l, ok := withFileTimeout(ctx, func() (look, bool) {
+		peeked, ok := withFileTimeout(ctx, func() look {
 			if len(f.pieces) > 0 {
-				return look{f.splitFacts(), commitOf(f.pieces...)}, true
+				return look{f.splitFacts(), commitOf(f.pieces...)}
 			}
 			facts := r.host.peek(ctx, f.path)
 			commit := ""
@@ -194,20 +196,21 @@ func (r *snapshotReader) peekAll(ctx context.Context) {
 			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
 				commit = inspectArchive(ctx, &facts)
 			}
-			return look{facts, commit}, true
+			return look{facts, commit}
 		})
 		if !ok {
 			r.hung++
 			continue
 		}
-		if r.facts[i] = l.facts; l.commit != "" {
-			r.packed[i] = l.commit
+		r.facts[i] = peeked.facts
+		if peeked.commit != "" {
+			r.archiveCommits[i] = peeked.commit
 		}
 	}
 }
 
-// renamed returns the facts of a file under another of its names.
-func renamed(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
+// withPath returns the facts of a file under another of its names.
+func withPath(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
 	old := s.Path
 	s.Path, s.Damage = path, slices.Clone(s.Damage)
 	for i := range s.Damage {
@@ -218,6 +221,7 @@ func renamed(s cluster.SnapshotFacts, path string) cluster.SnapshotFacts {
 	return s
 }
 
+// peek returns the cached facts of a snapshot, or else those that its first pages show.
 func (h Host) peek(ctx context.Context, path string) cluster.SnapshotFacts {
 	if f, ok := h.Cached(path); ok {
 		return f
@@ -233,23 +237,25 @@ func (h Host) peek(ctx context.Context, path string) cluster.SnapshotFacts {
 // readBest reads in full, and scans for hazards, the snapshots that a recovery would prefer.
 func (r *snapshotReader) readBest(ctx context.Context) {
 	intact, extraBytes := 0, int64(0)
-	extra, cancel := probe.WithFractionOfTime(ctx, 3)
+	extraCtx, cancel := probe.WithFractionOfTime(ctx, 3)
 	defer cancel()
 	read := map[fileID]int{} // the index of one name of each file that was read
-	for _, i := range r.order() {
+	for _, i := range r.readingOrder() {
 		if ctx.Err() != nil {
 			return
 		}
 		s, id := &r.facts[i], r.files[i].id
+		needMore := intact < enoughIntact
 		if o, known := read[id]; known && id != (fileID{}) {
-			*s = renamed(r.facts[o], s.Path)
-		} else if !s.ReadWhole() || !s.Hazards.OK && intact < enoughIntact {
-			if intact >= enoughIntact {
-				if extraBytes += max(s.Size, minFileCost); extraBytes > maxExtraBytes || extra.Err() != nil {
+			*s = withPath(r.facts[o], s.Path)
+		} else if !s.ReadWhole() || needMore && !s.Hazards.OK {
+			if !needMore {
+				extraBytes += max(s.Size, minFileCost)
+				if extraBytes > maxExtraBytes || extraCtx.Err() != nil {
 					return
 				}
 			}
-			r.read(ctx, s, intact < enoughIntact)
+			r.readWhole(ctx, s, needMore)
 		}
 		if s.SHA256 != "" {
 			read[id] = i
@@ -260,40 +266,40 @@ func (r *snapshotReader) readBest(ctx context.Context) {
 	}
 }
 
-// read reads one snapshot in full and, if hazards is set, scans its objects.
-func (r *snapshotReader) read(ctx context.Context, s *cluster.SnapshotFacts, hazards bool) {
+// readWhole reads one snapshot in full and, if scanHazards is set, scans its objects.
+func (r *snapshotReader) readWhole(ctx context.Context, s *cluster.SnapshotFacts, scanHazards bool) {
 	type look struct {
 		facts   cluster.SnapshotFacts
 		objects *datadir.Objects
 		ok      bool
 	}
 	path, device := s.Path, s.Device
-	l := probe.AtLowPriority(ctx, look{}, func() look {
+	result := probe.AtLowPriority(ctx, look{}, func() look {
 		f, objects, err := datadir.InspectSnapshotObjects(ctx, path)
-		if err != nil || ctx.Err() != nil || !hazards {
+		if err != nil || ctx.Err() != nil || !scanHazards {
 			objects.Close() // the caller may have given up, and would never close them
 			objects = nil
 		}
 		return look{f, objects, err == nil}
 	})
-	if !l.ok {
+	if !result.ok {
 		return // keep the facts from peeking
 	}
-	known := s.Hazards
-	*s = l.facts
-	s.Device, s.Hazards = device, known
+	knownHazards := s.Hazards
+	*s = result.facts
+	s.Device, s.Hazards = device, knownHazards
 	switch {
-	case l.objects == nil:
+	case result.objects == nil:
 	case s.DB.OK && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood:
-		s.Hazards = probe.Hazards(ctx, l.objects, r.host.HazardInputs).Hazards
+		s.Hazards = probe.Hazards(ctx, result.objects, r.host.HazardInputs).Hazards
 	default:
-		l.objects.Close()
+		result.objects.Close()
 	}
 }
 
-// order returns the snapshots that are worth reading. This cluster's come before others. Within each
+// readingOrder returns the snapshots that are worth reading. This cluster's come before others. Within each
 // group, the most recently written one is first, followed by the rest in descending order of revision.
-func (r *snapshotReader) order() []int {
+func (r *snapshotReader) readingOrder() []int {
 	var out []int
 	for i, s := range r.facts {
 		if s.DB.OK && len(s.Damage) == 0 && s.Trailer != cluster.TrailerMissing {

@@ -25,29 +25,30 @@ func gatherPieces(ctx context.Context, files []snapshotFile) []snapshotFile {
 	for _, f := range files {
 		sizes[f.path] = f.size
 	}
-	taken := map[string]bool{}
+	dropped := map[string]bool{}
 	for i, f := range files {
-		if taken[f.path] || !firstPiece.MatchString(f.path) {
+		if dropped[f.path] || !firstPiece.MatchString(f.path) {
 			continue
 		}
 		pieces, total := piecesFrom(f.path, sizes)
 		if len(pieces) < 2 {
 			continue
 		}
-		if cut, _ := withFileTimeout(ctx, func() (bool, bool) { return isSplitFile(pieces), true }); !cut {
+		isSplit, _ := withFileTimeout(ctx, func() bool { return isSplitFile(pieces) })
+		if !isSplit {
 			continue
 		}
 		for _, p := range pieces[1:] {
-			taken[p] = true
+			dropped[p] = true
 		}
 		files[i].pieces, files[i].size = pieces, total
-		taken[f.path], _ = withFileTimeout(ctx, func() (bool, bool) {
+		dropped[f.path], _ = withFileTimeout(ctx, func() bool { // drop the first piece too if the joined file exists
 			return slices.ContainsFunc(joinedNames(f.path), func(name string) bool {
 				return sizes[name] == total && bytes.Equal(headOf(name), headOf(pieces...))
-			}), true
+			})
 		})
 	}
-	return slices.DeleteFunc(files, func(f snapshotFile) bool { return taken[f.path] })
+	return slices.DeleteFunc(files, func(f snapshotFile) bool { return dropped[f.path] })
 }
 
 // piecesFrom returns the consecutively named files starting at first, as long as their sizes fit a
@@ -82,21 +83,21 @@ func nextName(name string) string {
 // isSplitFile distinguishes the pieces of one file from numbered complete files. Only the first piece
 // has a file header, and it is that of a db or of an archive that may contain one.
 func isSplitFile(pieces []string) bool {
-	begins := func(paths ...string) (db, other bool) {
+	hasHeader := func(paths ...string) (db, isArchive bool) {
 		head := headOf(paths...)
 		_, db = datadir.LastCommitID(head)
 		return db, archive.Kind(head) != ""
 	}
-	db, other := begins(pieces...)
-	nextDB, nextOther := begins(pieces[1])
-	return (db || other && !nameSuggestsOtherContent(pieces[0])) && !nextDB && !nextOther
+	db, isArchive := hasHeader(pieces...)
+	nextDB, nextIsArchive := hasHeader(pieces[1])
+	return (db || isArchive && !nameSuggestsOtherContent(pieces[0])) && !nextDB && !nextIsArchive
 }
 
 // joinedNames returns the likely name of the original file, and an alternative in case it is taken.
 func joinedNames(first string) []string {
 	dir, name := filepath.Split(firstPiece.ReplaceAllString(first, ""))
-	const joints = "-_."
-	name = strings.TrimRight(strings.TrimSuffix(strings.TrimRight(name, joints), "part"), joints)
+	const separators = "-_."
+	name = strings.TrimRight(strings.TrimSuffix(strings.TrimRight(name, separators), "part"), separators)
 	if name == "" {
 		name = "snapshot"
 	}
