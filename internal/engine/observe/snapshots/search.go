@@ -89,9 +89,13 @@ type dataDirCopy struct {
 	stray, bare bool
 }
 
+func emptySearch() *snapshotSearch {
+	return &snapshotSearch{seen: map[fileID]bool{}, memberDirs: map[fileID]bool{}, unread: map[string]i18n.Text{}}
+}
+
 // newSnapshotSearch starts a search that skips the members' own data.
 func (h Host) newSnapshotSearch() *snapshotSearch {
-	s := &snapshotSearch{seen: map[fileID]bool{}, memberDirs: map[fileID]bool{}, unread: map[string]i18n.Text{}}
+	s := emptySearch()
 	for _, c := range h.Config.Members {
 		if c.Host != h.Name {
 			continue

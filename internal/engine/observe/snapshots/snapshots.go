@@ -52,7 +52,7 @@ type Found struct {
 // true. It spends part of the time on the search and on peeking at each file, and the rest on reading
 // the most relevant files in full.
 func (h Host) Find(ctx context.Context, strays func() bool) Found {
-	search := probe.InTime(ctx, &snapshotSearch{}, h.newSnapshotSearch)
+	search := probe.InTime(ctx, emptySearch(), h.newSnapshotSearch)
 	h.searchAll(ctx, search, strays)
 	files, copies, unread := search.found()
 	var found Found
