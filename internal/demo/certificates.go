@@ -27,7 +27,6 @@ func (c *Cluster) issueAll(now time.Time) error {
 	return c.issueMembers(from, until)
 }
 
-// issueMembers issues new server and peer certificates for every member.
 func (c *Cluster) issueMembers(from, until time.Time) error {
 	for _, m := range c.members {
 		for _, use := range []pki.Use{pki.Server, pki.Peer} {
@@ -38,7 +37,7 @@ func (c *Cluster) issueMembers(from, until time.Time) error {
 			if err != nil {
 				return i18n.Errorf("issue %s certificate of %s: %w", use, m.name, err)
 			}
-			if err := pair.Write(c.cert(m.name, string(use)), c.key(m.name, string(use))); err != nil {
+			if err := pair.Write(c.certPath(m.name, string(use)), c.keyPath(m.name, string(use))); err != nil {
 				return err
 			}
 		}

@@ -76,6 +76,7 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	return nil
 }
 
+// readyThrough waits until a linearizable read succeeds through one member.
 func (c *Cluster) readyThrough(ctx context.Context, name string) error {
 	client, err := c.Client(name)
 	if err != nil {
@@ -95,7 +96,6 @@ func (c *Cluster) readyThrough(ctx context.Context, name string) error {
 	return errors.Join(err, ctx.Err())
 }
 
-// readyTimeout is how long a member may take to start serving.
 const readyTimeout = 30 * time.Second
 
 // Leader returns the name of the leader. It queries all members concurrently, so that a dead member
@@ -139,15 +139,15 @@ func (c *Cluster) leads(ctx context.Context, m memberPorts) (bool, error) {
 	return s.Leader == s.Header.MemberId, nil
 }
 
-// MoveLeader transfers leadership to a member and waits until it is the leader.
+// MoveLeader transfers leadership to a member and waits until it is the leader. It retries until ctx ends.
 func (c *Cluster) MoveLeader(ctx context.Context, to string) error {
 	for {
-		now, err := c.Leader(ctx)
-		if err == nil && now == to {
+		leader, err := c.Leader(ctx)
+		if err == nil && leader == to {
 			return nil
 		}
 		if err == nil {
-			err = c.moveLeader(ctx, now, to)
+			err = c.requestTransfer(ctx, leader, to)
 		}
 		if wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return i18n.Errorf("make %s the leader: %w", to, errors.Join(err, ctx.Err()))
@@ -155,7 +155,8 @@ func (c *Cluster) MoveLeader(ctx context.Context, to string) error {
 	}
 }
 
-func (c *Cluster) moveLeader(ctx context.Context, from, to string) error {
+// requestTransfer asks the leader once to transfer its leadership.
+func (c *Cluster) requestTransfer(ctx context.Context, from, to string) error {
 	client, err := c.Client(from)
 	if err != nil {
 		return err

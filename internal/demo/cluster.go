@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -99,6 +100,7 @@ func createCluster(dir string, command []string, members []memberPorts) (*Cluste
 	return c, nil
 }
 
+// prepare creates the directories, certificates and etcd configurations, and takes the guard lock.
 func (c *Cluster) prepare() error {
 	dirs := []string{c.path("pki"), c.SnapshotDir()}
 	for _, m := range c.members {
@@ -159,10 +161,10 @@ func (c *Cluster) LogPath(name string) string { return c.path("hosts", name, "me
 func (c *Cluster) path(parts ...string) string {
 	return filepath.Join(append([]string{c.dir}, parts...)...)
 }
-func (c *Cluster) configPath(name string) string { return c.path("hosts", name, "etcd.json") }
-func (c *Cluster) caPath() string                { return c.path("pki", "ca.crt") }
-func (c *Cluster) cert(name, use string) string  { return c.path("hosts", name, "pki", use+".crt") }
-func (c *Cluster) key(name, use string) string   { return c.path("hosts", name, "pki", use+".key") }
+func (c *Cluster) configPath(name string) string    { return c.path("hosts", name, "etcd.json") }
+func (c *Cluster) caPath() string                   { return c.path("pki", "ca.crt") }
+func (c *Cluster) certPath(name, use string) string { return c.path("hosts", name, "pki", use+".crt") }
+func (c *Cluster) keyPath(name, use string) string  { return c.path("hosts", name, "pki", use+".key") }
 
 func (c *Cluster) member(name string) (memberPorts, bool) {
 	for _, m := range c.members {
@@ -193,7 +195,7 @@ func (c *Cluster) Config() cluster.Config {
 			ClientURLs: []string{m.clientURL()}, PeerURLs: []string{m.peerURL()},
 			Run: cluster.Supervisor{Process: &cluster.Process{Command: c.memberCommand(m.name), Log: c.LogPath(m.name)}},
 			Certificates: cluster.MemberCertificates{
-				Server: c.cert(m.name, "server"), Peer: c.cert(m.name, "peer"), CA: c.caPath(), PeerCA: c.caPath(),
+				Server: c.certPath(m.name, "server"), Peer: c.certPath(m.name, "peer"), CA: c.caPath(), PeerCA: c.caPath(),
 			},
 		})
 	}
@@ -201,12 +203,11 @@ func (c *Cluster) Config() cluster.Config {
 }
 
 func (c *Cluster) memberCommand(name string) []string {
-	command := append([]string{}, c.command...)
-	return append(command, "--config-file", c.configPath(name), "--guard", c.path("guard"))
+	return slices.Concat(c.command, []string{"--config-file", c.configPath(name), "--guard", c.path("guard")})
 }
 
-// portsFree returns an error if another process is listening on one of the cluster's ports.
-func (c *Cluster) portsFree() error {
+// checkPortsFree returns an error if another process is listening on one of the cluster's ports.
+func (c *Cluster) checkPortsFree() error {
 	for _, m := range c.members {
 		for _, p := range []int{m.client, m.peer} {
 			l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(p)))

@@ -67,25 +67,25 @@ func (w generator) lease(namespace, name, holder string, seconds int32, i, step 
 func (w generator) configMap(i, step int) runtime.Object {
 	name := fmt.Sprintf("settings-%d", i)
 	return &corev1.ConfigMap{
-		ObjectMeta: w.objectMeta("configmap", w.team(i), name, i, step, "kubectl", `{"f:data":{".":{},"f:app.properties":{}}}`),
-		Data:       map[string]string{"app.properties": text(name+fmt.Sprint(step), 600+i%7*300)},
+		ObjectMeta: w.objectMeta("configmap", w.teamNamespace(i), name, i, step, "kubectl", `{"f:data":{".":{},"f:app.properties":{}}}`),
+		Data:       map[string]string{"app.properties": configText(name+fmt.Sprint(step), 600+i%7*300)},
 	}
 }
 
 func (w generator) secret(i, step int) runtime.Object {
 	name := fmt.Sprintf("credentials-%d", i)
 	return &corev1.Secret{
-		ObjectMeta: w.objectMeta("secret", w.team(i), name, i, step, "kubectl", `{"f:data":{".":{},"f:password":{},"f:tls.crt":{}},"f:type":{}}`),
-		Type:       corev1.SecretTypeOpaque, Data: map[string][]byte{"password": []byte(text(name, 32)), "tls.crt": []byte(text(name+"crt", 1100))},
+		ObjectMeta: w.objectMeta("secret", w.teamNamespace(i), name, i, step, "kubectl", `{"f:data":{".":{},"f:password":{},"f:tls.crt":{}},"f:type":{}}`),
+		Type:       corev1.SecretTypeOpaque, Data: map[string][]byte{"password": []byte(configText(name, 32)), "tls.crt": []byte(configText(name+"crt", 1100))},
 	}
 }
 
 func (w generator) serviceAccount(i, step int) runtime.Object {
-	return &corev1.ServiceAccount{ObjectMeta: w.objectMeta("serviceaccount", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{}`)}
+	return &corev1.ServiceAccount{ObjectMeta: w.objectMeta("serviceaccount", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{}`)}
 }
 
 func (w generator) role(i, step int) runtime.Object {
-	return &rbacv1.Role{ObjectMeta: w.objectMeta("role", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:rules":{}}`), Rules: rules()}
+	return &rbacv1.Role{ObjectMeta: w.objectMeta("role", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:rules":{}}`), Rules: rules()}
 }
 
 func (w generator) clusterRole(i, step int) runtime.Object {
@@ -101,8 +101,8 @@ func rules() []rbacv1.PolicyRule {
 
 func (w generator) roleBinding(i, step int) runtime.Object {
 	return &rbacv1.RoleBinding{
-		ObjectMeta: w.objectMeta("rolebinding", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:roleRef":{},"f:subjects":{}}`),
-		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: fmt.Sprintf("app-%d", i), Namespace: w.team(i)}},
+		ObjectMeta: w.objectMeta("rolebinding", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:roleRef":{},"f:subjects":{}}`),
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: fmt.Sprintf("app-%d", i), Namespace: w.teamNamespace(i)}},
 		RoleRef:    rbacv1.RoleRef{APIGroup: "rbac.authorization.k8s.io", Kind: "Role", Name: fmt.Sprintf("app-%d", i)},
 	}
 }
@@ -125,7 +125,7 @@ func (w generator) masterLeases() []storedObject {
 }
 
 func (w generator) customResource(i int) storedObject {
-	name, namespace := fmt.Sprintf("web-%d", i), w.team(i)
+	name, namespace := fmt.Sprintf("web-%d", i), w.teamNamespace(i)
 	value := func(step int) ([]byte, error) {
 		meta := w.objectMeta("certificate", namespace, name, i, step, "cert-manager", `{"f:spec":{"f:dnsNames":{},"f:secretName":{}}}`)
 		return kube.EncodeCustom(map[string]any{

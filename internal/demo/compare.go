@@ -83,6 +83,7 @@ func digest(value []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
+// addKey counts the losses of one key. found is the digest of its current value, or "" if it is absent.
 func (r *Result) addKey(key string, h *history, found string) {
 	lost, foreign := h.compare(found)
 	if last := len(h.states) - 1; last >= 0 && !h.states[last].acked && h.states[last].sha == found {

@@ -62,6 +62,7 @@ func copyFile(from, to string) error {
 	return nil
 }
 
+// copyExtents copies the parts of a sparse file that hold data to the same offsets in dst.
 func copyExtents(src, dst *os.File, size int64) error {
 	for at := int64(0); at < size; {
 		begin, err := unix.Seek(int(src.Fd()), at, unix.SEEK_DATA)

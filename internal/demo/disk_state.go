@@ -27,23 +27,23 @@ type DiskState struct {
 
 // ReadDiskState reads the files of a stopped member, which must be undamaged.
 func (c *Cluster) ReadDiskState(name string) (DiskState, error) {
-	a, err := readDBState(c.dbPath(name))
+	disk, err := readDBState(c.dbPath(name))
 	if err != nil {
-		return a, err
+		return disk, err
 	}
 	log, err := wal.OpenForRead(zap.NewNop(), c.walDir(name), &walpb.Snapshot{})
 	if err != nil {
-		return a, i18n.Errorf("read WAL of %s: %w", name, err)
+		return disk, i18n.Errorf("read WAL of %s: %w", name, err)
 	}
 	defer log.Close()
 	_, _, entries, err := log.ReadAll()
 	if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) {
-		return a, i18n.Errorf("read WAL of %s: %w", name, err)
+		return disk, i18n.Errorf("read WAL of %s: %w", name, err)
 	}
 	if n := len(entries); n > 0 {
-		a.LastTerm, a.LastIndex = entries[n-1].GetTerm(), entries[n-1].GetIndex()
+		disk.LastTerm, disk.LastIndex = entries[n-1].GetTerm(), entries[n-1].GetIndex()
 	}
-	return a, nil
+	return disk, nil
 }
 
 func (c *Cluster) dbPath(name string) string {
@@ -51,25 +51,24 @@ func (c *Cluster) dbPath(name string) string {
 }
 func (c *Cluster) walDir(name string) string { return filepath.Join(c.DataDir(name), "member", "wal") }
 
-// readDBState reads the last revision and the consistent index of a db file or
-// snapshot; the layout is that of etcd's server/storage/mvcc and
-// server/storage/schema.
+// readDBState reads the last revision and the consistent index of a db file or snapshot. The layout
+// is that of etcd's server/storage/mvcc and server/storage/schema.
 func readDBState(path string) (DiskState, error) {
-	var a DiskState
+	var disk DiskState
 	err := readDB(path, func(tx *bolt.Tx) error {
 		keys, meta := tx.Bucket([]byte("key")), tx.Bucket([]byte("meta"))
 		if keys == nil || meta == nil {
 			return i18n.Errorf("no key or meta bucket")
 		}
 		if last, _ := keys.Cursor().Last(); len(last) >= 8 {
-			a.Revision = int64(binary.BigEndian.Uint64(last))
+			disk.Revision = int64(binary.BigEndian.Uint64(last))
 		}
 		if v := meta.Get([]byte("consistent_index")); len(v) == 8 {
-			a.ConsistentIndex = binary.BigEndian.Uint64(v)
+			disk.ConsistentIndex = binary.BigEndian.Uint64(v)
 		}
 		return nil
 	})
-	return a, err
+	return disk, err
 }
 
 func readDB(path string, do func(tx *bolt.Tx) error) error {
@@ -122,7 +121,7 @@ func (c *Cluster) damageWAL(name string) (Damaged, error) {
 	if err != nil {
 		return Damaged{}, err
 	}
-	if len(frames) < 10 && len(files) > 1 {
+	if len(frames) < 10 && len(files) > 1 { // the last file has just been started
 		path = files[len(files)-2]
 		if frames, err = walFrames(path); err != nil {
 			return Damaged{}, err
@@ -140,6 +139,7 @@ func (c *Cluster) damageWAL(name string) (Damaged, error) {
 // size bytes (etcd's server/storage/wal/decoder.go: decodeFrameSize).
 type frame struct{ offset, size int64 }
 
+// walFrames returns the positions of the complete records in a WAL file.
 func walFrames(path string) ([]frame, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -150,7 +150,7 @@ func walFrames(path string) ([]frame, error) {
 		field := binary.LittleEndian.Uint64(b[at:])
 		size := int64(field &^ (0xff << 56))
 		padding := int64(0)
-		if int64(field) < 0 {
+		if int64(field) < 0 { // the top bit says that the top byte has the length of the padding
 			padding = int64(field >> 56 & 0x7)
 		}
 		if field == 0 || at+8+size+padding > int64(len(b)) {
@@ -166,15 +166,15 @@ func walFrames(path string) ([]frame, error) {
 // scan of the bucket has to read these pages.
 func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 	var pages []uint64
-	var size int
+	var pageSize int
 	err := readDB(c.dbPath(name), func(tx *bolt.Tx) error {
-		size = tx.DB().Info().PageSize
+		pageSize = tx.DB().Info().PageSize
 		file, err := os.Open(c.dbPath(name))
 		if err != nil {
 			return err
 		}
 		defer file.Close()
-		pages, err = spreadPages(file, uint64(tx.Bucket([]byte("key")).Root()), size, n)
+		pages, err = spreadPages(file, uint64(tx.Bucket([]byte("key")).Root()), pageSize, n)
 		return err
 	})
 	if err != nil {
@@ -185,7 +185,7 @@ func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 	}
 	var all []Damaged
 	for _, id := range pages {
-		d, err := invert(c.dbPath(name), int64(id)*int64(size), size)
+		d, err := invert(c.dbPath(name), int64(id)*int64(pageSize), pageSize)
 		if err != nil {
 			return all, err
 		}
@@ -194,17 +194,16 @@ func (c *Cluster) damageDB(name string, n int) ([]Damaged, error) {
 	return all, nil
 }
 
-// spreadPages chooses up to n pages two levels below a bucket's root, or one
-// level where the tree is flat.
-func spreadPages(file *os.File, root uint64, size, n int) ([]uint64, error) {
-	children, err := childPages(file, root, size)
+// spreadPages chooses up to n pages two levels below a bucket's root, or one level if the tree is flat.
+func spreadPages(file *os.File, root uint64, pageSize, n int) ([]uint64, error) {
+	children, err := childPages(file, root, pageSize)
 	if err != nil {
 		return nil, err
 	}
 	var chosen []uint64
 	for i := range min(n, len(children)) {
 		child := children[i*len(children)/min(n, len(children))]
-		below, err := childPages(file, child, size)
+		below, err := childPages(file, child, pageSize)
 		if err != nil {
 			return nil, err
 		}
@@ -219,9 +218,9 @@ func spreadPages(file *os.File, root uint64, size, n int) ([]uint64, error) {
 // childPages returns the pages that a branch page refers to; a leaf has none.
 // The layout is that of bbolt's internal/common/page.go: a header of 16 bytes
 // (id, flags, count, overflow), then elements of 16 bytes (pos, ksize, pgid).
-func childPages(file *os.File, id uint64, size int) ([]uint64, error) {
-	b := make([]byte, size)
-	if _, err := file.ReadAt(b, int64(id)*int64(size)); err != nil {
+func childPages(file *os.File, id uint64, pageSize int) ([]uint64, error) {
+	b := make([]byte, pageSize)
+	if _, err := file.ReadAt(b, int64(id)*int64(pageSize)); err != nil {
 		return nil, err
 	}
 	const branch = 0x01
@@ -230,7 +229,7 @@ func childPages(file *os.File, id uint64, size int) ([]uint64, error) {
 	}
 	var children []uint64
 	for i := range int(binary.LittleEndian.Uint16(b[10:])) {
-		if at := 16 + 16*i; at+16 <= size {
+		if at := 16 + 16*i; at+16 <= pageSize {
 			children = append(children, binary.LittleEndian.Uint64(b[at+8:]))
 		}
 	}

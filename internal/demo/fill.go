@@ -12,11 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// The default size of a demo cluster.
-const (
-	DefaultObjects   = 5000
-	DefaultRevisions = 20000
-)
+// DefaultObjects is the default size of a demo cluster.
+const DefaultObjects = 5000
 
 // fillWorkers is the number of concurrent writes. etcd batches concurrent requests, so many small
 // writers are fast.
@@ -46,7 +43,7 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	if err != nil {
 		return Filled{}, i18n.Errorf("fill cluster: %w", err)
 	}
-	leases, err := grant(ctx, client)
+	leases, err := grantLeases(ctx, client)
 	if err != nil {
 		return Filled{}, i18n.Errorf("fill cluster: %w", err)
 	}
@@ -58,8 +55,9 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	var group sync.WaitGroup
 	for n := range fillWorkers {
 		group.Go(func() {
-			mine, updates := share(all, revisions, n)
-			if results[n], errs[n] = f.work(ctx, n, mine, updates); errs[n] != nil {
+			objects, updates := workerShare(all, revisions, n)
+			results[n], errs[n] = f.work(ctx, n, objects, updates)
+			if errs[n] != nil {
 				cancel()
 			}
 		})
@@ -76,9 +74,9 @@ func Fill(ctx context.Context, client *clientv3.Client, objects, revisions int) 
 	return total, nil
 }
 
-// grant creates two leases: one shared by all events, as in kube-apiserver, and one for the
+// grantLeases creates two leases: one shared by all events, as in kube-apiserver, and one for the
 // masterleases.
-func grant(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv3.LeaseID, error) {
+func grantLeases(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv3.LeaseID, error) {
 	leases := map[leaseClass]clientv3.LeaseID{}
 	for _, class := range []leaseClass{eventLease, masterLease} {
 		l, err := client.Grant(ctx, leaseTTL)
@@ -90,17 +88,17 @@ func grant(ctx context.Context, client *clientv3.Client) (map[leaseClass]clientv
 	return leases, nil
 }
 
-// share returns the objects and the number of updates assigned to worker n.
-func share(all []storedObject, revisions, n int) (mine []storedObject, updates int) {
+// workerShare returns the objects and the number of updates assigned to worker n.
+func workerShare(all []storedObject, revisions, n int) (objects []storedObject, updates int) {
 	for i := n; i < len(all); i += fillWorkers {
-		mine = append(mine, all[i])
+		objects = append(objects, all[i])
 	}
 	total := max(0, revisions-len(all))
 	updates = total / fillWorkers
 	if n < total%fillWorkers {
 		updates++
 	}
-	return mine, updates
+	return objects, updates
 }
 
 type filler struct {
@@ -108,26 +106,27 @@ type filler struct {
 	leases map[leaseClass]clientv3.LeaseID
 }
 
-func (f filler) work(ctx context.Context, n int, mine []storedObject, updates int) (Filled, error) {
+// work creates the objects of worker n, and then makes the given number of updates to them.
+func (f filler) work(ctx context.Context, n int, objects []storedObject, updates int) (Filled, error) {
 	var done Filled
-	known := make([]int64, len(mine)) // modification revisions
-	steps := make([]int, len(mine))
+	modRevisions := make([]int64, len(objects))
+	steps := make([]int, len(objects))
 	put := func(i int) error {
-		value, err := mine[i].value(steps[i])
+		value, err := objects[i].value(steps[i])
 		if err != nil {
 			return err
 		}
-		rev, err := f.put(ctx, mine[i], value, known[i])
-		known[i], done.Revision, done.Bytes = rev, max(done.Revision, rev), done.Bytes+int64(len(value))
+		rev, err := f.put(ctx, objects[i], value, modRevisions[i])
+		modRevisions[i], done.Revision, done.Bytes = rev, max(done.Revision, rev), done.Bytes+int64(len(value))
 		steps[i]++
 		return err
 	}
 	var weighted []int // each object's index, repeated according to its churn
-	for i := range mine {
+	for i := range objects {
 		if err := put(i); err != nil {
 			return done, err
 		}
-		for range mine[i].churn {
+		for range objects[i].churn {
 			weighted = append(weighted, i)
 		}
 	}
@@ -135,7 +134,7 @@ func (f filler) work(ctx context.Context, n int, mine []storedObject, updates in
 		weighted = []int{0}
 	}
 	r := rand.New(rand.NewPCG(1, uint64(n)))
-	for k := 0; k < updates && len(mine) > 0; k++ {
+	for k := 0; k < updates && len(objects) > 0; k++ {
 		if err := put(weighted[r.IntN(len(weighted))]); err != nil {
 			return done, err
 		}
@@ -143,20 +142,21 @@ func (f filler) work(ctx context.Context, n int, mine []storedObject, updates in
 	return done, nil
 }
 
-func (f filler) put(ctx context.Context, s storedObject, value []byte, known int64) (int64, error) {
+// put writes an object if it is still at modRevision, and returns its new modification revision.
+func (f filler) put(ctx context.Context, s storedObject, value []byte, modRevision int64) (int64, error) {
 	var options []clientv3.OpOption
 	if s.lease != noLease {
 		options = append(options, clientv3.WithLease(f.leases[s.lease]))
 	}
 	resp, err := f.client.Txn(ctx).
-		If(clientv3.Compare(clientv3.ModRevision(s.key), "=", known)).
+		If(clientv3.Compare(clientv3.ModRevision(s.key), "=", modRevision)).
 		Then(clientv3.OpPut(s.key, string(value), options...)).
 		Else(clientv3.OpGet(s.key)).Commit()
 	if err != nil {
-		return known, i18n.Errorf("write %s: %w", s.key, err)
+		return modRevision, i18n.Errorf("write %s: %w", s.key, err)
 	}
 	if !resp.Succeeded {
-		return known, i18n.Errorf("write %s: the key was modified concurrently", s.key)
+		return modRevision, i18n.Errorf("write %s: the key was modified concurrently", s.key)
 	}
 	return resp.Header.Revision, nil
 }

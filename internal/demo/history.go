@@ -1,14 +1,18 @@
 package demo
 
+import "slices"
+
 // history is the sequence of values that the writer has attempted to write to one key. Before the
 // first, the key does not exist.
 type history struct{ states []state }
 
+// state is one attempted write: the digest of its value, and whether etcd acknowledged it.
 type state struct {
 	sha   string
 	acked bool
 }
 
+// try records an attempt to write the value with the given digest.
 func (h *history) try(sha string) {
 	if n := len(h.states); n > 0 && h.states[n-1].sha == sha {
 		return // the same write, sent again
@@ -26,9 +30,11 @@ func (h *history) ack(sha string) bool {
 	return true
 }
 
+// find returns the index of the newest state with the given digest, or -1. An absent key, whose digest
+// is "", matches no state.
 func (h *history) find(sha string) int {
-	for i := len(h.states) - 1; i >= 0; i-- {
-		if h.states[i].sha == sha {
+	for i, s := range slices.Backward(h.states) {
+		if s.sha == sha {
 			return i
 		}
 	}
@@ -38,13 +44,8 @@ func (h *history) find(sha string) int {
 // compare checks a key's current digest ("" if it does not exist) against the history. lost is the
 // number of acknowledged writes after that state. foreign is true if the value was never written.
 func (h *history) compare(sha string) (lost int, foreign bool) {
-	at := -1
-	if sha != "" {
-		if at = h.find(sha); at < 0 {
-			return h.ackedAfter(-1), true
-		}
-	}
-	return h.ackedAfter(at), false
+	at := h.find(sha)
+	return h.ackedAfter(at), sha != "" && at < 0
 }
 
 func (h *history) ackedAfter(at int) int {
@@ -61,9 +62,5 @@ func (h *history) ackedAfter(at int) int {
 // lost, so that the history continues from there. It does not change whether that state was
 // acknowledged.
 func (h *history) fallBack(sha string) {
-	at := -1
-	if sha != "" {
-		at = h.find(sha)
-	}
-	h.states = h.states[:at+1]
+	h.states = h.states[:h.find(sha)+1]
 }

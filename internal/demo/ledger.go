@@ -18,7 +18,6 @@ const (
 	opLost = "lost" // the writer found an older state than etcd had acknowledged
 )
 
-// line is one line of a ledger file.
 type line struct {
 	Op     string `json:"op"`
 	Key    string `json:"key"`
@@ -52,7 +51,7 @@ func openLedger(path string) (*ledger, error) {
 	}
 	l := &ledger{file: f, done: make(chan struct{})}
 	l.changed = sync.NewCond(&l.mu)
-	go l.sync()
+	go l.syncLoop()
 	return l, nil
 }
 
@@ -72,8 +71,8 @@ func (l *ledger) lost(key, sha string, count int) error {
 	return l.appendAndSync(line{Op: opLost, Key: key, SHA256: sha, Lost: count})
 }
 
-func (l *ledger) appendAndSync(n line) error {
-	number, err := l.append(n)
+func (l *ledger) appendAndSync(entry line) error {
+	number, err := l.append(entry)
 	if err != nil {
 		return err
 	}
@@ -88,9 +87,10 @@ func (l *ledger) appendAndSync(n line) error {
 	return l.err
 }
 
-func (l *ledger) append(n line) (int64, error) {
-	n.At = time.Now().UTC()
-	b, err := json.Marshal(n)
+// append writes a line without syncing it, and returns its number.
+func (l *ledger) append(entry line) (int64, error) {
+	entry.At = time.Now().UTC()
+	b, err := json.Marshal(entry)
 	if err != nil {
 		return 0, i18n.Errorf("write ledger: %w", err)
 	}
@@ -108,7 +108,8 @@ func (l *ledger) append(n line) (int64, error) {
 	return l.written, nil
 }
 
-func (l *ledger) sync() {
+// syncLoop fsyncs the written lines in batches, until the ledger is closed or an fsync fails.
+func (l *ledger) syncLoop() {
 	defer close(l.done)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -142,8 +143,7 @@ func (l *ledger) close() error {
 
 // Record is the parsed content of a ledger file.
 type Record struct {
-	// Acknowledged counts the confirmed writes, MaxRevision is the highest
-	// revision among them.
+	// Acknowledged counts the confirmed writes. MaxRevision is the highest revision among them.
 	Acknowledged int
 	MaxRevision  int64
 	// Lost counts the acknowledged writes that the writer itself found to be missing.
@@ -166,37 +166,37 @@ func ReadLedger(path string) (Record, error) {
 		if err != nil {
 			return r, nil // the end, with or without a torn line
 		}
-		var n line
-		if err := json.Unmarshal(b, &n); err != nil {
+		var entry line
+		if err := json.Unmarshal(b, &entry); err != nil {
 			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
-		if err := r.apply(n); err != nil {
+		if err := r.apply(entry); err != nil {
 			return r, i18n.Errorf("read ledger %s line %d: %w", path, number, err)
 		}
 	}
 }
 
-func (r *Record) apply(n line) error {
-	h := r.keys[n.Key]
+func (r *Record) apply(entry line) error {
+	h := r.keys[entry.Key]
 	if h == nil {
 		h = &history{}
-		r.keys[n.Key] = h
+		r.keys[entry.Key] = h
 	}
-	switch n.Op {
+	switch entry.Op {
 	case opTry:
-		h.try(n.SHA256)
+		h.try(entry.SHA256)
 	case opAck:
-		if !h.ack(n.SHA256) {
-			return i18n.Errorf("%s: acknowledgement of a write that was never attempted", n.Key)
+		if !h.ack(entry.SHA256) {
+			return i18n.Errorf("%s: acknowledgement of a write that was never attempted", entry.Key)
 		}
 		r.Acknowledged++
-		r.MaxRevision = max(r.MaxRevision, n.Revision)
-		r.revisions = append(r.revisions, n.Revision)
+		r.MaxRevision = max(r.MaxRevision, entry.Revision)
+		r.revisions = append(r.revisions, entry.Revision)
 	case opLost:
-		r.Lost += n.Lost
-		h.fallBack(n.SHA256)
+		r.Lost += entry.Lost
+		h.fallBack(entry.SHA256)
 	default:
-		return i18n.Errorf("unknown operation %q", n.Op)
+		return i18n.Errorf("unknown operation %q", entry.Op)
 	}
 	return nil
 }

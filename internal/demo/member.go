@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"io"
@@ -47,30 +48,24 @@ func parseMember(args []string) (memberFlags, error) {
 	return m, nil
 }
 
+// load reads etcd's configuration file, and overrides it with the flags that are set.
 func (m memberFlags) load() (*embed.Config, error) {
 	cfg, err := embed.ConfigFromFile(m.config)
 	if err != nil {
 		return nil, i18n.Errorf("read member configuration %s: %w", m.config, err)
 	}
-	for _, o := range []struct {
-		to   *string
-		from string
-	}{
-		{&cfg.Dir, m.dataDir}, {&cfg.Name, m.name}, {&cfg.InitialCluster, m.cluster},
-		{&cfg.ClusterState, m.state}, {&cfg.InitialClusterToken, m.token},
-	} {
-		if o.from != "" {
-			*o.to = o.from
-		}
-	}
+	cfg.Dir = cmp.Or(m.dataDir, cfg.Dir)
+	cfg.Name = cmp.Or(m.name, cfg.Name)
+	cfg.InitialCluster = cmp.Or(m.cluster, cfg.InitialCluster)
+	cfg.ClusterState = cmp.Or(m.state, cfg.ClusterState)
+	cfg.InitialClusterToken = cmp.Or(m.token, cfg.InitialClusterToken)
 	cfg.ForceNewCluster = cfg.ForceNewCluster || m.forceNew
 	return cfg, nil
 }
 
-// RunMember runs one etcd member in this process until ctx ends, SIGTERM or
-// SIGINT arrives (then it stops cleanly and returns nil), or etcd fails. args
-// are --config-file FILE (etcd's own configuration file), --guard FILE, and of
-// etcd's flags --data-dir, --name, --initial-cluster, --initial-cluster-state,
+// RunMember runs one etcd member in this process until ctx ends, SIGTERM or SIGINT arrives (then it
+// stops cleanly and returns nil), or etcd fails. args are --config-file FILE (etcd's own configuration
+// file), --guard FILE, and etcd's flags --data-dir, --name, --initial-cluster, --initial-cluster-state,
 // --initial-cluster-token and --force-new-cluster.
 //
 // The member runs as long as another process holds the exclusive flock on the guard file, and exits
@@ -109,7 +104,6 @@ func RunMember(ctx context.Context, args []string) error {
 	}
 }
 
-// orphanGrace is how long an orphaned member may take to stop cleanly.
 const orphanGrace = 3 * time.Second
 
 // exitAfterGrace exits the process if it has not stopped within orphanGrace. An orphaned member may

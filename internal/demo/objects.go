@@ -1,7 +1,9 @@
 package demo
 
 import (
+	"errors"
 	"fmt"
+	"hash/fnv"
 	"strings"
 	"time"
 
@@ -22,7 +24,6 @@ type storedObject struct {
 	churn int
 }
 
-// leaseClass selects the etcd lease that a key is attached to.
 type leaseClass int
 
 const (
@@ -36,7 +37,7 @@ type kindShare struct {
 	share int
 	churn int
 	lease leaseClass
-	make  func(w generator, i, step int) runtime.Object
+	build func(w generator, i, step int) runtime.Object
 }
 
 // generator builds objects that refer to a common set of namespaces and nodes.
@@ -88,21 +89,19 @@ func population(codec *kube.Codec, n int) ([]storedObject, error) {
 		}
 		return nil
 	}
-	if err := add(len(w.namespaces), 0, noLease, generator.namespace); err != nil {
-		return nil, err
-	}
-	for _, k := range []kindShare{{0, 2, noLease, generator.node}, {0, 60, noLease, generator.nodeLease}} {
-		if err := add(w.nodes, k.churn, k.lease, k.make); err != nil {
-			return nil, err
-		}
-	}
-	if err := add(len(electionNames()), 120, noLease, generator.electionLease); err != nil {
+	// The first argument is the number of objects, and the second their churn.
+	err := errors.Join(
+		add(len(w.namespaces), 0, noLease, generator.namespace),
+		add(w.nodes, 2, noLease, generator.node),
+		add(w.nodes, 60, noLease, generator.nodeLease),
+		add(len(electionNames()), 120, noLease, generator.electionLease))
+	if err != nil {
 		return nil, err
 	}
 	all = append(all, w.masterLeases()...)
 	rest := n - len(all)
 	for _, k := range shares() {
-		if err := add(rest*k.share/1000, k.churn, k.lease, k.make); err != nil {
+		if err := add(rest*k.share/1000, k.churn, k.lease, k.build); err != nil {
 			return nil, err
 		}
 	}
@@ -112,25 +111,25 @@ func population(codec *kube.Codec, n int) ([]storedObject, error) {
 	return all, nil
 }
 
-func (w generator) builtIn(i, churn int, lease leaseClass, make func(w generator, i, step int) runtime.Object) (storedObject, error) {
-	key, err := w.codec.Key(make(w, i, 0))
+// builtIn returns the i-th object of one of Kubernetes' own kinds, which build generates.
+func (w generator) builtIn(i, churn int, lease leaseClass, build func(w generator, i, step int) runtime.Object) (storedObject, error) {
+	key, err := w.codec.Key(build(w, i, 0))
 	if err != nil {
 		return storedObject{}, err
 	}
-	value := func(step int) ([]byte, error) { return w.codec.Encode(make(w, i, step)) }
+	value := func(step int) ([]byte, error) { return w.codec.Encode(build(w, i, step)) }
 	return storedObject{key: key, value: value, lease: lease, churn: churn}, nil
 }
 
-// team returns the namespace for the i-th workload.
-func (w generator) team(i int) string {
+func (w generator) teamNamespace(i int) string {
 	switch {
 	case i%9 == 0:
 		return "kube-system"
 	case i%9 == 1:
 		return "default"
 	}
-	own := w.namespaces[5:]
-	return own[i%len(own)]
+	teams := w.namespaces[5:] // after the system namespaces and demoNamespace
+	return teams[i%len(teams)]
 }
 
 // objectMeta returns an object's metadata, including managed fields. step advances the generation and
@@ -156,15 +155,13 @@ func uid(kind string, i int) types.UID {
 
 // hash is FNV-1a, so that every run generates the same objects.
 func hash(s string) uint64 {
-	h := uint64(14695981039346656037)
-	for _, b := range []byte(s) {
-		h = (h ^ uint64(b)) * 1099511628211
-	}
-	return h
+	h := fnv.New64a()
+	_, _ = h.Write([]byte(s))
+	return h.Sum64()
 }
 
-// text returns n bytes that resemble a configuration file and compress like one.
-func text(seed string, n int) string {
+// configText returns n bytes that resemble a configuration file and compress like one.
+func configText(seed string, n int) string {
 	var b strings.Builder
 	for h := hash(seed); b.Len() < n; h = h*6364136223846793005 + 1442695040888963407 {
 		fmt.Fprintf(&b, "setting.%x=%x\n", h>>52, h>>24&0xffffff)

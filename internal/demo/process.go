@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // Start starts every member that is not running and waits until the cluster
@@ -27,9 +28,11 @@ func (c *Cluster) Start(ctx context.Context) error {
 // Launch starts every member that is not running, without waiting for it to be ready.
 func (c *Cluster) Launch() error {
 	for _, m := range c.members {
-		if pids, err := c.findProcesses(m.name); err != nil {
+		running, err := c.findProcesses(m.name)
+		if err != nil {
 			return err
-		} else if len(pids) > 0 {
+		}
+		if len(running) > 0 {
 			continue
 		}
 		if err := c.launch(m.name); err != nil {
@@ -39,8 +42,7 @@ func (c *Cluster) Launch() error {
 	return nil
 }
 
-// launch starts one member in a session of its own, as an init system would,
-// with extra arguments after those of Config.
+// launch starts one member in its own session, as an init system would, with extra arguments.
 func (c *Cluster) launch(name string, extra ...string) error {
 	log, err := os.OpenFile(c.LogPath(name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -64,9 +66,7 @@ func (c *Cluster) launch(name string, extra ...string) error {
 func (c *Cluster) Kill(name string) error { return c.signal(name, syscall.SIGKILL, 5*time.Second) }
 
 // KillAll kills all members concurrently.
-func (c *Cluster) KillAll() error {
-	return c.forEachMember(func(name string) error { return c.Kill(name) })
-}
+func (c *Cluster) KillAll() error { return c.forEachMember(c.Kill) }
 
 // stopTimeout limits a clean stop. etcd itself allows 7 s for a leadership transfer.
 const stopTimeout = 15 * time.Second
@@ -90,16 +90,9 @@ func (c *Cluster) Stop(ctx context.Context) error {
 	return c.signal(leader, syscall.SIGTERM, stopTimeout)
 }
 
+// forEachMember calls do for all members in parallel.
 func (c *Cluster) forEachMember(do func(name string) error) error {
-	failed := make(chan error, len(c.members))
-	for _, m := range c.members {
-		go func() { failed <- do(m.name) }()
-	}
-	var errs []error
-	for range c.members {
-		errs = append(errs, <-failed)
-	}
-	return errors.Join(errs...)
+	return errors.Join(wait.Parallel(c.members, func(m memberPorts) error { return do(m.name) })...)
 }
 
 // PIDs returns the IDs of the processes that run a member, regardless of what started them.
@@ -112,6 +105,7 @@ func (c *Cluster) PIDs(name string) ([]int, error) {
 	return pids, err
 }
 
+// signal sends a signal to all processes of a member, and waits until they have exited.
 func (c *Cluster) signal(name string, sig syscall.Signal, timeout time.Duration) error {
 	found, err := c.findProcesses(name)
 	if err != nil {

@@ -59,11 +59,11 @@ func Scenarios() []Scenario {
 // FindScenario returns the scenario with the given name.
 func FindScenario(name string) (Scenario, error) {
 	var names []string
-	for _, w := range Scenarios() {
-		if w.Name == name {
-			return w, nil
+	for _, scenario := range Scenarios() {
+		if scenario.Name == name {
+			return scenario, nil
 		}
-		names = append(names, w.Name)
+		names = append(names, scenario.Name)
 	}
 	return Scenario{}, i18n.Errorf("unknown scenario %q: choose one of %q", name, names)
 }
@@ -99,7 +99,6 @@ func (a *Aftermath) destroy(c *Cluster, names ...string) error {
 	return nil
 }
 
-// stopped kills all members and leaves their disks intact.
 func stopped(_ context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	a := Aftermath{Scenario: "stopped"}
 	err := c.KillAll()
@@ -145,9 +144,9 @@ func majorityLost(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 }
 
 func checkLeader(ctx context.Context, c *Cluster, name string) error {
-	now, err := c.Leader(ctx)
-	if err == nil && now != name {
-		err = i18n.Errorf("%s became the leader instead of %s: try again", now, name)
+	leader, err := c.Leader(ctx)
+	if err == nil && leader != name {
+		err = i18n.Errorf("%s became the leader instead of %s: try again", leader, name)
 	}
 	return err
 }
@@ -170,6 +169,7 @@ func impostor(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error) {
 	return a.finish(w, err)
 }
 
+// checkOtherCluster checks that m3 has a different cluster ID than m1, and notes both in a.
 func checkOtherCluster(ctx context.Context, c *Cluster, a *Aftermath) error {
 	ids := map[string]uint64{}
 	for _, name := range []string{"m1", "m3"} {
@@ -212,7 +212,7 @@ func certsExpired(ctx context.Context, c *Cluster, w *Writer) (Aftermath, error)
 // checkNotServing checks that all members are running but none serves, after waiting two election
 // timeouts.
 func checkNotServing(ctx context.Context, c *Cluster) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*election)
+	ctx, cancel := context.WithTimeout(ctx, 2*electionTimeout)
 	defer cancel()
 	return c.forEachMember(func(name string) error {
 		if c.readyThrough(ctx, name) == nil {

@@ -74,16 +74,16 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 // checkPowerCut verifies that the highest db revision and the most up-to-date WAL are on different
 // members.
 func (a *Aftermath) checkPowerCut(c *Cluster) error {
-	at := map[string]DiskState{}
+	disks := map[string]DiskState{}
 	for _, name := range Names() {
 		r, err := c.ReadDiskState(name)
 		if err != nil {
 			return err
 		}
-		at[name] = r
+		disks[name] = r
 		a.note("%s: db at revision %d and index %d, WAL ends at term %d index %d", name, r.Revision, r.ConsistentIndex, r.LastTerm, r.LastIndex)
 	}
-	m1, m2, m3 := at["m1"], at["m2"], at["m3"]
+	m1, m2, m3 := disks["m1"], disks["m2"], disks["m3"]
 	if m1.Revision <= m2.Revision || m1.Revision <= m3.Revision {
 		return i18n.Errorf("m1's db should be the newest, but the revisions are %d, %d, %d", m1.Revision, m2.Revision, m3.Revision)
 	}
@@ -108,11 +108,11 @@ func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
 	if a.Snapshot, err = c.SaveSnapshot(ctx, "m1"); err != nil {
 		return err
 	}
-	at, err := readDBState(a.Snapshot)
+	snapshot, err := readDBState(a.Snapshot)
 	if err != nil {
 		return err
 	}
-	a.SnapshotRevision = at.Revision
+	a.SnapshotRevision = snapshot.Revision
 	if err := w.WaitAcked(ctx, 200); err != nil {
 		return err
 	}
@@ -155,6 +155,7 @@ func (c *Cluster) SaveSnapshot(ctx context.Context, name string) (string, error)
 	return path, nil
 }
 
+// saveFile writes a file under a temporary name, and renames it once it is complete.
 func saveFile(path string, from io.Reader) error {
 	part, err := os.OpenFile(path+".part", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -219,7 +220,6 @@ func (a *Aftermath) fillQuota(ctx context.Context, c *Cluster) error {
 	return i18n.Errorf("etcd rejects writes, but there is no NOSPACE alarm")
 }
 
-// largestDBSize returns the size of the largest db among the members, in bytes.
 func (c *Cluster) largestDBSize(ctx context.Context) (int64, error) {
 	largest := int64(0)
 	for _, m := range c.members {

@@ -30,14 +30,14 @@ func NewTemplate(ctx context.Context, dir string, command []string, objects, rev
 	}
 	t := &Template{dir: c.dir, command: command, members: c.members, ports: c.ports}
 	c.ports = nil
-	t.Filled, err = fillOnce(ctx, c, objects, revisions)
+	t.Filled, err = fillAndStop(ctx, c, objects, revisions)
 	if err != nil {
 		err = errors.Join(i18n.Errorf("create template: %w", err), c.KillAll())
 	}
 	return t, errors.Join(err, c.Close())
 }
 
-func fillOnce(ctx context.Context, c *Cluster, objects, revisions int) (Filled, error) {
+func fillAndStop(ctx context.Context, c *Cluster, objects, revisions int) (Filled, error) {
 	for _, m := range c.members {
 		if err := c.Tune(m.name, Tuning{NoFsync: true}); err != nil {
 			return Filled{}, err
@@ -75,7 +75,7 @@ func (t *Template) Copy(dir string) (*Cluster, error) {
 }
 
 func (t *Template) copyData(c *Cluster) error {
-	if err := c.portsFree(); err != nil {
+	if err := c.checkPortsFree(); err != nil {
 		return err
 	}
 	for _, m := range t.members {

@@ -24,8 +24,8 @@ type Tuning struct {
 
 // The raft timeouts are long enough for two busy cores and short enough for a demo.
 const (
-	heartbeat = 100 * time.Millisecond
-	election  = 1000 * time.Millisecond
+	heartbeatInterval = 100 * time.Millisecond
+	electionTimeout   = 1000 * time.Millisecond
 )
 
 // memberFile is etcd's configuration file (--config-file); the names are
@@ -68,11 +68,11 @@ func (c *Cluster) Tune(name string, t Tuning) error {
 		return i18n.Errorf("tune member: there is no member %q", name)
 	}
 	security := func(use string) securityFile {
-		return securityFile{Cert: c.cert(name, use), Key: c.key(name, use), ClientCertAuth: true, CA: c.caPath()}
+		return securityFile{Cert: c.certPath(name, use), Key: c.keyPath(name, use), ClientCertAuth: true, CA: c.caPath()}
 	}
 	file := memberFile{
 		Name: name, DataDir: c.DataDir(name),
-		Heartbeat: heartbeat.Milliseconds(), Election: election.Milliseconds(),
+		Heartbeat: heartbeatInterval.Milliseconds(), Election: electionTimeout.Milliseconds(),
 		ListenPeer: m.peerURL(), ListenClient: m.clientURL(), AdvertisePeer: m.peerURL(), AdvertiseURLs: m.clientURL(),
 		InitialCluster: c.initialCluster(), InitialState: "new", Token: Token,
 		ClientSecurity: security("server"), PeerSecurity: security("peer"),

@@ -37,10 +37,10 @@ type Watcher struct {
 	done    chan struct{}
 
 	mu              sync.Mutex
-	next            int64
+	next            int64 // the next revision to watch from
 	marked          int64 // the highest revision known when Mark was called
 	events          int
-	compactRevision int64 // compact revision
+	compactRevision int64
 	behind          int
 	lastSeen        time.Time
 }
@@ -95,14 +95,14 @@ func (w *Watcher) Stop() WatchStats {
 func (w *Watcher) Stats() WatchStats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	a := WatchStats{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.compactRevision, Behind: w.behind, LastSeen: w.lastSeen}
+	stats := WatchStats{Outcome: WatchSilent, Events: w.events, Revision: w.next - 1, CompactRevision: w.compactRevision, Behind: w.behind, LastSeen: w.lastSeen}
 	switch {
 	case w.compactRevision > 0:
-		a.Outcome = WatchCompacted
+		stats.Outcome = WatchCompacted
 	case w.next > w.marked && w.events > 0:
-		a.Outcome = WatchContinued
+		stats.Outcome = WatchContinued
 	}
-	return a
+	return stats
 }
 
 // run watches through each member in turn, until its revision is reported as compacted.
@@ -160,6 +160,7 @@ func (w *Watcher) position() int64 {
 	return w.next
 }
 
+// handle records one watch response. It reports whether the watch has ended, and whether compaction ended it.
 func (w *Watcher) handle(resp clientv3.WatchResponse) (over, compacted bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

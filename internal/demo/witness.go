@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
-// witnessEvery is the interval between updates of the witness file.
 const witnessEvery = 50 * time.Millisecond
 
 // keepWitness records the highest acknowledged revision outside etcd, as an API server's cache or
@@ -25,7 +24,6 @@ func (w *Writer) keepWitness(ctx context.Context) error {
 	return nil
 }
 
-// writeWitness atomically replaces the witness file.
 func (w *Writer) writeWitness() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -33,11 +31,11 @@ func (w *Writer) writeWitness() error {
 	if err != nil {
 		return i18n.Errorf("write witness: %w", err)
 	}
-	next := w.witness + ".next"
+	next := w.witnessPath + ".next"
 	if err := os.WriteFile(next, append(b, '\n'), 0o600); err != nil {
 		return i18n.Errorf("write witness: %w", err)
 	}
-	if err := os.Rename(next, w.witness); err != nil {
+	if err := os.Rename(next, w.witnessPath); err != nil {
 		return i18n.Errorf("write witness: %w", err)
 	}
 	return nil

@@ -16,31 +16,30 @@ import (
 
 // worker writes objects one at a time. No two workers write the same object.
 type worker struct {
-	w         *Writer
-	n         int
+	writer    *Writer
+	index     int
 	random    *rand.Rand
 	generator generator
 	objects   []*workerObject
 }
 
-// workerObject is an object that a worker owns.
 type workerObject struct {
-	key    string
-	make   func(step int) runtime.Object
-	step   int
-	known  int64 // modification revision
-	states history
+	key         string
+	build       func(step int) runtime.Object
+	step        int
+	modRevision int64
+	states      history
 }
 
 func newWorker(w *Writer, n int) *worker {
-	return &worker{w: w, n: n, random: rand.New(rand.NewPCG(7, uint64(n))),
+	return &worker{writer: w, index: n, random: rand.New(rand.NewPCG(7, uint64(n))),
 		generator: generator{codec: w.codec, namespaces: []string{demoNamespace}, nodes: 3, created: time.Now().UTC().Truncate(time.Second)}}
 }
 
 // run writes until ctx ends. It fails only on a local error, such as an unwritable ledger.
 func (k *worker) run(ctx context.Context) error {
-	for k.w.enter(ctx) {
-		k.w.leave()
+	for k.writer.beginWrite(ctx) { // only waits out a pause; write registers each attempt itself
+		k.writer.endWrite()
 		o, err := k.choose()
 		if err != nil {
 			return err
@@ -58,22 +57,22 @@ func (k *worker) choose() (*workerObject, error) {
 	if n := len(k.objects); n > 0 && (n >= 200 || k.random.IntN(8) != 0) {
 		return k.objects[k.random.IntN(n)], nil
 	}
-	i := k.n*1_000_000 + len(k.objects)
-	name := fmt.Sprintf("writer-%d-%d", k.n, len(k.objects))
-	var make func(step int) runtime.Object
+	i := k.index*1_000_000 + len(k.objects)
+	name := fmt.Sprintf("writer-%d-%d", k.index, len(k.objects))
+	var build func(step int) runtime.Object
 	switch len(k.objects) % 3 {
 	case 0:
-		make = func(step int) runtime.Object { return k.configMap(name, i, step) }
+		build = func(step int) runtime.Object { return k.configMap(name, i, step) }
 	case 1:
-		make = func(step int) runtime.Object { return k.generator.lease(demoNamespace, name, name, 15, i, step) }
+		build = func(step int) runtime.Object { return k.generator.lease(demoNamespace, name, name, 15, i, step) }
 	default:
-		make = func(step int) runtime.Object { return k.pod(name, i, step) }
+		build = func(step int) runtime.Object { return k.pod(name, i, step) }
 	}
-	key, err := k.w.codec.Key(make(0))
+	key, err := k.writer.codec.Key(build(0))
 	if err != nil {
 		return nil, err
 	}
-	o := &workerObject{key: key, make: make}
+	o := &workerObject{key: key, build: build}
 	k.objects = append(k.objects, o)
 	return o, nil
 }
@@ -81,7 +80,7 @@ func (k *worker) choose() (*workerObject, error) {
 func (k *worker) configMap(name string, i, step int) runtime.Object {
 	return &corev1.ConfigMap{
 		ObjectMeta: k.generator.objectMeta("configmap", demoNamespace, name, i, step, "salvor-demo", `{"f:data":{}}`),
-		Data:       map[string]string{"app.properties": text(fmt.Sprint(name, step), 700)},
+		Data:       map[string]string{"app.properties": configText(fmt.Sprint(name, step), 700)},
 	}
 }
 
@@ -94,14 +93,14 @@ func (k *worker) pod(name string, i, step int) runtime.Object {
 // and requires the last seen revision, so the write takes effect at most once.
 func (k *worker) write(ctx context.Context, o *workerObject) error {
 	o.step++
-	value, err := k.w.codec.Encode(o.make(o.step))
+	value, err := k.writer.codec.Encode(o.build(o.step))
 	if err != nil {
 		return err
 	}
 	sha := digest(value)
-	for k.w.enter(ctx) {
+	for k.writer.beginWrite(ctx) {
 		done, err := k.attempt(ctx, o, sha, value)
-		k.w.leave()
+		k.writer.endWrite()
 		if err != nil || done {
 			return err
 		}
@@ -110,65 +109,68 @@ func (k *worker) write(ctx context.Context, o *workerObject) error {
 	return nil
 }
 
+// attempt records a write in the ledger and sends it once. It reports whether the write has taken
+// effect. A failed request is only counted; the error is for a ledger that cannot be written.
 func (k *worker) attempt(ctx context.Context, o *workerObject, sha string, value []byte) (bool, error) {
-	if err := k.w.ledger.try(o.key, sha); err != nil {
+	if err := k.writer.ledger.try(o.key, sha); err != nil {
 		return false, err
 	}
 	o.states.try(sha)
 	resp, err := k.send(ctx, o, value)
 	if err != nil {
 		if ctx.Err() == nil {
-			k.w.count(func(s *Stats) { s.Failed++ })
+			k.writer.updateStats(func(s *Stats) { s.Failed++ })
 		}
 		return false, nil
 	}
 	if resp.Succeeded {
 		return true, k.recordAck(o, sha, resp.Header.Revision)
 	}
-	return k.conflict(o, sha, resp)
+	return k.handleConflict(o, sha, resp)
 }
 
+// send writes an object if its namespace exists and the object is unchanged. Otherwise it reads both.
 func (k *worker) send(ctx context.Context, o *workerObject, value []byte) (*clientv3.TxnResponse, error) {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), writeTimeout)
 	defer cancel()
-	return k.w.client.Txn(ctx).
+	return k.writer.client.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(namespaceKey), ">", 0),
-			clientv3.Compare(clientv3.ModRevision(o.key), "=", o.known)).
+			clientv3.Compare(clientv3.ModRevision(o.key), "=", o.modRevision)).
 		Then(clientv3.OpPut(o.key, string(value))).
 		Else(clientv3.OpGet(namespaceKey, clientv3.WithKeysOnly()), clientv3.OpGet(o.key)).Commit()
 }
 
 func (k *worker) recordAck(o *workerObject, sha string, revision int64) error {
-	o.known = revision
+	o.modRevision = revision
 	o.states.ack(sha)
-	if err := k.w.ledger.ack(o.key, sha, revision); err != nil {
+	if err := k.writer.ledger.ack(o.key, sha, revision); err != nil {
 		return err
 	}
-	k.w.acknowledged(revision)
+	k.writer.countAck(revision)
 	return nil
 }
 
-// conflict handles a failed transaction by examining the key's current value. It may be this very
+// handleConflict handles a failed transaction by examining the key's current value. It may be this very
 // write, whose acknowledgement was lost, or an older state, which means that acknowledged writes
 // were lost. If the namespace does not exist, the response came from another cluster.
-func (k *worker) conflict(o *workerObject, sha string, resp *clientv3.TxnResponse) (bool, error) {
+func (k *worker) handleConflict(o *workerObject, sha string, resp *clientv3.TxnResponse) (bool, error) {
 	if resp.Responses[0].GetResponseRange().GetCount() == 0 {
-		k.w.count(func(s *Stats) { s.Refused++ })
+		k.writer.updateStats(func(s *Stats) { s.Refused++ })
 		return false, nil
 	}
-	found, known := "", int64(0)
+	found, modRevision := "", int64(0)
 	for _, kv := range resp.Responses[1].GetResponseRange().GetKvs() {
-		found, known = digest(kv.Value), kv.ModRevision
+		found, modRevision = digest(kv.Value), kv.ModRevision
 	}
 	if found == sha {
-		return true, k.recordAck(o, sha, known)
+		return true, k.recordAck(o, sha, modRevision)
 	}
-	o.known = known
+	o.modRevision = modRevision
 	lost, foreign := o.states.compare(found)
 	if lost == 0 && !foreign {
 		return false, nil // only the revision changed, as after a restore
 	}
 	o.states.fallBack(found)
-	k.w.count(func(s *Stats) { s.Lost += lost })
-	return false, k.w.ledger.lost(o.key, found, lost)
+	k.writer.updateStats(func(s *Stats) { s.Lost += lost })
+	return false, k.writer.ledger.lost(o.key, found, lost)
 }

@@ -27,7 +27,7 @@ const workloadFields = `{"f:metadata":{"f:annotations":{".":{},"f:deployment.kub
 
 func (w generator) pod(i, step int) runtime.Object {
 	replicaSet := fmt.Sprintf("app-%d-7d4b9c6f5", i/3)
-	meta := w.objectMeta("pod", w.team(i/3), fmt.Sprintf("%s-%05x", replicaSet, i), i, step, "kubelet", podFields)
+	meta := w.objectMeta("pod", w.teamNamespace(i/3), fmt.Sprintf("%s-%05x", replicaSet, i), i, step, "kubelet", podFields)
 	yes := true
 	meta.GenerateName = replicaSet + "-"
 	meta.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: replicaSet, UID: uid("replicaset", i/3), Controller: &yes, BlockOwnerDeletion: &yes}}
@@ -72,7 +72,7 @@ func podSpec(i int) corev1.PodSpec {
 
 func (w generator) replicaSet(i, step int) runtime.Object {
 	one := int32(1)
-	meta := w.objectMeta("replicaset", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5", i), i, step, "kube-controller-manager", workloadFields)
+	meta := w.objectMeta("replicaset", w.teamNamespace(i), fmt.Sprintf("app-%d-7d4b9c6f5", i), i, step, "kube-controller-manager", workloadFields)
 	return &appsv1.ReplicaSet{ObjectMeta: meta,
 		Spec: appsv1.ReplicaSetSpec{Replicas: &one, Selector: &metav1.LabelSelector{MatchLabels: meta.Labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: meta.Labels}, Spec: podSpec(i)}},
@@ -82,7 +82,7 @@ func (w generator) replicaSet(i, step int) runtime.Object {
 
 func (w generator) deployment(i, step int) runtime.Object {
 	three := int32(3)
-	meta := w.objectMeta("deployment", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kube-controller-manager", workloadFields)
+	meta := w.objectMeta("deployment", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kube-controller-manager", workloadFields)
 	meta.Annotations = map[string]string{"deployment.kubernetes.io/revision": fmt.Sprint(step + 1)}
 	return &appsv1.Deployment{ObjectMeta: meta,
 		Spec: appsv1.DeploymentSpec{Replicas: &three, Selector: &metav1.LabelSelector{MatchLabels: meta.Labels},
@@ -92,7 +92,7 @@ func (w generator) deployment(i, step int) runtime.Object {
 }
 
 func (w generator) endpointSlice(i, step int) runtime.Object {
-	meta := w.objectMeta("endpointslice", w.team(i), fmt.Sprintf("app-%d-x7k2p", i), i, step, "kube-controller-manager", `{"f:addressType":{},"f:endpoints":{},"f:ports":{}}`)
+	meta := w.objectMeta("endpointslice", w.teamNamespace(i), fmt.Sprintf("app-%d-x7k2p", i), i, step, "kube-controller-manager", `{"f:addressType":{},"f:endpoints":{},"f:ports":{}}`)
 	ready, port, name := step%2 == 0, int32(8080), "http"
 	s := &discoveryv1.EndpointSlice{ObjectMeta: meta, AddressType: discoveryv1.AddressTypeIPv4, Ports: []discoveryv1.EndpointPort{{Name: &name, Port: &port}}}
 	for e := range 4 {
@@ -109,7 +109,7 @@ func (w generator) endpointSlice(i, step int) runtime.Object {
 func (w generator) service(i, step int) runtime.Object {
 	ip := fmt.Sprintf("10.96.%d.%d", i/250, i%250+1)
 	return &corev1.Service{
-		ObjectMeta: w.objectMeta("service", w.team(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:spec":{"f:internalTrafficPolicy":{},"f:ports":{},"f:selector":{},"f:type":{}}}`),
+		ObjectMeta: w.objectMeta("service", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:spec":{"f:internalTrafficPolicy":{},"f:ports":{},"f:selector":{},"f:type":{}}}`),
 		Spec: corev1.ServiceSpec{ClusterIP: ip, ClusterIPs: []string{ip}, Type: corev1.ServiceTypeClusterIP, SessionAffinity: corev1.ServiceAffinityNone,
 			Selector: map[string]string{"app.kubernetes.io/name": "app-" + fmt.Sprint(i%200)},
 			Ports:    []corev1.ServicePort{{Name: "http", Port: 80, Protocol: corev1.ProtocolTCP, TargetPort: intstr.FromInt32(8080)}}},
@@ -117,7 +117,7 @@ func (w generator) service(i, step int) runtime.Object {
 }
 
 func (w generator) event(i, step int) runtime.Object {
-	meta := w.objectMeta("event", w.team(i), fmt.Sprintf("app-%d-7d4b9c6f5.%016x", i, uint64(i)*11400714819323198485), i, step, "kubelet", `{"f:count":{},"f:firstTimestamp":{},"f:involvedObject":{},"f:lastTimestamp":{},"f:message":{},"f:reason":{},"f:source":{},"f:type":{}}`)
+	meta := w.objectMeta("event", w.teamNamespace(i), fmt.Sprintf("app-%d-7d4b9c6f5.%016x", i, uint64(i)*11400714819323198485), i, step, "kubelet", `{"f:count":{},"f:firstTimestamp":{},"f:involvedObject":{},"f:lastTimestamp":{},"f:message":{},"f:reason":{},"f:source":{},"f:type":{}}`)
 	last := metav1.NewTime(meta.CreationTimestamp.Add(time.Duration(step) * time.Minute))
 	return &corev1.Event{ObjectMeta: meta,
 		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: meta.Namespace, Name: fmt.Sprintf("app-%d-7d4b9c6f5-%05x", i/3, i), UID: uid("pod", i), APIVersion: "v1", FieldPath: "spec.containers{app}"},

@@ -30,12 +30,12 @@ const (
 // member that came back empty as a separate cluster therefore acknowledges nothing, and its
 // responses are counted in Stats.Refused.
 type Writer struct {
-	client  *clientv3.Client
-	codec   *kube.Codec
-	ledger  *ledger
-	witness string
-	stop    context.CancelFunc
-	group   sync.WaitGroup
+	client      *clientv3.Client
+	codec       *kube.Codec
+	ledger      *ledger
+	witnessPath string
+	stop        context.CancelFunc
+	group       sync.WaitGroup
 
 	mu     sync.Mutex
 	wake   *sync.Cond
@@ -50,9 +50,8 @@ type Stats struct {
 	Acked       int
 	MaxRevision int64
 	LastAck     time.Time
-	// LongestPause is the longest time between two acknowledgements since
-	// the start or the last ResetPause, counting the time since the last one
-	// while the writer is not paused.
+	// LongestPause is the longest time between two acknowledgements since the start or the last
+	// ResetPause. The time since the last one counts too, unless the writer is paused.
 	LongestPause time.Duration
 	// Refused counts responses from a cluster that does not have the writer's namespace.
 	Refused int
@@ -82,16 +81,17 @@ func (c *Cluster) StartWriter(ctx context.Context) (*Writer, error) {
 		return nil, errors.Join(err, client.Close())
 	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	w := &Writer{client: client, codec: codec, ledger: ledger, witness: c.WitnessPath(), stop: stop}
+	w := &Writer{client: client, codec: codec, ledger: ledger, witnessPath: c.WitnessPath(), stop: stop}
 	w.wake = sync.NewCond(&w.mu)
 	w.stats = Stats{MaxRevision: revision, LastAck: time.Now()}
 	for n := range writeWorkers {
-		w.group.Go(func() { w.fail(newWorker(w, n).run(ctx)) })
+		w.group.Go(func() { w.recordFailure(newWorker(w, n).run(ctx)) })
 	}
-	w.group.Go(func() { w.fail(w.keepWitness(ctx)) })
+	w.group.Go(func() { w.recordFailure(w.keepWitness(ctx)) })
 	return w, nil
 }
 
+// ensureNamespace creates the writer's namespace if it is missing, and returns the cluster's revision.
 func ensureNamespace(ctx context.Context, client *clientv3.Client, codec *kube.Codec) (int64, error) {
 	w := generator{codec: codec, namespaces: []string{demoNamespace}, nodes: 1}
 	value, err := codec.Encode(w.namespace(0, 0))
@@ -175,7 +175,7 @@ func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 	return nil
 }
 
-func (w *Writer) fail(err error) {
+func (w *Writer) recordFailure(err error) {
 	if err == nil {
 		return
 	}
@@ -186,9 +186,9 @@ func (w *Writer) fail(err error) {
 	}
 }
 
-// enter blocks while the writer is paused, and then registers a write in progress. It returns false
+// beginWrite blocks while the writer is paused, and then registers a write in progress. It returns false
 // if the writer is stopping.
-func (w *Writer) enter(ctx context.Context) bool {
+func (w *Writer) beginWrite(ctx context.Context) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for w.paused && ctx.Err() == nil {
@@ -201,14 +201,14 @@ func (w *Writer) enter(ctx context.Context) bool {
 	return true
 }
 
-func (w *Writer) leave() {
+func (w *Writer) endWrite() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.active--
 	w.wake.Broadcast()
 }
 
-func (w *Writer) acknowledged(revision int64) {
+func (w *Writer) countAck(revision int64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := time.Now()
@@ -218,8 +218,8 @@ func (w *Writer) acknowledged(revision int64) {
 	w.stats.MaxRevision = max(w.stats.MaxRevision, revision)
 }
 
-func (w *Writer) count(of func(*Stats)) {
+func (w *Writer) updateStats(update func(*Stats)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	of(&w.stats)
+	update(&w.stats)
 }

@@ -35,7 +35,6 @@ func Reserve(n int) (*Reservation, error) {
 	return r, nil
 }
 
-// add reserves a port if it is free.
 func (r *Reservation) add(port int) {
 	address := net.JoinHostPort("127.0.0.1", strconv.Itoa(port))
 	lock, err := net.ListenPacket("udp", address)

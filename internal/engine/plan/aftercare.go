@@ -53,7 +53,8 @@ func (b rebuilder) recordPods() {
 	}
 }
 
-// awaitQuarantine waits until a host's API server, once it is ready, enforces the quarantine.
+// awaitQuarantine adds a step that waits until a host's API server enforces the quarantine. It
+// returns that step, or ready if there is no quarantine.
 func (b *builder) awaitQuarantine(host string, ready StepID) StepID {
 	if waves := b.choices.Quarantine.Policies; len(waves) > 0 {
 		return b.addOptional(host, host, action.AwaitQuarantine{Waves: waves}, ready)
@@ -70,9 +71,11 @@ func (b rebuilder) aftercare() {
 	case q.Holds:
 		b.mark(quarantined)
 	}
-	b.plan.Warnings, b.plan.Expect.Excused = append(b.plan.Warnings, q.Warnings...), q.Excused
+	b.plan.Warnings = append(b.plan.Warnings, q.Warnings...)
+	b.plan.Expect.Excused = q.Excused
 	if apis := b.apiServerNodes(); len(apis) > 0 && b.plan.RestoresOldData() {
-		s := sequence{b.plan.Steps, []StepID{step("", apis[0].Host, action.AwaitNodes{}).ID}}
+		awaitNodes := stepID(action.KindAwaitNodes, apis[0].Host) // added by enableControlPlane
+		s := sequence{steps: b.plan.Steps, last: []StepID{awaitNodes}}
 		s.restartPods(b.reachableNodes(), q.Restart)
 		if !b.choices.NoCanary {
 			s.canary(b.facts.Config, apis[0].Host, b.reachableNodes(), b.choices.Case)
@@ -85,31 +88,32 @@ func (b rebuilder) aftercare() {
 func (s *sequence) restartPods(nodes []cluster.Node, pods map[string][]string) {
 	var all []Step
 	for _, n := range nodes {
-		if own := pods[n.NodeName()]; len(own) > 0 {
-			all = append(all, step(n.Host, n.Host, action.RestartPods{Pods: own}))
+		if onNode := pods[n.NodeName()]; len(onNode) > 0 {
+			all = append(all, step(n.Host, n.Host, action.RestartPods{Pods: onNode}))
 		}
 	}
 	defer s.markOptional(len(s.steps))
-	for some := range slices.Chunk(all, batchSize) {
-		s.together(some)
+	for batch := range slices.Chunk(all, batchSize) {
+		s.together(batch)
 	}
 }
 
-// canary adds the steps that run a canary pod on each node, in batches.
+// canary adds optional steps that run a canary pod on each node, in batches. The pods are created
+// through the API server on the host through.
 func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.Node, caseName string) {
 	defer s.markOptional(len(s.steps))
-	for some := range slices.Chunk(nodes, batchSize) {
-		start := action.StartCanary{Name: edit.NameOf(caseName + some[0].Host), Programs: map[string]string{}}
+	for batch := range slices.Chunk(nodes, batchSize) {
+		start := action.StartCanary{Name: edit.NameOf(caseName + batch[0].Host), Programs: map[string]string{}}
 		var walks []Step
-		for i, n := range some {
+		for i, n := range batch {
 			h, _ := cfg.Host(n.Host)
 			program := filepath.Join(h.StatePath(), "cases", caseName, "canary")
 			start.Programs[n.NodeName()] = program
 			walks = append(walks, step(n.Host, n.Host, action.WalkCanary{Name: start.Name, Program: program, Turn: i}))
 		}
-		s.then(through, some[0].Host, start)
+		s.then(through, batch[0].Host, start)
 		s.together(walks)
-		s.then(through, some[0].Host, action.EndCanary{Name: start.Name})
+		s.then(through, batch[0].Host, action.EndCanary{Name: start.Name})
 	}
 }
 
@@ -120,7 +124,6 @@ func Canary(cfg cluster.Config, through, caseName string) (Plan, error) {
 	return Compose(TaskCanary, cfg, caseName, s.steps)
 }
 
-// presentNodes returns the nodes whose hosts are not marked as gone.
 func presentNodes(cfg cluster.Config) []cluster.Node {
 	return slices.DeleteFunc(slices.Clone(cfg.Kubernetes.Nodes), func(n cluster.Node) bool {
 		h, _ := cfg.Host(n.Host)

@@ -83,7 +83,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 
 // checkScenario returns an error that explains why the scenario has no plan, or nil if it has one.
 func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
-	if c.overrides(d) {
+	if c.replacesAllData(d) {
 		return checkRestorable(f, d)
 	}
 	switch d.Scenario {
@@ -95,7 +95,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	case diagnose.Degraded:
 		// A degraded cluster is left alone, unless a learner only needs promoting, a flag needs
 		// removing, or the operator has chosen the quorum's data over a diverged member's.
-		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvoted(d) != "")
+		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvotedMember(d) != "")
 		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || replaceDiverged {
 			return nil
 		}
@@ -119,7 +119,6 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	return nil
 }
 
-// hasQuorum reports whether a quorum is serving.
 func hasQuorum(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromQuorum })
 }
@@ -136,8 +135,8 @@ func membersWithExtraWrites(d diagnose.Diagnosis) []string {
 	return out
 }
 
-// outvoted returns the only member whose data differs from the quorum's, or "" if there is none.
-func outvoted(d diagnose.Diagnosis) string {
+// outvotedMember returns the only member whose data differs from the quorum's, or "" if there is none.
+func outvotedMember(d diagnose.Diagnosis) string {
 	for _, m := range d.Members {
 		if m.Outvoted {
 			return m.Name
@@ -186,7 +185,7 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 		if c.Takeover != nil {
 			s = c.Takeover.adopt(s)
 		}
-		if s.OnlyByName && s.Integrity == selection.Unusable {
+		if s.OnlyByName && s.Integrity == selection.Unusable { // naming such a source accepts its risk
 			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named")
 		}
 		if s.Integrity == selection.Unusable {
@@ -221,7 +220,7 @@ type builder struct {
 // add appends a step and returns its ID, which has the form KIND@SUBJECT.
 func (b *builder) add(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := stepID(a.Kind(), subject)
-	b.plan.Steps = append(b.plan.Steps, Step{ID: id, Host: host, Action: a, Needs: needs, Why: b.why(subject)})
+	b.plan.Steps = append(b.plan.Steps, Step{ID: id, Host: host, Action: a, Needs: needs, Why: b.findingsFor(subject)})
 	return id
 }
 
@@ -232,23 +231,23 @@ func (b *builder) addOptional(host, subject string, a action.Action, needs ...St
 	return id
 }
 
-// why returns the codes of the findings that a step addresses: the critical root causes for its
+// findingsFor returns the codes of the findings that a step addresses: the critical root causes for its
 // subject or, if there are none, those of the whole cluster.
-func (in *inputs) why(subject string) []rules.Code {
-	var own, whole []rules.Code
+func (in *inputs) findingsFor(subject string) []rules.Code {
+	var ofSubject, ofCluster []rules.Code
 	for _, f := range in.diag.Findings {
 		if f.Severity != rules.Critical || len(f.CausedBy) > 0 {
 			continue
 		}
-		whole = append(whole, f.Code)
+		ofCluster = append(ofCluster, f.Code)
 		if f.Subject == subject {
-			own = append(own, f.Code)
+			ofSubject = append(ofSubject, f.Code)
 		}
 	}
-	if len(own) > 0 {
-		return own
+	if len(ofSubject) > 0 {
+		return ofSubject
 	}
-	return unique(whole)
+	return unique(ofCluster)
 }
 
 // unique returns the first occurrence of each item, in order.
@@ -256,7 +255,8 @@ func unique[T comparable](in []T) (out []T) {
 	seen := map[T]bool{}
 	for _, x := range in {
 		if !seen[x] {
-			seen[x], out = true, append(out, x)
+			seen[x] = true
+			out = append(out, x)
 		}
 	}
 	return out
@@ -271,7 +271,6 @@ func (in *inputs) state(member string) cluster.State {
 	return cluster.StateUnknown
 }
 
-// membersIn returns the configured members that are in any of the given states.
 func (in *inputs) membersIn(states ...cluster.State) []cluster.Member {
 	var out []cluster.Member
 	for _, m := range in.facts.Config.Members {
@@ -282,11 +281,11 @@ func (in *inputs) membersIn(states ...cluster.State) []cluster.Member {
 	return out
 }
 
+// warn adds the warning with the message ID "warning.KEY" to the plan.
 func (b *builder) warn(key string, args ...any) {
 	b.plan.Warnings = append(b.plan.Warnings, i18n.New("warning."+key, args...))
 }
 
-// clientURLs returns the client URLs of all configured members.
 func (in *inputs) clientURLs() []string {
 	var out []string
 	for _, m := range in.facts.Config.Members {

@@ -16,14 +16,18 @@ const batchSize = 20
 func (b *builder) reachableNodes() []cluster.Node {
 	var out []cluster.Node
 	for _, n := range b.facts.Config.Kubernetes.Nodes {
-		if b.onlyHosts != nil && !b.onlyHosts[n.Host] {
-			continue
-		}
-		if h, ok := b.facts.Host(n.Host); ok && h.Reached.OK {
+		if b.inScope(n.Host) && b.reached(n.Host) {
 			out = append(out, n)
 		}
 	}
 	return out
+}
+
+// inScope reports whether the plan may touch the control plane of a host.
+func (b *builder) inScope(host string) bool { return b.onlyHosts == nil || b.onlyHosts[host] }
+
+func hasComponent(n cluster.Node, r cluster.Role) bool {
+	return n.Component(r) != (cluster.Component{})
 }
 
 // apiServerNodes returns the reachable nodes that have an API server. The healthiest comes first,
@@ -62,21 +66,21 @@ func (b *builder) startPriority(n cluster.Node) int {
 // first. An API server without etcd makes kubelets hang, and one that keeps running during a
 // rebuild serves stale data from its cache. It returns the steps that must precede stopping etcd.
 func (b *builder) disableControlPlane(needs ...StepID) []StepID {
-	var apis, rest []StepID
+	var apis, otherComponents []StepID
 	var disabledHosts []string
 	for _, n := range b.apiServerNodes() {
-		apis = append(apis, b.add(n.Host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...))
+		apis = append(apis, b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...))
 		disabledHosts = append(disabledHosts, n.Host)
 	}
 	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
-			if n.Component(r) != (cluster.Component{}) {
-				rest = append(rest, b.add(n.Host, string(r)+"."+n.Host, action.DisableComponent{Role: r}, needs...))
+			if hasComponent(n, r) {
+				otherComponents = append(otherComponents, b.add(n.Host, string(r)+"."+n.Host, action.DisableComponent{Role: r}, needs...))
 			}
 		}
 	}
 	for _, n := range b.facts.Config.APIServers() {
-		if h, ok := b.facts.Host(n.Host); (b.onlyHosts == nil || b.onlyHosts[n.Host]) && (!ok || !h.Reached.OK) {
+		if b.inScope(n.Host) && !b.reached(n.Host) {
 			b.warn("api-unreached", n.Host)
 		}
 	}
@@ -85,7 +89,7 @@ func (b *builder) disableControlPlane(needs ...StepID) []StepID {
 	}
 	// etcd can stop as soon as the API servers are down. The other components work through the
 	// API servers, so they only have to be down before those are enabled again.
-	b.beforeAPIServers = rest
+	b.beforeAPIServers = otherComponents
 	return slices.Concat(needs, apis)
 }
 
@@ -97,9 +101,9 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 	if m.Run.StaticPod == "" || !ok || n.APIServer == (cluster.Component{}) {
 		return needs
 	}
-	id := stepID(action.KindDisableComponent, string(cluster.RoleAPIServer)+"."+n.Host)
-	if _, done := b.plan.Step(id); !done {
-		b.add(n.Host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...)
+	id := stepID(action.KindDisableComponent, apiServerSubject(n))
+	if _, planned := b.plan.Step(id); !planned {
+		b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...)
 		b.warn("api-quiet", n.Host)
 	}
 	return append(slices.Clone(needs), id)
@@ -111,40 +115,40 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 //
 // Every step is optional, so that one unhealthy host does not keep the others down; verification
 // reports what did not come back. If the first API server fails, the next one takes its role.
-func (b *builder) enableControlPlane(verified StepID, kubelets bool) {
+func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 	needs := append([]StepID{verified}, b.beforeAPIServers...)
 	apis := b.apiServerNodes()
 	if len(apis) == 0 {
 		return
 	}
-	up := b.addOptional(apis[0].Host, apiServerOf(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
+	up := b.addOptional(apis[0].Host, apiServerSubject(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
 	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
 	quarantined := b.awaitQuarantine(apis[0].Host, first)
 	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
 	for _, n := range apis[1:] {
-		up := b.addOptional(n.Host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
+		up := b.addOptional(n.Host, apiServerSubject(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
 		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, up)))
 	}
 	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
-			if n.Component(r) != (cluster.Component{}) {
+			if hasComponent(n, r) {
 				last = append(last, b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, quarantined))
 			}
 		}
 	}
-	if kubelets {
+	if withKubelets {
 		last = append(last, b.restartKubelets(last)...)
 	}
 	nodesReady := b.awaitNodesAndBalancer(apis, last)
-	for _, n := range b.reachableNodes() {
-		if kubelets {
+	if withKubelets {
+		for _, n := range b.reachableNodes() { // a second restart, only where the first left pods stuck
 			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{HeldUp: true}, nodesReady)
 		}
 	}
 }
 
-// apiServerOf returns the subject used in the IDs of steps for a node's API server.
-func apiServerOf(n cluster.Node) string { return string(cluster.RoleAPIServer) + "." + n.Host }
+// apiServerSubject returns the subject used in the IDs of steps for a node's API server.
+func apiServerSubject(n cluster.Node) string { return string(cluster.RoleAPIServer) + "." + n.Host }
 
 // restartMemberKubelets restarts the kubelets that have to start a member, while the API servers are
 // down and cannot make them hang. A restarted kubelet has no crash backoff, so it starts static pods
@@ -157,7 +161,7 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 			continue
 		}
 		id := stepID(action.KindRestartKubelet, n.Host)
-		if _, done := b.plan.Step(id); !done {
+		if _, planned := b.plan.Step(id); !planned {
 			b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...)
 		}
 		out = append(out, id)
@@ -168,25 +172,25 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 // restartKubelets restarts kubelets in batches, control plane nodes first. It skips those that the
 // plan already restarts.
 func (b *builder) restartKubelets(needs []StepID) []StepID {
-	var planes, workers []cluster.Node
+	var controlPlane, workers []cluster.Node
 	for _, n := range b.reachableNodes() {
-		_, fresh := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
+		_, planned := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
 		switch {
-		case fresh:
+		case planned:
 		case n.APIServer != (cluster.Component{}):
-			planes = append(planes, n)
+			controlPlane = append(controlPlane, n)
 		default:
 			workers = append(workers, n)
 		}
 	}
 	var all []StepID
-	for _, group := range [][]cluster.Node{planes, workers} {
-		for i := 0; i < len(group); i += batchSize {
-			var these []StepID
-			for _, n := range group[i:min(i+batchSize, len(group))] {
-				these = append(these, b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...))
+	for _, group := range [][]cluster.Node{controlPlane, workers} {
+		for batch := range slices.Chunk(group, batchSize) {
+			var restarts []StepID
+			for _, n := range batch {
+				restarts = append(restarts, b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...))
 			}
-			all, needs = append(all, these...), these
+			all, needs = append(all, restarts...), restarts
 		}
 	}
 	return all

@@ -14,9 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// statesToReplace returns the states in which a member must be replaced.
 func statesToReplace() []cluster.State {
 	return []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted}
+}
+
+func quorumOf(voters int) int { return voters/2 + 1 }
+
+func containsMember(members []cluster.Member, name string) bool {
+	return slices.ContainsFunc(members, func(m cluster.Member) bool { return m.Name == name })
 }
 
 // liveRepair plans the repair of a cluster that keeps its data and its identity.
@@ -33,14 +38,16 @@ type liveRepair struct {
 // stopped, so that later steps have as many voters as possible. It then replaces the members that
 // cannot come back, one at a time.
 func (b *liveRepair) repairLive() {
-	b.keepIdentity()
+	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 	b.countVoters()
 	if err := b.checkCanStart(); err != nil {
 		b.err = err
 		return
 	}
-	needs := b.readdressLive(b.startAll(b.correctStartups()))
-	toReplace, toRemove := b.partitionByReset(b.downFirst(append(b.membersIn(statesToReplace()...), b.divergedMembers()...)))
+	needs := b.correctStartups()
+	needs = b.startAll(needs)
+	needs = b.readdressLive(needs)
+	toReplace, toRemove := b.partitionByReset(b.downFirst(b.membersToReplace()))
 	if len(toReplace)+len(toRemove)+len(b.failedJoins()) > 0 && b.err == nil {
 		needs = b.removeFailedJoins(b.snapshotFirst(needs))
 	}
@@ -67,7 +74,7 @@ func (b *liveRepair) repairLive() {
 // checkCanAddMember refuses a new voter if a possible leader has an incomplete raft log.
 func (in *inputs) checkCanAddMember() error {
 	for _, m := range in.membersIn(cluster.StateServing) {
-		if m.Name != outvoted(in.diag) && in.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
+		if m.Name != outvotedMember(in.diag) && in.memberFacts(m.Name).Disk.Value.Log.Value.Incomplete {
 			return i18n.Errorf("%w: a new member could miss data, because the WAL of %s does not contain all writes in its db; to rebuild all members, run `%s`",
 				ErrRefused, m.Name, diagnose.RebuildCommand(in.facts, in.diag))
 		}
@@ -75,7 +82,6 @@ func (in *inputs) checkCanAddMember() error {
 	return nil
 }
 
-// countVoters sets b.voters and b.votersUp from the facts.
 func (b *liveRepair) countVoters() {
 	for _, e := range b.memberList() {
 		if !e.Learner {
@@ -86,10 +92,15 @@ func (b *liveRepair) countVoters() {
 		b.voters = len(b.facts.Config.Members)
 	}
 	for _, m := range b.facts.Config.Members {
-		if f, ok := b.facts.Member(m.Name); ok && (b.isServingVoter(f) || b.state(m.Name) == cluster.StateNoQuorum) {
+		if b.hasVote(m) {
 			b.votersUp++
 		}
 	}
+}
+
+// hasVote reports whether a member is a running voter, with or without a leader.
+func (in *inputs) hasVote(m cluster.Member) bool {
+	return in.isServingVoter(in.memberFacts(m.Name)) || in.state(m.Name) == cluster.StateNoQuorum
 }
 
 // promoteAll promotes the learners that an earlier attempt left behind.
@@ -107,15 +118,15 @@ func (b *liveRepair) promoteAll(needs []StepID) []StepID {
 // isServingVoter reports whether a member is a voter of this lineage and has a leader, whatever the
 // state of its disk.
 func (in *inputs) isServingVoter(f cluster.MemberFacts) bool {
-	l := f.Live
-	ours := l.Value.ClusterID == in.diag.ClusterID.Value && in.state(f.Name) != cluster.StateOtherCluster
-	return l.OK && ours && !l.Value.Learner && l.Value.Leader != 0
+	live := f.Live.Value
+	sameLineage := live.ClusterID == in.diag.ClusterID.Value && in.state(f.Name) != cluster.StateOtherCluster
+	return f.Live.OK && sameLineage && !live.Learner && live.Leader != 0
 }
 
-// divergedMembers returns the members whose files look intact but whose data differs from the live
-// quorum's. They must not be started on that data, so they are replaced.
-func (in *inputs) divergedMembers() []cluster.Member {
-	var out []cluster.Member
+// membersToReplace returns the members that must join again with an empty data dir: those in one of
+// statesToReplace, and then those whose files look intact but whose data differs from the quorum's.
+func (in *inputs) membersToReplace() []cluster.Member {
+	out := in.membersIn(statesToReplace()...)
 	for _, m := range in.membersIn(cluster.StateStopped, cluster.StateStuck) {
 		if in.isKnownCorrupt(m) {
 			out = append(out, m)
@@ -126,7 +137,7 @@ func (in *inputs) divergedMembers() []cluster.Member {
 			out = append(out, m)
 		}
 	}
-	if m, ok := in.facts.Config.Member(outvoted(in.diag)); ok && in.choices.Source == "quorum" {
+	if m, ok := in.facts.Config.Member(outvotedMember(in.diag)); ok && in.choices.Source == "quorum" {
 		out = append(out, m)
 	}
 	return out
@@ -139,10 +150,10 @@ func (in *inputs) divergedMembers() []cluster.Member {
 // (etcdserver/corrupt.go, InitialCheck). If a member fails, the rest are still started as long as a
 // quorum is possible.
 //
-// If list is not empty, it becomes the --initial-cluster of the static pod manifests. kubeadm leaves
+// If initialCluster is not empty, it is written to the static pod manifests. kubeadm leaves
 // its first member's manifest with only that member and the state "new", so the member would
 // bootstrap a separate cluster if it ever lost its disk.
-func (b *builder) startSequentially(members []cluster.Member, needs []StepID, list string) []StepID {
+func (b *builder) startSequentially(members []cluster.Member, needs []StepID, initialCluster string) []StepID {
 	apiDisabled := needs
 	for _, m := range members {
 		apiDisabled = append(slices.Clone(apiDisabled), b.disableLocalAPIServer(m, needs)...)
@@ -150,7 +161,7 @@ func (b *builder) startSequentially(members []cluster.Member, needs []StepID, li
 	apiDisabled = unique(apiDisabled)
 	var started []StepID
 	for _, m := range members {
-		started = append(started, b.addOptional(m.Host, m.Name, b.startAction(m, list), slices.Concat(apiDisabled, started)...))
+		started = append(started, b.addOptional(m.Host, m.Name, b.startAction(m, initialCluster), slices.Concat(apiDisabled, started)...))
 	}
 	return started
 }
@@ -169,13 +180,14 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 	if len(stuck) == 0 {
 		return started
 	}
-	if b.recommendsQuorum() && b.votersUp < b.voters/2+1 {
+	if b.recommendsQuorum() && b.votersUp < quorumOf(b.voters) {
 		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d voters respond to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
 			ErrInsufficientFacts, b.votersUp, b.voters)
 		return nil
 	}
 	for _, m := range stuck {
-		switch err := b.checkRestartable(m); {
+		err := b.checkRestartable(m)
+		switch {
 		case err != nil && len(stopped) > 0 && !b.recommendsQuorum():
 			b.votersUp++ // etcd serves no client until it has had a quorum, which the stopped members restore
 			continue
@@ -203,8 +215,7 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
 	}
-	f, _ := in.facts.Member(m.Name)
-	since := f.Process.Value.Since
+	since := in.memberFacts(m.Name).Process.Value.Since
 	if since.IsZero() || in.facts.At.Sub(since) >= startupTimeout {
 		return nil
 	}
@@ -212,7 +223,6 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 		ErrInsufficientFacts, m.Name, in.facts.At.Sub(since).Round(time.Second))
 }
 
-// recommendsQuorum reports whether the diagnosis recommends a live quorum as the source.
 func (in *inputs) recommendsQuorum() bool {
 	c, ok := in.diag.Chosen()
 	return ok && c.Kind == selection.FromQuorum
@@ -223,7 +233,7 @@ func (in *inputs) recommendsQuorum() bool {
 func (in *inputs) downFirst(ms []cluster.Member) []cluster.Member {
 	var dead, serving []cluster.Member
 	for _, m := range ms {
-		if f, ok := in.facts.Member(m.Name); ok && in.isServingVoter(f) {
+		if in.isServingVoter(in.memberFacts(m.Name)) {
 			serving = append(serving, m)
 		} else {
 			dead = append(dead, m)
@@ -232,17 +242,12 @@ func (in *inputs) downFirst(ms []cluster.Member) []cluster.Member {
 	return append(dead, serving...)
 }
 
-// keepIdentity makes verification expect the current cluster ID.
-func (b *liveRepair) keepIdentity() {
-	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
-}
-
 // expectedMembers returns the members that the cluster should have after the plan: those on reachable
 // hosts. It adds a warning for each of the others.
 func (b *builder) expectedMembers() []cluster.Member {
 	var out []cluster.Member
 	for _, m := range b.facts.Config.Members {
-		if h, ok := b.facts.Host(m.Host); ok && h.Reached.OK {
+		if b.reached(m.Host) {
 			out = append(out, m)
 		} else {
 			b.warnLeftOut(m)
@@ -258,7 +263,7 @@ func (b *liveRepair) snapshotFirst(needs []StepID) []StepID {
 		return nil
 	}
 	if len(needs) > 0 {
-		needs = []StepID{b.add(through.Host, through.Name+"-quorum", action.AwaitQuorum{Member: through.Name, Voters: b.voters/2 + 1}, needs...)}
+		needs = []StepID{b.add(through.Host, through.Name+"-quorum", action.AwaitQuorum{Member: through.Name, Voters: quorumOf(b.voters)}, needs...)}
 	}
 	return []StepID{b.add(through.Host, through.Name, action.SaveSnapshot{Member: through.Name, Out: b.caseFile(through.Host, "before.db")}, needs...)}
 }
@@ -272,7 +277,6 @@ func (in *inputs) failedJoins() []cluster.MemberEntry {
 	})
 }
 
-// removeFailedJoins removes the members that never started from the member list.
 func (b *liveRepair) removeFailedJoins(needs []StepID) []StepID {
 	for _, e := range b.failedJoins() {
 		through, urls := b.contactMember(), strings.Join(e.PeerURLs, ",")
@@ -289,41 +293,43 @@ func (b *liveRepair) removeFailedJoins(needs []StepID) []StepID {
 // replaces. If there is none, contactMember sets b.err.
 func (b *liveRepair) contactMember() cluster.Member {
 	for _, s := range []cluster.State{cluster.StateServing, cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum} {
-		if ms := slices.DeleteFunc(b.membersIn(s), func(m cluster.Member) bool { return m.Name == outvoted(b.diag) }); len(ms) > 0 {
-			return ms[0]
+		for _, m := range b.membersIn(s) {
+			if m.Name != outvotedMember(b.diag) {
+				return m
+			}
 		}
 	}
 	b.err = ErrNoCandidate
 	return cluster.Member{}
 }
 
-// replace removes a member and adds it again as a learner. It refuses if the other members would have
-// no quorum while this one is stopped.
+// replace removes a member, adds it again as a learner with an empty data dir, and promotes it. It
+// sets b.err if the other members would have no quorum while m is stopped.
 func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 	through := b.contactMember()
 	if b.err != nil {
 		return nil
 	}
-	f, _ := b.facts.Member(m.Name)
-	if b.isServingVoter(f) {
+	if b.isServingVoter(b.memberFacts(m.Name)) {
 		b.votersUp--
 	}
-	if b.votersUp < b.voters/2+1 {
+	if b.votersUp < quorumOf(b.voters) {
 		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d voters, fewer than a quorum; bring another member back first", ErrRefused, m.Name, b.votersUp, b.voters)
 		return nil
 	}
 	for _, e := range b.memberList() {
 		// The member's own learner entry, left by an interrupted attempt, is replaced below.
-		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) && !slices.ContainsFunc(b.failedJoins(), func(j cluster.MemberEntry) bool { return j.ID == e.ID }) {
+		isFailedJoin := slices.ContainsFunc(b.failedJoins(), func(j cluster.MemberEntry) bool { return j.ID == e.ID })
+		if e.Learner && !cluster.SharesURL(e.PeerURLs, m.PeerURLs) && !isFailedJoin {
 			b.err = i18n.Errorf("%w: member %s is already a learner, and etcd allows only one; run `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}
 	}
 	stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)
 	after := []StepID{stop}
-	var old cluster.ID
-	if e, ok := b.entryOf(m, f); ok {
-		old = e.ID
+	var oldID cluster.ID
+	if e, ok := b.entryOf(m, b.memberFacts(m.Name)); ok {
+		oldID = e.ID
 		after = append(after, b.add(through.Host, m.Name, action.RemoveMember{Through: through.Name, ID: e.ID, Name: m.Name}, stop))
 	}
 	data, wal := b.dirSwaps(m)
@@ -331,7 +337,7 @@ func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 	if wal != nil {
 		after = append(after, b.add(m.Host, m.Name+"-wal", action.SetAside{From: wal.live, To: wal.aside}, stop))
 	}
-	learner := b.add(through.Host, m.Name, action.AddLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs, NotID: old}, after...)
+	learner := b.add(through.Host, m.Name, action.AddLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs, NotID: oldID}, after...)
 	start := b.add(m.Host, m.Name, action.StartMember{Member: m.Name, Clients: b.clientURLs()}, learner)
 	b.votersUp++
 	return []StepID{b.add(through.Host, m.Name, action.PromoteLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs}, start)}
@@ -341,37 +347,41 @@ func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 // disk belongs to this cluster.
 func (in *inputs) entryOf(m cluster.Member, f cluster.MemberFacts) (cluster.MemberEntry, bool) {
 	id := f.Disk.Value.MemberID
-	if d := f.Disk; !d.OK || !d.Value.ClusterID.OK || d.Value.ClusterID.Value != in.diag.ClusterID.Value {
+	if !in.isOfLineage(f.Disk) {
 		id = cluster.Unknown[cluster.ID]("the data dir does not belong to this cluster")
 	}
 	return cluster.FindEntry(in.memberList(), m, id, in.facts.Config.Members)
 }
 
+// isOfLineage reports whether a data dir is known to belong to this cluster.
+func (in *inputs) isOfLineage(d cluster.Known[cluster.DataDir]) bool {
+	return d.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == in.diag.ClusterID.Value
+}
+
 // memberList returns the lineage's member list from a live member if there is one. Otherwise it uses
 // the db with the highest consistent index, because the others may still list removed members.
 func (in *inputs) memberList() []cluster.MemberEntry {
-	var disk cluster.DB
+	var newest cluster.DB
 	for _, h := range in.facts.Hosts {
 		for _, m := range h.Members {
 			if m.Live.OK && m.Live.Value.ClusterID == in.diag.ClusterID.Value && m.Live.Value.Members.OK {
 				return m.Live.Value.Members.Value
 			}
-			d := m.Disk
+			db := m.Disk.Value.DB
 			// The first db is always used. Another replaces it only if it is newer and lists members.
-			newer := len(d.Value.DB.Value.Members) > 0 && d.Value.DB.Value.ConsistentIndex > disk.ConsistentIndex
-			further := disk.Members == nil || newer
-			if further && d.OK && d.Value.DB.OK && d.Value.ClusterID.OK && d.Value.ClusterID.Value == in.diag.ClusterID.Value {
-				disk = d.Value.DB.Value
+			isNewer := len(db.Value.Members) > 0 && db.Value.ConsistentIndex > newest.ConsistentIndex
+			if db.OK && in.isOfLineage(m.Disk) && (newest.Members == nil || isNewer) {
+				newest = db.Value
 			}
 		}
 	}
-	return disk.Members
+	return newest.Members
 }
 
 // clearQuotaAlarm clears a NOSPACE alarm. It takes a snapshot, compacts, defragments one member at a
 // time with the leader last, and only then disarms the alarm.
 func (b *liveRepair) clearQuotaAlarm() {
-	b.keepIdentity()
+	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 	b.countVoters()
 	through := b.contactMember()
 	if b.err != nil {
@@ -380,8 +390,8 @@ func (b *liveRepair) clearQuotaAlarm() {
 	var revision int64
 	var followers, leaders []cluster.Member
 	for _, m := range b.facts.Config.Members {
-		f, ok := b.facts.Member(m.Name)
-		if !ok || !b.isServingVoter(f) {
+		f := b.memberFacts(m.Name)
+		if !b.isServingVoter(f) {
 			continue
 		}
 		revision = max(revision, f.Live.Value.Revision)

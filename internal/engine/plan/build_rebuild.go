@@ -20,7 +20,7 @@ func (b rebuilder) rebuild() {
 		b.warn("even", len(members))
 	}
 	src := b.plan.Source
-	corrected := b.removeForceFlag(members, false)
+	corrected := b.removeForceFlag(members, otherThanStaticPods)
 	var stops []StepID
 	var image StepID
 	if src.Kind == selection.FromSnapshot {
@@ -30,15 +30,16 @@ func (b rebuilder) rebuild() {
 		stops = b.stopAll(members, b.disableControlPlane()...)
 		image = b.salvage(stops)
 	}
-	corrected = append(corrected, b.removeForceFlag(members, true, stops...)...)
+	corrected = append(corrected, b.removeForceFlag(members, staticPods, stops...)...)
 	b.recordPods()
-	moved := b.readdressAll(stops)
+	readdressed := b.readdressAll(stops)
 	builds := b.buildAll(members, image, stops)
 	placed := corrected
 	for _, m := range members {
 		placed = append(placed, b.swap(m, builds)...)
 	}
-	started := b.startSequentially(members, slices.Concat(placed, moved, b.restartMemberKubelets(members, slices.Concat(stops, moved))), cluster.InitialCluster(members))
+	kubelets := b.restartMemberKubelets(members, slices.Concat(stops, readdressed))
+	started := b.startSequentially(members, slices.Concat(placed, readdressed, kubelets), cluster.InitialCluster(members))
 	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.BuiltBy = builds[0]
@@ -60,7 +61,6 @@ func (b *builder) stopAll(members []cluster.Member, needs ...StepID) []StepID {
 	return out
 }
 
-// imageName is the file name of the image in the case directory on each host.
 const imageName = "image.db"
 
 // runsOnNewWAL reports whether a member is running although its WAL ends before its db's applied
@@ -77,49 +77,50 @@ func (b rebuilder) salvage(stops []StepID) StepID {
 	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == selection.FromCopy {
 		return b.add(src.Host, src.Host, action.Salvage{DB: c.DB(), WALDir: c.WAL(), Out: b.caseFile(src.Host, imageName)}, stops...)
 	}
-	db, _ := b.facts.Config.Member(src.DB)
-	log, has := b.facts.Config.Member(src.Log)
-	if !has {
-		log = db
+	dbMember, _ := b.facts.Config.Member(src.DB)
+	walMember, hasWAL := b.facts.Config.Member(src.Log)
+	if !hasWAL {
+		walMember = dbMember
 	}
-	s := action.Salvage{DB: db.DB(), Out: b.caseFile(log.Host, imageName), Scattered: src.Scattered}
-	if has && (src.DB != src.Log || !runsOnNewWAL(b.memberFacts(log.Name))) {
-		s.WALDir = log.WAL()
-		s.Served = src.DB == src.Log && b.memberFacts(log.Name).Live.Value.Linearizable.Value
+	s := action.Salvage{DB: dbMember.DB(), Out: b.caseFile(walMember.Host, imageName), Scattered: src.Scattered}
+	sameMember, walFacts := src.DB == src.Log, b.memberFacts(walMember.Name)
+	if hasWAL && (!sameMember || !runsOnNewWAL(walFacts)) {
+		s.WALDir = walMember.WAL()
+		s.Served = sameMember && walFacts.Live.Value.Linearizable.Value
 	}
-	if src.Base != nil {
-		db.Name, db.Host, s.DB = "vault", src.Base.Host, src.Base.Path
+	if src.Base != nil { // the WAL is replayed on a backup, not on a member's db
+		dbMember.Name, dbMember.Host, s.DB = "vault", src.Base.Host, src.Base.Path
 	}
 	if src.LogAlone() {
-		db.Host, s.DB = log.Host, ""
+		dbMember.Host, s.DB = walMember.Host, ""
 	}
 	needs := stops
-	if from := s.DB; db.Host != log.Host {
-		s.DB = b.caseFile(log.Host, "source.db")
-		needs = []StepID{b.add(log.Host, db.Name+"-db", action.CopyFiles{FromHost: db.Host, From: from, To: s.DB}, stops...)}
+	if dbMember.Host != walMember.Host {
+		copyDB := action.CopyFiles{FromHost: dbMember.Host, From: s.DB, To: b.caseFile(walMember.Host, "source.db")}
+		s.DB, needs = copyDB.To, []StepID{b.add(walMember.Host, dbMember.Name+"-db", copyDB, stops...)}
 	}
-	return b.add(log.Host, log.Name, s, needs...)
+	return b.add(walMember.Host, walMember.Name, s, needs...)
 }
 
 // buildAll copies the image to every host and builds each member's new data dir from it.
 func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []StepID) []StepID {
-	made, _ := b.plan.Step(image)
-	path := imagePath(made.Action)
-	at := map[string]string{made.Host: path}
-	ready := map[string]StepID{made.Host: image}
+	imageStep, _ := b.plan.Step(image)
+	path := imagePath(imageStep.Action)
+	imageOn := map[string]string{imageStep.Host: path}
+	imageReady := map[string]StepID{imageStep.Host: image}
 	var builds []StepID
 	for _, m := range members {
-		if _, ok := at[m.Host]; !ok {
-			at[m.Host] = b.caseFile(m.Host, imageName)
-			ready[m.Host] = b.add(m.Host, m.Host+"-image", action.CopyFiles{FromHost: made.Host, From: path, To: at[m.Host]}, image)
+		if _, ok := imageOn[m.Host]; !ok {
+			imageOn[m.Host] = b.caseFile(m.Host, imageName)
+			imageReady[m.Host] = b.add(m.Host, m.Host+"-image", action.CopyFiles{FromHost: imageStep.Host, From: path, To: imageOn[m.Host]}, image)
 		}
 		data, wal := b.dirSwaps(m)
-		bm := action.BuildMember{Member: m.Name, Image: at[m.Host], Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
+		build := action.BuildMember{Member: m.Name, Image: imageOn[m.Host], Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
 			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
 		if wal != nil {
-			bm.WALDir = wal.build
+			build.WALDir = wal.build
 		}
-		builds = append(builds, b.add(m.Host, m.Name, bm, append([]StepID{ready[m.Host]}, stops...)...))
+		builds = append(builds, b.add(m.Host, m.Name, build, append([]StepID{imageReady[m.Host]}, stops...)...))
 	}
 	return builds
 }
@@ -156,9 +157,10 @@ func (b rebuilder) swap(m cluster.Member, builds []StepID) []StepID {
 	return steps
 }
 
+// swapOne moves one directory aside once all builds are done, and renames its replacement into place.
 func (b rebuilder) swapOne(m cluster.Member, subject string, mv dirSwap, builds []StepID) StepID {
-	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside, LogFiles: mv.logFiles}, builds...)
-	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.logFiles}, aside)
+	aside := b.add(m.Host, subject, action.SetAside{From: mv.live, To: mv.aside, LogFiles: mv.onlyWALFiles}, builds...)
+	return b.add(m.Host, subject, action.PutInPlace{From: mv.built, To: mv.live, LogFiles: mv.onlyWALFiles}, aside)
 }
 
 // KeepsRevision reports whether the plan continues one of two histories unchanged, so that its
@@ -170,12 +172,12 @@ func (p Plan) KeepsRevision() bool {
 // verifyEtcd waits for a quorum and then checks a canary write through every member.
 func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 	first := members[0]
-	var all []string
+	var names []string
 	for _, m := range members {
-		all = append(all, m.Name)
+		names = append(names, m.Name)
 	}
 	await := b.add(first.Host, first.Name, action.AwaitQuorum{Member: first.Name, Voters: len(members)}, needs...)
-	b.plan.Expect.Members = all
+	b.plan.Expect.Members = names
 	b.plan.Expect.MinRevision = b.diag.HighestRevision.Value
 	if b.plan.KeepsRevision() {
 		b.plan.Expect.MinRevision = 0
@@ -184,5 +186,5 @@ func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 	if b.plan.Source.Kind != selection.FromDisks { // a WAL on disk may end with unacknowledged writes
 		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)
 	}
-	return b.add(first.Host, first.Name, action.Canary{Through: first.Name, Members: all, Case: b.choices.Case}, await)
+	return b.add(first.Host, first.Name, action.Canary{Through: first.Name, Members: names, Case: b.choices.Case}, await)
 }

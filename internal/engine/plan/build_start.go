@@ -30,18 +30,16 @@ func onlyForceFlagLeft(d diagnose.Diagnosis) bool {
 	return found
 }
 
-// filesWithForceFlag returns the files that pass --force-new-cluster to a member.
-func (in *inputs) filesWithForceFlag(m cluster.Member) []string {
-	f, _ := in.facts.Member(m.Name)
-	return f.Start.Value.Forced
-}
+// The values of removeForceFlag's parameter pods. Editing a manifest restarts its pod, so static pods
+// are handled separately.
+const staticPods, otherThanStaticPods = true, false
 
-// removeForceFlag removes --force-new-cluster from the startup files of members. It handles only the
-// static pods if pods is true, and only the other members if it is false.
+// removeForceFlag removes --force-new-cluster from the startup files of one kind of members.
 func (b *builder) removeForceFlag(members []cluster.Member, pods bool, needs ...StepID) []StepID {
 	var out []StepID
 	for _, m := range members {
-		if files := b.filesWithForceFlag(m); len(files) > 0 && (m.Run.StaticPod != "") == pods {
+		files, isPod := b.memberFacts(m.Name).Start.Value.Forced, m.Run.StaticPod != ""
+		if len(files) > 0 && isPod == pods {
 			out = append(out, b.add(m.Host, m.Name, action.CorrectStartup{Member: m.Name, Files: files}, needs...))
 		}
 	}
@@ -54,21 +52,19 @@ func (b *builder) removeForceFlag(members []cluster.Member, pods bool, needs ...
 // A running static pod is restarted, since the kubelet does that after any change to a manifest. A
 // static pod that will be replaced is skipped, and gets a manifest without the flag when it joins.
 func (b *liveRepair) correctStartups() []StepID {
-	replaced := append(b.membersIn(statesToReplace()...), b.divergedMembers()...)
-	all := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
-		return m.Run.StaticPod != "" && slices.ContainsFunc(replaced, func(r cluster.Member) bool { return r.Name == m.Name })
+	members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
+		return m.Run.StaticPod != "" && b.isReplaced(m)
 	})
 	running := b.membersIn(cluster.StateServing, cluster.StateNoQuorum, cluster.StateLearner)
-	runs := func(m cluster.Member) bool {
-		return m.Run.StaticPod != "" && slices.ContainsFunc(running, func(r cluster.Member) bool { return r.Name == m.Name })
-	}
-	needs := append(b.removeForceFlag(all, false), b.removeForceFlag(slices.DeleteFunc(slices.Clone(all), runs), true)...)
-	for _, m := range all {
-		files := b.filesWithForceFlag(m)
-		if len(files) == 0 || !runs(m) || b.err != nil {
+	isRunningPod := func(m cluster.Member) bool { return m.Run.StaticPod != "" && containsMember(running, m.Name) }
+	needNoRestart := slices.DeleteFunc(slices.Clone(members), isRunningPod)
+	needs := append(b.removeForceFlag(members, otherThanStaticPods), b.removeForceFlag(needNoRestart, staticPods)...)
+	for _, m := range members {
+		files := b.memberFacts(m.Name).Start.Value.Forced
+		if len(files) == 0 || !isRunningPod(m) || b.err != nil {
 			continue
 		}
-		if b.voters > 1 && b.votersUp-1 < b.voters/2+1 {
+		if b.voters > 1 && b.votersUp-1 < quorumOf(b.voters) {
 			b.err = i18n.Errorf("%w: removing --force-new-cluster from %s restarts %s, which would leave only %d of %d voters running; bring another member back first",
 				ErrRefused, files[0], m.Name, b.votersUp-1, b.voters)
 			return nil
@@ -80,13 +76,13 @@ func (b *liveRepair) correctStartups() []StepID {
 	return needs
 }
 
-// startAction returns the action that starts a member on its existing data. list is written to a
-// static pod's manifest as --initial-cluster, if the manifest can be edited.
-func (in *inputs) startAction(m cluster.Member, list string) action.StartMember {
+// startAction returns the action that starts a member on its existing data. initialCluster is
+// written to a static pod's manifest, if the manifest can be edited.
+func (in *inputs) startAction(m cluster.Member, initialCluster string) action.StartMember {
 	if m.Run.StaticPod == "" || in.memberFacts(m.Name).Start.Value.Refuses != "" {
-		list = ""
+		initialCluster = ""
 	}
-	return action.StartMember{Member: m.Name, InitialCluster: list}
+	return action.StartMember{Member: m.Name, InitialCluster: initialCluster}
 }
 
 // checkStartup refuses a plan if a member's startup configuration would defeat it, for example
@@ -101,7 +97,8 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			continue
 		}
 		m, _ := f.Member(a.Member)
-		switch start := m.Start.Value; {
+		start, rejoins := m.Start.Value, len(a.Clients) > 0
+		switch {
 		case start.Unmounted:
 			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, rules.DataNotMounted)
 		case start.WALUnmounted != "":
@@ -110,10 +107,10 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.Other, rules.StartsElsewhere)
 		case len(start.Deletes) > 0:
 			return i18n.Errorf("%w: every start of %s would remove its data with `%s`; see `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], rules.StartDeletes)
-		case len(start.Gone) > 0 && len(a.Clients) > 0:
+		case len(start.Gone) > 0 && rejoins:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but cannot start without %s; restore that file from a backup (`salvor vault put-back`), or copy it from another host and change the names and addresses in it",
 				ErrRefused, a.Member, start.Gone[0])
-		case start.Refuses != "" && len(a.Clients) > 0:
+		case start.Refuses != "" && rejoins:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but Salvor cannot configure it to join: %s", ErrRefused, a.Member, start.ExplainRefuses())
 		}
 	}

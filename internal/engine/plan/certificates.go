@@ -30,33 +30,33 @@ const (
 
 // RenewCertificates returns a plan that renews the files on all hosts at once, and then restarts the
 // components that need it. seen lists the hosts that responded; the plan does not wait for others.
-func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, how RestartMode, caseName string) (Plan, error) {
+func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, mode RestartMode, caseName string) (Plan, error) {
 	if len(tasks) == 0 {
 		return Plan{}, i18n.Errorf("%s: %w", TaskCertificates, ErrNothingToDo)
 	}
-	r := renewal{cfg: cfg, name: caseName, mode: how, seen: seen}
-	restart := map[string][]string{}
+	r := renewal{cfg: cfg, caseName: caseName, mode: mode, reachedHosts: seen}
+	componentsByHost := map[string][]string{}
 	var hosts []string
 	for _, t := range tasks {
 		r.renewFiles(t)
 		if t.Unseen {
 			continue
 		}
-		if _, known := restart[t.Host]; !known {
+		if _, known := componentsByHost[t.Host]; !known {
 			hosts = append(hosts, t.Host)
 		}
-		restart[t.Host] = append(restart[t.Host], t.Restart...)
+		componentsByHost[t.Host] = append(componentsByHost[t.Host], t.Restart...)
 	}
 	warnings := unreachedWarnings(cfg, seen)
-	if how == RestartNone {
+	if mode == RestartNone {
 		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, i18n.New("warning.certificates-only"))...)
 	}
 	renewed := r.leafSteps()
-	var through string
+	var apiHost string
 	for _, h := range hosts {
-		r.restart(h, restart[h], renewed)
-		if n, ok := cfg.Node(h); ok && through == "" && n.API != "" && n.Kubeconfig != "" {
-			through = h
+		r.restart(h, componentsByHost[h], renewed)
+		if n, ok := cfg.Node(h); ok && apiHost == "" && n.API != "" && n.Kubeconfig != "" {
+			apiHost = h
 		}
 	}
 	after := r.leafSteps()
@@ -66,20 +66,19 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, ho
 	if m, voters := r.reachableMember(); m.Name != "" {
 		after = []StepID{r.add(m.Host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: voters}, after...)}
 	}
-	if through != "" {
-		r.awaitNodes(through, after)
+	if apiHost != "" {
+		r.awaitNodes(apiHost, after)
 	}
 	return Compose(TaskCertificates, cfg, caseName, r.steps, warnings...)
 }
 
-// renewal collects the steps of a certificate renewal.
 type renewal struct {
-	cfg    cluster.Config
-	name   string
-	mode   RestartMode
-	seen   []string
-	steps  []Step
-	before []StepID // the last steps on the previous host of a rolling restart
+	cfg               cluster.Config
+	caseName          string
+	mode              RestartMode
+	reachedHosts      []string
+	steps             []Step
+	previousHostSteps []StepID // the last steps of the previous host of a rolling restart
 }
 
 // unreachedWarnings returns a warning for each host that did not respond and keeps its certificates.
@@ -93,6 +92,7 @@ func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 	return out
 }
 
+// add appends an optional step, so that a failure on one host does not stop the others.
 func (r *renewal) add(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := stepID(a.Kind(), subject)
 	r.steps = append(r.steps, Step{ID: id, Host: host, Action: a, Needs: needs, Optional: true})
@@ -121,9 +121,9 @@ func (r *renewal) renewFiles(t certs.Task) {
 	if len(t.Files) == 0 {
 		return // its components only need a restart
 	}
-	subject, caseDir := t.Host, filepath.Join(r.stateDir(t.Host), "cases", r.name)
+	subject, caseDir := t.Host, filepath.Join(r.stateDir(t.Host), "cases", r.caseName)
 	a := action.RenewCertificates{Files: t.Files, Made: filepath.Join(caseDir, "certificates"),
-		Aside: filepath.Join(r.stateDir(t.Host), "replaced", r.name)}
+		Aside: filepath.Join(r.stateDir(t.Host), "replaced", r.caseName)}
 	if t.From == "" {
 		r.add(t.Host, subject, a)
 		return
@@ -131,58 +131,60 @@ func (r *renewal) renewFiles(t certs.Task) {
 	subject += "-from-" + t.From
 	a.Made += "-from-" + t.From
 	a.Issued = filepath.Join(caseDir, "issued-by-"+t.From)
-	made := filepath.Join(r.stateDir(t.From), "cases", r.name, "issued-for-"+t.Host)
-	issued := r.add(t.From, subject, action.IssueCertificates{For: t.Host, Files: t.Files, To: made})
+	issuedDir := filepath.Join(r.stateDir(t.From), "cases", r.caseName, "issued-for-"+t.Host)
+	issued := r.add(t.From, subject, action.IssueCertificates{For: t.Host, Files: t.Files, To: issuedDir})
 	if t.Unseen {
 		return
 	}
-	copied := r.add(t.Host, subject, action.CopyFiles{FromHost: t.From, From: made, To: a.Issued, Folder: true}, issued)
+	copied := r.add(t.Host, subject, action.CopyFiles{FromHost: t.From, From: issuedDir, To: a.Issued, Folder: true}, issued)
 	r.add(t.Host, subject, a, copied)
 }
 
-// restart restarts the components of one host in dependency order.
+// restart restarts the named components of one host in dependency order, after the steps in renewed.
+// Unless the restart is rolling, it restarts every Kubernetes component there, named or not.
 func (r *renewal) restart(host string, components []string, renewed []StepID) {
 	needs := renewed
-	if r.mode == RestartRolling && len(r.before) > 0 {
-		needs = r.before
+	if r.mode == RestartRolling && len(r.previousHostSteps) > 0 {
+		needs = r.previousHostSteps
 	}
 	n, isNode := r.cfg.Node(host)
 	restarted := false
 	for _, m := range r.cfg.Members {
 		if m.Host == host && slices.Contains(components, "etcd") {
 			stop := r.add(host, m.Name, action.StopMember{Member: m.Name}, needs...)
-			needs, restarted = []StepID{r.add(host, m.Name, action.StartMember{Member: m.Name}, stop)}, true
+			needs = []StepID{r.add(host, m.Name, action.StartMember{Member: m.Name}, stop)}
+			restarted = true
 		}
 	}
-	kubelet := needs
+	kubeletNeeds := needs
 	for _, role := range cluster.Roles() {
 		needsNoRestart := r.mode == RestartRolling && !slices.Contains(components, string(role))
-		if !isNode || n.Component(role) == (cluster.Component{}) || needsNoRestart {
+		if !isNode || !hasComponent(n, role) || needsNoRestart {
 			continue
 		}
 		needs, restarted = []StepID{r.add(host, string(role)+"."+host, action.RestartComponent{Role: role}, needs...)}, true
 		if role == cluster.RoleAPIServer {
-			kubelet = needs // the kubelet waits for the API itself, so an early restart makes the node Ready sooner
+			kubeletNeeds = needs // the kubelet waits for the API itself, so an early restart makes the node Ready sooner
 		}
 		if role == cluster.RoleAPIServer && n.API != "" && n.Kubeconfig != "" {
 			needs = []StepID{r.add(host, host, action.AwaitAPI{}, needs...)}
 		}
 	}
 	if isNode && r.mode == RestartAll {
-		r.add(host, host, action.RestartKubelet{}, kubelet...)
+		r.add(host, host, action.RestartKubelet{}, kubeletNeeds...)
 	} else if isNode && slices.Contains(components, "kubelet") {
 		needs, restarted = []StepID{r.add(host, host, action.RestartKubelet{}, needs...)}, true
 	}
 	if restarted {
-		r.before = needs
+		r.previousHostSteps = needs
 	}
 }
 
 // reachableMember returns a member whose host responded, and the quorum size.
 func (r *renewal) reachableMember() (cluster.Member, int) {
 	for _, m := range r.cfg.Members {
-		if slices.Contains(r.seen, m.Host) {
-			return m, len(r.cfg.Members)/2 + 1
+		if slices.Contains(r.reachedHosts, m.Host) {
+			return m, quorumOf(len(r.cfg.Members))
 		}
 	}
 	return cluster.Member{}, 0
@@ -192,7 +194,7 @@ func (r *renewal) reachableMember() (cluster.Member, int) {
 func (r *renewal) awaitNodes(through string, needs []StepID) {
 	a := action.AwaitNodes{}
 	for _, n := range r.cfg.Kubernetes.Nodes {
-		if !slices.Contains(r.seen, n.Host) {
+		if !slices.Contains(r.reachedHosts, n.Host) {
 			continue
 		}
 		a.Nodes = append(a.Nodes, n.NodeName())

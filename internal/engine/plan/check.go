@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -8,11 +9,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
+// ancestors maps each step to all the steps that it depends on, directly or indirectly.
+type ancestors map[StepID]map[StepID]bool
+
 // Check returns an error if the plan is unsafe: for example, if a step depends on a later step, a
 // directory is moved before its replacement is built, or a live cluster gets two changes at once.
 func (p Plan) Check() error {
-	// before maps each step to all the steps that it depends on, directly or indirectly.
-	before := map[StepID]map[StepID]bool{}
+	before := ancestors{}
 	for _, s := range p.Steps {
 		if _, twice := before[s.ID]; twice {
 			return i18n.Errorf("check plan: duplicate step ID %s", s.ID)
@@ -22,25 +25,20 @@ func (p Plan) Check() error {
 		}
 		all := map[StepID]bool{}
 		for _, n := range s.Needs {
-			done, ok := before[n]
+			indirect, ok := before[n]
 			if !ok {
 				return i18n.Errorf("check plan: step %s depends on %s, which is not an earlier step", s.ID, n)
 			}
 			all[n] = true
-			maps.Copy(all, done)
+			maps.Copy(all, indirect)
 		}
 		before[s.ID] = all
 	}
-	for _, rule := range []func(map[StepID]map[StepID]bool) error{p.checkAside, p.checkSerial, p.checkStopped, p.checkDisabled, p.checkEnabled} {
-		if err := rule(before); err != nil {
-			return err
-		}
-	}
-	return p.checkNames()
+	return cmp.Or(p.checkAside(before), p.checkSerial(before), p.checkStopped(before), p.checkDisabled(before), p.checkEnabled(before), p.checkNames())
 }
 
 // checkAside requires all new data dirs to be built before any existing one is moved aside.
-func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
+func (p Plan) checkAside(before ancestors) error {
 	for _, s := range p.Steps {
 		if _, ok := s.Action.(action.SetAside); !ok || p.Undoes != "" {
 			continue
@@ -55,7 +53,7 @@ func (p Plan) checkAside(before map[StepID]map[StepID]bool) error {
 }
 
 // checkSerial requires changes to a live cluster to run one at a time.
-func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
+func (p Plan) checkSerial(before ancestors) error {
 	var last *Step
 	for i, s := range p.Steps {
 		if !s.Action.Traits().ChangesCluster {
@@ -70,14 +68,10 @@ func (p Plan) checkSerial(before map[StepID]map[StepID]bool) error {
 }
 
 // checkStopped requires a StopMember step before any step that salvages or moves a member's files.
-func (p Plan) checkStopped(before map[StepID]map[StepID]bool) error {
+func (p Plan) checkStopped(before ancestors) error {
 	for _, s := range p.Steps {
-		switch s.Action.(type) {
-		case action.Salvage, action.SetAside:
-		default:
-			continue
-		}
-		if !p.containsKind(before[s.ID], action.KindStopMember) {
+		usesFiles := s.Action.Kind() == action.KindSalvage || s.Action.Kind() == action.KindSetAside
+		if usesFiles && !p.containsKind(before[s.ID], action.KindStopMember) {
 			return i18n.Errorf("check plan: %s uses a member's files before any member is stopped", s.ID)
 		}
 	}

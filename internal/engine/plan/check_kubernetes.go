@@ -10,32 +10,31 @@ import (
 
 // checkDisabled applies to a plan that replaces all of etcd. Every API server on the plan's hosts
 // must be disabled before etcd is touched, and the other components before an API server is enabled.
-func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
+func (p Plan) checkDisabled(before ancestors) error {
 	if !p.HasStep(action.KindPutInPlace) { // no data dir is replaced
 		return nil
 	}
-	fences := map[string]StepID{}
+	disableSteps := map[string]StepID{}
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.DisableComponent); ok {
-			fences[string(a.Role)+"@"+s.Host] = s.ID
+			disableSteps[string(a.Role)+"@"+s.Host] = s.ID
 		}
 	}
 	touched := p.Hosts()
 	for _, n := range p.Config.Kubernetes.Nodes {
 		for _, r := range cluster.Roles() {
-			if n.Component(r) == (cluster.Component{}) || !slices.Contains(touched, n.Host) {
+			if !hasComponent(n, r) || !slices.Contains(touched, n.Host) {
 				continue
 			}
-			fence, ok := fences[string(r)+"@"+n.Host]
+			disable, ok := disableSteps[string(r)+"@"+n.Host]
 			if !ok {
 				return i18n.Errorf("check plan: the %s on %s keeps running while etcd is replaced", r, n.Host)
 			}
 			for _, s := range p.Steps {
-				if r == cluster.RoleAPIServer && affectsMember(s.Action) && !before[s.ID][fence] {
-					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, fence)
-				}
-				if a, ok := s.Action.(action.EnableComponent); ok && a.Role == cluster.RoleAPIServer && !before[s.ID][fence] {
-					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, fence)
+				enable, ok := s.Action.(action.EnableComponent)
+				mustWait := ok && enable.Role == cluster.RoleAPIServer || r == cluster.RoleAPIServer && affectsMember(s.Action)
+				if mustWait && !before[s.ID][disable] {
+					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, disable)
 				}
 			}
 		}
@@ -45,17 +44,12 @@ func (p Plan) checkDisabled(before map[StepID]map[StepID]bool) error {
 
 // affectsMember reports whether an action stops or starts a member, or moves its files.
 func affectsMember(a action.Action) bool {
-	switch a.Kind() {
-	case action.KindStopMember, action.KindSetAside, action.KindPutInPlace, action.KindStartMember:
-		return true
-	default:
-		return false
-	}
+	return slices.Contains([]action.Kind{action.KindStopMember, action.KindSetAside, action.KindPutInPlace, action.KindStartMember}, a.Kind())
 }
 
 // checkEnabled requires every disabled component to be enabled again: API servers only after etcd is
 // verified, and the other components only after an API server is ready.
-func (p Plan) checkEnabled(before map[StepID]map[StepID]bool) error {
+func (p Plan) checkEnabled(before ancestors) error {
 	if p.Task == TaskFence || p.Task == TaskUnfence || p.Task == TaskHoldBack {
 		return nil // these tasks only disable or only enable
 	}
@@ -81,20 +75,12 @@ func (p Plan) checkEnabled(before map[StepID]map[StepID]bool) error {
 }
 
 func (p Plan) enables(host string, r cluster.Role) bool {
-	for _, s := range p.Steps {
-		if a, ok := s.Action.(action.EnableComponent); ok && s.Host == host && a.Role == r {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		a, ok := s.Action.(action.EnableComponent)
+		return ok && s.Host == host && a.Role == r
+	})
 }
 
-// containsKind reports whether any of the steps in before has the given kind.
-func (p Plan) containsKind(before map[StepID]bool, k action.Kind) bool {
-	for id := range before {
-		if s, ok := p.Step(id); ok && s.Action.Kind() == k {
-			return true
-		}
-	}
-	return false
+func (p Plan) containsKind(ids map[StepID]bool, k action.Kind) bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return ids[s.ID] && s.Action.Kind() == k })
 }

@@ -40,13 +40,11 @@ const (
 	CheckVelero Check = "velero"
 )
 
-// recoveryChecks returns the checks for a recovery of etcd.
 func recoveryChecks() []Check {
 	return []Check{CheckLeader, CheckMembers, CheckClusterID, CheckAlarms, CheckRevision, CheckHash, CheckContent, CheckCanary, CheckOldWatch,
 		CheckAPI, CheckNextStart, CheckSteps, CheckSource}
 }
 
-// taskChecks returns the default checks for a task.
 func taskChecks() []Check { return []Check{CheckLasting, CheckSteps} }
 
 // Checks returns the checks that make up the plan's verdict. A plan that lists none, such as one from
@@ -69,7 +67,7 @@ func (p Plan) extraChecks() (out []Check) {
 	if p.HasStep(action.KindRunHook) {
 		out = append(out, CheckHooks)
 	}
-	if !p.Task.Advice().IsZero() || p.Task == TaskPool {
+	if !p.Task.Advice().IsZero() || p.Task == TaskPool { // only tasks that cannot be resumed have advice
 		out = append(out, CheckFinished)
 	}
 	if p.HasStep(action.KindWalkCanary) {

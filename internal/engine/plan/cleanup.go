@@ -82,17 +82,17 @@ func (b *builder) discardLeftovers(s Step) {
 	}
 }
 
-// DiscardFetched returns a plan that deletes the files fetched for a case that changed nothing. at
+// DiscardFetched returns a plan that deletes the files fetched for a case that changed nothing. dirs
 // maps each host to its directory. The backup itself stays in the vault. The plan has no Basis.
-func DiscardFetched(cfg cluster.Config, caseName string, s diagnose.Scenario, at map[string]string, c Choices) (Plan, error) {
+func DiscardFetched(cfg cluster.Config, caseName string, s diagnose.Scenario, dirs map[string]string, c Choices) (Plan, error) {
 	b := &builder{inputs: inputs{facts: cluster.Facts{Config: cfg}, choices: Choices{Case: caseName}},
 		plan: Plan{Case: c.Case, Undoes: caseName, Scenario: s, Config: cfg,
 			Loss: lossless()}}
-	for _, host := range slices.Sorted(maps.Keys(at)) {
-		if !wasFetched(filepath.Join(at[host], "file"), caseName) {
-			return Plan{}, i18n.Errorf("delete fetched files: %s on %s was not fetched for case %s", at[host], host, caseName)
+	for _, host := range slices.Sorted(maps.Keys(dirs)) {
+		if !wasFetched(filepath.Join(dirs[host], "file"), caseName) {
+			return Plan{}, i18n.Errorf("delete fetched files: %s on %s was not fetched for case %s", dirs[host], host, caseName)
 		}
-		b.add(host, host+"-fetched", action.Discard{Path: at[host], Case: caseName})
+		b.add(host, host+"-fetched", action.Discard{Path: dirs[host], Case: caseName})
 	}
 	return b.plan.sealed()
 }

@@ -83,8 +83,9 @@ type LeftOut struct {
 // LeftOut returns the members that the plan does not recover.
 func (p Plan) LeftOut() (all []LeftOut) {
 	for _, t := range p.Warnings {
-		if m := markerOf(t); (m == memberLeftOut || m == hostReset) && len(t.Args) > 1 {
-			all = append(all, LeftOut{t.Args[0], t.Args[1], m == hostReset})
+		m := markerOf(t)
+		if (m == memberLeftOut || m == hostReset) && len(t.Args) > 1 {
+			all = append(all, LeftOut{Member: t.Args[0], Host: t.Args[1], Reset: m == hostReset})
 		}
 	}
 	return all

@@ -43,10 +43,11 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 		s.then(n.Through, "evictions", action.EditObjects{Edits: hold})
 	}
 	release := action.ReleaseNode{Node: n.Name, Silent: []string{n.Kubelet, n.SSH}}
-	switch quiet := n.State == nodehealth.Silent || n.State == nodehealth.Dead; {
+	unresponsive := n.State == nodehealth.Silent || n.State == nodehealth.Dead
+	switch {
 	case n.State == nodehealth.Ready:
 		return Plan{}, i18n.Errorf("%w: node %s is Ready; use `kubectl drain` to empty a running node", ErrRefused, n.Name)
-	case n.Gone && quiet:
+	case n.Gone && unresponsive:
 		notes = append(notes, i18n.New("warning.node-gone", n.Name))
 	case len(cfg.Hooks.Fence) > 0:
 		command, err := n.Fill(cfg.Hooks.Fence)
@@ -58,7 +59,7 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 	case n.State == nodehealth.Stopped:
 		s.then(n.Host, n.Name, action.ProveIdle{})
 		release.Silent = nil
-	case quiet:
+	case unresponsive:
 		return Plan{}, i18n.Errorf("%w: node %s does not respond, but may still be running; set hooks.fence in salvor.yaml, or power it off and pass --gone", ErrRefused, n.Name)
 	default:
 		return Plan{}, i18n.Errorf("%w: node %s is still running, and its pods may be writing data; power it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
@@ -99,7 +100,7 @@ func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, replacesNode.text(n.Name))
 }
 
-// SuspendEvictions returns a plan that suspends evictions.
+// SuspendEvictions returns a plan that applies edits, and waits until evictions are denied.
 func SuspendEvictions(cfg cluster.Config, through string, edits []edit.Edit, caseName string) (Plan, error) {
 	var s sequence
 	s.then(through, "evictions", action.EditObjects{Edits: edits})

@@ -12,8 +12,8 @@ import (
 // it is moved, build is where the replacement is built, and built is the part that is renamed to live.
 type dirSwap struct {
 	live, aside, build, built string
-	// logFiles is true if the directory stays, and only the WAL files in it are moved.
-	logFiles bool
+	// onlyWALFiles is true if the directory stays, and only the WAL files in it are moved.
+	onlyWALFiles bool
 }
 
 // dirSwaps returns the directories to rename for a member. wal is nil without a separate WAL dir.
@@ -24,7 +24,8 @@ type dirSwap struct {
 func (in *inputs) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 	tag := ".salvor-" + in.choices.Case
 	data = dirSwap{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
-	if f, ok := in.facts.Member(m.Name); ok && f.Disk.OK && (f.Disk.Value.MountPoint || f.Disk.Value.Link != "" || in.holdsOtherFiles(m)) {
+	disk := in.memberFacts(m.Name).Disk
+	if disk.OK && (disk.Value.MountPoint || disk.Value.Link != "" || in.holdsOtherFiles(m)) {
 		data.live = filepath.Join(m.DataDir, "member")
 		data.aside = filepath.Join(m.DataDir, "member"+tag)
 		data.build = filepath.Join(m.DataDir, tag+".new")
@@ -33,9 +34,9 @@ func (in *inputs) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 	if m.WALDir != "" {
 		wal = &dirSwap{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
 	}
-	if in.memberFacts(m.Name).Disk.Value.WALFixed {
+	if disk.Value.WALFixed {
 		inside := filepath.Join(m.WALDir, "wal"+tag)
-		wal = &dirSwap{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", logFiles: true}
+		wal = &dirSwap{live: m.WALDir, aside: inside, build: inside + ".new", built: inside + ".new", onlyWALFiles: true}
 	}
 	return data, wal
 }
@@ -54,7 +55,6 @@ func (in *inputs) holdsOtherFiles(m cluster.Member) bool {
 		slices.ContainsFunc(h.Snapshots, func(s cluster.SnapshotFacts) bool { return s.DB.OK && inside(s.Path) })
 }
 
-// caseFile returns the path of a file in the case directory on a host.
 func (in *inputs) caseFile(host, name string) string {
 	h, _ := in.facts.Config.Host(host)
 	return filepath.Join(h.StatePath(), "cases", in.choices.Case, name)

@@ -111,8 +111,7 @@ type Choices struct {
 	Rewind bool
 	// Takeover is set if this is a standby and Source is the primary's data.
 	Takeover *Takeover
-	// Bump is added to the source's revision when a cluster is rebuilt;
-	// DefaultBump when 0.
+	// Bump is added to the source's revision when a cluster is rebuilt. 0 means DefaultBump.
 	Bump int64
 	// Quarantine describes what to suspend if the cluster is rebuilt.
 	Quarantine quarantine.Proposal
@@ -124,7 +123,6 @@ type Choices struct {
 // etcd's documentation recommends one billion.
 const DefaultBump = 1_000_000_000
 
-// withID returns the plan with its ID computed.
 func (p Plan) withID() (Plan, error) {
 	p.ID = ""
 	b, err := json.Marshal(p)

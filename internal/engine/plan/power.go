@@ -23,11 +23,11 @@ const (
 
 // Shutdown holds the inputs for planning a shutdown or reboot.
 type Shutdown struct {
-	// Boots identifies the current boot of each host that responded.
+	// BootSessions identifies the current boot of each host that responded.
 	Boots map[string]action.BootSession
-	// Stateful and System are the UIDs of the pods that stop second and last, by node.
+	// StatefulPods and SystemPods are the UIDs of the pods that stop second and last, by node.
 	Stateful, System map[string][]string
-	// Ready lists, by node, the UIDs of the pods that were ready at the observation time At.
+	// ReadyPods lists, by node, the UIDs of the pods that were ready at the observation time At.
 	Ready map[string][]string
 	At    time.Time
 	Grace cluster.Duration
@@ -39,30 +39,31 @@ type Shutdown struct {
 }
 
 // PowerOff returns a plan that shuts down all hosts that responded.
-func PowerOff(cfg cluster.Config, o Shutdown, caseName string) (Plan, error) {
+func PowerOff(cfg cluster.Config, shutdown Shutdown, caseName string) (Plan, error) {
 	var s sequence
-	if s.halt(cfg, o, slices.Sorted(maps.Keys(o.Boots)), false); o.Force {
+	s.halt(cfg, shutdown, slices.Sorted(maps.Keys(shutdown.Boots)), false)
+	if shutdown.Force {
 		s.markOptional(0)
 	}
-	return Compose(TaskPowerOff, cfg, caseName, s.steps, o.Notes...)
+	return Compose(TaskPowerOff, cfg, caseName, s.steps, shutdown.Notes...)
 }
 
 // Reboot returns a plan that reboots hosts, each once the previous one is back.
-func Reboot(cfg cluster.Config, o Shutdown, hosts []string, caseName string) (Plan, error) {
+func Reboot(cfg cluster.Config, shutdown Shutdown, hosts []string, caseName string) (Plan, error) {
 	var s sequence
 	for _, h := range hosts {
 		if cfg.HasMember(h) { // another member may have failed in the meantime
 			s.awaitMembers(cfg, cfg.ClusterHosts(), "before."+h)
 		}
-		s.halt(cfg, o, []string{h}, true)
-		s.then(h, h, action.AwaitBoot{BootSession: o.Boots[h]})
+		s.halt(cfg, shutdown, []string{h}, true)
+		s.then(h, h, action.AwaitBoot{BootSession: shutdown.Boots[h]})
 		s.then(h, h, action.Wake{})
-		s.resumeService(cfg, []string{h}, o.Through)
-		if n, is := cfg.Node(h); is && o.Through != "" {
-			s.then(o.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: o.Ready[n.NodeName()], Since: o.At})
+		s.resumeService(cfg, []string{h}, shutdown.Through)
+		if n, isNode := cfg.Node(h); isNode && shutdown.Through != "" {
+			s.then(shutdown.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: shutdown.Ready[n.NodeName()], Since: shutdown.At})
 		}
 	}
-	return Compose(TaskReboot, cfg, caseName, s.steps, o.Notes...)
+	return Compose(TaskReboot, cfg, caseName, s.steps, shutdown.Notes...)
 }
 
 // PowerOn returns a plan that starts a cluster, however far its shutdown got. hooks has an entry for
@@ -73,15 +74,17 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 	var workers []StepID
 	hosts := cfg.ClusterHosts()
 	for _, h := range hosts {
-		if on, off := hooks[h]; len(on.Command) > 0 {
-			s.steps = append(s.steps, step(hookHost, h, on))
-		} else if off {
+		switchOn, isDown := hooks[h]
+		if len(switchOn.Command) > 0 {
+			s.steps = append(s.steps, step(hookHost, h, switchOn))
+		} else if isDown {
 			notes = append(notes, i18n.New("warning.power-by-hand", h))
 		}
 	}
 	for _, h := range hosts {
 		s.steps = append(s.steps, OneAfterAnother(h, action.AwaitBoot{}, action.Wake{})...)
-		if woken := s.steps[len(s.steps)-1].ID; cfg.IsControlPlane(h) {
+		woken := s.steps[len(s.steps)-1].ID
+		if cfg.IsControlPlane(h) {
 			s.last = append(s.last, woken)
 		} else {
 			workers = append(workers, woken)
@@ -102,39 +105,40 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 
 // halt shuts hosts down. It stops the kubelets first, because they would restart whatever is stopped.
 // The controllers are next, because they would evict pods from nodes that stop reporting.
-func (s *sequence) halt(cfg cluster.Config, o Shutdown, hosts []string, reboot bool) {
-	if nodes := nodesOn(cfg, hosts); o.Through != "" && len(nodes) > 0 {
-		s.then(o.Through, hosts[0], action.Cordon{Nodes: nodes})
+func (s *sequence) halt(cfg cluster.Config, shutdown Shutdown, hosts []string, reboot bool) {
+	if nodes := nodesOn(cfg, hosts); shutdown.Through != "" && len(nodes) > 0 {
+		s.then(shutdown.Through, hosts[0], action.Cordon{Nodes: nodes})
 	}
-	s.haltRoles(cfg, o, hosts, action.RoleKubelet)
-	s.haltRoles(cfg, o, hosts, cluster.RoleControllerManager, cluster.RoleScheduler)
+	s.haltRoles(cfg, shutdown, hosts, action.RoleKubelet)
+	s.haltRoles(cfg, shutdown, hosts, cluster.RoleControllerManager, cluster.RoleScheduler)
 	var waves [3][]Step
-	var off []Step
+	var switchOffs []Step
 	for _, h := range hosts {
-		off = append(off, step(h, h, action.SwitchOff{BootSession: o.Boots[h], Reboot: reboot}))
-		n, is := cfg.Node(h)
-		later := [][]string{o.Stateful[n.NodeName()], o.System[n.NodeName()]}
+		switchOffs = append(switchOffs, step(h, h, action.SwitchOff{BootSession: shutdown.Boots[h], Reboot: reboot}))
+		n, isNode := cfg.Node(h)
+		// A wave stops all pods except those of the later waves. A later wave without pods is left out.
+		laterWaves := [][]string{shutdown.Stateful[n.NodeName()], shutdown.System[n.NodeName()]}
 		for i, wave := range []string{"stateless", "stateful", "system"} {
-			if is && (i == 0 || len(later[i-1]) > 0) {
-				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: o.Boots[h], Wave: wave, Except: slices.Concat(later[i:]...), Grace: o.Grace}))
+			if isNode && (i == 0 || len(laterWaves[i-1]) > 0) {
+				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: shutdown.Boots[h], Wave: wave, Except: slices.Concat(laterWaves[i:]...), Grace: shutdown.Grace}))
 			}
 		}
 	}
 	for _, wave := range waves {
 		s.together(wave)
 	}
-	s.haltRoles(cfg, o, hosts, cluster.RoleAPIServer)
-	s.haltRoles(cfg, o, hosts, action.RoleEtcd)
-	s.together(off)
+	s.haltRoles(cfg, shutdown, hosts, cluster.RoleAPIServer)
+	s.haltRoles(cfg, shutdown, hosts, action.RoleEtcd)
+	s.together(switchOffs)
 }
 
-func (s *sequence) haltRoles(cfg cluster.Config, o Shutdown, hosts []string, roles ...cluster.Role) {
+func (s *sequence) haltRoles(cfg cluster.Config, shutdown Shutdown, hosts []string, roles ...cluster.Role) {
 	var all []Step
 	for _, h := range hosts {
 		n, isNode := cfg.Node(h)
 		for _, r := range roles {
-			if r == action.RoleKubelet && isNode || r == action.RoleEtcd && cfg.HasMember(h) || n.Component(r) != (cluster.Component{}) {
-				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: o.Boots[h], Role: r}))
+			if r == action.RoleKubelet && isNode || r == action.RoleEtcd && cfg.HasMember(h) || hasComponent(n, r) {
+				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: shutdown.Boots[h], Role: r}))
 			}
 		}
 	}
@@ -163,18 +167,19 @@ func (s *sequence) resumeService(cfg cluster.Config, hosts []string, through str
 	s.awaitMembers(cfg, hosts, "after") // last, because the run stops if this fails
 }
 
-// awaitMembers waits until the members on hosts respond and have a quorum.
-func (s *sequence) awaitMembers(cfg cluster.Config, hosts []string, when string) {
-	all := eachMember(cfg, hosts, func(m string) action.Action { return action.AwaitQuorum{Member: m, Voters: len(cfg.Members)/2 + 1} })
+// awaitMembers waits until the members on hosts respond and have a quorum. idSuffix keeps the step
+// IDs unique in a plan that waits more than once.
+func (s *sequence) awaitMembers(cfg cluster.Config, hosts []string, idSuffix string) {
+	all := eachMember(cfg, hosts, func(m string) action.Action { return action.AwaitQuorum{Member: m, Voters: quorumOf(len(cfg.Members))} })
 	for i := range all {
-		all[i].ID += StepID("." + when)
+		all[i].ID += StepID("." + idSuffix)
 	}
 	s.together(all)
 }
 
 func nodesOn(cfg cluster.Config, hosts []string) (names []string) {
 	for _, h := range hosts {
-		if n, is := cfg.Node(h); is {
+		if n, isNode := cfg.Node(h); isNode {
 			names = append(names, n.NodeName())
 		}
 	}

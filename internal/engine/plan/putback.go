@@ -14,33 +14,34 @@ import (
 type HostFiles struct {
 	Host  string
 	Files []hostfiles.Entry
-	// Kubelet is true if a kubelet runs on the host. It would start etcd without data as soon as
+	// HasKubelet is true if a kubelet runs on the host. It would start etcd without data as soon as
 	// it found the manifest.
 	Kubelet bool
-	// Units is true if the members' systemd units exist. They would start once their files are back.
+	// HasUnits is true if the members' systemd units exist. They would start once their files are back.
 	Units bool
 }
 
 // PutBack returns a plan that restores files on hosts.
-func PutBack(cfg cluster.Config, all []HostFiles, caseName string) (Plan, error) {
+func PutBack(cfg cluster.Config, hosts []HostFiles, caseName string) (Plan, error) {
 	var steps []Step
-	for _, r := range all {
+	for _, r := range hosts {
 		h, _ := cfg.Host(r.Host)
 		files := slices.Clone(r.Files)
 		slices.SortStableFunc(files, func(a, b hostfiles.Entry) int { return manifestsLast(a.Path) - manifestsLast(b.Path) })
 		put := action.PutFiles{Files: files, From: FetchedDir(h, caseName), Aside: filepath.Join(h.StatePath(), "replaced", caseName)}
-		do := []action.Action{put}
+		actions := []action.Action{put}
 		if r.Kubelet {
-			do = []action.Action{action.StopKubelet{}, put}
+			actions = []action.Action{action.StopKubelet{}, put}
 		}
-		if i := slices.IndexFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == r.Host && m.Run.Systemd != "" }); i >= 0 && r.Units {
-			do = slices.Insert(do, 0, action.Action(action.StopMember{Member: cfg.Members[i].Name}))
+		i := slices.IndexFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == r.Host && m.Run.Systemd != "" })
+		if i >= 0 && r.Units {
+			actions = slices.Insert(actions, 0, action.Action(action.StopMember{Member: cfg.Members[i].Name}))
 		}
-		own := OneAfterAnother(r.Host, do...)
+		hostSteps := OneAfterAnother(r.Host, actions...)
 		if len(steps) > 0 { // one host at a time, so that a failure shows before the next
-			own[0].Needs = []StepID{steps[len(steps)-1].ID}
+			hostSteps[0].Needs = []StepID{steps[len(steps)-1].ID}
 		}
-		steps = append(steps, own...)
+		steps = append(steps, hostSteps...)
 	}
 	return Compose(TaskPutBack, cfg, caseName, steps)
 }
@@ -58,6 +59,7 @@ func FetchedDir(h cluster.Host, caseName string) string {
 	return filepath.Join(h.FetchedPath(), caseName)
 }
 
+// manifestsLast is a sort key: a static pod must not start before its other files are back.
 func manifestsLast(path string) int {
 	if strings.Contains(path, "/manifests/") {
 		return 1

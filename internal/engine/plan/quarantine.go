@@ -13,10 +13,10 @@ const TaskLift Task = "lift"
 // Lift returns a plan that lifts a quarantine one wave at a time, through a host's API server. It
 // restarts the controller managers on hosts, because a controller whose requests were denied for a
 // long time can wait a quarter of an hour before it retries.
-func Lift(cfg cluster.Config, through string, all []quarantine.Lifting, hosts []string, caseName string, notes []i18n.Text) (Plan, error) {
+func Lift(cfg cluster.Config, through string, liftings []quarantine.Lifting, hosts []string, caseName string, notes []i18n.Text) (Plan, error) {
 	var s sequence
 	needsRestart := false
-	for _, l := range all {
+	for _, l := range liftings {
 		s.then(through, string(l.Wave), action.EditObjects{Edits: l.Edits})
 		if l.Policy {
 			s.then(through, string(l.Wave), action.AwaitQuarantine{Waves: []quarantine.Wave{l.Wave}, Lifted: true})
@@ -24,10 +24,12 @@ func Lift(cfg cluster.Config, through string, all []quarantine.Lifting, hosts []
 		backsOff := l.Wave == quarantine.Jobs || l.Wave == quarantine.Cleanup || l.Wave == quarantine.Evictions
 		needsRestart = needsRestart || l.Whole && backsOff
 	}
-	needed := len(s.steps)
-	for i := 0; i < len(hosts) && needsRestart; i++ {
-		s.then(hosts[i], hosts[i], action.RestartComponent{Role: cluster.RoleControllerManager})
+	firstRestart := len(s.steps)
+	if needsRestart {
+		for _, h := range hosts {
+			s.then(h, h, action.RestartComponent{Role: cluster.RoleControllerManager})
+		}
 	}
-	s.markOptional(needed)
+	s.markOptional(firstRestart)
 	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, liftsQuarantine.text())...)
 }

@@ -77,7 +77,7 @@ func (b *liveRepair) readdressLive(needs []StepID) []StepID {
 		}
 		for _, m := range slices.DeleteFunc(stopped, b.isReplaced) {
 			needs = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, needs...)}
-			if !b.isServingVoter(b.memberFacts(m.Name)) && b.state(m.Name) != cluster.StateNoQuorum {
+			if !b.hasVote(m) {
 				b.votersUp++
 			}
 		}
@@ -90,7 +90,7 @@ func (b *liveRepair) readdressLive(needs []StepID) []StepID {
 
 // isReplaced reports whether a member joins again with an empty data dir.
 func (in *inputs) isReplaced(m cluster.Member) bool {
-	return slices.ContainsFunc(append(in.membersIn(statesToReplace()...), in.divergedMembers()...), func(r cluster.Member) bool { return r.Name == m.Name })
+	return containsMember(in.membersToReplace(), m.Name)
 }
 
 // updateMember sets the new peer URLs of a moved member in the member list.
@@ -109,7 +109,7 @@ func (b *liveRepair) disableOutdated(host string, needs []StepID) []StepID {
 	n, _ := b.facts.Config.Node(host)
 	out := slices.Clone(needs)
 	for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
-		if n.Component(r) != (cluster.Component{}) && anyContains(b.outdatedFiles(host), strings.TrimPrefix(string(r), "kube-")) {
+		if hasComponent(n, r) && anyContains(b.outdatedFiles(host), strings.TrimPrefix(string(r), "kube-")) {
 			out = append(out, b.add(host, string(r)+"."+host, action.DisableComponent{Role: r}, needs...))
 		}
 	}
@@ -132,11 +132,11 @@ func (b *builder) readdressObjects(host string, ready StepID) StepID {
 // what the operator has to change manually.
 func (b *builder) checkAddresses() error {
 	moves := b.facts.Config.Moves
-	starts := slices.ContainsFunc(b.plan.Steps, func(s Step) bool {
+	startsAtMissingAddress := slices.ContainsFunc(b.plan.Steps, func(s Step) bool {
 		_, start := s.Action.(action.StartMember)
 		return start && slices.ContainsFunc(b.diag.Findings, func(f rules.Finding) bool { return f.Code == rules.AddressNotHere && f.Subject == s.Host })
 	})
-	if len(b.diag.Moves) > 0 && (starts || len(moves) > 0) {
+	if len(b.diag.Moves) > 0 && (startsAtMissingAddress || len(moves) > 0) {
 		return i18n.Errorf("%w: a host does not have the address in its configuration files; if the addresses have changed, pass `--readdress %s`", ErrRefused, b.diag.Moves)
 	}
 	for _, h := range b.facts.Hosts {

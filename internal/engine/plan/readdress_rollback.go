@@ -71,12 +71,9 @@ func (b undoer) startAtOldAddresses(p Plan) {
 
 // readdresses reports whether a plan changes addresses in files or in the member list.
 func (p Plan) readdresses() bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		return s.Action.Kind() == action.KindReaddressFiles || s.Action.Kind() == action.KindUpdateMember
-	})
+	return p.HasStep(action.KindReaddressFiles, action.KindUpdateMember)
 }
 
-// readdressesFile reports whether a plan changes the addresses in one file.
 func (p Plan) readdressesFile(host, path string) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		a, ok := s.Action.(action.ReaddressFiles)

@@ -20,15 +20,18 @@ func checkMembersQueried(f cluster.Facts) error {
 			return i18n.Errorf("%w: cannot query the members on %s: %s; fix `client` in salvor.yaml", ErrInsufficientFacts, h.Name, h.ExplainClientProblem())
 		}
 		for _, m := range h.Members {
-			if as := f.Config.ForHost(h.Name).Client; diagnose.MayServeUnqueried(m) && m.Live.Reason == cluster.ReasonLogin && as.User != "" {
-				return i18n.Errorf("%w: %s is running and may be serving, but rejects the etcd user %s; check the user name, its role, and the password in %s on %s",
-					ErrInsufficientFacts, m.Name, as.User, as.PasswordFile, h.Name)
+			if !diagnose.MayServeUnqueried(m) {
+				continue
 			}
-			if diagnose.MayServeUnqueried(m) && m.Live.Reason == cluster.ReasonLogin {
+			client := f.Config.ForHost(h.Name).Client
+			switch {
+			case m.Live.Reason == cluster.ReasonLogin && client.User != "":
+				return i18n.Errorf("%w: %s is running and may be serving, but rejects the etcd user %s; check the user name, its role, and the password in %s on %s",
+					ErrInsufficientFacts, m.Name, client.User, client.PasswordFile, h.Name)
+			case m.Live.Reason == cluster.ReasonLogin:
 				return i18n.Errorf("%w: %s is running and may be serving, but requires authentication: %s; set `client.user` and `client.passwordFile` in salvor.yaml to a user with the root role",
 					ErrInsufficientFacts, m.Name, m.Live.Explain())
-			}
-			if diagnose.MayServeUnqueried(m) && !hasInvalidCertificate(m, h) {
+			case !hasInvalidCertificate(m, h):
 				return i18n.Errorf("%w: %s is running and may be serving, but could not be queried: %s; fix `client` in salvor.yaml, or stop %s yourself",
 					ErrInsufficientFacts, m.Name, m.Live.Explain(), m.Name)
 			}
@@ -60,11 +63,14 @@ func (p Plan) checkMovedDirs(f cluster.Facts) error {
 		}
 		for _, m := range p.Config.Members {
 			mf, seen := f.Member(m.Name)
-			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.WALFixed && a.From == m.WALDir && !a.LogFiles {
+			if m.Host != s.Host || !seen || !mf.Disk.OK {
+				continue
+			}
+			if mf.Disk.Value.WALFixed && a.From == m.WALDir && !a.LogFiles {
 				return i18n.Errorf("%w: %s, the WAL dir of %s, is a mount point or a symbolic link, but etcd deletes that directory when it joins a cluster; mount the volume one level higher, so that the WAL dir is a subdirectory of it",
 					ErrRefused, m.WALDir, m.Name)
 			}
-			if m.Host == s.Host && seen && mf.Disk.OK && mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || hasNestedDataDir(f, m)) {
+			if mf.Disk.Value.State == cluster.DirForeign && (a.From == m.DataDir || hasNestedDataDir(f, m)) {
 				return i18n.Errorf("%w: %s, the data dir of %s, contains files that do not belong to etcd; correct dataDir in salvor.yaml, mount the right volume there, or move the files away",
 					ErrRefused, m.DataDir, m.Name)
 			}
@@ -109,14 +115,14 @@ func lossOf(f cluster.Facts, s selection.Candidate) selection.Loss {
 	if s.Kind != selection.FromSnapshot {
 		return s.Loss
 	}
-	for _, h := range f.Hosts {
-		for _, snap := range h.Snapshots {
-			if h.Name == s.Host && snap.Path == s.Path && snap.DB.OK && len(snap.DB.Value.Members) > 0 && !sharesMember(f, snap.DB.Value.Members) {
-				l := s.Loss
-				l.Revisions = cluster.Unknown[int64]("the snapshot's members (%s) share neither an ID nor a peer URL with this cluster: it may be from another cluster", formatMembers(snap.DB.Value.Members))
-				l.Objects, l.Proven = cluster.Unknown[int64]("the number of lost revisions is unknown"), false
-				return l
-			}
+	h, _ := f.Host(s.Host)
+	for _, snap := range h.Snapshots {
+		members := snap.DB.Value.Members
+		if snap.Path == s.Path && snap.DB.OK && len(members) > 0 && !sharesMember(f, members) {
+			l := s.Loss
+			l.Revisions = cluster.Unknown[int64]("the snapshot's members (%s) share neither an ID nor a peer URL with this cluster: it may be from another cluster", formatMembers(members))
+			l.Objects, l.Proven = cluster.Unknown[int64]("the number of lost revisions is unknown"), false
+			return l
 		}
 	}
 	return s.Loss
@@ -130,14 +136,10 @@ func sharesMember(f cluster.Facts, list []cluster.MemberEntry) bool {
 			return true
 		}
 		for _, m := range f.Config.Members {
-			mf, ok := f.Member(m.Name)
-			if !ok || !mf.Disk.OK || !mf.Disk.Value.DB.OK {
-				continue
-			}
-			for _, x := range mf.Disk.Value.DB.Value.Members {
-				if x.ID == e.ID {
-					return true
-				}
+			mf, _ := f.Member(m.Name)
+			db := mf.Disk.Value.DB
+			if mf.Disk.OK && db.OK && slices.ContainsFunc(db.Value.Members, func(x cluster.MemberEntry) bool { return x.ID == e.ID }) {
+				return true
 			}
 		}
 	}

@@ -33,12 +33,12 @@ type Rekeying struct {
 	// Edits are applied through the API server on the host Through.
 	Edits   []edit.Edit
 	Through string
-	// Completes is true for the second half of a rotation.
+	// SecondHalf is true for the second half of a rotation.
 	Completes bool
 	// ChecksKubelets is true if API servers verify kubelet certificates. They read the CAs for
 	// that only at startup.
 	ChecksKubelets bool
-	// Bare lists control plane hosts that get all their files but have no etcd data yet.
+	// HostsWithoutData lists control plane hosts that get all their files but have no etcd data yet.
 	Bare []string
 	// Restarts selects what is restarted after CAs are replaced.
 	Restarts RestartMode
@@ -54,14 +54,15 @@ func (r *Rekeying) writeFiles(stage int) {
 	var all []Step
 	for _, h := range r.Config.Hosts {
 		put := action.PutFiles{From: FetchedDir(h, r.StageDir(stage)), Aside: filepath.Join(h.StatePath(), "replaced", r.Case, fmt.Sprint(stage+1))}
-		intermediate := false
+		intermediate := false // whether the next stage replaces one of the files again
 		for _, f := range r.Stages[stage][h.Name] {
-			intermediate = intermediate || stage+1 < len(r.Stages) && slices.ContainsFunc(r.Stages[stage+1][h.Name], func(x bundle.File) bool { return x.Path == f.Path })
+			intermediate = intermediate || r.writesFile(stage+1, h.Name, f.Path)
 			e := hostfiles.EntryOf(f)
 			e.Replace = true
 			put.Files = append(put.Files, e)
 		}
-		switch subject := fmt.Sprint(h.Name, "-", stage+1); {
+		subject := fmt.Sprint(h.Name, "-", stage+1)
+		switch {
 		case slices.Contains(r.Bare, h.Name): // its kubelet has been stopped
 			all = append(all, step(h.Name, subject, put))
 		case len(put.Files) > 0:
@@ -71,21 +72,25 @@ func (r *Rekeying) writeFiles(stage int) {
 	r.together(all)
 }
 
+func (r *Rekeying) writesFile(stage int, host, path string) bool {
+	return stage < len(r.Stages) && slices.ContainsFunc(r.Stages[stage][host], func(f bundle.File) bool { return f.Path == path })
+}
+
 func (r *Rekeying) nodes() []cluster.Node { return presentNodes(r.Config) }
 
-// onNodes runs the same action on each of the nodes, in batches.
-func (s *sequence) onNodes(nodes []cluster.Node, subject string, a action.Action) {
-	for some := range slices.Chunk(nodes, batchSize) {
+// onNodes runs the same action on each of the nodes, in batches. idSuffix keeps the step IDs unique.
+func (s *sequence) onNodes(nodes []cluster.Node, idSuffix string, a action.Action) {
+	for batch := range slices.Chunk(nodes, batchSize) {
 		var all []Step
-		for _, n := range some {
-			all = append(all, step(n.Host, n.Host+subject, a))
+		for _, n := range batch {
+			all = append(all, step(n.Host, n.Host+idSuffix, a))
 		}
 		s.together(all)
 	}
 }
 
 func (r *Rekeying) nodesWith(role cluster.Role) []cluster.Node {
-	return slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return n.Component(role) == cluster.Component{} })
+	return slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !hasComponent(n, role) })
 }
 
 func (r *Rekeying) restart(roles ...cluster.Role) {
@@ -118,7 +123,8 @@ func (r *Rekeying) finish(t Task) (Plan, error) {
 		await.Nodes = append(await.Nodes, n.NodeName())
 	}
 	for _, n := range r.nodesWith(cluster.RoleAPIServer) {
-		await.URLs, await.APIServers = append(await.URLs, n.API), await.APIServers+1
+		await.URLs = append(await.URLs, n.API)
+		await.APIServers++
 	}
 	r.then(r.Through, r.Through, await)
 	return Compose(t, r.Config, r.Case, r.steps, r.Warnings...)
@@ -129,9 +135,10 @@ func (r *Rekeying) finish(t Task) (Plan, error) {
 func RotateCA(r Rekeying) (Plan, error) {
 	r.writeFiles(0)
 	if r.Completes {
-		r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { // only kubelets whose serving certificate changes
+		withNewKubeletFiles := slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool {
 			return !slices.ContainsFunc(r.Stages[0][n.Host], func(f bundle.File) bool { return strings.Contains(f.Path, "kubelet") })
-		}), "", action.RestartKubelet{})
+		})
+		r.onNodes(withNewKubeletFiles, "", action.RestartKubelet{}) // their serving certificate has changed
 		r.onNodes(r.nodesWith(cluster.RoleAPIServer), "", action.AwaitCertificates{})
 	}
 	if !r.Completes && r.ChecksKubelets {
@@ -165,23 +172,26 @@ func RotateSAKey(r Rekeying) (Plan, error) {
 
 // NewCA returns a plan that replaces CAs on all hosts at once.
 func NewCA(r Rekeying) (Plan, error) {
-	r.onNodes(slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.Bare, n.Host) }), "", action.StopKubelet{})
-	if r.writeFiles(0); r.Restarts == RestartNone {
+	bareNodes := slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.Bare, n.Host) })
+	r.onNodes(bareNodes, "", action.StopKubelet{})
+	r.writeFiles(0)
+	if r.Restarts == RestartNone {
 		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, i18n.New("warning.certificates-only"))...)
 	}
-	var stop, start []Step
+	var members []cluster.Member
+	var stops []Step
 	for _, m := range r.Config.Members {
 		if h, _ := r.Config.Host(m.Host); !h.Gone {
-			stop, start = append(stop, step(m.Host, m.Name, action.StopMember{Member: m.Name})), append(start, step(m.Host, m.Name, action.StartMember{Member: m.Name}))
+			members, stops = append(members, m), append(stops, step(m.Host, m.Name, action.StopMember{Member: m.Name}))
 		}
 	}
-	r.together(stop)
-	for _, s := range start {
-		r.together([]Step{s})
+	r.together(stops)
+	for _, m := range members {
+		r.then(m.Host, m.Name, action.StartMember{Member: m.Name})
 	}
-	if i := slices.IndexFunc(r.Config.Members, func(m cluster.Member) bool { h, _ := r.Config.Host(m.Host); return !h.Gone }); i >= 0 {
-		m := r.Config.Members[i]
-		r.then(m.Host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
+	if len(members) > 0 {
+		m := members[0]
+		r.then(m.Host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: quorumOf(len(r.Config.Members))})
 	}
 	servers := r.nodesWith(cluster.RoleAPIServer)
 	if len(servers) == 0 {
@@ -201,14 +211,15 @@ func undoRotation(p Plan, effects map[StepID]Effect) []Step {
 		subject := fmt.Sprint("-", stage+1)
 		var back []Step
 		for _, s := range p.Steps {
-			if s.ID == step(s.Host, s.Host+subject, action.ReplaceFiles{}).ID && effects[s.ID] == EffectApplied {
+			if s.ID == stepID(action.KindReplaceFiles, s.Host+subject) && effects[s.ID] == EffectApplied {
 				back = append(back, step(s.Host, s.Host+subject, action.Undo(s.Action)[0]))
 			}
 		}
 		if len(back) == 0 {
 			continue
 		}
-		if r.together(back); p.Task == TaskRotateSAKey {
+		r.together(back)
+		if p.Task == TaskRotateSAKey {
 			r.restartAPIServers(stage)
 		}
 		r.onNodes(r.nodes(), subject, action.RestartKubelet{})

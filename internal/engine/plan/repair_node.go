@@ -14,39 +14,42 @@ import (
 // TaskRepairNode restores the files that a control plane node has lost.
 const TaskRepairNode Task = "repair-node"
 
-// RepairNode returns a plan that writes one stage of files, derived from those of source, to
-// a host. It restarts the static pods there, because a container keeps seeing the deleted
+// RepairNode returns a plan that writes one stage of files, derived from those of the host source, to
+// host. It restarts the static pods there, because a container keeps seeing the deleted
 // file or directory that was mounted into it.
 func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source string) (Plan, error) {
-	if r.writeFiles(0); len(r.steps) == 0 {
+	r.writeFiles(0)
+	if len(r.steps) == 0 {
 		return Compose(TaskRepairNode, r.Config, r.Case, nil)
 	}
 	// A kubelet starts nothing while its API server hangs, so the API server stops first and starts
 	// last.
 	n, _ := r.Config.Node(host)
-	r.then(host, apiServerOf(n), action.DisableComponent{Role: cluster.RoleAPIServer})
+	r.then(host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})
-	serves, warnings := false, []i18n.Text{i18n.New("warning.repair-node", host, source)}
+	memberServes, warnings := false, []i18n.Text{i18n.New("warning.repair-node", host, source)}
 	for _, m := range r.Config.Members {
 		if m.Host == host && !hasWAL(f, m.Name) {
 			warnings = append(warnings, emptyMemberWarning(m, r.Stages[0][host]))
 		}
 		if m.Host == host && keepsData(f, d, m) {
-			if stopped := r.startRepaired(f, m); stopped && diagnose.QuorumNeeds(f, m.Name) {
+			stopped := r.startRepaired(f, m)
+			if stopped && diagnose.QuorumNeeds(f, m.Name) {
 				warnings = append(warnings, i18n.New("warning.repair-node-quorum", m.Name))
 			}
-			if serves = hasQuorum(d); serves {
-				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: len(r.Config.Members)/2 + 1})
+			memberServes = hasQuorum(d)
+			if memberServes {
+				r.then(host, m.Name, action.AwaitQuorum{Member: m.Name, Voters: quorumOf(len(r.Config.Members))})
 			}
 		}
 	}
 	for _, role := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {
-		if n.Component(role) != (cluster.Component{}) {
+		if hasComponent(n, role) {
 			r.then(host, string(role)+"."+host, action.RestartComponent{Role: role})
 		}
 	}
-	r.then(host, apiServerOf(n), action.EnableComponent{Role: cluster.RoleAPIServer})
-	if serves {
+	r.then(host, apiServerSubject(n), action.EnableComponent{Role: cluster.RoleAPIServer})
+	if memberServes {
 		r.then(host, host, action.AwaitAPI{})
 	}
 	return Compose(TaskRepairNode, r.Config, r.Case, r.steps, warnings...)

@@ -23,7 +23,6 @@ func withoutReset(f cluster.Facts) (cluster.Facts, map[string]bool) {
 	return f, reset
 }
 
-// warnLeftOut adds a warning that explains why a member is not part of the plan.
 func (b *builder) warnLeftOut(m cluster.Member) {
 	if b.reset[m.Host] {
 		b.mark(hostReset, m.Name, m.Host)
@@ -36,8 +35,8 @@ func (b *builder) warnLeftOut(m cluster.Member) {
 // still in the member list.
 func (b *liveRepair) partitionByReset(all []cluster.Member) (replaceable, toRemove []cluster.Member) {
 	for _, m := range all {
-		f, _ := b.facts.Member(m.Name)
-		if _, listed := b.entryOf(m, f); !b.reset[m.Host] {
+		_, listed := b.entryOf(m, b.memberFacts(m.Name))
+		if !b.reset[m.Host] {
 			replaceable = append(replaceable, m)
 		} else if listed {
 			toRemove = append(toRemove, m)
@@ -55,8 +54,7 @@ func (b *liveRepair) removeResetMembers(members []cluster.Member, needs []StepID
 		if b.err != nil {
 			return nil
 		}
-		f, _ := b.facts.Member(m.Name)
-		e, _ := b.entryOf(m, f)
+		e, _ := b.entryOf(m, b.memberFacts(m.Name))
 		needs = []StepID{b.add(through.Host, m.Name, action.RemoveMember{Through: through.Name, ID: e.ID, Name: m.Name}, needs...)}
 		if !e.Learner {
 			b.voters--

@@ -12,10 +12,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// overrides reports whether the data of all members is replaced, whatever the diagnosis recommends.
+// replacesAllData reports whether the data of all members is replaced, whatever the diagnosis recommends.
 // That is so for `salvor restore` (Rewind), for a failover to the standby (Takeover), and for
 // `salvor recover --source` unless the cluster is healthy.
-func (c Choices) overrides(d diagnose.Diagnosis) bool {
+func (c Choices) replacesAllData(d diagnose.Diagnosis) bool {
 	named := cluster.ParseSource(c.Source).ReplacesAll()
 	namedAfterFailure := named && d.Scenario != diagnose.Healthy
 	return c.Rewind || c.Takeover != nil || namedAfterFailure
@@ -24,7 +24,7 @@ func (c Choices) overrides(d diagnose.Diagnosis) bool {
 // discardsWrites reports whether the plan discards writes that the cluster still has.
 func (c Choices) discardsWrites(d diagnose.Diagnosis) bool {
 	// A takeover does not count, because the standby's own data is disposable.
-	replacesLiveData := c.Takeover == nil && c.overrides(d) && hasQuorum(d)
+	replacesLiveData := c.Takeover == nil && c.replacesAllData(d) && hasQuorum(d)
 	return c.Rewind || replacesLiveData
 }
 
@@ -71,7 +71,8 @@ func curedByRestore(d diagnose.Diagnosis) bool {
 // cluster is serving, because writes continue until the cluster is stopped.
 func (b *builder) warnOfRewind() {
 	b.mark(rewinds, b.plan.Source.At.UTC().Format(time.RFC3339))
-	if l := &b.plan.Loss; hasQuorum(b.diag) {
+	if hasQuorum(b.diag) {
+		l := &b.plan.Loss
 		if l.Revisions.OK {
 			l.Revisions = cluster.Unknown[int64]("%d revisions so far, and the cluster is still accepting writes", l.Revisions.Value)
 		}
@@ -79,12 +80,12 @@ func (b *builder) warnOfRewind() {
 	}
 }
 
-// warnOfOtherIdentity warns if the source is a snapshot of a different cluster.
 func (b rebuilder) warnOfOtherIdentity() {
 	expected := cmp.Or(b.facts.ExpectedIdentity().KubeSystemUID, selection.FoundIdentity(b.facts).KubeSystemUID)
 	h, _ := b.facts.Host(b.plan.Source.Host)
 	for _, s := range h.Snapshots {
-		if uid := s.Hazards.Value.System; s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
+		uid := s.Hazards.Value.System // of the kube-system namespace
+		if s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
 			b.mark(otherIdentity, b.facts.Config.AcceptCommand())
 		}
 	}

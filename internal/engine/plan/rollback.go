@@ -47,9 +47,10 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	b := undoer{&builder{inputs: inputs{facts: f, choices: c}, plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Config: p.Config, Basis: p.ID,
 		Loss: selection.Loss{Revisions: cluster.Unknown[int64]("writes since the recovery, if there were any, are moved aside with their data dirs")}}}}
 	if !installedData(p, effects) {
-		b.plan.Loss = selection.Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}
+		b.plan.Loss = lossless()
 	}
-	if b.onlyHosts = p.affectedHosts(); len(b.onlyHosts) == 0 && !p.readdresses() {
+	b.onlyHosts = p.affectedHosts()
+	if len(b.onlyHosts) == 0 && !p.readdresses() {
 		return Plan{}, i18n.Errorf("case %s %w: it did not stop, move or disable anything", p.Case, ErrIrreversible)
 	}
 	members := b.undoableMembers(p)
@@ -57,28 +58,28 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		return Plan{}, i18n.Errorf("roll back %s: none of the hosts that it changed is reachable", p.Case)
 	}
 	stops := b.stopAll(members, b.disableControlPlane(b.undoInCluster(p, effects)...)...)
-	back := slices.Concat(stops, b.undoFiles(p, effects, stops))
+	restored := slices.Concat(stops, b.undoFiles(p, effects, stops))
 	for i := len(p.Steps) - 1; i >= 0; i-- {
 		s := p.Steps[i]
 		if a, ok := s.Action.(action.SetAside); ok && effects[s.ID] != EffectNone && b.reached(s.Host) {
-			back = append(back, b.restoreDir(s, a, effects[s.ID], stops))
+			restored = append(restored, b.restoreDir(s, a, effects[s.ID], stops))
 		}
 	}
 	returning := b.membersToRestart(p, members, effects)
-	tried := slices.Concat(back, b.beforeAPIServers, b.startSequentially(returning, back, ""))
+	startsTried := slices.Concat(restored, b.beforeAPIServers, b.startSequentially(returning, restored, ""))
 	b.restoreManifests(p, effects)
 	b.startAtOldAddresses(p)
-	b.enableOthers(members, returning, tried)
+	b.enableOthers(members, returning, startsTried)
 	// The old files may be unable to serve, so the rollback does not wait for the API. It enables
 	// every component even if a member fails to start.
 	for _, n := range b.reachableNodes() {
 		for _, r := range cluster.Roles() {
-			if n.Component(r) != (cluster.Component{}) {
-				b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, tried...)
+			if hasComponent(n, r) {
+				b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, startsTried...)
 			}
 		}
 	}
-	b.enableRestoredManifests(tried)
+	b.enableRestoredManifests(startsTried)
 	return b.plan.sealed()
 }
 
@@ -87,10 +88,8 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 func (p Plan) affectedHosts() map[string]bool {
 	out := map[string]bool{}
 	for _, s := range p.Steps {
-		switch s.Action.Kind() {
-		case action.KindDisableComponent, action.KindStopMember, action.KindSetAside, action.KindPutInPlace, action.KindStartMember:
+		if affectsMember(s.Action) || s.Action.Kind() == action.KindDisableComponent {
 			out[s.Host] = true
-		default:
 		}
 	}
 	return out
@@ -121,7 +120,7 @@ func (b undoer) restoreManifests(p Plan, effects map[StepID]Effect) {
 // immediately.
 func (b undoer) enableOthers(members, returning []cluster.Member, needs []StepID) {
 	for _, m := range members {
-		if m.Run.Systemd != "" && !slices.ContainsFunc(returning, func(r cluster.Member) bool { return r.Name == m.Name }) {
+		if m.Run.Systemd != "" && !containsMember(returning, m.Name) {
 			b.addOptional(m.Host, m.Name+"-loose", action.StopMember{Member: m.Name, Enabled: true}, needs...)
 		}
 	}
@@ -158,21 +157,21 @@ func (b undoer) membersToRestart(p Plan, members []cluster.Member, effects map[S
 	var out []cluster.Member
 	for _, m := range members {
 		process := b.memberFacts(m.Name).Process.Value
-		had := effects[stepID(action.KindStopMember, m.Name)]
-		ran := process.Running
+		stopEffect := effects[stepID(action.KindStopMember, m.Name)]
+		wasRunning := process.Running
 		switch {
 		case m.Run.StaticPod != "":
 			// If the undone plan did not stop it, the rollback does, and so has to start it again.
-			ran = ran || had != EffectNothingThere
+			wasRunning = wasRunning || stopEffect != EffectNothingThere
 		case m.Run.Systemd != "":
-			ran = ran || had == EffectApplied || process.Unit == "activating"
+			wasRunning = wasRunning || stopEffect == EffectApplied || process.Unit == "activating"
 		}
 		switch {
 		case lostData(p, m, effects):
-			if ran {
+			if wasRunning {
 				b.warn("undo-no-data", m.Name, m.DataDir, m.Host)
 			}
-		case ran:
+		case wasRunning:
 			out = append(out, m)
 		}
 	}
@@ -183,31 +182,22 @@ func (b undoer) membersToRestart(p Plan, members []cluster.Member, effects map[S
 // if a WAL dir that cannot be renamed had no WAL: etcd would then clear that directory, including the
 // files that were moved aside inside it.
 func lostData(p Plan, m cluster.Member, effects map[StepID]Effect) bool {
-	for _, s := range p.Steps {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		a, ok := s.Action.(action.SetAside)
 		walInPlace := a.LogFiles && a.From == m.WALDir
 		holdsData := a.From == m.DataDir || a.From == filepath.Join(m.DataDir, "member") || walInPlace
-		if ok && s.Host == m.Host && holdsData && (effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty) {
-			return true
-		}
-	}
-	return false
+		return ok && s.Host == m.Host && holdsData && (effects[s.ID] == EffectNothingThere || effects[s.ID] == EffectEmpty)
+	})
 }
 
-// installedData reports whether p renamed any new directory into place.
 func installedData(p Plan, effects map[StepID]Effect) bool {
-	for _, s := range p.Steps {
-		if s.Action.Kind() == action.KindPutInPlace && effects[s.ID] != EffectNone {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Kind() == action.KindPutInPlace && effects[s.ID] != EffectNone })
 }
 
 // restoreDir undoes a SetAside. It moves the current directory aside, and then moves the original
 // back if there was one.
 func (b undoer) restoreDir(s Step, a action.SetAside, e Effect, stops []StepID) StepID {
-	subject := string(s.ID)[len(action.KindSetAside)+1:]
+	_, subject, _ := strings.Cut(string(s.ID), "@")
 	away := b.add(s.Host, subject, action.SetAside{From: a.From, To: a.To + ".undone", LogFiles: a.LogFiles}, stops...)
 	nothingToRestore := e == EffectNothingThere || a.LogFiles && e == EffectEmpty
 	if nothingToRestore {

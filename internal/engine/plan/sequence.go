@@ -5,7 +5,7 @@ import "github.com/salvor-project/salvor/internal/engine/run/action"
 // sequence collects the steps of a task.
 type sequence struct {
 	steps []Step
-	last  []StepID
+	last  []StepID // the most recently added group, on which the next steps depend
 }
 
 // then adds a step that depends on the most recently added group of steps.
@@ -14,12 +14,13 @@ func (s *sequence) then(host, subject string, a action.Action) {
 }
 
 // together adds a group of steps that run in parallel, after the previous group.
-func (s *sequence) together(all []Step) {
+func (s *sequence) together(group []Step) {
+	if len(group) == 0 {
+		return
+	}
 	needs := s.last
-	for i, x := range all {
-		if i == 0 {
-			s.last = nil
-		}
+	s.last = nil
+	for _, x := range group {
 		x.Needs = needs
 		s.steps, s.last = append(s.steps, x), append(s.last, x.ID)
 	}
@@ -29,7 +30,6 @@ func step(host, subject string, a action.Action) Step {
 	return Step{ID: stepID(a.Kind(), subject), Host: host, Action: a}
 }
 
-// markOptional marks the steps from index from onward as optional.
 func (s *sequence) markOptional(from int) {
 	for i := from; i < len(s.steps); i++ {
 		s.steps[i].Optional = true

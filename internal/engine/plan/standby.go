@@ -57,7 +57,7 @@ func Unfence(cfg cluster.Config, caseName string) (Plan, error) {
 func eachComponent(cfg cluster.Config, hosts []string, do func(cluster.Role) action.Action) (out []Step) {
 	for _, n := range cfg.Kubernetes.Nodes {
 		for _, r := range cluster.Roles() {
-			if slices.Contains(hosts, n.Host) && n.Component(r) != (cluster.Component{}) {
+			if slices.Contains(hosts, n.Host) && hasComponent(n, r) {
 				out = append(out, step(n.Host, string(r)+"."+n.Host, do(r)))
 			}
 		}
@@ -65,6 +65,7 @@ func eachComponent(cfg cluster.Config, hosts []string, do func(cluster.Role) act
 	return out
 }
 
+// eachMember returns one step for every member on hosts. do receives the member's name.
 func eachMember(cfg cluster.Config, hosts []string, do func(string) action.Action) (out []Step) {
 	for _, m := range cfg.Members {
 		if slices.Contains(hosts, m.Host) {
@@ -118,7 +119,8 @@ func (b rebuilder) redirect(after StepID) StepID {
 		for _, h := range slices.Sorted(maps.Keys(t.Pools)) {
 			after = b.add(h, h, t.Pools[h], after)
 		}
-		if b.plan.Loss = b.plan.Source.Loss; len(t.Pools) == 0 {
+		b.plan.Loss = b.plan.Source.Loss
+		if len(t.Pools) == 0 {
 			b.warn("redirect")
 		}
 	}

@@ -11,11 +11,8 @@ import (
 // comes first. That member is then part of the first quorum, which adopts all of its entries. In
 // another order, a member whose disk was reverted could help a member with fewer entries get elected.
 func (in *inputs) sortByLogPosition(members []cluster.Member) {
-	end := func(m cluster.Member) cluster.Log {
-		f, _ := in.facts.Member(m.Name)
-		return f.Disk.Value.Log.Value
-	}
+	logOf := func(m cluster.Member) cluster.Log { return in.memberFacts(m.Name).Disk.Value.Log.Value }
 	slices.SortStableFunc(members, func(x, y cluster.Member) int {
-		return cmp.Or(cmp.Compare(end(y).LastTerm, end(x).LastTerm), cmp.Compare(end(y).LastIndex, end(x).LastIndex))
+		return cmp.Or(cmp.Compare(logOf(y).LastTerm, logOf(x).LastTerm), cmp.Compare(logOf(y).LastIndex, logOf(x).LastIndex))
 	})
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
-// StillValid reports whether a plan that was built from earlier facts may still run.
+// StillValid reports whether a plan that was built from the facts before may still run, given the
+// current facts and their diagnosis d.
 //
 // Most plans require an unchanged diagnosis. Two kinds are built while it keeps changing: a rebuild,
 // while members crash and restart, and an address change, while connections to the old addresses time
@@ -30,9 +31,9 @@ func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if earlier.Fingerprint() != p.Basis || dataIsBack {
 		return false
 	}
-	was, errBefore := Build(before, earlier, c)
-	is, errNow := Build(now, d, c)
-	return errBefore == nil && errNow == nil && sameSteps(was, is) && losesNoMore(was, is)
+	approved, errBefore := Build(before, earlier, c)
+	current, errNow := Build(now, d, c)
+	return errBefore == nil && errNow == nil && sameSteps(approved, current) && losesNoMore(approved, current)
 }
 
 func sameSteps(a, b Plan) bool {
@@ -40,14 +41,14 @@ func sameSteps(a, b Plan) bool {
 }
 
 // losesNoMore reports whether the source is no older, and the loss no larger, than was approved.
-func losesNoMore(was, is Plan) bool {
-	if is.Loss.Forked && !was.Loss.Forked {
+func losesNoMore(approved, current Plan) bool {
+	if current.Loss.Forked && !approved.Loss.Forked {
 		return false
 	}
-	if is.Source.ID != was.Source.ID || is.Source.Revision.Value < was.Source.Revision.Value {
+	if current.Source.ID != approved.Source.ID || current.Source.Revision.Value < approved.Source.Revision.Value {
 		return false
 	}
-	shown, loss := was.Loss, is.Loss
+	shown, loss := approved.Loss, current.Loss
 	if !shown.Revisions.OK {
 		return true // any loss was accepted
 	}

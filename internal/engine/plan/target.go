@@ -9,13 +9,13 @@ import (
 // members' binaries, or "" if none is known. If any member's version is unknown, the version that
 // wrote the source counts too, so that this member is not locked out by a newer cluster version.
 func (b rebuilder) targetVersion() string {
-	oldest, all := "", true
+	oldest, allKnown := "", true
 	for _, m := range b.facts.Config.Members {
 		f := b.memberFacts(m.Name)
-		own := cluster.OldestMinor(f.Live.Value.Version, f.Process.Value.Version)
-		oldest, all = cluster.OldestMinor(oldest, own), all && own != ""
+		version := cluster.OldestMinor(f.Live.Value.Version, f.Process.Value.Version)
+		oldest, allKnown = cluster.OldestMinor(oldest, version), allKnown && version != ""
 	}
-	if all && oldest != "" {
+	if allKnown && oldest != "" {
 		return oldest
 	}
 	return cluster.OldestMinor(oldest, b.recordedVersion())

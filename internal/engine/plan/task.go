@@ -61,7 +61,8 @@ func lossless() selection.Loss {
 func OneAfterAnother(host string, all ...action.Action) []Step {
 	var out []Step
 	for _, a := range all {
-		s := Step{ID: stepID(a.Kind(), host), Host: host, Action: a, Optional: true}
+		s := step(host, host, a)
+		s.Optional = true
 		if len(out) > 0 {
 			s.Needs = []StepID{out[len(out)-1].ID}
 		}
@@ -76,28 +77,28 @@ func OneAfterAnother(host string, all ...action.Action) []Step {
 // start.
 func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	var steps []Step
-	last := map[string]StepID{}
+	lastOnHost := map[string]StepID{}
 	add := func(s Step, a action.Action) {
 		_, subject, _ := strings.Cut(string(s.ID), "@")
 		n := Step{ID: stepID(a.Kind(), subject), Host: s.Host, Action: a, Optional: true}
-		if before, ok := last[s.Host]; ok {
+		if before, ok := lastOnHost[s.Host]; ok {
 			n.Needs = []StepID{before}
 		}
-		last[s.Host] = n.ID
+		lastOnHost[s.Host] = n.ID
 		steps = append(steps, n)
 	}
+	replacedCertificates := p.Task == TaskCertificates || p.Task == TaskNewCA
 	var restarts []func()
 	for _, s := range slices.Backward(p.Steps) {
 		if effects[s.ID] != EffectApplied {
 			continue
 		}
 		for _, a := range p.Task.undo(s.Action) {
-			if same := reflect.DeepEqual(a, s.Action); same && (p.Task == TaskCertificates || p.Task == TaskNewCA) {
-				continue
-			} else if same {
-				restarts = append(restarts, func() { add(s, a) })
-			} else {
+			isRestart := reflect.DeepEqual(a, s.Action) // a restart is undone by repeating it
+			if !isRestart {
 				add(s, a)
+			} else if !replacedCertificates {
+				restarts = append(restarts, func() { add(s, a) })
 			}
 		}
 	}
@@ -112,7 +113,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		do()
 	}
 	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless(), Warnings: warnings}
-	if p.Task == TaskCertificates || p.Task == TaskNewCA {
+	if replacedCertificates {
 		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)

@@ -28,7 +28,7 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 	h, _ := cfg.Host(host)
 	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: FetchedDir(h, caseName),
 		Aside: filepath.Join(h.StatePath(), "replaced", caseName), Manager: FieldManager(caseName)}}
-	return Compose(TaskUndelete, cfg, caseName, []Step{{ID: stepID(a.Kind(), host), Host: host, Action: a}}, omittedWarnings(omitted)...)
+	return Compose(TaskUndelete, cfg, caseName, []Step{step(host, host, a)}, omittedWarnings(omitted)...)
 }
 
 func omittedWarnings(omitted []string) []i18n.Text {

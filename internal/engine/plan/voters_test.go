@@ -140,7 +140,7 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 	}
 	b.diag.Findings = append(b.diag.Findings, rules.Finding{Code: rules.SameIDOtherHistory, Subject: "m2", Severity: rules.Critical})
 	for subject, want := range map[string][]rules.Code{"m1": {rules.ForceLeft}, "m3": {rules.ForceLeft, rules.SameIDOtherHistory}} {
-		if got := b.why(subject); !slices.Equal(got, want) {
+		if got := b.findingsFor(subject); !slices.Equal(got, want) {
 			t.Errorf("why(%s) = %v, want %v", subject, got, want)
 		}
 	}

@@ -26,11 +26,10 @@ type mirroredJournal struct {
 	caseDir casefile.Directory
 	journal *casefile.Journal
 	mirrors []*mirror
-	// touched is true if an earlier run began a step whose risk is not RiskNone.
-	touched bool
+	// changedHosts is true if an earlier run began a step whose risk is not RiskNone.
+	changedHosts bool
 }
 
-// mirror is the journal on one host.
 type mirror struct {
 	*rpc.Host
 	// behind is true if the mirror lacks a line, so the whole journal must be sent again. A mirror
@@ -69,8 +68,9 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 			done[e.Step], begun[e.Step] = true, true
 		default:
 		}
+		// Found marks a step whose effect was already there, so that it changed nothing.
 		if s, ok := p.Step(e.Step); ok && s.Action.Risk() != action.RiskNone && !e.Found && e.Event != casefile.EventSkipped {
-			l.touched = true
+			l.changedHosts = true
 		}
 	}
 	return l, done, begun, nil
@@ -87,13 +87,14 @@ func (l *mirroredJournal) mirrorDocuments(ctx context.Context) error {
 		if err != nil {
 			return i18n.Errorf("mirror the case: %w", err)
 		}
-		if err := l.each(ctx, func(ctx context.Context, m *mirror) error {
+		err = l.each(ctx, func(ctx context.Context, m *mirror) error {
 			c, err := m.Client(ctx)
 			if err != nil {
 				return err
 			}
 			return c.PutCase(ctx, l.caseDir.Name(), name, b)
-		}); err != nil {
+		})
+		if err != nil {
 			return i18n.Errorf("mirror the case: %w", err)
 		}
 	}
@@ -116,28 +117,25 @@ func (l *mirroredJournal) write(ctx context.Context, e casefile.Entry) error {
 
 // mirror appends a line on every host. A host that has missed a line gets the whole journal.
 func (l *mirroredJournal) mirror(ctx context.Context, line []byte, seq int64) error {
-	return l.each(ctx, func(ctx context.Context, m *mirror) error {
-		behind := m.behind
-		m.behind = true
+	return l.each(ctx, func(ctx context.Context, m *mirror) (err error) {
+		defer func() { m.behind = err != nil }()
 		c, err := m.Client(ctx)
 		if err != nil {
 			return err
 		}
-		if behind {
-			b, err := os.ReadFile(l.caseDir.Path(casefile.JournalFile))
-			if err != nil {
-				return err
-			}
-			err = c.PutCase(ctx, l.caseDir.Name(), casefile.JournalFile, b)
-			m.behind = err != nil
+		if !m.behind {
+			return c.AppendCase(ctx, l.caseDir.Name(), casefile.JournalFile, line, seq)
+		}
+		b, err := os.ReadFile(l.caseDir.Path(casefile.JournalFile))
+		if err != nil {
 			return err
 		}
-		err = c.AppendCase(ctx, l.caseDir.Name(), casefile.JournalFile, line, seq)
-		m.behind = err != nil
-		return err
+		return c.PutCase(ctx, l.caseDir.Name(), casefile.JournalFile, b)
 	})
 }
 
+// each calls do for all mirrors in parallel. It ignores cancellation, so that an interruption is
+// mirrored too.
 func (l *mirroredJournal) each(ctx context.Context, do func(context.Context, *mirror) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), mirrorTimeout)
 	defer cancel()

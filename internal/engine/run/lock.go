@@ -17,19 +17,21 @@ import (
 // is always an error.
 func (r *Runner) lock(ctx context.Context) error {
 	names := r.plan.Hosts()
-	reached := r.connectAll(ctx, names)
+	connectErrs := r.connectAll(ctx, names)
 	for i, name := range names {
 		h, err := r.Fleet.Host(name)
 		if err != nil {
 			return err
 		}
-		if err = reached[i]; err == nil {
+		err = connectErrs[i]
+		if err == nil {
 			err = r.lockOne(ctx, h)
 		}
+		isResume := r.Accepted == ""
 		switch {
 		case err == nil:
 		case Unreachable(err) && r.boots(name): // awaitBoot locks it later
-		case ctx.Err() == nil && Unreachable(err) && (r.Accepted == "" || r.hasOnlyMinorSteps(name)):
+		case ctx.Err() == nil && Unreachable(err) && (isResume || r.hasOnlyMinorSteps(name)):
 			r.unreachable[name] = err
 		case r.plan.Forced() && Unreachable(err):
 			r.unreachable[name] = err
@@ -87,7 +89,8 @@ func (r *Runner) lockOne(ctx context.Context, h *rpc.Host) error {
 	for range wait.UpTo(ctx, limit, 100*time.Millisecond) {
 		err = h.Lock(ctx, transport.NewOwner(r.Case.Name()))
 		var held *transport.LockedError
-		if !errors.As(err, &held) || (held.Owner.Case != r.Case.Name() && held.Owner.PID != 0) {
+		mayBeOrphan := errors.As(err, &held) && (held.Owner.Case == r.Case.Name() || held.Owner.PID == 0)
+		if !mayBeOrphan {
 			return err
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// unreachableError reports that a host cannot be reached.
 type unreachableError struct {
 	host string
 	err  error
@@ -24,9 +23,9 @@ func (e unreachableError) Text() i18n.Text {
 func (e unreachableError) Error() string { return e.Text().String() }
 func (e unreachableError) Unwrap() error { return e.err }
 
-// blocked returns why a step cannot be attempted, or nil. Its host may be unreachable, or something
+// checkAttemptable returns why a step cannot be attempted, or nil. Its host may be unreachable, or something
 // that it relies on may have failed.
-func (sc *schedule) blocked(s plan.Step) error {
+func (sc *schedule) checkAttemptable(s plan.Step) error {
 	if err, away := sc.unreachable[s.Host]; away {
 		return unreachableError{s.Host, err}
 	}
@@ -37,7 +36,7 @@ func (sc *schedule) blocked(s plan.Step) error {
 	if t.Queries != "" && !sc.anyAvailable(t.Queries) {
 		return i18n.Errorf("no %s is ready to be queried", t.Queries)
 	}
-	if name := sc.unstarted(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Optional {
+	if name := sc.unstartedMember(s.Host); name != "" && t.Awaits == cluster.RoleAPIServer && s.Optional {
 		return i18n.Errorf("member %s on the same host was not started", name)
 	}
 	for _, id := range s.Needs {
@@ -49,11 +48,12 @@ func (sc *schedule) blocked(s plan.Step) error {
 	return nil
 }
 
-// unstarted returns the static pod member on a host whose start failed, or "". With kubeadm, the
+// unstartedMember returns the static pod member on a host whose start failed, or "". With kubeadm, the
 // API server on that host connects to no other member.
-func (sc *schedule) unstarted(host string) string {
+func (sc *schedule) unstartedMember(host string) string {
 	for _, s := range sc.plan.Steps {
-		if m, ok := sc.plan.Config.Member(startsMember(s.Action)); ok && m.Host == host && m.Run.StaticPod != "" && sc.skipped[s.ID] != nil {
+		m, ok := sc.plan.Config.Member(memberStartedBy(s.Action))
+		if ok && m.Host == host && m.Run.StaticPod != "" && sc.skipped[s.ID] != nil {
 			return m.Name
 		}
 	}
@@ -63,29 +63,28 @@ func (sc *schedule) unstarted(host string) string {
 // anyAvailable reports whether a process with the role is up or still to be started. It is also
 // true if the plan does not wait for any.
 func (sc *schedule) anyAvailable(role cluster.Role) bool {
-	some := false
+	awaited := false
 	for _, x := range sc.plan.Steps {
 		if x.Action.Traits().Awaits != role {
 			continue
 		}
-		some = true
+		awaited = true
 		if _, away := sc.unreachable[x.Host]; !away && sc.skipped[x.ID] == nil {
 			return true
 		}
 	}
-	return !some
+	return !awaited
 }
 
-// mayGoOnWithout returns nil if the run may continue without a step, and otherwise an error that
-// says why not.
-func (sc *schedule) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
+// checkSkippable returns nil if the run may continue without a step that failed or is blocked for the
+// reason why. Otherwise it returns an error that says why not.
+func (sc *schedule) checkSkippable(s plan.Step, done map[plan.StepID]bool, why error) error {
 	var away unreachableError
-	switch {
-	case !errors.As(why, &away):
-		if !s.Optional {
-			return why
-		}
-	case away.host != s.Host:
+	isUnreachable := errors.As(why, &away)
+	if !isUnreachable && !s.Optional {
+		return why
+	}
+	if isUnreachable && away.host != s.Host {
 		return i18n.Errorf("%w; the plan needs data from that host", why)
 	}
 	switch s.Action.Traits().Optional {
@@ -94,52 +93,51 @@ func (sc *schedule) mayGoOnWithout(s plan.Step, done map[plan.StepID]bool, why e
 	case action.Required:
 		return i18n.Errorf("%w; the plan cannot do without this step", why)
 	case action.OptionalWithQuorum:
-		if t := s.Action.Traits(); sc.plan.Task != "" && t.Stops.Member == "" && startsMember(s.Action) == "" {
+		if t := s.Action.Traits(); sc.plan.Task != "" && t.Stops.Member == "" && memberStartedBy(s.Action) == "" {
 			return nil // a task changes each host independently
 		}
 	}
 	if once := s.Action.Traits().OnceStopped; once != (action.Process{}) && !sc.stoppedBefore(s.Host, once, done) {
 		return i18n.Errorf("%w; %s could start there on its own, so it must be stopped first", why, cmp.Or(once.Member, string(once.Role)))
 	}
-	if sc.plan.Undoes != "" {
+	if sc.plan.Undoes != "" { // a rollback or cleanup does what it can; see checkUndoComplete
 		return nil
 	}
 	if sc.plan.Expect.BuiltBy == "" && !s.Optional {
 		return i18n.Errorf("%w; replacing a member requires its host", why)
 	}
-	return sc.quorumWithout(s, done, why)
+	return sc.checkQuorumWithout(s, done, why)
 }
 
-// stoppedBefore reports whether the plan has stopped a process.
 func (sc *schedule) stoppedBefore(host string, p action.Process, done map[plan.StepID]bool) bool {
 	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool {
 		return s.Host == host && done[s.ID] && s.Action.Traits().Stops == p
 	})
 }
 
-// quorumWithout checks that a quorum remains without the step's member. It also checks that the
+// checkQuorumWithout checks that a quorum remains without the step's member. It also checks that the
 // members that were not seen to stop are too few to keep serving the old data as a quorum.
-func (sc *schedule) quorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
+func (sc *schedule) checkQuorumWithout(s plan.Step, done map[plan.StepID]bool, why error) error {
 	voters := len(sc.plan.Expect.Members)
-	if sc.plan.Expect.BuiltBy == "" {
+	if sc.plan.Expect.BuiltBy == "" { // without a rebuild, the members that the plan leaves out remain voters
 		voters = max(voters, len(sc.plan.Config.Members))
 	}
-	missing := sc.missing(s)
+	missing := sc.missingMembers(s)
 	if left := len(sc.plan.Expect.Members) - len(missing); left < voters/2+1 {
 		return i18n.Errorf("%w; without %s, only %d of %d members would remain, so there would be no quorum", why, strings.Join(missing, ", "), left, voters)
 	}
 	if s.Action.Traits().Stops.Member == "" {
 		return nil
 	}
-	var unseen []string
+	var maybeRunning []string
 	for _, m := range sc.plan.Config.Members {
 		stop, planned := sc.stopOf(m.Name)
 		if _, away := sc.unreachable[m.Host]; !planned || (away && !done[stop]) {
-			unseen = append(unseen, m.Name)
+			maybeRunning = append(maybeRunning, m.Name)
 		}
 	}
-	if all := len(sc.plan.Config.Members); len(unseen) >= all/2+1 {
-		return i18n.Errorf("%w; %s may still be running, so %d of %d members could keep serving the old data", why, strings.Join(unseen, ", "), len(unseen), all)
+	if all := len(sc.plan.Config.Members); len(maybeRunning) >= all/2+1 {
+		return i18n.Errorf("%w; %s may still be running, so %d of %d members could keep serving the old data", why, strings.Join(maybeRunning, ", "), len(maybeRunning), all)
 	}
 	return nil
 }
@@ -153,15 +151,15 @@ func (sc *schedule) stopOf(member string) (plan.StepID, bool) {
 	return "", false
 }
 
-// missing returns the expected members that the run continues without, because their host is
-// unreachable or their start failed. also is a step that is about to be skipped, or the zero Step.
-func (sc *schedule) missing(also plan.Step) []string {
+// missingMembers returns the expected members that the run continues without, because their host is
+// unreachable or their start failed. aboutToSkip counts as failed too; it may be the zero Step.
+func (sc *schedule) missingMembers(aboutToSkip plan.Step) []string {
 	var out []string
 	for _, name := range sc.plan.Expect.Members {
 		m, _ := sc.plan.Config.Member(name)
 		_, lost := sc.unreachable[m.Host]
 		for _, s := range sc.plan.Steps {
-			lost = lost || startsMember(s.Action) == name && (sc.skipped[s.ID] != nil || s.ID == also.ID)
+			lost = lost || memberStartedBy(s.Action) == name && (sc.skipped[s.ID] != nil || s.ID == aboutToSkip.ID)
 		}
 		if lost {
 			out = append(out, name)
@@ -185,28 +183,28 @@ func (sc *schedule) adapted(s plan.Step) plan.Step {
 
 // remaining returns the members, API servers and nodes that the run continues with.
 func (sc *schedule) remaining() action.Remaining {
-	l := action.Remaining{Case: sc.plan.Case, Quorum: len(sc.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
-	if missing := sc.missing(plan.Step{}); len(missing) > 0 {
+	remaining := action.Remaining{Case: sc.plan.Case, Quorum: len(sc.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
+	if missing := sc.missingMembers(plan.Step{}); len(missing) > 0 {
 		for _, name := range sc.plan.Expect.Members {
 			if m, ok := sc.plan.Config.Member(name); ok && !slices.Contains(missing, name) {
-				l.Members = append(l.Members, m)
+				remaining.Members = append(remaining.Members, m)
 			}
 		}
 	}
 	for _, x := range sc.plan.Steps {
 		t := x.Action.Traits()
 		_, away := sc.unreachable[x.Host]
-		if t.Awaits == cluster.RoleAPIServer && l.First == "" && sc.blocked(x) == nil && sc.skipped[x.ID] == nil {
-			l.First = x.Host
+		if t.Awaits == cluster.RoleAPIServer && remaining.First == "" && sc.checkAttemptable(x) == nil && sc.skipped[x.ID] == nil {
+			remaining.First = x.Host
 		}
 		n, ok := sc.plan.Config.Node(x.Host)
 		switch {
 		case !ok:
 		case t.Awaits != cluster.RoleAPIServer:
-			l.Lost[n.NodeName()] = l.Lost[n.NodeName()] || away || t.Minor && sc.skipped[x.ID] != nil
+			remaining.Lost[n.NodeName()] = remaining.Lost[n.NodeName()] || away || t.Minor && sc.skipped[x.ID] != nil
 		case !away && sc.skipped[x.ID] == nil:
-			l.APIServers = append(l.APIServers, n)
+			remaining.APIServers = append(remaining.APIServers, n)
 		}
 	}
-	return l
+	return remaining
 }

@@ -107,9 +107,9 @@ func TestMayGoOnWithout(t *testing.T) {
 	} {
 		r := rebuild(t)
 		s := r.get(t, id)
-		failed := r.mayGoOnWithout(s, all, errors.New("failed"))
+		failed := r.checkSkippable(s, all, errors.New("failed"))
 		r.unreachable[s.Host] = errTest
-		for i, err := range []error{r.mayGoOnWithout(s, all, r.blocked(s)), failed} {
+		for i, err := range []error{r.checkSkippable(s, all, r.checkAttemptable(s)), failed} {
 			if (err == nil) != (want[i] == "") || (err != nil && !strings.Contains(err.Error(), want[i])) {
 				t.Errorf("%s, case %d: got %v, want %q", id, i, err, want[i])
 			}
@@ -117,12 +117,12 @@ func TestMayGoOnWithout(t *testing.T) {
 	}
 	r := rebuild(t)
 	r.skipped["start-member@m3"] = errTest
-	if err := r.mayGoOnWithout(r.get(t, "start-member@m2"), all, errTest); err == nil || !strings.Contains(err.Error(), "only 1 of 3") {
+	if err := r.checkSkippable(r.get(t, "start-member@m2"), all, errTest); err == nil || !strings.Contains(err.Error(), "only 1 of 3") {
 		t.Errorf("got %v, want an error about the lost quorum", err)
 	}
 	r = rebuild(t)
 	r.unreachable["hm1"] = errTest
-	if s := r.get(t, "copy-files@hm2-image"); r.mayGoOnWithout(s, all, r.blocked(s)) == nil {
+	if s := r.get(t, "copy-files@hm2-image"); r.checkSkippable(s, all, r.checkAttemptable(s)) == nil {
 		t.Error("the run continues without a copy from an unreachable host")
 	}
 }
@@ -132,15 +132,15 @@ func TestAPIWaitsAreSkippedWithoutAPIServer(t *testing.T) {
 	r := rebuild(t)
 	for i, id := range []plan.StepID{"await-api@hm1", "await-api@hm2", "await-api@hm3"} {
 		for _, wait := range []plan.StepID{"await-nodes@hm1", "await-balancer@load-balancer"} {
-			if err := r.blocked(r.adapted(r.get(t, wait))); err != nil {
+			if err := r.checkAttemptable(r.adapted(r.get(t, wait))); err != nil {
 				t.Errorf("with %d API servers missing: %v", i, err)
 			}
 		}
 		r.skipped[id] = errTest
 	}
 	for _, wait := range []plan.StepID{"await-nodes@hm1", "await-balancer@load-balancer"} {
-		if s := r.adapted(r.get(t, wait)); r.blocked(s) == nil || r.mayGoOnWithout(s, nil, r.blocked(s)) != nil {
-			t.Errorf("%s: blocked %v", wait, r.blocked(s))
+		if s := r.adapted(r.get(t, wait)); r.checkAttemptable(s) == nil || r.checkSkippable(s, nil, r.checkAttemptable(s)) != nil {
+			t.Errorf("%s: blocked %v", wait, r.checkAttemptable(s))
 		}
 	}
 }
@@ -148,7 +148,7 @@ func TestAPIWaitsAreSkippedWithoutAPIServer(t *testing.T) {
 func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 	r := rebuild(t)
 	r.skipped[r.get(t, "start-member@m1").ID] = errTest
-	if own, other := r.blocked(r.get(t, "await-api@hm1")), r.blocked(r.get(t, "await-api@hm2")); own == nil || other != nil {
+	if own, other := r.checkAttemptable(r.get(t, "await-api@hm1")), r.checkAttemptable(r.get(t, "await-api@hm2")); own == nil || other != nil {
 		t.Errorf("got %v on the member's host and %v on another, want only the first blocked", own, other)
 	}
 	if first := r.remaining().First; first != "hm2" {
@@ -162,11 +162,11 @@ func TestUnstoppedMembersMustNotFormQuorum(t *testing.T) {
 	r.unreachable["hm3"] = errTest
 	r.plan.Config.Members = append(slices.Clone(r.plan.Config.Members), cluster.Member{Name: "m4", Host: "hm4"})
 	s := r.get(t, "stop-member@m3")
-	if err := r.mayGoOnWithout(s, nil, r.blocked(s)); err != nil {
+	if err := r.checkSkippable(s, nil, r.checkAttemptable(s)); err != nil {
 		t.Errorf("two of four: %v", err)
 	}
 	r.plan.Config.Members = append(r.plan.Config.Members, cluster.Member{Name: "m5", Host: "hm5"})
-	if err := r.mayGoOnWithout(s, nil, r.blocked(s)); err == nil || !strings.Contains(err.Error(), "m3, m4, m5") {
+	if err := r.checkSkippable(s, nil, r.checkAttemptable(s)); err == nil || !strings.Contains(err.Error(), "m3, m4, m5") {
 		t.Errorf("three of five: %v", err)
 	}
 }
@@ -195,7 +195,7 @@ func TestNeedNotStayDown(t *testing.T) {
 	if !r.needNotStayDown(r.get(t, "salvage@m1"), none, none) {
 		t.Error("a salvage is rechecked")
 	}
-	if got := r.readAfter(stop.ID, map[plan.StepID]bool{"salvage@m1": true}); got != "salvage@m1" {
+	if got := r.readerAfter(stop.ID, map[plan.StepID]bool{"salvage@m1": true}); got != "salvage@m1" {
 		t.Errorf("readAfter = %q, want salvage@m1", got)
 	}
 }
@@ -238,8 +238,8 @@ func TestStepIsBlockedWithoutStepItCompletes(t *testing.T) {
 		r := rebuild(t)
 		s := r.get(t, "await-api@hm2")
 		s.Needs = []plan.StepID{"release-component@kube-apiserver.hm2", "release-component@kube-apiserver.hm3", "fence-component@kube-apiserver.hm2"}
-		if r.skipped[gone] = errTest; (r.blocked(s) != nil) != want {
-			t.Errorf("without %s: blocked %v, want %v", gone, r.blocked(s), want)
+		if r.skipped[gone] = errTest; (r.checkAttemptable(s) != nil) != want {
+			t.Errorf("without %s: blocked %v, want %v", gone, r.checkAttemptable(s), want)
 		}
 	}
 }
@@ -250,12 +250,12 @@ func TestUncorrectedMemberMustBeStopped(t *testing.T) {
 	r := rebuild(t)
 	s := plan.Step{ID: "x", Host: "hm2", Action: action.CorrectStartup{Member: "m2"}, Optional: true}
 	for stopped, want := range map[plan.StepID]bool{"stop-member@m2": true, "stop-member@m3": false, "salvage@m1": false} {
-		if err := r.mayGoOnWithout(s, map[plan.StepID]bool{stopped: true}, errTest); (err == nil) != want {
+		if err := r.checkSkippable(s, map[plan.StepID]bool{stopped: true}, errTest); (err == nil) != want {
 			t.Errorf("after %s: got %v, want to continue: %t", stopped, err, want)
 		}
 	}
 	s.Host = "hm3" // m2 was stopped on a different host
-	if err := r.mayGoOnWithout(s, map[plan.StepID]bool{"stop-member@m2": true}, errTest); err == nil || !strings.Contains(err.Error(), "could start there on its own") {
+	if err := r.checkSkippable(s, map[plan.StepID]bool{"stop-member@m2": true}, errTest); err == nil || !strings.Contains(err.Error(), "could start there on its own") {
 		t.Errorf("on another host: got %v, want a refusal", err)
 	}
 }

@@ -32,7 +32,8 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 			continue
 		}
 		restarted = append(restarted, s)
-		if s.Action.Traits().Stops.Member != "" && r.readAfter(s.ID, done) != "" && !r.moved(s, done, emptied) {
+		filesWereRead := s.Action.Traits().Stops.Member != "" && r.readerAfter(s.ID, done) != ""
+		if filesWereRead && !r.dirsMoved(s, done, emptied) { // it may have written to the files since
 			risky = append(risky, s)
 		}
 	}
@@ -42,7 +43,7 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 	if len(risky) > 0 && mayHaveWrites {
 		s := risky[0]
 		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, Undo: r.plan.Undoes != "",
-			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readAfter(s.ID, done)),
+			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readerAfter(s.ID, done)),
 			advice: i18n.Textf("the member's files were not replaced: run `salvor rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
 				r.Case.Dir)}
 	}
@@ -75,10 +76,8 @@ func (sc *schedule) repeatIncompleteGroups(done map[plan.StepID]bool) {
 // can do without it.
 func (r *Runner) recheckStarted(ctx context.Context, begun, done map[plan.StepID]bool) {
 	for _, s := range r.plan.Steps {
-		if _, away := r.unreachable[s.Host]; !done[s.ID] || away || r.stoppedLater(s, begun) {
-			continue
-		}
-		if !s.Action.Traits().Starts {
+		_, away := r.unreachable[s.Host]
+		if !s.Action.Traits().Starts || !done[s.ID] || away || r.stoppedLater(s, begun) {
 			continue
 		}
 		if state, _, err := r.done(ctx, s); err == nil && state == action.Yes {
@@ -105,7 +104,7 @@ func (r *Runner) exitedOnOwnData(ctx context.Context, done map[plan.StepID]bool)
 		return false
 	}
 	return slices.ContainsFunc(r.plan.Steps, func(s plan.Step) bool {
-		if !done[s.ID] || startsMember(s.Action) == "" {
+		if !done[s.ID] || memberStartedBy(s.Action) == "" {
 			return false
 		}
 		state, _, err := r.done(ctx, s)
@@ -134,13 +133,12 @@ func (sc *schedule) stoppedLater(start plan.Step, begun map[plan.StepID]bool) bo
 	return false
 }
 
-// anyMemberStarted reports whether the plan has begun to start any member.
 func (sc *schedule) anyMemberStarted(begun map[plan.StepID]bool) bool {
-	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool { return begun[s.ID] && startsMember(s.Action) != "" })
+	return slices.ContainsFunc(sc.plan.Steps, func(s plan.Step) bool { return begun[s.ID] && memberStartedBy(s.Action) != "" })
 }
 
-// startsMember returns the member that an action starts, or "".
-func startsMember(a action.Action) string {
+// memberStartedBy returns the member that an action starts, or "".
+func memberStartedBy(a action.Action) string {
 	if t := a.Traits(); t.Starts {
 		return t.Enables.Member
 	}
@@ -159,28 +157,28 @@ func (sc *schedule) needNotStayDown(s plan.Step, begun, done map[plan.StepID]boo
 			return true
 		}
 	}
-	return sc.moved(s, done, filled)
+	return sc.dirsMoved(s, done, filled)
 }
 
 func emptied(t action.Traits) string { return t.Empties }
 func filled(t action.Traits) string  { return t.Fills }
 
-// moved reports whether the plan moves any directory of the member that stop stops, and all of those
+// dirsMoved reports whether the plan moves any directory of the member that stop stops, and all of those
 // moves are done. dirOf selects the moves out of place or the moves into place.
-func (sc *schedule) moved(stop plan.Step, done map[plan.StepID]bool, dirOf func(action.Traits) string) bool {
+func (sc *schedule) dirsMoved(stop plan.Step, done map[plan.StepID]bool, dirOf func(action.Traits) string) bool {
 	m, ok := sc.plan.Config.Member(stop.Action.Traits().Stops.Member)
-	some, all := false, ok
+	anyMoves, allDone := false, ok
 	for _, x := range sc.plan.Steps {
-		f := dirOf(x.Action.Traits())
-		if f != "" && x.Host == m.Host && slices.Contains([]string{m.DataDir, filepath.Join(m.DataDir, "member"), m.WALDir}, f) {
-			some, all = true, all && done[x.ID]
+		dir := dirOf(x.Action.Traits())
+		if dir != "" && x.Host == m.Host && slices.Contains([]string{m.DataDir, filepath.Join(m.DataDir, "member"), m.WALDir}, dir) {
+			anyMoves, allDone = true, allDone && done[x.ID]
 		}
 	}
-	return some && all
+	return anyMoves && allDone
 }
 
-// readAfter returns a completed step that depends on stop and has read a member's files, or "".
-func (sc *schedule) readAfter(stop plan.StepID, done map[plan.StepID]bool) plan.StepID {
+// readerAfter returns a completed step that depends on stop and has read a member's files, or "".
+func (sc *schedule) readerAfter(stop plan.StepID, done map[plan.StepID]bool) plan.StepID {
 	after := map[plan.StepID]bool{stop: true}
 	for _, s := range sc.plan.Steps {
 		if !slices.ContainsFunc(s.Needs, func(n plan.StepID) bool { return after[n] }) {

@@ -25,9 +25,9 @@ type Runner struct {
 	// Recheck, if not nil, observes the cluster again and returns an error if the plan is stale. It is
 	// called with the locks held, and only if no step has changed anything yet.
 	Recheck func(context.Context) error
-	// Watch, if not nil, receives progress updates. It is called from several goroutines.
+	// OnUpdate, if not nil, receives progress updates. It is called from several goroutines.
 	Watch func(Update)
-	// At, if not nil, is called at every Point of a step. Tests use it to kill the process there.
+	// OnPoint, if not nil, is called at every Point of a step. Tests use it to kill the process there.
 	At func(Point, plan.StepID)
 
 	schedule
@@ -69,7 +69,7 @@ type Update struct {
 type Stopped struct {
 	// Case is the path of the case directory.
 	Case string
-	// Undo is true if the plan was itself a rollback or a cleanup.
+	// IsUndo is true if the plan was itself a rollback or a cleanup.
 	Undo bool
 	Step plan.StepID
 	Host string
@@ -115,30 +115,30 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 			return errors.Join(ErrNotAccepted, err)
 		}
 	}
-	r.schedule = schedule{p, map[string]error{}, map[plan.StepID]error{}}
+	r.schedule = schedule{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
 	if err := r.lock(ctx); err != nil {
 		return err
 	}
-	l, done, begun, err := r.openJournal()
+	journal, done, begun, err := r.openJournal()
 	if err != nil {
 		return err
 	}
-	r.journal = l
-	defer l.close()
-	if r.Recheck != nil && !l.touched {
+	r.journal = journal
+	defer journal.close()
+	if r.Recheck != nil && !journal.changedHosts {
 		if err := r.Recheck(ctx); err != nil {
 			return err
 		}
 	}
-	if err := l.mirrorDocuments(ctx); err != nil {
+	if err := journal.mirrorDocuments(ctx); err != nil {
 		return err
 	}
 	if r.Accepted != "" {
-		if err := l.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventAccepted, By: r.By, Note: r.Accepted}); err != nil {
+		if err := journal.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventAccepted, By: r.By, Note: r.Accepted}); err != nil {
 			return err
 		}
 	}
-	if err := l.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventBegan, By: r.By}); err != nil {
+	if err := journal.write(ctx, casefile.Entry{Plan: p.ID, Event: casefile.EventBegan, By: r.By}); err != nil {
 		return err
 	}
 	if err = r.recheckDoneSteps(ctx, begun, done); err == nil {
@@ -146,10 +146,9 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 	}
 	end := casefile.Entry{Plan: p.ID, Event: casefile.EventEnded}
 	end.Error, end.ErrorText = i18n.Record(i18n.ErrorText(err))
-	return errors.Join(err, l.write(context.WithoutCancel(ctx), end))
+	return errors.Join(err, journal.write(context.WithoutCancel(ctx), end))
 }
 
-// stepResult is what a step's goroutine reports.
 type stepResult struct {
 	step plan.Step
 	err  error
@@ -167,10 +166,10 @@ func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error 
 	for {
 		if failure == nil && ctx.Err() == nil {
 			var next []plan.Step
-			next, failure = r.next(ctx, done, begun)
+			next, failure = r.nextSteps(ctx, done, begun)
 			for _, s := range next {
 				running++
-				wg.Go(func() { results <- stepResult{s, r.step(ctx, s)} })
+				wg.Go(func() { results <- stepResult{s, r.runStep(ctx, s)} })
 			}
 		}
 		if running == 0 {
@@ -179,39 +178,39 @@ func (r *Runner) runSteps(ctx context.Context, done map[plan.StepID]bool) error 
 			}
 			return errors.Join(failure, r.checkUndoComplete(failure))
 		}
-		f := <-results
+		result := <-results
 		running--
 		switch {
-		case f.err == nil:
-			done[f.step.ID] = true
-		case failure != nil:
-		case ctx.Err() == nil && r.mayGoOnWithout(f.step, done, f.err) == nil:
-			r.skipped[f.step.ID] = f.err
+		case result.err == nil:
+			done[result.step.ID] = true
+		case failure != nil: // only the first failure is reported
+		case ctx.Err() == nil && r.checkSkippable(result.step, done, result.err) == nil:
+			r.skipped[result.step.ID] = result.err
 		case ctx.Err() == nil && r.exitedOnOwnData(ctx, done):
-			failure = &Stopped{Case: r.Case.Dir, Step: f.step.ID, Host: f.step.Host, Err: f.err,
+			failure = &Stopped{Case: r.Case.Dir, Step: result.step.ID, Host: result.step.Host, Err: result.err,
 				advice: i18n.Textf("a member exited after it was started: run `salvor recover` to diagnose it again, and to replace it if its data is at fault")}
 		default:
-			failure = r.stopped(f.step, f.err)
+			failure = r.stopped(result.step, result.err)
 		}
 	}
 }
 
-// next returns the steps to start now. It skips those that cannot be attempted, if the plan can do
+// nextSteps returns the steps to start now. It skips those that cannot be attempted, if the plan can do
 // without them.
-func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]plan.Step, error) {
+func (r *Runner) nextSteps(ctx context.Context, done, begun map[plan.StepID]bool) ([]plan.Step, error) {
 	var out []plan.Step
 	for again := true; again; {
 		again = false
 		for _, s := range r.ready(done, begun) {
 			begun[s.ID] = true
 			s = r.adapted(s)
-			why := r.blocked(s)
+			why := r.checkAttemptable(s)
 			if why == nil {
 				out = append(out, s)
 				continue
 			}
 			again = true
-			if err := r.mayGoOnWithout(s, done, why); err != nil {
+			if err := r.checkSkippable(s, done, why); err != nil {
 				return nil, r.stopped(s, err)
 			}
 			r.skipped[s.ID] = why
@@ -226,13 +225,14 @@ func (r *Runner) next(ctx context.Context, done, begun map[plan.StepID]bool) ([]
 	return out, nil
 }
 
+// stopped returns the error that ends the run at a step. It names the host that was unreachable, if any.
 func (r *Runner) stopped(s plan.Step, err error) error {
-	at := s.Host
+	host := s.Host
 	var away unreachableError
 	if errors.As(err, &away) {
-		at = away.host
+		host = away.host
 	}
-	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: at, Err: err, advice: r.plan.Task.Advice()}
+	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: host, Err: err, advice: r.plan.Task.Advice()}
 }
 
 // checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps,
@@ -255,12 +255,12 @@ func (sc *schedule) ready(done, begun map[plan.StepID]bool) []plan.Step {
 	var out []plan.Step
 	settled := map[plan.StepID]bool{}
 	for _, s := range sc.plan.Steps { // a step comes after its dependencies
-		ok := true
+		needsSettled := true
 		for _, n := range s.Needs {
-			ok = ok && settled[n]
+			needsSettled = needsSettled && settled[n]
 		}
-		settled[s.ID] = ok && (done[s.ID] || sc.skipped[s.ID] != nil)
-		if ok && !done[s.ID] && !begun[s.ID] {
+		settled[s.ID] = needsSettled && (done[s.ID] || sc.skipped[s.ID] != nil)
+		if needsSettled && !done[s.ID] && !begun[s.ID] {
 			out = append(out, s)
 		}
 	}
@@ -273,7 +273,7 @@ func (r *Runner) notify(u Update) {
 	}
 }
 
-func (r *Runner) at(p Point, id plan.StepID) {
+func (r *Runner) reachPoint(p Point, id plan.StepID) {
 	if r.At != nil {
 		r.At(p, id)
 	}

@@ -22,6 +22,7 @@ func Methods(version string) transport.Methods {
 	return all
 }
 
+// do serves methodDo: it performs one action on this host.
 func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 	p, err := transport.Params[rpc.ActionParams](raw)
 	if err != nil {
@@ -36,22 +37,19 @@ func do(ctx context.Context, raw json.RawMessage, progress func(transport.Progre
 	})
 }
 
-// act makes the step's host perform its action. The step must already be journaled.
-func (r *Runner) act(ctx context.Context, s plan.Step, progress func(transport.Progress)) (json.RawMessage, error) {
-	h, err := r.Fleet.Host(s.Host)
+// performOnHost makes the step's host perform its action. The step must already be journaled.
+func (r *Runner) performOnHost(ctx context.Context, s plan.Step, progress func(transport.Progress)) (json.RawMessage, error) {
+	c, err := r.Fleet.Client(ctx, s.Host)
 	if err != nil {
 		return nil, err
 	}
-	c, err := h.Client(ctx)
-	if err != nil {
-		return nil, err
-	}
-	params, err := rpc.NewActionParams(r.plan.Config, h.Name, r.plan.Case, s.Action)
+	params, err := rpc.NewActionParams(r.plan.Config, s.Host, r.plan.Case, s.Action)
 	if err != nil {
 		return nil, err
 	}
 	var result json.RawMessage
-	return result, c.Call(ctx, methodDo, params, &result, progress)
+	err = c.Call(ctx, methodDo, params, &result, progress)
+	return result, err
 }
 
 // PeerMethods returns the methods that a host serves to the healers of other hosts.

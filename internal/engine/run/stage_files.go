@@ -15,7 +15,6 @@ import (
 
 const methodBring = "bring"
 
-// maxBatchBytes limits the size of the files in one request.
 const maxBatchBytes = 4 << 20
 
 type bringParams struct {

@@ -19,8 +19,8 @@ import (
 // checks whether the previous one took effect.
 const maxAttempts = 4
 
-// step runs one step, and journals its failure.
-func (r *Runner) step(ctx context.Context, s plan.Step) (err error) {
+// runStep runs one step, retries it if the connection breaks, and journals its failure.
+func (r *Runner) runStep(ctx context.Context, s plan.Step) (err error) {
 	defer logging.Trace(ctx, "step", "step", s.ID, "host", s.Host, "action", s.Action.Kind())(&err)
 	begin := time.Now()
 	for n := range maxAttempts {
@@ -45,6 +45,7 @@ func (r *Runner) step(ctx context.Context, s plan.Step) (err error) {
 	return nil
 }
 
+// attempt performs a step's action and journals it, unless the action has already taken effect.
 func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) error {
 	if err := r.awaitBoot(ctx, s); err != nil {
 		return err
@@ -57,13 +58,13 @@ func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) erro
 	case action.Yes:
 		return r.finish(ctx, s, result, true, begin)
 	case action.Unsure:
-		return unsure(result)
+		return unsureError(result)
 	}
-	r.at(BeforeStarted, s.ID)
+	r.reachPoint(BeforeStarted, s.ID)
 	if err := r.journal.write(ctx, casefile.Entry{Plan: r.plan.ID, Event: casefile.EventStarted, Step: s.ID, Host: s.Host}); err != nil {
 		return err
 	}
-	r.at(AfterStarted, s.ID)
+	r.reachPoint(AfterStarted, s.ID)
 	r.notify(Update{Step: s, Event: casefile.EventStarted})
 	result, err = r.do(ctx, s)
 	if err != nil {
@@ -72,8 +73,7 @@ func (r *Runner) attempt(ctx context.Context, s plan.Step, begin time.Time) erro
 	return r.finish(ctx, s, result, false, begin)
 }
 
-// unsure returns ErrUnsure with the host's explanation.
-func unsure(result json.RawMessage) error {
+func unsureError(result json.RawMessage) error {
 	var n struct {
 		Note     string    `json:"note"`
 		NoteText i18n.Text `json:"noteText"`
@@ -84,17 +84,19 @@ func unsure(result json.RawMessage) error {
 	return i18n.Errorf("%w: %s", ErrUnsure, i18n.Recorded(n.Note, n.NoteText))
 }
 
-func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage, found bool, begin time.Time) error {
-	r.at(BeforeDone, s.ID)
-	e := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventDone, Step: s.ID, Host: s.Host, Result: result, Found: found}
+// finish journals a step as done. alreadyDone is true if its effect was there without running it.
+func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage, alreadyDone bool, begin time.Time) error {
+	r.reachPoint(BeforeDone, s.ID)
+	e := casefile.Entry{Plan: r.plan.ID, Event: casefile.EventDone, Step: s.ID, Host: s.Host, Result: result, Found: alreadyDone}
 	if err := r.journal.write(context.WithoutCancel(ctx), e); err != nil {
 		return err
 	}
-	r.at(AfterDone, s.ID)
-	r.notify(Update{Step: s, Event: casefile.EventDone, Found: found, Elapsed: time.Since(begin)})
+	r.reachPoint(AfterDone, s.ID)
+	r.notify(Update{Step: s, Event: casefile.EventDone, Found: alreadyDone, Elapsed: time.Since(begin)})
 	return nil
 }
 
+// done asks the step's host whether the action has taken effect.
 func (r *Runner) done(ctx context.Context, s plan.Step) (action.State, json.RawMessage, error) {
 	if _, ok := s.Action.(action.CopyFiles); ok {
 		return action.No, nil, nil // the transfer itself compares digests
@@ -111,10 +113,9 @@ func (r *Runner) do(ctx context.Context, s plan.Step) (json.RawMessage, error) {
 	if c, ok := s.Action.(action.CopyFiles); ok {
 		return r.copy(ctx, s.Host, c, progress)
 	}
-	return r.act(ctx, s, progress)
+	return r.performOnHost(ctx, s, progress)
 }
 
-// copied is the result of a CopyFiles step.
 type copied struct {
 	Bytes  int64  `json:"bytes"`
 	SHA256 string `json:"sha256"`

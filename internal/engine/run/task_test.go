@@ -27,14 +27,14 @@ func TestTaskContinuesWithoutOneHost(t *testing.T) {
 	}
 	r := &Runner{schedule: schedule{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}}
 	full := errors.New("no space left on device")
-	if err := r.mayGoOnWithout(r.get(t, "renew-certificates@a"), nil, full); err != nil {
+	if err := r.checkSkippable(r.get(t, "renew-certificates@a"), nil, full); err != nil {
 		t.Errorf("a failure on one host stops the run: %v", err)
 	}
-	if err := r.mayGoOnWithout(r.get(t, "start-member@a"), nil, full); err != nil {
+	if err := r.checkSkippable(r.get(t, "start-member@a"), nil, full); err != nil {
 		t.Errorf("two of three are a quorum: %v", err)
 	}
 	r.skipped["start-member@a"] = full
-	if err := r.mayGoOnWithout(r.get(t, "start-member@b"), nil, full); err == nil {
+	if err := r.checkSkippable(r.get(t, "start-member@b"), nil, full); err == nil {
 		t.Error("the run continues without a quorum")
 	}
 }

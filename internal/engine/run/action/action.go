@@ -24,14 +24,15 @@ type Action interface {
 	// Text describes the action for people.
 	Text() i18n.Text
 
-	// done checks whether the action has taken effect. It changes nothing.
+	// done checks whether the action has taken effect. It changes nothing. It always returns No for
+	// most waits and tests, because an earlier result says nothing about the present.
 	done(context.Context, Env) (State, any, error)
 	// do performs the action. It is idempotent.
 	do(context.Context, Env, Progress) (any, error)
 }
 
-// all returns the zero value of every action type.
-func all() []Action {
+// Each returns the zero value of every action type.
+func Each() []Action {
 	return []Action{
 		StopMember{}, StartMember{}, CorrectStartup{}, SetAside{}, PutInPlace{}, Discard{},
 		Salvage{}, CheckImage{}, SaveSnapshot{}, CopyFiles{}, BuildMember{},
@@ -46,9 +47,6 @@ func all() []Action {
 		Cordon{}, Halt{}, HaltPods{}, SwitchOff{}, SwitchOn{}, AwaitBoot{}, Wake{}, AwaitPods{}, SetPool{}, SwitchServer{},
 	}
 }
-
-// Each returns the zero value of every action type, for example to document them.
-func Each() []Action { return all() }
 
 // Kind is the stable name of an action type.
 type Kind string
@@ -96,7 +94,7 @@ func (p Progress) bytes(done, total int64) { p(done, total, transport.Bytes) }
 
 // Decode decodes the JSON of an action of the given kind.
 func Decode(kind Kind, data []byte) (Action, error) {
-	for _, a := range all() {
+	for _, a := range Each() {
 		if a.Kind() != kind {
 			continue
 		}
@@ -104,11 +102,7 @@ func Decode(kind Kind, data []byte) (Action, error) {
 		if err := json.Unmarshal(data, v.Interface()); err != nil {
 			return nil, i18n.Errorf("decode action %s: %w", kind, err)
 		}
-		a, ok := v.Elem().Interface().(Action)
-		if !ok {
-			break
-		}
-		return a, nil
+		return v.Elem().Interface().(Action), nil
 	}
 	return nil, i18n.Errorf("this version of Salvor does not support action %q", kind)
 }
@@ -158,6 +152,7 @@ func unsuref(format string, args ...any) unsureNote {
 	t := i18n.Textf(format, args...)
 	return unsureNote{Note: t.String(), NoteText: t}
 }
+
 func encode(result any) (json.RawMessage, error) {
 	if result == nil {
 		return nil, nil

@@ -13,7 +13,7 @@ import (
 // Every action type must be in the list that Decode uses, with a unique kind.
 func TestAllListsEveryAction(t *testing.T) {
 	known, names := map[string]bool{}, map[Kind]bool{}
-	for _, a := range all() {
+	for _, a := range Each() {
 		known[reflect.TypeOf(a).Name()] = true
 		if names[a.Kind()] {
 			t.Errorf("two actions have the kind %s", a.Kind())
@@ -40,11 +40,11 @@ func TestAllListsEveryAction(t *testing.T) {
 			}
 			found++
 			if id, ok := fn.Recv.List[0].Type.(*ast.Ident); !ok || !known[id.Name] {
-				t.Errorf("%s: %v is missing in all()", f.Name(), fn.Recv.List[0].Type)
+				t.Errorf("%s: %v is missing in Each()", f.Name(), fn.Recv.List[0].Type)
 			}
 		}
 	}
 	if found != len(known) {
-		t.Errorf("all() lists %d actions, but the package has %d", len(known), found)
+		t.Errorf("Each() lists %d actions, but the package has %d", len(known), found)
 	}
 }

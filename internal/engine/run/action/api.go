@@ -87,7 +87,6 @@ func (a AwaitAPI) adapt(host string, l Remaining) (Action, string) {
 	return a, host
 }
 
-// done always returns No, because an earlier result says nothing about the present.
 func (AwaitAPI) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -150,9 +149,9 @@ const attemptTimeout = 15 * time.Second
 // retry calls try until it succeeds or limit has passed, and then returns the last error.
 func retry(ctx context.Context, limit time.Duration, try func(context.Context) error) error {
 	err := wait.Retry(ctx, limit, retryInterval, func() error {
-		one, cancel := context.WithTimeout(ctx, attemptTimeout)
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
 		defer cancel()
-		return try(one)
+		return try(attempt)
 	})
 	if err != nil && ctx.Err() == nil {
 		return i18n.Errorf("timed out after %s: %w", limit, err)

@@ -18,7 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-// balancerTimeout is how long a load balancer may take to mark all API servers as healthy.
 const balancerTimeout = 60 * time.Second
 
 // BalancerStatus is the result of AwaitBalancer.
@@ -60,19 +59,14 @@ func (a AwaitBalancer) Text() i18n.Text {
 }
 
 func (a AwaitBalancer) adapt(host string, l Remaining) (Action, string) {
-	a.APIServers, host = l.urls(host)
-	return a, host
+	a.APIServers = l.apiURLs()
+	return a, l.apiHost(host)
 }
 
-// done always returns No, because an earlier result says nothing about the present.
 func (AwaitBalancer) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitBalancer) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	out, err := env.checkBalancer(ctx, a, balancerTimeout)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
+	return env.checkBalancer(ctx, a, balancerTimeout)
 }
 
 // checkBalancer opens connections until it has reached every API server. That is impossible if the
@@ -88,7 +82,7 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 		return BalancerStatus{}, err
 	}
 	defer c.Close()
-	want, seen := map[string]bool{}, map[string]bool{}
+	want, seen := map[string]bool{}, map[string]bool{} // sets of certificate digests
 	var out BalancerStatus
 	err = retry(ctx, limit, func(ctx context.Context) error {
 		for _, u := range a.APIServers {
@@ -101,18 +95,19 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 			out.EndsTLS, out.Of = true, len(want)
 			return checkReadyAnonymously(ctx, a.URL)
 		}
-		for range 2 * len(a.APIServers) {
+		for range 2 * len(a.APIServers) { // two rounds of a round-robin balancer
 			digest, err := certificateDigest(ctx, a.URL)
 			switch {
 			case err != nil:
 				return err
 			case want[digest]:
 				seen[digest] = true
-			default:
+			default: // a certificate that no API server has
 				out.EndsTLS = true
 			}
 		}
-		if out.Seen, out.Of = len(seen), len(want); out.Seen < out.Of && !out.EndsTLS {
+		out.Seen, out.Of = len(seen), len(want)
+		if out.Seen < out.Of && !out.EndsTLS {
 			return i18n.Errorf("reached only %d of %d API servers", out.Seen, out.Of)
 		}
 		return checkReadyVia(ctx, c, a.URL)

@@ -43,7 +43,7 @@ type BuildMember struct {
 	Token string `json:"token"`
 	// Bump is the number added to the image's revision.
 	Bump int64 `json:"bump"`
-	// Like is the directory whose owner and mode the new data dir gets.
+	// OwnerFrom is the directory whose owner and mode the new data dir gets.
 	Like string `json:"like,omitempty"`
 	// Target is the etcd minor version to write the data for, such as "3.5". If it is absent, the
 	// versions recorded in the image are kept.
@@ -82,6 +82,7 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 	}
 	foreign := false
 	for i, dir := range dirs {
+		isInPlace := i > 0 // dir is the member's data dir, not the directory of the build
 		for _, wal := range []string{a.WALDir, m.WALDir} {
 			d, err := datadir.Inspect(ctx, dir, wal)
 			if err != nil {
@@ -89,16 +90,16 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 			}
 			if d.ClusterID.OK && d.ClusterID.Value == want.ClusterID && d.MemberID.Value == want.MemberID && d.DB.OK {
 				want.Dir, want.Revision = dir, d.DB.Value.Revision
-				if i > 0 || len(a.Edits) > 0 { // the db's revision may be higher by now
+				if isInPlace || len(a.Edits) > 0 { // the db's revision may be higher by now
 					want.Revision = builtRevision(want, a)
 				}
-				if i == 0 && !hasOwner(ctx, m, a) {
+				if !isInPlace && !hasOwner(ctx, m, a) {
 					return No, nil, nil
 				}
 				return Yes, want, nil
 			}
 			hasData := d.State == cluster.DirData || d.State == cluster.DirForeign
-			foreign = foreign || i == 0 && hasData
+			foreign = foreign || !isInPlace && hasData
 		}
 	}
 	if foreign {
@@ -143,7 +144,6 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	return Built{Dir: b.Dir, ClusterID: b.ClusterID, MemberID: b.MemberID, Revision: b.Revision}, nil
 }
 
-// owner is the ownership of a member's files.
 type owner struct {
 	uid, gid int
 	mode     fs.FileMode // 0 leaves the mode unchanged
@@ -169,7 +169,6 @@ func ownerOf(ctx context.Context, m cluster.Member, a BuildMember) (owner, bool)
 	return owner{uid: uid, gid: gid}, ok
 }
 
-// builtDirs returns the directories that a build creates.
 func builtDirs(a BuildMember) []string {
 	if a.WALDir != "" {
 		return []string{a.Dir, a.WALDir}
@@ -203,6 +202,7 @@ func hasOwner(ctx context.Context, m cluster.Member, a BuildMember) bool {
 	return same
 }
 
+// setOwner gives the built directories the owner, mode and SELinux context that ownerOf returns.
 func setOwner(ctx context.Context, m cluster.Member, a BuildMember) error {
 	o, ok := ownerOf(ctx, m, a)
 	if !ok {

@@ -46,8 +46,7 @@ func (a StartCanary) Text() i18n.Text {
 func (a StartCanary) undo() []Action { return []Action{EndCanary{a.Name}} }
 
 func (a StartCanary) adapt(host string, l Remaining) (Action, string) {
-	_, host = l.urls(host)
-	return a, host
+	return a, l.apiHost(host)
 }
 
 func (StartCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
@@ -68,19 +67,21 @@ func (a StartCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) error { return a.create(ctx, c, image) })
 }
 
+// create creates the canary's objects. If a dry run shows that the cluster would reject the pod, it
+// creates only the Service, with the reason in an annotation for WalkCanary.
 func (a StartCanary) create(ctx context.Context, c *client.Client, image string) error {
-	var made Edited
+	var edited Edited
 	way := canary.Way{Name: a.Name}
 	service, pod := way.AddService(), way.AddPod("any", cluster.DefaultStateDir, image)
 	_, _, err := c.Create(ctx, pod.Object.Collection(), pod.Body, client.WriteOptions{Manager: "salvor", Dry: true})
 	if refusedByPolicy(err) && !client.HasStatus(err, http.StatusInternalServerError) { // an unresponsive webhook is a real failure
 		edit.Edit{Fields: []edit.Field{edit.Force(err.Error(), "metadata", "annotations", rejectedAnnotation)}}.Apply(service.Body)
-		return made.apply(ctx, c, service)
+		return edited.apply(ctx, c, service)
 	}
 	if err != nil {
 		return err
 	}
-	if err := made.apply(ctx, c, service); err != nil {
+	if err := edited.apply(ctx, c, service); err != nil {
 		return err
 	}
 	services, err := c.List(ctx, "/api/v1/services")
@@ -88,12 +89,12 @@ func (a StartCanary) create(ctx context.Context, c *client.Client, image string)
 	if err = errors.Join(err, failed); err != nil {
 		return err
 	}
-	all := way.Find(services, classes)
+	edits := way.Find(services, classes)
 	for i, name := range slices.Sorted(maps.Keys(a.Programs)) {
-		all = append(all, way.AddDeployment(i, way.AddPod(name, a.Programs[name], image)))
+		edits = append(edits, way.AddDeployment(i, way.AddPod(name, a.Programs[name], image)))
 	}
-	for _, e := range all {
-		err = errors.Join(err, made.apply(ctx, c, e))
+	for _, e := range edits {
+		err = errors.Join(err, edited.apply(ctx, c, e))
 	}
 	return err
 }
@@ -121,23 +122,23 @@ func (a EndCanary) Traits() Traits {
 func (a EndCanary) Text() i18n.Text { return i18n.New("action.end-canary", a.Name) }
 
 func (a EndCanary) adapt(host string, l Remaining) (Action, string) {
-	_, host = l.urls(host)
-	return a, host
+	return a, l.apiHost(host)
 }
 
 func (EndCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a EndCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) (left error) {
+	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) (remaining error) {
 		for _, r := range canary.Resources() {
 			all, err := c.Metadata(ctx, r.Collection()+"?labelSelector="+url.QueryEscape(canary.Label+"="+a.Name))
-			left = errors.Join(left, err)
+			remaining = errors.Join(remaining, err)
 			for _, o := range all {
 				r.Name = edit.Text(o, "metadata", "name")
 				_, err := c.Do(ctx, http.MethodDelete, r.Path()+"?propagationPolicy=Background&gracePeriodSeconds=0", nil, nil)
-				left = errors.Join(left, cmp.Or(err, i18n.Errorf("%s still exists", r)))
+				// Even a successful delete counts as a failure, so that the retries end only on empty lists.
+				remaining = errors.Join(remaining, cmp.Or(err, i18n.Errorf("%s still exists", r)))
 			}
 		}
-		return left
+		return remaining
 	})
 }

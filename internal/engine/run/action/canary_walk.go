@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -19,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -99,25 +101,27 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	}
 	defer os.Remove(a.Program)
 	var reconnect sync.Once
-	stuck, restarted := map[kube.Layer]time.Time{}, map[kube.Layer]bool{}
-	err = retry(ctx, walkTimeout, func(try context.Context) error {
-		w, err := a.walk(try, c, n)
-		if w.Name != "" { // this host can reach a healthy pod
+	brokenSince, restarted := map[kube.Layer]time.Time{}, map[kube.Layer]bool{}
+	err = retry(ctx, walkTimeout, func(attemptCtx context.Context) error {
+		result, err := a.walk(attemptCtx, c, n)
+		if result.Name != "" { // this host can reach a healthy pod
 			reconnect.Do(func() { out.Restarted = append(out.Restarted, env.reconnect(ctx, c, n)...) })
 		}
-		if out.Way = w.Way; err != nil || w.Broken == "" {
+		out.Way = result.Way
+		if err != nil || result.Broken == "" {
 			return err
 		}
-		if w.Partly && w.Broken == kube.LayerProxy { // this node's proxy works, so the fault is on another node
-			delete(stuck, w.Broken)
+		if result.Partly && result.Broken == kube.LayerProxy { // this node's proxy works, so the fault is on another node
+			delete(brokenSince, result.Broken)
 		}
-		stuck[w.Broken] = cmp.Or(stuck[w.Broken], time.Now())
-		if layer := a.layerToRestart(w.Broken, time.Since(stuck[w.Broken])); layer != "" && !restarted[layer] {
+		brokenSince[result.Broken] = cmp.Or(brokenSince[result.Broken], time.Now())
+		layer := a.layerToRestart(result.Broken, time.Since(brokenSince[result.Broken]))
+		if layer != "" && !restarted[layer] {
 			var pods []string
-			pods, err = env.restartLayer(ctx, layer, w.IngressNamespace)
+			pods, err = env.restartLayer(ctx, layer, result.IngressNamespace)
 			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
 		}
-		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", w.Broken, w.Explain(), out.Restarted), err)
+		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", result.Broken, result.Explain(), out.Restarted), err)
 	})
 	return out, err
 }
@@ -128,8 +132,8 @@ func (a WalkCanary) skipReason(ctx context.Context, c *client.Client, n cluster.
 	if _, err := c.Do(ctx, http.MethodGet, canary.Way{Name: a.Name}.AddService().Object.Path(), nil, &service); err != nil {
 		return i18n.Text{}, i18n.Errorf("the canary was not started: %w", err)
 	}
-	own, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
-	if edit.Text(own, "status", "conditions", "type=Ready", "status") != "True" {
+	nodeObject, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
+	if edit.Text(nodeObject, "status", "conditions", "type=Ready", "status") != "True" {
 		return i18n.Textf("the node is not Ready"), err // the node check reports this
 	}
 	return i18n.Verbatim(edit.Text(service, "metadata", "annotations", rejectedAnnotation)), nil
@@ -166,11 +170,12 @@ func (a WalkCanary) walk(ctx context.Context, c *client.Client, n cluster.Node) 
 	return canary.Ask(ctx, net.JoinHostPort(ip, strconv.Itoa(canary.Port))), nil
 }
 
-func (env Env) restartLayer(ctx context.Context, layer kube.Layer, ingress string) ([]string, error) {
+// restartLayer restarts this host's pods that implement a network layer, and returns their names.
+func (env Env) restartLayer(ctx context.Context, layer kube.Layer, ingressNamespace string) ([]string, error) {
 	central := regexp.MustCompile("typha|central|master|operator|controller|apiserver|-db") // network pods that serve all nodes
 	return env.restartPods(ctx, func(p cri.RunningPod) bool {
 		sharedByAllNodes := layer == kube.LayerNetwork && central.MatchString(p.Name)
-		otherIngress := layer == kube.LayerIngress && p.Namespace != ingress
+		otherIngress := layer == kube.LayerIngress && p.Namespace != ingressNamespace
 		return !sharedByAllNodes && kube.LayerOf(p.Namespace, p.Name) == layer && !otherIngress
 	})
 }
@@ -183,29 +188,32 @@ func (env Env) reconnect(ctx context.Context, c *client.Client, n cluster.Node) 
 		return nil
 	}
 	defer runtime.Close()
-	asking, cancel := context.WithTimeout(ctx, attemptTimeout)
+	queryCtx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	addresses, _ := runtime.Addresses(asking)
-	pods, _ := c.List(asking, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.restartPolicy=Always,spec.nodeName="+n.NodeName()))
-	var lost sync.Map
-	var wg sync.WaitGroup
-	for _, p := range pods {
-		if uid := edit.Text(p, "metadata", "uid"); addresses[uid] != "" {
-			wg.Go(func() {
-				conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(asking, "tcp", net.JoinHostPort(addresses[uid], "9"))
-				if lost.Store(uid, errors.Is(err, syscall.EHOSTUNREACH)); err == nil {
-					_ = conn.Close()
-				}
-			})
+	addresses, _ := runtime.Addresses(queryCtx)
+	pods, _ := c.List(queryCtx, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.restartPolicy=Always,spec.nodeName="+n.NodeName()))
+	unroutable := wait.Parallel(pods, func(p edit.Object) string { // the UID, or "" if there is a route
+		uid := edit.Text(p, "metadata", "uid")
+		if addresses[uid] != "" && hasNoRoute(queryCtx, addresses[uid]) {
+			return uid
 		}
-	}
-	wg.Wait()
-	names, _ := env.restartPods(ctx, func(p cri.RunningPod) bool { is, _ := lost.Load(p.UID); return is == true })
+		return ""
+	})
+	names, _ := env.restartPods(ctx, func(p cri.RunningPod) bool { return p.UID != "" && slices.Contains(unroutable, p.UID) })
 	return names
 }
 
+// hasNoRoute dials the discard port of an IP address. A refused connection shows that there is a route.
+func hasNoRoute(ctx context.Context, ip string) bool {
+	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(ip, "9"))
+	if err == nil {
+		_ = conn.Close()
+	}
+	return errors.Is(err, syscall.EHOSTUNREACH)
+}
+
 // restartPods stops the matching pods on this host, except static pods, for the kubelet to restart.
-func (env Env) restartPods(ctx context.Context, which func(cri.RunningPod) bool) (names []string, err error) {
+func (env Env) restartPods(ctx context.Context, matches func(cri.RunningPod) bool) (names []string, err error) {
 	c, err := env.runtime(ctx)
 	if err != nil {
 		return nil, err
@@ -213,7 +221,7 @@ func (env Env) restartPods(ctx context.Context, which func(cri.RunningPod) bool)
 	defer c.Close()
 	all, err := c.Pods(ctx)
 	for _, p := range all {
-		if !p.Static && which(p) {
+		if !p.Static && matches(p) {
 			names, err = append(names, p.Namespace+"/"+p.Name), errors.Join(err, operate.StopPod(ctx, c, p.Pod, 10*time.Second))
 		}
 	}
@@ -222,14 +230,14 @@ func (env Env) restartPods(ctx context.Context, which func(cri.RunningPod) bool)
 
 // placeBinary links or copies the running Salvor binary to path.
 func placeBinary(path string) error {
-	own, err := os.Executable()
+	executable, err := os.Executable()
 	if err = errors.Join(err, durable.MakeDir(filepath.Dir(path))); err != nil {
 		return err
 	}
-	if err := os.Link(own, path); err == nil || errors.Is(err, fs.ErrExist) {
+	if err := os.Link(executable, path); err == nil || errors.Is(err, fs.ErrExist) {
 		return nil
 	}
-	b, err := os.ReadFile(own)
+	b, err := os.ReadFile(executable)
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ const KindRenewCertificates Kind = "renew-certificates"
 // use them.
 type RenewCertificates struct {
 	Files []certs.Renewal `json:"files"`
-	// Made is the directory in which the new files are generated. Afterwards it holds only a list
+	// StagingDir is the directory in which the new files are generated. Afterwards it holds only a list
 	// of them, and no keys.
 	Made string `json:"made"`
 	// Aside is the directory under which the old files are kept, with their full paths.
@@ -71,26 +71,27 @@ func (a RenewCertificates) undo() []Action {
 
 // done checks that every file has a new, valid certificate with a matching key.
 func (a RenewCertificates) done(context.Context, Env) (State, any, error) {
-	all := true
+	allRenewed := true
 	for _, f := range a.Files {
-		is, err := f.Done(time.Now())
+		renewed, err := f.Done(time.Now())
 		if err != nil {
 			return Unsure, nil, err
 		}
-		all = all && is
+		allRenewed = allRenewed && renewed
 	}
-	if !all {
+	if !allRenewed {
 		return No, nil, nil
 	}
 	return Yes, Renewed{Note: "all certificates are already renewed"}, nil
 }
 
-// listPath returns the path of the file that lists the new files.
+// listPath returns the path of the list of new files in the directory in which they are generated.
 func listPath(made string) string { return filepath.Join(made, "files.json") }
 
+// begun reports whether an earlier attempt has generated all new files.
 func (a RenewCertificates) begun() bool {
-	is, err := exists(listPath(a.Made))
-	return err == nil && is
+	found, err := exists(listPath(a.Made))
+	return err == nil && found
 }
 
 // do generates all new files before it replaces any. A repeated call continues with the same files.
@@ -122,13 +123,16 @@ func (a RenewCertificates) do(ctx context.Context, env Env, progress Progress) (
 	return Renewed{Files: out}, err
 }
 
+// generate writes the new certificates and keys to a.StagingDir, and last of all their list.
 func (a RenewCertificates) generate(progress Progress) error {
 	var files []bundle.File
 	for i, r := range a.Files {
-		if is, err := r.Done(time.Now()); err != nil {
+		renewed, err := r.Done(time.Now())
+		if err != nil {
 			return err
-		} else if is {
-			continue // already renewed by something else
+		}
+		if renewed { // by something other than this step
+			continue
 		}
 		pair, err := a.pair(r)
 		if err != nil {
@@ -150,13 +154,13 @@ func (a RenewCertificates) generate(progress Progress) error {
 	if err := install.Stage(files, a.Made); err != nil {
 		return err
 	}
-	var all []hostfiles.Entry
+	var entries []hostfiles.Entry
 	for _, f := range files {
 		e := hostfiles.EntryOf(f)
 		e.Replace = true
-		all = append(all, e)
+		entries = append(entries, e)
 	}
-	b, err := encode(all)
+	b, err := encode(entries)
 	if err != nil {
 		return err
 	}
@@ -211,7 +215,7 @@ const KindReturnCertificates Kind = "return-certificates"
 
 // ReturnCertificates undoes a renewal.
 type ReturnCertificates struct {
-	// Made and Aside are the directories of the renewal.
+	// StagingDir and Aside are the directories of the renewal.
 	Made  string `json:"made"`
 	Aside string `json:"aside"`
 }

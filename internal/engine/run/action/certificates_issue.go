@@ -44,7 +44,6 @@ func (a IssueCertificates) path(r certs.Renewal) string {
 	return filepath.Join(a.To, certs.IssuedName(r.Path))
 }
 
-// done checks that all files exist and are complete.
 func (a IssueCertificates) done(context.Context, Env) (State, any, error) {
 	for _, r := range a.Files {
 		b, err := os.ReadFile(a.path(r))
@@ -66,10 +65,11 @@ func (a IssueCertificates) do(_ context.Context, _ Env, progress Progress) (any,
 		return nil, err
 	}
 	for i, r := range a.Files {
-		if is, err := exists(a.path(r)); err != nil || is {
-			if err != nil {
-				return nil, err
-			}
+		issued, err := exists(a.path(r))
+		if err != nil {
+			return nil, err
+		}
+		if issued {
 			continue
 		}
 		p, err := r.Issue(time.Now())

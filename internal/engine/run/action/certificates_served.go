@@ -58,6 +58,7 @@ func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, erro
 	return out, nil
 }
 
+// servedCertificates returns what this host's ports serve, or an error if any of it is invalid or old.
 func (env Env) servedCertificates(ctx context.Context) (ServedCertificates, error) {
 	list := certs.Read(ctx, env.Config, env.Host, "")
 	for _, p := range list.Ports {
@@ -65,8 +66,8 @@ func (env Env) servedCertificates(ctx context.Context) (ServedCertificates, erro
 			return ServedCertificates{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
 		}
 	}
-	if former := list.Restart(); len(former) > 0 {
-		return ServedCertificates{}, i18n.Errorf("still using an old certificate: %s", strings.Join(former, ", "))
+	if outdated := list.Restart(); len(outdated) > 0 {
+		return ServedCertificates{}, i18n.Errorf("still using an old certificate: %s", strings.Join(outdated, ", "))
 	}
 	return ServedCertificates{list.Ports}, nil
 }

@@ -18,7 +18,6 @@ type Running struct {
 	Since time.Time `json:"since"`
 }
 
-// node returns the configuration of this host's node.
 func (env Env) node() (cluster.Node, error) {
 	n, ok := env.Config.Node(env.Host)
 	if !ok {
@@ -27,7 +26,6 @@ func (env Env) node() (cluster.Node, error) {
 	return n, nil
 }
 
-// runtime connects to this host's container runtime.
 func (env Env) runtime(ctx context.Context) (*cri.Client, error) {
 	n, err := env.node()
 	if err != nil {
@@ -47,8 +45,8 @@ func (env Env) component(r cluster.Role) (node.Component, error) {
 	return node.OfNode(n, r), nil
 }
 
-// pod returns the static pod of a member on this host. ok is false if the member is not a static pod.
-func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
+// memberPod returns the static pod of a member on this host. ok is false if the member is not a static pod.
+func (env Env) memberPod(m cluster.Member) (c node.Component, ok bool, err error) {
 	if m.Run.StaticPod == "" {
 		return c, false, nil
 	}
@@ -59,13 +57,12 @@ func (env Env) pod(m cluster.Member) (c node.Component, ok bool, err error) {
 	return node.OfMember(m, n), true, nil
 }
 
-// disabledState returns Yes if the component is disabled and not running.
 func disabledState(ctx context.Context, c node.Component) (State, any, error) {
-	is, err := c.Down(ctx)
+	down, err := c.Down(ctx)
 	switch {
 	case err != nil:
 		return Unsure, nil, err
-	case !is:
+	case !down:
 		return No, nil, nil
 	}
 	return Yes, note{"disabled"}, nil

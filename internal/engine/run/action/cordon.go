@@ -47,14 +47,13 @@ func (a Cordon) Text() i18n.Text {
 }
 
 func (a Cordon) adapt(host string, l Remaining) (Action, string) {
-	_, host = l.urls(host)
-	return a, host
+	return a, l.apiHost(host)
 }
 
 func (Cordon) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a Cordon) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	var mark any
+	var mark any          // the annotation's value; nil removes it
 	limit := nodesTimeout // a webhook for nodes may still be starting
 	if !a.Lift {
 		mark, limit = filepath.Base(env.CaseDir), 5*time.Second
@@ -62,11 +61,11 @@ func (a Cordon) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, env.retryAPI(ctx, limit, func(ctx context.Context, c *client.Client) error {
 		all, err := c.List(ctx, "/api/v1/nodes")
 		for _, n := range all {
-			name, due := edit.Text(n, "metadata", "name"), edit.Get(n, "spec", "unschedulable") != true
+			name, needsPatch := edit.Text(n, "metadata", "name"), edit.Get(n, "spec", "unschedulable") != true
 			if a.Lift {
-				due = edit.Get(n, "metadata", "annotations", cordonAnnotation) != nil
+				needsPatch = edit.Get(n, "metadata", "annotations", cordonAnnotation) != nil
 			}
-			if due && slices.Contains(a.Nodes, name) {
+			if needsPatch && slices.Contains(a.Nodes, name) {
 				_, failed := c.Do(ctx, http.MethodPatch, edit.Ref{Resource: "nodes", Name: name}.Path(),
 					edit.Object{"metadata": edit.Object{"annotations": edit.Object{cordonAnnotation: mark}}, "spec": edit.Object{"unschedulable": !a.Lift}}, nil)
 				err = errors.Join(err, failed)

@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 )
 
-// dial returns a client for one configured member.
 func (env Env) dial(ctx context.Context, name string) (*etcd.Client, error) {
 	m, err := env.member(name)
 	if err != nil {
@@ -35,23 +34,23 @@ func (env Env) dialQuorum(ctx context.Context, through string) (c *etcd.Client, 
 			candidates = append(candidates, m)
 		}
 	}
-	var why []error
+	var errs []error
 	for range wait.UpTo(ctx, leaderTimeout, 250*time.Millisecond) {
-		why = nil
+		errs = nil
 		for _, m := range candidates {
 			c, list, err := env.quorumThrough(ctx, m, named)
 			if err == nil {
 				return c, list, nil
 			}
-			why = append(why, i18n.Errorf("%s: %w", m.Name, err))
+			errs = append(errs, i18n.Errorf("%s: %w", m.Name, err))
 		}
 	}
-	return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(why...))
+	return nil, nil, i18n.Errorf("connect to the cluster of %s: %w", through, errors.Join(errs...))
 }
 
-// leaderTimeout is how long a cluster may take to elect a new leader.
 const leaderTimeout = 10 * time.Second
 
+// quorumThrough connects to m, and returns the client and the member list if that includes named.
 func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etcd.Client, []cluster.MemberEntry, error) {
 	c, err := etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
 	if err != nil {

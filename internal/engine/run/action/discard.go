@@ -34,7 +34,6 @@ func (Discard) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a Discard) Text() i18n.Text { return i18n.New("action.discard", a.Path) }
 
-// done checks that the path does not exist.
 func (a Discard) done(_ context.Context, _ Env) (State, any, error) {
 	_, err := os.Lstat(a.Path)
 	switch {

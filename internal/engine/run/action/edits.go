@@ -63,11 +63,11 @@ func (a EditObjects) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 // pending reports whether an edit still has to be applied. It returns the current object, with the
-// edit applied if it is a Change.
+// edit applied if it is a Change. Once a Change is done, it adds the conflicting fields to r.Left.
 func (r *Edited) pending(ctx context.Context, c *client.Client, e edit.Edit) (o edit.Object, due bool, err error) {
-	o, there, err := c.Object(ctx, e.Object.Path())
+	o, found, err := c.Object(ctx, e.Object.Path())
 	switch {
-	case err != nil || !there:
+	case err != nil || !found:
 		return nil, e.Op == edit.Add, err
 	case e.Op != edit.Change:
 		// A Park is due while the object matches the edit, and an Add while it does not. An Add is
@@ -75,9 +75,11 @@ func (r *Edited) pending(ctx context.Context, c *client.Client, e edit.Edit) (o 
 		beingDeleted := e.Op == edit.Add && edit.Get(o, "metadata", "deletionTimestamp") != nil
 		return o, e.Matches(o) == (e.Op == edit.Park) || beingDeleted, nil
 	}
-	due, others := e.Apply(o)
-	for i := 0; i < len(others) && !due; i++ {
-		r.Left = append(r.Left, e.Object.String()+" "+others[i])
+	due, conflicts := e.Apply(o)
+	if !due {
+		for _, field := range conflicts {
+			r.Left = append(r.Left, e.Object.String()+" "+field)
+		}
 	}
 	return o, due, nil
 }
@@ -122,18 +124,20 @@ func checkPVCUnused(ctx context.Context, c *client.Client, e edit.Edit) error {
 	return err
 }
 
+// apply performs an edit if it is pending, and then checks that it has taken effect.
 func (r *Edited) apply(ctx context.Context, c *client.Client, e edit.Edit) error {
 	o, due, err := r.pending(ctx, c, e)
 	if err != nil || !due {
 		return err
 	}
-	switch as := (client.WriteOptions{Manager: "salvor"}); e.Op {
+	options := client.WriteOptions{Manager: "salvor"}
+	switch e.Op {
 	case edit.Add:
-		_, _, err = c.Create(ctx, e.Object.Collection(), edit.WithoutServerFields(e.Body), as)
+		_, _, err = c.Create(ctx, e.Object.Collection(), edit.WithoutServerFields(e.Body), options)
 	case edit.Park:
 		err = c.Delete(ctx, e.Object.Path(), edit.Text(o, "metadata", "uid"), edit.Text(o, "metadata", "resourceVersion"))
 	case edit.Change:
-		_, _, err = c.Replace(ctx, e.Object.Path(), o, as)
+		_, _, err = c.Replace(ctx, e.Object.Path(), o, options)
 	}
 	if err != nil {
 		return err
@@ -171,8 +175,8 @@ func (a AwaitField) Text() i18n.Text {
 
 func (a AwaitField) check(ctx context.Context, c *client.Client) error {
 	o, _, err := c.Object(ctx, a.Object.Path())
-	if is := edit.Text(o, a.Path...); err == nil && is != a.Value {
-		return i18n.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), is)
+	if value := edit.Text(o, a.Path...); err == nil && value != a.Value {
+		return i18n.Errorf("%s has %s %q", a.Object, strings.Join(a.Path, "."), value)
 	}
 	return err
 }

@@ -88,8 +88,8 @@ func (AwaitNotReady) done(context.Context, Env) (State, any, error) { return No,
 
 func (a AwaitNotReady) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *client.Client) error {
-		o, there, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: a.Node}.Path())
-		if !there || edit.Text(o, "status", "conditions", "type=Ready", "status") == "True" {
+		o, found, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: a.Node}.Path())
+		if !found || edit.Text(o, "status", "conditions", "type=Ready", "status") == "True" {
 			return cmp.Or(err, i18n.Errorf("node %s is Ready, or no longer exists", a.Node))
 		}
 		return nil
@@ -160,7 +160,7 @@ func (a ReleaseNode) done(ctx context.Context, env Env) (State, any, error) {
 }
 
 func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	if err := env.retryAPI(ctx, nodesTimeout, a.notReady); err != nil {
+	if err := env.retryAPI(ctx, nodesTimeout, a.checkKubeletSilent); err != nil {
 		return nil, err
 	}
 	if err := checkSilent(ctx, a.Silent); err != nil {
@@ -170,7 +170,7 @@ func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, e
 		return nil, err
 	}
 	return nil, env.retryAPI(ctx, nodesTimeout, func(ctx context.Context, c *client.Client) error {
-		pods, err := a.pods(ctx, c)
+		pods, err := a.podsToEvict(ctx, c)
 		for _, p := range pods {
 			err = errors.Join(err, forceDelete(ctx, c, p))
 		}
@@ -178,8 +178,8 @@ func (a ReleaseNode) do(ctx context.Context, env Env, progress Progress) (any, e
 	})
 }
 
-// notReady requires the kubelet to have stopped reporting. One that reports NotReady is still running.
-func (a ReleaseNode) notReady(ctx context.Context, c *client.Client) error {
+// checkKubeletSilent requires the kubelet to have stopped reporting. One that reports NotReady is still running.
+func (a ReleaseNode) checkKubeletSilent(ctx context.Context, c *client.Client) error {
 	all, now, err := c.Nodes(ctx)
 	for _, n := range all {
 		if n.Name == a.Node && (n.Ready || now.Sub(n.Renewed) < leaseDuration/2) {
@@ -189,27 +189,28 @@ func (a ReleaseNode) notReady(ctx context.Context, c *client.Client) error {
 	return err
 }
 
-// pods returns the pods that the taint evicts.
-func (a ReleaseNode) pods(ctx context.Context, c *client.Client) ([]edit.Object, error) {
+// podsToEvict returns the pods that the taint evicts.
+func (a ReleaseNode) podsToEvict(ctx context.Context, c *client.Client) ([]edit.Object, error) {
 	all, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("spec.nodeName="+a.Node))
+	toleratesTaint := func(toleration any) bool {
+		key, effect := edit.Text(toleration, "key"), edit.Text(toleration, "effect")
+		return (key == "" || key == nodehealth.OutOfService) && (effect == "" || effect == "NoExecute")
+	}
 	return slices.DeleteFunc(all, func(p edit.Object) bool {
-		return edit.Get(p, "metadata", "deletionTimestamp") == nil && slices.ContainsFunc(edit.List(p, "spec", "tolerations"), func(t any) bool {
-			key, effect := edit.Text(t, "key"), edit.Text(t, "effect")
-			return (key == "" || key == nodehealth.OutOfService) && (effect == "" || effect == "NoExecute")
-		})
+		return edit.Get(p, "metadata", "deletionTimestamp") == nil && slices.ContainsFunc(edit.List(p, "spec", "tolerations"), toleratesTaint)
 	}), err
 }
 
 func forceDelete(ctx context.Context, c *client.Client, pod edit.Object) error {
-	at := edit.Ref{Resource: "pods", Namespace: edit.Text(pod, "metadata", "namespace"), Name: edit.Text(pod, "metadata", "name")}
+	ref := edit.Ref{Resource: "pods", Namespace: edit.Text(pod, "metadata", "namespace"), Name: edit.Text(pod, "metadata", "name")}
 	// Match the UID, because the replacement pod may have the same name.
-	_, err := c.Do(ctx, http.MethodDelete, at.Path(), edit.Object{"gracePeriodSeconds": 0, "preconditions": edit.Object{"uid": edit.Text(pod, "metadata", "uid")}}, nil)
+	_, err := c.Do(ctx, http.MethodDelete, ref.Path(), edit.Object{"gracePeriodSeconds": 0, "preconditions": edit.Object{"uid": edit.Text(pod, "metadata", "uid")}}, nil)
 	return err
 }
 
 // checkReleased returns an error while the node has pods to evict or attached volumes.
 func (a ReleaseNode) checkReleased(ctx context.Context, c *client.Client) error {
-	pods, err := a.pods(ctx, c)
+	pods, err := a.podsToEvict(ctx, c)
 	if err != nil || len(pods) > 0 {
 		return cmp.Or(err, i18n.Errorf("pods still on the node: %d", len(pods)))
 	}

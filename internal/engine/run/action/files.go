@@ -50,7 +50,7 @@ func (a PutFiles) undo() []Action { return []Action{TakeFilesBack{Files: a.Files
 
 // done checks that all files match, and that the staging directory is gone.
 func (a PutFiles) done(context.Context, Env) (State, any, error) {
-	if left, err := exists(a.From); err != nil || left {
+	if staged, err := exists(a.From); err != nil || staged {
 		return No, nil, err
 	}
 	found, err := hostfiles.Compare(a.Files)
@@ -133,7 +133,6 @@ func (a TakeFilesBack) Text() i18n.Text {
 	return i18n.New("action.take-files-back", len(a.Files), a.Aside)
 }
 
-// done checks that none of the installed files is still in place.
 func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
 	if !hostfiles.NoneInPlace(a.Files) {
 		return No, nil, nil
@@ -141,15 +140,13 @@ func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
 	return Yes, note{"none of the installed files is still in place"}, nil
 }
 
-func (a TakeFilesBack) undone() string { return a.Aside + ".undone" }
-
 func (a TakeFilesBack) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if !a.Live {
 		if err := env.prepareToWrite(ctx); err != nil {
 			return nil, err
 		}
 	}
-	out, err := install.Undo(a.Files, a.Aside, a.undone())
+	out, err := install.Undo(a.Files, a.Aside, a.Aside+".undone")
 	if err != nil || a.Live {
 		return PutFilesResult{out}, err
 	}
@@ -177,7 +174,6 @@ func (StopKubelet) Text() i18n.Text { return i18n.New("action.stop-kubelet") }
 
 func (StopKubelet) undo() []Action { return []Action{StartKubelet{}} }
 
-// done checks that the kubelet is neither running nor starting.
 func (StopKubelet) done(ctx context.Context, env Env) (State, any, error) {
 	n, err := env.node()
 	if err != nil {
@@ -225,7 +221,8 @@ func (StartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet") }
 
 func (StartKubelet) done(ctx context.Context, env Env) (State, any, error) {
-	switch stopped, result, err := (StopKubelet{}).done(ctx, env); stopped {
+	stopped, result, err := StopKubelet{}.done(ctx, env)
+	switch stopped {
 	case No:
 		return Yes, note{"running"}, nil
 	case Yes:

@@ -83,7 +83,6 @@ func (a Salvage) done(ctx context.Context, _ Env) (State, any, error) {
 	return Yes, r, nil
 }
 
-// readReport decodes a salvage report, and returns it with the image's digest.
 func readReport(raw []byte, scattered bool) (report any, sha256 string, err error) {
 	if scattered {
 		var r datadir.RecoveredPages
@@ -119,7 +118,7 @@ type Image struct {
 	CompactRevision int64           `json:"compactRevision"`
 	Keys            int64           `json:"keys"`
 	Content         cluster.Content `json:"content"`
-	// Landed is true if the snapshot was checked when it was copied to the host, and has not changed
+	// Preverified is true if the snapshot was checked when it was copied to the host, and has not changed
 	// since.
 	Landed bool `json:"landed,omitempty"`
 }
@@ -152,7 +151,7 @@ func (CheckImage) done(context.Context, Env) (State, any, error) { return No, ni
 
 // do only reads, so it cannot be left half done.
 func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
-	s, content, landed, err := inspect(ctx, a.Path)
+	s, content, wasVerified, err := inspectImage(ctx, a.Path)
 	if err != nil {
 		return nil, i18n.Errorf("check image: %w", err)
 	}
@@ -166,18 +165,17 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 		return nil, i18n.Errorf("check image %s: damaged in %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.Explain())
 	case !s.DB.OK:
 		return nil, i18n.Errorf("check image %s: %s", a.Path, s.DB.Explain())
-	}
-	if !content.OK {
+	case !content.OK:
 		return nil, i18n.Errorf("check image %s: %s", a.Path, content.Explain())
 	}
 	db := s.DB.Value
 	return Image{Image: a.Path, SHA256: s.SHA256, Bytes: s.Size, Revision: db.Revision,
-		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Landed: landed}, nil
+		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Landed: wasVerified}, nil
 }
 
-// inspect checks a snapshot. It reuses the result from when the file was fetched, if the file has not
+// inspectImage checks a snapshot. It reuses the result from when the file was fetched, if the file has not
 // changed since.
-func inspect(ctx context.Context, path string) (s cluster.SnapshotFacts, content cluster.Known[cluster.Content], landed bool, err error) {
+func inspectImage(ctx context.Context, path string) (s cluster.SnapshotFacts, content cluster.Known[cluster.Content], wasVerified bool, err error) {
 	if l, ok := datadir.LoadVerified(path); ok {
 		return l.Snapshot, cluster.Is(l.Content), true, nil
 	}
@@ -207,7 +205,6 @@ func (SaveSnapshot) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a SaveSnapshot) Text() i18n.Text { return i18n.New("action.save-snapshot", a.Member) }
 
-// done checks that the file exists and is complete.
 func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
 	s, err := etcd.CheckTrailer(ctx, a.Out)
 	switch {
@@ -239,12 +236,12 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 	if err := os.MkdirAll(filepath.Dir(a.Out), 0o700); err != nil {
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
-	own, err := c.Status(ctx)
+	status, err := c.Status(ctx)
 	if err != nil {
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	// The directory may share its disk with a serving member, which a full disk would stop.
-	if err := durable.CheckFreeSpace(filepath.Dir(a.Out), own.DBSize+reservedBytes); err != nil {
+	if err := durable.CheckFreeSpace(filepath.Dir(a.Out), status.DBSize+reservedBytes); err != nil {
 		return nil, i18n.Errorf("save snapshot of %s: %w", a.Member, err)
 	}
 	return c.SaveSnapshot(ctx, a.Out, progress.bytes)

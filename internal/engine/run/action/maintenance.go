@@ -3,6 +3,7 @@ package action
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -114,10 +115,11 @@ func (a Defragment) done(ctx context.Context, env Env) (State, any, error) {
 	return Yes, Defragmented{BytesAfter: s.DBSize}, nil
 }
 
+// worthDefragmenting reports whether a db is above 80% of its quota, or over 15% and 1 MiB of it are free.
 func worthDefragmenting(s cluster.LiveMember) bool {
-	full := s.DBQuota > 0 && s.DBSize*10 > s.DBQuota*8
+	nearQuota := s.DBQuota > 0 && s.DBSize*10 > s.DBQuota*8
 	dense := s.DBInUse*100 >= s.DBSize*85
-	return full || !dense && s.DBSize-s.DBInUse >= 1<<20
+	return nearQuota || !dense && s.DBSize-s.DBInUse >= 1<<20
 }
 
 // do defragments one member. A leader transfers its leadership first, so that the cluster is
@@ -154,7 +156,8 @@ func awaitCompaction(ctx context.Context, c *etcd.Client) (cluster.LiveMember, e
 	if err != nil {
 		return last, err
 	}
-	for end, quiet := time.Now().Add(time.Minute), 0; quiet < 2 && time.Now().Before(end); {
+	end, stableChecks := time.Now().Add(time.Minute), 0
+	for stableChecks < 2 && time.Now().Before(end) {
 		if err := wait.Sleep(ctx, 300*time.Millisecond); err != nil {
 			return last, err
 		}
@@ -162,9 +165,9 @@ func awaitCompaction(ctx context.Context, c *etcd.Client) (cluster.LiveMember, e
 		if err != nil {
 			return last, err
 		}
-		quiet++
+		stableChecks++
 		if now.DBInUse < last.DBInUse {
-			quiet = 0
+			stableChecks = 0
 		}
 		last = now
 	}
@@ -177,8 +180,8 @@ func (env Env) transferLeadership(ctx context.Context, c *etcd.Client, leader cl
 	var best cluster.LiveMember
 	for _, m := range env.Config.Members {
 		s, err := env.statusOf(ctx, m)
-		if err == nil && s.ClusterID == leader.ClusterID && s.MemberID != leader.MemberID && !s.Learner &&
-			s.Leader == leader.MemberID && s.AppliedIndex >= best.AppliedIndex {
+		isFollower := s.ClusterID == leader.ClusterID && s.MemberID != leader.MemberID && !s.Learner && s.Leader == leader.MemberID
+		if err == nil && isFollower && s.AppliedIndex >= best.AppliedIndex {
 			best = s
 		}
 	}
@@ -204,8 +207,8 @@ type Disarmed struct {
 	Alarms []cluster.Alarm `json:"alarms"`
 }
 
-// alarms returns the cluster's alarms of one type. A member that has just served a quorum read has
-// applied every earlier alarm.
+// alarms returns the cluster's alarms of one type, and a client that the caller must close. A member
+// that has just served a quorum read has applied every earlier alarm.
 func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, []cluster.Alarm, error) {
 	c, _, err := env.dialQuorum(ctx, through)
 	if err != nil {
@@ -218,13 +221,7 @@ func (env Env) alarms(ctx context.Context, through, kind string) (*etcd.Client, 
 	if err != nil {
 		return nil, nil, errors.Join(err, c.Close())
 	}
-	var of []cluster.Alarm
-	for _, al := range s.Alarms.Value {
-		if al.Type == kind {
-			of = append(of, al)
-		}
-	}
-	return c, of, nil
+	return c, slices.DeleteFunc(s.Alarms.Value, func(al cluster.Alarm) bool { return al.Type != kind }), nil
 }
 
 // KindDisarmAlarm is the Kind of DisarmAlarm.
@@ -249,27 +246,26 @@ func (DisarmAlarm) Traits() Traits { return Traits{} }
 // Text implements Action.
 func (a DisarmAlarm) Text() i18n.Text { return i18n.New("action.disarm-alarm", a.Type) }
 
-// done checks that no member has this alarm.
 func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {
-	c, of, err := env.alarms(ctx, a.Through, a.Type)
+	c, alarms, err := env.alarms(ctx, a.Through, a.Type)
 	if err != nil {
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	if len(of) > 0 {
+	if len(alarms) > 0 {
 		return No, nil, nil
 	}
 	return Yes, Disarmed{Alarms: []cluster.Alarm{}}, nil
 }
 
 func (a DisarmAlarm) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	c, of, err := env.alarms(ctx, a.Through, a.Type)
+	c, alarms, err := env.alarms(ctx, a.Through, a.Type)
 	if err != nil {
 		return nil, i18n.Errorf("disarm alarm %s: %w", a.Type, err)
 	}
 	defer c.Close()
 	done := Disarmed{Alarms: []cluster.Alarm{}}
-	for _, al := range of {
+	for _, al := range alarms {
 		if err := c.Disarm(ctx, al); err != nil {
 			return nil, err
 		}

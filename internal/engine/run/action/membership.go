@@ -38,7 +38,6 @@ func (RemoveMember) Traits() Traits { return Traits{ChangesCluster: true} }
 // Text implements Action.
 func (a RemoveMember) Text() i18n.Text { return i18n.New("action.remove-member", a.Name, a.ID) }
 
-// done checks that the quorum's member list does not have the ID.
 func (a RemoveMember) done(ctx context.Context, env Env) (State, any, error) {
 	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {
@@ -122,11 +121,7 @@ func (a AddLearner) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		}
 		return e, nil
 	}
-	e, err := c.AddLearner(ctx, a.PeerURLs)
-	if err != nil {
-		return nil, err
-	}
-	return e, nil
+	return c.AddLearner(ctx, a.PeerURLs)
 }
 
 // KindPromoteLearner is the Kind of PromoteLearner.
@@ -152,7 +147,6 @@ func (PromoteLearner) Traits() Traits { return Traits{ChangesCluster: true} }
 // Text implements Action.
 func (a PromoteLearner) Text() i18n.Text { return i18n.New("action.promote-learner", a.Name) }
 
-// done checks that the member with these peer URLs is a voter.
 func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
 	c, list, err := env.dialQuorum(ctx, a.Through)
 	if err != nil {

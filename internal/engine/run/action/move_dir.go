@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
@@ -66,24 +67,23 @@ func (a SetAside) Text() i18n.Text {
 // Without the marker, a resume from a journal mirror that lacks the end of this step would mistake the
 // recovered directory for the old one.
 func (a SetAside) done(_ context.Context, env Env) (State, any, error) {
-	to, err := exists(a.To)
+	moved, err := exists(a.To)
 	if err != nil {
 		return Unsure, nil, err
 	}
-	if to {
+	if moved {
 		return Yes, Moved{From: a.From, To: a.To, Empty: !holdsFiles(a.To)}, nil
 	}
-	noted, err := exists(env.absenceMarker(a))
+	markedAbsent, err := exists(env.absenceMarker(a))
 	if err != nil {
 		return Unsure, nil, err
 	}
-	if noted {
+	if markedAbsent {
 		return Yes, Moved{From: a.From, To: a.To, Note: nothingThere}, nil
 	}
 	return No, nil, nil
 }
 
-// absenceMarker returns the path of the file that records that there was nothing to move aside.
 func (env Env) absenceMarker(a SetAside) string {
 	sum := sha256.Sum256([]byte(a.To))
 	return filepath.Join(env.CaseDir, "nothing-there-"+hex.EncodeToString(sum[:8])+".json")
@@ -106,8 +106,8 @@ func (a SetAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil || state == Yes {
 		return result, err
 	}
-	from, err := exists(a.From)
-	if err == nil && !from {
+	fromExists, err := exists(a.From)
+	if err == nil && !fromExists {
 		result, err = env.recordAbsence(a)
 		if err == nil {
 			return result, nil
@@ -152,22 +152,22 @@ func (a PutInPlace) Text() i18n.Text { return i18n.New("action.put-in-place", a.
 // done checks that From is gone and To exists. If both exist, the state is Unsure, unless To is an
 // empty directory, which a service manager may have created.
 func (a PutInPlace) done(_ context.Context, _ Env) (State, any, error) {
-	from, err := exists(a.From)
+	fromExists, err := exists(a.From)
 	if err != nil {
 		return Unsure, nil, err
 	}
-	to, err := exists(a.To)
+	toExists, err := exists(a.To)
 	if err != nil {
 		return Unsure, nil, err
 	}
 	switch {
-	case a.LogFiles && to:
-		return a.walPlaced(from)
-	case !from && to:
+	case a.LogFiles && toExists:
+		return a.walPlaced(fromExists)
+	case !fromExists && toExists:
 		return Yes, Moved{From: a.From, To: a.To}, nil
-	case from && to && !durable.EmptyDir(a.To):
+	case fromExists && toExists && !durable.EmptyDir(a.To):
 		return Unsure, unsuref("both %s and %s exist: something has recreated the latter; inspect it and move it away", a.From, a.To), nil
-	case from:
+	case fromExists:
 		return No, nil, nil
 	}
 	return Unsure, unsuref("neither %s nor %s exists", a.From, a.To), nil
@@ -210,7 +210,6 @@ func (env Env) move(ctx context.Context, from, to string) error {
 	return err
 }
 
-// checkNotInUse returns an error if a running member uses any of the paths.
 func (env Env) checkNotInUse(ctx context.Context, paths ...string) error {
 	for _, m := range env.Config.Members {
 		if m.Host != env.Host || !usesAnyPath(m.DataDir, m.WALDir, paths) {
@@ -228,14 +227,12 @@ func (env Env) checkNotInUse(ctx context.Context, paths ...string) error {
 	return nil
 }
 
+// usesAnyPath reports whether one of paths is the data dir, its member subdirectory or the WAL dir.
 func usesAnyPath(dataDir, walDir string, paths []string) bool {
-	for _, p := range paths {
+	return slices.ContainsFunc(paths, func(p string) bool {
 		p = filepath.Clean(p)
-		if p == filepath.Clean(dataDir) || p == filepath.Join(dataDir, "member") || (walDir != "" && p == filepath.Clean(walDir)) {
-			return true
-		}
-	}
-	return false
+		return p == filepath.Clean(dataDir) || p == filepath.Join(dataDir, "member") || (walDir != "" && p == filepath.Clean(walDir))
+	})
 }
 
 func exists(path string) (bool, error) {

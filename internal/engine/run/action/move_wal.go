@@ -21,7 +21,6 @@ const (
 // Unfinished returns the directory that exists while only some of the WAL files are moved aside.
 func (a SetAside) Unfinished() string { return a.To + movingOutSuffix }
 
-// moveWALOut moves the WAL files from walDir into the new directory to.
 func (env Env) moveWALOut(ctx context.Context, walDir, to string) error {
 	if err := env.checkNotInUse(ctx, walDir); err != nil {
 		return err
@@ -63,15 +62,15 @@ func (a PutInPlace) walPlaced(fromExists bool) (State, any, error) {
 	if err != nil {
 		return Unsure, nil, err
 	}
-	there, err := walFiles(a.To)
+	inWALDir, err := walFiles(a.To)
 	switch {
 	case err != nil:
 		return Unsure, nil, err
-	case fromExists && len(there) > 0:
+	case fromExists && len(inWALDir) > 0:
 		return Unsure, unsuref("both %s and %s contain a WAL: something has recreated the latter; inspect it and move it away", a.From, a.To), nil
 	case fromExists, begun:
 		return No, nil, nil
-	case len(there) == 0:
+	case len(inWALDir) == 0:
 		return Unsure, unsuref("neither %s nor %s contains a WAL", a.From, a.To), nil
 	}
 	return Yes, Moved{From: a.From, To: a.To}, nil

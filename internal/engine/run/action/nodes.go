@@ -6,11 +6,11 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
@@ -68,14 +68,13 @@ func (a AwaitNodes) Text() i18n.Text {
 
 func (a AwaitNodes) adapt(host string, l Remaining) (Action, string) {
 	if len(l.APIServers) > 0 { // the list is empty if no step waits for an API server
-		a.URLs, host = l.urls(host)
+		a.URLs, host = l.apiURLs(), l.apiHost(host)
 		a.APIServers = len(a.URLs)
 	}
 	a.Nodes = slices.DeleteFunc(slices.Clone(a.Nodes), func(name string) bool { return l.Lost[name] })
 	return a, host
 }
 
-// done always returns No, because an earlier result says nothing about the present.
 func (AwaitNodes) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, error) {
@@ -96,13 +95,13 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 			begin = now
 		}
 		// Allow an extra second, because the API server's time has a resolution of one second.
-		j := classifyNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-longDownAge))
-		out.Nodes, out.Unready = j.Ready, j.Before
+		readiness := classifyNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-longDownAge))
+		out.Nodes, out.Unready = readiness.Ready, readiness.Before
 		// Nodes that were down before get a short time to come back, unless all are required.
-		waitForOld := len(j.Before) > 0 && (a.All || time.Since(local) < longDownTimeout)
-		if len(j.Missing) > 0 || waitForOld {
-			progress(int64(len(j.Ready)), int64(len(a.Nodes)), "nodes")
-			return i18n.Join(slices.Concat(j.MissingText, j.BeforeText), "; ").Err()
+		waitForOld := len(readiness.Before) > 0 && (a.All || time.Since(local) < longDownTimeout)
+		if len(readiness.Missing) > 0 || waitForOld {
+			progress(int64(len(readiness.Ready)), int64(len(a.Nodes)), "nodes")
+			return i18n.Join(slices.Concat(readiness.MissingText, readiness.BeforeText), "; ").Err()
 		}
 		e, err := checkEndpoints(ctx, c, a.URLs)
 		if err != nil {
@@ -133,34 +132,34 @@ type NodeReadiness struct {
 }
 
 // classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed
-// its lease after since. One that is unknown to the cluster, or became NotReady earlier than
-// before, is not blamed on the recovery, unless no node is ready at all.
-func classifyNodes(list []client.Node, want []string, since, before time.Time) NodeReadiness {
+// its lease after renewedSince. One that is unknown to the cluster, or became NotReady earlier than
+// downBefore, is not blamed on the recovery, unless no node is ready at all.
+func classifyNodes(list []client.Node, want []string, renewedSince, downBefore time.Time) NodeReadiness {
 	byName := map[string]client.Node{}
 	for _, n := range list {
 		byName[n.Name] = n
 	}
-	var j NodeReadiness
+	var readiness NodeReadiness
 	for _, name := range want {
 		n, ok := byName[name]
 		switch {
 		case !ok:
-			j.BeforeText = append(j.BeforeText, i18n.Textf("%s is not a node of this cluster", name))
-		case !n.Ready && !n.Changed.IsZero() && n.Changed.Before(before):
-			j.BeforeText = append(j.BeforeText, i18n.Textf("%s has not been Ready since %s (%s)", name, n.Changed.UTC().Format(time.RFC3339), n.Why))
+			readiness.BeforeText = append(readiness.BeforeText, i18n.Textf("%s is not a node of this cluster", name))
+		case !n.Ready && !n.Changed.IsZero() && n.Changed.Before(downBefore):
+			readiness.BeforeText = append(readiness.BeforeText, i18n.Textf("%s has not been Ready since %s (%s)", name, n.Changed.UTC().Format(time.RFC3339), n.Why))
 		case !n.Ready:
-			j.MissingText = append(j.MissingText, i18n.Textf("%s is not Ready (%s)", name, n.Why))
-		case n.Renewed.Before(since):
-			j.MissingText = append(j.MissingText, i18n.Textf("%s has not renewed its lease since %s", name, n.Renewed.UTC().Format(time.RFC3339)))
+			readiness.MissingText = append(readiness.MissingText, i18n.Textf("%s is not Ready (%s)", name, n.Why))
+		case n.Renewed.Before(renewedSince):
+			readiness.MissingText = append(readiness.MissingText, i18n.Textf("%s has not renewed its lease since %s", name, n.Renewed.UTC().Format(time.RFC3339)))
 		default:
-			j.Ready = append(j.Ready, name)
+			readiness.Ready = append(readiness.Ready, name)
 		}
 	}
-	if len(j.Ready) == 0 {
-		j.MissingText, j.BeforeText = append(j.MissingText, j.BeforeText...), nil
+	if len(readiness.Ready) == 0 {
+		readiness.MissingText, readiness.BeforeText = append(readiness.MissingText, readiness.BeforeText...), nil
 	}
-	j.Before, j.Missing = i18n.Strings(j.BeforeText), i18n.Strings(j.MissingText)
-	return j
+	readiness.Before, readiness.Missing = i18n.Strings(readiness.BeforeText), i18n.Strings(readiness.MissingText)
+	return readiness
 }
 
 // EndpointStatus describes the endpoints of the "kubernetes" Service.
@@ -191,33 +190,32 @@ func checkEndpoints(ctx context.Context, c *client.Client, urls []string) (Endpo
 		return EndpointStatus{}, err
 	}
 	var e EndpointStatus
-	at := slices.Clone(urls)
+	targets := slices.Clone(urls) // followed by the endpoints
 	for _, f := range found {
 		host, _, err := net.SplitHostPort(f)
 		if err != nil {
 			host = f
 		}
 		e.Addresses = append(e.Addresses, host)
-		at = append(at, "https://"+f)
+		targets = append(targets, "https://"+f)
 	}
-	digests := make([]string, len(at))
-	var wg sync.WaitGroup
-	for i := range at {
-		wg.Go(func() { digests[i], _ = certificateDigest(ctx, at[i]) })
-	}
-	wg.Wait()
+	digests := wait.Parallel(targets, func(target string) string { // "" for one that does not respond
+		digest, _ := certificateDigest(ctx, target)
+		return digest
+	})
 	if err := ctx.Err(); err != nil {
 		return e, err
 	}
-	behind := digests[len(urls):]
+	endpointDigests := digests[len(urls):]
 	for i, raw := range urls {
 		u, err := url.Parse(raw)
-		named := err == nil && slices.Contains(e.Addresses, u.Hostname())
-		if known := digests[i] != "" && slices.Contains(behind, digests[i]); !named && !known {
+		sameAddress := err == nil && slices.Contains(e.Addresses, u.Hostname())
+		sameCertificate := digests[i] != "" && slices.Contains(endpointDigests, digests[i])
+		if !sameAddress && !sameCertificate {
 			e.Missing = append(e.Missing, raw)
 		}
 	}
-	for i, digest := range behind {
+	for i, digest := range endpointDigests {
 		if digest == "" {
 			e.Stale = append(e.Stale, found[i])
 		}

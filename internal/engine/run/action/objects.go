@@ -35,7 +35,7 @@ func (a MakeObjects) undo() []Action { return []Action{TakeObjectsBack(a)} }
 
 // done checks that all objects were written and still exist.
 func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
-	if left, err := exists(a.From); err != nil || left {
+	if staged, err := exists(a.From); err != nil || staged {
 		return No, nil, err
 	}
 	c, err := env.api()
@@ -43,8 +43,8 @@ func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	all, err := apiwrite.AllPresent(ctx, c, a.Work)
-	if err != nil || !all {
+	allPresent, err := apiwrite.AllPresent(ctx, c, a.Work)
+	if err != nil || !allPresent {
 		return No, nil, err
 	}
 	return Yes, apiwrite.CreateResult{Made: len(a.Objects)}, nil
@@ -80,15 +80,14 @@ func (a TakeObjectsBack) Text() i18n.Text {
 	return i18n.New("action.take-objects-back", len(a.Objects))
 }
 
-// done checks that no recreated object is left to undo.
 func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.api()
 	if err != nil {
 		return Unsure, nil, err
 	}
 	defer c.Close()
-	some, err := apiwrite.NeedsUndo(ctx, c, a.Work)
-	if err != nil || some {
+	needsUndo, err := apiwrite.NeedsUndo(ctx, c, a.Work)
+	if err != nil || needsUndo {
 		return No, nil, err
 	}
 	return Yes, note{"no recreated object is left to undo"}, nil

@@ -60,7 +60,8 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 		if err != nil {
 			return err
 		}
-		if stuck = StuckPods(list); len(stuck) > 0 {
+		stuck = StuckPods(list)
+		if len(stuck) > 0 {
 			progress(int64(len(list)-len(stuck)), int64(len(list)), "pods")
 			return i18n.Errorf("pods are not ready although their containers are: %s", strings.Join(stuck, ", "))
 		}
@@ -102,11 +103,11 @@ func (env Env) nodeAPI(ctx context.Context) (*client.Client, error) {
 	return client.Open(path, "")
 }
 
-// kubeconfigFlag returns the --kubeconfig of a process, or otherwise if it has none.
-func kubeconfigFlag(pid int, otherwise string) string {
+// kubeconfigFlag returns the --kubeconfig of a process, or fallback if it has none.
+func kubeconfigFlag(pid int, fallback string) string {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
 	if err != nil {
-		return otherwise
+		return fallback
 	}
 	words := strings.Split(string(b), "\x00")
 	for i, w := range words {
@@ -121,7 +122,7 @@ func kubeconfigFlag(pid int, otherwise string) string {
 			return value
 		}
 	}
-	return otherwise
+	return fallback
 }
 
 // KindRestartKubelet is the Kind of RestartKubelet.
@@ -130,7 +131,7 @@ const KindRestartKubelet Kind = "restart-kubelet"
 // RestartKubelet restarts the kubelet on the step's host and waits until it is healthy. Pods keep
 // running.
 type RestartKubelet struct {
-	// HeldUp restarts the kubelet only if pods on its node stay unready although their containers are
+	// OnlyIfPodsStuck restarts the kubelet only if pods on its node stay unready although their containers are
 	// ready.
 	HeldUp bool `json:"heldUp,omitempty"`
 }

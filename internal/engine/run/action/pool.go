@@ -48,6 +48,7 @@ type Pool struct {
 	file, text  string
 }
 
+// pool reads the load balancer's configuration file and the servers of its backend.
 func (env Env) pool() (p Pool, err error) {
 	p.file = cmp.Or(env.Config.Balancer.File, "/etc/haproxy/haproxy.cfg")
 	b, err := os.ReadFile(p.file)
@@ -82,7 +83,6 @@ func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return p.setServers(ctx, env, a.To)
 }
 
-// setServers writes the server lines and reloads HAProxy.
 func (p Pool) setServers(ctx context.Context, env Env, servers []string) (any, error) {
 	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, servers)
 	if err != nil {

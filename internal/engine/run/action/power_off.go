@@ -58,7 +58,6 @@ func (a Halt) do(ctx context.Context, env Env, _ Progress) (_ any, err error) {
 	return nil, err
 }
 
-// componentsWithRole returns the components on this host that have the role.
 func (env Env) componentsWithRole(role cluster.Role) (out []node.Component) {
 	n, isNode := env.Config.Node(env.Host)
 	for _, m := range env.Config.Members {
@@ -68,14 +67,16 @@ func (env Env) componentsWithRole(role cluster.Role) (out []node.Component) {
 			out = append(out, c)
 		}
 	}
-	if role == RoleKubelet && isNode {
+	switch {
+	case role == RoleKubelet && isNode:
 		return []node.Component{{Run: cluster.Component{Systemd: n.Unit()}}}
-	} else if n.Component(role) != (cluster.Component{}) {
+	case n.Component(role) != (cluster.Component{}):
 		return []node.Component{node.OfNode(n, role)}
 	}
 	return out
 }
 
+// halt stops a component's unit or pod without disabling it.
 func (env Env) halt(ctx context.Context, c node.Component) error {
 	if c.Run.StaticPod == "" {
 		return operate.HaltUnit(ctx, c.Run.Systemd)

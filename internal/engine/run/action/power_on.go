@@ -53,7 +53,8 @@ func (a SwitchOn) answers(ctx context.Context) bool {
 
 func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	output, err := operate.RunHook(ctx, a.Command)
-	for tries := 0; err != nil && tries < 12 && wait.Sleep(ctx, 10*time.Second) == nil; tries++ { // its management controller may be starting too
+	// Retry for two minutes, because the host's management controller may be starting too.
+	for tries := 0; err != nil && tries < 12 && wait.Sleep(ctx, 10*time.Second) == nil; tries++ {
 		if a.answers(ctx) {
 			return note{"the host is on"}, nil
 		}
@@ -62,14 +63,14 @@ func (a SwitchOn) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	if err != nil || a.Address == "" {
 		return note{output}, err
 	}
-	last := time.Now()
+	lastRun := time.Now()
 	return note{output}, retry(ctx, BootTimeout, func(ctx context.Context) error {
 		if a.answers(ctx) {
 			return nil
 		}
-		if time.Since(last) > 15*time.Second {
+		if time.Since(lastRun) > 15*time.Second {
 			_, err = operate.RunHook(ctx, a.Command) // some commands fail if the host is already on
-			last = time.Now()
+			lastRun = time.Now()
 		}
 		return errors.Join(i18n.Errorf("%s does not respond", a.Address), err)
 	})
@@ -167,15 +168,16 @@ func (a AwaitPods) Text() i18n.Text { return i18n.New("action.await-pods", a.Nod
 func (AwaitPods) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	old := func(container any) bool {
+	startedEarlier := func(container any) bool {
 		started, _ := time.Parse(time.RFC3339, edit.Text(container, "state", "running", "startedAt"))
 		return started.Before(a.Since)
 	}
 	return nil, env.retryAPI(ctx, BootTimeout, func(ctx context.Context, c *client.Client) error {
 		pods, err := c.List(ctx, "/api/v1/pods?fieldSelector="+url.QueryEscape("status.phase!=Succeeded,spec.nodeName="+a.Node))
 		for _, p := range pods {
-			if slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) &&
-				(edit.Text(p, "status", "conditions", "type=Ready", "status") != "True" || slices.ContainsFunc(edit.List(p, "status", "containerStatuses"), old)) {
+			ready := edit.Text(p, "status", "conditions", "type=Ready", "status") == "True"
+			isBack := ready && !slices.ContainsFunc(edit.List(p, "status", "containerStatuses"), startedEarlier)
+			if !isBack && slices.Contains(a.UIDs, edit.Text(p, "metadata", "uid")) {
 				return i18n.Errorf("pod %s/%s is not ready", edit.Text(p, "metadata", "namespace"), edit.Text(p, "metadata", "name"))
 			}
 		}

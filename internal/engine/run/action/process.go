@@ -54,9 +54,9 @@ func (StopMember) Risk() Risk { return RiskLow }
 // Traits implements Action.
 func (a StopMember) Traits() Traits {
 	if a.Enabled {
-		return Traits{Enables: member(a.Member), Optional: OptionalWithQuorum}
+		return Traits{Enables: memberProcess(a.Member), Optional: OptionalWithQuorum}
 	}
-	return Traits{Stops: member(a.Member), Optional: OptionalWithQuorum}
+	return Traits{Stops: memberProcess(a.Member), Optional: OptionalWithQuorum}
 }
 
 // Text implements Action.
@@ -74,17 +74,19 @@ func (a StopMember) done(ctx context.Context, env Env) (State, any, error) {
 	if err != nil {
 		return Unsure, nil, err
 	}
-	if pod, ok, err := env.pod(m); ok {
-		if err != nil {
-			return Unsure, nil, err
-		}
+	pod, isPod, err := env.memberPod(m)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	if isPod {
 		return disabledState(ctx, pod)
 	}
 	f, err := node.Find(ctx, m)
-	switch {
-	case err != nil:
+	if err != nil {
 		return Unsure, nil, err
-	case isRunning(f), m.Run.Systemd != "" && node.MemberDisabled(m) == a.Enabled:
+	}
+	wrongUnitState := m.Run.Systemd != "" && node.MemberDisabled(m) == a.Enabled
+	if isRunning(f) || wrongUnitState {
 		return No, nil, nil
 	}
 	return Yes, Stopped{Note: "not running"}, nil
@@ -100,33 +102,28 @@ func (a StopMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	out := Stopped{Note: "not running"}
-	pod, ok, err := env.pod(m)
-	switch {
-	case err != nil:
-	case ok:
-		err = operate.Disable(ctx, pod)
-	default:
-		var f cluster.ProcessFacts
-		f, err = node.Find(ctx, m)
-		out.Idle = err == nil && m.Run.Systemd != "" && !isRunning(f)
-		if err == nil {
-			err = operate.Stop(ctx, m)
-		}
-		if err == nil && a.Enabled {
-			err = operate.EnableMember(ctx, m)
-		}
-	}
+	pod, isPod, err := env.memberPod(m)
 	if err != nil {
 		return nil, err
 	}
-	return out, nil
+	if isPod {
+		return out, operate.Disable(ctx, pod)
+	}
+	f, err := node.Find(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	out.Idle = m.Run.Systemd != "" && !isRunning(f)
+	if err := operate.Stop(ctx, m); err != nil || !a.Enabled {
+		return out, err
+	}
+	return out, operate.EnableMember(ctx, m)
 }
 
 // KindStartMember is the Kind of StartMember.
 const KindStartMember Kind = "start-member"
 
-// StartMember starts a member and waits until its process runs and its client
-// port accepts connections.
+// StartMember starts a member and waits until its process runs and its client port accepts connections.
 type StartMember struct {
 	Member string `json:"member"`
 	// InitialCluster, if set, overrides the member's flags for this start, together with the initial
@@ -158,7 +155,7 @@ func (StartMember) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a StartMember) Traits() Traits {
-	return Traits{Enables: member(a.Member), Starts: true, Completes: KindRestartKubelet, Optional: OptionalWithQuorum}
+	return Traits{Enables: memberProcess(a.Member), Starts: true, Completes: KindRestartKubelet, Optional: OptionalWithQuorum}
 }
 
 // Text implements Action.
@@ -187,28 +184,28 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	list := a.InitialCluster
+	initialCluster := a.InitialCluster
 	if len(a.Clients) > 0 {
-		if list, err = env.initialClusterToJoin(ctx, m, a.Clients); err != nil {
+		if initialCluster, err = env.initialClusterToJoin(ctx, m, a.Clients); err != nil {
 			return nil, i18n.Errorf("start %s: %w", m.Name, err)
 		}
 	}
 	var f cluster.ProcessFacts
-	o := operate.Override{InitialCluster: list, Case: filepath.Base(env.CaseDir), Original: a.Original}
-	pod, ok, err := env.pod(m)
+	override := operate.Override{InitialCluster: initialCluster, Case: filepath.Base(env.CaseDir), Original: a.Original}
+	pod, isPod, err := env.memberPod(m)
 	switch {
 	case err != nil:
-	case ok:
-		f, err = operate.Enable(ctx, pod, o)
+	case isPod:
+		f, err = operate.Enable(ctx, pod, override)
 	default:
-		f, err = operate.Start(ctx, m, o)
+		f, err = operate.Start(ctx, m, override)
 	}
 	if err != nil {
 		return nil, err
 	}
 	operate.AwaitPeers(ctx, m, peerTimeout)
-	out := Started{PID: f.PID, Unit: f.Unit, InitialCluster: list}
-	if out.Files, err = operate.PersistInitialCluster(ctx, m, o); err != nil {
+	out := Started{PID: f.PID, Unit: f.Unit, InitialCluster: initialCluster}
+	if out.Files, err = operate.PersistInitialCluster(ctx, m, override); err != nil {
 		// The member is running. Its environment file matters only if it loses its data later.
 		out.Note = err.Error()
 	}
@@ -223,21 +220,21 @@ const peerTimeout = 20 * time.Second
 // uses the member list from the first client URL whose cluster has the member's peer URLs, and
 // skips any other cluster that responds.
 func (env Env) initialClusterToJoin(ctx context.Context, m cluster.Member, urls []string) (string, error) {
-	var why []error
+	var errs []error
 	for _, url := range urls {
 		list, err := env.memberListAt(ctx, url)
 		if err != nil {
-			why = append(why, i18n.Errorf("%s: %w", url, err))
+			errs = append(errs, i18n.Errorf("%s: %w", url, err))
 			continue
 		}
-		own, ok := etcd.ByPeerURLs(list, m.PeerURLs)
+		entry, ok := etcd.ByPeerURLs(list, m.PeerURLs)
 		if !ok {
-			why = append(why, i18n.Errorf("%s: its cluster has no member with the peer URLs %s", url, strings.Join(m.PeerURLs, ",")))
+			errs = append(errs, i18n.Errorf("%s: its cluster has no member with the peer URLs %s", url, strings.Join(m.PeerURLs, ",")))
 			continue
 		}
-		return env.formatInitialCluster(list, own.ID, m.Name), nil
+		return env.formatInitialCluster(list, entry.ID, m.Name), nil
 	}
-	return "", i18n.Errorf("get the member list of the live cluster: %w", errors.Join(why...))
+	return "", i18n.Errorf("get the member list of the live cluster: %w", errors.Join(errs...))
 }
 
 func (env Env) memberListAt(ctx context.Context, url string) ([]cluster.MemberEntry, error) {
@@ -254,13 +251,13 @@ func (env Env) memberListAt(ctx context.Context, url string) ([]cluster.MemberEn
 // formatInitialCluster formats a member list as --initial-cluster. etcd matches the entries by peer
 // URL. A member that has not started has no name yet, so it gets its configured name or one based
 // on its ID.
-func (env Env) formatInitialCluster(list []cluster.MemberEntry, own cluster.ID, name string) string {
+func (env Env) formatInitialCluster(list []cluster.MemberEntry, joiningID cluster.ID, joiningName string) string {
 	var parts []string
 	for _, e := range list {
 		n := e.Name
 		switch {
-		case e.ID == own:
-			n = name
+		case e.ID == joiningID:
+			n = joiningName
 		case n == "":
 			n = "member-" + e.ID.String()
 			for _, m := range env.Config.Members {

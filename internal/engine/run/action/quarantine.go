@@ -48,12 +48,14 @@ func (AwaitQuarantine) done(context.Context, Env) (State, any, error) { return N
 func (a AwaitQuarantine) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, env.retryAPI(ctx, editTimeout, func(ctx context.Context, c *client.Client) error {
 		for _, w := range a.Waves {
-			switch is, err := quarantine.Enforced(ctx, c, w); {
-			case err != nil && !(a.Lifted && refusedByPolicy(err)):
+			enforced, err := quarantine.Enforced(ctx, c, w)
+			deniedByOtherPolicy := a.Lifted && refusedByPolicy(err)
+			switch {
+			case err != nil && !deniedByOtherPolicy:
 				return err
-			case is && a.Lifted:
+			case enforced && a.Lifted:
 				return i18n.Errorf("the policy %s is still enforced", w.Name())
-			case !is && !a.Lifted:
+			case !enforced && !a.Lifted:
 				return i18n.Errorf("the policy %s is not enforced; check that the admission plugin ValidatingAdmissionPolicy is enabled", w.Name())
 			}
 		}
@@ -87,13 +89,13 @@ func (RecordPods) Traits() Traits { return Traits{Optional: AlwaysOptional, Mino
 func (a RecordPods) Text() i18n.Text { return i18n.New("action.record-pods", len(a.UIDs), a.Out) }
 
 func (a RecordPods) done(context.Context, Env) (State, any, error) {
-	is, err := exists(a.Out)
-	return stateOf(is), nil, err
+	recorded, err := exists(a.Out)
+	return stateOf(recorded), nil, err
 }
 
 // do keeps an existing record, because its pods may have been terminated since.
 func (a RecordPods) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	if is, err := exists(a.Out); is || err != nil {
+	if recorded, err := exists(a.Out); recorded || err != nil {
 		return nil, err
 	}
 	c, err := env.runtime(ctx)

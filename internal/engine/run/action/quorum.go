@@ -19,7 +19,6 @@ type Quorum struct {
 	Voters   []string   `json:"voters"`
 }
 
-// quorumTimeout is how long AwaitQuorum waits.
 const quorumTimeout = 60 * time.Second
 
 // KindAwaitQuorum is the Kind of AwaitQuorum.
@@ -52,7 +51,6 @@ func (a AwaitQuorum) adapt(host string, l Remaining) (Action, string) {
 	return a, host
 }
 
-// done tries once.
 func (a AwaitQuorum) done(ctx context.Context, env Env) (State, any, error) {
 	q, err := env.quorum(ctx, a)
 	if err != nil {
@@ -154,7 +152,6 @@ func (a Canary) adapt(host string, l Remaining) (Action, string) {
 	return a, host
 }
 
-// done always returns No, because an earlier result says nothing about the present.
 func (Canary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 // do can be repeated, because each call writes a different value.
@@ -166,9 +163,9 @@ func (a Canary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, i18n.Errorf("canary: %w", err)
 	}
 	defer c.Close()
-	one, cancel := context.WithTimeout(ctx, 20*time.Second)
+	writeCtx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	rev, err := c.PutAndWatch(one, key, value, canaryTTL)
+	rev, err := c.PutAndWatch(writeCtx, key, value, canaryTTL)
 	if err != nil {
 		return nil, i18n.Errorf("canary: %w", err)
 	}

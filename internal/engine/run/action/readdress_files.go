@@ -44,7 +44,6 @@ func (a ReaddressFiles) Text() i18n.Text {
 	return i18n.New("action.readdress-files", strings.Join(a.Files, ", "), a.Aside)
 }
 
-// pending returns the changes that the step's files still lack.
 func (a ReaddressFiles) pending(ctx context.Context, env Env) ([]readdress.Change, error) {
 	facts, changes, err := readdress.Host{Config: env.Config, Name: env.Host}.Observe(ctx)
 	if err == nil && len(facts.Unsignable) > 0 {

@@ -33,8 +33,7 @@ func (ReaddressObjects) Traits() Traits {
 func (a ReaddressObjects) Text() i18n.Text { return i18n.New("action.readdress-objects", a.Moves) }
 
 func (a ReaddressObjects) adapt(host string, l Remaining) (Action, string) {
-	_, host = l.urls(host)
-	return a, host
+	return a, l.apiHost(host)
 }
 
 // done always returns No, because nothing shows which configuration a kube-proxy pod has read.
@@ -65,7 +64,9 @@ func (a ReaddressObjects) update(ctx context.Context, c *client.Client, namespac
 	for key := range data {
 		old := edit.Text(data, key)
 		text := a.Moves.Replace(old)
-		data[key], changed, moved = text, changed || text != old, moved || a.Moves.Reverse().Mentioned(text)
+		data[key] = text
+		changed = changed || text != old
+		moved = moved || a.Moves.Reverse().Mentioned(text) // also true if an earlier attempt changed it
 	}
 	if changed {
 		_, _, err = c.Replace(ctx, ref.Path(), o, client.WriteOptions{Manager: "salvor"})

@@ -20,7 +20,7 @@ const KindReplaceFiles Kind = "replace-files"
 // files are copied aside first.
 type ReplaceFiles struct {
 	PutFiles
-	// Passing is true if a later step overwrites some of the files, so they are not verified.
+	// Intermediate is true if a later step overwrites some of the files, so they are not verified.
 	Passing bool `json:"passing,omitempty"`
 }
 

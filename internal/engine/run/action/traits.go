@@ -13,7 +13,7 @@ type Traits struct {
 	// to run again, and Starts is true if that process is running when the action is done.
 	Stops, Enables Process
 	Starts         bool
-	// Reads is true if the action reads the files of a member that was stopped for this purpose.
+	// ReadsMemberFiles is true if the action reads the files of a member that was stopped for this purpose.
 	Reads bool
 	// Empties is the path that the action moves a directory away from. Fills is the path that it
 	// moves a directory to.
@@ -27,7 +27,7 @@ type Traits struct {
 	// Completes is the kind of a preceding step on the same host. If that step is skipped or fails,
 	// this one is pointless and is skipped too.
 	Completes Kind
-	// From is another host that the action involves.
+	// SourceHost is another host that the action involves.
 	From string
 	// Optional says when a run may continue without the action. If OnceStopped is set, that process
 	// must also have been stopped.
@@ -57,7 +57,7 @@ type Process struct {
 // RoleEtcd is the role of an etcd member, in addition to the roles of the Kubernetes components.
 const RoleEtcd cluster.Role = "etcd"
 
-func member(name string) Process { return Process{Role: RoleEtcd, Member: name} }
+func memberProcess(name string) Process { return Process{Role: RoleEtcd, Member: name} }
 
 // Optionality says when a run may continue without an action.
 type Optionality int
@@ -80,11 +80,11 @@ type Remaining struct {
 	// the majority of all configured members.
 	Members []cluster.Member
 	Quorum  int
-	// APIServers are the nodes whose API servers are up or still to be started. First is the host of
-	// the first of them.
+	// APIServers are the nodes whose API servers are up or still to be started. FirstAPIHost is the
+	// host of the first of them.
 	APIServers []cluster.Node
 	First      string
-	// Lost is the set of the names of missing nodes.
+	// LostNodes is the set of the names of missing nodes.
 	Lost map[string]bool
 }
 
@@ -110,16 +110,19 @@ func (l Remaining) memberOrFirst(host, name string) (h, m string) {
 	return l.Members[0].Host, l.Members[0].Name
 }
 
-// urls returns the URLs of the remaining API servers, and the host to query: the given one if its API
-// server remains, or else the first that does.
-func (l Remaining) urls(host string) (urls []string, through string) {
+func (l Remaining) apiURLs() (urls []string) {
 	for _, n := range l.APIServers {
 		urls = append(urls, n.API)
 	}
-	if len(urls) > 0 && !slices.ContainsFunc(l.APIServers, func(n cluster.Node) bool { return n.Host == host }) {
-		host = l.APIServers[0].Host
+	return urls
+}
+
+// apiHost returns the host to query: the planned one if its API server remains, or else the first that does.
+func (l Remaining) apiHost(planned string) string {
+	if len(l.APIServers) == 0 || slices.ContainsFunc(l.APIServers, func(n cluster.Node) bool { return n.Host == planned }) {
+		return planned
 	}
-	return urls, host
+	return l.APIServers[0].Host
 }
 
 // undoer is an action that can be undone without knowing the rest of the plan.

@@ -44,9 +44,9 @@ func (a UpdateMember) undo() []Action {
 // electionTimeout is how long members that were just started may take to elect a leader.
 const electionTimeout = time.Minute
 
-// quorum returns a client URL whose quorum lists the member, and whether the list has the
+// findInQuorum returns a client URL whose quorum lists the member, and whether the list has the
 // new peer URLs. It matches by ID, because every member's URLs may have changed.
-func (a UpdateMember) quorum(ctx context.Context, env Env) (url string, updated bool, err error) {
+func (a UpdateMember) findInQuorum(ctx context.Context, env Env) (url string, updated bool, err error) {
 	for _, m := range env.Config.Members {
 		for _, url := range m.ClientURLs {
 			list, why := env.memberListAt(ctx, url)
@@ -62,13 +62,13 @@ func (a UpdateMember) quorum(ctx context.Context, env Env) (url string, updated 
 
 // done returns No if there is no quorum, because do waits for one.
 func (a UpdateMember) done(ctx context.Context, env Env) (State, any, error) {
-	_, updated, _ := a.quorum(ctx, env)
+	_, updated, _ := a.findInQuorum(ctx, env)
 	return stateOf(updated), nil, nil
 }
 
 func (a UpdateMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	return nil, retry(ctx, electionTimeout, func(ctx context.Context) error {
-		url, updated, err := a.quorum(ctx, env)
+		url, updated, err := a.findInQuorum(ctx, env)
 		if err != nil || updated {
 			return err
 		}

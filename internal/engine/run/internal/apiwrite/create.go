@@ -20,48 +20,47 @@ import (
 // CreateResult is the result of Create.
 type CreateResult struct {
 	Made int `json:"made"`
-	// There lists the objects that another client has created in the meantime.
+	// CreatedByOthers lists the objects that another client has created in the meantime.
 	There []string `json:"there,omitempty"`
 }
 
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
 // others, because they may depend on them. It returns an error for those that are still rejected.
 func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (CreateResult, error) {
-	n, err := readWriteLog(w.Aside)
+	log, err := readWriteLog(w.Aside)
 	if err == nil {
-		err = n.begin()
+		err = log.begin()
 	}
 	if err != nil {
 		return CreateResult{}, err
 	}
-	m := creator{Work: w, api: recreate.NewAPI(c), log: n}
-	if m.contents, err = readContents(w.From); err != nil {
-		return CreateResult{}, errors.Join(err, n.close())
+	maker := creator{Work: w, api: recreate.NewAPI(c), log: log}
+	if maker.contents, err = readContents(w.From); err != nil {
+		return CreateResult{}, errors.Join(err, log.close())
 	}
 	left, refused := w.Objects, []error(nil)
 	for try := range maxAttempts {
 		if try > 0 {
 			if err := wait.Sleep(ctx, time.Duration(try)*500*time.Millisecond); err != nil {
-				return m.result, errors.Join(err, n.close())
+				return maker.result, errors.Join(err, log.close())
 			}
 		}
-		left, refused, err = m.pass(ctx, left, func() { count(m.result.Made + len(m.result.There)) })
+		left, refused, err = maker.pass(ctx, left, func() { count(maker.result.Made + len(maker.result.There)) })
 		// Webhook denials are unlikely to pass later, so they get fewer attempts.
-		onlyDenied := try >= 2 && m.denied == len(left)
+		onlyDenied := try >= 2 && maker.deniedCount == len(left)
 		if err != nil || len(left) == 0 || onlyDenied {
 			break
 		}
 	}
-	if err := errors.Join(err, n.close()); err != nil {
-		return m.result, err
+	if err := errors.Join(err, log.close()); err != nil {
+		return maker.result, err
 	}
 	if len(refused) > 0 {
-		return m.result, i18n.Errorf("%d of %d objects could not be created: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
+		return maker.result, i18n.Errorf("%d of %d objects could not be created: %w", len(left), len(w.Objects), errors.Join(refused[:min(len(refused), 10)]...))
 	}
-	return m.result, os.RemoveAll(w.From)
+	return maker.result, os.RemoveAll(w.From)
 }
 
-// maxAttempts is the number of attempts for each object.
 const maxAttempts = 5
 
 type creator struct {
@@ -73,8 +72,8 @@ type creator struct {
 	contents map[string][]byte
 	// refused is the set of objects that the current pass could not create.
 	refused map[recreate.Need]bool
-	// denied counts those that failed as bad requests, which is how a webhook denies an object.
-	denied int
+	// deniedCount counts those that failed as bad requests, which is how a webhook denies an object.
+	deniedCount int
 }
 
 // rejection is a problem with one object that Salvor detects itself. It is handled like an API server
@@ -95,7 +94,7 @@ func (e *rejection) Unwrap() error   { return &client.StatusError{Code: e.code, 
 // pass tries to create each object once, and returns the rejected ones with the reasons. It stops
 // at any other error, such as an API server that does not respond.
 func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()) (left []recreate.Item, refused []error, err error) {
-	m.refused, m.denied = map[recreate.Need]bool{}, 0
+	m.refused, m.deniedCount = map[recreate.Need]bool{}, 0
 	for _, i := range all {
 		err := m.createOne(ctx, i)
 		var status *client.StatusError
@@ -103,12 +102,14 @@ func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()
 		case err == nil:
 			progress()
 		case errors.As(err, &status):
-			if m.refused[i.ID()] = true; status.Code == http.StatusBadRequest {
-				m.denied++
+			m.refused[i.ID()] = true
+			if status.Code == http.StatusBadRequest {
+				m.deniedCount++
 			}
 			reason := i18n.Verbatim(status.Message)
-			if own := (*rejection)(nil); errors.As(err, &own) {
-				reason = own.text
+			var rejected *rejection
+			if errors.As(err, &rejected) {
+				reason = rejected.text
 			}
 			left, refused = append(left, i), append(refused, i18n.Errorf("%s: %s", i.Ref, reason))
 		default:
@@ -121,7 +122,7 @@ func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()
 // createOne writes one object. It creates a new object without reading it first, because the API
 // server reports a conflict if it exists.
 func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
-	if _, done := m.log.all[i.Ref]; done {
+	if _, done := m.log.records[i.Ref]; done {
 		m.result.Made++
 		return nil
 	}
@@ -130,21 +131,21 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 	}
-	live, there, err := m.api.Live(ctx, i.Ref)
+	live, found, err := m.api.Live(ctx, i.Ref)
 	switch {
 	case err != nil:
 		return err
-	case there && recreate.Terminating(live):
+	case found && recreate.Terminating(live):
 		return rejectf(http.StatusConflict, "an object with this name is still being deleted")
-	case there && recreate.Wrote(live, m.Manager): // an earlier attempt was interrupted before it recorded the object
+	case found && recreate.Wrote(live, m.Manager): // an earlier attempt was interrupted before it recorded the object
 		return m.adopt(i, live)
 	case i.Change == recreate.Kept:
-		return m.keepVolume(ctx, i, live, there)
-	case there && i.Change == recreate.Created:
+		return m.keepVolume(ctx, i, live, found)
+	case found && i.Change == recreate.Created:
 		m.result.There = append(m.result.There, i.String())
 		return nil
 	}
-	return m.write(ctx, i, live, there)
+	return m.write(ctx, i, live, found)
 }
 
 // body returns the object to send, with owner references that point to the current owners.
@@ -167,29 +168,30 @@ func (m *creator) body(ctx context.Context, i recreate.Item) (map[string]any, er
 }
 
 // write creates an object, or saves the live one and changes it. It then records the write.
-func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]any, there bool) error {
+func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]any, found bool) error {
 	body, err := m.body(ctx, i)
 	if err != nil {
 		return err
 	}
-	if there {
+	if found {
 		if err := m.log.save(i, live); err != nil {
 			return err
 		}
 	}
 	var after map[string]any
-	switch w := (client.WriteOptions{Manager: m.Manager}); {
+	options := client.WriteOptions{Manager: m.Manager}
+	switch {
 	case i.Change == recreate.Merged:
-		after, _, err = m.api.Merge(ctx, i.Path(), body, w)
-	case there:
-		after, _, err = m.api.Replace(ctx, i.Path(), recreate.ForReplace(i.Ref, body, live), w)
+		after, _, err = m.api.Merge(ctx, i.Path(), body, options)
+	case found:
+		after, _, err = m.api.Replace(ctx, i.Path(), recreate.ForReplace(i.Ref, body, live), options)
 	default:
-		after, _, err = m.api.Create(ctx, i.Collection(), body, w)
+		after, _, err = m.api.Create(ctx, i.Collection(), body, options)
 		for range maxAttempts { // give up addresses and ports that another Service has taken since
 			if len(recreate.DropAllocated(body, err)) == 0 {
 				break
 			}
-			after, _, err = m.api.Create(ctx, i.Collection(), body, w)
+			after, _, err = m.api.Create(ctx, i.Collection(), body, options)
 		}
 	}
 	if err != nil {
@@ -203,12 +205,12 @@ func (m *creator) write(ctx context.Context, i recreate.Item, live map[string]an
 	return m.record(i, after)
 }
 
-func (m *creator) record(i recreate.Item, made map[string]any) error {
-	mark, err := recreate.Fingerprint(i.Ref, made)
+func (m *creator) record(i recreate.Item, written map[string]any) error {
+	fingerprint, err := recreate.Fingerprint(i.Ref, written)
 	if err != nil {
 		return err
 	}
-	return m.recordAs(i, made, mark)
+	return m.recordAs(i, written, fingerprint)
 }
 
 // adopt records an object that an interrupted attempt wrote but did not record.
@@ -219,19 +221,20 @@ func (m *creator) adopt(i recreate.Item, live map[string]any) error {
 	return m.record(i, live)
 }
 
-func (m *creator) recordAs(i recreate.Item, made map[string]any, mark string) error {
-	uid, _ := recreate.Identity(made)
-	_, before, err := m.log.loadSaved(i)
+// recordAs adds a write to the log. fingerprint is "" if another client has changed the object since.
+func (m *creator) recordAs(i recreate.Item, written map[string]any, fingerprint string) error {
+	uid, _ := recreate.Identity(written)
+	_, wasSaved, err := m.log.loadSaved(i)
 	if err != nil {
 		return err
 	}
 	m.result.Made++
-	return m.log.add(Record{Item: i, UID: uid, Mark: mark, Before: before && i.SHA256 != ""})
+	return m.log.add(Record{Item: i, UID: uid, Mark: fingerprint, Before: wasSaved && i.SHA256 != ""})
 }
 
 // keepVolume retains a volume for its PVC. This is never undone, because the volume would be deleted.
-func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[string]any, there bool) error {
-	if !there {
+func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[string]any, found bool) error {
+	if !found {
 		return rejectf(http.StatusNotFound, "the volume has been deleted since the plan was made")
 	}
 	recreate.KeepVolume(live)
@@ -242,7 +245,6 @@ func (m *creator) keepVolume(ctx context.Context, i recreate.Item, live map[stri
 	return m.record(i, after)
 }
 
-// crdTimeout is how long a CRD may take to become established.
 const crdTimeout = 30 * time.Second
 
 // awaitEstablished waits until objects of a new CRD can be created.
@@ -262,8 +264,8 @@ func (m *creator) awaitEstablished(ctx context.Context, i recreate.Item) error {
 
 // AllPresent reports whether all objects exist, and those that existed before have been changed.
 func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
-	n, err := readWriteLog(w.Aside)
-	if err != nil || !n.begun {
+	log, err := readWriteLog(w.Aside)
+	if err != nil || !log.begun {
 		return false, err
 	}
 	api := recreate.NewAPI(c)
@@ -272,7 +274,8 @@ func AllPresent(ctx context.Context, c *client.Client, w recreate.Work) (bool, e
 		if err != nil || !there {
 			return false, err
 		}
-		if _, noted := n.all[i.Ref]; i.Change != recreate.Created && !noted && !recreate.Wrote(live, w.Manager) {
+		_, recorded := log.records[i.Ref]
+		if i.Change != recreate.Created && !recorded && !recreate.Wrote(live, w.Manager) {
 			return false, nil
 		}
 	}

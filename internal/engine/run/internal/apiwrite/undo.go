@@ -30,11 +30,11 @@ func (t *UndoResult) leave(why i18n.Text) {
 // order. It leaves an object that another client has changed since, and a namespace or CRD that
 // contains other objects. It is idempotent.
 func Undo(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (UndoResult, error) {
-	n, err := readWriteLog(w.Aside)
+	log, err := readWriteLog(w.Aside)
 	if err != nil {
 		return UndoResult{}, err
 	}
-	if !n.begun {
+	if !log.begun {
 		some, err := NeedsUndo(ctx, c, w)
 		if err != nil || !some {
 			return UndoResult{}, err // nothing was created
@@ -43,34 +43,34 @@ func Undo(ctx context.Context, c *client.Client, w recreate.Work, count func(int
 		result.leave(i18n.Textf("all recreated objects: their previous state is unknown, because %s is missing", w.Aside))
 		return result, nil
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: n}}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}}
 	for k, i := range slices.Backward(w.Objects) {
 		if err := b.undoOne(ctx, i); err != nil {
-			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), n.close())
+			return b.result, errors.Join(i18n.Errorf("roll back %s: %w", i.Ref, err), log.close())
 		}
 		count(len(w.Objects) - k)
 	}
-	return b.result, n.close()
+	return b.result, log.close()
 }
 
 type undoer struct {
 	creator
 	result UndoResult
-	// dry only checks whether there is anything to undo, and sets found if so.
-	dry   bool
-	found bool
+	// dryRun only checks whether there is anything to undo, and sets foundWork if so.
+	dryRun    bool
+	foundWork bool
 }
 
 // NeedsUndo reports whether any object still exists as Create wrote it.
 func NeedsUndo(ctx context.Context, c *client.Client, w recreate.Work) (bool, error) {
-	n, err := readWriteLog(w.Aside)
+	log, err := readWriteLog(w.Aside)
 	if err != nil {
 		return false, err
 	}
-	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: n}, dry: true}
+	b := undoer{creator: creator{Work: w, api: recreate.NewAPI(c), log: log}, dryRun: true}
 	for _, i := range slices.Backward(w.Objects) {
-		if err := b.undoOne(ctx, i); err != nil || b.found {
-			return b.found, err
+		if err := b.undoOne(ctx, i); err != nil || b.foundWork {
+			return b.foundWork, err
 		}
 	}
 	return false, nil
@@ -79,6 +79,7 @@ func NeedsUndo(ctx context.Context, c *client.Client, w recreate.Work) (bool, er
 // maxConflicts is the number of attempts to undo an object that keeps changing.
 const maxConflicts = 5
 
+// undoOne undoes the write of one object, unless that is already done or there is a reason to keep it.
 func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 	if i.Change == recreate.Kept {
 		return nil
@@ -88,30 +89,32 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 		if err != nil || !there || recreate.Terminating(live) {
 			return err
 		}
-		note, ours := b.log.all[i.Ref]
-		if !ours && recreate.Wrote(live, b.Manager) && !b.dry { // Create was interrupted before it recorded the object
+		record, recorded := b.log.records[i.Ref]
+		if !recorded && recreate.Wrote(live, b.Manager) && !b.dryRun { // Create was interrupted before it recorded the object
 			if err := b.adopt(i, live); err != nil {
 				return err
 			}
-			note, ours = b.log.all[i.Ref], true
+			record, recorded = b.log.records[i.Ref], true
 		}
-		if !ours {
-			b.found = b.found || recreate.Wrote(live, b.Manager)
+		if !recorded {
+			b.foundWork = b.foundWork || recreate.Wrote(live, b.Manager)
 			return nil
 		}
-		if is, err := b.isRestored(note, live); err != nil || is {
+		if restored, err := b.isRestored(record, live); err != nil || restored {
 			return err
 		}
-		if why, err := b.reasonToKeep(ctx, note, live); err != nil || !why.IsZero() {
-			if !why.IsZero() {
-				b.result.leave(i18n.Textf("%s: %s", i.String(), why))
-			}
+		why, err := b.reasonToKeep(ctx, record, live)
+		if !why.IsZero() {
+			b.result.leave(i18n.Textf("%s: %s", i.String(), why))
+		}
+		if err != nil || !why.IsZero() {
 			return err
 		}
-		if b.found = true; b.dry {
+		b.foundWork = true
+		if b.dryRun {
 			return nil
 		}
-		if err := b.undo(ctx, note, live); !client.HasStatus(err, http.StatusConflict) {
+		if err := b.undo(ctx, record, live); !client.HasStatus(err, http.StatusConflict) {
 			return err
 		}
 	}
@@ -127,12 +130,12 @@ func (b *undoer) isRestored(n Record, live map[string]any) (bool, error) {
 	if err != nil || !there {
 		return false, err
 	}
-	was, err := recreate.Fingerprint(n.Ref, former)
+	formerPrint, err := recreate.Fingerprint(n.Ref, former)
 	if err != nil {
 		return false, err
 	}
-	is, err := recreate.Fingerprint(n.Ref, live)
-	return is == was, err
+	livePrint, err := recreate.Fingerprint(n.Ref, live)
+	return livePrint == formerPrint, err
 }
 
 // reasonToKeep returns why an object must not be undone, or the zero Text if it can be.
@@ -156,6 +159,7 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 	return i18n.Textf("it contains other objects: %s", strings.Join(held, ", ")), nil
 }
 
+// undo restores the object that a write replaced, or deletes the one that it created.
 func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error {
 	if n.Before {
 		former, _, err := b.log.loadSaved(n.Item)
@@ -181,14 +185,14 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 
 // retain keeps the volume of a PVC that is about to be deleted, because it may have new data.
 func (b *undoer) retain(ctx context.Context, r recreate.Ref, live map[string]any) error {
-	of, bound := recreate.VolumeOf(r, live)
+	volumeRef, bound := recreate.VolumeOf(r, live)
 	if !bound {
 		return nil
 	}
-	volume, there, err := b.api.Live(ctx, of)
+	volume, there, err := b.api.Live(ctx, volumeRef)
 	if err != nil || !there || !recreate.Retain(volume) {
 		return err
 	}
-	_, _, err = b.api.Replace(ctx, of.Path(), volume, client.WriteOptions{Manager: b.Manager})
+	_, _, err = b.api.Replace(ctx, volumeRef.Path(), volume, client.WriteOptions{Manager: b.Manager})
 	return err
 }

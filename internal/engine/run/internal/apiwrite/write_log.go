@@ -18,45 +18,45 @@ import (
 type Record struct {
 	recreate.Item
 	UID string `json:"uid"`
-	// Mark is the fingerprint of the object as it was written. It is empty if another client changed
+	// Fingerprint is the fingerprint of the object as it was written. It is empty if another client changed
 	// the object before the write was recorded.
 	Mark string `json:"mark"`
-	// Before is true if the write replaced an existing object, which was saved.
+	// Replaced is true if the write replaced an existing object, which was saved.
 	Before bool `json:"before,omitempty"`
 }
 
 // writeLog is the file of Records, in a directory that only its owner can read. A line that is lost
 // in a power failure is written again, because the API server also knows who wrote each object.
 type writeLog struct {
-	dir   string
-	all   map[recreate.Ref]Record
-	begun bool // the file exists
-	file  *os.File
+	dir     string
+	records map[recreate.Ref]Record
+	begun   bool // the file exists
+	file    *os.File
 }
 
 func writeLogPath(dir string) string { return filepath.Join(dir, "made.jsonl") }
 
 // readWriteLog reads the log. It returns an empty one if the file does not exist.
 func readWriteLog(dir string) (*writeLog, error) {
-	n := &writeLog{dir: dir, all: map[recreate.Ref]Record{}}
+	log := &writeLog{dir: dir, records: map[recreate.Ref]Record{}}
 	b, err := os.ReadFile(writeLogPath(dir))
 	if errors.Is(err, fs.ErrNotExist) {
-		return n, nil
+		return log, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	n.begun = true
-	for lines := bufio.NewScanner(bytes.NewReader(b)); lines.Scan(); {
-		var one Record
-		if json.Unmarshal(lines.Bytes(), &one) == nil { // the last line may be truncated
-			n.all[one.Ref] = one
+	log.begun = true
+	lines := bufio.NewScanner(bytes.NewReader(b))
+	for lines.Scan() {
+		var record Record
+		if json.Unmarshal(lines.Bytes(), &record) == nil { // the last line may be truncated
+			log.records[record.Ref] = record
 		}
 	}
-	return n, nil
+	return log, nil
 }
 
-// begin opens the file, and creates it if necessary.
 func (n *writeLog) begin() error {
 	if n.file != nil {
 		return nil
@@ -72,22 +72,21 @@ func (n *writeLog) begin() error {
 	return durable.SyncDir(n.dir) // without the file, nothing can be undone
 }
 
-func (n *writeLog) add(one Record) error {
+func (n *writeLog) add(record Record) error {
 	if err := n.begin(); err != nil {
 		return err
 	}
-	b, err := json.Marshal(one)
+	b, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}
 	if _, err := n.file.Write(append([]byte{'\n'}, b...)); err != nil {
 		return i18n.Errorf("record the written object: %w", err)
 	}
-	n.all[one.Ref] = one
+	n.records[record.Ref] = record
 	return nil
 }
 
-// close syncs and closes the file.
 func (n *writeLog) close() error {
 	if n.file == nil {
 		return nil
@@ -97,7 +96,6 @@ func (n *writeLog) close() error {
 	return errors.Join(err, durable.SyncDir(n.dir))
 }
 
-// savedPath returns the file in which a replaced object is saved.
 func (n *writeLog) savedPath(i recreate.Item) string {
 	return filepath.Join(n.dir, "former-"+i.SHA256+".json")
 }
@@ -115,19 +113,15 @@ func (n *writeLog) save(i recreate.Item, live map[string]any) error {
 
 // loadSaved reads a replaced object. It returns false if there was none.
 func (n *writeLog) loadSaved(i recreate.Item) (map[string]any, bool, error) {
-	body, err := read(n.savedPath(i))
+	b, err := os.ReadFile(n.savedPath(i))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil
 	}
-	return body, err == nil, err
-}
-
-func read(path string) (map[string]any, error) {
-	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	return decode(b)
+	body, err := decode(b)
+	return body, err == nil, err
 }
 
 func decode(b []byte) (map[string]any, error) {

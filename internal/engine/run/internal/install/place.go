@@ -95,6 +95,7 @@ func Undo(files []hostfiles.Entry, aside, undone string) ([]hostfiles.State, err
 	return done, nil
 }
 
+// undo restores or removes one file that put has written, and returns what happened to it.
 func undo(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
 	if err := e.Check(); err != nil {
 		return hostfiles.State{}, err
@@ -105,19 +106,20 @@ func undo(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
 	}
 	old := filepath.Join(aside, e.Path)
 	info, err := os.Lstat(old)
+	wasMissing := errors.Is(err, fs.ErrNotExist)
+	if wasMissing {
+		_, err = os.Lstat(missingMarker(e.Path, aside))
+	}
 	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Lstat(missingMarker(e.Path, aside)); errors.Is(err, fs.ErrNotExist) {
-			return s, nil // Put did not write this file
-		} else if err != nil {
-			return s, err
-		}
-	} else if err != nil {
+		return s, nil // Put did not write this file
+	}
+	if err != nil {
 		return s, err
 	}
 	if s.Aside, err = copyAside(e.Path, undone); err != nil {
 		return s, err
 	}
-	if info == nil {
+	if wasMissing {
 		s.Standing = hostfiles.Missing
 		return s, errors.Join(os.Remove(e.Path), durable.SyncDir(filepath.Dir(e.Path)))
 	}
@@ -129,11 +131,11 @@ func undo(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
 func missingMarker(p, aside string) string { return filepath.Join(aside, ".missing", p) }
 
 func markMissing(p, aside string) error {
-	note := missingMarker(p, aside)
-	if err := durable.MakeDir(filepath.Dir(note)); err != nil {
+	marker := missingMarker(p, aside)
+	if err := durable.MakeDir(filepath.Dir(marker)); err != nil {
 		return err
 	}
-	return durable.WriteFile(note, nil, 0o600)
+	return durable.WriteFile(marker, nil, 0o600)
 }
 
 // copyAside durably copies the file at p into a directory, under its full path. The original stays
@@ -161,34 +163,39 @@ func copyAside(p, dir string) (string, error) {
 
 // sameContent reports whether two paths are files with the same content, or links to the same target.
 func sameContent(a, b string) (bool, error) {
-	var of [2]string
+	var contents [2]string
 	for i, p := range []string{a, b} {
 		info, err := os.Lstat(p)
 		if err != nil {
 			return false, err
 		}
 		if info.Mode().Type() == fs.ModeSymlink {
-			of[i], err = os.Readlink(p)
+			contents[i], err = os.Readlink(p)
 		} else {
 			var text []byte
 			text, err = os.ReadFile(p)
-			of[i] = hostfiles.Digest(text)
+			contents[i] = hostfiles.Digest(text)
 		}
 		if err != nil {
 			return false, err
 		}
 	}
-	return of[0] == of[1], nil
+	return contents[0] == contents[1], nil
+}
+
+// ownerOf returns the owner of a file, or this process's user if the platform does not report one.
+func ownerOf(info fs.FileInfo) (uid, gid int) {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int(st.Uid), int(st.Gid)
+	}
+	return os.Getuid(), os.Getgid()
 }
 
 // copyOver atomically copies a file or symbolic link.
 func copyOver(from, to string, info fs.FileInfo) error {
-	uid, gid := os.Getuid(), os.Getgid()
-	if own, ok := info.Sys().(*syscall.Stat_t); ok {
-		uid, gid = int(own.Uid), int(own.Gid)
-	}
+	uid, gid := ownerOf(info)
 	switch info.Mode().Type() {
-	case 0:
+	case 0: // a regular file
 		b, err := os.ReadFile(from)
 		if err != nil {
 			return err
@@ -207,6 +214,7 @@ func copyOver(from, to string, info fs.FileInfo) error {
 	return i18n.Errorf("the path is a directory or a device; inspect it and move it away manually")
 }
 
+// write creates an entry's link, or its file from the staged content in the directory from.
 func write(e hostfiles.Entry, from string) error {
 	if e.Link != "" {
 		return writeLink(e.Path, e.Link, e.UID, e.GID)

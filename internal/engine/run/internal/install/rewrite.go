@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
@@ -25,10 +24,7 @@ func Rewrite(path string, data []byte, keep string) error {
 	if err != nil {
 		return err
 	}
-	uid, gid := os.Getuid(), os.Getgid()
-	if own, ok := info.Sys().(*syscall.Stat_t); ok {
-		uid, gid = int(own.Uid), int(own.Gid)
-	}
+	uid, gid := ownerOf(info)
 	return writeFile(path, data, info.Mode().Perm(), uid, gid)
 }
 

@@ -18,16 +18,16 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 	if err != nil {
 		return err
 	}
-	act := runtime.NewRuntimeServiceClient(c.Connection())
-	limit, cancel := context.WithTimeout(ctx, grace+10*time.Second)
+	service := runtime.NewRuntimeServiceClient(c.Connection())
+	stopCtx, cancel := context.WithTimeout(ctx, grace+10*time.Second)
 	defer cancel()
-	for _, k := range containers {
-		if !k.Running {
+	for _, container := range containers {
+		if !container.Running {
 			continue
 		}
 		seconds := int64(max(1, grace/time.Second))
-		if _, err := act.StopContainer(limit, &runtime.StopContainerRequest{ContainerId: k.ID, Timeout: seconds}); err != nil {
-			return i18n.Errorf("stop container %s of %s: %w", k.Name, p.Name, err)
+		if _, err := service.StopContainer(stopCtx, &runtime.StopContainerRequest{ContainerId: container.ID, Timeout: seconds}); err != nil {
+			return i18n.Errorf("stop container %s of %s: %w", container.Name, p.Name, err)
 		}
 	}
 	sandboxes, err := c.Sandboxes(ctx, p)
@@ -38,7 +38,7 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 		if !s.Ready {
 			continue
 		}
-		if _, err := act.StopPodSandbox(limit, &runtime.StopPodSandboxRequest{PodSandboxId: s.ID}); err != nil {
+		if _, err := service.StopPodSandbox(stopCtx, &runtime.StopPodSandboxRequest{PodSandboxId: s.ID}); err != nil {
 			return i18n.Errorf("stop sandbox of %s: %w", p.Name, err)
 		}
 	}

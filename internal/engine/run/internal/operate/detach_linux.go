@@ -25,7 +25,6 @@ func closeOnExec() {
 // SIGHUP and SIGINT.
 func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// setCredential makes a detached command run as another user.
 func setCredential(cmd *exec.Cmd, uid, gid int) {
 	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 }

@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -100,8 +101,8 @@ func kill(ctx context.Context, c node.Component, why error) error {
 
 // awaitGone calls stop repeatedly until the component has been gone for disableStableTime.
 func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
-	var since time.Time
-	var last error
+	var since time.Time // when the component was first seen gone
+	var stopErr error
 	for {
 		pause := 3 * pollInterval
 		t, err := c.Traces(ctx)
@@ -110,7 +111,8 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 			return i18n.Errorf("disable %s: %w", c.Name, err)
 		case !t.Gone():
 			since = time.Time{}
-			if last = stop(); last == nil {
+			stopErr = stop()
+			if stopErr == nil {
 				pause = pollInterval
 			}
 		case since.IsZero():
@@ -120,11 +122,8 @@ func awaitGone(ctx context.Context, c node.Component, stop func() error) error {
 		default:
 			pause = min(pause, disableStableTime-time.Since(since))
 		}
-		if serr := wait.Sleep(ctx, pause); serr != nil {
-			if last != nil {
-				return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, last)
-			}
-			return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, serr)
+		if err := wait.Sleep(ctx, pause); err != nil {
+			return i18n.Errorf("disable %s: timed out after %s (%s): %w", c.Name, disableTimeout, t, cmp.Or(stopErr, err))
 		}
 	}
 }

@@ -51,6 +51,7 @@ func Enable(ctx context.Context, c node.Component, o Override) (cluster.ProcessF
 	return facts, nil
 }
 
+// startDisabledUnit enables and starts a component's unit, and waits until its process keeps running.
 func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFacts, error) {
 	name := node.UnitName(c.Run.Systemd)
 	if err := enableUnit(ctx, name); err != nil {
@@ -141,7 +142,7 @@ func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
 
 // restoreManifest undoes a case's changes to the manifest, if there were any.
 func restoreManifest(m node.Manifest, pod staticpod.Pod, caseName string) error {
-	was, err := staticpod.ReadFile(originalPath(m, caseName))
+	original, err := staticpod.ReadFile(originalPath(m, caseName))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -149,14 +150,14 @@ func restoreManifest(m node.Manifest, pod staticpod.Pod, caseName string) error 
 		return err
 	}
 	for _, path := range []string{m.Enabled(), m.Disabled()} {
-		if now, err := staticpod.ReadFile(path); err == nil && bytes.Equal(now, was) {
+		if now, err := staticpod.ReadFile(path); err == nil && bytes.Equal(now, original) {
 			return nil
 		}
 	}
 	if err := moveOut(m, pod); err != nil {
 		return err
 	}
-	return replaceManifest(m, was)
+	return replaceManifest(m, original)
 }
 
 // awaitPod waits for the pod's process, and restarts the kubelet if it does not start the pod.
@@ -217,9 +218,11 @@ func explainStartTimeout(n cluster.Node, pod cri.Pod, starts int) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	if runtime, err := cri.Dial(ctx, n.Socket()); err != nil {
+	runtime, err := cri.Dial(ctx, n.Socket())
+	if err != nil {
 		return i18n.Errorf("the kubelet did not start the pod within %s, because the container runtime does not respond: %w; check its unit, for example with `systemctl status containerd`", enableTimeout, err)
-	} else if err := runtime.Close(); err != nil {
+	}
+	if err := runtime.Close(); err != nil {
 		return err
 	}
 	return i18n.Errorf("the kubelet did not start the pod within %s: %s", enableTimeout, node.UnitFatalLogLine(ctx, n.Unit(), time.Now().Add(-time.Minute)))

@@ -30,11 +30,11 @@ func PersistInitialCluster(ctx context.Context, m cluster.Member, o Override) ([
 		if filepath.Base(path) == node.OnceEnv {
 			continue
 		}
-		is, err := editFile(path, o.Case, func(text string) string { return startup.JoinEnvFile(text, o.InitialCluster) })
+		edited, err := editFile(path, o.Case, func(text string) string { return startup.JoinEnvFile(text, o.InitialCluster) })
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return changed, i18n.Errorf("write the initial cluster to %s: %w", path, err)
 		}
-		if is {
+		if edited {
 			changed = append(changed, path)
 		}
 	}

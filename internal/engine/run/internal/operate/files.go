@@ -34,7 +34,7 @@ func editFile(path, caseName string, edit func(string) string) (bool, error) {
 	return true, replace(filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".salvor-new"), path, []byte(next))
 }
 
-// replace atomically replaces a file, and preserves its owner and mode.
+// replace atomically replaces a file by way of the path temp, and preserves its owner and mode.
 func replace(temp, path string, content []byte) error {
 	var st unix.Stat_t
 	if err := unix.Stat(path, &st); err != nil {

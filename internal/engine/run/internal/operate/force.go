@@ -40,22 +40,22 @@ func RemoveForce(ctx context.Context, m cluster.Member, caseName string) ([]stri
 }
 
 func removeForce(s startup.Start, m cluster.Member, caseName string) ([]string, error) {
-	was, err := s.Next(m)
+	current, err := s.Next(m)
 	if err != nil {
 		return nil, err
 	}
 	var changed []string
-	for _, f := range was.Forced {
-		var is bool
+	for _, f := range current.Forced {
+		var edited bool
 		if m.Run.StaticPod != "" {
-			is, err = removeForceOfPod(m.Run.StaticPod, f, caseName)
+			edited, err = removeForceOfPod(m.Run.StaticPod, f, caseName)
 		} else {
-			is, err = editFile(f, caseName, startup.WithoutForce)
+			edited, err = editFile(f, caseName, startup.WithoutForce)
 		}
 		if err != nil {
 			return nil, i18n.Errorf("remove --%s from the startup files of %s: %w", cmdline.ForceNewCluster, m.Name, err)
 		}
-		if is {
+		if edited {
 			changed = append(changed, f)
 		}
 	}
@@ -76,8 +76,8 @@ func removeForceOfPod(manifest, file, caseName string) (bool, error) {
 	}
 	if file != m.Path() {
 		pod, _ := staticpod.Identify(b)
-		doubles, err := m.Duplicates(pod)
-		if _, is := doubles[filepath.Base(file)]; is && filepath.Dir(file) == m.Dir {
+		duplicates, err := m.Duplicates(pod)
+		if _, isDuplicate := duplicates[filepath.Base(file)]; isDuplicate && filepath.Dir(file) == m.Dir {
 			return true, moveFileOut(m, filepath.Base(file))
 		}
 		if err != nil {
@@ -107,18 +107,18 @@ func RestoreFiles(ctx context.Context, m cluster.Member, caseName string) ([]str
 	}
 	var changed []string
 	for _, f := range files {
-		was, err := os.ReadFile(savedPath(f, caseName))
+		original, err := os.ReadFile(savedPath(f, caseName))
 		if errors.Is(err, os.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return changed, err
 		}
-		is, err := editFile(f, caseName, func(string) string { return string(was) })
+		edited, err := editFile(f, caseName, func(string) string { return string(original) })
 		if err != nil {
 			return changed, i18n.Errorf("restore %s: %w", f, err)
 		}
-		if is {
+		if edited {
 			changed = append(changed, f)
 		}
 	}

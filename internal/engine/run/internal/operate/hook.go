@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// hookTimeout is how long an operator's command may take.
 const hookTimeout = 10 * time.Minute
 
 // RunHook runs a command and returns the end of its output.

@@ -16,7 +16,6 @@ import (
 // kubeletHealth is the kubelet's default health endpoint (KubeletConfiguration.healthzPort).
 const kubeletHealth = "http://127.0.0.1:10248/healthz"
 
-// kubeletTimeout is how long a kubelet may take to become healthy.
 const kubeletTimeout = 40 * time.Second
 
 // kubeletUptimeWithoutHealthz is how long a kubelet must have been running to count as healthy if its
@@ -25,34 +24,32 @@ const kubeletUptimeWithoutHealthz = 10 * time.Second
 
 // RestartKubelet restarts the node's kubelet. Pods keep running.
 func RestartKubelet(ctx context.Context, n cluster.Node) error {
-	return kubelet(ctx, n, "restart")
+	if err := controlKubelet(ctx, n, "restart"); err != nil {
+		return i18n.Errorf("restart kubelet: %w", err)
+	}
+	return nil
 }
 
 // StartKubelet starts the node's kubelet, unless it is already running.
 func StartKubelet(ctx context.Context, n cluster.Node) error {
-	return kubelet(ctx, n, "start")
-}
-
-func kubelet(ctx context.Context, n cluster.Node, verb string) error {
-	fail := func(err error) error {
-		if verb == "restart" {
-			return i18n.Errorf("restart kubelet: %w", err)
-		}
+	if err := controlKubelet(ctx, n, "start"); err != nil {
 		return i18n.Errorf("start kubelet: %w", err)
 	}
+	return nil
+}
+
+// controlKubelet runs `systemctl VERB` for the kubelet's unit, without waiting for the result.
+func controlKubelet(ctx context.Context, n cluster.Node, verb string) error {
 	name := node.UnitName(n.Unit())
 	u, err := node.ShowUnit(ctx, name)
 	if err != nil {
-		return fail(err)
+		return err
 	}
 	if u.Load != "" && u.Load != "loaded" {
-		return fail(i18n.Errorf("systemd reports unit %s as %s; run `systemctl unmask %s`, or restore the unit file", name, u.Load, name))
+		return i18n.Errorf("systemd reports unit %s as %s; run `systemctl unmask %s`, or restore the unit file", name, u.Load, name)
 	}
 	_ = systemctl(ctx, "reset-failed", name) // fails harmlessly if there is nothing to reset
-	if err := systemctl(ctx, verb, "--no-block", name); err != nil {
-		return fail(err)
-	}
-	return nil
+	return systemctl(ctx, verb, "--no-block", name)
 }
 
 // StopKubelet stops the node's kubelet. Its pods keep running, but no new ones start.
@@ -86,7 +83,6 @@ func AwaitKubelet(ctx context.Context, n cluster.Node) (cluster.ProcessFacts, er
 	}
 }
 
-// checkKubeletHealth queries the kubelet's health endpoint.
 func checkKubeletHealth(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

@@ -14,11 +14,11 @@ import (
 // moveOut renames the manifest, and every other file that defines its pod, out of the kubelet's
 // directory. It is idempotent.
 func moveOut(m node.Manifest, p staticpod.Pod) error {
-	doubles, err := m.Duplicates(p)
+	duplicates, err := m.Duplicates(p)
 	if err != nil {
 		return err
 	}
-	for name := range doubles {
+	for name := range duplicates {
 		if err := moveFileOut(m, name); err != nil {
 			return err
 		}
@@ -35,7 +35,7 @@ func moveFileOut(m node.Manifest, name string) error {
 	to := filepath.Join(m.DisabledDir, name)
 	err := durable.MakeDir(m.DisabledDir)
 	if err == nil && exists(to) {
-		err = durable.Rename(to, to+olderTag())
+		err = durable.Rename(to, to+olderSuffix())
 	}
 	if err == nil {
 		err = durable.Rename(filepath.Join(m.Dir, name), to)
@@ -46,9 +46,8 @@ func moveFileOut(m node.Manifest, name string) error {
 	return nil
 }
 
-func olderTag() string { return ".older-" + time.Now().UTC().Format("20060102T150405.000000Z") }
+func olderSuffix() string { return ".older-" + time.Now().UTC().Format("20060102T150405.000000Z") }
 
-// moveIn renames the manifest back into the kubelet's directory.
 func moveIn(m node.Manifest) error {
 	if err := durable.Rename(m.Disabled(), m.Enabled()); err != nil {
 		return i18n.Errorf("move manifest back: %w", err)
@@ -56,7 +55,6 @@ func moveIn(m node.Manifest) error {
 	return nil
 }
 
-// originalPath returns the path at which the manifest from before a case is saved.
 func originalPath(m node.Manifest, caseName string) string {
 	return m.Disabled() + ".older-case-" + filepath.Base(caseName)
 }
@@ -82,7 +80,7 @@ func replaceManifest(m node.Manifest, content []byte) error {
 	if err := durable.MakeDir(m.DisabledDir); err != nil {
 		return err
 	}
-	if err := os.Link(m.Path(), m.Disabled()+olderTag()); err != nil {
+	if err := os.Link(m.Path(), m.Disabled()+olderSuffix()); err != nil {
 		return i18n.Errorf("save the previous manifest: %w", err)
 	}
 	if err := replace(filepath.Join(m.DisabledDir, "."+m.Name+".new"), m.Path(), content); err != nil {

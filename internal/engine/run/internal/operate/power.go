@@ -34,23 +34,24 @@ func WakeUnit(ctx context.Context, unit string) error {
 // the stop signal, and sends SIGKILL after the pod's grace period or maxGrace, whichever is
 // shorter. It returns the pods that were killed.
 func HaltPods(ctx context.Context, c *cri.Client, uids []string, maxGrace time.Duration) (killed []string, err error) {
-	act := runtime.NewRuntimeServiceClient(c.Connection())
+	service := runtime.NewRuntimeServiceClient(c.Connection())
 	ctx, cancel := context.WithTimeout(ctx, maxGrace+15*time.Second)
 	defer cancel()
-	list, err := act.ListContainers(ctx, &runtime.ListContainersRequest{})
+	list, err := service.ListContainers(ctx, &runtime.ListContainersRequest{})
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, k := range list.GetContainers() {
-		if k.State != runtime.ContainerState_CONTAINER_RUNNING || !slices.Contains(uids, k.Labels["io.kubernetes.pod.uid"]) {
+	for _, container := range list.GetContainers() {
+		if container.State != runtime.ContainerState_CONTAINER_RUNNING || !slices.Contains(uids, container.Labels["io.kubernetes.pod.uid"]) {
 			continue
 		}
 		wg.Go(func() {
-			failed := haltContainer(ctx, act, k, maxGrace)
-			end, _ := act.ContainerStatus(ctx, &runtime.ContainerStatusRequest{ContainerId: k.Id})
+			failed := haltContainer(ctx, service, container, maxGrace)
+			end, _ := service.ContainerStatus(ctx, &runtime.ContainerStatusRequest{ContainerId: container.Id})
 			mu.Lock()
 			defer mu.Unlock()
-			if err = errors.Join(err, failed); end.GetStatus().GetExitCode() == 128+int32(syscall.SIGKILL) {
-				killed = append(killed, k.Labels["io.kubernetes.pod.namespace"]+"/"+k.Labels["io.kubernetes.pod.name"])
+			err = errors.Join(err, failed)
+			if end.GetStatus().GetExitCode() == 128+int32(syscall.SIGKILL) {
+				killed = append(killed, container.Labels["io.kubernetes.pod.namespace"]+"/"+container.Labels["io.kubernetes.pod.name"])
 			}
 		})
 	}
@@ -60,17 +61,17 @@ func HaltPods(ctx context.Context, c *cri.Client, uids []string, maxGrace time.D
 
 // haltContainer stops a container according to the kubelet's annotations on it
 // (pkg/kubelet/kuberuntime/labels.go).
-func haltContainer(ctx context.Context, act runtime.RuntimeServiceClient, k *runtime.Container, grace time.Duration) error {
-	if own, err := time.ParseDuration(k.Annotations["io.kubernetes.pod.terminationGracePeriod"] + "s"); err == nil {
+func haltContainer(ctx context.Context, service runtime.RuntimeServiceClient, container *runtime.Container, grace time.Duration) error {
+	if own, err := time.ParseDuration(container.Annotations["io.kubernetes.pod.terminationGracePeriod"] + "s"); err == nil {
 		grace = min(grace, own)
 	}
 	end := time.Now().Add(grace)
-	left := func() int64 { return max(2, int64(time.Until(end).Seconds())) }
+	secondsLeft := func() int64 { return max(2, int64(time.Until(end).Seconds())) }
 	var preStop struct{ Exec struct{ Command []string } }
-	if json.Unmarshal([]byte(k.Annotations["io.kubernetes.container.preStopHandler"]), &preStop) == nil && len(preStop.Exec.Command) > 0 {
-		_, _ = act.ExecSync(ctx, &runtime.ExecSyncRequest{ContainerId: k.Id, Cmd: preStop.Exec.Command, Timeout: left()}) // the kubelet ignores a failure too
+	if json.Unmarshal([]byte(container.Annotations["io.kubernetes.container.preStopHandler"]), &preStop) == nil && len(preStop.Exec.Command) > 0 {
+		_, _ = service.ExecSync(ctx, &runtime.ExecSyncRequest{ContainerId: container.Id, Cmd: preStop.Exec.Command, Timeout: secondsLeft()}) // the kubelet ignores a failure too
 	}
-	_, err := act.StopContainer(ctx, &runtime.StopContainerRequest{ContainerId: k.Id, Timeout: left()})
+	_, err := service.StopContainer(ctx, &runtime.StopContainerRequest{ContainerId: container.Id, Timeout: secondsLeft()})
 	return err
 }
 

@@ -1,7 +1,9 @@
 package operate
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,7 +35,7 @@ type Override struct {
 	InitialCluster string
 	// Case is the case that rewrites a static pod's manifest. The original is saved under its name.
 	Case string
-	// Original is a case whose changes to a static pod's manifest are undone.
+	// RestoreCase is a case whose changes to a static pod's manifest are undone.
 	Original string
 }
 
@@ -53,8 +55,8 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 			return facts, i18n.Errorf("start %s: create data dir: %w", m.Name, err)
 		}
 	}
-	why := func() i18n.Text { return i18n.Textf("the process was running, but has exited") }
-	file, settle := "", startStableTime
+	explainExit := func() i18n.Text { return i18n.Textf("the process was running, but has exited") }
+	tempConfig, settle := "", startStableTime
 	switch {
 	case m.Run.Systemd != "":
 		return startUnit(ctx, m, o)
@@ -63,20 +65,20 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	case m.Run.Process == nil || len(m.Run.Process.Command) == 0:
 		return facts, i18n.Errorf("start %s: the configuration has neither a systemd unit nor a command for it", m.Name)
 	default:
-		if facts, why, file, err = launch(m, o); err != nil {
+		if facts, explainExit, tempConfig, err = launch(m, o); err != nil {
 			return facts, err
 		}
 	}
-	if facts, err = await(ctx, m, facts, settle, why); err != nil {
+	if facts, err = awaitProcess(ctx, m, facts, settle, explainExit); err != nil {
 		return facts, err
 	}
-	return facts, endOverride(file)
+	return facts, removeTempConfig(tempConfig)
 }
 
 // launch starts the command, detached. It returns the process, a function that explains why it exited,
 // and the temporary configuration file that was written for it, if any.
-func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func() i18n.Text, file string, err error) {
-	p, file, err := o.process(m)
+func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, explainExit func() i18n.Text, tempConfig string, err error) {
+	p, tempConfig, err := o.process(m)
 	if err != nil {
 		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
@@ -85,16 +87,13 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	defer log.Close()
-	from, err := log.Seek(0, 2)
+	logOffset, err := log.Seek(0, io.SeekEnd)
 	if err != nil {
 		return facts, nil, "", i18n.Errorf("start %s: %w", m.Name, err)
 	}
 	cmd := exec.Command(p.Command[0], p.Command[1:]...)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH")}, p.Env...)
-	cmd.Dir = p.Dir
-	if cmd.Dir == "" {
-		cmd.Dir = "/"
-	}
+	cmd.Dir = cmp.Or(p.Dir, "/")
 	// Use files, not pipes, because the process keeps writing after Salvor exits.
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = detached()
@@ -108,7 +107,7 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 	facts = cluster.ProcessFacts{Running: true, PID: cmd.Process.Pid, Since: node.StartOf(cmd.Process.Pid), Command: p.Command}
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	why = func() i18n.Text {
+	explainExit = func() i18n.Text {
 		state := i18n.Textf("the process exited")
 		select {
 		case err := <-ended:
@@ -117,13 +116,13 @@ func launch(m cluster.Member, o Override) (facts cluster.ProcessFacts, why func(
 			}
 		case <-time.After(time.Second):
 		}
-		line := node.FatalLogLine(p.Log, from)
+		line := node.FatalLogLine(p.Log, logOffset)
 		if line == "" {
 			return i18n.Textf("%s without logging anything", state)
 		}
 		return i18n.Textf("%s: %s", state, line)
 	}
-	return facts, why, file, nil
+	return facts, explainExit, tempConfig, nil
 }
 
 // process returns a member's command for this start. file is the temporary configuration file that was
@@ -151,8 +150,8 @@ func writeConfig(j startup.JoinSettings) error {
 	return nil
 }
 
-// endOverride removes a temporary configuration file once etcd has read it.
-func endOverride(file string) error {
+// removeTempConfig removes a temporary configuration file, if there is one, once etcd has read it.
+func removeTempConfig(file string) error {
 	if file == "" {
 		return nil
 	}
@@ -176,17 +175,18 @@ func openLog(path string) (*os.File, error) {
 	return f, nil
 }
 
-// await waits until the process has been running for settle and its port accepts connections. The
-// command may start another process and exit.
-func await(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, settle time.Duration, why func() i18n.Text) (cluster.ProcessFacts, error) {
-	for begin := time.Now(); ; {
+// awaitProcess waits until the process has been running for settle and its port accepts connections.
+// The command may start another process and exit. If none is left, the error includes explainExit.
+func awaitProcess(ctx context.Context, m cluster.Member, facts cluster.ProcessFacts, settle time.Duration, explainExit func() i18n.Text) (cluster.ProcessFacts, error) {
+	begin := time.Now()
+	for {
 		if !node.Alive(facts) {
 			other, err := node.Process(m)
 			if err != nil {
 				return facts, err
 			}
 			if !other.Running {
-				return other, i18n.Errorf("start %s: %s", m.Name, why())
+				return other, i18n.Errorf("start %s: %s", m.Name, explainExit())
 			}
 			facts = other
 		}

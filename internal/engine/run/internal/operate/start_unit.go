@@ -37,7 +37,7 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 		defer func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 			defer cancel()
-			if err := errors.Join(removeUnitOverride(ctx, name), endOverride(file)); err != nil && failed == nil {
+			if err := errors.Join(removeUnitOverride(ctx, name), removeTempConfig(file)); err != nil && failed == nil {
 				_, failed = fail(err)
 			}
 		}()
@@ -55,6 +55,7 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 	return awaitUnit(ctx, m, name, begin)
 }
 
+// awaitUnit waits until a member whose unit was started at begin accepts connections, or has failed.
 func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Time) (cluster.ProcessFacts, error) {
 	for {
 		u, err := node.ShowUnit(ctx, name)

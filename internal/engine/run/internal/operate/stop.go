@@ -41,23 +41,23 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		}
 		return checkStaysDown(ctx, m, nil)
 	}
-	all, err := node.Processes(m)
+	processes, err := node.Processes(m)
 	if err != nil {
 		return err
 	}
-	if len(all) == 0 {
+	if len(processes) == 0 {
 		return checkStaysDown(ctx, m, nil)
 	}
-	if !isMember(m, all[0].Command) {
+	if !isMember(m, processes[0].Command) {
 		return i18n.Errorf("stop %s: process %d (%.200s, started by %s) has the member's files open, but is neither etcd nor the command in salvor.yaml, so Salvor will not kill it; stop it manually",
-			m.Name, all[0].PID, strings.Join(all[0].Command, " "), node.Parent(all[0].PID))
+			m.Name, processes[0].PID, strings.Join(processes[0].Command, " "), node.Parent(processes[0].PID))
 	}
-	if err := terminate(ctx, all[0], stopTimeout); err != nil {
+	if err := terminate(ctx, processes[0], stopTimeout); err != nil {
 		return i18n.Errorf("stop %s: %w", m.Name, err)
 	}
 	// The other processes are wrappers, which exit with the member, or supervisors. A supervisor
 	// restarts the member, and the operator has to stop it.
-	wrappers := all[1:]
+	wrappers := processes[1:]
 	if err := checkStaysDown(ctx, m, wrappers); err != nil {
 		return err
 	}
@@ -129,7 +129,8 @@ func terminate(ctx context.Context, old cluster.ProcessFacts, limit time.Duratio
 // checkStaysDown checks for stopStableTime that no process runs the member, other than the known
 // wrappers.
 func checkStaysDown(ctx context.Context, m cluster.Member, wrappers []cluster.ProcessFacts) error {
-	for end := time.Now().Add(stopStableTime); ; {
+	end := time.Now().Add(stopStableTime)
+	for {
 		all, err := node.Processes(m)
 		if err != nil {
 			return err

@@ -119,7 +119,8 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 		if err != nil {
 			return err
 		}
-		switch waited := time.Since(begin); {
+		waited := time.Since(begin)
+		switch {
 		case u.MainPID == 0 && (u.Active == "inactive" || u.Active == "failed"):
 			return nil
 		case waited > grace && !killed:

@@ -70,8 +70,8 @@ func TestProcessStartsInWorkingDirAndMustAcceptConnections(t *testing.T) {
 func TestTemporaryConfigIsRemoved(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "join.yaml")
 	must(t, writeConfig(startup.JoinSettings{File: file}))
-	must(t, endOverride(file))
-	wantError(t, endOverride(file), "no such file")
+	must(t, removeTempConfig(file))
+	wantError(t, removeTempConfig(file), "no such file")
 }
 
 func TestAnUnknownUserIsNotRoot(t *testing.T) {
