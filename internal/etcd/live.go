@@ -19,6 +19,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -150,7 +151,13 @@ func alarmsIn(errs []string) cluster.Known[[]cluster.Alarm] {
 func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	_, err := c.c.Get(ctx, "/salvor/health", clientv3.WithCountOnly())
+	var err error
+	for range wait.Every(ctx, 0) {
+		// etcd fails the pending reads when it learns of a new leader, which is no sign of isolation.
+		if _, err = c.c.Get(ctx, "/salvor/health", clientv3.WithCountOnly()); !isEtcdError(err, rpctypes.ErrGRPCLeaderChanged) {
+			break
+		}
+	}
 	switch {
 	case err == nil:
 		return cluster.Is(true)

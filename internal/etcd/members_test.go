@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -113,5 +115,34 @@ func TestMoveLeaderRepeatsAnAbandonedTransfer(t *testing.T) {
 	}
 	if err := c.MoveLeader(ctx, to); err != nil {
 		t.Errorf("on a member that no longer leads: %v", err)
+	}
+}
+
+// A member that has just learned of a new leader must not be diagnosed as isolated.
+func TestLinearizableReadOutlastsALeaderChange(t *testing.T) {
+	t.Parallel()
+	all := startCluster(t, 3)
+	ctx, stop := context.WithCancel(wait.Context(t))
+	var readers sync.WaitGroup
+	defer readers.Wait()
+	defer stop()
+	var clients []*etcd.Client
+	for _, m := range all {
+		c := dial(t, m.Member)
+		clients = append(clients, c)
+		readers.Go(func() {
+			for ctx.Err() == nil {
+				if got := c.Linearizable(ctx); ctx.Err() == nil && strings.Contains(got.Why, "leader changed") {
+					t.Errorf("%s: got %+v, want the read to be repeated", m.Name, got)
+					return
+				}
+			}
+		})
+	}
+	for i := range 5 {
+		to := cluster.ID(all[(i+1)%len(all)].server.Server.MemberID())
+		if err := clients[i%len(all)].MoveLeader(ctx, to); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
