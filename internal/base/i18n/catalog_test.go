@@ -2,6 +2,7 @@ package i18n
 
 import (
 	"go/ast"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -159,9 +160,12 @@ func TestActions(t *testing.T) {
 
 // Every enum value from which a message ID is built at run time must have a message.
 func TestConstants(t *testing.T) {
-	src := readSources(t)[filepath.Join("..", "..", "..", "internal", "engine", "diagnose")]
+	sources, constants := readSources(t), map[string]map[string]string{}
+	for _, dir := range []string{"base/cluster", "engine/diagnose", "engine/diagnose/rules", "engine/diagnose/selection"} {
+		maps.Copy(constants, sources[filepath.Join("..", "..", "..", "internal", dir)].typed)
+	}
 	given := map[string]int{"stopped": 2, "no-space": 0, "certs-expired": 0, "blocked": 0, "degraded": 0}
-	for _, s := range sorted(src.typed["Scenario"]) {
+	for _, s := range sorted(constants["Scenario"]) {
 		n, ok := given[s]
 		if !ok {
 			n = 1
@@ -171,14 +175,14 @@ func TestConstants(t *testing.T) {
 	}
 	for typ, prefix := range map[string]string{"CandidateKind": "candidate.chosen.", "Availability": "availability.", "Data": "data.",
 		"State": "state.", "Severity": "severity.", "Integrity": "integrity."} {
-		if len(src.typed[typ]) == 0 {
-			t.Errorf("diagnose has no constants of type %s", typ)
+		if len(constants[typ]) == 0 {
+			t.Errorf("found no constants of type %s", typ)
 		}
-		for _, v := range sorted(src.typed[typ]) {
+		for _, v := range sorted(constants[typ]) {
 			checkMessage(t, prefix+v, 0, typ+" "+v)
 		}
 	}
-	for _, v := range sorted(src.typed["State"]) {
+	for _, v := range sorted(constants["State"]) {
 		checkMessage(t, "became."+v, 1, "State "+v)
 	}
 }
