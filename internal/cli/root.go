@@ -55,7 +55,8 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 // so it may not have seen the flag.
 func readLanguage(ui *console.UI, args []string) {
 	for i, arg := range args {
-		switch value, joined := strings.CutPrefix(arg, "--lang="); {
+		value, joined := strings.CutPrefix(arg, "--lang=")
+		switch {
 		case arg == "--":
 			return
 		case joined:

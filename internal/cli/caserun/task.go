@@ -54,7 +54,7 @@ func Task(sess *session.Session, c *cobra.Command, planner Planner) *cobra.Comma
 	return c
 }
 
-// RunTask runs a task on the hosts in salvor.yaml. The planner gets list as its arguments.
+// RunTask runs a task on the hosts in salvor.yaml. The planner gets args as Request.Args.
 func RunTask(ctx context.Context, sess *session.Session, f TaskFlags, list []string, planner Planner) error {
 	return sess.WithFleet(func(fleet *rpc.Fleet) error { return runTaskWith(ctx, sess, fleet, f, list, planner) })
 }
@@ -87,7 +87,7 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 	case errors.Is(err, plan.ErrNothingToDo):
 		exit.Print(sess.UI, err, exit.OK)
 		return nil
-	case result.CaseDir.Dir != "":
+	case result.CaseDir.Dir != "": // the plan was approved and saved, so it has started to run
 		if err == nil && r.After != nil {
 			err = r.After(result.CaseDir)
 		}
@@ -97,7 +97,7 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 	case sess.UI.IsJSON():
 		return sess.UI.JSON("Plan", result.Plan)
 	}
-	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style())
+	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style()) // a dry run
 }
 
 // prepare uploads the planner's files and calls its hook, after approval and before the run.

@@ -25,7 +25,7 @@ func (ui *UI) IsJSON() bool { return ui.Format == "json" }
 // Language returns the language that --lang selects.
 func (ui *UI) Language() i18n.Language { return i18n.Language(ui.Lang) }
 
-// OutputLanguage is like language, but returns English with -o json, which scripts read.
+// OutputLanguage is like Language, but returns English with -o json, which scripts read.
 func (ui *UI) OutputLanguage() i18n.Language {
 	if ui.IsJSON() {
 		return i18n.English
@@ -33,7 +33,6 @@ func (ui *UI) OutputLanguage() i18n.Language {
 	return ui.Language()
 }
 
-// sprintfIn returns a formatted message in language l.
 func sprintfIn(l i18n.Language, format string, args ...any) string {
 	return i18n.Textf(format, args...).In(l)
 }
@@ -100,7 +99,7 @@ func (ui *UI) Raw(data string) error {
 	return ui.writeErr
 }
 
-// text calls write, unless standard output is reserved for a JSON document.
+// unlessJSON calls write, unless standard output is reserved for a JSON document.
 func (ui *UI) text(write func() error) error {
 	if !ui.IsJSON() {
 		ui.writeErr = cmp.Or(ui.writeErr, write())

@@ -27,18 +27,17 @@ type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
 	async *asyncWriter
-	live  bool
+	live  bool // running steps are redrawn in place
 	width int
 	lang  i18n.Language
 	// number maps each step to its position in the plan, starting at 1.
 	number map[plan.StepID]int
 	paths  report.Paths
 	active []*activeStep
-	drawn  int
+	drawn  int // the number of lines that the running steps occupy
 	quit   chan struct{}
 }
 
-// activeStep is a step that is running.
 type activeStep struct {
 	step  plan.Step
 	began time.Time
@@ -85,7 +84,6 @@ func (s *progress) tick() {
 	}
 }
 
-// update displays one event of the run.
 func (s *progress) update(u run.Update) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,6 +111,7 @@ func (s *progress) update(u run.Update) {
 	s.draw()
 }
 
+// markRunning adds a step to the running ones, or updates its progress.
 func (s *progress) markRunning(u run.Update) {
 	for _, x := range s.active {
 		if x.step.ID == u.Step.ID {

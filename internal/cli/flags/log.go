@@ -17,7 +17,8 @@ func WithLog(sess *session.Session, c *cobra.Command) *cobra.Command {
 		return nil
 	})
 	c.Flags().Func("log-format", "`FORMAT` of the log on standard error: text or json (default: text)", func(format string) error {
-		if o.JSON = format == "json"; !o.JSON && format != "text" {
+		o.JSON = format == "json"
+		if !o.JSON && format != "text" {
 			return i18n.Errorf("use text or json")
 		}
 		return nil

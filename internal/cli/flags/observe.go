@@ -45,7 +45,8 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 		return cfg, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.budget)
 	}
 	sess.RepeatFlags = s.repeated()
-	if sess.Timeout = s.budget; s.Hash {
+	sess.Timeout = s.budget
+	if s.Hash {
 		sess.Hashes = observe.HashAll
 	}
 	if cfg, err = readdressed(cfg, s.moves); err != nil {
@@ -69,7 +70,7 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 	return cfg, nil
 }
 
-// repeated returns the flags that the next command needs in order to see what this one sees.
+// flagsToRepeat returns the flags that the next command needs in order to see what this one sees.
 func (s Observe) repeated() (args []string) {
 	for _, name := range s.gone {
 		args = append(args, "--gone", cmdline.QuoteShell(name))

@@ -79,19 +79,13 @@ func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
 	return cfg, nil
 }
 
-// open opens the vault that the flags or salvor.yaml describe.
-func (o *Vault) open(sess *session.Session, b backup.Options) (*backup.Vault, cluster.Config, error) {
-	cfg, err := o.Config(sess)
-	if err != nil {
-		return nil, cfg, err
-	}
-	v, err := backup.OpenVault(cfg, b)
-	return v, cfg, err
-}
-
 // With opens the vault, calls do, and closes the vault.
 func (o *Vault) With(ctx context.Context, sess *session.Session, b backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
-	v, cfg, err := o.open(sess, b)
+	cfg, err := o.Config(sess)
+	if err != nil {
+		return err
+	}
+	v, err := backup.OpenVault(cfg, b)
 	if err != nil {
 		return err
 	}

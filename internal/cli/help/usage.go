@@ -23,12 +23,13 @@ func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 // ParseError turns an error from cobra or pflag into a translatable usage error. cobra's errors
 // have no types, so they are recognized by their text. One that is not recognized stays in English.
 func ParseError(err error) error {
-	var m []string
+	var m []string // the submatches of the last pattern tried
 	matches := func(pattern string) bool {
 		m = regexp.MustCompile("(?s)^" + pattern + "$").FindStringSubmatch(err.Error())
 		return m != nil
 	}
-	switch cause := errors.Unwrap(err); {
+	cause := errors.Unwrap(err)
+	switch {
 	case matches(`unknown command (".*") for (".*")\n\nDid you mean this\?\n(.*)`):
 		err = i18n.Errorf("unknown command %s for %s\n\nDid you mean this?\n%s", m[1], m[2], m[3])
 	case matches(`unknown command (".*") for (".*")`):

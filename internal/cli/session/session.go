@@ -76,7 +76,6 @@ func (sess *Session) Fleet() (*rpc.Fleet, error) {
 	return sess.Workflow().Fleet(cfg)
 }
 
-// transport returns the transport that connects to a host.
 func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
 	switch h.Via {
 	case cluster.ViaLocal:

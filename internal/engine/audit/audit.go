@@ -55,6 +55,7 @@ func (i *Item) note(g Grade, t i18n.Text) {
 	}
 }
 
+// unknown notes that part of the check could not be made.
 func (i *Item) unknown(why i18n.Text) { i.note(Unknown, i18n.New("verify.unknown", why)) }
 
 // about prefixes an explanation with the host or file that it concerns.
@@ -118,7 +119,8 @@ func Evaluate(s Input) Audit {
 		}
 		item := Item{Check: c.name, Grade: Pass}
 		c.judge(s, &item)
-		if a.Items = append(a.Items, item); item.Grade.AtLeast(a.Grade) {
+		a.Items = append(a.Items, item)
+		if item.Grade.AtLeast(a.Grade) {
 			a.Grade = item.Grade
 		}
 	}

@@ -16,13 +16,13 @@ import (
 
 func isClockFinding(c rules.Code) bool { return strings.Contains(string(c), "clock") }
 
-// findings adds the selected findings of the diagnosis to the item. It skips findings that are
+// addFindings adds the selected findings of the diagnosis to the item. It skips findings that are
 // caused by another one, unless they raise an alert.
 func (s Input) findings(i *Item, wanted func(rules.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
 		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a rules.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
 		switch {
-		case len(f.CausedBy) > 0 && !alarm || !wanted(f):
+		case !wanted(f), len(f.CausedBy) > 0 && !alarm:
 		case f.Severity == rules.Critical:
 			i.note(Fail, f.Text)
 		default:
@@ -49,15 +49,15 @@ func (s Input) clocks(i *Item) {
 		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
 			continue
 		}
-		if is := h.Node.Clock.Value.Synchronized; !is.OK {
-			why := is.Explain()
+		if synchronized := h.Node.Clock.Value.Synchronized; !synchronized.OK {
+			why := synchronized.Explain()
 			if h.Reached.Why != "" {
 				why = h.Reached.Explain()
 			} else if h.Node.Clock.Why != "" {
 				why = h.Node.Clock.Explain()
 			}
 			i.unknown(about(h.Name, why))
-		} else if !is.Value && i.Grade != Warn {
+		} else if !synchronized.Value && i.Grade != Warn { // one warning about clocks is enough
 			i.note(Warn, i18n.New("audit.clock", h.Name))
 		}
 	}
@@ -77,6 +77,7 @@ func (s Input) backups(i *Item) {
 	}
 }
 
+// keys checks that the newest backup has all keys and files that a rebuild needs.
 func (s Input) keys(i *Item) {
 	if !s.Backups.Value.Missing.OK {
 		i.note(Unknown, i18n.New("audit.no-backup"))
@@ -99,6 +100,7 @@ func (s Input) alerting(i *Item) {
 	}
 }
 
+// certificates warns 30 days before a certificate expires, or a year for a CA, and fails in the last quarter of that time.
 func (s Input) certificates(i *Item) {
 	const day = 24 * time.Hour
 	for _, m := range s.Certificates {
@@ -135,17 +137,19 @@ func (s Input) failureDomains(i *Item) {
 		n, _ := cfg.Node(m.Host)
 		h, _ := cfg.Host(m.Host)
 		known, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
-		on, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, known.Zone())
-		if membersIn[on] = append(membersIn[on], m.Name); zone == "" {
+		machine, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, known.Zone())
+		membersIn[machine] = append(membersIn[machine], m.Name)
+		if zone == "" {
 			i.note(Unknown, i18n.New("audit.no-zone"))
 		} else {
 			membersIn["zone "+zone] = append(membersIn["zone "+zone], m.Name)
 		}
 	}
 	for _, domain := range slices.Sorted(maps.Keys(membersIn)) {
-		switch zone, is := strings.CutPrefix(domain, "zone "); {
+		zone, isZone := strings.CutPrefix(domain, "zone ")
+		switch {
 		case len(membersIn[domain]) <= tolerated:
-		case is:
+		case isZone:
 			i.note(Warn, i18n.New("audit.one-zone", strings.Join(membersIn[domain], ", "), zone))
 		default:
 			i.note(Fail, i18n.New("audit.one-machine", strings.Join(membersIn[domain], ", ")))
@@ -172,11 +176,13 @@ func (s Input) writeCaches(i *Item) {
 	})
 }
 
+// balancer checks that there is a load balancer, and that its HAProxy backends probe /readyz.
 func (s Input) balancer(i *Item) {
 	cfg, found := s.Facts.Config, false
 	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
-			if found = true; !m.Backends[backend] {
+			found = true
+			if !m.Backends[backend] {
 				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
 			}
 		}
@@ -188,6 +194,7 @@ func (s Input) balancer(i *Item) {
 	}
 }
 
+// rebuild checks that every host has the binaries and images to rebuild it without a registry.
 func (s Input) rebuild(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		if len(m.Stock.Absent) > 0 {
@@ -196,6 +203,7 @@ func (s Input) rebuild(i *Item) {
 	})
 }
 
+// volumes checks that every bound PVC has a copy that is at most eight days old.
 func (s Input) volumes(i *Item) {
 	if !s.Objects.OK {
 		i.unknown(s.Objects.Explain())

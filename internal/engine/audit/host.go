@@ -36,7 +36,8 @@ func Observe(ctx context.Context, cfg cluster.Config, name string) (m HostFacts,
 	if err != nil {
 		return m, err
 	}
-	m.Boot, m.Backends = readTrimmed("/proc/sys/kernel/random/boot_id"), backends(readTrimmed(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
+	m.Boot = readTrimmed("/proc/sys/kernel/random/boot_id")
+	m.Backends = backends(readTrimmed(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
 	for _, member := range cfg.Members {
 		if member.Host != name {
 			continue
@@ -68,20 +69,21 @@ func readTrimmed(path string) string {
 // not a problem in itself, because the kernel flushes it, unless the kernel is configured to assume
 // there is none.
 func unflushed(mounts, dir, sys string) (out []string) {
-	on := make([]string, 4) // device, mount point, type, options
+	var device, mountPoint, fsType, options string // of the innermost mount that contains dir
 	for line := range strings.Lines(mounts) {
-		if f := strings.Fields(line); len(f) > 3 && len(f[1]) >= len(on[1]) && strings.HasPrefix(dir+"/", strings.TrimSuffix(f[1], "/")+"/") {
-			on = f
+		if f := strings.Fields(line); len(f) > 3 && len(f[1]) >= len(mountPoint) && strings.HasPrefix(dir+"/", strings.TrimSuffix(f[1], "/")+"/") {
+			device, mountPoint, fsType, options = f[0], f[1], f[2], f[3]
 		}
 	}
-	for _, word := range append(strings.Split(on[3], ","), on[2]) {
+	for _, word := range append(strings.Split(options, ","), fsType) {
 		if slices.Contains([]string{"nobarrier", "barrier=0", "volatile", "fsync=volatile", "tmpfs", "ramfs"}, word) {
-			out = append(out, on[1]+" ("+word+")")
+			out = append(out, mountPoint+" ("+word+")")
 		}
 	}
-	disk := sys + "/block/" + strings.TrimRight(filepath.Base(on[0]), "0123456789")
-	own, _ := filepath.Glob(disk + "/device/scsi_disk/*/cache_type")
-	if readTrimmed(disk+"/queue/write_cache") == "write through" && strings.HasPrefix(readTrimmed(append(own, disk+"/cache_type")[0]), "write back") {
+	disk := sys + "/block/" + strings.TrimRight(filepath.Base(device), "0123456789")
+	scsi, _ := filepath.Glob(disk + "/device/scsi_disk/*/cache_type")
+	deviceCache := readTrimmed(append(scsi, disk+"/cache_type")[0])
+	if readTrimmed(disk+"/queue/write_cache") == "write through" && strings.HasPrefix(deviceCache, "write back") {
 		out = append(out, disk+"/queue/write_cache")
 	}
 	return out
@@ -89,7 +91,7 @@ func unflushed(mounts, dir, sys string) (out []string) {
 
 // backends parses an HAProxy configuration; see HostFacts.Backends.
 func backends(conf string, cfg cluster.Config) map[string]bool {
-	type section struct{ http, readyz, checks, unchecked, api bool }
+	type section struct{ httpCheck, readyz, checksByDefault, uncheckedServer, apiServer bool }
 	ports := map[string]bool{}
 	for _, n := range cfg.APIServers() {
 		ports[portOf(n.API)] = true
@@ -98,25 +100,27 @@ func backends(conf string, cfg cluster.Config) map[string]bool {
 	var defaults, s section
 	for line := range strings.Lines(conf) {
 		line, _, _ = strings.Cut(line, "#")
-		switch f := append(strings.Fields(line), "", "", ""); f[0] {
+		f := append(strings.Fields(line), "", "", "") // padded, so that short lines can be indexed
+		switch f[0] {
 		case "defaults":
 			name, s = f[0], section{}
 		case "backend", "listen", "frontend", "global":
 			name, s = f[1], defaults
 		case "option", "http-check":
-			s.http = s.http || f[1] == "httpchk"
+			s.httpCheck = s.httpCheck || f[1] == "httpchk"
 			if (f[1] == "httpchk" || f[1] == "send") && strings.Contains(line, "/") {
 				s.readyz = strings.Contains(line, "/readyz")
 			}
 		case "default-server":
-			s.checks = s.checks || slices.Contains(f, "check")
+			s.checksByDefault = s.checksByDefault || slices.Contains(f, "check")
 		case "server":
-			s.api, s.unchecked = s.api || ports[portOf(f[2])], s.unchecked || !s.checks && !slices.Contains(f, "check")
+			s.apiServer = s.apiServer || ports[portOf(f[2])]
+			s.uncheckedServer = s.uncheckedServer || !s.checksByDefault && !slices.Contains(f, "check")
 		}
 		if name == "defaults" {
 			defaults = s
-		} else if s.api {
-			out[name] = s.http && s.readyz && !s.unchecked
+		} else if s.apiServer {
+			out[name] = s.httpCheck && s.readyz && !s.uncheckedServer
 		}
 	}
 	return out

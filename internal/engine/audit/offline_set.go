@@ -27,10 +27,10 @@ type OfflineSet struct {
 }
 
 func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s OfflineSet) {
-	for i, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
+	for _, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
 		if path, err := exec.LookPath(name); err == nil {
 			s.Programs = append(s.Programs, path)
-		} else if i == 0 || i == 1 && n.APIServer.StaticPod != "" {
+		} else if name == "kubelet" || name == "kubeadm" && n.APIServer.StaticPod != "" { // the others are optional
 			s.Absent = append(s.Absent, name)
 		}
 	}
@@ -58,7 +58,8 @@ func (s *OfflineSet) findImages(ctx context.Context, cfg cluster.Config, n clust
 	if err = errors.Join(err, noPause, noPods); err != nil {
 		return err
 	}
-	wanted, manifests := []string{pause}, readTrimmed(n.APIServer.StaticPod)+"\n"+readTrimmed(n.ControllerManager.StaticPod)+"\n"+readTrimmed(n.Scheduler.StaticPod)
+	wanted := []string{pause}
+	manifests := readTrimmed(n.APIServer.StaticPod) + "\n" + readTrimmed(n.ControllerManager.StaticPod) + "\n" + readTrimmed(n.Scheduler.StaticPod)
 	for _, m := range cfg.Members {
 		manifests += "\n" + readTrimmed(m.Run.StaticPod)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// warnings adds each problem as a warning, or marks the item unknown if the problems could not be
+// addWarnings adds each problem as a warning, or marks the item unknown if the problems could not be
 // determined. host may be empty.
 func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
 	if !all.OK {
@@ -27,7 +27,8 @@ func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
 // drill expects a drill every quarter, with about a week of slack.
 func (s Input) drill(i *Item) {
 	d := s.Drill
-	if i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings}); d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
+	i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
+	if d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
 		i.note(Warn, i18n.New("audit.no-drill"))
 	}
 }

@@ -26,7 +26,6 @@ type formatDocument struct {
 	Format int `json:"format"`
 }
 
-// writeFormat records the format version in a new directory.
 func writeFormat(dir string) error {
 	b, err := json.Marshal(formatDocument{Format})
 	if err != nil {

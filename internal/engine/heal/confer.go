@@ -29,7 +29,7 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:
 			s.Doubt = i18n.New("heal.login", host)
-		case host != me && other.Last.Need == s.Need && other.Last.Doubt.IsZero() && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c):
+		case host != me && other.Last.Need == s.Need && other.Last.Doubt.IsZero() && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c): // a recent second opinion
 			s.Agreed = true
 		}
 	}

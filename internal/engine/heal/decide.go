@@ -22,7 +22,7 @@ func MaxObservationGap(c cluster.Heal) time.Duration { return 2*c.Every.Or(time.
 type Streak struct {
 	last  Observation
 	since time.Time
-	// same counts those observations, and troubled counts consecutive observations with any problem.
+	// sameCount counts those observations, and problemCount the consecutive ones with any problem.
 	same, troubled int
 }
 
@@ -39,7 +39,8 @@ type Decision struct {
 // Decide adds an observation to the streak and decides what to do. repairs lists the repairs that any
 // healer has started.
 func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decision {
-	if s.Need != k.last.Need || s.Term != k.last.Term || ReasonOf(s.Doubt) != ReasonOf(k.last.Doubt) || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
+	sameResult := s.Need == k.last.Need && s.Term == k.last.Term && ReasonOf(s.Doubt) == ReasonOf(k.last.Doubt)
+	if !sameResult || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
 		k.same, k.since = 0, s.At
 	}
 	k.last, k.same, k.troubled = s, k.same+1, k.troubled+1
@@ -52,7 +53,7 @@ func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decis
 		k.troubled = min(k.troubled, minObservations)
 	case !s.Doubt.IsZero() && k.troubled >= minObservations:
 		d.Call = s.Doubt
-	case k.same < minObservations && k.troubled >= 4*minObservations:
+	case k.same < minObservations && k.troubled >= 4*minObservations: // the problem keeps changing
 		d.Call = i18n.New("heal.unsteady")
 	case k.same < minObservations, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
 		// Keep waiting until the problem is stable, and until an unreachable host has had time to come
@@ -94,7 +95,7 @@ func Replay(c cluster.Heal, all []Observation) []Decision {
 		switch d := k.Decide(c, s, repairs); {
 		case s.Healthy():
 			last = Decision{}
-		case last.Act && (last.Need == s.Need || s.Repair == ""):
+		case last.Act && (last.Need == s.Need || s.Repair == ""): // the last repair would have fixed this
 		case d.Act:
 			out, last, repairs = append(out, d), d, append(repairs, d)
 		case !d.Call.IsZero() && ReasonOf(d.Call) != ReasonOf(last.Call):

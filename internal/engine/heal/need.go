@@ -74,7 +74,8 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	s := Observation{At: f.At}
 	var serving, others []diagnose.MemberState
 	for _, m := range d.Members {
-		if facts, _ := f.Member(m.Name); m.State == cluster.StateServing {
+		facts, _ := f.Member(m.Name)
+		if m.State == cluster.StateServing {
 			serving, s.Term = append(serving, m), max(s.Term, facts.Live.Value.Term)
 		} else {
 			others = append(others, m)
@@ -101,7 +102,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	return s
 }
 
-// removed reports whether a member is missing from the member list of a serving member.
+// isRemoved reports whether a member is missing from the member list of a serving member.
 // A member that was added but never started is listed by its peer URLs only.
 func removed(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
 	m, _ := f.Config.Member(name)
@@ -134,10 +135,11 @@ func concernsHost(cfg cluster.Config, x rules.Finding, host string) bool {
 // added, or the zero Text if the join can continue.
 func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	s := assessMembers(f, d, "")
-	if s.Doubt.IsZero() && s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
-		return i18n.New("heal.unsteady")
-	} else if !s.Doubt.IsZero() {
+	if !s.Doubt.IsZero() {
 		return s.Doubt
+	}
+	if s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
+		return i18n.New("heal.unsteady")
 	}
 	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool {
 		return x.Code == rules.LeftDisabled && concernsHost(f.Config, x, n.Host) // disabled by the plan that restored the files
@@ -145,11 +147,12 @@ func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 	return secondFault(f.Config, d, n)
 }
 
+// needOf returns the repair for the only member that is not serving, or the reason to leave it to an operator.
 func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, i18n.Text) {
 	h, _ := f.Host(m.Host)
 	facts, _ := f.Member(m.Name)
 	switch {
-	case !h.Reached.OK && len(h.Heard) == 0:
+	case !h.Reached.OK && len(h.Heard) == 0: // neither SSH nor etcd nor the API server responds
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
 		return Need{}, notRepairable.text(m.Name, m.State) // an operator may have stopped or removed it
@@ -170,6 +173,7 @@ func vetoes(x rules.Finding, n Need, onHost bool) bool {
 		is(rules.NodeReset, rules.NodesNotReady, rules.KubeletDown, rules.ManifestMissing, rules.ManifestFiles) {
 		return false // expected on a freshly installed host
 	}
+	// These rule out any repair, whatever their severity or cause.
 	if is(rules.DataDirUnmounted, rules.DiskIOError, rules.DiskReadOnly, rules.DiskFull, rules.ClockSkew, rules.LeftDisabled,
 		rules.NodeReset, rules.RestoredAlone, rules.DataDirForeign, rules.Diverged, rules.CorruptAlarm,
 		rules.VersionsMixed, rules.VoterNotConfigured, rules.VoterUnstarted, rules.LearnerUnstarted, rules.LearnerWaiting,

@@ -22,7 +22,8 @@ func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *O
 		if m.Host == me {
 			was = st.Mount
 		}
-		switch serves := m.State == cluster.StateServing; {
+		serves := m.State == cluster.StateServing
+		switch {
 		case serves && m.Host == me:
 			st.Mount, st.Served = cmp.Or(now, was), f.At
 		case serves:

@@ -83,7 +83,8 @@ func (f Store) Status() (s Status, err error) {
 	terminals, _ := filepath.Glob("/dev/pts/[0-9]*")
 	s.Terminals = len(terminals)
 	release, err := f.lock(syscall.LOCK_SH | syscall.LOCK_NB)
-	if s.Busy = errors.Is(err, syscall.EWOULDBLOCK); err == nil {
+	s.Busy = errors.Is(err, syscall.EWOULDBLOCK) // Begin holds the lock during a repair
+	if err == nil {
 		release()
 	}
 	if why, err := os.ReadFile(f.path("off")); !errors.Is(err, fs.ErrNotExist) {

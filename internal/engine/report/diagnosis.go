@@ -72,7 +72,7 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 	}
 	for _, c := range shown {
 		s.item(candidateMark(c), c.ID)
-		cells := s.o.candidateCells(c, d.At)
+		cells := s.o.candidateCells(c, d.At) // revision, age, integrity, loss
 		if cells[0] != "" {
 			cells[0] = s.o.say("screen.revision", cells[0])
 		}
@@ -119,6 +119,7 @@ func joinCells(cells []string) string {
 	return strings.Join(out, " · ")
 }
 
+// textList writes a list under the heading with the message ID head, unless the list is empty.
 func (s *screen) texts(head string, m Mark, texts []string) {
 	if len(texts) == 0 {
 		return
@@ -132,7 +133,8 @@ func (s *screen) texts(head string, m Mark, texts []string) {
 // unjudged writes how many facts could not be read, so that some failures could not be checked. With
 // Verbose it lists them.
 func (s *screen) unjudged(d diagnose.Diagnosis) {
-	if d.Unread() > 0 && len(d.Unknown) == 0 || s.o.Verbose && len(d.Unjudged) > 0 && len(d.Unknown) == 0 {
+	hasContent := d.Unread() > 0 || s.o.Verbose && len(d.Unjudged) > 0
+	if hasContent && len(d.Unknown) == 0 { // otherwise the heading is already there
 		s.head("screen.unknown")
 	}
 	if !s.o.Verbose {

@@ -35,7 +35,8 @@ func findingRows(all []rules.Finding) (shown []findingRow, hidden int) {
 			continue
 		}
 		i := slices.IndexFunc(shown, func(r findingRow) bool { return r.Code == f.Code })
-		if of[f.Code]++; i < 0 || f.Severity == rules.Critical && of[f.Code] <= maxPerCode {
+		of[f.Code]++
+		if i < 0 || f.Severity == rules.Critical && of[f.Code] <= maxPerCode {
 			shown = append(shown, findingRow{Finding: f})
 			continue
 		}

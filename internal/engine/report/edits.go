@@ -16,9 +16,10 @@ func (s *screen) edits(p plan.Plan) {
 	of := map[string][]edit.Edit{}
 	for _, e := range p.Edits() {
 		why := s.o.text(e.Why)
-		if of[why] = append(of[why], e); len(of[why]) == 1 {
+		if len(of[why]) == 0 {
 			reasons = append(reasons, why)
 		}
+		of[why] = append(of[why], e)
 	}
 	if len(reasons) > 0 {
 		s.head("screen.edits")
@@ -37,7 +38,7 @@ func (s *screen) edits(p plan.Plan) {
 // diffOf summarizes an edit on one line, omitting status and the quarantine's own markers.
 func diffOf(e edit.Edit) string {
 	parts := []string{map[edit.Op]string{edit.Add: "+ ", edit.Park: "- ", edit.Change: "~ "}[e.Op] + e.Object.String()}
-	if e.Op != edit.Change {
+	if e.Op != edit.Change { // it changes no fields, so show its conditions
 		e.Fields = e.If
 	}
 	for _, f := range e.Fields {

@@ -34,7 +34,7 @@ func (d Page) HTML(w io.Writer) error {
 	return nil
 }
 
-// rich escapes text for HTML and formats the parts in backticks as code.
+// inlineHTML escapes text for HTML and formats the parts in backticks as code.
 func (d Page) rich(text string) template.HTML {
 	var b strings.Builder
 	for i, piece := range splitCode(text) {

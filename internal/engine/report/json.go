@@ -24,7 +24,7 @@ func JSON(w io.Writer, kind string, doc any) error {
 		return i18n.Errorf("write %s: %T already has a field named kind", kind, doc)
 	}
 	head, _ := json.Marshal(map[string]string{"kind": kind}) // cannot fail
-	if len(fields) > 0 {
+	if len(fields) > 0 {                                     // splice the two objects, so that kind comes first
 		head = append(head[:len(head)-1], ',')
 		head = append(head, b[1:]...)
 	}

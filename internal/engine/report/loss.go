@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// lossMark returns the mark for a loss.
 func lossMark(l selection.Loss) Mark {
 	switch {
 	case !l.Revisions.OK:

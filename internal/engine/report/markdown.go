@@ -88,6 +88,7 @@ func escapeMarkdown(text string) string {
 	return b.String()
 }
 
+// escapePiece escapes text outside of code spans. atLineStart is true if a heading or list could begin there.
 func escapePiece(text string, first bool) string {
 	var b strings.Builder
 	rs := []rune(text)
@@ -96,7 +97,7 @@ func escapePiece(text string, first bool) string {
 		case '<', '>', '&', '|', '*', '[', ']', '\\', '`', '~':
 			b.WriteByte('\\')
 		case '_':
-			if i == 0 || i == len(rs)-1 || !letter(rs[i-1]) || !letter(rs[i+1]) {
+			if i == 0 || i == len(rs)-1 || !letter(rs[i-1]) || !letter(rs[i+1]) { // inside a word it is not markup
 				b.WriteByte('\\')
 			}
 		case '#', '+', '-', '=':

@@ -30,7 +30,7 @@ func (o Options) width() int {
 	return max(o.Width, 40)
 }
 
-// either returns the form of a punctuation mark for the language.
+// punctuation returns the form of a punctuation mark for the language.
 func (o Options) either(english, chinese string) string {
 	if o.Lang == i18n.Chinese {
 		return chinese
@@ -69,7 +69,7 @@ func (o Options) bracket(text string) string {
 	return o.either("(", "（") + text + o.either(")", "）")
 }
 
-// bracketed is like bracket, with the leading space needed to follow other text.
+// bracketSuffix is like bracket, with the leading space needed to follow other text.
 func (o Options) bracketed(text string) string {
 	return o.either(" ", "") + o.bracket(text)
 }

@@ -61,7 +61,7 @@ func nameOf(p plan.Plan) string {
 	return cmp.Or(string(p.Task), string(p.Scenario))
 }
 
-// lost writes a list of lost items under a heading, if there are any.
+// lostItems writes a list of lost items under a heading, if there are any.
 func (s *screen) lost(heading string, lines []string) {
 	if heading != "" {
 		s.item(MarkBad, heading)
@@ -165,7 +165,7 @@ func (s *screen) step(lead, text, tail string, m Mark) {
 	s.line(lead + last + s.paint(m.ansi(), tail))
 }
 
-// order describes when a step starts, unless it simply follows the previous step: together with an
+// startNote describes when a step starts, unless it simply follows the previous step: together with an
 // earlier step, or after specific ones.
 func (o Options) order(p plan.Plan, i int, number map[plan.StepID]int) string {
 	mine := needs(p.Steps[i], number)
@@ -174,12 +174,13 @@ func (o Options) order(p plan.Plan, i int, number map[plan.StepID]int) string {
 			return o.say("screen.with", k+1)
 		}
 	}
-	if len(mine) == 0 || slices.Contains(mine, i) {
+	if len(mine) == 0 || slices.Contains(mine, i) { // numbers start at 1, so i is the previous step
 		return ""
 	}
 	return o.say("screen.after", ranges(mine))
 }
 
+// neededNumbers returns the sorted numbers of the steps that s waits for.
 func needs(s plan.Step, number map[plan.StepID]int) []int {
 	var out []int
 	for _, n := range s.Needs {
@@ -189,7 +190,7 @@ func needs(s plan.Step, number map[plan.StepID]int) []int {
 	return out
 }
 
-// ranges formats sorted numbers compactly, such as "1-3, 7".
+// formatRanges formats sorted numbers compactly, such as "1-3, 7".
 func ranges(ns []int) string {
 	var out []string
 	for i := 0; i < len(ns); {

@@ -24,7 +24,7 @@ type Table struct {
 	Rows []Row    `json:"rows"`
 }
 
-// pruned returns the table without its empty columns.
+// withoutEmptyColumns returns a copy of t without the columns in which no row has a value.
 func (t Table) pruned() Table {
 	out := Table{}
 	full := make([]bool, len(t.Head))
@@ -180,20 +180,12 @@ func codes(cs []rules.Code) string {
 func (o Options) unknowns(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, u := range d.Unknown {
-		tell := i18n.New("tell."+u.Key, anys(u.Args)...)
+		tell := i18n.Text{Key: "tell." + u.Key, Args: u.Args}
 		if i18n.Has(tell.Key) {
 			out = append(out, o.say("screen.tells", o.text(u), o.text(tell)))
 			continue
 		}
 		out = append(out, o.text(u))
-	}
-	return out
-}
-
-func anys(in []string) []any {
-	var out []any
-	for _, s := range in {
-		out = append(out, s)
 	}
 	return out
 }

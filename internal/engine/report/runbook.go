@@ -29,7 +29,8 @@ func (h Runbook) Page(o Options) Page {
 		write func(*Section, Options)
 	}{{"contacts", h.contacts}, {"disasters", h.disasters}, {"machines", h.hosts}, {"keys", h.keys}, {"power", h.power}, {"applications", h.applications}} {
 		s := Section{ID: c.id, Title: o.word("chapter", c.id)}
-		if c.write(&s, o); len(s.Blocks) > 0 {
+		c.write(&s, o)
+		if len(s.Blocks) > 0 {
 			p.Sections = append(p.Sections, s)
 		}
 	}
@@ -47,7 +48,8 @@ func (h Runbook) contacts(s *Section, o Options) {
 		}
 		t.add(when, c.Name, c.Role, c.Reach)
 	}
-	if s.table(t); len(t.Rows) == 0 {
+	s.table(t)
+	if len(t.Rows) == 0 {
 		s.text(MarkWarn, o.say("audit.unset", "runbook.contacts"))
 	}
 	if rto := h.Config.Objectives.RTO; rto > 0 {
@@ -71,7 +73,8 @@ func (h Runbook) hostFlags() (hosts, at string) {
 		if m.Gone || address == "" {
 			continue
 		}
-		if hosts += " --host " + quoteArg(address); m.Address == "" || h.Config.IsControlPlane(m.Name) {
+		hosts += " --host " + quoteArg(address)
+		if m.Address == "" || h.Config.IsControlPlane(m.Name) {
 			at += " --at " + quoteArg(m.Name+"="+address)
 		}
 		if m.Sudo {
@@ -105,6 +108,7 @@ func (h Runbook) vaultFlags() (flags string) {
 	return flags
 }
 
+// disasters adds the commands for each kind of disaster that applies to this cluster.
 func (h Runbook) disasters(s *Section, o Options) {
 	cfg, from := h.Config, h.vaultFlags()
 	hosts, at := h.hostFlags()
@@ -179,11 +183,13 @@ func (h Runbook) hosts(s *Section, o Options) {
 		n, _ := h.Config.Node(m.Name)
 		t.add(m.Name, strings.Join(append(slices.Clone(m.Jump), h.address(m)), " → "), m.Zone, o.list(members), n.API)
 	}
-	if s.table(t); h.Config.Kubernetes.LoadBalancer != "" {
+	s.table(t)
+	if h.Config.Kubernetes.LoadBalancer != "" {
 		s.text(MarkNone, o.say("runbook.balancer", h.Config.Kubernetes.LoadBalancer))
 	}
 }
 
+// keys says where the vault's key is kept, and lists each host's CA keys and first certificate to expire.
 func (h Runbook) keys(s *Section, o Options) {
 	switch v := h.Config.Vault; {
 	case v == nil:
@@ -215,16 +221,18 @@ func (h Runbook) keys(s *Section, o Options) {
 	s.table(t)
 }
 
+// power adds the order in which to shut down and start the hosts.
 func (h Runbook) power(s *Section, o Options) {
 	var stages [3][]string // etcd, API servers, workers
 	for _, m := range h.Config.Hosts {
-		switch n, is := h.Config.Node(m.Name); {
+		n, isNode := h.Config.Node(m.Name)
+		switch {
 		case m.Gone:
 		case slices.ContainsFunc(h.Config.Members, func(e cluster.Member) bool { return e.Host == m.Name }):
 			stages[0] = append(stages[0], m.Name)
 		case n.API != "":
 			stages[1] = append(stages[1], m.Name)
-		case is:
+		case isNode:
 			stages[2] = append(stages[2], m.Name)
 		}
 	}

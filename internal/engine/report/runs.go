@@ -53,7 +53,7 @@ type Attempt struct {
 	ErrorText i18n.Text `json:"-"`
 }
 
-// runs groups a journal into runs and attempts. An attempt that started and has no end stays
+// groupRuns groups a journal into runs and attempts. An attempt that started and has no end stays
 // interrupted, even if a later run completed the step.
 func runs(journal []casefile.Entry) []Run {
 	var out []Run
@@ -87,7 +87,7 @@ func (r *Run) apply(e casefile.Entry) {
 	}
 }
 
-// close records the end of the newest attempt at a step, or adds an attempt that never started.
+// endAttempt records the end of the newest attempt at a step, or adds an attempt that never started.
 func (r *Run) close(e casefile.Entry) {
 	result := ResultDone
 	if e.Event == casefile.EventFailed {

@@ -18,7 +18,6 @@ const (
 	MarkOpen Mark = "open"
 )
 
-// sign returns the mark's symbol.
 func (m Mark) sign() string {
 	switch m {
 	case MarkGood:
@@ -49,11 +48,9 @@ func (m Mark) ansi() string {
 
 // screen writes to a terminal. After the first error it writes nothing more.
 type screen struct {
-	// o holds the rendering options.
-	w io.Writer
-	o Options
-	// err is the first error returned by w.
-	err error
+	w   io.Writer
+	o   Options
+	err error // the first error returned by w
 }
 
 func (s *screen) line(text string) {
@@ -86,7 +83,7 @@ func (s *screen) item(m Mark, text string) {
 	}
 }
 
-// under writes indented, dimmed text below an item.
+// detail writes indented, dimmed text below an item.
 func (s *screen) under(text string) {
 	for _, l := range wrap(text, s.o.width()-4) {
 		s.line("    " + s.paint("2", l))

@@ -132,7 +132,7 @@ func (t builder) findings(s *Section) {
 	s.table(tab)
 }
 
-// name returns the cluster's name, or "etcd" if it has none.
+// clusterName returns the cluster's name, or "etcd" if it has none.
 func (t builder) name() string { return cmp.Or(t.doc.Cluster, "etcd") }
 
 // runsSection lists every run and attempt, with their errors.

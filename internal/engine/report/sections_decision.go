@@ -31,6 +31,7 @@ func (t builder) decisionSection() Section {
 	return s
 }
 
+// addSource adds the source of the data and the plan, or the reason why there is no plan.
 func (t builder) source(s *Section) {
 	o := t.o
 	if t.c.Plan != nil {
@@ -56,7 +57,7 @@ func (t builder) source(s *Section) {
 	}
 }
 
-// otherSource notes when the operator did not follow the recommendation.
+// addOverride notes when the operator did not follow the recommendation.
 func (t builder) otherSource(s *Section, id string) {
 	if t.c.Diagnosis == nil {
 		return
@@ -66,7 +67,7 @@ func (t builder) otherSource(s *Section, id string) {
 	}
 }
 
-// approvals adds the announced loss and who approved it.
+// addApprovals adds the announced loss and who approved it.
 func (t builder) approvals(s *Section) {
 	if t.c.Plan == nil {
 		return
@@ -97,7 +98,7 @@ func (t builder) advice(s *Section, d diagnose.Diagnosis) {
 	}
 }
 
-// code puts s in backticks, unless it is empty or contains a backtick itself.
+// codeSpan puts s in backticks, unless it is empty or contains a backtick itself.
 func code(s string) string {
 	if s == "" || strings.Contains(s, "`") {
 		return s
@@ -196,6 +197,7 @@ func (t builder) timesSection() Section {
 	return s
 }
 
+// describeObjective says whether the objective "rto" or "rpo" is set, in seconds, and whether it was met.
 func (o Options) objective(name string, want *float64, met *bool) string {
 	switch {
 	case want == nil:
@@ -208,6 +210,7 @@ func (o Options) objective(name string, want *float64, met *bool) string {
 	return o.say("times."+name+"-missed", o.formatDuration(duration(*want)))
 }
 
+// rpoAchieved describes the period whose writes were lost.
 func (t builder) rpoAchieved() (Mark, string) {
 	o, x := t.o, t.doc.Times
 	switch {

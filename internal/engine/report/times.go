@@ -71,7 +71,7 @@ func (t *Times) objectives(c casefile.Case) {
 	}
 }
 
-// rpo computes an upper bound on the period of lost writes. The time of the last write is unknown,
+// setRPOBound computes an upper bound on the period of lost writes. The time of the last write is unknown,
 // so the period extends to the observation. There is no bound if the loss is unproven, the source's
 // time is unreliable, or the histories forked.
 func (t *Times) rpo(p plan.Plan) {
@@ -88,7 +88,7 @@ func (t *Times) rpo(p plan.Plan) {
 	}
 }
 
-// since returns the seconds between two times. It returns nil if to is zero or before from, which can
+// secondsBetween returns the seconds between two times. It returns nil if to is zero or before from, which can
 // happen after a clock change.
 func since(from, to time.Time) *float64 {
 	if to.IsZero() || to.Before(from) {
@@ -98,8 +98,7 @@ func since(from, to time.Time) *float64 {
 }
 
 func seconds(d time.Duration) *float64 {
-	s := d.Round(time.Millisecond).Seconds()
-	return &s
+	return new(d.Round(time.Millisecond).Seconds())
 }
 
 func duration(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

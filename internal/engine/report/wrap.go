@@ -16,7 +16,7 @@ func columns(s string) int {
 	return n
 }
 
-// wide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK
+// isWide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK
 // letters, punctuation and full-width forms.
 func wide(r rune) bool {
 	return r >= 0x1100 && r <= 0x115f || r >= 0x2e80 && r <= 0x303e || r >= 0x3041 && r <= 0xa4cf ||
@@ -49,17 +49,15 @@ func wrap(text string, width int) []string {
 		lines = append(lines, strings.TrimRight(line, " "))
 		line, used = "", 0
 	}
-	for _, a := range unbreakableParts(text) {
-		n := columns(a)
-		if used > 0 && used+columns(strings.TrimRight(a, " ")) > width {
+	for _, part := range unbreakableParts(text) {
+		if used > 0 && used+columns(strings.TrimRight(part, " ")) > width {
 			flush()
 		}
 		if used == 0 {
-			a = strings.TrimLeft(a, " ")
-			n = columns(a)
+			part = strings.TrimLeft(part, " ")
 		}
-		line += a
-		used += n
+		line += part
+		used += columns(part)
 	}
 	if line != "" || len(lines) == 0 {
 		flush()
@@ -84,6 +82,7 @@ func unbreakableParts(text string) []string {
 	return out
 }
 
+// mayBreak reports whether a line may break between the characters a and b.
 func mayBreak(a, b rune) bool {
 	switch {
 	case b == ' ', strings.ContainsRune(closing, b), strings.ContainsRune(opening, a):

@@ -33,9 +33,8 @@ type subjectRequest[T any] struct {
 }
 
 // callWith calls a method that takes a subjectRequest, and returns its result.
-func callWith[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method string, subject T) (answer A, err error) {
-	err = h.call(ctx, method, subjectRequest[T]{h.request(cfg), subject}, &answer, nil)
-	return answer, err
+func callWith[A, T any](ctx context.Context, h *Host, cfg cluster.Config, method string, subject T) (A, error) {
+	return ask[A](ctx, h, method, subjectRequest[T]{h.request(cfg), subject})
 }
 
 // api returns a client for the API server on the requested host.

@@ -23,7 +23,7 @@ type proofParams struct {
 	Asked time.Time `json:"asked,omitzero"`
 }
 
-// toLocalClock converts t from the caller's clock to this host's.
+// toLocalClock converts t from the caller's clock to this host's. asked is the caller's time of the request.
 func toLocalClock(t, asked time.Time) time.Time {
 	if asked.IsZero() || t.IsZero() {
 		return t
@@ -33,9 +33,7 @@ func toLocalClock(t, asked time.Time) time.Time {
 
 // ProbeAPI queries the host's own API server for evidence that it serves the same cluster as before.
 func (h *Host) ProbeAPI(ctx context.Context, cfg cluster.Config, r apiprobe.Request) (apiprobe.Answer, error) {
-	var a apiprobe.Answer
-	err := h.call(ctx, methodProof, proofParams{h.request(cfg), r, time.Now()}, &a, nil)
-	return a, err
+	return ask[apiprobe.Answer](ctx, h, methodProof, proofParams{h.request(cfg), r, time.Now()})
 }
 
 func probeAPI(ctx context.Context, p proofParams, _ func(transport.Progress)) (any, error) {
@@ -55,9 +53,7 @@ type serviceParams struct {
 
 // Service checks the nodes, endpoints and load balancer through the host's own API server.
 func (h *Host) Service(ctx context.Context, cfg cluster.Config, w action.ServiceWanted) (action.Service, error) {
-	var s action.Service
-	err := h.call(ctx, methodService, serviceParams{h.request(cfg), w, time.Now()}, &s, nil)
-	return s, err
+	return ask[action.Service](ctx, h, methodService, serviceParams{h.request(cfg), w, time.Now()})
 }
 
 func service(ctx context.Context, p serviceParams, _ func(transport.Progress)) (any, error) {

@@ -40,9 +40,7 @@ type MemberStatus struct {
 
 // Members returns the status of the host's members.
 func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]MemberStatus, error) {
-	var out []MemberStatus
-	err := h.call(ctx, methodMembers, h.request(cfg), &out, nil)
-	return out, err
+	return ask[[]MemberStatus](ctx, h, methodMembers, h.request(cfg))
 }
 
 func members(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
@@ -61,9 +59,7 @@ type Disk struct {
 
 // Disks inspects the data dirs of the host's members.
 func (h *Host) Disks(ctx context.Context, cfg cluster.Config) ([]Disk, error) {
-	var out []Disk
-	err := h.call(ctx, methodDisks, h.request(cfg), &out, nil)
-	return out, err
+	return ask[[]Disk](ctx, h, methodDisks, h.request(cfg))
 }
 
 func disks(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
@@ -76,9 +72,7 @@ func disks(ctx context.Context, q request, _ func(transport.Progress)) (any, err
 
 // Bundle collects the control plane's files on the host. The result contains secrets.
 func (h *Host) Bundle(ctx context.Context, cfg cluster.Config) (bundle.Host, error) {
-	var out bundle.Host
-	err := h.call(ctx, methodBundle, h.request(cfg), &out, nil)
-	return out, err
+	return ask[bundle.Host](ctx, h, methodBundle, h.request(cfg))
 }
 
 func collectBundle(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
@@ -87,9 +81,7 @@ func collectBundle(_ context.Context, q request, _ func(transport.Progress)) (an
 
 // Describe returns the discovery data of the host's API server, in the format of api.Describe.
 func (h *Host) Describe(ctx context.Context, cfg cluster.Config) ([]byte, error) {
-	var out []byte
-	err := h.call(ctx, methodAPI, h.request(cfg), &out, nil)
-	return out, err
+	return ask[[]byte](ctx, h, methodAPI, h.request(cfg))
 }
 
 func describe(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
@@ -106,9 +98,7 @@ type dataParams struct {
 // Data reads what a running member's data records about the control plane. The result contains
 // secrets.
 func (h *Host) Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bundle.Data, error) {
-	var out bundle.Data
-	err := h.call(ctx, methodData, dataParams{h.request(cfg), member, all}, &out, nil)
-	return out, err
+	return ask[bundle.Data](ctx, h, methodData, dataParams{h.request(cfg), member, all})
 }
 
 func data(ctx context.Context, p dataParams, _ func(transport.Progress)) (any, error) {
@@ -173,7 +163,7 @@ func (h *Host) stream(ctx context.Context, source string, params any) (Source, e
 	if err != nil {
 		return Source{}, err
 	}
-	p, err := c.Download(ctx, source, params, h.Via == cluster.ViaSSH)
+	p, err := c.Download(ctx, source, params, h.IsRemote())
 	return Source{p}, err
 }
 
@@ -210,6 +200,7 @@ func Sources() transport.Sources {
 	}
 }
 
+// sourceOf adapts a function with typed parameters to a transport.Source.
 func sourceOf[P, R any](f func(context.Context, P, io.Writer) (R, error)) transport.Source {
 	return func(ctx context.Context, raw json.RawMessage, w io.Writer) (any, error) {
 		p, err := transport.Params[P](raw)

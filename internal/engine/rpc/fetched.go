@@ -20,9 +20,7 @@ const (
 
 // Fetched lists the backups that were fetched to the host, sorted by case name.
 func (h *Host) Fetched(ctx context.Context, cfg cluster.Config) ([]collect.Fetched, error) {
-	var out []collect.Fetched
-	err := h.call(ctx, methodFetched, h.request(cfg), &out, nil)
-	return out, err
+	return ask[[]collect.Fetched](ctx, h, methodFetched, h.request(cfg))
 }
 
 func fetched(_ context.Context, q request, _ func(transport.Progress)) (any, error) {

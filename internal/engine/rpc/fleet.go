@@ -104,9 +104,10 @@ func (f *Fleet) Close() error {
 
 // askEach calls a method on hosts in parallel, and returns the answers by host name.
 func askEach[A any](ctx context.Context, hosts []*Host, cfg cluster.Config, method string) map[string]cluster.Known[A] {
+	answers := wait.Parallel(hosts, func(h *Host) cluster.Known[A] { return cluster.From(callWith[A](ctx, h, cfg, method, "")) })
 	all := map[string]cluster.Known[A]{}
-	for i, answer := range wait.Parallel(hosts, func(h *Host) cluster.Known[A] { return cluster.From(callWith[A](ctx, h, cfg, method, "")) }) {
-		all[hosts[i].Name] = answer
+	for i, h := range hosts {
+		all[h.Name] = answers[i]
 	}
 	return all
 }

@@ -25,16 +25,12 @@ type historyParams struct {
 // Deleted returns one page of the objects that were deleted since a revision, according to a member
 // on the host. The result may contain secrets.
 func (h *Host) Deleted(ctx context.Context, cfg cluster.Config, member string, since int64) (deletions.Page, error) {
-	var p deletions.Page
-	err := h.call(ctx, methodDeleted, historyParams{request: h.request(cfg), Member: member, Since: since}, &p, nil)
-	return p, err
+	return ask[deletions.Page](ctx, h, methodDeleted, historyParams{request: h.request(cfg), Member: member, Since: since})
 }
 
 // Audited returns the deletions in the audit log of the host's API server since the given time.
 func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) (deletions.Requests, error) {
-	var r deletions.Requests
-	err := h.call(ctx, methodAudited, historyParams{request: h.request(cfg), From: from}, &r, nil)
-	return r, err
+	return ask[deletions.Requests](ctx, h, methodAudited, historyParams{request: h.request(cfg), From: from})
 }
 
 func deleted(ctx context.Context, p historyParams, _ func(transport.Progress)) (any, error) {

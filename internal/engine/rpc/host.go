@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-
 // Host is the client for one host in the configuration. It connects on first use, and reconnects if
 // the connection breaks.
 type Host struct {
@@ -25,7 +24,7 @@ type Host struct {
 
 	mu     sync.Mutex
 	client *transport.Client
-	owner  *transport.Owner
+	owner  *transport.Owner // set while the host is locked
 }
 
 // New returns a Host without connecting to it.
@@ -71,7 +70,8 @@ func relock(ctx context.Context, c *transport.Client, owner transport.Owner) err
 	for range wait.UpTo(ctx, transport.StaleLockTimeout, 200*time.Millisecond) {
 		err = c.Lock(ctx, owner)
 		var held *transport.LockedError
-		if !errors.As(err, &held) || held.Owner.PID != owner.PID || held.Owner.Hostname != owner.Hostname || held.Owner.Case != owner.Case {
+		heldByUs := errors.As(err, &held) && held.Owner.PID == owner.PID && held.Owner.Hostname == owner.Hostname && held.Owner.Case == owner.Case
+		if !heldByUs {
 			return err
 		}
 	}
@@ -114,6 +114,11 @@ func (h *Host) call(ctx context.Context, method string, params, result any, prog
 	return c.Call(ctx, method, params, result, progress)
 }
 
+// ask calls a method on a host and returns its result.
+func ask[A any](ctx context.Context, h *Host, method string, params any) (answer A, err error) {
+	err = h.call(ctx, method, params, &answer, nil)
+	return answer, err
+}
 func (h *Host) request(cfg cluster.Config) request { return request{Config: cfg, Host: h.Name} }
 
 // Reach connects to the host.
@@ -140,23 +145,19 @@ func (h *Host) Travels() (moved int64, travels bool) {
 
 // Observe gathers the host's facts.
 func (h *Host) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
-	var f cluster.HostFacts
 	if _, err := h.Client(ctx); err != nil { // connecting counts against the deadline too
-		return f, err
+		return cluster.HostFacts{}, err
 	}
 	q := h.request(cfg)
 	if end, ok := ctx.Deadline(); ok {
 		q.Within = max(time.Until(end), time.Millisecond)
 	}
-	err := h.call(ctx, methodObserve, q, &f, nil)
-	return f, err
+	return ask[cluster.HostFacts](ctx, h, methodObserve, q)
 }
 
 // Changes counts the changes that each member on the host has after each of the revisions.
 func (h *Host) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
-	var out map[string][]cluster.Changes
-	err := h.call(ctx, methodChanges, changesParams{h.request(cfg), since}, &out, nil)
-	return out, err
+	return ask[map[string][]cluster.Changes](ctx, h, methodChanges, changesParams{h.request(cfg), since})
 }
 
 // HashDB returns the hash of a stopped member's db at its newest revision.
@@ -191,16 +192,12 @@ func (h *Host) Glance(ctx context.Context, cfg cluster.Config, member string) (c
 
 // Evidence collects the files from the host that are preserved with a case.
 func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]local.EvidenceFile, error) {
-	var out []local.EvidenceFile
-	err := h.call(ctx, methodEvidence, h.request(cfg), &out, nil)
-	return out, err
+	return ask[[]local.EvidenceFile](ctx, h, methodEvidence, h.request(cfg))
 }
 
 // Probe runs the requested checks on a member on the host.
 func (h *Host) Probe(ctx context.Context, cfg cluster.Config, r ProbeRequest) (ProbeAnswer, error) {
-	var a ProbeAnswer
-	err := h.call(ctx, methodProbe, probeParams{h.request(cfg), r}, &a, nil)
-	return a, err
+	return ask[ProbeAnswer](ctx, h, methodProbe, probeParams{h.request(cfg), r})
 }
 
 // Done checks whether an action has already taken effect. It changes nothing.

@@ -33,7 +33,7 @@ func healer(_ context.Context, q request, _ func(transport.Progress)) (any, erro
 
 // ForPeers returns the subset of methods that a host serves to the healers of other hosts. They use
 // the host's own configuration and ignore the one in the request, because a configuration names files
-// to read and commands to run. do is the name of the method that runs actions.
+// to read and commands to run. runMethod is the name of the method that runs actions.
 func ForPeers(all transport.Methods, do string, cfg cluster.Config, me string) transport.Methods {
 	some := transport.Methods{}
 	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity, methodService, methodProof, methodHealer, methodDone, do} {

@@ -22,9 +22,7 @@ func (h *Host) CompareFiles(ctx context.Context, cfg cluster.Config, files []bun
 	for _, f := range files {
 		p.Files = append(p.Files, hostfiles.EntryOf(f))
 	}
-	var out hostfiles.Facts
-	err := h.call(ctx, methodBare, p, &out, nil)
-	return out, err
+	return ask[hostfiles.Facts](ctx, h, methodBare, p)
 }
 
 func compareFiles(ctx context.Context, p bareParams, _ func(transport.Progress)) (any, error) {

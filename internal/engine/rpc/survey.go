@@ -11,9 +11,7 @@ const methodSurvey = "survey"
 
 // Survey discovers the control plane components on the host. It changes nothing.
 func (h *Host) Survey(ctx context.Context, o discover.Options) (discover.Found, error) {
-	var f discover.Found
-	err := h.call(ctx, methodSurvey, o, &f, nil)
-	return f, err
+	return ask[discover.Found](ctx, h, methodSurvey, o)
 }
 
 func survey(ctx context.Context, o discover.Options, _ func(transport.Progress)) (any, error) {

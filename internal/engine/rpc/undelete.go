@@ -25,7 +25,7 @@ const maxTryBytes = 2 << 20
 func (h *Host) Try(ctx context.Context, cfg cluster.Config, q recreate.Question) (recreate.Answer, error) {
 	all := q.Objects
 	var out recreate.Answer
-	for first := true; first || len(all) > 0; first = false {
+	for first := true; first || len(all) > 0; first = false { // send batches; one even without objects
 		n, size := 0, 0
 		for n < len(all) && (n == 0 || size < maxTryBytes) {
 			b, err := json.Marshal(all[n].Body)

@@ -47,7 +47,7 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 	case v.Plan.Task == plan.TaskCanary:
 		return unknown(name, shortTexts(untried))
 	}
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: unknown("", shortTexts(untried)).Text}
+	return notApplicable(name, shortTexts(untried))
 }
 
 // stepError returns the last error of a step, or a dash if it has none.

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,21 +26,23 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 	if len(v.Plan.Expect.APIServers) == 0 {
 		return nil
 	}
-	var all []apiResult
+	var nodes []cluster.Node
 	for _, n := range v.Plan.Config.APIServers() {
 		for _, u := range v.Plan.Expect.APIServers {
 			if n.API == u {
-				all = append(all, apiResult{node: n})
+				nodes = append(nodes, n)
 			}
 		}
 	}
+	all := make([]apiResult, len(nodes))
 	var wg sync.WaitGroup
-	for i := range all {
+	for i, n := range nodes {
 		wg.Go(func() {
-			h, err := v.Fleet.Host(all[i].node.Host)
+			all[i].node = n
+			h, err := v.Fleet.Host(n.Host)
 			if err == nil {
-				r := v.apiRequest(all[i].node.Host)
-				r.Pods = i == 0
+				r := v.apiRequest(n.Host)
+				r.Pods = i == 0 // all API servers report the same pods
 				all[i].Answer, err = h.ProbeAPI(ctx, v.Plan.Config, r)
 			}
 			all[i].err = err
@@ -49,6 +52,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 	return append([]casefile.Check{apiReady(all), apiIdentity(all), apiObjects(all), apiToken(all), v.apiWatch(all), podsCheck(all)}, v.service(ctx, all)...)
 }
 
+// apiRequest returns what to check on a host. Its Source is the first snapshot that the plan has on that host.
 func (v verifier) apiRequest(host string) apiprobe.Request {
 	r := apiprobe.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), Living: v.Plan.Expect.BuiltBy == "", Excused: v.Plan.Expect.Excused}
 	for _, s := range v.Plan.Steps {
@@ -87,19 +91,15 @@ func apiReady(all []apiResult) casefile.Check {
 // source's if that is known.
 func apiIdentity(all []apiResult) casefile.Check {
 	uids := map[string]bool{}
-	source := ""
+	uid, source := "", ""
 	for _, j := range all {
 		if !j.UID.OK {
 			return unknown("api-identity", about(j.node.Host, j.UID.Explain()))
 		}
-		uids[j.UID.Value] = true
+		uid, uids[j.UID.Value] = j.UID.Value, true
 		if j.SourceUID.OK {
 			source = j.SourceUID.Value
 		}
-	}
-	uid := ""
-	for u := range uids {
-		uid = u
 	}
 	switch {
 	case len(all) == 0:
@@ -131,15 +131,10 @@ func apiObjects(all []apiResult) casefile.Check {
 		}
 		return passed("api-objects", "api-objects", j.Objects.Value)
 	}
-	return casefile.Check{Name: "api-objects", Result: casefile.NotApplicable, Text: unknown("", why).Text}
+	return notApplicable("api-objects", why)
 }
 
-func orNone(list []string) string {
-	if len(list) == 0 {
-		return "–"
-	}
-	return strings.Join(list, "; ")
-}
+func orNone(list []string) string { return cmp.Or(strings.Join(list, "; "), "–") }
 
 // apiToken checks that a service account token from before the recovery is still accepted. It does
 // not apply if no host has such a token.
@@ -158,7 +153,7 @@ func apiToken(all []apiResult) casefile.Check {
 	if !refused.IsZero() {
 		return failed("api-token", "api-token-refused", refused)
 	}
-	return casefile.Check{Name: "api-token", Result: casefile.NotApplicable, Text: unknown("", why).Text}
+	return notApplicable("api-token", why)
 }
 
 // apiWatch checks that every API server rejects a watch from before a rebuild, so that its client

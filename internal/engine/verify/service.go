@@ -109,9 +109,12 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 // step did not complete. That applies only to steps that wait for something, or that help it along.
 func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
 	good := func(names ...string) bool {
-		return !slices.ContainsFunc(names, func(name string) bool {
-			return !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result == casefile.Passed })
-		})
+		for _, name := range names {
+			if !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result == casefile.Passed }) {
+				return false
+			}
+		}
+		return true
 	}
 	switch s.Action.Kind() {
 	case action.KindAwaitAPI:

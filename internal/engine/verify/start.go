@@ -14,7 +14,7 @@ func (v verifier) nextStart() []casefile.Check {
 	asked := false
 	for _, name := range v.Plan.Expect.Members {
 		m, ok := v.Facts.Member(name)
-		if !ok || !m.Start.OK && m.Start.Why == "" {
+		if notObserved := !ok || !m.Start.OK && m.Start.Why == ""; notObserved {
 			continue
 		}
 		asked = true

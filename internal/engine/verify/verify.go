@@ -7,11 +7,11 @@ import (
 	"slices"
 	"sort"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -127,6 +127,10 @@ func unknown(name string, why any) casefile.Check {
 	return casefile.Check{Name: name, Result: casefile.NotKnown, Text: i18n.New("verify.unknown", why)}
 }
 
+// notApplicable is like unknown, but does not block the verdict.
+func notApplicable(name string, why any) casefile.Check {
+	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify.unknown", why)}
+}
 func skipped(name, key string) casefile.Check {
 	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify." + key)}
 }
@@ -137,7 +141,7 @@ func (v verifier) leader(context.Context) casefile.Check {
 	for _, m := range v.live {
 		leaders[m.Leader] = true
 	}
-	if len(leaders) != 1 || leaders[0] {
+	if len(leaders) != 1 || leaders[0] { // a member without a leader reports the ID 0
 		return failed("one-leader", "no-leader", i18n.Textf("%d of %d members respond, and they report %d distinct leader IDs", len(v.live), len(v.Plan.Expect.Members), len(leaders)))
 	}
 	for _, m := range v.live {
@@ -150,8 +154,7 @@ func (v verifier) leader(context.Context) casefile.Check {
 
 // members checks that every member lists exactly the planned voting members.
 func (v verifier) members(context.Context) casefile.Check {
-	want := append([]string(nil), v.Plan.Expect.Members...)
-	sort.Strings(want)
+	want := slices.Sorted(slices.Values(v.Plan.Expect.Members))
 	if len(v.live) != len(want) {
 		return failed("members", "members-differ", strings.Join(want, ", "), i18n.Textf("only %d responding", len(v.live)))
 	}
@@ -337,6 +340,7 @@ func (v verifier) contentBefore() (casefile.Check, bool) {
 
 func shortDigest(s string) string { return s[:min(16, len(s))] }
 
+// canary checks that the plan's test write succeeded.
 func (v verifier) canary(context.Context) casefile.Check {
 	for _, e := range v.Journal {
 		s, ok := v.Plan.Step(e.Step)
@@ -382,27 +386,22 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 // probe queries all responding members concurrently. If a request fails, every part of its answer
 // is unknown.
 func (v verifier) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnswer {
-	out := make([]rpc.ProbeAnswer, len(v.live))
-	var wg sync.WaitGroup
-	for i, m := range v.live {
-		wg.Go(func() {
-			r := r
-			r.Member = m.Name
-			h, err := v.Fleet.Host(m.Host)
-			if err == nil {
-				out[i], err = h.Probe(ctx, v.Plan.Config, r)
-			}
-			if err != nil {
-				out[i] = rpc.ProbeAnswer{Hash: cluster.Unknown[cluster.HashKV]("%v", err),
-					Content: cluster.Unknown[cluster.Content]("%v", err), Compacted: cluster.Unknown[bool]("%v", err)}
-			}
-		})
-	}
-	wg.Wait()
-	return out
+	return wait.Parallel(v.live, func(m liveMember) (a rpc.ProbeAnswer) {
+		request := r
+		request.Member = m.Name
+		h, err := v.Fleet.Host(m.Host)
+		if err == nil {
+			a, err = h.Probe(ctx, v.Plan.Config, request)
+		}
+		if err != nil {
+			return rpc.ProbeAnswer{Hash: cluster.Unknown[cluster.HashKV]("%v", err),
+				Content: cluster.Unknown[cluster.Content]("%v", err), Compacted: cluster.Unknown[bool]("%v", err)}
+		}
+		return a
+	})
 }
 
-// result decodes what a step reported.
+// decodeResult decodes what a step reported. It returns an error if the step is not done.
 func (v verifier) result(id plan.StepID, into any) error {
 	return casefile.Result(v.Journal, id, into)
 }

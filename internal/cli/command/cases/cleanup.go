@@ -28,8 +28,9 @@ only the backup that was fetched for it is removed.`,
 		if err := k.Begin(sess.UI); err != nil {
 			return err
 		}
-		if idle, ok, err := cases.OpenUnstarted(sess.Workflow(), list[0]); ok {
-			return cleanUpIdleCase(c.Context(), sess, idle, k)
+		unstarted, ok, err := cases.OpenUnstarted(sess.Workflow(), list[0])
+		if ok {
+			return cleanUpIdleCase(c.Context(), sess, unstarted, k)
 		} else if err != nil {
 			return err
 		}
@@ -41,7 +42,7 @@ only the backup that was fetched for it is removed.`,
 	return c
 }
 
-// cleanUpIdleCase removes the backup that was fetched for a case that never ran.
+// cleanUpUnstarted removes the backup that was fetched for a case that never ran.
 func cleanUpIdleCase(ctx context.Context, sess *session.Session, c cases.Unstarted, k caserun.Approval) error {
 	w := sess.Workflow()
 	fleet, err := w.Fleet(c.Config)
@@ -49,5 +50,5 @@ func cleanUpIdleCase(ctx context.Context, sess *session.Session, c cases.Unstart
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, c.Directory, c.Name(), k, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
+	return runFollowUp(ctx, sess, fleet, c.Directory, k, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
 }

@@ -62,14 +62,14 @@ func followUpCase(ctx context.Context, sess *session.Session, arg string, k case
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, directory, directory.Name(), k, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
+	return runFollowUp(ctx, sess, fleet, directory, k, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
 }
 
 // runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, name string, k caserun.Approval, planner func() (plan.Plan, error)) error {
+func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, k caserun.Approval, planner func() (plan.Plan, error)) error {
 	r, err := caserun.Run(ctx, sess, fleet, workflow.Case{
-		Name:    name,
+		Name:    directory.Name(),
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
 		Save:    func(p plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, p) },

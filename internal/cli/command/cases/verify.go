@@ -97,11 +97,13 @@ func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f 
 		v = health.Verify(ctx, fleet)
 	} else {
 		sess.UI.SurviveHangup()
-		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", f.duration, min(f.every, f.duration/4)))
-		v, err = health.Bake(ctx, sess.Workflow(), fleet, f.duration, min(f.every, f.duration/4))
+		interval := min(f.every, f.duration/4) // check at least four times
+		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", f.duration, interval))
+		v, err = health.Bake(ctx, sess.Workflow(), fleet, f.duration, interval)
 	}
 	switch {
 	case err != nil:
+		return err
 	case sess.UI.IsJSON():
 		err = sess.UI.JSON("Verdict", v)
 	default:

@@ -124,6 +124,7 @@ type Summary struct {
 	First time.Time `json:"first,omitzero"`
 }
 
+// summarizeCerts counts the certificates of all hosts. One that expires in less than within is Ending.
 func summarizeCerts(machines []certs.HostReport, within time.Duration) Summary {
 	var s Summary
 	for _, m := range machines {

@@ -28,7 +28,7 @@ type certRow struct {
 // showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
 func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within string) error {
 	rows := certRows(ui, machines, within)
-	for _, ca := range []bool{false, true} {
+	for _, ca := range []bool{false, true} { // the CAs have a table of their own
 		t := report.Table{Head: []string{ui.Message("certs.column.left"), ui.Message("certs.column.source"), ui.Message("certs.column.users"),
 			ui.Message("certs.column.signer"), ui.Message("certs.column.hosts")}}
 		for _, r := range rows {
@@ -46,17 +46,14 @@ func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within 
 		ui.Table(t)
 	}
 	restart, clocks, unread := certProblems(ui, machines)
-	for _, part := range []struct {
-		head  string
-		mark  report.Mark
-		texts []string
-	}{{ui.Message("certs.head.unread"), report.MarkOpen, unread}, {ui.Message("certs.head.clock"), report.MarkBad, clocks},
-		{ui.Message("certs.head.restart"), report.MarkWarn, restart}} {
-		if len(part.texts) == 0 {
-			continue
+	showSection := func(head string, mark report.Mark, texts []string) {
+		if len(texts) > 0 {
+			ui.Items(head, mark, texts)
 		}
-		ui.Items(part.head, part.mark, part.texts)
 	}
+	showSection(ui.Message("certs.head.unread"), report.MarkOpen, unread)
+	showSection(ui.Message("certs.head.clock"), report.MarkBad, clocks)
+	showSection(ui.Message("certs.head.restart"), report.MarkWarn, restart)
 	ui.Printf("\n")
 	for _, l := range certSummary(ui, sum, within) {
 		ui.Items("", l.mark, []string{l.text})
@@ -126,7 +123,7 @@ func certProblems(ui *console.UI, machines []certs.HostReport) (restart, clocks,
 // certRows returns the rows for all hosts, sorted by expiry time.
 func certRows(ui *console.UI, machines []certs.HostReport, within string) []certRow {
 	limit, err := parseDuration(within)
-	if err != nil {
+	if err != nil { // --fail-on is not set
 		limit = expiryWarning
 	}
 	var rows []certRow
@@ -199,6 +196,7 @@ func commonName(dn string) string {
 	return dn
 }
 
+// certUsers returns the programs that use a certificate. A kubeconfig without any is for people.
 func certUsers(ui *console.UI, c certs.Certificate) string {
 	var out []string
 	for _, u := range c.Users {

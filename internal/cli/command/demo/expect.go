@@ -126,8 +126,12 @@ func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.
 		return append(problems, i18n.ErrorText(err))
 	}
 	p.result.Acknowledged, p.result.Lost = r.Acknowledged, r.Lost
-	if lost := map[bool]int{false: 0, true: p.after.Newer}[want.loses]; r.Lost != lost || r.Mismatched > 0 {
-		problems = append(problems, i18n.Textf("lost %d writes instead of %d (%d mismatched)", r.Lost, lost, r.Mismatched))
+	wantLost := 0
+	if want.loses {
+		wantLost = p.after.Newer
+	}
+	if r.Lost != wantLost || r.Mismatched > 0 {
+		problems = append(problems, i18n.Textf("lost %d writes instead of %d (%d mismatched)", r.Lost, wantLost, r.Mismatched))
 	}
 	return problems
 }

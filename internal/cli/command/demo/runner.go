@@ -120,7 +120,6 @@ func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResu
 	return result, run.run(ctx, failure)
 }
 
-// scenarioRun is the state of a running scenario.
 type scenarioRun struct {
 	*demoRunner
 	cluster *demo.Cluster
@@ -130,6 +129,7 @@ type scenarioRun struct {
 	result  *ScenarioResult
 }
 
+// run causes the failure, recovers the cluster and fills in p.result.
 func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
 	var err error
 	if p.after, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
@@ -200,11 +200,10 @@ func (p *scenarioRun) recordCase(cases string) {
 	if err != nil || len(entries) == 0 {
 		return
 	}
-	newest := entries[0].Name()
+	newest, newestTime := entries[0].Name(), time.Time{}
 	for _, e := range entries {
-		info, err := e.Info()
-		if best, berr := os.Stat(filepath.Join(cases, newest)); err == nil && berr == nil && info.ModTime().After(best.ModTime()) {
-			newest = e.Name()
+		if info, err := e.Info(); err == nil && info.ModTime().After(newestTime) {
+			newest, newestTime = e.Name(), info.ModTime()
 		}
 	}
 	p.result.Case = filepath.Join(cases, newest)

@@ -5,6 +5,7 @@ package diagnosis
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -111,18 +112,16 @@ func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOpti
 		}
 	}
 	var err error
+	o := sess.UI.Style()
+	o.Verbose = d.verbose
 	switch sess.UI.Format {
 	case "json":
 		err = sess.UI.JSON("Diagnosis", s.Diagnosis)
+	case "md":
+		o.Colour = false
+		err = report.DiagnosisMarkdown(sess.UI.Out, s.Diagnosis, s.Facts, o)
 	default:
-		o := sess.UI.Style()
-		o.Verbose = d.verbose
-		if sess.UI.Format == "md" {
-			o.Colour = false
-			err = report.DiagnosisMarkdown(sess.UI.Out, s.Diagnosis, s.Facts, o)
-		} else {
-			err = report.Diagnosis(sess.UI.Out, s.Diagnosis, s.Facts, o)
-		}
+		err = report.Diagnosis(sess.UI.Out, s.Diagnosis, s.Facts, o)
 	}
 	if err != nil {
 		return err
@@ -136,10 +135,8 @@ func diagnosisErrorAt(d diagnose.Diagnosis, least rules.Severity) error {
 	if least != rules.Critical || !errors.Is(err, exit.ErrFindings) {
 		return err
 	}
-	for _, f := range d.Findings {
-		if f.Severity == rules.Critical {
-			return err
-		}
+	if slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Severity == rules.Critical }) {
+		return err
 	}
 	if len(d.Unknown) > 0 {
 		return workflow.ErrUnobserved // an unknown fact may hide a critical problem
@@ -189,10 +186,5 @@ func diagnosisError(d diagnose.Diagnosis) error {
 // hasWarnings reports whether any finding is more than informational. Even a healthy cluster can
 // have one, such as a certificate that expires soon.
 func hasWarnings(d diagnose.Diagnosis) bool {
-	for _, f := range d.Findings {
-		if f.Severity != rules.Info {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Severity != rules.Info })
 }

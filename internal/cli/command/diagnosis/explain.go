@@ -87,7 +87,8 @@ func similarCodes(word string) []string {
 				shared++
 			}
 		}
-		if similarity[string(c)] = 2 * float64(shared) / float64(len(own)+len(asked)); similarity[string(c)] >= 0.6 {
+		similarity[string(c)] = 2 * float64(shared) / float64(len(own)+len(asked))
+		if similarity[string(c)] >= 0.6 {
 			out = append(out, string(c))
 		}
 	}

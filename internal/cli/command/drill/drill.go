@@ -92,6 +92,7 @@ code is 3 after a failure or a regression (docs/DRILL.md).`,
 	return c
 }
 
+// runDrill restores the backup with the given ID, or else the newest, and then runs the scenarios.
 func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
 	r, err := drills.Run(ctx, sess.Workflow(), v, cfg, id)
 	if err != nil {
@@ -104,7 +105,8 @@ func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg c
 			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
 		}
 	}
-	if r.Evaluate(nil, cfg.Objectives); id == "" {
+	r.Evaluate(nil, cfg.Objectives)
+	if id == "" { // only a drill of the newest backup joins the history
 		err = drills.Save(ctx, sess.Workflow().Progress, v, cfg, &r)
 	}
 	return exit.IfFindings(len(r.Findings) > 0, errors.Join(showDrill(sess.UI, r), err))
@@ -139,7 +141,7 @@ func showDrill(ui *console.UI, r drill.Record) error {
 		row := report.Row{Mark: console.MarkOf(p.Error == ""), Cells: []string{p.Name, i18n.Took(p.Took())}}
 		if p.Skipped {
 			row = report.Row{Cells: []string{ui.Message("drill.no-token"), ""}}
-		} else if i < len(r.Phases) {
+		} else if i < len(r.Phases) { // a scenario's name is not translated
 			row.Cells[0] = ui.Message("phase." + p.Name)
 		}
 		t.Rows = append(t.Rows, row)
@@ -152,7 +154,7 @@ func showDrill(ui *console.UI, r drill.Record) error {
 		below = append(below, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
-		if r.Objects[kind] < 0 {
+		if r.Objects[kind] < 0 { // the kind could not be counted
 			below = append(below, i18n.New("drill.uncounted", kind))
 		}
 	}

@@ -3,6 +3,7 @@
 package objects
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -79,7 +80,7 @@ func runBrowse(sess *session.Session, c *cobra.Command, name string, s *flags.So
 		if !sess.UI.Interactive() {
 			return serveUntilInterrupted(ctx, sess.UI, server)
 		}
-		argv = []string{shell()}
+		argv = []string{cmp.Or(os.Getenv("SHELL"), "/bin/sh")}
 		sess.UI.Noticef("Use kubectl, k9s or helm in this shell. Type exit to stop.")
 	}
 	run := exec.Command(argv[0], argv[1:]...)
@@ -110,11 +111,4 @@ func describeSource(m objects.Info) i18n.Text {
 		return i18n.Textf("%s, as of about %s", what, m.At.Format(time.RFC3339))
 	}
 	return i18n.Textf("%s, as of %s", what, m.At.Format(time.RFC3339))
-}
-
-func shell() string {
-	if s := os.Getenv("SHELL"); s != "" {
-		return s
-	}
-	return "/bin/sh"
 }

@@ -85,7 +85,8 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 			return err
 		}
 		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
-			if f.from+f.at != "" || f.elsewhere() || f.dry || f.approval.Preapproved() {
+			hasRestoreFlags := f.from != "" || f.at != "" || f.elsewhere() || f.dry || f.approval.Preapproved()
+			if hasRestoreFlags {
 				return i18n.WithHint(exit.Usagef("no resources specified"), "pass KIND/NAME, -l LABELS or --all-in NAMESPACE")
 			}
 			return listDeleted(c.Context(), sess, f)
@@ -102,7 +103,9 @@ func (f undeleteOptions) validate(ui *console.UI) error {
 	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
 		return exit.Usagef("--all-in restores a whole namespace and cannot be combined with -n or KIND/NAME")
 	}
-	if o := f.source.Options; f.from == "" && (o.Revision != 0 || o.EncryptionConfig+f.source.WALDir != "" || len(f.source.Vault.Targets) > 0) {
+	source := f.source
+	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.WALDir != "" || len(source.Vault.Targets) > 0
+	if hasSourceFlags && f.from == "" {
 		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --from SOURCE")
 	}
 	if f.at != "" && f.source.Options.Revision != 0 {
@@ -111,7 +114,7 @@ func (f undeleteOptions) validate(ui *console.UI) error {
 	return f.approval.Begin(ui)
 }
 
-// elsewhere reports whether a flag selects the target cluster. KUBECONFIG alone never does.
+// targetsOtherCluster reports whether a flag selects the target cluster. KUBECONFIG alone never does.
 func (f undeleteOptions) elsewhere() bool { return f.to != "" || f.context != "" }
 
 // runUndelete selects the objects, previews them with a dry run, and restores them after approval.
@@ -168,7 +171,7 @@ func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) 
 // errNoChanges ends an undelete whose objects all exist already.
 var errNoChanges = i18n.Errorf("no object needs to be created")
 
-// openPool opens the source of the objects.
+// openSource opens the source of the objects.
 func openPool(ctx context.Context, sess *session.Session, f undeleteOptions) (*undelete.Opened, error) {
 	at, err := flags.Time("at", f.at)
 	if err != nil {

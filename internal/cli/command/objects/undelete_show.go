@@ -184,10 +184,9 @@ func newUndeletePreview(from undelete.Pool, p undelete.Preview) UndeletePreview 
 
 // showPreview prints the objects that would be created, changed or skipped, and notes on them.
 func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Preview) error {
-	what := from.What
-	source := ui.Message("undelete.source", what)
+	source := ui.Message("undelete.source", from.What)
 	if !from.At.IsZero() {
-		source = ui.Message("undelete.source-at", what, from.At.Local().Format(time.DateTime))
+		source = ui.Message("undelete.source-at", from.What, from.At.Local().Format(time.DateTime))
 	}
 	var created, changed []recreate.Tried
 	var notes []string
@@ -213,7 +212,7 @@ func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Pre
 		{ui.Message("undelete.head.notes"), report.MarkWarn, notes},
 	}
 	for i, s := range parts {
-		if i > 0 && len(s.texts) == 0 {
+		if i > 0 && len(s.texts) == 0 { // the first part is only a heading
 			continue
 		}
 		if err := report.Items(w, s.head, s.mark, s.texts, ui.Style()); err != nil {
@@ -227,7 +226,7 @@ func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Pre
 // namesShown is the maximum number of names that are printed for one kind.
 const namesShown = 12
 
-// byKind returns the names of the objects, with one line for each namespace and kind.
+// namesByKind returns the names of the objects, with one line for each namespace and kind.
 func byKind(ui *console.UI, all []recreate.Tried) []string {
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(x, y recreate.Tried) int {
@@ -251,24 +250,23 @@ func byKind(ui *console.UI, all []recreate.Tried) []string {
 // fieldsShown is the maximum number of changed fields that are printed for one object.
 const fieldsShown = 20
 
-// differences returns a line for each object, with the fields that would change.
+// describeDifferences returns a line for each object, with the fields that would change.
 func differences(ui *console.UI, all []recreate.Tried) []string {
 	var out []string
 	for _, t := range all {
 		lines := []string{t.String()}
 		for i, d := range t.Differences {
-			key, args := "undelete.field.change", []any{d.Path, d.Before, d.After}
-			switch {
-			case i == fieldsShown:
-				key, args = "undelete.more", []any{len(t.Differences) - i}
-			case d.Before == "":
-				key, args = "undelete.field.new", []any{d.Path, d.After}
-			case d.After == "":
-				key, args = "undelete.field.gone", []any{d.Path, d.Before}
-			}
-			lines = append(lines, ui.Message(key, args...))
 			if i == fieldsShown {
+				lines = append(lines, ui.Message("undelete.more", len(t.Differences)-i))
 				break
+			}
+			switch {
+			case d.Before == "":
+				lines = append(lines, ui.Message("undelete.field.new", d.Path, d.After))
+			case d.After == "":
+				lines = append(lines, ui.Message("undelete.field.gone", d.Path, d.Before))
+			default:
+				lines = append(lines, ui.Message("undelete.field.change", d.Path, d.Before, d.After))
 			}
 		}
 		out = append(out, strings.Join(lines, "; "))

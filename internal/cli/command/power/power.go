@@ -90,7 +90,8 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 	c.Flags().BoolVar(&workers, "workers", false, "reboot all hosts that run neither etcd nor an API server")
 	graceFlag(c, &grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		if workers == (len(r.Args) > 0) || len(slices.Compact(slices.Sorted(slices.Values(r.Args)))) < len(r.Args) {
+		hasDuplicates := len(slices.Compact(slices.Sorted(slices.Values(r.Args)))) < len(r.Args)
+		if workers == (len(r.Args) > 0) || hasDuplicates {
 			return plan.Plan{}, exit.Usagef("pass either --workers or a list of hosts without duplicates")
 		}
 		if workers {

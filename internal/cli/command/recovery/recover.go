@@ -73,7 +73,8 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 	}
 	defer fleet.Close()
 	r.Prepare = func(context.Context) error { return sess.SaveMoves(cfg.Moves) }
-	if err = RecoverWith(ctx, sess, fleet, k, r); errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
+	err = RecoverWith(ctx, sess, fleet, k, r)
+	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
 		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
 	}
 	return err

@@ -25,7 +25,7 @@ func explainNoPlan(sess *session.Session, err error, source cluster.Source) erro
 	return refusal(sess, err, refused.Diagnosis, refused.CaseDir)
 }
 
-// refusal adds the reason and the next steps to the error of a refused recovery. They repeat the
+// explainRefusal adds the reason and the next steps to the error of a refused recovery. They repeat the
 // diagnosis, which is long and may have scrolled off the screen.
 func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
 	kept := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
@@ -34,7 +34,7 @@ func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory c
 	}
 	var lines []i18n.Text
 	for i, advice := range d.Allowed {
-		if i == 0 || advice.Action == diagnose.ActGiveUp {
+		if i == 0 || advice.Action == diagnose.ActGiveUp { // the best advice, and the last resort
 			lines = append(lines, advice.Text)
 		}
 	}

@@ -90,6 +90,7 @@ func notOnAControlPlane() error {
 	return i18n.WithHint(i18n.Errorf("no control plane host in salvor.yaml has via: local"), "run this command on a control plane host")
 }
 
+// healerCommand returns a subcommand that calls do with the local control plane host.
 func healerCommand(sess *session.Session, use, short string, do func(context.Context, cluster.Config, cluster.Host) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Long: short + ".", Args: cobra.NoArgs, PreRunE: sess.Formats("text"), RunE: func(c *cobra.Command, _ []string) error {
 		cfg, me, err := loadHealConfig(sess, true)
@@ -119,6 +120,7 @@ func peerCommand(sess *session.Session) *cobra.Command {
 	}}
 }
 
+// servePeer serves another healer's requests on standard input and output.
 func servePeer(ctx context.Context, sess *session.Session, cfg cluster.Config, me cluster.Host) error {
 	in, err := ssh.ServeLauncher(sess.UI.In, sess.UI.Out)
 	if err != nil {
@@ -136,14 +138,16 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 		return err
 	}
 	defer fleet.Close()
-	all, t, bad := fleet.Healers(ctx), sess.UI.NewTable("host", "state"), false
+	all, t := fleet.Healers(ctx), sess.UI.NewTable("host", "state")
+	bad := false
 	for _, h := range cfg.Hosts {
 		text := healerProblem(h.Name, all[h.Name], cfg.Heal)
 		healthy := text.IsZero()
 		if healthy {
 			text = i18n.New("heal.watches")
 		}
-		t.Rows, bad = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}}), bad || !healthy
+		t.Rows = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}})
+		bad = bad || !healthy
 	}
 	sess.UI.JSON("Healers", Healers{all})
 	return exit.IfFindings(bad, sess.UI.Table(t))

@@ -3,6 +3,7 @@ package setup
 
 import (
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -106,7 +107,7 @@ an empty cluster replaces it.`,
 // incomplete file is written too, so that the operator can complete it.
 func writeConfig(ui *console.UI, found discover.Found, path string, force bool) error {
 	r := InitResult{Path: path, Layout: found.Layout, Members: found.Members, Questions: found.Questions, Warnings: found.Warnings}
-	notes := append(append([]string{}, found.Questions...), found.Warnings...)
+	notes := slices.Concat(found.Questions, found.Warnings)
 	if path == "-" {
 		b, err := config.Render(found.Config, notes)
 		if err != nil {

@@ -19,7 +19,8 @@ import (
 func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Found, path string, accept bool) error {
 	cfg := found.Config
 	old, _ := config.Load(path) // an incomplete file may still have an identity
-	if !accept && (old.Cluster == cfg.Cluster || cluster.SharesURL(old.PeerURLs(), cfg.PeerURLs())) {
+	sameCluster := old.Cluster == cfg.Cluster || cluster.SharesURL(old.PeerURLs(), cfg.PeerURLs())
+	if sameCluster && !accept {
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity

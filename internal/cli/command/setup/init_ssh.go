@@ -20,6 +20,7 @@ type sshFlags struct {
 	sudo                    bool
 }
 
+// anySet reports whether a flag other than --host is set.
 func (w sshFlags) anySet() bool {
 	return len(w.identities)+len(w.jump) > 0 || w.knownHosts != "" || w.sudo
 }

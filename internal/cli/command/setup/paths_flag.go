@@ -24,8 +24,9 @@ func (p *pathList) Set(value string) error {
 		_, err := os.Lstat(path)
 		return err == nil
 	}
+	startsPath := func(part string) bool { return filepath.IsAbs(part) || exists(part) }
 	parts, err := csv.NewReader(strings.NewReader(value)).Read()
-	if err != nil || exists(value) || filepath.IsAbs(value) && !slices.ContainsFunc(parts[1:], func(s string) bool { return filepath.IsAbs(s) || exists(s) }) {
+	if err != nil || exists(value) || filepath.IsAbs(value) && !slices.ContainsFunc(parts[1:], startsPath) {
 		parts = []string{value}
 	}
 	*p = append(*p, parts...)

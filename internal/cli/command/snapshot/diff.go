@@ -134,6 +134,7 @@ func newDiffWriter(ui *console.UI, summary bool) diffWriter {
 	return objectdiff.NewText(ui.Out).In(ui.OutputLanguage())
 }
 
+// diffSide opens one side of a comparison of files. The function that it returns removes any copy.
 func diffSide(ctx context.Context, ui *console.UI, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
 	s, err := newEtcdInput(path, wal)
 	if err != nil {

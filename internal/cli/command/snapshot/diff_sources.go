@@ -50,7 +50,7 @@ func diffSources(sess *session.Session, c *cobra.Command, nameA, nameB string, o
 	return sum, err
 }
 
-// streamOf returns the objects of a source for comparison. If served is set, they are converted to
+// objectStream returns the objects of a source for comparison. If served is set, they are converted to
 // the JSON that an API server returns, which is the form that a Velero backup has.
 func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -106,6 +107,7 @@ read, which takes less than a second. Use --full to verify every page and record
 // largeDBSize is the size from which a db is read completely only with --full.
 const largeDBSize = 256 << 20
 
+// inspectInput inspects a data dir or snapshot. Of a large db it reads only the metadata, unless full is set.
 func inspectInput(ctx context.Context, s etcdInput, full bool) (Inspection, []cluster.Damage, error) {
 	if info, err := os.Stat(s.db); err != nil || info.Size() < largeDBSize {
 		full = true
@@ -127,10 +129,8 @@ func inspectInput(ctx context.Context, s etcdInput, full bool) (Inspection, []cl
 
 // unusable reports whether the db is unreadable, or the snapshot does not match its checksum.
 func unusable(i Inspection) bool {
-	return !readable(i) || (i.Snapshot != nil && i.Snapshot.Trailer == cluster.TrailerWrong)
+	return !i.db().OK || (i.Snapshot != nil && i.Snapshot.Trailer == cluster.TrailerWrong)
 }
-
-func readable(i Inspection) bool { return i.db().OK }
 
 // db returns the db of the inspected data dir or snapshot.
 func (i Inspection) db() cluster.Known[cluster.DB] {
@@ -147,10 +147,7 @@ func compatibleVersions(db cluster.Known[cluster.DB]) i18n.Text {
 	if !db.OK {
 		return i18n.Text{}
 	}
-	newest := minorVersion(db.Value.ClusterVersion)
-	if s := minorVersion(db.Value.StorageVersion); s > newest {
-		newest = s
-	}
+	newest := max(minorVersion(db.Value.ClusterVersion), minorVersion(db.Value.StorageVersion))
 	if newest == 0 {
 		return i18n.Text{}
 	}
@@ -212,10 +209,7 @@ func largestFirst(m map[string]*prefixUsage) []prefixUsage {
 		out = append(out, *s)
 	}
 	slices.SortFunc(out, func(a, b prefixUsage) int {
-		if a.Bytes != b.Bytes {
-			return int(min(max(b.Bytes-a.Bytes, -1), 1))
-		}
-		return strings.Compare(a.Prefix, b.Prefix)
+		return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), strings.Compare(a.Prefix, b.Prefix))
 	})
 	return out
 }

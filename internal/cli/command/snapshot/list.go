@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -143,7 +144,7 @@ func eachKey(sess *session.Session, c *cobra.Command, name string, o *readOption
 	return datadir.Each(c.Context(), db, o.Options.Revision, visit)
 }
 
-// fullKey prepends /registry/ to a relative key.
+// fullKey prepends /registry/ to a relative key. The API server keeps compact_rev_key outside of it.
 func fullKey(s string) string {
 	if s == "" || strings.HasPrefix(s, "/") || s == "compact_rev_key" {
 		return s
@@ -151,6 +152,7 @@ func fullKey(s string) string {
 	return kube.Root + s
 }
 
+// textList writes a key list as text, one key per line.
 type textList struct{ w io.Writer }
 
 func (t textList) line(l KeyLine) error {
@@ -227,7 +229,7 @@ is relative to /registry. To see an object as YAML, use
 				return nil
 			}
 			found = newKeyLine(kv)
-			found.Value = append([]byte(nil), kv.Value...)
+			found.Value = slices.Clone(kv.Value)
 			return errFound
 		})
 		if err == nil {

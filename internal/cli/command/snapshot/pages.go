@@ -74,6 +74,7 @@ func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
 // maxListRows is the number of list items that are printed. The report file has more.
 const maxListRows = 10
 
+// listRows adds a row with the label name for each of the first maxListRows items.
 func listRows[T any](t *console.Sheet, name i18n.Text, list []T, text func(T) i18n.Text) {
 	for i, x := range list {
 		if i == maxListRows {

@@ -83,13 +83,14 @@ probable and which is missing. The exit code is 3 unless all data is proven.`,
 	return c
 }
 
+// salvage tries the db/WAL pairs of the inputs, best first, until one yields a snapshot.
 func salvage(ctx context.Context, ui *console.UI, dirs []string, o salvageOptions) error {
 	inputs, rejected, err := inspectInputs(ctx, dirs, o.wal)
 	if err != nil {
 		return err
 	}
 	pairs := pairings(inputs)
-	if p, found := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); found {
+	if p, reverted := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); reverted { // sorts pairs
 		ui.Noticef("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
 	}
 	for _, p := range pairs {

@@ -77,11 +77,11 @@ func statusRow(s datadir.Status) []string {
 // statusTable draws the same table as etcdutl 3.7.
 func statusTable(row []string) string {
 	head := []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE", "VERSION"}
-	lines := make([]strings.Builder, 5)
+	lines := make([]strings.Builder, 5) // top border, heading, rule, values, bottom border
 	for i := range head {
 		width := max(utf8.RuneCountInString(head[i]), utf8.RuneCountInString(row[i]))
 		bar := strings.Repeat("─", width+2)
-		edge := [][2]string{{"┌", "┬"}, {"│", "│"}, {"├", "┼"}, {"│", "│"}, {"└", "┴"}}
+		edge := [][2]string{{"┌", "┬"}, {"│", "│"}, {"├", "┼"}, {"│", "│"}, {"└", "┴"}} // left of the first column, and of the others
 		padding := width - len(head[i])
 		cells := []string{
 			bar, " " + strings.Repeat(" ", padding/2) + head[i] + strings.Repeat(" ", padding-padding/2) + " ",

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -43,7 +42,7 @@ changes nothing and needs no salvor.yaml. To let the host start anyway, run
 			if len(g.APIs) == 0 || g.KubeSystemUID == "" {
 				return exit.Usagef("--api and --kube-system-uid are required: `salvor standby gate-unit` prints a unit that sets them")
 			}
-			return g.Wait(c.Context(), func(t i18n.Text) { sess.UI.Noticef("%s", cluster.PrintableLine(t.In(sess.UI.Language()))) })
+			return g.Wait(c.Context(), func(t i18n.Text) { sess.UI.Noticef("%s", t) })
 		},
 	}
 	c.Flags().StringArrayVar(&g.APIs, "api", nil, "`URL` of an API server of the standby; may be repeated")

@@ -57,6 +57,7 @@ as they come back.`,
 	return c
 }
 
+// onStandby makes c a command that opens the standby in salvor.yaml and calls do with it.
 func onStandby(sess *session.Session, c *cobra.Command, do func(context.Context, *standby.Standby) error) *cobra.Command {
 	c.Args = cobra.NoArgs
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -80,7 +81,8 @@ func showStandby(ctx context.Context, ui *console.UI, s *standby.Standby) error 
 	}
 	// Until a takeover completes, a stale copy or a fenced primary needs attention.
 	staleOrHalfway := !status.Serves && (status.Stale || !status.Fenced.IsZero())
-	bad, lines := len(status.Obstacles)+len(status.Pending) > 0 || staleOrHalfway, status.Obstacles
+	bad := len(status.Obstacles)+len(status.Pending) > 0 || staleOrHalfway
+	lines := status.Obstacles
 	switch {
 	case ui.IsJSON():
 		return exit.IfFindings(bad, ui.JSON("Standby", status))
@@ -128,6 +130,7 @@ the standby, suspends its controllers, and points the load balancer at it.`,
 	return c
 }
 
+// takeOver runs the plan that fences the primary, and then the one that restores its data on the standby.
 func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f caserun.TaskFlags) error {
 	status, err := s.Ready(ctx)
 	if err != nil {

@@ -100,19 +100,17 @@ type BackupDocument struct {
 func showBackup(ui *console.UI, done backup.Done) {
 	m := done.Manifest
 	lines := []TargetLine{}
+	var names []string
 	for _, r := range done.Receipts {
 		lines = append(lines, TargetLine{Target: r.Target, OK: true})
+		names = append(names, r.Target)
 	}
 	for name, err := range done.Failed {
 		lines = append(lines, TargetLine{Target: name, Why: err.Error()})
 	}
 	sort.Slice(lines, func(i, j int) bool { return lines[i].Target < lines[j].Target })
 	ui.JSON("Backup", BackupDocument{m, noteLines(ui, m.Missing), done.Took.Seconds(), lines})
-	var names []string
 	var plain, sealed int64
-	for _, r := range done.Receipts {
-		names = append(names, r.Target)
-	}
 	for _, p := range m.Parts {
 		plain, sealed = plain+p.Plain.Size, sealed+p.Sealed.Size
 	}

@@ -147,15 +147,7 @@ an intact copy of that log.`,
 		if len(list) == 1 {
 			name = list[0]
 		}
-		return o.With(c.Context(), sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			cat, err := v.ListFor(ctx, name)
-			if err != nil {
-				return err
-			}
-			e, err := fetch.Pick(cat, name)
-			if err != nil {
-				return err
-			}
+		return withBackup(c.Context(), sess, o, name, func(ctx context.Context, v *backup.Vault, cfg cluster.Config, e catalog.Entry) error {
 			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.ifUnproven {
 				showProof(sess.UI, proof, nil)
 				return nil
@@ -250,6 +242,7 @@ type keyCheckLine struct {
 	Why    string `json:"why,omitempty"`
 }
 
+// keyCheck tests the private key on the n newest backups, and on the shipped log after the newest.
 func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error {
 	keys, err := v.Identities()
 	if err != nil {

@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"os/exec"
 	"strings"
@@ -43,10 +44,7 @@ Files missing from the bundle are reported, but do not prevent it from running.`
 		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return backups.Guard(ctx, sess.Workflow(), v, cfg, within)
 		})
-		if err != nil {
-			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
-		}
-		if err := c.Context().Err(); err != nil {
+		if err = cmp.Or(err, c.Context().Err()); err != nil {
 			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
 		}
 		run := exec.Command(path, list[1:]...)

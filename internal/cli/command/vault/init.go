@@ -116,31 +116,29 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 // showTrust prints the signing keys in the vault that salvor.yaml does not trust. It never trusts
 // them automatically, because anyone who can write to a target can add a key.
 func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, own string, result *InitDocument) {
-	known := map[string]bool{own: true}
-	for _, text := range trusted {
-		known[text] = true
-	}
-	others, list := []string{}, []string{}
+	others := []string{}
 	for _, key := range inVault {
-		if text := catalog.FormatPublic(key); !known[text] {
+		if text := catalog.FormatPublic(key); text != own && !slices.Contains(trusted, text) {
 			others = append(others, text)
 		}
 	}
 	result.Others = others
-	if missing := !slices.Contains(trusted, own); missing && len(trusted) > 0 {
+	ownMissing := !slices.Contains(trusted, own)
+	ownExcluded := ownMissing && len(trusted) > 0 // an empty list trusts every key in the vault
+	if ownExcluded {
 		ui.Printf("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n")
-		list = append(list, own)
 	}
 	for _, text := range others {
 		ui.Printf("another key   %s is in the vault but is not trusted on this host\n", text)
 	}
-	if len(others) == 0 && len(list) == 0 {
+	if len(others) == 0 && !ownExcluded {
 		return
 	}
-	if len(trusted) == 0 {
+	list := slices.Clone(trusted)
+	if ownMissing {
 		list = append(list, own)
 	}
-	list = slices.Concat(trusted, list, others)
+	list = append(list, others...)
 	ui.Printf("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))
 }
 

@@ -95,14 +95,14 @@ is 3 if there is a problem, such as an unreachable target, a damaged or forged m
 or a missing copy. It is 4 if no target responds.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-				return runList(ctx, sess.UI, v, cfg)
+			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+				return runList(ctx, sess.UI, v)
 			})
 		},
 	}
 }
 
-func runList(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Config) error {
+func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 	cat, err := v.List(ctx)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (l BackupLine) proofText() i18n.Text {
 	return i18n.Textf("none")
 }
 
-// backupRow prints one row of the backup table.
+// printBackupRow prints one row of the backup table. A negative width aligns right.
 func backupRow(ui *console.UI, cells ...string) {
 	for i, width := range []int{28, 10, -10, -10, 8, 7} {
 		cells[i] = report.Pad(cells[i], width)
@@ -211,9 +211,10 @@ func catalogError(cat vault.Catalogue) error {
 	if noTargetResponded(cat) {
 		return workflow.ErrUnobserved
 	}
-	if slices.ContainsFunc(cat.Problems, func(p vault.Problem) bool {
+	needsAttention := func(p vault.Problem) bool {
 		return p.Code != vault.KeysFromVault && p.Code != vault.Leftover && !absentMedium(cat, p)
-	}) {
+	}
+	if slices.ContainsFunc(cat.Problems, needsAttention) {
 		return exit.ErrFindings
 	}
 	return nil
@@ -223,7 +224,7 @@ func noTargetResponded(cat vault.Catalogue) bool {
 	return !slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err == nil })
 }
 
-// absentMedium reports whether a problem is only a removable medium that is not inserted.
+// isAbsentMedium reports whether a problem is only a removable medium that is not inserted.
 func absentMedium(cat vault.Catalogue, p vault.Problem) bool {
 	return p.Code == vault.TargetDown && slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool {
 		return t.Name == p.Target && t.Properties.Absent

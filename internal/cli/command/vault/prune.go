@@ -75,11 +75,10 @@ removed too, as is the shipped log older than vault.log.keep.`,
 }
 
 func runPrune(ctx context.Context, ui *console.UI, v *backup.Vault, dry bool) error {
-	d, dropped, err := v.Prune(ctx, v.Policy, dry)
-	if err != nil && len(d.Keep)+len(d.Drop) == 0 {
-		return err
+	d, dropped, pruneErr := v.Prune(ctx, v.Policy, dry)
+	if pruneErr != nil && len(d.Keep)+len(d.Drop) == 0 { // there are no decisions to show
+		return pruneErr
 	}
-	pruneErr := err
 	lines := []verdictLine{}
 	for _, verdict := range d.Keep {
 		lines = append(lines, verdictLine{verdict.Backup, true, verdict.Code, noteLines(ui, verdict.Reasons)})
@@ -154,7 +153,7 @@ func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		if why == "" {
 			return exit.Usagef("--why is required: state the reason for the hold")
 		}
-		return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+		return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
 			if err := v.Hold(ctx, catalog.Hold{Backup: e.Manifest.ID, Who: workflow.Operator(), When: time.Now().UTC(), Why: why}); err != nil {
 				return err
 			}
@@ -171,7 +170,7 @@ func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		PreRunE: sess.Formats("text"),
 		RunE: func(c *cobra.Command, list []string) error {
-			return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, e catalog.Entry) error {
+			return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
 				if err := v.Release(ctx, e.Manifest.ID); err != nil {
 					return err
 				}
@@ -182,8 +181,8 @@ func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 }
 
 // withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
-func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name string, do func(context.Context, *backup.Vault, catalog.Entry) error) error {
-	return o.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name string, do func(context.Context, *backup.Vault, cluster.Config, catalog.Entry) error) error {
+	return o.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		cat, err := v.ListFor(ctx, name)
 		if err != nil {
 			return err
@@ -192,7 +191,7 @@ func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name
 		if err != nil {
 			return err
 		}
-		return do(ctx, v, e)
+		return do(ctx, v, cfg, e)
 	})
 }
 
@@ -224,8 +223,8 @@ uploads are resumed, and damaged copies are replaced. Run this after a target wa
 or after you insert a removable medium. The exit code is 3 if a copy fails.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-				return runComplete(ctx, sess.UI, v, cfg)
+			return o.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+				return runComplete(ctx, sess.UI, v)
 			})
 		},
 	}
@@ -233,7 +232,7 @@ or after you insert a removable medium. The exit code is 3 if a copy fails.`,
 	return c
 }
 
-func runComplete(ctx context.Context, ui *console.UI, v *backup.Vault, _ cluster.Config) error {
+func runComplete(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 	done, err := v.CompleteKept(ctx, time.Now())
 	if err != nil {
 		return err

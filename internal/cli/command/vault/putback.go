@@ -122,7 +122,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 		return err
 	}
 	caseName := ""
-	if result.Verdict != nil {
+	if result.Verdict != nil { // files were written
 		caseName = result.Plan.Case
 	}
 	return finishPutBack(sess.UI, lines, c.ID, caseName, cfg, b, p, useBackupConfig)
@@ -134,7 +134,7 @@ func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, c
 	if useBackupConfig && !p.dry {
 		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(p.at) > 0)
 		switch {
-		case errors.Is(err, fs.ErrExist):
+		case errors.Is(err, fs.ErrExist): // keep the existing file
 		case err != nil:
 			return err
 		default:

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -36,7 +37,8 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 			}
 			ui.Printf("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain())
 		}
-		if l.Changes(replace) && l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed" {
+		kubeletRuns := l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed"
+		if l.Changes(replace) && kubeletRuns {
 			ui.Printf("  STOP     the kubelet, which is %s\n", l.Kubelet)
 		}
 	}
@@ -45,7 +47,6 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 
 // summarizeMissing counts the missing files by the first two components of their paths.
 func summarizeMissing(files []hostfiles.State) string {
-	var names []string
 	n := map[string]int{}
 	for _, s := range files {
 		if s.Standing != hostfiles.Missing {
@@ -56,11 +57,9 @@ func summarizeMissing(files []hostfiles.State) string {
 		if len(parts) == 4 {
 			name = strings.Join(parts[:3], "/") + "/"
 		}
-		if n[name]++; n[name] == 1 {
-			names = append(names, name)
-		}
+		n[name]++
 	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(n))
 	for i, name := range names {
 		if n[name] > 1 || strings.HasSuffix(name, "/") {
 			names[i] = fmt.Sprintf("%s (%d)", name, n[name])

@@ -1,7 +1,9 @@
 package vault
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
@@ -105,20 +108,13 @@ func veleroBackups(ctx context.Context, sess *session.Session, cfg cluster.Confi
 
 func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.Status) {
 	for _, c := range s.Clusters {
-		name := c.Cluster.Name
-		if name == "" {
-			name = c.Cluster.Key()
-		}
 		if c.Newest.Backup != "" {
-			ui.Printf("cluster %s\n", name)
+			ui.Printf("cluster %s\n", cmp.Or(c.Cluster.Name, c.Cluster.Key()))
 		}
 		t := console.Sheet{Lang: ui.OutputLanguage()}
-		for _, row := range []struct {
-			what i18n.Text
-			of   retention.BackupStatus
-		}{{i18n.Textf("newest"), c.Newest}, {i18n.Textf("newest proven"), c.Proven}, {i18n.Textf("newest offline"), c.LastOffline}} {
-			backupRows(&t, row.what, row.of)
-		}
+		backupRows(&t, i18n.Textf("newest"), c.Newest)
+		backupRows(&t, i18n.Textf("newest proven"), c.Proven)
+		backupRows(&t, i18n.Textf("newest offline"), c.LastOffline)
 		ui.Printf("%s", t.String())
 		showUnmetObjectives(ui, c)
 	}
@@ -127,12 +123,7 @@ func showStatus(ui *console.UI, v *backup.Vault, s backup.Status, log []raftlog.
 			ui.Linef("%s", line)
 		}
 	}
-	var serious []vault.Problem
-	for _, p := range s.Problems {
-		if p.Code != vault.TargetDown {
-			serious = append(serious, p)
-		}
-	}
+	serious := slices.DeleteFunc(slices.Clone(s.Problems), func(p vault.Problem) bool { return p.Code == vault.TargetDown })
 	printVaultProblems(ui, serious)
 	verdict := i18n.Textf("OK: every objective is met")
 	if !s.OK {
@@ -147,14 +138,14 @@ func showUnmetObjectives(ui *console.UI, c retention.Status) {
 	if c.Newest.Backup == c.Proven.Backup {
 		newest, c.Proven.Missing = "", nil // it is the same backup, so report it once
 	}
-	for _, of := range []struct {
-		what  string
-		notes []NoteLine
-	}{{"", noteLines(ui, c.Lacks)}, {newest, noteLines(ui, c.Newest.Missing)}, {proven, noteLines(ui, c.Proven.Missing)}} {
-		for _, n := range of.notes {
-			ui.Printf("MISSING  %s%s\n", of.what, n.Text)
+	showNotes := func(prefix string, notes []catalog.Note) {
+		for _, n := range noteLines(ui, notes) {
+			ui.Printf("MISSING  %s%s\n", prefix, n.Text)
 		}
 	}
+	showNotes("", c.Lacks)
+	showNotes(newest, c.Newest.Missing)
+	showNotes(proven, c.Proven.Missing)
 }
 
 func backupRows(t *console.Sheet, what i18n.Text, s retention.BackupStatus) {

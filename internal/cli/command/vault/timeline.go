@@ -96,7 +96,8 @@ func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name str
 	for _, t := range log.Down {
 		ui.Noticef("target %s does not respond: it may have more of the shipped log", t)
 	}
-	if d.Reaches, d.Since = log.Reaches(), since; since.IsZero() && len(d.Reaches) > 0 {
+	d.Reaches, d.Since = log.Reaches(), since
+	if since.IsZero() && len(d.Reaches) > 0 { // default to the last hour
 		end := d.Reaches[len(d.Reaches)-1].To
 		if !until.IsZero() && until.Before(end) {
 			end = until
@@ -151,12 +152,11 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 // key ranges always stay.
 func notableEvents(all []timeline.Event) []timeline.Event {
 	all = slices.Clone(all)
-	for _, minor := range []func(timeline.Event) bool{
-		func(e timeline.Event) bool { return e.Routine() && e.Count < 20 },
-		func(e timeline.Event) bool {
-			return e.Kind == timeline.Burst || e.Kind == timeline.Deleted && e.Count < 20
-		},
-	} {
+	isSmallRoutine := func(e timeline.Event) bool { return e.Routine() && e.Count < 20 }
+	isBurstOrSmall := func(e timeline.Event) bool {
+		return e.Kind == timeline.Burst || e.Kind == timeline.Deleted && e.Count < 20
+	}
+	for _, minor := range []func(timeline.Event) bool{isSmallRoutine, isBurstOrSmall} {
 		over := len(all) - timelineRows
 		all = slices.DeleteFunc(all, func(e timeline.Event) bool {
 			if !minor(e) {

@@ -51,7 +51,8 @@ func checkApps(ctx context.Context, ui *console.UI, fleet *rpc.Fleet, names []st
 	if len(all) == 0 {
 		return i18n.Errorf("salvor.yaml lists no applications: see docs/CONFIG.md")
 	}
-	results, err := fleet.Applications(ctx, slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) }))
+	selected := slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) })
+	results, err := fleet.Applications(ctx, selected)
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,7 @@ remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 	return c
 }
 
+// onNode returns a Planner that observes the node named in the first argument and passes it to planner.
 func onNode(planner func(cluster.Config, plan.FailedNode, string) (plan.Plan, error)) caserun.Planner {
 	return func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		d, _, err := nodes.Down(ctx, r.Workflow, r.Fleet, r.Args[0])
@@ -117,20 +118,21 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) err
 	}
 	advised := map[string]bool{}
 	for _, m := range all.Nodes {
-		row := report.Row{Mark: report.MarkGood, Cells: []string{m.Name, sess.UI.Message("node." + string(m.State)), "", strconv.Itoa(m.Pods), "", m.Zone, ""}}
+		mark, age, claims, machine := report.MarkGood, "", "", ""
 		if !m.Since.IsZero() {
-			row.Cells[2] = i18n.Ago(time.Since(m.Since))
+			age = i18n.Ago(time.Since(m.Since))
 		}
-		if advice := "nodes.if-" + string(m.State); m.State != nodehealth.Ready || m.Released {
-			row.Mark, row.Cells[4], row.Cells[6] = report.MarkBad, strings.Join(m.Claims, " "), cmp.Or(m.Machine, m.ProviderID)
+		if m.State != nodehealth.Ready || m.Released {
+			mark, claims, machine = report.MarkBad, strings.Join(m.Claims, " "), cmp.Or(m.Machine, m.ProviderID)
+			advice := "nodes.if-" + string(m.State)
 			if m.Released {
 				advice = "nodes.if-released"
 			}
-			if !advised[advice] {
+			if !advised[advice] { // give each advice once, for the first node that needs it
 				advised[advice], next = true, append(next, sess.UI.Message(advice, m.Name))
 			}
 		}
-		t.Rows = append(t.Rows, row)
+		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{m.Name, sess.UI.Message("node." + string(m.State)), age, strconv.Itoa(m.Pods), claims, m.Zone, machine}})
 	}
 	sess.UI.JSON("Nodes", all.Outage)
 	sess.UI.Table(t)

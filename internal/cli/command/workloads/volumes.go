@@ -43,7 +43,11 @@ works while the cluster is down. SOURCE defaults to the running etcd cluster.
 ` + flags.SourceHelp,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, list []string) error {
-			s, err := source.Open(sess, c, append(list, string(cluster.SourceLive))[0])
+			name := string(cluster.SourceLive)
+			if len(list) > 0 {
+				name = list[0]
+			}
+			s, err := source.Open(sess, c, name)
 			if err != nil {
 				return err
 			}
@@ -121,7 +125,8 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 or create it with --run. Velero skips objects that already exist, including PVCs.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, list []string) error {
-			if f.DryRun = !run; run || sess.UI.IsJSON() {
+			f.DryRun = !run
+			if run || sess.UI.IsJSON() {
 				return caserun.RunTask(c.Context(), sess, f, list, planner)
 			}
 			return sess.WithFleet(func(fleet *rpc.Fleet) error {

@@ -91,14 +91,12 @@ func (o *Compared) compareNames(kind string, want []string, there []client.Name,
 		has[n.Name] = true
 	}
 	var missing, more, unexpected []string
-	for _, name := range want {
-		if !has[name] {
-			missing = append(missing, name)
-		}
-	}
 	expected := map[string]bool{}
 	for _, name := range want {
 		expected[name] = true
+		if !has[name] {
+			missing = append(missing, name)
+		}
 	}
 	for _, n := range there {
 		switch {
@@ -117,9 +115,9 @@ func (o *Compared) compareNames(kind string, want []string, there []client.Name,
 	if r.Living {
 		add(&o.Gone, missing)
 	} else {
-		own := func(name string) bool { return kind == "secrets" && isExpiringSecret(name) }
-		add(&o.Gone, slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !own(name) }))
-		add(&o.Missing, slices.DeleteFunc(missing, own))
+		expires := func(name string) bool { return kind == "secrets" && isExpiringSecret(name) }
+		add(&o.Gone, slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !expires(name) }))
+		add(&o.Missing, slices.DeleteFunc(missing, expires))
 	}
 	add(&o.More, more)
 	add(&o.Strange, unexpected)

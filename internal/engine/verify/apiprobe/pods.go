@@ -23,7 +23,7 @@ type Pods struct {
 }
 
 // checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check.
-// was is the set of pods that are ready in the source. If it is nil, a pod counts as having been
+// wasReady is the set of pods that are ready in the source. If it is nil, a pod counts as having been
 // ready if its Ready condition changed after the recovery began.
 func checkPods(ctx context.Context, c *client.Client, was map[string]bool, began time.Time) (Pods, error) {
 	nodes, _, err := c.Nodes(ctx)

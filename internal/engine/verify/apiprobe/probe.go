@@ -4,9 +4,10 @@ package apiprobe
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
@@ -151,11 +152,7 @@ func tryOldToken(ctx context.Context, c *client.Client, before time.Time) (strin
 			ages[f] = info.ModTime()
 		}
 	}
-	var old []string
-	for f := range ages {
-		old = append(old, f)
-	}
-	sort.Slice(old, func(i, j int) bool { return ages[old[i]].After(ages[old[j]]) })
+	old := slices.SortedFunc(maps.Keys(ages), func(a, b string) int { return ages[b].Compare(ages[a]) }) // newest first
 	last := i18n.Errorf("no pod on this host has a token from before the recovery")
 	for _, f := range old[:min(3, len(old))] {
 		b, err := os.ReadFile(f)
