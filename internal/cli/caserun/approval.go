@@ -24,25 +24,25 @@ type Approval struct {
 }
 
 // AddKeepPods adds --keep-pods, for commands that can restore older data.
-func (k *Approval) AddKeepPods(c *cobra.Command) {
-	c.Flags().BoolVar(&k.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
+func (a *Approval) AddKeepPods(c *cobra.Command) {
+	c.Flags().BoolVar(&a.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
 }
 
 // AddFlags adds --yes and --accept-loss.
-func (k *Approval) AddFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&k.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
-	c.Flags().StringVar(&k.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
+func (a *Approval) AddFlags(c *cobra.Command) {
+	c.Flags().BoolVar(&a.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
+	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with `unknown`")
 }
 
 // Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the
 // command runs unattended, so from here on a closed terminal does not stop it.
-func (k Approval) Begin(ui *console.UI) error {
-	if k.AcceptLoss != "" && k.AcceptLoss != "unknown" {
-		if n, err := strconv.ParseInt(k.AcceptLoss, 10, 64); err != nil || n < 0 {
-			return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", k.AcceptLoss)
+func (a Approval) Begin(ui *console.UI) error {
+	if a.AcceptLoss != "" && a.AcceptLoss != "unknown" {
+		if n, err := strconv.ParseInt(a.AcceptLoss, 10, 64); err != nil || n < 0 {
+			return exit.Usagef("invalid --accept-loss %q: pass a number of revisions, or the word unknown", a.AcceptLoss)
 		}
 	}
-	if k.Preapproved() {
+	if a.Preapproved() {
 		ui.SurviveHangup()
 	}
 	return nil
@@ -50,7 +50,7 @@ func (k Approval) Begin(ui *console.UI) error {
 
 // Preapproved reports whether the flags answer the prompt in advance, so that the command can
 // run unattended.
-func (k Approval) Preapproved() bool { return k.Yes || k.AcceptLoss != "" }
+func (a Approval) Preapproved() bool { return a.Yes || a.AcceptLoss != "" }
 
 // lossConfirmation returns what the operator must type, or pass to --accept-loss, to accept a
 // loss. A loss of zero that is not proven counts as unknown.
@@ -62,33 +62,33 @@ func lossConfirmation(l selection.Loss) string {
 }
 
 // acceptsLoss reports whether the flags accept a plan's loss.
-func (k Approval) acceptsLoss(l selection.Loss) bool {
+func (a Approval) acceptsLoss(l selection.Loss) bool {
 	switch {
 	case l.None():
-		return k.Yes || k.AcceptLoss != ""
-	case k.AcceptLoss == "unknown":
+		return a.Yes || a.AcceptLoss != ""
+	case a.AcceptLoss == "unknown":
 		return true
-	case k.AcceptLoss == "" || lossConfirmation(l) == "unknown":
+	case a.AcceptLoss == "" || lossConfirmation(l) == "unknown":
 		return false
 	}
-	n, err := strconv.ParseInt(k.AcceptLoss, 10, 64)
+	n, err := strconv.ParseInt(a.AcceptLoss, 10, 64)
 	return err == nil && l.Revisions.Value <= n
 }
 
 // approve prompts for approval of a plan, unless the flags decide. It returns a record of the
 // approval for the journal.
-func approve(ctx context.Context, ui *console.UI, p plan.Plan, k Approval) (string, error) {
+func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval) (string, error) {
 	accepted, pods := "loss "+lossConfirmation(p.Loss), len(p.Loss.Running)
 	if pods > 0 {
 		accepted += fmt.Sprintf(", the end of %d pods", pods)
 	}
-	if pods > 0 && k.keepPods {
+	if pods > 0 && approval.keepPods {
 		return "", i18n.WithHint(console.ErrDeclined, "the plan terminates running pods (%d); to accept that, omit --keep-pods", pods)
 	}
-	if k.acceptsLoss(p.Loss) {
+	if approval.acceptsLoss(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}
-	if !ui.Interactive() || k.Preapproved() {
+	if !ui.Interactive() || approval.Preapproved() {
 		return "", i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))
 	}
 	want, question := lossPrompt(p.Loss)

@@ -22,8 +22,8 @@ import (
 
 // Approver shows a plan on out and asks for approval. If out is nil, the plan is shown only before
 // a prompt, on standard error.
-func Approver(ui *console.UI, out io.Writer, k Approval) workflow.Approver {
-	if out == nil && ui.Interactive() && !k.Preapproved() {
+func Approver(ui *console.UI, out io.Writer, approval Approval) workflow.Approver {
+	if out == nil && ui.Interactive() && !approval.Preapproved() {
 		out = ui.Err
 	}
 	return func(ctx context.Context, p plan.Plan) (string, error) {
@@ -32,7 +32,7 @@ func Approver(ui *console.UI, out io.Writer, k Approval) workflow.Approver {
 				return "", err
 			}
 		}
-		return approve(ctx, ui, p, k)
+		return approve(ctx, ui, p, approval)
 	}
 }
 

@@ -50,13 +50,13 @@ type Planner func(context.Context, *Request) (plan.Plan, error)
 func Task(sess *session.Session, c *cobra.Command, planner Planner) *cobra.Command {
 	var f TaskFlags
 	f.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error { return RunTask(c.Context(), sess, f, list, planner) }
+	c.RunE = func(c *cobra.Command, args []string) error { return RunTask(c.Context(), sess, f, args, planner) }
 	return c
 }
 
 // RunTask runs a task on the hosts in salvor.yaml. The planner gets args as Request.Args.
-func RunTask(ctx context.Context, sess *session.Session, f TaskFlags, list []string, planner Planner) error {
-	return sess.WithFleet(func(fleet *rpc.Fleet) error { return runTaskWith(ctx, sess, fleet, f, list, planner) })
+func RunTask(ctx context.Context, sess *session.Session, f TaskFlags, args []string, planner Planner) error {
+	return sess.WithFleet(func(fleet *rpc.Fleet) error { return runTaskWith(ctx, sess, fleet, f, args, planner) })
 }
 
 // RunTaskOn runs a task on the hosts of cfg instead of those in salvor.yaml.
@@ -69,11 +69,11 @@ func RunTaskOn(ctx context.Context, sess *session.Session, cfg cluster.Config, f
 	return runTaskWith(ctx, sess, fleet, f, nil, planner)
 }
 
-func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f TaskFlags, list []string, planner Planner) error {
+func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f TaskFlags, args []string, planner Planner) error {
 	if f.Preapproved() {
 		sess.UI.SurviveHangup()
 	}
-	r := &Request{Workflow: sess.Workflow(), Fleet: fleet, Args: list}
+	r := &Request{Workflow: sess.Workflow(), Fleet: fleet, Args: args}
 	result, err := Run(ctx, sess, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
 			r.Name = name

@@ -57,14 +57,14 @@ func fileOf(w io.Writer) (*os.File, bool) {
 // asyncWriter is a writer that never blocks, so that a stalled reader, such as a pager or a
 // terminal after Ctrl-S, cannot delay a repair. It drops output when its queue is full.
 type asyncWriter struct {
-	queue chan []byte
-	ended chan struct{}
+	queue   chan []byte
+	drained chan struct{}
 }
 
 func newAsyncWriter(w io.Writer) *asyncWriter {
-	p := &asyncWriter{queue: make(chan []byte, 1024), ended: make(chan struct{})}
+	p := &asyncWriter{queue: make(chan []byte, 1024), drained: make(chan struct{})}
 	go func() {
-		defer close(p.ended)
+		defer close(p.drained)
 		for b := range p.queue {
 			_, _ = w.Write(b) // the journal records the same events
 		}
@@ -84,7 +84,7 @@ func (p *asyncWriter) Write(b []byte) (int, error) {
 func (p *asyncWriter) close() {
 	close(p.queue)
 	select {
-	case <-p.ended:
+	case <-p.drained:
 	case <-time.After(time.Second):
 	}
 }

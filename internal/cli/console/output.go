@@ -58,7 +58,7 @@ func (ui *UI) TranslateAll(all []i18n.Text) (out []string) {
 // Printf writes a message to standard output. Control characters other than line breaks and tabs
 // are escaped, because keys and file names are untrusted.
 func (ui *UI) Printf(format string, args ...any) error {
-	return ui.text(func() error { return ui.Raw(cluster.Printable(ui.Sprintf(format, args...))) })
+	return ui.unlessJSON(func() error { return ui.Raw(cluster.Printable(ui.Sprintf(format, args...))) })
 }
 
 // Linef is like Printf for exactly one line. Line breaks in the arguments are escaped.
@@ -76,12 +76,12 @@ func (ui *UI) Paragraphs(all ...i18n.Text) error {
 
 // Table writes a table.
 func (ui *UI) Table(t report.Table) error {
-	return ui.text(func() error { return report.WriteTable(ui.Out, t, ui.Style()) })
+	return ui.unlessJSON(func() error { return report.WriteTable(ui.Out, t, ui.Style()) })
 }
 
 // Items writes a list under a heading, which may be empty.
 func (ui *UI) Items(head string, mark report.Mark, items []string) error {
-	return ui.text(func() error { return report.Items(ui.Out, head, mark, items, ui.Style()) })
+	return ui.unlessJSON(func() error { return report.Items(ui.Out, head, mark, items, ui.Style()) })
 }
 
 // JSON writes the command's result document with -o json, and otherwise nothing.
@@ -100,7 +100,7 @@ func (ui *UI) Raw(data string) error {
 }
 
 // unlessJSON calls write, unless standard output is reserved for a JSON document.
-func (ui *UI) text(write func() error) error {
+func (ui *UI) unlessJSON(write func() error) error {
 	if !ui.IsJSON() {
 		ui.writeErr = cmp.Or(ui.writeErr, write())
 	}

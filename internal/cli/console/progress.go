@@ -30,27 +30,27 @@ type progress struct {
 	live  bool // running steps are redrawn in place
 	width int
 	lang  i18n.Language
-	// number maps each step to its position in the plan, starting at 1.
-	number map[plan.StepID]int
-	paths  report.Paths
-	active []*activeStep
-	drawn  int // the number of lines that the running steps occupy
-	quit   chan struct{}
+	// stepNumbers maps each step to its position in the plan, starting at 1.
+	stepNumbers map[plan.StepID]int
+	paths       report.Paths
+	active      []*activeStep
+	drawnLines  int // the number of lines that the running steps occupy
+	quit        chan struct{}
 }
 
 type activeStep struct {
-	step  plan.Step
-	began time.Time
-	last  *transport.Progress
+	step         plan.Step
+	began        time.Time
+	lastProgress *transport.Progress
 }
 
 // ShowProgress displays the steps of a plan. From here on a closed terminal does not stop it.
 func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
 	ui.SurviveHangup()
 	async := newAsyncWriter(ui.Err)
-	s := &progress{out: async, async: async, lang: i18n.Language(ui.Lang), number: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	s := &progress{out: async, async: async, lang: i18n.Language(ui.Lang), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
 	for i, step := range p.Steps {
-		s.number[step.ID] = i + 1
+		s.stepNumbers[step.ID] = i + 1
 	}
 	if f, ok := fileOf(ui.Err); ok && ui.redraws() {
 		s.live = true
@@ -97,16 +97,16 @@ func (s *progress) update(u run.Update) {
 		if u.Found {
 			status = i18n.Textf("found")
 		}
-		s.line(u.Step, status, "  "+i18n.Took(u.Elapsed))
+		s.printFinished(u.Step, status, "  "+i18n.Took(u.Elapsed))
 	case casefile.EventSkipped:
-		s.line(u.Step, i18n.Textf("skipped"), sprintfIn(s.lang, ": %v", u.Err))
+		s.printFinished(u.Step, i18n.Textf("skipped"), sprintfIn(s.lang, ": %v", u.Err))
 	case casefile.EventFailed:
 		s.markFinished(u.Step.ID)
 		if errors.Is(u.Err, context.Canceled) {
-			s.line(u.Step, i18n.Textf("interrupted"), "")
+			s.printFinished(u.Step, i18n.Textf("interrupted"), "")
 			break
 		}
-		s.line(u.Step, i18n.Textf("FAILED"), sprintfIn(s.lang, ": %v", u.Err))
+		s.printFinished(u.Step, i18n.Textf("FAILED"), sprintfIn(s.lang, ": %v", u.Err))
 	}
 	s.draw()
 }
@@ -115,11 +115,11 @@ func (s *progress) update(u run.Update) {
 func (s *progress) markRunning(u run.Update) {
 	for _, x := range s.active {
 		if x.step.ID == u.Step.ID {
-			x.last = u.Progress
+			x.lastProgress = u.Progress
 			return
 		}
 	}
-	s.active = append(s.active, &activeStep{step: u.Step, began: time.Now(), last: u.Progress})
+	s.active = append(s.active, &activeStep{step: u.Step, began: time.Now(), lastProgress: u.Progress})
 }
 
 func (s *progress) markFinished(id plan.StepID) {
@@ -128,18 +128,18 @@ func (s *progress) markFinished(id plan.StepID) {
 
 // describe returns the line for a step: its number, status, host and action, followed by suffix.
 func (s *progress) describe(step plan.Step, status, suffix string) string {
-	return fmt.Sprintf("[%2d/%d] %s %-10s %s%s", s.number[step.ID], len(s.number), report.Pad(status, 6), step.Host, s.paths.Short(step.Action.Text().In(s.lang)), suffix)
+	return fmt.Sprintf("[%2d/%d] %s %-10s %s%s", s.stepNumbers[step.ID], len(s.stepNumbers), report.Pad(status, 6), step.Host, s.paths.Short(step.Action.Text().In(s.lang)), suffix)
 }
 
-func (s *progress) line(step plan.Step, status i18n.Text, suffix string) {
+func (s *progress) printFinished(step plan.Step, status i18n.Text, suffix string) {
 	fmt.Fprintln(s.out, s.describe(step, status.In(s.lang), suffix))
 }
 
 // erase removes the lines of the running steps. draw prints them again, below any new output.
 func (s *progress) erase() {
-	if s.live && s.drawn > 0 {
-		fmt.Fprintf(s.out, "\r\x1b[%dA\x1b[J", s.drawn) // \r, because an echoed ^C moves the cursor
-		s.drawn = 0
+	if s.live && s.drawnLines > 0 {
+		fmt.Fprintf(s.out, "\r\x1b[%dA\x1b[J", s.drawnLines) // \r, because an echoed ^C moves the cursor
+		s.drawnLines = 0
 	}
 }
 
@@ -150,7 +150,7 @@ func (s *progress) draw() {
 	for _, x := range s.active {
 		line := s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang))
 		fmt.Fprintln(s.out, report.Truncate(strings.ReplaceAll(line, "\n", " "), s.width-1))
-		s.drawn++
+		s.drawnLines++
 	}
 }
 
@@ -169,7 +169,7 @@ func (s *progress) end() {
 
 // stepProgress returns how far a step is. If its total is known, it includes the time remaining.
 func stepProgress(x *activeStep) i18n.Text {
-	p := x.last
+	p := x.lastProgress
 	if p == nil || p.Done == 0 {
 		return i18n.Verbatim(i18n.Took(time.Since(x.began)))
 	}

@@ -12,24 +12,24 @@ import (
 
 // RunCommand runs a command that must not be killed halfway, such as an upgrade, and always
 // waits for it. SIGTERM is forwarded to it. Ctrl-C reaches it directly from the terminal.
-func RunCommand(run *exec.Cmd) error {
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM)
-	defer signal.Stop(stop)
+func RunCommand(cmd *exec.Cmd) error {
+	terminations := make(chan os.Signal, 1)
+	signal.Notify(terminations, syscall.SIGTERM)
+	defer signal.Stop(terminations)
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt) // keep running until the command exits
 	defer signal.Stop(interrupts)
-	if err := run.Start(); err != nil {
+	if err := cmd.Start(); err != nil {
 		return err
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- run.Wait() }()
+	go func() { ended <- cmd.Wait() }()
 	for {
 		select {
-		case s := <-stop:
-			_ = run.Process.Signal(s) // it may have ended
+		case s := <-terminations:
+			_ = cmd.Process.Signal(s) // it may have ended
 		case err := <-ended:
-			return commandError(run.Path, err)
+			return commandError(cmd.Path, err)
 		}
 	}
 }
@@ -37,12 +37,12 @@ func RunCommand(run *exec.Cmd) error {
 // commandError converts the error of a finished command into a commandExit. As in a shell, a
 // command that was killed by a signal gets the code 128 plus the signal number.
 func commandError(name string, err error) error {
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) {
+	var exitErr *exec.ExitError
+	if !errors.As(err, &exitErr) {
 		return err
 	}
-	code := exit.ExitCode()
-	if w, ok := exit.Sys().(syscall.WaitStatus); ok && w.Signaled() {
+	code := exitErr.ExitCode()
+	if w, ok := exitErr.Sys().(syscall.WaitStatus); ok && w.Signaled() {
 		code = 128 + int(w.Signal())
 	}
 	return commandExit{error: i18n.Errorf("%s: %w", name, err), code: code}

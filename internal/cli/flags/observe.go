@@ -18,19 +18,19 @@ import (
 // Observe controls how a command observes the cluster: the timeout, the hosts that are lost
 // for good, changed addresses, and the vault to search for backups.
 type Observe struct {
-	budget time.Duration
-	gone   []string
-	moves  []string
-	Hash   bool
-	vault  Vault
+	timeout        time.Duration
+	goneHosts      []string
+	addressChanges []string
+	Hash           bool
+	vault          Vault
 }
 
 // AddFlags adds the flags to c.
 func (s *Observe) AddFlags(c *cobra.Command) {
-	c.Flags().DurationVar(&s.budget, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
+	c.Flags().DurationVar(&s.timeout, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
 	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
-	c.Flags().StringSliceVar(&s.gone, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
-	c.Flags().StringSliceVar(&s.moves, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
+	c.Flags().StringSliceVar(&s.goneHosts, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
+	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
 	c.Flags().StringArrayVar(&s.vault.Targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
 	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
 }
@@ -41,21 +41,21 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 	if err != nil {
 		return cfg, err
 	}
-	if s.budget <= 0 {
-		return cfg, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.budget)
+	if s.timeout <= 0 {
+		return cfg, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.timeout)
 	}
-	sess.RepeatFlags = s.repeated()
-	sess.Timeout = s.budget
+	sess.RepeatFlags = s.flagsToRepeat()
+	sess.Timeout = s.timeout
 	if s.Hash {
 		sess.Hashes = observe.HashAll
 	}
-	if cfg, err = readdressed(cfg, s.moves); err != nil {
+	if cfg, err = readdressed(cfg, s.addressChanges); err != nil {
 		return cfg, err
 	}
 	if cfg, err = s.applyVaultFlags(cfg); err != nil {
 		return cfg, err
 	}
-	for _, name := range s.gone {
+	for _, name := range s.goneHosts {
 		if _, ok := cfg.Host(name); !ok {
 			var known []string
 			for _, h := range cfg.Hosts {
@@ -71,8 +71,8 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 }
 
 // flagsToRepeat returns the flags that the next command needs in order to see what this one sees.
-func (s Observe) repeated() (args []string) {
-	for _, name := range s.gone {
+func (s Observe) flagsToRepeat() (args []string) {
+	for _, name := range s.goneHosts {
 		args = append(args, "--gone", cmdline.QuoteShell(name))
 	}
 	for _, target := range s.vault.Targets {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestNextCommandRepeatsFlags(t *testing.T) {
-	sess := session.Session{UI: &console.UI{}, RepeatFlags: Observe{gone: []string{"cp-2"}, vault: Vault{Targets: []string{"/mnt/my vault"}, identity: "/key"}}.repeated()}
+	sess := session.Session{UI: &console.UI{}, RepeatFlags: Observe{goneHosts: []string{"cp-2"}, vault: Vault{Targets: []string{"/mnt/my vault"}, identity: "/key"}}.flagsToRepeat()}
 	for next, want := range map[string]string{
 		"salvor recover":           "salvor recover --gone cp-2 --target '/mnt/my vault' --identity /key",
 		"salvor explain disk-full": "salvor explain disk-full",

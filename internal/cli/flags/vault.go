@@ -57,8 +57,8 @@ func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
 	if cfg.Vault == nil {
 		cfg.Vault = &cluster.Vault{}
 	} else {
-		own := *cfg.Vault
-		cfg.Vault = &own
+		copied := *cfg.Vault
+		cfg.Vault = &copied
 	}
 	if len(o.Targets) > 0 {
 		cfg.Vault.Targets = nil
@@ -80,12 +80,12 @@ func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
 }
 
 // With opens the vault, calls do, and closes the vault.
-func (o *Vault) With(ctx context.Context, sess *session.Session, b backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
+func (o *Vault) With(ctx context.Context, sess *session.Session, options backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
 	cfg, err := o.Config(sess)
 	if err != nil {
 		return err
 	}
-	v, err := backup.OpenVault(cfg, b)
+	v, err := backup.OpenVault(cfg, options)
 	if err != nil {
 		return err
 	}

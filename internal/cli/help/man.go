@@ -15,7 +15,7 @@ func ManCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "man FOLDER", Hidden: true, Args: Args(cobra.ExactArgs(1)),
 		Short: "Write a man page for each command",
-		RunE:  func(c *cobra.Command, list []string) error { return writeManPages(c.Root(), list[0]) },
+		RunE:  func(c *cobra.Command, args []string) error { return writeManPages(c.Root(), args[0]) },
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 
 // Args wraps a cobra argument validator so that it returns usage errors.
 func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
-	return func(c *cobra.Command, list []string) error {
-		if err := check(c, list); err != nil {
+	return func(c *cobra.Command, args []string) error {
+		if err := check(c, args); err != nil {
 			return i18n.WithHint(ParseError(err), "run `%s --help` for usage", c.CommandPath())
 		}
 		return nil

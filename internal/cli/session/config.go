@@ -48,9 +48,9 @@ func (sess *Session) SaveMoves(moves cluster.Moves) (err error) {
 			return err
 		}
 	}
-	kept, err := config.SaveMoves(path, moves)
-	if kept != "" {
-		fmt.Fprintln(sess.UI.Err, i18n.New("readdress.saved", path, kept, moves).In(sess.UI.Language()))
+	previousFile, err := config.SaveMoves(path, moves)
+	if previousFile != "" {
+		fmt.Fprintln(sess.UI.Err, i18n.New("readdress.saved", path, previousFile, moves).In(sess.UI.Language()))
 	}
 	return err
 }

@@ -60,9 +60,9 @@ func (sess *Session) reportUpload(host string, p ssh.Upload) {
 // RemoveBinaries removes the uploaded salvor binary from every host that has an SSH transport.
 // Open connections keep working.
 func (sess *Session) RemoveBinaries(ctx context.Context) error {
-	var all error
-	for _, m := range sess.ssh.transports {
-		all = errors.Join(all, m.Remove(ctx))
+	var errs error
+	for _, t := range sess.ssh.transports {
+		errs = errors.Join(errs, t.Remove(ctx))
 	}
-	return all
+	return errs
 }

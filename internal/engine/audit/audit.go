@@ -109,10 +109,10 @@ func Evaluate(s Input) Audit {
 		judge   func(Input, *Item)
 		applies bool
 	}{
-		{"health", Input.health, true}, {"backups", Input.backups, true}, {"keys", Input.keys, true}, {"drill", Input.drill, k8s && cfg.Vault != nil}, {"alarm", Input.alerting, true},
-		{"certificates", Input.certificates, true}, {"failure-domains", Input.failureDomains, true}, {"clocks", Input.clocks, true}, {"write-caches", Input.writeCaches, true},
-		{"load-balancer", Input.balancer, k8s}, {"rebuild", Input.rebuild, k8s}, {"volumes", Input.volumes, k8s}, {"api-versions", Input.apiVersions, k8s},
-		{"heal", Input.heal, len(cfg.Heal.May) > 0}, {"standby", Input.standby, cfg.Standby.Of != ""}, {"power", Input.power, cfg.Power.UPS != ""},
+		{"health", Input.checkHealth, true}, {"backups", Input.checkBackups, true}, {"keys", Input.keys, true}, {"drill", Input.drill, k8s && cfg.Vault != nil}, {"alarm", Input.checkAlerting, true},
+		{"certificates", Input.certificates, true}, {"failure-domains", Input.failureDomains, true}, {"clocks", Input.checkClocks, true}, {"write-caches", Input.checkWriteCaches, true},
+		{"load-balancer", Input.balancer, k8s}, {"rebuild", Input.rebuild, k8s}, {"volumes", Input.volumes, k8s}, {"api-versions", Input.checkAPIVersions, k8s},
+		{"heal", Input.checkHealers, len(cfg.Heal.May) > 0}, {"standby", Input.checkStandby, cfg.Standby.Of != ""}, {"power", Input.checkPower, cfg.Power.UPS != ""},
 	} {
 		if !c.applies {
 			continue

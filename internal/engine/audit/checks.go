@@ -18,7 +18,7 @@ func isClockFinding(c rules.Code) bool { return strings.Contains(string(c), "clo
 
 // addFindings adds the selected findings of the diagnosis to the item. It skips findings that are
 // caused by another one, unless they raise an alert.
-func (s Input) findings(i *Item, wanted func(rules.Finding) bool) {
+func (s Input) addFindings(i *Item, wanted func(rules.Finding) bool) {
 	for _, f := range s.Diagnosis.Findings {
 		alarm := slices.ContainsFunc(s.Diagnosis.Alarms(), func(a rules.Finding) bool { return a.Code == f.Code && a.Subject == f.Subject })
 		switch {
@@ -31,8 +31,8 @@ func (s Input) findings(i *Item, wanted func(rules.Finding) bool) {
 	}
 }
 
-func (s Input) health(i *Item) {
-	s.findings(i, func(f rules.Finding) bool { return f.Severity != rules.Info && !isClockFinding(f.Code) })
+func (s Input) checkHealth(i *Item) {
+	s.addFindings(i, func(f rules.Finding) bool { return f.Severity != rules.Info && !isClockFinding(f.Code) })
 	for _, t := range s.Diagnosis.Unknown {
 		i.note(Unknown, t)
 	}
@@ -43,8 +43,8 @@ func (s Input) health(i *Item) {
 	}
 }
 
-func (s Input) clocks(i *Item) {
-	s.findings(i, func(f rules.Finding) bool { return isClockFinding(f.Code) })
+func (s Input) checkClocks(i *Item) {
+	s.addFindings(i, func(f rules.Finding) bool { return isClockFinding(f.Code) })
 	for _, h := range s.Facts.Hosts {
 		if c, _ := s.Facts.Config.Host(h.Name); c.Gone || c.Via == cluster.ViaChild { // a child process shares this host's clock
 			continue
@@ -63,7 +63,7 @@ func (s Input) clocks(i *Item) {
 	}
 }
 
-func (s Input) backups(i *Item) {
+func (s Input) checkBackups(i *Item) {
 	switch b := s.Backups; {
 	case s.Facts.Config.Vault == nil:
 		i.note(Fail, i18n.New("audit.no-vault"))
@@ -87,7 +87,7 @@ func (s Input) keys(i *Item) {
 	}
 }
 
-func (s Input) alerting(i *Item) {
+func (s Input) checkAlerting(i *Item) {
 	cfg := s.Facts.Config
 	b := cmp.Or(cfg.Backup, &cluster.Backup{})
 	for _, f := range []struct {
@@ -103,26 +103,26 @@ func (s Input) alerting(i *Item) {
 // certificates warns 30 days before a certificate expires, or a year for a CA, and fails in the last quarter of that time.
 func (s Input) certificates(i *Item) {
 	const day = 24 * time.Hour
-	for _, m := range s.Certificates {
-		if m.List == nil {
-			i.unknown(about(m.Host, m.Explain()))
+	for _, host := range s.Certificates {
+		if host.List == nil {
+			i.unknown(about(host.Host, host.Explain()))
 			continue
 		}
-		if n, _ := s.Facts.Config.Node(m.Host); n.API != "" && len(m.Certificates) == 0 {
-			i.note(Unknown, i18n.New("audit.no-certificate", m.Host))
+		if n, _ := s.Facts.Config.Node(host.Host); n.API != "" && len(host.Certificates) == 0 {
+			i.note(Unknown, i18n.New("audit.no-certificate", host.Host))
 		}
-		for _, u := range m.Unread {
-			i.unknown(about(m.Host, about(u.Path, u.Explain())))
+		for _, u := range host.Unread {
+			i.unknown(about(host.Host, about(u.Path, u.Explain())))
 		}
-		for _, c := range m.Certificates {
+		for _, c := range host.Certificates {
 			end := c.NotAfter.Format(time.DateOnly)
-			soon, t := 30*day, i18n.New("audit.ends", m.Host, c.Source, end, "salvor certs renew")
+			warnBefore, t := 30*day, i18n.New("audit.ends", host.Host, c.Source, end, "salvor certs renew")
 			if c.CA() {
-				soon, t = 365*day, i18n.New("audit.ca-ends", m.Host, c.Source, end)
+				warnBefore, t = 365*day, i18n.New("audit.ca-ends", host.Host, c.Source, end)
 			}
-			if left := c.NotAfter.Sub(m.At); left < soon/4 {
+			if left := c.NotAfter.Sub(host.At); left < warnBefore/4 {
 				i.note(Fail, t)
-			} else if left < soon {
+			} else if left < warnBefore {
 				i.note(Warn, t)
 			}
 		}
@@ -136,8 +136,8 @@ func (s Input) failureDomains(i *Item) {
 	for _, m := range cfg.Members {
 		n, _ := cfg.Node(m.Host)
 		h, _ := cfg.Host(m.Host)
-		known, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
-		machine, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, known.Zone())
+		node, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
+		machine, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, node.Zone())
 		membersIn[machine] = append(membersIn[machine], m.Name)
 		if zone == "" {
 			i.note(Unknown, i18n.New("audit.no-zone"))
@@ -168,7 +168,7 @@ func (s Input) forEachHost(i *Item, visit func(host string, m HostFacts)) {
 	}
 }
 
-func (s Input) writeCaches(i *Item) {
+func (s Input) checkWriteCaches(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, what := range m.Unflushed {
 			i.note(Fail, i18n.New("audit.unflushed", name, what))
@@ -178,18 +178,18 @@ func (s Input) writeCaches(i *Item) {
 
 // balancer checks that there is a load balancer, and that its HAProxy backends probe /readyz.
 func (s Input) balancer(i *Item) {
-	cfg, found := s.Facts.Config, false
+	cfg, foundBackend := s.Facts.Config, false
 	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
-			found = true
+			foundBackend = true
 			if !m.Backends[backend] {
 				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
 			}
 		}
 	})
-	if cfg.Kubernetes.LoadBalancer == "" && !found {
+	if cfg.Kubernetes.LoadBalancer == "" && !foundBackend {
 		i.note(Warn, i18n.New("audit.no-balancer"))
-	} else if !found {
+	} else if !foundBackend {
 		i.note(Unknown, i18n.New("audit.balancer-unseen", cfg.Kubernetes.LoadBalancer))
 	}
 }
@@ -220,7 +220,7 @@ func (s Input) volumes(i *Item) {
 	}
 }
 
-func (s Input) apiVersions(i *Item) {
+func (s Input) checkAPIVersions(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		if m.Dropped.Why != "" {
 			i.unknown(about(name, m.Dropped.Explain()))

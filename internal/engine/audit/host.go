@@ -31,32 +31,32 @@ type HostFacts struct {
 }
 
 // Observe collects the audit facts of this host, whose name in the configuration is name.
-func Observe(ctx context.Context, cfg cluster.Config, name string) (m HostFacts, err error) {
+func Observe(ctx context.Context, cfg cluster.Config, name string) (facts HostFacts, err error) {
 	mounts, err := os.ReadFile("/proc/self/mounts")
 	if err != nil {
-		return m, err
+		return facts, err
 	}
-	m.Boot = readTrimmed("/proc/sys/kernel/random/boot_id")
-	m.Backends = backends(readTrimmed(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
+	facts.Boot = readTrimmed("/proc/sys/kernel/random/boot_id")
+	facts.Backends = backends(readTrimmed(cmp.Or(cfg.Balancer.File, "/etc/haproxy/haproxy.cfg")), cfg)
 	for _, member := range cfg.Members {
 		if member.Host != name {
 			continue
 		}
 		dir, err := filepath.EvalSymlinks(member.WAL())
-		p, failed := node.Find(ctx, member)
-		if err = errors.Join(err, failed); err != nil {
-			return m, err
+		p, findErr := node.Find(ctx, member)
+		if err = errors.Join(err, findErr); err != nil {
+			return facts, err
 		}
-		m.Unflushed = append(m.Unflushed, unflushed(string(mounts), dir, "/sys")...)
-		started := readTrimmed(fmt.Sprintf("/proc/%d/cmdline", p.PID)) + readTrimmed(fmt.Sprintf("/proc/%d/environ", p.PID))
-		if regexp.MustCompile(`(?i)unsafe.no.fsync(=true|=1)?\x00`).MatchString(started) {
-			m.Unflushed = append(m.Unflushed, "--unsafe-no-fsync")
+		facts.Unflushed = append(facts.Unflushed, unflushed(string(mounts), dir, "/sys")...)
+		argsAndEnv := readTrimmed(fmt.Sprintf("/proc/%d/cmdline", p.PID)) + readTrimmed(fmt.Sprintf("/proc/%d/environ", p.PID))
+		if regexp.MustCompile(`(?i)unsafe.no.fsync(=true|=1)?\x00`).MatchString(argsAndEnv) {
+			facts.Unflushed = append(facts.Unflushed, "--unsafe-no-fsync")
 		}
 	}
 	if n, _ := cfg.Node(name); n.API != "" {
-		m.Dropped, m.Stock = cluster.From(deprecatedAPIsInUse(ctx, n)), findOfflineSet(ctx, cfg, n)
+		facts.Dropped, facts.Stock = cluster.From(deprecatedAPIsInUse(ctx, n)), findOfflineSet(ctx, cfg, n)
 	}
-	return m, nil
+	return facts, nil
 }
 
 // readTrimmed returns a file's content without surrounding whitespace, or "" if it cannot be read.

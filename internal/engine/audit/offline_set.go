@@ -52,10 +52,10 @@ func (s *OfflineSet) findImages(ctx context.Context, cfg cluster.Config, n clust
 		return err
 	}
 	defer c.Close()
-	pause, noPause := c.PauseImage(ctx)
-	pods, noPods := c.Pods(ctx)
+	pause, pauseErr := c.PauseImage(ctx)
+	pods, podsErr := c.Pods(ctx)
 	running, err := c.RunningImages(ctx)
-	if err = errors.Join(err, noPause, noPods); err != nil {
+	if err = errors.Join(err, pauseErr, podsErr); err != nil {
 		return err
 	}
 	wanted := []string{pause}

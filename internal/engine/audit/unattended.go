@@ -11,7 +11,7 @@ import (
 
 // addWarnings adds each problem as a warning, or marks the item unknown if the problems could not be
 // determined. host may be empty.
-func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
+func (i *Item) addWarnings(host string, all cluster.Known[[]i18n.Text]) {
 	if !all.OK {
 		why := all.Explain()
 		if host != "" {
@@ -27,21 +27,21 @@ func (i *Item) warnings(host string, all cluster.Known[[]i18n.Text]) {
 // drill expects a drill every quarter, with about a week of slack.
 func (s Input) drill(i *Item) {
 	d := s.Drill
-	i.warnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
+	i.addWarnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
 	if d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
 		i.note(Warn, i18n.New("audit.no-drill"))
 	}
 }
 
-func (s Input) heal(i *Item) {
+func (s Input) checkHealers(i *Item) {
 	for _, host := range slices.Sorted(maps.Keys(s.Healers)) {
-		i.warnings(host, s.Healers[host])
+		i.addWarnings(host, s.Healers[host])
 	}
 }
 
-func (s Input) standby(i *Item) { i.warnings("", s.Standby) }
+func (s Input) checkStandby(i *Item) { i.addWarnings("", s.Standby) }
 
-func (s Input) power(i *Item) {
+func (s Input) checkPower(i *Item) {
 	if len(s.Facts.Config.Hooks.PowerOn) == 0 {
 		i.note(Warn, i18n.New("audit.no-power-on"))
 	}

@@ -12,18 +12,18 @@ import (
 // Confer updates the observation with the status of the healers on all hosts, including this one.
 // It sets Agreed if another healer sees the same need, and Doubt if any status rules out an
 // unattended repair.
-func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.Known[Status]) {
+func (s *Observation) Confer(c cluster.Heal, me string, statuses map[string]cluster.Known[Status]) {
 	ordered := false
-	for _, host := range slices.Sorted(maps.Keys(all)) {
-		other := all[host].Value
+	for _, host := range slices.Sorted(maps.Keys(statuses)) {
+		other := statuses[host].Value
 		ordered = ordered || slices.Contains(other.Ordered, s.Host)
 		switch {
 		case other.Abandoned():
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
-		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !all[host].OK:
+		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !statuses[host].OK:
 			// The remaining checks matter only for a repair. A host that is being replaced is expected not
 			// to respond.
-		case !all[host].OK:
+		case !statuses[host].OK:
 			s.Doubt = i18n.New("heal.unasked", host)
 		case other.Off != "":
 			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
@@ -40,7 +40,7 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 		s.Doubt = notThereYet.text(s.Host)
 	}
 	// A healer may finish its own work on the host. Any other removal was an operator's decision.
-	ownWork := ordered || all[s.Host].Value.repairUnfinished()
+	ownWork := ordered || statuses[s.Host].Value.repairUnfinished()
 	if s.Removed != "" && s.Doubt.IsZero() && !ownWork {
 		s.Doubt = notRepairable.text(s.Removed, cluster.StateRemoved)
 	}
@@ -48,8 +48,8 @@ func (s *Observation) Confer(c cluster.Heal, me string, all map[string]cluster.K
 
 // OtherRepairInProgress reports whether the observed problem may be caused by a repair that a
 // healer is running right now. That healer notifies an operator if necessary.
-func (s Observation) OtherRepairInProgress(all map[string]cluster.Known[Status]) bool {
-	for _, other := range all {
+func (s Observation) OtherRepairInProgress(statuses map[string]cluster.Known[Status]) bool {
+	for _, other := range statuses {
 		if n := len(other.Value.Repairs); other.Value.Busy && n > 0 && s.At.Sub(other.Value.Repairs[n-1].At) < longestRepair {
 			return ReasonOf(s.Doubt) != tooFew
 		}

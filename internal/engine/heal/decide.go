@@ -23,7 +23,7 @@ type Streak struct {
 	last  Observation
 	since time.Time
 	// sameCount counts those observations, and problemCount the consecutive ones with any problem.
-	same, troubled int
+	sameCount, problemCount int
 }
 
 // Decision is what a healer decides after an observation.
@@ -38,33 +38,33 @@ type Decision struct {
 
 // Decide adds an observation to the streak and decides what to do. repairs lists the repairs that any
 // healer has started.
-func (k *Streak) Decide(c cluster.Heal, s Observation, repairs []Decision) Decision {
-	sameResult := s.Need == k.last.Need && s.Term == k.last.Term && ReasonOf(s.Doubt) == ReasonOf(k.last.Doubt)
-	if !sameResult || s.At.Sub(k.last.At).Abs() > MaxObservationGap(c) {
-		k.same, k.since = 0, s.At
+func (streak *Streak) Decide(c cluster.Heal, observed Observation, repairs []Decision) Decision {
+	sameResult := observed.Need == streak.last.Need && observed.Term == streak.last.Term && ReasonOf(observed.Doubt) == ReasonOf(streak.last.Doubt)
+	if !sameResult || observed.At.Sub(streak.last.At).Abs() > MaxObservationGap(c) {
+		streak.sameCount, streak.since = 0, observed.At
 	}
-	k.last, k.same, k.troubled = s, k.same+1, k.troubled+1
-	d := Decision{At: s.At, Need: s.Need}
-	today := slices.DeleteFunc(slices.Clone(repairs), func(r Decision) bool { return r.Repair != s.Repair || s.At.Sub(r.At) > 24*time.Hour })
+	streak.last, streak.sameCount, streak.problemCount = observed, streak.sameCount+1, streak.problemCount+1
+	d := Decision{At: observed.At, Need: observed.Need}
+	repairsToday := slices.DeleteFunc(slices.Clone(repairs), func(r Decision) bool { return r.Repair != observed.Repair || observed.At.Sub(r.At) > 24*time.Hour })
 	switch {
-	case s.Healthy():
-		k.troubled = 0
-	case awaitsReplacement(c, s, repairs):
-		k.troubled = min(k.troubled, minObservations)
-	case !s.Doubt.IsZero() && k.troubled >= minObservations:
-		d.Call = s.Doubt
-	case k.same < minObservations && k.troubled >= 4*minObservations: // the problem keeps changing
+	case observed.Healthy():
+		streak.problemCount = 0
+	case awaitsReplacement(c, observed, repairs):
+		streak.problemCount = min(streak.problemCount, minObservations)
+	case !observed.Doubt.IsZero() && streak.problemCount >= minObservations:
+		d.Call = observed.Doubt
+	case streak.sameCount < minObservations && streak.problemCount >= 4*minObservations: // the problem keeps changing
 		d.Call = i18n.New("heal.unsteady")
-	case k.same < minObservations, s.Repair == cluster.OrderMachine && s.At.Sub(k.since) < goneAfter(c):
+	case streak.sameCount < minObservations, observed.Repair == cluster.OrderMachine && observed.At.Sub(streak.since) < goneAfter(c):
 		// Keep waiting until the problem is stable, and until an unreachable host has had time to come
 		// back.
-	case !slices.Contains(c.May, s.Repair):
-		d.Call = i18n.New("heal.unapproved", s.Repair, s.Host)
-	case len(today) >= cmp.Or(c.PerDay, 1) && s.Repair == cluster.RenewCertificates: // not urgent, so it can wait until tomorrow
-	case len(today) >= cmp.Or(c.PerDay, 1):
-		d.Call = i18n.New("heal.limit", s.Repair, s.Host)
-	case !s.Agreed:
-		d.Call = i18n.New("heal.alone", s.Repair, s.Host)
+	case !slices.Contains(c.May, observed.Repair):
+		d.Call = i18n.New("heal.unapproved", observed.Repair, observed.Host)
+	case len(repairsToday) >= cmp.Or(c.PerDay, 1) && observed.Repair == cluster.RenewCertificates: // not urgent, so it can wait until tomorrow
+	case len(repairsToday) >= cmp.Or(c.PerDay, 1):
+		d.Call = i18n.New("heal.limit", observed.Repair, observed.Host)
+	case !observed.Agreed:
+		d.Call = i18n.New("heal.alone", observed.Repair, observed.Host)
 	default:
 		d.Act = true
 	}
@@ -88,11 +88,11 @@ func (s Observation) Healthy() bool { return s.Repair == "" && s.Doubt.IsZero() 
 // every repair succeeds.
 func Replay(c cluster.Heal, all []Observation) []Decision {
 	out := []Decision{}
-	var k Streak
+	var streak Streak
 	var repairs []Decision
 	var last Decision
 	for _, s := range all {
-		switch d := k.Decide(c, s, repairs); {
+		switch d := streak.Decide(c, s, repairs); {
 		case s.Healthy():
 			last = Decision{}
 		case last.Act && (last.Need == s.Need || s.Repair == ""): // the last repair would have fixed this

@@ -57,54 +57,54 @@ func (r Reason) text(args ...any) i18n.Text { return i18n.New(string(r), args...
 // Assess identifies the single repair that the cluster needs, or the reason to leave it to an
 // operator. expiring is the first host with certificates that are due for renewal, if any.
 func Assess(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
-	s := assessMembers(f, d, expiring)
-	need := s.Need
-	if ReasonOf(s.Doubt) == notRepairable { // this may be a replacement host, so only faults on other hosts count
-		need = Need{Repair: cluster.OrderMachine, Host: s.Down}
-		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool { return concernsHost(f.Config, x, s.Down) })
+	observed := assessMembers(f, d, expiring)
+	need := observed.Need
+	if ReasonOf(observed.Doubt) == notRepairable { // this may be a replacement host, so only faults on other hosts count
+		need = Need{Repair: cluster.OrderMachine, Host: observed.Down}
+		d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool { return concernsHost(f.Config, x, observed.Down) })
 	}
 	if second := secondFault(f.Config, d, need); !second.IsZero() && need.Repair != "" {
-		s.Doubt = second
+		observed.Doubt = second
 	}
-	return s
+	return observed
 }
 
 // assessMembers is like Assess, but does not look for a second fault.
 func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
-	s := Observation{At: f.At}
-	var serving, others []diagnose.MemberState
+	observed := Observation{At: f.At}
+	var serving, notServing []diagnose.MemberState
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
 		if m.State == cluster.StateServing {
-			serving, s.Term = append(serving, m), max(s.Term, facts.Live.Value.Term)
+			serving, observed.Term = append(serving, m), max(observed.Term, facts.Live.Value.Term)
 		} else {
-			others = append(others, m)
+			notServing = append(notServing, m)
 		}
 	}
 	switch {
-	case len(others) > 1, len(serving) <= len(d.Members)/2:
-		s.Doubt = tooFew.text(len(serving), len(d.Members))
+	case len(notServing) > 1, len(serving) <= len(d.Members)/2:
+		observed.Doubt = tooFew.text(len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
-		s.Doubt = i18n.New("heal.level", d.Level)
-	case len(others) == 1:
-		s.Down = others[0].Host
-		s.Need, s.Doubt = needOf(f, others[0], serving[0].Host)
-		if removed(f, others[0].Name, serving) {
-			s.Removed = others[0].Name
+		observed.Doubt = i18n.New("heal.level", d.Level)
+	case len(notServing) == 1:
+		observed.Down = notServing[0].Host
+		observed.Need, observed.Doubt = needOf(f, notServing[0], serving[0].Host)
+		if isRemoved(f, notServing[0].Name, serving) {
+			observed.Removed = notServing[0].Name
 		}
 	case slices.ContainsFunc(d.Findings, func(x rules.Finding) bool { return x.Code == rules.MembersDisagree }):
-		s.Doubt = i18n.New("heal.disagree")
+		observed.Doubt = i18n.New("heal.disagree")
 	case d.Scenario == diagnose.NoSpace:
-		s.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
+		observed.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
 	case expiring != "":
-		s.Need = Need{cluster.RenewCertificates, expiring, expiring}
+		observed.Need = Need{cluster.RenewCertificates, expiring, expiring}
 	}
-	return s
+	return observed
 }
 
 // isRemoved reports whether a member is missing from the member list of a serving member.
 // A member that was added but never started is listed by its peer URLs only.
-func removed(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
+func isRemoved(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
 	m, _ := f.Config.Member(name)
 	isMember := func(e cluster.MemberEntry) bool { return e.Name == name || cluster.SharesURL(e.PeerURLs, m.PeerURLs) }
 	return slices.ContainsFunc(serving, func(other diagnose.MemberState) bool {

@@ -18,21 +18,21 @@ func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *O
 	}
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
-		was, now := st.Mounts[m.Host], facts.Mount.Value.MountPoint
+		oldMount, mount := st.Mounts[m.Host], facts.Mount.Value.MountPoint
 		if m.Host == me {
-			was = st.Mount
+			oldMount = st.Mount
 		}
 		serves := m.State == cluster.StateServing
 		switch {
 		case serves && m.Host == me:
-			st.Mount, st.Served = cmp.Or(now, was), f.At
+			st.Mount, st.Served = cmp.Or(mount, oldMount), f.At
 		case serves:
-			st.Mounts[m.Host] = cmp.Or(now, was)
+			st.Mounts[m.Host] = cmp.Or(mount, oldMount)
 			if i := slices.Index(st.Ordered, m.Host); i >= 0 {
 				st.Ordered, back = slices.Delete(st.Ordered, i, i+1), append(back, m.Host)
 			}
-		case was != "" && was != now && (m.Host == me || facts.Mount.OK):
-			s.Doubt = i18n.New("heal.mount", m.Host, was)
+		case oldMount != "" && oldMount != mount && (m.Host == me || facts.Mount.OK):
+			s.Doubt = i18n.New("heal.mount", m.Host, oldMount)
 		}
 	}
 	st.Last = *s

@@ -159,8 +159,8 @@ func (f Store) AppendObservation(s Observation) error {
 func (f Store) Observations(since time.Time) (all []Observation, err error) {
 	files, err := filepath.Glob(f.path("*.jsonl"))
 	for _, file := range files {
-		b, failed := os.ReadFile(file)
-		err = errors.Join(err, failed)
+		b, readErr := os.ReadFile(file)
+		err = errors.Join(err, readErr)
 		for line := range bytes.Lines(b) {
 			var s Observation
 			if json.Unmarshal(line, &s) == nil && s.At.After(since) {

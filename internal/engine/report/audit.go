@@ -24,7 +24,7 @@ func Audit(w io.Writer, a audit.Audit, o Options) error {
 	for _, i := range a.Items {
 		s.item(gradeMark(i.Grade), o.word("audited", i.Check))
 		for _, t := range i.Notes {
-			s.under(o.text(t))
+			s.detail(o.text(t))
 		}
 	}
 	s.line("")
@@ -36,8 +36,8 @@ func Audit(w io.Writer, a audit.Audit, o Options) error {
 func AuditPage(a audit.Audit, o Options) Page {
 	t, s := Table{Head: o.columnHeads("check", "found")}, Section{ID: "checks", Title: o.say("audit.checks")}
 	for _, i := range a.Items {
-		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.sentences(o.renderAll(i.Notes)...)}})
+		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.joinSentences(o.renderAll(i.Notes)...)}})
 	}
-	s.table(t)
+	s.addTable(t)
 	return Page{o.Lang, o.say("audit.title", a.Cluster), timestamp(a.At), o.auditSummary(a), o.say("runbook.foot", "salvor audit", timestamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
 }

@@ -18,17 +18,17 @@ func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) er
 	s := &screen{w: w, o: o}
 	s.title(d, f)
 	if len(d.Members) > 0 {
-		s.head("screen.members")
-		s.grid(o.members(d, f))
+		s.heading("screen.members")
+		s.grid(o.memberTable(d, f))
 	}
 	s.findings(d)
 	s.candidates(d)
-	s.texts("screen.unknown", MarkOpen, o.unknowns(d))
+	s.textList("screen.unknown", MarkOpen, o.unknowns(d))
 	s.unjudged(d)
-	s.texts("screen.allowed", MarkGood, o.advice(d.Allowed))
-	s.texts("screen.forbidden", MarkBad, o.advice(d.Forbidden))
+	s.textList("screen.allowed", MarkGood, o.advice(d.Allowed))
+	s.textList("screen.forbidden", MarkBad, o.advice(d.Forbidden))
 	if d.Next != "" {
-		s.head("screen.next")
+		s.heading("screen.next")
 		s.line("    " + s.paint("1", d.Next))
 	}
 	if s.err != nil {
@@ -58,14 +58,14 @@ func (s *screen) title(d diagnose.Diagnosis, f cluster.Facts) {
 
 // levelWords describes both axes of a level: availability and data.
 func (o Options) levelWords(l diagnose.Level) string {
-	return o.list([]string{o.word("availability", string(l.Availability)), o.word("data", string(l.Data))})
+	return o.joinWithCommas([]string{o.word("availability", string(l.Availability)), o.word("data", string(l.Data))})
 }
 
 func (s *screen) candidates(d diagnose.Diagnosis) {
 	if len(d.Candidates) == 0 {
 		return
 	}
-	s.head("screen.candidates")
+	s.heading("screen.candidates")
 	shown, more := d.Candidates, 0
 	if !s.o.Verbose {
 		shown, more = limitCandidates(shown, maxOnScreen)
@@ -79,10 +79,10 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		if cells[1] != "" && c.Kind != selection.FromQuorum {
 			cells[1] = s.o.say("screen.age", cells[1])
 		}
-		s.under(joinCells(cells))
-		s.under(s.o.text(c.Why))
+		s.detail(joinCells(cells))
+		s.detail(s.o.text(c.Why))
 		if c.Loss.Doubt != nil && !c.Loss.Proven && (c.Chosen || s.o.Verbose) {
-			s.under(s.o.text(*c.Loss.Doubt))
+			s.detail(s.o.text(*c.Loss.Doubt))
 		}
 		s.hazards(d, c)
 	}
@@ -98,13 +98,13 @@ func (s *screen) hazards(d diagnose.Diagnosis, c selection.Candidate) {
 	switch {
 	case s.o.Verbose, c.Chosen && !inFindings:
 		for _, h := range c.Hazards {
-			s.under("! " + s.o.text(h))
+			s.detail("! " + s.o.text(h))
 		}
 	case len(c.Hazards) > 0:
-		s.under("! " + s.o.say("screen.hazards", codes(rules.HazardCodes(c))))
+		s.detail("! " + s.o.say("screen.hazards", joinCodes(rules.HazardCodes(c))))
 	}
 	if c.HazardsUnknown != nil {
-		s.under("? " + s.o.text(*c.HazardsUnknown))
+		s.detail("? " + s.o.text(*c.HazardsUnknown))
 	}
 }
 
@@ -120,11 +120,11 @@ func joinCells(cells []string) string {
 }
 
 // textList writes a list under the heading with the message ID head, unless the list is empty.
-func (s *screen) texts(head string, m Mark, texts []string) {
+func (s *screen) textList(head string, m Mark, texts []string) {
 	if len(texts) == 0 {
 		return
 	}
-	s.head(head)
+	s.heading(head)
 	for _, t := range texts {
 		s.item(m, t)
 	}
@@ -135,11 +135,11 @@ func (s *screen) texts(head string, m Mark, texts []string) {
 func (s *screen) unjudged(d diagnose.Diagnosis) {
 	hasContent := d.Unread() > 0 || s.o.Verbose && len(d.Unjudged) > 0
 	if hasContent && len(d.Unknown) == 0 { // otherwise the heading is already there
-		s.head("screen.unknown")
+		s.heading("screen.unknown")
 	}
 	if !s.o.Verbose {
 		if n := d.Unread(); n > 0 {
-			s.under(s.o.say("screen.unjudged", n))
+			s.detail(s.o.say("screen.unjudged", n))
 		}
 		return
 	}
@@ -148,6 +148,6 @@ func (s *screen) unjudged(d diagnose.Diagnosis) {
 		if u.Skipped {
 			key = "screen.unjudged-skipped"
 		}
-		s.item(MarkOpen, s.o.say(key, u.Subject, s.o.word("need", string(u.Fact)), u.Explain(), codes(u.Codes)))
+		s.item(MarkOpen, s.o.say(key, u.Subject, s.o.word("need", string(u.Fact)), u.Explain(), joinCodes(u.Codes)))
 	}
 }

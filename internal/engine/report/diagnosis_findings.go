@@ -28,15 +28,15 @@ type findingRow struct {
 // findingRows condenses findings to fit a screen. It hides those caused by another finding, and
 // shows each code once, or up to maxPerCode times if it is critical.
 func findingRows(all []rules.Finding) (shown []findingRow, hidden int) {
-	of := map[rules.Code]int{}
+	countByCode := map[rules.Code]int{}
 	for _, f := range SortedBySeverity(all) {
 		if len(f.CausedBy) > 0 {
 			hidden++
 			continue
 		}
 		i := slices.IndexFunc(shown, func(r findingRow) bool { return r.Code == f.Code })
-		of[f.Code]++
-		if i < 0 || f.Severity == rules.Critical && of[f.Code] <= maxPerCode {
+		countByCode[f.Code]++
+		if i < 0 || f.Severity == rules.Critical && countByCode[f.Code] <= maxPerCode {
 			shown = append(shown, findingRow{Finding: f})
 			continue
 		}
@@ -49,7 +49,7 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 	if len(d.Findings) == 0 {
 		return
 	}
-	s.head("screen.findings")
+	s.heading("screen.findings")
 	if s.o.Verbose {
 		for _, f := range SortedBySeverity(d.Findings) {
 			s.finding(f)
@@ -61,11 +61,11 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 	for _, r := range shown {
 		s.finding(r.Finding)
 		if len(r.others) > 0 {
-			s.under(s.o.say("screen.same", s.o.shortList(r.others)))
+			s.detail(s.o.say("screen.same", s.o.shortList(r.others)))
 		}
 	}
 	if hidden > 0 {
-		s.under(s.o.say("screen.hidden", hidden))
+		s.detail(s.o.say("screen.hidden", hidden))
 	}
 }
 
@@ -79,14 +79,14 @@ func (s *screen) finding(f rules.Finding) {
 
 // evidence writes a finding's code, the evidence for and against it, and its causes.
 func (s *screen) evidence(f rules.Finding) {
-	s.under("[" + string(f.Code) + "]")
+	s.detail("[" + string(f.Code) + "]")
 	for _, e := range f.ExplainEvidence() {
-		s.under("- " + s.o.text(e))
+		s.detail("- " + s.o.text(e))
 	}
 	for _, e := range f.ExplainAgainst() {
-		s.under("≠ " + s.o.text(e))
+		s.detail("≠ " + s.o.text(e))
 	}
 	if len(f.CausedBy) > 0 {
-		s.under(s.o.say("screen.silent", codes(f.CausedBy)))
+		s.detail(s.o.say("screen.silent", joinCodes(f.CausedBy)))
 	}
 }

@@ -25,7 +25,7 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 			b.WriteString("- " + escapeInline(l) + "\n")
 		}
 	}
-	if t := o.members(d, f).pruned(); len(t.Rows) > 0 {
+	if t := o.memberTable(d, f).withoutEmptyColumns(); len(t.Rows) > 0 {
 		fmt.Fprintf(&b, "\n## %s\n\n| %s |\n|%s\n", o.say("screen.members"), strings.Join(t.Head, " | "), strings.Repeat("---|", len(t.Head)))
 		for _, r := range t.Rows {
 			b.WriteString("| " + escapeInline(strings.Join(r.Cells, " | ")) + " |\n")
@@ -36,7 +36,7 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 		for _, x := range SortedBySeverity(d.Findings) {
 			note := o.word("severity", string(x.Severity)) + ", " + o.word("confidence", string(x.Confidence))
 			if len(x.CausedBy) > 0 {
-				note += ", " + o.say("screen.silent", codes(x.CausedBy))
+				note += ", " + o.say("screen.silent", joinCodes(x.CausedBy))
 			}
 			fmt.Fprintf(&b, "- `%s` %s %s\n", x.Code, o.bracket(note), escapeInline(o.text(x.Text)))
 			for _, e := range append(x.ExplainEvidence(), x.ExplainAgainst()...) {

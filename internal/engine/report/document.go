@@ -77,8 +77,8 @@ type Block struct {
 // Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
 // the JSON report.
 func Report(c casefile.Case, o Options) Document {
-	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: runs(c.Journal)}
-	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: accepted(c.Journal), Times: timesOf(c)}
+	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: groupRuns(c.Journal)}
+	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: acceptances(c.Journal), Times: timesOf(c)}
 	if c.Facts != nil {
 		d.Cluster = c.Facts.Config.Cluster
 	}
@@ -86,7 +86,7 @@ func Report(c casefile.Case, o Options) Document {
 		d.Level, d.Scenario, d.RootCause = c.Diagnosis.Level, c.Diagnosis.Scenario, o.text(c.Diagnosis.Summary)
 	}
 	if c.Plan != nil {
-		d.fromPlan(*c.Plan, c.Journal)
+		d.addPlan(*c.Plan, c.Journal)
 	}
 	if c.Verdict != nil {
 		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
@@ -111,13 +111,13 @@ func (d Document) mark() Mark {
 	return m
 }
 
-func (d *Document) fromPlan(p plan.Plan, journal []casefile.Entry) {
+func (d *Document) addPlan(p plan.Plan, journal []casefile.Entry) {
 	d.Cluster, d.Scenario = cmp.Or(d.Cluster, p.Config.Cluster), cmp.Or(d.Scenario, p.Scenario)
 	d.Plan, d.Source, d.Loss = p.ID, p.Source.ID, &p.Loss
 	d.Steps, d.StepsDone = len(p.Steps), len(doneSteps(p, journal))
 }
 
-func accepted(journal []casefile.Entry) []Acceptance {
+func acceptances(journal []casefile.Entry) []Acceptance {
 	var out []Acceptance
 	for _, e := range journal {
 		if e.Event == casefile.EventAccepted {

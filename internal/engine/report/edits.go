@@ -13,24 +13,24 @@ const editsOnScreen = 12
 // edits writes a plan's object edits with their diffs, grouped by reason.
 func (s *screen) edits(p plan.Plan) {
 	var reasons []string
-	of := map[string][]edit.Edit{}
+	byReason := map[string][]edit.Edit{}
 	for _, e := range p.Edits() {
 		why := s.o.text(e.Why)
-		if len(of[why]) == 0 {
+		if len(byReason[why]) == 0 {
 			reasons = append(reasons, why)
 		}
-		of[why] = append(of[why], e)
+		byReason[why] = append(byReason[why], e)
 	}
 	if len(reasons) > 0 {
-		s.head("screen.edits")
+		s.heading("screen.edits")
 	}
 	for _, why := range reasons {
 		s.item(MarkNone, why)
-		for _, e := range of[why][:min(len(of[why]), editsOnScreen)] {
-			s.under(diffOf(e))
+		for _, e := range byReason[why][:min(len(byReason[why]), editsOnScreen)] {
+			s.detail(diffOf(e))
 		}
-		if more := len(of[why]) - editsOnScreen; more > 0 {
-			s.under(s.o.say("screen.edits-more", more))
+		if more := len(byReason[why]) - editsOnScreen; more > 0 {
+			s.detail(s.o.say("screen.edits-more", more))
 		}
 	}
 }
@@ -59,6 +59,6 @@ func (t builder) editsSection() Section {
 	for _, e := range t.c.Plan.Edits() {
 		tab.Rows = append(tab.Rows, Row{Cells: []string{diffOf(e), t.o.text(e.Why)}})
 	}
-	s.table(tab)
+	s.addTable(tab)
 	return s
 }

@@ -19,7 +19,7 @@ var page string
 // HTML writes the page as self-contained, printable HTML without scripts or external resources.
 func (d Page) HTML(w io.Writer) error {
 	t, err := template.New("page").Funcs(template.FuncMap{
-		"rich": d.rich,
+		"rich": d.inlineHTML,
 		"line": oneLine,
 		"sign": func(m Mark) string { return strings.TrimSpace(markPrefix(m)) },
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
@@ -35,7 +35,7 @@ func (d Page) HTML(w io.Writer) error {
 }
 
 // inlineHTML escapes text for HTML and formats the parts in backticks as code.
-func (d Page) rich(text string) template.HTML {
+func (d Page) inlineHTML(text string) template.HTML {
 	var b strings.Builder
 	for i, piece := range splitCode(text) {
 		safe := template.HTMLEscapeString(piece)

@@ -19,20 +19,20 @@ func limitCandidates(all []selection.Candidate, limit int) (shown []selection.Ca
 	stored := func(c selection.Candidate) bool {
 		return !c.Chosen && (c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault || c.Kind == selection.FromCopy)
 	}
-	left, usable := limit, 0
+	usableLeft, usable := limit, 0
 	for _, c := range all {
 		if stored(c) && c.Integrity != selection.Unusable {
 			usable++
 		}
 	}
-	unusable := max(1, limit-usable)
+	unusableLeft := max(1, limit-usable)
 	for _, c := range all {
 		switch {
 		case !stored(c):
-		case c.Integrity == selection.Unusable && unusable > 0:
-			unusable--
-		case c.Integrity != selection.Unusable && left > 0:
-			left--
+		case c.Integrity == selection.Unusable && unusableLeft > 0:
+			unusableLeft--
+		case c.Integrity != selection.Unusable && usableLeft > 0:
+			usableLeft--
 		default:
 			more++
 			continue
@@ -45,7 +45,7 @@ func limitCandidates(all []selection.Candidate, limit int) (shown []selection.Ca
 // shortList joins names, truncating a long list.
 func (o Options) shortList(names []string) string {
 	if more := len(names) - maxInLine; more > 1 {
-		return o.say("screen.more-names", o.list(names[:maxInLine]), more)
+		return o.say("screen.more-names", o.joinWithCommas(names[:maxInLine]), more)
 	}
-	return o.list(names)
+	return o.joinWithCommas(names)
 }

@@ -53,7 +53,7 @@ func (o Options) lossText(l selection.Loss) string {
 	if l.Doubt != nil && !l.Proven {
 		parts = append(parts, o.text(*l.Doubt))
 	}
-	return o.sentences(parts...)
+	return o.joinSentences(parts...)
 }
 
 // lossShort describes a loss in a few words, for a table.
@@ -66,7 +66,7 @@ func (o Options) lossShort(l selection.Loss) string {
 	case l.NoneKnown():
 		return o.say("loss.short.known")
 	case l.Objects.OK:
-		return o.list([]string{o.say("loss.short.revs", l.Revisions.Value), o.say("loss.short.objs", l.Objects.Value)})
+		return o.joinWithCommas([]string{o.say("loss.short.revs", l.Revisions.Value), o.say("loss.short.objs", l.Objects.Value)})
 	}
 	return o.say("loss.short.revs", l.Revisions.Value)
 }
@@ -99,7 +99,7 @@ func (o Options) lossDetail(x cluster.ChangedObject) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return o.bracketed(o.list(parts))
+	return o.bracketSuffix(o.joinWithCommas(parts))
 }
 
 // podsOnScreen is the maximum number of running pods listed with a plan. The report lists all.
@@ -113,7 +113,7 @@ func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines
 		if len(p.Images) > 0 {
 			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
 		}
-		lines = append(lines, o.say("loss.pod", p.Namespace+"/"+p.Name, p.Host)+o.bracketed(o.list(parts)))
+		lines = append(lines, o.say("loss.pod", p.Namespace+"/"+p.Name, p.Host)+o.bracketSuffix(o.joinWithCommas(parts)))
 	}
 	if len(lines) == 0 {
 		return "", nil

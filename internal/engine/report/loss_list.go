@@ -71,14 +71,14 @@ func (t builder) addLossEvidence(s *Section) {
 	all := t.c.Diagnosis.Candidates
 	source := sourceName(p.Source, all)
 	if heading, lines := t.o.lossRunning(p.Loss, len(p.Loss.Running)); heading != "" {
-		s.text(MarkNone, heading)
-		s.items(lines)
-		s.text(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))
+		s.addText(MarkNone, heading)
+		s.addItems(lines)
+		s.addText(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))
 	}
 	for _, c := range all { // the newest comes first
-		kept := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
-		if kept && c.Integrity != selection.Unusable && c.Revision.Value > p.Source.Revision.Value {
-			s.text(MarkNone, t.o.say("lost.newer", code(c.ID), diffCommand(source, sourceName(c, all), "")))
+		isBackup := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
+		if isBackup && c.Integrity != selection.Unusable && c.Revision.Value > p.Source.Revision.Value {
+			s.addText(MarkNone, t.o.say("lost.newer", codeSpan(c.ID), diffCommand(source, sourceName(c, all), "")))
 			return
 		}
 	}

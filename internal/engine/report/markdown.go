@@ -89,7 +89,7 @@ func escapeMarkdown(text string) string {
 }
 
 // escapePiece escapes text outside of code spans. atLineStart is true if a heading or list could begin there.
-func escapePiece(text string, first bool) string {
+func escapePiece(text string, atLineStart bool) string {
 	var b strings.Builder
 	rs := []rune(text)
 	for i, r := range rs {
@@ -97,11 +97,11 @@ func escapePiece(text string, first bool) string {
 		case '<', '>', '&', '|', '*', '[', ']', '\\', '`', '~':
 			b.WriteByte('\\')
 		case '_':
-			if i == 0 || i == len(rs)-1 || !letter(rs[i-1]) || !letter(rs[i+1]) { // inside a word it is not markup
+			if i == 0 || i == len(rs)-1 || !isLetterOrDigit(rs[i-1]) || !isLetterOrDigit(rs[i+1]) { // inside a word it is not markup
 				b.WriteByte('\\')
 			}
 		case '#', '+', '-', '=':
-			if first && i == 0 {
+			if atLineStart && i == 0 {
 				b.WriteByte('\\')
 			}
 		}
@@ -110,4 +110,4 @@ func escapePiece(text string, first bool) string {
 	return b.String()
 }
 
-func letter(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+func isLetterOrDigit(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }

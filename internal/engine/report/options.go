@@ -31,7 +31,7 @@ func (o Options) width() int {
 }
 
 // punctuation returns the form of a punctuation mark for the language.
-func (o Options) either(english, chinese string) string {
+func (o Options) punctuation(english, chinese string) string {
 	if o.Lang == i18n.Chinese {
 		return chinese
 	}
@@ -56,32 +56,32 @@ func (o Options) word(table, word string) string {
 
 // labelled joins a label and its value.
 func (o Options) labelled(label, value string) string {
-	return label + o.either(": ", "：") + value
+	return label + o.punctuation(": ", "：") + value
 }
 
-// sentences joins whole sentences.
-func (o Options) sentences(parts ...string) string {
-	return strings.Join(parts, o.either(" ", ""))
+// joinSentences joins whole sentences.
+func (o Options) joinSentences(parts ...string) string {
+	return strings.Join(parts, o.punctuation(" ", ""))
 }
 
 // bracket puts text in parentheses.
 func (o Options) bracket(text string) string {
-	return o.either("(", "（") + text + o.either(")", "）")
+	return o.punctuation("(", "（") + text + o.punctuation(")", "）")
 }
 
 // bracketSuffix is like bracket, with the leading space needed to follow other text.
-func (o Options) bracketed(text string) string {
-	return o.either(" ", "") + o.bracket(text)
+func (o Options) bracketSuffix(text string) string {
+	return o.punctuation(" ", "") + o.bracket(text)
 }
 
-// clauses joins items with semicolons.
-func (o Options) clauses(items []string) string {
-	return strings.Join(items, o.either("; ", "；"))
+// joinWithSemicolons joins items with semicolons.
+func (o Options) joinWithSemicolons(items []string) string {
+	return strings.Join(items, o.punctuation("; ", "；"))
 }
 
-// list joins items with commas.
-func (o Options) list(items []string) string {
-	return strings.Join(items, o.either(", ", "、"))
+// joinWithCommas joins items with commas.
+func (o Options) joinWithCommas(items []string) string {
+	return strings.Join(items, o.punctuation(", ", "、"))
 }
 
 // formatDuration formats a duration with at most two units.

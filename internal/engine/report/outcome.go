@@ -30,9 +30,9 @@ const (
 // verification passed.
 func OutcomeOf(c casefile.Case) Outcome {
 	if c.Plan == nil {
-		return withoutPlan(c)
+		return outcomeWithoutPlan(c)
 	}
-	rs := runs(c.Journal)
+	rs := groupRuns(c.Journal)
 	if len(rs) == 0 {
 		return OutcomePlanned
 	}
@@ -58,7 +58,7 @@ func OutcomeOf(c casefile.Case) Outcome {
 	return OutcomeRecovered
 }
 
-func withoutPlan(c casefile.Case) Outcome {
+func outcomeWithoutPlan(c casefile.Case) Outcome {
 	if c.Diagnosis == nil {
 		return OutcomeEmpty
 	}

@@ -19,7 +19,7 @@ type Page struct {
 }
 
 func (d Document) page() Page {
-	return Page{d.Lang, d.Title, d.Case, d.Headline, Options{Lang: d.Lang}.say("foot.made", code(d.Case)), d.mark(), d.Sections, false}
+	return Page{d.Lang, d.Title, d.Case, d.Headline, Options{Lang: d.Lang}.say("foot.made", codeSpan(d.Case)), d.mark(), d.Sections, false}
 }
 
 // Markdown writes the report as Markdown; see Page.Markdown.

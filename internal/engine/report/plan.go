@@ -22,8 +22,8 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	if !p.MayLoseIndirectly() {
 		s.item(lossMark(p.Loss), o.lossText(p.Loss))
 	}
-	s.lost(o.lossSample(p.Loss))
-	s.lost(o.lossRunning(p.Loss, podsOnScreen))
+	s.lostItems(o.lossSample(p.Loss))
+	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {
 		s.item(MarkNone, o.say("screen.source", p.Source.ID))
 	}
@@ -37,15 +37,15 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	case p.Undoes != "":
 		s.item(MarkWarn, o.say("screen.undoes", p.Undoes))
 	}
-	s.texts("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
+	s.textList("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
 	s.edits(p)
-	s.head("screen.steps")
+	s.heading("screen.steps")
 	paths := PathsOf(p)
 	if paths.Below != "" {
 		s.item(MarkNone, o.say("screen.below", paths.Below))
 	}
 	s.steps(p, paths)
-	s.texts("screen.asked", MarkNone, o.renderAll(Asks(p)))
+	s.textList("screen.asked", MarkNone, o.renderAll(Asks(p)))
 	if s.err != nil {
 		return i18n.Errorf("write plan: %w", s.err)
 	}
@@ -62,7 +62,7 @@ func nameOf(p plan.Plan) string {
 }
 
 // lostItems writes a list of lost items under a heading, if there are any.
-func (s *screen) lost(heading string, lines []string) {
+func (s *screen) lostItems(heading string, lines []string) {
 	if heading != "" {
 		s.item(MarkBad, heading)
 	}
@@ -116,7 +116,7 @@ func Asks(p plan.Plan) []i18n.Text {
 		}
 	}
 	if len(high) > 0 {
-		out = append(out, i18n.New("ask.irreversible", ranges(high)))
+		out = append(out, i18n.New("ask.irreversible", formatRanges(high)))
 	}
 	return out
 }
@@ -134,19 +134,19 @@ func riskMark(r action.Risk) Mark {
 // steps writes the numbered steps, with the hosts aligned in a column.
 func (s *screen) steps(p plan.Plan, paths Paths) {
 	number := map[plan.StepID]int{}
-	hosts := 0
+	hostWidth := 0
 	for i, st := range p.Steps {
 		number[st.ID] = i + 1
-		hosts = max(hosts, columns(st.Host))
+		hostWidth = max(hostWidth, columns(st.Host))
 	}
 	digits := len(strconv.Itoa(len(p.Steps)))
 	for i, st := range p.Steps {
-		lead := fmt.Sprintf("  %*d  %s  ", digits, i+1, padRight(oneLine(st.Host), hosts))
+		lead := fmt.Sprintf("  %*d  %s  ", digits, i+1, padRight(oneLine(st.Host), hostWidth))
 		notes := []string{s.o.word("risk", string(st.Action.Risk()))}
-		if n := s.o.order(p, i, number); n != "" {
+		if n := s.o.startNote(p, i, number); n != "" {
 			notes = append(notes, n)
 		}
-		s.step(lead, paths.Short(s.o.text(st.Action.Text())), s.o.bracketed(s.o.clauses(notes)), riskMark(st.Action.Risk()))
+		s.step(lead, paths.Short(s.o.text(st.Action.Text())), s.o.bracketSuffix(s.o.joinWithSemicolons(notes)), riskMark(st.Action.Risk()))
 	}
 }
 
@@ -167,21 +167,21 @@ func (s *screen) step(lead, text, tail string, m Mark) {
 
 // startNote describes when a step starts, unless it simply follows the previous step: together with an
 // earlier step, or after specific ones.
-func (o Options) order(p plan.Plan, i int, number map[plan.StepID]int) string {
-	mine := needs(p.Steps[i], number)
+func (o Options) startNote(p plan.Plan, i int, number map[plan.StepID]int) string {
+	mine := neededNumbers(p.Steps[i], number)
 	for k := range i {
-		if slices.Equal(mine, needs(p.Steps[k], number)) {
+		if slices.Equal(mine, neededNumbers(p.Steps[k], number)) {
 			return o.say("screen.with", k+1)
 		}
 	}
 	if len(mine) == 0 || slices.Contains(mine, i) { // numbers start at 1, so i is the previous step
 		return ""
 	}
-	return o.say("screen.after", ranges(mine))
+	return o.say("screen.after", formatRanges(mine))
 }
 
 // neededNumbers returns the sorted numbers of the steps that s waits for.
-func needs(s plan.Step, number map[plan.StepID]int) []int {
+func neededNumbers(s plan.Step, number map[plan.StepID]int) []int {
 	var out []int
 	for _, n := range s.Needs {
 		out = append(out, number[n])
@@ -191,7 +191,7 @@ func needs(s plan.Step, number map[plan.StepID]int) []int {
 }
 
 // formatRanges formats sorted numbers compactly, such as "1-3, 7".
-func ranges(ns []int) string {
+func formatRanges(ns []int) string {
 	var out []string
 	for i := 0; i < len(ns); {
 		j := i

@@ -315,7 +315,7 @@ func TestRuns(t *testing.T) {
 	}
 	found := e(9, casefile.EventDone, "c")
 	found.Found = true
-	got := runs([]casefile.Entry{e(0, casefile.EventAccepted, ""), e(1, casefile.EventBegan, ""), e(2, casefile.EventStarted, "a"), e(3, casefile.EventStarted, "a"),
+	got := groupRuns([]casefile.Entry{e(0, casefile.EventAccepted, ""), e(1, casefile.EventBegan, ""), e(2, casefile.EventStarted, "a"), e(3, casefile.EventStarted, "a"),
 		e(4, casefile.EventDone, "a"), e(5, casefile.EventFailed, "b"), e(6, casefile.EventStarted, "c"), e(7, casefile.EventFailed, "c"), found})
 	want := []Run{{Began: at(1), Last: at(9), Attempts: []Attempt{
 		{Step: "a", Started: at(2), Result: ResultInterrupted},
@@ -326,10 +326,10 @@ func TestRuns(t *testing.T) {
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if got := runs([]casefile.Entry{e(2, casefile.EventDone, "a")}); len(got) != 1 || len(got[0].Attempts) != 1 {
+	if got := groupRuns([]casefile.Entry{e(2, casefile.EventDone, "a")}); len(got) != 1 || len(got[0].Attempts) != 1 {
 		t.Errorf("journal without its first entries: got %+v, want one run with one attempt", got)
 	}
-	if got := runs(nil); got != nil {
+	if got := groupRuns(nil); got != nil {
 		t.Errorf("an empty journal has runs: %+v", got)
 	}
 }

@@ -25,18 +25,18 @@ type Table struct {
 }
 
 // withoutEmptyColumns returns a copy of t without the columns in which no row has a value.
-func (t Table) pruned() Table {
+func (t Table) withoutEmptyColumns() Table {
 	out := Table{}
-	full := make([]bool, len(t.Head))
+	hasValue := make([]bool, len(t.Head))
 	for _, r := range t.Rows {
 		for i, c := range r.Cells {
-			full[i] = full[i] || c != ""
+			hasValue[i] = hasValue[i] || c != ""
 		}
 	}
 	keep := func(cells []string) []string {
 		var kept []string
 		for i, c := range cells {
-			if full[i] {
+			if hasValue[i] {
 				kept = append(kept, c)
 			}
 		}
@@ -61,9 +61,9 @@ func stateMark(s cluster.State) Mark {
 	return MarkOpen
 }
 
-// members returns the table of configured members. The cluster ID is shown only for a member whose ID
+// memberTable returns the table of configured members. The cluster ID is shown only for a member whose ID
 // differs from the cluster's.
-func (o Options) members(d diagnose.Diagnosis, f cluster.Facts) Table {
+func (o Options) memberTable(d diagnose.Diagnosis, f cluster.Facts) Table {
 	t := Table{Head: o.columnHeads("member", "host", "state", "revision", "position", "cluster")}
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
@@ -146,9 +146,9 @@ func (o Options) candidateCells(c selection.Candidate, at time.Time) []string {
 	return []string{revision, age, o.word("integrity", string(c.Integrity)), loss}
 }
 
-// candidates returns the table of possible data sources, and the number of candidates omitted from
+// candidateTable returns the table of possible data sources, and the number of candidates omitted from
 // it.
-func (o Options) candidates(d diagnose.Diagnosis) (t Table, more int) {
+func (o Options) candidateTable(d diagnose.Diagnosis) (t Table, more int) {
 	t = Table{Head: o.columnHeads("candidate", "revision", "age", "integrity", "loss", "why")}
 	shown, more := limitCandidates(d.Candidates, maxOnPage)
 	for _, c := range shown {
@@ -168,7 +168,7 @@ func severityMark(s rules.Severity) Mark {
 	return MarkNone
 }
 
-func codes(cs []rules.Code) string {
+func joinCodes(cs []rules.Code) string {
 	var out []string
 	for _, c := range cs {
 		out = append(out, string(c))

@@ -48,12 +48,12 @@ func (h Runbook) contacts(s *Section, o Options) {
 		}
 		t.add(when, c.Name, c.Role, c.Reach)
 	}
-	s.table(t)
+	s.addTable(t)
 	if len(t.Rows) == 0 {
-		s.text(MarkWarn, o.say("audit.unset", "runbook.contacts"))
+		s.addText(MarkWarn, o.say("audit.unset", "runbook.contacts"))
 	}
 	if rto := h.Config.Objectives.RTO; rto > 0 {
-		s.text(MarkNone, o.say("runbook.rto", o.formatDuration(time.Duration(rto))))
+		s.addText(MarkNone, o.say("runbook.rto", o.formatDuration(time.Duration(rto))))
 	}
 }
 
@@ -110,7 +110,7 @@ func (h Runbook) vaultFlags() (flags string) {
 
 // disasters adds the commands for each kind of disaster that applies to this cluster.
 func (h Runbook) disasters(s *Section, o Options) {
-	cfg, from := h.Config, h.vaultFlags()
+	cfg, vaultArgs := h.Config, h.vaultFlags()
 	hosts, at := h.hostFlags()
 	t := Table{Head: o.columnHeads("happened", "do")}
 	addRow := func(when bool, key string, commands ...string) {
@@ -123,43 +123,43 @@ func (h Runbook) disasters(s *Section, o Options) {
 	addRow(true, "etcd", "salvor diagnose", "salvor recover")
 	for _, m := range cfg.Hosts {
 		if !m.Gone && cfg.HasMember(m.Name) {
-			t.add(o.say("runbook.gone", m.Name), code("salvor recover --gone "+quoteArg(m.Name)))
+			t.add(o.say("runbook.gone", m.Name), codeSpan("salvor recover --gone "+quoteArg(m.Name)))
 		}
 	}
-	addRow(vault, "disks", "salvor recover"+from)
-	addRow(vault, "machines", "salvor vault put-back"+from+at, "salvor recover"+from)
+	addRow(vault, "disks", "salvor recover"+vaultArgs)
+	addRow(vault, "machines", "salvor vault put-back"+vaultArgs+at, "salvor recover"+vaultArgs)
 	addRow(cfg.Standby.Of != "", "first", "salvor standby", "salvor standby takeover")
 	addRow(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
 	addRow(true, "certificates", "salvor certs", "salvor certs renew")
 	addRow(!vault || !k8s, "ca", "salvor certs new-ca")
-	addRow(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+from, "salvor verify --canary")
+	addRow(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+vaultArgs, "salvor verify --canary")
 	addRow(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
-	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+from)
-	addRow(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+from, "salvor recover --at TIME"+from)
+	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+vaultArgs)
+	addRow(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+vaultArgs, "salvor recover --at TIME"+vaultArgs)
 	addRow(k8s, "node", "salvor nodes", "salvor nodes release NAME")
 	addRow(k8s, "volume", "salvor volumes", "salvor volumes restore NAMESPACE")
 	addRow(k8s, "restored", "salvor quarantine show", "salvor quarantine lift all", "salvor verify --for 24h")
 	addRow(len(cfg.Heal.May) > 0, "healer", "salvor heal", "salvor diagnose")
 	addRow(true, "interrupted", "salvor cases", "salvor resume")
-	addRow(k8s && vault, "none", "salvor audit", "salvor drill"+from)
+	addRow(k8s && vault, "none", "salvor audit", "salvor drill"+vaultArgs)
 	if len(cfg.Heal.May) > 0 {
-		s.text(MarkWarn, o.say("runbook.heal"))
+		s.addText(MarkWarn, o.say("runbook.heal"))
 	}
-	s.table(t)
-	s.text(MarkNone, o.say("runbook.host-keys"))
+	s.addTable(t)
+	s.addText(MarkNone, o.say("runbook.host-keys"))
 }
 
 // address returns the SSH address of a host. For the local host, which has none in the
 // configuration, it is derived from the host's URLs.
 func (h Runbook) address(m cluster.Host) string {
 	n, _ := h.Config.Node(m.Name)
-	own := n.API
+	ownURL := n.API
 	for _, member := range h.Config.Members {
 		if member.Host == m.Name {
-			own = cmp.Or(member.PeerURLs...)
+			ownURL = cmp.Or(member.PeerURLs...)
 		}
 	}
-	u, err := url.Parse(own)
+	u, err := url.Parse(ownURL)
 	if m.Address != "" || err != nil || u.Hostname() == "" {
 		return m.Address
 	}
@@ -177,15 +177,15 @@ func (h Runbook) hosts(s *Section, o Options) {
 		var members []string
 		for _, e := range h.Config.Members {
 			if e.Host == m.Name {
-				members = append(members, e.Name+" "+strings.Join(e.ClientURLs, " ")+" "+code(e.DataDir))
+				members = append(members, e.Name+" "+strings.Join(e.ClientURLs, " ")+" "+codeSpan(e.DataDir))
 			}
 		}
 		n, _ := h.Config.Node(m.Name)
-		t.add(m.Name, strings.Join(append(slices.Clone(m.Jump), h.address(m)), " → "), m.Zone, o.list(members), n.API)
+		t.add(m.Name, strings.Join(append(slices.Clone(m.Jump), h.address(m)), " → "), m.Zone, o.joinWithCommas(members), n.API)
 	}
-	s.table(t)
+	s.addTable(t)
 	if h.Config.Kubernetes.LoadBalancer != "" {
-		s.text(MarkNone, o.say("runbook.balancer", h.Config.Kubernetes.LoadBalancer))
+		s.addText(MarkNone, o.say("runbook.balancer", h.Config.Kubernetes.LoadBalancer))
 	}
 }
 
@@ -193,16 +193,16 @@ func (h Runbook) hosts(s *Section, o Options) {
 func (h Runbook) keys(s *Section, o Options) {
 	switch v := h.Config.Vault; {
 	case v == nil:
-		s.text(MarkBad, o.say("audit.no-vault"))
+		s.addText(MarkBad, o.say("audit.no-vault"))
 	case v.Plain:
 	case h.Config.Runbook.KeyPlace == "":
-		s.text(MarkWarn, o.say("audit.unset", "runbook.keyPlace"))
+		s.addText(MarkWarn, o.say("audit.unset", "runbook.keyPlace"))
 	case v.PassphraseFile != "":
-		s.text(MarkNone, o.say("runbook.passphrase", h.Config.Runbook.KeyPlace))
+		s.addText(MarkNone, o.say("runbook.passphrase", h.Config.Runbook.KeyPlace))
 	default:
-		s.text(MarkNone, o.say("runbook.key", h.Config.Runbook.KeyPlace))
+		s.addText(MarkNone, o.say("runbook.key", h.Config.Runbook.KeyPlace))
 	}
-	s.text(MarkNone, o.say("runbook.copies"))
+	s.addText(MarkNone, o.say("runbook.copies"))
 	t := Table{Head: o.columnHeads("host", "ca-keys", "first-end")}
 	for _, m := range h.Certificates {
 		if m.List == nil {
@@ -211,14 +211,14 @@ func (h Runbook) keys(s *Section, o Options) {
 			var keys []string
 			for _, c := range m.Certificates {
 				if c.CA() && c.Key != "" {
-					keys = append(keys, code(c.Key))
+					keys = append(keys, codeSpan(c.Key))
 				}
 			}
 			first := slices.MinFunc(m.Certificates, func(a, b certs.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-			t.add(m.Host, o.list(keys), first.NotAfter.UTC().Format(time.DateOnly)+" "+code(first.Source))
+			t.add(m.Host, o.joinWithCommas(keys), first.NotAfter.UTC().Format(time.DateOnly)+" "+codeSpan(first.Source))
 		}
 	}
-	s.table(t)
+	s.addTable(t)
 }
 
 // power adds the order in which to shut down and start the hosts.
@@ -244,19 +244,19 @@ func (h Runbook) power(s *Section, o Options) {
 	}
 	on := o.say("runbook.on", strings.Join(order, " → "))
 	slices.Reverse(order)
-	s.items([]string{o.say("runbook.off", strings.Join(order, " → ")), on})
+	s.addItems([]string{o.say("runbook.off", strings.Join(order, " → ")), on})
 	if len(h.Config.Hooks.PowerOn) > 0 {
-		s.text(MarkNone, o.say("runbook.power-hook"))
+		s.addText(MarkNone, o.say("runbook.power-hook"))
 	}
 	if ups := h.Config.Power.UPS; ups != "" {
-		s.text(MarkNone, o.say("runbook.ups", code("upsc "+quoteArg(ups))))
+		s.addText(MarkNone, o.say("runbook.ups", codeSpan("upsc "+quoteArg(ups))))
 	}
 }
 
 func (h Runbook) applications(s *Section, o Options) {
 	t := Table{Head: o.columnHeads("name", "owner", "selector", "check")}
 	for _, a := range h.Config.ApplicationsByPriority() {
-		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, code("salvor apps "+quoteArg(a.Name)))
+		t.add(a.Name, a.Owner, a.Namespace+": "+a.Selector, codeSpan("salvor apps "+quoteArg(a.Name)))
 	}
-	s.table(t)
+	s.addTable(t)
 }

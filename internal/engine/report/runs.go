@@ -55,7 +55,7 @@ type Attempt struct {
 
 // groupRuns groups a journal into runs and attempts. An attempt that started and has no end stays
 // interrupted, even if a later run completed the step.
-func runs(journal []casefile.Entry) []Run {
+func groupRuns(journal []casefile.Entry) []Run {
 	var out []Run
 	for _, e := range journal {
 		switch e.Event {
@@ -79,7 +79,7 @@ func (r *Run) apply(e casefile.Entry) {
 	case casefile.EventStarted:
 		r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Started: e.At, Result: ResultInterrupted})
 	case casefile.EventDone, casefile.EventFailed:
-		r.close(e)
+		r.endAttempt(e)
 	case casefile.EventSkipped:
 		r.Attempts = append(r.Attempts, Attempt{Step: e.Step, Host: e.Host, Ended: e.At, Result: ResultSkipped, Error: e.Note, ErrorText: e.NoteText})
 	case casefile.EventEnded:
@@ -88,7 +88,7 @@ func (r *Run) apply(e casefile.Entry) {
 }
 
 // endAttempt records the end of the newest attempt at a step, or adds an attempt that never started.
-func (r *Run) close(e casefile.Entry) {
+func (r *Run) endAttempt(e casefile.Entry) {
 	result := ResultDone
 	if e.Event == casefile.EventFailed {
 		result = ResultFailed

@@ -67,7 +67,7 @@ func (s *screen) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-func (s *screen) head(key string) {
+func (s *screen) heading(key string) {
 	s.line("")
 	s.line(s.paint("1", s.o.say(key)))
 }
@@ -84,7 +84,7 @@ func (s *screen) item(m Mark, text string) {
 }
 
 // detail writes indented, dimmed text below an item.
-func (s *screen) under(text string) {
+func (s *screen) detail(text string) {
 	for _, l := range wrap(text, s.o.width()-4) {
 		s.line("    " + s.paint("2", l))
 	}
@@ -92,7 +92,7 @@ func (s *screen) under(text string) {
 
 // grid writes a table in aligned columns.
 func (s *screen) grid(t Table) {
-	t = t.pruned()
+	t = t.withoutEmptyColumns()
 	widths := make([]int, len(t.Head))
 	for i, h := range t.Head {
 		widths[i] = columns(h)

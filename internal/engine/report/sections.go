@@ -17,16 +17,18 @@ type builder struct {
 	doc     *Document
 }
 
-func (s *Section) text(m Mark, text string) { s.Blocks = append(s.Blocks, Block{Mark: m, Text: text}) }
+func (s *Section) addText(m Mark, text string) {
+	s.Blocks = append(s.Blocks, Block{Mark: m, Text: text})
+}
 
-func (s *Section) items(items []string) {
+func (s *Section) addItems(items []string) {
 	if len(items) > 0 {
 		s.Blocks = append(s.Blocks, Block{Items: items})
 	}
 }
 
-func (s *Section) table(t Table) {
-	if t = t.pruned(); len(t.Rows) > 0 {
+func (s *Section) addTable(t Table) {
+	if t = t.withoutEmptyColumns(); len(t.Rows) > 0 {
 		s.Blocks = append(s.Blocks, Block{Table: &t})
 	}
 }
@@ -72,13 +74,13 @@ func (t builder) summarySection() Section {
 	m, loss := t.lossLine()
 	row(m, "loss", loss)
 	if d.Times.ToVerdict != nil {
-		row(MarkNone, "rto", o.formatDuration(duration(*d.Times.ToVerdict)))
+		row(MarkNone, "rto", o.formatDuration(fromSeconds(*d.Times.ToVerdict)))
 	}
 	if t.outcome.completed() {
 		m, text := t.rpoAchieved()
 		row(m, "rpo", text)
 	}
-	s.table(tab)
+	s.addTable(tab)
 	return s
 }
 
@@ -88,12 +90,12 @@ func (t builder) findingsSection() Section {
 	o, d := t.o, t.c.Diagnosis
 	if d == nil {
 		if t.c.Facts != nil {
-			s.text(MarkNone, o.say("found.began", timestamp(t.c.Facts.At), t.name()))
+			s.addText(MarkNone, o.say("found.began", timestamp(t.c.Facts.At), t.clusterName()))
 		}
 		return s
 	}
-	s.text(MarkNone, o.say("found.began", timestamp(d.At), t.name()))
-	s.text(levelMark(*d), o.sentences(
+	s.addText(MarkNone, o.say("found.began", timestamp(d.At), t.clusterName()))
+	s.addText(levelMark(*d), o.joinSentences(
 		o.say("found.judged", d.Level, o.levelWords(d.Level), o.word("name", string(d.Scenario))), o.text(d.Summary)))
 	id, highest := o.say("found.id-unknown"), o.say("found.id-unknown")
 	if d.ClusterID.OK {
@@ -102,76 +104,76 @@ func (t builder) findingsSection() Section {
 	if d.HighestRevision.OK {
 		highest = fmt.Sprint(d.HighestRevision.Value)
 	}
-	s.text(MarkNone, o.say("found.id", id, highest))
+	s.addText(MarkNone, o.say("found.id", id, highest))
 	if t.c.Facts != nil {
-		s.table(o.members(*d, *t.c.Facts))
+		s.addTable(o.memberTable(*d, *t.c.Facts))
 	}
-	t.findings(&s)
+	t.addFindings(&s)
 	if unknown := o.unknowns(*d); len(unknown) > 0 {
-		s.text(MarkOpen, o.say("found.unknown"))
-		s.items(unknown)
+		s.addText(MarkOpen, o.say("found.unknown"))
+		s.addItems(unknown)
 	}
 	return s
 }
 
-func (t builder) findings(s *Section) {
+func (t builder) addFindings(s *Section) {
 	o, d := t.o, t.c.Diagnosis
 	if len(d.Findings) == 0 {
-		s.text(MarkGood, o.say("found.no-findings"))
+		s.addText(MarkGood, o.say("found.no-findings"))
 		return
 	}
-	s.text(MarkNone, o.say("found.findings"))
+	s.addText(MarkNone, o.say("found.findings"))
 	tab := Table{Head: o.columnHeads("weight", "finding", "evidence")}
 	for _, f := range SortedBySeverity(d.Findings) {
 		weight := o.word("severity", string(f.Severity))
 		if len(f.CausedBy) > 0 {
-			weight += o.bracketed(o.say("found.silent", codes(f.CausedBy)))
+			weight += o.bracketSuffix(o.say("found.silent", joinCodes(f.CausedBy)))
 		}
 		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), o.text(i18n.Join(f.ExplainEvidence(), "; "))}})
 	}
-	s.table(tab)
+	s.addTable(tab)
 }
 
 // clusterName returns the cluster's name, or "etcd" if it has none.
-func (t builder) name() string { return cmp.Or(t.doc.Cluster, "etcd") }
+func (t builder) clusterName() string { return cmp.Or(t.doc.Cluster, "etcd") }
 
 // runsSection lists every run and attempt, with their errors.
 func (t builder) runsSection() Section {
 	s := Section{ID: "did"}
 	o := t.o
 	if len(t.runs) == 0 {
-		s.text(MarkNone, o.say("did.nothing"))
+		s.addText(MarkNone, o.say("did.nothing"))
 		return s
 	}
 	for i, r := range t.runs {
 		by := cmp.Or(r.By, o.say("decided.anonymous"))
 		if i == 0 {
-			s.text(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
+			s.addText(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
 		} else {
-			s.text(MarkNone, o.say("did.resumed", i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
+			s.addText(MarkNone, o.say("did.resumed", i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
 		}
-		s.table(t.attempts(r))
-		t.runEnd(&s, r)
+		s.addTable(t.attemptTable(r))
+		t.addRunEnd(&s, r)
 	}
 	if t.doc.Steps > 0 {
-		s.text(MarkNone, o.say("did.counts", t.doc.StepsDone, t.doc.Steps))
+		s.addText(MarkNone, o.say("did.counts", t.doc.StepsDone, t.doc.Steps))
 	}
 	return s
 }
 
-func (t builder) runEnd(s *Section, r Run) {
+func (t builder) addRunEnd(s *Section, r Run) {
 	o := t.o
 	switch {
 	case r.Ended.IsZero():
-		s.text(MarkBad, o.say("did.cut", timestamp(r.Last)))
+		s.addText(MarkBad, o.say("did.cut", timestamp(r.Last)))
 	case r.Error != "":
-		s.text(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), i18n.Recorded(r.Error, r.ErrorText)))
+		s.addText(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), i18n.Recorded(r.Error, r.ErrorText)))
 	default:
-		s.text(MarkGood, o.say("did.ended", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
+		s.addText(MarkGood, o.say("did.ended", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
 	}
 }
 
-func (t builder) attempts(r Run) Table {
+func (t builder) attemptTable(r Run) Table {
 	o := t.o
 	tab := Table{Head: o.columnHeads("time", "took", "host", "step", "result")}
 	for _, a := range r.Attempts {

@@ -15,91 +15,91 @@ func (t builder) decisionSection() Section {
 	if t.c.Plan == nil && t.c.Diagnosis == nil {
 		return s
 	}
-	t.source(&s)
+	t.addSource(&s)
 	if d := t.c.Diagnosis; d != nil && len(d.Candidates) > 0 {
-		s.text(MarkNone, t.o.say("decided.candidates"))
-		table, more := t.o.candidates(*d)
-		s.table(table)
+		s.addText(MarkNone, t.o.say("decided.candidates"))
+		table, more := t.o.candidateTable(*d)
+		s.addTable(table)
 		if more > 0 {
-			s.text(MarkNone, t.o.say("decided.more", more))
+			s.addText(MarkNone, t.o.say("decided.more", more))
 		}
 	}
-	t.approvals(&s)
+	t.addApprovals(&s)
 	if d := t.c.Diagnosis; d != nil {
-		t.advice(&s, *d)
+		t.addAdvice(&s, *d)
 	}
 	return s
 }
 
 // addSource adds the source of the data and the plan, or the reason why there is no plan.
-func (t builder) source(s *Section) {
+func (t builder) addSource(s *Section) {
 	o := t.o
 	if t.c.Plan != nil {
 		if id := t.c.Plan.Source.ID; id != "" {
-			s.text(MarkNone, o.say("decided.source", code(id)))
-			t.otherSource(s, id)
+			s.addText(MarkNone, o.say("decided.source", codeSpan(id)))
+			t.addOverride(s, id)
 		}
-		s.text(MarkNone, o.say("decided.plan", code(t.c.Plan.ID), len(t.c.Plan.Steps), o.list(t.c.Plan.Hosts())))
-		s.items(o.renderAll(warnings(*t.c.Plan)))
+		s.addText(MarkNone, o.say("decided.plan", codeSpan(t.c.Plan.ID), len(t.c.Plan.Steps), o.joinWithCommas(t.c.Plan.Hosts())))
+		s.addItems(o.renderAll(warnings(*t.c.Plan)))
 		return
 	}
 	switch t.outcome {
 	case OutcomeRefused:
-		s.text(MarkWarn, o.say("decided.refused"))
+		s.addText(MarkWarn, o.say("decided.refused"))
 	case OutcomeUndecided:
-		s.text(MarkOpen, o.say("decided.undecided"))
+		s.addText(MarkOpen, o.say("decided.undecided"))
 	case OutcomeDiagnosed:
 		if _, ok := t.c.Diagnosis.Chosen(); !ok {
-			s.text(MarkBad, o.say("decided.none"))
+			s.addText(MarkBad, o.say("decided.none"))
 			return
 		}
-		s.text(MarkNone, o.say("decided.no-plan"))
+		s.addText(MarkNone, o.say("decided.no-plan"))
 	}
 }
 
 // addOverride notes when the operator did not follow the recommendation.
-func (t builder) otherSource(s *Section, id string) {
+func (t builder) addOverride(s *Section, id string) {
 	if t.c.Diagnosis == nil {
 		return
 	}
 	if best, ok := t.c.Diagnosis.Chosen(); ok && best.ID != id {
-		s.text(MarkWarn, t.o.say("decided.other", code(id), code(best.ID)))
+		s.addText(MarkWarn, t.o.say("decided.other", codeSpan(id), codeSpan(best.ID)))
 	}
 }
 
 // addApprovals adds the announced loss and who approved it.
-func (t builder) approvals(s *Section) {
+func (t builder) addApprovals(s *Section) {
 	if t.c.Plan == nil {
 		return
 	}
 	o := t.o
-	s.text(lossMark(t.c.Plan.Loss), o.say("decided.announced", o.lossText(t.c.Plan.Loss)))
+	s.addText(lossMark(t.c.Plan.Loss), o.say("decided.announced", o.lossText(t.c.Plan.Loss)))
 	for _, a := range t.doc.Accepted {
 		by, note := cmp.Or(a.By, o.say("decided.anonymous")), ""
 		if a.Note != "" {
 			note = o.say("decided.note", a.Note)
 		}
-		s.text(MarkNone, o.say("decided.accepted", timestamp(a.At), by, note))
+		s.addText(MarkNone, o.say("decided.accepted", timestamp(a.At), by, note))
 	}
 	if len(t.doc.Accepted) == 0 && len(t.runs) > 0 {
-		s.text(MarkNone, o.say("decided.unaccepted"))
+		s.addText(MarkNone, o.say("decided.unaccepted"))
 	}
 }
 
-func (t builder) advice(s *Section, d diagnose.Diagnosis) {
+func (t builder) addAdvice(s *Section, d diagnose.Diagnosis) {
 	o := t.o
 	if len(d.Allowed) > 0 && t.outcome == OutcomeDiagnosed {
-		s.text(MarkNone, o.say("decided.allowed"))
-		s.items(o.advice(d.Allowed))
+		s.addText(MarkNone, o.say("decided.allowed"))
+		s.addItems(o.advice(d.Allowed))
 	}
 	if len(d.Forbidden) > 0 {
-		s.text(MarkNone, o.say("decided.forbidden"))
-		s.items(o.advice(d.Forbidden))
+		s.addText(MarkNone, o.say("decided.forbidden"))
+		s.addItems(o.advice(d.Forbidden))
 	}
 }
 
 // codeSpan puts s in backticks, unless it is empty or contains a backtick itself.
-func code(s string) string {
+func codeSpan(s string) string {
 	if s == "" || strings.Contains(s, "`") {
 		return s
 	}
@@ -123,23 +123,23 @@ func (t builder) lossLine() (Mark, string) {
 func (t builder) lossSection() Section {
 	s := Section{ID: "lost"}
 	if m, text := t.lossLine(); text != "" {
-		s.text(m, text)
+		s.addText(m, text)
 	}
 	if t.c.Plan != nil {
 		if heading, lines := t.o.lossSample(t.c.Plan.Loss); heading != "" {
-			s.text(MarkNone, heading)
-			s.items(lines)
+			s.addText(MarkNone, heading)
+			s.addItems(lines)
 		}
 		t.addLossEvidence(&s)
 	}
 	if t.c.Plan != nil && t.outcome.begun() && keepsOldFiles(*t.c.Plan) && t.c.Plan.Undoes == "" {
-		s.text(MarkNone, t.o.say("lost.aside"))
+		s.addText(MarkNone, t.o.say("lost.aside"))
 	}
 	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() {
-		s.text(MarkNone, t.o.say("lost.list", host, command))
+		s.addText(MarkNone, t.o.say("lost.list", host, command))
 	}
 	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {
-		s.text(MarkNone, t.o.say("lost.list", host, command))
+		s.addText(MarkNone, t.o.say("lost.list", host, command))
 	}
 	return s
 }
@@ -150,23 +150,23 @@ func (t builder) verificationSection() Section {
 	o, v := t.o, t.c.Verdict
 	switch {
 	case v == nil && t.outcome.begun() && t.c.Plan.Undoes == "":
-		s.text(MarkWarn, o.say("proven.none"))
+		s.addText(MarkWarn, o.say("proven.none"))
 	case v == nil && t.outcome != OutcomeEmpty:
-		s.text(MarkNone, o.say("proven.nothing"))
+		s.addText(MarkNone, o.say("proven.nothing"))
 	}
 	if v == nil {
 		return s
 	}
 	if v.Passed {
-		s.text(MarkGood, o.say("proven.passed", timestamp(v.At)))
+		s.addText(MarkGood, o.say("proven.passed", timestamp(v.At)))
 	} else {
-		s.text(MarkBad, o.say("proven.failed", timestamp(v.At)))
+		s.addText(MarkBad, o.say("proven.failed", timestamp(v.At)))
 	}
 	tab := Table{Head: o.columnHeads("check", "result", "found")}
 	for _, c := range v.Checks {
 		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.word("check", c.Name), o.word("result", string(c.Result)), o.text(c.Text)}})
 	}
-	s.table(tab)
+	s.addTable(tab)
 	return s
 }
 
@@ -176,43 +176,43 @@ func (t builder) timesSection() Section {
 	if t.c.Plan == nil || t.c.Plan.Undoes != "" || !t.outcome.begun() {
 		return s
 	}
-	o, x := t.o, t.doc.Times
-	if !x.From.IsZero() {
-		s.text(MarkNone, o.say("times.basis", timestamp(x.From)))
+	o, times := t.o, t.doc.Times
+	if !times.From.IsZero() {
+		s.addText(MarkNone, o.say("times.basis", timestamp(times.From)))
 	}
 	reached := func(v *float64) string {
 		if v == nil {
 			return o.say("times.never")
 		}
-		return o.formatDuration(duration(*v))
+		return o.formatDuration(fromSeconds(*v))
 	}
 	var lines []string
 	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace {
 		lines = append(lines, o.say("times.serving"))
 	}
-	lines = append(lines, o.say("times.quorum", reached(x.ToQuorum)), o.say("times.canary", reached(x.ToCanary)),
-		o.say("times.verdict", reached(x.ToVerdict)), o.objective("rto", x.RTO, x.RTOMet))
+	lines = append(lines, o.say("times.quorum", reached(times.ToQuorum)), o.say("times.canary", reached(times.ToCanary)),
+		o.say("times.verdict", reached(times.ToVerdict)), o.describeObjective("rto", times.RTO, times.RTOMet))
 	_, achieved := t.rpoAchieved()
-	s.items(append(lines, achieved, o.objective("rpo", x.RPO, x.RPOMet)))
+	s.addItems(append(lines, achieved, o.describeObjective("rpo", times.RPO, times.RPOMet)))
 	return s
 }
 
 // describeObjective says whether the objective "rto" or "rpo" is set, in seconds, and whether it was met.
-func (o Options) objective(name string, want *float64, met *bool) string {
+func (o Options) describeObjective(name string, want *float64, met *bool) string {
 	switch {
 	case want == nil:
 		return o.text(i18n.New("times.no-" + name))
 	case met == nil:
-		return o.say("times."+name+"-open", o.formatDuration(duration(*want)))
+		return o.say("times."+name+"-open", o.formatDuration(fromSeconds(*want)))
 	case *met:
-		return o.say("times."+name+"-met", o.formatDuration(duration(*want)))
+		return o.say("times."+name+"-met", o.formatDuration(fromSeconds(*want)))
 	}
-	return o.say("times."+name+"-missed", o.formatDuration(duration(*want)))
+	return o.say("times."+name+"-missed", o.formatDuration(fromSeconds(*want)))
 }
 
 // rpoAchieved describes the period whose writes were lost.
 func (t builder) rpoAchieved() (Mark, string) {
-	o, x := t.o, t.doc.Times
+	o, times := t.o, t.doc.Times
 	switch {
 	case !t.outcome.completed():
 		return MarkNone, o.say("times.rpo-untested")
@@ -220,8 +220,8 @@ func (t builder) rpoAchieved() (Mark, string) {
 		return MarkGood, o.say("times.rpo-zero")
 	case t.c.Plan.Loss.NoneKnown():
 		return MarkWarn, o.say("times.rpo-known")
-	case x.RPOAtMost == nil:
+	case times.RPOAtMost == nil:
 		return MarkOpen, o.say("times.rpo-unknown")
 	}
-	return MarkWarn, o.say("times.rpo-most", o.formatDuration(duration(*x.RPOAtMost)))
+	return MarkWarn, o.say("times.rpo-most", o.formatDuration(fromSeconds(*times.RPOAtMost)))
 }

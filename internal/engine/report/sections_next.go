@@ -33,28 +33,28 @@ func (t builder) nextSection() Section {
 	o := t.o
 	switch t.outcome {
 	case OutcomeEmpty, OutcomeRolledBack, OutcomeCleanedUp:
-		s.items([]string{o.say("next.command", "salvor diagnose")})
+		s.addItems([]string{o.say("next.command", "salvor diagnose")})
 	case OutcomeHealthy, OutcomeDiagnosed:
-		s.items([]string{o.say("next.command", t.c.Diagnosis.Next)})
+		s.addItems([]string{o.say("next.command", t.c.Diagnosis.Next)})
 	case OutcomeRefused, OutcomeUndecided:
-		s.items(append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", "salvor diagnose")))
+		s.addItems(append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", "salvor diagnose")))
 	case OutcomePlanned:
-		s.items([]string{o.say("next.apply", t.c.Name)})
+		s.addItems([]string{o.say("next.apply", t.c.Name)})
 	case OutcomeStopped, OutcomeUnfinished:
-		s.items([]string{o.say("next.resume", t.c.Name)})
+		s.addItems([]string{o.say("next.resume", t.c.Name)})
 	case OutcomeUnverified:
-		s.items([]string{o.say("next.verify", t.c.Name)})
+		s.addItems([]string{o.say("next.verify", t.c.Name)})
 	case OutcomeNotProven:
-		s.items(t.afterFailure())
+		s.addItems(t.stepsAfterFailure())
 	case OutcomeIncomplete:
-		s.items([]string{o.say("next.omitted")})
+		s.addItems([]string{o.say("next.omitted")})
 	case OutcomeRecovered:
-		s.items(t.afterRecovery())
+		s.addItems(t.stepsAfterRecovery())
 	}
 	return s
 }
 
-func (t builder) afterFailure() []string {
+func (t builder) stepsAfterFailure() []string {
 	out := []string{t.o.say("next.verify-again", t.c.Name)}
 	if t.c.Verdict.DataDiffers() {
 		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
@@ -65,7 +65,7 @@ func (t builder) afterFailure() []string {
 	return out
 }
 
-func (t builder) afterRecovery() []string {
+func (t builder) stepsAfterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{o.say("next.backup")}
 	if p.Quarantines() {

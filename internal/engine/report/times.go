@@ -37,25 +37,25 @@ func timesOf(c casefile.Case) Times {
 	case c.Diagnosis != nil:
 		t.From = c.Diagnosis.At
 	}
-	t.objectives(c)
+	t.setObjectives(c)
 	if c.Plan == nil || t.From.IsZero() {
 		return t
 	}
-	t.ToQuorum = since(t.From, firstDone(*c.Plan, c.Journal, action.KindAwaitQuorum))
-	t.ToCanary = since(t.From, firstDone(*c.Plan, c.Journal, action.KindCanary))
+	t.ToQuorum = secondsBetween(t.From, firstDone(*c.Plan, c.Journal, action.KindAwaitQuorum))
+	t.ToCanary = secondsBetween(t.From, firstDone(*c.Plan, c.Journal, action.KindCanary))
 	if c.Verdict != nil && c.Verdict.Passed {
-		t.ToVerdict = since(t.From, c.Verdict.At)
+		t.ToVerdict = secondsBetween(t.From, c.Verdict.At)
 	}
 	if t.RTO != nil && t.ToVerdict != nil {
 		t.RTOMet = new(*t.ToVerdict <= *t.RTO)
 	}
 	if OutcomeOf(c).completed() {
-		t.rpo(*c.Plan)
+		t.setRPOBound(*c.Plan)
 	}
 	return t
 }
 
-func (t *Times) objectives(c casefile.Case) {
+func (t *Times) setObjectives(c casefile.Case) {
 	var rto, rpo time.Duration
 	switch {
 	case c.Plan != nil:
@@ -74,14 +74,14 @@ func (t *Times) objectives(c casefile.Case) {
 // setRPOBound computes an upper bound on the period of lost writes. The time of the last write is unknown,
 // so the period extends to the observation. There is no bound if the loss is unproven, the source's
 // time is unreliable, or the histories forked.
-func (t *Times) rpo(p plan.Plan) {
+func (t *Times) setRPOBound(p plan.Plan) {
 	switch {
 	case p.Loss.NoneKnown() && p.Loss.Proven:
 		t.RPOAtMost = seconds(0)
 	case p.Loss.NoneKnown() || p.Loss.Since.IsZero() || p.Loss.SinceIsFileTime || p.Loss.Forked:
 		return
 	default:
-		t.RPOAtMost = since(p.Loss.Since, t.From)
+		t.RPOAtMost = secondsBetween(p.Loss.Since, t.From)
 	}
 	if t.RPO != nil && t.RPOAtMost != nil {
 		t.RPOMet = new(*t.RPOAtMost <= *t.RPO)
@@ -90,7 +90,7 @@ func (t *Times) rpo(p plan.Plan) {
 
 // secondsBetween returns the seconds between two times. It returns nil if to is zero or before from, which can
 // happen after a clock change.
-func since(from, to time.Time) *float64 {
+func secondsBetween(from, to time.Time) *float64 {
 	if to.IsZero() || to.Before(from) {
 		return nil
 	}
@@ -101,4 +101,4 @@ func seconds(d time.Duration) *float64 {
 	return new(d.Round(time.Millisecond).Seconds())
 }
 
-func duration(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+func fromSeconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

@@ -18,7 +18,7 @@ func columns(s string) int {
 
 // isWide reports whether r is in one of the relevant East Asian Width W and F ranges (UAX #11): CJK
 // letters, punctuation and full-width forms.
-func wide(r rune) bool {
+func isWide(r rune) bool {
 	return r >= 0x1100 && r <= 0x115f || r >= 0x2e80 && r <= 0x303e || r >= 0x3041 && r <= 0xa4cf ||
 		r >= 0xac00 && r <= 0xd7a3 || r >= 0xf900 && r <= 0xfaff || r >= 0xfe30 && r <= 0xfe4f ||
 		r >= 0xff00 && r <= 0xff60 || r >= 0xffe0 && r <= 0xffe6 || r >= 0x20000 && r <= 0x3fffd
@@ -28,7 +28,7 @@ func runeColumns(r rune) int {
 	switch {
 	case unicode.Is(unicode.Mn, r):
 		return 0
-	case wide(r):
+	case isWide(r):
 		return 2
 	}
 	return 1
@@ -90,7 +90,7 @@ func mayBreak(a, b rune) bool {
 	case a == ' ':
 		return true
 	}
-	return wide(a) || wide(b)
+	return isWide(a) || isWide(b)
 }
 
 // oneLine puts untrusted text, such as an etcd error or a file name, on one line and escapes its

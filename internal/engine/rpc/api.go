@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	methodGet         = "api.get"
-	methodToken       = "api.token"
-	methodApplication = "api.application"
-	methodQuarantine  = "quarantine"
-	methodOwn         = "outage.own"
-	methodListen      = "outage.listen"
+	methodGet             = "api.get"
+	methodToken           = "api.token"
+	methodApplication     = "api.application"
+	methodQuarantine      = "quarantine"
+	methodLocalNodeStatus = "outage.own"
+	methodReachable       = "outage.listen"
 )
 
 // subjectRequest is a request with a single parameter.
@@ -82,7 +82,7 @@ func (h *Host) Get(ctx context.Context, cfg cluster.Config, path string) (map[st
 	return callWith[map[string]any](ctx, h, cfg, methodGet, path)
 }
 
-func get(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
+func serveGet(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (f *Fleet) Applications(ctx context.Context, all []cluster.Application) (ou
 	return out, err
 }
 
-func application(ctx context.Context, p subjectRequest[cluster.Application], _ func(transport.Progress)) (any, error) {
+func serveApplication(ctx context.Context, p subjectRequest[cluster.Application], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err
@@ -129,26 +129,26 @@ func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q quarantine.
 	return callWith[quarantine.Proposal](ctx, h, cfg, methodQuarantine, q)
 }
 
-func propose(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
+func serveQuarantine(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
 	n, _ := p.Config.Node(p.Host)
 	return quarantine.Survey(ctx, p.Subject, n.API != "")
 }
 
 // LocalNodeStatus asks a node's host what is running on it.
 func (h *Host) LocalNodeStatus(ctx context.Context, cfg cluster.Config, n cluster.Node) (nodehealth.HostFacts, error) {
-	return callWith[nodehealth.HostFacts](ctx, h, cfg, methodOwn, n)
+	return callWith[nodehealth.HostFacts](ctx, h, cfg, methodLocalNodeStatus, n)
 }
 
-func localNodeStatus(ctx context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
+func serveLocalNodeStatus(ctx context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
 	return nodehealth.Observe(ctx, p.Config, p.Subject), nil
 }
 
 // Reachable reports which of the addresses the host can connect to.
 func (h *Host) Reachable(ctx context.Context, cfg cluster.Config, addresses map[string]string) (map[string]bool, error) {
-	return callWith[map[string]bool](ctx, h, cfg, methodListen, addresses)
+	return callWith[map[string]bool](ctx, h, cfg, methodReachable, addresses)
 }
 
-func reachable(ctx context.Context, p subjectRequest[map[string]string], _ func(transport.Progress)) (any, error) {
+func serveReachable(ctx context.Context, p subjectRequest[map[string]string], _ func(transport.Progress)) (any, error) {
 	return nodehealth.Probe(ctx, p.Subject), nil
 }
 
@@ -162,7 +162,7 @@ func (f *Fleet) Token(ctx context.Context, audience string) (string, error) {
 	return callWith[string](ctx, h, f.Config, methodToken, audience)
 }
 
-func token(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
+func serveToken(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	c, err := p.api()
 	if err != nil {
 		return nil, err

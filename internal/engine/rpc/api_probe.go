@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	methodProof   = "proof"
-	methodService = "service"
+	methodProbeAPI = "proof"
+	methodService  = "service"
 )
 
 type proofParams struct {
@@ -33,10 +33,10 @@ func toLocalClock(t, asked time.Time) time.Time {
 
 // ProbeAPI queries the host's own API server for evidence that it serves the same cluster as before.
 func (h *Host) ProbeAPI(ctx context.Context, cfg cluster.Config, r apiprobe.Request) (apiprobe.Answer, error) {
-	return ask[apiprobe.Answer](ctx, h, methodProof, proofParams{h.request(cfg), r, time.Now()})
+	return ask[apiprobe.Answer](ctx, h, methodProbeAPI, proofParams{h.request(cfg), r, time.Now()})
 }
 
-func probeAPI(ctx context.Context, p proofParams, _ func(transport.Progress)) (any, error) {
+func serveProbeAPI(ctx context.Context, p proofParams, _ func(transport.Progress)) (any, error) {
 	n, ok := p.Config.Node(p.Host)
 	if !ok || n.API == "" {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("host %s has no API server in the configuration", p.Host)}
@@ -56,7 +56,7 @@ func (h *Host) Service(ctx context.Context, cfg cluster.Config, w action.Service
 	return ask[action.Service](ctx, h, methodService, serviceParams{h.request(cfg), w, time.Now()})
 }
 
-func service(ctx context.Context, p serviceParams, _ func(transport.Progress)) (any, error) {
+func serveService(ctx context.Context, p serviceParams, _ func(transport.Progress)) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	p.Before = toLocalClock(p.Before, p.Asked)

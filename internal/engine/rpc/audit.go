@@ -21,7 +21,7 @@ func (f *Fleet) Audit(ctx context.Context) map[string]cluster.Known[audit.HostFa
 	return askEach[audit.HostFacts](ctx, hosts, f.Config, methodAudit)
 }
 
-func auditHere(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveAudit(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return audit.Observe(ctx, q.Config, q.Host)
 }
 
@@ -30,6 +30,6 @@ func (h *Host) Golden(ctx context.Context, cfg cluster.Config, file string) (Sou
 	return h.stream(ctx, goldenSource, subjectRequest[string]{h.request(cfg), file})
 }
 
-func golden(ctx context.Context, p subjectRequest[string], w io.Writer) (audit.OfflineSet, error) {
+func serveGolden(ctx context.Context, p subjectRequest[string], w io.Writer) (audit.OfflineSet, error) {
 	return audit.Export(ctx, p.Config, p.Host, p.Subject, w)
 }

@@ -17,11 +17,11 @@ import (
 
 // The methods and streams that a backup uses. All of them are read-only.
 const (
-	methodMembers = "backup.members"
-	methodDisks   = "backup.disks"
-	methodBundle  = "backup.bundle"
-	methodData    = "backup.data"
-	methodAPI     = "backup.api"
+	methodMembers  = "backup.members"
+	methodDisks    = "backup.disks"
+	methodBundle   = "backup.bundle"
+	methodData     = "backup.data"
+	methodDescribe = "backup.api"
 
 	snapshotSource = "snapshot"
 	salvageSource  = "salvage"
@@ -43,7 +43,7 @@ func (h *Host) Members(ctx context.Context, cfg cluster.Config) ([]MemberStatus,
 	return ask[[]MemberStatus](ctx, h, methodMembers, h.request(cfg))
 }
 
-func members(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveMembers(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	return wait.Parallel(q.members(), func(m cluster.Member) MemberStatus {
@@ -62,7 +62,7 @@ func (h *Host) Disks(ctx context.Context, cfg cluster.Config) ([]Disk, error) {
 	return ask[[]Disk](ctx, h, methodDisks, h.request(cfg))
 }
 
-func disks(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveDisks(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	out := []Disk{}
 	for _, m := range q.members() {
 		out = append(out, Disk{m.Name, cluster.From(datadir.Inspect(ctx, m.DataDir, m.WALDir))})
@@ -75,16 +75,16 @@ func (h *Host) Bundle(ctx context.Context, cfg cluster.Config) (bundle.Host, err
 	return ask[bundle.Host](ctx, h, methodBundle, h.request(cfg))
 }
 
-func collectBundle(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveBundle(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return collect.Bundle(q.Config, q.Host), nil
 }
 
 // Describe returns the discovery data of the host's API server, in the format of api.Describe.
 func (h *Host) Describe(ctx context.Context, cfg cluster.Config) ([]byte, error) {
-	return ask[[]byte](ctx, h, methodAPI, h.request(cfg))
+	return ask[[]byte](ctx, h, methodDescribe, h.request(cfg))
 }
 
-func describe(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveDescribe(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return collect.Describe(ctx, q.Config, q.Host)
 }
 
@@ -101,7 +101,7 @@ func (h *Host) Data(ctx context.Context, cfg cluster.Config, member string, all 
 	return ask[bundle.Data](ctx, h, methodData, dataParams{h.request(cfg), member, all})
 }
 
-func data(ctx context.Context, p dataParams, _ func(transport.Progress)) (any, error) {
+func serveData(ctx context.Context, p dataParams, _ func(transport.Progress)) (any, error) {
 	return collect.Data(ctx, p.Config, p.Member, p.All)
 }
 
@@ -150,7 +150,7 @@ func (h *Host) StoredRecords(ctx context.Context, cfg cluster.Config, source clu
 	return h.stream(ctx, storedSource, storedParams{h.request(cfg), source.String(), revision})
 }
 
-func storedRecords(ctx context.Context, p storedParams, w io.Writer) (collect.Records, error) {
+func serveStoredRecords(ctx context.Context, p storedParams, w io.Writer) (collect.Records, error) {
 	h, err := p.host()
 	if err != nil {
 		return collect.Records{}, err
@@ -192,8 +192,8 @@ func Sources() transport.Sources {
 		salvageSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.Made, error) {
 			return collect.Salvage(ctx, p.Config, p.Host, p.Member, p.WAL, w)
 		}),
-		goldenSource: sourceOf(golden),
-		storedSource: sourceOf(storedRecords),
+		goldenSource: sourceOf(serveGolden),
+		storedSource: sourceOf(serveStoredRecords),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (collect.Records, error) {
 			return collect.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)
 		}),

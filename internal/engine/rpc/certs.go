@@ -35,7 +35,7 @@ func (h *Host) Certificates(ctx context.Context, cfg cluster.Config) (list certs
 	return list, behind, err
 }
 
-func certificates(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveCertificates(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return certs.Read(ctx, q.Config, q.Host, ""), nil
 }
 
@@ -55,7 +55,7 @@ func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs
 	})
 }
 
-func validity(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveValidity(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 	return certs.StoredValidity(ctx, q.Config, q.Host), nil
 }
 

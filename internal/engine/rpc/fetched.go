@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	methodFetched = "fetched.list"
-	methodLand    = "fetched.land"
+	methodFetched        = "fetched.list"
+	methodInspectFetched = "fetched.land"
 )
 
 // Fetched lists the backups that were fetched to the host, sorted by case name.
@@ -23,7 +23,7 @@ func (h *Host) Fetched(ctx context.Context, cfg cluster.Config) ([]collect.Fetch
 	return ask[[]collect.Fetched](ctx, h, methodFetched, h.request(cfg))
 }
 
-func fetched(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveFetched(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	h, err := q.host()
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func fetched(_ context.Context, q request, _ func(transport.Progress)) (any, err
 	return slices.DeleteFunc(all, func(f collect.Fetched) bool { return transport.ValidName(f.Case) != nil }), err
 }
 
-type landParams struct {
+type inspectFetchedParams struct {
 	request
 	Path    string           `json:"path"`
 	Arrived datadir.Received `json:"arrived"`
@@ -41,10 +41,10 @@ type landParams struct {
 // InspectFetched makes the host check a snapshot that was just copied there, and store the result next
 // to it. It also returns an error if the snapshot is damaged; later observations report that again.
 func (h *Host) InspectFetched(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
-	return h.call(ctx, methodLand, landParams{h.request(cfg), path, datadir.Received(s)}, nil, nil)
+	return h.call(ctx, methodInspectFetched, inspectFetchedParams{h.request(cfg), path, datadir.Received(s)}, nil, nil)
 }
 
-func inspectFetched(ctx context.Context, p landParams, _ func(transport.Progress)) (any, error) {
+func serveInspectFetched(ctx context.Context, p inspectFetchedParams, _ func(transport.Progress)) (any, error) {
 	h, err := p.host()
 	if err != nil {
 		return nil, err

@@ -59,19 +59,19 @@ func (f *Fleet) Hosts() []*Host { return f.hosts }
 // Observe gathers the facts of all hosts in parallel, within the timeout. hashes selects the hashes
 // to compute.
 func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duration, hashes observe.Hashes) cluster.Facts {
-	var all []observe.Target
+	var targets []observe.Target
 	for _, h := range f.hosts {
-		all = append(all, observe.Target{Host: h.Host, Asker: h})
+		targets = append(targets, observe.Target{Host: h.Host, Asker: h})
 	}
-	end, cancel := context.WithTimeout(ctx, timeout)
+	timed, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var outside []cluster.APIServer
 	var wg sync.WaitGroup
-	wg.Go(func() { outside = observe.Outside(end, f.Config) })
-	facts := observe.Gather(ctx, f.Config, all, now, timeout, hashes)
+	wg.Go(func() { outside = observe.Outside(timed, f.Config) })
+	facts := observe.Gather(ctx, f.Config, targets, now, timeout, hashes)
 	wg.Wait()
 	facts.Outside = outside
-	facts.Outside = append(facts.Outside, observe.OutsideNamed(end, facts)...)
+	facts.Outside = append(facts.Outside, observe.OutsideNamed(timed, facts)...)
 	observe.ProbeGoneHosts(ctx, &facts)
 	return facts
 }

@@ -33,10 +33,10 @@ func (h *Host) Audited(ctx context.Context, cfg cluster.Config, from time.Time) 
 	return ask[deletions.Requests](ctx, h, methodAudited, historyParams{request: h.request(cfg), From: from})
 }
 
-func deleted(ctx context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
+func serveDeleted(ctx context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
 	return deletions.Read(ctx, p.Config, p.Member, p.Since)
 }
 
-func audited(_ context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
+func serveAudited(_ context.Context, p historyParams, _ func(transport.Progress)) (any, error) {
 	return deletions.Audited("", p.From)
 }

@@ -23,7 +23,7 @@ func (f *Fleet) Healers(ctx context.Context) map[string]cluster.Known[heal.Statu
 	return askEach[heal.Status](ctx, f.hosts, f.Config, methodHealer)
 }
 
-func healer(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
+func serveHealerStatus(_ context.Context, q request, _ func(transport.Progress)) (any, error) {
 	h, err := q.host()
 	if err != nil {
 		return nil, err
@@ -34,13 +34,13 @@ func healer(_ context.Context, q request, _ func(transport.Progress)) (any, erro
 // ForPeers returns the subset of methods that a host serves to the healers of other hosts. They use
 // the host's own configuration and ignore the one in the request, because a configuration names files
 // to read and commands to run. runMethod is the name of the method that runs actions.
-func ForPeers(all transport.Methods, do string, cfg cluster.Config, me string) transport.Methods {
-	some := transport.Methods{}
-	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity, methodService, methodProof, methodHealer, methodDone, do} {
-		some[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
+func ForPeers(all transport.Methods, runMethod string, cfg cluster.Config, me string) transport.Methods {
+	allowed := transport.Methods{}
+	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity, methodService, methodProbeAPI, methodHealer, methodDone, runMethod} {
+		allowed[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 			raw, err := withOwnConfig(raw, cfg, me)
-			if err == nil && (name == do || name == methodDone) {
-				err = checkPeerAction(raw, name == do)
+			if err == nil && (name == runMethod || name == methodDone) {
+				err = checkPeerAction(raw, name == runMethod)
 			}
 			if err != nil {
 				return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
@@ -48,7 +48,7 @@ func ForPeers(all transport.Methods, do string, cfg cluster.Config, me string) t
 			return all[name](ctx, raw, progress)
 		}
 	}
-	return some
+	return allowed
 }
 
 // withOwnConfig replaces the configuration and host name in a request with the local ones.

@@ -9,22 +9,22 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-const methodBare = "bare"
+const methodCompareFiles = "bare"
 
-type bareParams struct {
+type compareFilesParams struct {
 	request
 	Files []hostfiles.Entry `json:"files"`
 }
 
 // CompareFiles compares files with those on the host, and reports whether it is safe to write them.
 func (h *Host) CompareFiles(ctx context.Context, cfg cluster.Config, files []bundle.File) (hostfiles.Facts, error) {
-	p := bareParams{request: h.request(cfg)}
+	p := compareFilesParams{request: h.request(cfg)}
 	for _, f := range files {
 		p.Files = append(p.Files, hostfiles.EntryOf(f))
 	}
-	return ask[hostfiles.Facts](ctx, h, methodBare, p)
+	return ask[hostfiles.Facts](ctx, h, methodCompareFiles, p)
 }
 
-func compareFiles(ctx context.Context, p bareParams, _ func(transport.Progress)) (any, error) {
+func serveCompareFiles(ctx context.Context, p compareFilesParams, _ func(transport.Progress)) (any, error) {
 	return hostfiles.Observe(ctx, p.Config, p.Host, p.Files)
 }

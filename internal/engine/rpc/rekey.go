@@ -20,7 +20,7 @@ func (h *Host) Keys(ctx context.Context, cfg cluster.Config, kubeadm string) (*r
 	return callWith[*rotate.HostFiles](ctx, h, cfg, methodKeys, kubeadm)
 }
 
-func keys(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
+func serveKeys(ctx context.Context, p subjectRequest[string], _ func(transport.Progress)) (any, error) {
 	if p.Subject != "" {
 		return rotate.Generate(ctx, p.Config, p.Host, p.Subject)
 	}
@@ -32,6 +32,6 @@ func (h *Host) Trusted(ctx context.Context, cfg cluster.Config, n cluster.Node) 
 	return callWith[[]byte](ctx, h, cfg, methodTrusted, n)
 }
 
-func trusted(_ context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
+func serveTrusted(_ context.Context, p subjectRequest[cluster.Node], _ func(transport.Progress)) (any, error) {
 	return kubeconfig.TrustedCAs(p.Subject.Kubeconfig)
 }

@@ -32,35 +32,35 @@ func Methods(version string) transport.Methods {
 		methodEvidence: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 			return local.Evidence(ctx, q.Config, q.Host), nil
 		}),
-		methodProbe: method(probe),
-		methodDone:  method(done),
+		methodProbe: method(serveProbe),
+		methodDone:  method(serveDone),
 
-		methodSurvey:       method(survey),
-		methodCertificates: method(certificates),
-		methodValidity:     method(validity),
-		methodProof:        method(probeAPI),
-		methodService:      method(service),
-		methodMembers:      method(members),
-		methodDisks:        method(disks),
-		methodBundle:       method(collectBundle),
-		methodData:         method(data),
-		methodAPI:          method(describe),
-		methodFetched:      method(fetched),
-		methodBare:         method(compareFiles),
-		methodLand:         method(inspectFetched),
-		methodDeleted:      method(deleted),
-		methodAudited:      method(audited),
-		methodTry:          method(try),
-		methodToken:        method(token),
-		methodHealer:       method(healer),
-		methodGet:          method(get),
-		methodApplication:  method(application),
-		methodQuarantine:   method(propose),
-		methodOwn:          method(localNodeStatus),
-		methodListen:       method(reachable),
-		methodAudit:        method(auditHere),
-		methodKeys:         method(keys),
-		methodTrusted:      method(trusted),
+		methodSurvey:          method(serveSurvey),
+		methodCertificates:    method(serveCertificates),
+		methodValidity:        method(serveValidity),
+		methodProbeAPI:        method(serveProbeAPI),
+		methodService:         method(serveService),
+		methodMembers:         method(serveMembers),
+		methodDisks:           method(serveDisks),
+		methodBundle:          method(serveBundle),
+		methodData:            method(serveData),
+		methodDescribe:        method(serveDescribe),
+		methodFetched:         method(serveFetched),
+		methodCompareFiles:    method(serveCompareFiles),
+		methodInspectFetched:  method(serveInspectFetched),
+		methodDeleted:         method(serveDeleted),
+		methodAudited:         method(serveAudited),
+		methodTry:             method(serveTry),
+		methodToken:           method(serveToken),
+		methodHealer:          method(serveHealerStatus),
+		methodGet:             method(serveGet),
+		methodApplication:     method(serveApplication),
+		methodQuarantine:      method(serveQuarantine),
+		methodLocalNodeStatus: method(serveLocalNodeStatus),
+		methodReachable:       method(serveReachable),
+		methodAudit:           method(serveAudit),
+		methodKeys:            method(serveKeys),
+		methodTrusted:         method(serveTrusted),
 	}
 }
 
@@ -88,7 +88,7 @@ func (p ActionParams) Env() (action.Env, action.Action, error) {
 	return action.Env{Config: p.Config.ForHost(p.Host), Host: p.Host, CaseDir: filepath.Join(h.StatePath(), "cases", p.Case)}, a, nil
 }
 
-func done(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
+func serveDone(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
 	env, a, err := p.Env()
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func done(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any,
 	return doneResult{state, result}, nil
 }
 
-func probe(ctx context.Context, p probeParams, _ func(transport.Progress)) (any, error) {
+func serveProbe(ctx context.Context, p probeParams, _ func(transport.Progress)) (any, error) {
 	m, ok := p.Config.Member(p.Member)
 	if !ok || len(m.ClientURLs) == 0 {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("member %q has no client URL in the configuration", p.Member)}

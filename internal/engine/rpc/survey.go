@@ -14,6 +14,6 @@ func (h *Host) Survey(ctx context.Context, o discover.Options) (discover.Found, 
 	return ask[discover.Found](ctx, h, methodSurvey, o)
 }
 
-func survey(ctx context.Context, o discover.Options, _ func(transport.Progress)) (any, error) {
+func serveSurvey(ctx context.Context, o discover.Options, _ func(transport.Progress)) (any, error) {
 	return discover.Host(ctx, o)
 }

@@ -24,7 +24,7 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		switch {
 		case s.Action.Kind() != action.KindWalkCanary:
 			continue
-		case v.result(s.ID, &r) != nil:
+		case v.decodeResult(s.ID, &r) != nil:
 			return failed(name, "canary-stuck", s.Host, v.stepError(s.ID))
 		case r.Untried != "":
 			untried = append(untried, i18n.Textf("%s: %s", s.Host, i18n.Recorded(r.Untried, r.UntriedText)))
@@ -64,7 +64,7 @@ func (v verifier) stepError(id plan.StepID) i18n.Text {
 func (v verifier) hooks(context.Context) casefile.Check {
 	const name = string(plan.CheckHooks)
 	for _, s := range v.Plan.Steps {
-		if s.Action.Kind() == action.KindRunHook && v.result(s.ID, new(any)) != nil {
+		if s.Action.Kind() == action.KindRunHook && v.decodeResult(s.ID, new(any)) != nil {
 			return unknown(name, v.stepError(s.ID))
 		}
 	}

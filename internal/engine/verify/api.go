@@ -73,16 +73,16 @@ func (v verifier) apiRequest(host string) apiprobe.Request {
 // apiReady checks that every API server reports that it is ready.
 func apiReady(all []apiResult) casefile.Check {
 	var good []string
-	for _, j := range all {
+	for _, server := range all {
 		switch {
-		case j.err != nil:
-			return unknown("api-ready", about(j.node.Host, j.err))
-		case !j.Ready.OK:
-			return unknown("api-ready", about(j.node.Host, j.Ready.Explain()))
-		case !j.Ready.Value:
-			return failed("api-ready", "api-not-ready", j.node.API, j.Ready.Explain())
+		case server.err != nil:
+			return unknown("api-ready", about(server.node.Host, server.err))
+		case !server.Ready.OK:
+			return unknown("api-ready", about(server.node.Host, server.Ready.Explain()))
+		case !server.Ready.Value:
+			return failed("api-ready", "api-not-ready", server.node.API, server.Ready.Explain())
 		}
-		good = append(good, j.node.Host)
+		good = append(good, server.node.Host)
 	}
 	return passed("api-ready", "api-ready", strings.Join(good, ", "))
 }
@@ -92,13 +92,13 @@ func apiReady(all []apiResult) casefile.Check {
 func apiIdentity(all []apiResult) casefile.Check {
 	uids := map[string]bool{}
 	uid, source := "", ""
-	for _, j := range all {
-		if !j.UID.OK {
-			return unknown("api-identity", about(j.node.Host, j.UID.Explain()))
+	for _, server := range all {
+		if !server.UID.OK {
+			return unknown("api-identity", about(server.node.Host, server.UID.Explain()))
 		}
-		uid, uids[j.UID.Value] = j.UID.Value, true
-		if j.SourceUID.OK {
-			source = j.SourceUID.Value
+		uid, uids[server.UID.Value] = server.UID.Value, true
+		if server.SourceUID.OK {
+			source = server.SourceUID.Value
 		}
 	}
 	switch {
@@ -116,20 +116,20 @@ func apiIdentity(all []apiResult) casefile.Check {
 // from those created since.
 func apiObjects(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
-	for _, j := range all {
-		if !j.Objects.OK {
-			why = j.Objects.Explain()
+	for _, server := range all {
+		if !server.Objects.OK {
+			why = server.Objects.Explain()
 			continue
 		}
 		switch {
-		case len(j.Missing) > 0:
-			return failed("api-objects", "api-objects-fewer", strings.Join(j.Missing, "; "))
-		case len(j.Strange) > 0:
-			return failed("api-objects", "api-objects-strange", strings.Join(j.Strange, "; "))
-		case len(j.More)+len(j.Gone) > 0:
-			return passed("api-objects", "api-objects-since", j.Objects.Value, orNone(j.More), orNone(j.Gone))
+		case len(server.Missing) > 0:
+			return failed("api-objects", "api-objects-fewer", strings.Join(server.Missing, "; "))
+		case len(server.Strange) > 0:
+			return failed("api-objects", "api-objects-strange", strings.Join(server.Strange, "; "))
+		case len(server.More)+len(server.Gone) > 0:
+			return passed("api-objects", "api-objects-since", server.Objects.Value, orNone(server.More), orNone(server.Gone))
 		}
-		return passed("api-objects", "api-objects", j.Objects.Value)
+		return passed("api-objects", "api-objects", server.Objects.Value)
 	}
 	return notApplicable("api-objects", why)
 }
@@ -141,12 +141,12 @@ func orNone(list []string) string { return cmp.Or(strings.Join(list, "; "), "–
 func apiToken(all []apiResult) casefile.Check {
 	why := noAPIServerQueried
 	var refused i18n.Text
-	for _, j := range all {
-		if j.Token.OK {
-			return passed("api-token", "api-token", j.Token.Value)
+	for _, server := range all {
+		if server.Token.OK {
+			return passed("api-token", "api-token", server.Token.Value)
 		}
-		why = j.Token.Explain()
-		if j.Token.Reason == cluster.ReasonLogin {
+		why = server.Token.Explain()
+		if server.Token.Reason == cluster.ReasonLogin {
 			refused = why
 		}
 	}
@@ -163,12 +163,12 @@ func (v verifier) apiWatch(all []apiResult) casefile.Check {
 	if from == 0 {
 		return skipped("api-watch", "old-watch-living")
 	}
-	for _, j := range all {
+	for _, server := range all {
 		switch {
-		case !j.TooOld.OK:
-			return unknown("api-watch", about(j.node.Host, j.TooOld.Explain()))
-		case !j.TooOld.Value:
-			return failed("api-watch", "api-watch-open", from, j.node.API)
+		case !server.TooOld.OK:
+			return unknown("api-watch", about(server.node.Host, server.TooOld.Explain()))
+		case !server.TooOld.Value:
+			return failed("api-watch", "api-watch-open", from, server.node.API)
 		}
 	}
 	return passed("api-watch", "api-watch", from)

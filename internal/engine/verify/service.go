@@ -39,14 +39,14 @@ func (v verifier) observeService(ctx context.Context, all []apiResult, balancer 
 	if i < 0 {
 		return s, i18n.Errorf("no API server is ready")
 	}
-	through := all[i].node.Host
-	h, err := v.Fleet.Host(through)
+	host := all[i].node.Host
+	h, err := v.Fleet.Host(host)
 	if err == nil {
 		s, err = h.Service(ctx, v.Plan.Config, action.ServiceWanted{Nodes: v.Plan.Expect.Nodes, APIServers: v.Plan.Expect.APIServers,
 			Balancer: balancer, Before: v.began()})
 	}
 	if err != nil {
-		return s, about(through, err).Err()
+		return s, about(host, err).Err()
 	}
 	return s, nil
 }
@@ -65,16 +65,16 @@ func (v verifier) began() time.Time {
 // nodesCheck checks that all nodes are Ready and renew their leases, except those that did not
 // before.
 func nodesCheck(s action.Service) casefile.Check {
-	j := s.Nodes.Value
+	nodes := s.Nodes.Value
 	switch {
 	case !s.Nodes.OK:
 		return unknown("nodes", s.Nodes.Explain())
-	case len(j.Missing) > 0:
-		return failed("nodes", "nodes-missing", i18n.Join(i18n.RecordedAll(j.Missing, j.MissingText), "; "))
-	case len(j.Before) > 0:
-		return passed("nodes", "nodes-before", strings.Join(j.Ready, ", "), i18n.Join(i18n.RecordedAll(j.Before, j.BeforeText), "; "))
+	case len(nodes.Missing) > 0:
+		return failed("nodes", "nodes-missing", i18n.Join(i18n.RecordedAll(nodes.Missing, nodes.MissingText), "; "))
+	case len(nodes.Before) > 0:
+		return passed("nodes", "nodes-before", strings.Join(nodes.Ready, ", "), i18n.Join(i18n.RecordedAll(nodes.Before, nodes.BeforeText), "; "))
 	}
-	return passed("nodes", "nodes", strings.Join(j.Ready, ", "))
+	return passed("nodes", "nodes", strings.Join(nodes.Ready, ", "))
 }
 
 // endpointsCheck checks that the endpoints of the service "kubernetes" are exactly the API servers.
@@ -108,7 +108,7 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 // coveredByChecks reports whether the other checks show that a step's goal was reached although the
 // step did not complete. That applies only to steps that wait for something, or that help it along.
 func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Event, checks []casefile.Check) bool {
-	good := func(names ...string) bool {
+	allPassed := func(names ...string) bool {
 		for _, name := range names {
 			if !slices.ContainsFunc(checks, func(c casefile.Check) bool { return c.Name == name && c.Result == casefile.Passed }) {
 				return false
@@ -119,18 +119,18 @@ func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Eve
 	switch s.Action.Kind() {
 	case action.KindAwaitAPI:
 		// Another API server has accepted the test write, even if this one did not.
-		return good("api-ready") && slices.ContainsFunc(v.Plan.Steps, func(x plan.Step) bool {
+		return allPassed("api-ready") && slices.ContainsFunc(v.Plan.Steps, func(x plan.Step) bool {
 			return x.Action.Kind() == action.KindAwaitAPI && last[x.ID] == casefile.EventDone
 		})
 	case action.KindAwaitNodes:
-		return good("nodes", "endpoints")
+		return allPassed("nodes", "endpoints")
 	case action.KindAwaitBalancer:
-		return good("load-balancer")
+		return allPassed("load-balancer")
 	case action.KindRestartKubelet:
 		if s.Action == action.Action(action.RestartKubelet{HeldUp: true}) {
-			return good("pods")
+			return allPassed("pods")
 		}
-		return good("nodes")
+		return allPassed("nodes")
 	default:
 		return false
 	}

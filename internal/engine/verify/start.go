@@ -10,17 +10,17 @@ import (
 // nextStart checks that no member's next start would undo the recovery. It returns nothing if the
 // start configuration was not observed.
 func (v verifier) nextStart() []casefile.Check {
-	var wrong, why []i18n.Text
-	asked := false
+	var wrong, unknowns []i18n.Text
+	observed := false
 	for _, name := range v.Plan.Expect.Members {
 		m, ok := v.Facts.Member(name)
 		if notObserved := !ok || !m.Start.OK && m.Start.Why == ""; notObserved {
 			continue
 		}
-		asked = true
+		observed = true
 		switch s := m.Start.Value; {
 		case !m.Start.OK:
-			why = append(why, about(name, m.Start.Explain()))
+			unknowns = append(unknowns, about(name, m.Start.Explain()))
 		case len(s.Forced) > 0:
 			wrong = append(wrong, i18n.Textf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Deletes) > 0:
@@ -38,9 +38,9 @@ func (v verifier) nextStart() []casefile.Check {
 	switch {
 	case len(wrong) > 0:
 		return []casefile.Check{failed("next-start", "next-start-wrong", i18n.Join(wrong, "; "))}
-	case len(why) > 0:
-		return []casefile.Check{unknown("next-start", i18n.Join(why, "; "))}
-	case asked:
+	case len(unknowns) > 0:
+		return []casefile.Check{unknown("next-start", i18n.Join(unknowns, "; "))}
+	case observed:
 		return []casefile.Check{passed("next-start", "next-start")}
 	}
 	return nil

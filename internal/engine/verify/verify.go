@@ -91,8 +91,8 @@ func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 	out := casefile.Verdict{At: now}
 	known := checkFuncs()
 	for _, name := range s.Plan.Checks() {
-		if l := known[name]; l != nil {
-			out.Checks = append(out.Checks, l(v, ctx, out.Checks)...)
+		if check := known[name]; check != nil {
+			out.Checks = append(out.Checks, check(v, ctx, out.Checks)...)
 		} else {
 			out.Checks = append(out.Checks, unknown(string(name), i18n.Textf("this version of Salvor does not support this check")))
 		}
@@ -190,7 +190,7 @@ func (v verifier) clusterID(context.Context) casefile.Check {
 		var built struct {
 			ClusterID cluster.ID `json:"clusterID"`
 		}
-		if err := v.result(v.Plan.Expect.BuiltBy, &built); err != nil {
+		if err := v.decodeResult(v.Plan.Expect.BuiltBy, &built); err != nil {
 			return unknown("cluster-id", err)
 		}
 		want = built.ClusterID
@@ -285,10 +285,10 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 	var built struct {
 		Revision int64 `json:"revision"`
 	}
-	if err := v.result(from, &image); err != nil {
+	if err := v.decodeResult(from, &image); err != nil {
 		return unknown("content", err)
 	}
-	if err := v.result(v.Plan.Expect.BuiltBy, &built); err != nil {
+	if err := v.decodeResult(v.Plan.Expect.BuiltBy, &built); err != nil {
 		return unknown("content", err)
 	}
 	if len(v.live) == 0 {
@@ -320,7 +320,7 @@ func (v verifier) source() []casefile.Check {
 		Probable int64  `json:"probable"`
 		Missing  int64  `json:"missing"`
 	}
-	if err := v.result(v.Plan.Expect.ContentFrom, &image); err != nil {
+	if err := v.decodeResult(v.Plan.Expect.ContentFrom, &image); err != nil {
 		return []casefile.Check{unknown("source", err)}
 	}
 	return []casefile.Check{{Name: "source", Result: casefile.NotApplicable,
@@ -402,6 +402,6 @@ func (v verifier) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnsw
 }
 
 // decodeResult decodes what a step reported. It returns an error if the step is not done.
-func (v verifier) result(id plan.StepID, into any) error {
+func (v verifier) decodeResult(id plan.StepID, into any) error {
 	return casefile.Result(v.Journal, id, into)
 }

@@ -18,7 +18,7 @@ import (
 
 // ApplyCommand returns `salvor apply`.
 func ApplyCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	c := &cobra.Command{
 		Use:   "apply CASE",
 		Short: "Run a saved plan, unless the cluster has changed",
@@ -26,13 +26,13 @@ func ApplyCommand(sess *session.Session) *cobra.Command {
 first. If the plan no longer matches it, nothing is changed and the exit code is 12.`,
 		Args: cobra.ExactArgs(1),
 	}
-	k.AddFlags(c)
-	k.AddKeepPods(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+	approval.AddFlags(c)
+	approval.AddKeepPods(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		directory, p, err := cases.OpenPlan(sess.Workflow(), list[0])
+		directory, p, err := cases.OpenPlan(sess.Workflow(), args[0])
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 				}
 				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), cases.CheckDeferred(p))
 			},
-			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k),
+			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval),
 			Prepare: func(context.Context) error { return sess.SaveCaseMoves(p, p.Config.Moves) },
 			Save:    func(plan.Plan) (casefile.Directory, error) { return directory, nil },
 		})

@@ -13,7 +13,7 @@ import (
 
 // CleanupCommand returns `salvor cleanup`.
 func CleanupCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	c := &cobra.Command{
 		Use:   "cleanup CASE",
 		Short: "Delete the old data that a verified case has moved aside",
@@ -23,18 +23,18 @@ verification. If the case never ran, for example because its plan was declined,
 only the backup that was fetched for it is removed.`,
 		Args: cobra.ExactArgs(1),
 	}
-	k.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+	approval.AddFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		unstarted, ok, err := cases.OpenUnstarted(sess.Workflow(), list[0])
+		unstarted, ok, err := cases.OpenUnstarted(sess.Workflow(), args[0])
 		if ok {
-			return cleanUpIdleCase(c.Context(), sess, unstarted, k)
+			return cleanUpUnstarted(c.Context(), sess, unstarted, approval)
 		} else if err != nil {
 			return err
 		}
-		if err := followUpCase(c.Context(), sess, list[0], k, cases.PlanCleanup); err != nil {
+		if err := followUpCase(c.Context(), sess, args[0], approval, cases.PlanCleanup); err != nil {
 			return err
 		}
 		return sess.RemoveBinaries(c.Context())
@@ -43,12 +43,12 @@ only the backup that was fetched for it is removed.`,
 }
 
 // cleanUpUnstarted removes the backup that was fetched for a case that never ran.
-func cleanUpIdleCase(ctx context.Context, sess *session.Session, c cases.Unstarted, k caserun.Approval) error {
+func cleanUpUnstarted(ctx context.Context, sess *session.Session, c cases.Unstarted, approval caserun.Approval) error {
 	w := sess.Workflow()
 	fleet, err := w.Fleet(c.Config)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, c.Directory, k, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
+	return runFollowUp(ctx, sess, fleet, c.Directory, approval, func() (plan.Plan, error) { return cases.PlanForget(ctx, w.Progress, fleet, c) })
 }

@@ -15,8 +15,8 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 		Short:   "Print the report of a case (-o text|md|html|json)",
 		Args:    cobra.ExactArgs(1),
 		PreRunE: sess.Formats("text", "md", "html", "json"),
-		RunE: func(_ *cobra.Command, list []string) error {
-			directory, err := cases.Open(sess.Workflow(), list[0])
+		RunE: func(_ *cobra.Command, args []string) error {
+			directory, err := cases.Open(sess.Workflow(), args[0])
 			if err != nil {
 				return err
 			}

@@ -30,11 +30,11 @@ hosts is used. That requires salvor.yaml, and --from selects the host.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringVar(&from, "from", "", "use the mirror of the case on this host")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		sess.UI.SurviveHangup() // the case is already approved
 		w, name := sess.Workflow(), ""
-		if len(list) > 0 {
-			name = list[0]
+		if len(args) > 0 {
+			name = args[0]
 		}
 		name, err := cases.ToResume(c.Context(), w, name, from)
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 
 // RollbackCommand returns `salvor rollback`.
 func RollbackCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	c := &cobra.Command{
 		Use:   "rollback CASE",
 		Short: "Undo a case and restore what it moved aside",
@@ -31,15 +31,15 @@ Replaced files and certificates are restored. Objects that "salvor undelete" cre
 are deleted, unless they have been modified since. The volumes of PVCs are kept.`,
 		Args: cobra.ExactArgs(1),
 	}
-	k.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+	approval.AddFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		if err := followUpCase(c.Context(), sess, list[0], k, cases.PlanRollback); err != nil {
+		if err := followUpCase(c.Context(), sess, args[0], approval, cases.PlanRollback); err != nil {
 			return err
 		}
-		return revertMoves(sess, list[0])
+		return revertMoves(sess, args[0])
 	}
 	return c
 }
@@ -48,9 +48,9 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 type followUpPlanner func(context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
 
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
-func followUpCase(ctx context.Context, sess *session.Session, arg string, k caserun.Approval, planner followUpPlanner) error {
+func followUpCase(ctx context.Context, sess *session.Session, caseName string, approval caserun.Approval, planner followUpPlanner) error {
 	w := sess.Workflow()
-	directory, p, err := cases.OpenPlan(w, arg)
+	directory, p, err := cases.OpenPlan(w, caseName)
 	if err != nil {
 		return err
 	}
@@ -62,16 +62,16 @@ func followUpCase(ctx context.Context, sess *session.Session, arg string, k case
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, directory, k, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
+	return runFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
 }
 
 // runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, k caserun.Approval, planner func() (plan.Plan, error)) error {
+func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) error {
 	r, err := caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name:    directory.Name(),
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
-		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),
 		Save:    func(p plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, p) },
 	})
 	if err != nil {

@@ -29,7 +29,7 @@ type verifyOptions struct {
 
 // VerifyCommand returns `salvor verify`.
 func VerifyCommand(sess *session.Session) *cobra.Command {
-	var f verifyOptions
+	var opts verifyOptions
 	c := &cobra.Command{
 		Use:   "verify [CASE]",
 		Short: "Verify cluster health, or the result of a recovery",
@@ -45,22 +45,22 @@ With --canary, run a pod on every node that tests a Service, its DNS name and an
 Ingress, and restart the components that block it. This is a plan that needs approval.`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().DurationVar(&f.duration, "for", 0, "keep checking for this long")
-	c.Flags().DurationVar(&f.every, "every", 5*time.Minute, "interval between checks with --for")
-	c.Flags().BoolVar(&f.canary, "canary", false, "test networking with a canary pod on every node")
-	c.Flags().BoolVar(&f.Yes, "yes", false, "do not prompt for approval of --canary")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.Flags().DurationVar(&opts.duration, "for", 0, "keep checking for this long")
+	c.Flags().DurationVar(&opts.every, "every", 5*time.Minute, "interval between checks with --for")
+	c.Flags().BoolVar(&opts.canary, "canary", false, "test networking with a canary pod on every node")
+	c.Flags().BoolVar(&opts.Yes, "yes", false, "do not prompt for approval of --canary")
+	c.RunE = func(c *cobra.Command, args []string) error {
 		switch {
-		case f.duration < 0 || f.every <= 0:
+		case opts.duration < 0 || opts.every <= 0:
 			return exit.Usagef("--for and --every must be positive durations, such as 24h")
-		case f.canary && f.duration > 0, len(list) > 0 && (f.canary || f.duration > 0):
+		case opts.canary && opts.duration > 0, len(args) > 0 && (opts.canary || opts.duration > 0):
 			return exit.Usagef("CASE, --for and --canary are mutually exclusive")
-		case f.canary:
-			return caserun.RunTask(c.Context(), sess, f.TaskFlags, nil, planCanary)
-		case len(list) > 0:
-			return verifyCase(c.Context(), sess, list[0])
+		case opts.canary:
+			return caserun.RunTask(c.Context(), sess, opts.TaskFlags, nil, planCanary)
+		case len(args) > 0:
+			return verifyCase(c.Context(), sess, args[0])
 		}
-		return sess.WithFleet(func(fleet *rpc.Fleet) error { return verifyLive(c.Context(), sess, fleet, f) })
+		return sess.WithFleet(func(fleet *rpc.Fleet) error { return verifyLive(c.Context(), sess, fleet, opts) })
 	}
 	return c
 }
@@ -91,15 +91,15 @@ func verifyCase(ctx context.Context, sess *session.Session, name string) error {
 }
 
 // verifyLive compares the running cluster with the configuration, without a case.
-func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f verifyOptions) (err error) {
+func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, opts verifyOptions) (err error) {
 	var v casefile.Verdict
-	if f.duration == 0 {
+	if opts.duration == 0 {
 		v = health.Verify(ctx, fleet)
 	} else {
 		sess.UI.SurviveHangup()
-		interval := min(f.every, f.duration/4) // check at least four times
-		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", f.duration, interval))
-		v, err = health.Bake(ctx, sess.Workflow(), fleet, f.duration, interval)
+		interval := min(opts.every, opts.duration/4) // check at least four times
+		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", opts.duration, interval))
+		v, err = health.Bake(ctx, sess.Workflow(), fleet, opts.duration, interval)
 	}
 	switch {
 	case err != nil:

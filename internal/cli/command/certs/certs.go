@@ -19,13 +19,13 @@ import (
 
 // listOptions holds the flags of `salvor certs`.
 type listOptions struct {
-	failOn string
-	budget time.Duration
+	failOn  string
+	timeout time.Duration
 }
 
 // Command returns `salvor certs`.
 func Command(sess *session.Session) *cobra.Command {
-	var f listOptions
+	var opts listOptions
 	c := &cobra.Command{
 		Use:   "certs",
 		Short: "List certificates, their expiry dates and the components that use them",
@@ -40,10 +40,10 @@ within --fail-on. Use -o prometheus to get metrics.`,
 	}
 	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: cobra.NoArgs}
 	for _, each := range []*cobra.Command{c, list} {
-		each.Flags().StringVar(&f.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
-		each.Flags().DurationVar(&f.budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
+		each.Flags().StringVar(&opts.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
+		each.Flags().DurationVar(&opts.timeout, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
 		each.PreRunE = sess.Formats("text", "json", "prometheus")
-		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, f) }
+		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, opts) }
 	}
 	c.AddCommand(rekeyCommands(sess)...)
 	c.AddCommand(list, renewCommand(sess))
@@ -64,13 +64,13 @@ func parseDuration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
-	if f.budget <= 0 {
-		return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", f.budget)
+func listCerts(sess *session.Session, c *cobra.Command, opts listOptions) error {
+	if opts.timeout <= 0 {
+		return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", opts.timeout)
 	}
 	var within time.Duration
-	if f.failOn != "" {
-		d, err := parseDuration(f.failOn)
+	if opts.failOn != "" {
+		d, err := parseDuration(opts.failOn)
 		if err != nil {
 			return exit.Usagef("--fail-on: %w", err)
 		}
@@ -81,18 +81,18 @@ func listCerts(sess *session.Session, c *cobra.Command, f listOptions) error {
 		return err
 	}
 	defer fleet.Close()
-	machines := fleet.Certificates(c.Context(), f.budget)
+	hosts := fleet.Certificates(c.Context(), opts.timeout)
 	if err := c.Context().Err(); err != nil {
 		return err
 	}
-	sum := summarizeCerts(machines, within)
+	sum := summarizeCerts(hosts, within)
 	switch sess.UI.Format {
 	case "json":
-		err = sess.UI.JSON("Certificates", Document{machines, sum})
+		err = sess.UI.JSON("Certificates", Document{hosts, sum})
 	case "prometheus":
-		err = sess.UI.Raw(metrics.Certificates(machines).Text())
+		err = sess.UI.Raw(metrics.Certificates(hosts).Text())
 	default:
-		err = showCerts(sess.UI, machines, sum, f.failOn)
+		err = showCerts(sess.UI, hosts, sum, opts.failOn)
 	}
 	if err != nil {
 		return err
@@ -125,9 +125,9 @@ type Summary struct {
 }
 
 // summarizeCerts counts the certificates of all hosts. One that expires in less than within is Ending.
-func summarizeCerts(machines []certs.HostReport, within time.Duration) Summary {
+func summarizeCerts(hosts []certs.HostReport, within time.Duration) Summary {
 	var s Summary
-	for _, m := range machines {
+	for _, m := range hosts {
 		if m.List == nil {
 			if !m.Gone {
 				s.Unseen++

@@ -16,7 +16,7 @@ import (
 )
 
 func renewCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	within := "30d"
 	c := &cobra.Command{
 		Use:   "renew",
@@ -31,10 +31,10 @@ are restarted. The plan is shown for approval and saved as a case, so
 "salvor resume" and "salvor rollback" work on it.`,
 		Args: cobra.NoArgs,
 	}
-	k.AddFlags(c)
+	approval.AddFlags(c)
 	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this duration; 0 renews only expired ones")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
 		d, err := parseDuration(within)
@@ -46,19 +46,19 @@ are restarted. The plan is shown for approval and saved as a case, so
 			return err
 		}
 		defer fleet.Close()
-		return Renew(c.Context(), sess, fleet, "", d, k)
+		return Renew(c.Context(), sess, fleet, "", d, approval)
 	}
 	return c
 }
 
 // Renew runs a renewal as a case. name is set if a recovery has opened the case.
-func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name string, within time.Duration, k caserun.Approval) error {
+func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name string, within time.Duration, approval caserun.Approval) error {
 	_, err := caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
 			return certificates.PlanRenewal(ctx, sess.Workflow(), fleet, within, "", name)
 		},
-		Approve: caserun.Approver(sess.UI, sess.UI.Err, k),
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),
 	})
 	return err
 }

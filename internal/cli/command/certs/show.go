@@ -22,17 +22,17 @@ type certRow struct {
 	row     report.Row
 	hosts   []string
 	expires time.Time
-	ca      bool
+	isCA    bool
 }
 
 // showCerts prints the certificate tables. Problems come last, so that they stay on the screen.
-func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within string) error {
-	rows := certRows(ui, machines, within)
+func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn string) error {
+	rows := certRows(ui, reports, failOn)
 	for _, ca := range []bool{false, true} { // the CAs have a table of their own
 		t := report.Table{Head: []string{ui.Message("certs.column.left"), ui.Message("certs.column.source"), ui.Message("certs.column.users"),
 			ui.Message("certs.column.signer"), ui.Message("certs.column.hosts")}}
 		for _, r := range rows {
-			if r.ca == ca {
+			if r.isCA == ca {
 				r.row.Cells = append(r.row.Cells, strings.Join(r.hosts, " "))
 				t.Rows = append(t.Rows, r.row)
 			}
@@ -45,7 +45,7 @@ func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within 
 		}
 		ui.Table(t)
 	}
-	restart, clocks, unread := certProblems(ui, machines)
+	restart, clocks, unread := certProblems(ui, reports)
 	showSection := func(head string, mark report.Mark, texts []string) {
 		if len(texts) > 0 {
 			ui.Items(head, mark, texts)
@@ -55,7 +55,7 @@ func showCerts(ui *console.UI, machines []certs.HostReport, sum Summary, within 
 	showSection(ui.Message("certs.head.clock"), report.MarkBad, clocks)
 	showSection(ui.Message("certs.head.restart"), report.MarkWarn, restart)
 	ui.Printf("\n")
-	for _, l := range certSummary(ui, sum, within) {
+	for _, l := range certSummary(ui, sum, failOn) {
 		ui.Items("", l.mark, []string{l.text})
 	}
 	if sum.Expired+sum.Ending > 0 {
@@ -69,7 +69,7 @@ type markedLine struct {
 	text string
 }
 
-func certSummary(ui *console.UI, s Summary, within string) []markedLine {
+func certSummary(ui *console.UI, s Summary, failOn string) []markedLine {
 	var out []markedLine
 	if s.Expired > 0 {
 		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.expired", s.Expired, s.Certificates)})
@@ -78,7 +78,7 @@ func certSummary(ui *console.UI, s Summary, within string) []markedLine {
 		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.future", s.NotYetValid, s.Certificates)})
 	}
 	if s.Ending > 0 {
-		out = append(out, markedLine{report.MarkWarn, ui.Message("certs.sum.ending", s.Ending, s.Certificates, within)})
+		out = append(out, markedLine{report.MarkWarn, ui.Message("certs.sum.ending", s.Ending, s.Certificates, failOn)})
 	}
 	switch {
 	case s.Certificates == 0:
@@ -94,8 +94,8 @@ func certSummary(ui *console.UI, s Summary, within string) []markedLine {
 }
 
 // certProblems returns the lines that are printed below the table.
-func certProblems(ui *console.UI, machines []certs.HostReport) (restart, clocks, unread []string) {
-	for _, m := range machines {
+func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, unread []string) {
+	for _, m := range hosts {
 		switch {
 		case m.List == nil && m.Gone:
 			unread = append(unread, ui.Message("certs.gone", m.Host))
@@ -121,8 +121,8 @@ func certProblems(ui *console.UI, machines []certs.HostReport) (restart, clocks,
 }
 
 // certRows returns the rows for all hosts, sorted by expiry time.
-func certRows(ui *console.UI, machines []certs.HostReport, within string) []certRow {
-	limit, err := parseDuration(within)
+func certRows(ui *console.UI, reports []certs.HostReport, failOn string) []certRow {
+	limit, err := parseDuration(failOn)
 	if err != nil { // --fail-on is not set
 		limit = expiryWarning
 	}
@@ -139,7 +139,7 @@ func certRows(ui *console.UI, machines []certs.HostReport, within string) []cert
 		r.hosts = []string{host}
 		rows = append(rows, r)
 	}
-	for _, m := range machines {
+	for _, m := range reports {
 		if m.List == nil {
 			continue
 		}
@@ -158,14 +158,14 @@ func certRows(ui *console.UI, machines []certs.HostReport, within string) []cert
 	return rows
 }
 
-func newCertRow(ui *console.UI, m certs.HostReport, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
-	r := certRow{expires: c.NotAfter, ca: c.Use == "ca"}
-	left := c.NotAfter.Sub(m.At)
+func newCertRow(ui *console.UI, host certs.HostReport, c cluster.Certificate, within time.Duration, users string, selfSigned bool) certRow {
+	r := certRow{expires: c.NotAfter, isCA: c.Use == "ca"}
+	left := c.NotAfter.Sub(host.At)
 	text := strconv.Itoa(int(left / (24 * time.Hour)))
 	if left < 48*time.Hour {
 		text = i18n.Ago(left)
 	}
-	switch m.State(c, within) {
+	switch host.State(c, within) {
 	case pki.Expired:
 		r.row.Mark, text = report.MarkBad, ui.Message("certs.expired", c.NotAfter.Format(time.DateOnly))
 	case pki.NotYetValid:
@@ -179,7 +179,7 @@ func newCertRow(ui *console.UI, m certs.HostReport, c cluster.Certificate, withi
 	switch {
 	case selfSigned:
 		signer = ui.Message("certs.itself")
-	case r.ca && c.Issuer == c.Subject:
+	case r.isCA && c.Issuer == c.Subject:
 		signer = ""
 	}
 	r.row.Cells = []string{text, c.Source, users, signer}

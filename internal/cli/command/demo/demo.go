@@ -186,8 +186,8 @@ func MemberCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "demo-member", Hidden: true, DisableFlagParsing: true,
 		Short: "Run one etcd member of the demo",
-		RunE: func(c *cobra.Command, list []string) error {
-			return demo.RunMember(c.Context(), list)
+		RunE: func(c *cobra.Command, args []string) error {
+			return demo.RunMember(c.Context(), args)
 		},
 	}
 }

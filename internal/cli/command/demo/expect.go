@@ -21,26 +21,26 @@ type Expectation struct {
 	level    string
 	Scenario diagnose.Scenario
 	Kind     selection.CandidateKind
-	// loses means that writes are lost, and that the plan must predict the same number as the ledger.
-	loses bool
+	// losesWrites means that writes are lost, and that the plan must predict the same number as the ledger.
+	losesWrites bool
 	// refused means that Salvor must refuse to recover, and change nothing.
 	refused bool
-	// serves means that writes must never pause for longer than a leader election.
-	serves bool
-	watch  demo.Watch
+	// keepsServing means that writes must never pause for longer than a leader election.
+	keepsServing bool
+	watch        demo.Watch
 }
 
 // Expectations returns the expectation of each scenario, by name.
 func Expectations() map[string]Expectation {
 	return map[string]Expectation{
 		"stopped":       {level: "T3 D0", Scenario: diagnose.Stopped, Kind: selection.FromDisks, watch: demo.WatchContinued},
-		"member-lost":   {level: "T1 D0", Scenario: diagnose.MemberLost, Kind: selection.FromQuorum, serves: true, watch: demo.WatchContinued},
+		"member-lost":   {level: "T1 D0", Scenario: diagnose.MemberLost, Kind: selection.FromQuorum, keepsServing: true, watch: demo.WatchContinued},
 		"majority-lost": {level: "T2 D1", Scenario: diagnose.MajorityLost, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
 		"power-cut":     {level: "T3 D1", Scenario: diagnose.DataDamaged, Kind: selection.FromSurvivor, watch: demo.WatchCompacted},
-		"all-lost":      {level: "T3 D2", Scenario: diagnose.AllLost, Kind: selection.FromSnapshot, loses: true, watch: demo.WatchCompacted},
+		"all-lost":      {level: "T3 D2", Scenario: diagnose.AllLost, Kind: selection.FromSnapshot, losesWrites: true, watch: demo.WatchCompacted},
 		"no-space":      {level: "T1 D0", Scenario: diagnose.NoSpace, Kind: selection.FromQuorum},
 		"certs-expired": {level: "T3 D0", Scenario: diagnose.CertsExpired, refused: true, watch: demo.WatchContinued},
-		"impostor":      {level: "T1 D0", Scenario: diagnose.OtherCluster, Kind: selection.FromQuorum, serves: true, watch: demo.WatchContinued},
+		"impostor":      {level: "T1 D0", Scenario: diagnose.OtherCluster, Kind: selection.FromQuorum, keepsServing: true, watch: demo.WatchContinued},
 	}
 }
 
@@ -67,7 +67,7 @@ func (p *scenarioRun) check(ctx context.Context, want Expectation, recoverErr er
 		problems = append(problems, p.checkCase(want)...)
 	}
 	problems = append(problems, p.checkLedger(ctx, want)...)
-	if want.serves && p.result.OutageSeconds > max(maxElection.Seconds(), p.result.RTOSeconds/2) { // a busy host slows both
+	if want.keepsServing && p.result.OutageSeconds > max(maxElection.Seconds(), p.result.RTOSeconds/2) { // a busy host slows both
 		add("the writer paused for %.1f s, longer than an election", p.result.OutageSeconds)
 	}
 	return problems
@@ -89,11 +89,11 @@ func (p *scenarioRun) checkCase(want Expectation) []i18n.Text {
 	if c.Plan.Source.Kind != want.Kind {
 		problems = append(problems, i18n.Textf("recovered from %s instead of %s", c.Plan.Source.Kind, want.Kind))
 	}
-	if s := p.after.Survivor; s != "" && c.Plan.Source.Member != s && c.Plan.Source.DB != s {
+	if s := p.aftermath.Survivor; s != "" && c.Plan.Source.Member != s && c.Plan.Source.DB != s {
 		problems = append(problems, i18n.Textf("recovered from %s, but %s had all the data", c.Plan.Source.ID, s))
 	}
-	if want.loses && p.result.Announced != int64(p.after.Newer) {
-		problems = append(problems, i18n.Textf("the plan predicted a loss of %d, but the ledger shows %d", p.result.Announced, p.after.Newer))
+	if want.losesWrites && p.result.Announced != int64(p.aftermath.Newer) {
+		problems = append(problems, i18n.Textf("the plan predicted a loss of %d, but the ledger shows %d", p.result.Announced, p.aftermath.Newer))
 	}
 	return problems
 }
@@ -102,9 +102,9 @@ func (p *scenarioRun) checkCase(want Expectation) []i18n.Text {
 // ledger.
 func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.Text {
 	var problems []i18n.Text
-	wait, cancel := context.WithTimeout(ctx, 20*time.Second)
+	waitCtx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if err := p.writer.WaitAcked(wait, warmUp/4); err != nil {
+	if err := p.writer.WaitAcked(waitCtx, warmUp/4); err != nil {
 		problems = append(problems, i18n.Textf("writes did not resume: %v", err))
 	}
 	p.result.OutageSeconds = p.writer.Stats().LongestPause.Seconds()
@@ -121,14 +121,14 @@ func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.
 		return append(problems, i18n.ErrorText(err))
 	}
 	defer client.Close()
-	r, err := demo.Compare(wait, client, p.cluster.LedgerPath())
+	r, err := demo.Compare(waitCtx, client, p.cluster.LedgerPath())
 	if err != nil {
 		return append(problems, i18n.ErrorText(err))
 	}
 	p.result.Acknowledged, p.result.Lost = r.Acknowledged, r.Lost
 	wantLost := 0
-	if want.loses {
-		wantLost = p.after.Newer
+	if want.losesWrites {
+		wantLost = p.aftermath.Newer
 	}
 	if r.Lost != wantLost || r.Mismatched > 0 {
 		problems = append(problems, i18n.Textf("lost %d writes instead of %d (%d mismatched)", r.Lost, wantLost, r.Mismatched))

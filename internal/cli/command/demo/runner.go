@@ -122,20 +122,20 @@ func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResu
 
 type scenarioRun struct {
 	*demoRunner
-	cluster *demo.Cluster
-	writer  *demo.Writer
-	watcher *demo.Watcher
-	after   demo.Aftermath
-	result  *ScenarioResult
+	cluster   *demo.Cluster
+	writer    *demo.Writer
+	watcher   *demo.Watcher
+	aftermath demo.Aftermath
+	result    *ScenarioResult
 }
 
 // run causes the failure, recovers the cluster and fills in p.result.
 func (p *scenarioRun) run(ctx context.Context, failure demo.Scenario) error {
 	var err error
-	if p.after, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
+	if p.aftermath, err = failure.Do(ctx, p.cluster, p.writer); err != nil {
 		return err
 	}
-	for _, n := range p.after.Notes {
+	for _, n := range p.aftermath.Notes {
 		p.progressf("  %s\n", n)
 	}
 	p.watcher.Mark()
@@ -168,29 +168,29 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 	if _, err := config.Save(path, p.cluster.Config(), config.SaveOptions{}); err != nil {
 		return err
 	}
-	op, ui := *p.sess, *p.sess.UI
-	op.UI = &ui
-	op.ConfigPath = path
-	op.Cases = cmp.Or(p.cases, filepath.Join(p.dir, "cases", p.result.Name))
+	operator, ui := *p.sess, *p.sess.UI
+	operator.UI = &ui
+	operator.ConfigPath = path
+	operator.Cases = cmp.Or(p.cases, filepath.Join(p.dir, "cases", p.result.Name))
 	if p.quiet {
-		op.UI.Out, op.UI.Err, op.UI.Format = io.Discard, io.Discard, "text" // the case directory has the same information
+		operator.UI.Out, operator.UI.Err, operator.UI.Format = io.Discard, io.Discard, "text" // the case directory has the same information
 	}
-	op.UI.SurviveHangup()
-	cfg, err := op.LoadConfig()
+	operator.UI.SurviveHangup()
+	cfg, err := operator.LoadConfig()
 	if err != nil {
 		return err
 	}
-	fleet, err := op.Workflow().Fleet(cfg)
+	fleet, err := operator.Workflow().Fleet(cfg)
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
-	err = recovery.RecoverWith(ctx, &op, fleet, caserun.Approval{Yes: true}, workflow.Recovery{})
+	err = recovery.RecoverWith(ctx, &operator, fleet, caserun.Approval{Yes: true}, workflow.Recovery{})
 	if errors.Is(err, console.ErrDeclined) {
 		// The plan loses data, so --yes is not enough. Accept exactly the loss that the ledger shows.
-		err = recovery.RecoverWith(ctx, &op, fleet, caserun.Approval{AcceptLoss: fmt.Sprint(p.after.Newer)}, workflow.Recovery{})
+		err = recovery.RecoverWith(ctx, &operator, fleet, caserun.Approval{AcceptLoss: fmt.Sprint(p.aftermath.Newer)}, workflow.Recovery{})
 	}
-	p.recordCase(op.Cases)
+	p.recordCase(operator.Cases)
 	return err
 }
 

@@ -27,18 +27,18 @@ import (
 
 // diagnoseOptions holds the flags of `salvor diagnose`.
 type diagnoseOptions struct {
-	observe    flags.Observe
-	verbose    bool
-	watch      bool
-	every      time.Duration
-	failOn     string
-	prometheus string
-	from       string
+	observe     flags.Observe
+	verbose     bool
+	watch       bool
+	every       time.Duration
+	failOn      string
+	metricsFile string
+	from        string
 }
 
 // DiagnoseCommand returns `salvor diagnose`.
 func DiagnoseCommand(sess *session.Session) *cobra.Command {
-	var d diagnoseOptions
+	var opts diagnoseOptions
 	c := &cobra.Command{
 		Use:   "diagnose",
 		Short: "Find out what is broken, how serious it is, and what to do",
@@ -48,26 +48,26 @@ Run "salvor explain CODE" for details on a finding.`,
 		Args:    cobra.NoArgs,
 		PreRunE: sess.Formats("text", "json", "md"),
 	}
-	d.observe.AddFlags(c)
+	opts.observe.AddFlags(c)
 	f := c.Flags()
-	f.BoolVarP(&d.verbose, "verbose", "v", false, "show all evidence, and the findings that follow from each cause")
-	f.BoolVarP(&d.watch, "watch", "w", false, "repeat the diagnosis until interrupted")
-	f.DurationVar(&d.every, "every", 5*time.Second, "interval between diagnoses with --watch")
-	f.StringVar(&d.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
-	f.StringVar(&d.prometheus, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
-	f.StringVar(&d.from, "from", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
+	f.BoolVarP(&opts.verbose, "verbose", "v", false, "show all evidence, and the findings that follow from each cause")
+	f.BoolVarP(&opts.watch, "watch", "w", false, "repeat the diagnosis until interrupted")
+	f.DurationVar(&opts.every, "every", 5*time.Second, "interval between diagnoses with --watch")
+	f.StringVar(&opts.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
+	f.StringVar(&opts.metricsFile, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
+	f.StringVar(&opts.from, "from", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := d.validate(sess); err != nil {
+		if err := opts.validate(sess); err != nil {
 			return err
 		}
-		if d.from != "" {
-			s, err := cases.LoadObservation(sess.Workflow(), d.from)
+		if opts.from != "" {
+			s, err := cases.LoadObservation(sess.Workflow(), opts.from)
 			if err != nil {
 				return err
 			}
-			return showDiagnosis(sess, s, d)
+			return showDiagnosis(sess, s, opts)
 		}
-		cfg, err := d.observe.Load(sess)
+		cfg, err := opts.observe.Load(sess)
 		if err != nil {
 			return err
 		}
@@ -76,63 +76,63 @@ Run "salvor explain CODE" for details on a finding.`,
 			return err
 		}
 		defer fleet.Close()
-		if !d.watch {
-			return showDiagnosis(sess, sess.Workflow().Diagnose(c.Context(), fleet), d)
+		if !opts.watch {
+			return showDiagnosis(sess, sess.Workflow().Diagnose(c.Context(), fleet), opts)
 		}
-		return watchDiagnosis(c.Context(), sess, d, func() workflow.Observation {
+		return watchDiagnosis(c.Context(), sess, opts, func() workflow.Observation {
 			return sess.Workflow().ObserveWithIdentity(c.Context(), fleet)
 		})
 	}
 	return c
 }
 
-func (d diagnoseOptions) validate(sess *session.Session) error {
+func (opts diagnoseOptions) validate(sess *session.Session) error {
 	switch {
-	case d.failOn != string(rules.Warning) && d.failOn != string(rules.Critical):
-		return exit.Usagef("invalid --fail-on %s: use warning or critical", d.failOn)
-	case d.observe.Hash && (d.watch || d.from != ""):
+	case opts.failOn != string(rules.Warning) && opts.failOn != string(rules.Critical):
+		return exit.Usagef("invalid --fail-on %s: use warning or critical", opts.failOn)
+	case opts.observe.Hash && (opts.watch || opts.from != ""):
 		return exit.Usagef("--hash stalls writes and cannot be combined with --watch or --from")
-	case d.watch && d.from != "":
+	case opts.watch && opts.from != "":
 		return exit.Usagef("--watch and --from cannot be combined")
-	case d.watch && sess.UI.Format != "text":
+	case opts.watch && sess.UI.Format != "text":
 		return exit.Usagef("--watch supports only text output")
-	case d.every < time.Second:
-		return exit.Usagef("invalid --every %s: must be at least 1s", d.every)
+	case opts.every < time.Second:
+		return exit.Usagef("invalid --every %s: must be at least 1s", opts.every)
 	}
 	return nil
 }
 
 // showDiagnosis writes a diagnosis in every requested format, and returns the error that selects
 // the exit code.
-func showDiagnosis(sess *session.Session, s workflow.Observation, d diagnoseOptions) error {
-	s.Diagnosis = sess.RepeatFlagsIn(s.Diagnosis)
-	if d.prometheus != "" {
-		if err := durable.WriteFile(d.prometheus, []byte(metrics.Diagnosis(s.Diagnosis).Text()), 0o644); err != nil {
+func showDiagnosis(sess *session.Session, observation workflow.Observation, opts diagnoseOptions) error {
+	observation.Diagnosis = sess.RepeatFlagsIn(observation.Diagnosis)
+	if opts.metricsFile != "" {
+		if err := durable.WriteFile(opts.metricsFile, []byte(metrics.Diagnosis(observation.Diagnosis).Text()), 0o644); err != nil {
 			return i18n.Errorf("write metrics: %w", err)
 		}
 	}
 	var err error
 	o := sess.UI.Style()
-	o.Verbose = d.verbose
+	o.Verbose = opts.verbose
 	switch sess.UI.Format {
 	case "json":
-		err = sess.UI.JSON("Diagnosis", s.Diagnosis)
+		err = sess.UI.JSON("Diagnosis", observation.Diagnosis)
 	case "md":
 		o.Colour = false
-		err = report.DiagnosisMarkdown(sess.UI.Out, s.Diagnosis, s.Facts, o)
+		err = report.DiagnosisMarkdown(sess.UI.Out, observation.Diagnosis, observation.Facts, o)
 	default:
-		err = report.Diagnosis(sess.UI.Out, s.Diagnosis, s.Facts, o)
+		err = report.Diagnosis(sess.UI.Out, observation.Diagnosis, observation.Facts, o)
 	}
 	if err != nil {
 		return err
 	}
-	return diagnosisErrorAt(s.Diagnosis, rules.Severity(d.failOn))
+	return diagnosisErrorAt(observation.Diagnosis, rules.Severity(opts.failOn))
 }
 
 // diagnosisErrorAt is like diagnosisError, but ignores findings below the given severity.
-func diagnosisErrorAt(d diagnose.Diagnosis, least rules.Severity) error {
+func diagnosisErrorAt(d diagnose.Diagnosis, minSeverity rules.Severity) error {
 	err := diagnosisError(d)
-	if least != rules.Critical || !errors.Is(err, exit.ErrFindings) {
+	if minSeverity != rules.Critical || !errors.Is(err, exit.ErrFindings) {
 		return err
 	}
 	if slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Severity == rules.Critical }) {
@@ -149,21 +149,21 @@ const clearScreen = "\x1b[H\x1b[2J"
 
 // watchDiagnosis repeats the diagnosis until ctx is done. On a terminal each one replaces the
 // previous one. In a file or pipe they follow each other.
-func watchDiagnosis(ctx context.Context, sess *session.Session, d diagnoseOptions, observe func() workflow.Observation) error {
-	between := ""
+func watchDiagnosis(ctx context.Context, sess *session.Session, opts diagnoseOptions, observe func() workflow.Observation) error {
+	separator := ""
 	if console.SupportsANSI(sess.UI.Out) {
-		between = clearScreen
+		separator = clearScreen
 	}
-	for range wait.Every(ctx, d.every) {
+	for range wait.Every(ctx, opts.every) {
 		s := observe()
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		sess.UI.Raw(between)
-		if between == "" {
-			between = "\n"
+		sess.UI.Raw(separator)
+		if separator == "" {
+			separator = "\n"
 		}
-		if err := showDiagnosis(sess, s, d); err != nil && !exit.AlreadyReported(err) {
+		if err := showDiagnosis(sess, s, opts); err != nil && !exit.AlreadyReported(err) {
 			return err
 		}
 	}

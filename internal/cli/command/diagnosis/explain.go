@@ -42,18 +42,18 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 			}
 			return out, cobra.ShellCompDirectiveNoFileComp
 		},
-		RunE: func(_ *cobra.Command, list []string) error {
+		RunE: func(_ *cobra.Command, args []string) error {
 			lang := sess.UI.Language()
-			if len(list) == 0 {
+			if len(args) == 0 {
 				return explainAll(sess.UI, lang)
 			}
-			if text, ok := explainID(list[0]); ok {
+			if text, ok := explainID(args[0]); ok {
 				return exit.UsageError(text.Err())
 			}
-			code := rules.Code(strings.ToLower(strings.Trim(list[0], "`[] ")))
+			code := rules.Code(strings.ToLower(strings.Trim(args[0], "`[] ")))
 			page, ok := rules.Explain(code, lang)
 			if !ok {
-				err := exit.UsageError(i18n.New("page.unknown", list[0]).Err())
+				err := exit.UsageError(i18n.New("page.unknown", args[0]).Err())
 				if near := similarCodes(string(code)); len(near) > 0 {
 					return i18n.WithHint(err, "%s", i18n.New("page.near", strings.Join(near, ", ")))
 				}
@@ -79,15 +79,15 @@ func similarCodes(word string) []string {
 	}
 	similarity := map[string]float64{}
 	var out []string
-	asked := pairs(word)
+	wordPairs := pairs(word)
 	for _, c := range rules.Codes() {
-		own, shared := pairs(string(c)), 0
-		for p := range asked {
-			if own[p] {
+		codePairs, shared := pairs(string(c)), 0
+		for p := range wordPairs {
+			if codePairs[p] {
 				shared++
 			}
 		}
-		similarity[string(c)] = 2 * float64(shared) / float64(len(own)+len(asked))
+		similarity[string(c)] = 2 * float64(shared) / float64(len(codePairs)+len(wordPairs))
 		if similarity[string(c)] >= 0.6 {
 			out = append(out, string(c))
 		}

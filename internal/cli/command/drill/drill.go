@@ -62,7 +62,7 @@ code is 3 after a failure or a regression (docs/DRILL.md).`,
 	c.Flags().StringSliceVar(&o.scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
 	c.Flags().BoolVar(&o.history, "history", false, "list the last 100 drills instead of running one")
 	o.vault.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		scenarios, err := demo.ParseScenarios(o.scenarios...)
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ code is 3 after a failure or a regression (docs/DRILL.md).`,
 			return err
 		}
 		cfg.Drill.Programs = cmp.Or(o.programs, cfg.Drill.Programs)
-		v, err := backup.OpenVault(cfg, backup.Options{Write: !o.history && len(list) == 0})
+		v, err := backup.OpenVault(cfg, backup.Options{Write: !o.history && len(args) == 0})
 		if err != nil {
 			return err
 		}
@@ -87,29 +87,29 @@ code is 3 after a failure or a regression (docs/DRILL.md).`,
 			}
 			return showDrills(sess.UI, all)
 		}
-		return runDrill(c.Context(), sess, v, cfg, strings.Join(list, ""), scenarios)
+		return runDrill(c.Context(), sess, v, cfg, strings.Join(args, ""), scenarios)
 	}
 	return c
 }
 
 // runDrill restores the backup with the given ID, or else the newest, and then runs the scenarios.
 func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
-	r, err := drills.Run(ctx, sess.Workflow(), v, cfg, id)
+	record, err := drills.Run(ctx, sess.Workflow(), v, cfg, id)
 	if err != nil {
 		return err
 	}
 	if len(scenarios) > 0 {
-		if err := runDrillScenarios(ctx, sess, cfg, &r, scenarios); ctx.Err() != nil {
+		if err := runDrillScenarios(ctx, sess, cfg, &record, scenarios); ctx.Err() != nil {
 			return ctx.Err()
 		} else if err != nil {
-			r.Wrecks = append(r.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
+			record.Wrecks = append(record.Wrecks, drill.Phase{Name: "scenario", Error: err.Error()})
 		}
 	}
-	r.Evaluate(nil, cfg.Objectives)
+	record.Evaluate(nil, cfg.Objectives)
 	if id == "" { // only a drill of the newest backup joins the history
-		err = drills.Save(ctx, sess.Workflow().Progress, v, cfg, &r)
+		err = drills.Save(ctx, sess.Workflow().Progress, v, cfg, &record)
 	}
-	return exit.IfFindings(len(r.Findings) > 0, errors.Join(showDrill(sess.UI, r), err))
+	return exit.IfFindings(len(record.Findings) > 0, errors.Join(showDrill(sess.UI, record), err))
 }
 
 // demoObjectBytes is the approximate size of one demo object in a db, including its revisions.
@@ -146,23 +146,23 @@ func showDrill(ui *console.UI, r drill.Record) error {
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	var below []i18n.Text
+	var notes []i18n.Text
 	if r.Succeeded() {
-		below = append(below, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
+		notes = append(notes, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
 	}
 	if r.Log != nil {
-		below = append(below, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
+		notes = append(notes, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r.Objects)) {
 		if r.Objects[kind] < 0 { // the kind could not be counted
-			below = append(below, i18n.New("drill.uncounted", kind))
+			notes = append(notes, i18n.New("drill.uncounted", kind))
 		}
 	}
 	for _, f := range r.Findings {
-		below = append(below, f.Text)
+		notes = append(notes, f.Text)
 	}
 	ui.Table(t)
-	return ui.Paragraphs(below...)
+	return ui.Paragraphs(notes...)
 }
 
 func showDrills(ui *console.UI, all []drill.Record) error {

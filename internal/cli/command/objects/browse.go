@@ -44,8 +44,8 @@ setting and wait. Object ages are relative to the source's point in time.
 		PreRunE: sess.Formats("text"),
 	}
 	s.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		command := list[1:]
+	c.RunE = func(c *cobra.Command, args []string) error {
+		command := args[1:]
 		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
 			return i18n.WithHint(exit.Usagef("the command must come after --"), "for example: `salvor browse vault:newest -- kubectl get pods -A`")
 		}
@@ -56,7 +56,7 @@ setting and wait. Object ages are relative to the source's point in time.
 			}
 			command[0] = path
 		}
-		return runBrowse(sess, c, list[0], &s, command)
+		return runBrowse(sess, c, args[0], &s, command)
 	}
 	return c
 }
@@ -99,16 +99,16 @@ func serveUntilInterrupted(ctx context.Context, ui *console.UI, server *browse.S
 }
 
 // describeSource returns the name, revision and point in time of a source.
-func describeSource(m objects.Info) i18n.Text {
-	what := i18n.Recorded(m.What, m.WhatText)
-	if m.Revision > 0 {
-		what = i18n.Textf("%s at revision %d", what, m.Revision)
+func describeSource(info objects.Info) i18n.Text {
+	what := i18n.Recorded(info.What, info.WhatText)
+	if info.Revision > 0 {
+		what = i18n.Textf("%s at revision %d", what, info.Revision)
 	}
 	switch {
-	case m.At.IsZero():
+	case info.At.IsZero():
 		return i18n.Textf("%s, time unknown", what)
-	case m.Estimated:
-		return i18n.Textf("%s, as of about %s", what, m.At.Format(time.RFC3339))
+	case info.Estimated:
+		return i18n.Textf("%s, as of about %s", what, info.At.Format(time.RFC3339))
 	}
-	return i18n.Textf("%s, as of %s", what, m.At.Format(time.RFC3339))
+	return i18n.Textf("%s, as of %s", what, info.At.Format(time.RFC3339))
 }

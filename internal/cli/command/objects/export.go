@@ -49,7 +49,7 @@ each one is encrypted with age.
 	f.StringVar(&o.to, "to", "", "output directory; must be new, or a Git repository without files")
 	f.StringSliceVarP(&o.export.Namespaces, "namespace", "n", nil, "export only these namespaces")
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		if o.to == "" {
 			return exit.Usagef("no output directory specified: pass --to FOLDER")
 		}
@@ -60,7 +60,7 @@ each one is encrypted with age.
 			}
 			o.export.Recipients = append(o.export.Recipients, r)
 		}
-		source, err := o.source.Open(sess, c, list[0])
+		source, err := o.source.Open(sess, c, args[0])
 		if err != nil {
 			return err
 		}
@@ -80,22 +80,22 @@ type ExportDocument struct {
 	export.Result
 }
 
-func showExport(ui *console.UI, m objects.Info, r export.Result) error {
+func showExport(ui *console.UI, info objects.Info, r export.Result) error {
 	if ui.IsJSON() {
-		return ui.JSON("Export", ExportDocument{m, r})
+		return ui.JSON("Export", ExportDocument{info, r})
 	}
-	ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(m))
-	left := map[recreate.Why]int{}
+	ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(info))
+	omitted := map[recreate.Why]int{}
 	for _, l := range r.Left {
-		left[l.Why]++
+		omitted[l.Why]++
 		if l.Why == recreate.WhyUnreadable {
 			ui.Noticef("MISSING   %s %s: %s", l.Kind, strings.TrimPrefix(l.Namespace+"/"+l.Name, "/"), l.Err)
 		}
 	}
-	if n := left[export.WhySecret]; n > 0 {
+	if n := omitted[export.WhySecret]; n > 0 {
 		ui.Linef("%s omitted: pass --recipient age1… to export Secrets encrypted", i18n.Plural(n, "%d Secret", "%d Secrets"))
 	}
-	if n := len(r.Left) - left[export.WhySecret] - left[recreate.WhyUnreadable]; n > 0 {
+	if n := len(r.Left) - omitted[export.WhySecret] - omitted[recreate.WhyUnreadable]; n > 0 {
 		ui.Linef("%s omitted that Kubernetes generates itself; -o json lists them", i18n.Plural(n, "%d object", "%d objects"))
 	}
 	return ui.Linef("Next: cd %s && for part in %s; do kubectl apply --server-side -R -f $part; done", cmdline.QuoteShell(r.Folder), strings.Join(r.Parts, " "))

@@ -29,16 +29,16 @@ import (
 type undeleteOptions struct {
 	undelete.Wanted
 	from, at, conflict string
-	// to and context select another cluster than that of salvor.yaml.
-	to, context string
-	source      flags.Source
-	dry         bool
-	approval    caserun.Approval
+	// kubeconfig and context select another cluster than that of salvor.yaml.
+	kubeconfig, context string
+	source              flags.Source
+	dryRun              bool
+	approval            caserun.Approval
 }
 
 // UndeleteCommand returns `salvor undelete`.
 func UndeleteCommand(sess *session.Session) *cobra.Command {
-	f := undeleteOptions{conflict: string(recreate.Skip)}
+	opts := undeleteOptions{conflict: string(recreate.Skip)}
 	c := &cobra.Command{
 		Use:   "undelete [KIND/NAME …]",
 		Short: "List recently deleted Kubernetes objects, or restore them",
@@ -63,72 +63,74 @@ from a server-side dry run. It is shown for approval and saved as a case, so
   # Restore a ConfigMap from the newest backup
   salvor undelete --from vault:newest configmap/coredns -n kube-system`,
 	}
-	l := c.Flags()
-	l.StringVarP(&f.Namespace, "namespace", "n", "", "only objects in this namespace")
-	l.StringVarP(&f.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
-	l.StringVar(&f.AllIn, "all-in", "", "restore this namespace with everything in it")
-	l.StringVar(&f.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
-	l.StringVar(&f.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
-	l.StringVar(&f.to, "to", "", "restore into the cluster of this kubeconfig file")
-	l.StringVar(&f.context, "context", "", "restore into the cluster of this context, from the --to file, or else from KUBECONFIG or ~/.kube/config")
-	l.StringVar(&f.conflict, "conflict", f.conflict, "what to do if an object exists and differs: skip, merge or replace")
-	l.BoolVar(&f.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
-	l.BoolVar(&f.dry, "dry-run", false, "show what would be restored without changing anything")
-	f.source.AddFlags(c)
-	f.approval.AddFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		f.Names = list
-		if c.Flags().Changed("context") && f.context == "" { // an empty shell variable must not select the cluster of salvor.yaml
+	flagSet := c.Flags()
+	flagSet.StringVarP(&opts.Namespace, "namespace", "n", "", "only objects in this namespace")
+	flagSet.StringVarP(&opts.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
+	flagSet.StringVar(&opts.AllIn, "all-in", "", "restore this namespace with everything in it")
+	flagSet.StringVar(&opts.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
+	flagSet.StringVar(&opts.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
+	flagSet.StringVar(&opts.kubeconfig, "to", "", "restore into the cluster of this kubeconfig file")
+	flagSet.StringVar(&opts.context, "context", "", "restore into the cluster of this context, from the --to file, or else from KUBECONFIG or ~/.kube/config")
+	flagSet.StringVar(&opts.conflict, "conflict", opts.conflict, "what to do if an object exists and differs: skip, merge or replace")
+	flagSet.BoolVar(&opts.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
+	flagSet.BoolVar(&opts.dryRun, "dry-run", false, "show what would be restored without changing anything")
+	opts.source.AddFlags(c)
+	opts.approval.AddFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		opts.Names = args
+		if c.Flags().Changed("context") && opts.context == "" { // an empty shell variable must not select the cluster of salvor.yaml
 			return exit.Usagef("--context needs the name of a context")
 		}
-		if err := f.validate(sess.UI); err != nil {
+		if err := opts.validate(sess.UI); err != nil {
 			return err
 		}
-		if len(list) == 0 && f.Labels == "" && f.AllIn == "" {
-			hasRestoreFlags := f.from != "" || f.at != "" || f.elsewhere() || f.dry || f.approval.Preapproved()
+		if len(args) == 0 && opts.Labels == "" && opts.AllIn == "" {
+			hasRestoreFlags := opts.from != "" || opts.at != "" || opts.targetsOtherCluster() || opts.dryRun || opts.approval.Preapproved()
 			if hasRestoreFlags {
 				return i18n.WithHint(exit.Usagef("no resources specified"), "pass KIND/NAME, -l LABELS or --all-in NAMESPACE")
 			}
-			return listDeleted(c.Context(), sess, f)
+			return listDeleted(c.Context(), sess, opts)
 		}
-		return runUndelete(c.Context(), sess, f)
+		return runUndelete(c.Context(), sess, opts)
 	}
 	return c
 }
 
-func (f undeleteOptions) validate(ui *console.UI) error {
-	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(f.conflict)) {
-		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", f.conflict)
+func (opts undeleteOptions) validate(ui *console.UI) error {
+	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(opts.conflict)) {
+		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", opts.conflict)
 	}
-	if f.AllIn != "" && (len(f.Names) > 0 || f.Namespace != "") {
+	if opts.AllIn != "" && (len(opts.Names) > 0 || opts.Namespace != "") {
 		return exit.Usagef("--all-in restores a whole namespace and cannot be combined with -n or KIND/NAME")
 	}
-	source := f.source
+	source := opts.source
 	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.WALDir != "" || len(source.Vault.Targets) > 0
-	if hasSourceFlags && f.from == "" {
+	if hasSourceFlags && opts.from == "" {
 		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --from SOURCE")
 	}
-	if f.at != "" && f.source.Options.Revision != 0 {
+	if opts.at != "" && opts.source.Options.Revision != 0 {
 		return exit.Usagef("--at and --revision are mutually exclusive")
 	}
-	return f.approval.Begin(ui)
+	return opts.approval.Begin(ui)
 }
 
 // targetsOtherCluster reports whether a flag selects the target cluster. KUBECONFIG alone never does.
-func (f undeleteOptions) elsewhere() bool { return f.to != "" || f.context != "" }
+func (opts undeleteOptions) targetsOtherCluster() bool {
+	return opts.kubeconfig != "" || opts.context != ""
+}
 
 // runUndelete selects the objects, previews them with a dry run, and restores them after approval.
-func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) error {
-	from, err := openPool(ctx, sess, f)
+func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOptions) error {
+	from, err := openSource(ctx, sess, opts)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
-	picked, err := from.Pick(ctx, f.Wanted)
+	picked, err := from.Pick(ctx, opts.Wanted)
 	if err != nil {
 		return err
 	}
-	fleet, err := undeleteTarget(sess, f)
+	fleet, err := undeleteTarget(sess, opts)
 	if err != nil {
 		return err
 	}
@@ -139,11 +141,11 @@ func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) 
 	_, err = caserun.Run(ctx, sess, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (p plan.Plan, err error) {
 			caseName = name
-			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(f.conflict), Case: name, Elsewhere: f.elsewhere()})
+			preview, err = undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(opts.conflict), Case: name, Elsewhere: opts.targetsOtherCluster()})
 			if err != nil {
 				return p, err
 			}
-			if err := previewUndelete(sess.UI, from.Pool, preview, f.dry); err != nil || f.dry {
+			if err := previewUndelete(sess.UI, from.Pool, preview, opts.dryRun); err != nil || opts.dryRun {
 				return p, err
 			}
 			if len(preview.Changes) == 0 {
@@ -152,8 +154,8 @@ func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) 
 			p, files, err = undelete.Plan(fleet.Config, preview, name)
 			return p, err
 		},
-		DryRun:  f.dry,
-		Approve: caserun.Approver(sess.UI, sess.UI.Err, f.approval),
+		DryRun:  opts.dryRun,
+		Approve: caserun.Approver(sess.UI, sess.UI.Err, opts.approval),
 		Prepare: func(ctx context.Context) error {
 			h, err := fleet.Host(preview.Host)
 			if err != nil {
@@ -172,30 +174,30 @@ func runUndelete(ctx context.Context, sess *session.Session, f undeleteOptions) 
 var errNoChanges = i18n.Errorf("no object needs to be created")
 
 // openSource opens the source of the objects.
-func openPool(ctx context.Context, sess *session.Session, f undeleteOptions) (*undelete.Opened, error) {
-	at, err := flags.Time("at", f.at)
+func openSource(ctx context.Context, sess *session.Session, opts undeleteOptions) (*undelete.Opened, error) {
+	at, err := flags.Time("at", opts.at)
 	if err != nil {
 		return nil, err
 	}
-	o, err := f.source.OpenOptions(sess)
+	o, err := opts.source.OpenOptions(sess)
 	if err != nil {
 		return nil, err
 	}
-	if f.from == "" {
+	if opts.from == "" {
 		o.Config = sess.LoadConfig // reading etcd's history needs salvor.yaml; --target is not enough
 	}
-	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(f.from), At: at, Options: o})
+	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(opts.from), At: at, Options: o})
 }
 
 // undeleteTarget returns the hosts of the cluster to restore into. With --to or --context, that is only this
 // host, which reaches the cluster through the kubeconfig.
-func undeleteTarget(sess *session.Session, f undeleteOptions) (*rpc.Fleet, error) {
+func undeleteTarget(sess *session.Session, opts undeleteOptions) (*rpc.Fleet, error) {
 	var cfg cluster.Config
 	var err error
-	if !f.elsewhere() {
+	if !opts.targetsOtherCluster() {
 		cfg, err = sess.LoadConfig()
 	} else {
-		cfg, err = undelete.Elsewhere(f.to, f.context, filepath.Join(filepath.Dir(sess.Cases), "state"))
+		cfg, err = undelete.Elsewhere(opts.kubeconfig, opts.context, filepath.Join(filepath.Dir(sess.Cases), "state"))
 	}
 	if err != nil {
 		return nil, err

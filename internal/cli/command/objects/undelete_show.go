@@ -50,7 +50,7 @@ type DeletedDocument struct {
 }
 
 // listDeleted prints the recently deleted objects.
-func listDeleted(ctx context.Context, sess *session.Session, f undeleteOptions) error {
+func listDeleted(ctx context.Context, sess *session.Session, opts undeleteOptions) error {
 	fleet, err := sess.Fleet()
 	if err != nil {
 		return err
@@ -60,24 +60,24 @@ func listDeleted(ctx context.Context, sess *session.Session, f undeleteOptions) 
 	if err != nil {
 		return err
 	}
-	lines, children := []deletedLine{}, 0
+	lines, hiddenChildren := []deletedLine{}, 0
 	for _, d := range r.Deleted {
 		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.Child(), d.Unreadable.String()}
 		switch {
-		case f.Namespace != "" && d.Namespace != f.Namespace:
-		case l.Child && !f.WithChildren:
-			children++
+		case opts.Namespace != "" && d.Namespace != opts.Namespace:
+		case l.Child && !opts.WithChildren:
+			hiddenChildren++
 		default:
 			lines = append(lines, l)
 		}
 	}
 	if sess.UI.IsJSON() {
-		return sess.UI.JSON("Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), children, lines})
+		return sess.UI.JSON("Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), hiddenChildren, lines})
 	}
-	return showDeleted(sess.UI, r, lines, children)
+	return showDeleted(sess.UI, r, lines, hiddenChildren)
 }
 
-func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, children int) error {
+func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenChildren int) error {
 	since := r.Since.Local().Format(time.TimeOnly)
 	notes := []string{ui.Message("undelete.reach", since)}
 	if len(lines) == 0 {
@@ -93,8 +93,8 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, childre
 			notes = append(notes, ui.Message("undelete.no-audit"))
 		}
 	}
-	if children > 0 {
-		notes = append(notes, ui.Message("undelete.children", children))
+	if hiddenChildren > 0 {
+		notes = append(notes, ui.Message("undelete.children", hiddenChildren))
 	}
 	for _, u := range r.Unasked {
 		notes = append(notes, ui.Message("undelete.unasked", u))
@@ -206,8 +206,8 @@ func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Pre
 		texts []string
 	}{
 		{source, report.MarkNone, nil},
-		{ui.Message("undelete.head.create", len(created)), report.MarkGood, byKind(ui, created)},
-		{ui.Message("undelete.head.change", len(changed)), report.MarkWarn, differences(ui, changed)},
+		{ui.Message("undelete.head.create", len(created)), report.MarkGood, namesByKind(ui, created)},
+		{ui.Message("undelete.head.change", len(changed)), report.MarkWarn, describeDifferences(ui, changed)},
 		{ui.Message("undelete.head.left", len(p.Left)), report.MarkNone, describeSkipped(ui, p.Left)},
 		{ui.Message("undelete.head.notes"), report.MarkWarn, notes},
 	}
@@ -227,7 +227,7 @@ func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Pre
 const namesShown = 12
 
 // namesByKind returns the names of the objects, with one line for each namespace and kind.
-func byKind(ui *console.UI, all []recreate.Tried) []string {
+func namesByKind(ui *console.UI, all []recreate.Tried) []string {
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(x, y recreate.Tried) int {
 		return cmp.Or(cmp.Compare(x.Namespace, y.Namespace), recreate.Compare(x.Ref, y.Ref))
@@ -251,7 +251,7 @@ func byKind(ui *console.UI, all []recreate.Tried) []string {
 const fieldsShown = 20
 
 // describeDifferences returns a line for each object, with the fields that would change.
-func differences(ui *console.UI, all []recreate.Tried) []string {
+func describeDifferences(ui *console.UI, all []recreate.Tried) []string {
 	var out []string
 	for _, t := range all {
 		lines := []string{t.String()}
@@ -276,22 +276,22 @@ func differences(ui *console.UI, all []recreate.Tried) []string {
 
 // describeSkipped returns the skipped objects, grouped by reason.
 func describeSkipped(ui *console.UI, all []recreate.Tried) []string {
-	by := map[string][]recreate.Tried{}
+	byReason := map[string][]recreate.Tried{}
 	var reasons []string
 	var out []string
 	for _, t := range all {
 		why := ui.Message("undelete.why."+string(t.Why), t.ExplainDetail())
 		if len(t.Differences) > 0 {
-			out = append(out, why+": "+differences(ui, []recreate.Tried{t})[0])
+			out = append(out, why+": "+describeDifferences(ui, []recreate.Tried{t})[0])
 			continue
 		}
-		if by[why] == nil {
+		if byReason[why] == nil {
 			reasons = append(reasons, why)
 		}
-		by[why] = append(by[why], t)
+		byReason[why] = append(byReason[why], t)
 	}
 	for _, why := range reasons {
-		out = append(out, strings.Join(byKind(ui, by[why]), "; ")+": "+why)
+		out = append(out, strings.Join(namesByKind(ui, byReason[why]), "; ")+": "+why)
 	}
 	return out
 }

@@ -43,7 +43,7 @@ This also undoes a shutdown that was interrupted.`,
 	return c
 }
 
-func graceFlag(c *cobra.Command, grace *time.Duration) {
+func addGraceFlag(c *cobra.Command, grace *time.Duration) {
 	c.Flags().DurationVar(grace, "grace", 5*time.Minute, "upper limit on each pod's termination grace period")
 }
 
@@ -60,7 +60,7 @@ planned restart.`,
 	}
 	c.Flags().TextVar(&downtime, "for", cluster.Span(7*24*time.Hour), "`TIME` until the planned restart")
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
-	graceFlag(c, &o.Grace)
+	addGraceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		r.Before = func() error {
 			err := power.FinalBackup(ctx, r.Workflow, r.Fleet.Config)
@@ -88,7 +88,7 @@ func rebootCommand(sess *session.Session) *cobra.Command {
 PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that.`,
 	}
 	c.Flags().BoolVar(&workers, "workers", false, "reboot all hosts that run neither etcd nor an API server")
-	graceFlag(c, &grace)
+	addGraceFlag(c, &grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		hasDuplicates := len(slices.Compact(slices.Sorted(slices.Values(r.Args)))) < len(r.Args)
 		if workers == (len(r.Args) > 0) || hasDuplicates {

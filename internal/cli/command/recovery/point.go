@@ -28,15 +28,15 @@ func (m *recoveryPointFlags) addFlags(c *cobra.Command) {
 
 // parse returns the source that the flags name, or the zero Source.
 func (m recoveryPointFlags) parse(c *cobra.Command) (cluster.Source, error) {
-	given, n := c.Flags().Changed, 0
-	for _, is := range []bool{m.source != "", given("at"), given("revision"), given("before")} {
-		if is {
-			n++
+	given, count := c.Flags().Changed, 0
+	for _, isSet := range []bool{m.source != "", given("at"), given("revision"), given("before")} {
+		if isSet {
+			count++
 		}
 	}
 	pointInTime := cluster.VaultSource(cluster.NewestBackup).At
 	switch {
-	case n > 1:
+	case count > 1:
 		return cluster.Source{}, exit.Usagef("--source, --at, --revision and --before are mutually exclusive")
 	case given("revision") && m.revision < 1:
 		return cluster.Source{}, exit.Usagef("--revision must be at least 1")

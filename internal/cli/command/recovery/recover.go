@@ -22,7 +22,7 @@ import (
 
 // RecoverCommand returns `salvor recover`.
 func RecoverCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	var from recoveryPointFlags
 	var observe flags.Observe
 	c := &cobra.Command{
@@ -43,26 +43,26 @@ If the recovered data is older than what the cluster had, controllers are suspen
 until you resume them. See "salvor quarantine --help".`,
 		Args: cobra.NoArgs,
 	}
-	k.AddFlags(c)
-	k.AddKeepPods(c)
+	approval.AddFlags(c)
+	approval.AddKeepPods(c)
 	observe.AddFlags(c)
 	from.addFlags(c)
 	flags.AddPostRestore(sess, c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
 		source, err := from.parse(c)
 		if err != nil {
 			return err
 		}
-		return recoverCluster(c.Context(), sess, observe, k, workflow.Recovery{Source: source})
+		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source})
 	}
 	return c
 }
 
 // recoverCluster runs a recovery on the hosts of salvor.yaml.
-func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, k caserun.Approval, r workflow.Recovery) error {
+func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, approval caserun.Approval, r workflow.Recovery) error {
 	cfg, err := observe.Load(sess)
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 	}
 	defer fleet.Close()
 	r.Prepare = func(context.Context) error { return sess.SaveMoves(cfg.Moves) }
-	err = RecoverWith(ctx, sess, fleet, k, r)
+	err = RecoverWith(ctx, sess, fleet, approval, r)
 	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
 		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
 	}
@@ -81,8 +81,8 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 }
 
 // RecoverWith runs a recovery on a fleet and prints it. The demo calls it too.
-func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k caserun.Approval, r workflow.Recovery) error {
-	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), k), sess.UI.ShowProgress
+func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval, r workflow.Recovery) error {
+	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval), sess.UI.ShowProgress
 	if sess.UI.Format == "text" {
 		r.Diagnosed = func(s workflow.Observation) error {
 			return report.Diagnosis(sess.UI.Out, sess.RepeatFlagsIn(s.Diagnosis), s.Facts, sess.UI.Style())
@@ -94,9 +94,9 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, k
 		return errors.Join(caserun.ShowResult(sess.UI, result), err)
 	}
 	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
-	interactive := sess.UI.Interactive() && !k.Preapproved() && sess.UI.Format == "text"
+	interactive := sess.UI.Interactive() && !approval.Preapproved() && sess.UI.Format == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
-		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, k)
+		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, approval)
 	}
 	return explainNoPlan(sess, err, r.Source)
 }

@@ -22,15 +22,15 @@ func explainNoPlan(sess *session.Session, err error, source cluster.Source) erro
 	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
 		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", selection.RestoreCommand(source.String()))
 	}
-	return refusal(sess, err, refused.Diagnosis, refused.CaseDir)
+	return explainRefusal(sess, err, refused.Diagnosis, refused.CaseDir)
 }
 
 // explainRefusal adds the reason and the next steps to the error of a refused recovery. They repeat the
 // diagnosis, which is long and may have scrolled off the screen.
-func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
-	kept := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
+func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
+	savedIn := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
 	if errors.Is(err, plan.ErrHealthy) {
-		return i18n.WithHint(err, "%s", kept)
+		return i18n.WithHint(err, "%s", savedIn)
 	}
 	var lines []i18n.Text
 	for i, advice := range d.Allowed {
@@ -46,5 +46,5 @@ func refusal(sess *session.Session, err error, d diagnose.Diagnosis, directory c
 	default:
 		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
 	}
-	return i18n.WithHint(plan.WithSummary(err, d), "%s", i18n.Join(append(lines, kept), "\n"))
+	return i18n.WithHint(plan.WithSummary(err, d), "%s", i18n.Join(append(lines, savedIn), "\n"))
 }

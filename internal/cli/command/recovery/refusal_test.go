@@ -32,7 +32,7 @@ func TestRefusalSuggestsNextStep(t *testing.T) {
 		}
 		var output bytes.Buffer
 		sess := &session.Session{UI: &console.UI{Out: io.Discard, Err: &output, Lang: lang, Format: "text"}}
-		exit.Print(sess.UI, refusal(sess, err, d, casefile.Directory{Dir: "/c/x"}), exit.Findings)
+		exit.Print(sess.UI, explainRefusal(sess, err, d, casefile.Directory{Dir: "/c/x"}), exit.Findings)
 		for _, s := range want {
 			if !strings.Contains(output.String(), s) {
 				t.Errorf("%s: output lacks %q:\n%s", lang, s, output.String())
@@ -44,7 +44,7 @@ func TestRefusalSuggestsNextStep(t *testing.T) {
 func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
 	for _, next := range []string{"salvor plan", "salvor recover"} {
 		var advice interface{ Hint() i18n.Text }
-		err := refusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
+		err := explainRefusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
 			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
 		}

@@ -13,7 +13,7 @@ import (
 
 // RestoreCommand returns `salvor restore`.
 func RestoreCommand(sess *session.Session) *cobra.Command {
-	var k caserun.Approval
+	var approval caserun.Approval
 	var observe flags.Observe
 	c := &cobra.Command{
 		Use:   "restore SOURCE",
@@ -33,19 +33,19 @@ The member names and addresses come from salvor.yaml, so those in the snapshot m
 differ. To restore single objects and keep everything else, use "salvor undelete".`,
 		Args: cobra.ExactArgs(1),
 	}
-	k.AddFlags(c)
-	k.AddKeepPods(c)
+	approval.AddFlags(c)
+	approval.AddKeepPods(c)
 	observe.AddFlags(c)
 	flags.AddPostRestore(sess, c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		if err := k.Begin(sess.UI); err != nil {
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		source := cluster.ParseSource(list[0])
+		source := cluster.ParseSource(args[0])
 		if !source.ReplacesAll() || source.Kind == cluster.SourceVelero {
-			return exit.Usagef("cannot restore etcd from %q: `salvor restore --help` lists the sources", list[0])
+			return exit.Usagef("cannot restore etcd from %q: `salvor restore --help` lists the sources", args[0])
 		}
-		return recoverCluster(c.Context(), sess, observe, k, workflow.Recovery{Source: source, Restore: true})
+		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source, Restore: true})
 	}
 	return c
 }

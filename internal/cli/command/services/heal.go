@@ -105,18 +105,18 @@ func healerCommand(sess *session.Session, use, short string, do func(context.Con
 func peerCommand(sess *session.Session) *cobra.Command {
 	const short = "Serve requests from another host's healer (the SSH forced command for heal.identity)"
 	return &cobra.Command{Use: "peer", Short: short, Long: short + ".", Args: cobra.NoArgs, PreRunE: sess.Formats("text"), RunE: func(c *cobra.Command, _ []string) error {
-		all, err := sess.LoadConfig()
+		cfg, err := sess.LoadConfig()
 		if err != nil {
 			return err
 		}
-		me := all.ControlPlanes().LocalHost()
+		me := cfg.ControlPlanes().LocalHost()
 		if me.Name == "" {
-			me = all.Only(func(name string) bool { return slices.Contains(all.Balancer.Hosts, name) }).LocalHost()
+			me = cfg.Only(func(name string) bool { return slices.Contains(cfg.Balancer.Hosts, name) }).LocalHost()
 		}
 		if me.Name == "" {
 			return notOnAControlPlane()
 		}
-		return servePeer(c.Context(), sess, all.Only(func(name string) bool { return name == me.Name || all.IsControlPlane(name) }), me)
+		return servePeer(c.Context(), sess, cfg.Only(func(name string) bool { return name == me.Name || cfg.IsControlPlane(name) }), me)
 	}}
 }
 
@@ -138,10 +138,10 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 		return err
 	}
 	defer fleet.Close()
-	all, t := fleet.Healers(ctx), sess.UI.NewTable("host", "state")
+	statuses, t := fleet.Healers(ctx), sess.UI.NewTable("host", "state")
 	bad := false
 	for _, h := range cfg.Hosts {
-		text := healerProblem(h.Name, all[h.Name], cfg.Heal)
+		text := healerProblem(h.Name, statuses[h.Name], cfg.Heal)
 		healthy := text.IsZero()
 		if healthy {
 			text = i18n.New("heal.watches")
@@ -149,7 +149,7 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 		t.Rows = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}})
 		bad = bad || !healthy
 	}
-	sess.UI.JSON("Healers", Healers{all})
+	sess.UI.JSON("Healers", Healers{statuses})
 	return exit.IfFindings(bad, sess.UI.Table(t))
 }
 
@@ -170,8 +170,8 @@ func healerProblem(host string, status cluster.Known[heal.Status], c cluster.Hea
 	return i18n.Text{}
 }
 
-func replayHealing(ui *console.UI, c cluster.Heal, f heal.Store, span time.Duration) error {
-	observations, err := f.Observations(time.Now().Add(-span))
+func replayHealing(ui *console.UI, c cluster.Heal, store heal.Store, span time.Duration) error {
+	observations, err := store.Observations(time.Now().Add(-span))
 	if err != nil || len(observations) == 0 {
 		return cmp.Or(err, i18n.Errorf("no healer has run on this host in that period: start one with `salvor heal run`, which only observes unless heal.may is set"))
 	}

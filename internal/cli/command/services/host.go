@@ -17,8 +17,8 @@ func HostCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "host", Hidden: true, DisableFlagParsing: true,
 		Short: "Serve a coordinator's requests on standard input and output",
-		RunE: func(c *cobra.Command, list []string) error {
-			return sess.HostSide().Main(c.Context(), append([]string{"host"}, list...))
+		RunE: func(c *cobra.Command, args []string) error {
+			return sess.HostSide().Main(c.Context(), append([]string{"host"}, args...))
 		},
 	}
 }
@@ -28,9 +28,9 @@ func CanaryPodCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "canary-pod WAY", Hidden: true, Args: cobra.ExactArgs(1),
 		Short: "Serve HTTP requests in a canary pod",
-		RunE: func(c *cobra.Command, list []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			var way canary.Way
-			if err := json.Unmarshal([]byte(list[0]), &way); err != nil {
+			if err := json.Unmarshal([]byte(args[0]), &way); err != nil {
 				return exit.UsageError(err)
 			}
 			return agent.Serve(c.Context(), fmt.Sprint(":", canary.Port), canary.Handler(way))

@@ -24,7 +24,7 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 		cfg.Cluster, cfg.Identity, cfg.Vault = old.Cluster, old.Identity, old.Vault
 	}
 	found.Config.Identity = cfg.Identity
-	id, seen, err := survey.Identify(ctx, sess.Workflow(), cfg)
+	id, observation, err := survey.Identify(ctx, sess.Workflow(), cfg)
 	if err != nil {
 		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
@@ -32,10 +32,10 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 	switch {
 	case accept:
 		found.Config.Identity = id
-	case contradictsRecord(seen):
+	case contradictsRecord(observation):
 		found.Warn(i18n.Textf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose"))
-		if kept := seen.Facts.ExpectedIdentity().KubeSystemUID; kept != cfg.Identity.KubeSystemUID {
-			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: kept}
+		if expectedUID := observation.Facts.ExpectedIdentity().KubeSystemUID; expectedUID != cfg.Identity.KubeSystemUID {
+			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: expectedUID}
 		}
 	case id.KubeSystemUID != "":
 		if id.KubeSystemUID == cfg.Identity.KubeSystemUID {
@@ -61,9 +61,9 @@ func recordIdentity(ctx context.Context, sess *session.Session, path string) (cl
 	if err != nil {
 		return cfg, err
 	}
-	hosts := cfg
-	hosts.Vault = nil
-	if cfg.Identity, _, err = survey.Identify(ctx, sess.Workflow(), hosts); err != nil {
+	withoutVault := cfg
+	withoutVault.Vault = nil
+	if cfg.Identity, _, err = survey.Identify(ctx, sess.Workflow(), withoutVault); err != nil {
 		return cfg, err
 	}
 	if cfg.Identity.KubeSystemUID == "" {

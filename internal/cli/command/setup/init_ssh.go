@@ -42,34 +42,34 @@ func (w sshFlags) acceptArgs() string {
 
 // surveyOverSSH inspects the given hosts and the peers that they refer to, and merges the results into
 // one configuration.
-func surveyOverSSH(ctx context.Context, sess *session.Session, w sshFlags, o discover.Options) (discover.Found, error) {
-	var next []cluster.Host
-	for _, address := range w.hosts {
+func surveyOverSSH(ctx context.Context, sess *session.Session, sshOptions sshFlags, o discover.Options) (discover.Found, error) {
+	var hosts []cluster.Host
+	for _, address := range sshOptions.hosts {
 		if _, err := cluster.ParseSSHAddress(address); err != nil {
 			return discover.Found{}, exit.UsageError(err)
 		}
-		h := cluster.Host{Via: cluster.ViaSSH, Address: address, Jump: w.jump, Sudo: w.sudo, StateDir: o.StateDir}
-		for _, f := range w.identities {
+		h := cluster.Host{Via: cluster.ViaSSH, Address: address, Jump: sshOptions.jump, Sudo: sshOptions.sudo, StateDir: o.StateDir}
+		for _, f := range sshOptions.identities {
 			h.Identities = append(h.Identities, flags.AbsolutePath(f))
 		}
-		h.KnownHosts = flags.AbsolutePath(w.knownHosts)
-		next = append(next, h)
+		h.KnownHosts = flags.AbsolutePath(sshOptions.knownHosts)
+		hosts = append(hosts, h)
 	}
 	name := o.Name
 	o.Name, o.Survey = "", true
-	all := survey.Hosts(ctx, sess.Workflow(), next, o)
+	results := survey.Hosts(ctx, sess.Workflow(), hosts, o)
 	if err := ctx.Err(); err != nil {
 		return discover.Found{}, err
 	}
-	found, err := discover.Merge(all, name)
+	found, err := discover.Merge(results, name)
 	if err != nil {
-		for _, s := range all {
+		for _, s := range results {
 			if s.Err != nil {
 				fmt.Fprintf(sess.UI.Err, "%s: %s\n", s.Host.Address, i18n.ErrorText(s.Err).In(sess.UI.Language()))
 			}
 		}
-		if same := w.acceptArgs(); same != "" {
-			fmt.Fprintln(sess.UI.Err, sess.UI.Message("host-key.same-flags", same))
+		if sameFlags := sshOptions.acceptArgs(); sameFlags != "" {
+			fmt.Fprintln(sess.UI.Err, sess.UI.Message("host-key.same-flags", sameFlags))
 		}
 	}
 	return found, err

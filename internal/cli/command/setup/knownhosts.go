@@ -26,7 +26,7 @@ func KnownHostsCommand(sess *session.Session) *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	fingerprint := ""
-	var w sshFlags
+	var sshOptions sshFlags
 	accept := &cobra.Command{
 		Use:   "accept HOST...",
 		Short: "Show the SSH host key of a host and trust it after confirmation",
@@ -40,15 +40,15 @@ HOST is a host name from salvor.yaml, or [user@]host[:port].`,
 		PreRunE: sess.Formats("text"),
 	}
 	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not prompt; accept only keys with this fingerprint (SHA256:…)")
-	accept.Flags().StringVar(&w.knownHosts, "known-hosts", "", "SSH known_hosts file; overrides salvor.yaml and the standard files")
-	accept.Flags().StringArrayVar(&w.identities, "identity", nil, "SSH private key file; overrides salvor.yaml and the standard key files")
-	accept.Flags().StringArrayVar(&w.jump, "jump", nil, "SSH jump host; repeat for each hop; overrides salvor.yaml")
-	accept.RunE = func(c *cobra.Command, list []string) error {
+	accept.Flags().StringVar(&sshOptions.knownHosts, "known-hosts", "", "SSH known_hosts file; overrides salvor.yaml and the standard files")
+	accept.Flags().StringArrayVar(&sshOptions.identities, "identity", nil, "SSH private key file; overrides salvor.yaml and the standard key files")
+	accept.Flags().StringArrayVar(&sshOptions.jump, "jump", nil, "SSH jump host; repeat for each hop; overrides salvor.yaml")
+	accept.RunE = func(c *cobra.Command, args []string) error {
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
 			return exit.Usagef("invalid --fingerprint %q: use the SHA256:… form that ssh-keygen -l prints", fingerprint)
 		}
-		for _, name := range list {
-			if err := acceptHost(sess, c, name, fingerprint, w); err != nil {
+		for _, name := range args {
+			if err := acceptHost(sess, c, name, fingerprint, sshOptions); err != nil {
 				return err
 			}
 		}
@@ -75,22 +75,22 @@ func resolveHost(sess *session.Session, name string) (cluster.Host, error) {
 	return cluster.Host{}, i18n.Errorf("host %q is neither in the configuration nor an SSH address", name)
 }
 
-func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint string, w sshFlags) error {
+func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint string, sshOptions sshFlags) error {
 	h, err := resolveHost(sess, name)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	if w.knownHosts != "" {
-		h.KnownHosts = flags.AbsolutePath(w.knownHosts)
+	if sshOptions.knownHosts != "" {
+		h.KnownHosts = flags.AbsolutePath(sshOptions.knownHosts)
 	}
-	if len(w.identities) > 0 {
+	if len(sshOptions.identities) > 0 {
 		h.Identities = nil
 	}
-	for _, f := range w.identities {
+	for _, f := range sshOptions.identities {
 		h.Identities = append(h.Identities, flags.AbsolutePath(f))
 	}
-	if len(w.jump) > 0 {
-		h.Jump = w.jump
+	if len(sshOptions.jump) > 0 {
+		h.Jump = sshOptions.jump
 	}
 	if h.Via != cluster.ViaSSH {
 		return exit.Usagef("host %s is not configured to use SSH", name)

@@ -40,16 +40,16 @@ this version of Salvor supports.`,
 	f.StringVar(&o.SHA256, "sha256", "", "expected SHA-256 checksum of the whole file, for example from a manifest")
 	f.StringVar(&o.Scratch, "scratch", "", "directory for the copy that L4 needs (default: the system's temporary directory)")
 	f.BoolVar(&o.SkipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		var err error
 		if o.Level, err = datadir.ParseLevel(level); err != nil {
 			return exit.UsageError(err)
 		}
-		s, err := newEtcdInput(list[0], o.WALDir)
+		input, err := newEtcdInput(args[0], o.WALDir)
 		if err != nil {
 			return err
 		}
-		r, err := datadir.Check(c.Context(), s.path, o)
+		r, err := datadir.Check(c.Context(), input.path, o)
 		if err != nil {
 			return err
 		}

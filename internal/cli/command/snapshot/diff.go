@@ -16,13 +16,13 @@ import (
 
 // diffOptions holds the flags of `salvor snapshot diff`.
 type diffOptions struct {
-	scratch    flags.Scratch
-	vault      flags.Vault
-	encryption string
-	walA, walB string
-	revA, revB int64
-	summary    bool
-	noRoutine  bool
+	scratch          flags.Scratch
+	vault            flags.Vault
+	encryptionConfig string
+	walA, walB       string
+	revA, revB       int64
+	summary          bool
+	noRoutine        bool
 }
 
 func diffCommand(sess *session.Session) *cobra.Command {
@@ -61,12 +61,12 @@ containers:CASE (those running when the case was opened). Then only pods are com
 	f.Int64Var(&o.revB, "revision-b", 0, "compare B as it was at this revision (default: the newest)")
 	f.StringVar(&o.walA, "wal-dir-a", "", "WAL directory of A, if it is outside the data dir")
 	f.StringVar(&o.walB, "wal-dir-b", "", "WAL directory of B, if it is outside the data dir")
-	f.StringVar(&o.encryption, "encryption-config", "", flags.EncryptionConfigUsage)
+	f.StringVar(&o.encryptionConfig, "encryption-config", "", flags.EncryptionConfigUsage)
 	f.StringArrayVar(&o.vault.Targets, "target", nil, flags.SourceTargetUsage)
 	o.vault.AddIdentity(c)
 	o.scratch.Add(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		return runDiff(sess, c, list[0], list[1], o)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return runDiff(sess, c, args[0], args[1], o)
 	}
 	return c
 }
@@ -89,7 +89,7 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 	switch {
 	case isContainers(nameA) || isContainers(nameB):
 		compare = diffContainers
-	case !isFile(nameA) || !isFile(nameB) || o.encryption != "":
+	case !isFile(nameA) || !isFile(nameB) || o.encryptionConfig != "":
 		compare = diffSources
 	}
 	sum, err := compare(sess, c, nameA, nameB, o, visit)
@@ -105,12 +105,12 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 
 // diffFiles compares all keys of two snapshots, db files or data dirs.
 func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
-	left, doneA, err := diffSide(c.Context(), sess.UI, pathA, o.walA, o.revA, o.scratch.Dir)
+	left, doneA, err := openDiffSide(c.Context(), sess.UI, pathA, o.walA, o.revA, o.scratch.Dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
 	defer doneA()
-	right, doneB, err := diffSide(c.Context(), sess.UI, pathB, o.walB, o.revB, o.scratch.Dir)
+	right, doneB, err := openDiffSide(c.Context(), sess.UI, pathB, o.walB, o.revB, o.scratch.Dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
@@ -134,15 +134,15 @@ func newDiffWriter(ui *console.UI, summary bool) diffWriter {
 	return objectdiff.NewText(ui.Out).In(ui.OutputLanguage())
 }
 
-// diffSide opens one side of a comparison of files. The function that it returns removes any copy.
-func diffSide(ctx context.Context, ui *console.UI, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
-	s, err := newEtcdInput(path, wal)
+// openDiffSide opens one side of a comparison of files. The function that it returns removes any copy.
+func openDiffSide(ctx context.Context, ui *console.UI, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
+	input, err := newEtcdInput(path, wal)
 	if err != nil {
 		return objectdiff.Side{}, nil, err
 	}
 	if revision < 0 {
 		return objectdiff.Side{}, nil, exit.Usagef("a revision must not be negative")
 	}
-	db, done, err := completeDB(ctx, ui, s, scratch)
+	db, done, err := completeDB(ctx, ui, input, scratch)
 	return objectdiff.Side{Path: db, Revision: revision}, done, err
 }

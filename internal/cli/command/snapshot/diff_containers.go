@@ -41,15 +41,15 @@ func diffContainers(sess *session.Session, c *cobra.Command, nameA, nameB string
 	if len(nodes) == 0 {
 		return objectdiff.Summary{}, i18n.WithHint(i18n.Errorf("no container runtime responded"), "check the hosts listed under kubernetes.nodes in salvor.yaml")
 	}
-	sum, err := objectdiff.CompareRunning(c.Context(), streamOf(source, objectdiff.PodPrefix, false), nodes, visit)
+	sum, err := objectdiff.CompareRunning(c.Context(), objectStream(source, objectdiff.PodPrefix, false), nodes, visit)
 	sum.A.Revision = source.Info().Revision
 	return sum, err
 }
 
 // containerFacts returns the saved facts for "containers:CASE", and otherwise observes the hosts.
 func containerFacts(ctx context.Context, sess *session.Session, name string) (cluster.Facts, error) {
-	if _, of, _ := strings.Cut(name, ":"); of != "" {
-		seen, err := cases.LoadObservation(sess.Workflow(), of)
+	if _, caseName, _ := strings.Cut(name, ":"); caseName != "" {
+		seen, err := cases.LoadObservation(sess.Workflow(), caseName)
 		return seen.Facts, err
 	}
 	fleet, err := sess.Fleet()

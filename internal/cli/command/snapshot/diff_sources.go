@@ -29,7 +29,7 @@ func isVelero(name string) bool { return cluster.ParseSource(name).Kind == clust
 
 // source returns the source flags for one side of the comparison.
 func (o diffOptions) source(wal string, revision int64) *flags.Source {
-	return &flags.Source{Vault: o.vault, Scratch: o.scratch, WALDir: wal, Options: objects.Options{Revision: revision, EncryptionConfig: o.encryption}}
+	return &flags.Source{Vault: o.vault, Scratch: o.scratch, WALDir: wal, Options: objects.Options{Revision: revision, EncryptionConfig: o.encryptionConfig}}
 }
 
 // diffSources compares the objects of any two sources. It decrypts them if keys are available.
@@ -45,14 +45,14 @@ func diffSources(sess *session.Session, c *cobra.Command, nameA, nameB string, o
 	}
 	defer right.Close()
 	served := isVelero(nameA) || isVelero(nameB)
-	sum, err := objectdiff.Compare(c.Context(), streamOf(left, "", served), streamOf(right, "", served), visit)
+	sum, err := objectdiff.Compare(c.Context(), objectStream(left, "", served), objectStream(right, "", served), visit)
 	sum.A.Revision, sum.B.Revision = left.Info().Revision, right.Info().Revision
 	return sum, err
 }
 
 // objectStream returns the objects of a source for comparison. If served is set, they are converted to
 // the JSON that an API server returns, which is the form that a Velero backup has.
-func streamOf(s *objects.Source, prefix string, served bool) objectdiff.Stream {
+func objectStream(s *objects.Source, prefix string, served bool) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 		return s.Each(ctx, prefix, func(o objects.Object) error {
 			value := o.Stored

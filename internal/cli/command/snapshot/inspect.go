@@ -84,22 +84,22 @@ read, which takes less than a second. Use --full to verify every page and record
 	flags.AddWALDir(c, &o.wal)
 	c.Flags().BoolVar(&o.full, "full", false, "read and verify every page and record, even in a large db")
 	c.Flags().BoolVar(&o.content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
-	c.RunE = func(c *cobra.Command, list []string) error {
-		s, err := newEtcdInput(list[0], o.wal)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		input, err := newEtcdInput(args[0], o.wal)
 		if err != nil {
 			return err
 		}
-		i, damage, err := inspectInput(c.Context(), s, o.full)
+		i, damage, err := inspectInput(c.Context(), input, o.full)
 		if err != nil {
 			return err
 		}
 		if o.content {
-			if i.Content, err = takeInventory(c.Context(), s.db); err != nil {
+			if i.Content, err = takeInventory(c.Context(), input.db); err != nil {
 				sess.UI.Noticef("cannot count the keys: %v", err)
 			}
 		}
 		showInspection(sess.UI, i, damage)
-		return exit.IfFindings(len(damage) > 0 || unusable(i), nil)
+		return exit.IfFindings(len(damage) > 0 || isUnusable(i), nil)
 	}
 	return c
 }
@@ -108,13 +108,13 @@ read, which takes less than a second. Use --full to verify every page and record
 const largeDBSize = 256 << 20
 
 // inspectInput inspects a data dir or snapshot. Of a large db it reads only the metadata, unless full is set.
-func inspectInput(ctx context.Context, s etcdInput, full bool) (Inspection, []cluster.Damage, error) {
-	if info, err := os.Stat(s.db); err != nil || info.Size() < largeDBSize {
+func inspectInput(ctx context.Context, input etcdInput, full bool) (Inspection, []cluster.Damage, error) {
+	if info, err := os.Stat(input.db); err != nil || info.Size() < largeDBSize {
 		full = true
 	}
-	i := Inspection{Path: s.path, PathBytes: cluster.BytesIfInvalidUTF8(s.path), Verified: full}
-	if s.isDataDir {
-		d, err := datadir.InspectCopy(ctx, s.path, s.wal, !full)
+	i := Inspection{Path: input.path, PathBytes: cluster.BytesIfInvalidUTF8(input.path), Verified: full}
+	if input.isDataDir {
+		d, err := datadir.InspectCopy(ctx, input.path, input.wal, !full)
 		i.DataDir, i.OpenedBy = &d, compatibleVersions(d.DB).String()
 		return i, d.Damage, err
 	}
@@ -122,13 +122,13 @@ func inspectInput(ctx context.Context, s etcdInput, full bool) (Inspection, []cl
 	if full {
 		inspect = datadir.InspectSnapshot
 	}
-	f, err := inspect(ctx, s.path)
+	f, err := inspect(ctx, input.path)
 	i.Snapshot, i.OpenedBy = &f, compatibleVersions(f.DB).String()
 	return i, f.Damage, err
 }
 
-// unusable reports whether the db is unreadable, or the snapshot does not match its checksum.
-func unusable(i Inspection) bool {
+// isUnusable reports whether the db is unreadable, or the snapshot does not match its checksum.
+func isUnusable(i Inspection) bool {
 	return !i.db().OK || (i.Snapshot != nil && i.Snapshot.Trailer == cluster.TrailerWrong)
 }
 
@@ -165,7 +165,7 @@ func minorVersion(version string) int {
 
 // takeInventory counts the live keys of a db.
 func takeInventory(ctx context.Context, db string) (*inventory, error) {
-	v := &inventory{}
+	total := &inventory{}
 	resources, prefixes := map[string]*prefixUsage{}, map[string]*prefixUsage{}
 	add := func(m map[string]*prefixUsage, prefix string, kv *mvccpb.KeyValue) {
 		s := m[prefix]
@@ -178,13 +178,13 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 		s.NewestRevision = max(s.NewestRevision, kv.ModRevision)
 	}
 	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
-		v.Keys++
-		v.LiveBytes += int64(len(kv.Key) + len(kv.Value))
+		total.Keys++
+		total.LiveBytes += int64(len(kv.Key) + len(kv.Value))
 		if kv.Lease != 0 {
-			v.Leased++
+			total.Leased++
 		}
 		if _, err := kube.Decode(string(kv.Key), kv.Value); err != nil {
-			v.Unreadable++
+			total.Unreadable++
 		}
 		resource, prefix := "(other)", "(other)"
 		if p, ok := kube.Split(string(kv.Key)); ok {
@@ -197,9 +197,9 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 		add(prefixes, prefix, kv)
 		return nil
 	})
-	v.Resources, v.Fattest = largestFirst(resources), largestFirst(prefixes)
-	v.Fattest = v.Fattest[:min(10, len(v.Fattest))]
-	return v, err
+	total.Resources, total.Fattest = largestFirst(resources), largestFirst(prefixes)
+	total.Fattest = total.Fattest[:min(10, len(total.Fattest))]
+	return total, err
 }
 
 // largestFirst returns the values of m, sorted by size in descending order.
@@ -216,30 +216,30 @@ func largestFirst(m map[string]*prefixUsage) []prefixUsage {
 
 func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) {
 	ui.JSON("SnapshotInspection", i)
-	s := console.Sheet{Lang: ui.OutputLanguage()}
-	s.Row(i18n.Textf("path"), "%s", i.Path)
+	sheet := console.Sheet{Lang: ui.OutputLanguage()}
+	sheet.Row(i18n.Textf("path"), "%s", i.Path)
 	switch {
 	case i.DataDir != nil:
-		dataDirRows(&s, *i.DataDir)
+		dataDirRows(&sheet, *i.DataDir)
 	default:
-		s.Row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
-		s.Row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
-		s.Row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))
-		dbRows(&s, i.Snapshot.DB)
+		sheet.Row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
+		sheet.Row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
+		sheet.Row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))
+		dbRows(&sheet, i.Snapshot.DB)
 		if i.Verified {
-			s.Row(i18n.Textf("live keys"), "%d", i.Snapshot.Keys)
+			sheet.Row(i18n.Textf("live keys"), "%d", i.Snapshot.Keys)
 		}
-		s.Row(i18n.Textf("modified"), "%s", i.Snapshot.Modified.UTC().Format(time.RFC3339))
+		sheet.Row(i18n.Textf("modified"), "%s", i.Snapshot.Modified.UTC().Format(time.RFC3339))
 	}
 	if i.OpenedBy != "" {
-		s.Row(i18n.Textf("compatible with"), "%s", compatibleVersions(i.db()))
+		sheet.Row(i18n.Textf("compatible with"), "%s", compatibleVersions(i.db()))
 	}
-	damageRows(&s, damage)
+	damageRows(&sheet, damage)
 	if !i.Verified {
-		s.Row(i18n.Textf("verified"), "no: use --full to read every page and record")
+		sheet.Row(i18n.Textf("verified"), "no: use --full to read every page and record")
 	}
-	inventoryRows(&s, i.Content)
-	ui.Printf("%s", s.String())
+	inventoryRows(&sheet, i.Content)
+	ui.Printf("%s", sheet.String())
 }
 
 func trailerText(t cluster.Trailer) i18n.Text {

@@ -96,10 +96,10 @@ A PREFIX that does not start with / is relative to /registry.
 		Args: cobra.RangeArgs(1, 2),
 	}
 	o.AddLocationFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		prefix := ""
-		if len(list) == 2 {
-			prefix = fullKey(list[1])
+		if len(args) == 2 {
+			prefix = fullKey(args[1])
 		}
 		var w interface {
 			line(KeyLine) error
@@ -108,7 +108,7 @@ A PREFIX that does not start with / is relative to /registry.
 		if sess.UI.IsJSON() {
 			w = &jsonList{w: sess.UI.Out}
 		}
-		err := eachKey(sess, c, list[0], &o, func(kv *mvccpb.KeyValue) error {
+		err := eachKey(sess, c, args[0], &o, func(kv *mvccpb.KeyValue) error {
 			if !strings.HasPrefix(string(kv.Key), prefix) {
 				return nil
 			}
@@ -132,11 +132,11 @@ func eachKey(sess *session.Session, c *cobra.Command, name string, o *readOption
 		defer source.Close()
 		return source.Records(c.Context(), visit)
 	}
-	s, err := newEtcdInput(name, o.WALDir)
+	input, err := newEtcdInput(name, o.WALDir)
 	if err != nil {
 		return err
 	}
-	db, done, err := completeDB(c.Context(), sess.UI, s, o.Scratch.Dir)
+	db, done, err := completeDB(c.Context(), sess.UI, input, o.Scratch.Dir)
 	if err != nil {
 		return err
 	}
@@ -221,11 +221,11 @@ is relative to /registry. To see an object as YAML, use
 	}
 	o.AddLocationFlags(c)
 	c.Flags().BoolVar(&o.raw, "raw", false, "print only the bytes of the value")
-	c.RunE = func(c *cobra.Command, list []string) error {
-		key := fullKey(list[1])
+	c.RunE = func(c *cobra.Command, args []string) error {
+		key := fullKey(args[1])
 		var found KeyLine
-		err := eachKey(sess, c, list[0], &o, func(kv *mvccpb.KeyValue) error {
-			if string(kv.Key) != key && string(kv.Key) != list[1] {
+		err := eachKey(sess, c, args[0], &o, func(kv *mvccpb.KeyValue) error {
+			if string(kv.Key) != key && string(kv.Key) != args[1] {
 				return nil
 			}
 			found = newKeyLine(kv)
@@ -233,7 +233,7 @@ is relative to /registry. To see an object as YAML, use
 			return errFound
 		})
 		if err == nil {
-			return i18n.WithHint(i18n.Errorf("key %q not found", key), "run `salvor snapshot ls %s` to list the keys", list[0])
+			return i18n.WithHint(i18n.Errorf("key %q not found", key), "run `salvor snapshot ls %s` to list the keys", args[0])
 		}
 		if !errors.Is(err, errFound) {
 			return err

@@ -42,32 +42,32 @@ func recoverPages(ctx context.Context, ui *console.UI, pairs []pairing, out stri
 
 func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
 	ui.JSON("SnapshotScavenge", s)
-	t := console.Sheet{Lang: ui.OutputLanguage()}
-	t.Row(i18n.Textf("snapshot"), "%s", s.Image)
-	t.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
-	t.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
-	t.Row(i18n.Verbatim("revision"), "%d, %d keys; earlier revisions are compacted", s.Revision, s.Keys)
-	t.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
-	t.Row(i18n.Textf("tree"), "root: %s; %d leaf pages in the tree, %d outside it, %d damaged pages", s.Tree, s.Leaves, s.Strays, s.Broken)
-	t.Row(i18n.Textf("records"), "%d, of which %d were found only outside the tree; %d have conflicting copies", s.Records, s.StrayRecords, s.Conflicts)
-	t.Row(i18n.Textf("proven"), "%d objects", s.Proven)
-	t.Row(i18n.Textf("probable"), "%d objects, which may be outdated, deleted or damaged", s.Probable)
-	t.Row(i18n.Textf("missing"), "%d revisions after the compacted revision %d; earlier ones cannot be counted", s.Missing, s.CompactRevision)
-	listRows(&t, i18n.Textf("missing"), s.MissingRanges, describeRange)
-	listRows(&t, i18n.Textf("damaged"), s.LostRanges, func(r datadir.RevisionRange) i18n.Text { return i18n.Textf("pages that held %s", describeRange(r)) })
+	sheet := console.Sheet{Lang: ui.OutputLanguage()}
+	sheet.Row(i18n.Textf("snapshot"), "%s", s.Image)
+	sheet.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
+	sheet.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
+	sheet.Row(i18n.Verbatim("revision"), "%d, %d keys; earlier revisions are compacted", s.Revision, s.Keys)
+	sheet.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
+	sheet.Row(i18n.Textf("tree"), "root: %s; %d leaf pages in the tree, %d outside it, %d damaged pages", s.Tree, s.Leaves, s.Strays, s.Broken)
+	sheet.Row(i18n.Textf("records"), "%d, of which %d were found only outside the tree; %d have conflicting copies", s.Records, s.StrayRecords, s.Conflicts)
+	sheet.Row(i18n.Textf("proven"), "%d objects", s.Proven)
+	sheet.Row(i18n.Textf("probable"), "%d objects, which may be outdated, deleted or damaged", s.Probable)
+	sheet.Row(i18n.Textf("missing"), "%d revisions after the compacted revision %d; earlier ones cannot be counted", s.Missing, s.CompactRevision)
+	listRows(&sheet, i18n.Textf("missing"), s.MissingRanges, describeRange)
+	listRows(&sheet, i18n.Textf("damaged"), s.LostRanges, func(r datadir.RevisionRange) i18n.Text { return i18n.Textf("pages that held %s", describeRange(r)) })
 	if s.Unbound > 0 {
-		t.Row(i18n.Textf("leases"), "%d objects lost their lease and will not expire", s.Unbound)
+		sheet.Row(i18n.Textf("leases"), "%d objects lost their lease and will not expire", s.Unbound)
 	}
 	for _, b := range s.LostBuckets {
-		t.Row(i18n.Textf("lost"), "db metadata: %s", b)
+		sheet.Row(i18n.Textf("lost"), "db metadata: %s", b)
 	}
-	t.Row(i18n.Textf("entries"), "%s", s.describeEntries())
-	listRows(&t, i18n.Textf("DAMAGE"), s.Damage, func(d cluster.Damage) i18n.Text {
+	sheet.Row(i18n.Textf("entries"), "%s", s.describeEntries())
+	listRows(&sheet, i18n.Textf("DAMAGE"), s.Damage, func(d cluster.Damage) i18n.Text {
 		return i18n.Textf("%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
 	})
-	listRows(&t, i18n.Textf("probable"), s.ProbableKeys, i18n.Verbatim)
-	t.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
-	ui.Printf("%s", t.String())
+	listRows(&sheet, i18n.Textf("probable"), s.ProbableKeys, i18n.Verbatim)
+	sheet.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
+	ui.Printf("%s", sheet.String())
 	return s.exitError()
 }
 

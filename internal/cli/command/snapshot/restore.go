@@ -37,11 +37,11 @@ type restoreOptions struct {
 	token             string
 	peerURLs          string
 	skipHashCheck     bool
-	bump              uint64
+	bumpRevision      uint64
 	markCompacted     bool
 	mmapSize          uint64
-	target            string
-	allMembers        string
+	targetVersion     string
+	allMembersDir     string
 	compact, newToken bool
 	vault             flags.Vault
 }
@@ -68,18 +68,18 @@ to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
 		Args: cobra.ExactArgs(1),
 	}
 	o.addFlags(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := o.validate(c); err != nil {
 			return err
 		}
-		if source := cluster.ParseSource(list[0]); source.Kind == cluster.SourceVault {
+		if source := cluster.ParseSource(args[0]); source.Kind == cluster.SourceVault {
 			return restoreBackup(c.Context(), sess, source.Name, o)
 		}
-		s, err := newEtcdInput(list[0], "")
+		input, err := newEtcdInput(args[0], "")
 		if err != nil {
 			return err
 		}
-		return restore(c.Context(), sess.UI, s, o)
+		return restore(c.Context(), sess.UI, input, o)
 	}
 	return c
 }
@@ -93,11 +93,11 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 	f.StringVar(&o.token, "initial-cluster-token", "etcd-cluster", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join")
 	f.StringVar(&o.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "comma-separated peer URLs of the member")
 	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
-	f.Uint64Var(&o.bump, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (requires --mark-compacted)")
+	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (requires --mark-compacted)")
 	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (requires --bump-revision)")
 	f.Uint64Var(&o.mmapSize, "initial-memory-map-size", 0, "ignored; accepted for compatibility with etcdutl")
-	f.StringVar(&o.target, "target-version", "", "write the format of etcd 3.4, 3.5, 3.6 or 3.7 (default: the snapshot's version)")
-	f.StringVar(&o.allMembers, "all-members", "", "create the data dir of every member in --initial-cluster as DIR/NAME, in one pass over the data")
+	f.StringVar(&o.targetVersion, "target-version", "", "write the format of etcd 3.4, 3.5, 3.6 or 3.7 (default: the snapshot's version)")
+	f.StringVar(&o.allMembersDir, "all-members", "", "create the data dir of every member in --initial-cluster as DIR/NAME, in one pass over the data")
 	f.BoolVar(&o.compact, "compact", false, "keep only the latest revision of each key; the db is smaller, and etcd need not compact it at startup")
 	o.vault.AddFlags(c)
 	f.BoolVar(&o.newToken, "new-token", false, "generate a random --initial-cluster-token and print it")
@@ -107,16 +107,16 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 func (o *restoreOptions) validate(c *cobra.Command) error {
 	given := c.Flags().Changed
 	switch {
-	case (o.bump > 0) != o.markCompacted:
+	case (o.bumpRevision > 0) != o.markCompacted:
 		return exit.Usagef("--bump-revision and --mark-compacted must be used together")
-	case o.bump > 1<<62:
-		return exit.Usagef("--bump-revision %d is too high", o.bump)
-	case o.allMembers != "" && (given("name") || given("data-dir") || given("wal-dir") || given("initial-advertise-peer-urls")):
+	case o.bumpRevision > 1<<62:
+		return exit.Usagef("--bump-revision %d is too high", o.bumpRevision)
+	case o.allMembersDir != "" && (given("name") || given("data-dir") || given("wal-dir") || given("initial-advertise-peer-urls")):
 		return exit.Usagef("--all-members cannot be combined with --name, --data-dir, --wal-dir or --initial-advertise-peer-urls")
 	case o.newToken && given("initial-cluster-token"):
 		return exit.Usagef("--new-token and --initial-cluster-token are mutually exclusive")
-	case o.target != "" && !slices.Contains(datadir.Targets(), datadir.Target(o.target)):
-		return exit.Usagef("unsupported --target-version %s: use one of %v", o.target, datadir.Targets())
+	case o.targetVersion != "" && !slices.Contains(datadir.Targets(), datadir.Target(o.targetVersion)):
+		return exit.Usagef("unsupported --target-version %s: use one of %v", o.targetVersion, datadir.Targets())
 	}
 	if o.newToken {
 		var b [16]byte
@@ -133,10 +133,10 @@ func (o *restoreOptions) validate(c *cobra.Command) error {
 
 // members returns the members whose data dirs are to be created.
 func (o *restoreOptions) members() ([]datadir.RestoreMember, error) {
-	if o.allMembers == "" {
+	if o.allMembersDir == "" {
 		return []datadir.RestoreMember{{Name: o.name, Dir: o.dataDir, WALDir: o.walDir, PeerURLs: strings.Split(o.peerURLs, ",")}}, nil
 	}
-	list, err := datadir.AllMembers(o.allMembers, o.initialCluster)
+	list, err := datadir.AllMembers(o.allMembersDir, o.initialCluster)
 	if err != nil {
 		return nil, exit.UsageError(err)
 	}
@@ -152,20 +152,20 @@ type RestoreDocument struct {
 	Backup string `json:"backup,omitempty"`
 }
 
-func restore(ctx context.Context, ui *console.UI, s etcdInput, o restoreOptions) error {
-	list, err := o.members()
+func restore(ctx context.Context, ui *console.UI, input etcdInput, o restoreOptions) error {
+	members, err := o.members()
 	if err != nil {
 		return err
 	}
-	source, done, err := completeDB(ctx, ui, s, nearestExistingDir(filepath.Dir(filepath.Clean(list[0].Dir))))
+	source, done, err := completeDB(ctx, ui, input, nearestExistingDir(filepath.Dir(filepath.Clean(members[0].Dir))))
 	if err != nil {
 		return err
 	}
 	defer done()
-	warnIfWALAhead(ctx, ui, s)
-	options := o.datadirOptions(list)
+	warnIfWALAhead(ctx, ui, input)
+	options := o.datadirOptions(members)
 	// The db file of a data dir never has a checksum trailer.
-	ownDB := source == s.db && s.isDataDir
+	ownDB := source == input.db && input.isDataDir
 	options.Source, options.SkipHashCheck = source, o.skipHashCheck || ownDB
 	r, err := datadir.Restore(ctx, options, ui.BytesProgress(i18n.Textf("restoring")))
 	if err != nil {
@@ -195,13 +195,13 @@ func printEtcdutlError(ui *console.UI, err error) {
 func (o *restoreOptions) datadirOptions(list []datadir.RestoreMember) datadir.RestoreOptions {
 	return datadir.RestoreOptions{
 		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
-		BumpRevision: int64(o.bump), MarkCompacted: o.markCompacted, Compact: o.compact, Target: datadir.Target(o.target),
+		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, Compact: o.compact, Target: datadir.Target(o.targetVersion),
 	}
 }
 
 // restoreBackup restores a backup while fetching it from the vault.
 func restoreBackup(ctx context.Context, sess *session.Session, name string, o restoreOptions) error {
-	list, err := o.members()
+	members, err := o.members()
 	if err != nil {
 		return err
 	}
@@ -210,13 +210,13 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 	}
 	return o.vault.With(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		if pitr.IsRecoveryPoint(name) {
-			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(list))
+			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(members))
 		}
 		c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, fetch.Choice{Name: name})
 		if err != nil {
 			return err
 		}
-		r, err := v.Restore(ctx, c, o.datadirOptions(list), sess.UI.BytesProgress(i18n.Textf("restoring")))
+		r, err := v.Restore(ctx, c, o.datadirOptions(members), sess.UI.BytesProgress(i18n.Textf("restoring")))
 		if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
 			return fetch.Advise(err)
 		}
@@ -230,11 +230,11 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 
 // restorePointInTime restores a backup and replays the shipped log on it.
 func restorePointInTime(ctx context.Context, sess *session.Session, v *backup.Vault, clusterName, name string, options datadir.RestoreOptions) error {
-	m, err := pitr.Parse(name, time.Now())
+	point, err := pitr.Parse(name, time.Now())
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	img, done, err := fetch.Replay(ctx, sess.Workflow().Progress, v, catalog.Cluster{Name: clusterName}, m, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))))
+	img, done, err := fetch.Replay(ctx, sess.Workflow().Progress, v, catalog.Cluster{Name: clusterName}, point, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))))
 	if err != nil {
 		return err
 	}
@@ -262,13 +262,13 @@ func showRestored(ui *console.UI, r RestoreDocument) error {
 	if ui.IsJSON() {
 		return ui.JSON("SnapshotRestore", r)
 	}
-	t := console.Sheet{Lang: ui.OutputLanguage()}
-	t.Row(i18n.Textf("cluster ID"), "%s", r.ClusterID)
-	t.Row(i18n.Textf("token"), "%s", r.Token)
-	t.Row(i18n.Verbatim("revision"), "%d, compacted at %d", r.Revision, r.CompactRevision)
-	t.Row(i18n.Textf("content"), "%d live keys, %d revisions, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
+	sheet := console.Sheet{Lang: ui.OutputLanguage()}
+	sheet.Row(i18n.Textf("cluster ID"), "%s", r.ClusterID)
+	sheet.Row(i18n.Textf("token"), "%s", r.Token)
+	sheet.Row(i18n.Verbatim("revision"), "%d, compacted at %d", r.Revision, r.CompactRevision)
+	sheet.Row(i18n.Textf("content"), "%d live keys, %d revisions, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
 	for _, m := range r.Members {
-		t.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
+		sheet.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
 	}
-	return ui.Printf("%s", t.String())
+	return ui.Printf("%s", sheet.String())
 }

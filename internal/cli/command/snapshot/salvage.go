@@ -71,14 +71,14 @@ probable and which is missing. The exit code is 3 unless all data is proven.`,
 	c.Flags().StringVar(&o.out, "to", "", "snapshot file to write (must not exist)")
 	c.Flags().BoolVar(&o.lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
 	flags.AddWALDir(c, &o.wal)
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		if o.out == "" {
 			return exit.Usagef("no output file specified: pass --to FILE")
 		}
-		if o.wal != "" && len(list) > 1 {
+		if o.wal != "" && len(args) > 1 {
 			return exit.Usagef("--wal-dir can only be used with a single data dir")
 		}
-		return salvage(c.Context(), sess.UI, list, o)
+		return salvage(c.Context(), sess.UI, args, o)
 	}
 	return c
 }
@@ -144,12 +144,12 @@ func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
 // pairings combines every db with every WAL.
 func pairings(inputs []salvageInput) []pairing {
 	var out []pairing
-	for i, log := range inputs {
-		if _, err := os.Stat(log.wal); err != nil {
-			log.wal = "" // salvage the db alone
+	for i, walInput := range inputs {
+		if _, err := os.Stat(walInput.wal); err != nil {
+			walInput.wal = "" // salvage the db alone
 		}
 		for j, db := range inputs {
-			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: log.wal}, cluster.Replay{DB: db.facts, WAL: log.facts, Own: i == j}})
+			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: walInput.wal}, cluster.Replay{DB: db.facts, WAL: walInput.facts, Own: i == j}})
 		}
 	}
 	return out
@@ -171,31 +171,31 @@ func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error
 	if ui.IsJSON() {
 		return ui.JSON("SnapshotSalvage", s)
 	}
-	t := console.Sheet{Lang: ui.OutputLanguage()}
-	t.Row(i18n.Textf("snapshot"), "%s", s.Image)
-	t.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
-	t.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
-	t.Row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
+	sheet := console.Sheet{Lang: ui.OutputLanguage()}
+	sheet.Row(i18n.Textf("snapshot"), "%s", s.Image)
+	sheet.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
+	sheet.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
+	sheet.Row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
 	if s.LogAlone != "" {
-		t.Row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
-		t.Row(i18n.Textf("not used"), "%s: %s", s.DB, i18n.Recorded(s.LogAlone, s.LogAloneText))
+		sheet.Row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
+		sheet.Row(i18n.Textf("not used"), "%s: %s", s.DB, i18n.Recorded(s.LogAlone, s.LogAloneText))
 	} else {
-		t.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
+		sheet.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
 	}
-	t.Row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
-	t.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
+	sheet.Row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
+	sheet.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
 	if s.AboveCommit > 0 {
-		t.Row(i18n.Textf("probable"), "%d later entries, which may have been acknowledged", s.AboveCommit)
+		sheet.Row(i18n.Textf("probable"), "%d later entries, which may have been acknowledged", s.AboveCommit)
 	}
 	if s.Membership > 0 || s.V2 > 0 {
-		t.Row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)
+		sheet.Row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)
 	}
 	for _, d := range s.Damage {
-		t.Row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
+		sheet.Row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
 	}
 	for _, r := range rejected {
-		t.Row(i18n.Textf("found"), "%s", r)
+		sheet.Row(i18n.Textf("found"), "%s", r)
 	}
-	t.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
-	return ui.Printf("%s", t.String())
+	sheet.Row(i18n.Textf("report"), "%s", filepath.Clean(s.Image)+".json")
+	return ui.Printf("%s", sheet.String())
 }

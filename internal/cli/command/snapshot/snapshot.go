@@ -70,26 +70,26 @@ func newEtcdInput(path, walDir string) (etcdInput, error) {
 
 // completeDB returns a db file with all the data of s. If s is a data dir whose WAL is ahead of
 // its db, that is a salvaged copy in a new directory below scratch, which done removes.
-func completeDB(ctx context.Context, ui *console.UI, s etcdInput, scratch string) (path string, done func(), err error) {
+func completeDB(ctx context.Context, ui *console.UI, input etcdInput, scratch string) (path string, done func(), err error) {
 	done = func() {}
-	if !s.isDataDir {
-		return s.db, done, nil
+	if !input.isDataDir {
+		return input.db, done, nil
 	}
-	path, applied, remove, err := collect.Image(ctx, s.path, s.wal, scratch)
+	path, applied, remove, err := collect.Image(ctx, input.path, input.wal, scratch)
 	if err != nil {
-		return "", done, i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", s.path)
+		return "", done, i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", input.path)
 	}
 	if applied > 0 {
-		ui.Noticef("%s: including %d WAL entries that its db had not applied yet", s.path, applied)
+		ui.Noticef("%s: including %d WAL entries that its db had not applied yet", input.path, applied)
 	}
 	return path, func() { _ = remove() }, nil
 }
 
 // warnIfWALAhead prints a warning if s is the db file of a data dir whose WAL has newer entries.
-func warnIfWALAhead(ctx context.Context, ui *console.UI, s etcdInput) {
-	abs, err := filepath.Abs(s.path)
+func warnIfWALAhead(ctx context.Context, ui *console.UI, input etcdInput) {
+	abs, err := filepath.Abs(input.path)
 	dir, inside := strings.CutSuffix(abs, filepath.Join(string(filepath.Separator), "member", "snap", "db"))
-	if err != nil || s.isDataDir || !inside {
+	if err != nil || input.isDataDir || !inside {
 		return
 	}
 	d, err := datadir.QuickInspect(ctx, dir, "")
@@ -97,5 +97,5 @@ func warnIfWALAhead(ctx context.Context, ui *console.UI, s etcdInput) {
 		return
 	}
 	ui.Noticef("warning: %s lacks %d entries that are in the WAL next to it, which can include acknowledged writes: pass the data dir %s instead",
-		s.path, d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex, dir)
+		input.path, d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex, dir)
 }

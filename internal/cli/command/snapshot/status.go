@@ -30,7 +30,7 @@ data dir, only the db is read, and the WAL is ignored.`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		if sess.UI.IsJSON() && !c.Flags().Changed("write-out") {
 			format = "json"
 		}
@@ -38,13 +38,13 @@ data dir, only the db is read, and the WAL is ignored.`,
 		if !ok {
 			return exit.Usagef("unsupported --write-out %s: use one of simple, table, json, fields", format)
 		}
-		s, err := newEtcdInput(list[0], "")
+		input, err := newEtcdInput(args[0], "")
 		if err != nil {
 			return err
 		}
-		st, err := datadir.StatusOf(c.Context(), s.db)
+		st, err := datadir.StatusOf(c.Context(), input.db)
 		if err != nil {
-			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", list[0])
+			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", args[0])
 		}
 		return sess.UI.Raw(cluster.Printable(write(st)))
 	}

@@ -136,12 +136,12 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 	if err != nil {
 		return err
 	}
-	var off []string
+	var poweredOff []string
 	fenced := false
 	err = caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		r.Before = func() error { fenced = true; return s.MarkFenced(status.Pending) }
-		r.After = func(casefile.Directory) error { return s.MarkFenced(off) }
-		p, off, err = s.PlanFence(ctx, r.Fleet, status, r.Name)
+		r.After = func(casefile.Directory) error { return s.MarkFenced(poweredOff) }
+		p, poweredOff, err = s.PlanFence(ctx, r.Fleet, status, r.Name)
 		return p, err
 	})
 	if err != nil || f.DryRun {
@@ -150,7 +150,7 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 	err = caserun.RunTaskOn(ctx, sess, s.Joined(), f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		r.Before = func() (err error) {
 			if !fenced { // all hosts were declared gone, so no fencing plan ran
-				err = s.MarkFenced(off)
+				err = s.MarkFenced(poweredOff)
 			}
 			return cmp.Or(err, s.MarkRestoring(r.Name))
 		}
@@ -158,8 +158,8 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 	})
 	if fenced && (errors.Is(err, console.ErrDeclined) || errors.Is(err, plan.ErrRefused)) {
 		sess.UI.Noticef("%s", sess.UI.Message("standby.halfway"))
-	} else if err == nil && len(off) > 0 {
-		sess.UI.Noticef("%s", sess.UI.Message("standby.pending", strings.Join(off, ", ")))
+	} else if err == nil && len(poweredOff) > 0 {
+		sess.UI.Noticef("%s", sess.UI.Message("standby.pending", strings.Join(poweredOff, ", ")))
 	}
 	return err
 }

@@ -38,7 +38,7 @@ type CheckDocument struct {
 	Log []backup.LogCheck `json:"log,omitempty"`
 }
 
-func checkCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func checkCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:   "check [BACKUP...]",
@@ -49,19 +49,19 @@ read too, up to the next backup. No key is needed. The exit code is 3 if a copy 
 damaged. Run "salvor vault complete --verify" to repair it from another copy.`,
 	}
 	c.Flags().BoolVar(&all, "all", false, "check all backups")
-	c.RunE = func(c *cobra.Command, list []string) error {
-		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
+		return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			var cat vault.Catalogue
 			var err error
 			if all {
 				cat, err = v.List(ctx)
 			} else {
-				cat, err = v.ListFor(ctx, list...)
+				cat, err = v.ListFor(ctx, args...)
 			}
 			if err != nil {
 				return err
 			}
-			entries, err := selectBackups(cat, list, all)
+			entries, err := selectBackups(cat, args, all)
 			if err != nil {
 				return err
 			}
@@ -119,15 +119,15 @@ func runCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cat vault.Ca
 
 // proveOptions holds the flags of `salvor vault prove`.
 type proveOptions struct {
-	from       []string
+	targets    []string
 	scratch    string
 	ifUnproven bool
-	// log also checks the shipped log that follows the backup.
-	log bool
+	// checkLog also checks the shipped log that follows the backup.
+	checkLog bool
 }
 
-func proveCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
-	p := proveOptions{log: true}
+func proveCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
+	opts := proveOptions{checkLog: true}
 	c := &cobra.Command{
 		Use:   "prove [BACKUP]",
 		Short: "Test-restore a backup: fetch, decrypt and restore it, and start etcd on it",
@@ -139,37 +139,37 @@ decrypted too. The exit code is 13 if the backup fails the test, or if no target
 an intact copy of that log.`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().StringArrayVar(&p.from, "from", nil, "fetch from this target only; may be repeated")
-	c.Flags().StringVar(&p.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
-	c.Flags().BoolVar(&p.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.Flags().StringArrayVar(&opts.targets, "from", nil, "fetch from this target only; may be repeated")
+	c.Flags().StringVar(&opts.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
+	c.Flags().BoolVar(&opts.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")
+	c.RunE = func(c *cobra.Command, args []string) error {
 		name := ""
-		if len(list) == 1 {
-			name = list[0]
+		if len(args) == 1 {
+			name = args[0]
 		}
-		return withBackup(c.Context(), sess, o, name, func(ctx context.Context, v *backup.Vault, cfg cluster.Config, e catalog.Entry) error {
-			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && p.ifUnproven {
+		return withBackup(c.Context(), sess, vaultFlags, name, func(ctx context.Context, v *backup.Vault, cfg cluster.Config, e catalog.Entry) error {
+			if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && opts.ifUnproven {
 				showProof(sess.UI, proof, nil)
 				return nil
 			}
-			return proveBackup(ctx, sess.UI, v, cfg, e, p)
+			return proveBackup(ctx, sess.UI, v, cfg, e, opts)
 		})
 	}
 	return c
 }
 
 // proveBackup test-restores a backup and prints the result.
-func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, e catalog.Entry, p proveOptions) error {
-	if p.scratch == "" {
-		p.scratch = backups.ScratchDir(cfg)
+func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, e catalog.Entry, opts proveOptions) error {
+	if opts.scratch == "" {
+		opts.scratch = backups.ScratchDir(cfg)
 	}
-	proof, err := v.Prove(ctx, e, backup.ProveOptions{Targets: p.from, Scratch: p.scratch, Who: workflow.Operator(), Say: ui.Progressf})
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Targets: opts.targets, Scratch: opts.scratch, Who: workflow.Operator(), Say: ui.Progressf})
 	if err != nil && !errors.Is(err, backup.ErrProof) {
 		return err
 	}
 	var log []backup.LogCheck
-	if p.log && err == nil {
-		if log, err = v.CheckLog(ctx, []catalog.Entry{e}, backup.LogCheckOptions{Targets: p.from, Decrypt: true}); err != nil {
+	if opts.checkLog && err == nil {
+		if log, err = v.CheckLog(ctx, []catalog.Entry{e}, backup.LogCheckOptions{Targets: opts.targets, Decrypt: true}); err != nil {
 			return err
 		}
 	}
@@ -205,7 +205,7 @@ func showProof(ui *console.UI, p catalog.Proof, log []backup.LogCheck) {
 	showLogChecks(ui, log)
 }
 
-func keyCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func keyCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	n := 3
 	check := &cobra.Command{
 		Use:   "check",
@@ -215,7 +215,7 @@ that follows the newest one. The exit code is 3 if any of them cannot be decrypt
 Run this on the host where the key is stored, after every key change.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return keyCheck(ctx, sess.UI, v, n)
 			})
 		},

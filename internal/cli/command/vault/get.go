@@ -22,9 +22,9 @@ import (
 
 // getOptions holds the flags of `salvor vault get`.
 type getOptions struct {
-	snapshot, bundle, config string
-	of                       string
-	any                      bool
+	snapshotFile, bundleDir, configFile string
+	clusterID                           string
+	anyCluster                          bool
 }
 
 // FetchedDocument describes a fetched backup.
@@ -37,8 +37,8 @@ type FetchedDocument struct {
 	Snapshot   *backup.Fetched `json:"snapshot,omitempty"`
 }
 
-func getCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
-	var g getOptions
+func getCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
+	var opts getOptions
 	c := &cobra.Command{
 		Use:   "get [BACKUP]",
 		Short: "Fetch a backup's etcd snapshot, control plane files or salvor.yaml",
@@ -51,22 +51,22 @@ clusters, select one with --of.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()
-	f.StringVar(&g.snapshot, "snapshot", "", "write the etcd snapshot to this file")
-	f.StringVar(&g.bundle, "bundle", "", "write the control plane's files, which include secrets, to this new directory")
-	f.StringVar(&g.config, "salvor-yaml", "", "write the backup's salvor.yaml to this file")
-	f.StringVar(&g.of, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
-	f.BoolVar(&g.any, "any-cluster", false, "accept a backup of any cluster")
-	c.RunE = func(c *cobra.Command, list []string) error {
-		if g.snapshot == "" && g.bundle == "" && g.config == "" {
+	f.StringVar(&opts.snapshotFile, "snapshot", "", "write the etcd snapshot to this file")
+	f.StringVar(&opts.bundleDir, "bundle", "", "write the control plane's files, which include secrets, to this new directory")
+	f.StringVar(&opts.configFile, "salvor-yaml", "", "write the backup's salvor.yaml to this file")
+	f.StringVar(&opts.clusterID, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
+	f.BoolVar(&opts.anyCluster, "any-cluster", false, "accept a backup of any cluster")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if opts.snapshotFile == "" && opts.bundleDir == "" && opts.configFile == "" {
 			return exit.Usagef("nothing to fetch: pass --snapshot FILE, --bundle DIR or --salvor-yaml FILE")
 		}
 		name := ""
-		if len(list) == 1 && list[0] != cluster.NewestBackup {
-			name = list[0]
+		if len(args) == 1 && args[0] != cluster.NewestBackup {
+			name = args[0]
 		}
 		t := &fetch.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
-		return o.With(c.Context(), sess, backup.Options{Progress: t.Moved}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
-			return runGet(ctx, sess, v, name, g, t)
+		return vaultFlags.With(c.Context(), sess, backup.Options{Progress: t.Moved}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return runGet(ctx, sess, v, name, opts, t)
 		})
 	}
 	return c
@@ -74,36 +74,36 @@ clusters, select one with --of.`,
 
 // choice returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
 // and otherwise an etcd cluster ID.
-func (g getOptions) choice(name string) fetch.Choice {
-	c := fetch.Choice{Name: name, Of: catalog.Cluster{ID: g.of}, Any: g.any}
-	if len(g.of) == 36 {
-		c.Of = catalog.Cluster{KubeSystemUID: g.of}
+func (opts getOptions) choice(name string) fetch.Choice {
+	c := fetch.Choice{Name: name, Of: catalog.Cluster{ID: opts.clusterID}, Any: opts.anyCluster}
+	if len(opts.clusterID) == 36 {
+		c.Of = catalog.Cluster{KubeSystemUID: opts.clusterID}
 	}
 	return c
 }
 
-func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, g getOptions, t *fetch.Transfer) error {
-	c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, g.choice(name))
+func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) error {
+	chosen, err := fetch.Choose(ctx, sess.Workflow().Progress, v, opts.choice(name))
 	if err != nil {
 		return err
 	}
-	for _, path := range []string{g.snapshot, g.bundle, g.config} {
+	for _, path := range []string{opts.snapshotFile, opts.bundleDir, opts.configFile} {
 		if _, err := os.Lstat(path); path != "" && err == nil {
 			return i18n.Errorf("%s already exists and will not be overwritten: choose another name", path)
 		}
 	}
-	result := FetchedDocument{Backup: c}
-	if g.snapshot != "" {
-		t.Expect(c)
-		got, err := v.Fetch(ctx, c, g.snapshot)
+	result := FetchedDocument{Backup: chosen}
+	if opts.snapshotFile != "" {
+		transfer.Expect(chosen)
+		got, err := v.Fetch(ctx, chosen, opts.snapshotFile)
 		if err != nil {
 			return fetch.Advise(err)
 		}
 		result.Snapshot = &got
 		sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took))
 	}
-	if g.bundle != "" || g.config != "" {
-		if err := getBundle(ctx, sess.UI, v, c, g, &result); err != nil {
+	if opts.bundleDir != "" || opts.configFile != "" {
+		if err := getBundle(ctx, sess.UI, v, chosen, opts, &result); err != nil {
 			return err
 		}
 	}
@@ -111,33 +111,33 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 		return sess.UI.JSON("VaultGet", result)
 	}
 	state := sess.UI.Sprintf("never proven")
-	if c.Proven != nil {
-		state = sess.UI.Sprintf("proven %s", c.Proven.When.Format(time.RFC3339))
-	} else if c.Failed {
+	if chosen.Proven != nil {
+		state = sess.UI.Sprintf("proven %s", chosen.Proven.When.Format(time.RFC3339))
+	} else if chosen.Failed {
 		state = sess.UI.Sprintf("its last test restore FAILED")
 	}
-	sess.UI.Printf("backup    %s of cluster %s, taken %s (%s ago), revision %d, %s\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339),
-		i18n.Ago(c.Age), c.Revision, state)
-	printNotes(sess.UI, report.Pad(sess.UI.Sprintf("MISSING"), 10), c.Missing)
+	sess.UI.Printf("backup    %s of cluster %s, taken %s (%s ago), revision %d, %s\n", chosen.ID, console.NameOrNone(chosen.Cluster.Name), chosen.Created.Format(time.RFC3339),
+		i18n.Ago(chosen.Age), chosen.Revision, state)
+	printNotes(sess.UI, report.Pad(sess.UI.Sprintf("MISSING"), 10), chosen.Missing)
 	return nil
 }
 
-func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Candidate, g getOptions, result *FetchedDocument) error {
+func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Candidate, opts getOptions, result *FetchedDocument) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
 		return fetch.Advise(err)
 	}
-	if g.bundle != "" {
-		if err := b.Unpack(g.bundle); err != nil {
+	if opts.bundleDir != "" {
+		if err := b.Unpack(opts.bundleDir); err != nil {
 			return err
 		}
-		result.Bundle = g.bundle
-		ui.Printf("bundle    %s\n", g.bundle)
+		result.Bundle = opts.bundleDir
+		ui.Printf("bundle    %s\n", opts.bundleDir)
 	}
-	if g.config == "" {
+	if opts.configFile == "" {
 		return nil
 	}
-	f, err := os.OpenFile(g.config, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := os.OpenFile(opts.configFile, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -145,6 +145,6 @@ func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Ca
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	result.SalvorYAML = g.config
-	return ui.Printf("%s  %s\n", "salvor.yaml", g.config)
+	result.SalvorYAML = opts.configFile
+	return ui.Printf("%s  %s\n", "salvor.yaml", opts.configFile)
 }

@@ -36,8 +36,8 @@ Files missing from the bundle are reported, but do not prevent it from running.`
 	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
 	c.Flags().DurationVar(&within, "within", 0, "skip the backup if a proven one is at most this old")
 	o.AddIdentity(c)
-	c.RunE = func(c *cobra.Command, list []string) error {
-		path, err := exec.LookPath(list[0])
+	c.RunE = func(c *cobra.Command, args []string) error {
+		path, err := exec.LookPath(args[0])
 		if err != nil {
 			return exit.UsageError(err) // fail before taking a backup
 		}
@@ -45,9 +45,9 @@ Files missing from the bundle are reported, but do not prevent it from running.`
 			return backups.Guard(ctx, sess.Workflow(), v, cfg, within)
 		})
 		if err = cmp.Or(err, c.Context().Err()); err != nil {
-			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(list, " "))
+			return i18n.WithHint(err, "`%s` was NOT run", strings.Join(args, " "))
 		}
-		run := exec.Command(path, list[1:]...)
+		run := exec.Command(path, args[1:]...)
 		run.Stdin, run.Stdout, run.Stderr = sess.UI.In, sess.UI.Out, sess.UI.Err
 		return exit.RunCommand(run)
 	}

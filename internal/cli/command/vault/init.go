@@ -41,8 +41,8 @@ type InitDocument struct {
 	Verify string `json:"verify"`
 }
 
-func initCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
-	var i initOptions
+func initCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
+	var opts initOptions
 	c := &cobra.Command{
 		Use:   "init",
 		Short: "Create the signing key and initialize all targets",
@@ -58,32 +58,32 @@ If several hosts take backups, each with its own signing key, the keys that are 
 from vault.trusted are listed, along with the line to add.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().StringVar(&i.identity, "new-identity", "", "generate an age identity, write it to this new file, and print its recipient")
-	c.Flags().StringVar(&i.label, "label", "", "give the inserted medium this label")
-	c.Flags().StringVar(&i.medium, "medium", "", "removable target to label, if there are several")
+	c.Flags().StringVar(&opts.identity, "new-identity", "", "generate an age identity, write it to this new file, and print its recipient")
+	c.Flags().StringVar(&opts.label, "label", "", "give the inserted medium this label")
+	c.Flags().StringVar(&opts.medium, "medium", "", "removable target to label, if there are several")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		cfg, err := o.Config(sess)
+		cfg, err := vaultFlags.Config(sess)
 		if err != nil {
 			return err
 		}
-		return runInit(c.Context(), sess.UI, cfg, i)
+		return runInit(c.Context(), sess.UI, cfg, opts)
 	}
 	return c
 }
 
-func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOptions) error {
+func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, opts initOptions) error {
 	var result InitDocument
-	if i.identity != "" {
+	if opts.identity != "" {
 		var err error
-		if result.Recipient, err = backup.NewIdentity(i.identity, time.Now()); err != nil {
+		if result.Recipient, err = backup.NewIdentity(opts.identity, time.Now()); err != nil {
 			return err
 		}
 		ui.Printf("private key   %s: print it, store it away from the cluster, and test it with `salvor vault key check`\nrecipient     %s (for vault.recipients)\n",
-			i.identity, result.Recipient)
+			opts.identity, result.Recipient)
 	}
 	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
-		who := cmp.Or(result.Recipient, "age1…")
-		ui.Printf("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), who)
+		recipient := cmp.Or(result.Recipient, "age1…")
+		ui.Printf("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), recipient)
 	}
 	if cfg.Vault.SigningKey == "" {
 		return i18n.WithHint(i18n.Errorf("no signing key file is configured"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or pass --signing-key")
@@ -103,8 +103,8 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 		return err
 	}
 	defer v.Close()
-	if i.label != "" {
-		if err := v.Label(i.medium, i.label, time.Now()); err != nil {
+	if opts.label != "" {
+		if err := v.Label(opts.medium, opts.label, time.Now()); err != nil {
 			return err
 		}
 	}
@@ -115,15 +115,15 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, i initOpti
 
 // showTrust prints the signing keys in the vault that salvor.yaml does not trust. It never trusts
 // them automatically, because anyone who can write to a target can add a key.
-func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, own string, result *InitDocument) {
+func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, ownKey string, result *InitDocument) {
 	others := []string{}
 	for _, key := range inVault {
-		if text := catalog.FormatPublic(key); text != own && !slices.Contains(trusted, text) {
+		if text := catalog.FormatPublic(key); text != ownKey && !slices.Contains(trusted, text) {
 			others = append(others, text)
 		}
 	}
 	result.Others = others
-	ownMissing := !slices.Contains(trusted, own)
+	ownMissing := !slices.Contains(trusted, ownKey)
 	ownExcluded := ownMissing && len(trusted) > 0 // an empty list trusts every key in the vault
 	if ownExcluded {
 		ui.Printf("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n")
@@ -136,7 +136,7 @@ func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, ow
 	}
 	list := slices.Clone(trusted)
 	if ownMissing {
-		list = append(list, own)
+		list = append(list, ownKey)
 	}
 	list = append(list, others...)
 	ui.Printf("If all these keys belong to your hosts, add this under vault in salvor.yaml on every host:\n  trusted: [%s]\n", strings.Join(list, ", "))

@@ -86,7 +86,7 @@ func problemLines(ui *console.UI, problems []vault.Problem) []ProblemLine {
 	return all
 }
 
-func listCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func listCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls",
 		Short: "List the backups on all targets, and any problems",
@@ -95,7 +95,7 @@ is 3 if there is a problem, such as an unreachable target, a damaged or forged m
 or a missing copy. It is 4 if no target responds.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return runList(ctx, sess.UI, v)
 			})
 		},
@@ -120,15 +120,15 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 		}
 		ui.Printf("%s\n", text)
 	} else {
-		backupRow(ui, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES"))
+		printBackupRow(ui, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES"))
 	}
-	of := ""
+	currentCluster := ""
 	for _, l := range lines {
-		if k := l.Cluster.Key(); severalClusters(lines) && k != of {
-			of = k
+		if k := l.Cluster.Key(); severalClusters(lines) && k != currentCluster {
+			currentCluster = k
 			ui.Printf("cluster %s (%s)\n", console.NameOrNone(l.Cluster.Name), k)
 		}
-		backupRow(ui, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()),
+		printBackupRow(ui, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()),
 			fmt.Sprint(len(l.Missing)), describeCopies(ui, l))
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have probably scrolled off the screen
@@ -150,7 +150,7 @@ func (l BackupLine) proofText() i18n.Text {
 }
 
 // printBackupRow prints one row of the backup table. A negative width aligns right.
-func backupRow(ui *console.UI, cells ...string) {
+func printBackupRow(ui *console.UI, cells ...string) {
 	for i, width := range []int{28, 10, -10, -10, 8, 7} {
 		cells[i] = report.Pad(cells[i], width)
 	}
@@ -212,7 +212,7 @@ func catalogError(cat vault.Catalogue) error {
 		return workflow.ErrUnobserved
 	}
 	needsAttention := func(p vault.Problem) bool {
-		return p.Code != vault.KeysFromVault && p.Code != vault.Leftover && !absentMedium(cat, p)
+		return p.Code != vault.KeysFromVault && p.Code != vault.Leftover && !isAbsentMedium(cat, p)
 	}
 	if slices.ContainsFunc(cat.Problems, needsAttention) {
 		return exit.ErrFindings
@@ -225,7 +225,7 @@ func noTargetResponded(cat vault.Catalogue) bool {
 }
 
 // isAbsentMedium reports whether a problem is only a removable medium that is not inserted.
-func absentMedium(cat vault.Catalogue, p vault.Problem) bool {
+func isAbsentMedium(cat vault.Catalogue, p vault.Problem) bool {
 	return p.Code == vault.TargetDown && slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool {
 		return t.Name == p.Target && t.Properties.Absent
 	})

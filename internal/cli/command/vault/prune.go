@@ -44,7 +44,7 @@ type PruneDocument struct {
 	Removed []removedLine `json:"removed"`
 }
 
-func pruneCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func pruneCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	dry := false
 	c := &cobra.Command{
 		Use:   "prune",
@@ -58,7 +58,7 @@ removed too, as is the shipped log older than vault.log.keep.`,
 	}
 	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be deleted and why, without deleting it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return o.With(c.Context(), sess, backup.Options{Write: !dry}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return vaultFlags.With(c.Context(), sess, backup.Options{Write: !dry}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if err := runPrune(ctx, sess.UI, v, dry); err != nil {
 				return err
 			}
@@ -75,19 +75,19 @@ removed too, as is the shipped log older than vault.log.keep.`,
 }
 
 func runPrune(ctx context.Context, ui *console.UI, v *backup.Vault, dry bool) error {
-	d, dropped, pruneErr := v.Prune(ctx, v.Policy, dry)
-	if pruneErr != nil && len(d.Keep)+len(d.Drop) == 0 { // there are no decisions to show
+	decision, dropped, pruneErr := v.Prune(ctx, v.Policy, dry)
+	if pruneErr != nil && len(decision.Keep)+len(decision.Drop) == 0 { // there are no decisions to show
 		return pruneErr
 	}
 	lines := []verdictLine{}
-	for _, verdict := range d.Keep {
+	for _, verdict := range decision.Keep {
 		lines = append(lines, verdictLine{verdict.Backup, true, verdict.Code, noteLines(ui, verdict.Reasons)})
 	}
-	for _, verdict := range d.Drop {
+	for _, verdict := range decision.Drop {
 		lines = append(lines, verdictLine{verdict.Backup, false, verdict.Code, noteLines(ui, verdict.Reasons)})
 	}
 	removed := []removedLine{}
-	failed := pruneErr
+	errs := pruneErr
 	for _, x := range dropped {
 		l := removedLine{Backup: x.Backup, Target: x.Target}
 		if x.Err != nil {
@@ -96,24 +96,24 @@ func runPrune(ctx context.Context, ui *console.UI, v *backup.Vault, dry bool) er
 		if errors.Is(x.Err, target.ErrLocked) {
 			ui.Noticef("%s is kept for now: %v", x.Backup, x.Err)
 		} else {
-			failed = errors.Join(failed, x.Err)
+			errs = errors.Join(errs, x.Err)
 		}
 		removed = append(removed, l)
 	}
 	if !dry && pruneErr == nil {
-		failed = errors.Join(failed, v.LockKept(ctx, time.Now()))
-		left, err := v.Collect(ctx)
-		failed = errors.Join(failed, err)
-		for _, x := range left {
+		errs = errors.Join(errs, v.LockKept(ctx, time.Now()))
+		leftovers, err := v.Collect(ctx)
+		errs = errors.Join(errs, err)
+		for _, x := range leftovers {
 			l := removedLine{Backup: x.Backup, Target: x.Target}
 			if x.Err != nil {
-				l.Why, failed = x.Err.Error(), errors.Join(failed, x.Err)
+				l.Why, errs = x.Err.Error(), errors.Join(errs, x.Err)
 			}
 			removed = append(removed, l)
 		}
 	}
 	showPrune(ui, lines, removed, dry)
-	return failed
+	return errs
 }
 
 func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry bool) {
@@ -140,7 +140,7 @@ func showPrune(ui *console.UI, lines []verdictLine, removed []removedLine, dry b
 	}
 }
 
-func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func holdCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	why := ""
 	c := &cobra.Command{
 		Use:     "hold BACKUP --why TEXT",
@@ -149,11 +149,11 @@ func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().StringVar(&why, "why", "", "reason for the hold, which is stored with it")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	c.RunE = func(c *cobra.Command, args []string) error {
 		if why == "" {
 			return exit.Usagef("--why is required: state the reason for the hold")
 		}
-		return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
+		return withBackup(c.Context(), sess, vaultFlags, args[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
 			if err := v.Hold(ctx, catalog.Hold{Backup: e.Manifest.ID, Who: workflow.Operator(), When: time.Now().UTC(), Why: why}); err != nil {
 				return err
 			}
@@ -163,14 +163,14 @@ func holdCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 	return c
 }
 
-func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func releaseCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	return &cobra.Command{
 		Use:     "release BACKUP",
 		Short:   "Remove all holds from a backup",
 		Args:    cobra.ExactArgs(1),
 		PreRunE: sess.Formats("text"),
-		RunE: func(c *cobra.Command, list []string) error {
-			return withBackup(c.Context(), sess, o, list[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
+		RunE: func(c *cobra.Command, args []string) error {
+			return withBackup(c.Context(), sess, vaultFlags, args[0], func(ctx context.Context, v *backup.Vault, _ cluster.Config, e catalog.Entry) error {
 				if err := v.Release(ctx, e.Manifest.ID); err != nil {
 					return err
 				}
@@ -181,8 +181,8 @@ func releaseCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
 }
 
 // withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
-func withBackup(ctx context.Context, sess *session.Session, o *flags.Vault, name string, do func(context.Context, *backup.Vault, cluster.Config, catalog.Entry) error) error {
-	return o.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+func withBackup(ctx context.Context, sess *session.Session, vaultFlags *flags.Vault, name string, do func(context.Context, *backup.Vault, cluster.Config, catalog.Entry) error) error {
+	return vaultFlags.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		cat, err := v.ListFor(ctx, name)
 		if err != nil {
 			return err
@@ -213,7 +213,7 @@ type CopiesDocument struct {
 	Copies []CopiedLine `json:"copies"`
 }
 
-func completeCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func completeCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	options := backup.Options{Write: true}
 	c := &cobra.Command{
 		Use:   "complete",
@@ -223,7 +223,7 @@ uploads are resumed, and damaged copies are replaced. Run this after a target wa
 or after you insert a removable medium. The exit code is 3 if a copy fails.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return runComplete(ctx, sess.UI, v)
 			})
 		},

@@ -27,8 +27,8 @@ import (
 // putBackOptions holds the flags of `salvor vault put-back`.
 type putBackOptions struct {
 	getOptions
-	hosts, at, replace []string
-	dry, yes, other    bool
+	hosts, addresses, replace []string
+	dryRun, yes, otherMachine bool
 }
 
 // PutBackDocument describes the files that were restored from a backup.
@@ -42,8 +42,8 @@ type PutBackDocument struct {
 	SalvorYAML string `json:"salvorYAML"`
 }
 
-func putBackCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
-	var p putBackOptions
+func putBackCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
+	var opts putBackOptions
 	c := &cobra.Command{
 		Use:   "put-back [BACKUP]",
 		Short: "Restore keys, manifests and systemd units to reinstalled hosts",
@@ -65,58 +65,58 @@ A host that it describes as local may now be remote: pass its address with --at.
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()
-	f.StringArrayVar(&p.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
-	f.StringArrayVar(&p.at, "at", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
-	f.StringArrayVar(&p.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
-	f.BoolVar(&p.dry, "dry-run", false, "show the differences without writing anything")
-	f.BoolVar(&p.yes, "yes", false, "do not prompt for approval")
-	f.BoolVar(&p.other, "other-machine", false, "accept a host whose name and addresses all differ from those in the backup")
-	f.StringVar(&p.of, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
-	f.BoolVar(&p.any, "any-cluster", false, "accept a backup of any cluster")
-	c.RunE = func(c *cobra.Command, list []string) error {
+	f.StringArrayVar(&opts.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
+	f.StringArrayVar(&opts.addresses, "at", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
+	f.StringArrayVar(&opts.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
+	f.BoolVar(&opts.dryRun, "dry-run", false, "show the differences without writing anything")
+	f.BoolVar(&opts.yes, "yes", false, "do not prompt for approval")
+	f.BoolVar(&opts.otherMachine, "other-machine", false, "accept a host whose name and addresses all differ from those in the backup")
+	f.StringVar(&opts.clusterID, "of", "", "select the cluster by its kube-system UID or etcd cluster ID")
+	f.BoolVar(&opts.anyCluster, "any-cluster", false, "accept a backup of any cluster")
+	c.RunE = func(c *cobra.Command, args []string) error {
 		name := ""
-		if len(list) == 1 && list[0] != cluster.NewestBackup {
-			name = list[0]
+		if len(args) == 1 && args[0] != cluster.NewestBackup {
+			name = args[0]
 		}
-		return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			return runPutBack(ctx, sess, v, name, cfg, p)
+		return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return runPutBack(ctx, sess, v, name, cfg, opts)
 		})
 	}
 	return c
 }
 
-func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, p putBackOptions) (err error) {
-	c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, p.choice(name))
+func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, opts putBackOptions) (err error) {
+	chosen, err := fetch.Choose(ctx, sess.Workflow().Progress, v, opts.choice(name))
 	if err != nil {
 		return err
 	}
-	b, err := v.Bundle(ctx, c)
+	files, err := v.Bundle(ctx, chosen)
 	if err != nil {
 		return fetch.Advise(err)
 	}
 	useBackupConfig := len(cfg.Hosts) == 0
 	if useBackupConfig {
-		if cfg, err = config.Parse(sess.UI.Sprintf("salvor.yaml of backup %s", c.ID), b.Config); err != nil {
+		if cfg, err = config.Parse(sess.UI.Sprintf("salvor.yaml of backup %s", chosen.ID), files.Config); err != nil {
 			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
 		}
 	}
-	if err := putback.OverrideAddresses(&cfg, p.at); err != nil {
+	if err := putback.OverrideAddresses(&cfg, opts.addresses); err != nil {
 		return err
 	}
-	sess.UI.Printf("backup  %s of cluster %s, taken %s (%s ago)\n", c.ID, console.NameOrNone(c.Cluster.Name), c.Created.Format(time.RFC3339), i18n.Ago(c.Age))
+	sess.UI.Printf("backup  %s of cluster %s, taken %s (%s ago)\n", chosen.ID, console.NameOrNone(chosen.Cluster.Name), chosen.Created.Format(time.RFC3339), i18n.Ago(chosen.Age))
 	fleet, err := sess.Workflow().Fleet(cfg)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, fleet.Close()) }()
-	lines, err := putback.Lines(fleet, b, p.hosts)
+	lines, err := putback.Lines(fleet, files, opts.hosts)
 	if err != nil {
 		return err
 	}
 	result, err := putback.Run(ctx, sess.Workflow(), fleet, putback.Request{
-		Case:  workflow.Case{DryRun: p.dry, Approve: caserun.FilesApprover(sess.UI, p.yes), Progress: sess.UI.ShowProgress},
-		Lines: lines, Replace: p.replace, OtherMachine: p.other,
-		Compared: func() error { return showPutBack(sess.UI, lines, p.replace) },
+		Case:  workflow.Case{DryRun: opts.dryRun, Approve: caserun.FilesApprover(sess.UI, opts.yes), Progress: sess.UI.ShowProgress},
+		Lines: lines, Replace: opts.replace, OtherMachine: opts.otherMachine,
+		Compared: func() error { return showPutBack(sess.UI, lines, opts.replace) },
 	})
 	if err != nil {
 		return err
@@ -125,24 +125,24 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 	if result.Verdict != nil { // files were written
 		caseName = result.Plan.Case
 	}
-	return finishPutBack(sess.UI, lines, c.ID, caseName, cfg, b, p, useBackupConfig)
+	return finishPutBack(sess.UI, lines, chosen.ID, caseName, cfg, files, opts, useBackupConfig)
 }
 
 // finishPutBack writes salvor.yaml if there was none, and prints the result and the next steps.
-func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, cfg cluster.Config, b bundle.Bundle, p putBackOptions, useBackupConfig bool) error {
-	written := ""
-	if useBackupConfig && !p.dry {
-		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(p.at) > 0)
+func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, cfg cluster.Config, b bundle.Bundle, opts putBackOptions, useBackupConfig bool) error {
+	configFile := ""
+	if useBackupConfig && !opts.dryRun {
+		err := writeBackupConfig("salvor.yaml", cfg, b.Config, len(opts.addresses) > 0)
 		switch {
 		case errors.Is(err, fs.ErrExist): // keep the existing file
 		case err != nil:
 			return err
 		default:
-			written = "salvor.yaml"
+			configFile = "salvor.yaml"
 		}
 	}
-	ui.JSON("VaultPutBack", PutBackDocument{id, caseName, p.dry, lines, written})
-	showPutBackResult(ui, lines, written, caseName, p.dry)
+	ui.JSON("VaultPutBack", PutBackDocument{id, caseName, opts.dryRun, lines, configFile})
+	showPutBackResult(ui, lines, configFile, caseName, opts.dryRun)
 	failed := 0
 	for _, l := range lines {
 		if l.Why != "" {

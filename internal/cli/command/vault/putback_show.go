@@ -47,7 +47,7 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 
 // summarizeMissing counts the missing files by the first two components of their paths.
 func summarizeMissing(files []hostfiles.State) string {
-	n := map[string]int{}
+	count := map[string]int{}
 	for _, s := range files {
 		if s.Standing != hostfiles.Missing {
 			continue
@@ -57,20 +57,20 @@ func summarizeMissing(files []hostfiles.State) string {
 		if len(parts) == 4 {
 			name = strings.Join(parts[:3], "/") + "/"
 		}
-		n[name]++
+		count[name]++
 	}
-	names := slices.Sorted(maps.Keys(n))
+	names := slices.Sorted(maps.Keys(count))
 	for i, name := range names {
-		if n[name] > 1 || strings.HasSuffix(name, "/") {
-			names[i] = fmt.Sprintf("%s (%d)", name, n[name])
+		if count[name] > 1 || strings.HasSuffix(name, "/") {
+			names[i] = fmt.Sprintf("%s (%d)", name, count[name])
 		}
 	}
 	return strings.Join(names, ", ")
 }
 
 // showPutBackResult prints the result for each host, and the next steps.
-func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName string, dry bool) {
-	stays, done := false, 0
+func showPutBackResult(ui *console.UI, lines []*putback.Line, configFile, caseName string, dry bool) {
+	keptDiffering, hostsDone := false, 0
 	for _, l := range lines {
 		if l.Why != "" {
 			ui.Printf("NOT DONE  %s: %s\n", l.Host, l.Explain())
@@ -85,29 +85,29 @@ func showPutBackResult(ui *console.UI, lines []*putback.Line, written, caseName 
 				replaced++
 				aside = strings.TrimSuffix(s.Aside, s.Path)
 			case hostfiles.Differs:
-				stays = true
+				keptDiffering = true
 			}
 		}
 		if dry {
 			continue
 		}
-		done++
+		hostsDone++
 		ui.Printf("%s: %d written, %d replaced\n", l.Host, wrote, replaced)
 		if aside != "" {
 			ui.Printf("  the previous files are in %s\n", aside)
 		}
 	}
-	if stays {
+	if keptDiffering {
 		ui.Printf("Files that differ were kept. Use --replace PATH to move one aside and restore it from the backup.\n")
 	}
 	if dry {
 		ui.Printf("nothing was changed\n")
 		return
 	}
-	if written != "" {
-		ui.Printf("Wrote %s from the backup. Review it before you continue.\n", written)
+	if configFile != "" {
+		ui.Printf("Wrote %s from the backup. Review it before you continue.\n", configFile)
 	}
-	if done == 0 {
+	if hostsDone == 0 {
 		return
 	}
 	if caseName != "" {

@@ -39,7 +39,7 @@ type StatusDocument struct {
 	Velero []volumes.VeleroBackup `json:"velero,omitempty"`
 }
 
-func statusCommand(sess *session.Session, o *flags.Vault) *cobra.Command {
+func statusCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
 		Short: "Check that the backups meet the 3-2-1 rule and the age limits in salvor.yaml",
@@ -53,7 +53,7 @@ cron. Use -o prometheus to get metrics.`,
 		Args:    cobra.NoArgs,
 		PreRunE: sess.Formats("text", "json", "prometheus"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return o.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runStatus(ctx, sess, v, cfg)
 			})
 		},

@@ -111,7 +111,7 @@ func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name str
 }
 
 func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
-	local := func(t time.Time) string { return t.Local().Format(time.DateTime) }
+	local := func(eventTable time.Time) string { return eventTable.Local().Format(time.DateTime) }
 	for _, r := range d.Reaches {
 		ui.Printf("%s\n", ui.Message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
 	}
@@ -120,19 +120,19 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 	if !all {
 		events = notableEvents(events)
 	}
-	t := report.Table{Head: []string{ui.Message("timeline.column.when"), ui.Message("timeline.column.before"), ui.Message("timeline.column.what")}}
+	eventTable := report.Table{Head: []string{ui.Message("timeline.column.when"), ui.Message("timeline.column.before"), ui.Message("timeline.column.what")}}
 	for _, e := range events {
 		before := "?"
 		if e.RevisionBefore > 0 {
 			before = strconv.FormatInt(e.RevisionBefore, 10)
 		}
-		t.Rows = append(t.Rows, report.Row{Cells: []string{local(e.At), before, eventText(ui, e)}})
+		eventTable.Rows = append(eventTable.Rows, report.Row{Cells: []string{local(e.At), before, eventText(ui, e)}})
 	}
-	w := report.Table{Head: []string{ui.Message("timeline.column.writes"), ui.Message("timeline.column.writer")}}
+	writerTable := report.Table{Head: []string{ui.Message("timeline.column.writes"), ui.Message("timeline.column.writer")}}
 	for _, one := range d.Writers {
-		w.Rows = append(w.Rows, report.Row{Cells: []string{strconv.Itoa(one.Writes), cluster.PrintableLine(one.String())}})
+		writerTable.Rows = append(writerTable.Rows, report.Row{Cells: []string{strconv.Itoa(one.Writes), cluster.PrintableLine(one.String())}})
 	}
-	for _, table := range []report.Table{t, w} {
+	for _, table := range []report.Table{eventTable, writerTable} {
 		if len(table.Rows) > 0 {
 			ui.Table(table)
 			ui.Printf("\n")
@@ -157,13 +157,13 @@ func notableEvents(all []timeline.Event) []timeline.Event {
 		return e.Kind == timeline.Burst || e.Kind == timeline.Deleted && e.Count < 20
 	}
 	for _, minor := range []func(timeline.Event) bool{isSmallRoutine, isBurstOrSmall} {
-		over := len(all) - timelineRows
+		excess := len(all) - timelineRows
 		all = slices.DeleteFunc(all, func(e timeline.Event) bool {
 			if !minor(e) {
 				return false
 			}
-			over--
-			return over >= 0
+			excess--
+			return excess >= 0
 		})
 	}
 	return all

@@ -94,10 +94,10 @@ func returnCommand(sess *session.Session) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 	}, onNode(plan.Return))
 	c.Flags().DurationVar(&limit, "wait", 0, "how long to wait for the node to become Ready without its old pods")
-	once := c.RunE
-	c.RunE = func(c *cobra.Command, list []string) (err error) {
+	runOnce := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		for range wait.UpTo(c.Context(), limit, min(limit/20, time.Minute)) {
-			if err = once(c, list); !errors.Is(err, plan.ErrRefused) {
+			if err = runOnce(c, args); !errors.Is(err, plan.ErrRefused) {
 				return err
 			}
 		}
@@ -107,39 +107,39 @@ func returnCommand(sess *session.Session) *cobra.Command {
 }
 
 func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
-	all, unread := nodes.Observe(ctx, sess.Workflow(), fleet)
-	if unread != nil {
-		all.Together, unread = nil, i18n.WithHint(unread, "run `salvor diagnose` to find out what is wrong")
+	observed, readErr := nodes.Observe(ctx, sess.Workflow(), fleet)
+	if readErr != nil {
+		observed.Together, readErr = nil, i18n.WithHint(readErr, "run `salvor diagnose` to find out what is wrong")
 	}
 	t := sess.UI.NewTable("node", "state", "age", "pods", "claim", "zone", "machine")
-	var next []string
-	if len(all.Together) > 0 {
-		next = append(next, all.Cause().In(sess.UI.Language()), sess.UI.Message("nodes.hold"))
+	var nextSteps []string
+	if len(observed.Together) > 0 {
+		nextSteps = append(nextSteps, observed.Cause().In(sess.UI.Language()), sess.UI.Message("nodes.hold"))
 	}
 	advised := map[string]bool{}
-	for _, m := range all.Nodes {
+	for _, node := range observed.Nodes {
 		mark, age, claims, machine := report.MarkGood, "", "", ""
-		if !m.Since.IsZero() {
-			age = i18n.Ago(time.Since(m.Since))
+		if !node.Since.IsZero() {
+			age = i18n.Ago(time.Since(node.Since))
 		}
-		if m.State != nodehealth.Ready || m.Released {
-			mark, claims, machine = report.MarkBad, strings.Join(m.Claims, " "), cmp.Or(m.Machine, m.ProviderID)
-			advice := "nodes.if-" + string(m.State)
-			if m.Released {
+		if node.State != nodehealth.Ready || node.Released {
+			mark, claims, machine = report.MarkBad, strings.Join(node.Claims, " "), cmp.Or(node.Machine, node.ProviderID)
+			advice := "nodes.if-" + string(node.State)
+			if node.Released {
 				advice = "nodes.if-released"
 			}
 			if !advised[advice] { // give each advice once, for the first node that needs it
-				advised[advice], next = true, append(next, sess.UI.Message(advice, m.Name))
+				advised[advice], nextSteps = true, append(nextSteps, sess.UI.Message(advice, node.Name))
 			}
 		}
-		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{m.Name, sess.UI.Message("node." + string(m.State)), age, strconv.Itoa(m.Pods), claims, m.Zone, machine}})
+		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{node.Name, sess.UI.Message("node." + string(node.State)), age, strconv.Itoa(node.Pods), claims, node.Zone, machine}})
 	}
-	sess.UI.JSON("Nodes", all.Outage)
+	sess.UI.JSON("Nodes", observed.Outage)
 	sess.UI.Table(t)
-	if unread == nil && len(next) > 0 {
-		sess.UI.Items(sess.UI.Message("nodes.next"), report.MarkWarn, next)
+	if readErr == nil && len(nextSteps) > 0 {
+		sess.UI.Items(sess.UI.Message("nodes.next"), report.MarkWarn, nextSteps)
 	}
-	return exit.IfFindings(len(next) > 0, unread)
+	return exit.IfFindings(len(nextSteps) > 0, readErr)
 }
 
 func repairNodeCommand(sess *session.Session) *cobra.Command {

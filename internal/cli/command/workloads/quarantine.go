@@ -54,11 +54,11 @@ An OBJECT, named as in "salvor quarantine show", is reverted without these check
 }
 
 func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
-	in, err := sess.Workflow().Inventory(ctx, fleet.Config)
+	inventory, err := sess.Workflow().Inventory(ctx, fleet.Config)
 	if err != nil {
 		return err
 	}
-	s := quarantine.StatusOf(in, time.Now())
+	s := quarantine.StatusOf(inventory, time.Now())
 	switch {
 	case sess.UI.IsJSON():
 		return sess.UI.JSON("Quarantine", s)
@@ -66,15 +66,15 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 		return sess.UI.Printf("%s\n", sess.UI.Message("quarantine.nothing"))
 	}
 	sess.UI.Printf("%s\n", sess.UI.Message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
-	for _, h := range s.Waves {
+	for _, wave := range s.Waves {
 		var lines []i18n.Text
-		if len(h.Who) > 0 {
-			lines = append(lines, i18n.New("quarantine.who", strings.Join(h.Who, ", ")))
+		if len(wave.Who) > 0 {
+			lines = append(lines, i18n.New("quarantine.who", strings.Join(wave.Who, ", ")))
 		}
-		for _, o := range h.Objects {
+		for _, o := range wave.Objects {
 			lines = append(lines, i18n.New("quarantine.object", o))
 		}
-		sess.UI.Items(string(h.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, h.Would...))))
+		sess.UI.Items(string(wave.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, wave.Would...))))
 	}
 	sess.UI.Items(sess.UI.Message("quarantine.free"), report.MarkNone, []string{sess.UI.Message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))})
 	return sess.UI.Printf("\n%s\n", sess.UI.Message("quarantine.next", s.Waves[0].Wave))

@@ -42,10 +42,10 @@ works while the cluster is down. SOURCE defaults to the running etcd cluster.
 
 ` + flags.SourceHelp,
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, list []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			name := string(cluster.SourceLive)
-			if len(list) > 0 {
-				name = list[0]
+			if len(args) > 0 {
+				name = args[0]
 			}
 			s, err := source.Open(sess, c, name)
 			if err != nil {
@@ -124,13 +124,13 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 		Long: `Print a Velero Restore for the newest Velero backup that has data for these namespaces,
 or create it with --run. Velero skips objects that already exist, including PVCs.`,
 		Args: cobra.MinimumNArgs(1),
-		RunE: func(c *cobra.Command, list []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			f.DryRun = !run
 			if run || sess.UI.IsJSON() {
-				return caserun.RunTask(c.Context(), sess, f, list, planner)
+				return caserun.RunTask(c.Context(), sess, f, args, planner)
 			}
 			return sess.WithFleet(func(fleet *rpc.Fleet) error {
-				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: list, Name: time.Now().String()})
+				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: args, Name: time.Now().String()})
 				return cmp.Or(err, printRestores(sess.UI, p, notes))
 			})
 		},

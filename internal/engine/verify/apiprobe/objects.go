@@ -61,11 +61,11 @@ func compareObjects(ctx context.Context, c *client.Client, source map[string][]s
 			out.compareCounts(s.Stored, got, int64(len(want)), r.Living)
 			continue
 		}
-		there, err := c.Names(ctx, s.Path)
+		inAPI, err := c.Names(ctx, s.Path)
 		if err != nil {
 			return Compared{Objects: cluster.Unknown[int64]("%v", err)}
 		}
-		out.compareNames(s.Stored, want, there, r)
+		out.compareNames(s.Stored, want, inAPI, r)
 	}
 	out.Objects = cluster.Is(sum)
 	return out
@@ -85,12 +85,12 @@ func (o *Compared) compareCounts(kind string, got, want int64, keptServing bool)
 }
 
 // compareNames compares a kind by the names of its objects.
-func (o *Compared) compareNames(kind string, want []string, there []client.Name, r Request) {
+func (o *Compared) compareNames(kind string, want []string, inAPI []client.Name, r Request) {
 	has := map[string]bool{}
-	for _, n := range there {
+	for _, n := range inAPI {
 		has[n.Name] = true
 	}
-	var missing, more, unexpected []string
+	var missing, created, unexpected []string
 	expected := map[string]bool{}
 	for _, name := range want {
 		expected[name] = true
@@ -98,13 +98,13 @@ func (o *Compared) compareNames(kind string, want []string, there []client.Name,
 			missing = append(missing, name)
 		}
 	}
-	for _, n := range there {
+	for _, n := range inAPI {
 		switch {
 		case expected[n.Name]:
 		case n.Created.Before(r.Before.Add(-maxClockSkew)):
 			unexpected = append(unexpected, n.Name)
 		default:
-			more = append(more, n.Name)
+			created = append(created, n.Name)
 		}
 	}
 	add := func(list *[]string, names []string) {
@@ -119,7 +119,7 @@ func (o *Compared) compareNames(kind string, want []string, there []client.Name,
 		add(&o.Gone, slices.DeleteFunc(slices.Clone(missing), func(name string) bool { return !expires(name) }))
 		add(&o.Missing, slices.DeleteFunc(missing, expires))
 	}
-	add(&o.More, more)
+	add(&o.More, created)
 	add(&o.Strange, unexpected)
 }
 

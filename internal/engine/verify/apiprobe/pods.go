@@ -25,7 +25,7 @@ type Pods struct {
 // checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check.
 // wasReady is the set of pods that are ready in the source. If it is nil, a pod counts as having been
 // ready if its Ready condition changed after the recovery began.
-func checkPods(ctx context.Context, c *client.Client, was map[string]bool, began time.Time) (Pods, error) {
+func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, began time.Time) (Pods, error) {
 	nodes, _, err := c.Nodes(ctx)
 	if err != nil {
 		return Pods{}, err
@@ -38,26 +38,26 @@ func checkPods(ctx context.Context, c *client.Client, was map[string]bool, began
 	for _, n := range nodes {
 		up[n.Name] = n.Ready
 	}
-	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), was, began), nil
+	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), wasReady, began), nil
 }
 
-func comparePods(list []kube.Pod, was map[string]bool, began time.Time) Pods {
-	var j Pods
+func comparePods(list []kube.Pod, wasReady map[string]bool, began time.Time) Pods {
+	var out Pods
 	for _, p := range list {
-		before := was[p.ID()]
-		if was == nil {
-			before = !began.IsZero() && !p.Changed.Before(began)
+		readyBefore := wasReady[p.ID()]
+		if wasReady == nil {
+			readyBefore = !began.IsZero() && !p.Changed.Before(began)
 		}
 		switch {
 		case p.Ready:
-			j.Ready++
-		case !before:
-			j.Before = append(j.Before, p.ID())
+			out.Ready++
+		case !readyBefore:
+			out.Before = append(out.Before, p.ID())
 		case p.ContainersReady:
-			j.HeldUp = append(j.HeldUp, fmt.Sprintf("%s on %s", p.ID(), p.Node))
+			out.HeldUp = append(out.HeldUp, fmt.Sprintf("%s on %s", p.ID(), p.Node))
 		default:
-			j.Missing = append(j.Missing, fmt.Sprintf("%s on %s (%s)", p.ID(), p.Node, p.Why))
+			out.Missing = append(out.Missing, fmt.Sprintf("%s on %s (%s)", p.ID(), p.Node, p.Why))
 		}
 	}
-	return j
+	return out
 }

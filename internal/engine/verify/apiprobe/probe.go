@@ -146,24 +146,24 @@ func tryOldToken(ctx context.Context, c *client.Client, before time.Time) (strin
 	if err != nil {
 		return "", err
 	}
-	ages := map[string]time.Time{}
+	modified := map[string]time.Time{}
 	for _, f := range files {
 		if info, err := os.Stat(f); err == nil && info.ModTime().Before(before) {
-			ages[f] = info.ModTime()
+			modified[f] = info.ModTime()
 		}
 	}
-	old := slices.SortedFunc(maps.Keys(ages), func(a, b string) int { return ages[b].Compare(ages[a]) }) // newest first
-	last := i18n.Errorf("no pod on this host has a token from before the recovery")
+	old := slices.SortedFunc(maps.Keys(modified), func(a, b string) int { return modified[b].Compare(modified[a]) }) // newest first
+	lastErr := i18n.Errorf("no pod on this host has a token from before the recovery")
 	for _, f := range old[:min(3, len(old))] {
 		b, err := os.ReadFile(f)
 		if err != nil {
 			continue
 		}
-		who, err := c.WithToken(strings.TrimSpace(string(b))).Whoami(ctx)
+		user, err := c.WithToken(strings.TrimSpace(string(b))).Whoami(ctx)
 		if err == nil {
-			return who, nil
+			return user, nil
 		}
-		last = err
+		lastErr = err
 	}
-	return "", last
+	return "", lastErr
 }
