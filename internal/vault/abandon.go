@@ -13,7 +13,6 @@ type maybeCommittedError struct{ error }
 
 func (u maybeCommittedError) Unwrap() error { return u.error }
 
-// abandonTimeout is the total time that Abandon waits for the targets.
 const abandonTimeout = 10 * time.Second
 
 // Abandon removes the objects of a backup that will not be committed, even if ctx is done,
@@ -22,22 +21,22 @@ const abandonTimeout = 10 * time.Second
 func (b *Backup) Abandon(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonTimeout)
 	defer cancel()
-	v, id := b.v, b.manifest.ID
-	free := map[string]bool{}
+	v, id := b.vault, b.manifest.ID
+	canClean := map[string]bool{}
 	for _, t := range v.cfg.Targets {
-		var u maybeCommittedError
-		free[t.Name()] = !errors.As(b.failed[t.Name()], &u)
+		_, maybeCommitted := errors.AsType[maybeCommittedError](b.failed[t.Name()])
+		canClean[t.Name()] = !maybeCommitted
 	}
 	for _, d := range b.uploads {
 		d.stop(errNotResponding)
 		select {
 		case <-d.done:
 		case <-ctx.Done():
-			free[d.target.Name()] = false
+			canClean[d.target.Name()] = false
 		}
 	}
-	v.eachWithin(ctx, abandonTimeout, func(ctx context.Context, t target.Target) error {
-		if !free[t.Name()] {
+	v.eachTargetWithin(ctx, abandonTimeout, func(ctx context.Context, t target.Target) error {
+		if !canClean[t.Name()] {
 			return nil
 		}
 		if _, err := t.Stat(ctx, key(id, manifestName)); !errors.Is(err, target.ErrNotFound) {
@@ -45,7 +44,7 @@ func (b *Backup) Abandon(ctx context.Context) {
 		}
 		names, err := listBackupObjects(ctx, t, id)
 		if err == nil {
-			_, err = remove(ctx, t, id, append(partObjects(), names...))
+			_, err = deleteObjects(ctx, t, id, append(partObjects(), names...))
 		}
 		return err
 	})
@@ -53,11 +52,7 @@ func (b *Backup) Abandon(ctx context.Context) {
 
 // partObjects returns every object name that a backup's parts can have, encrypted or not.
 func partObjects() []string {
-	var all []string
-	for _, part := range []string{SnapshotPart, BundlePart} {
-		all = append(all, part+".zst.age", part+".zst")
-	}
-	return all
+	return []string{SnapshotPart + ".zst.age", SnapshotPart + ".zst", BundlePart + ".zst.age", BundlePart + ".zst"}
 }
 
 // findPartialUploads adds unfinished uploads to the listing of a locked, uncommitted backup.
@@ -65,10 +60,10 @@ func partObjects() []string {
 func findPartialUploads(ctx context.Context, t target.Target, id string, l *listing) error {
 	locked := false
 	for name := range l.objects {
-		_, is := lockExpiry(name)
-		locked = locked || is
+		_, isLock := lockExpiry(name)
+		locked = locked || isLock
 	}
-	if _, whole := l.objects[manifestName]; whole || !locked {
+	if _, committed := l.objects[manifestName]; committed || !locked {
 		return nil
 	}
 	for _, name := range partObjects() {

@@ -25,14 +25,14 @@ import (
 // The backup does not exist until Commit succeeds. Abandon cleans up an uncommitted backup, and
 // Vault.Collect cleans up after a process that was killed.
 type Backup struct {
-	v        *Vault
-	manifest catalog.Manifest
-	until    time.Time
-	live     []target.Target  // targets without an error so far
-	failed   map[string]error // by target name
-	locks    map[string]string
-	renewed  time.Time
-	uploads  []*upload // the uploads of all parts
+	vault       *Vault
+	manifest    catalog.Manifest
+	retainUntil time.Time
+	live        []target.Target   // targets without an error so far
+	failed      map[string]error  // by target name
+	locks       map[string]string // the current lock file, by target name
+	lockRenewed time.Time
+	uploads     []*upload // the uploads of all parts
 }
 
 // Result is the outcome of Commit. Failed has an error for each target that did not get a copy;
@@ -57,22 +57,19 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 	var salt [4]byte
 	_, _ = rand.Read(salt[:]) // never fails
 	id := now.Format("20060102T150405Z") + "-" + hex.EncodeToString(salt[:])
-	b := &Backup{v: v, until: retainUntil, failed: map[string]error{}, locks: map[string]string{}, manifest: catalog.Manifest{
+	b := &Backup{vault: v, retainUntil: retainUntil, failed: map[string]error{}, locks: map[string]string{}, manifest: catalog.Manifest{
 		Format: catalog.Format, ID: id, Created: now.Truncate(time.Millisecond), Cluster: cluster,
 	}}
 	if !v.cfg.Plain {
 		b.manifest.Recipients = crypt.Fingerprints(v.cfg.Recipients)
 	}
-	errs := v.each(ctx, v.ready)
+	errs := v.eachTarget(ctx, v.prepareForWriting)
 	for _, t := range v.cfg.Targets {
 		if err := errs[t.Name()]; err != nil {
 			b.failed[t.Name()] = err
-			continue
+		} else if !v.cfg.Later[t.Name()] {
+			b.live = append(b.live, t)
 		}
-		if v.cfg.Later[t.Name()] {
-			continue
-		}
-		b.live = append(b.live, t)
 	}
 	if err := b.lock(ctx); err != nil {
 		b.Abandon(ctx) // a full disk may be left with a partial lock file
@@ -87,12 +84,12 @@ func (b *Backup) ID() string { return b.manifest.ID }
 // lock writes or renews the lock file that marks an upload in progress. A target that rejects
 // the lock is dropped from the backup.
 func (b *Backup) lock(ctx context.Context) error {
-	v, id := b.v, b.manifest.ID
+	v, id := b.vault, b.manifest.ID
 	now := v.cfg.Now()
 	until := now.Add(v.cfg.LockFor)
-	name := lockName(until, v.stamp())
+	name := lockName(until, v.uniqueSuffix())
 	failed, locks := maps.Clone(b.failed), maps.Clone(b.locks) // a target that responds late must not race with the writes below
-	errs := v.each(ctx, func(ctx context.Context, t target.Target) error {
+	errs := v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		if failed[t.Name()] != nil || v.cfg.Later[t.Name()] {
 			return nil
 		}
@@ -106,20 +103,20 @@ func (b *Backup) lock(ctx context.Context) error {
 	})
 	for _, t := range b.live {
 		if err := errs[t.Name()]; err != nil {
-			b.fail(t, err)
+			b.dropTarget(t, err)
 			continue
 		}
 		b.locks[t.Name()] = name
 	}
-	b.renewed = now
+	b.lockRenewed = now
 	if len(b.live) == 0 {
-		return b.failure(i18n.Errorf("no target is writable"))
+		return b.withTargetErrors(i18n.Errorf("no target is writable"))
 	}
 	return nil
 }
 
-// failure returns summary, followed by the error of each target.
-func (b *Backup) failure(summary error) error {
+// withTargetErrors returns summary, followed by the error of each target.
+func (b *Backup) withTargetErrors(summary error) error {
 	return errors.Join(slices.AppendSeq([]error{summary}, maps.Values(b.failed))...)
 }
 
@@ -131,9 +128,9 @@ func (v *Vault) putLock(ctx context.Context, t target.Target, id, name string, u
 	return putDoc(ctx, t, key(id, name), marker{Who: who, Why: why, At: v.cfg.Now().UTC(), Until: until.UTC(), Process: processID(os.Getpid())}.bytes(), time.Time{})
 }
 
-// fail drops a target from the backup. It allocates a new slice, because the uploads of a part
+// dropTarget drops a target from the backup. It allocates a new slice, because the uploads of a part
 // may still refer to the old one.
-func (b *Backup) fail(t target.Target, err error) {
+func (b *Backup) dropTarget(t target.Target, err error) {
 	b.failed[t.Name()] = err
 	b.live = slices.DeleteFunc(slices.Clone(b.live), func(l target.Target) bool { return l.Name() == t.Name() })
 }
@@ -141,47 +138,46 @@ func (b *Backup) fail(t target.Target, err error) {
 // Part compresses and encrypts a stream and uploads it to all remaining targets concurrently, in
 // one pass and with bounded memory. It fails if reading r fails or if every target has failed.
 func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Part, error) {
-	part := catalog.Part{Name: name, Object: name + ".zst", Chunk: b.v.cfg.Chunk}
+	part := catalog.Part{Name: name, Object: name + ".zst", Chunk: b.vault.cfg.Chunk}
 	if err := catalog.CheckName(name); err != nil {
 		return part, i18n.Errorf("back up part: %w", err)
 	}
-	if b.v.cfg.Now().Sub(b.renewed) > b.v.cfg.LockFor/3 {
+	if b.vault.cfg.Now().Sub(b.lockRenewed) > b.vault.cfg.LockFor/3 { // renew the lock well before it expires
 		if err := b.lock(ctx); err != nil {
 			return part, i18n.Errorf("back up %s: %w", name, err)
 		}
 	}
 	var recipients []crypt.Recipient
-	if !b.v.cfg.Plain {
+	if !b.vault.cfg.Plain {
 		part.Object += ".age"
-		recipients = b.v.cfg.Recipients
+		recipients = b.vault.cfg.Recipients
 	}
-	f := b.v.newFanout(ctx, key(b.manifest.ID, part.Object), b.live, b.until)
-	b.uploads = append(b.uploads, f.uploads...)
-	w, err := b.encryptTo(ctx, f, recipients, r)
+	out := b.vault.newFanout(ctx, key(b.manifest.ID, part.Object), b.live, b.retainUntil)
+	b.uploads = append(b.uploads, out.uploads...)
+	w, err := b.encryptTo(ctx, out, recipients, r)
 	if err != nil {
-		f.abort(err)
+		out.abort(err)
 		return part, i18n.Errorf("back up %s: %w", name, err)
 	}
-	for _, d := range f.uploads {
+	for _, d := range out.uploads {
 		d.stop(nil)
 		if d.dropped != nil {
-			b.fail(d.target, d.dropped)
+			b.dropTarget(d.target, d.dropped)
 		}
 	}
-	part.Encoding, part.Plain, part.Sealed, part.Chunks = w.Encoding(), w.Plain(), w.Sealed(), f.chunks
+	part.Encoding, part.Plain, part.Sealed, part.Chunks = w.Encoding(), w.Plain(), w.Sealed(), out.chunkDigests
 	b.manifest.Parts = append(b.manifest.Parts, part)
 	return part, nil
 }
 
+// encryptTo streams r to the fanout and waits for its uploads. The returned writer has the digests.
 func (b *Backup) encryptTo(ctx context.Context, f *fanout, recipients []crypt.Recipient, r io.Reader) (*crypt.Writer, error) {
 	w, err := crypt.NewWriter(f, recipients)
 	if err != nil {
 		return nil, err
 	}
 	_, err = io.CopyBuffer(struct{ io.Writer }{w}, target.WithContext(ctx, r), make([]byte, 1<<20))
-	if closeErr := w.Close(); err == nil {
-		err = closeErr
-	}
+	err = cmp.Or(err, w.Close())
 	if err == nil {
 		err = f.finish()
 	}
@@ -219,27 +215,27 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	if err := m.Check(); err != nil {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
-	signed, err := catalog.Sign(catalog.KindManifest, m, b.v.cfg.Signer)
+	signed, err := catalog.Sign(catalog.KindManifest, m, b.vault.cfg.Signer)
 	if err != nil {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
-	answers := wait.Parallel(b.live, func(t target.Target) committed {
-		return b.v.withWatchdog(ctx, t, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
-			return b.v.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.until)
+	answers := wait.Parallel(b.live, func(t target.Target) commitResult {
+		return b.vault.withWatchdog(ctx, t, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
+			return b.vault.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.retainUntil)
 		})
 	})
 	res := Result{Manifest: *m, Failed: b.failed}
 	for _, a := range answers {
 		if a.err != nil {
-			b.fail(a.t, a.err)
+			b.dropTarget(a.target, a.err)
 			continue
 		}
 		res.Receipts = append(res.Receipts, a.receipt)
 	}
 	if len(res.Receipts) == 0 {
-		return res, i18n.Errorf("commit backup %s: %w", m.ID, b.failure(i18n.Errorf("no target has a complete copy")))
+		return res, i18n.Errorf("commit backup %s: %w", m.ID, b.withTargetErrors(i18n.Errorf("no target has a complete copy")))
 	}
-	err = b.v.signAll(ctx, m.ID, receiptsName+b.v.stamp()+".json", catalog.KindReceipts, res.Receipts)
+	err = b.vault.signAndStore(ctx, m.ID, receiptsName+b.vault.uniqueSuffix()+".json", catalog.KindReceipts, res.Receipts)
 	b.unlock(ctx)
 	if err != nil {
 		return res, i18n.Errorf("backup %s was committed, but writing its receipts failed: %w", m.ID, err)
@@ -247,22 +243,21 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	return res, nil
 }
 
-// committed is the outcome of a commit on one target.
-type committed struct {
-	t       target.Target
+type commitResult struct {
+	target  target.Target
 	receipt catalog.Receipt
 	err     error
 }
 
 // withWatchdog runs a commit on one target. If it does not call alive for Config.IdleTimeout, its
 // context is canceled. If it ignores that too, withWatchdog returns without waiting for it.
-func (v *Vault) withWatchdog(ctx context.Context, t target.Target, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) committed {
-	watched, alive, end := v.watch(ctx)
+func (v *Vault) withWatchdog(ctx context.Context, t target.Target, do func(ctx context.Context, alive func()) (catalog.Receipt, error)) commitResult {
+	watched, alive, end := v.withIdleTimeout(ctx)
 	defer end()
-	done := make(chan committed, 1)
+	done := make(chan commitResult, 1)
 	go func() {
 		r, err := do(watched, alive)
-		done <- committed{t, r, err}
+		done <- commitResult{t, r, err}
 	}()
 	select {
 	case a := <-done:
@@ -273,42 +268,42 @@ func (v *Vault) withWatchdog(ctx context.Context, t target.Target, do func(ctx c
 	case a := <-done:
 		return a
 	case <-time.After(2 * time.Second):
-		return committed{t: t, err: maybeCommittedError{context.Cause(watched)}}
+		return commitResult{target: t, err: maybeCommittedError{context.Cause(watched)}}
 	}
 }
 
-// commitOn verifies the parts on one target and writes the manifest there.
-func (v *Vault) commitOn(ctx context.Context, alive func(), fence func(context.Context) (time.Time, error), t target.Target, m catalog.Manifest, signed []byte, until time.Time) (catalog.Receipt, error) {
-	r := catalog.Receipt{Backup: m.ID, Target: t.Name(), Medium: medium(t)}
+// commitOn verifies the parts on one target and writes the manifest there. fence is as in Facts.
+func (v *Vault) commitOn(ctx context.Context, alive func(), fence func(context.Context) (time.Time, error), t target.Target, m catalog.Manifest, signedManifest []byte, retainUntil time.Time) (catalog.Receipt, error) {
+	receipt := catalog.Receipt{Backup: m.ID, Target: t.Name(), Medium: mediumLabel(t)}
 	if t.Properties().Immutable {
-		r.LockedUntil = until.UTC()
+		receipt.LockedUntil = retainUntil.UTC()
 	}
 	for _, p := range m.Parts {
 		if err := v.readBack(ctx, t, m.ID, p, alive); err != nil {
-			return r, err
+			return receipt, err
 		}
-		r.Sealed = append(r.Sealed, p.Sealed)
+		receipt.Sealed = append(receipt.Sealed, p.Sealed)
 	}
 	if fence != nil {
-		limit, err := fence(ctx)
+		deadline, err := fence(ctx)
 		if err != nil {
-			return r, err
+			return receipt, err
 		}
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(ctx, limit)
+		ctx, cancel = context.WithDeadline(ctx, deadline)
 		defer cancel()
 	}
-	if err := putDoc(ctx, t, key(m.ID, manifestName), signed, until); err != nil {
-		return r, maybeCommittedError{err}
+	if err := putDoc(ctx, t, key(m.ID, manifestName), signedManifest, retainUntil); err != nil {
+		return receipt, maybeCommittedError{err}
 	}
-	r.When = v.cfg.Now().UTC()
-	return r, nil
+	receipt.When = v.cfg.Now().UTC()
+	return receipt, nil
 }
 
 // readBack reads a part from a target and compares every chunk with its digest. It calls alive
 // whenever data arrives.
 func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p catalog.Part, alive func()) error {
-	ctx, beat, end := v.watch(ctx)
+	ctx, beat, end := v.withIdleTimeout(ctx)
 	defer end()
 	src, err := t.Get(ctx, key(id, p.Object), 0, -1)
 	if err != nil {
@@ -333,8 +328,8 @@ func (v *Vault) readBack(ctx context.Context, t target.Target, id string, p cata
 	return nil
 }
 
-// watch returns a context that is canceled if alive is not called for Config.IdleTimeout.
-func (v *Vault) watch(ctx context.Context) (_ context.Context, alive, end func()) {
+// withIdleTimeout returns a context that is canceled if alive is not called for Config.IdleTimeout.
+func (v *Vault) withIdleTimeout(ctx context.Context) (_ context.Context, alive, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(v.cfg.IdleTimeout, func() { cancel(errNotResponding) })
 	return ctx, func() { timer.Reset(v.cfg.IdleTimeout) }, func() { timer.Stop(); cancel(nil) }
@@ -344,7 +339,7 @@ func (v *Vault) watch(ctx context.Context) (_ context.Context, alive, end func()
 // or Collect deals with the other targets.
 func (b *Backup) unlock(ctx context.Context) {
 	failed, locks, id := maps.Clone(b.failed), maps.Clone(b.locks), b.manifest.ID
-	b.v.each(ctx, func(ctx context.Context, t target.Target) error {
+	b.vault.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		if name := locks[t.Name()]; name != "" && failed[t.Name()] == nil {
 			return t.Delete(ctx, key(id, name))
 		}
@@ -352,11 +347,9 @@ func (b *Backup) unlock(ctx context.Context) {
 	})
 }
 
-// labelled is implemented by targets on removable media.
-type labelled interface{ MediumLabel() string }
-
-func medium(t target.Target) string {
-	if l, ok := t.(labelled); ok {
+// mediumLabel returns the label of a target's mounted medium, or "" if it is not removable.
+func mediumLabel(t target.Target) string {
+	if l, ok := t.(interface{ MediumLabel() string }); ok {
 		return l.MediumLabel()
 	}
 	return ""

@@ -46,7 +46,8 @@ func (v *Vault) Complete(ctx context.Context, want func(e catalog.Entry, target 
 			return nil
 		}
 		for _, e := range cat.Entries {
-			if (want == nil || want(e, t.Name())) && !v.hasIntactCopy(ctx, e, t, state.Medium) && ctx.Err() == nil {
+			wanted := want == nil || want(e, t.Name())
+			if wanted && !v.hasIntactCopy(ctx, e, t, state.Medium) && ctx.Err() == nil {
 				done = append(done, v.copyTo(ctx, e, t))
 			}
 		}
@@ -64,41 +65,46 @@ func (v *Vault) hasIntactCopy(ctx context.Context, e catalog.Entry, t target.Tar
 	if !complete || !v.cfg.VerifyCopies {
 		return complete
 	}
-	return !slices.ContainsFunc(e.Manifest.Parts, func(p catalog.Part) bool { return v.readBack(ctx, t, e.Manifest.ID, p, func() {}) != nil })
+	return !slices.ContainsFunc(e.Manifest.Parts, func(p catalog.Part) bool { return !v.isPartIntact(ctx, t, e.Manifest.ID, p) })
 }
 
+func (v *Vault) isPartIntact(ctx context.Context, t target.Target, id string, p catalog.Part) bool {
+	return v.readBack(ctx, t, id, p, func() {}) == nil
+}
+
+// copyTo copies a backup to t from the other targets, under a lock file, and writes a receipt.
 func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Copied {
 	id := e.Manifest.ID
-	done := Copied{Backup: id, Target: t.Name()}
+	result := Copied{Backup: id, Target: t.Name()}
 	fail := func(err error) Copied {
-		done.Err = i18n.Errorf("copy backup %s to target %s: %w", id, t.Name(), err)
-		return done
+		result.Err = i18n.Errorf("copy backup %s to target %s: %w", id, t.Name(), err)
+		return result
 	}
 	signed, err := v.signedManifest(ctx, e)
 	if err != nil {
 		return fail(err)
 	}
-	var others []string
+	var sourceNames []string
 	for _, c := range e.Copies {
 		if c.Target != t.Name() {
-			others = append(others, c.Target)
+			sourceNames = append(sourceNames, c.Target)
 		}
 	}
-	from, err := v.OpenFrom(e, nil, others)
+	opened, err := v.OpenFrom(e, nil, sourceNames)
 	if err != nil {
 		return fail(err)
 	}
 	until := v.cfg.Now().Add(v.cfg.LockFor)
-	lock := lockName(until, v.stamp())
-	if err := v.ready(ctx, t); err != nil {
+	lock := lockName(until, v.uniqueSuffix())
+	if err := v.prepareForWriting(ctx, t); err != nil {
 		return fail(err)
 	}
 	if err := v.putLock(ctx, t, id, lock, until, "copy"); err != nil {
 		return fail(err)
 	}
 	for _, p := range e.Manifest.Parts {
-		n, err := v.copyPart(ctx, from.sources, t, p, e.LockedUntil())
-		done.Resumed += n
+		n, err := v.copyPart(ctx, opened.sources, t, p, e.LockedUntil())
+		result.Resumed += n
 		if err != nil {
 			return fail(err)
 		}
@@ -110,17 +116,17 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 	if err != nil {
 		return fail(err)
 	}
-	name := receiptsName + v.stamp() + ".json"
-	err = v.signAll(ctx, id, name, catalog.KindReceipts, []catalog.Receipt{r})
+	name := receiptsName + v.uniqueSuffix() + ".json"
+	err = v.signAndStore(ctx, id, name, catalog.KindReceipts, []catalog.Receipt{r})
 	if err = errors.Join(err, t.Delete(ctx, key(id, lock))); err != nil {
 		return fail(err)
 	}
-	return done
+	return result
 }
 
 // signedManifest returns the verified, signed bytes of a backup's manifest.
 func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, error) {
-	keys, _ := v.trusted(ctx)
+	keys, _ := v.trustedKeys(ctx)
 	var failed []error
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
@@ -153,16 +159,16 @@ func (v *Vault) removeWrongManifest(ctx context.Context, t target.Target, id str
 }
 
 // copyPart uploads or repairs a part on a target, and returns how many bytes were already there.
-func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, until time.Time) (int64, error) {
-	k := key(from.id, p.Object)
+func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, retainUntil time.Time) (int64, error) {
+	k := key(from.backupID, p.Object)
 	_, err := t.Stat(ctx, k)
 	if err == nil {
-		if v.readBack(ctx, t, from.id, p, func() {}) == nil {
+		if v.isPartIntact(ctx, t, from.backupID, p) {
 			return p.Sealed.Size, nil
 		}
 		// The damaged part may hold the only good copy of some chunks. Chunks from several damaged
 		// copies cannot replace it, because those copies are being repaired at the same time.
-		if !slices.ContainsFunc(from.all, func(s *source) bool { return v.readBack(ctx, s.t, from.id, p, func() {}) == nil }) {
+		if !slices.ContainsFunc(from.copies, func(s *source) bool { return v.isPartIntact(ctx, s.target, from.backupID, p) }) {
 			return 0, i18n.Errorf("%s is damaged, but was kept because no other target has an intact copy of it", p.Object)
 		}
 		if err := t.Delete(ctx, k); err != nil {
@@ -175,9 +181,9 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 	if err != nil || offset > p.Sealed.Size {
 		offset = 0
 	}
-	err = v.putPart(ctx, from, t, p, offset, until)
+	err = v.putPart(ctx, from, t, p, offset, retainUntil)
 	if err == nil {
-		err = v.readBack(ctx, t, from.id, p, func() {})
+		err = v.readBack(ctx, t, from.backupID, p, func() {})
 	}
 	badPartial := errors.Is(err, errReadBack) || errors.Is(err, target.ErrOffset) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil || offset == 0 || ctx.Err() != nil || !badPartial {
@@ -187,15 +193,15 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 	if err := t.Delete(ctx, k); err != nil {
 		return 0, err
 	}
-	return 0, v.putPart(ctx, from, t, p, 0, until)
+	return 0, v.putPart(ctx, from, t, p, 0, retainUntil)
 }
 
-func (v *Vault) putPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, offset int64, until time.Time) error {
+func (v *Vault) putPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, offset int64, retainUntil time.Time) error {
 	src := from.stream(ctx, p, offset)
 	defer src.Close()
 	r := observedReader{src, func(n int64) {
 		v.cfg.Throttle(ctx, n)
 		v.cfg.Progress(t.Name(), p.Object, n)
 	}}
-	return t.Put(ctx, key(from.id, p.Object), r, target.PutOptions{Offset: offset, RetainUntil: until})
+	return t.Put(ctx, key(from.backupID, p.Object), r, target.PutOptions{Offset: offset, RetainUntil: retainUntil})
 }

@@ -26,44 +26,46 @@ func (v *Vault) SaveDrill(ctx context.Context, cluster string, result any) error
 	if err != nil {
 		return err
 	}
-	name := drillsKey(cluster) + v.stamp() + ".json"
-	return errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
-		if err := v.ready(ctx, t); err != nil {
+	name := drillsKey(cluster) + v.uniqueSuffix() + ".json"
+	return errorIfAllFailed(v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
+		if err := v.prepareForWriting(ctx, t); err != nil {
 			return err
 		}
 		return putDoc(ctx, t, name, b, time.Time{})
 	}))
 }
 
-// Drills returns up to last of the most recent results, oldest first, and the keys of those that
+// Drills returns up to limit of the most recent results, oldest first, and the keys of those that
 // could not be read and verified.
-func (v *Vault) Drills(ctx context.Context, cluster string, last int) (results []json.RawMessage, doubtful []string, err error) {
+func (v *Vault) Drills(ctx context.Context, cluster string, limit int) (results []json.RawMessage, unverified []string, err error) {
 	var mu sync.Mutex
 	holders := map[string][]target.Target{}
-	err = errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
-		all, err := t.List(ctx, drillsKey(cluster))
+	err = errorIfAllFailed(v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
+		objects, err := t.List(ctx, drillsKey(cluster))
 		mu.Lock()
 		defer mu.Unlock()
-		for _, o := range all {
+		for _, o := range objects {
 			if !o.Partial {
 				holders[o.Key] = append(holders[o.Key], t)
 			}
 		}
 		return err
 	}))
-	keys, _ := v.trusted(ctx)
+	keys, _ := v.trustedKeys(ctx)
 	mu.Lock() // a target that timed out may still respond
 	defer mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(holders))[max(0, len(holders)-last):] {
+	names := slices.Sorted(maps.Keys(holders))
+	for _, name := range names[max(0, len(names)-limit):] {
 		var result json.RawMessage
-		if slices.ContainsFunc(holders[name], func(t target.Target) bool {
+		readValid := func(t target.Target) bool {
 			b, err := target.ReadAll(ctx, t, name, 1<<20)
 			return err == nil && catalog.Verify(catalog.KindDrill, b, keys, &result) == nil
-		}) {
+		}
+		if slices.ContainsFunc(holders[name], readValid) {
 			results = append(results, result)
 		} else {
-			doubtful = append(doubtful, name)
+			unverified = append(unverified, name)
 		}
 	}
-	return results, doubtful, err
+	return results, unverified, err
 }

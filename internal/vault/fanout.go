@@ -24,11 +24,11 @@ var (
 // the slowest target's queue bounds the memory. An upload that fails or delays the others for too
 // long is dropped. Its partial object remains, and Complete finishes it from another target later.
 type fanout struct {
-	v       *Vault
-	ctx     context.Context
-	uploads []*upload
-	chunk   []byte
-	chunks  []string
+	v            *Vault
+	ctx          context.Context
+	uploads      []*upload
+	buffer       []byte
+	chunkDigests []string
 }
 
 // upload is the transfer of a fanout's stream to one target.
@@ -42,15 +42,16 @@ type upload struct {
 	waited  time.Duration
 }
 
-func (v *Vault) newFanout(ctx context.Context, object string, ts []target.Target, until time.Time) *fanout {
+// newFanout starts uploading object to each target. The uploads wait for Write to supply the data.
+func (v *Vault) newFanout(ctx context.Context, object string, targets []target.Target, retainUntil time.Time) *fanout {
 	f := &fanout{v: v, ctx: ctx}
-	for _, t := range ts {
+	for _, t := range targets {
 		ctx, stop := context.WithCancelCause(ctx)
 		d := &upload{target: t, queue: make(chan []byte, queueChunks), done: make(chan struct{}), stop: stop}
 		go func() {
 			defer close(d.done)
 			r := observedReader{&queueReader{ctx: ctx, queue: d.queue}, func(n int64) { v.cfg.Progress(t.Name(), object, n) }}
-			d.err = t.Put(ctx, object, r, target.PutOptions{RetainUntil: until})
+			d.err = t.Put(ctx, object, r, target.PutOptions{RetainUntil: retainUntil})
 		}()
 		f.uploads = append(f.uploads, d)
 	}
@@ -61,13 +62,13 @@ func (v *Vault) newFanout(ctx context.Context, object string, ts []target.Target
 func (f *fanout) Write(p []byte) (int, error) {
 	total := len(p)
 	for len(p) > 0 {
-		if f.chunk == nil {
-			f.chunk = make([]byte, 0, f.v.cfg.Chunk)
+		if f.buffer == nil {
+			f.buffer = make([]byte, 0, f.v.cfg.Chunk)
 		}
-		n := min(len(p), cap(f.chunk)-len(f.chunk))
-		f.chunk = append(f.chunk, p[:n]...)
+		n := min(len(p), cap(f.buffer)-len(f.buffer))
+		f.buffer = append(f.buffer, p[:n]...)
 		p = p[n:]
-		if len(f.chunk) == cap(f.chunk) {
+		if len(f.buffer) == cap(f.buffer) {
 			if err := f.flush(); err != nil {
 				return 0, err
 			}
@@ -76,25 +77,26 @@ func (f *fanout) Write(p []byte) (int, error) {
 	return total, nil
 }
 
+// flush records the digest of the buffered chunk, and queues it for every active upload.
 func (f *fanout) flush() error {
-	if len(f.chunk) == 0 {
+	if len(f.buffer) == 0 {
 		return nil
 	}
-	sum := sha256.Sum256(f.chunk)
-	f.chunks = append(f.chunks, hex.EncodeToString(sum[:]))
+	sum := sha256.Sum256(f.buffer)
+	f.chunkDigests = append(f.chunkDigests, hex.EncodeToString(sum[:]))
 	// Throttle here rather than in each upload, so that no target is dropped as too slow.
-	f.v.cfg.Throttle(f.ctx, int64(len(f.chunk)*f.active()))
+	f.v.cfg.Throttle(f.ctx, int64(len(f.buffer)*f.activeCount()))
 	for _, d := range f.uploads {
-		f.enqueue(d, f.chunk)
+		f.enqueue(d, f.buffer)
 	}
-	f.chunk = nil
-	if f.active() == 0 {
-		return f.failure()
+	f.buffer = nil
+	if f.activeCount() == 0 {
+		return f.allFailedError()
 	}
 	return nil
 }
 
-func (f *fanout) active() int {
+func (f *fanout) activeCount() int {
 	n := 0
 	for _, d := range f.uploads {
 		if d.dropped == nil {
@@ -104,7 +106,7 @@ func (f *fanout) active() int {
 	return n
 }
 
-func (f *fanout) failure() error {
+func (f *fanout) allFailedError() error {
 	all := []error{i18n.Errorf("upload failed on every target")}
 	for _, d := range f.uploads {
 		all = append(all, d.dropped)
@@ -132,14 +134,14 @@ func (f *fanout) enqueue(d *upload, b []byte) {
 	case d.queue <- b:
 	case <-d.done:
 		f.drop(d, d.earlyExitError())
-	case <-f.timeout(f.v.cfg.SlowTargetTimeout - d.waited):
+	case <-f.slowTimeout(f.v.cfg.SlowTargetTimeout - d.waited):
 		f.drop(d, &target.Error{Target: d.target.Name(), Op: "put", Key: "part", Err: errSlow})
 	}
 }
 
-// timeout returns a channel that fires after limit, or never if only one upload is still active.
-func (f *fanout) timeout(limit time.Duration) <-chan time.Time {
-	if f.active() <= 1 {
+// slowTimeout returns a channel that fires after limit, or never if only one upload is still active.
+func (f *fanout) slowTimeout(limit time.Duration) <-chan time.Time {
+	if f.activeCount() <= 1 {
 		return nil
 	}
 	return time.After(limit)
@@ -180,21 +182,21 @@ func (f *fanout) finish() error {
 			f.await(d)
 		}
 	}
-	if f.active() == 0 {
-		return f.failure()
+	if f.activeCount() == 0 {
+		return f.allFailedError()
 	}
 	return nil
 }
 
+// await waits for an upload to end, and drops it if it fails or is too slow. Draining its queue and
+// the target's buffers takes time even on a fast connection, so the full timeout applies again.
 func (f *fanout) await(d *upload) {
-	// Draining the queue and the target's own buffers takes time even on a fast connection, so the
-	// full timeout applies again.
 	select {
 	case <-d.done:
 		if d.err != nil {
 			f.drop(d, d.err)
 		}
-	case <-f.timeout(f.v.cfg.SlowTargetTimeout):
+	case <-f.slowTimeout(f.v.cfg.SlowTargetTimeout):
 		f.drop(d, &target.Error{Target: d.target.Name(), Op: "put", Key: "part", Err: errSlow})
 	}
 }
@@ -202,15 +204,14 @@ func (f *fanout) await(d *upload) {
 // abort drops all uploads and waits briefly for them, so that their partial objects are left in a
 // consistent state.
 func (f *fanout) abort(why error) {
-	timer := time.NewTimer(5 * time.Second)
-	defer timer.Stop()
+	deadline := time.After(5 * time.Second)
 	for _, d := range f.uploads {
 		f.drop(d, why)
 	}
 	for _, d := range f.uploads {
 		select {
 		case <-d.done:
-		case <-timer.C:
+		case <-deadline:
 			return
 		}
 	}
@@ -219,16 +220,16 @@ func (f *fanout) abort(why error) {
 // queueReader reads the chunks in a queue. If its context is canceled, it returns the cause rather
 // than io.EOF.
 type queueReader struct {
-	ctx   context.Context
-	queue <-chan []byte
-	cur   []byte
+	ctx    context.Context
+	queue  <-chan []byte
+	unread []byte
 }
 
 func (q *queueReader) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
-	for len(q.cur) == 0 {
+	for len(q.unread) == 0 {
 		select {
 		case <-q.ctx.Done():
 			return 0, context.Cause(q.ctx)
@@ -239,10 +240,10 @@ func (q *queueReader) Read(p []byte) (int, error) {
 			if !ok {
 				return 0, io.EOF
 			}
-			q.cur = b
+			q.unread = b
 		}
 	}
-	n := copy(p, q.cur)
-	q.cur = q.cur[n:]
+	n := copy(p, q.unread)
+	q.unread = q.unread[n:]
 	return n, nil
 }

@@ -124,7 +124,7 @@ func TestCanceledStreamDoesNotReturnEOF(t *testing.T) {
 func TestProgressResetsWatchdog(t *testing.T) {
 	withFakeClock(t, func(t *testing.T) {
 		v := &Vault{cfg: Config{IdleTimeout: time.Minute}}
-		ctx, alive, end := v.watch(t.Context())
+		ctx, alive, end := v.withIdleTimeout(t.Context())
 		defer end()
 		r := observedReader{strings.NewReader("ab"), func(int64) { alive() }}
 		for i, lives := range []bool{true, true, false} { // the third read returns no data

@@ -18,8 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// window is how many chunks are fetched concurrently, ahead of the reader.
-const window = 4
+const prefetchChunks = 4
 
 // Opened is a backup that is being fetched.
 type Opened struct {
@@ -40,14 +39,14 @@ func (v *Vault) OpenFrom(e catalog.Entry, identities []age.Identity, only []stri
 	if err := e.Manifest.Check(); err != nil {
 		return nil, i18n.Errorf("open backup: %w", err)
 	}
-	s := &sources{v: v, id: e.Manifest.ID}
+	s := &sources{v: v, backupID: e.Manifest.ID}
 	for _, c := range e.Copies {
 		t, ok := v.target(c.Target)
 		if ok && c.State != catalog.Unavailable && (only == nil || slices.Contains(only, c.Target)) {
-			s.all = append(s.all, &source{t: t})
+			s.copies = append(s.copies, &source{target: t})
 		}
 	}
-	if len(s.all) == 0 {
+	if len(s.copies) == 0 {
 		return nil, i18n.Errorf("open backup %s: no reachable target has a copy", e.Manifest.ID)
 	}
 	return &Opened{Manifest: e.Manifest, identities: identities, sources: s}, nil
@@ -116,18 +115,18 @@ type Fetched struct {
 
 // sources tracks the speed and the errors of each copy of a backup.
 type sources struct {
-	v   *Vault
-	id  string
-	mu  sync.Mutex
-	all []*source
+	v        *Vault
+	backupID string
+	mu       sync.Mutex
+	copies   []*source
 }
 
 type source struct {
-	t     target.Target
-	speed float64 // smoothed
-	busy  int
-	bytes int64
-	bad   []error
+	target         target.Target
+	speed          float64 // smoothed
+	activeRequests int
+	bytes          int64
+	errs           []error
 }
 
 // pick chooses the copy for the next request: first one whose speed is unknown, then the fastest.
@@ -137,34 +136,36 @@ func (s *sources) pick(tried map[*source]bool) *source {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var best *source
-	for _, one := range s.all {
-		if !tried[one] && (best == nil || better(one, best)) {
+	for _, one := range s.copies {
+		if !tried[one] && (best == nil || isBetterSource(one, best)) {
 			best = one
 		}
 	}
 	if best != nil {
-		best.busy++
+		best.activeRequests++
 	}
 	return best
 }
 
-func better(a, b *source) bool {
-	if a.unknown() != b.unknown() {
-		return a.unknown()
+func isBetterSource(a, b *source) bool {
+	if a.isUntried() != b.isUntried() {
+		return a.isUntried()
 	}
 	return a.score() > b.score()
 }
 
-func (o *source) unknown() bool { return o.speed == 0 && o.busy == 0 && len(o.bad) == 0 }
+// isUntried reports whether no request to the copy is running or has produced a result.
+func (s *source) isUntried() bool { return s.speed == 0 && s.activeRequests == 0 && len(s.errs) == 0 }
 
-func (o *source) score() float64 { return o.speed / float64(1+4*len(o.bad)) }
+func (s *source) score() float64 { return s.speed / float64(1+4*len(s.errs)) }
 
+// record ends a request that pick started, and updates the copy's errors or its average speed.
 func (s *sources) record(one *source, n int64, took time.Duration, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	one.busy--
+	one.activeRequests--
 	if err != nil {
-		one.bad = append(one.bad, err)
+		one.errs = append(one.errs, err)
 		return
 	}
 	if n == 0 {
@@ -182,8 +183,8 @@ func (s *sources) report() []Fetched {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var all []Fetched
-	for _, one := range s.all {
-		all = append(all, Fetched{one.t.Name(), one.bytes, one.speed, append([]error(nil), one.bad...)})
+	for _, one := range s.copies {
+		all = append(all, Fetched{one.target.Name(), one.bytes, one.speed, slices.Clone(one.errs)})
 	}
 	return all
 }
@@ -195,18 +196,18 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 	for {
 		one := s.pick(tried)
 		if one == nil {
-			return nil, i18n.Errorf("fetch %s of backup %s: no target has an intact copy of chunk %d: %w", p.Object, s.id, i, errors.Join(failed...))
+			return nil, i18n.Errorf("fetch %s of backup %s: no target has an intact copy of chunk %d: %w", p.Object, s.backupID, i, errors.Join(failed...))
 		}
 		tried[one] = true
 		begin := time.Now()
-		b, err := s.chunkFrom(ctx, one.t, p, i, b)
+		b, err := s.chunkFrom(ctx, one.target, p, i, b)
 		if ctx.Err() != nil {
 			s.record(one, 0, 0, nil)
 			return nil, context.Cause(ctx)
 		}
 		s.record(one, int64(len(b)), time.Since(begin), err)
 		if err == nil {
-			s.v.cfg.Progress(one.t.Name(), key(s.id, p.Object), int64(len(b)))
+			s.v.cfg.Progress(one.target.Name(), key(s.backupID, p.Object), int64(len(b)))
 			return b, nil
 		}
 		failed = append(failed, err)
@@ -216,12 +217,13 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 // ErrChunk means that a chunk does not match its digest.
 var ErrChunk = i18n.Errorf("checksum mismatch")
 
+// chunkFrom reads chunk i of a part from one target into b, and verifies its digest.
 func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part, i int, b []byte) ([]byte, error) {
-	ctx, alive, end := s.v.watch(ctx)
+	ctx, alive, end := s.v.withIdleTimeout(ctx)
 	defer end()
 	off := int64(i) * p.Chunk
 	b = b[:min(p.Chunk, p.Sealed.Size-off)]
-	r, err := t.Get(ctx, key(s.id, p.Object), off, int64(len(b)))
+	r, err := t.Get(ctx, key(s.backupID, p.Object), off, int64(len(b)))
 	if err != nil {
 		return nil, err
 	}
@@ -235,11 +237,11 @@ func (s *sources) chunkFrom(ctx context.Context, t target.Target, p catalog.Part
 	return b, nil
 }
 
-// stream returns a part's stored bytes in order, starting at offset. It prefetches window chunks.
+// stream returns a part's stored bytes in order, starting at offset. It reads prefetchChunks ahead.
 func (s *sources) stream(ctx context.Context, p catalog.Part, offset int64) io.ReadCloser {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &stream{cancel: cancel, queue: make(chan chan fetched, window-1), skip: offset % p.Chunk,
-		size: min(p.Chunk, p.Sealed.Size), free: make(chan []byte, window+1)}
+	r := &stream{cancel: cancel, queue: make(chan chan fetched, prefetchChunks-1), skip: offset % p.Chunk,
+		chunkSize: min(p.Chunk, p.Sealed.Size), free: make(chan []byte, prefetchChunks+1)}
 	go func() {
 		defer close(r.queue)
 		for i := int(offset / p.Chunk); i < len(p.Chunks); i++ {

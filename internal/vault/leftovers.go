@@ -31,18 +31,18 @@ func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 		if !ok || state.Err != nil {
 			continue
 		}
-		all, err := v.listTarget(ctx, t, backupsKey)
+		listings, err := v.listTarget(ctx, t, backupsKey)
 		if err != nil {
 			done = append(done, Collected{Target: t.Name(), Err: err})
 			continue
 		}
-		for id, l := range all {
-			_, alive := cat.Find(id)
-			names := v.leftovers(l, alive, func() bool { return uploadersGone(ctx, t, id, l) })
+		for id, l := range listings {
+			_, inCatalogue := cat.Find(id)
+			names := v.leftovers(l, inCatalogue, func() bool { return uploadersGone(ctx, t, id, l) })
 			if len(names) == 0 {
 				continue
 			}
-			n, err := remove(ctx, t, id, names)
+			n, err := deleteObjects(ctx, t, id, names)
 			done = append(done, Collected{id, t.Name(), n, err})
 		}
 	}
@@ -50,12 +50,12 @@ func (v *Vault) Collect(ctx context.Context) ([]Collected, error) {
 }
 
 // leftovers returns the objects to delete from a backup's directory, with marker files last.
-// alive is true if the backup exists on any target. deserted reports whether its uploader is gone.
-func (v *Vault) leftovers(l *listing, alive bool, deserted func() bool) []string {
+// inCatalogue is true if any target has a valid manifest of the backup.
+func (v *Vault) leftovers(l *listing, inCatalogue bool, uploaderGone func() bool) []string {
 	_, committed := l.objects[manifestName]
 	_, dropping := l.objects[dropName]
-	var marks, rest []string
-	expired, locked := true, false
+	var markers, rest []string
+	locksExpired, locked := true, false
 	newest := time.Time{}
 	visit := func(name string, o target.Object) {
 		newest = later(newest, o.Modified)
@@ -63,10 +63,10 @@ func (v *Vault) leftovers(l *listing, alive bool, deserted func() bool) []string
 			rest = append(rest, name)
 			return
 		}
-		marks = append(marks, name)
+		markers = append(markers, name)
 		if ends, ok := lockExpiry(name); ok {
 			locked = true
-			expired = expired && v.cfg.Now().After(ends)
+			locksExpired = locksExpired && v.cfg.Now().After(ends)
 		}
 	}
 	for name, o := range l.objects {
@@ -80,23 +80,23 @@ func (v *Vault) leftovers(l *listing, alive bool, deserted func() bool) []string
 	}
 	// An uncommitted upload is dead once it has been unlocked and idle for gracePeriod, or once its
 	// process is gone.
-	mayBeUploading := func() bool { return (!expired || v.cfg.Now().Sub(newest) < gracePeriod) && !deserted() }
+	mayBeUploading := func() bool { return (!locksExpired || v.cfg.Now().Sub(newest) < gracePeriod) && !uploaderGone() }
 	switch {
-	case committed && !dropping && locked && expired:
-		return marks // the upload finished, and only its expired locks remain
+	case committed && !dropping && locked && locksExpired:
+		return markers // the upload finished, and only its expired locks remain
 	case committed, !dropping && !locked: // Prune decides about committed backups, and orphans are never touched
 		return nil
 	case dropping:
-		return append(rest, marks...)
-	case alive, mayBeUploading():
+		return append(rest, markers...)
+	case inCatalogue, mayBeUploading():
 		return nil
 	}
-	return append(rest, marks...)
+	return append(rest, markers...)
 }
 
-// remove deletes a backup's objects in order and stops at the first error, so that a marker file
+// deleteObjects deletes a backup's objects in order and stops at the first error, so that a marker file
 // is never deleted before the objects that it covers.
-func remove(ctx context.Context, t target.Target, id string, names []string) (int, error) {
+func deleteObjects(ctx context.Context, t target.Target, id string, names []string) (int, error) {
 	for i, name := range names {
 		if err := t.Delete(ctx, key(id, name)); err != nil {
 			return i, err

@@ -92,14 +92,15 @@ func (v *Vault) ListOne(ctx context.Context, id string) (Catalogue, error) {
 	return v.list(ctx, key(id, ""))
 }
 
+// list builds the catalogue from the objects whose keys start with prefix.
 func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
-	keys, trust := v.trusted(ctx)
+	keys, trust := v.trustedKeys(ctx)
 	var mu sync.Mutex
 	found := map[string]map[string]*listing{} // target → backup
-	errs := v.eachWithin(ctx, 5*v.cfg.IdleTimeout, func(ctx context.Context, t target.Target) error {
+	errs := v.eachTargetWithin(ctx, 5*v.cfg.IdleTimeout, func(ctx context.Context, t target.Target) error {
 		all, err := v.listTarget(ctx, t, prefix)
 		if err == nil && len(all) == 0 {
-			err = v.prepared(ctx, t) // distinguish an empty target from a wrong location
+			err = v.checkPrepared(ctx, t) // distinguish an empty target from a wrong location
 		}
 		if err == nil {
 			mu.Lock()
@@ -113,37 +114,37 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	b := builder{v: v, keys: keys, trust: trust, found: found, rows: map[string]*catalog.Entry{}, signed: map[string][]byte{}}
+	b := builder{v: v, keys: keys, trust: trust, listings: found, entries: map[string]*catalog.Entry{}, signedManifests: map[string][]byte{}}
 	b.cat.dropping, b.cat.docs = map[string][]string{}, map[string]backupDocs{}
 	for _, t := range v.cfg.Targets {
 		err := errs[t.Name()]
-		b.cat.Targets = append(b.cat.Targets, TargetState{t.Name(), t.Properties(), medium(t), err})
+		b.cat.Targets = append(b.cat.Targets, TargetState{t.Name(), t.Properties(), mediumLabel(t), err})
 		if err != nil {
-			b.problem(TargetDown, t.Name(), "", "", err)
+			b.addProblem(TargetDown, t.Name(), "", "", err)
 		}
 	}
 	return b.build(), nil
 }
 
-// listTarget lists a target and reads its documents concurrently.
+// listTarget returns a listing for each backup on a target, by ID. It reads the documents concurrently.
 func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) (map[string]*listing, error) {
 	objects, err := t.List(ctx, prefix)
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]*listing{}
+	listings := map[string]*listing{}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	slots := make(chan struct{}, 16)
 	for _, o := range objects {
-		id, name, ok := split(o.Key)
+		id, name, ok := splitKey(o.Key)
 		if !ok {
 			continue
 		}
-		l := all[id]
+		l := listings[id]
 		if l == nil {
 			l = &listing{map[string]target.Object{}, map[string]target.Object{}, map[string][]byte{}, map[string]error{}}
-			all[id] = l
+			listings[id] = l
 		}
 		if o.Partial {
 			l.partial[name] = o
@@ -163,7 +164,7 @@ func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) 
 		})
 	}
 	wg.Wait()
-	for id, l := range all {
+	for id, l := range listings {
 		if err := findPartialUploads(ctx, t, id, l); err != nil {
 			return nil, err
 		}
@@ -175,7 +176,7 @@ func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) 
 			}
 		}
 	}
-	return all, nil
+	return listings, nil
 }
 
 func isDocument(name string) bool {
@@ -187,27 +188,27 @@ func isMarker(name string) bool { return name == dropName || strings.HasPrefix(n
 
 // builder combines listings into a catalogue.
 type builder struct {
-	v      *Vault
-	keys   []ed25519.PublicKey
-	trust  catalog.Trust
-	found  map[string]map[string]*listing
-	rows   map[string]*catalog.Entry
-	signed map[string][]byte // the accepted manifest of each backup
-	cat    Catalogue
+	v               *Vault
+	keys            []ed25519.PublicKey
+	trust           catalog.Trust
+	listings        map[string]map[string]*listing
+	entries         map[string]*catalog.Entry
+	signedManifests map[string][]byte // the accepted manifest of each backup
+	cat             Catalogue
 }
 
-func (b *builder) problem(code ProblemCode, t, id, object string, err error) {
-	b.cat.Problems = append(b.cat.Problems, Problem{code, t, id, object, err})
+func (b *builder) addProblem(code ProblemCode, targetName, id, object string, err error) {
+	b.cat.Problems = append(b.cat.Problems, Problem{code, targetName, id, object, err})
 }
 
 func (b *builder) build() Catalogue {
 	if b.trust == catalog.TrustVault {
-		b.problem(KeysFromVault, "", "", "", i18n.Errorf("no verification key is configured, so the keys stored in the vault are trusted"))
+		b.addProblem(KeysFromVault, "", "", "", i18n.Errorf("no verification key is configured, so the keys stored in the vault are trusted"))
 	}
-	b.visit(b.manifest)
-	b.visit(b.copy)
-	b.visit(b.documents)
-	for _, row := range b.rows {
+	b.visit(b.addManifest)
+	b.visit(b.addCopy)
+	b.visit(b.addDocuments)
+	for _, row := range b.entries {
 		b.applyReceipts(row)
 		sort.Slice(row.Proofs, func(i, j int) bool { return row.Proofs[i].When.Before(row.Proofs[j].When) })
 		b.cat.Entries = append(b.cat.Entries, *row)
@@ -221,22 +222,22 @@ func (b *builder) build() Catalogue {
 // visit calls do for every listing, in a deterministic order.
 func (b *builder) visit(do func(t, id string, l *listing)) {
 	for _, t := range b.v.cfg.Targets {
-		for _, id := range slices.Sorted(maps.Keys(b.found[t.Name()])) {
-			do(t.Name(), id, b.found[t.Name()][id])
+		for _, id := range slices.Sorted(maps.Keys(b.listings[t.Name()])) {
+			do(t.Name(), id, b.listings[t.Name()][id])
 		}
 	}
 }
 
-// manifest verifies a target's manifest of a backup.
-func (b *builder) manifest(t, id string, l *listing) {
+// addManifest verifies a target's manifest of a backup, and creates the backup's entry or a problem.
+func (b *builder) addManifest(targetName, id string, l *listing) {
 	if _, ok := l.objects[manifestName]; !ok {
 		return
 	}
 	if err := l.errs[manifestName]; err != nil {
-		b.problem(ManifestDamaged, t, id, manifestName, err)
+		b.addProblem(ManifestDamaged, targetName, id, manifestName, err)
 		return
 	}
-	before, known := b.signed[id]
+	before, known := b.signedManifests[id]
 	if known && bytes.Equal(before, l.docs[manifestName]) {
 		return // identical to a manifest already verified on another target
 	}
@@ -249,71 +250,68 @@ func (b *builder) manifest(t, id string, l *listing) {
 	}
 	switch {
 	case errors.Is(err, catalog.ErrDamaged):
-		b.problem(ManifestDamaged, t, id, manifestName, err)
+		b.addProblem(ManifestDamaged, targetName, id, manifestName, err)
 		return
 	case err != nil:
-		b.problem(ManifestForged, t, id, manifestName, err)
+		b.addProblem(ManifestForged, targetName, id, manifestName, err)
 		return
 	case m.ID != id:
-		b.problem(ManifestMisplaced, t, id, manifestName, i18n.Errorf("the manifest belongs to backup %s", m.ID))
+		b.addProblem(ManifestMisplaced, targetName, id, manifestName, i18n.Errorf("the manifest belongs to backup %s", m.ID))
 		return
 	}
 	if !known {
-		b.signed[id] = l.docs[manifestName]
-		b.rows[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
+		b.signedManifests[id] = l.docs[manifestName]
+		b.entries[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
 	} else {
-		b.problem(ManifestDiffers, t, id, manifestName, i18n.Errorf("the backup has two different manifests with valid signatures"))
+		b.addProblem(ManifestDiffers, targetName, id, manifestName, i18n.Errorf("the backup has two different manifests with valid signatures"))
 	}
 }
 
-// copy determines the state of a target's copy from object names and sizes.
-func (b *builder) copy(t, id string, l *listing) {
-	row := b.rows[id]
+// addCopy determines the state of a target's copy from object names and sizes.
+func (b *builder) addCopy(targetName, id string, l *listing) {
+	entry := b.entries[id]
 	if _, ok := l.objects[dropName]; ok {
-		b.cat.dropping[id] = append(b.cat.dropping[id], t)
-		if row != nil {
-			b.problem(Leftover, t, id, dropName, i18n.Errorf("a prune was interrupted or is blocked by a lock; the next prune reconsiders this backup"))
+		b.cat.dropping[id] = append(b.cat.dropping[id], targetName)
+		if entry != nil {
+			b.addProblem(Leftover, targetName, id, dropName, i18n.Errorf("a prune was interrupted or is blocked by a lock; the next prune reconsiders this backup"))
 		}
 	}
-	if row == nil || !bytes.Equal(l.docs[manifestName], b.signed[id]) {
-		b.reportUncommitted(t, id, l)
-		if row != nil {
-			c := catalog.Copy{Target: t}
+	if entry == nil || !bytes.Equal(l.docs[manifestName], b.signedManifests[id]) {
+		b.reportUncommitted(targetName, id, l)
+		if entry != nil {
+			c := catalog.Copy{Target: targetName}
 			c.SetState(catalog.Incomplete, i18n.Textf("no valid manifest"))
-			row.Copies = append(row.Copies, c)
+			entry.Copies = append(entry.Copies, c)
 		}
 		return
 	}
-	c := catalog.Copy{Target: t, State: catalog.Complete}
-	if tt, ok := b.v.target(t); ok {
-		c.Medium = medium(tt)
+	c := catalog.Copy{Target: targetName, State: catalog.Complete}
+	if tt, ok := b.v.target(targetName); ok {
+		c.Medium = mediumLabel(tt)
 	}
-	for _, p := range row.Manifest.Parts {
+	for _, p := range entry.Manifest.Parts {
 		o, ok := l.objects[p.Object]
 		switch {
 		case !ok:
 			c.SetState(catalog.Damaged, i18n.Textf("%s is missing", p.Object))
-			b.problem(PartMissing, t, id, p.Object, target.ErrNotFound)
+			b.addProblem(PartMissing, targetName, id, p.Object, target.ErrNotFound)
 		case o.Size != p.Sealed.Size:
 			c.SetState(catalog.Damaged, i18n.Textf("%s has the wrong size", p.Object))
-			b.problem(PartSize, t, id, p.Object, i18n.Errorf("size is %d bytes, but the manifest says %d", o.Size, p.Sealed.Size))
+			b.addProblem(PartSize, targetName, id, p.Object, i18n.Errorf("size is %d bytes, but the manifest says %d", o.Size, p.Sealed.Size))
 		}
 	}
-	row.Copies = append(row.Copies, c)
+	entry.Copies = append(entry.Copies, c)
 }
 
 // reportUncommitted reports the objects in a directory that has no valid manifest.
-func (b *builder) reportUncommitted(t, id string, l *listing) {
+func (b *builder) reportUncommitted(targetName, id string, l *listing) {
 	if _, ok := l.objects[manifestName]; ok {
 		return // already reported as damaged, forged or misplaced
 	}
-	for _, name := range append(slices.Collect(maps.Keys(l.objects)), slices.Collect(maps.Keys(l.partial))...) {
-		if isMarker(name) {
-			b.problem(Leftover, t, id, "", i18n.Errorf("an upload or prune is in progress or was interrupted"))
-			return
-		}
-	}
-	if len(l.objects)+len(l.partial) > 0 {
-		b.problem(Orphan, t, id, "", i18n.Errorf("the manifest was removed by something other than salvor; the remaining objects are not touched"))
+	names := slices.AppendSeq(slices.Collect(maps.Keys(l.objects)), maps.Keys(l.partial))
+	if slices.ContainsFunc(names, isMarker) {
+		b.addProblem(Leftover, targetName, id, "", i18n.Errorf("an upload or prune is in progress or was interrupted"))
+	} else if len(names) > 0 {
+		b.addProblem(Orphan, targetName, id, "", i18n.Errorf("the manifest was removed by something other than salvor; the remaining objects are not touched"))
 	}
 }

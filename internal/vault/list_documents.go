@@ -13,37 +13,39 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// documents adds a backup's proofs, holds and receipts to its entry. A document stored on several
+// addDocuments adds a backup's proofs, holds and receipts to its entry. A document stored on several
 // targets is added once.
-func (b *builder) documents(t, id string, l *listing) {
-	row := b.rows[id]
-	if row == nil {
+func (b *builder) addDocuments(targetName, id string, l *listing) {
+	entry := b.entries[id]
+	if entry == nil {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.docs)) {
 		var err error
-		switch doc := l.docs[name]; {
+		doc := l.docs[name]
+		switch {
 		case l.errs[name] != nil:
 			err = l.errs[name]
 		case b.cat.alreadyVerified(id, name, doc): // already added from another target
 		case strings.HasPrefix(name, proofPrefix):
-			row.Proofs, err = merge(row.Proofs, catalog.KindProof, doc, b.keys, func(p catalog.Proof) string { return p.Backup }, id)
+			entry.Proofs, err = appendVerified(entry.Proofs, catalog.KindProof, doc, b.keys, func(p catalog.Proof) string { return p.Backup }, id)
 		case strings.HasPrefix(name, holdPrefix):
-			row.Holds, err = merge(row.Holds, catalog.KindHold, doc, b.keys, func(h catalog.Hold) string { return h.Backup }, id)
+			entry.Holds, err = appendVerified(entry.Holds, catalog.KindHold, doc, b.keys, func(h catalog.Hold) string { return h.Backup }, id)
 		case strings.HasPrefix(name, receiptsName):
-			err = b.receipts(row, doc, id)
+			err = b.addReceipts(entry, doc, id)
 		}
 		if name == manifestName {
 			continue
 		}
-		b.cat.recordDocument(id, name, t, l.docs[name], err)
+		b.cat.recordDocument(id, name, targetName, doc, err)
 		if err != nil {
-			b.problem(DocumentBad, t, id, name, err)
+			b.addProblem(DocumentBad, targetName, id, name, err)
 		}
 	}
 }
 
-func (b *builder) receipts(row *catalog.Entry, doc []byte, id string) error {
+// addReceipts verifies a receipts document, and adds its receipts to the entry unless they are there.
+func (b *builder) addReceipts(entry *catalog.Entry, doc []byte, id string) error {
 	var list []catalog.Receipt
 	if err := catalog.Verify(catalog.KindReceipts, doc, b.keys, &list); err != nil {
 		return err
@@ -52,71 +54,71 @@ func (b *builder) receipts(row *catalog.Entry, doc []byte, id string) error {
 		if r.Backup != id {
 			return i18n.Errorf("the receipt belongs to backup %s", r.Backup)
 		}
-		if !slices.ContainsFunc(row.Receipts, func(o catalog.Receipt) bool {
+		isSame := func(o catalog.Receipt) bool {
 			return o.Target == r.Target && o.Medium == r.Medium && o.When.Equal(r.When) && o.LockedUntil.Equal(r.LockedUntil)
-		}) {
-			row.Receipts = append(row.Receipts, r)
+		}
+		if !slices.ContainsFunc(entry.Receipts, isSame) {
+			entry.Receipts = append(entry.Receipts, r)
 		}
 	}
 	return nil
 }
 
-// merge verifies a document and appends it to list, unless it is already there.
-func merge[T any](list []T, kind catalog.Kind, doc []byte, keys []ed25519.PublicKey, of func(T) string, id string) ([]T, error) {
-	var one T
-	if err := catalog.Verify(kind, doc, keys, &one); err != nil {
+// appendVerified verifies a document of backup id and appends it to list, unless it is already there.
+func appendVerified[T any](list []T, kind catalog.Kind, doc []byte, keys []ed25519.PublicKey, backupOf func(T) string, id string) ([]T, error) {
+	var document T
+	if err := catalog.Verify(kind, doc, keys, &document); err != nil {
 		return list, err
 	}
-	if of(one) != id {
-		return list, i18n.Errorf("the %s belongs to backup %s", kind, of(one))
+	if backupOf(document) != id {
+		return list, i18n.Errorf("the %s belongs to backup %s", kind, backupOf(document))
 	}
-	for _, o := range list {
-		if fmt.Sprintf("%v", o) == fmt.Sprintf("%v", one) {
-			return list, nil
-		}
+	if slices.ContainsFunc(list, func(o T) bool { return fmt.Sprint(o) == fmt.Sprint(document) }) {
+		return list, nil
 	}
-	return append(list, one), nil
+	return append(list, document), nil
 }
 
 // applyReceipts adds what the receipts record: object locks, and copies on targets and media that
 // are currently unavailable. It also reports copies that have a receipt but are gone.
-func (b *builder) applyReceipts(row *catalog.Entry) {
-	asked := map[string]string{} // the mounted medium of each target that responded
+func (b *builder) applyReceipts(entry *catalog.Entry) {
+	mounted := map[string]string{} // the mounted medium of each target that responded
 	for _, t := range b.cat.Targets {
 		if t.Err == nil {
-			asked[t.Name] = t.Medium
+			mounted[t.Name] = t.Medium
 		}
 	}
-	for _, r := range row.Receipts {
-		medium, here := asked[r.Target]
-		if !here || medium != r.Medium {
+	for _, r := range entry.Receipts {
+		medium, responded := mounted[r.Target]
+		if !responded || medium != r.Medium {
 			if _, configured := b.v.target(r.Target); configured {
-				addAway(row, r)
+				addUnavailableCopy(entry, r)
 			}
 			continue
 		}
-		there := false
-		for i := range row.Copies {
-			if c := &row.Copies[i]; c.Target == r.Target && c.State != catalog.Unavailable {
-				there = true
+		hasCopy := false
+		for i := range entry.Copies {
+			if c := &entry.Copies[i]; c.Target == r.Target && c.State != catalog.Unavailable {
+				hasCopy = true
 				c.ReadBack = later(c.ReadBack, r.When)
 				c.LockedUntil = later(c.LockedUntil, r.LockedUntil)
 			}
 		}
-		if !there && len(b.cat.dropping[row.Manifest.ID]) == 0 {
-			b.problem(CopyLost, r.Target, row.Manifest.ID, "", i18n.Errorf("the copy was verified at %s but is now missing", r.When.Format(time.RFC3339)))
+		if !hasCopy && len(b.cat.dropping[entry.Manifest.ID]) == 0 {
+			b.addProblem(CopyLost, r.Target, entry.Manifest.ID, "", i18n.Errorf("the copy was verified at %s but is now missing", r.When.Format(time.RFC3339)))
 		}
 	}
 }
 
-func addAway(row *catalog.Entry, r catalog.Receipt) {
-	for i := range row.Copies {
-		if c := &row.Copies[i]; c.Target == r.Target && c.Medium == r.Medium {
+// addUnavailableCopy records the copy that a receipt vouches for, or updates its times.
+func addUnavailableCopy(entry *catalog.Entry, r catalog.Receipt) {
+	for i := range entry.Copies {
+		if c := &entry.Copies[i]; c.Target == r.Target && c.Medium == r.Medium {
 			c.ReadBack, c.LockedUntil = later(c.ReadBack, r.When), later(c.LockedUntil, r.LockedUntil)
 			return
 		}
 	}
-	row.Copies = append(row.Copies, catalog.Copy{Target: r.Target, State: catalog.Unavailable, Medium: r.Medium,
+	entry.Copies = append(entry.Copies, catalog.Copy{Target: r.Target, State: catalog.Unavailable, Medium: r.Medium,
 		LockedUntil: r.LockedUntil, ReadBack: r.When})
 }
 

@@ -14,7 +14,7 @@ import (
 // Init writes the README and the verification key to every target, keeping existing ones. It
 // returns the errors by target name.
 func (v *Vault) Init(ctx context.Context) map[string]error {
-	return failures(v.each(ctx, v.initTarget))
+	return onlyFailures(v.eachTarget(ctx, v.initTarget))
 }
 
 // ErrUnprepared means that a target has not been initialized as part of a vault. This check keeps
@@ -22,8 +22,8 @@ func (v *Vault) Init(ctx context.Context) map[string]error {
 // as a copy.
 var ErrUnprepared = i18n.Errorf("%s not found: the directory or prefix is wrong, the disk is not mounted, or the target is new and needs `salvor vault init`", readmeKey)
 
-// prepared checks that a target has been initialized, if Config.Prepared requires it.
-func (v *Vault) prepared(ctx context.Context, t target.Target) error {
+// checkPrepared checks that a target has been initialized, if Config.Prepared requires it.
+func (v *Vault) checkPrepared(ctx context.Context, t target.Target) error {
 	if !v.cfg.Prepared {
 		return nil
 	}
@@ -34,9 +34,9 @@ func (v *Vault) prepared(ctx context.Context, t target.Target) error {
 	return err
 }
 
-// ready checks that a target may be written to, and adds the README and key if they are missing.
-func (v *Vault) ready(ctx context.Context, t target.Target) error {
-	if err := v.prepared(ctx, t); err != nil {
+// prepareForWriting checks that a target may be written to, and adds the README and key if they are missing.
+func (v *Vault) prepareForWriting(ctx context.Context, t target.Target) error {
+	if err := v.checkPrepared(ctx, t); err != nil {
 		return err
 	}
 	return v.initTarget(ctx, t)
@@ -45,8 +45,8 @@ func (v *Vault) ready(ctx context.Context, t target.Target) error {
 // Try writes a small object to every target, reads it back and deletes it. It returns the errors
 // by target name. Targets with object lock are skipped, because the object could not be deleted.
 func (v *Vault) Try(ctx context.Context) map[string]error {
-	k := tryPrefix + v.stamp()
-	return failures(v.each(ctx, func(ctx context.Context, t target.Target) error {
+	k := tryPrefix + v.uniqueSuffix()
+	return onlyFailures(v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		if t.Properties().Immutable {
 			return nil
 		}
@@ -58,12 +58,13 @@ func (v *Vault) Try(ctx context.Context) map[string]error {
 	}))
 }
 
+// initTarget writes the README if it is missing, and the verification key of this host's signing key.
 func (v *Vault) initTarget(ctx context.Context, t target.Target) error {
-	if _, err := t.Stat(ctx, readmeKey); errors.Is(err, target.ErrNotFound) {
-		if err := putDoc(ctx, t, readmeKey, []byte(readme), time.Time{}); err != nil {
-			return err
-		}
-	} else if err != nil {
+	_, err := t.Stat(ctx, readmeKey)
+	if errors.Is(err, target.ErrNotFound) {
+		err = putDoc(ctx, t, readmeKey, []byte(readme), time.Time{})
+	}
+	if err != nil {
 		return err
 	}
 	if v.cfg.Signer == nil {

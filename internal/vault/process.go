@@ -18,7 +18,7 @@ func processID(pid int) string {
 	if err != nil {
 		return ""
 	}
-	space, err := os.Readlink("/proc/self/ns/pid")
+	namespace, err := os.Readlink("/proc/self/ns/pid")
 	if err != nil {
 		return ""
 	}
@@ -31,19 +31,19 @@ func processID(pid int) string {
 	if len(fields) <= start || fields[0] == "Z" {
 		return ""
 	}
-	return fmt.Sprintf("%s %s %d %s", strings.TrimSpace(string(boot)), space, pid, fields[start])
+	return fmt.Sprintf("%s %s %d %s", strings.TrimSpace(string(boot)), namespace, pid, fields[start])
 }
 
-// processEnded reports whether a process is known to be gone. That can only be known for a process
-// of the same boot and PID namespace.
+// processEnded reports whether the process with the given processID is known to be gone. That can only
+// be known for a process of the same boot and PID namespace.
 func processEnded(name string) bool {
 	var boot, space, start string
 	var pid int
 	if n, err := fmt.Sscan(name, &boot, &space, &pid, &start); err != nil || n != 4 {
 		return false
 	}
-	own := strings.Fields(processID(os.Getpid()))
-	return len(own) == 4 && own[0] == boot && own[1] == space && processID(pid) != name
+	self := strings.Fields(processID(os.Getpid()))
+	return len(self) == 4 && self[0] == boot && self[1] == space && processID(pid) != name
 }
 
 // uploadersGone reports whether every process that locked a backup is known to have ended, for
@@ -52,7 +52,7 @@ func processEnded(name string) bool {
 func uploadersGone(ctx context.Context, t target.Target, id string, l *listing) bool {
 	locks := 0
 	for name := range l.objects {
-		if _, is := lockExpiry(name); !is {
+		if _, isLock := lockExpiry(name); !isLock {
 			continue
 		}
 		locks++

@@ -18,25 +18,26 @@ import (
 // Attest signs a proof, whether it passed or failed, and stores it on every target that has the
 // backup.
 func (v *Vault) Attest(ctx context.Context, p catalog.Proof) error {
-	return v.signAll(ctx, p.Backup, proofPrefix+v.stamp()+".json", catalog.KindProof, p)
+	return v.signAndStore(ctx, p.Backup, proofPrefix+v.uniqueSuffix()+".json", catalog.KindProof, p)
 }
 
 // Hold protects a backup from pruning until Release is called.
 func (v *Vault) Hold(ctx context.Context, h catalog.Hold) error {
-	return v.signAll(ctx, h.Backup, holdPrefix+v.stamp()+".json", catalog.KindHold, h)
+	return v.signAndStore(ctx, h.Backup, holdPrefix+v.uniqueSuffix()+".json", catalog.KindHold, h)
 }
 
 // Release removes all holds on a backup. It fails if a target is unreachable, because the hold
 // there stays in effect. A medium that is not mounted is not an error.
 func (v *Vault) Release(ctx context.Context, id string) error {
 	var failed []error
-	for _, err := range v.each(ctx, func(ctx context.Context, t target.Target) error {
-		objects, err := t.List(ctx, backupsKey+id+"/"+holdPrefix)
+	results := v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
+		objects, err := t.List(ctx, key(id, holdPrefix))
 		for _, o := range objects {
 			err = errors.Join(err, t.Delete(ctx, o.Key))
 		}
 		return err
-	}) {
+	})
+	for _, err := range results {
 		if err != nil && !errors.Is(err, target.ErrAbsent) {
 			failed = append(failed, err)
 		}
@@ -54,8 +55,8 @@ func (v *Vault) Retain(ctx context.Context, e catalog.Entry, until time.Time) er
 	var failed []error
 	for _, c := range e.Copies {
 		t, _ := v.target(c.Target)
-		r, can := t.(target.Retainer)
-		if !can || c.State != catalog.Complete || !t.Properties().Immutable || !until.After(c.LockedUntil) {
+		r, canRetain := t.(target.Retainer)
+		if !canRetain || c.State != catalog.Complete || !t.Properties().Immutable || !until.After(c.LockedUntil) {
 			continue
 		}
 		err := r.Retain(ctx, key(e.Manifest.ID, manifestName), until)
@@ -69,7 +70,7 @@ func (v *Vault) Retain(ctx context.Context, e catalog.Entry, until time.Time) er
 		receipts = append(receipts, catalog.Receipt{Backup: e.Manifest.ID, Target: c.Target, When: c.ReadBack, LockedUntil: until.UTC()})
 	}
 	if len(receipts) > 0 {
-		failed = append(failed, v.signAll(ctx, e.Manifest.ID, receiptsName+v.stamp()+".json", catalog.KindReceipts, receipts))
+		failed = append(failed, v.signAndStore(ctx, e.Manifest.ID, receiptsName+v.uniqueSuffix()+".json", catalog.KindReceipts, receipts))
 	}
 	return errors.Join(failed...)
 }
@@ -132,6 +133,7 @@ func (v *Vault) CheckKey(ctx context.Context, identities []age.Identity, n int) 
 	return all, nil
 }
 
+// tryDecrypt fetches the start of a part and decrypts its first byte.
 func (v *Vault) tryDecrypt(ctx context.Context, e catalog.Entry, p catalog.Part, identities []age.Identity) error {
 	o, err := v.Open(e, identities)
 	if err != nil {
@@ -140,9 +142,9 @@ func (v *Vault) tryDecrypt(ctx context.Context, e catalog.Entry, p catalog.Part,
 	if len(p.Chunks) == 0 {
 		return i18n.Errorf("open %s: the part is empty", p.Name)
 	}
-	begin := p // enough chunks for the headers and the first blocks of age and zstd
-	begin.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]
-	sealed := o.sources.stream(ctx, begin, 0)
+	head := p // enough chunks for the headers and the first blocks of age and zstd
+	head.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]
+	sealed := o.sources.stream(ctx, head, 0)
 	r, err := crypt.NewReader(sealed, p, identities)
 	if err != nil {
 		return errors.Join(err, sealed.Close())

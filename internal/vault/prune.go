@@ -25,24 +25,24 @@ func (v *Vault) Prune(ctx context.Context, p retention.Policy, dry bool) (retent
 	if err != nil {
 		return retention.Decision{}, nil, err
 	}
-	d, unreadable := v.decide(ctx, cat, p)
+	decision, unreadable := v.decide(ctx, cat, p)
 	if dry || ctx.Err() != nil {
-		return d, nil, errors.Join(unreadable, ctx.Err())
+		return decision, nil, errors.Join(unreadable, ctx.Err())
 	}
 	for _, t := range cat.Targets {
 		if t.Err != nil && !t.Properties.Absent {
-			return d, nil, i18n.Errorf("prune: nothing was deleted, because target %s is unreachable and may have a hold or proof: %w", t.Name, t.Err)
+			return decision, nil, i18n.Errorf("prune: nothing was deleted, because target %s is unreachable and may have a hold or proof: %w", t.Name, t.Err)
 		}
 	}
 	for _, p := range cat.Problems {
 		if p.Code == KeysFromVault {
-			return d, nil, i18n.Errorf("prune: nothing was deleted, because the backups are verified only by keys stored in the vault, and anyone who can write there could add fake backups that displace the real ones; set vault.trusted")
+			return decision, nil, i18n.Errorf("prune: nothing was deleted, because the backups are verified only by keys stored in the vault, and anyone who can write there could add fake backups that displace the real ones; set vault.trusted")
 		}
 		if p.Code == DocumentBad {
-			return d, nil, i18n.Errorf("prune: nothing was deleted, because %s of backup %s on target %s is unreadable and may be a hold or a proof; run `salvor vault complete` to repair it from another target, or inspect and remove it: %w", p.Object, p.Backup, p.Target, p.Err)
+			return decision, nil, i18n.Errorf("prune: nothing was deleted, because %s of backup %s on target %s is unreadable and may be a hold or a proof; run `salvor vault complete` to repair it from another target, or inspect and remove it: %w", p.Object, p.Backup, p.Target, p.Err)
 		}
 	}
-	for _, verdict := range d.Keep {
+	for _, verdict := range decision.Keep {
 		e, _ := cat.Find(verdict.Backup)
 		for _, name := range cat.dropping[verdict.Backup] {
 			// An earlier prune marked this backup, but it is now kept, so remove the marker. If that
@@ -50,20 +50,19 @@ func (v *Vault) Prune(ctx context.Context, p retention.Policy, dry bool) (retent
 			// parts as leftovers.
 			if t, ok := v.target(name); ok && hasManifestOn(e, name) {
 				if err := t.Delete(ctx, key(verdict.Backup, dropName)); err != nil {
-					return d, nil, i18n.Errorf("prune: %w", err)
+					return decision, nil, i18n.Errorf("prune: %w", err)
 				}
 			}
 		}
 	}
 	var done []Dropped
-	for _, verdict := range slices.Backward(d.Drop) { // oldest first
+	for _, verdict := range slices.Backward(decision.Drop) { // oldest first
 		e, _ := cat.Find(verdict.Backup)
 		done = append(done, v.dropAll(ctx, e, verdict)...)
 	}
-	return d, done, errors.Join(unreadable, ctx.Err())
+	return decision, done, errors.Join(unreadable, ctx.Err())
 }
 
-// hasManifestOn reports whether a target has a valid manifest of the backup.
 func hasManifestOn(e catalog.Entry, targetName string) bool {
 	return slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool {
 		return c.Target == targetName && (c.State == catalog.Complete || c.State == catalog.Damaged)
@@ -72,8 +71,8 @@ func hasManifestOn(e catalog.Entry, targetName string) bool {
 
 // dropAll deletes all reachable copies of a backup. It marks every copy first, so that a prune
 // interrupted between two targets is not mistaken for a lost copy.
-func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why retention.Verdict) []Dropped {
-	text := marker{Why: string(why.Code), At: v.cfg.Now().UTC()}.bytes()
+func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, verdict retention.Verdict) []Dropped {
+	markerText := marker{Why: string(verdict.Code), At: v.cfg.Now().UTC()}.bytes()
 	var done []Dropped
 	var marked, full []target.Target
 	for _, c := range e.Copies {
@@ -81,20 +80,21 @@ func (v *Vault) dropAll(ctx context.Context, e catalog.Entry, why retention.Verd
 		if !ok || c.State == catalog.Unavailable {
 			continue
 		}
-		switch err := markDrop(ctx, t, why.Backup, text); {
+		err := markDrop(ctx, t, verdict.Backup, markerText)
+		switch {
 		case errors.Is(err, target.ErrFull):
 			full = append(full, t)
 		case err != nil:
-			done = append(done, Dropped{why.Backup, t.Name(), err})
+			done = append(done, Dropped{verdict.Backup, t.Name(), err})
 		default:
 			marked = append(marked, t)
 		}
 	}
 	for _, t := range full {
-		done = append(done, Dropped{why.Backup, t.Name(), v.dropFull(ctx, t, e, text)})
+		done = append(done, Dropped{verdict.Backup, t.Name(), v.dropFull(ctx, t, e, markerText)})
 	}
 	for _, t := range marked {
-		done = append(done, Dropped{why.Backup, t.Name(), v.drop(ctx, t, e)})
+		done = append(done, Dropped{verdict.Backup, t.Name(), v.dropMarked(ctx, t, e)})
 	}
 	return done
 }
@@ -119,16 +119,16 @@ func markDrop(ctx context.Context, t target.Target, id string, text []byte) erro
 // dropFull deletes a copy from a target that is too full for a marker. It deletes the parts first to
 // free space, and keeps the manifest until then. An interruption therefore leaves a damaged copy,
 // which the next prune reconsiders, and never orphaned parts.
-func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, text []byte) error {
+func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, markerText []byte) error {
 	id := e.Manifest.ID
 	for _, p := range e.Manifest.Parts {
 		if err := t.Delete(ctx, key(id, p.Object)); err != nil {
 			return err
 		}
 	}
-	err := markDrop(ctx, t, id, text)
+	err := markDrop(ctx, t, id, markerText)
 	if err == nil {
-		return v.drop(ctx, t, e)
+		return v.dropMarked(ctx, t, e)
 	}
 	if !errors.Is(err, target.ErrFull) {
 		return err
@@ -137,42 +137,47 @@ func (v *Vault) dropFull(ctx context.Context, t target.Target, e catalog.Entry, 
 	if err != nil {
 		return err
 	}
-	last := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n != manifestName })
-	_, err = remove(ctx, t, id, append(slices.DeleteFunc(names, func(n string) bool { return n == manifestName }), last...))
+	if slices.Contains(names, manifestName) { // delete the manifest last
+		names = append(slices.DeleteFunc(names, func(n string) bool { return n == manifestName }), manifestName)
+	}
+	_, err = deleteObjects(ctx, t, id, names)
 	return err
 }
 
-// drop deletes a marked copy: first the manifest, which ends the copy's existence, then the other
+// dropMarked deletes a marked copy: first the manifest, which ends the copy's existence, then the other
 // objects, and the marker last. If the copy is under object lock and other targets had copies, it
 // keeps its marker, which shows that those copies were pruned rather than lost.
-func (v *Vault) drop(ctx context.Context, t target.Target, e catalog.Entry) error {
+func (v *Vault) dropMarked(ctx context.Context, t target.Target, e catalog.Entry) error {
 	id := e.Manifest.ID
-	others := slices.ContainsFunc(e.Receipts, func(r catalog.Receipt) bool {
+	hadOtherCopies := slices.ContainsFunc(e.Receipts, func(r catalog.Receipt) bool {
 		_, configured := v.target(r.Target)
 		return configured && r.Target != t.Name()
 	})
-	if err := t.Delete(ctx, key(id, manifestName)); others && errors.Is(err, target.ErrLocked) {
+	err := t.Delete(ctx, key(id, manifestName))
+	if hadOtherCopies && errors.Is(err, target.ErrLocked) {
 		return err
-	} else if err != nil {
+	}
+	if err != nil {
 		return errors.Join(err, t.Delete(ctx, key(id, dropName)))
 	}
 	names, err := listBackupObjects(ctx, t, id)
 	if err != nil {
 		return err
 	}
-	_, err = remove(ctx, t, id, names)
+	_, err = deleteObjects(ctx, t, id, names)
 	return err
 }
 
 // listBackupObjects returns a backup's complete and partial objects on a target, markers last.
 func listBackupObjects(ctx context.Context, t target.Target, id string) ([]string, error) {
-	objects, err := t.List(ctx, backupsKey+id+"/")
+	objects, err := t.List(ctx, key(id, ""))
 	if err != nil {
 		return nil, err
 	}
 	var marks, rest []string
 	for _, o := range objects {
-		switch _, name, ok := split(o.Key); {
+		_, name, ok := splitKey(o.Key)
+		switch {
 		case ok && isMarker(name):
 			marks = append(marks, name)
 		case ok:

@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -17,17 +18,18 @@ import (
 // then returns an error together with a decision that is still safe to carry out.
 func (v *Vault) decide(ctx context.Context, cat Catalogue, p retention.Policy) (retention.Decision, error) {
 	entries := slices.Clone(cat.Entries)
-	read := map[string]bool{}
+	verified := map[string]bool{}
 	var unreadable error
 	for {
 		d := retention.Keep(entries, p, v.cfg.Now())
+		wouldDelete := slices.ContainsFunc(d.Drop, func(drop retention.Verdict) bool { return hasReachableCopy(cat, drop.Backup) })
 		again := false
 		for _, k := range d.Keep {
 			isLastProven := slices.ContainsFunc(k.Reasons, func(n catalog.Note) bool { return n.Code == string(retention.KeepLastProven) })
-			if !isLastProven || read[k.Backup] || ctx.Err() != nil || !slices.ContainsFunc(d.Drop, func(d retention.Verdict) bool { return hasReachableCopy(cat, d.Backup) }) {
+			if !isLastProven || !wouldDelete || verified[k.Backup] || ctx.Err() != nil {
 				continue
 			}
-			read[k.Backup] = true
+			verified[k.Backup] = true
 			i := slices.IndexFunc(entries, func(e catalog.Entry) bool { return e.Manifest.ID == k.Backup })
 			if err := v.verifyReadable(ctx, entries[i]); err != nil && ctx.Err() == nil {
 				unreadable = i18n.Errorf("prune: the last proven backup is unreadable, so older backups are kept; take a new backup and test-restore it (`salvor backup --prove`): %w", err)
@@ -53,9 +55,9 @@ func hasReachableCopy(cat Catalogue, id string) bool {
 
 // verifyReadable reads a backup in full, unless it was verified within Config.ReverifyAfter.
 func (v *Vault) verifyReadable(ctx context.Context, e catalog.Entry) error {
-	lately := func(at time.Time) bool { ago := v.cfg.Now().Sub(at); return ago >= 0 && ago < v.cfg.ReverifyAfter }
-	if slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return lately(c.ReadBack) }) ||
-		slices.ContainsFunc(e.Proofs, func(p catalog.Proof) bool { return p.Passed && lately(p.When) }) {
+	isRecent := func(at time.Time) bool { ago := v.cfg.Now().Sub(at); return ago >= 0 && ago < v.cfg.ReverifyAfter }
+	if slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return isRecent(c.ReadBack) }) ||
+		slices.ContainsFunc(e.Proofs, func(p catalog.Proof) bool { return p.Passed && isRecent(p.When) }) {
 		return nil
 	}
 	o, err := v.Open(e, nil)
@@ -68,10 +70,7 @@ func (v *Vault) verifyReadable(ctx context.Context, e catalog.Entry) error {
 			return err
 		}
 		_, err = io.Copy(io.Discard, r)
-		if closeErr := r.Close(); err == nil {
-			err = closeErr
-		}
-		if err != nil {
+		if err = cmp.Or(err, r.Close()); err != nil {
 			return err
 		}
 	}

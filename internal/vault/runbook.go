@@ -30,7 +30,8 @@ func SaveRunbook(ctx context.Context, t target.Target, at time.Time, digest stri
 				newest = max(newest, o.Key)
 			}
 		}
-		if !strings.HasPrefix(newest, runbooksKey+at.UTC().Format("200601")) || !strings.HasSuffix(newest, name) {
+		isCurrent := strings.HasPrefix(newest, runbooksKey+at.UTC().Format("200601")) && strings.HasSuffix(newest, name)
+		if !isCurrent {
 			err = errors.Join(err, t.Put(ctx, runbooksKey+at.UTC().Format("20060102T150405Z")+name, bytes.NewReader(data), target.PutOptions{}))
 		}
 	}

@@ -14,16 +14,16 @@ func TestSourceSelection(t *testing.T) {
 	for name, x := range map[string]struct{ better, worse source }{
 		"the faster":                             {source{speed: 2}, source{speed: 1}},
 		"an untried copy":                        {source{}, source{speed: 100}},
-		"not one whose first request is pending": {source{speed: 1}, source{busy: 1}},
-		"not one that has only failed":           {source{speed: 1}, source{bad: wrong}},
-		"a fast disk with a bad sector":          {source{speed: 60, bad: wrong}, source{speed: 10}},
-		"a slow link rather than a failing disk": {source{speed: 10}, source{speed: 60, bad: append(wrong, ErrChunk)}},
+		"not one whose first request is pending": {source{speed: 1}, source{activeRequests: 1}},
+		"not one that has only failed":           {source{speed: 1}, source{errs: wrong}},
+		"a fast disk with a bad sector":          {source{speed: 60, errs: wrong}, source{speed: 10}},
+		"a slow link rather than a failing disk": {source{speed: 10}, source{speed: 60, errs: append(wrong, ErrChunk)}},
 	} {
 		for _, all := range [][]*source{{&x.better, &x.worse}, {&x.worse, &x.better}} {
-			s := &sources{all: all}
+			s := &sources{copies: all}
 			first := s.pick(nil)
 			second := s.pick(map[*source]bool{first: true})
-			if first != &x.better || second != &x.worse || first.busy != 1 {
+			if first != &x.better || second != &x.worse || first.activeRequests != 1 {
 				t.Errorf("%s: %+v comes before %+v", name, first, second)
 			}
 			s.record(first, 0, 0, nil)
@@ -43,7 +43,7 @@ func TestSourceSpeedIsSmoothed(t *testing.T) {
 			t.Errorf("after %+v: got speed %v, want %v", x, one.speed, x.speed)
 		}
 	}
-	if one.bytes != 600 || len(one.bad) != 1 {
+	if one.bytes != 600 || len(one.errs) != 1 {
 		t.Errorf("got %+v, want 600 bytes and one error", one)
 	}
 }

@@ -8,19 +8,19 @@ import (
 
 // stream reads concurrently fetched chunks in their original order.
 type stream struct {
-	cancel   context.CancelFunc
-	queue    chan chan fetched
-	complete atomic.Bool // the last chunk has been queued
-	skip     int64       // bytes to skip in the first chunk
-	size     int64       // the chunk size
-	free     chan []byte // buffers for reuse
-	whole    []byte      // the buffer that cur is the unread part of
-	cur      []byte
-	err      error
+	cancel    context.CancelFunc
+	queue     chan chan fetched
+	complete  atomic.Bool // the last chunk has been queued
+	skip      int64       // bytes to skip in the first chunk
+	chunkSize int64       // the chunk size
+	free      chan []byte // buffers for reuse
+	current   []byte      // the buffer that unread points into
+	unread    []byte
+	err       error
 }
 
 func (r *stream) Read(p []byte) (int, error) {
-	for len(r.cur) == 0 {
+	for len(r.unread) == 0 {
 		if r.err != nil {
 			return 0, r.err
 		}
@@ -34,37 +34,37 @@ func (r *stream) Read(p []byte) (int, error) {
 		}
 		r.release()
 		f := <-one
-		r.whole, r.cur, r.err = f.b, f.b, f.err
+		r.current, r.unread, r.err = f.b, f.b, f.err
 		if r.err == nil {
-			r.cur = r.cur[r.skip:]
+			r.unread = r.unread[r.skip:]
 			r.skip = 0
 		}
 	}
-	n := copy(p, r.cur)
-	r.cur = r.cur[n:]
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
 	return n, nil
 }
 
-// buffer returns a buffer for one chunk.
+// buffer returns a buffer for one chunk, a released one if possible.
 func (r *stream) buffer() []byte {
 	select {
 	case b := <-r.free:
 		return b
 	default:
-		return make([]byte, r.size)
+		return make([]byte, r.chunkSize)
 	}
 }
 
 // release makes the current buffer available for reuse.
 func (r *stream) release() {
-	if r.whole == nil {
+	if r.current == nil {
 		return
 	}
 	select {
-	case r.free <- r.whole[:cap(r.whole)]:
+	case r.free <- r.current[:cap(r.current)]:
 	default:
 	}
-	r.whole, r.cur = nil, nil
+	r.current, r.unread = nil, nil
 }
 
 // Close stops fetching.

@@ -21,10 +21,11 @@ type backupDocs map[string]*docCopies
 
 // docCopies is the state of one document across all targets.
 type docCopies struct {
-	bytes []byte          // the signed bytes; nil if no target has a valid copy
-	has   map[string]bool // by target: whether its copy is valid
+	bytes   []byte          // the signed bytes; nil if no target has a valid copy
+	validOn map[string]bool // by target: whether its copy is valid
 }
 
+// recordDocument notes that a target has a document, which is valid if err is nil.
 func (c *Catalogue) recordDocument(id, name, targetName string, b []byte, err error) {
 	all := c.docs[id]
 	if all == nil {
@@ -33,10 +34,11 @@ func (c *Catalogue) recordDocument(id, name, targetName string, b []byte, err er
 	}
 	d := all[name]
 	if d == nil {
-		d = &docCopies{has: map[string]bool{}}
+		d = &docCopies{validOn: map[string]bool{}}
 		all[name] = d
 	}
-	if d.has[targetName] = err == nil; err == nil {
+	d.validOn[targetName] = err == nil
+	if err == nil {
 		d.bytes = b
 	}
 }
@@ -58,23 +60,23 @@ func (v *Vault) syncDocuments(ctx context.Context, cat Catalogue, t target.Targe
 		if len(cat.dropping[id]) > 0 || ctx.Err() != nil {
 			continue
 		}
-		all := cat.docs[id]
-		here := sync.OnceValue(func() bool { return v.hasBackup(ctx, t, e) })
-		for _, name := range slices.Sorted(maps.Keys(all)) {
-			d := all[name]
-			valid, exists := d.has[t.Name()]
+		docs := cat.docs[id]
+		hasBackup := sync.OnceValue(func() bool { return v.hasBackup(ctx, t, e) })
+		for _, name := range slices.Sorted(maps.Keys(docs)) {
+			d := docs[name]
+			valid, exists := d.validOn[t.Name()]
 			if d.bytes == nil || valid {
 				continue
 			}
 			// A missing document is copied only if it is not a hold and the target has the backup.
-			if !exists && (strings.HasPrefix(name, holdPrefix) || !here()) {
+			if !exists && (strings.HasPrefix(name, holdPrefix) || !hasBackup()) {
 				continue
 			}
 			err := v.rewriteDocument(ctx, t, key(id, name), d.bytes, exists)
 			if err != nil {
 				err = i18n.Errorf("copy %s of backup %s to target %s: %w", name, id, t.Name(), err)
 			}
-			if err != nil || exists {
+			if err != nil || exists { // only repairs and failures are reported
 				done = append(done, Copied{Backup: id, Target: t.Name(), Object: name, Err: err})
 			}
 		}
@@ -91,8 +93,8 @@ func (v *Vault) hasBackup(ctx context.Context, t target.Target, e catalog.Entry)
 	return err == nil
 }
 
-func (v *Vault) rewriteDocument(ctx context.Context, t target.Target, k string, b []byte, there bool) error {
-	if there {
+func (v *Vault) rewriteDocument(ctx context.Context, t target.Target, k string, b []byte, exists bool) error {
+	if exists {
 		if err := t.Delete(ctx, k); err != nil && !errors.Is(err, target.ErrNotFound) {
 			return err
 		}

@@ -122,8 +122,7 @@ const maxDocument = 64 << 20 // in bytes; a manifest needs a 64-byte digest per 
 
 func key(id, name string) string { return backupsKey + id + "/" + name }
 
-// split splits an object key into the backup's ID and the object's name.
-func split(k string) (id, name string, ok bool) {
+func splitKey(k string) (id, name string, ok bool) {
 	rest, ok := strings.CutPrefix(k, backupsKey)
 	if !ok {
 		return "", "", false
@@ -132,20 +131,20 @@ func split(k string) (id, name string, ok bool) {
 	return id, name, ok && !strings.Contains(name, "/") && catalog.CheckName(id) == nil
 }
 
-// stamp returns a unique suffix for a name: the current time and random bytes.
-func (v *Vault) stamp() string {
+// uniqueSuffix returns a unique suffix for a name: the current time and random bytes.
+func (v *Vault) uniqueSuffix() string {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
 	return fmt.Sprintf("%d-%s", v.cfg.Now().UnixMilli(), hex.EncodeToString(b[:]))
 }
 
-// each calls do for all targets concurrently and returns the results by target name. A target that
+// eachTarget calls do for all targets concurrently and returns the results by target name. A target that
 // takes longer than Config.IdleTimeout gets a timeout error, and its late result is discarded.
-func (v *Vault) each(ctx context.Context, do func(ctx context.Context, t target.Target) error) map[string]error {
-	return v.eachWithin(ctx, v.cfg.IdleTimeout, do)
+func (v *Vault) eachTarget(ctx context.Context, do func(ctx context.Context, t target.Target) error) map[string]error {
+	return v.eachTargetWithin(ctx, v.cfg.IdleTimeout, do)
 }
 
-func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx context.Context, t target.Target) error) map[string]error {
+func (v *Vault) eachTargetWithin(ctx context.Context, limit time.Duration, do func(ctx context.Context, t target.Target) error) map[string]error {
 	type answer struct {
 		name string
 		err  error
@@ -169,8 +168,8 @@ func (v *Vault) eachWithin(ctx context.Context, limit time.Duration, do func(ctx
 	return errs
 }
 
-// failures returns the results of each without the targets that succeeded.
-func failures(results map[string]error) map[string]error {
+// onlyFailures removes the targets that succeeded from the results of eachTarget.
+func onlyFailures(results map[string]error) map[string]error {
 	maps.DeleteFunc(results, func(_ string, err error) bool { return err == nil })
 	return results
 }
@@ -187,12 +186,12 @@ func errorIfAllFailed(results map[string]error) (all error) {
 }
 
 // putDoc writes a small document and verifies it. Writing the same content again is not an error.
-func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time.Time) error {
+func putDoc(ctx context.Context, t target.Target, k string, b []byte, retainUntil time.Time) error {
 	temporary := strings.HasPrefix(k, tryPrefix)
-	if _, name, ok := split(k); ok {
+	if _, name, ok := splitKey(k); ok {
 		temporary = isMarker(name) || strings.HasPrefix(name, holdPrefix)
 	}
-	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: until, Temporary: temporary})
+	err := t.Put(ctx, k, bytes.NewReader(b), target.PutOptions{RetainUntil: retainUntil, Temporary: temporary})
 	if err != nil && !errors.Is(err, target.ErrExists) {
 		return err
 	}
@@ -208,8 +207,8 @@ func putDoc(ctx context.Context, t target.Target, k string, b []byte, until time
 
 var errReadBack = i18n.Errorf("the data read back differs from what was written")
 
-// trusted returns the verification keys to use, and where they come from.
-func (v *Vault) trusted(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust) {
+// trustedKeys returns the verification keys to use, and where they come from.
+func (v *Vault) trustedKeys(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust) {
 	if len(v.cfg.Trusted) > 0 {
 		return v.cfg.Trusted, catalog.TrustConfigured
 	}
@@ -222,7 +221,7 @@ func (v *Vault) trusted(ctx context.Context) ([]ed25519.PublicKey, catalog.Trust
 func (v *Vault) Keys(ctx context.Context) []ed25519.PublicKey {
 	var mu sync.Mutex
 	found := map[string]ed25519.PublicKey{}
-	v.each(ctx, func(ctx context.Context, t target.Target) error {
+	v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		all, err := t.List(ctx, keysKey)
 		for _, o := range all {
 			b, readErr := target.ReadAll(ctx, t, o.Key, 1000)
@@ -252,14 +251,14 @@ func (v *Vault) target(name string) (target.Target, bool) {
 	return nil, false
 }
 
-// signAll signs a document and writes it to every target that has the backup's manifest. It
+// signAndStore signs a document and writes it to every target that has the backup's manifest. It
 // succeeds if at least one write does.
-func (v *Vault) signAll(ctx context.Context, id, name string, kind catalog.Kind, doc any) error {
+func (v *Vault) signAndStore(ctx context.Context, id, name string, kind catalog.Kind, doc any) error {
 	b, err := catalog.Sign(kind, doc, v.cfg.Signer)
 	if err != nil {
 		return err
 	}
-	err = errorIfAllFailed(v.each(ctx, func(ctx context.Context, t target.Target) error {
+	err = errorIfAllFailed(v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		if _, err := t.Stat(ctx, key(id, manifestName)); err != nil {
 			return err
 		}
@@ -281,10 +280,7 @@ type marker struct {
 }
 
 func (m marker) bytes() []byte {
-	b, err := json.MarshalIndent(m, "", "  ")
-	if err != nil { // cannot happen with strings and times
-		return nil
-	}
+	b, _ := json.MarshalIndent(m, "", "  ") // cannot fail with strings and times
 	return append(b, '\n')
 }
 

@@ -19,14 +19,14 @@ import (
 // conflicts with a known one. An error that matches ErrAuth means that the host keys are fine, but
 // that authentication failed on the host named in the error.
 func (t *Transport) Accept(ctx context.Context, ask func(*HostKeyError) (bool, error)) (accepted []*HostKeyError, err error) {
-	for range len(t.opts.Jump) + 2 {
+	for range len(t.opts.Jump) + 2 { // one attempt for each host's key, and one to confirm
 		c, err := t.opts.dial(ctx, &t.traffic)
 		if err == nil {
 			c.close()
 			return accepted, nil
 		}
 		var unknown *HostKeyError
-		if !errors.As(err, &unknown) || unknown.Line > 0 || unknown.Revoked {
+		if !errors.As(err, &unknown) || unknown.Line > 0 || unknown.Revoked { // Line locates a conflicting key
 			return accepted, i18n.Errorf("%s: %w", t, err)
 		}
 		yes, askErr := ask(unknown)
@@ -61,8 +61,9 @@ func appendKnownHost(file string, e *HostKeyError) (err error) {
 	}
 	line := knownhosts.Line([]string{cmp.Or(e.knownAs, e.Address)}, e.key) + "\n"
 	end, err := f.Seek(0, io.SeekEnd)
-	if last := []byte{'\n'}; err == nil && end > 0 {
-		if _, err = f.ReadAt(last, end-1); err == nil && last[0] != '\n' {
+	if err == nil && end > 0 { // the existing last line may lack its newline
+		var last [1]byte
+		if _, err = f.ReadAt(last[:], end-1); err == nil && last[0] != '\n' {
 			line = "\n" + line
 		}
 	}

@@ -61,10 +61,10 @@ func (b *Binary) prefixDigest(limit int64) (sha string, size int64, err error) {
 }
 
 // pack returns the binary from the given offset, compressed with codec.
-func (b *Binary) pack(codec string, from int64) ([]byte, error) {
+func (b *Binary) pack(codec string, offset int64) ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if p := b.packed[codec]; p != nil && from == 0 {
+	if p := b.packed[codec]; p != nil && offset == 0 {
 		return p, nil
 	}
 	f, err := os.Open(b.path)
@@ -72,14 +72,14 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
-	if _, err := f.Seek(from, io.SeekStart); err != nil {
+	if _, err := f.Seek(offset, io.SeekStart); err != nil {
 		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	var out bytes.Buffer
 	if err := compress(&out, io.TeeReader(f, &b.compressed), codec); err != nil {
 		return nil, i18n.Errorf("compress the salvor binary: %w", err)
 	}
-	if from == 0 {
+	if offset == 0 {
 		if b.packed == nil {
 			b.packed = map[string][]byte{}
 		}
@@ -88,7 +88,6 @@ func (b *Binary) pack(codec string, from int64) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// byteCounter counts the bytes that are written to it.
 type byteCounter struct{ atomic.Int64 }
 
 func (c *byteCounter) Write(p []byte) (int, error) {
@@ -110,7 +109,7 @@ func compress(out io.Writer, in io.Reader, codec string) error {
 	case codecZstd:
 		w, err = zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
 	case codecGzip:
-		w, err = gzip.NewWriterLevel(out, gzip.DefaultCompression)
+		w = gzip.NewWriter(out)
 	case codecPlain:
 		_, err = io.Copy(out, in)
 		return err

@@ -51,15 +51,15 @@ func (c *countingConn) silence() time.Duration {
 
 // conn is one SSH connection, together with the connections to its jump hosts.
 type conn struct {
-	client *ssh.Client
-	wire   *countingConn
-	first  net.Conn    // closing it unblocks every hop
-	hops   []io.Closer // the client of each hop, nearest first
-	banner *transport.Tail
-	done   chan struct{} // closed when the connection has ended
+	client   *ssh.Client
+	wire     *countingConn
+	firstHop net.Conn    // closing it unblocks every hop
+	hops     []io.Closer // the client of each hop, nearest first
+	banner   *transport.Tail
+	done     chan struct{} // closed when the connection has ended
 
-	mu  sync.Mutex
-	why error // why the connection ended, if known
+	mu        sync.Mutex
+	endReason error // why the connection ended, if known
 }
 
 // Dial connects to the host for another protocol, such as SFTP. The connection is kept alive, and
@@ -75,29 +75,29 @@ func (o Options) Dial(ctx context.Context) (*ssh.Client, error) {
 // dial connects to the host through its jump hosts.
 func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 	c := &conn{banner: &transport.Tail{}, done: make(chan struct{})}
-	var last *ssh.Client
+	var previous *ssh.Client
 	for _, hop := range append(slices.Clone(o.Jump), o.Address) {
-		raw, err := o.open(ctx, last, hop)
+		raw, err := o.dialHop(ctx, previous, hop)
 		if err != nil {
 			c.closeAll()
 			return nil, o.WithIgnored(err)
 		}
-		if c.first == nil {
-			c.first = raw
+		if c.firstHop == nil {
+			c.firstHop = raw
 		}
 		c.wire = &countingConn{Conn: raw, traffic: t}
 		c.wire.lastReceived.Store(time.Now().UnixNano())
-		if last, err = o.handshake(ctx, c.wire, o.forHop(hop), c.banner); err != nil {
+		if previous, err = o.handshake(ctx, c.wire, o.forHop(hop), c.banner); err != nil {
 			c.closeAll()
 			return nil, o.WithIgnored(err)
 		}
-		c.hops = append(c.hops, last)
+		c.hops = append(c.hops, previous)
 	}
-	c.client = last
+	c.client = previous
 	go func() {
 		defer close(c.done)
-		err := last.Wait()
-		c.end(i18n.Errorf("the connection to %s ended: %w", o.Address.HostPort(), err))
+		err := previous.Wait()
+		c.setEndReason(i18n.Errorf("the connection to %s ended: %w", o.Address.HostPort(), err))
 		c.closeAll()
 	}()
 	go c.keepAlive(cmp.Or(o.Limits.Alive, 15*time.Second))
@@ -107,32 +107,32 @@ func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 // closeAll closes every hop. It closes the TCP connection to the nearest one first, because a close
 // message sent through that hop could block forever.
 func (c *conn) closeAll() {
-	if c.first != nil {
-		_ = c.first.Close()
+	if c.firstHop != nil {
+		_ = c.firstHop.Close()
 	}
 	for i := len(c.hops) - 1; i >= 0; i-- {
 		_ = c.hops[i].Close()
 	}
 }
 
-// open opens a TCP connection to an address, through the previous jump host if there is one.
-func (o Options) open(ctx context.Context, last *ssh.Client, to sshconfig.Endpoint) (net.Conn, error) {
-	limit := o.Limits.connect()
+// dialHop opens a TCP connection to an address, through the previous jump host if there is one.
+func (o Options) dialHop(ctx context.Context, jumpHost *ssh.Client, to sshconfig.Endpoint) (net.Conn, error) {
+	limit := o.Limits.connectTimeout()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
 	defer cancel()
 	dial := new(net.Dialer).DialContext
-	if last != nil {
-		dial = last.DialContext
+	if jumpHost != nil {
+		dial = jumpHost.DialContext
 	}
 	raw, err := dial(ctx, "tcp", to.HostPort())
 	if err == nil {
 		return raw, nil
 	}
 	err = cmp.Or(context.Cause(ctx), err)
-	if last == nil {
+	if jumpHost == nil {
 		return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), err)
 	}
-	err = i18n.Errorf("connect to %s through %s: %w", to.HostPort(), last.RemoteAddr(), err)
+	err = i18n.Errorf("connect to %s through %s: %w", to.HostPort(), jumpHost.RemoteAddr(), err)
 	if strings.Contains(err.Error(), "administratively prohibited") {
 		err = withHint(err, "set AllowTcpForwarding to yes (or local) in sshd_config on the jump host")
 	}
@@ -141,7 +141,7 @@ func (o Options) open(ctx context.Context, last *ssh.Client, to sshconfig.Endpoi
 
 // handshake verifies the host key and authenticates the user.
 func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpoint, banner *transport.Tail) (*ssh.Client, error) {
-	j, err := newHostKeyChecker(o.Name, to.HostPort(), to.KnownHosts)
+	checker, err := newHostKeyChecker(o.Name, to.HostPort(), to.KnownHosts)
 	if err != nil {
 		return nil, err
 	}
@@ -149,14 +149,14 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpo
 	if to.HostKeyAlias != "" {
 		knownAs = net.JoinHostPort(to.HostKeyAlias, "22") // ssh records an alias without a port
 	}
-	limit := cmp.Or(o.Limits.Handshake, o.Limits.connect())
-	clock := newPausableTimer(limit, func() { _ = raw.Close() })
-	defer clock.stop()
+	limit := cmp.Or(o.Limits.Handshake, o.Limits.connectTimeout())
+	timeout := newPausableTimer(limit, func() { _ = raw.Close() })
+	defer timeout.stop()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
-	keys := o.Keys.offer(to.Identities, to.IdentitiesOnly, clock.pause)
+	keys := o.Keys.offer(to.Identities, to.IdentitiesOnly, timeout.pause)
 	defer keys.close()
 	nc, channels, requests, err := ssh.NewClientConn(raw, knownAs, &ssh.ClientConfig{
-		User: to.User, HostKeyCallback: j.callback, HostKeyAlgorithms: j.hosts.Algorithms(knownAs),
+		User: to.User, HostKeyCallback: checker.callback, HostKeyAlgorithms: checker.hosts.Algorithms(knownAs),
 		Auth:           []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) { return keys.signers, nil })},
 		BannerCallback: func(text string) error { _, _ = banner.Write([]byte(text)); return nil },
 		ClientVersion:  "SSH-2.0-Salvor",
@@ -164,11 +164,11 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpo
 	switch {
 	case err == nil:
 		return ssh.NewClient(nc, channels, requests), nil
-	case j.refused != nil:
-		return nil, j.refused
+	case checker.refused != nil:
+		return nil, checker.refused
 	case ctx.Err() != nil:
 		return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), context.Cause(ctx))
-	case clock.hasFired():
+	case timeout.hasFired():
 		return nil, i18n.Errorf("connect to %s: the host accepted the connection, but did not complete the SSH handshake within %s", to.HostPort(), limit)
 	case strings.Contains(err.Error(), "unable to authenticate"):
 		return nil, o.authError(to, keys, banner, err)
@@ -178,7 +178,6 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpo
 	return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), err)
 }
 
-// authError explains why no key was accepted.
 func (o Options) authError(to sshconfig.Endpoint, keys offer, banner *transport.Tail, err error) error {
 	offered := i18n.Join(keys.notes, "; ")
 	if len(keys.notes) == 0 {
@@ -209,10 +208,10 @@ func (c *conn) keepAlive(limit time.Duration) {
 		silence := c.wire.silence()
 		switch {
 		case silence > limit*14/15:
-			c.end(i18n.Errorf("%w: nothing received for %s", ErrDead, silence.Round(100*time.Millisecond)))
+			c.setEndReason(i18n.Errorf("%w: nothing received for %s", ErrDead, silence.Round(100*time.Millisecond)))
 			c.closeAll()
 			return
-		case silence > limit/4 && asking.CompareAndSwap(false, true):
+		case silence > limit/4 && asking.CompareAndSwap(false, true): // ask for a sign of life, one request at a time
 			go func() { // the request can block on a dead connection
 				defer asking.Store(false)
 				_, _, _ = c.client.SendRequest("keepalive@openssh.com", true, nil)
@@ -221,34 +220,33 @@ func (c *conn) keepAlive(limit time.Duration) {
 	}
 }
 
-// end records why the connection ended. The first reason wins.
-func (c *conn) end(why error) {
+// setEndReason records why the connection ended. The first reason wins.
+func (c *conn) setEndReason(why error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.why == nil {
-		c.why = why
+	if c.endReason == nil {
+		c.endReason = why
 	}
 }
 
-func (c *conn) reason() error {
+func (c *conn) endError() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.why
+	return c.endReason
 }
 
-// ended reports whether the connection is no longer usable.
 func (c *conn) ended() bool {
 	select {
 	case <-c.done:
 		return true
 	default:
-		return c.reason() != nil
+		return c.endError() != nil
 	}
 }
 
 // close ends the connection and all of its sessions.
 func (c *conn) close() {
-	c.end(i18n.Errorf("the connection was closed"))
+	c.setEndReason(i18n.Errorf("the connection was closed"))
 	c.closeAll()
 	<-c.done
 }
@@ -261,52 +259,55 @@ type pausableTimer struct {
 	left   time.Duration
 	since  time.Time
 	fired  bool
-	paused int
+	pauses int
 }
 
-func newPausableTimer(limit time.Duration, ring func()) *pausableTimer {
+func newPausableTimer(limit time.Duration, expired func()) *pausableTimer {
 	c := &pausableTimer{left: limit, since: time.Now()}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.timer = time.AfterFunc(limit, func() {
 		c.mu.Lock()
-		if c.paused > 0 {
+		if c.pauses > 0 {
 			c.mu.Unlock()
 			return
 		}
 		c.fired = true
 		c.mu.Unlock()
-		ring()
+		expired()
 	})
 	return c
 }
 
-func (c *pausableTimer) pause() (resume func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.paused++; c.paused == 1 {
-		c.timer.Stop()
-		c.left -= time.Since(c.since)
+// pause stops the clock until every caller has called its resume function. At least a second is then left.
+func (t *pausableTimer) pause() (resume func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.pauses++
+	if t.pauses == 1 {
+		t.timer.Stop()
+		t.left -= time.Since(t.since)
 	}
 	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		if c.paused--; c.paused == 0 {
-			c.since = time.Now()
-			c.timer.Reset(max(c.left, time.Second))
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.pauses--
+		if t.pauses == 0 {
+			t.since = time.Now()
+			t.timer.Reset(max(t.left, time.Second))
 		}
 	}
 }
 
-func (c *pausableTimer) stop() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.paused++ // stays paused permanently
-	c.timer.Stop()
+func (t *pausableTimer) stop() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.pauses++ // stays paused permanently
+	t.timer.Stop()
 }
 
-func (c *pausableTimer) hasFired() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.fired
+func (t *pausableTimer) hasFired() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.fired
 }

@@ -32,12 +32,11 @@ type hintedError struct {
 	advice i18n.Text
 }
 
-func (a *hintedError) Text() i18n.Text { return i18n.Textf("%v: %s", a.err, a.advice) }
-func (a *hintedError) Error() string   { return a.Text().String() }
-func (a *hintedError) Unwrap() error   { return a.err }
+func (e *hintedError) Text() i18n.Text { return i18n.Textf("%v: %s", e.err, e.advice) }
+func (e *hintedError) Error() string   { return e.Text().String() }
+func (e *hintedError) Unwrap() error   { return e.err }
 
-// Hint tells the operator what to do.
-func (a *hintedError) Hint() i18n.Text { return a.advice }
+func (e *hintedError) Hint() i18n.Text { return e.advice }
 
 func withHint(err error, format string, args ...any) error {
 	return &hintedError{err, i18n.Textf(format, args...)}
@@ -97,7 +96,7 @@ func (e *HostKeyError) Hint() i18n.Text {
 // Unwrap returns ErrHostKey.
 func (e *HostKeyError) Unwrap() error { return ErrHostKey }
 
-// keyFileType returns the key type as it appears in the name of a host key file.
+// keyFileType returns the key type as it appears in the name of a host key file, or "*" if it is unknown.
 func keyFileType(keyType string) string {
 	for _, k := range []string{"ed25519", "ecdsa", "rsa"} {
 		if strings.Contains(keyType, k) {
@@ -108,7 +107,8 @@ func keyFileType(keyType string) string {
 }
 
 // exitError converts a session's exit status to an error with the same wording as os/exec.
-func exitError(err error, why error) error {
+// connErr is why the connection ended, if it did. It explains a missing status.
+func exitError(err error, connErr error) error {
 	var exit *ssh.ExitError
 	var missing *ssh.ExitMissingError
 	switch {
@@ -120,16 +120,16 @@ func exitError(err error, why error) error {
 		return i18n.Verbatim("signal: " + exit.Signal()).Err()
 	case errors.As(err, &exit):
 		return i18n.Errorf("exit status %d", exit.ExitStatus())
-	case errors.As(err, &missing) && why != nil:
-		return why
+	case errors.As(err, &missing) && connErr != nil:
+		return connErr
 	case errors.As(err, &missing):
 		return i18n.Errorf("the session ended without an exit status")
 	}
 	return err
 }
 
-// explain adds a command's standard error to err, with a hint if it shows that sudo failed.
-func (o Options) explain(err error, stderr string) error {
+// withStderr adds a command's standard error to err, with a hint if it shows that sudo failed.
+func (o Options) withStderr(err error, stderr string) error {
 	switch {
 	case err == nil:
 		return nil

@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/trust"
 )
 
-// hostKeyChecker verifies the host key in one handshake.
 type hostKeyChecker struct {
 	host    string
 	address string
@@ -26,16 +25,16 @@ type hostKeyChecker struct {
 // newHostKeyChecker reads the known_hosts files for a connection to address. There must be at
 // least one.
 func newHostKeyChecker(host, address string, files []string) (*hostKeyChecker, error) {
-	var there []string
+	var existing []string
 	for _, f := range files {
-		switch _, err := os.Stat(f); {
-		case err == nil:
-			there = append(there, f)
-		case !errors.Is(err, fs.ErrNotExist):
+		_, err := os.Stat(f)
+		if err == nil {
+			existing = append(existing, f)
+		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, i18n.Errorf("read known host keys: %w", err)
 		}
 	}
-	hosts, err := trust.Read(there...)
+	hosts, err := trust.Read(existing...)
 	if err != nil {
 		return nil, withHint(err, "fix that line, or set knownHosts to another file")
 	}
@@ -43,38 +42,39 @@ func newHostKeyChecker(host, address string, files []string) (*hostKeyChecker, e
 }
 
 // callback is the ssh.HostKeyCallback. The check cannot be disabled.
-func (j *hostKeyChecker) callback(address string, remote net.Addr, key ssh.PublicKey) error {
-	err := j.hosts.Check(address, remote, key)
-	if err == nil {
-		return nil
+func (c *hostKeyChecker) callback(address string, remote net.Addr, key ssh.PublicKey) error {
+	if err := c.hosts.Check(address, remote, key); err != nil {
+		c.refused = c.describeRefusal(address, key, err)
+		return c.refused
 	}
-	j.refused = j.refuse(address, key, err)
-	return j.refused
+	return nil
 }
 
-func (j *hostKeyChecker) refuse(knownAs string, key ssh.PublicKey, err error) error {
+// describeRefusal converts an error from trust.Hosts.Check to a HostKeyError, if the key is unknown,
+// changed or revoked.
+func (c *hostKeyChecker) describeRefusal(knownAs string, key ssh.PublicKey, err error) error {
 	key = trust.Plain(key)
-	e := &HostKeyError{Host: j.host, Address: j.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key, knownAs: knownAs, addTo: j.addTo}
-	var bare *trust.UncertifiedError
-	if errors.As(err, &bare) {
-		e.Certificate = i18n.ErrorText(bare.Why)
+	e := &HostKeyError{Host: c.host, Address: c.address, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), key: key, knownAs: knownAs, addTo: c.addTo}
+	var uncertified *trust.UncertifiedError
+	if errors.As(err, &uncertified) {
+		e.Certificate = i18n.ErrorText(uncertified.Why)
 	}
-	var other *knownhosts.KeyError
+	var mismatch *knownhosts.KeyError
 	var revoked *knownhosts.RevokedError
 	switch {
 	case errors.As(err, &revoked):
 		e.Revoked, e.File, e.Line = true, revoked.Revoked.Filename, revoked.Revoked.Line
-	case errors.As(err, &other) && len(other.Want) > 0:
-		e.File, e.Line = other.Want[0].Filename, other.Want[0].Line
-		for _, w := range other.Want { // prefer the line with the same key type
+	case errors.As(err, &mismatch) && len(mismatch.Want) > 0:
+		e.File, e.Line = mismatch.Want[0].Filename, mismatch.Want[0].Line
+		for _, w := range mismatch.Want { // prefer the line with the same key type
 			if w.Key.Type() == key.Type() {
 				e.File, e.Line = w.Filename, w.Line
 				break
 			}
 		}
-	case errors.As(err, &other):
+	case errors.As(err, &mismatch): // no key is known for the host
 	default:
-		return i18n.Errorf("%w: %s: %w", ErrHostKey, j.address, err)
+		return i18n.Errorf("%w: %s: %w", ErrHostKey, c.address, err)
 	}
 	return e
 }

@@ -35,8 +35,7 @@ type Keys struct {
 	Unattended bool
 
 	asking sync.Mutex // one prompt at a time
-	mu     sync.Mutex
-	open   map[string]ssh.Signer
+	loaded sync.Map   // the ssh.Signer of each key file that has been parsed, by path
 }
 
 // offer holds the keys to offer in one handshake.
@@ -53,46 +52,47 @@ type offer struct {
 // touch of a hardware token.
 const agentTimeout = 30 * time.Second
 
-// offer collects the keys of the agent, of the named files and of the default identities. If only is
+// offer collects the keys of the agent, of the named files and of the default identities. If identitiesOnly is
 // set, it collects just the named files or, if there are none, the default identities. The passphrase
 // of an encrypted file is requested only when its key is needed, and pause suspends the handshake
 // timeout during the prompt.
-func (k *Keys) offer(named []string, only bool, pause func() (resume func())) offer {
+func (k *Keys) offer(named []string, identitiesOnly bool, pause func() (resume func())) offer {
 	o := offer{close: func() {}}
-	held := k.agent(&o)
-	if !only {
-		for _, s := range held {
+	agentKeys := k.agentKeys(&o)
+	if !identitiesOnly {
+		for _, s := range agentKeys {
 			o.add(s, i18n.Textf("from the agent"))
 		}
 	}
 	files := named
-	if k.Home != "" && (!only || len(named) == 0) {
+	if k.Home != "" && (!identitiesOnly || len(named) == 0) {
 		files = slices.Concat(named, DefaultIdentities(k.Home))
 	}
 	for i, f := range files {
-		s, err := k.file(f, held, pause)
+		s, err := k.loadFile(f, agentKeys, pause)
 		switch {
 		case err == nil:
-			all, err := trust.Certified(s, f, held)
+			all, err := trust.Certified(s, f, agentKeys)
 			if err != nil {
 				o.notes = append(o.notes, i18n.ErrorText(err))
 			}
 			for _, s := range all {
 				o.add(s, i18n.Verbatim(f))
 			}
-		case i < len(named) || !errors.Is(err, fs.ErrNotExist):
+		case i < len(named) || !errors.Is(err, fs.ErrNotExist): // a default identity may be missing
 			o.notes = append(o.notes, i18n.ErrorText(err))
 		}
 	}
 	return o
 }
 
-// add appends a key. As in ssh, a key of the agent moves ahead of its other keys if a file has it too,
-// because a host allows only a few attempts.
+// add appends a key. If the agent has already supplied it, it moves ahead of the agent's other keys
+// instead, as in ssh, because a host allows only a few attempts.
 func (o *offer) add(s ssh.Signer, from i18n.Text) {
 	if i := indexOfKey(o.signers, s.PublicKey()); i >= 0 {
-		if first := o.signers[i]; i >= o.preferred {
-			o.signers = slices.Insert(slices.Delete(o.signers, i, i+1), o.preferred, first)
+		if i >= o.preferred {
+			existing := o.signers[i]
+			o.signers = slices.Insert(slices.Delete(o.signers, i, i+1), o.preferred, existing)
 			o.preferred++
 		}
 		return
@@ -109,8 +109,8 @@ func indexOfKey(signers []ssh.Signer, key ssh.PublicKey) int {
 	return slices.IndexFunc(signers, func(s ssh.Signer) bool { return bytes.Equal(s.PublicKey().Marshal(), key.Marshal()) })
 }
 
-// agent returns the agent's keys. The connection to the agent stays open until the offer is closed.
-func (k *Keys) agent(o *offer) []ssh.Signer {
+// agentKeys returns the agent's keys. The connection to the agent stays open until the offer is closed.
+func (k *Keys) agentKeys(o *offer) []ssh.Signer {
 	if k.Agent == "" {
 		return nil
 	}
@@ -123,21 +123,23 @@ func (k *Keys) agent(o *offer) []ssh.Signer {
 		return nil
 	}
 	o.close = func() { _ = c.Close() }
-	held, err := agent.NewClient(c).Signers()
+	signers, err := agent.NewClient(c).Signers()
 	if err != nil {
 		o.notes = append(o.notes, i18n.Textf("the SSH agent at %s did not respond: %v", k.Agent, err))
 	}
-	return held
+	return signers
 }
 
-// file loads a private key. For an encrypted file or a public key, it returns the agent's copy of
+// loadFile loads a private key. For an encrypted file or a public key, it returns the agent's copy of
 // the key, if any.
-func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Signer, error) {
+func (k *Keys) loadFile(path string, agentKeys []ssh.Signer, pause func() func()) (ssh.Signer, error) {
 	if s := k.cached(path); s != nil {
 		return s, nil
 	}
-	if pub, err := publicFile(path); err == nil && indexOfKey(held, pub) >= 0 {
-		return held[indexOfKey(held, pub)], nil
+	if pub, err := readPublicKey(path); err == nil {
+		if i := indexOfKey(agentKeys, pub); i >= 0 {
+			return agentKeys[i], nil
+		}
 	}
 	st, err := os.Stat(path)
 	if err != nil {
@@ -151,28 +153,26 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 		return nil, i18n.Errorf("read SSH key: %w", err)
 	}
 	s, err := ssh.ParsePrivateKey(b)
-	var locked *ssh.PassphraseMissingError
-	onlyByAgent := bytes.Contains(b, []byte("BEGIN ENCRYPTED PRIVATE KEY")) // PKCS #8, which package ssh cannot decrypt
-	if onlyByAgent {
-		locked = &ssh.PassphraseMissingError{}
-	} else if !errors.As(err, &locked) {
-		if err != nil {
-			return nil, i18n.Errorf("read SSH key %s: %w", path, err)
-		}
-		k.cache(path, s)
+	if err == nil {
+		k.loaded.Store(path, s)
 		return s, nil
+	}
+	locked := &ssh.PassphraseMissingError{}
+	onlyByAgent := bytes.Contains(b, []byte("BEGIN ENCRYPTED PRIVATE KEY")) // PKCS #8, which package ssh cannot decrypt
+	if !onlyByAgent && !errors.As(err, &locked) {
+		return nil, i18n.Errorf("read SSH key %s: %w", path, err)
 	}
 	if k.Unattended {
 		return nil, i18n.Errorf("the SSH key %s has a passphrase, but backups run unattended: create a separate key for this target (`ssh-keygen -t ed25519 -N ''`)", path)
 	}
 	pub := locked.PublicKey
 	if pub == nil { // older formats do not include the public key
-		if pub, err = publicFile(path + ".pub"); err != nil {
+		if pub, err = readPublicKey(path + ".pub"); err != nil {
 			return nil, i18n.Errorf("SSH key %s needs a passphrase and its public key is unavailable (%w): add it to the agent with `ssh-add %s`", path, err, path)
 		}
 	}
-	if i := indexOfKey(held, pub); i >= 0 {
-		return held[i], nil
+	if i := indexOfKey(agentKeys, pub); i >= 0 {
+		return agentKeys[i], nil
 	}
 	if onlyByAgent {
 		return nil, i18n.Errorf("SSH key %s needs a passphrase and is in a format that Salvor cannot decrypt: add it to the agent with `ssh-add %s`", path, path)
@@ -183,7 +183,7 @@ func (k *Keys) file(path string, held []ssh.Signer, pause func() func()) (ssh.Si
 	return &lockedKey{keys: k, path: path, pem: b, pub: pub, pause: pause}, nil
 }
 
-func publicFile(path string) (ssh.PublicKey, error) {
+func readPublicKey(path string) (ssh.PublicKey, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
@@ -195,19 +195,12 @@ func publicFile(path string) (ssh.PublicKey, error) {
 	return pub, nil
 }
 
+// cached returns the key that was loaded from path, or nil.
 func (k *Keys) cached(path string) ssh.Signer {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return k.open[path]
-}
-
-func (k *Keys) cache(path string, s ssh.Signer) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.open == nil {
-		k.open = map[string]ssh.Signer{}
+	if s, ok := k.loaded.Load(path); ok {
+		return s.(ssh.Signer)
 	}
-	k.open[path] = s
+	return nil
 }
 
 // lockedKey is a key in an encrypted file. It asks for the passphrase only when it has to sign, which
@@ -238,9 +231,9 @@ func (l *lockedKey) SignWithAlgorithm(rand io.Reader, data []byte, algorithm str
 	return s.Sign(rand, data)
 }
 
-// passphraseAttempts is how many times a passphrase is requested.
 const passphraseAttempts = 3
 
+// unlock asks for a key's passphrase, unless another connection has decrypted the key in the meantime.
 func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 	k.asking.Lock()
 	defer k.asking.Unlock()
@@ -256,7 +249,7 @@ func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 		clear(passphrase)
 		switch {
 		case err == nil:
-			k.cache(l.path, s)
+			k.loaded.Store(l.path, s)
 			return s, nil
 		case !errors.Is(err, x509.IncorrectPasswordError):
 			return nil, i18n.Errorf("read SSH key %s: %w", l.path, err)

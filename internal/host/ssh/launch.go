@@ -26,7 +26,6 @@ const startMarker = "salvor-begins "
 // maxNoise is how many bytes of output may precede startMarker.
 const maxNoise = 64 << 10
 
-// encodeArgs encodes a command line for the launcher.
 func encodeArgs(args []string) ([]byte, error) {
 	var b strings.Builder
 	for _, a := range args {
@@ -42,8 +41,8 @@ func encodeArgs(args []string) ([]byte, error) {
 	return []byte(b.String()), nil
 }
 
-// privileged returns the command line that runs args as root.
-func (o Options) privileged(args ...string) []string {
+// asRoot returns the command line that runs args as root.
+func (o Options) asRoot(args ...string) []string {
 	if !o.Sudo {
 		return args
 	}

@@ -86,8 +86,7 @@ type Limits struct {
 	Grace time.Duration
 }
 
-// connect returns Connect or its default.
-func (l Limits) connect() time.Duration { return cmp.Or(l.Connect, 10*time.Second) }
+func (l Limits) connectTimeout() time.Duration { return cmp.Or(l.Connect, 10*time.Second) }
 
 // DefaultIdentities returns the key files that ssh looks for in a user's home directory.
 func DefaultIdentities(home string) []string {

@@ -11,13 +11,13 @@ import (
 // standard input. SFTP is not used because it needs another protocol parser on both sides, is
 // disabled or chrooted on some hosts, and cannot write where only root can.
 
-// common defines the functions that all scripts use.
+// scriptFunctions defines the functions that all scripts use.
 //
 //	say, die   send one line to the coordinator; die also exits
 //	digest     prints the SHA-256 of a file
 //	safe       fails if anyone but root and this user can replace files in
 //	           the working directory or in any of its parents
-const common = `
+const scriptFunctions = `
 umask 077;
 trap "" PIPE;
 me=$(id -u);
@@ -55,7 +55,7 @@ safe() {
 // An attempt claims the partial file by renaming it, so that two coordinators never write to the
 // same file, and renames it back on failure. Nothing is fsynced, because the binary is always
 // verified before it is run. That also catches damage from a power failure.
-const uploadScript = common + `
+const uploadScript = scriptFunctions + `
 d=$1 n=$2 sum=$3 mine=$2.part.$4 have=none;
 if ! command -v sha256sum >/dev/null; then die "sha256sum is not installed"; fi;
 say "system $(uname -s) $(uname -m)";
@@ -99,7 +99,7 @@ say "placed $got";
 
 // removeScript removes all complete and partial salvor binaries from the directory $1, and the
 // directory itself if it is then empty.
-const removeScript = common + `
+const removeScript = scriptFunctions + `
 if [ ! -d "$1" ]; then say removed; exit 0; fi;
 cd "$1" || die "cannot enter $1";
 safe;

@@ -18,61 +18,59 @@ import (
 type scriptSession struct {
 	ctx       context.Context
 	opts      Options
-	s         *stream
-	r         *bufio.Reader
-	limit     time.Duration
+	stream    *stream
+	output    *bufio.Reader
+	idleLimit time.Duration
 	idleTimer *time.Timer
 	cancel    context.CancelCauseFunc
 }
 
+// startScript runs a shell script on the host. It is canceled if it makes no progress for Limits.Step.
 func (o Options) startScript(ctx context.Context, c *conn, script string, args ...string) (*scriptSession, error) {
-	ctx, stuck := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	command := append([]string{"/bin/sh", "-c", oneLine(script), "salvor"}, args...)
-	s, err := c.start(ctx, o, o.privileged(command...), func() {})
+	s, err := c.start(ctx, o, o.asRoot(command...), func() {})
 	if err != nil {
-		stuck(nil)
+		cancel(nil)
 		return nil, i18n.Errorf("%w: %w", ErrUpload, err)
 	}
-	w := &scriptSession{ctx: ctx, opts: o, s: s, r: bufio.NewReader(s), limit: cmp.Or(o.Limits.Step, time.Minute), cancel: stuck}
-	w.idleTimer = time.AfterFunc(w.limit, func() { stuck(i18n.Errorf("no progress for %s", w.limit)) })
-	return w, nil
+	session := &scriptSession{ctx: ctx, opts: o, stream: s, output: bufio.NewReader(s), idleLimit: cmp.Or(o.Limits.Step, time.Minute), cancel: cancel}
+	session.idleTimer = time.AfterFunc(session.idleLimit, func() { cancel(i18n.Errorf("no progress for %s", session.idleLimit)) })
+	return session, nil
 }
 
 // finish ends the session. If err is not nil, it adds the host's own error output.
-func (w *scriptSession) finish(err error) error {
-	w.idleTimer.Stop()
-	w.s.closeStdin()
+func (s *scriptSession) finish(err error) error {
+	s.idleTimer.Stop()
+	s.stream.closeStdin()
 	if err == nil {
-		err = w.s.Close()
-		w.cancel(nil)
+		err = s.stream.Close()
+		s.cancel(nil)
 		return err
 	}
-	cause := context.Cause(w.ctx)
-	if cause == nil && errors.Is(err, io.ErrUnexpectedEOF) {
+	cause := context.Cause(s.ctx)
+	if cause == nil && errors.Is(err, io.ErrUnexpectedEOF) { // the script's exit status says more
 		select {
-		case <-w.s.done:
-			if w.s.err != nil {
-				err = w.s.err
+		case <-s.stream.done:
+			if s.stream.err != nil {
+				err = s.stream.err
 			}
 		case <-time.After(time.Second):
 		}
 	}
-	if cause != nil {
-		err = cause
+	err = cmp.Or(cause, err)
+	_ = s.stream.Close()
+	s.cancel(nil)
+	if _, hasHint := errors.AsType[*hintedError](err); !hasHint {
+		err = s.opts.withStderr(err, s.stream.Stderr())
 	}
-	_ = w.s.Close()
-	w.cancel(nil)
-	var known *hintedError
-	if errors.As(err, &known) {
-		return i18n.Errorf("%w: %w", ErrUpload, err)
-	}
-	return i18n.Errorf("%w: %w", ErrUpload, w.opts.explain(err, w.s.Stderr()))
+	return i18n.Errorf("%w: %w", ErrUpload, err)
 }
 
 // expect reads a line that starts with word, and returns the remaining fields.
-func (w *scriptSession) expect(word string) ([]string, error) {
-	line, err := w.r.ReadSlice('\n')
-	w.idleTimer.Reset(w.limit)
+func (s *scriptSession) expect(word string) ([]string, error) {
+	line, err := s.output.ReadSlice('\n')
+	s.idleTimer.Reset(s.idleLimit)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
@@ -90,14 +88,13 @@ func (w *scriptSession) expect(word string) ([]string, error) {
 	return nil, i18n.Errorf("unexpected output %.80q, want %q", text, word)
 }
 
-func (w *scriptSession) writeLine(word string) error {
-	_, err := io.WriteString(w.s, word+"\n")
+func (s *scriptSession) writeLine(word string) error {
+	_, err := io.WriteString(s.stream, word+"\n")
 	return err
 }
 
-// checkPlatform returns an error if this binary cannot run on the host.
-func (w *scriptSession) checkPlatform() error {
-	f, err := w.expect("system")
+func (s *scriptSession) checkPlatform() error {
+	f, err := s.expect("system")
 	if err != nil {
 		return err
 	}
@@ -131,8 +128,8 @@ func goArch(machine string) string {
 
 // checkFreeSpace returns an error if the file system has no space for the binary. Filling the disk
 // of an unhealthy etcd member would make things worse.
-func (w *scriptSession) checkFreeSpace(size int64) error {
-	f, err := w.expect("free")
+func (s *scriptSession) checkFreeSpace(size int64) error {
+	f, err := s.expect("free")
 	if err != nil {
 		return err
 	}
@@ -147,7 +144,7 @@ func (w *scriptSession) checkFreeSpace(size int64) error {
 	if free < 0 || err != nil {
 		return nil // unknown df format; the digest check will catch a truncated upload
 	}
-	if need := size/1024 + 1024; free < need {
+	if need := size/1024 + 1024; free < need { // in KiB, with 1 MiB to spare
 		return withHint(i18n.Errorf("not enough free space: %d KiB needed, %d KiB available", need, free), "free up space, or set stateDir to a directory on another file system")
 	}
 	return nil

@@ -28,7 +28,7 @@ type stream struct {
 	session *ssh.Session
 	in      *io.PipeWriter
 	out     *io.PipeReader
-	tail    transport.Tail // standard error
+	stderr  transport.Tail // standard error
 	noise   transport.Tail // output that preceded the launcher's start marker
 	pid     atomic.Int64
 	done    chan struct{}
@@ -63,8 +63,9 @@ func isSessionLimit(err error) bool {
 	return errors.As(err, &refused)
 }
 
+// tryStart opens one session, and starts the goroutines that copy its data and wait for its end.
 func (c *conn) tryStart(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
-	head, err := encodeArgs(args)
+	commandLine, err := encodeArgs(args)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (c *conn) tryStart(ctx context.Context, o Options, args []string, release f
 	inR, inW := io.Pipe()
 	outR, outW := io.Pipe()
 	s.in, s.out = inW, outR
-	go s.copyStdin(stdin, head, inR)
+	go s.copyStdin(stdin, commandLine, inR)
 	go s.copyStdout(stdout, outW)
 	go func() {
 		err := s.session.Wait()
@@ -87,7 +88,7 @@ func (c *conn) tryStart(ctx context.Context, o Options, args []string, release f
 			case <-time.After(200 * time.Millisecond):
 			}
 		}
-		s.err = exitError(err, c.reason())
+		s.err = exitError(err, c.endError())
 		close(s.done)
 		_ = inR.CloseWithError(io.ErrClosedPipe)
 		release()
@@ -105,14 +106,14 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 	go func() {
 		var err error
 		if session, err = s.conn.client.NewSession(); err == nil {
-			session.Stderr = &s.tail
+			session.Stderr = &s.stderr
 			stdin, _ = session.StdinPipe() // fails only after Start
 			stdout, _ = session.StdoutPipe()
 			err = session.Start(launcher)
 		}
 		opened <- err
 	}()
-	limit := s.opts.Limits.connect()
+	limit := s.opts.Limits.connectTimeout()
 	select {
 	case err = <-opened:
 	case <-ctx.Done():
@@ -120,15 +121,14 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 	case <-time.After(limit):
 		err = i18n.Errorf("the host did not start a session within %s", limit)
 	}
-	var refused *ssh.OpenChannelError
 	switch {
 	case err == nil:
 		s.session = session
 		return stdin, stdout, nil
-	case errors.As(err, &refused):
+	case isSessionLimit(err):
 		return nil, nil, withHint(i18n.Errorf("the host refused another session: %w", err), "increase MaxSessions in its sshd_config (the default is 10)")
-	case s.conn.ended() && s.conn.reason() != nil:
-		err = s.conn.reason()
+	case s.conn.ended() && s.conn.endError() != nil:
+		err = s.conn.endError()
 	}
 	go func() { // close the session if it opens after all
 		if <-opened == nil {
@@ -140,8 +140,8 @@ func (s *stream) open(ctx context.Context) (stdin io.WriteCloser, stdout io.Read
 
 // copyStdin sends the command line, followed by everything written to the stream. It then closes the
 // remote standard input.
-func (s *stream) copyStdin(stdin io.WriteCloser, head []byte, from *io.PipeReader) {
-	_, err := stdin.Write(head)
+func (s *stream) copyStdin(stdin io.WriteCloser, commandLine []byte, from *io.PipeReader) {
+	_, err := stdin.Write(commandLine)
 	if err == nil {
 		_, err = io.Copy(stdin, from)
 	}
@@ -171,7 +171,8 @@ func (s *stream) readStartMarker(r *bufio.Reader) error {
 		n += len(line)
 		// A login greeting may not end with a newline.
 		if i := bytes.LastIndex(line, []byte(startMarker)); err == nil && i >= 0 {
-			if pid, perr := strconv.ParseInt(string(bytes.TrimSpace(line[i+len(startMarker):])), 10, 64); perr == nil && pid > 1 {
+			pid, parseErr := strconv.ParseInt(string(bytes.TrimSpace(line[i+len(startMarker):])), 10, 64)
+			if parseErr == nil && pid > 1 { // killing the group -1 would kill every process
 				_, _ = s.noise.Write(line[:i])
 				s.pid.Store(pid)
 				return nil
@@ -194,7 +195,7 @@ func (s *stream) closeStdin() { _ = s.in.Close() }
 // Stderr returns the end of the standard error. If the command never started, it includes the
 // output of the login shell.
 func (s *stream) Stderr() string {
-	output := s.tail.String()
+	output := s.stderr.String()
 	if s.pid.Load() == 0 {
 		output = strings.TrimSpace(s.noise.String() + "\n" + output)
 	}
@@ -250,11 +251,9 @@ func (c *conn) output(ctx context.Context, o Options, args []string) (string, er
 	defer s.Close()
 	s.closeStdin()
 	b, err := io.ReadAll(io.LimitReader(s, 64<<10))
-	if werr := s.Wait(); werr != nil {
-		err = werr
-	}
+	err = cmp.Or(s.Wait(), err)
 	if cause := context.Cause(ctx); cause != nil && err != nil {
 		err = cause
 	}
-	return string(bytes.TrimSpace(b)), o.explain(err, s.Stderr())
+	return string(bytes.TrimSpace(b)), o.withStderr(err, s.Stderr())
 }

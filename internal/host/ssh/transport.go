@@ -19,13 +19,12 @@ type Transport struct {
 	setupLock chan struct{} // held while connecting and uploading the binary
 	uploading atomic.Bool
 
-	mu    sync.Mutex
-	conn  *conn                // the connection for the next session
-	all   map[*conn]*connUsage // all open connections, including those that accept no more sessions
-	stats Stats
+	mu      sync.Mutex
+	current *conn                // the connection for the next session
+	conns   map[*conn]*connUsage // all open connections, including those that accept no more sessions
+	stats   Stats
 }
 
-// connUsage tracks the sessions of a connection.
 type connUsage struct {
 	sessions int
 	idle     *time.Timer
@@ -45,7 +44,7 @@ func New(o Options) (*Transport, error) {
 	if o.Address.Host == "" || len(o.forHop(o.Address).KnownHosts) == 0 {
 		return nil, i18n.Errorf("configure SSH: an address and a known_hosts file are required")
 	}
-	return &Transport{opts: o, setupLock: make(chan struct{}, 1), all: map[*conn]*connUsage{}}, nil
+	return &Transport{opts: o, setupLock: make(chan struct{}, 1), conns: map[*conn]*connUsage{}}, nil
 }
 
 // String returns the host's name.
@@ -55,12 +54,12 @@ func (t *Transport) String() string { return t.opts.Name }
 // applies to those steps.
 func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
 	for first := true; ; first = false {
-		c, path, err := t.ready(ctx)
+		c, path, err := t.connectAndUpload(ctx)
 		if err != nil {
 			return nil, i18n.Errorf("%s: %w", t, err)
 		}
-		s, err := t.session(ctx, c, append([]string{path}, args...))
-		if first && isSessionLimit(err) {
+		s, err := t.startSession(ctx, c, append([]string{path}, args...))
+		if first && isSessionLimit(err) { // retry once on a new connection
 			t.retire(c)
 			continue
 		}
@@ -71,16 +70,16 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 	}
 }
 
-// session runs a command on a connection that the caller has acquired.
-func (t *Transport) session(ctx context.Context, c *conn, args []string) (*stream, error) {
+// startSession runs a command on a connection that the caller has acquired.
+func (t *Transport) startSession(ctx context.Context, c *conn, args []string) (*stream, error) {
 	release := sync.OnceFunc(func() { t.release(c) })
-	s, err := c.start(ctx, t.opts, t.opts.privileged(args...), release)
+	s, err := c.start(ctx, t.opts, t.opts.asRoot(args...), release)
 	if err != nil {
 		release()
 		return nil, err
 	}
-	lasting := context.WithoutCancel(ctx)
-	s.killer = func(pid int64) error { return t.kill(lasting, pid) }
+	uncanceled := context.WithoutCancel(ctx)
+	s.killer = func(pid int64) error { return t.kill(uncanceled, pid) }
 	return s, nil
 }
 
@@ -88,28 +87,28 @@ func (t *Transport) session(ctx context.Context, c *conn, args []string) (*strea
 func (t *Transport) retire(c *conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.conn == c {
-		t.conn = nil
+	if t.current == c {
+		t.current = nil
 	}
 }
 
 // kill kills a process group, possibly over another connection.
 func (t *Transport) kill(ctx context.Context, pid int64) error {
-	ctx, cancel := context.WithTimeout(ctx, t.opts.Limits.connect())
+	ctx, cancel := context.WithTimeout(ctx, t.opts.Limits.connectTimeout())
 	defer cancel()
-	return t.command(ctx, []string{"/bin/sh", "-c", `kill -s KILL -- "-$1"`, "sh", strconv.FormatInt(pid, 10)})
+	return t.runCommand(ctx, []string{"/bin/sh", "-c", `kill -s KILL -- "-$1"`, "sh", strconv.FormatInt(pid, 10)})
 }
 
-// command runs a command that has no input or output, and waits for it to exit.
-func (t *Transport) command(ctx context.Context, args []string) error {
+// runCommand runs a command that has no input or output, and waits for it to exit.
+func (t *Transport) runCommand(ctx context.Context, args []string) error {
 	for first := true; ; first = false {
 		c, err := t.connect(ctx)
 		if err != nil {
 			return err
 		}
-		<-t.setupLock
-		s, err := t.session(ctx, c, args)
-		if first && isSessionLimit(err) {
+		<-t.setupLock // nothing is uploaded, so release the lock that connect took
+		s, err := t.startSession(ctx, c, args)
+		if first && isSessionLimit(err) { // retry once on a new connection
 			t.retire(c)
 			continue
 		}
@@ -119,20 +118,20 @@ func (t *Transport) command(ctx context.Context, args []string) error {
 		s.closeStdin()
 		err = s.Wait()
 		_ = s.Close()
-		return t.opts.explain(err, s.Stderr())
+		return t.opts.withStderr(err, s.Stderr())
 	}
 }
 
-// ready acquires a connection on which the binary has been verified, and returns the binary's path.
+// connectAndUpload acquires a connection on which the binary has been verified, and returns the binary's path.
 // The caller must call release.
-func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
+func (t *Transport) connectAndUpload(ctx context.Context) (*conn, string, error) {
 	c, err := t.connect(ctx)
 	if err != nil {
 		return nil, "", err
 	}
 	defer func() { <-t.setupLock }()
 	t.mu.Lock()
-	usage := cmp.Or(t.all[c], &connUsage{}) // Close may have dropped the connection
+	usage := cmp.Or(t.conns[c], &connUsage{}) // Close may have dropped the connection
 	path := usage.path
 	t.mu.Unlock()
 	if path != "" || t.opts.Forced {
@@ -141,19 +140,19 @@ func (t *Transport) ready(ctx context.Context) (*conn, string, error) {
 	began := time.Now()
 	t.uploading.Store(true)
 	defer t.uploading.Store(false)
-	p, err := t.opts.upload(ctx, c)
+	uploaded, err := t.opts.upload(ctx, c)
 	if err != nil {
 		t.release(c)
 		return nil, "", err
 	}
-	p.Took = time.Since(began)
+	uploaded.Took = time.Since(began)
 	t.mu.Lock()
-	t.stats.Upload, usage.path = p, p.Path
+	t.stats.Upload, usage.path = uploaded, uploaded.Path
 	t.mu.Unlock()
-	if p.Sent > 0 && t.opts.Uploaded != nil {
-		t.opts.Uploaded(t.opts.Name, p)
+	if uploaded.Sent > 0 && t.opts.Uploaded != nil {
+		t.opts.Uploaded(t.opts.Name, uploaded)
 	}
-	return c, p.Path, nil
+	return c, uploaded.Path, nil
 }
 
 // connect acquires the current connection, or dials a new one. On success, the caller holds
@@ -175,7 +174,7 @@ func (t *Transport) connect(ctx context.Context) (*conn, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.conn, t.all[c] = c, &connUsage{sessions: 1}
+	t.current, t.conns[c] = c, &connUsage{sessions: 1}
 	t.stats.Connections++
 	t.stats.Connect = time.Since(began)
 	return c, nil
@@ -185,13 +184,13 @@ func (t *Transport) connect(ctx context.Context) (*conn, error) {
 func (t *Transport) acquire() *conn {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c := t.conn
-	if c == nil || c.ended() || t.all[c] == nil {
-		t.conn = nil
-		delete(t.all, c)
+	c := t.current
+	if c == nil || c.ended() || t.conns[c] == nil {
+		t.current = nil
+		delete(t.conns, c)
 		return nil
 	}
-	u := t.all[c]
+	u := t.conns[c]
 	if u.idle != nil {
 		u.idle.Stop()
 		u.idle = nil
@@ -204,16 +203,17 @@ func (t *Transport) acquire() *conn {
 func (t *Transport) release(c *conn) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	u := t.all[c]
+	u := t.conns[c]
 	if u == nil {
 		return
 	}
-	if u.sessions--; u.sessions > 0 {
+	u.sessions--
+	if u.sessions > 0 {
 		return
 	}
 	u.idle = time.AfterFunc(cmp.Or(t.opts.Limits.Linger, 5*time.Second), func() {
 		t.mu.Lock()
-		unused := t.all[c] == u && u.sessions == 0
+		unused := t.conns[c] == u && u.sessions == 0
 		if unused {
 			t.drop(c)
 		}
@@ -226,21 +226,20 @@ func (t *Transport) release(c *conn) {
 
 // drop forgets a connection. t.mu must be held.
 func (t *Transport) drop(c *conn) {
-	if u := t.all[c]; u != nil && u.idle != nil {
+	if u := t.conns[c]; u != nil && u.idle != nil {
 		u.idle.Stop()
 	}
-	delete(t.all, c)
-	if t.conn == c {
-		t.conn = nil
+	delete(t.conns, c)
+	if t.current == c {
+		t.current = nil
 	}
 }
 
-// Close ends the connection and all of its sessions. The transport can be
-// used again.
+// Close ends the connection and all of its sessions. The transport can be used again.
 func (t *Transport) Close() error {
 	t.mu.Lock()
 	var all []*conn
-	for c := range t.all {
+	for c := range t.conns {
 		all = append(all, c)
 		t.drop(c)
 	}
@@ -251,13 +250,12 @@ func (t *Transport) Close() error {
 	return nil
 }
 
-// Spoke reports whether any data has been received from the host, or from a jump host, since
-// the Transport was created.
+// Spoke reports whether any data has ever arrived from the host, or from a jump host.
 func (t *Transport) Spoke() bool { return t.traffic.received.Load() > 0 }
 
 // Travels returns how many bytes have been compressed or transferred, and reports whether
 // the binary is being uploaded.
-func (t *Transport) Travels() (moved int64, travels bool) {
+func (t *Transport) Travels() (moved int64, uploading bool) {
 	moved = t.traffic.sent.Load() + t.traffic.received.Load()
 	if b := t.opts.Binary; b != nil {
 		moved += b.compressed.Load()

@@ -12,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// binDir returns the directory on the host that holds the binaries.
 func (o Options) binDir() string { return path.Join(o.StateDir, "bin") }
 
 // upload ensures that the host has an intact copy of the binary.
@@ -25,30 +24,30 @@ func (o Options) upload(ctx context.Context, c *conn) (Upload, error) {
 		return Upload{}, err
 	}
 	name := "salvor-" + sha[:12]
-	p := Upload{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
-	w, err := o.startScript(ctx, c, uploadScript, o.binDir(), name, sha, rand.Text()[:8])
+	result := Upload{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
+	session, err := o.startScript(ctx, c, uploadScript, o.binDir(), name, sha, rand.Text()[:8])
 	if err != nil {
-		return p, err
+		return result, err
 	}
-	err = w.finish(w.upload(o, &p))
-	if err == nil && p.Codec != "" {
-		err = o.verify(ctx, c, p)
+	err = session.finish(session.upload(o, &result))
+	if err == nil && result.Codec != "" { // without a codec, the host already had the binary
+		err = o.verify(ctx, c, result)
 	}
-	return p, err
+	return result, err
 }
 
 // verify runs the uploaded binary to print its own digest. This also proves that the host can
 // execute it from that path.
-func (o Options) verify(ctx context.Context, c *conn, p Upload) error {
-	got, err := c.output(ctx, o, o.privileged(p.Path, "host", "digest"))
+func (o Options) verify(ctx context.Context, c *conn, uploaded Upload) error {
+	got, err := c.output(ctx, o, o.asRoot(uploaded.Path, "host", "digest"))
 	switch {
-	case err != nil && (strings.Contains(err.Error(), "ermission denied")):
-		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrUpload, p.Path, err),
+	case err != nil && strings.Contains(err.Error(), "ermission denied"): // shells differ in the case of the P
+		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrUpload, uploaded.Path, err),
 			"the file system may be mounted noexec; set stateDir to a directory on another file system")
 	case err != nil:
-		return i18n.Errorf("%w: run %s: %w", ErrUpload, p.Path, err)
-	case got != p.SHA256:
-		return i18n.Errorf("%w: %s reports the digest %.80q, want %s", ErrUpload, p.Path, got, p.SHA256)
+		return i18n.Errorf("%w: run %s: %w", ErrUpload, uploaded.Path, err)
+	case got != uploaded.SHA256:
+		return i18n.Errorf("%w: %s reports the digest %.80q, want %s", ErrUpload, uploaded.Path, got, uploaded.SHA256)
 	}
 	return nil
 }
@@ -73,31 +72,31 @@ func (t *Transport) remove(ctx context.Context) error {
 	}
 	defer func() { <-t.setupLock }()
 	defer t.release(c)
-	w, err := t.opts.startScript(ctx, c, removeScript, t.opts.binDir())
+	session, err := t.opts.startScript(ctx, c, removeScript, t.opts.binDir())
 	if isSessionLimit(err) {
 		t.retire(c)
 	}
 	if err != nil {
 		return err
 	}
-	_, err = w.expect("removed")
-	if err = w.finish(err); err != nil {
+	_, err = session.expect("removed")
+	if err = session.finish(err); err != nil {
 		return err
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, u := range t.all {
+	for _, u := range t.conns {
 		u.path = ""
 	}
 	return nil
 }
 
 // upload is the coordinator's side of uploadScript.
-func (w *scriptSession) upload(o Options, p *Upload) error {
-	if err := w.checkPlatform(); err != nil {
+func (s *scriptSession) upload(o Options, result *Upload) error {
+	if err := s.checkPlatform(); err != nil {
 		return err
 	}
-	have, err := w.expect("have")
+	have, err := s.expect("have")
 	if err != nil {
 		return err
 	}
@@ -105,25 +104,25 @@ func (w *scriptSession) upload(o Options, p *Upload) error {
 	if state == "good" {
 		return nil
 	}
-	p.Replaced = state == "bad"
-	if err := w.writeLine("go"); err != nil {
+	result.Replaced = state == "bad"
+	if err := s.writeLine("go"); err != nil {
 		return err
 	}
-	if err := w.checkFreeSpace(p.Size); err != nil {
+	if err := s.checkFreeSpace(result.Size); err != nil {
 		return err
 	}
-	if err := w.negotiateResume(o.Binary, p); err != nil {
+	if err := s.negotiateResume(o.Binary, result); err != nil {
 		return err
 	}
-	packed, err := o.Binary.pack(p.Codec, p.Resumed)
+	packed, err := o.Binary.pack(result.Codec, result.Resumed)
 	if err != nil {
 		return err
 	}
-	if err := w.send(packed, p); err != nil {
+	if err := s.send(packed, result); err != nil {
 		return err
 	}
-	placed, err := w.expect("placed")
-	if err == nil && strings.Join(placed, " ") != p.SHA256 {
+	placed, err := s.expect("placed")
+	if err == nil && strings.Join(placed, " ") != result.SHA256 {
 		err = i18n.Errorf("the host reported the wrong digest %q", placed)
 	}
 	return err
@@ -131,47 +130,47 @@ func (w *scriptSession) upload(o Options, p *Upload) error {
 
 // negotiateResume reads the codec and the state of any partial upload, and tells the script whether
 // to keep the partial file.
-func (w *scriptSession) negotiateResume(b *Binary, p *Upload) error {
-	part, err := w.expect("part")
+func (s *scriptSession) negotiateResume(b *Binary, result *Upload) error {
+	part, err := s.expect("part")
 	if err != nil {
 		return err
 	}
-	codec, err := w.expect("codec")
+	codec, err := s.expect("codec")
 	if err != nil {
 		return err
 	}
-	p.Codec = strings.Join(codec, " ")
-	if len(part) == 2 {
+	result.Codec = strings.Join(codec, " ")
+	if len(part) == 2 { // the size and SHA-256 of the partial file
 		n, err := strconv.ParseInt(part[0], 10, 64)
-		if err == nil && n > 0 && n <= p.Size {
+		if err == nil && n > 0 && n <= result.Size {
 			sha, _, err := b.prefixDigest(n)
 			if err != nil {
 				return err
 			}
 			if sha == part[1] {
-				p.Resumed = n
-				return w.writeLine("keep")
+				result.Resumed = n
+				return s.writeLine("keep")
 			}
 		}
 	}
-	return w.writeLine("anew")
+	return s.writeLine("anew")
 }
 
 // send sends the compressed bytes and closes standard input.
-func (w *scriptSession) send(packed []byte, p *Upload) error {
+func (s *scriptSession) send(packed []byte, result *Upload) error {
 	for len(packed) > 0 {
-		n, err := w.s.Write(packed[:min(len(packed), 64<<10)])
-		p.Sent += int64(n)
+		n, err := s.stream.Write(packed[:min(len(packed), 64<<10)])
+		result.Sent += int64(n)
 		packed = packed[n:]
-		w.idleTimer.Reset(w.limit)
+		s.idleTimer.Reset(s.idleLimit)
 		if err != nil {
 			// Prefer the host's own error message.
-			if _, why := w.expect("placed"); why != nil && !errors.Is(why, io.ErrUnexpectedEOF) {
+			if _, why := s.expect("placed"); why != nil && !errors.Is(why, io.ErrUnexpectedEOF) {
 				return why
 			}
 			return io.ErrUnexpectedEOF
 		}
 	}
-	w.s.closeStdin()
+	s.stream.closeStdin()
 	return nil
 }

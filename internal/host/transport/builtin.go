@@ -12,8 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// builtin returns the methods that every host provides.
-func (s *server) builtin() Methods {
+func (s *server) builtinMethods() Methods {
 	if s.opts.Peer { // discard a peer's case files: root could later resume a plan that it stored here
 		drop := typed(func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil })
 		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop}
@@ -96,7 +95,7 @@ func Params[P any](raw json.RawMessage) (P, error) {
 
 // hello handles the handshake, and rejects a different protocol or version.
 func (s *server) hello(_ context.Context, p helloParams) (any, error) {
-	if err := sameVersion(p.Protocol, p.Version, s.opts.Version); err != nil {
+	if err := checkSameVersion(p.Protocol, p.Version, s.opts.Version); err != nil {
 		return nil, err
 	}
 	hostname, err := os.Hostname()
@@ -112,8 +111,8 @@ func (s *server) hello(_ context.Context, p helloParams) (any, error) {
 	return Hello{Protocol: Protocol, Version: s.opts.Version, Hostname: hostname, OS: runtime.GOOS + "/" + runtime.GOARCH, PID: os.Getpid()}, nil
 }
 
-// sameVersion returns an error unless the other side has the same protocol and version.
-func sameVersion(protocol int, theirs, ours string) error {
+// checkSameVersion returns an error unless the other side has the same protocol and version.
+func checkSameVersion(protocol int, theirs, ours string) error {
 	if protocol == Protocol && theirs == ours {
 		return nil
 	}
@@ -124,7 +123,6 @@ func versionMismatch(err error) error {
 	return &Failure{Code: CodeVersion, Hint: i18n.Textf("use the same salvor binary on both sides"), Err: err}
 }
 
-// takeLock locks the host for this connection.
 func (s *server) takeLock(_ context.Context, owner Owner) (any, error) {
 	return nil, s.lock.acquire(s.opts.StateDir, owner)
 }

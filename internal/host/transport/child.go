@@ -80,7 +80,6 @@ func runningBinary() string {
 	return self
 }
 
-// childStream is a session in a child process.
 type childStream struct {
 	cmd    *exec.Cmd
 	in     *os.File
@@ -130,7 +129,6 @@ func (s *childStream) Close() error {
 	return s.closeErr
 }
 
-// killed reports whether the process was terminated by SIGKILL.
 func (s *childStream) killed() bool {
 	status, ok := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
 	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL

@@ -41,37 +41,35 @@ type Client struct {
 	stream    Stream
 	rpc       *jrpc2.Client
 	broken    chan struct{} // closed when the connection has ended
-	end       context.CancelFunc
+	cancel    context.CancelFunc
 
-	mu       sync.Mutex
-	next     int64
-	progress map[int64]chan Progress
-	cause    error // why the connection ended
+	mu         sync.Mutex
+	lastCallID int64
+	progress   map[int64]chan Progress
+	cause      error // why the connection ended
 }
 
 // Dial starts a server on the host and performs the handshake. ctx applies only to dialing. The
 // connection lasts until Close.
 func Dial(ctx context.Context, t Transport, opts DialOptions) (_ *Client, err error) {
-	if opts.Host == "" {
-		opts.Host = t.String()
-	}
+	opts.Host = cmp.Or(opts.Host, t.String())
 	defer logging.Trace(ctx, "connect", "host", opts.Host)(&err)
 	connCtx, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	// Start can be slow if the host is far away or the binary must be uploaded.
-	bound := context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })
+	// The connection outlives ctx, but ctx must be able to interrupt Start, which may upload the binary.
+	detach := context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })
 	stream, err := t.Start(connCtx, "host", "serve", "--state-dir", opts.StateDir)
-	bound()
+	detach()
 	if err != nil {
 		end(nil)
 		return nil, i18n.Errorf("connect to host %s: %w", opts.Host, err)
 	}
 	c := &Client{
-		host: opts.Host, transport: t, opts: opts, stream: stream, end: func() { end(nil) },
+		host: opts.Host, transport: t, opts: opts, stream: stream, cancel: func() { end(nil) },
 		broken: make(chan struct{}), progress: map[int64]chan Progress{},
 	}
-	l := newLineChannel(stream, stream)
-	l.intercept = c.takeProgress
-	c.rpc = jrpc2.NewClient(l, &jrpc2.ClientOptions{OnStop: func(_ *jrpc2.Client, err error) {
+	channel := newLineChannel(stream, stream)
+	channel.intercept = c.takeProgress
+	c.rpc = jrpc2.NewClient(channel, &jrpc2.ClientOptions{OnStop: func(_ *jrpc2.Client, err error) {
 		c.mu.Lock()
 		c.cause = err
 		c.mu.Unlock()
@@ -91,7 +89,7 @@ func (c *Client) handshake(ctx context.Context) error {
 	if err := c.Call(ctx, methodHello, helloParams{Protocol: Protocol, Version: c.opts.Version, Silence: cmp.Or(c.opts.Silence, silenceTimeout)}, &c.hello, nil); err != nil {
 		return err
 	}
-	return sameVersion(c.hello.Protocol, c.hello.Version, c.opts.Version)
+	return checkSameVersion(c.hello.Protocol, c.hello.Version, c.opts.Version)
 }
 
 // Host returns the host's name as it appears in errors.
@@ -108,6 +106,6 @@ func (c *Client) Broken() <-chan struct{} { return c.broken }
 func (c *Client) Close() error {
 	err := c.stream.Close() // first, to unblock jrpc2's writes
 	_ = c.rpc.Close()       // its error only says why reading ended
-	c.end()
+	c.cancel()
 	return err
 }

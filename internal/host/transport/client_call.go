@@ -35,7 +35,7 @@ func (c *Client) Call(ctx context.Context, method string, params, result any, pr
 	if err != nil {
 		return i18n.Errorf("%s: %s: encode parameters: %w", c.host, method, err)
 	}
-	call, box := c.register()
+	call, reports := c.register()
 	defer c.forget(call)
 	answers := make(chan response, 1)
 	go func() {
@@ -45,25 +45,25 @@ func (c *Client) Call(ctx context.Context, method string, params, result any, pr
 	if progress == nil {
 		progress = func(Progress) {}
 	}
-	a, err := c.await(ctx, call, box, answers, progress)
+	a, err := c.await(ctx, call, reports, answers, progress)
 	if err != nil {
 		return i18n.Errorf("%s: %s: %w", c.host, method, err)
 	}
-	return c.outcome(ctx, method, a, result)
+	return c.decodeResponse(ctx, method, a, result)
 }
 
 // await forwards progress until the response arrives, or until the grace period of a canceled call
 // expires.
-func (c *Client) await(ctx context.Context, call int64, box chan Progress, answers chan response, progress func(Progress)) (response, error) {
+func (c *Client) await(ctx context.Context, call int64, reports chan Progress, answers chan response, progress func(Progress)) (response, error) {
 	cancelled := ctx.Done()
 	var grace <-chan time.Time
 	for {
 		select {
-		case p := <-box:
+		case p := <-reports:
 			progress(p)
 		case a := <-answers:
-			select {
-			case p := <-box:
+			select { // deliver the last report first
+			case p := <-reports:
 				progress(p)
 			default:
 			}
@@ -83,35 +83,36 @@ func (c *Client) await(ctx context.Context, call int64, box chan Progress, answe
 	}
 }
 
-// outcome decodes a response into result, or converts it to the error that Call returns.
-func (c *Client) outcome(ctx context.Context, method string, a response, result any) error {
-	var rpc *jrpc2.Error
+// decodeResponse decodes a response into result, or converts it to the error that Call returns.
+func (c *Client) decodeResponse(ctx context.Context, method string, answer response, result any) error {
+	var rpcErr *jrpc2.Error
 	switch {
-	case a.err == nil:
-	case errors.As(a.err, &rpc) && rpc.Code == appCode:
-		err := decodeFault(rpc).remoteError(c.host, method)
+	case answer.err == nil:
+	case errors.As(answer.err, &rpcErr) && rpcErr.Code == appCode:
+		err := decodeFault(rpcErr).remoteError(c.host, method)
 		if ctx.Err() != nil && !errors.Is(err, ctx.Err()) {
 			return i18n.Errorf("%w: %w", ctx.Err(), err)
 		}
 		return err
-	case errors.As(a.err, &rpc) && rpc.Code == jrpc2.MethodNotFound:
+	case errors.As(answer.err, &rpcErr) && rpcErr.Code == jrpc2.MethodNotFound:
 		text := i18n.Textf("the host does not support this method")
 		return fault{Code: CodeUnknownMethod, Message: text.String(), MessageText: text}.remoteError(c.host, method)
-	case c.rpc.IsStopped() || errors.Is(a.err, errWrite):
-		return c.disconnected(method, a.err)
+	case c.rpc.IsStopped() || errors.Is(answer.err, errWrite):
+		return c.disconnectedError(method, answer.err)
 	default:
 		// The only remaining cause is a request that is too large.
-		return i18n.Errorf("%s: %s: %w", c.host, method, a.err)
+		return i18n.Errorf("%s: %s: %w", c.host, method, answer.err)
 	}
 	if result == nil {
 		return nil
 	}
-	if err := a.rsp.UnmarshalResult(result); err != nil {
+	if err := answer.rsp.UnmarshalResult(result); err != nil {
 		return i18n.Errorf("%s: %s: decode result: %w", c.host, method, err)
 	}
 	return nil
 }
 
+// decodeFault returns the fault in a method's error. If it is unreadable, only the message is kept.
 func decodeFault(e *jrpc2.Error) fault {
 	var f fault
 	if err := json.Unmarshal(e.Data, &f); err != nil || f.Code == "" {
@@ -121,9 +122,9 @@ func decodeFault(e *jrpc2.Error) fault {
 	return f
 }
 
-// disconnected returns the error for a lost connection. It prefers the reader's error, which is
+// disconnectedError returns the error for a lost connection. It prefers the reader's error, which is
 // more specific than the call's.
-func (c *Client) disconnected(method string, cause error) error {
+func (c *Client) disconnectedError(method string, cause error) error {
 	select {
 	case <-c.broken:
 		c.mu.Lock()
@@ -131,12 +132,12 @@ func (c *Client) disconnected(method string, cause error) error {
 		c.mu.Unlock()
 	case <-time.After(endWait):
 	}
-	return brokenSession(c.host, method, c.stream, cause)
+	return brokenSessionError(c.host, method, c.stream, cause)
 }
 
-// brokenSession returns the error for a session that ended early, including the remote command's
+// brokenSessionError returns the error for a session that ended early, including the remote command's
 // exit status and standard error if they are available.
-func brokenSession(host, what string, s Stream, cause error) error {
+func brokenSessionError(host, what string, s Stream, cause error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- s.Wait() }()
 	select {
@@ -161,10 +162,10 @@ func brokenSession(host, what string, s Stream, cause error) error {
 func (c *Client) register() (int64, chan Progress) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.next++
-	box := make(chan Progress, 1)
-	c.progress[c.next] = box
-	return c.next, box
+	c.lastCallID++
+	reports := make(chan Progress, 1)
+	c.progress[c.lastCallID] = reports
+	return c.lastCallID, reports
 }
 
 func (c *Client) forget(call int64) {
@@ -173,8 +174,8 @@ func (c *Client) forget(call int64) {
 	delete(c.progress, call)
 }
 
-// takeProgress delivers a progress notification to its call, replacing any undelivered one. It is
-// called in order of arrival and never blocks.
+// takeProgress reports whether line is a progress notification, and delivers it to its call in place
+// of any undelivered one. It is called in order of arrival and never blocks.
 func (c *Client) takeProgress(line []byte) bool {
 	if !bytes.Contains(line[:min(len(line), 64)], []byte(`"method"`)) {
 		return false // a response; avoid decoding it twice
@@ -187,20 +188,19 @@ func (c *Client) takeProgress(line []byte) bool {
 		return false
 	}
 	c.mu.Lock()
-	box := c.progress[msg.Params.Call]
+	reports := c.progress[msg.Params.Call]
 	c.mu.Unlock()
-	if box == nil {
+	if reports == nil {
 		return true
 	}
 	select {
-	case <-box:
+	case <-reports:
 	default:
 	}
-	box <- msg.Params.Progress
+	reports <- msg.Params.Progress
 	return true
 }
 
-// response is the result of a call.
 type response struct {
 	rsp *jrpc2.Response
 	err error

@@ -23,7 +23,6 @@ type Command struct {
 	Sources Sources
 }
 
-// errUsage explains the command line.
 var errUsage = i18n.Errorf("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host digest")
 
 // Run runs one command line, which starts with "host", on the given streams. It is the RunFunc of
@@ -52,7 +51,7 @@ func (c Command) Run(ctx context.Context, args []string, stdin io.Reader, stdout
 	case args[1] == "pour" && flags.NArg() == 1:
 		return c.serveDownload(ctx, flags.Arg(0), stdin, stdout)
 	case args[1] == "digest" && flags.NArg() == 0:
-		return digest(stdout)
+		return printDigest(stdout)
 	}
 	return errUsage
 }
@@ -65,7 +64,6 @@ func (c Command) Main(ctx context.Context, args []string) error {
 	return c.Run(ctx, args, os.Stdin, os.Stdout, os.Stderr)
 }
 
-// stdio combines a reader and a writer into an io.ReadWriter.
 type stdio struct {
 	io.Reader
 	io.Writer

@@ -27,17 +27,17 @@ type Content struct {
 // and returns ErrExists otherwise. An interrupted transfer restarts from the beginning, because a
 // stream cannot seek. Progress is reported as in Relay.
 func (c *Client) PutContent(ctx context.Context, from Content, remotePath string, progress func(Progress)) (Stored, error) {
-	from.keepalive = min(keepaliveInterval, c.idle()/4)
+	from.keepalive = min(keepaliveInterval, c.idleTimeout()/4)
 	_, isLocal := c.transport.(Local)
 	send := func(ctx context.Context, _ []string, stdin io.Reader, stdout, _ io.Writer) error {
 		w := &frameWriter{w: stdout}
 		if err := from.send(ctx, newFrameReader(stdin), w, !isLocal); err != nil {
-			w.fail(err)
+			w.writeError(err)
 			return i18n.Errorf("send the content of %s: %w", remotePath, err)
 		}
 		return nil
 	}
-	t, err := relay(ctx, location{"coordinator", Local{Run: send}, remotePath}, c.location(remotePath), c.idle(), progress)
+	t, err := relay(ctx, location{"coordinator", Local{Run: send}, remotePath}, c.location(remotePath), c.idleTimeout(), progress)
 	if err != nil {
 		return Stored{}, err
 	}
@@ -56,48 +56,48 @@ type Stored struct {
 	Sealed bool `json:"sealed"`
 }
 
-func (s Content) send(ctx context.Context, r *frameReader, w *frameWriter, compress bool) error {
+// send plays the sender's part in a transfer of one file. See frameType for the protocol.
+func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compress bool) error {
 	o, err := readOffer(r)
 	if err != nil {
 		return err
 	}
-	if err := w.json(frameStart, start{Protocol: bulkProtocol, Files: 1, Bytes: s.Size}); err != nil {
+	if err := w.writeJSON(frameStart, start{Protocol: bulkProtocol, Files: 1, Bytes: c.Size}); err != nil {
 		return err
 	}
-	whole := fileDigest{Size: s.Size, SHA256: s.SHA256}
-	h := header{Size: s.Size, Mode: 0o600}
+	whole := fileDigest{Size: c.Size, SHA256: c.SHA256}
+	h := header{Size: c.Size, Mode: 0o600}
 	if o.Complete && len(o.Files) == 1 && o.Files[0] == whole {
-		h.From = s.Size
+		h.From = c.Size
 	}
-	if err := w.json(frameHeader, h); err != nil {
+	if err := w.writeJSON(frameHeader, h); err != nil {
 		return err
 	}
 	if !o.Complete { // if the file exists, the receiver compares it and reports any difference
-		if err := s.sendData(ctx, w, compress); err != nil {
+		if err := c.sendData(ctx, w, compress); err != nil {
 			return err
 		}
 	}
-	if err := w.json(frameTrailer, whole); err != nil {
+	if err := w.writeJSON(frameTrailer, whole); err != nil {
 		return err
 	}
 	return w.write(frameEnd, nil)
 }
 
-// sendData sends the content's bytes.
-func (s Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
+func (c Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
 	to, err := newDataWriter(w, compress)
 	if err != nil {
 		return err
 	}
-	defer w.keepAlive(ctx, s.keepalive)() // a slow or stalled source must not count as an idle connection
-	in, err := s.Open(ctx)
+	defer w.keepAlive(ctx, c.keepalive)() // a slow or stalled source must not count as an idle connection
+	in, err := c.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
 	n, err := io.CopyBuffer(to, in, make([]byte, chunkSize))
-	if err == nil && n != s.Size {
-		err = i18n.Errorf("read %d bytes, want %d", n, s.Size)
+	if err == nil && n != c.Size {
+		err = i18n.Errorf("read %d bytes, want %d", n, c.Size)
 	}
 	return err
 }

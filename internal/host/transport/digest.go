@@ -9,9 +9,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// digest implements "host digest". It prints the SHA-256 of the running binary, so that the
+// printDigest implements "host digest". It prints the SHA-256 of the running binary, so that the
 // coordinator can verify what runs on the host.
-func digest(stdout io.Writer) error {
+func printDigest(stdout io.Writer) error {
 	f, err := os.Open("/proc/self/exe") // the binary's path may refer to another file by now
 	if err != nil {
 		return i18n.Errorf("read the running binary: %w", err)

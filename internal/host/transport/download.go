@@ -42,18 +42,20 @@ const keepaliveInterval = 5 * time.Second
 func (c Command) serveDownload(ctx context.Context, name string, stdin io.Reader, stdout io.Writer) error {
 	w := &frameWriter{w: stdout}
 	if err := c.runSource(ctx, name, newFrameReader(stdin), stdin, w); err != nil {
-		w.fail(err)
+		w.writeError(err)
 		return i18n.Errorf("stream %s: %w", name, err)
 	}
 	return nil
 }
 
-func (c Command) runSource(ctx context.Context, name string, r *frameReader, rest io.Reader, w *frameWriter) error {
+// runSource reads the request, and streams the named source's data and result to w. stdin is the
+// stream below r.
+func (c Command) runSource(ctx context.Context, name string, r *frameReader, stdin io.Reader, w *frameWriter) error {
 	var req downloadRequest
 	if err := r.expect(frameRequest, &req); err != nil {
 		return i18n.Errorf("read request: %w", err)
 	}
-	if err := sameVersion(req.Protocol, req.Version, c.Version); err != nil {
+	if err := checkSameVersion(req.Protocol, req.Version, c.Version); err != nil {
 		return err
 	}
 	source, ok := c.Sources[name]
@@ -67,7 +69,7 @@ func (c Command) runSource(ctx context.Context, name string, r *frameReader, res
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() { // stop when the reader disconnects
-		_, _ = io.Copy(io.Discard, rest)
+		_, _ = io.Copy(io.Discard, stdin)
 		cancel()
 	}()
 	stop := w.keepAlive(ctx, keepaliveInterval)
@@ -76,32 +78,33 @@ func (c Command) runSource(ctx context.Context, name string, r *frameReader, res
 	if err != nil {
 		return err
 	}
-	return w.json(frameResult, result)
+	return w.writeJSON(frameResult, result)
 }
 
 // dataWriter splits what is written to it into data frames.
 type dataWriter struct {
-	w *frameWriter
-	z *compressor // nil if the stream is not compressed
+	w          *frameWriter
+	compressor *compressor // nil if the stream is not compressed
 }
 
-func newDataWriter(w *frameWriter, compress bool) (d dataWriter, err error) {
-	if d.w = w; compress {
-		d.z, err = newCompressor()
+func newDataWriter(w *frameWriter, compress bool) (dataWriter, error) {
+	if !compress {
+		return dataWriter{w: w}, nil
 	}
-	return d, err
+	z, err := newCompressor()
+	return dataWriter{w: w, compressor: z}, err
 }
 
 // Write sends b without buffering.
-func (p dataWriter) Write(b []byte) (int, error) {
+func (d dataWriter) Write(b []byte) (int, error) {
 	done := 0
 	for done < len(b) {
 		part := b[done:min(len(b), done+chunkSize)]
 		kind, payload := frameRaw, part
-		if p.z != nil {
-			kind, payload = frameData, p.z.compress(part)
+		if d.compressor != nil {
+			kind, payload = frameData, d.compressor.compress(part)
 		}
-		if err := p.w.write(kind, payload); err != nil {
+		if err := d.w.write(kind, payload); err != nil {
 			return done, err
 		}
 		done += len(part)
@@ -116,7 +119,7 @@ func (f *frameWriter) keepAlive(ctx context.Context, every time.Duration) (stop 
 	go func() {
 		defer close(done)
 		for wait.Sleep(ctx, every) == nil {
-			if f.alive() != nil {
+			if f.writeKeepalive() != nil {
 				return
 			}
 		}
@@ -127,17 +130,17 @@ func (f *frameWriter) keepAlive(ctx context.Context, every time.Duration) (stop 
 // Download is a stream that a host generates. It is complete, and Result is available, only after
 // Read has returned io.EOF.
 type Download struct {
-	ctx    context.Context
-	host   string
-	what   string
-	stream Stream
-	stop   func() bool
-	r      *frameReader
-	z      *decompressor
-	idle   time.Duration
-	cur    []byte
-	err    error
-	result json.RawMessage
+	ctx          context.Context
+	host         string
+	operation    string
+	stream       Stream
+	stop         func() bool
+	frames       *frameReader
+	decompressor *decompressor
+	idle         time.Duration
+	unread       []byte
+	err          error
+	result       json.RawMessage
 }
 
 // Download starts the named stream on the host, optionally compressed in transit. The caller must
@@ -152,42 +155,43 @@ func (c *Client) Download(ctx context.Context, name string, params any, compress
 	if err != nil {
 		return nil, i18n.Errorf("stream %s from %s: %w", name, c.host, err)
 	}
-	p := &Download{ctx: ctx, host: c.host, what: "stream " + name, stream: s, r: newFrameReader(s), idle: c.idle()}
+	p := &Download{ctx: ctx, host: c.host, operation: "stream " + name, stream: s, frames: newFrameReader(s), idle: c.idleTimeout()}
 	p.stop = context.AfterFunc(ctx, func() { _ = s.Close() })
-	if p.z, err = newDecompressor(); err == nil {
-		err = (&frameWriter{w: s}).json(frameRequest, downloadRequest{Protocol, c.opts.Version, compress, raw})
+	if p.decompressor, err = newDecompressor(); err == nil {
+		err = (&frameWriter{w: s}).writeJSON(frameRequest, downloadRequest{Protocol, c.opts.Version, compress, raw})
 	}
 	if err != nil {
-		return nil, errors.Join(brokenSession(c.host, p.what, s, err), p.Close())
+		return nil, errors.Join(brokenSessionError(c.host, p.operation, s, err), p.Close())
 	}
 	return p, nil
 }
 
 // Read reads from the stream. Any error other than io.EOF means that the data is incomplete.
-func (p *Download) Read(b []byte) (int, error) {
-	for len(p.cur) == 0 && p.err == nil {
-		p.cur, p.err = p.next()
+func (d *Download) Read(b []byte) (int, error) {
+	for len(d.unread) == 0 && d.err == nil {
+		d.unread, d.err = d.next()
 	}
-	if len(p.cur) > 0 {
-		n := copy(b, p.cur)
-		p.cur = p.cur[n:]
+	if len(d.unread) > 0 {
+		n := copy(b, d.unread)
+		d.unread = d.unread[n:]
 		return n, nil
 	}
-	return 0, p.err
+	return 0, d.err
 }
 
-// next reads one frame. It fails if none arrives within the idle timeout.
-func (p *Download) next() ([]byte, error) {
-	timer := time.AfterFunc(p.idle, func() { _ = p.stream.Close() })
-	f, err := p.r.next()
+// next reads one frame and returns its data, which is empty for a keepalive. It fails if no frame
+// arrives within the idle timeout.
+func (d *Download) next() ([]byte, error) {
+	timer := time.AfterFunc(d.idle, func() { _ = d.stream.Close() })
+	f, err := d.frames.next()
 	timedOut := !timer.Stop()
 	switch {
 	case err != nil && timedOut:
-		return nil, i18n.Errorf("%s: %s: %w: %s", p.host, p.what, ErrIdle, p.idle)
-	case err != nil && p.ctx.Err() != nil:
-		return nil, i18n.Errorf("%s: %s: %w", p.host, p.what, context.Cause(p.ctx))
+		return nil, i18n.Errorf("%s: %s: %w: %s", d.host, d.operation, ErrIdle, d.idle)
+	case err != nil && d.ctx.Err() != nil:
+		return nil, i18n.Errorf("%s: %s: %w", d.host, d.operation, context.Cause(d.ctx))
 	case err != nil:
-		return nil, brokenSession(p.host, p.what, p.stream, err)
+		return nil, brokenSessionError(d.host, d.operation, d.stream, err)
 	}
 	switch f.kind {
 	case frameAlive:
@@ -195,33 +199,33 @@ func (p *Download) next() ([]byte, error) {
 	case frameRaw:
 		return f.payload, nil
 	case frameData:
-		return p.z.decompress(f)
+		return d.decompressor.decompress(f)
 	case frameResult:
-		p.result = append(json.RawMessage(nil), f.payload...)
+		d.result = append(json.RawMessage(nil), f.payload...)
 		return nil, io.EOF
 	case frameError:
-		var trouble fault
-		if err := f.decode(&trouble); err != nil {
+		var failure fault
+		if err := f.decode(&failure); err != nil {
 			return nil, err
 		}
-		return nil, trouble.remoteError(p.host, p.what)
+		return nil, failure.remoteError(d.host, d.operation)
 	}
-	return nil, i18n.Errorf("%s: %s: unexpected frame %q, want data", p.host, p.what, f.kind)
+	return nil, i18n.Errorf("%s: %s: unexpected frame %q, want data", d.host, d.operation, f.kind)
 }
 
 // Result decodes the stream's metadata into v. Call it after Read has returned io.EOF.
-func (p *Download) Result(v any) error {
-	if p.result == nil {
-		return i18n.Errorf("%s: %s: the stream was not read to the end", p.host, p.what)
+func (d *Download) Result(v any) error {
+	if d.result == nil {
+		return i18n.Errorf("%s: %s: the stream was not read to the end", d.host, d.operation)
 	}
-	if err := json.Unmarshal(p.result, v); err != nil {
-		return i18n.Errorf("%s: %s: decode result: %w", p.host, p.what, err)
+	if err := json.Unmarshal(d.result, v); err != nil {
+		return i18n.Errorf("%s: %s: decode result: %w", d.host, d.operation, err)
 	}
 	return nil
 }
 
 // Close stops the stream, whether or not it is complete.
-func (p *Download) Close() error {
-	p.stop()
-	return p.stream.Close()
+func (d *Download) Close() error {
+	d.stop()
+	return d.stream.Close()
 }

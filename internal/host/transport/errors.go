@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -135,9 +136,7 @@ func faultOf(err error) fault {
 		f.Code, f.HintText, f.Detail = remote.Code, remote.Hint, remote.Detail
 	}
 	f.Hint = f.HintText.String()
-	if f.Code == "" {
-		f.Code = CodeError
-	}
+	f.Code = cmp.Or(f.Code, CodeError)
 	return f
 }
 

@@ -95,7 +95,6 @@ type frame struct {
 	payload []byte
 }
 
-// frameReader reads frames.
 type frameReader struct {
 	r   *bufio.Reader
 	buf []byte
@@ -110,7 +109,7 @@ func newFrameReader(r io.Reader) *frameReader {
 func (f *frameReader) next() (frame, error) {
 	var head [5]byte
 	if _, err := io.ReadFull(f.r, head[:]); err != nil {
-		return frame{}, unexpected(err)
+		return frame{}, unexpectedEOF(err)
 	}
 	size := binary.BigEndian.Uint32(head[1:])
 	switch frameType(head[0]) {
@@ -127,12 +126,12 @@ func (f *frameReader) next() (frame, error) {
 	}
 	f.buf = f.buf[:size]
 	if _, err := io.ReadFull(f.r, f.buf); err != nil {
-		return frame{}, unexpected(err)
+		return frame{}, unexpectedEOF(err)
 	}
 	return frame{frameType(head[0]), f.buf}, nil
 }
 
-func unexpected(err error) error {
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
@@ -165,7 +164,6 @@ func (f frame) decodeAs(kind frameType, v any) error {
 	return f.decode(v)
 }
 
-// decode decodes the frame's JSON payload into v.
 func (f frame) decode(v any) error {
 	if err := json.Unmarshal(f.payload, v); err != nil {
 		return i18n.Errorf("decode frame %q: %w", f.kind, err)
@@ -205,7 +203,7 @@ func (f *frameWriter) write(kind frameType, payload []byte) error {
 	return err
 }
 
-func (f *frameWriter) json(kind frameType, v any) error {
+func (f *frameWriter) writeJSON(kind frameType, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -213,11 +211,10 @@ func (f *frameWriter) json(kind frameType, v any) error {
 	return f.write(kind, b)
 }
 
-// fail sends an error frame. The other side may be gone, so a failure to send it is ignored.
-func (f *frameWriter) fail(err error) { _ = f.json(frameError, faultOf(err)) }
+// writeError sends an error frame. The other side may be gone, so a failure to send it is ignored.
+func (f *frameWriter) writeError(err error) { _ = f.writeJSON(frameError, faultOf(err)) }
 
-// alive sends a keepalive frame.
-func (f *frameWriter) alive() error { return f.write(frameAlive, nil) }
+func (f *frameWriter) writeKeepalive() error { return f.write(frameAlive, nil) }
 
 // compressor builds the payloads of data frames. Each frame is compressed independently.
 type compressor struct {
@@ -230,10 +227,10 @@ func newCompressor() (*compressor, error) {
 	return &compressor{z: z}, err
 }
 
-func (p *compressor) compress(plain []byte) []byte {
-	p.buf = binary.BigEndian.AppendUint32(p.buf[:0], uint32(len(plain)))
-	p.buf = p.z.EncodeAll(plain, p.buf)
-	return p.buf
+func (c *compressor) compress(plain []byte) []byte {
+	c.buf = binary.BigEndian.AppendUint32(c.buf[:0], uint32(len(plain)))
+	c.buf = c.z.EncodeAll(plain, c.buf)
+	return c.buf
 }
 
 // decompressor decodes data frames. It rejects a frame that expands to more than chunkSize.
@@ -247,17 +244,17 @@ func newDecompressor() (*decompressor, error) {
 	return &decompressor{z: z}, err
 }
 
-func (u *decompressor) decompress(f frame) ([]byte, error) {
+func (d *decompressor) decompress(f frame) ([]byte, error) {
 	want, err := f.uncompressedSize()
 	if err != nil {
 		return nil, err
 	}
-	u.buf, err = u.z.DecodeAll(f.payload[4:], u.buf[:0])
+	d.buf, err = d.z.DecodeAll(f.payload[4:], d.buf[:0])
 	if err != nil {
 		return nil, i18n.Errorf("decompress data frame: %w", err)
 	}
-	if int64(len(u.buf)) != want {
-		return nil, i18n.Errorf("decompress data frame: got %d bytes, want %d", len(u.buf), want)
+	if int64(len(d.buf)) != want {
+		return nil, i18n.Errorf("decompress data frame: got %d bytes, want %d", len(d.buf), want)
 	}
-	return u.buf, nil
+	return d.buf, nil
 }

@@ -53,20 +53,19 @@ type activityReader struct {
 
 func newActivityReader(r io.Reader) *activityReader { return &activityReader{r: r, begin: time.Now()} }
 
-// Read reads from the underlying reader and records the time.
-func (h *activityReader) Read(p []byte) (int, error) {
-	n, err := h.r.Read(p)
+func (a *activityReader) Read(p []byte) (int, error) {
+	n, err := a.r.Read(p)
 	if n > 0 {
-		h.last.Store(int64(time.Since(h.begin)))
+		a.last.Store(int64(time.Since(a.begin)))
 	}
 	return n, err
 }
 
-// watch calls gone and returns if nothing is received for limit. It also returns when ctx is done.
-func (h *activityReader) watch(ctx context.Context, limit time.Duration, gone func()) {
+// watch calls onSilence and returns if nothing is received for limit. It also returns when ctx is done.
+func (a *activityReader) watch(ctx context.Context, limit time.Duration, onSilence func()) {
 	for wait.Sleep(ctx, limit/10) == nil {
-		if time.Since(h.begin)-time.Duration(h.last.Load()) > limit {
-			gone()
+		if time.Since(a.begin)-time.Duration(a.last.Load()) > limit {
+			onSilence()
 			return
 		}
 	}

@@ -57,7 +57,6 @@ func (l Local) Start(ctx context.Context, args ...string) (Stream, error) {
 	return s, nil
 }
 
-// localStream is a session in this process.
 type localStream struct {
 	in     *io.PipeWriter
 	out    *io.PipeReader

@@ -71,9 +71,6 @@ type hostLock struct {
 	file *os.File
 }
 
-// lockPath returns the path of the lock file in a state directory.
-func lockPath(stateDir string) string { return filepath.Join(stateDir, "lock") }
-
 // acquire locks the state directory, or fails with CodeLocked and the Owner as the detail.
 // Acquiring it again on the same connection succeeds.
 func (l *hostLock) acquire(stateDir string, owner Owner) error {
@@ -85,7 +82,7 @@ func (l *hostLock) acquire(stateDir string, owner Owner) error {
 	if err := durable.MakeDir(stateDir); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(lockPath(stateDir), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	f, err := os.OpenFile(filepath.Join(stateDir, "lock"), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return i18n.Errorf("open the host's lock file: %w", err)
 	}
@@ -105,7 +102,6 @@ func (l *hostLock) acquire(stateDir string, owner Owner) error {
 	return nil
 }
 
-// release releases the lock.
 func (l *hostLock) release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +113,6 @@ func (l *hostLock) release() {
 	l.file = nil
 }
 
-// writeOwner records the owner in the lock file.
 func writeOwner(f *os.File, owner Owner) error {
 	b, err := json.Marshal(owner)
 	if err != nil {

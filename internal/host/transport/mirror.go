@@ -73,7 +73,7 @@ func (m Mirror) Append(caseName, name string, line []byte, seq int64) error {
 
 // Get reads a file of a case. It returns fs.ErrNotExist if the file does not exist.
 func (m Mirror) Get(caseName, name string) ([]byte, error) {
-	if err := validNames(caseName, name); err != nil {
+	if err := checkNames(caseName, name); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(filepath.Join(m.Dir, caseName, name)) // the error names the path
@@ -102,6 +102,7 @@ func (m Mirror) List() ([]CaseInfo, error) {
 	return all, nil
 }
 
+// caseFiles lists the regular files with valid names in a case's directory.
 func caseFiles(dir string) ([]CaseFile, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -123,14 +124,14 @@ func caseFiles(dir string) ([]CaseFile, error) {
 
 // makeCaseDir validates both names, then creates and returns the case's directory.
 func (m Mirror) makeCaseDir(caseName, name string) (string, error) {
-	if err := validNames(caseName, name); err != nil {
+	if err := checkNames(caseName, name); err != nil {
 		return "", err
 	}
 	dir := filepath.Join(m.Dir, caseName)
 	return dir, durable.MakeDir(dir)
 }
 
-func validNames(names ...string) error {
+func checkNames(names ...string) error {
 	for _, n := range names {
 		if err := ValidName(n); err != nil {
 			return &Failure{Code: CodeBadRequest, Err: err}
@@ -150,7 +151,6 @@ func ValidName(name string) error {
 	return nil
 }
 
-// seqOf reads the "seq" of a line.
 func seqOf(line []byte) (int64, error) {
 	var v struct {
 		Seq *int64 `json:"seq"`
@@ -178,19 +178,19 @@ func appendLine(dir, name string, line []byte, seq int64) (err error) {
 	if err != nil {
 		return err
 	}
-	whole := completeLength(old)
-	present, err := checkAppend(old[:whole], line, seq)
+	completeSize := completeLength(old)
+	present, err := checkAppend(old[:completeSize], line, seq)
 	if err != nil {
 		return err
 	}
-	if whole < len(old) {
-		if err := f.Truncate(int64(whole)); err != nil {
+	if completeSize < len(old) {
+		if err := f.Truncate(int64(completeSize)); err != nil {
 			return i18n.Errorf("truncate incomplete last line: %w", err)
 		}
 	}
 	if !present {
-		if _, err := f.WriteAt(append(bytes.Clone(line), '\n'), int64(whole)); err != nil {
-			return errors.Join(err, f.Truncate(int64(whole)))
+		if _, err := f.WriteAt(append(bytes.Clone(line), '\n'), int64(completeSize)); err != nil {
+			return errors.Join(err, f.Truncate(int64(completeSize)))
 		}
 	}
 	// Sync even if the line was already present: the caller may be retrying because the process was

@@ -17,38 +17,38 @@ type progressSender struct {
 	call int64
 	rpc  *jrpc2.Server
 
-	mu      sync.Mutex
-	pending *Progress
-	sent    time.Time
-	ended   bool
+	mu       sync.Mutex
+	pending  *Progress
+	lastSent time.Time
+	ended    bool
 }
 
 // add records a progress report. It does nothing after finish.
-func (n *progressSender) add(p Progress) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.ended {
+func (s *progressSender) add(p Progress) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ended {
 		return
 	}
-	n.pending = &p
-	if time.Since(n.sent) >= progressInterval {
-		n.sendLocked()
+	s.pending = &p
+	if time.Since(s.lastSent) >= progressInterval {
+		s.sendLocked()
 	}
 }
 
 // finish sends the pending report, if any.
-func (n *progressSender) finish() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.sendLocked()
-	n.ended = true
+func (s *progressSender) finish() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sendLocked()
+	s.ended = true
 }
 
-func (n *progressSender) sendLocked() {
-	if n.pending == nil {
+func (s *progressSender) sendLocked() {
+	if s.pending == nil {
 		return
 	}
 	// The error is ignored because a lost connection cancels the call's context.
-	_ = n.rpc.Notify(context.Background(), methodProgress, progressNotification{Call: n.call, Progress: *n.pending})
-	n.pending, n.sent = nil, time.Now()
+	_ = s.rpc.Notify(context.Background(), methodProgress, progressNotification{Call: s.call, Progress: *s.pending})
+	s.pending, s.lastSent = nil, time.Now()
 }

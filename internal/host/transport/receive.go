@@ -18,18 +18,18 @@ import (
 // of files, and keeps it after a failure so that the next attempt can resume. PATH itself appears
 // atomically. If PATH already exists, it is compared with the data sent and is never written.
 type receiver struct {
-	path string
-	r    *frameReader
-	w    *frameWriter
-	z    *decompressor
+	path         string
+	in           *frameReader
+	out          *frameWriter
+	decompressor *decompressor
 
-	complete        bool // path exists
-	exists          bool // path, or else path.part, exists
-	dir             bool // the existing path is a directory
-	root            *os.File
-	have            map[string]*prefix
-	got             []fileDigest
-	hasTrailingHash bool // the last file written ends in its own SHA-256
+	destinationExists bool               // path exists
+	exists            bool               // path, or else path.part, exists
+	isDir             bool               // the existing path is a directory
+	partFile          *os.File           // the open and locked path.part
+	existing          map[string]*prefix // by file name
+	received          []fileDigest
+	hasTrailingHash   bool // the last file written ends in its own SHA-256
 }
 
 // prefix is the part of one file that the receiver already has.
@@ -42,73 +42,73 @@ type prefix struct {
 const syncEvery = 64 << 20
 
 func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) error {
-	r := &receiver{path: path, r: newFrameReader(stdin), w: &frameWriter{w: stdout}, have: map[string]*prefix{}}
+	r := &receiver{path: path, in: newFrameReader(stdin), out: &frameWriter{w: stdout}, existing: map[string]*prefix{}}
 	err := r.run(ctx)
-	if r.root != nil {
-		err = errors.Join(err, r.root.Close())
+	if r.partFile != nil {
+		err = errors.Join(err, r.partFile.Close())
 	}
 	if err == nil {
-		err = r.w.json(frameStored, r.stored())
+		err = r.out.writeJSON(frameStored, r.stored())
 	}
 	if err != nil {
-		r.w.fail(err)
+		r.out.writeError(err)
 		return i18n.Errorf("receive %s: %w", path, err)
 	}
 	return nil
 }
 
-// stored describes the received files.
 func (r *receiver) stored() stored {
-	s := stored{Files: r.got}
-	if !r.dir && !r.complete {
+	s := stored{Files: r.received}
+	if !r.isDir && !r.destinationExists {
 		s.File, _ = durable.Identify(r.path) // on failure the ID is zero, and callers do not trust the other fields
 		s.Sealed = r.hasTrailingHash
 	}
 	return s
 }
 
-func (r *receiver) part() string { return r.path + ".part" }
+func (r *receiver) partPath() string { return r.path + ".part" }
 
+// run performs the receiver's part in a transfer. See frameType for the protocol.
 func (r *receiver) run(ctx context.Context) error {
 	if err := r.inspect(ctx); err != nil {
 		return err
 	}
-	if err := r.w.json(frameOffer, r.offer()); err != nil {
+	if err := r.out.writeJSON(frameOffer, r.offer()); err != nil {
 		return err
 	}
 	var s start
-	if err := r.r.expect(frameStart, &s); err != nil {
+	if err := r.in.expect(frameStart, &s); err != nil {
 		return i18n.Errorf("read the transfer header: %w", err)
 	}
 	if s.Protocol != bulkProtocol {
 		return transferProtocolMismatch(s.Protocol)
 	}
-	if r.exists && r.dir != s.Dir {
+	if r.exists && r.isDir != s.Dir {
 		return r.existsError(i18n.Textf("one is a file and the other is a directory"))
 	}
-	r.dir = s.Dir
+	r.isDir = s.Dir
 	if !r.exists {
-		if err := r.create(); err != nil {
+		if err := r.createPart(); err != nil {
 			return err
 		}
 	}
 	var err error
-	if r.z, err = newDecompressor(); err != nil {
+	if r.decompressor, err = newDecompressor(); err != nil {
 		return err
 	}
-	if err := r.files(ctx); err != nil {
+	if err := r.receiveFiles(ctx); err != nil {
 		return err
 	}
-	if len(r.got) != s.Files {
-		return i18n.Errorf("received %d files, want %d", len(r.got), s.Files)
+	if len(r.received) != s.Files {
+		return i18n.Errorf("received %d files, want %d", len(r.received), s.Files)
 	}
 	return r.finish()
 }
 
 // offer lists what the receiver already has, for the sender.
 func (r *receiver) offer() offer {
-	o := offer{Protocol: bulkProtocol, Complete: r.complete}
-	for name, p := range r.have {
+	o := offer{Protocol: bulkProtocol, Complete: r.destinationExists}
+	for name, p := range r.existing {
 		o.Files = append(o.Files, fileDigest{Name: name, Size: p.size, SHA256: hexSum(p.sum)})
 	}
 	return o
@@ -116,18 +116,17 @@ func (r *receiver) offer() offer {
 
 // existsError returns the error for a destination that exists and differs from the source.
 func (r *receiver) existsError(why i18n.Text) error {
-	what := r.part()
-	if r.complete {
+	what := r.partPath()
+	if r.destinationExists {
 		what = r.path
 	}
 	return &Failure{Code: CodeExists, Hint: i18n.Textf("move it aside, or choose another path"), Err: i18n.Errorf("%w: %s: %s", ErrExists, what, why)}
 }
 
-// files receives all files up to the end frame.
-func (r *receiver) files(ctx context.Context) error {
+func (r *receiver) receiveFiles(ctx context.Context) error {
 	seen := map[string]bool{}
 	for {
-		f, err := r.r.nextContent()
+		f, err := r.in.nextContent()
 		if err != nil {
 			return i18n.Errorf("read the next file: %w", err)
 		}
@@ -146,41 +145,41 @@ func (r *receiver) files(ctx context.Context) error {
 			return i18n.Errorf("invalid or duplicate file name %q", h.Name)
 		}
 		seen[h.Name] = true
-		if err := r.file(ctx, h); err != nil {
+		if err := r.receiveFile(ctx, h); err != nil {
 			return err
 		}
 	}
 }
 
-// file receives one file.
-func (r *receiver) file(ctx context.Context, h header) error {
-	p := r.have[h.Name]
-	if r.complete {
-		return r.compare(h, p)
+// receiveFile writes one file, resuming at h.From. If the destination exists, it only compares it.
+func (r *receiver) receiveFile(ctx context.Context, h header) error {
+	existing := r.existing[h.Name]
+	if r.destinationExists {
+		return r.compare(h, existing)
 	}
 	f, err := r.open(h.Name)
 	if err != nil {
 		return err
 	}
-	if f != r.root {
+	if f != r.partFile { // closing that one would release the lock
 		defer f.Close()
 	}
 	sum := sha256.New()
 	switch {
 	case h.From == 0:
 		err = f.Truncate(0)
-	case p != nil && p.size == h.From && h.From <= h.Size:
-		sum = p.sum
+	case existing != nil && existing.size == h.From && h.From <= h.Size:
+		sum = existing.sum
 	default:
 		return i18n.Errorf("the sender resumed at byte %d, which the receiver did not offer", h.From)
 	}
 	if err != nil {
 		return err
 	}
-	if err := durable.CheckFreeSpace(filepath.Dir(r.part()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
+	if err := durable.CheckFreeSpace(filepath.Dir(r.partPath()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
 		return &Failure{Code: CodeNoSpace, Err: err}
 	}
-	if err := r.data(ctx, f, h, sum); err != nil {
+	if err := r.receiveData(ctx, f, h, sum); err != nil {
 		return err
 	}
 	if err := f.Chmod(fs.FileMode(h.Mode) & fs.ModePerm); err != nil {
@@ -189,50 +188,51 @@ func (r *receiver) file(ctx context.Context, h header) error {
 	return f.Sync()
 }
 
-// data writes the data frames of one file and verifies the file against its trailer.
-func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash) (err error) {
-	at, unsynced := h.From, int64(0)
-	s := syncer{f: f}
-	defer func() { err = errors.Join(err, s.wait()) }()
-	end := trailingHashCheck{sum: sum, from: h.Size - sha256.Size}
+// receiveData writes the data frames of one file and verifies the file against its trailer.
+func (r *receiver) receiveData(ctx context.Context, f *os.File, h header, sum hash.Hash) (err error) {
+	offset, unsynced := h.From, int64(0)
+	background := syncer{f: f}
+	defer func() { err = errors.Join(err, background.wait()) }()
+	hashCheck := trailingHashCheck{sum: sum, hashOffset: h.Size - sha256.Size}
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		fr, err := r.r.nextContent()
+		fr, err := r.in.nextContent()
 		if err != nil {
-			return i18n.Errorf("read byte %d of %d: %w", at, h.Size, errors.Join(err, f.Sync()))
+			return i18n.Errorf("read byte %d of %d: %w", offset, h.Size, errors.Join(err, f.Sync()))
 		}
 		switch fr.kind {
 		case frameTrailer:
-			r.hasTrailingHash = end.matches()
-			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: at, SHA256: hexSum(sum)}, h.Size)
+			r.hasTrailingHash = hashCheck.matches()
+			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: offset, SHA256: hexSum(sum)}, h.Size)
 		case frameData, frameRaw:
 		default:
 			return i18n.Errorf("unexpected frame %q, want data", fr.kind)
 		}
 		plain := fr.payload
 		if fr.kind == frameData {
-			if plain, err = r.z.decompress(fr); err != nil {
+			if plain, err = r.decompressor.decompress(fr); err != nil {
 				return err
 			}
 		}
-		if at+int64(len(plain)) > h.Size {
+		if offset+int64(len(plain)) > h.Size {
 			return i18n.Errorf("received more than the announced %d bytes", h.Size)
 		}
-		digested := make(chan struct{})
+		digested := make(chan struct{}) // hash and write in parallel
 		go func() {
-			end.add(plain, at)
+			hashCheck.add(plain, offset)
 			close(digested)
 		}()
-		_, err = f.WriteAt(plain, at)
+		_, err = f.WriteAt(plain, offset)
 		<-digested
 		if err != nil {
 			return err
 		}
-		at += int64(len(plain))
-		if unsynced += int64(len(plain)); unsynced >= syncEvery {
-			if err := s.begin(); err != nil {
+		offset += int64(len(plain))
+		unsynced += int64(len(plain))
+		if unsynced >= syncEvery {
+			if err := background.begin(); err != nil {
 				return err
 			}
 			unsynced = 0
@@ -241,39 +241,39 @@ func (r *receiver) data(ctx context.Context, f *os.File, h header, sum hash.Hash
 }
 
 // verifyTrailer compares the received file with the size and digest that the sender reported.
-func (r *receiver) verifyTrailer(fr frame, here fileDigest, size int64) error {
-	var there fileDigest
-	if err := fr.decode(&there); err != nil {
+func (r *receiver) verifyTrailer(fr frame, received fileDigest, size int64) error {
+	var sent fileDigest
+	if err := fr.decode(&sent); err != nil {
 		return err
 	}
-	if here.Size != size || there != here {
-		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", here.Size, here.SHA256, there.Size, there.SHA256)}
+	if received.Size != size || sent != received {
+		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", received.Size, received.SHA256, sent.Size, sent.SHA256)}
 	}
-	r.got = append(r.got, here)
+	r.received = append(r.received, received)
 	return nil
 }
 
 // compare checks that a file in an existing destination matches the sender's.
-func (r *receiver) compare(h header, p *prefix) error {
-	if p == nil || h.From != h.Size || p.size != h.Size {
+func (r *receiver) compare(h header, existing *prefix) error {
+	if existing == nil || h.From != h.Size || existing.size != h.Size {
 		return r.existsError(i18n.Textf("file %q differs", h.Name))
 	}
-	var there fileDigest
-	if err := r.r.expect(frameTrailer, &there); err != nil {
+	var sent fileDigest
+	if err := r.in.expect(frameTrailer, &sent); err != nil {
 		return err
 	}
-	here := fileDigest{Name: h.Name, Size: p.size, SHA256: hexSum(p.sum)}
-	if there != here {
+	local := fileDigest{Name: h.Name, Size: existing.size, SHA256: hexSum(existing.sum)}
+	if sent != local {
 		return r.existsError(i18n.Textf("file %q differs", h.Name))
 	}
-	r.got = append(r.got, here)
+	r.received = append(r.received, local)
 	return nil
 }
 
 // acceptsName reports whether name is valid in this transfer. A single file has no name, and a file
 // in a directory may start with a dot.
 func (r *receiver) acceptsName(name string) bool {
-	if !r.dir {
+	if !r.isDir {
 		return name == ""
 	}
 	return ValidName(name) == nil || (len(name) > 1 && name[0] == '.' && ValidName(name[1:]) == nil)

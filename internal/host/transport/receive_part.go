@@ -26,22 +26,22 @@ func (r *receiver) inspect(ctx context.Context) error {
 	deadline := time.Now().Add(busyWait)
 	for range wait.Every(ctx, 50*time.Millisecond) {
 		if _, err := os.Lstat(r.path); err == nil {
-			r.exists, r.complete = true, true
-			return r.scan(ctx, r.path)
+			r.exists, r.destinationExists = true, true
+			return r.hashExisting(ctx, r.path)
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		f, err := openPart(r.part())
+		f, err := openPart(r.partPath())
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		case err == nil:
-			r.exists, r.root = true, f
-			return r.scan(ctx, r.part())
+			r.exists, r.partFile = true, f
+			return r.hashExisting(ctx, r.partPath())
 		case !errors.Is(err, syscall.EWOULDBLOCK):
 			return err
 		case time.Now().After(deadline):
-			return &Failure{Code: CodeBusy, Hint: i18n.Textf("wait for the other transfer to finish"), Err: i18n.Errorf("another transfer is writing to %s", r.part())}
+			return &Failure{Code: CodeBusy, Hint: i18n.Textf("wait for the other transfer to finish"), Err: i18n.Errorf("another transfer is writing to %s", r.partPath())}
 		}
 	}
 	return ctx.Err()
@@ -75,105 +75,105 @@ func lockPart(f *os.File) error {
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return i18n.Errorf("lock %s: %w", f.Name(), err)
 	}
-	mine, err := f.Stat()
+	opened, err := f.Stat()
 	if err != nil {
 		return err
 	}
 	named, err := os.Lstat(f.Name())
-	if errors.Is(err, fs.ErrNotExist) || (err == nil && !os.SameFile(mine, named)) {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && !os.SameFile(opened, named)) {
 		return syscall.EWOULDBLOCK
 	}
 	return err
 }
 
-// create creates and locks a new PATH.part.
-func (r *receiver) create() error {
+// createPart creates and locks a new PATH.part.
+func (r *receiver) createPart() error {
 	if err := durable.MakeDir(filepath.Dir(r.path)); err != nil {
 		return err
 	}
-	if r.dir {
-		if err := os.Mkdir(r.part(), 0o700); err != nil {
+	if r.isDir {
+		if err := os.Mkdir(r.partPath(), 0o700); err != nil {
 			return err
 		}
-		f, err := openPart(r.part())
-		r.root = f
+		f, err := openPart(r.partPath())
+		r.partFile = f
 		return err
 	}
-	f, err := os.OpenFile(r.part(), os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NOFOLLOW, 0o600)
+	f, err := os.OpenFile(r.partPath(), os.O_RDWR|os.O_CREATE|os.O_EXCL|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return err
 	}
-	r.root = f
+	r.partFile = f
 	return lockPart(f)
 }
 
-// open opens one file of the transfer for writing.
+// open opens one file of the transfer for writing. A single file is PATH.part itself.
 func (r *receiver) open(name string) (*os.File, error) {
-	if !r.dir {
-		return r.root, nil
+	if !r.isDir {
+		return r.partFile, nil
 	}
-	return os.OpenFile(filepath.Join(r.part(), name), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	return os.OpenFile(filepath.Join(r.partPath(), name), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 }
 
-// scan hashes the file at path, or the files in it.
-func (r *receiver) scan(ctx context.Context, path string) error {
+// hashExisting records the size and hash of the file at path, or of each file in that directory.
+func (r *receiver) hashExisting(ctx context.Context, path string) error {
 	files, dir, err := listSourceFiles(path)
 	if err != nil {
 		return err
 	}
-	r.dir = dir
+	r.isDir = dir
 	for _, s := range files {
 		f, err := os.Open(s.path)
 		if err != nil {
 			return err
 		}
 		p := &prefix{size: s.size, sum: sha256.New()}
-		err = hashPrefix(ctx, p.sum, f, p.size, r.w.alive)
+		err = hashPrefix(ctx, p.sum, f, p.size, r.out.writeKeepalive)
 		if err = errors.Join(err, f.Close()); err != nil {
 			return i18n.Errorf("%s: %w", s.path, err)
 		}
-		r.have[s.name] = p
+		r.existing[s.name] = p
 	}
 	return nil
 }
 
-// finish renames PATH.part to its final name.
+// finish renames PATH.part to its final name. If PATH already existed, it only checks for extra files.
 func (r *receiver) finish() error {
-	extra := r.extra()
-	if r.complete {
+	extra := r.unsentNames()
+	if r.destinationExists {
 		if len(extra) > 0 {
 			return r.existsError(i18n.Textf("it contains the extra file %q", extra[0]))
 		}
 		return nil
 	}
-	if r.dir {
+	if r.isDir {
 		// Remove files from an earlier attempt that the source no longer has.
 		for _, name := range extra {
-			if err := os.Remove(filepath.Join(r.part(), name)); err != nil {
+			if err := os.Remove(filepath.Join(r.partPath(), name)); err != nil {
 				return err
 			}
 		}
-		if err := durable.SyncDir(r.part()); err != nil {
+		if err := durable.SyncDir(r.partPath()); err != nil {
 			return err
 		}
 	}
 	if _, err := os.Lstat(r.path); !errors.Is(err, fs.ErrNotExist) {
 		if err == nil {
-			r.complete = true
+			r.destinationExists = true
 			err = r.existsError(i18n.Textf("it was created during the transfer"))
 		}
 		return err
 	}
-	if err := os.Rename(r.part(), r.path); err != nil {
+	if err := os.Rename(r.partPath(), r.path); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(r.path))
 }
 
-// extra returns the names of the files that exist here but were not sent.
-func (r *receiver) extra() []string {
-	unsent := maps.Clone(r.have)
-	for _, f := range r.got {
+// unsentNames returns the names of the files that exist here but were not sent.
+func (r *receiver) unsentNames() []string {
+	unsent := maps.Clone(r.existing)
+	for _, f := range r.received {
 		delete(unsent, f.Name)
 	}
 	return slices.Collect(maps.Keys(unsent))

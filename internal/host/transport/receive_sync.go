@@ -9,25 +9,25 @@ import (
 // trailingHashCheck hashes a file, and checks whether its last bytes are the SHA-256 of everything
 // before them, as in an etcd snapshot.
 type trailingHashCheck struct {
-	sum      hash.Hash
-	from     int64 // the offset at which a trailing hash would start
-	computed []byte
-	trailer  []byte
+	sum        hash.Hash
+	hashOffset int64 // the offset at which a trailing hash would start
+	computed   []byte
+	trailer    []byte
 }
 
 // add hashes b, which starts at offset at in the file.
-func (e *trailingHashCheck) add(b []byte, at int64) {
-	head := b[:min(max(e.from-at, 0), int64(len(b)))]
-	e.sum.Write(head)
-	if at <= e.from && at+int64(len(head)) == e.from {
-		e.computed = e.sum.Sum(nil)
+func (c *trailingHashCheck) add(b []byte, at int64) {
+	head := b[:min(max(c.hashOffset-at, 0), int64(len(b)))] // the bytes before the trailing hash
+	c.sum.Write(head)
+	if at <= c.hashOffset && at+int64(len(head)) == c.hashOffset {
+		c.computed = c.sum.Sum(nil)
 	}
-	e.trailer = append(e.trailer, b[len(head):]...)
-	e.sum.Write(b[len(head):])
+	c.trailer = append(c.trailer, b[len(head):]...)
+	c.sum.Write(b[len(head):])
 }
 
-func (e *trailingHashCheck) matches() bool {
-	return len(e.computed) > 0 && bytes.Equal(e.computed, e.trailer)
+func (c *trailingHashCheck) matches() bool {
+	return len(c.computed) > 0 && bytes.Equal(c.computed, c.trailer)
 }
 
 // syncer syncs a file in the background while writing continues.

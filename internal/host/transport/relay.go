@@ -24,7 +24,7 @@ import (
 // prints them, and their total size. If progress is not nil, it receives the count of uncompressed
 // bytes, with the current file's name as the note.
 func Relay(ctx context.Context, from *Client, path string, to *Client, toPath string, progress func(Progress)) (sha string, n int64, err error) {
-	t, err := relay(ctx, from.location(path), to.location(toPath), min(from.idle(), to.idle()), progress)
+	t, err := relay(ctx, from.location(path), to.location(toPath), min(from.idleTimeout(), to.idleTimeout()), progress)
 	if err != nil {
 		return "", 0, err
 	}
@@ -34,17 +34,17 @@ func Relay(ctx context.Context, from *Client, path string, to *Client, toPath st
 
 // Fetch copies a file or directory from the host to the coordinator, as Relay does.
 func (c *Client) Fetch(ctx context.Context, remotePath, localPath string, progress func(Progress)) error {
-	_, err := relay(ctx, c.location(remotePath), localLocation(localPath), c.idle(), progress)
+	_, err := relay(ctx, c.location(remotePath), localLocation(localPath), c.idleTimeout(), progress)
 	return err
 }
 
 // Put copies a file or directory from the coordinator to the host, as Relay does.
 func (c *Client) Put(ctx context.Context, localPath, remotePath string, progress func(Progress)) error {
-	_, err := relay(ctx, localLocation(localPath), c.location(remotePath), c.idle(), progress)
+	_, err := relay(ctx, localLocation(localPath), c.location(remotePath), c.idleTimeout(), progress)
 	return err
 }
 
-func (c *Client) idle() time.Duration { return cmp.Or(c.opts.IdleTimeout, time.Minute) }
+func (c *Client) idleTimeout() time.Duration { return cmp.Or(c.opts.IdleTimeout, time.Minute) }
 
 // location is the source or the destination of a transfer.
 type location struct {
@@ -55,7 +55,6 @@ type location struct {
 
 func (c *Client) location(path string) location { return location{c.host, c.transport, path} }
 
-// localLocation returns the location of a path on the coordinator's own host.
 func localLocation(path string) location {
 	return location{"coordinator", Local{Run: Command{}.Run}, path}
 }
@@ -63,67 +62,67 @@ func localLocation(path string) location {
 // relaySession is the session with the sender or the receiver of a transfer.
 type relaySession struct {
 	location
-	what   string // "send" or "receive"
+	role   string // "send" or "receive"
 	stream Stream
 	r      *frameReader
 	w      *frameWriter
 	watch  *watchdog
 }
 
-func (p location) start(ctx context.Context, what string, watch *watchdog) (*relaySession, error) {
-	s, err := p.transport.Start(ctx, "host", what, "--", p.path)
+func (p location) start(ctx context.Context, role string, watch *watchdog) (*relaySession, error) {
+	s, err := p.transport.Start(ctx, "host", role, "--", p.path)
 	if err != nil {
-		return nil, i18n.Errorf("%s %s on %s: %w", what, p.path, p.host, err)
+		return nil, i18n.Errorf("%s %s on %s: %w", role, p.path, p.host, err)
 	}
-	return &relaySession{location: p, what: what, stream: s, r: newFrameReader(s), w: &frameWriter{w: s}, watch: watch}, nil
+	return &relaySession{location: p, role: role, stream: s, r: newFrameReader(s), w: &frameWriter{w: s}, watch: watch}, nil
 }
 
 // broken stops the watchdog and returns an error that explains why the session failed.
-func (e *relaySession) broken(err error) error {
-	e.watch.stop()
+func (s *relaySession) broken(err error) error {
+	s.watch.stop()
 	var remote *RemoteError
 	if errors.As(err, &remote) {
 		return err
 	}
-	return brokenSession(e.host, e.what+" "+e.path, e.stream, err)
+	return brokenSessionError(s.host, s.role+" "+s.path, s.stream, err)
 }
 
 // next returns the next frame. It skips keepalive frames and converts an error frame to an error.
 // Every frame resets the watchdog.
-func (e *relaySession) next() (frame, error) {
+func (s *relaySession) next() (frame, error) {
 	for {
-		f, err := e.r.next()
+		f, err := s.r.next()
 		if err != nil {
-			return f, e.broken(err)
+			return f, s.broken(err)
 		}
-		e.watch.touch()
+		s.watch.touch()
 		switch f.kind {
 		case frameAlive:
 			continue
 		case frameError:
-			var trouble fault
-			if err := f.decode(&trouble); err != nil {
-				return f, e.broken(err)
+			var failure fault
+			if err := f.decode(&failure); err != nil {
+				return f, s.broken(err)
 			}
-			return f, trouble.remoteError(e.host, e.what+" "+e.path)
+			return f, failure.remoteError(s.host, s.role+" "+s.path)
 		}
 		return f, nil
 	}
 }
 
 // nextOf reads a frame of the given kind and decodes it into v.
-func (e *relaySession) nextOf(kind frameType, v any) (frame, error) {
-	f, err := e.next()
+func (s *relaySession) nextOf(kind frameType, v any) (frame, error) {
+	f, err := s.next()
 	if err != nil {
 		return f, err
 	}
 	if err := f.decodeAs(kind, v); err != nil {
-		return f, e.broken(err)
+		return f, s.broken(err)
 	}
 	return f, nil
 }
 
-// relay runs one transfer.
+// relay connects a sender session to a receiver session. It fails if neither makes progress for idle.
 func relay(ctx context.Context, from, to location, idle time.Duration, progress func(Progress)) (*transfer, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -165,25 +164,25 @@ func relay(ctx context.Context, from, to location, idle time.Duration, progress 
 	return &t, nil
 }
 
-// transfer is the state of a running relay.
 type transfer struct {
-	src, dst *relaySession
-	progress func(Progress)
-	stop     context.CancelCauseFunc
-	total    int64
-	done     int64
-	dir      bool
-	name     string
-	sent     []fileDigest
-	stored   stored
+	src, dst    *relaySession
+	progress    func(Progress)
+	stop        context.CancelCauseFunc
+	totalBytes  int64
+	doneBytes   int64
+	isDir       bool
+	currentFile string
+	sent        []fileDigest
+	stored      stored
 }
 
-// receiveResult is the outcome that the receiver reported.
 type receiveResult struct {
 	stored stored
 	err    error
 }
 
+// run forwards the receiver's offer to the sender, and then the sender's frames to the receiver. It
+// checks that the receiver stored what was sent.
 func (t *transfer) run() error {
 	var o offer
 	f, err := t.dst.nextOf(frameOffer, &o)
@@ -196,14 +195,14 @@ func (t *transfer) run() error {
 		}
 		return t.src.broken(err)
 	}
-	verdicts := make(chan receiveResult, 1)
+	results := make(chan receiveResult, 1)
 	go func() {
 		var v receiveResult
 		_, v.err = t.dst.nextOf(frameStored, &v.stored)
 		if v.err != nil {
 			t.stop(v.err) // ends the transfer even if the sender is stalled
 		}
-		verdicts <- v
+		results <- v
 	}()
 	for ended := false; !ended; {
 		f, err := t.src.next()
@@ -214,19 +213,22 @@ func (t *transfer) run() error {
 			return t.src.broken(err)
 		}
 		if err := t.dst.w.write(f.kind, f.payload); err != nil {
-			if v := <-verdicts; v.err != nil {
+			if v := <-results; v.err != nil {
 				return v.err
 			}
 			return t.dst.broken(err)
 		}
 		t.src.watch.touch()
 	}
-	v := <-verdicts
+	v := <-results
 	if v.err != nil {
 		return v.err
 	}
 	t.stored = v.stored
-	return t.checkStored(v.stored)
+	if !slices.Equal(t.stored.Files, t.sent) {
+		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", t.stored.Files, t.sent))
+	}
+	return nil
 }
 
 // track updates the progress from a relayed frame, and reports whether it was the last frame.
@@ -235,17 +237,17 @@ func (t *transfer) track(f frame) (ended bool, err error) {
 	case frameStart:
 		var s start
 		err = f.decode(&s)
-		t.total, t.dir = s.Bytes, s.Dir
+		t.totalBytes, t.isDir = s.Bytes, s.Dir
 	case frameHeader:
 		var h header
 		err = f.decode(&h)
-		t.name, t.done = h.Name, t.done+h.From
+		t.currentFile, t.doneBytes = h.Name, t.doneBytes+h.From
 	case frameData:
 		var n int64
 		n, err = f.uncompressedSize()
-		t.done += n
+		t.doneBytes += n
 	case frameRaw:
-		t.done += int64(len(f.payload))
+		t.doneBytes += int64(len(f.payload))
 	case frameTrailer:
 		var h fileDigest
 		err = f.decode(&h)
@@ -256,22 +258,14 @@ func (t *transfer) track(f frame) (ended bool, err error) {
 		err = i18n.Errorf("unexpected frame %q from the sender", f.kind)
 	}
 	if err == nil {
-		t.progress(Progress{Done: t.done, Total: t.total, Unit: Bytes, Note: t.name})
+		t.progress(Progress{Done: t.doneBytes, Total: t.totalBytes, Unit: Bytes, Note: t.currentFile})
 	}
 	return false, err
 }
 
-// checkStored returns an error if the stored files differ from the sent ones.
-func (t *transfer) checkStored(s stored) error {
-	if !slices.Equal(s.Files, t.sent) {
-		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", s.Files, t.sent))
-	}
-	return nil
-}
-
 // sum returns the digest and the size of the whole transfer.
 func (t *transfer) sum() (sha string, n int64) {
-	if !t.dir && len(t.sent) == 1 {
+	if !t.isDir && len(t.sent) == 1 {
 		return t.sent[0].SHA256, t.sent[0].Size
 	}
 	h := sha256.New()

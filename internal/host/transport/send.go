@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// sourceFile is one file to send.
 type sourceFile struct {
 	name, path string
 	size       int64 // at the time it was listed
@@ -24,7 +23,7 @@ type sourceFile struct {
 func send(ctx context.Context, path string, stdin io.Reader, stdout io.Writer) error {
 	w := &frameWriter{w: stdout}
 	if err := sendAll(ctx, path, newFrameReader(stdin), w); err != nil {
-		w.fail(err)
+		w.writeError(err)
 		return i18n.Errorf("send %s: %w", path, err)
 	}
 	return nil
@@ -39,15 +38,15 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	if err != nil {
 		return err
 	}
-	there := map[string]fileDigest{}
+	offered := map[string]fileDigest{}
 	for _, h := range o.Files {
-		there[h.Name] = h
+		offered[h.Name] = h
 	}
 	s := start{Protocol: bulkProtocol, Dir: dir, Files: len(files)}
 	for _, f := range files {
 		s.Bytes += f.size
 	}
-	if err := w.json(frameStart, s); err != nil {
+	if err := w.writeJSON(frameStart, s); err != nil {
 		return err
 	}
 	data, err := newDataWriter(w, true)
@@ -55,7 +54,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 		return err
 	}
 	for _, f := range files {
-		if err := sendFile(ctx, f, there[f.name], w, data); err != nil {
+		if err := sendFile(ctx, f, offered[f.name], w, data); err != nil {
 			return err
 		}
 	}
@@ -109,7 +108,7 @@ func listSourceFiles(path string) (files []sourceFile, dir bool, err error) {
 
 // sendFile sends one file. If the receiver already has a prefix of the file, it resumes after that
 // prefix. Otherwise it starts at byte 0.
-func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWriter, data io.Writer) error {
+func sendFile(ctx context.Context, src sourceFile, offered fileDigest, w *frameWriter, data io.Writer) error {
 	f, err := os.Open(src.path)
 	if err != nil {
 		return err
@@ -121,12 +120,12 @@ func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWri
 	}
 	sum := sha256.New()
 	h := header{Name: src.name, Size: st.Size(), Mode: uint32(st.Mode().Perm())}
-	if there.Size > 0 && there.Size <= h.Size {
-		if err := hashPrefix(ctx, sum, f, there.Size, w.alive); err != nil {
+	if offered.Size > 0 && offered.Size <= h.Size {
+		if err := hashPrefix(ctx, sum, f, offered.Size, w.writeKeepalive); err != nil {
 			return err
 		}
-		h.From = there.Size
-		if hexSum(sum) != there.SHA256 {
+		h.From = offered.Size
+		if hexSum(sum) != offered.SHA256 { // the receiver's data is not a prefix of this file
 			h.From = 0
 			sum.Reset()
 			if _, err := f.Seek(0, io.SeekStart); err != nil {
@@ -134,13 +133,13 @@ func sendFile(ctx context.Context, src sourceFile, there fileDigest, w *frameWri
 			}
 		}
 	}
-	if err := w.json(frameHeader, h); err != nil {
+	if err := w.writeJSON(frameHeader, h); err != nil {
 		return err
 	}
 	if err := sendData(ctx, f, h.Size-h.From, io.MultiWriter(sum, data)); err != nil {
 		return i18n.Errorf("%s: %w", src.path, err)
 	}
-	return w.json(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
+	return w.writeJSON(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
 }
 
 // sendData sends exactly n bytes of f. Data appended in the meantime is not sent, and a file that
@@ -153,7 +152,7 @@ func sendData(ctx context.Context, f io.Reader, n int64, to io.Writer) error {
 		}
 		part := buf[:min(n, int64(len(buf)))]
 		if _, err := io.ReadFull(f, part); err != nil {
-			if errors.Is(unexpected(err), io.ErrUnexpectedEOF) {
+			if errors.Is(unexpectedEOF(err), io.ErrUnexpectedEOF) {
 				return i18n.Errorf("file was truncated during the transfer")
 			}
 			return err
@@ -174,7 +173,7 @@ func hashPrefix(ctx context.Context, sum hash.Hash, r io.Reader, n int64, alive 
 		}
 		part := min(n, 32<<20)
 		if _, err := io.CopyN(sum, r, part); err != nil {
-			return i18n.Errorf("hash the part already transferred: %w", unexpected(err))
+			return i18n.Errorf("hash the part already transferred: %w", unexpectedEOF(err))
 		}
 		if err := alive(); err != nil {
 			return err

@@ -94,9 +94,8 @@ type server struct {
 	canceledEarly map[int64]bool // calls that were canceled before they started
 }
 
-// withBuiltin returns methods combined with the built-in methods.
 func (s *server) withBuiltin(methods Methods) (Methods, error) {
-	all := s.builtin()
+	all := s.builtinMethods()
 	for name, m := range methods {
 		if _, taken := all[name]; taken || name == methodCancel || name == methodAlive || m == nil {
 			return nil, i18n.Errorf("serve: method %q is nil or has the name of a built-in method", name)
@@ -139,9 +138,9 @@ func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Requ
 		return nil, err
 	}
 	defer end()
-	notes := &progressSender{call: e.Call, rpc: jrpc2.ServerFromContext(ctx)}
-	value, err := s.callRecovering(ctx, m, e.Params, notes.add)
-	notes.finish()
+	progress := &progressSender{call: e.Call, rpc: jrpc2.ServerFromContext(ctx)}
+	value, err := s.callRecovering(ctx, m, e.Params, progress.add)
+	progress.finish()
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +154,7 @@ func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Requ
 	return b, nil
 }
 
-// begin registers a call so that it can be canceled.
+// begin registers a call so that it can be canceled. The returned function unregisters it.
 func (s *server) begin(ctx context.Context, name string, call int64) (context.Context, func(), error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -36,7 +36,6 @@ type Stream interface {
 // DefaultGrace is how long a closed session may take to stop its work.
 const DefaultGrace = 10 * time.Second
 
-// tailSize is how many bytes of a session's standard error are kept.
 const tailSize = 4 << 10
 
 // Tail keeps the last 4 KiB written to it, so that an error can quote what a command printed before

@@ -16,6 +16,7 @@ func newWatchdog(limit time.Duration, expired func()) *watchdog {
 	return &watchdog{limit: limit, timer: time.AfterFunc(limit, expired)}
 }
 
+// touch restarts the time limit, unless the watchdog has expired or was stopped.
 func (w *watchdog) touch() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -29,12 +29,10 @@ func (b Bundle) Write(w io.Writer) error {
 	index := b
 	index.Hosts = nil
 	for _, h := range b.Hosts { // file contents go into their own tar entries, not the index
-		files := make([]File, len(h.Files))
-		for i, f := range h.Files {
-			f.Data = nil
-			files[i] = f
+		h.Files = append([]File{}, h.Files...)
+		for i := range h.Files {
+			h.Files[i].Data = nil
 		}
-		h.Files = files
 		index.Hosts = append(index.Hosts, h)
 	}
 	text, err := json.MarshalIndent(index, "", "  ")
@@ -50,7 +48,7 @@ func (b Bundle) Write(w io.Writer) error {
 		t.put(tar.Header{Name: apiName, Mode: 0o600, ModTime: b.Created}, b.API)
 	}
 	for _, h := range b.Hosts {
-		t.files(path.Join(hostsDir, h.Name), h.Files)
+		t.putFiles(path.Join(hostsDir, h.Name), h.Files)
 	}
 	if err := t.close(); err != nil {
 		return i18n.Errorf("write bundle: %w", err)
@@ -74,10 +72,10 @@ func (a *archive) put(h tar.Header, data []byte) {
 	}
 }
 
-// files writes files, with their owners and symbolic links, under a directory of the archive.
-func (a *archive) files(below string, all []File) {
+// putFiles writes files, with their owners and symbolic links, under a directory of the archive.
+func (a *archive) putFiles(dir string, all []File) {
 	for _, f := range all {
-		head := tar.Header{Name: path.Join(below, strings.TrimPrefix(f.Path, "/")), Mode: int64(f.Mode), Uid: f.UID, Gid: f.GID, ModTime: f.Modified}
+		head := tar.Header{Name: path.Join(dir, strings.TrimPrefix(f.Path, "/")), Mode: int64(f.Mode), Uid: f.UID, Gid: f.GID, ModTime: f.Modified}
 		if f.Link != "" {
 			head.Typeflag, head.Linkname = tar.TypeSymlink, f.Link
 		}
@@ -105,7 +103,8 @@ func Read(r io.Reader) (Bundle, error) {
 		if err != nil {
 			return b, i18n.Errorf("read bundle: %w", err)
 		}
-		if total += h.Size; h.Typeflag != tar.TypeReg || total > 100*maxAll {
+		total += h.Size
+		if h.Typeflag != tar.TypeReg || total > 100*maxTotal { // the limit bounds the memory, and allows for 100 hosts
 			continue
 		}
 		text, err := io.ReadAll(t)
@@ -146,7 +145,7 @@ func (b Bundle) Unpack(dir string) error {
 		return i18n.Errorf("unpack bundle: %w", err)
 	}
 	if len(b.Config) > 0 {
-		if err := write(filepath.Join(dir, configName), b.Config, 0o600, b.Created); err != nil {
+		if err := writeNewFile(filepath.Join(dir, configName), b.Config, 0o600, b.Created); err != nil {
 			return err
 		}
 	}
@@ -168,7 +167,7 @@ func (h Host) unpack(dir string, created time.Time) error {
 		if f.Link != "" {
 			continue
 		}
-		if err := write(filepath.Join(dir, h.Name, clean), f.Data, f.Mode.Perm(), f.Modified); err != nil {
+		if err := writeNewFile(filepath.Join(dir, h.Name, clean), f.Data, f.Mode.Perm(), f.Modified); err != nil {
 			return err
 		}
 	}
@@ -177,14 +176,14 @@ func (h Host) unpack(dir string, created time.Time) error {
 	}
 	var b bytes.Buffer
 	t := archive{Writer: tar.NewWriter(&b)}
-	t.files("", h.Files)
+	t.putFiles("", h.Files)
 	if err := t.close(); err != nil {
 		return i18n.Errorf("unpack bundle: files of host %s: %w", h.Name, err)
 	}
-	return write(filepath.Join(dir, h.Name+".tar"), b.Bytes(), 0o600, created)
+	return writeNewFile(filepath.Join(dir, h.Name+".tar"), b.Bytes(), 0o600, created)
 }
 
-func write(name string, data []byte, mode fs.FileMode, at time.Time) error {
+func writeNewFile(name string, data []byte, mode fs.FileMode, at time.Time) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return i18n.Errorf("unpack bundle: %w", err)
 	}
@@ -192,7 +191,7 @@ func write(name string, data []byte, mode fs.FileMode, at time.Time) error {
 	if err != nil {
 		return i18n.Errorf("unpack bundle: %w", err)
 	}
-	_, err = io.Copy(f, bytes.NewReader(data))
+	_, err = f.Write(data)
 	if err = errors.Join(err, f.Sync(), f.Close(), os.Chtimes(name, at, at)); err != nil {
 		return i18n.Errorf("unpack bundle: %w", err)
 	}

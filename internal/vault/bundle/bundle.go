@@ -61,6 +61,7 @@ const (
 	DataUnread        = "bundle-data-unread"      // why: the etcd data could not be read for comparison
 )
 
+// note returns a Note. args alternate between names and values.
 func note(code string, args ...string) Note {
 	n := Note{Code: code, Args: map[string]string{}}
 	for i := 0; i+1 < len(args); i += 2 {
@@ -85,30 +86,29 @@ type Bundle struct {
 // Format is the version of a bundle's index.
 const Format = 1
 
-// Absent drops the notes about paths that are allowed to be missing: those listed in absent, and
-// everything under them.
+// WithoutAbsent drops the notes about paths that are allowed to be missing: those listed in absent,
+// and everything under them.
 func Absent(notes []Note, absent []string) []Note {
-	below := func(p string) bool {
+	mayBeAbsent := func(p string) bool {
 		return slices.ContainsFunc(absent, func(a string) bool { return p == a || strings.HasPrefix(p, strings.TrimSuffix(a, "/")+"/") })
 	}
 	var kept []Note
 	for _, n := range notes {
-		planeMayBeAbsent := n.Code == MissingPlane && below(kubernetesDir)
-		pathMayBeAbsent := n.Args["path"] != "" && below(n.Args["path"])
-		if planeMayBeAbsent || pathMayBeAbsent {
-			continue
+		planeMayBeAbsent := n.Code == MissingPlane && mayBeAbsent(kubernetesDir)
+		pathMayBeAbsent := n.Args["path"] != "" && mayBeAbsent(n.Args["path"])
+		if !planeMayBeAbsent && !pathMayBeAbsent {
+			kept = append(kept, n)
 		}
-		kept = append(kept, n)
 	}
 	return kept
 }
 
 // find returns the matching files of all hosts, except symbolic links.
-func (b Bundle) find(is func(File) bool) []hostFile {
+func (b Bundle) find(matches func(File) bool) []hostFile {
 	var all []hostFile
 	for _, h := range b.Hosts {
 		for _, f := range h.Files {
-			if f.Link == "" && is(f) {
+			if f.Link == "" && matches(f) {
 				all = append(all, hostFile{h.Name, f})
 			}
 		}

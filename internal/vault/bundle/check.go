@@ -16,57 +16,55 @@ import (
 // Check compares a bundle with the etcd data. It returns a note for everything that is missing or
 // does not match, including files that could not be collected.
 func Check(b Bundle, d Data) []Note {
-	var all []Note
+	var notes []Note
 	for _, h := range b.Hosts {
-		all = append(all, h.Missing...)
+		notes = append(notes, h.Missing...)
 	}
-	all = append(all, b.checkControlPlane()...)
 	keys, bad := b.readEncryption()
-	all = append(all, bad...)
-	all = append(all, checkEncryption(keys, d)...)
-	all = append(all, b.checkAccountKey(keys, d)...)
-	all = append(all, b.checkAuthorities(d)...)
-	return all
+	return slices.Concat(notes, b.checkControlPlane(), bad, checkEncryption(keys, d), b.checkAccountKey(keys, d), b.checkAuthorities(d))
 }
 
 // checkControlPlane checks that the bundle has control plane files at all, and that each CA has
 // its private key.
 func (b Bundle) checkControlPlane() []Note {
-	named := map[string]bool{}
+	isAuthority := map[string]bool{}
 	for _, h := range b.Hosts {
 		for _, p := range h.Authorities {
-			named[p] = true
+			isAuthority[p] = true
 		}
 	}
 	inPKI := func(f File) bool {
-		return named[f.Path] || strings.HasPrefix(f.Path, kubernetesDir+"/") || strings.HasPrefix(f.Path, "/var/lib/rancher/") || strings.HasPrefix(f.Path, "/var/lib/k0s/")
+		return isAuthority[f.Path] || strings.HasPrefix(f.Path, kubernetesDir+"/") || strings.HasPrefix(f.Path, "/var/lib/rancher/") || strings.HasPrefix(f.Path, "/var/lib/k0s/")
 	}
 	if len(b.find(inPKI)) == 0 {
 		return []Note{note(MissingPlane)}
 	}
-	var all []Note
+	var notes []Note
 	private := b.privateKeys()
-	for _, f := range b.find(func(f File) bool {
-		return inPKI(f) && (named[f.Path] || strings.HasSuffix(f.Path, ".crt") || strings.HasSuffix(f.Path, ".pem"))
-	}) {
+	isCertificate := func(f File) bool {
+		return inPKI(f) && (isAuthority[f.Path] || strings.HasSuffix(f.Path, ".crt") || strings.HasSuffix(f.Path, ".pem"))
+	}
+	hasKey := func(c *x509.Certificate) bool {
+		digest, _ := pki.PublicDigest(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
+		return private[digest]
+	}
+	for _, f := range b.find(isCertificate) {
 		cas := slices.DeleteFunc(certificates(f.Data), func(c *x509.Certificate) bool { return !c.IsCA })
-		if len(cas) == 0 || slices.ContainsFunc(cas, func(c *x509.Certificate) bool { // during a CA rotation, the file holds both the old and the new CA
-			digest, _ := pki.PublicDigest(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}))
-			return private[digest]
-		}) {
+		if len(cas) == 0 || slices.ContainsFunc(cas, hasKey) { // during a CA rotation, the file holds both the old and the new CA
 			continue
 		}
-		if beside := b.keyFileOf(f.Path); beside != "" {
-			all = append(all, note(WrongPair, "path", beside, "what", f.Path))
+		if keyFile := b.keyFileOf(f.Path); keyFile != "" {
+			notes = append(notes, note(WrongPair, "path", keyFile, "what", f.Path))
 		} else {
-			all = append(all, note(MissingCA, "path", strings.TrimSuffix(f.Path, path.Ext(f.Path))+".key", "what", cas[0].Subject.CommonName))
+			notes = append(notes, note(MissingCA, "path", strings.TrimSuffix(f.Path, path.Ext(f.Path))+".key", "what", cas[0].Subject.CommonName))
 		}
 	}
-	if accounts := b.find(func(f File) bool { return path.Base(f.Path) == "kube-apiserver.yaml" }); len(accounts) > 0 &&
-		len(b.find(func(f File) bool { return path.Base(f.Path) == "sa.key" })) == 0 && strings.Contains(string(accounts[0].Data), "/pki/sa.key") {
-		all = append(all, note(MissingFile, "host", accounts[0].host, "path", kubernetesDir+"/pki/sa.key", "why", "this key signs service account tokens"))
+	manifests := b.find(func(f File) bool { return path.Base(f.Path) == "kube-apiserver.yaml" })
+	accountKeys := b.find(func(f File) bool { return path.Base(f.Path) == "sa.key" })
+	if len(manifests) > 0 && len(accountKeys) == 0 && strings.Contains(string(manifests[0].Data), "/pki/sa.key") {
+		notes = append(notes, note(MissingFile, "host", manifests[0].host, "path", kubernetesDir+"/pki/sa.key", "why", "this key signs service account tokens"))
 	}
-	return dedup(all)
+	return dedup(notes)
 }
 
 // keyFileOf returns the path of the conventionally named key file next to a certificate, or "".
@@ -112,10 +110,10 @@ func (b Bundle) checkAccountKey(keys kube.Encryption, d Data) []Note {
 	}
 	blocks := b.pemBlocks()
 	for _, t := range tokens { // one match is enough: old tokens may be signed by a replaced key
-		if slices.ContainsFunc(blocks, func(key *pem.Block) bool {
-			return pki.TokenSigned(strings.TrimSpace(t), pem.EncodeToMemory(key)) == nil
-		}) {
-			return nil
+		for _, key := range blocks {
+			if pki.TokenSigned(strings.TrimSpace(t), pem.EncodeToMemory(key)) == nil {
+				return nil
+			}
 		}
 	}
 	return []Note{note(WrongAccountKey, "path", kubernetesDir+"/pki/sa.pub")}
@@ -137,17 +135,13 @@ func (b Bundle) checkAuthorities(d Data) []Note {
 	return all
 }
 
-func certificates(b []byte) []*x509.Certificate {
-	var all []*x509.Certificate
-	for {
-		var block *pem.Block
-		if block, b = pem.Decode(b); block == nil {
-			return all
-		}
+func certificates(b []byte) (all []*x509.Certificate) {
+	for block, rest := pem.Decode(b); block != nil; block, rest = pem.Decode(rest) {
 		if c, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err == nil {
 			all = append(all, c)
 		}
 	}
+	return all
 }
 
 // privateKeys returns the pki.PublicDigest of every private key in the bundle.
@@ -174,13 +168,11 @@ func (b Bundle) pemBlocks() (all []*pem.Block) {
 	return all
 }
 
+// dedup keeps the first note for each code and path.
 func dedup(all []Note) []Note {
-	seen := map[string]bool{}
 	var kept []Note
 	for _, n := range all {
-		k := n.Code + " " + n.Args["path"]
-		if !seen[k] {
-			seen[k] = true
+		if !slices.ContainsFunc(kept, func(k Note) bool { return k.Code == n.Code && k.Args["path"] == n.Args["path"] }) {
 			kept = append(kept, n)
 		}
 	}

@@ -39,17 +39,17 @@ func (o *Options) Add(manifest, unit string) {
 
 const (
 	kubernetesDir = "/etc/kubernetes"
-	// maxFile and maxAll limit the size of one file and of all files, in bytes. A bundle should
+	// maxFile and maxTotal limit the size of one file and of all files, in bytes. A bundle should
 	// contain only keys and configuration.
-	maxFile = 4 << 20
-	maxAll  = 32 << 20
+	maxFile  = 4 << 20
+	maxTotal = 32 << 20
 	// maxHops limits how many references from file to file are followed.
 	maxHops = 4
 )
 
 // defaultPaths returns the files, directories and glob patterns where common Kubernetes
 // distributions keep their control plane files, including those of the given units.
-func defaultPaths(own []string) []string {
+func defaultPaths(extraUnits []string) []string {
 	units := []string{"etcd*", "kube*", "containerd*", "docker*", "crio*", "k3s*", "rke2*", "k0s*", "keepalived*", "haproxy*"}
 	list := []string{
 		kubernetesDir, "/etc/etcd", "/etc/etcd.env", "/etc/ssl/etcd", "/etc/default/etcd*", "/etc/default/kube*", "/etc/sysconfig/etcd*",
@@ -65,7 +65,7 @@ func defaultPaths(own []string) []string {
 		for _, u := range units {
 			list = append(list, dir+u+".service", dir+u+".service.d")
 		}
-		for _, u := range own {
+		for _, u := range extraUnits {
 			u = strings.TrimSuffix(u, ".service") + ".service"
 			list = append(list, dir+u, dir+u+".d")
 		}
@@ -73,12 +73,11 @@ func defaultPaths(own []string) []string {
 	return list
 }
 
-// collector gathers the files of one host.
 type collector struct {
-	o     Options
-	host  Host
-	seen  map[string]bool
-	bytes int64
+	opts       Options
+	host       Host
+	seen       map[string]bool
+	totalBytes int64
 
 	scanned                    map[string]bool // the directories already scanned
 	reference, requiredSetting *regexp.Regexp
@@ -88,9 +87,9 @@ type collector struct {
 // in Host.Missing.
 func Collect(o Options) Host {
 	name, _ := os.Hostname() // the name is optional
-	c := &collector{o: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
+	c := &collector{opts: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
 	for _, p := range append(defaultPaths(o.Units), o.Files...) {
-		matches, err := filepath.Glob(c.at(p))
+		matches, err := filepath.Glob(c.fullPath(p))
 		if err != nil || (len(matches) == 0 && slices.Contains(o.Files, p)) {
 			c.recordMissing(p, "file does not exist")
 		}
@@ -99,77 +98,77 @@ func Collect(o Options) Host {
 		}
 	}
 	for _, command := range o.Commands {
-		c.follow("salvor.yaml", command)
+		c.followReferences("salvor.yaml", command)
 	}
+	// Each round follows the references in the files that the previous round collected.
 	for hop, from := 0, 0; hop < maxHops && from < len(c.host.Files); hop++ {
 		to := len(c.host.Files)
 		for _, f := range c.host.Files[from:to] {
 			if mayReferenceFiles(f) {
-				c.follow(f.Path, string(f.Data))
+				c.followReferences(f.Path, string(f.Data))
 			}
 		}
 		from = to
 	}
-	c.images()
+	c.recordImages()
 	sort.Slice(c.host.Files, func(i, j int) bool { return c.host.Files[i].Path < c.host.Files[j].Path })
 	return c.host
 }
 
-func (c *collector) at(p string) string { return filepath.Join(c.o.Root, p) }
+// fullPath prepends Options.Root to a path on the host, and hostPath removes it.
+func (c *collector) fullPath(p string) string { return filepath.Join(c.opts.Root, p) }
 
-func (c *collector) path(full string) string {
-	return "/" + strings.TrimPrefix(strings.TrimPrefix(full, c.o.Root), "/")
+func (c *collector) hostPath(full string) string {
+	return "/" + strings.TrimPrefix(strings.TrimPrefix(full, c.opts.Root), "/")
 }
 
 // walk collects a file, or a directory recursively.
 func (c *collector) walk(full string) {
 	_ = filepath.WalkDir(full, func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
-			c.recordMissing(c.path(p), reason(err))
+			c.recordMissing(c.hostPath(p), describeError(err))
 			if d != nil && d.IsDir() {
 				return fs.SkipDir
 			}
 			return nil
 		}
-		if d.IsDir() {
-			if name := d.Name(); name == "tmp" || name == ".git" { // kubeadm keeps old data dirs in tmp
-				return fs.SkipDir
-			}
-			return nil
+		if !d.IsDir() {
+			c.collectFile(p, d)
+		} else if d.Name() == "tmp" || d.Name() == ".git" { // kubeadm keeps old data dirs in tmp
+			return fs.SkipDir
 		}
-		c.take(p, d)
 		return nil
 	})
 }
 
-// take collects one file.
-func (c *collector) take(full string, d fs.DirEntry) {
-	p := c.path(full)
+// collectFile collects a regular file or a symbolic link, unless it has been seen before.
+func (c *collector) collectFile(full string, d fs.DirEntry) {
+	p := c.hostPath(full)
 	if c.seen[p] {
 		return
 	}
 	c.seen[p] = true
 	info, err := d.Info()
 	if err != nil {
-		c.recordMissing(p, reason(err))
+		c.recordMissing(p, describeError(err))
 		return
 	}
 	f := fileOf(p, info)
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
-		c.link(full, f)
+		c.collectLink(full, f)
 		return
 	case !info.Mode().IsRegular():
 		return
-	case info.Size() > maxFile || c.bytes+info.Size() > maxAll:
-		c.host.Missing = append(c.host.Missing, note(MissingTooLarge, "host", c.o.Host, "path", p))
+	case info.Size() > maxFile || c.totalBytes+info.Size() > maxTotal:
+		c.host.Missing = append(c.host.Missing, note(MissingTooLarge, "host", c.opts.Host, "path", p))
 		return
 	}
 	if f.Data, err = os.ReadFile(full); err != nil {
-		c.recordMissing(p, reason(err))
+		c.recordMissing(p, describeError(err))
 		return
 	}
-	c.bytes += int64(len(f.Data))
+	c.totalBytes += int64(len(f.Data))
 	c.host.Files = append(c.host.Files, f)
 }
 
@@ -182,11 +181,11 @@ func fileOf(p string, info fs.FileInfo) File {
 	return f
 }
 
-// link records a symbolic link and collects its target.
-func (c *collector) link(full string, f File) {
+// collectLink records a symbolic link and collects its target.
+func (c *collector) collectLink(full string, f File) {
 	to, err := os.Readlink(full)
 	if err != nil {
-		c.recordMissing(f.Path, reason(err))
+		c.recordMissing(f.Path, describeError(err))
 		return
 	}
 	f.Link = to
@@ -197,25 +196,23 @@ func (c *collector) link(full string, f File) {
 	if !path.IsAbs(to) {
 		to = path.Join(path.Dir(f.Path), to)
 	}
-	if info, err := os.Lstat(c.at(to)); err != nil {
+	if info, err := os.Lstat(c.fullPath(to)); err != nil {
 		c.recordMissing(f.Path, "symbolic link to "+to+", which cannot be read")
 	} else if info.IsDir() {
 		c.collectLinkedDir(to)
 	} else {
-		c.take(c.at(to), fs.FileInfoToDirEntry(info))
+		c.collectFile(c.fullPath(to), fs.FileInfoToDirEntry(info))
 	}
 }
 
+// recordMissing notes that a file cannot be collected. The first reason for a path wins.
 func (c *collector) recordMissing(p, why string) {
-	for _, n := range c.host.Missing {
-		if n.Args["path"] == p {
-			return
-		}
+	if !slices.ContainsFunc(c.host.Missing, func(n Note) bool { return n.Args["path"] == p }) {
+		c.host.Missing = append(c.host.Missing, note(MissingFile, "host", c.opts.Host, "path", p, "why", why))
 	}
-	c.host.Missing = append(c.host.Missing, note(MissingFile, "host", c.o.Host, "path", p, "why", why))
 }
 
-func reason(err error) string {
+func describeError(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return "file does not exist"
@@ -243,27 +240,29 @@ const reference = `(?m)(?:--)?([A-Za-z][A-Za-z0-9_.-]*)[=:]\s*["']?(/[A-Za-z0-9.
 // requiredSetting matches the names of settings whose file must exist.
 const requiredSetting = `(?i)(cert|key|ca|authority)[-_]?file$|-config$|^kubeconfig$|kubeconfig$|^(client-certificate|client-key|certificate-authority|config-file)$|[-_](certfile|keyfile|cafile)$|-policy-file$|-config-file$|clientCAFile$|EnvironmentFile$`
 
-// follow collects the files that text refers to, and the files next to any CA among them.
-func (c *collector) follow(from, text string) {
-	onHost := onHost(text)
+// followReferences collects the files that text refers to, and the files next to any CA among them.
+// from names the text's origin in notes.
+func (c *collector) followReferences(from, text string) {
+	toHostPath := hostPathMapper(text)
 	for _, m := range c.reference.FindAllStringSubmatch(text, -1) {
-		word := m[1]
-		p, carried := onHost(path.Clean(m[2]))
-		must := c.requiredSetting.MatchString(word) && !strings.Contains(word, "bootstrap") // the bootstrap kubeconfig is removed after a join
-		if !must && !looksRelevant(p) || strings.HasPrefix(p, "/proc/") || strings.HasPrefix(p, "/dev/") {
+		setting := m[1]
+		p, isOnHost := toHostPath(path.Clean(m[2]))
+		required := c.requiredSetting.MatchString(setting) && !strings.Contains(setting, "bootstrap") // the bootstrap kubeconfig is removed after a join
+		isVirtual := strings.HasPrefix(p, "/proc/") || strings.HasPrefix(p, "/dev/")
+		if wanted := required || looksRelevant(p); !wanted || isVirtual {
 			continue
 		}
-		info, err := os.Stat(c.at(p))
+		info, err := os.Stat(c.fullPath(p))
 		switch {
-		case err != nil && must && carried && !c.seen[p]:
-			c.recordMissing(p, reason(err)+"; referenced by "+from+" ("+word+")")
+		case err != nil && required && isOnHost && !c.seen[p]:
+			c.recordMissing(p, describeError(err)+"; referenced by "+from+" ("+setting+")")
 		case err == nil && info.Mode().IsRegular():
 			p = c.resolve(p)
 			if !c.seen[p] {
-				c.walk(c.at(p))
+				c.walk(c.fullPath(p))
 			}
-			if must && info.Size() <= maxFile && c.isCA(p) {
-				c.collectAroundCA(word, p)
+			if required && info.Size() <= maxFile && c.isCA(p) {
+				c.collectAroundCA(setting, p)
 			}
 		}
 	}
@@ -280,8 +279,7 @@ func looksRelevant(p string) bool {
 	return false
 }
 
-// images records the images of the static pods.
-func (c *collector) images() {
+func (c *collector) recordImages() {
 	image := regexp.MustCompile(`(?m)^\s*-?\s*image:\s*["']?([^\s"'#]+)`)
 	for _, f := range c.host.Files {
 		if path.Ext(f.Path) != ".yaml" || !strings.Contains(f.Path, "/manifests/") {

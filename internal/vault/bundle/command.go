@@ -25,7 +25,11 @@ type Command struct {
 // bundle has neither.
 func (h Host) Command(c cluster.Component) Command {
 	if pod, err := staticpod.Read(h.content(c.StaticPod)); err == nil {
-		return Command{pod.Main().Image, pod.Main().Argv(), func(path string) []byte { on, _ := pod.Main().OnHost(path); return h.content(cmp.Or(on, path)) }}
+		main := pod.Main()
+		return Command{Image: main.Image, Argv: main.Argv(), File: func(path string) []byte {
+			hostPath, _ := main.OnHost(path)
+			return h.content(cmp.Or(hostPath, path))
+		}}
 	}
 	unit := strings.TrimSuffix(c.Systemd, ".service") + ".service"
 	var lines, dropIns [][2]string
@@ -40,12 +44,12 @@ func (h Host) Command(c cluster.Component) Command {
 	for _, file := range start.EnvFiles {
 		start.Env = append(start.Env, cmdline.EnvFile(string(h.content(strings.TrimPrefix(file, "-"))))...)
 	}
-	return Command{"", cmdline.Expand(start.Argv, start.Env), h.content}
+	return Command{Argv: cmdline.Expand(start.Argv, start.Env), File: h.content}
 }
 
 // content returns the content of a collected file, following symbolic links.
 func (h Host) content(path string) []byte {
-	for range 40 {
+	for range 40 { // Linux's limit on symbolic links in a path
 		path = filepath.Clean(path)
 		i := slices.IndexFunc(h.Files, func(f File) bool { return strings.HasPrefix(path+"/", f.Path+"/") })
 		if i < 0 {
@@ -55,7 +59,8 @@ func (h Host) content(path string) []byte {
 		if f.Link == "" {
 			return f.Data
 		}
-		if path = f.Link + path[len(f.Path):]; !filepath.IsAbs(path) {
+		path = f.Link + path[len(f.Path):] // f is the file itself or one of its directories
+		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(f.Path), path)
 		}
 	}

@@ -3,6 +3,7 @@ package bundle
 import (
 	"bytes"
 	"io"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -52,7 +53,7 @@ func (r *Reader) Add(key, value []byte) {
 		return // reporting undecodable values is the job of the snapshot check
 	}
 	if o.Encoding == kube.Encrypted {
-		r.encrypted(Encrypted{Provider: o.Provider, KeyName: o.KeyName, Key: string(key)}, value)
+		r.addEncrypted(Encrypted{Provider: o.Provider, KeyName: o.KeyName, Key: string(key)}, value)
 		return
 	}
 	k := strings.TrimPrefix(string(key), kube.Root)
@@ -60,9 +61,9 @@ func (r *Reader) Add(key, value []byte) {
 	case k == "namespaces/kube-system":
 		d.KubeSystemUID = o.UID
 	case k == "configmaps/kube-system/kube-root-ca.crt":
-		r.authorities(k, value, "ca.crt")
+		r.addAuthorities(k, value, "ca.crt")
 	case k == "configmaps/kube-system/extension-apiserver-authentication":
-		r.authorities(k, value, "client-ca-file", "requestheader-client-ca-file")
+		r.addAuthorities(k, value, "client-ca-file", "requestheader-client-ca-file")
 	case strings.HasPrefix(k, "secrets/") && len(d.Tokens) < maxTokens:
 		if token, _ := kube.LegacyToken(value); token != "" {
 			d.Tokens = append(d.Tokens, token)
@@ -74,7 +75,8 @@ func (r *Reader) Add(key, value []byte) {
 	}
 }
 
-func (r *Reader) authorities(where string, value []byte, fields ...string) {
+// addAuthorities records the CA certificates in the given fields of a ConfigMap.
+func (r *Reader) addAuthorities(where string, value []byte, fields ...string) {
 	data, err := kube.ConfigMap(value)
 	if err != nil {
 		return
@@ -89,18 +91,19 @@ func (r *Reader) authorities(where string, value []byte, fields ...string) {
 	}
 }
 
-func (r *Reader) encrypted(e Encrypted, value []byte) {
+// addEncrypted keeps one sample value for each encryption key, and a limited number of Secrets.
+func (r *Reader) addEncrypted(e Encrypted, value []byte) {
 	d := &r.data
 	i := slices.IndexFunc(d.Encrypted, func(o Encrypted) bool { return o.Provider == e.Provider && o.KeyName == e.KeyName })
-	sample := len(value) <= maxSample
+	fitsSample := len(value) <= maxSample
 	if i < 0 {
 		d.Encrypted = append(d.Encrypted, e)
 		i = len(d.Encrypted) - 1
 	}
-	if sample && d.Encrypted[i].Value == nil {
+	if fitsSample && d.Encrypted[i].Value == nil {
 		d.Encrypted[i].Key, d.Encrypted[i].Value = e.Key, bytes.Clone(value)
 	}
-	if sample && strings.HasPrefix(e.Key, kube.Root+"secrets/") && len(d.Sealed) < maxSecretSamples {
+	if fitsSample && strings.HasPrefix(e.Key, kube.Root+"secrets/") && len(d.Sealed) < maxSecretSamples {
 		e.Value = bytes.Clone(value)
 		d.Sealed = append(d.Sealed, e)
 	}
@@ -168,10 +171,5 @@ func isPrintable(b []byte) bool {
 // Found returns the encryption keys seen, as provider:key. Call it after the last Write.
 func (s *Scanner) Found() []string {
 	s.scan(s.tail, len(s.tail))
-	var all []string
-	for k := range s.found {
-		all = append(all, k)
-	}
-	sort.Strings(all)
-	return all
+	return slices.Sorted(maps.Keys(s.found))
 }

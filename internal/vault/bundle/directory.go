@@ -27,29 +27,28 @@ const ownCASetting = `(?i)(^|[-_])(client|trusted|root|etcd)[-_]?ca[-_]?file$|si
 
 // collectAroundCA collects the related files in a CA's directory and its subdirectories. No flag
 // refers to etcd/ca.key or front-proxy-ca.key, and kubeadm's certificatesDir can be anywhere.
-func (c *collector) collectAroundCA(word, ca string) {
+func (c *collector) collectAroundCA(setting, ca string) {
 	dir := path.Dir(ca)
 	if isSystemCADir(dir) {
 		return
 	}
-	if regexp.MustCompile(ownCASetting).MatchString(word) && !slices.Contains(c.host.Authorities, ca) {
+	if regexp.MustCompile(ownCASetting).MatchString(setting) && !slices.Contains(c.host.Authorities, ca) {
 		c.host.Authorities = append(c.host.Authorities, ca)
 	}
 	if c.scanned[dir] {
 		return
 	}
 	c.scanned[dir] = true
-	below := maxDepth
+	depth := maxDepth
 	if strings.Count(dir, "/") < 2 { // do not descend into shared directories such as /etc, /root or /srv
-		below = 0
+		depth = 0
 	}
-	left := maxEntries
-	c.scanDir(dir, below, &left, isPKIFile)
+	entriesLeft := maxEntries
+	c.scanDir(dir, depth, &entriesLeft, isPKIFile)
 }
 
-// isCA reports whether a file contains a CA certificate.
 func (c *collector) isCA(p string) bool {
-	data, err := os.ReadFile(c.at(p))
+	data, err := os.ReadFile(c.fullPath(p))
 	return err == nil && slices.ContainsFunc(certificates(data), func(x *x509.Certificate) bool { return x.IsCA })
 }
 
@@ -60,8 +59,8 @@ func (c *collector) collectLinkedDir(dir string) {
 		return
 	}
 	c.scanned[whole] = true
-	left := maxEntries
-	c.scanDir(dir, maxDepth, &left, func(string, []byte) bool { return true })
+	entriesLeft := maxEntries
+	c.scanDir(dir, maxDepth, &entriesLeft, func(string, []byte) bool { return true })
 }
 
 // isSystemCADir reports whether dir may hold the operating system's public CAs.
@@ -70,31 +69,33 @@ func isSystemCADir(dir string) bool {
 		func(s string) bool { return dir == s || strings.HasPrefix(dir, s+"/") })
 }
 
-// scanDir collects the wanted files in dir and up to below levels of subdirectories.
-func (c *collector) scanDir(dir string, below int, left *int, want func(name string, data []byte) bool) {
-	entries, err := os.ReadDir(c.at(dir))
+// scanDir collects the wanted files in dir and up to depth levels of subdirectories. entriesLeft is
+// the budget of directory entries for the whole scan.
+func (c *collector) scanDir(dir string, depth int, entriesLeft *int, want func(name string, data []byte) bool) {
+	entries, err := os.ReadDir(c.fullPath(dir))
 	if err != nil {
-		c.recordMissing(dir, reason(err))
+		c.recordMissing(dir, describeError(err))
 		return
 	}
 	for _, e := range entries {
 		p := path.Join(dir, e.Name())
-		if *left--; *left < 0 {
+		*entriesLeft--
+		if *entriesLeft < 0 {
 			c.recordMissing(dir, "too many files to scan: list the ones you need in backup.files")
 			return
 		}
 		switch {
 		case strings.HasPrefix(e.Name(), ".") || e.Name() == "tmp" || c.seen[p]:
 		case e.IsDir():
-			if below > 0 {
-				c.scanDir(p, below-1, left, want)
+			if depth > 0 {
+				c.scanDir(p, depth-1, entriesLeft, want)
 			}
 		default:
-			if info, err := os.Stat(c.at(p)); err != nil || !info.Mode().IsRegular() || info.Size() > maxFile {
+			if info, err := os.Stat(c.fullPath(p)); err != nil || !info.Mode().IsRegular() || info.Size() > maxFile {
 				continue
 			}
-			if data, err := os.ReadFile(c.at(p)); err != nil || want(e.Name(), data) { // take records an unreadable file as missing
-				c.take(c.at(p), e)
+			if data, err := os.ReadFile(c.fullPath(p)); err != nil || want(e.Name(), data) { // collectFile records an unreadable file as missing
+				c.collectFile(c.fullPath(p), e)
 			}
 		}
 	}
@@ -111,46 +112,44 @@ func isPKIFile(name string, data []byte) bool {
 // under its real path. It collects those links too, except top-level ones such as /lib, which
 // belong to the operating system.
 func (c *collector) resolve(p string) string {
-	const most = 40 // Linux's limit on symbolic links in a path
-	done, rest := "/", strings.Split(strings.Trim(p, "/"), "/")
-	for links := 0; len(rest) > 1 && links < most; {
-		next := path.Join(done, rest[0])
+	const maxLinks = 40 // Linux's limit on symbolic links in a path
+	resolved, rest := "/", strings.Split(strings.Trim(p, "/"), "/")
+	for links := 0; len(rest) > 1 && links < maxLinks; {
+		next := path.Join(resolved, rest[0])
 		rest = rest[1:]
-		info, err := os.Lstat(c.at(next))
+		info, err := os.Lstat(c.fullPath(next))
 		if err != nil {
 			return p
 		}
 		if info.Mode()&fs.ModeSymlink == 0 {
-			done = next
+			resolved = next
 			continue
 		}
-		to, err := os.Readlink(c.at(next))
+		to, err := os.Readlink(c.fullPath(next))
 		if err != nil {
 			return p
 		}
-		if done != "/" && !c.seen[next] {
+		if resolved != "/" && !c.seen[next] {
 			c.seen[next] = true
 			f := fileOf(next, info)
 			f.Link = to
 			c.host.Files = append(c.host.Files, f)
 		}
 		if !path.IsAbs(to) {
-			to = path.Join(done, to)
+			to = path.Join(resolved, to)
 		}
 		links++
-		done, rest = "/", append(strings.Split(strings.Trim(path.Clean(to), "/"), "/"), rest...)
+		resolved, rest = "/", append(strings.Split(strings.Trim(path.Clean(to), "/"), "/"), rest...)
 	}
-	return path.Join(done, path.Join(rest...))
+	return path.Join(resolved, path.Join(rest...))
 }
 
-// onHost returns a function that maps a path mentioned in text to the path on the host. They differ
-// if text is a static pod with volume mounts. The function returns false for a path in the image.
-func onHost(text string) func(string) (string, bool) {
+// hostPathMapper returns a function that maps a path mentioned in text to the path on the host. They
+// differ if text is a static pod with volume mounts. The function returns false for a path in the image.
+func hostPathMapper(text string) func(string) (string, bool) {
 	pod, err := staticpod.Read([]byte(text))
-	return func(p string) (string, bool) {
-		if err != nil {
-			return p, true // text is not a pod manifest
-		}
-		return pod.Main().OnHost(p)
+	if err != nil { // text is not a pod manifest
+		return func(p string) (string, bool) { return p, true }
 	}
+	return pod.Main().OnHost
 }

@@ -12,8 +12,7 @@ import (
 // Format is the version of the documents. Readers refuse a higher one.
 const Format = 1
 
-// Manifest describes one backup. It is uploaded last: a backup without one
-// does not exist.
+// Manifest describes one backup. It is uploaded last: a backup without one does not exist.
 type Manifest struct {
 	Format   int       `json:"format"`
 	ID       string    `json:"id"`
@@ -135,9 +134,7 @@ type Digest struct {
 	SHA256 string `json:"sha256"` // hexadecimal
 }
 
-// Note is a message, stored as a code and its arguments.
-//
-// Package i18n renders it.
+// Note is a message, stored as a code and its arguments. Package i18n renders it.
 type Note struct {
 	// Code identifies the message, and does not change between versions.
 	Code string            `json:"code"`
@@ -232,7 +229,7 @@ type Entry struct {
 func (e Entry) Proven(level int) (Proof, bool) {
 	var last Proof
 	for _, p := range e.Proofs {
-		if (p.Level >= level || !p.Passed) && !p.When.Before(last.When) {
+		if counts := p.Level >= level || !p.Passed; counts && !p.When.Before(last.When) {
 			last = p
 		}
 	}

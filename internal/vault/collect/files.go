@@ -8,17 +8,17 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Bundle collects the control plane files on this host, whose name in the configuration is name.
-// The result contains secrets.
-func Bundle(cfg cluster.Config, name string) bundle.Host {
-	o := bundle.Options{Host: name}
-	n, ok := cfg.Node(name)
-	o.Files = node.ReadKubelet("/", name, n.Kubelet).Files
+// Bundle collects the control plane files on this host, whose name in the configuration is hostName.
+// The result contains secrets. Single files are passed as settings, which makes them required.
+func Bundle(cfg cluster.Config, hostName string) bundle.Host {
+	o := bundle.Options{Host: hostName}
+	n, ok := cfg.Node(hostName)
+	o.Files = node.ReadKubelet("/", hostName, n.Kubelet).Files
 	if cfg.Backup != nil {
 		o.Files = append(o.Files, cfg.Backup.Files...)
 	}
 	for _, m := range cfg.Members {
-		if m.Host != name {
+		if m.Host != hostName {
 			continue
 		}
 		o.Add(m.Run.StaticPod, m.Run.Systemd)
@@ -41,9 +41,9 @@ func Bundle(cfg cluster.Config, name string) bundle.Host {
 			o.Commands = append(o.Commands, "kubeconfig="+n.Kubeconfig)
 		}
 	}
-	c := cfg.ForHost(name).Client
+	c := cfg.ForHost(hostName).Client
 	for word, f := range map[string]string{"ca-file": c.CA, "cert-file": c.Cert, "key-file": c.Key} {
-		if f != "" && cfg.IsControlPlane(name) { // a host that only runs hooks has no etcd client files
+		if f != "" && cfg.IsControlPlane(hostName) { // a host that only runs hooks has no etcd client files
 			o.Commands = append(o.Commands, word+"="+f)
 		}
 	}

@@ -49,6 +49,7 @@ func WriteStoredRecords(ctx context.Context, cfg cluster.Config, stateDir string
 	})
 }
 
+// openStored opens the keys of a source on this host, after replaying its WAL if it has a usable one.
 func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64) (*datadir.Lookup, error) {
 	var dataDir, walDir string
 	switch source.Kind {

@@ -20,7 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// Made describes a snapshot after it has been streamed.
+// SnapshotInfo describes a snapshot after it has been streamed.
 type Made struct {
 	Bytes          int64           `json:"bytes"`
 	Revision       int64           `json:"revision,omitempty"` // a lower bound; set only for a running member
@@ -36,61 +36,61 @@ func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Write
 		return Made{}, err
 	}
 	defer c.Close()
-	at, err := c.Status(ctx)
+	status, err := c.Status(ctx)
 	if err != nil {
 		return Made{}, err
 	}
 	n, version, err := c.StreamSnapshot(ctx, w, nil)
-	return Made{Bytes: n, Revision: at.Revision, StorageVersion: version}, err
+	return Made{Bytes: n, Revision: status.Revision, StorageVersion: version}, err
 }
 
 // Salvage builds a snapshot from a stopped member's files in a temporary directory and streams it
 // to w. The member's files are only read. If wal is not empty, it is a local directory with another
-// member's WAL, which is used instead of the member's own. If Lent created that name, the
+// member's WAL, which is used instead of the member's own. If NewLentDir created that name, the
 // directory is removed afterwards.
-func Salvage(ctx context.Context, cfg cluster.Config, name, member, wal string, w io.Writer) (made Made, err error) {
+func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal string, w io.Writer) (info Made, err error) {
 	m, ok := cfg.Member(member)
-	h, there := cfg.Host(name)
-	if !ok || !there {
-		return made, i18n.Errorf("member %q is not in the configuration", member)
+	h, hostOK := cfg.Host(hostName)
+	if !ok || !hostOK {
+		return info, i18n.Errorf("member %q is not in the configuration", member)
 	}
 	if err := os.MkdirAll(h.StatePath(), 0o700); err != nil {
-		return made, i18n.Errorf("salvage %s: %w", member, err)
+		return info, i18n.Errorf("salvage %s: %w", member, err)
 	}
 	dir, done, err := durable.MakeTempDir(h.StatePath(), "backup-")
 	if err != nil {
-		return made, i18n.Errorf("salvage %s: %w", member, err)
+		return info, i18n.Errorf("salvage %s: %w", member, err)
 	}
 	defer func() { err = errors.Join(err, done(), removeLent(h.StatePath(), wal)) }()
 	image := filepath.Join(dir, "salvaged.db")
 	report, err := datadir.Salvage(ctx, datadir.Source{DB: m.DB(), WALDir: cmp.Or(wal, m.WAL())}, image, nil)
 	if err != nil {
-		return made, err
+		return info, err
 	}
-	made.Salvage = &report
+	info.Salvage = &report
 	var r bundle.Reader
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error { r.Add(kv.Key, kv.Value); return nil })
 	if err != nil {
-		return made, err
+		return info, err
 	}
 	d := r.Data()
-	made.Data = &d
+	info.Data = &d
 	f, err := os.Open(image)
 	if err != nil {
-		return made, err
+		return info, err
 	}
 	defer f.Close()
-	made.Bytes, err = io.CopyBuffer(w, struct{ io.Reader }{f}, make([]byte, 1<<20))
-	return made, err
+	info.Bytes, err = io.CopyBuffer(w, struct{ io.Reader }{f}, make([]byte, 1<<20))
+	return info, err
 }
 
 // lentPrefix starts the names of the state subdirectories that hold another host's files.
 const lentPrefix = "lent-"
 
-// Lent returns a new path in a host's state directory for files copied from another host.
+// NewLentDir returns a new path in a host's state directory for files copied from another host.
 func Lent(state string) string { return filepath.Join(state, lentPrefix+rand.Text()) }
 
-// removeLent removes dir if Lent named it, and any other such directory that is over a day old.
+// removeLent removes dir if NewLentDir named it, and any other such directory that is over a day old.
 func removeLent(state, dir string) error {
 	all, err := os.ReadDir(state)
 	if err != nil {
@@ -100,7 +100,8 @@ func removeLent(state, dir string) error {
 	for _, e := range all {
 		path := filepath.Join(state, e.Name())
 		info, err := e.Info()
-		if err == nil && e.IsDir() && strings.HasPrefix(e.Name(), lentPrefix) && (path == dir || time.Since(info.ModTime()) > 24*time.Hour) {
+		isLent := err == nil && e.IsDir() && strings.HasPrefix(e.Name(), lentPrefix)
+		if isLent && (path == dir || time.Since(info.ModTime()) > 24*time.Hour) {
 			errs = append(errs, os.RemoveAll(path))
 		}
 	}

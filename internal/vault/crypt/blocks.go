@@ -23,8 +23,8 @@ type Encrypter struct {
 	// Recipients are the fingerprints of the recipients.
 	Recipients []string
 
-	to   []age.Recipient
-	zstd *zstd.Encoder
+	recipients []age.Recipient
+	zstd       *zstd.Encoder
 }
 
 // NewEncrypter returns an Encrypter for recipients. Without recipients, blocks are only compressed.
@@ -33,32 +33,32 @@ func NewEncrypter(recipients []Recipient) (*Encrypter, error) {
 	if err != nil {
 		return nil, i18n.Errorf("encrypt: %w", err)
 	}
-	s := &Encrypter{zstd: z, Recipients: Fingerprints(recipients), to: ageRecipients(recipients)}
-	if len(s.to) != 1 {
+	s := &Encrypter{zstd: z, Recipients: Fingerprints(recipients), recipients: ageRecipients(recipients)}
+	if len(s.recipients) != 1 {
 		return s, nil
 	}
-	if _, slow := s.to[0].(*age.ScryptRecipient); !slow {
+	if _, isPassphrase := s.recipients[0].(*age.ScryptRecipient); !isPassphrase {
 		return s, nil
 	}
-	own, err := age.GenerateX25519Identity()
+	generated, err := age.GenerateX25519Identity()
 	if err != nil {
 		return nil, i18n.Errorf("encrypt: %w", err)
 	}
-	s.Key, err = encrypt([]byte(own.String()), s.to)
-	s.to = []age.Recipient{own.Recipient()}
+	s.Key, err = encrypt([]byte(generated.String()), s.recipients)
+	s.recipients = []age.Recipient{generated.Recipient()}
 	return s, err
 }
 
 // Encrypts reports whether blocks are encrypted.
-func (s *Encrypter) Encrypts() bool { return len(s.to) > 0 }
+func (e *Encrypter) Encrypts() bool { return len(e.recipients) > 0 }
 
 // Encrypt compresses and encrypts a block.
-func (s *Encrypter) Encrypt(plain []byte) ([]byte, error) {
-	packed := s.zstd.EncodeAll(plain, nil)
-	if !s.Encrypts() {
+func (e *Encrypter) Encrypt(plain []byte) ([]byte, error) {
+	packed := e.zstd.EncodeAll(plain, nil)
+	if !e.Encrypts() {
 		return packed, nil
 	}
-	return encrypt(packed, s.to)
+	return encrypt(packed, e.recipients)
 }
 
 func encrypt(plain []byte, to []age.Recipient) ([]byte, error) {
@@ -89,41 +89,41 @@ func NewDecrypter(identities []age.Identity) (*Decrypter, error) {
 }
 
 // Decrypt returns a block's plaintext. encrypted and key are its Encrypter's Encrypts and Key.
-func (o *Decrypter) Decrypt(block []byte, encrypted bool, key []byte) ([]byte, error) {
+func (d *Decrypter) Decrypt(block []byte, encrypted bool, key []byte) ([]byte, error) {
 	if encrypted {
-		with, err := o.key(key)
+		identities, err := d.identitiesFor(key)
 		if err != nil {
 			return nil, err
 		}
-		if block, err = decrypt(block, with); err != nil {
+		if block, err = decrypt(block, identities); err != nil {
 			return nil, err
 		}
 	}
-	return o.zstd.DecodeAll(block, nil)
+	return d.zstd.DecodeAll(block, nil)
 }
 
-// key decrypts the generated key that a passphrase protects (see Encrypter.Key). Many blocks share
+// identitiesFor decrypts the generated key that a passphrase protects (see Encrypter.Key). Many blocks share
 // that key, so the result is cached.
-func (o *Decrypter) key(sealed []byte) ([]age.Identity, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if known, ok := o.keys[string(sealed)]; ok {
+func (d *Decrypter) identitiesFor(sealed []byte) ([]age.Identity, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if known, ok := d.keys[string(sealed)]; ok {
 		return known, nil
 	}
-	text, err := decrypt(sealed, o.identities)
+	text, err := decrypt(sealed, d.identities)
 	if errors.Is(err, ErrKey) {
-		o.keys[string(sealed)] = nil // cache the failure: each attempt with a passphrase takes a second
+		d.keys[string(sealed)] = nil // cache the failure: each attempt with a passphrase takes a second
 	}
 	if err != nil {
 		return nil, err
 	}
-	o.keys[string(sealed)], err = ParseIdentities(text)
-	return o.keys[string(sealed)], err
+	d.keys[string(sealed)], err = ParseIdentities(text)
+	return d.keys[string(sealed)], err
 }
 
-func decrypt(sealed []byte, with []age.Identity) ([]byte, error) {
-	r, err := age.Decrypt(bytes.NewReader(sealed), with...)
-	if _, none := errors.AsType[*age.NoIdentityMatchError](err); none || len(with) == 0 {
+func decrypt(sealed []byte, identities []age.Identity) ([]byte, error) {
+	r, err := age.Decrypt(bytes.NewReader(sealed), identities...)
+	if _, none := errors.AsType[*age.NoIdentityMatchError](err); none || len(identities) == 0 {
 		return nil, ErrKey
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"hash"
 	"io"
+	"slices"
 	"strings"
 
 	"filippo.io/age"
@@ -25,8 +26,7 @@ type Recipient struct {
 	Fingerprint string // identifies the recipient in a manifest without revealing it
 }
 
-// ParseRecipient parses an age recipient (age1…) or an SSH public key
-// (ssh-ed25519, ssh-rsa).
+// ParseRecipient parses an age recipient (age1…) or an SSH public key (ssh-ed25519, ssh-rsa).
 func ParseRecipient(s string) (Recipient, error) {
 	s = strings.TrimSpace(s)
 	sum := sha256.Sum256([]byte(s))
@@ -99,8 +99,8 @@ func ageRecipients(rs []Recipient) (all []age.Recipient) {
 
 // Writer compresses and encrypts a stream.
 type Writer struct {
-	plain  *sum
-	sealed *sum
+	plain  *digestWriter
+	sealed *digestWriter
 	zstd   *zstd.Encoder
 	age    io.WriteCloser // nil if the stream is not encrypted
 }
@@ -108,7 +108,7 @@ type Writer struct {
 // NewWriter returns a Writer that writes to dst. Without recipients the data is only compressed;
 // the caller must make sure that this is intended. Close ends the stream but does not close dst.
 func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
-	w := &Writer{plain: newSum(io.Discard), sealed: newSum(dst)}
+	w := &Writer{plain: newDigestWriter(io.Discard), sealed: newDigestWriter(dst)}
 	var inner io.Writer = w.sealed
 	if len(recipients) > 0 {
 		a, err := age.Encrypt(w.sealed, ageRecipients(recipients)...)
@@ -168,28 +168,27 @@ func NewReader(src io.Reader, part catalog.Part, identities []age.Identity) (io.
 	if err != nil {
 		return nil, err
 	}
-	return &reader{src: opened, part: part, sum: newSum(io.Discard)}, nil
+	return &reader{src: opened, part: part, sum: newDigestWriter(io.Discard)}, nil
 }
 
 // Unverified is like NewReader, for callers that hash the plaintext anyway. The caller must compare
 // the result with part.Plain before it trusts any of the data. The stream implements io.WriterTo,
 // which copies less than Read.
 func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (Stream, error) {
-	var close Closers
-	fail := func(err error) (Stream, error) { return nil, errors.Join(err, close.Close()) }
-	for i := len(part.Encoding) - 1; i >= 0; i-- {
-		switch part.Encoding[i] {
+	var stages Closers
+	fail := func(err error) (Stream, error) { return nil, errors.Join(err, stages.Close()) }
+	for _, encoding := range slices.Backward(part.Encoding) {
+		switch encoding {
 		case "age":
 			opened, err := age.Decrypt(src, identities...)
-			var none *age.NoIdentityMatchError
-			if errors.As(err, &none) || len(identities) == 0 {
+			if _, noMatch := errors.AsType[*age.NoIdentityMatchError](err); noMatch || len(identities) == 0 {
 				return fail(i18n.Errorf("decrypt %s: %w: use the private key of a recipient listed in the manifest", part.Name, ErrKey))
 			}
 			if err != nil {
 				return fail(i18n.Errorf("decrypt %s: %w", part.Name, err))
 			}
 			a := newReadAhead(opened)
-			src, close = a, append(close, a)
+			src, stages = a, append(stages, a)
 		case "zstd":
 			// Skip zstd's checksum: the digest of the plaintext is a stronger check.
 			z, err := zstd.NewReader(src, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20), zstd.IgnoreChecksum(true))
@@ -197,16 +196,16 @@ func Unverified(src io.Reader, part catalog.Part, identities []age.Identity) (St
 				return fail(i18n.Errorf("decompress %s: %w", part.Name, err))
 			}
 			a := newReadAhead(z)
-			src, close = a, append(close, a, z.IOReadCloser())
+			src, stages = a, append(stages, a, z.IOReadCloser())
 		default:
-			return fail(i18n.Errorf("open %s: unknown encoding %q; upgrade salvor", part.Name, part.Encoding[i]))
+			return fail(i18n.Errorf("open %s: unknown encoding %q; upgrade salvor", part.Name, encoding))
 		}
 	}
-	if len(close) == 0 {
+	if len(stages) == 0 { // the part has no encoding
 		a := newReadAhead(src)
-		src, close = a, append(close, a)
+		src, stages = a, append(stages, a)
 	}
-	return &unverified{src: src, close: close, name: part.Name}, nil
+	return &unverified{src: src, stages: stages, name: part.Name}, nil
 }
 
 // Stream is a part's plaintext.
@@ -217,9 +216,9 @@ type Stream interface {
 
 // unverified is a Stream that adds the part's name to errors.
 type unverified struct {
-	src   io.Reader
-	close Closers
-	name  string
+	src    io.Reader
+	stages Closers
+	name   string
 }
 
 func (u *unverified) Read(p []byte) (int, error) {
@@ -239,13 +238,13 @@ func (u *unverified) explain(err error) error {
 	return i18n.Errorf("read %s: %w", u.name, err)
 }
 
-func (u *unverified) Close() error { return u.close.Close() }
+func (u *unverified) Close() error { return u.stages.Close() }
 
 // reader hashes the plaintext and verifies it at EOF.
 type reader struct {
 	src  io.ReadCloser
 	part catalog.Part
-	sum  *sum
+	sum  *digestWriter
 }
 
 // Closers are the stages of a stream, in the order in which data flows through them.
@@ -280,22 +279,22 @@ func (r *reader) Read(p []byte) (int, error) {
 
 func (r *reader) Close() error { return r.src.Close() }
 
-// sum is a writer that counts and hashes the bytes that it forwards.
-type sum struct {
+// digestWriter is a writer that counts and hashes the bytes that it forwards.
+type digestWriter struct {
 	dst io.Writer
 	h   hash.Hash
 	n   int64
 }
 
-func newSum(dst io.Writer) *sum { return &sum{dst: dst, h: sha256.New()} }
+func newDigestWriter(dst io.Writer) *digestWriter { return &digestWriter{dst: dst, h: sha256.New()} }
 
-func (s *sum) Write(p []byte) (int, error) {
+func (s *digestWriter) Write(p []byte) (int, error) {
 	n, err := s.dst.Write(p)
 	s.h.Write(p[:n])
 	s.n += int64(n)
 	return n, err
 }
 
-func (s *sum) digest() catalog.Digest {
+func (s *digestWriter) digest() catalog.Digest {
 	return catalog.Digest{Size: s.n, SHA256: hex.EncodeToString(s.h.Sum(nil))}
 }

@@ -10,13 +10,13 @@ import (
 // decryption, decompression and hashing run in parallel. Close waits for the goroutine, so reads
 // from the stream must return soon after its source is closed.
 type readAhead struct {
-	full chan block
-	free chan []byte
-	stop chan struct{}
-	once sync.Once
-	done chan struct{}
-	cur  block
-	rest []byte
+	full    chan block
+	free    chan []byte
+	stop    chan struct{}
+	once    sync.Once
+	done    chan struct{}
+	current block
+	unread  []byte
 }
 
 type block struct {
@@ -39,6 +39,7 @@ func newReadAhead(r io.Reader) *readAhead {
 	return a
 }
 
+// fill reads r into free buffers and queues them, until r fails or the reader is closed.
 func (a *readAhead) fill(r io.Reader) {
 	defer close(a.done)
 	for {
@@ -66,26 +67,26 @@ func (a *readAhead) Read(p []byte) (int, error) {
 	if err := a.next(); err != nil {
 		return 0, err
 	}
-	n := copy(p, a.rest)
-	a.rest = a.rest[n:]
+	n := copy(p, a.unread)
+	a.unread = a.unread[n:]
 	return n, nil
 }
 
-// next fills rest if it is empty, or returns the stream's error.
+// next fills unread if it is empty, or returns the stream's error.
 func (a *readAhead) next() error {
-	for len(a.rest) == 0 {
-		if a.cur.err != nil {
-			return a.cur.err
+	for len(a.unread) == 0 {
+		if a.current.err != nil {
+			return a.current.err
 		}
-		if a.cur.buf != nil {
-			a.free <- a.cur.buf
+		if a.current.buf != nil {
+			a.free <- a.current.buf
 		}
 		select {
-		case a.cur = <-a.full:
+		case a.current = <-a.full:
 		case <-a.stop:
 			return io.ErrClosedPipe
 		}
-		a.rest = a.cur.buf[:a.cur.n]
+		a.unread = a.current.buf[:a.current.n]
 	}
 	return nil
 }
@@ -94,13 +95,13 @@ func (a *readAhead) next() error {
 func (a *readAhead) WriteTo(w io.Writer) (int64, error) {
 	total := int64(0)
 	for {
-		if len(a.rest) > 0 {
-			n, err := w.Write(a.rest)
+		if len(a.unread) > 0 {
+			n, err := w.Write(a.unread)
 			total += int64(n)
 			if err != nil {
 				return total, err
 			}
-			a.rest = nil
+			a.unread = nil
 		}
 		err := a.next()
 		if errors.Is(err, io.EOF) {

@@ -89,7 +89,7 @@ type partialFile struct{ *os.File }
 // Append also evicts the file from the page cache, so that verification reads from the disk.
 func (f partialFile) Append(ctx context.Context, r io.Reader, _ int64) error {
 	size := 1 << 20
-	if known, ok := r.(interface{ Len() int }); ok {
+	if known, ok := r.(interface{ Len() int }); ok { // a small document needs only a small buffer
 		size = min(size, known.Len()+1)
 	}
 	if _, err := io.CopyBuffer(struct{ io.Writer }{f}, target.WithContext(ctx, r), make([]byte, size)); err != nil {

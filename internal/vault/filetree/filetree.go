@@ -189,7 +189,7 @@ func (t *Target) List(ctx context.Context, prefix string) (found []target.Object
 		return nil, t.wrap("list", prefix, err)
 	}
 	start := path.Join(t.root, prefix)
-	if !strings.HasSuffix(prefix, "/") && prefix != "" {
+	if !strings.HasSuffix(prefix, "/") && prefix != "" { // the prefix ends within a file name
 		start = path.Dir(start)
 	}
 	err = files.Walk(start, func(name string, info fs.FileInfo, err error) error {

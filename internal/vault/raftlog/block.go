@@ -29,6 +29,7 @@ type Entry struct {
 // sums.
 func (e Entry) Sum() string { return digest(e.appendTo(binary.AppendUvarint(nil, e.Index))) }
 
+// appendTo appends the term, the type and the data's length as varints, and then the data.
 func (e Entry) appendTo(b []byte) []byte {
 	for _, n := range []uint64{e.Term, uint64(e.Type), uint64(len(e.Data))} {
 		b = binary.AppendUvarint(b, n)
@@ -82,7 +83,7 @@ type block struct {
 
 // encode fills in the header and returns the encoded block: the length of the signed header as four
 // big-endian bytes, the signed header, and the encrypted entries.
-func encode(h *Header, entries []Entry, sealer *crypt.Encrypter, signer ed25519.PrivateKey) ([]byte, error) {
+func encode(h *Header, entries []Entry, encrypter *crypt.Encrypter, signer ed25519.PrivateKey) ([]byte, error) {
 	size := 0
 	for _, e := range entries {
 		size += len(e.Data) + 16
@@ -91,14 +92,14 @@ func encode(h *Header, entries []Entry, sealer *crypt.Encrypter, signer ed25519.
 	for _, e := range entries {
 		plain = e.appendTo(plain)
 	}
-	sealed, err := sealer.Encrypt(plain)
+	sealed, err := encrypter.Encrypt(plain)
 	if err != nil {
 		return nil, err
 	}
 	last := entries[len(entries)-1]
 	h.Format, h.First, h.Last, h.Term, h.Sum = Format, entries[0].Index, last.Index, last.Term, last.Sum()
-	h.Encrypted, h.Key, h.Sealed = sealer.Encrypts(), sealer.Key, catalog.Digest{Size: int64(len(sealed)), SHA256: digest(sealed)}
-	h.Recipients = sealer.Recipients
+	h.Encrypted, h.Key, h.Sealed = encrypter.Encrypts(), encrypter.Key, catalog.Digest{Size: int64(len(sealed)), SHA256: digest(sealed)}
+	h.Recipients = encrypter.Recipients
 	signed, err := catalog.Sign(catalog.KindLog, h, signer)
 	if err != nil {
 		return nil, err
@@ -107,29 +108,30 @@ func encode(h *Header, entries []Entry, sealer *crypt.Encrypter, signer ed25519.
 }
 
 // decode verifies and returns the block at the start of b.
-func decode(b []byte, trusted []ed25519.PublicKey) (k block, rest []byte, err error) {
+func decode(b []byte, trusted []ed25519.PublicKey) (blk block, rest []byte, err error) {
 	if len(b) < 4 || int64(binary.BigEndian.Uint32(b)) > int64(len(b)-4) {
-		return k, nil, i18n.Errorf("block header is truncated")
+		return blk, nil, i18n.Errorf("block header is truncated")
 	}
 	end := 4 + int(binary.BigEndian.Uint32(b))
-	if err := catalog.Verify(catalog.KindLog, b[4:end], trusted, &k.Header); err != nil {
-		return k, nil, err
+	if err := catalog.Verify(catalog.KindLog, b[4:end], trusted, &blk.Header); err != nil {
+		return blk, nil, err
 	}
-	switch b = b[end:]; {
-	case k.Format > Format:
-		return k, nil, i18n.Errorf("block has format %d, but this version supports only up to %d; upgrade salvor", k.Format, Format)
-	case k.First == 0 || k.Last < k.First || len(k.Marks) == 0:
-		return k, nil, i18n.Errorf("block header has no entries or no timestamps")
-	case k.Sealed.Size < 0 || k.Sealed.Size > int64(len(b)) || digest(b[:k.Sealed.Size]) != k.Sealed.SHA256:
-		return k, nil, i18n.Errorf("block data does not match its signed digest")
+	b = b[end:]
+	switch {
+	case blk.Format > Format:
+		return blk, nil, i18n.Errorf("block has format %d, but this version supports only up to %d; upgrade salvor", blk.Format, Format)
+	case blk.First == 0 || blk.Last < blk.First || len(blk.Marks) == 0:
+		return blk, nil, i18n.Errorf("block header has no entries or no timestamps")
+	case blk.Sealed.Size < 0 || blk.Sealed.Size > int64(len(b)) || digest(b[:blk.Sealed.Size]) != blk.Sealed.SHA256:
+		return blk, nil, i18n.Errorf("block data does not match its signed digest")
 	}
-	k.sealed = b[:k.Sealed.Size]
-	return k, b[k.Sealed.Size:], nil
+	blk.sealed = b[:blk.Sealed.Size]
+	return blk, b[blk.Sealed.Size:], nil
 }
 
 // open decrypts a block and returns its entries.
-func (k block) open(o *crypt.Decrypter) ([]Entry, error) {
-	plain, err := o.Decrypt(k.sealed, k.Encrypted, k.Key)
+func (k block) open(decrypter *crypt.Decrypter) ([]Entry, error) {
+	plain, err := decrypter.Decrypt(k.sealed, k.Encrypted, k.Key)
 	if err != nil {
 		return nil, i18n.Errorf("decrypt shipped log entries %d to %d: %w", k.First, k.Last, err)
 	}
@@ -140,7 +142,8 @@ func (k block) open(o *crypt.Decrypter) ([]Entry, error) {
 	return entries, nil
 }
 
-// parseEntries decodes the output of appendTo. It returns nil if b is malformed.
+// parseEntries decodes the output of appendTo, numbering the entries from index. It returns nil if b
+// is malformed.
 func parseEntries(b []byte, index uint64) (all []Entry) {
 	for ; len(b) > 0; index++ {
 		var field [3]uint64
@@ -151,10 +154,12 @@ func parseEntries(b []byte, index uint64) (all []Entry) {
 			}
 			b = b[n:]
 		}
-		if field[2] > uint64(len(b)) {
+		term, entryType, size := field[0], int32(field[1]), field[2]
+		if size > uint64(len(b)) {
 			return nil
 		}
-		all, b = append(all, Entry{index, field[0], int32(field[1]), b[:field[2]]}), b[field[2]:]
+		all = append(all, Entry{index, term, entryType, b[:size]})
+		b = b[size:]
 	}
 	return all
 }

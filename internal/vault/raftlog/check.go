@@ -53,18 +53,17 @@ type Keys struct {
 }
 
 // check returns the fault of a block, if it has one.
-func (keys Keys) check(k block) (Fault, bool) {
-	f := Fault{Span: Span{k.First, k.Last}, Kind: WrongKey}
-	for _, want := range keys.Recipients {
-		if len(k.Recipients) > 0 && !slices.Contains(k.Recipients, want) {
-			f.Why = i18n.Textf("they are not encrypted for every recipient in salvor.yaml")
-			return f, true
-		}
+func (keys Keys) check(blk block) (Fault, bool) {
+	f := Fault{Span: Span{blk.First, blk.Last}, Kind: WrongKey}
+	isUnlisted := func(recipient string) bool { return !slices.Contains(blk.Recipients, recipient) }
+	if len(blk.Recipients) > 0 && slices.ContainsFunc(keys.Recipients, isUnlisted) {
+		f.Why = i18n.Textf("they are not encrypted for every recipient in salvor.yaml")
+		return f, true
 	}
 	if keys.Decrypter == nil {
 		return f, false
 	}
-	_, err := k.open(keys.Decrypter)
+	_, err := blk.open(keys.Decrypter)
 	if errors.Is(err, crypt.ErrKey) {
 		f.Why = i18n.Textf("they are encrypted for another key")
 	} else if err != nil {
@@ -79,7 +78,7 @@ func (keys Keys) check(k block) (Fault, bool) {
 func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, timeline Timeline, span Span, keys Keys) (faults []Fault) {
 	r := s.Reader(listed, timeline)
 	r.only = t
-	add := func(f Fault) {
+	add := func(f Fault) { // clips f to the span, and joins it to an adjacent fault of the same kind
 		f.Span = Span{max(f.First, span.First), min(f.Last, span.Last)}
 		if n := len(faults) - 1; n >= 0 && faults[n].Kind == f.Kind && faults[n].Last+1 >= f.First {
 			faults[n].Last = f.Last
@@ -91,43 +90,43 @@ func (s *Store) Check(ctx context.Context, t target.Target, listed Segments, tim
 	for next := span.First; next <= span.Last; {
 		blocks, failed := r.find(ctx, next)
 		if failed != nil {
-			f := r.skip(failed, span.Last)
+			f := r.skipUnreadable(failed, span.Last)
 			add(f)
 			next = f.Last + 1
 			continue
 		}
-		for _, k := range blocks {
-			if k.First > span.Last {
+		for _, blk := range blocks {
+			if blk.First > span.Last {
 				break
 			}
-			if n := len(faults) - 1; k.Gap != "" && n >= 0 && faults[n].Kind == Lost && faults[n].Last+1 == k.First {
+			n := len(faults) - 1
+			followsLost := n >= 0 && faults[n].Kind == Lost && faults[n].Last+1 == blk.First
+			if followsLost && blk.Gap != "" { // the block records why those entries were never shipped
 				faults[n].Kind = NotShipped
-				faults[n].Why = i18n.Verbatim(k.Gap)
+				faults[n].Why = i18n.Verbatim(blk.Gap)
 			}
-			if k.First == previous.Last+1 && k.Prev != "" && previous.Sum != "" && k.Prev != previous.Sum {
-				f := Fault{Span: Span{previous.Last, previous.Last}, Kind: Diverged}
-				f.Why = i18n.ErrorText(ErrChain)
+			isChained := blk.First == previous.Last+1 && blk.Prev != "" && previous.Sum != ""
+			if isChained && blk.Prev != previous.Sum {
+				add(Fault{Span: Span{previous.Last, previous.Last}, Kind: Diverged, Why: i18n.ErrorText(ErrChain)})
+			}
+			if f, found := keys.check(blk); found {
 				add(f)
 			}
-			if f, found := keys.check(k); found {
-				add(f)
-			}
-			previous, next = k.Header, k.Last+1
+			previous, next = blk.Header, blk.Last+1
 		}
 		next = max(next, blocks[0].Last+1)
 	}
 	return faults
 }
 
-// skip returns the fault that begins at an unreadable entry. It ends before the next
-// segment, or at last.
-func (r *Reader) skip(e *EntryError, last uint64) Fault {
-	f := Fault{Span: Span{e.Index, last}, Kind: Lost}
-	f.Why = i18n.Textf("their segments are missing")
-	held := slices.ContainsFunc(r.Segments, func(one Segment) bool { return one.Has(e.Index) })
+// skipUnreadable returns the fault that begins at an unreadable entry, and drops the segments that
+// failed. The fault ends before the next segment, or at last.
+func (r *Reader) skipUnreadable(e *EntryError, last uint64) Fault {
+	f := Fault{Span: Span{e.Index, last}, Kind: Lost, Why: i18n.Textf("their segments are missing")}
+	isListed := slices.ContainsFunc(r.Segments, func(one Segment) bool { return one.Has(e.Index) })
 	if i := slices.IndexFunc(e.Errs, func(err error) bool { return errors.Is(err, ErrBad) }); i >= 0 {
 		f.Why = i18n.ErrorText(e.Errs[i])
-	} else if held {
+	} else if isListed {
 		f.Kind = ReadFailed
 		f.Why = i18n.ErrorText(e.Errs[0])
 		return f

@@ -138,7 +138,7 @@ func TestCheckFollowsAMergeOnItsOwnTarget(t *testing.T) {
 	if faults := s.Check(t.Context(), s.Targets[0], listed, first, Span{1, 30}, Keys{}); len(faults) > 0 {
 		t.Errorf("merged segments are reported: %v", faults)
 	}
-	must(0, remove(t.Context(), must(s.List(t.Context(), s.Targets[0]))[0]))
+	must(0, deleteSegment(t.Context(), must(s.List(t.Context(), s.Targets[0]))[0]))
 	if faults := s.Check(t.Context(), s.Targets[0], listed, first, Span{1, 30}, Keys{}); len(faults) != 1 {
 		t.Errorf("got %v, want one fault, even though the other target has the entries", faults)
 	}

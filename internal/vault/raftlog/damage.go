@@ -2,6 +2,7 @@ package raftlog
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -13,31 +14,29 @@ const headerPrefix = "{\n  \"kind\": "
 // verify returns the intact blocks of a segment, without those that repeat earlier entries,
 // and the first problem that it finds. Blocks are signed one by one, so damage to one does
 // not affect the others.
-func (s *Store) verify(one Segment, b []byte) (blocks []block, problem error) {
+func (s *Store) verify(segment Segment, b []byte) (blocks []block, problem error) {
 	var last uint64
 	for len(b) > 0 {
-		k, rest, err := decode(b, s.Trusted)
-		if err == nil && (k.Cluster != s.Cluster || k.Timeline != one.Timeline) {
-			err = i18n.Errorf("block belongs to cluster %s, timeline %s", k.Cluster, k.Timeline)
+		blk, rest, err := decode(b, s.Trusted)
+		if err == nil && (blk.Cluster != s.Cluster || blk.Timeline != segment.Timeline) {
+			err = i18n.Errorf("block belongs to cluster %s, timeline %s", blk.Cluster, blk.Timeline)
 		}
 		if err != nil {
 			rest = nextBlock(b)
-		} else if k.Last > last {
-			blocks, last = append(blocks, k), k.Last
+		} else if blk.Last > last {
+			blocks, last = append(blocks, blk), blk.Last
 		}
-		if b = rest; problem == nil {
-			problem = err
-		}
+		problem, b = cmp.Or(problem, err), rest
 	}
-	run := runFrom(blocks, one.First)
+	run := runFrom(blocks, segment.First)
 	switch {
-	case one.Damaged && len(run) > 0 && run[len(run)-1].Last == one.Last:
+	case segment.Damaged && len(run) > 0 && run[len(run)-1].Last == segment.Last:
 		return run, nil // the damage is in another part of the object
 	case problem != nil:
 		return blocks, problem
 	case len(run) == 0:
-		return blocks, i18n.Errorf("entry %d is missing", one.First)
-	case run[len(run)-1].Last != one.Last:
+		return blocks, i18n.Errorf("entry %d is missing", segment.First)
+	case run[len(run)-1].Last != segment.Last:
 		return blocks, i18n.Errorf("segment unexpectedly ends at entry %d", run[len(run)-1].Last)
 	}
 	return run, nil
@@ -50,7 +49,7 @@ func nextBlock(b []byte) []byte {
 	if i < 0 {
 		return nil
 	}
-	return b[i+1:]
+	return b[i+1:] // b[skip+i:] is the header, and its length field is the four bytes before it
 }
 
 // runFrom returns the block that holds an entry, and those that follow it without a gap.
@@ -87,11 +86,13 @@ func intactParts(one Segment, blocks []block) (parts Segments) {
 func (s *Store) Readable(all Segments) (readable Segments) {
 	replaced := map[location]bool{}
 	for _, one := range all {
-		switch parts, damaged := s.replacements.Load(one.location()); {
+		parts, damaged := s.replacements.Load(one.location())
+		switch {
 		case !damaged:
 			readable = append(readable, one)
 		case !replaced[one.location()]:
-			readable, replaced[one.location()] = append(readable, parts.(Segments)...), true
+			readable = append(readable, parts.(Segments)...)
+			replaced[one.location()] = true
 		}
 	}
 	readable.sort()

@@ -47,6 +47,7 @@ func mergeGroups(all Segments) (groups []Segments) {
 	return groups
 }
 
+// merge stores the concatenation of a group as one segment of the next level, and deletes the group.
 func (s *Store) merge(ctx context.Context, group Segments) error {
 	merged := group[0]
 	for _, one := range group[1:] {
@@ -63,14 +64,15 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 		whole = append(whole, b...)
 	}
 	// A segment under object lock could not be deleted after another merge, so it is final.
-	if merged.Level++; s.locks(merged.Target) || merged.Size > maxMerged/2 {
+	merged.Level++
+	if s.usesObjectLock(merged.Target) || merged.Size > maxMerged/2 {
 		merged.Level = Final
 	}
 	if err := s.put(ctx, merged, whole); err != nil {
 		return err
 	}
 	for _, one := range group {
-		if err := remove(ctx, one); errors.Is(err, target.ErrLocked) || errors.Is(err, target.ErrDenied) {
+		if err := deleteSegment(ctx, one); errors.Is(err, target.ErrLocked) || errors.Is(err, target.ErrDenied) {
 			s.replacements.Store(one.location(), Segments(nil)) // hide it, or it would be merged again every minute
 		} else if err != nil {
 			return err
@@ -79,7 +81,7 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 	return nil
 }
 
-func remove(ctx context.Context, one Segment) error {
+func deleteSegment(ctx context.Context, one Segment) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	return one.Target.Delete(ctx, one.Key)
@@ -103,7 +105,7 @@ func (s *Store) Drop(ctx context.Context, t target.Target, before time.Time, nee
 	}
 	old.sort()
 	for n, one := range old {
-		if err := remove(ctx, one); errors.Is(err, target.ErrLocked) {
+		if err := deleteSegment(ctx, one); errors.Is(err, target.ErrLocked) {
 			return n, nil
 		} else if err != nil {
 			return n, err

@@ -32,18 +32,19 @@ func (s *Store) Reader(all Segments, t Timeline) *Reader {
 func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) {
 	var failed []error
 	for range 3 {
-		holding := r.Segments.Where(func(s Segment) bool { return s.Has(index) })
-		slices.SortStableFunc(holding, func(a, b Segment) int {
+		candidates := r.Segments.Where(func(s Segment) bool { return s.Has(index) })
+		slices.SortStableFunc(candidates, func(a, b Segment) int { // the most reliable target first, then the longest segment
 			return cmp.Or(cmp.Compare(r.failures[a.Target.Name()], r.failures[b.Target.Name()]), cmp.Compare(b.Last, a.Last))
 		})
 		merged := false
-		for _, one := range holding {
+		for _, one := range candidates {
 			_, blocks, err := r.store.fetch(ctx, one)
 			if run := runFrom(blocks, index); len(run) > 0 { // the segment may be damaged elsewhere
 				return run, nil
 			}
 			r.failures[one.Target.Name()]++
-			failed, merged = append(failed, err), merged || errors.Is(err, target.ErrNotFound)
+			failed = append(failed, err)
+			merged = merged || errors.Is(err, target.ErrNotFound)
 		}
 		if !merged {
 			break
@@ -53,6 +54,7 @@ func (r *Reader) find(ctx context.Context, index uint64) ([]block, *EntryError) 
 	return nil, &EntryError{r.Timeline, index, failed}
 }
 
+// relist refreshes the segments from the targets that the Reader uses.
 func (r *Reader) relist(ctx context.Context) {
 	if r.only == nil {
 		all, _ := r.store.ListAll(ctx)
@@ -91,32 +93,32 @@ var ErrChain = i18n.Errorf("shipped log segments are from different histories")
 
 // Read passes the entries of a span to visit, block by block, in order and without duplicates. If
 // visit fails, Read returns its error unchanged.
-func (r *Reader) Read(ctx context.Context, o *crypt.Decrypter, s Span, visit func(Header, []Entry) error) error {
-	sum := "" // of the entry before s.First
-	for s.First <= s.Last {
-		blocks, failed := r.find(ctx, s.First)
+func (r *Reader) Read(ctx context.Context, decrypter *crypt.Decrypter, span Span, visit func(Header, []Entry) error) error {
+	lastSum := "" // of the entry before s.First
+	for span.First <= span.Last {
+		blocks, failed := r.find(ctx, span.First)
 		if failed != nil {
 			return failed
 		}
-		for _, k := range blocks {
-			if s.First > s.Last {
+		for _, blk := range blocks {
+			if span.First > span.Last {
 				break
 			}
-			entries, err := k.open(o)
+			entries, err := blk.open(decrypter)
 			if err != nil {
 				return err
 			}
-			prev, skip := k.Prev, s.First-k.First
+			prev, skip := blk.Prev, span.First-blk.First
 			if skip > 0 {
 				prev = entries[skip-1].Sum()
 			}
-			if sum != "" && prev != "" && prev != sum {
-				return i18n.Errorf("%w at entry %d", ErrChain, s.First-1)
+			if lastSum != "" && prev != "" && prev != lastSum {
+				return i18n.Errorf("%w at entry %d", ErrChain, span.First-1)
 			}
-			if err := visit(k.Header, entries[skip:min(k.Last, s.Last)-k.First+1]); err != nil {
+			if err := visit(blk.Header, entries[skip:min(blk.Last, span.Last)-blk.First+1]); err != nil {
 				return err
 			}
-			s.First, sum = k.Last+1, k.Sum
+			span.First, lastSum = blk.Last+1, blk.Sum
 		}
 	}
 	return nil

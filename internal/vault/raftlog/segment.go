@@ -41,11 +41,12 @@ type Segment struct {
 	Damaged bool
 }
 
-// name returns a new, unique key for the segment.
-func (s Segment) name(prefix string) string {
-	return fmt.Sprintf("%s%s/%d/%012d-%012d.%d-%d.%s", prefix, s.Timeline, s.Level, s.First, s.Last, s.Earliest.UnixMilli(), s.Latest.UnixMilli(), random())
+// newKey returns a new, unique key for the segment.
+func (s Segment) newKey(prefix string) string {
+	return fmt.Sprintf("%s%s/%d/%012d-%012d.%d-%d.%s", prefix, s.Timeline, s.Level, s.First, s.Last, s.Earliest.UnixMilli(), s.Latest.UnixMilli(), randomSuffix())
 }
 
+// parseName is the inverse of newKey. It returns false for an object that is not a segment.
 func parseName(t target.Target, prefix string, o target.Object) (Segment, bool) {
 	timeline, rest, _ := strings.Cut(strings.TrimPrefix(o.Key, prefix), "/")
 	s := Segment{Target: t, Key: o.Key, Size: o.Size, Timeline: Timeline(timeline)}

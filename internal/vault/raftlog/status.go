@@ -70,7 +70,8 @@ func (g Gap) Explain() i18n.Text { return i18n.Recorded(g.Why, g.WhyText) }
 // Evaluate sets the state from how long entries have been waiting and the shipping interval.
 // noBase is true if there is no backup to replay the newest entries on.
 func (s *Status) Evaluate(waiting, every time.Duration, noBase bool) {
-	switch s.BehindSeconds = waiting.Round(100 * time.Millisecond).Seconds(); {
+	s.BehindSeconds = waiting.Round(100 * time.Millisecond).Seconds()
+	switch {
 	case waiting > every+stoppedAfter:
 		s.State = Stopped
 	case waiting > every+Slack:
@@ -92,7 +93,8 @@ func (s *Store) LastGap(ctx context.Context, all Segments) *Gap {
 	why := i18n.Textf("their segments are missing from the target or damaged")
 	g := &Gap{From: spans[n-2].Last + 1, To: spans[n-1].First - 1, Why: why.String(), WhyText: why}
 	next := all.Where(func(one Segment) bool { return one.First > g.To })[0]
-	g.Since, g.Until = all.Where(func(one Segment) bool { return one.Last < g.From }).Furthest().Latest, next.Earliest
+	previous := all.Where(func(one Segment) bool { return one.Last < g.From }).Furthest()
+	g.Since, g.Until = previous.Latest, next.Earliest
 	if headers, err := s.Headers(ctx, next); err == nil && headers[0].Gap != "" {
 		g.Why, g.WhyText = headers[0].Gap, i18n.Text{}
 	}

@@ -44,7 +44,7 @@ type location struct{ target, key string }
 func (s Segment) location() location { return location{s.Target.Name(), s.Key} }
 
 func (s *Store) prefix() string {
-	if catalog.CheckName(s.Cluster) != nil {
+	if catalog.CheckName(s.Cluster) != nil { // the name cannot be part of a key
 		return "log/" + digest([]byte(s.Cluster))[:16] + "/"
 	}
 	return "log/" + s.Cluster + "/"
@@ -91,7 +91,9 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 	for range s.Targets {
 		select {
 		case a := <-answers:
-			if all, down[a.target] = append(all, a.found...), a.err; a.err == nil {
+			all = append(all, a.found...)
+			down[a.target] = a.err
+			if a.err == nil {
 				delete(down, a.target)
 			}
 		case <-ctx.Done():
@@ -116,18 +118,19 @@ func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []En
 	return h, s.put(ctx, one, b)
 }
 
-func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
+// put stores a segment's bytes under a new key and reads them back. After a failure, it deletes them.
+func (s *Store) put(ctx context.Context, segment Segment, b []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
-	t, key := one.Target, one.name(s.prefix())
+	t, key := segment.Target, segment.newKey(s.prefix())
 	// A disk can be unmounted at any time. A bucket cannot, and each request to it costs money.
 	if _, bucket := t.(target.Retainer); !bucket {
 		if err := s.Prepared(ctx, t); err != nil {
 			return err
 		}
 	}
-	o := target.PutOptions{Fresh: true, Temporary: one.Level < Final}
-	if one.Level == Final && s.locks(t) {
+	o := target.PutOptions{Fresh: true, Temporary: segment.Level < Final}
+	if segment.Level == Final && s.usesObjectLock(t) {
 		o.RetainUntil = time.Now().Add(s.LockFor)
 	}
 	err := t.Put(ctx, key, bytes.NewReader(b), o)
@@ -140,7 +143,9 @@ func (s *Store) put(ctx context.Context, one Segment, b []byte) error {
 	return err
 }
 
-func (s *Store) locks(t target.Target) bool { return t.Properties().Immutable && s.LockFor > 0 }
+func (s *Store) usesObjectLock(t target.Target) bool {
+	return t.Properties().Immutable && s.LockFor > 0
+}
 
 func readBack(ctx context.Context, t target.Target, key string, want []byte) error {
 	got, err := target.ReadAll(ctx, t, key, maxSegment)
@@ -154,8 +159,8 @@ func readBack(ctx context.Context, t target.Target, key string, want []byte) err
 }
 
 // Headers reads and verifies a segment and returns its headers. It needs no private key.
-func (s *Store) Headers(ctx context.Context, one Segment) ([]Header, error) {
-	_, blocks, err := s.fetch(ctx, one)
+func (s *Store) Headers(ctx context.Context, segment Segment) ([]Header, error) {
+	_, blocks, err := s.fetch(ctx, segment)
 	if err != nil {
 		return nil, err
 	}
@@ -170,20 +175,20 @@ func headersOf(blocks []block) (all []Header) {
 }
 
 // fetch reads and verifies a segment. With ErrBad it returns the blocks that are intact.
-func (s *Store) fetch(ctx context.Context, one Segment) ([]byte, []block, error) {
+func (s *Store) fetch(ctx context.Context, segment Segment) ([]byte, []block, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
-	b, err := target.ReadAll(ctx, one.Target, one.Key, maxSegment)
+	b, err := target.ReadAll(ctx, segment.Target, segment.Key, maxSegment)
 	if err != nil {
 		return nil, nil, err
 	}
-	blocks, err := s.verify(one, b)
+	blocks, err := s.verify(segment, b)
 	if errors.Is(err, catalog.ErrKey) {
 		err = i18n.Errorf("%w; vault.trusted must list the keys of all agents", err)
 	}
 	if err != nil {
-		err = i18n.Errorf("read %s on target %s: %w: %w", one.Key, one.Target.Name(), ErrBad, err)
-		s.replacements.Store(one.location(), intactParts(one, blocks))
+		err = i18n.Errorf("read %s on target %s: %w: %w", segment.Key, segment.Target.Name(), ErrBad, err)
+		s.replacements.Store(segment.location(), intactParts(segment, blocks))
 	}
 	return b, blocks, err
 }

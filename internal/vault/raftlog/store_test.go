@@ -228,7 +228,7 @@ func TestBucketWithLocks(t *testing.T) {
 	s.merge()
 	s.assertSegments("2:1-4 0:5-6")
 	must(0, s.read(s.list(), 1, 6))
-	if err := remove(t.Context(), s.list()[0]); !errors.Is(err, target.ErrLocked) {
+	if err := deleteSegment(t.Context(), s.list()[0]); !errors.Is(err, target.ErrLocked) {
 		t.Errorf("the merged segment is not locked: %v", err)
 	}
 	if all := slices.Collect(client.ListObjectsIter(t.Context(), "plane", minio.ListObjectsOptions{Recursive: true, WithVersions: true})); len(all) != 2 {

@@ -16,7 +16,7 @@ type Timeline string
 
 // Next returns a new timeline that follows t, which may be empty.
 func (t Timeline) Next(clusterID string) Timeline {
-	return Timeline(fmt.Sprintf("%06d-%s-%s", t.Number()+1, clusterID, random()))
+	return Timeline(fmt.Sprintf("%06d-%s-%s", t.Number()+1, clusterID, randomSuffix()))
 }
 
 // Number returns the timeline's sequence number, which starts at 1. It returns 0 if t is malformed.
@@ -32,7 +32,7 @@ func (t Timeline) Number() int {
 // Of reports whether t belongs to the etcd cluster with the given ID.
 func (t Timeline) Of(clusterID string) bool { return strings.Contains(string(t), "-"+clusterID+"-") }
 
-func random() string { return strings.ToLower(rand.Text()[:6]) }
+func randomSuffix() string { return strings.ToLower(rand.Text()[:6]) }
 
 // TimelineKey is the etcd key where the agents store Current. Every backup therefore records which
 // timeline continues it.

@@ -16,14 +16,14 @@ type history struct {
 	peers []string
 	// began is when it first appeared in the vault, and active when it last accepted writes or
 	// was accepted with --new-cluster.
-	began, active time.Time
+	began, lastActive time.Time
 	// accepted is when `salvor backup --new-cluster` last ran on it.
 	accepted time.Time
 	// recognized is false if all its backups are marked as another cluster's.
 	recognized bool
-	// shipped is true if the vault has its log, which shows when it stopped.
-	shipped bool
-	origin  Origin
+	// hasLog is true if the vault has its log, which shows when it stopped.
+	hasLog bool
+	origin Origin
 }
 
 // histories groups backups by etcd cluster, in the order in which those began.
@@ -38,7 +38,7 @@ func histories(entries []catalog.Entry, logEnds map[string]time.Time, now time.T
 		h := byCluster[m.Cluster]
 		if h == nil {
 			h = &history{cluster: m.Cluster, began: cmp.Or(m.History.Began, m.Created)}
-			h.active = h.began
+			h.lastActive = h.began
 			byCluster[m.Cluster], all = h, append(all, h)
 		}
 		h.add(m, logEnds, now)
@@ -47,6 +47,7 @@ func histories(entries []catalog.Entry, logEnds map[string]time.Time, now time.T
 	return all
 }
 
+// add records a backup of h, and what it shows about where and until when h ran.
 func (h *history) add(m catalog.Manifest, logEnds map[string]time.Time, now time.Time) {
 	h.backups = append(h.backups, m.ID)
 	for _, url := range m.PeerURLs() {
@@ -56,12 +57,12 @@ func (h *history) add(m catalog.Manifest, logEnds map[string]time.Time, now time
 	}
 	h.recognized = h.recognized || !m.OfOtherCluster()
 	h.accepted = later(h.accepted, m.History.Accepted)
-	h.active = later(h.active, h.accepted)
+	h.lastActive = later(h.lastActive, h.accepted)
 	if m.TookWrites() && !catalog.Misdated(m.Created, now) {
-		h.active = later(h.active, m.Created)
+		h.lastActive = later(h.lastActive, m.Created)
 	}
 	if end, ok := logEnds[m.Log.Timeline]; ok && !catalog.Misdated(end, now) {
-		h.active, h.shipped = later(h.active, end), true
+		h.lastActive, h.hasLog = later(h.lastActive, end), true
 	}
 }
 
@@ -70,7 +71,7 @@ func (h *history) start() time.Time { return later(h.began, h.accepted) }
 
 // outlived reports whether h still accepted writes after next had started.
 func (h *history) outlived(next *history) bool {
-	return h.cluster.ID != next.cluster.ID && h.active.After(next.start())
+	return h.cluster.ID != next.cluster.ID && h.lastActive.After(next.start())
 }
 
 // runsAt reports whether a member is known to have had one of these peer URLs.
@@ -78,8 +79,8 @@ func (h *history) runsAt(peers []string) bool {
 	return slices.ContainsFunc(peers, func(url string) bool { return slices.Contains(h.peers, url) })
 }
 
-// apartFrom reports whether two histories are known to have run on different hosts.
-func (h *history) apartFrom(other *history) bool {
+// ranApartFrom reports whether two histories are known to have run on different hosts.
+func (h *history) ranApartFrom(other *history) bool {
 	return len(h.peers) > 0 && len(other.peers) > 0 && h.cluster.ID != other.cluster.ID && !h.runsAt(other.peers)
 }
 
@@ -95,8 +96,8 @@ func later(a, b time.Time) time.Time {
 // hosts, excluding restores that ran in parallel with it. The order of the entries is kept.
 func Groups(entries []catalog.Entry, now time.Time) [][]catalog.Entry {
 	firsts := map[string]*history{} // the first history of each backup's set
-	for _, ofCluster := range groupBy(entries, func(e catalog.Entry) string { return e.Manifest.Cluster.Key() }) {
-		var lines [][]*history
+	for _, ofCluster := range groupByCluster(entries) {
+		var lines [][]*history // each is a sequence of histories that replaced one another
 		for _, h := range histories(ofCluster, nil, now) {
 			i := slices.IndexFunc(lines, func(line []*history) bool { return h.continues(line[len(line)-1]) })
 			if i < 0 {
@@ -120,6 +121,11 @@ func (h *history) continues(earlier *history) bool {
 	return !earlier.outlived(h) && (len(h.peers) == 0 || h.runsAt(earlier.peers))
 }
 
+func groupByCluster(entries []catalog.Entry) [][]catalog.Entry {
+	return groupBy(entries, func(e catalog.Entry) string { return e.Manifest.Cluster.Key() })
+}
+
+// groupBy splits entries by key. The groups are in the order of their first entries.
 func groupBy[K comparable](entries []catalog.Entry, keyOf func(catalog.Entry) K) (groups [][]catalog.Entry) {
 	index := map[K]int{}
 	for _, e := range entries {

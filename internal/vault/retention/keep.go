@@ -95,6 +95,7 @@ func newestFirst(all []catalog.Entry) []catalog.Entry {
 	return sorted
 }
 
+// note returns a Note. args alternate between names and values.
 func note(code Code, args ...string) catalog.Note {
 	n := catalog.Note{Code: string(code)}
 	for i := 0; i+1 < len(args); i += 2 {
@@ -118,7 +119,7 @@ func lastProven(entries []catalog.Entry, level int) (catalog.Entry, catalog.Proo
 
 // addSafetyReasons adds the reasons to keep a backup that no policy can override.
 func addSafetyReasons(entries []catalog.Entry, p Policy, now time.Time, reasons map[string][]catalog.Note) {
-	proven, proof, any := lastProven(entries, p.ProofLevel)
+	proven, proof, hasProven := lastProven(entries, p.ProofLevel)
 	for _, e := range entries {
 		m := e.Manifest
 		add := func(n catalog.Note) { reasons[m.ID] = append(reasons[m.ID], n) }
@@ -129,7 +130,7 @@ func addSafetyReasons(entries []catalog.Entry, p Policy, now time.Time, reasons 
 			add(note(KeepLocked, "until", until.UTC().Format(time.RFC3339)))
 		}
 		switch {
-		case !any:
+		case !hasProven:
 			add(note(KeepNoProven))
 		case m.ID == proven.Manifest.ID:
 			add(note(KeepLastProven, "when", proof.When.UTC().Format(time.RFC3339), "level", strconv.Itoa(proof.Level)))
@@ -154,7 +155,7 @@ func addTierReasons(entries []catalog.Entry, p Policy, now time.Time, reasons ma
 		best := map[int64]catalog.Entry{}
 		for _, e := range entries {
 			if tier.Every == 0 {
-				if within(e, tier, now) {
+				if isWithinTier(e, tier, now) {
 					reasons[e.Manifest.ID] = append(reasons[e.Manifest.ID], note(KeepTier, "tier", tier.Name))
 				}
 				continue
@@ -165,31 +166,27 @@ func addTierReasons(entries []catalog.Entry, p Policy, now time.Time, reasons ma
 			}
 		}
 		for _, e := range best {
-			if within(e, tier, now) {
+			if isWithinTier(e, tier, now) {
 				reasons[e.Manifest.ID] = append(reasons[e.Manifest.ID], note(KeepTier, "tier", tier.Name))
 			}
 		}
 	}
 }
 
-func within(e catalog.Entry, t Tier, now time.Time) bool {
+func isWithinTier(e catalog.Entry, t Tier, now time.Time) bool {
 	return now.Sub(e.Manifest.Created) <= t.For
 }
 
+// rank scores a backup as its period's representative. Being recoverable outweighs being proven.
 func rank(e catalog.Entry, p Policy) int {
-	n := 0
-	if _, ok := e.Proven(p.ProofLevel); ok {
-		n += 1
-	}
-	if e.Recoverable() {
-		n += 2
-	}
-	return n
+	_, proven := e.Proven(p.ProofLevel)
+	return 2*oneIf(e.Recoverable()) + oneIf(proven)
 }
 
+// dropReason explains why no tier keeps a backup: another one represents its period, or it is too old.
 func dropReason(e catalog.Entry, p Policy, now time.Time) catalog.Note {
 	for _, t := range p.Tiers {
-		if within(e, t, now) {
+		if isWithinTier(e, t, now) {
 			return note(DropThinned, "tier", t.Name, "every", t.Every.String())
 		}
 	}

@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"maps"
 	"slices"
 	"sort"
 	"strconv"
@@ -82,50 +83,51 @@ const (
 
 // Evaluate compares each cluster's backups with the objectives. The cluster with the newest backup
 // comes first. If there are no backups, it returns a single status that reports this.
-func Evaluate(all []catalog.Entry, places []TargetInfo, o Objectives, now time.Time) []Status {
-	clusters := groupBy(newestFirst(all), func(e catalog.Entry) string { return e.Manifest.Cluster.Key() })
+func Evaluate(all []catalog.Entry, targets []TargetInfo, o Objectives, now time.Time) []Status {
+	clusters := groupByCluster(newestFirst(all))
 	if len(clusters) == 0 {
 		clusters = append(clusters, nil)
 	}
 	var result []Status
 	for _, entries := range clusters {
-		result = append(result, evaluateCluster(entries, places, o, now))
+		result = append(result, evaluateCluster(entries, targets, o, now))
 	}
 	return result
 }
 
-func evaluateCluster(entries []catalog.Entry, places []TargetInfo, o Objectives, now time.Time) Status {
+// evaluateCluster compares one cluster's backups, newest first, with the objectives.
+func evaluateCluster(entries []catalog.Entry, targets []TargetInfo, o Objectives, now time.Time) Status {
 	var s Status
-	s.Newest, s.Proven, s.LastOffline = empty(), empty(), empty()
-	for _, p := range places {
+	s.Newest, s.Proven, s.LastOffline = emptyStatus(), emptyStatus(), emptyStatus()
+	for _, p := range targets {
 		if p.Down {
 			s.Lacks = append(s.Lacks, note(LackTarget, "target", p.Name))
 		}
 	}
-	newest, ok := first(entries, catalog.Entry.Recoverable)
+	newest, ok := firstMatch(entries, catalog.Entry.Recoverable)
 	if !ok {
 		s.Lacks = append(s.Lacks, note(LackBackup))
 		return s
 	}
 	s.Cluster = newest.Manifest.Cluster
-	s.Newest = backupStatus(newest, places, o, now)
-	s.age(o.RPO, s.Newest, LackFresh)
+	s.Newest = backupStatus(newest, targets, o, now)
+	s.checkAge(o.RPO, s.Newest, LackFresh)
 	if newest.Manifest.Created.After(now) {
 		s.Lacks = append(s.Lacks, note(LackClock, "backup", newest.Manifest.ID))
 	}
-	if last, failed := lastFailed(newest); failed {
+	if last, failed := newestProofFailed(newest); failed {
 		s.Lacks = append(s.Lacks, note(LackProof, "backup", newest.Manifest.ID, "when", last.When.UTC().Format(time.RFC3339)))
 	}
 	if proven, _, ok := lastProven(entries, o.ProofLevel); ok {
-		s.Proven = backupStatus(proven, places, o, now)
-		s.age(o.ProofAge, s.Proven, LackProofFresh)
+		s.Proven = backupStatus(proven, targets, o, now)
+		s.checkAge(o.ProofAge, s.Proven, LackProofFresh)
 	} else {
 		s.Lacks = append(s.Lacks, note(LackProven))
 	}
-	offline, ok := first(entries, func(e catalog.Entry) bool { return backupStatus(e, places, o, now).Offline > 0 })
+	offline, ok := firstMatch(entries, func(e catalog.Entry) bool { return backupStatus(e, targets, o, now).Offline > 0 })
 	if ok {
-		s.LastOffline = backupStatus(offline, places, o, now)
-		s.age(o.OfflineAge, s.LastOffline, LackOfflineAge)
+		s.LastOffline = backupStatus(offline, targets, o, now)
+		s.checkAge(o.OfflineAge, s.LastOffline, LackOfflineAge)
 	}
 	// Offline copies are made with a delay, and their age was checked above. So as long as one
 	// exists, the newest backup does not need its own yet.
@@ -136,17 +138,18 @@ func evaluateCluster(entries []catalog.Entry, places []TargetInfo, o Objectives,
 	return s
 }
 
-func empty() BackupStatus {
+func emptyStatus() BackupStatus {
 	return BackupStatus{Copies: []string{}, Media: []string{}, Missing: []catalog.Note{}}
 }
 
-func (s *Status) age(limit time.Duration, of BackupStatus, code Code) {
+// checkAge adds code to s.Lacks if a backup is older than limit. A zero limit is not checked.
+func (s *Status) checkAge(limit time.Duration, of BackupStatus, code Code) {
 	if limit > 0 && of.Age > limit {
 		s.Lacks = append(s.Lacks, note(code, "backup", of.Backup, "age", of.Age.Round(time.Second).String(), "limit", limit.String()))
 	}
 }
 
-func first(entries []catalog.Entry, is func(catalog.Entry) bool) (catalog.Entry, bool) {
+func firstMatch(entries []catalog.Entry, is func(catalog.Entry) bool) (catalog.Entry, bool) {
 	for _, e := range entries {
 		if is(e) {
 			return e, true
@@ -155,26 +158,22 @@ func first(entries []catalog.Entry, is func(catalog.Entry) bool) (catalog.Entry,
 	return catalog.Entry{}, false
 }
 
-func lastFailed(e catalog.Entry) (catalog.Proof, bool) {
+// newestProofFailed returns a backup's newest proof, and reports whether there is one and it failed.
+func newestProofFailed(e catalog.Entry) (catalog.Proof, bool) {
 	if len(e.Proofs) == 0 {
 		return catalog.Proof{}, false
 	}
-	last := e.Proofs[0]
-	for _, p := range e.Proofs {
-		if p.When.After(last.When) {
-			last = p
-		}
-	}
+	last := slices.MaxFunc(e.Proofs, func(a, b catalog.Proof) int { return a.When.Compare(b.When) })
 	return last, !last.Passed
 }
 
 // backupStatus counts a backup's complete copies. Two media of one target, such as two tapes,
 // count as two copies.
-func backupStatus(e catalog.Entry, places []TargetInfo, o Objectives, now time.Time) BackupStatus {
-	s := empty()
+func backupStatus(e catalog.Entry, targets []TargetInfo, o Objectives, now time.Time) BackupStatus {
+	s := emptyStatus()
 	s.Backup, s.Created, s.Age = e.Manifest.ID, e.Manifest.Created, max(0, now.Sub(e.Manifest.Created))
 	props := map[string]target.Properties{}
-	for _, p := range places {
+	for _, p := range targets {
 		props[p.Name] = p.Properties
 	}
 	media := map[string]bool{}
@@ -185,13 +184,11 @@ func backupStatus(e catalog.Entry, places []TargetInfo, o Objectives, now time.T
 		}
 		s.Copies = append(s.Copies, strings.TrimSuffix(c.Target+"/"+c.Medium, "/"))
 		media[p.Media] = true
-		s.Offsite += count(p.Offsite)
-		s.Offline += count(p.Offline)
-		s.Immutable += count(p.Immutable && c.LockedUntil.After(now))
+		s.Offsite += oneIf(p.Offsite)
+		s.Offline += oneIf(p.Offline)
+		s.Immutable += oneIf(p.Immutable && c.LockedUntil.After(now))
 	}
-	for m := range media {
-		s.Media = append(s.Media, m)
-	}
+	s.Media = slices.AppendSeq(s.Media, maps.Keys(media))
 	sort.Strings(s.Copies)
 	sort.Strings(s.Media)
 	lack := func(code Code, have, want int) {
@@ -207,7 +204,7 @@ func backupStatus(e catalog.Entry, places []TargetInfo, o Objectives, now time.T
 	return s
 }
 
-func count(yes bool) int {
+func oneIf(yes bool) int {
 	if yes {
 		return 1
 	}

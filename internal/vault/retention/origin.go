@@ -37,13 +37,13 @@ type Home struct {
 	ClusterID string
 }
 
-// holds reports whether the members' data belongs to h.
-func (home Home) holds(h *history) bool {
+// hasDataOf reports whether the members' data belongs to h.
+func (home Home) hasDataOf(h *history) bool {
 	return home.ClusterID != "" && home.ClusterID == h.cluster.ID
 }
 
-// hosts reports whether h is in the members' data or ran at their peer URLs.
-func (home Home) hosts(h *history) bool { return home.holds(h) || h.runsAt(home.PeerURLs) }
+// isHostOf reports whether h is in the members' data or ran at their peer URLs.
+func (home Home) isHostOf(h *history) bool { return home.hasDataOf(h) || h.runsAt(home.PeerURLs) }
 
 // settledAfter is how long a cluster on other hosts has to outlive its predecessor to
 // count as its successor without being accepted.
@@ -83,7 +83,8 @@ type succession struct {
 	contenders []*history
 }
 
-// add appends the next history to the line, or marks it as foreign.
+// add appends the next history to the line if it replaced the last one. If both ran at the same time,
+// it decides which of them is the home cluster, and marks the other.
 func (s *succession) add(h *history) {
 	if len(s.line) == 0 {
 		s.line = append(s.line, h)
@@ -91,57 +92,57 @@ func (s *succession) add(h *history) {
 	}
 	last := s.line[len(s.line)-1]
 	switch {
-	case s.home.hosts(last) && !s.home.hosts(h) && h.apartFrom(last):
+	case s.home.isHostOf(last) && !s.home.isHostOf(h) && h.ranApartFrom(last):
 		h.origin = Foreign
 	case !last.outlived(h):
 		s.line = append(s.line, h)
-		if s.home.hosts(h) || !h.accepted.IsZero() {
+		if s.home.isHostOf(h) || !h.accepted.IsZero() {
 			s.contenders = nil
 		}
-	case s.prevails(h, last):
+	case s.forkPrevails(h, last):
 		last.origin = Foreign
 		s.line[len(s.line)-1], s.contenders = h, nil
 	default:
 		h.origin = Foreign
-		if s.contends(h, last) {
+		if s.isAmbiguous(h, last) {
 			s.contenders = append(s.contenders, h)
-		} else if !h.apartFrom(last) {
+		} else if !h.ranApartFrom(last) {
 			h.origin = Abandoned
 		}
 	}
 }
 
-// prevails reports whether fork is the home cluster even though its parent kept running.
-func (s *succession) prevails(fork, parent *history) bool {
-	acceptedHere := s.home.hosts(fork) && !fork.accepted.IsZero() && !parent.runsAt(s.home.PeerURLs)
-	return s.home.holds(fork) || acceptedHere
+// forkPrevails reports whether fork is the home cluster even though its parent kept running.
+func (s *succession) forkPrevails(fork, parent *history) bool {
+	acceptedHere := s.home.isHostOf(fork) && !fork.accepted.IsZero() && !parent.runsAt(s.home.PeerURLs)
+	return s.home.hasDataOf(fork) || acceptedHere
 }
 
-// contends reports whether only the operator can choose between a fork and its parent.
-func (s *succession) contends(fork, parent *history) bool {
+// isAmbiguous reports whether only the operator can choose between a fork and its parent.
+func (s *succession) isAmbiguous(fork, parent *history) bool {
 	switch {
-	case s.home.holds(parent), parent.accepted.After(fork.start()):
+	case s.home.hasDataOf(parent), parent.accepted.After(fork.start()):
 		return false
-	case fork.apartFrom(parent):
+	case fork.ranApartFrom(parent):
 		// These may be the hosts of an old rehearsal, to which production is now restored.
-		return s.home.hosts(fork)
+		return s.home.isHostOf(fork)
 	}
-	return fork.active.After(parent.active)
+	return fork.lastActive.After(parent.lastActive)
 }
 
 // markMoved finds the last change of hosts in the line. It is either a move, or a rehearsal
 // during which production wrote nothing to the vault.
 func (s *succession) markMoved() {
 	for i := len(s.line) - 1; i > 0; i-- {
-		before, since := s.line[i-1], s.line[i:]
+		before, after := s.line[i-1], s.line[i:]
 		// Old manifests record no peer URLs, so they may be from the configured hosts.
-		perhapsApart := len(before.peers) == 0 && len(since[0].peers) > 0 && len(s.home.PeerURLs) > 0 && !s.home.hosts(since[0])
-		if !since[0].apartFrom(before) && !perhapsApart {
+		perhapsApart := len(before.peers) == 0 && len(after[0].peers) > 0 && len(s.home.PeerURLs) > 0 && !s.home.isHostOf(after[0])
+		if !after[0].ranApartFrom(before) && !perhapsApart {
 			continue
 		}
-		confirmed := slices.ContainsFunc(since, func(h *history) bool { return s.home.hosts(h) || !h.accepted.IsZero() })
-		settled := since[len(since)-1].active.Sub(since[0].began) >= settledAfter
-		if !confirmed && !settled && !before.shipped {
+		confirmed := slices.ContainsFunc(after, func(h *history) bool { return s.home.isHostOf(h) || !h.accepted.IsZero() })
+		settled := after[len(after)-1].lastActive.Sub(after[0].began) >= settledAfter
+		if !confirmed && !settled && !before.hasLog {
 			s.contenders = append(s.contenders, before)
 			return
 		}

@@ -13,6 +13,7 @@ import (
 // unnamedProfile is the INI parser's name for the lines before the first section.
 const unnamedProfile = "DEFAULT"
 
+// loadCredentials uses the first that is configured: the access key, the credentials file, or AWS's defaults.
 func loadCredentials(o Options) *credentials.Credentials {
 	if o.AccessKey != "" {
 		return credentials.NewStaticV4(o.AccessKey, o.SecretKey, o.SessionToken)
@@ -38,7 +39,7 @@ func profiles(file string) (all []string) {
 		name := unnamedProfile
 		if head, _, closed := strings.Cut(line, "]"); closed && line[0] == '[' {
 			name = strings.TrimPrefix(head[1:], "profile ")
-		} else if len(all) > 0 || !strings.HasPrefix(line, "aws_access_key_id") {
+		} else if len(all) > 0 || !strings.HasPrefix(line, "aws_access_key_id") { // only a key before the first section is unnamed
 			continue
 		}
 		if !slices.Contains(all, name) {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -18,7 +20,7 @@ import (
 
 // Get reads a range; see target.Target.
 func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
-	id, err := t.version(ctx, key)
+	id, err := t.oldestVersionID(ctx, key)
 	if err != nil {
 		return nil, t.wrap("get", key, err)
 	}
@@ -27,7 +29,7 @@ func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.
 	}
 	opts := minio.GetObjectOptions{VersionID: id}
 	if offset > 0 || length > 0 {
-		end := int64(0)
+		end := int64(0) // to the end of the object
 		if length > 0 {
 			end = offset + length - 1
 		}
@@ -48,13 +50,13 @@ func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.
 
 // Stat describes one object; see target.Target.
 func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
-	id, err := t.version(ctx, key)
+	id, err := t.oldestVersionID(ctx, key)
 	if err != nil {
 		return target.Object{}, t.wrap("stat", key, err)
 	}
 	info, err := t.core.StatObject(ctx, t.bucket, t.prefix+key, minio.StatObjectOptions{VersionID: id})
 	if err != nil && id == "null" { // written before versioning was enabled; some servers list this version but reject HEAD for it
-		all, _ := t.versions(ctx, key)
+		all, _ := t.oldestVersions(ctx, key)
 		if o, ok := all[key]; ok {
 			return target.Object{Key: key, Size: o.Size, Modified: o.LastModified}, nil
 		}
@@ -68,39 +70,35 @@ func (t *Target) Stat(ctx context.Context, key string) (target.Object, error) {
 
 // List returns objects and interrupted uploads; see target.Target.
 func (t *Target) List(ctx context.Context, prefix string) ([]target.Object, error) {
-	oldest, err := t.versions(ctx, prefix)
+	oldest, err := t.oldestVersions(ctx, prefix)
 	if err != nil {
 		return nil, t.wrap("list", prefix, err)
 	}
-	var whole []target.Object
+	var objects []target.Object
 	for key, o := range oldest {
-		whole = append(whole, target.Object{Key: key, Size: o.Size, Modified: o.LastModified})
+		objects = append(objects, target.Object{Key: key, Size: o.Size, Modified: o.LastModified})
 	}
-	uploads, err := t.uploads(ctx, prefix)
+	uploads, err := t.listUploads(ctx, prefix)
 	if err != nil {
 		return nil, t.wrap("list", prefix, err)
 	}
 	newest := map[string]target.Object{}
 	for _, u := range uploads {
-		if old, ok := newest[u.key]; !ok || u.at.After(old.Modified) {
-			newest[u.key] = target.Object{Key: u.key, Size: u.size, Modified: u.at, Partial: true}
+		if old, ok := newest[u.key]; !ok || u.lastActive.After(old.Modified) {
+			newest[u.key] = target.Object{Key: u.key, Size: u.size, Modified: u.lastActive, Partial: true}
 		}
 	}
-	for _, o := range newest {
-		whole = append(whole, o)
-	}
-	return whole, nil
+	return slices.AppendSeq(objects, maps.Values(newest)), nil
 }
 
-// objectVersion is one version of an object.
 type objectVersion struct {
 	VersionID    string
 	Size         int64
 	LastModified time.Time
 }
 
-// versions returns the oldest version of each object under a prefix.
-func (t *Target) versions(ctx context.Context, prefix string) (map[string]objectVersion, error) {
+// oldestVersions returns the oldest version of each object under a prefix, and updates the cache.
+func (t *Target) oldestVersions(ctx context.Context, prefix string) (map[string]objectVersion, error) {
 	versioned, err := t.isVersioned(ctx)
 	if err != nil {
 		return nil, err
@@ -123,22 +121,22 @@ func (t *Target) versions(ctx context.Context, prefix string) (map[string]object
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for key := range t.oldest { // evict deleted objects: an agent runs for months, and other processes delete too
+	for key := range t.oldestIDs { // evict deleted objects: an agent runs for months, and other processes delete too
 		if _, there := oldest[key]; !there && strings.HasPrefix(key, prefix) {
-			delete(t.oldest, key)
+			delete(t.oldestIDs, key)
 			delete(t.fresh, key)
 		}
 	}
 	for key, o := range oldest {
 		if versioned {
-			t.oldest[key] = o.VersionID
+			t.oldestIDs[key] = o.VersionID
 		}
 	}
 	return oldest, nil
 }
 
-// version returns the ID of an object's oldest version, or "" if the bucket is not versioned.
-func (t *Target) version(ctx context.Context, key string) (string, error) {
+// oldestVersionID returns the ID of an object's oldest version, or "" if the bucket is not versioned.
+func (t *Target) oldestVersionID(ctx context.Context, key string) (string, error) {
 	if err := target.CheckKey(key); err != nil {
 		return "", err
 	}
@@ -146,10 +144,10 @@ func (t *Target) version(ctx context.Context, key string) (string, error) {
 	if err != nil || !versioned {
 		return "", err
 	}
-	if id, ok := t.known(key); ok {
+	if id, ok := t.cachedVersionID(key); ok {
 		return id, nil
 	}
-	oldest, err := t.versions(ctx, key)
+	oldest, err := t.oldestVersions(ctx, key)
 	if err != nil {
 		return "", err
 	}
@@ -160,17 +158,17 @@ func (t *Target) version(ctx context.Context, key string) (string, error) {
 	return o.VersionID, nil
 }
 
-func (t *Target) known(key string) (string, bool) {
+func (t *Target) cachedVersionID(key string) (string, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	id, ok := t.oldest[key]
+	id, ok := t.oldestIDs[key]
 	return id, ok
 }
 
 func (t *Target) forget(key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	delete(t.oldest, key)
+	delete(t.oldestIDs, key)
 	delete(t.fresh, key)
 }
 
@@ -179,8 +177,9 @@ func (t *Target) forget(key string) {
 func (t *Target) remember(key, id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if id != "" || t.versioned != nil && !*t.versioned {
-		t.oldest[key], t.fresh[key] = id, true
+	knownUnversioned := t.versioned != nil && !*t.versioned
+	if id != "" || knownUnversioned {
+		t.oldestIDs[key], t.fresh[key] = id, true
 	}
 }
 
@@ -196,12 +195,13 @@ func (t *Target) isVersioned(ctx context.Context) (bool, error) {
 	}
 	// A bucket that was ever versioned still has versions, even if versioning is suspended.
 	conf, err := t.core.GetBucketVersioning(ctx, t.bucket)
-	has := err == nil && conf.Status != ""
-	switch code := minio.ToErrorResponse(err).Code; {
-	case code == minio.AccessDenied && t.mode != "":
-		has, err = true, nil // object lock requires versioning
+	versioned := err == nil && conf.Status != ""
+	code := minio.ToErrorResponse(err).Code
+	switch {
+	case code == minio.AccessDenied && t.lockMode != "":
+		versioned, err = true, nil // object lock requires versioning
 	case code == minio.AccessDenied:
-		has, err = t.listsVersions(ctx)
+		versioned, err = t.listsVersions(ctx)
 	case code == "NotImplemented", code == "MethodNotAllowed", err != nil && strings.Contains(err.Error(), "VersioningNotConfigured"):
 		err = nil
 	}
@@ -210,8 +210,8 @@ func (t *Target) isVersioned(ctx context.Context) (bool, error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.versioned = &has
-	return has, nil
+	t.versioned = &versioned
+	return versioned, nil
 }
 
 // listsVersions reports whether the access key may list versions. If it may not, the bucket can
@@ -235,13 +235,13 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 		return t.wrap("delete", key, err)
 	}
 	t.mu.Lock()
-	id, fresh := t.oldest[key], t.fresh[key]
+	id, fresh := t.oldestIDs[key], t.fresh[key]
 	t.mu.Unlock()
 	if fresh {
 		defer t.forget(key)
 		return t.wrap("delete", key, t.deleteVersion(ctx, key, id))
 	}
-	if err := t.abort(ctx, key); err != nil {
+	if err := t.abortUploads(ctx, key); err != nil {
 		return t.wrap("delete", key, err)
 	}
 	versioned, err := t.isVersioned(ctx)
@@ -270,12 +270,13 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 	return nil
 }
 
+// deleteVersion deletes one version. It waits for a brief lock to expire, and returns ErrLocked for any other.
 func (t *Target) deleteVersion(ctx context.Context, key, id string) error {
 	err := t.core.RemoveObject(ctx, t.bucket, t.prefix+key, minio.RemoveObjectOptions{VersionID: id})
 	switch minio.ToErrorResponse(err).Code {
 	case minio.NoSuchKey, "NoSuchVersion":
 		return nil
-	case "":
+	case "": // success, or an error that did not come from the server
 		return err
 	}
 	// Servers also report an object lock as "access denied", so check for one.
@@ -309,17 +310,16 @@ func (t *Target) lockedUntil(ctx context.Context, key, id string) (time.Time, er
 	return time.Parse(time.RFC3339, text)
 }
 
-// upload is an unfinished multipart upload.
-type upload struct {
-	key, id string
-	at      time.Time
-	parts   []minio.ObjectPart // contiguous, starting at part 1
-	size    int64
+type multipartUpload struct {
+	key, id    string
+	lastActive time.Time
+	parts      []minio.ObjectPart // contiguous, starting at part 1
+	size       int64
 }
 
-// uploads lists the unfinished multipart uploads under a prefix.
-func (t *Target) uploads(ctx context.Context, prefix string) ([]upload, error) {
-	var found []upload
+// listUploads lists the unfinished multipart uploads under a prefix.
+func (t *Target) listUploads(ctx context.Context, prefix string) ([]multipartUpload, error) {
+	var found []multipartUpload
 	keyMarker, idMarker := "", ""
 	for {
 		page, err := t.core.ListMultipartUploads(ctx, t.bucket, t.prefix+prefix, keyMarker, idMarker, "", 1000)
@@ -331,7 +331,7 @@ func (t *Target) uploads(ctx context.Context, prefix string) ([]upload, error) {
 			if target.CheckKey(key) != nil || !strings.HasPrefix(u.Key, t.prefix+prefix) {
 				continue
 			}
-			one := upload{key: key, id: u.UploadID, at: u.Initiated}
+			one := multipartUpload{key: key, id: u.UploadID, lastActive: u.Initiated}
 			if err := t.readParts(ctx, &one); err != nil {
 				return nil, err
 			}
@@ -345,7 +345,7 @@ func (t *Target) uploads(ctx context.Context, prefix string) ([]upload, error) {
 }
 
 // readParts fills in the contiguous parts that have been uploaded.
-func (t *Target) readParts(ctx context.Context, u *upload) error {
+func (t *Target) readParts(ctx context.Context, u *multipartUpload) error {
 	var all []minio.ObjectPart
 	for marker := 0; ; {
 		page, err := t.core.ListObjectParts(ctx, t.bucket, t.prefix+u.key, u.id, marker, 1000)
@@ -362,8 +362,8 @@ func (t *Target) readParts(ctx context.Context, u *upload) error {
 		marker = page.NextPartNumberMarker
 	}
 	for _, p := range all { // use the last activity; the upload's own timestamp is when it started
-		if p.LastModified.After(u.at) {
-			u.at = p.LastModified
+		if p.LastModified.After(u.lastActive) {
+			u.lastActive = p.LastModified
 		}
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].PartNumber < all[j].PartNumber })
@@ -377,9 +377,8 @@ func (t *Target) readParts(ctx context.Context, u *upload) error {
 	return nil
 }
 
-// abort aborts all unfinished uploads of a key.
-func (t *Target) abort(ctx context.Context, key string) error {
-	all, err := t.uploads(ctx, key)
+func (t *Target) abortUploads(ctx context.Context, key string) error {
+	all, err := t.listUploads(ctx, key)
 	if err != nil {
 		return err
 	}

@@ -27,11 +27,12 @@ func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutO
 	return t.wrap("put", key, t.put(ctx, key, r, o))
 }
 
+// put resumes an upload, or else uses one request for data that fits in a part and a multipart upload for more.
 func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	if err := target.CheckKey(key); err != nil {
 		return err
 	}
-	if small, ok := r.(*bytes.Reader); ok && o.Fresh && int64(small.Len()) < t.part {
+	if small, ok := r.(*bytes.Reader); ok && o.Fresh && int64(small.Len()) < t.partSize {
 		return t.putSmall(ctx, key, small, o)
 	}
 	_, err := t.Stat(ctx, key)
@@ -44,38 +45,38 @@ func (t *Target) put(ctx context.Context, key string, r io.Reader, o target.PutO
 	t.forget(key)
 	r = target.WithContext(ctx, r)
 	if o.Offset > 0 {
-		u, err := t.resume(ctx, key, o.Offset)
+		u, err := t.findUpload(ctx, key, o.Offset)
 		if err != nil {
 			return err
 		}
-		return t.finish(ctx, u, r, nil)
+		return t.completeUpload(ctx, u, r, nil)
 	}
-	if err := t.abort(ctx, key); err != nil {
+	if err := t.abortUploads(ctx, key); err != nil {
 		return err
 	}
-	first, err := readPart(r, t.part)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
+	first, err := readPart(r, t.partSize)
 	if errors.Is(err, io.EOF) {
 		return t.putSmall(ctx, key, bytes.NewReader(first), o)
 	}
-	u := upload{key: key}
-	if u.id, err = t.core.NewMultipartUpload(ctx, t.bucket, t.prefix+key, t.options(o)); err != nil {
+	if err != nil {
 		return err
 	}
-	return t.finish(ctx, u, r, first)
+	u := multipartUpload{key: key}
+	if u.id, err = t.core.NewMultipartUpload(ctx, t.bucket, t.prefix+key, t.putOptions(o)); err != nil {
+		return err
+	}
+	return t.completeUpload(ctx, u, r, first)
 }
 
 // putSmall writes an object in a single, atomic request.
 func (t *Target) putSmall(ctx context.Context, key string, r *bytes.Reader, o target.PutOptions) error {
-	md, sha := sums(*r)
-	return t.writeIfAbsent(ctx, key, func(only func(*minio.PutObjectOptions)) error {
-		opts := t.options(o)
+	md, sha := checksums(*r)
+	return t.writeIfAbsent(ctx, key, func(setCondition func(*minio.PutObjectOptions)) error {
+		opts := t.putOptions(o)
 		if o.Temporary && t.hasDefaultRetention(ctx) {
 			t.lockBriefly(&opts)
 		}
-		only(&opts)
+		setCondition(&opts)
 		body := *r
 		info, err := t.core.PutObject(ctx, t.bucket, t.prefix+key, &body, int64(body.Len()), md, sha, opts)
 		if err == nil && o.Fresh {
@@ -105,7 +106,7 @@ func (t *Target) writeIfAbsent(ctx context.Context, key string, write func(only 
 			t.mu.Lock()
 			t.unconditional = true
 			t.mu.Unlock()
-		case res.Code == "ConditionalRequestConflict" && try < maxConflicts:
+		case res.Code == "ConditionalRequestConflict" && try < maxConflictAttempts:
 			if wait.Sleep(ctx, time.Duration(try)*200*time.Millisecond) != nil {
 				return context.Cause(ctx)
 			}
@@ -119,35 +120,34 @@ func (t *Target) writeIfAbsent(ctx context.Context, key string, write func(only 
 	}
 }
 
-// maxConflicts limits the attempts of a write that conflicts with another one.
-const maxConflicts = 6
+const maxConflictAttempts = 6
 
-func (t *Target) options(o target.PutOptions) minio.PutObjectOptions {
+func (t *Target) putOptions(o target.PutOptions) minio.PutObjectOptions {
 	opts := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true}
-	if t.mode != "" && !o.RetainUntil.IsZero() {
-		opts.Mode, opts.RetainUntilDate = t.mode, o.RetainUntil.UTC()
+	if t.lockMode != "" && !o.RetainUntil.IsZero() {
+		opts.Mode, opts.RetainUntilDate = t.lockMode, o.RetainUntil.UTC()
 	}
 	return opts
 }
 
-// resume finds the upload that an interrupted Put left.
-func (t *Target) resume(ctx context.Context, key string, offset int64) (upload, error) {
-	all, err := t.uploads(ctx, key)
+// findUpload finds the upload that an interrupted Put left.
+func (t *Target) findUpload(ctx context.Context, key string, offset int64) (multipartUpload, error) {
+	all, err := t.listUploads(ctx, key)
 	if err != nil {
-		return upload{}, err
+		return multipartUpload{}, err
 	}
 	for _, u := range all {
 		if u.key == key && u.size == offset {
 			return u, nil
 		}
 	}
-	return upload{}, i18n.Errorf("%w: offset %d of %s", target.ErrOffset, offset, key)
+	return multipartUpload{}, i18n.Errorf("%w: offset %d of %s", target.ErrOffset, offset, key)
 }
 
-// finish uploads the rest of r in concurrent parts and completes the upload. After an error, the
-// uploaded parts are kept so that another Put can resume.
-func (t *Target) finish(ctx context.Context, u upload, r io.Reader, first []byte) error {
-	s := sender{t: t, ctx: ctx, u: u, slots: make(chan struct{}, inFlight), done: map[int]minio.CompletePart{}}
+// completeUpload uploads first, if it is not nil, and the rest of r in concurrent parts, and completes
+// the upload. After an error, the uploaded parts are kept so that another Put can resume.
+func (t *Target) completeUpload(ctx context.Context, u multipartUpload, r io.Reader, first []byte) error {
+	s := partSender{target: t, ctx: ctx, upload: u, slots: make(chan struct{}, inFlight), done: map[int]minio.CompletePart{}}
 	for _, p := range u.parts {
 		s.done[p.PartNumber] = minio.CompletePart{PartNumber: p.PartNumber, ETag: p.ETag}
 	}
@@ -165,21 +165,20 @@ func (t *Target) finish(ctx context.Context, u upload, r io.Reader, first []byte
 	for n := 1; n <= len(s.done); n++ {
 		parts = append(parts, s.done[n])
 	}
-	return t.writeIfAbsent(ctx, u.key, func(only func(*minio.PutObjectOptions)) error {
+	return t.writeIfAbsent(ctx, u.key, func(setCondition func(*minio.PutObjectOptions)) error {
 		var opts minio.PutObjectOptions
-		only(&opts)
+		setCondition(&opts)
 		_, err := t.core.CompleteMultipartUpload(ctx, t.bucket, t.prefix+u.key, u.id, parts, opts)
 		return err
 	})
 }
 
-// sender sends the parts of one upload.
-type sender struct {
-	t     *Target
-	ctx   context.Context
-	u     upload
-	slots chan struct{}
-	wg    sync.WaitGroup
+type partSender struct {
+	target *Target
+	ctx    context.Context
+	upload multipartUpload
+	slots  chan struct{}
+	wg     sync.WaitGroup
 
 	mu   sync.Mutex
 	done map[int]minio.CompletePart
@@ -187,9 +186,9 @@ type sender struct {
 }
 
 // sendAll splits r into parts and sends them. After a read error, it does not send the short part.
-func (s *sender) sendAll(next int, r io.Reader) error {
+func (s *partSender) sendAll(next int, r io.Reader) error {
 	for ; ; next++ {
-		b, err := readPart(r, s.t.part)
+		b, err := readPart(r, s.target.partSize)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -202,20 +201,19 @@ func (s *sender) sendAll(next int, r io.Reader) error {
 	}
 }
 
-func (s *sender) failed() bool {
+func (s *partSender) failed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.err != nil
 }
 
 // send starts uploading a part. It blocks while inFlight parts are already in progress.
-func (s *sender) send(n int, b []byte) {
+func (s *partSender) send(n int, b []byte) {
 	s.slots <- struct{}{}
-	s.wg.Add(1)
-	go func() {
-		defer func() { <-s.slots; s.wg.Done() }()
-		md, sha := sums(*bytes.NewReader(b))
-		part, err := s.t.core.PutObjectPart(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, n,
+	s.wg.Go(func() {
+		defer func() { <-s.slots }()
+		md, sha := checksums(*bytes.NewReader(b))
+		part, err := s.target.core.PutObjectPart(s.ctx, s.target.bucket, s.target.prefix+s.upload.key, s.upload.id, n,
 			bytes.NewReader(b), int64(len(b)), minio.PutObjectPartOptions{Md5Base64: md, Sha256Hex: sha})
 		err = s.explainReset(err)
 		s.mu.Lock()
@@ -225,19 +223,19 @@ func (s *sender) send(n int, b []byte) {
 			return
 		}
 		s.done[n] = minio.CompletePart{PartNumber: n, ETag: part.ETag}
-	}()
+	})
 }
 
 // explainReset returns the server's reason for a closed connection, if there is one. A
 // server that rejects the key closes the connection while the part is still being sent,
 // and its response can be lost. A request without a body receives that response.
-func (s *sender) explainReset(err error) error {
+func (s *partSender) explainReset(err error) error {
 	if broken, ok := errors.AsType[*url.Error](err); !ok || broken.Timeout() {
 		return err
 	}
-	_, listErr := s.t.core.ListObjectParts(s.ctx, s.t.bucket, s.t.prefix+s.u.key, s.u.id, 0, 1)
+	_, listErr := s.target.core.ListObjectParts(s.ctx, s.target.bucket, s.target.prefix+s.upload.key, s.upload.id, 0, 1)
 	// AccessDenied may only mean that the key is not allowed to list parts.
-	if minio.ToErrorResponse(listErr).Code != minio.AccessDenied && errors.Is(s.t.wrap("list", s.u.key, listErr), target.ErrDenied) {
+	if minio.ToErrorResponse(listErr).Code != minio.AccessDenied && errors.Is(s.target.wrap("list", s.upload.key, listErr), target.ErrDenied) {
 		return listErr
 	}
 	return err
@@ -262,7 +260,7 @@ func readPart(r io.Reader, size int64) ([]byte, error) {
 	}
 }
 
-func sums(r bytes.Reader) (md5Base64, sha256Hex string) {
+func checksums(r bytes.Reader) (md5Base64, sha256Hex string) {
 	m, s := md5.New(), sha256.New()
 	_, _ = r.WriteTo(io.MultiWriter(m, s)) // neither fails
 	return base64.StdEncoding.EncodeToString(m.Sum(nil)), hex.EncodeToString(s.Sum(nil))

@@ -6,6 +6,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -40,14 +41,14 @@ type Options struct {
 
 // Target stores backups in a bucket.
 type Target struct {
-	name   string
-	props  target.Properties
-	core   minio.Core
-	bucket string
-	prefix string // empty, or ends with a slash
-	mode   minio.RetentionMode
-	part   int64
-	server *serverTransport
+	name     string
+	props    target.Properties
+	core     minio.Core
+	bucket   string
+	prefix   string // empty, or ends with a slash
+	lockMode minio.RetentionMode
+	partSize int64
+	server   *serverTransport
 	// keyFile is the credentials file, if one is used.
 	keyFile string
 
@@ -56,7 +57,7 @@ type Target struct {
 	defaultRetention *bool             // whether the bucket has default retention; nil until queried
 	retentionDenied  bool              // the access key may not read the default retention
 	unconditional    bool              // the server does not support conditional writes
-	oldest           map[string]string // cached ID of each object's oldest version
+	oldestIDs        map[string]string // cached ID of each object's oldest version
 	fresh            map[string]bool   // objects that this Target wrote in one request, under a new name
 }
 
@@ -76,20 +77,18 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	if o.Bucket == "" || o.Endpoint == "" {
 		return nil, i18n.Errorf("target %s: endpoint and bucket are required", name)
 	}
-	t := &Target{name: name, props: props, bucket: o.Bucket, part: o.PartSize, oldest: map[string]string{}, fresh: map[string]bool{}}
-	t.mode = minio.RetentionMode(strings.ToUpper(o.Lock))
-	if t.mode != "" && !t.mode.IsValid() {
+	t := &Target{name: name, props: props, bucket: o.Bucket, partSize: cmp.Or(o.PartSize, defaultPart), oldestIDs: map[string]string{}, fresh: map[string]bool{}}
+	t.lockMode = minio.RetentionMode(strings.ToUpper(o.Lock))
+	if t.lockMode != "" && !t.lockMode.IsValid() {
 		return nil, i18n.Errorf("target %s: lock must be governance or compliance, not %q", name, o.Lock)
 	}
-	t.props.Immutable = t.mode != ""
-	if t.prefix = strings.Trim(o.Prefix, "/"); t.prefix != "" {
+	t.props.Immutable = t.lockMode != ""
+	t.prefix = strings.Trim(o.Prefix, "/")
+	if t.prefix != "" {
 		t.prefix += "/"
 	}
-	if t.part == 0 {
-		t.part = defaultPart
-	}
-	if t.part < minPart {
-		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d bytes", name, t.part, minPart)
+	if t.partSize < minPart {
+		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d bytes", name, t.partSize, minPart)
 	}
 	transport, err := transport(o)
 	if err != nil {
@@ -146,14 +145,14 @@ func (t *Target) Probe(ctx context.Context) error {
 	if _, err := t.isVersioned(ctx); err != nil { // also discovers the region, which the bodyless HEAD response below does not name
 		return t.wrap("probe", t.bucket, err)
 	}
-	there, err := t.core.BucketExists(ctx, t.bucket)
+	exists, err := t.core.BucketExists(ctx, t.bucket)
 	if err != nil {
 		return t.wrap("probe", t.bucket, err)
 	}
-	if !there {
+	if !exists {
 		return t.wrap("probe", t.bucket, minio.ErrorResponse{Code: minio.NoSuchBucket, Message: "no such bucket"})
 	}
-	if t.mode == "" {
+	if t.lockMode == "" {
 		return nil
 	}
 	enabled, _, _, _, err := t.core.GetObjectLockConfig(ctx, t.bucket)
@@ -169,25 +168,24 @@ func (t *Target) Probe(ctx context.Context) error {
 
 // Retain extends an object's lock; see target.Retainer.
 func (t *Target) Retain(ctx context.Context, key string, until time.Time) error {
-	if t.mode == "" {
+	if t.lockMode == "" {
 		return nil
 	}
-	id, err := t.version(ctx, key)
+	id, err := t.oldestVersionID(ctx, key)
 	if err == nil {
-		if now, err := t.lockedUntil(ctx, key, id); err == nil && !until.After(now) {
+		if current, err := t.lockedUntil(ctx, key, id); err == nil && !until.After(current) {
 			return nil
 		}
 		until = until.UTC()
 		err = t.core.PutObjectRetention(ctx, t.bucket, t.prefix+key, minio.PutObjectRetentionOptions{
-			Mode: &t.mode, RetainUntilDate: &until, VersionID: id})
+			Mode: &t.lockMode, RetainUntilDate: &until, VersionID: id})
 	}
 	return t.wrap("retain", key, err)
 }
 
 // wrap returns err as a target.Error, with a hint if the cause is a known one.
 func (t *Target) wrap(op, key string, err error) error {
-	var wrapped *target.Error
-	if err == nil || errors.As(err, &wrapped) {
+	if _, wrapped := errors.AsType[*target.Error](err); err == nil || wrapped {
 		return err
 	}
 	e := &target.Error{Target: t.name, Op: op, Key: key, Err: err}
@@ -218,7 +216,7 @@ func (t *Target) wrap(op, key string, err error) error {
 		if own, err := t.core.GetCreds(); err == nil && own.AccessKeyID == "" {
 			return withHint(target.ErrDenied, i18n.Textf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file"))
 		}
-		return withHint(target.ErrDenied, t.permissions())
+		return withHint(target.ErrDenied, t.permissionsHint())
 	case "ObjectLocked", "InvalidRequest.ObjectLocked":
 		return withHint(target.ErrLocked, i18n.Text{})
 	case "QuotaExceeded", "XMinioStorageFull", "InsufficientStorage", "EntityTooLarge.Quota":
@@ -228,13 +226,13 @@ func (t *Target) wrap(op, key string, err error) error {
 	case http.StatusInsufficientStorage:
 		return withHint(target.ErrFull, i18n.Textf("raise the bucket's quota or prune the vault"))
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return withHint(target.ErrDenied, i18n.Textf("the access key is wrong, has expired or lacks a permission; %s", t.permissions()))
+		return withHint(target.ErrDenied, i18n.Textf("the access key is wrong, has expired or lacks a permission; %s", t.permissionsHint()))
 	}
 	return e
 }
 
-// permissions returns a hint that lists every permission that the target needs.
-func (t *Target) permissions() i18n.Text {
+// permissionsHint returns a hint that lists every permission that the target needs.
+func (t *Target) permissionsHint() i18n.Text {
 	return i18n.Textf("the access key needs these permissions on bucket %s and its objects: ListBucket, GetObject, PutObject, DeleteObject, "+
 		"ListBucketMultipartUploads, ListMultipartUploadParts and AbortMultipartUpload; "+
 		"with versioning, also GetBucketVersioning, ListBucketVersions, GetObjectVersion and DeleteObjectVersion; "+

@@ -24,13 +24,13 @@ type serverTransport struct {
 // name depends on the region. Other servers name the right region when they reject a wrong one, and
 // the client then uses that. Asking them first would need another permission, and some return a
 // region that they do not accept.
-func (a *serverTransport) RoundTrip(q *http.Request) (*http.Response, error) {
+func (s *serverTransport) RoundTrip(q *http.Request) (*http.Response, error) {
 	if q.Method == http.MethodGet && strings.TrimSuffix(q.URL.RawQuery, "=") == "location" && !s3utils.IsAmazonEndpoint(*q.URL) {
 		return &http.Response{StatusCode: http.StatusOK, Status: "200 OK", Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1, Header: http.Header{},
 			Body: io.NopCloser(strings.NewReader("<LocationConstraint/>")), Request: q}, nil
 	}
 	end := logging.Trace(q.Context(), "s3 request", "server", q.URL.Host, "method", q.Method, "path", q.URL.Path)
-	r, err := a.RoundTripper.RoundTrip(q)
+	r, err := s.RoundTripper.RoundTrip(q)
 	if err == nil && r.StatusCode >= http.StatusBadRequest {
 		end(new(i18n.Verbatim(r.Status).Err()))
 	} else {
@@ -40,10 +40,10 @@ func (a *serverTransport) RoundTrip(q *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if at, err := http.ParseTime(r.Header.Get("Date")); err == nil {
-		a.ahead.Store(int64(time.Until(at)))
+		s.ahead.Store(int64(time.Until(at)))
 	}
 	return r, nil
 }
 
 // now returns the time on the server's clock, accurate to about a second.
-func (a *serverTransport) now() time.Time { return time.Now().Add(time.Duration(a.ahead.Load())) }
+func (s *serverTransport) now() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }

@@ -69,9 +69,9 @@ type server struct {
 	settings cluster.VaultSFTP
 	config   sshconfig.Config
 
-	mu  sync.Mutex
-	ssh io.Closer
-	c   *sftp.Client
+	mu     sync.Mutex
+	ssh    io.Closer
+	client *sftp.Client
 }
 
 func (s *server) Close() error {
@@ -82,20 +82,20 @@ func (s *server) Close() error {
 
 // disconnect closes the connection, if there is one. s.mu must be held.
 func (s *server) disconnect() error {
-	if s.c == nil {
+	if s.client == nil {
 		return nil
 	}
-	err := errors.Join(s.c.Close(), s.ssh.Close())
-	s.c, s.ssh = nil, nil
+	err := errors.Join(s.client.Close(), s.ssh.Close())
+	s.client, s.ssh = nil, nil
 	return err
 }
 
 func (s *server) Connect(ctx context.Context, root string) (filetree.FS, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.c != nil {
-		if _, err := s.c.Stat(root); err == nil {
-			return remote{s.c}, nil
+	if s.client != nil {
+		if _, err := s.client.Stat(root); err == nil {
+			return remote{s.client}, nil
 		}
 		_ = s.disconnect() // the connection is being replaced
 	}
@@ -112,7 +112,7 @@ func (s *server) Connect(ctx context.Context, root string) (filetree.FS, error) 
 		_ = conn.Close() // the first error is the one to report
 		return nil, i18n.Errorf("start SFTP: %w", err)
 	}
-	s.c, s.ssh = c, conn
+	s.client, s.ssh = c, conn
 	if _, err := c.Stat(root); err != nil {
 		_ = s.disconnect() // the error from Stat is the one to report
 		if errors.Is(err, fs.ErrNotExist) {
@@ -145,10 +145,10 @@ func (s *server) Explain(root, op string, err error) (hint i18n.Text, kind error
 func (s *server) isFull(root string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.c == nil {
+	if s.client == nil {
 		return false
 	}
-	st, err := s.c.StatVFS(root)
+	st, err := s.client.StatVFS(root)
 	return err == nil && st.Frsize*st.Bavail < 1<<20
 }
 
@@ -173,7 +173,7 @@ func (c remote) Walk(start string, visit filepath.WalkFunc) error {
 func (c remote) Commit(partial, name string) error {
 	err := c.Rename(partial, name)
 	if err != nil {
-		if _, missing := c.Lstat(name); missing == nil {
+		if _, statErr := c.Lstat(name); statErr == nil {
 			return target.ErrExists
 		}
 	}
@@ -195,9 +195,9 @@ func (f partialFile) Append(ctx context.Context, r io.Reader, offset int64) erro
 		// Writes are concurrent, so a failed one can leave a hole with valid data after it. Truncate
 		// the file at the first failure. That is the file's current offset, not the returned count,
 		// which is the number of bytes read.
-		whole, seekErr := f.Seek(0, io.SeekCurrent)
+		written, seekErr := f.Seek(0, io.SeekCurrent)
 		if seekErr == nil {
-			seekErr = f.Truncate(max(whole, offset))
+			seekErr = f.Truncate(max(written, offset))
 		}
 		return errors.Join(err, seekErr)
 	}

@@ -56,23 +56,23 @@ func (h *host) ignoreProxyCommand(s setting) {
 	}
 }
 
-// name returns the host name to connect to.
-func (h *host) name() string {
+// realName returns the host name to connect to: HostName if it is set, and otherwise the alias.
+func (h *host) realName() string {
 	name := strings.NewReplacer("%%", "%", "%h", h.alias).Replace(h.first[hostName].value())
 	return cmp.Or(strings.ToLower(name), h.alias)
 }
 
 // endpoint combines an address with the settings, and defines the tokens.
 func (h *host) endpoint(a cluster.SSHAddress, defaultUser string) Endpoint {
-	configured, err := strconv.ParseUint(cmp.Or(h.first[port].value(), "22"), 10, 16)
+	configuredPort, err := strconv.ParseUint(cmp.Or(h.first[port].value(), "22"), 10, 16)
 	if err != nil {
-		configured = 0
+		configuredPort = 0
 		h.ignore(h.first[port], i18n.Errorf("the port is not a number from 1 to 65535"))
 	}
 	local := localUser()
 	e := Endpoint{
 		User: cmp.Or(a.User, h.first[userName].value(), defaultUser, local.Username),
-		Host: h.name(), Port: cmp.Or(a.Port, int(configured), 22),
+		Host: h.realName(), Port: cmp.Or(a.Port, int(configuredPort), 22),
 		HostKeyAlias:   strings.ToLower(h.first[hostKeyAlias].value()),
 		IdentitiesOnly: slices.Contains([]string{"yes", "true"}, strings.ToLower(h.first[identitiesOnly].value())),
 	}
@@ -85,9 +85,10 @@ func (h *host) endpoint(a cluster.SSHAddress, defaultUser string) Endpoint {
 	}
 	// A user's file is needed to add keys to. Configurations that have none also turn checking off,
 	// which Salvor never does.
-	if e.KnownHosts = h.files(h.first[userKnownHosts]); len(e.KnownHosts) == 0 {
+	e.KnownHosts = h.files(h.first[userKnownHosts])
+	if len(e.KnownHosts) == 0 {
 		e.KnownHosts = []string{h.ExpandHome("~/.ssh/known_hosts")}
-		if s, set := h.first[userKnownHosts]; set && s.args != nil {
+		if s := h.first[userKnownHosts]; s.args != nil {
 			h.ignore(s, i18n.Errorf("host keys are always checked, so %s is used", e.KnownHosts[0]))
 		}
 	}
@@ -99,7 +100,7 @@ func (h *host) endpoint(a cluster.SSHAddress, defaultUser string) Endpoint {
 	return e
 }
 
-// files returns the paths that a setting lists.
+// files returns the paths that a setting lists, without "none" and /dev/null.
 func (h *host) files(s setting) (paths []string) {
 	for _, arg := range h.expand(s) {
 		if arg != "none" && arg != os.DevNull {
@@ -137,14 +138,15 @@ func (h *host) expand(s setting) (args []string) {
 // maxHops ends a loop in which a token gives every jump host a new name.
 const maxHops = 8
 
-// jumpHosts returns the hosts in ProxyJump, unless one of them is among the hosts that it leads to.
-func (h *host) jumpHosts(beyond []string) []cluster.SSHAddress {
+// jumpHosts returns the hosts in ProxyJump. destinations are the hosts that they lead to, and
+// meeting one of those again is a loop. An invalid setting is ignored.
+func (h *host) jumpHosts(destinations []string) []cluster.SSHAddress {
 	s := h.first[proxyJump]
 	if s.keyword != proxyJump || s.value() == "none" {
 		return nil
 	}
 	hops, err := parseAddresses(strings.Split(strings.ReplaceAll(strings.Join(h.expand(s), " "), "ssh://", ""), ","))
-	if slices.ContainsFunc(hops, func(a cluster.SSHAddress) bool { return slices.Contains(beyond, a.Host) }) || len(beyond) > maxHops {
+	if slices.ContainsFunc(hops, func(a cluster.SSHAddress) bool { return slices.Contains(destinations, a.Host) }) || len(destinations) > maxHops {
 		err = i18n.Errorf("ProxyJump forms a loop at %s", h.alias)
 	}
 	if err != nil {

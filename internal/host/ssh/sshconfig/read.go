@@ -25,7 +25,7 @@ type block struct {
 	undecided *setting
 }
 
-// lookUp reads the settings for a host name.
+// lookUp reads the settings for a host name, first from the user's file and then from the system's.
 func (r *resolver) lookUp(alias string) *host {
 	h := &host{resolver: r, alias: alias, first: map[string]setting{}}
 	h.read(r.User, r.ExpandHome("~/.ssh"), block{}, nil)
@@ -36,7 +36,7 @@ func (r *resolver) lookUp(alias string) *host {
 // read collects the settings in a file. dir is the base of relative Include paths. outer is the
 // block that includes the file, and parents are the files that lead to it.
 func (h *host) read(file, dir string, outer block, parents []string) {
-	settings, err := parse(file)
+	settings, err := parseSettings(file)
 	if slices.Contains(parents, file) {
 		err = i18n.Errorf("the file includes itself")
 	}
@@ -52,11 +52,12 @@ func (h *host) read(file, dir string, outer block, parents []string) {
 		case s.keyword == "host":
 			current = block{skip: !matches(h.alias, s.args), undecided: outer.undecided}
 		case s.keyword == "match":
-			current = h.match(s, outer)
+			current = h.evaluateMatch(s, outer)
 		case current.skip:
 		case s.keyword == "include":
 			for _, pattern := range s.args {
-				if pattern = h.ExpandHome(pattern); !filepath.IsAbs(pattern) {
+				pattern = h.ExpandHome(pattern)
+				if !filepath.IsAbs(pattern) {
 					pattern = filepath.Join(dir, pattern)
 				}
 				files, _ := filepath.Glob(pattern) // an invalid pattern matches nothing
@@ -71,7 +72,7 @@ func (h *host) read(file, dir string, outer block, parents []string) {
 }
 
 // set records a setting, unless an earlier one takes precedence.
-func (h *host) set(s setting, in block) {
+func (h *host) set(s setting, within block) {
 	slot := s.keyword
 	switch s.keyword {
 	case proxyCommand:
@@ -83,9 +84,9 @@ func (h *host) set(s setting, in block) {
 	if _, taken := h.first[slot]; taken {
 		return
 	}
-	if in.undecided != nil {
+	if within.undecided != nil {
 		// It is unknown whether ssh would use this value or a later one, so use neither.
-		h.ignore(*in.undecided, i18n.Errorf("Match supports only all, host and originalhost, so the settings in this block are unknown"))
+		h.ignore(*within.undecided, i18n.Errorf("Match supports only all, host and originalhost, so the settings in this block are unknown"))
 		s = setting{}
 	}
 	if slot == identityFile { // the only keyword whose values add up
@@ -95,9 +96,10 @@ func (h *host) set(s setting, in block) {
 	}
 }
 
-// match evaluates a Match line.
-func (h *host) match(s setting, outer block) block {
-	names := map[string]string{"host": h.name(), "originalhost": h.alias}
+// evaluateMatch returns the block that a Match line starts. Its arguments are pairs of a criterion
+// and patterns, and all must match.
+func (h *host) evaluateMatch(s setting, outer block) block {
+	names := map[string]string{"host": h.realName(), "originalhost": h.alias}
 	for args := s.args; len(args) > 0 && !strings.EqualFold(args[0], "all"); args = args[2:] {
 		name, supported := names[strings.ToLower(args[0])]
 		if !supported || len(args) < 2 {
@@ -114,11 +116,11 @@ func (h *host) match(s setting, outer block) block {
 func matches(name string, patterns []string) (found bool) {
 	for _, p := range patterns {
 		p, negated := strings.CutPrefix(p, "!")
-		if ok, _ := path.Match(p, name); ok && negated {
+		ok, _ := path.Match(p, name)
+		if ok && negated {
 			return false
-		} else if ok {
-			found = true
 		}
+		found = found || ok
 	}
 	return found
 }
@@ -128,14 +130,15 @@ func matches(name string, patterns []string) (found bool) {
 // on their keywords makes it return them as ordinary settings.
 var controlLine = regexp.MustCompile(`(?im)^[ \t]*(host|match|include)\b`)
 
-// parse returns the lines of a file, in order.
-func parse(file string) (all []setting, err error) {
+func parseSettings(file string) (all []setting, err error) {
 	info, err := os.Stat(file)
 	if err != nil {
 		return nil, err
 	}
 	// Like ssh, refuse a file that another user could edit: it chooses the trusted host keys.
-	if st, ok := info.Sys().(*syscall.Stat_t); ok && (st.Uid != 0 && int(st.Uid) != os.Getuid() || info.Mode()&0o022 != 0) {
+	st, ok := info.Sys().(*syscall.Stat_t)
+	ownedByOther := ok && st.Uid != 0 && int(st.Uid) != os.Getuid()
+	if ownedByOther || info.Mode()&0o022 != 0 {
 		return nil, i18n.Errorf("other users can change the file: check its owner, and run `chmod go-w` on it")
 	}
 	text, err := os.ReadFile(file)
@@ -146,7 +149,7 @@ func parse(file string) (all []setting, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range parsed.Hosts[0].Nodes {
+	for _, node := range parsed.Hosts[0].Nodes { // without Host lines, everything is in the implicit first block
 		if kv, ok := node.(*ssh_config.KV); ok {
 			kv.Comment = ""
 			// Value has lost its outer quotes, even if they belong to different arguments.

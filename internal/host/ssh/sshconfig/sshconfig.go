@@ -101,7 +101,7 @@ func (c Config) Resolve(address string, jump []string, defaultUser string) (Rout
 		return Route{}, err
 	}
 	r := resolver{Config: c}
-	all := r.chain(hops, defaultUser, nil)
+	all := r.resolveChain(hops, defaultUser, nil)
 	return Route{Jump: all[:len(all)-1], Address: all[len(all)-1], Ignored: r.ignored}, nil
 }
 
@@ -116,7 +116,6 @@ func parseAddresses(list []string) (all []cluster.SSHAddress, err error) {
 	return all, nil
 }
 
-// resolver holds the state of one call to Resolve.
 type resolver struct {
 	Config
 	ignored []i18n.Text
@@ -130,23 +129,24 @@ func (r *resolver) ignore(s setting, why error) {
 	}
 }
 
-// chain resolves hops, each of which is reached through the one before it. As in ssh, only the first
-// can have jump hosts of its own. beyond lists the hosts that are reached through the last hop.
-func (r *resolver) chain(hops []cluster.SSHAddress, defaultUser string, beyond []string) []Endpoint {
+// resolveChain resolves hops, each of which is reached through the one before it. As in ssh, only the
+// first can have jump hosts of its own. destinations are the hosts that are reached through the last hop.
+func (r *resolver) resolveChain(hops []cluster.SSHAddress, defaultUser string, destinations []string) []Endpoint {
 	last, before := hops[len(hops)-1], hops[:len(hops)-1]
-	beyond = append(slices.Clone(beyond), last.Host)
+	destinations = append(slices.Clone(destinations), last.Host)
 	h := r.lookUp(last.Host)
 	if proxy := h.first[proxyJump]; len(before) == 0 && proxy.keyword == proxyCommand && proxy.value() != "none" {
 		h.ignoreProxyCommand(proxy)
 	}
 	e := h.endpoint(last, defaultUser)
 	if len(before) > 0 {
-		return append(r.chain(before, "", beyond), e)
+		return append(r.resolveChain(before, "", destinations), e)
 	}
-	var jump []Endpoint
-	if before = h.jumpHosts(beyond); len(before) > 0 {
-		jump = r.chain(before, "", beyond)
+	proxies := h.jumpHosts(destinations)
+	if len(proxies) == 0 {
+		return []Endpoint{e}
 	}
+	jump := r.resolveChain(proxies, "", destinations)
 	for i := range jump {
 		jump[i].FromProxyJump = true
 	}

@@ -110,7 +110,6 @@ func Start(t testing.TB, lines ...string) *Server {
 	return s
 }
 
-// await waits until sshd is listening.
 func (s *Server) await(t testing.TB) {
 	t.Helper()
 	for range wait.Attempts() {
@@ -219,7 +218,6 @@ func stat(file string) (state string, parent int) {
 	return fields[0], parent
 }
 
-// children returns the processes whose parent is pid.
 func children(pid int) []int {
 	all, _ := filepath.Glob("/proc/[0-9]*/stat")
 	var out []int
@@ -266,7 +264,6 @@ func Write(t testing.TB, path string, private, public any, passphrase string) ss
 	return key
 }
 
-// log collects sshd's output.
 type log struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -50,12 +50,12 @@ func blankInvalidLines(b []byte) (out []byte) {
 
 // withOriginalNames replaces the names of the temporary copies in err with the original file names.
 func withOriginalNames(err error, original map[string]string) error {
-	var other *knownhosts.KeyError
+	var mismatch *knownhosts.KeyError
 	var revoked *knownhosts.RevokedError
 	switch {
-	case errors.As(err, &other):
+	case errors.As(err, &mismatch):
 		named := &knownhosts.KeyError{}
-		for _, k := range other.Want {
+		for _, k := range mismatch.Want {
 			k.Filename = original[k.Filename]
 			named.Want = append(named.Want, k)
 		}

@@ -19,22 +19,22 @@ import (
 
 // Hosts holds the host keys and the certificate authorities listed in known_hosts files.
 type Hosts struct {
-	check ssh.HostKeyCallback
-	cas   map[string]bool // "FILE:LINE" of each @cert-authority line
+	check   ssh.HostKeyCallback
+	caLines map[string]bool // "FILE:LINE" of each @cert-authority line
 }
 
 // Read reads known_hosts files, which must exist.
 func Read(files ...string) (*Hosts, error) {
 	check, err := knownhosts.New(files...)
 	if err != nil {
-		if lenient, again := readLeniently(files); again == nil {
+		if lenient, lenientErr := readLeniently(files); lenientErr == nil {
 			check, err = lenient, nil
 		}
 	}
 	if err != nil {
 		return nil, i18n.Errorf("read known host keys: %w", err)
 	}
-	h := &Hosts{check: check, cas: map[string]bool{}}
+	h := &Hosts{check: check, caLines: map[string]bool{}}
 	for _, name := range files {
 		if err := h.recordCALines(name); err != nil {
 			return nil, i18n.Errorf("read known host keys: %w", err)
@@ -54,14 +54,14 @@ func (h *Hosts) recordCALines(name string) error {
 	lines := bufio.NewScanner(f)
 	for n := 1; lines.Scan(); n++ {
 		if strings.HasPrefix(strings.TrimSpace(lines.Text()), "@cert-authority") {
-			h.cas[fmt.Sprintf("%s:%d", name, n)] = true
+			h.caLines[fmt.Sprintf("%s:%d", name, n)] = true
 		}
 	}
 	return lines.Err()
 }
 
 func (h *Hosts) isCA(k knownhosts.KnownKey) bool {
-	return h.cas[fmt.Sprintf("%s:%d", k.Filename, k.Line)]
+	return h.caLines[fmt.Sprintf("%s:%d", k.Filename, k.Line)]
 }
 
 // UncertifiedError reports a host certificate that was rejected, when its plain key is not trusted
@@ -85,104 +85,105 @@ func (e *UncertifiedError) Unwrap() error { return e.Err }
 // or knownhosts.KeyError with the expected host keys. That list is empty for an unknown host.
 func (h *Hosts) Check(address string, remote net.Addr, key ssh.PublicKey) error {
 	cert, certified := key.(*ssh.Certificate)
-	why := h.find(address, remote, key)
-	if why == nil || !certified {
-		return h.keysOnly(why)
+	keyErr := h.checkAnyPort(address, remote, key)
+	if keyErr == nil || !certified {
+		return h.withoutCAs(keyErr)
 	}
-	for _, part := range []ssh.PublicKey{cert.SignatureKey, cert.Key} {
+	for _, part := range []ssh.PublicKey{cert.SignatureKey, cert.Key} { // a revoked CA or key rules out the fallback
 		var revoked *knownhosts.RevokedError
 		if errors.As(h.check(address, remote, part), &revoked) {
 			return revoked
 		}
 	}
-	plain := h.keysOnly(h.find(address, remote, cert.Key))
-	if plain == nil {
+	plainErr := h.withoutCAs(h.checkAnyPort(address, remote, cert.Key))
+	if plainErr == nil {
 		return nil
 	}
-	return &UncertifiedError{Why: why, Err: plain}
+	return &UncertifiedError{Why: keyErr, Err: plainErr}
 }
 
-// find checks key for address. Like ssh, it falls back to the host without its port, because most
+// checkAnyPort checks key for address. Like ssh, it falls back to the host without its port, because most
 // @cert-authority lines have no port.
-func (h *Hosts) find(address string, remote net.Addr, key ssh.PublicKey) error {
+func (h *Hosts) checkAnyPort(address string, remote net.Addr, key ssh.PublicKey) error {
 	err := h.check(address, remote, key)
 	var revoked *knownhosts.RevokedError
 	if err == nil || errors.As(err, &revoked) {
 		return err
 	}
-	usual, other := withoutPort(address)
+	atPort22, hasOtherPort := withDefaultPort(address)
 	_, certified := key.(*ssh.Certificate)
-	cas, kinds := h.known(address)
-	keyChanged := !certified && len(kinds) > 0 // another key is known for this very port
-	if !other || keyChanged {
+	hasCA, algorithms := h.known(address)
+	keyChanged := !certified && len(algorithms) > 0 // another key is known for this very port
+	if !hasOtherPort || keyChanged {
 		return err
 	}
 	// For a certificate, prefer the error from the CA that is known, if there is one.
-	if atUsual := h.check(usual, remote, key); atUsual == nil || certified && !cas {
-		return atUsual
+	if port22Err := h.check(atPort22, remote, key); port22Err == nil || certified && !hasCA {
+		return port22Err
 	}
 	return err
 }
 
-func withoutPort(address string) (usual string, other bool) {
+// withDefaultPort returns address with port 22, and reports whether it had another port.
+func withDefaultPort(address string) (atPort22 string, hasOtherPort bool) {
 	host, port, err := net.SplitHostPort(address)
 	return net.JoinHostPort(host, "22"), err == nil && port != "22"
 }
 
-// keysOnly removes the CAs from the expected keys in a knownhosts.KeyError.
-func (h *Hosts) keysOnly(err error) error {
-	var other *knownhosts.KeyError
-	if !errors.As(err, &other) {
+// withoutCAs removes the CAs from the expected keys in a knownhosts.KeyError.
+func (h *Hosts) withoutCAs(err error) error {
+	var mismatch *knownhosts.KeyError
+	if !errors.As(err, &mismatch) {
 		return err
 	}
-	return &knownhosts.KeyError{Want: slices.DeleteFunc(slices.Clone(other.Want), h.isCA)}
+	return &knownhosts.KeyError{Want: slices.DeleteFunc(slices.Clone(mismatch.Want), h.isCA)}
 }
 
 // Algorithms returns the host key algorithms to request. A host has several types of key, and must
 // present one that can be verified: a certificate if a CA is known for it, and otherwise a known key
 // type. An unknown host is asked for a plain key, whose fingerprint the operator can compare.
 func (h *Hosts) Algorithms(address string) []string {
-	cas, kinds := h.known(address)
-	if usual, other := withoutPort(address); other {
-		more, plain := h.known(usual)
-		cas = cas || more
-		if len(kinds) == 0 {
-			kinds = plain
+	hasCA, algorithms := h.known(address)
+	if atPort22, hasOtherPort := withDefaultPort(address); hasOtherPort {
+		port22HasCA, port22Algorithms := h.known(atPort22)
+		hasCA = hasCA || port22HasCA
+		if len(algorithms) == 0 {
+			algorithms = port22Algorithms
 		}
 	}
-	if len(kinds) == 0 {
-		kinds = []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
+	if len(algorithms) == 0 {
+		algorithms = []string{ssh.KeyAlgoED25519, ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521, ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
 	}
-	if !cas {
-		return kinds
+	if !hasCA {
+		return algorithms
 	}
 	return append([]string{ssh.CertAlgoED25519v01, ssh.CertAlgoECDSA256v01, ssh.CertAlgoECDSA384v01, ssh.CertAlgoECDSA521v01,
-		ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01}, kinds...)
+		ssh.CertAlgoRSASHA512v01, ssh.CertAlgoRSASHA256v01}, algorithms...)
 }
 
 // known reports whether a CA is known for address, and returns the algorithms of its known keys.
-func (h *Hosts) known(address string) (cas bool, kinds []string) {
-	var missing *knownhosts.KeyError
+func (h *Hosts) known(address string) (hasCA bool, known []string) {
+	var mismatch *knownhosts.KeyError
 	// Checking a key that matches nothing returns an error that lists all known keys.
-	if err := h.check(address, &net.TCPAddr{}, noKey{}); !errors.As(err, &missing) {
+	if err := h.check(address, &net.TCPAddr{}, noKey{}); !errors.As(err, &mismatch) {
 		return false, nil
 	}
-	for _, k := range missing.Want {
-		algorithms := []string{k.Key.Type()}
+	for _, k := range mismatch.Want {
+		ofKey := []string{k.Key.Type()}
 		switch {
 		case h.isCA(k):
-			cas = true
+			hasCA = true
 			continue
 		case k.Key.Type() == ssh.KeyAlgoRSA:
-			algorithms = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
+			ofKey = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
 		}
-		for _, a := range algorithms {
-			if !slices.Contains(kinds, a) {
-				kinds = append(kinds, a)
+		for _, a := range ofKey {
+			if !slices.Contains(known, a) {
+				known = append(known, a)
 			}
 		}
 	}
-	return cas, kinds
+	return hasCA, known
 }
 
 // Plain returns the key inside a certificate, or key itself if it is not a certificate.

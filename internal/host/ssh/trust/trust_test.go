@@ -27,7 +27,7 @@ func line(hosts string, key ssh.PublicKey) string {
 	return hosts + " " + string(ssh.MarshalAuthorizedKey(key))
 }
 
-func read(t *testing.T, text string) (*trust.Hosts, error) {
+func readCertificate(t *testing.T, text string) (*trust.Hosts, error) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "known_hosts")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -93,7 +93,7 @@ func TestCheck(t *testing.T) {
 		"a revoked CA":             {authority + "@revoked * " + ca.Key(), "cp:22", cert, "revoked at known_hosts:2"},
 		"certified, but revoked":   {authority + line("@revoked *", key), "cp:22", cert, "revoked at known_hosts:2"},
 	} {
-		hosts, err := read(t, c.known)
+		hosts, err := readCertificate(t, c.known)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -104,7 +104,7 @@ func TestCheck(t *testing.T) {
 }
 
 func TestReadErrors(t *testing.T) {
-	if _, err := read(t, "\n@revoked x y z\n"); err == nil || !strings.Contains(err.Error(), "known_hosts:2") {
+	if _, err := readCertificate(t, "\n@revoked x y z\n"); err == nil || !strings.Contains(err.Error(), "known_hosts:2") {
 		t.Errorf("an invalid revocation: got %v, want an error with its line", err)
 	}
 	if _, err := trust.Read(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) {
@@ -113,7 +113,7 @@ func TestReadErrors(t *testing.T) {
 }
 
 func TestAlgorithms(t *testing.T) {
-	hosts, err := read(t, line("plain", newKey(t))+"@cert-authority signed "+sshtest.NewCA(t).Key())
+	hosts, err := readCertificate(t, line("plain", newKey(t))+"@cert-authority signed "+sshtest.NewCA(t).Key())
 	if err != nil {
 		t.Fatal(err)
 	}

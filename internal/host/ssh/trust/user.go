@@ -15,30 +15,30 @@ import (
 // Certified returns the signers to offer for a private key, in order: the certificate in
 // FILE-cert.pub (where ssh looks for it), the agent's certificates for the same key, and the key
 // itself. An error means that the certificate file is unusable. The other signers are still valid.
-func Certified(key ssh.Signer, file string, held []ssh.Signer) ([]ssh.Signer, error) {
-	var all []ssh.Signer
+func Certified(key ssh.Signer, file string, agentKeys []ssh.Signer) ([]ssh.Signer, error) {
+	var signers []ssh.Signer
 	name := file + "-cert.pub"
-	cert, err := read(name)
+	cert, err := readCertificate(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		err = nil
 	case err == nil:
 		var s ssh.Signer
 		if s, err = ssh.NewCertSigner(cert, key); err == nil {
-			all = append(all, s)
+			signers = append(signers, s)
 		} else {
 			err = i18n.Errorf("use certificate %s with key %s: %w", name, file, err)
 		}
 	}
-	for _, h := range held {
+	for _, h := range agentKeys {
 		if c := certificate(h.PublicKey()); c != nil && bytes.Equal(c.Key.Marshal(), key.PublicKey().Marshal()) {
-			all = append(all, h)
+			signers = append(signers, h)
 		}
 	}
-	return append(all, key), err
+	return append(signers, key), err
 }
 
-func read(name string) (*ssh.Certificate, error) {
+func readCertificate(name string) (*ssh.Certificate, error) {
 	b, err := os.ReadFile(name)
 	if err != nil {
 		return nil, i18n.Errorf("read certificate: %w", err)
@@ -68,7 +68,7 @@ func certificate(key ssh.PublicKey) *ssh.Certificate {
 // certificate that never expires.
 func Expiry(key ssh.PublicKey) (time.Time, bool) {
 	c := certificate(key)
-	if c == nil || c.ValidBefore == ssh.CertTimeInfinity || c.ValidBefore > 1<<40 {
+	if c == nil || c.ValidBefore > 1<<40 { // ssh.CertTimeInfinity, or thousands of years from now
 		return time.Time{}, false
 	}
 	return time.Unix(int64(c.ValidBefore), 0), true

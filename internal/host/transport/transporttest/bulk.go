@@ -45,10 +45,9 @@ func (s limitedStream) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// dialLimited connects through a limitedTransport.
 func (f fixture) dialLimited(t *testing.T, limit int64) (*transport.Client, *atomic.Int64) {
-	f.open = limitedTransport{f.open, limit, new(atomic.Int64)}
-	return f.dial(t), f.open.(limitedTransport).read
+	f.transport = limitedTransport{f.transport, limit, new(atomic.Int64)}
+	return f.dial(t), f.transport.(limitedTransport).read
 }
 
 // writeRandomFile writes a file of incompressible bytes.
@@ -66,7 +65,6 @@ func writeRandomFile(t *testing.T, path string, n int) (data []byte, sha string)
 	return data, hex.EncodeToString(sum[:])
 }
 
-// checkContent checks a file's content.
 func checkContent(t *testing.T, path string, want []byte) {
 	t.Helper()
 	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
@@ -74,7 +72,6 @@ func checkContent(t *testing.T, path string, want []byte) {
 	}
 }
 
-// checkAbsent checks that path does not exist.
 func checkAbsent(t *testing.T, path string) {
 	t.Helper()
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {

@@ -29,7 +29,7 @@ func testHello(t *testing.T, f fixture) {
 }
 
 func testVersionMismatch(t *testing.T, f fixture) {
-	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: "other", StateDir: f.dir})
+	c, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: "other", StateDir: f.dir})
 	if err == nil {
 		c.Close()
 	}
@@ -39,7 +39,7 @@ func testVersionMismatch(t *testing.T, f fixture) {
 }
 
 func testUnknownCommand(t *testing.T, f fixture) {
-	s, err := f.open.Start(f.ctx, "host", "dance")
+	s, err := f.transport.Start(f.ctx, "host", "dance")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func testCancel(t *testing.T, f fixture) {
 }
 
 func testCancelStubborn(t *testing.T, f fixture) {
-	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir, CancelGrace: 20 * time.Millisecond})
+	c, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: Version, StateDir: f.dir, CancelGrace: 20 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

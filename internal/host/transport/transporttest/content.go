@@ -88,7 +88,7 @@ func testPutTrailingHash(t *testing.T, f fixture) {
 // testPutContentSlow checks that a source that pauses does not trigger the idle timeout.
 func testPutContentSlow(t *testing.T, f fixture) {
 	const idle = 2 * time.Second
-	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", IdleTimeout: idle})
+	c, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", IdleTimeout: idle})
 	if err != nil {
 		t.Fatal(err)
 	}

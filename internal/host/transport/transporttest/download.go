@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// sourceParams are the parameters of the test source.
 type sourceParams struct {
 	Bytes   int
 	Fail    bool   // fail after writing the bytes

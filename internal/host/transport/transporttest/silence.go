@@ -12,7 +12,7 @@ import (
 // testSilence checks that when a coordinator disappears without closing the connection, its work is
 // stopped first and its lock is released afterwards.
 func testSilence(t *testing.T, f fixture) {
-	quiet, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: time.Hour, Silence: 500 * time.Millisecond})
+	quiet, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: time.Hour, Silence: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func testSilence(t *testing.T, f fixture) {
 
 // testHeartbeat checks that heartbeats keep an idle connection open.
 func testHeartbeat(t *testing.T, f fixture) {
-	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: 50 * time.Millisecond, Silence: 500 * time.Millisecond})
+	c, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: Version, StateDir: f.dir + "/state", Heartbeat: 50 * time.Millisecond, Silence: 500 * time.Millisecond})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,23 +63,22 @@ func Run(t *testing.T, open func(t *testing.T) transport.Transport) {
 			checkGoroutines(t)
 			ctx, cancel := context.WithTimeout(context.Background(), wait.StallLimit)
 			t.Cleanup(cancel)
-			c.test(t, fixture{ctx: ctx, open: open(t), dir: t.TempDir()})
+			c.test(t, fixture{ctx: ctx, transport: open(t), dir: t.TempDir()})
 		})
 	}
 }
 
-// fixture is the environment of one test.
 type fixture struct {
-	ctx  context.Context
-	open transport.Transport
-	dir  string
+	ctx       context.Context
+	transport transport.Transport
+	dir       string
 }
 
 // dial connects to the server. When the test ends, it closes the connection and checks that the
 // server process has exited.
 func (f fixture) dial(t *testing.T) *transport.Client {
 	t.Helper()
-	c, err := transport.Dial(f.ctx, f.open, transport.DialOptions{Version: Version, StateDir: f.dir + "/state"})
+	c, err := transport.Dial(f.ctx, f.transport, transport.DialOptions{Version: Version, StateDir: f.dir + "/state"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +94,6 @@ func (f fixture) dial(t *testing.T) *transport.Client {
 	return c
 }
 
-// isSeparateProcess reports whether the server runs in its own process.
 func isSeparateProcess(c *transport.Client) bool { return c.Hello().PID != os.Getpid() }
 
 // Command returns the host command with the methods that the suite calls.
@@ -103,7 +101,6 @@ func Command() transport.Command {
 	return transport.Command{Version: Version, Methods: methods, Sources: sources()}
 }
 
-// blockParams are the parameters of the "block" method.
 type blockParams struct {
 	// Stopped is a file that the method creates after it has been canceled and has stopped.
 	Stopped string
@@ -112,7 +109,7 @@ type blockParams struct {
 }
 
 func methods(string) transport.Methods {
-	m := barrier{all: make(chan struct{})}
+	m := barrier{allArrived: make(chan struct{})}
 	return transport.Methods{
 		"echo":  func(_ context.Context, p json.RawMessage, _ func(transport.Progress)) (any, error) { return p, nil },
 		"meet":  m.wait,
@@ -149,26 +146,26 @@ func nestedFailure() *transport.Failure {
 
 // barrier makes calls wait for each other.
 type barrier struct {
-	mu   sync.Mutex
-	here int
-	all  chan struct{}
+	mu         sync.Mutex
+	arrived    int
+	allArrived chan struct{}
 }
 
-// wait returns once the number of calls given in its parameters are running concurrently.
+// wait takes the parameters [n, id]. It returns id once n calls are running concurrently.
 func (m *barrier) wait(ctx context.Context, p json.RawMessage, progress func(transport.Progress)) (any, error) {
 	n, err := transport.Params[[]int](p)
 	if err != nil {
 		return nil, err
 	}
 	m.mu.Lock()
-	m.here++
-	if m.here == n[0] {
-		close(m.all)
+	m.arrived++
+	if m.arrived == n[0] {
+		close(m.allArrived)
 	}
 	m.mu.Unlock()
 	progress(transport.Progress{Done: 1, Total: int64(n[1]), Unit: "entries"})
 	select {
-	case <-m.all:
+	case <-m.allArrived:
 		return n[1], nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
