@@ -241,19 +241,19 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 	}
 	dirs := []source{stopped("a", 9, 50, 40), stopped("b", 2, 100, 90), stopped("c", 9, 50, 40)}
 	dirs[2].disk.Log.Value.Whole = false
-	all, warnings := rankStopped(pairs(dirs), cluster.Config{})
+	all, warnings := rankStopped(pairDBsWithWALs(dirs), cluster.Config{})
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0].String(), "data dir of a:") {
 		t.Errorf("got the warnings %q, want one about a", warnings)
 	}
-	if got := all[0]; got.member.Name != "b" || got.log != nil {
-		t.Errorf("got the db of %s with WAL %+v, want b with its own", got.member.Name, got.log)
+	if got := all[0]; got.member.Name != "b" || got.walFrom != nil {
+		t.Errorf("got the db of %s with WAL %+v, want b with its own", got.member.Name, got.walFrom)
 	}
 }
 
 func TestOtherClusterNote(t *testing.T) {
 	old := catalog.Cluster{Name: "c", ID: "1", KubeSystemUID: "u"}
 	for _, is := range []catalog.Cluster{{Name: "c", ID: "2", KubeSystemUID: "v"}, {Name: "c", ID: "2"}} {
-		if n := otherClusterNote(is, old); len(n) != 1 || n[0].Code != OtherCluster {
+		if n := otherClusterNote(is, old); len(n) != 1 || n[0].Code != catalog.OtherCluster {
 			t.Errorf("%+v after %+v: got %+v, want one OtherCluster note", is, old, n)
 		}
 	}

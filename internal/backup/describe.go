@@ -5,13 +5,12 @@ import (
 	"time"
 )
 
-// describeLimit is the total timeout for fetching API discovery data. The data only makes a backup
+// discoveryTimeout is the total timeout for fetching API discovery data. The data only makes a backup
 // easier to browse, so it must not delay the backup for long.
-const describeLimit = 20 * time.Second
+const discoveryTimeout = 20 * time.Second
 
-// describe returns the discovery data of the first API server that responds, or nil.
-func (j Job) describe(ctx context.Context) []byte {
-	ctx, cancel := context.WithTimeout(ctx, describeLimit)
+func (j Job) fetchDiscovery(ctx context.Context) []byte {
+	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
 	for _, h := range j.Fleet.Hosts() {
 		if n, ok := j.Fleet.Config.Node(h.Name); !ok || n.API == "" || n.Kubeconfig == "" {

@@ -54,6 +54,9 @@ type Candidate struct {
 	superseded bool
 }
 
+// Usable reports whether the backup has a reachable copy, and has not failed its last test restore.
+func (c Candidate) Usable() bool { return !c.Failed && len(c.Here) > 0 }
+
 // Entry returns the backup's catalog entry.
 func (c Candidate) Entry() catalog.Entry { return c.entry }
 
@@ -64,14 +67,14 @@ type Foreign struct {
 }
 
 // Candidates lists the backups of a cluster, best first: proven before unproven, and then newest
-// first. Backups of other clusters are returned separately. If of has no identity, every backup
-// matches.
-func (v *Vault) Candidates(ctx context.Context, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
-	return v.Named(ctx, "", of, now)
+// first. Backups of other clusters are returned separately. If the cluster has no identity, every
+// backup matches.
+func (v *Vault) Candidates(ctx context.Context, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+	return v.Named(ctx, "", cluster, now)
 }
 
-// Named is Candidates limited to the backup with an ID, unless id is empty.
-func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+// CandidatesWithID is Candidates limited to the backup with an ID, unless id is empty.
+func (v *Vault) Named(ctx context.Context, id string, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
 	cat, err := v.ListOne(ctx, id)
 	if err != nil {
 		return nil, nil, cat, err
@@ -83,8 +86,8 @@ func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now ti
 	var matching []catalog.Entry
 	var foreign []Foreign
 	for _, e := range cat.Entries {
-		if of.KubeSystemUID != "" || of.ID != "" {
-			if err := e.Manifest.Cluster.Match(of); err != nil {
+		if cluster.KubeSystemUID != "" || cluster.ID != "" {
+			if err := e.Manifest.Cluster.Match(cluster); err != nil {
 				foreign = append(foreign, Foreign{e.Manifest.ID, err})
 				continue
 			}
@@ -99,9 +102,10 @@ func (v *Vault) Named(ctx context.Context, id string, of catalog.Cluster, now ti
 func rank(entries []catalog.Entry, origins map[string]retention.Origin, proofLevel int, now time.Time) []Candidate {
 	var proven, unproven, foreign []Candidate
 	for _, e := range entries {
-		c := candidate(e, proofLevel, now)
-		switch c.origin = origins[c.ID]; {
-		case len(c.Here) == 0 && len(c.Away) == 0:
+		c := newCandidate(e, proofLevel, now)
+		c.origin = origins[c.ID]
+		switch {
+		case len(c.Here) == 0 && len(c.Away) == 0: // no copy is left
 		case c.origin.Excluded():
 			foreign = append(foreign, c)
 		case c.Proven != nil:
@@ -120,29 +124,26 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 	if err != nil {
 		return Candidate{}, err
 	}
-	fit := slices.DeleteFunc(all, func(c Candidate) bool {
-		named := cluster == "" || c.Cluster.Name == cluster
-		return c.ID != id && (id != "newest" || !named)
+	matching := slices.DeleteFunc(all, func(c Candidate) bool {
+		inCluster := cluster == "" || c.Cluster.Name == cluster
+		wanted := c.ID == id || id == "newest" && inCluster
+		return !wanted
 	})
 	if id == "newest" {
-		if fit, err = Own(fit); err != nil {
+		if matching, err = Own(matching); err != nil {
 			return Candidate{}, err
 		}
 	}
-	of := map[string]bool{}
-	for _, c := range fit {
-		of[c.Cluster.Key()] = true
-	}
-	if len(of) > 1 {
+	if OfSeveralClusters(matching) {
 		return Candidate{}, i18n.Errorf("the vault holds backups of several clusters: specify a backup ID; `salvor vault ls` lists them")
 	}
-	for _, c := range fit {
+	for _, c := range matching {
 		if len(c.Here) > 0 {
 			return c, nil
 		}
 	}
-	if len(fit) > 0 {
-		return Candidate{}, i18n.Errorf("backup %s is on removable media that are not inserted: %v; insert one of them", fit[0].ID, fit[0].Away)
+	if len(matching) > 0 {
+		return Candidate{}, i18n.Errorf("backup %s is on removable media that are not inserted: %v; insert one of them", matching[0].ID, matching[0].Away)
 	}
 	if id == "newest" {
 		return Candidate{}, i18n.Errorf("there is no backup of this cluster in the vault; `salvor vault ls` lists the backups")
@@ -150,11 +151,16 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 	return Candidate{}, i18n.Errorf("there is no backup %q in the vault; `salvor vault ls` lists the backups", id)
 }
 
-func candidate(e catalog.Entry, level int, now time.Time) Candidate {
+// OfSeveralClusters reports whether the backups belong to more than one cluster.
+func OfSeveralClusters(all []Candidate) bool {
+	return slices.ContainsFunc(all, func(c Candidate) bool { return c.Cluster.Key() != all[0].Cluster.Key() })
+}
+
+func newCandidate(e catalog.Entry, proofLevel int, now time.Time) Candidate {
 	m := e.Manifest
 	c := Candidate{ID: m.ID, Created: m.Created, Age: max(0, now.Sub(m.Created)), Cluster: m.Cluster, Revision: m.Revision,
 		Highest: m.Highest, Salvaged: m.Salvaged, Trust: e.Trust, Missing: m.Missing, Here: []string{}, entry: e}
-	if p, ok := e.Proven(level); ok {
+	if p, ok := e.Proven(proofLevel); ok {
 		c.Proven = &p
 	} else {
 		c.Failed = len(e.Proofs) > 0

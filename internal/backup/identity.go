@@ -13,13 +13,13 @@ import (
 // with a trusted signature count.
 func (l Listing) Identity(home retention.Home) cluster.Identity {
 	origins := l.origins(home)
-	trusted := slices.DeleteFunc(l.own(origins), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
-	m, _ := acceptedBackup(trusted, l.Name, l.at)
+	trusted := slices.DeleteFunc(l.ownEntries(origins), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
+	m, _ := acceptedBackup(trusted, l.Name, l.listedAt)
 	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(l.Down) > 0 || origins[m.ID] == retention.Contested}
 }
 
-// own returns the entries that are not foreign, the newest first.
-func (l Listing) own(origins map[string]retention.Origin) []catalog.Entry {
+// ownEntries returns the backups, newest first, without those of rehearsals and second clusters.
+func (l Listing) ownEntries(origins map[string]retention.Origin) []catalog.Entry {
 	return slices.DeleteFunc(slices.Clone(l.entries), func(e catalog.Entry) bool { return origins[e.Manifest.ID].Excluded() })
 }
 

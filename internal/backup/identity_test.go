@@ -13,7 +13,7 @@ func TestAcceptedBackup(t *testing.T) {
 	var entries []catalog.Entry
 	for _, m := range []catalog.Manifest{
 		{ID: "from the future", Cluster: of("prod", "a"), Created: now.Add(time.Hour)},
-		{ID: "marked", Cluster: of("prod", "b"), Missing: []catalog.Note{{Code: OtherCluster}}},
+		{ID: "marked", Cluster: of("prod", "b"), Missing: []catalog.Note{{Code: catalog.OtherCluster}}},
 		{ID: "unchecked", Cluster: of("prod", "c"), Unchecked: true},
 		{ID: "other name", Cluster: of("test", "d")},
 		{ID: "without a UID", Cluster: of("prod", "")},

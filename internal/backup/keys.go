@@ -34,7 +34,7 @@ func NewIdentity(file string, now time.Time) (string, error) {
 // SigningKey reads a signing key from a file, generating it if the file does not exist, and returns
 // the public key.
 func SigningKey(file string) (public string, made bool, err error) {
-	key, err := signer(file)
+	key, err := readSigningKey(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if key, err = vault.NewKey(); err == nil {
 			made, err = true, writeNewSecret(file, catalog.FormatPrivate(key)+"\n")
@@ -68,11 +68,8 @@ func writeNewSecret(file, text string) error {
 func (v *Vault) Prepare(ctx context.Context) map[string]error {
 	results := v.Init(ctx)
 	for _, t := range v.Targets {
-		if results[t.Name()] != nil {
-			continue
-		}
-		var err error
-		if p, can := t.(interface{ Probe(context.Context) error }); can {
+		err := results[t.Name()]
+		if p, ok := t.(interface{ Probe(context.Context) error }); ok && err == nil {
 			err = p.Probe(ctx)
 		}
 		results[t.Name()] = err

@@ -20,7 +20,7 @@ type Listing struct {
 	// Catalogue has the backups of all names.
 	Catalogue vault.Catalogue
 	Name      string
-	// Down names the targets that did not respond. They may hold more.
+	// DownTargets names the targets that did not respond. They may hold more.
 	Down []string
 	// Store and Segments are nil if no backup belongs to a timeline.
 	Store    *raftlog.Store
@@ -28,7 +28,7 @@ type Listing struct {
 
 	entries    []catalog.Entry // under Name, the newest first
 	proofLevel int
-	at         time.Time
+	listedAt   time.Time
 }
 
 // ListCluster lists the backups and the log under a name. It fails if no target responds.
@@ -40,9 +40,9 @@ func (v *Vault) ListCluster(ctx context.Context, name string) (Listing, error) {
 	return v.WithLog(ctx, cat, name)
 }
 
-// WithLog is ListCluster for a caller that already has the catalog.
+// ListLog is ListCluster for a caller that already has the catalog, so it only lists the log.
 func (v *Vault) WithLog(ctx context.Context, cat vault.Catalogue, name string) (l Listing, err error) {
-	l = Listing{Catalogue: cat, Name: name, entries: entriesNamed(cat, name), proofLevel: v.Objectives.ProofLevel, at: time.Now()}
+	l = Listing{Catalogue: cat, Name: name, entries: entriesNamed(cat, name), proofLevel: v.Objectives.ProofLevel, listedAt: time.Now()}
 	if l.Down, err = Down(cat); err != nil {
 		return Listing{}, err
 	}
@@ -71,15 +71,15 @@ func entriesNamed(cat vault.Catalogue, name string) []catalog.Entry {
 	})
 }
 
-// Candidates returns the backups in the order of Vault.Candidates, as seen from home.
+// Candidates returns the backups, best first. home tells the cluster's own from others of its name.
 func (l Listing) Candidates(home retention.Home) []Candidate {
-	all := rank(l.entries, l.origins(home), l.proofLevel, l.at)
+	all := rank(l.entries, l.origins(home), l.proofLevel, l.listedAt)
 	markSuperseded(all, l.logEnds())
 	return all
 }
 
 func (l Listing) origins(home retention.Home) map[string]retention.Origin {
-	return retention.Origins(l.entries, l.logEnds(), home, l.at)
+	return retention.Origins(l.entries, l.logEnds(), home, l.listedAt)
 }
 
 // ClusterIDOf returns the ID of the etcd cluster that a backup was taken from, or "" if unknown.
@@ -96,7 +96,7 @@ func (l Listing) ClusterIDOf(backupID string) string {
 // shipped on that backup's timeline. Each is 0 if there is none.
 func (l Listing) End(clusterID string) (revision int64, index uint64) {
 	i := slices.IndexFunc(l.entries, func(e catalog.Entry) bool {
-		return e.Manifest.Cluster.ID == clusterID && !catalog.Misdated(e.Manifest.Created, l.at)
+		return e.Manifest.Cluster.ID == clusterID && !catalog.Misdated(e.Manifest.Created, l.listedAt)
 	})
 	if i < 0 {
 		return 0, 0

@@ -24,7 +24,7 @@ func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error)
 	return s, err
 }
 
-// LogOpener returns a decrypter for the log's entries. It needs the private key.
+// LogDecrypter returns a decrypter for the log's entries. It needs the private key.
 func (v *Vault) LogOpener() (*crypt.Decrypter, error) {
 	keys, err := v.Identities()
 	if err != nil {
@@ -44,20 +44,20 @@ func (c Candidate) Index() uint64 { return c.entry.Manifest.Log.Index }
 // Bases returns the reachable backups on which a timeline can be replayed, newest first.
 func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
 	bases := slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool {
-		return t == "" || c.Timeline() != t || c.Failed || len(c.Here) == 0
+		return t == "" || c.Timeline() != t || !c.Usable()
 	})
 	slices.SortStableFunc(bases, func(a, b Candidate) int { return cmp.Compare(b.Index(), a.Index()) })
 	return bases
 }
 
-// Beyond reports whether a backup has newer data than the log of a timeline, which ends
-// with the entry last at the time end.
-func (c Candidate) Beyond(t raftlog.Timeline, last uint64, end time.Time) bool {
+// NewerThanLog reports whether a usable backup has newer data than the log of timeline t, whose
+// last entry has the given index and time.
+func (c Candidate) Beyond(t raftlog.Timeline, lastIndex uint64, end time.Time) bool {
 	switch {
-	case c.Failed || len(c.Here) == 0:
+	case !c.Usable():
 		return false
 	case c.Timeline() == t:
-		return c.Index() > last
+		return c.Index() > lastIndex
 	case c.Timeline() != "":
 		return c.Timeline() > t
 	}
@@ -69,64 +69,65 @@ func (c Candidate) Beyond(t raftlog.Timeline, last uint64, end time.Time) bool {
 // number. If dry is set, it only counts them. The log after the last proven backup is kept whatever
 // its age. Nothing is deleted while a target is down, because it may hold a backup that needs them.
 func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry bool) (dropped int, err error) {
-	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
+	backups, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
 	if err != nil || slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err != nil && !t.Properties.Absent }) {
 		return 0, err
 	}
-	s, err := v.Log(ctx, cluster)
+	store, err := v.Log(ctx, cluster)
 	if err != nil {
 		return 0, err
 	}
-	segments, down := s.ListAll(ctx)
-	all = slices.DeleteFunc(all, func(c Candidate) bool { return c.Cluster.Name != cluster || c.Failed })
-	if len(all) == 0 || len(segments) == 0 || len(down) > 0 {
+	segments, down := store.ListAll(ctx)
+	backups = slices.DeleteFunc(backups, func(c Candidate) bool { return c.Cluster.Name != cluster || c.Failed })
+	if len(backups) == 0 || len(segments) == 0 || len(down) > 0 {
 		return 0, nil
 	}
-	before := now.Add(-v.Config.Log.Retention())
-	from := map[raftlog.Timeline]uint64{}
+	cutoff := now.Add(-v.Config.Log.Retention())
+	firstNeeded := map[raftlog.Timeline]uint64{}
 	for _, group := range retention.Groups(entriesNamed(cat, cluster), now) {
 		ids := map[string]bool{}
 		for _, e := range group {
 			ids[e.Manifest.ID] = true
 		}
-		maps.Copy(from, neededFrom(slices.DeleteFunc(slices.Clone(all), func(c Candidate) bool { return !ids[c.ID] }), segments, before))
+		maps.Copy(firstNeeded, firstNeededEntries(slices.DeleteFunc(slices.Clone(backups), func(c Candidate) bool { return !ids[c.ID] }), segments, cutoff))
 	}
 	needed := func(one raftlog.Segment) bool {
-		first, ok := from[one.Timeline]
+		first, ok := firstNeeded[one.Timeline]
 		return ok && one.Last >= first
 	}
 	if dry {
-		return len(segments.Where(func(one raftlog.Segment) bool { return one.Latest.Before(before) && !needed(one) })), nil
+		return len(segments.Where(func(one raftlog.Segment) bool { return one.Latest.Before(cutoff) && !needed(one) })), nil
 	}
-	for _, t := range s.Targets {
-		n, failed := s.Drop(ctx, t, before, needed)
+	for _, t := range store.Targets {
+		n, failed := store.Drop(ctx, t, cutoff, needed)
 		dropped, err = dropped+n, errors.Join(err, failed)
 	}
 	return dropped, err
 }
 
-// neededFrom returns the first entry to keep of each timeline. It covers all recovery points after
-// since, and the best backup, all[0]. The backups belong to one retention group, and only their
-// timelines are considered.
-func neededFrom(all []Candidate, segments raftlog.Segments, since time.Time) map[raftlog.Timeline]uint64 {
+// firstNeededEntries returns the first entry to keep of each timeline. It covers all recovery points
+// after since, and the best backup, backups[0]. The backups belong to one retention group, and only
+// their timelines are considered.
+func firstNeededEntries(backups []Candidate, segments raftlog.Segments, since time.Time) map[raftlog.Timeline]uint64 {
 	from := map[raftlog.Timeline]uint64{}
-	if len(all) == 0 {
+	if len(backups) == 0 {
 		return from
 	}
 	timelines := slices.DeleteFunc(segments.Timelines(), func(t raftlog.Timeline) bool {
-		return !slices.ContainsFunc(all, func(c Candidate) bool { return c.Timeline() == t })
+		return !slices.ContainsFunc(backups, func(c Candidate) bool { return c.Timeline() == t })
 	})
 	for i, t := range timelines {
-		if i > 0 && segments.Of(t).Furthest().Latest.Before(since) {
+		if i > 0 && segments.Of(t).Furthest().Latest.Before(since) { // an earlier timeline that ended too long ago
 			continue
 		}
-		for _, base := range Bases(all, t) {
-			if from[t] = base.Index(); base.Created.Before(since) {
-				break
+		for _, base := range Bases(backups, t) {
+			from[t] = base.Index()
+			if base.Created.Before(since) {
+				break // every later recovery point can be replayed on this backup
 			}
 		}
 	}
-	best := all[0]
+	best := backups[0]
 	if first, ok := from[best.Timeline()]; !ok || best.Index() < first {
 		from[best.Timeline()] = best.Index()
 	}

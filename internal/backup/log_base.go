@@ -17,25 +17,25 @@ const relistAfter = 15 * time.Minute
 type BaseFinder struct {
 	Vault *Vault
 
-	id     string
-	listed time.Time
+	backupID string
+	listedAt time.Time
 }
 
-// Find returns the entry that a recent backup of a timeline holds, or 0 if there is none.
-// The result is less than need only if no backup holds that entry. It is an error if no
+// Find returns the raft index of a recent backup of a timeline, or 0 if there is none.
+// The result is less than need only if no backup includes that entry. It is an error if no
 // target responds.
 func (f *BaseFinder) Find(ctx context.Context, t raftlog.Timeline, need uint64) (uint64, error) {
-	if f.id != "" && time.Since(f.listed) < relistAfter {
-		if index, err := f.list(ctx, f.id, t); err != nil || index >= need {
+	if f.backupID != "" && time.Since(f.listedAt) < relistAfter {
+		if index, err := f.newestIndex(ctx, f.backupID, t); err != nil || index >= need {
 			return index, err
 		}
 	}
-	f.listed = time.Now()
-	return f.list(ctx, "", t)
+	f.listedAt = time.Now()
+	return f.newestIndex(ctx, "", t)
 }
 
-// list checks the backup with an ID, or all backups if id is empty.
-func (f *BaseFinder) list(ctx context.Context, id string, t raftlog.Timeline) (uint64, error) {
+// newestIndex is Find for the backup with an ID, or for all backups if id is empty.
+func (f *BaseFinder) newestIndex(ctx context.Context, id string, t raftlog.Timeline) (uint64, error) {
 	all, _, cat, err := f.Vault.Named(ctx, id, catalog.Cluster{}, time.Now())
 	if err == nil {
 		_, err = Down(cat)
@@ -44,6 +44,6 @@ func (f *BaseFinder) list(ctx context.Context, id string, t raftlog.Timeline) (u
 	if err != nil || len(bases) == 0 {
 		return 0, err
 	}
-	f.id = bases[0].ID
+	f.backupID = bases[0].ID
 	return bases[0].Index(), nil
 }

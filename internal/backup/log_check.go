@@ -30,7 +30,6 @@ type LogCheck struct {
 	ProblemTexts []i18n.Text `json:"-"`
 }
 
-// withProblem returns c with one more problem.
 func (c LogCheck) withProblem(t i18n.Text) LogCheck {
 	c.Problems, c.ProblemTexts = append(c.Problems, t.String()), append(c.ProblemTexts, t)
 	return c
@@ -74,7 +73,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 		}
 		bases := Bases(all, timeline)
 		c := logChecker{store: store, keys: keys, timeline: timeline, span: spanAfter(chosen, bases), bases: bases, backups: all,
-			expected: v.Config.Log.Every > 0 && newestTimeline(all, store.Cluster) == timeline}
+			shouldHaveLog: v.Config.Log.Every > 0 && newestTimeline(all, store.Cluster) == timeline}
 		found := wait.Parallel(store.Targets, func(t target.Target) LogCheck {
 			down := slices.ContainsFunc(cat.Targets, func(s vault.TargetState) bool { return s.Name == t.Name() && s.Err != nil })
 			if wanted := len(o.Targets) == 0 || slices.Contains(o.Targets, t.Name()); wanted && !down {
@@ -114,7 +113,6 @@ func spanAfter(chosen []catalog.Manifest, bases []Candidate) raftlog.Span {
 	return span
 }
 
-// logChecker checks one span of one timeline.
 type logChecker struct {
 	store    *raftlog.Store
 	keys     raftlog.Keys
@@ -122,20 +120,20 @@ type logChecker struct {
 	span     raftlog.Span
 	bases    []Candidate // newest first
 	backups  []Candidate // of all timelines
-	// expected is true if the log is being shipped, and the newest backup is on this timeline.
-	expected bool
+	// shouldHaveLog is true if the log is being shipped, and the newest backup is on this timeline.
+	shouldHaveLog bool
 }
 
-// check returns the zero value if the target has nothing to check.
+// check reads the span from one target. It returns the zero value if there is nothing to check.
 func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	all, err := c.store.List(ctx, t)
 	if err != nil {
 		return LogCheck{Target: t.Name(), Timeline: c.timeline, First: c.span.First, Last: c.span.First}.withProblem(i18n.ErrorText(err))
 	}
-	own, timelines := all.Of(c.timeline), withoutOtherClusters(all, c.backups, "").Timelines()
-	current := len(c.bases) > 0 && (len(timelines) == 0 || timelines[0] <= c.timeline)
-	if len(own) == 0 {
-		if !current || !c.expected {
+	segments, timelines := all.Of(c.timeline), withoutOtherClusters(all, c.backups, "").Timelines()
+	current := len(c.bases) > 0 && (len(timelines) == 0 || timelines[0] <= c.timeline) // no later timeline has begun
+	if len(segments) == 0 {
+		if !current || !c.shouldHaveLog {
 			return LogCheck{}
 		}
 		first := c.bases[0].Index()
@@ -144,17 +142,17 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 	}
 	// A recovery needs every entry from the newest backup on. Before that, entries may have
 	// been pruned or never shipped.
-	needed := uint64(math.MaxUint64)
+	firstNeeded := uint64(math.MaxUint64)
 	if current && !c.bases[0].origin.Excluded() {
-		needed = c.bases[0].Index()
+		firstNeeded = c.bases[0].Index()
 	}
-	span := raftlog.Span{First: max(c.span.First, min(own[0].First, needed)), Last: min(c.span.Last, own.Furthest().Last)}
+	span := raftlog.Span{First: max(c.span.First, min(segments[0].First, firstNeeded)), Last: min(c.span.Last, segments.Furthest().Last)}
 	if span.First > span.Last {
 		return LogCheck{}
 	}
 	result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: span.First, Last: span.Last}
-	for _, f := range c.store.Check(ctx, t, own, c.timeline, span, c.keys) {
-		if f.Kind != raftlog.NotShipped || f.Last >= needed {
+	for _, f := range c.store.Check(ctx, t, segments, c.timeline, span, c.keys) {
+		if f.Kind != raftlog.NotShipped || f.Last >= firstNeeded {
 			result = result.withProblem(f.Text())
 		}
 	}
@@ -176,25 +174,27 @@ func (v *Vault) LogKeys() (keys raftlog.Keys) {
 
 // verify reads the log from the newest backup to its end, and corrects a status that was derived
 // from the segment names alone.
-func (j logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.Status) {
-	bases := Bases(j.backups, s.Timeline)
+func (e logEvaluator) verify(ctx context.Context, t target.Target, s *raftlog.Status) {
+	bases := Bases(e.backups, s.Timeline)
 	if len(bases) == 0 || s.Last == 0 {
 		return
 	}
 	faults := []raftlog.Fault{{Kind: raftlog.ReadFailed}}
-	if all, err := j.store.List(ctx, t); err != nil {
+	if all, err := e.store.List(ctx, t); err != nil {
 		faults[0].Why = i18n.ErrorText(err)
 	} else {
-		faults = j.store.Check(ctx, t, all, s.Timeline, raftlog.Span{First: min(bases[0].Index(), s.Last), Last: s.Last}, j.keys)
+		faults = e.store.Check(ctx, t, all, s.Timeline, raftlog.Span{First: min(bases[0].Index(), s.Last), Last: s.Last}, e.keys)
 	}
 	for _, f := range faults {
-		state := raftlog.Gapped
-		if f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped {
+		state := raftlog.Unreadable
+		switch {
+		case f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped:
+			state = raftlog.Gapped
 			if s.Gap == nil || s.Gap.To < f.Last {
 				s.Gap = &raftlog.Gap{From: f.First, To: f.Last}
 				s.Gap.Why, s.Gap.WhyText = i18n.Record(f.Why)
 			}
-		} else if state = raftlog.Unreadable; s.Why == "" {
+		case s.Why == "":
 			s.SetWhy(f.Text())
 		}
 		if s.State == raftlog.UpToDate {

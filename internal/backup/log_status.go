@@ -26,83 +26,85 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	if err != nil {
 		return nil, err
 	}
-	j := logEvaluator{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
-	if j.keys.Decrypter == nil && v.Config.Identity != "" {
-		j.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
+	e := logEvaluator{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
+	if e.keys.Decrypter == nil && v.Config.Identity != "" {
+		e.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
 	}
 	all := wait.Parallel(store.Targets, func(t target.Target) raftlog.Status {
-		s := j.await(ctx, t)
-		j.verify(ctx, t, &s)
+		s := e.awaitStatus(ctx, t)
+		e.verify(ctx, t, &s)
 		return s
 	})
 	return all, ctx.Err()
 }
 
 type logEvaluator struct {
-	store   *raftlog.Store
-	backups []Candidate
-	live    cluster.Known[cluster.LiveMember]
-	every   time.Duration
-	keys    raftlog.Keys
+	store        *raftlog.Store
+	backups      []Candidate
+	live         cluster.Known[cluster.LiveMember]
+	shipInterval time.Duration
+	keys         raftlog.Keys
 }
 
-// await returns a target's status, after giving entries that are in flight time to arrive.
-func (j logEvaluator) await(ctx context.Context, t target.Target) raftlog.Status {
+// awaitStatus returns a target's status, after giving entries that are in flight time to arrive.
+func (e logEvaluator) awaitStatus(ctx context.Context, t target.Target) raftlog.Status {
 	for begin := time.Now(); ; {
-		s, err := j.evaluate(ctx, t, time.Since(begin))
+		s, err := e.evaluate(ctx, t, time.Since(begin))
 		if err != nil {
 			s.State = raftlog.Stopped
 			s.SetWhy(i18n.ErrorText(err))
 		}
 		// Wait if the member has applied more than the target holds, or if a segment vanished while
 		// it was being read.
-		coming := err == nil && j.live.OK && s.Last < j.live.Value.AppliedIndex || errors.Is(err, target.ErrNotFound)
-		if !coming || time.Since(begin) > j.every+raftlog.Slack+time.Second || wait.Sleep(ctx, time.Second/2) != nil {
+		moreExpected := err == nil && e.live.OK && s.Last < e.live.Value.AppliedIndex || errors.Is(err, target.ErrNotFound)
+		if !moreExpected || time.Since(begin) > e.shipInterval+raftlog.Slack+time.Second || wait.Sleep(ctx, time.Second/2) != nil {
 			return s
 		}
 	}
 }
 
-func (j logEvaluator) evaluate(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Status, error) {
+// evaluate compares the end of a target's log with the live member, which was read waited ago.
+func (e logEvaluator) evaluate(ctx context.Context, t target.Target, waited time.Duration) (raftlog.Status, error) {
 	s := raftlog.Status{Target: t.Name()}
-	all, err := j.store.List(ctx, t)
+	all, err := e.store.List(ctx, t)
 	if err != nil {
 		return s, err
 	}
-	all = withoutOtherClusters(all, j.backups, j.live.Value.ClusterID.String())
-	if len(all) == 0 || j.live.OK && !all.Timelines()[0].Of(j.live.Value.ClusterID.String()) {
+	all = withoutOtherClusters(all, e.backups, e.live.Value.ClusterID.String())
+	if len(all) == 0 || e.live.OK && !all.Timelines()[0].Of(e.live.Value.ClusterID.String()) {
 		return s, i18n.Errorf("the target has no shipped log of this cluster: check that `salvor agent` is running on the etcd hosts")
 	}
 	s.Timeline = all.Timelines()[0]
 	all = all.Of(s.Timeline)
-	headers, err := j.store.Headers(ctx, all.Furthest())
+	headers, err := e.store.Headers(ctx, all.Furthest())
 	if err != nil {
 		return s, err
 	}
 	end, spans := headers[len(headers)-1].End(), all.Spans()
-	s.Last, s.Gap = end.Index, j.store.LastGap(ctx, all)
+	s.Last, s.Gap = end.Index, e.store.LastGap(ctx, all)
 	age := time.Since(end.At)
 	switch {
-	case !j.live.OK:
-		s.SetWhy(i18n.Textf("no member responded: %s", j.live.Explain()))
-	case end.Index > j.live.Value.AppliedIndex && age > waited+j.every+time.Minute:
-		return s, i18n.Errorf("the log ended %s ago at entry %d, but the cluster is at entry %d: the cluster has been restored since, or a clock is wrong", i18n.Ago(age), end.Index, j.live.Value.AppliedIndex)
-	case end.Index >= j.live.Value.AppliedIndex:
+	case !e.live.OK:
+		s.SetWhy(i18n.Textf("no member responded: %s", e.live.Explain()))
+	case end.Index > e.live.Value.AppliedIndex && age > waited+e.shipInterval+time.Minute:
+		return s, i18n.Errorf("the log ended %s ago at entry %d, but the cluster is at entry %d: the cluster has been restored since, or a clock is wrong", i18n.Ago(age), end.Index, e.live.Value.AppliedIndex)
+	case end.Index >= e.live.Value.AppliedIndex:
 		age, waited = 0, 0
 	}
-	bases := Bases(j.backups, s.Timeline)
-	s.Evaluate(max(age, waited), j.every, len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First)
+	bases := Bases(e.backups, s.Timeline)
+	lacksBase := len(bases) == 0 || bases[0].Index() < spans[len(spans)-1].First // no backup follows the last gap
+	s.Evaluate(max(age, waited), e.shipInterval, lacksBase)
 	return s, nil
 }
 
 // withoutOtherClusters drops the timelines of rehearsals and of second clusters, except for
 // those of the etcd cluster with the ID keep.
 func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string) raftlog.Segments {
-	other := map[raftlog.Timeline]bool{}
+	excluded := map[raftlog.Timeline]bool{}
 	for _, c := range backups {
-		other[c.Timeline()] = c.origin.Excluded() && c.Cluster.ID != keep
+		excluded[c.Timeline()] = c.origin.Excluded() && c.Cluster.ID != keep
 	}
-	return all.Where(func(s raftlog.Segment) bool { return !other[s.Timeline] })
+	return all.Where(func(s raftlog.Segment) bool { return !excluded[s.Timeline] })
 }
 
 // LogText describes the status of a target's log.

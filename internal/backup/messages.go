@@ -11,8 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
-// noteArgs returns the names of the arguments of a note's message, in order.
-func noteArgs(code string) []string {
+func noteArgNames(code string) []string {
 	switch code {
 	case bundle.MissingHost:
 		return []string{"host", "why"}
@@ -28,7 +27,7 @@ func noteArgs(code string) []string {
 		return []string{"key"}
 	case bundle.DataUnread, ProofFetch, ProofRestore:
 		return []string{"why"}
-	case OtherCluster:
+	case catalog.OtherCluster:
 		return []string{"is", "was"}
 	case ProofDamage:
 		return []string{"rung", "what"}
@@ -39,10 +38,10 @@ func noteArgs(code string) []string {
 	case ProofContent:
 		return []string{"revision", "keys", "hash"}
 	}
-	return policyArgs(retention.Code(code))
+	return retentionArgNames(retention.Code(code))
 }
 
-func policyArgs(code retention.Code) []string {
+func retentionArgNames(code retention.Code) []string {
 	switch code {
 	case retention.KeepHeld:
 		return []string{"who", "why"}
@@ -73,7 +72,7 @@ func policyArgs(code retention.Code) []string {
 // NoteText returns the message for a note.
 func NoteText(n catalog.Note) i18n.Text {
 	var list []any
-	for _, name := range noteArgs(n.Code) {
+	for _, name := range noteArgNames(n.Code) {
 		list = append(list, n.Args[name])
 	}
 	if retention.Code(n.Code) == retention.LackTarget {
@@ -120,7 +119,7 @@ func ProblemText(p vault.Problem) i18n.Text {
 	return i18n.New("vault."+string(p.Code), p.Target, p.Backup, why)
 }
 
-// Sources lists the targets that data was fetched from, and how many bad responses each sent.
+// DescribeSources lists the targets that data was fetched from, and how many bad responses each sent.
 func Sources(all []vault.Fetched) i18n.Text {
 	var parts []i18n.Text
 	for _, t := range all {

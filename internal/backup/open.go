@@ -4,6 +4,7 @@
 package backup
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"io/fs"
@@ -87,7 +88,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	}
 	cfg.Targets, cfg.Later = v.Targets, map[string]bool{}
 	for _, t := range c.Targets {
-		cfg.Later[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name)
+		cfg.Later[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name) // it does not store the first tier
 	}
 	v.laterTier = cfg.Later
 	for _, text := range c.Trusted {
@@ -98,7 +99,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		cfg.Trusted = append(cfg.Trusted, key)
 	}
 	if o.Write || o.Encrypt {
-		if cfg.Signer, err = signer(c.SigningKey); err != nil {
+		if cfg.Signer, err = readSigningKey(c.SigningKey); err != nil {
 			return nil, err
 		}
 		cfg.Trusted = append(cfg.Trusted, cfg.Signer.Public().(ed25519.PublicKey)) // trust our own signatures
@@ -106,7 +107,7 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 	if len(cfg.Trusted) == 0 && c.SigningKey != "" {
 		// The local key is a better root of trust than the keys stored in the vault, where anyone
 		// with write access can add their own.
-		if own, err := signer(c.SigningKey); err == nil {
+		if own, err := readSigningKey(c.SigningKey); err == nil {
 			cfg.Trusted = append(cfg.Trusted, own.Public().(ed25519.PublicKey))
 		}
 	}
@@ -160,7 +161,7 @@ func readSecret(p string) ([]byte, error) {
 	return b, err
 }
 
-func signer(file string) (ed25519.PrivateKey, error) {
+func readSigningKey(file string) (ed25519.PrivateKey, error) {
 	if file == "" {
 		return nil, i18n.Errorf("no signing key: set vault.signingKey to a file path, and run `salvor vault init` to generate the key")
 	}
@@ -252,13 +253,8 @@ func Objectives(c cluster.Vault, rpo time.Duration) retention.Objectives {
 			*f.to = *f.from
 		}
 	}
-	for _, f := range []struct {
-		from time.Duration
-		to   *time.Duration
-	}{{rpo, &o.RPO}, {time.Duration(c.Objectives.ProofAge), &o.ProofAge}, {time.Duration(c.Objectives.OfflineAge), &o.OfflineAge}} {
-		if f.from > 0 {
-			*f.to = f.from
-		}
-	}
+	o.RPO = cmp.Or(max(rpo, 0), o.RPO)
+	o.ProofAge = cmp.Or(max(time.Duration(c.Objectives.ProofAge), 0), o.ProofAge)
+	o.OfflineAge = cmp.Or(max(time.Duration(c.Objectives.OfflineAge), 0), o.OfflineAge)
 	return o
 }

@@ -24,25 +24,28 @@ func (c Candidate) Origin() retention.Origin { return c.origin }
 // a move. Only Listing.Candidates sets it.
 func (c Candidate) Superseded() bool { return c.superseded }
 
+// markSuperseded marks the backups of other or moved clusters, and those on a timeline that the
+// cluster has left for a newer one. logEnds has the time of each timeline's last shipped entry.
 func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
-	active := map[raftlog.Timeline]time.Time{}
+	lastActivity := map[raftlog.Timeline]time.Time{}
 	for _, c := range all {
 		t := c.Timeline()
-		active[t] = slices.MaxFunc([]time.Time{active[t], c.Created, logEnds[string(t)]}, time.Time.Compare)
+		lastActivity[t] = slices.MaxFunc([]time.Time{lastActivity[t], c.Created, logEnds[string(t)]}, time.Time.Compare)
 	}
 	ended := map[raftlog.Timeline]bool{"": false}
 	for i, c := range all {
 		t := c.Timeline()
 		if _, known := ended[t]; !known {
+			const noLaterIndex = math.MaxUint64 // so that a backup on the same timeline never counts as newer
 			ended[t] = slices.ContainsFunc(all, func(o Candidate) bool {
-				return o.origin == retention.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, math.MaxUint64, active[t])
+				return o.origin == retention.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, noLaterIndex, lastActivity[t])
 			})
 		}
 		all[i].superseded = ended[t] || c.origin == retention.Moved || c.origin.Excluded()
 	}
 }
 
-// Own returns the backups that may be chosen without being named. It fails if the vault does
+// ExcludeOtherClusters returns the backups that may be chosen without being named. It fails if the vault does
 // not show which of several clusters is meant.
 func Own(all []Candidate) ([]Candidate, error) {
 	if contenders := Contenders(all); len(contenders) > 0 {

@@ -17,11 +17,12 @@ type predecessors struct {
 	// expected is the newest backup of the cluster that the new one should be of. It is zero
 	// if any cluster is acceptable.
 	expected catalog.Manifest
-	// unchecked is true if that backup may be on a target that did not respond.
+	// unchecked is true if the expected backup may be on a target that did not respond.
 	unchecked bool
 }
 
-func (j Job) predecessors(ctx context.Context) (p predecessors) {
+// findPredecessors lists the vault, and works out which cluster the new backup should be of.
+func (j Job) findPredecessors(ctx context.Context) (p predecessors) {
 	name := j.Fleet.Config.Cluster
 	var err error
 	if p.Listing, err = j.Vault.ListCluster(ctx, name); err != nil {
@@ -30,7 +31,7 @@ func (j Job) predecessors(ctx context.Context) (p predecessors) {
 	if j.NewCluster {
 		return p
 	}
-	own := p.own(p.origins(HomeOf(j.Fleet.Config)))
+	own := p.ownEntries(p.origins(HomeOf(j.Fleet.Config)))
 	if m, ok := acceptedBackup(own, name, j.Now()); ok {
 		p.expected = m
 		return p
@@ -53,17 +54,17 @@ func otherClusterNote(is, was catalog.Cluster) []catalog.Note {
 	if was.KubeSystemUID == "" && was.ID == "" || is.Match(was) == nil {
 		return nil
 	}
-	return []catalog.Note{{Code: OtherCluster, Args: map[string]string{"is": is.Key(), "was": was.Key()}}}
+	return []catalog.Note{{Code: catalog.OtherCluster, Args: map[string]string{"is": is.Key(), "was": was.Key()}}}
 }
 
-// history returns the record that a new backup of an etcd cluster inherits or starts. A new
-// time is placed after everything that other clusters have written, so that a clock which
-// was set back does not make a restore look like a rehearsal.
-func (p predecessors) history(of catalog.Cluster, now time.Time, accept bool) (h catalog.History) {
-	next, ends := now.UTC(), p.logEnds()
+// history returns when an etcd cluster's backups began, and when it was accepted with --new-cluster.
+// Both are inherited from its earlier backups. A new time is placed after everything that other
+// clusters have written, so that a clock which was set back does not make a restore look like a rehearsal.
+func (p predecessors) history(cluster catalog.Cluster, now time.Time, accept bool) (h catalog.History) {
+	newTime, ends := now.UTC(), p.logEnds()
 	for _, e := range p.entries {
 		m := e.Manifest
-		if m.Cluster == of {
+		if m.Cluster == cluster {
 			h.Began = m.History.Began
 			if h.Began.IsZero() {
 				h.Began = m.Created
@@ -72,22 +73,22 @@ func (p predecessors) history(of catalog.Cluster, now time.Time, accept bool) (h
 			continue
 		}
 		for _, t := range []time.Time{m.Created, m.History.Began, m.History.Accepted, ends[m.Log.Timeline]} {
-			if !t.Before(next) {
-				next = t.Add(time.Millisecond)
+			if !t.Before(newTime) {
+				newTime = t.Add(time.Millisecond)
 			}
 		}
 	}
 	if h.Began.IsZero() {
-		h.Began = next
+		h.Began = newTime
 	}
 	if accept {
-		h.Accepted = next
+		h.Accepted = newTime
 	}
 	return h
 }
 
-// previousHosts returns the peer URLs of the expected cluster if a new etcd cluster has none of them.
-func (p predecessors) previousHosts(of catalog.Cluster, members []catalog.Member) string {
+// previousPeerURLs returns the peer URLs of the expected cluster if a new etcd cluster has none of them.
+func (p predecessors) previousPeerURLs(of catalog.Cluster, members []catalog.Member) string {
 	was, is := p.expected.PeerURLs(), catalog.Manifest{Members: members}.PeerURLs()
 	if p.expected.Cluster.ID == of.ID || cluster.SharesURL(was, is) {
 		return ""
@@ -95,17 +96,16 @@ func (p predecessors) previousHosts(of catalog.Cluster, members []catalog.Member
 	return strings.Join(was, " ")
 }
 
-// position is a cluster's raft index and revision.
-type position struct {
+type raftPosition struct {
 	index    uint64
 	revision int64
 }
 
-// continues reports whether a cluster at a position can still be on a timeline. A restore by
+// continuesTimeline reports whether a cluster at a position can still be on a timeline. A restore by
 // hand keeps the timeline's key and often the cluster ID, but numbers raft entries from the
 // start again. The position must have been read after the vault was listed, with its index
 // read after its revision. Without a quorum, a member may lag behind the vault.
-func (p predecessors) continues(c raftlog.Current, at position, quorum bool) bool {
+func (p predecessors) continuesTimeline(c raftlog.Current, at raftPosition, quorum bool) bool {
 	if at.index < c.Start || quorum && at.index < p.Segments.Of(c.Timeline).Furthest().Last {
 		return false
 	}

@@ -15,20 +15,20 @@ func TestContinues(t *testing.T) {
 		Segments: raftlog.Segments{{Timeline: current.Timeline, Span: raftlog.Span{First: 10, Last: 150}}},
 	}}
 	for name, c := range map[string]struct {
-		at           position
+		at           raftPosition
 		quorum, want bool
 	}{
-		"idle":                          {position{150, 80}, true, true},
-		"advanced":                      {position{200, 180}, true, true},
-		"lagging member":                {position{90, 70}, false, true},
-		"restored, without a quorum":    {position{5, 80}, false, false},
-		"restored":                      {position{20, 85}, true, false},
-		"reverted behind the log":       {position{120, 90}, true, false},
-		"restored, and then written to": {position{200, 275}, true, false},
-		"restored with a revision bump": {position{200, 1e9}, true, false},
-		"restored from an older backup": {position{200, 60}, true, false},
+		"idle":                          {raftPosition{150, 80}, true, true},
+		"advanced":                      {raftPosition{200, 180}, true, true},
+		"lagging member":                {raftPosition{90, 70}, false, true},
+		"restored, without a quorum":    {raftPosition{5, 80}, false, false},
+		"restored":                      {raftPosition{20, 85}, true, false},
+		"reverted behind the log":       {raftPosition{120, 90}, true, false},
+		"restored, and then written to": {raftPosition{200, 275}, true, false},
+		"restored with a revision bump": {raftPosition{200, 1e9}, true, false},
+		"restored from an older backup": {raftPosition{200, 60}, true, false},
 	} {
-		if got := p.continues(current, c.at, c.quorum); got != c.want {
+		if got := p.continuesTimeline(current, c.at, c.quorum); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}

@@ -83,13 +83,13 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 		return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
 	defer func() { _ = done() }() // the next test restore removes any leftovers
-	t := testRestore{v: v, o: o, e: e, opened: opened, scratch: scratch,
+	t := testRestore{vault: v, options: o, entry: e, opened: opened, scratch: scratch,
 		proof: catalog.Proof{Backup: e.Manifest.ID, Who: o.Who, Passed: true, Level: -1}}
 	if err := t.run(ctx); err != nil {
 		return t.proof, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
 	t.proof.When = o.Now().UTC()
-	t.proof.From = t.from()
+	t.proof.From = t.targetsUsed()
 	if !o.Unsigned {
 		if err := v.Attest(ctx, t.proof); err != nil {
 			return t.proof, err
@@ -101,11 +101,10 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 	return t.proof, nil
 }
 
-// testRestore is a test restore in progress.
 type testRestore struct {
-	v       *Vault
-	o       ProveOptions
-	e       catalog.Entry
+	vault   *Vault
+	options ProveOptions
+	entry   catalog.Entry
 	opened  *vault.Opened
 	scratch string
 	proof   catalog.Proof
@@ -116,6 +115,7 @@ func (t *testRestore) fail(code string, args ...string) {
 	t.note(code, args...)
 }
 
+// note adds a note to the result. args alternate between names and values.
 func (t *testRestore) note(code string, args ...string) {
 	n := catalog.Note{Code: code, Args: map[string]string{}}
 	for i := 0; i+1 < len(args); i += 2 {
@@ -127,7 +127,7 @@ func (t *testRestore) note(code string, args ...string) {
 func (t *testRestore) run(ctx context.Context) error {
 	begin := time.Now()
 	image := filepath.Join(t.scratch, "snapshot.db")
-	t.o.Say("fetching %s", t.e.Manifest.ID)
+	t.options.Say("fetching %s", t.entry.Manifest.ID)
 	if err := fetchPart(ctx, t.opened, SnapshotPart, image); err != nil {
 		return t.fetchFailed(ctx, err)
 	}
@@ -135,28 +135,24 @@ func (t *testRestore) run(ctx context.Context) error {
 		return err
 	}
 	t.proof.Duration = time.Since(begin)
-	if err := t.check(ctx, image); err != nil {
+	if err := t.checkSnapshot(ctx, image); err != nil {
 		return err
 	}
-	return t.bundle(ctx, image)
+	return t.checkBundle(ctx, image)
 }
 
 // fetchFailed records a damaged backup as a failure. It returns any other error, such as a target
 // that is down.
 func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
-	if ctx.Err() != nil {
-		return err
-	}
-	if isDamage(err) {
+	if ctx.Err() == nil && isDamage(err) {
 		t.fail(ProofFetch, "why", err.Error())
 		return nil
 	}
 	return err
 }
 
-// restore restores the snapshot to a data dir, as a recovery would.
 func (t *testRestore) restore(ctx context.Context, image string) error {
-	t.o.Say("restoring the snapshot")
+	t.options.Say("restoring the snapshot")
 	const name, url = "proof", "http://127.0.0.1:2380"
 	dir := filepath.Join(t.scratch, "restored")
 	_, err := datadir.Restore(ctx, datadir.RestoreOptions{Source: image, InitialCluster: name + "=" + url, Token: rand.Text(),
@@ -170,10 +166,10 @@ func (t *testRestore) restore(ctx context.Context, image string) error {
 	return os.RemoveAll(dir) // free the space for the next phase
 }
 
-// check runs all levels of `snapshot check`, up to starting etcd on the snapshot.
-func (t *testRestore) check(ctx context.Context, image string) error {
-	t.o.Say("checking the snapshot and starting etcd on it")
-	part, _ := t.e.Manifest.Part(SnapshotPart)
+// checkSnapshot runs all levels of `snapshot check`, up to starting etcd on the snapshot.
+func (t *testRestore) checkSnapshot(ctx context.Context, image string) error {
+	t.options.Say("checking the snapshot and starting etcd on it")
+	part, _ := t.entry.Manifest.Part(SnapshotPart)
 	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch, ForRestore: true,
 		Decode: func(key, value []byte) (bool, error) {
 			o, err := kube.Decode(string(key), value)
@@ -182,33 +178,33 @@ func (t *testRestore) check(ctx context.Context, image string) error {
 	if err != nil {
 		return err
 	}
-	for _, x := range r.Rungs {
-		if x.State == datadir.LevelPassed && int(x.Level) == t.proof.Level+1 {
-			t.proof.Level = int(x.Level)
+	for _, level := range r.Rungs {
+		if level.State == datadir.LevelPassed && int(level.Level) == t.proof.Level+1 {
+			t.proof.Level = int(level.Level)
 		}
-		if x.State != datadir.LevelFailed {
+		if level.State != datadir.LevelFailed {
 			continue
 		}
-		if len(x.Damage) == 0 {
-			t.fail(ProofDamage, "rung", x.Level.String(), "what", x.Note)
+		if len(level.Damage) == 0 {
+			t.fail(ProofDamage, "rung", level.Level.String(), "what", level.Note)
 		}
-		for _, d := range x.Damage {
-			t.fail(ProofDamage, "rung", x.Level.String(), "what", d.What)
+		for _, d := range level.Damage {
+			t.fail(ProofDamage, "rung", level.Level.String(), "what", d.What)
 		}
 	}
 	if r.HashKV != nil {
 		t.note(ProofContent, "revision", fmt.Sprint(r.Revision), "keys", fmt.Sprint(r.Keys), "hash", fmt.Sprint(r.HashKV.Hash))
 	}
-	if r.Passed && r.Revision < t.e.Manifest.Revision {
-		t.fail(ProofRevision, "manifest", fmt.Sprint(t.e.Manifest.Revision), "data", fmt.Sprint(r.Revision))
+	if r.Passed && r.Revision < t.entry.Manifest.Revision {
+		t.fail(ProofRevision, "manifest", fmt.Sprint(t.entry.Manifest.Revision), "data", fmt.Sprint(r.Revision))
 	}
 	return nil
 }
 
-// bundle compares the bundle with all of the data. Anything missing fails the test, unless the
+// checkBundle compares the bundle with all of the data. Anything missing fails the test, unless the
 // manifest already lists it as missing.
-func (t *testRestore) bundle(ctx context.Context, image string) error {
-	if _, ok := t.e.Manifest.Part(BundlePart); !ok {
+func (t *testRestore) checkBundle(ctx context.Context, image string) error {
+	if _, ok := t.entry.Manifest.Part(BundlePart); !ok {
 		t.fail(ProofBundle, "code", bundle.MissingPlane, "what", "there is no bundle")
 		return nil
 	}
@@ -230,23 +226,22 @@ func (t *testRestore) bundle(ctx context.Context, image string) error {
 		return nil
 	}
 	d := reader.Data()
-	if want := t.e.Manifest.Cluster.KubeSystemUID; want != "" && d.KubeSystemUID != want {
+	if want := t.entry.Manifest.Cluster.KubeSystemUID; want != "" && d.KubeSystemUID != want {
 		t.fail(ProofCluster, "manifest", want, "data", d.KubeSystemUID)
 	}
-	admitted := map[string]bool{}
-	for _, n := range t.e.Manifest.Missing {
-		admitted[subject(n.Code, n.Args)] = true
+	knownMissing := map[string]bool{}
+	for _, n := range t.entry.Manifest.Missing {
+		knownMissing[noteKey(n.Code, n.Args)] = true
 	}
-	for _, n := range bundle.Absent(bundle.Check(b, d), absent(b)) {
-		if !admitted[subject(n.Code, n.Args)] {
-			t.fail(ProofBundle, "code", n.Code, "what", subject(n.Code, n.Args))
+	for _, n := range bundle.Absent(bundle.Check(b, d), configuredAbsent(b)) {
+		if !knownMissing[noteKey(n.Code, n.Args)] {
+			t.fail(ProofBundle, "code", n.Code, "what", noteKey(n.Code, n.Args))
 		}
 	}
 	return nil
 }
 
-// absent returns backup.absent from the salvor.yaml that is stored in the bundle.
-func absent(b bundle.Bundle) []string {
+func configuredAbsent(b bundle.Bundle) []string {
 	cfg, err := config.Parse("salvor.yaml", b.Config)
 	if err != nil || cfg.Backup == nil {
 		return nil
@@ -254,12 +249,12 @@ func absent(b bundle.Bundle) []string {
 	return cfg.Backup.Absent
 }
 
-func subject(code string, args map[string]string) string {
+// noteKey identifies a note by its code and by what it is about, ignoring the cause.
+func noteKey(code string, args map[string]string) string {
 	return strings.TrimSpace(code + " " + args["host"] + args["path"] + args["provider"] + args["key"] + args["where"])
 }
 
-// from lists the targets from which data was fetched.
-func (t *testRestore) from() string {
+func (t *testRestore) targetsUsed() string {
 	var names []string
 	for _, f := range t.opened.Fetched() {
 		if f.Bytes > 0 {

@@ -127,8 +127,8 @@ func TestProveFailsIfDataIsUnreadable(t *testing.T) {
 	if err := os.WriteFile(image, bytes.Repeat([]byte("no db"), 9000), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := testRestore{v: v, e: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
-	if err := x.bundle(t.Context(), image); err != nil || x.proof.Passed || len(x.proof.Notes) == 0 || x.proof.Notes[0].Code != ProofDamage {
+	x := testRestore{vault: v, entry: cat.Entries[0], opened: opened, proof: catalog.Proof{Passed: true}}
+	if err := x.checkBundle(t.Context(), image); err != nil || x.proof.Passed || len(x.proof.Notes) == 0 || x.proof.Notes[0].Code != ProofDamage {
 		t.Errorf("got %v, %+v; want a failed test restore that reports damage", err, x.proof)
 	}
 }
@@ -153,8 +153,8 @@ func TestProveIgnoresUnneededValues(t *testing.T) {
 	if err := os.WriteFile(image, append(db, sum[:]...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := testRestore{o: ProveOptions{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
-	if err := x.check(t.Context(), image); err != nil || !x.proof.Passed {
+	x := testRestore{options: ProveOptions{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
+	if err := x.checkSnapshot(t.Context(), image); err != nil || !x.proof.Passed {
 		t.Errorf("want a passed proof, got %v, %+v", err, x.proof)
 	}
 }

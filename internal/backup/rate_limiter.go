@@ -12,7 +12,7 @@ import (
 type rateLimiter struct {
 	rate int64 // bytes per second
 	mu   sync.Mutex
-	next time.Time
+	next time.Time // when the bytes that were granted so far have been sent
 }
 
 func (p *rateLimiter) wait(ctx context.Context, n int64) {

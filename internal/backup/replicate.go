@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
-// kept returns the catalog, and the tiers of each backup that the retention policy keeps.
-func (v *Vault) kept(ctx context.Context, now time.Time) (vault.Catalogue, map[string][]string, error) {
+// keptTiers returns the catalog, and the tiers of each backup that the retention policy keeps.
+func (v *Vault) keptTiers(ctx context.Context, now time.Time) (vault.Catalogue, map[string][]string, error) {
 	cat, err := v.List(ctx)
 	if err != nil {
 		return cat, nil, err
@@ -32,33 +32,33 @@ func (v *Vault) kept(ctx context.Context, now time.Time) (vault.Catalogue, map[s
 // CompleteKept makes the missing copies of the backups that the retention policy keeps, on the targets
 // of their tiers. Backups that are about to be pruned are not copied.
 func (v *Vault) CompleteKept(ctx context.Context, now time.Time) ([]vault.Copied, error) {
-	_, kept, err := v.kept(ctx, now)
+	_, kept, err := v.keptTiers(ctx, now)
 	if err != nil {
 		return nil, err
 	}
-	holds := map[string][]string{}
+	targetTiers := map[string][]string{}
 	for _, t := range v.Config.Targets {
-		holds[t.Name] = t.Tiers
+		targetTiers[t.Name] = t.Tiers
 	}
 	return v.Complete(ctx, func(e catalog.Entry, name string) bool {
-		tiers, is := kept[e.Manifest.ID]
-		return is && (len(holds[name]) == 0 || slices.ContainsFunc(tiers, func(t string) bool { return slices.Contains(holds[name], t) }))
+		tiers, isKept := kept[e.Manifest.ID]
+		return isKept && (len(targetTiers[name]) == 0 || slices.ContainsFunc(tiers, func(t string) bool { return slices.Contains(targetTiers[name], t) })) // a target without tiers stores all
 	})
 }
 
 // LockKept locks each backup for the retention period of its tiers, if the tier has lock set and the
 // target supports locks. A lock is never shortened.
 func (v *Vault) LockKept(ctx context.Context, now time.Time) error {
-	until := map[string]time.Duration{}
+	lockPeriods := map[string]time.Duration{}
 	for _, t := range v.Config.Tiers {
 		if t.Lock {
-			until[t.Name] = time.Duration(t.For)
+			lockPeriods[t.Name] = time.Duration(t.For)
 		}
 	}
-	if len(until) == 0 {
+	if len(lockPeriods) == 0 {
 		return nil
 	}
-	cat, kept, err := v.kept(ctx, now)
+	cat, kept, err := v.keptTiers(ctx, now)
 	if err != nil {
 		return err
 	}
@@ -66,8 +66,8 @@ func (v *Vault) LockKept(ctx context.Context, now time.Time) error {
 	for _, e := range cat.Entries {
 		var end time.Time
 		for _, t := range kept[e.Manifest.ID] {
-			if span, locks := until[t]; locks {
-				end = later(end, e.Manifest.Created.Add(span))
+			if span, locks := lockPeriods[t]; locks && e.Manifest.Created.Add(span).After(end) {
+				end = e.Manifest.Created.Add(span)
 			}
 		}
 		if end.After(now) {
@@ -75,11 +75,4 @@ func (v *Vault) LockKept(ctx context.Context, now time.Time) error {
 		}
 	}
 	return errors.Join(failed...)
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -25,9 +25,6 @@ const (
 	BundlePart   = vault.BundlePart
 )
 
-// OtherCluster is catalog.OtherCluster.
-const OtherCluster = catalog.OtherCluster
-
 // Job takes one backup.
 type Job struct {
 	Vault   *Vault
@@ -63,12 +60,12 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	}
 	begin := j.Now()
 	hosts := make(chan []bundle.Host, 1)
-	go func() { hosts <- j.collect(ctx) }()
+	go func() { hosts <- j.collectHostFiles(ctx) }()
 	described := make(chan []byte, 1)
-	go func() { described <- j.describe(ctx) }()
+	go func() { described <- j.fetchDiscovery(ctx) }()
 	sources, err := chooseSources(ctx, j.Fleet)
 	collected, description := <-hosts, <-described
-	before := j.predecessors(ctx)
+	earlier := j.findPredecessors(ctx)
 	if err != nil {
 		return Done{}, err
 	}
@@ -77,13 +74,13 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	}
 	var failed []error
 	for _, s := range sources {
-		one := attempt{Job: j, source: s, hosts: collected, api: description, before: before, facts: vault.Facts{Unchecked: before.unchecked}}
-		res, err := one.run(ctx)
+		try := attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked}}
+		res, err := try.run(ctx)
 		if err == nil {
 			return Done{res, j.Now().Sub(begin)}, nil
 		}
 		failed = append(failed, err)
-		if ctx.Err() != nil || !one.sourceFailed {
+		if ctx.Err() != nil || !try.sourceFailed {
 			break // the vault failed, so another member would not help
 		}
 		j.Say("%v", err)
@@ -91,8 +88,8 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	return Done{}, errors.Join(failed...)
 }
 
-// collect fetches the files of all hosts except workers. A host that fails gets a note instead.
-func (j Job) collect(ctx context.Context) []bundle.Host {
+// collectHostFiles fetches the files of all hosts except workers. A host that fails gets a note instead.
+func (j Job) collectHostFiles(ctx context.Context) []bundle.Host {
 	hosts := slices.DeleteFunc(slices.Clone(j.Fleet.Hosts()), func(h *rpc.Host) bool { return isWorker(j.Fleet.Config, h.Name) })
 	return wait.Parallel(hosts, func(h *rpc.Host) bundle.Host {
 		b, err := h.Bundle(ctx, j.Fleet.Config)
@@ -112,26 +109,30 @@ func isWorker(cfg cluster.Config, host string) bool {
 		!slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host })
 }
 
-// attempt is an attempt to take a backup from one source.
+// attempt takes a backup from one source. Job.Run tries the next source if this one cannot be read.
 type attempt struct {
 	Job
 	source       source
 	hosts        []bundle.Host
-	api          []byte // API discovery data
-	before       predecessors
-	sourceFailed bool // the member could not be read, so another one may do better
-	made         collect.Made
-	data         bundle.Data
-	dataErr      error // the error from querying the member's data separately from the snapshot
+	discovery    []byte // API discovery data
+	earlier      predecessors
+	sourceFailed bool
+	streamed     collect.Made // what the host reports once the snapshot has been streamed
+	data         bundle.Data  // what the cluster's data says the bundle must contain
+	dataErr      error        // the error from querying the member's data separately from the snapshot
 	facts        vault.Facts
 }
 
 func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 	s := a.source
 	if !s.salvage {
-		a.data, a.dataErr = s.host.Data(ctx, a.Fleet.Config, s.member.Name, false)
+		a.data, a.dataErr = s.host.Data(ctx, a.Fleet.Config, s.member.Name, false) // only a sample
 	}
-	b, err := a.Vault.Begin(ctx, a.cluster(), a.retain())
+	var lockUntil time.Time
+	if a.Vault.Config.LockFor != 0 {
+		lockUntil = a.Now().Add(time.Duration(a.Vault.Config.LockFor))
+	}
+	b, err := a.Vault.Begin(ctx, a.cluster(), lockUntil)
 	if err != nil {
 		return vault.Result{}, err
 	}
@@ -140,12 +141,12 @@ func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 			b.Abandon(ctx)
 		}
 	}()
-	a.Say("backup %s: %s", b.ID(), a.origin())
-	found, err := a.snapshot(ctx, b)
+	a.Say("backup %s: %s", b.ID(), a.describeSource())
+	prefixes, err := a.storeSnapshot(ctx, b)
 	if err != nil {
 		return vault.Result{}, err
 	}
-	if err := a.bundle(ctx, b, found); err != nil {
+	if err := a.storeBundle(ctx, b, prefixes); err != nil {
 		return vault.Result{}, err
 	}
 	if a.Fence != nil {
@@ -160,20 +161,13 @@ func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 	return b.Commit(ctx, a.facts)
 }
 
-func (a *attempt) retain() time.Time {
-	if a.Vault.Config.LockFor == 0 {
-		return time.Time{}
-	}
-	return a.Now().Add(time.Duration(a.Vault.Config.LockFor))
-}
-
-// origin describes the source, for the progress message and the manifest.
-func (a *attempt) origin() i18n.Text {
+// describeSource describes the source, for the progress message and the manifest.
+func (a *attempt) describeSource() i18n.Text {
 	s := a.source
 	where := i18n.Textf("member %s on host %s", s.member.Name, s.host.Name)
 	switch {
-	case s.log != nil:
-		return i18n.Textf("salvaged from the db of %s and the WAL of member %s on host %s", where, s.log.member.Name, s.log.host.Name)
+	case s.walFrom != nil:
+		return i18n.Textf("salvaged from the db of %s and the WAL of member %s on host %s", where, s.walFrom.member.Name, s.walFrom.host.Name)
 	case s.salvage:
 		return i18n.Textf("salvaged from the data dir of %s", where)
 	case !s.quorum:
@@ -191,14 +185,14 @@ func (a *attempt) cluster() catalog.Cluster {
 	return c
 }
 
-// snapshot streams the snapshot into the vault. It returns the "provider:key" prefixes of the
+// storeSnapshot streams the snapshot into the vault. It returns the "provider:key" prefixes of the
 // encrypted values that it saw in the stream.
-func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, error) {
+func (a *attempt) storeSnapshot(ctx context.Context, b *vault.Backup) ([]string, error) {
 	s := a.source
 	var stream rpc.Source
 	var err error
 	if s.salvage {
-		stream, err = s.salvaged(ctx, a.Fleet.Config)
+		stream, err = s.openSalvaged(ctx, a.Fleet.Config)
 	} else {
 		stream, err = s.host.Snapshot(ctx, a.Fleet.Config, s.member.Name)
 	}
@@ -215,14 +209,14 @@ func (a *attempt) snapshot(ctx context.Context, b *vault.Backup) ([]string, erro
 		a.sourceFailed = sourceFailed
 		return nil, err
 	}
-	if err := stream.Result(&a.made); err != nil {
+	if err := stream.Result(&a.streamed); err != nil {
 		return nil, err
 	}
-	if a.made.Data != nil {
-		a.data = *a.made.Data
+	if a.streamed.Data != nil {
+		a.data = *a.streamed.Data
 	}
-	a.recordFacts(ctx)
-	if urls := a.before.previousHosts(a.facts.Cluster, a.facts.Members); urls != "" {
+	a.recordManifestFacts(ctx)
+	if urls := a.earlier.previousPeerURLs(a.facts.Cluster, a.facts.Members); urls != "" {
 		a.Say("earlier backups under this name were taken on other hosts (%s). If the cluster has moved, run `salvor backup --new-cluster`. If this is a rehearsal, give it a vault of its own.", urls)
 	}
 	return found, nil
@@ -248,42 +242,41 @@ func pipeSnapshot(snapshot io.Reader, store func(io.Reader) error) (prefixes []s
 	return scan.Found(), false, nil
 }
 
-// recordFacts fills in the manifest facts that are known once the snapshot is written.
-func (a *attempt) recordFacts(ctx context.Context) {
+func (a *attempt) recordManifestFacts(ctx context.Context) {
 	f, s := &a.facts, a.source
-	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.origin().String(), s.salvage
-	f.History = a.before.history(f.Cluster, a.Now(), a.NewCluster)
+	f.Cluster, f.Source, f.Salvaged = a.cluster(), a.describeSource().String(), s.salvage
+	f.History = a.earlier.history(f.Cluster, a.Now(), a.NewCluster)
 	f.Tools = map[string]string{"salvor": a.Version}
-	if r := a.made.Salvage; r != nil {
+	if r := a.streamed.Salvage; r != nil {
 		f.Revision, f.Highest = r.Revision, r.Revision
 		if s.disk.DB.OK {
 			f.Tools["etcd-storage"] = s.disk.DB.Value.StorageVersion
-			f.Members = entries(s.disk.DB.Value.Members, "")
+			f.Members = catalogMembers(s.disk.DB.Value.Members, "")
 		}
 		return
 	}
-	f.Revision, f.Highest = max(s.live.Revision, a.made.Revision), max(s.highest, a.made.Revision)
+	f.Revision, f.Highest = max(s.live.Revision, a.streamed.Revision), max(s.highest, a.streamed.Revision)
 	f.WithoutQuorum = !s.quorum
 	f.Tools["etcd"] = s.live.Version
 	if s.live.Members.OK {
-		f.Members = entries(s.live.Members.Value, s.live.Version)
+		f.Members = catalogMembers(s.live.Members.Value, s.live.Version)
 	}
 	// Other members may have advanced in the meantime. The highest revision shows later how many
 	// writes this backup lacks.
-	at := position{s.live.AppliedIndex, s.live.Revision}
+	latest := raftPosition{s.live.AppliedIndex, s.live.Revision}
 	all, _ := s.host.Members(ctx, a.Fleet.Config) // on failure, keep the earlier values
 	for _, m := range all {
 		if m.Live.OK && m.Live.Value.ClusterID == s.live.ClusterID {
 			f.Highest = max(f.Highest, m.Live.Value.Revision)
-			at = position{max(at.index, m.Live.Value.Index), f.Revision}
+			latest = raftPosition{max(latest.index, m.Live.Value.Index), f.Revision}
 		}
 	}
-	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) && a.before.continues(c, at, s.quorum) {
+	if c := raftlog.ParseCurrent(a.data.Timeline); c.Timeline.Of(f.Cluster.ID) && a.earlier.continuesTimeline(c, latest, s.quorum) {
 		f.Log = catalog.LogPosition{Timeline: string(c.Timeline), Index: max(c.Start, s.live.AppliedIndex)}
 	}
 }
 
-func entries(list []cluster.MemberEntry, version string) []catalog.Member {
+func catalogMembers(list []cluster.MemberEntry, version string) []catalog.Member {
 	var all []catalog.Member
 	for _, m := range list {
 		all = append(all, catalog.Member{Name: m.Name, ID: m.ID.String(), Version: version, PeerURLs: m.PeerURLs})
@@ -291,31 +284,31 @@ func entries(list []cluster.MemberEntry, version string) []catalog.Member {
 	return all
 }
 
-// bundle checks the bundle against the data and streams it into the vault.
-func (a *attempt) bundle(ctx context.Context, b *vault.Backup, found []string) error {
+// storeBundle checks the bundle against the data and streams it into the vault.
+func (a *attempt) storeBundle(ctx context.Context, b *vault.Backup, prefixes []string) error {
 	text, err := config.Render(a.Fleet.Config, nil)
 	if err != nil {
 		return err
 	}
 	whole := bundle.Bundle{Format: bundle.Format, Cluster: a.Fleet.Config.Cluster, Created: a.Now().UTC().Truncate(time.Second),
-		Nodes: a.data.Nodes, Hosts: a.hosts, Config: text, API: a.api}
-	notes := a.check(ctx, whole, found)
+		Nodes: a.data.Nodes, Hosts: a.hosts, Config: text, API: a.discovery}
+	notes := a.findMissing(ctx, whole, prefixes)
 	pr, pw := io.Pipe()
 	go func() { _ = pw.CloseWithError(whole.Write(pw)) }()
 	_, err = b.Part(ctx, BundlePart, pr)
 	_ = pr.CloseWithError(err)
-	a.facts.Missing = append(otherClusterNote(a.cluster(), a.before.expected.Cluster), notes...)
+	a.facts.Missing = append(otherClusterNote(a.cluster(), a.earlier.expected.Cluster), notes...)
 	return err
 }
 
-// check returns what the bundle lacks. found may include a key that the sampled data does not use,
-// possibly from a deleted value. Only in that case is all of the live data read, to find out.
-func (a *attempt) check(ctx context.Context, b bundle.Bundle, found []string) []catalog.Note {
+// findMissing returns what the bundle lacks. prefixes name the encryption keys seen in the snapshot. If the
+// sampled data does not use one, it may be from a deleted value, so all live data is read to find out.
+func (a *attempt) findMissing(ctx context.Context, b bundle.Bundle, prefixes []string) (missing []catalog.Note) {
 	used := map[string]bool{}
 	for _, e := range a.data.Encrypted {
 		used[e.Provider+":"+e.KeyName] = true
 	}
-	for _, f := range found {
+	for _, f := range prefixes {
 		if !used[f] && !a.source.salvage && a.dataErr == nil {
 			var all bundle.Data
 			if all, a.dataErr = a.source.host.Data(ctx, a.Fleet.Config, a.source.member.Name, true); a.dataErr == nil {
@@ -332,13 +325,8 @@ func (a *attempt) check(ctx context.Context, b bundle.Bundle, found []string) []
 	if a.dataErr != nil {
 		notes = append(notes, bundle.Note{Code: bundle.DataUnread, Args: map[string]string{"why": a.dataErr.Error()}})
 	}
-	return toCatalog(notes)
-}
-
-func toCatalog(notes []bundle.Note) []catalog.Note {
-	var all []catalog.Note
 	for _, n := range notes {
-		all = append(all, catalog.Note{Code: n.Code, Args: n.Args})
+		missing = append(missing, catalog.Note{Code: n.Code, Args: n.Args})
 	}
-	return all
+	return missing
 }

@@ -19,11 +19,11 @@ type source struct {
 	member cluster.Member
 	live   cluster.LiveMember // zero if salvaged
 	disk   cluster.DataDir    // zero if live
-	// log is the member whose WAL is replayed on this member's db. If it is nil, a salvage uses the
+	// walFrom is the member whose WAL is replayed on this member's db. If it is nil, a salvage uses the
 	// member's own WAL.
-	log *source
-	salvage,
-	quorum bool
+	walFrom  *source
+	salvage  bool        // the member is stopped, so the snapshot is built from its data dir
+	quorum   bool        // the member serves linearizable reads
 	highest  int64       // the highest revision reported by any member of the cluster
 	problems []i18n.Text // problems with the other members
 }
@@ -95,7 +95,7 @@ func liveSources(ctx context.Context, fleet *rpc.Fleet) (best []source, problems
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var alive []source
-	for _, h := range withMembers(fleet) {
+	for _, h := range etcdHosts(fleet) {
 		wg.Go(func() {
 			all, err := h.Members(ctx, fleet.Config)
 			mu.Lock()
@@ -129,13 +129,12 @@ func liveSources(ctx context.Context, fleet *rpc.Fleet) (best []source, problems
 	return nil, problems, nil
 }
 
-// sortTexts sorts messages by their English text.
 func sortTexts(all []i18n.Text) {
 	slices.SortFunc(all, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 }
 
-// withMembers returns the hosts that run etcd members, so that workers are not waited for.
-func withMembers(fleet *rpc.Fleet) []*rpc.Host {
+// etcdHosts returns the hosts that run etcd members, so that workers are not waited for.
+func etcdHosts(fleet *rpc.Fleet) []*rpc.Host {
 	return slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool {
 		return !slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Host == h.Name })
 	})
@@ -150,11 +149,9 @@ func unfitReason(m cluster.LiveMember) i18n.Text {
 	case m.Revision == 0:
 		return i18n.Textf("it reports no revision")
 	}
-	if m.Alarms.OK {
-		for _, a := range m.Alarms.Value {
-			if a.Type == "CORRUPT" && a.MemberID == m.MemberID {
-				return i18n.Textf("it has a CORRUPT alarm")
-			}
+	for _, a := range m.Alarms.Value {
+		if m.Alarms.OK && a.Type == "CORRUPT" && a.MemberID == m.MemberID {
+			return i18n.Textf("it has a CORRUPT alarm")
 		}
 	}
 	return i18n.Text{}
@@ -164,41 +161,39 @@ func unfitReason(m cluster.LiveMember) i18n.Text {
 // was bootstrapped again on its own is healthy and forms a quorum of one. As in package diagnose,
 // knowing the configured members therefore counts for more than being healthy.
 type clusterScore struct {
-	serves        bool // it has a quorum, and more than one configured member
-	listed        int  // configured members in its member list
-	votes         int  // members found to belong to it
-	highest       int64
-	term, reached uint64
+	serves      bool   // it has a quorum, and more than one configured member
+	listed      int    // configured members in its member list
+	votes       int    // members found to belong to it
+	revision    int64  // the highest revision of a running member
+	term, index uint64 // the end of the most advanced WAL of a stopped member
 }
 
 func (a clusterScore) compare(b clusterScore) int {
 	return cmp.Or(cmp.Compare(boolToInt(a.serves), boolToInt(b.serves)), cmp.Compare(a.listed, b.listed), cmp.Compare(a.votes, b.votes),
-		cmp.Compare(a.term, b.term), cmp.Compare(a.reached, b.reached), cmp.Compare(a.highest, b.highest))
+		cmp.Compare(a.term, b.term), cmp.Compare(a.index, b.index), cmp.Compare(a.revision, b.revision))
 }
 
-// scoreClusters scores the cluster of each source.
 func scoreClusters(all []source, cfg cluster.Config) map[cluster.ID]clusterScore {
 	out := map[cluster.ID]clusterScore{}
 	for _, s := range all {
-		x, listed := out[s.clusterID()], s.listed(cfg)
-		if s.log == nil { // count each member once
-			x.votes++
+		score, listed := out[s.clusterID()], s.countConfiguredMembers(cfg)
+		if s.walFrom == nil { // count each member once
+			score.votes++
 		}
-		x.listed = max(x.listed, listed)
-		x.serves = x.serves || s.quorum && listed > 1
-		x.highest = max(x.highest, s.live.Revision)
+		score.listed = max(score.listed, listed)
+		score.serves = score.serves || s.quorum && listed > 1
+		score.revision = max(score.revision, s.live.Revision)
 		if s.salvage {
-			if t, i := s.replay().End(); t > x.term || t == x.term && i > x.reached {
-				x.term, x.reached = t, i
+			if t, i := s.replay().End(); t > score.term || t == score.term && i > score.index {
+				score.term, score.index = t, i
 			}
 		}
-		out[s.clusterID()] = x
+		out[s.clusterID()] = score
 	}
 	return out
 }
 
-// listed counts the configured members in a source's member list.
-func (s source) listed(cfg cluster.Config) int {
+func (s source) countConfiguredMembers(cfg cluster.Config) int {
 	list := s.live.Members.Value
 	if s.salvage {
 		list = s.disk.DB.Value.Members
@@ -212,18 +207,18 @@ func (s source) listed(cfg cluster.Config) int {
 	return n
 }
 
-// ofBestCluster returns the sources of the cluster with the best score, in descending order.
+// ofBestCluster returns only the sources of the cluster with the best score, the greatest by order first.
 func ofBestCluster(all []source, cfg cluster.Config, order func(a, b source) int) []source {
-	of := scoreClusters(all, cfg)
-	slices.SortFunc(all, func(b, a source) int {
+	scores := scoreClusters(all, cfg)
+	slices.SortFunc(all, func(b, a source) int { // swapped, to sort in descending order
 		x, y := a.clusterID(), b.clusterID()
 		if x != y {
-			return cmp.Or(of[x].compare(of[y]), cmp.Compare(y, x))
+			return cmp.Or(scores[x].compare(scores[y]), cmp.Compare(y, x))
 		}
 		return order(a, b)
 	})
 	for i := range all {
-		all[i].highest = of[all[i].clusterID()].highest
+		all[i].highest = scores[all[i].clusterID()].revision
 		if all[i].clusterID() != all[0].clusterID() {
 			return all[:i]
 		}

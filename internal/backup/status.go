@@ -64,7 +64,7 @@ func explainDownTargets(lacks []catalog.Note, targets []vault.TargetState) {
 	}
 }
 
-// Down returns the targets that did not respond, except removable media that are not inserted. It
+// DownTargets returns the targets that did not respond, except removable media that are not inserted. It
 // returns an error if no target responded, because nothing is known about the vault then.
 func Down(cat vault.Catalogue) ([]string, error) {
 	var down []string
@@ -85,12 +85,12 @@ func Down(cat vault.Catalogue) ([]string, error) {
 }
 
 // Newest returns the creation time of a cluster's newest recoverable backup, or zero if there is none.
-// It ignores backups dated in the future and, if proven is set, unproven ones. It returns an error if
+// It ignores backups dated in the future and, if onlyProven is set, unproven ones. It returns an error if
 // no target responds.
-func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, proven bool) (time.Time, error) {
+func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, onlyProven bool) (time.Time, error) {
 	e, err := v.newest(ctx, of, now, func(e catalog.Entry) bool {
 		_, ok := e.Proven(v.Objectives.ProofLevel)
-		return ok || !proven
+		return ok || !onlyProven
 	})
 	return e.Manifest.Created, err
 }
@@ -152,8 +152,6 @@ func newest(cat vault.Catalogue, of catalog.Cluster, now time.Time, fit func(cat
 // BelongsTo reports whether a backup belongs to a cluster. The name must match, and so must the
 // identity as far as it is known, because a rebuilt cluster keeps the old name.
 func BelongsTo(m catalog.Manifest, c catalog.Cluster) bool {
-	if m.Cluster.Name != c.Name {
-		return false
-	}
-	return c.KubeSystemUID == "" && c.ID == "" || m.Cluster.Match(c) == nil
+	identityUnknown := c.KubeSystemUID == "" && c.ID == ""
+	return m.Cluster.Name == c.Name && (identityUnknown || m.Cluster.Match(c) == nil)
 }

@@ -8,19 +8,18 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 )
 
-// judgeIdentities handles names that more than one cluster was backed up under. A cluster
-// that has the newest backups, but was never accepted, fails. A cluster that was succeeded
-// by an accepted one is left out, since it is no longer backed up. Both slices are sorted
-// newest first.
+// judgeIdentities handles names that more than one cluster was backed up under. The cluster with
+// the newest backups is not OK unless it was accepted. A cluster that was succeeded by an accepted
+// one is left out, since it is no longer backed up. Both slices are sorted newest first.
 func judgeIdentities(clusters []retention.Status, entries []catalog.Entry, now time.Time) (judged []retention.Status) {
 	seen := map[string]bool{}
 	for _, c := range clusters {
 		name := c.Cluster.Name
 		accepted, known := acceptedBackup(entries, name, now)
-		switch newest := !seen[name]; {
-		case c.Newest.Backup == "":
-		case newest:
-			if note, replaced := replacement(c, entries, accepted); replaced {
+		switch {
+		case c.Newest.Backup == "": // it has no backup to judge
+		case !seen[name]: // the newest cluster of this name
+			if note, replaced := replacementNote(c, entries, accepted); replaced {
 				c.Lacks, c.OK = append(c.Lacks, note), false
 			}
 		case known && c.Cluster.Key() != accepted.Cluster.Key():
@@ -31,8 +30,9 @@ func judgeIdentities(clusters []retention.Status, entries []catalog.Entry, now t
 	return judged
 }
 
-// replacement returns the note that a cluster is not the accepted one, which may be zero.
-func replacement(c retention.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
+// replacementNote reports whether cluster c has replaced the one in the accepted backup, and returns a
+// note that says so. accepted is zero if no backup was accepted.
+func replacementNote(c retention.Status, entries []catalog.Entry, accepted catalog.Manifest) (catalog.Note, bool) {
 	if accepted.ID == "" && c.Cluster.KubeSystemUID == "" {
 		return catalog.Note{}, false // without Kubernetes there is only the etcd cluster ID, which a restore changes
 	}
@@ -40,10 +40,10 @@ func replacement(c retention.Status, entries []catalog.Entry, accepted catalog.M
 	if accepted.ID != "" && !catalog.Newer(newest, accepted) {
 		return catalog.Note{}, false
 	}
-	if i := slices.IndexFunc(newest.Missing, func(n catalog.Note) bool { return n.Code == OtherCluster }); i >= 0 {
+	if i := slices.IndexFunc(newest.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
 		return newest.Missing[i], true
 	}
 	// A backup that was made while a target was down may not have been marked.
-	note := catalog.Note{Code: OtherCluster, Args: map[string]string{"is": c.Cluster.Key(), "was": accepted.Cluster.Key()}}
+	note := catalog.Note{Code: catalog.OtherCluster, Args: map[string]string{"is": c.Cluster.Key(), "was": accepted.Cluster.Key()}}
 	return note, accepted.ID != "" && c.Cluster.Match(accepted.Cluster) != nil
 }

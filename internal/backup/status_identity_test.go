@@ -16,7 +16,10 @@ func TestStatusOfAReplacedCluster(t *testing.T) {
 	of := func(uid string) catalog.Manifest {
 		return catalog.Manifest{Cluster: catalog.Cluster{Name: "prod", ID: "abc", KubeSystemUID: uid}}
 	}
-	marked := func(m catalog.Manifest) catalog.Manifest { m.Missing = []catalog.Note{{Code: OtherCluster}}; return m }
+	marked := func(m catalog.Manifest) catalog.Manifest {
+		m.Missing = []catalog.Note{{Code: catalog.OtherCluster}}
+		return m
+	}
 	unchecked := func(m catalog.Manifest) catalog.Manifest { m.Unchecked = true; return m }
 	for name, c := range map[string]struct {
 		backups  []catalog.Manifest // newest first
@@ -43,7 +46,7 @@ func TestStatusOfAReplacedCluster(t *testing.T) {
 			for _, one := range s.Clusters {
 				judged = append(judged, one.Cluster.KubeSystemUID)
 			}
-			replaced := slices.ContainsFunc(s.Clusters[0].Lacks, func(n catalog.Note) bool { return n.Code == OtherCluster })
+			replaced := slices.ContainsFunc(s.Clusters[0].Lacks, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster })
 			if got := strings.Join(judged, " "); got != c.judged || replaced != c.replaced {
 				t.Errorf("got clusters %q, replaced: %v; want %q, %v", got, replaced, c.judged, c.replaced)
 			}

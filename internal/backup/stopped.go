@@ -18,7 +18,7 @@ func stoppedSources(ctx context.Context, fleet *rpc.Fleet, problems []i18n.Text)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var dirs []source
-	for _, h := range withMembers(fleet) {
+	for _, h := range etcdHosts(fleet) {
 		wg.Go(func() {
 			disks, err := h.Disks(ctx, fleet.Config)
 			mu.Lock()
@@ -41,7 +41,7 @@ func stoppedSources(ctx context.Context, fleet *rpc.Fleet, problems []i18n.Text)
 	}
 	wg.Wait()
 	sortTexts(problems)
-	all, warnings := rankStopped(pairs(dirs), fleet.Config)
+	all, warnings := rankStopped(pairDBsWithWALs(dirs), fleet.Config)
 	if len(all) == 0 {
 		return nil, i18n.Errorf("choose what to back up: %w: %s", ErrNoSource, i18n.Join(problems, "; "))
 	}
@@ -49,57 +49,56 @@ func stoppedSources(ctx context.Context, fleet *rpc.Fleet, problems []i18n.Text)
 	return all, nil
 }
 
-// pairs combines each db with its own WAL, and with every other WAL of the same cluster that
+// pairDBsWithWALs combines each db with its own WAL, and with every other WAL of the same cluster that
 // continues from the db's consistent index.
-func pairs(dirs []source) []source {
+func pairDBsWithWALs(dirs []source) []source {
 	var all []source
-	for _, d := range dirs {
-		if !d.disk.DB.OK {
+	for _, db := range dirs {
+		if !db.disk.DB.OK {
 			continue
 		}
-		all = append(all, d)
-		applied := d.disk.DB.Value.ConsistentIndex
-		for _, l := range dirs {
-			log := l.disk.Log
-			if l.member.Name == d.member.Name || !log.OK || l.clusterID() == 0 || l.clusterID() != d.clusterID() ||
+		all = append(all, db)
+		applied := db.disk.DB.Value.ConsistentIndex
+		for _, wal := range dirs {
+			log := wal.disk.Log
+			if wal.member.Name == db.member.Name || !log.OK || wal.clusterID() == 0 || wal.clusterID() != db.clusterID() ||
 				!log.Value.Continues(applied) {
 				continue
 			}
-			pair := d
-			pair.log = &l
+			pair := db
+			pair.walFrom = &wal
 			all = append(all, pair)
 		}
 	}
 	return all
 }
 
-// rankStopped drops the sources of other clusters and sorts the rest, best first.
 func rankStopped(all []source, cfg cluster.Config) (ranked []source, warnings []i18n.Text) {
 	ranked = ofBestCluster(all, cfg, func(a, b source) int { return strings.Compare(b.member.Name, a.member.Name) })
 	if s, found := cluster.RankReplays(ranked, source.replay); found {
-		warnings = append(warnings, i18n.Textf("data dir of %s: %v", cmp.Or(s.log, &s).member.Name, cluster.ErrReverted))
+		warnings = append(warnings, i18n.Textf("data dir of %s: %v", cmp.Or(s.walFrom, &s).member.Name, cluster.ErrReverted))
 	}
 	return ranked, warnings
 }
 
 func (s source) replay() cluster.Replay {
-	if s.log == nil {
+	if s.walFrom == nil {
 		return s.disk.Replay()
 	}
-	return cluster.Replay{DB: s.disk, WAL: s.log.disk}
+	return cluster.Replay{DB: s.disk, WAL: s.walFrom.disk}
 }
 
-// salvaged opens the stream of a salvaged snapshot. A WAL on another host is first copied to the db's
+// openSalvaged opens the stream of a salvaged snapshot. A WAL on another host is first copied to the db's
 // host, which deletes it afterwards.
-func (s source) salvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, error) {
-	if s.log == nil {
+func (s source) openSalvaged(ctx context.Context, cfg cluster.Config) (rpc.Source, error) {
+	if s.walFrom == nil {
 		return s.host.Salvaged(ctx, cfg, s.member.Name, "")
 	}
-	wal := s.log.member.WAL()
-	if s.log.host.Name != s.host.Name {
+	wal := s.walFrom.member.WAL()
+	if s.walFrom.host.Name != s.host.Name {
 		var err error
-		if wal, err = s.log.host.CopyWAL(ctx, wal, s.host); err != nil {
-			return rpc.Source{}, i18n.Errorf("copy the WAL of %s to %s: %w", s.log.member.Name, s.host.Name, err)
+		if wal, err = s.walFrom.host.CopyWAL(ctx, wal, s.host); err != nil {
+			return rpc.Source{}, i18n.Errorf("copy the WAL of %s to %s: %w", s.walFrom.member.Name, s.host.Name, err)
 		}
 	}
 	return s.host.Salvaged(ctx, cfg, s.member.Name, wal)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -17,7 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// newTarget creates a target from its configuration.
 func newTarget(t cluster.VaultTarget) (target.Target, error) {
 	props := target.Properties{Media: t.Media, Offsite: t.Offsite, Offline: t.Offline}
 	switch {
@@ -43,10 +43,7 @@ func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Targ
 		return nil, i18n.Errorf("target %s: invalid endpoint %q: expected https://HOST[:PORT]", name, c.Endpoint)
 	}
 	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle,
-		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock}
-	if c.CA != "" {
-		o.CAFile = Expand(c.CA)
-	}
+		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: Expand(c.CA)}
 	return s3.New(name, o, props)
 }
 
@@ -56,7 +53,7 @@ func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Targ
 //	s3://BUCKET[/PREFIX]?endpoint=URL[&region=…&pathStyle=true&credentials=FILE&profile=…]
 //	sftp://[USER@]HOST[:PORT]/PATH[?identity=FILE&knownHosts=FILE]
 //
-// Each form may be prefixed with NAME=. Passwords are rejected.
+// Each form may be prefixed with NAME=. Otherwise n numbers the target. Passwords are rejected.
 func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	t := cluster.VaultTarget{Name: fmt.Sprintf("target%d", n)}
 	if name, rest, ok := strings.Cut(text, "="); ok && !strings.ContainsAny(name, "/:?") {
@@ -78,9 +75,9 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		return fail(i18n.Textf("do not put a password on the command line, where other users can read it"))
 	}
 	q := u.Query()
-	known := func(names ...string) error {
+	checkOptions := func(names ...string) error {
 		for k := range q {
-			if !strings.Contains(" "+strings.Join(names, " ")+" ", " "+k+" ") {
+			if !slices.Contains(names, k) {
 				return i18n.Errorf("target %s: unknown option %q; valid options are %s", t.Name, k, strings.Join(names, ", "))
 			}
 		}
@@ -93,7 +90,7 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		}
 		t.S3 = &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
 			PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
-		return t, known("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
+		return t, checkOptions("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
 	case "sftp":
 		address := u.Host
 		if u.User != nil {
@@ -103,7 +100,7 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		if _, err := sftp.Options(*t.SFTP, sshconfig.Default()); err != nil {
 			return fail(i18n.ErrorText(err))
 		}
-		return t, known("identity", "knownHosts")
+		return t, checkOptions("identity", "knownHosts")
 	}
 	return fail(i18n.Textf("expected a path, an s3:// URL or an sftp:// URL"))
 }

@@ -101,7 +101,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	}
 	err := w.execute(ctx, fleet, r.CaseDir, r.Plan, approval, update)
 	done()
-	if err != nil || r.Plan.Undoes != "" {
+	if err != nil || r.Plan.Undoes != "" { // a rollback or a cleanup is not verified
 		return r, err
 	}
 	v, err := w.VerifyCase(ctx, fleet, r.CaseDir, r.Plan, SettleTimeout)
@@ -174,8 +174,8 @@ func (w *Workflow) WriteReports(caseDir casefile.Directory) error {
 	return caseDir.Write("report.json", doc)
 }
 
-// RunUnattended runs a case that salvor.yaml has approved in advance. The directory is empty if
-// no plan was made.
+// RunUnattended runs a case that salvor.yaml has approved in advance. The returned directory is the
+// zero value if no plan was made. watch receives the progress, and may be nil.
 func (w *Workflow) RunUnattended(ctx context.Context, fleet *rpc.Fleet, approval string, planner func(name string) (plan.Plan, error), watch func(run.Update)) (casefile.Directory, error) {
 	r, err := w.RunCase(ctx, fleet, Case{
 		Plan: func(_ context.Context, name string) (plan.Plan, error) { return planner(name) },
@@ -202,7 +202,7 @@ func Lock(ctx context.Context, fleet *rpc.Fleet, caseName string) error {
 	for range wait.UpTo(ctx, orphanLimit, 100*time.Millisecond) {
 		err = fleet.Lock(ctx, transport.NewOwner(caseName))
 		var held *transport.LockedError
-		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 {
+		if !errors.As(err, &held) || held.Owner.Case != caseName && held.Owner.PID != 0 { // PID 0: the owner is not recorded yet
 			return err
 		}
 	}

@@ -13,22 +13,22 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 )
 
-// execute runs a plan. accepted is the text of the operator's approval. It is empty on a resume,
+// execute runs a plan. approval is the text of the operator's approval. It is empty on a resume,
 // because the journal already has it. watch receives each event.
-func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, accepted string, watch func(run.Update)) error {
-	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: accepted, Watch: watch, At: w.At}
-	if p.Undoes == "" && p.Task == "" && !factsAreFresh(fleet, caseDir) {
+func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, approval string, watch func(run.Update)) error {
+	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: approval, Watch: watch, At: w.At}
+	if p.Undoes == "" && p.Task == "" && !factsAreFresh(fleet, caseDir) { // only a recovery can go stale
 		r.Recheck = func(ctx context.Context) error { return w.CheckStale(ctx, fleet, caseDir, p) }
 	}
 	if err := r.Run(ctx, p); err != nil {
-		return interrupted(ctx, caseDir, p, err)
+		return explainInterruption(ctx, caseDir, p, err)
 	}
 	return nil
 }
 
-// interrupted explains how to continue after a run was canceled. It returns any other error
+// explainInterruption explains how to continue after a run was canceled. It returns any other error
 // unchanged. A run that never acquired its locks has changed nothing.
-func interrupted(ctx context.Context, caseDir casefile.Directory, p plan.Plan, err error) error {
+func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan.Plan, err error) error {
 	if ctx.Err() == nil {
 		return err
 	}

@@ -47,32 +47,31 @@ func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
 	return id
 }
 
-// casesSearched limits how many of the newest cases are read for an identity.
-const casesSearched = 5
+const maxCasesSearched = 5
 
 // identityInCases returns the kube-system UID of the newest case of this cluster, and the name
 // of that case.
-func identityInCases(cases string, cfg cluster.Config) (uid, name string) {
-	entries, _ := os.ReadDir(cases) // no cases, no identity
+func identityInCases(casesDir string, cfg cluster.Config) (uid, name string) {
+	entries, _ := os.ReadDir(casesDir) // no cases, no identity
 	read := 0
 	for _, e := range slices.Backward(entries) { // names start with a timestamp
 		var f cluster.Facts
-		caseDir, err := casefile.Open(filepath.Join(cases, e.Name()))
+		caseDir, err := casefile.Open(filepath.Join(casesDir, e.Name()))
 		if err != nil || caseDir.Read(casefile.FactsFile, &f) != nil {
 			continue
 		}
 		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.KnownPeerURLs()) {
 			uid = identityOfCase(f)
 		}
-		if read++; uid != "" || read == casesSearched {
+		if read++; uid != "" || read == maxCasesSearched {
 			return uid, e.Name()
 		}
 	}
 	return "", ""
 }
 
-// identityOfCase returns the kube-system UID that a case found, unless that was a replacement.
-// What the case expected may have come from a much older one.
+// identityOfCase returns the kube-system UID that a case observed. If it observed none, or a cluster
+// that had replaced the real one, the result is the UID that it expected, which may be much older.
 func identityOfCase(f cluster.Facts) string {
 	found := selection.FoundIdentity(f).KubeSystemUID
 	if found == "" || diagnose.Diagnose(f).Replaced() {

@@ -63,7 +63,7 @@ func TestPredecessorAfterARebuild(t *testing.T) {
 		"the rebuild was rolled back":           {90, old},
 		"a later snapshot was restored by hand": {bump + 100, rebuilt},
 	} {
-		if got := predecessor(listing, facts, old, c.revision); got != c.want.String() {
+		if got := backedUpClusterID(listing, facts, old, c.revision); got != c.want.String() {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}

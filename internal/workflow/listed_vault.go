@@ -59,8 +59,8 @@ func listVault(ctx context.Context, w *Workflow, cfg cluster.Config, limit time.
 	return l
 }
 
-// extend lists the vault again with a longer limit, if a target ran out of time.
-func (l *listedVault) extend(ctx context.Context, limit time.Duration) {
+// relistIfTimedOut lists the vault again with a longer limit, if a target ran out of time.
+func (l *listedVault) relistIfTimedOut(ctx context.Context, limit time.Duration) {
 	if l.timedOut && limit > l.limit {
 		l.close()
 		*l = *listVault(ctx, l.w, l.cfg, limit)
@@ -79,30 +79,31 @@ func (l *listedVault) withBackups(ctx context.Context, f *rpc.Fleet, s Observati
 	if l.cfg.Vault == nil {
 		return s
 	}
-	switch c, _ := s.Diagnosis.Chosen(); {
-	case needsBackup(s) || c.Kind == selection.FromPages:
-	case c.Kind == selection.FromQuorum:
+	c, _ := s.Diagnosis.Chosen()
+	switch {
+	case needsBackup(s) || c.Kind == selection.FromPages: // all backups are candidates
+	case c.Kind == selection.FromQuorum: // the cluster is serving, but may have been set back in time
 		newest, behind := l.revisionInVault(ctx, f, s)
 		if !behind {
 			return s
 		}
 		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, cluster.VaultSource(newest.ID).String()
 	default:
-		return l.withNewest(ctx, s, budget/2)
+		return l.compareWithNewest(ctx, s, budget/2)
 	}
 	if l.timedOut && s.Facts.Identity.Value.Revision == 0 {
-		l.extend(ctx, budget)
+		l.relistIfTimedOut(ctx, budget)
 		s.Facts.Identity = l.identity()
 	}
-	all, down, err := l.backups(ctx, s)
+	all, down, err := l.backupFacts(ctx, s)
 	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
 	s.Diagnosis = diagnose.Diagnose(s.Facts)
 	return s
 }
 
-// withNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
+// compareWithNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
 // end of the shipped log, or the last backup. The data dirs may be older than that.
-func (l *listedVault) withNewest(ctx context.Context, s Observation, budget time.Duration) Observation {
+func (l *listedVault) compareWithNewest(ctx context.Context, s Observation, budget time.Duration) Observation {
 	c, chosen := s.Diagnosis.Chosen()
 	if !chosen {
 		c, _ = s.Diagnosis.Waiting()
@@ -110,29 +111,31 @@ func (l *listedVault) withNewest(ctx context.Context, s Observation, budget time
 	if c.Kind != selection.FromDisks && c.Kind != selection.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
 		return s
 	}
-	ships := l.cfg.Vault.Log.Every > 0
+	shipsWAL := l.cfg.Vault.Log.Every > 0
 	// If the members only need to be started, do not wait for a slow vault unless it may have a
 	// shipped log. That is unknown for a vault given by flags.
-	if byFlags := l.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || ships || byFlags {
-		l.extend(ctx, budget)
+	if givenByFlags := l.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || shipsWAL || givenByFlags {
+		l.relistIfTimedOut(ctx, budget)
 	}
-	all, down, err := l.backups(ctx, s)
-	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded })
+	all, down, err := l.backupFacts(ctx, s)
+	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded }) // only the end of the log has an index
 	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
 		newest = append(newest, b)
 	}
 	allResponded := err == nil && len(down) == 0
 	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
-	if nothingNewer := len(newest) == 0 && (!ships || allResponded); nothingNewer {
+	if nothingNewer := len(newest) == 0 && (!shipsWAL || allResponded); nothingNewer {
 		if !allResponded {
 			l.w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
 		}
 		return s
 	}
-	if s.Facts.BackupsDown = down; len(newest) > 0 || err != nil {
+	s.Facts.BackupsDown = down
+	if len(newest) > 0 || err != nil {
 		s.Facts.Backups = cluster.From(newest, err)
 	}
-	if s.Diagnosis = diagnose.Diagnose(s.Facts); s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be even newer
+	s.Diagnosis = diagnose.Diagnose(s.Facts)
+	if s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be even newer
 		s.Facts.Backups = cluster.Is(all)
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
 	}
@@ -150,10 +153,10 @@ func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.Backu
 	return last
 }
 
-// backups describes the end of the shipped log, followed by the listed backups under this
+// backupFacts describes the end of the shipped log, followed by the listed backups under this
 // cluster's name. down names the targets that did not respond. An error means that nothing is
 // known about the vault's contents.
-func (l *listedVault) backups(ctx context.Context, s Observation) (found []cluster.BackupFacts, down []string, err error) {
+func (l *listedVault) backupFacts(ctx context.Context, s Observation) (found []cluster.BackupFacts, down []string, err error) {
 	if l.err != nil {
 		return nil, nil, l.err
 	}
@@ -165,20 +168,21 @@ func (l *listedVault) backups(ctx context.Context, s Observation) (found []clust
 	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout())
 	defer cancel()
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
-		return append(l.contestedEnds(ctx, contenders), factsOf(all)...), l.Down, nil
+		return append(l.contestedEnds(ctx, contenders), factsOfBackups(all)...), l.Down, nil
 	}
 	log := pitr.Of(l.vault, l.Listing)
+	// Use only the log of the expected Kubernetes cluster, or else of the one that the members hold.
 	expected := s.Facts.ExpectedIdentity()
 	accepted := expected.Backup != "" && !selection.HoldsUnexpected(s.Facts)
-	if uid := expected.KubeSystemUID; (accepted || l.vault.Home.ClusterID == "") && backedUp(all, uid) {
+	if uid := expected.KubeSystemUID; (accepted || l.vault.Home.ClusterID == "") && hasBackupOf(all, uid) {
 		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == l.vault.Home.ClusterID }); i >= 0 {
 		log.Only(fetch.SameCluster(all[i].Cluster))
 	}
-	return append(l.logEnd(ctx, log), factsOf(all)...), l.Down, nil
+	return append(l.logEndFacts(ctx, log), factsOfBackups(all)...), l.Down, nil
 }
 
-func backedUp(all []backup.Candidate, uid string) bool {
+func hasBackupOf(all []backup.Candidate, uid string) bool {
 	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
 }
 
@@ -225,14 +229,14 @@ func rejectedBackups(problems []vault.Problem) error {
 	return i18n.Errorf("no trusted backup found: %s", i18n.Join(all, " "))
 }
 
-func factsOf(all []backup.Candidate) (out []cluster.BackupFacts) {
+func factsOfBackups(all []backup.Candidate) (out []cluster.BackupFacts) {
 	for _, c := range all {
-		out = append(out, backupFacts(c))
+		out = append(out, factsOfBackup(c))
 	}
 	return out
 }
 
-func backupFacts(c backup.Candidate) cluster.BackupFacts {
+func factsOfBackup(c backup.Candidate) cluster.BackupFacts {
 	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
 		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
@@ -252,8 +256,8 @@ func backupFacts(c backup.Candidate) cluster.BackupFacts {
 // the rest.
 const verifyLogFor = 2 * time.Second
 
-// logEnd describes the end of the shipped log as if it were a backup. It returns nil if there is none.
-func (l *listedVault) logEnd(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
+// logEndFacts describes the end of the shipped log as if it were a backup. It returns nil if there is none.
+func (l *listedVault) logEndFacts(ctx context.Context, log *pitr.Log) []cluster.BackupFacts {
 	log.Remark = l.w.Progress.Print
 	verify, cancel := context.WithTimeout(ctx, verifyLogFor)
 	defer cancel()
@@ -267,7 +271,7 @@ func (l *listedVault) logEnd(ctx context.Context, log *pitr.Log) []cluster.Backu
 	if end.Base.Superseded() {
 		return nil
 	}
-	b := endFacts(pitr.Newest, end)
+	b := factsOfLogEnd(pitr.Newest, end)
 	b.LastTerm, b.LastIndex, b.Superseded = end.Term, end.Index, end.Superseded
 	return []cluster.BackupFacts{b}
 }
@@ -278,21 +282,21 @@ func (l *listedVault) contestedEnds(ctx context.Context, contenders []backup.Can
 	for _, c := range contenders {
 		log.From(c.ID)
 		if end, err := log.End(ctx); err == nil {
-			ends = append(ends, endFacts(c.ID+"@end", end))
+			ends = append(ends, factsOfLogEnd(c.ID+"@end", end))
 		}
 	}
 	return ends
 }
 
-func endFacts(id string, end pitr.End) cluster.BackupFacts {
-	b := backupFacts(end.Base)
+func factsOfLogEnd(id string, end pitr.End) cluster.BackupFacts {
+	b := factsOfBackup(end.Base)
 	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
 	return b
 }
 
-// revisionInVault returns the newest backup or end of the log, if it has writes that the running
-// cluster lacks. Either may have been written after the members were observed, so they are asked
-// again.
+// revisionInVault returns the newest backup or end of the log, and whether it has writes that the
+// running cluster lacks. It may have been written after the members were observed, so they are
+// asked again before that is concluded.
 func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Observation) (cluster.BackupFacts, bool) {
 	id := s.Diagnosis.ClusterID.Value
 	var live cluster.LiveMember
@@ -306,7 +310,7 @@ func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Obser
 	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
 	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
 	if byHand {
-		backedUpAs = predecessor(l.Listing, s.Facts, id, live.Revision)
+		backedUpAs = backedUpClusterID(l.Listing, s.Facts, id, live.Revision)
 	}
 	lacks := func(m cluster.LiveMember, revision int64) bool {
 		return revision > m.Revision || byHand && cluster.HiddenByBump(m.Revision, revision)
@@ -325,24 +329,24 @@ func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Obser
 	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
 		return cluster.BackupFacts{}, false
 	}
-	all, _, _ := l.backups(ctx, s)
+	all, _, _ := l.backupFacts(ctx, s)
 	newest := lastBackup(all, backedUpAs)
 	return newest, !newest.Untrusted && lacks(live, newest.Revision)
 }
 
-// predecessor returns the etcd cluster ID that a cluster had in its newest backup. If Salvor built
-// that one, and the cluster is back at an ID and a revision from before, the rebuild was rolled
-// back. Its backups then do not count.
-func predecessor(l backup.Listing, f cluster.Facts, id cluster.ID, revision int64) string {
+// backedUpClusterID returns the etcd cluster ID in the newest backup of a cluster that was restored
+// by hand and now has currentID. It returns currentID instead if that backup is of a rebuild by
+// Salvor that was rolled back, which shows in the cluster being back at an earlier ID and revision.
+func backedUpClusterID(l backup.Listing, f cluster.Facts, currentID cluster.ID, revision int64) string {
 	newest := l.ClusterIDOf(f.Identity.Value.Backup)
 	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
 		return slices.ContainsFunc(h.Built, func(b cluster.ID) bool { return b.String() == newest })
 	})
-	ownBackup, _ := l.End(id.String())
+	ownBackup, _ := l.End(currentID.String())
 	newestBackup, _ := l.End(newest)
 	rolledBack := built && ownBackup > 0 && cluster.OneBumpBehind(newestBackup, revision)
 	if rolledBack || newest == "" {
-		return id.String()
+		return currentID.String()
 	}
 	return newest
 }

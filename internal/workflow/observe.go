@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -50,8 +51,8 @@ func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
 	return w.diagnoseAgain(ctx, f, Observation{})
 }
 
-// diagnoseAgain is Diagnose shortly after the observation before. If the same cluster still needs a
-// backup, the earlier list of backups is reused.
+// diagnoseAgain is Diagnose with an observation from shortly before. If the same cluster still needs
+// a backup, that observation's list of backups is reused.
 func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Observation) Observation {
 	budget := w.ObserveTimeout()
 	notice := time.AfterFunc(progressDelay, func() {
@@ -81,10 +82,7 @@ func needsBackup(s Observation) bool {
 
 // ObserveTimeout returns the time limit for an observation.
 func (w *Workflow) ObserveTimeout() time.Duration {
-	if w.Timeout > 0 {
-		return w.Timeout
-	}
-	return DefaultTimeout
+	return cmp.Or(max(w.Timeout, 0), DefaultTimeout)
 }
 
 // correctAssumptions surveys the hosts whose settings salvor.yaml only assumes and that are now
@@ -99,8 +97,8 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 		if err != nil {
 			continue
 		}
-		one, cancel := context.WithTimeout(ctx, SurveyTimeout)
-		found, err := machine.Survey(one, discover.Options{Survey: true, StateDir: h.StateDir})
+		surveyCtx, cancel := context.WithTimeout(ctx, SurveyTimeout)
+		found, err := machine.Survey(surveyCtx, discover.Options{Survey: true, StateDir: h.StateDir})
 		cancel()
 		next, known := discover.Correct(cfg, h.Name, found)
 		if err == nil && !known {

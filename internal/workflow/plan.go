@@ -21,12 +21,12 @@ import (
 // CheckStale observes the cluster again, and refuses a plan that no longer fits it.
 func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	var was Observation
-	unread, again := caseDir.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
+	readErr, observer := caseDir.Read(casefile.DiagnosisFile, &was.Diagnosis), *w
 	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
-		again.Hashes = observe.HashAll // only hashes reveal a diverged member
+		observer.Hashes = observe.HashAll // only hashes reveal a diverged member
 	}
-	s := again.Diagnose(ctx, fleet)
-	if unread != nil {
+	s := observer.Diagnose(ctx, fleet)
+	if readErr != nil {
 		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
 	}
 	if caseDir.Read(casefile.FactsFile, &was.Facts) != nil {
@@ -63,7 +63,8 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, ca
 	if err != nil || !p.RestoresOldData() {
 		return p, err
 	}
-	if c.Quarantine = w.proposeQuarantine(ctx, fleet, s, p); ctx.Err() != nil {
+	c.Quarantine = w.proposeQuarantine(ctx, fleet, s, p) // it needs the source that the first plan has chosen
+	if ctx.Err() != nil {
 		return plan.Plan{}, ctx.Err()
 	}
 	return plan.Build(s.Facts, s.Diagnosis, c)

@@ -30,10 +30,10 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 	if s.Takeover != nil {
 		q.Fenced = s.Takeover.Nodes
 	}
-	var at string
-	at, q.DB = dbOf(f, p.Source)
+	var host string
+	host, q.DB = dbOf(f, p.Source)
 	var out quarantine.Proposal
-	h, err := fleet.Host(at)
+	h, err := fleet.Host(host)
 	if err == nil {
 		out, err = h.Quarantine(ctx, fleet.Config, q)
 	}
@@ -46,6 +46,7 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 	return out
 }
 
+// dbOf returns the location of the db or snapshot file that a source is based on.
 func dbOf(f cluster.Facts, source selection.Candidate) (host, path string) {
 	if c, ok := f.Copy(source.Host, source.Path); ok && source.Kind == selection.FromCopy {
 		return source.Host, c.DB()
@@ -79,14 +80,13 @@ func (w *Workflow) LiveInventory(ctx context.Context, fleet *rpc.Fleet) (*invent
 	return in, h, err
 }
 
-// notesOnScreen limits how many warnings of one kind a plan shows.
-const notesOnScreen = 12
+const maxNotesPerKind = 12
 
 // LimitNotes keeps the first few messages of each kind, and adds one that counts the rest.
 func LimitNotes(all []i18n.Text) (out []i18n.Text) {
 	seen := map[string]int{}
 	for _, t := range all {
-		if seen[t.Key]++; seen[t.Key] <= notesOnScreen {
+		if seen[t.Key]++; seen[t.Key] <= maxNotesPerKind {
 			out = append(out, t)
 		}
 	}

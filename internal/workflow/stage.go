@@ -38,15 +38,16 @@ func (st stager) stage(ctx context.Context, s Observation, r Recovery) (Observat
 	if c, ok := s.Diagnosis.Chosen(); ok && source.Kind == "" {
 		source = cluster.ParseSource(c.ID)
 	}
-	var moment pitr.RecoveryPoint
+	var point pitr.RecoveryPoint
 	if source.Kind == cluster.SourceVault && pitr.IsRecoveryPoint(source.Name) {
 		var err error
-		if moment, err = pitr.Parse(source.Name, time.Now()); err != nil {
+		if point, err = pitr.Parse(source.Name, time.Now()); err != nil {
 			return s, source, Usage(err)
 		}
 	}
-	if s.Rewind = r.Restore || !moment.IsEnd(); !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
-		return s, r.Source, st.checkExists(ctx, source, moment) // no plan will be made
+	s.Rewind = r.Restore || !point.IsEnd()
+	if !s.Rewind && s.Diagnosis.Scenario == diagnose.Healthy {
+		return s, r.Source, st.checkExists(ctx, source, point) // no plan will be made
 	}
 	listed := slices.ContainsFunc(s.Diagnosis.Candidates, func(c selection.Candidate) bool { return c.ID == source.String() })
 	switch {
@@ -56,18 +57,18 @@ func (st stager) stage(ctx context.Context, s Observation, r Recovery) (Observat
 		}
 		return st.diagnoseWithSnapshot(ctx, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
-		return s, r.Source, nil
+		return s, r.Source, nil // the source is already on a host
 	}
 	to, err := stagingHost(st.fleet, s.Facts, r.Source.Kind != "")
 	if err != nil {
 		return s, source, err
 	}
-	staged, at, err := st.copyToHost(ctx, to, &s, source, moment)
+	staged, savedAt, err := st.copyToHost(ctx, to, &s, source, point)
 	if err != nil {
 		return s, source, err
 	}
 	s = st.diagnoseWithSnapshot(ctx, s, staged)
-	s.StagedAt, s.StagedTime = staged.Host+":"+staged.Name, at
+	s.StagedAt, s.StagedTime = staged.Host+":"+staged.Name, savedAt
 	if r.Source.Kind == "" {
 		return s, r.Source, nil // now that the backup is read, the diagnosis chooses again
 	}
@@ -111,16 +112,16 @@ func (st stager) diagnoseWithSnapshot(ctx context.Context, before Observation, s
 
 // copyToHost copies a source to a member's host, and returns the copy and when its data was
 // saved. The copy holds the cluster's secrets, so it belongs to the case: cleanup removes it.
-func (st stager) copyToHost(ctx context.Context, to cluster.Host, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, at time.Time, err error) {
+func (st stager) copyToHost(ctx context.Context, to cluster.Host, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, savedAt time.Time, err error) {
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
-		if content, at, err = fileContent(source.Name); err != nil {
-			return staged, at, i18n.WithHint(err, "specify a snapshot file, or a candidate that `salvor diagnose` lists")
+		if content, savedAt, err = fileContent(source.Name); err != nil {
+			return staged, savedAt, i18n.WithHint(err, "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}
 	// The case exists before the copy does, so that cleanup finds both however this run ends.
 	if _, err := st.w.SaveObservation(st.caseName, *s); err != nil {
-		return staged, at, err
+		return staged, savedAt, err
 	}
 	staged = cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name}
 	switch {
@@ -132,9 +133,9 @@ func (st stager) copyToHost(ctx context.Context, to cluster.Host, s *Observation
 	case pitr.IsRecoveryPoint(source.Name):
 		staged.Name, err = st.stageRecoveryPoint(ctx, to, s, m) // the file name contains the time
 	default:
-		staged.Name, at, err = st.stageBackup(ctx, to, source.Name, *s)
+		staged.Name, savedAt, err = st.stageBackup(ctx, to, source.Name, *s)
 	}
-	return staged, at, err
+	return staged, savedAt, err
 }
 
 // fileContent describes a local file for upload, and returns its modification time.
@@ -260,18 +261,19 @@ func (st stager) stageRecoveryPoint(ctx context.Context, to cluster.Host, s *Obs
 	}
 	defer v.Close()
 	v.Home = HomeOf(*s)
-	of, dir := catalog.Cluster{Name: cfg.Cluster}, ""
+	// Work out whose log to replay: that of the listed end, of the expected cluster, or of the members.
+	want, dir := catalog.Cluster{Name: cfg.Cluster}, ""
 	if known := s.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
-		of.KubeSystemUID = known[0].KubeSystemUID
+		want.KubeSystemUID = known[0].KubeSystemUID
 	} else if s.Diagnosis.Replaced() {
-		of.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
+		want.KubeSystemUID = s.Facts.ExpectedIdentity().KubeSystemUID
 	} else {
-		of, _ = backup.Identity(ctx, st.fleet) // may fail if the cluster is down
+		want, _ = backup.Identity(ctx, st.fleet) // may fail if the cluster is down
 	}
 	if cfg.Backup != nil {
 		dir = backup.Expand(cfg.Backup.Scratch)
 	}
-	img, done, err := fetch.Replay(ctx, st.w.Progress, v, of, m, dir)
+	img, done, err := fetch.Replay(ctx, st.w.Progress, v, want, m, dir)
 	if err != nil {
 		return "", adviseReplay(err, s.Diagnosis)
 	}

@@ -80,7 +80,8 @@ func isCrashLoop(before, now cluster.Run, known bool) bool {
 		return false // it never restarted, or is no longer being restarted
 	}
 	brief := func(r cluster.Run) bool { return r.Last.OK && r.Last.Value.Seconds < briefRun }
-	return known && now.Restarts-before.Restarts > 1 || brief(now) && now.Last.Value.Exit != 0 || brief(before) && now.Restarts > before.Restarts
+	restartedTwice, justCrashed := known && now.Restarts-before.Restarts > 1, brief(now) && now.Last.Value.Exit != 0
+	return restartedTwice || justCrashed || brief(before) && now.Restarts > before.Restarts
 }
 
 // etcdRun returns the systemd unit or the container that runs a member.
@@ -99,7 +100,7 @@ func (c *changes) addNewFindings(looping []string) {
 	found := slices.DeleteFunc(findingsNotIn(c.was.Diagnosis.Decisive(), c.is.Diagnosis), func(f rules.Finding) bool {
 		return slices.Contains(looping, f.Subject) && (f.Code == rules.MemberStopped || f.Code == rules.MemberStuck)
 	})
-	for _, class := range byCode(found) {
+	for _, class := range groupByCode(found) {
 		for _, f := range class {
 			c.reported[f.Subject] = true
 		}
@@ -126,7 +127,6 @@ func (c *changes) addMemberStates() {
 	}
 }
 
-// addDataChanges reports a change of the cluster ID or of the chosen source.
 func (c *changes) addDataChanges() {
 	was, is := c.was.Diagnosis, c.is.Diagnosis
 	if was.ClusterID.OK && is.ClusterID.OK && was.ClusterID.Value != is.ClusterID.Value {
@@ -146,7 +146,7 @@ func (c *changes) addDataChanges() {
 // mentions: the line would be redundant, or falsely reassuring if the member is now unreachable.
 func (c *changes) addResolved() {
 	gone := slices.DeleteFunc(findingsNotIn(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f rules.Finding) bool { return c.reported[f.Subject] })
-	for _, class := range byCode(gone) {
+	for _, class := range groupByCode(gone) {
 		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)), subjects(class)))
 	}
 }
@@ -160,8 +160,7 @@ func findingsNotIn(list []rules.Finding, d diagnose.Diagnosis) []rules.Finding {
 	return slices.DeleteFunc(report.SortedBySeverity(d.Decisive()), func(f rules.Finding) bool { return had[string(f.Code)+"@"+f.Subject] })
 }
 
-// byCode groups findings by code, keeping their order otherwise.
-func byCode(all []rules.Finding) (classes [][]rules.Finding) {
+func groupByCode(all []rules.Finding) (classes [][]rules.Finding) {
 	for _, f := range all {
 		i := slices.IndexFunc(classes, func(class []rules.Finding) bool { return class[0].Code == f.Code })
 		if i < 0 {
@@ -175,12 +174,11 @@ func byCode(all []rules.Finding) (classes [][]rules.Finding) {
 // subjects lists the subjects of the first few findings.
 func subjects(all []rules.Finding) string {
 	var out []string
-	for i, f := range all {
-		if i == maxChanges {
-			out = append(out, "…")
-			break
-		}
+	for _, f := range all {
 		out = append(out, f.Subject)
+	}
+	if len(out) > maxChanges {
+		out = append(out[:maxChanges], "…")
 	}
 	return strings.Join(out, ", ")
 }

@@ -20,9 +20,8 @@ const (
 	// SettleTimeout is how long verification waits for a cluster that has just started to become healthy.
 	SettleTimeout = 15 * time.Second
 	// SteadyTimeout is how long verification waits for a cluster that was not restarted.
-	SteadyTimeout = 3 * time.Second
-	// settlePause is the pause between two attempts.
-	settlePause = 500 * time.Millisecond
+	SteadyTimeout    = 3 * time.Second
+	verifyRetryPause = 500 * time.Millisecond
 	// podsSettle is how long pods may take once every other check passes. Pods that crashed while
 	// the API was down restart only after a growing backoff.
 	podsSettle = 3 * time.Minute
@@ -39,17 +38,17 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 	}
 	_ = caseDir.Read(casefile.VerdictFile, &before) // stays empty when there is none
 	begin := time.Now()
-	for well := begin; ; { // well is the last time that only the pods check failed
+	for timeoutStart := begin; ; { // the timeout restarts for as long as only the pods check fails
 		var facts cluster.Facts
 		if p.Task == "" { // a task is verified by its own steps
 			facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 		}
 		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
-		pause := settlePause
+		pause := verifyRetryPause
 		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
-			well, pause = time.Now(), min(settlePause+time.Since(begin)/8, podsPause)
+			timeoutStart, pause = time.Now(), min(verifyRetryPause+time.Since(begin)/8, podsPause)
 		}
-		if v.Passed || time.Since(well) > timeout || ctx.Err() != nil {
+		if v.Passed || time.Since(timeoutStart) > timeout || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
 		_ = wait.Sleep(ctx, pause) // the next round reports that ctx has ended
@@ -61,7 +60,7 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 func (w *Workflow) VerifyCase(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
 	v, err := VerifyUntilPassed(ctx, fleet, caseDir, p, timeout)
 	if err != nil {
-		return v, interrupted(ctx, caseDir, p, err)
+		return v, explainInterruption(ctx, caseDir, p, err)
 	}
 	if err := caseDir.Write(casefile.VerdictFile, v); err != nil {
 		return v, err
@@ -81,9 +80,9 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		return nil
 	case !p.Task.Advice().IsZero():
 		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice())
-	case lacksSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
+	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
-	case lacksSteps(v), p.Task != "":
+	case skippedOptionalSteps(v), p.Task != "":
 		return i18n.WithHint(ErrVerdict, "see %s; fix the cause, then run `salvor resume %s` to complete the remaining steps", report, caseDir.Dir)
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
@@ -95,8 +94,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		report, caseDir.Dir, caseDir.Dir)
 }
 
-// lacksSteps reports whether the run skipped optional steps.
-func lacksSteps(v casefile.Verdict) bool {
+func skippedOptionalSteps(v casefile.Verdict) bool {
 	return slices.ContainsFunc(v.Checks, func(c casefile.Check) bool { return c.Name == string(plan.CheckSteps) && c.Result == casefile.Failed })
 }
 

@@ -90,6 +90,6 @@ func Operator() string {
 }
 
 // Refuse returns a plan.ErrRefused with one line for each reason.
-func Refuse(against []i18n.Text) error {
-	return i18n.Errorf("%w: %s", plan.ErrRefused, i18n.Join(against, "\n"))
+func Refuse(reasons []i18n.Text) error {
+	return i18n.Errorf("%w: %s", plan.ErrRefused, i18n.Join(reasons, "\n"))
 }

@@ -16,16 +16,16 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// token checks that the copy accepts a token signed by production: a fresh one if there is one, or
+// checkToken checks that the copy accepts a token signed by production: a fresh one if there is one, or
 // else one from a service account Secret.
-func (p *plane) token(ctx context.Context) error {
+func (p *controlPlane) checkToken(ctx context.Context) error {
 	if p.Token != "" {
-		return p.review(ctx, edit.Object{"token": p.Token, "audiences": []string{Audience}})
+		return p.reviewToken(ctx, edit.Object{"token": p.Token, "audiences": []string{Audience}})
 	}
 	secrets, err := p.api.List(ctx, "/api/v1/secrets?fieldSelector=type="+kube.ServiceAccountToken)
 	for _, s := range secrets { // some may have been revoked
 		if token, _ := base64.StdEncoding.DecodeString(edit.Text(s, "data", "token")); len(token) > 0 {
-			if err = p.review(ctx, edit.Object{"token": string(token)}); err == nil {
+			if err = p.reviewToken(ctx, edit.Object{"token": string(token)}); err == nil {
 				return nil
 			}
 		}
@@ -33,7 +33,7 @@ func (p *plane) token(ctx context.Context) error {
 	return cmp.Or(err, errSkipped)
 }
 
-func (p *plane) review(ctx context.Context, spec edit.Object) error {
+func (p *controlPlane) reviewToken(ctx context.Context, spec edit.Object) error {
 	var answer struct {
 		Status struct {
 			Authenticated bool
@@ -47,16 +47,16 @@ func (p *plane) review(ctx context.Context, spec edit.Object) error {
 	return err
 }
 
-// pod checks that the scheduler binds a new pod to a node in the backup. No kubelet runs the pod.
-func (p *plane) pod(ctx context.Context) error {
+// checkScheduling checks that the scheduler binds a new pod to a node in the backup. No kubelet runs the pod.
+func (p *controlPlane) checkScheduling(ctx context.Context) error {
 	const pods = "/api/v1/namespaces/kube-system/pods"
-	var made edit.Object
+	var created edit.Object
 	if _, err := p.api.Do(ctx, http.MethodPost, pods, json.RawMessage(`{"metadata": {"generateName": "salvor-drill-"}, "spec": {
-		"priorityClassName": "system-node-critical", "tolerations": [{"operator": "Exists"}], "containers": [{"name": "none", "image": "none"}]}}`), &made); err != nil {
+		"priorityClassName": "system-node-critical", "tolerations": [{"operator": "Exists"}], "containers": [{"name": "none", "image": "none"}]}}`), &created); err != nil {
 		return err
 	}
-	path := pods + "/" + edit.Text(made, "metadata", "name")
-	return until(ctx, func() error {
+	path := pods + "/" + edit.Text(created, "metadata", "name")
+	return retryUntilDone(ctx, func() error {
 		o, _, err := p.api.Object(ctx, path)
 		if edit.Text(o, "spec", "nodeName") == "" {
 			return cmp.Or(err, i18n.Errorf("the pod was not scheduled: %s", edit.Text(o, "status", "conditions", "type=PodScheduled", "message")))
@@ -66,18 +66,19 @@ func (p *plane) pod(ctx context.Context) error {
 	})
 }
 
-// count has the API server decrypt and decode every object. Custom resources are requested in their
+// countObjects has the API server decrypt and decode every object. Custom resources are requested in their
 // storage version, which avoids calling conversion webhooks.
-func (p *plane) count(ctx context.Context) error {
-	paths, converted, err := p.collections(ctx)
+func (p *controlPlane) countObjects(ctx context.Context) error {
+	paths, hasWebhook, err := p.collections(ctx)
 	p.Objects = map[string]int{}
 	for _, kind := range slices.Sorted(maps.Keys(paths)) {
 		n, failed := p.api.ReadAll(ctx, paths[kind])
-		switch p.Objects[kind] = n; {
+		p.Objects[kind] = n
+		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case failed != nil && converted[kind] && strings.Contains(failed.Error(), "conversion webhook"):
-			p.Objects[kind] = -1
+		case failed != nil && hasWebhook[kind] && strings.Contains(failed.Error(), "conversion webhook"):
+			p.Objects[kind] = -1 // the webhook's pod does not run in a drill
 		default:
 			err = errors.Join(err, failed)
 		}
@@ -86,9 +87,9 @@ func (p *plane) count(ctx context.Context) error {
 }
 
 // collections returns the API path of each resource that is stored in etcd, and whether it has a
-// conversion webhook.
-func (p *plane) collections(ctx context.Context) (paths map[string]string, converted map[string]bool, err error) {
-	paths, converted = map[string]string{}, map[string]bool{}
+// conversion webhook. The keys of both maps are RESOURCE.GROUP.
+func (p *controlPlane) collections(ctx context.Context) (paths map[string]string, hasWebhook map[string]bool, err error) {
+	paths, hasWebhook = map[string]string{}, map[string]bool{}
 	services, err := p.api.List(ctx, "/apis/apiregistration.k8s.io/v1/apiservices")
 	for _, s := range services {
 		if edit.Get(s, "spec", "service") != nil {
@@ -99,7 +100,7 @@ func (p *plane) collections(ctx context.Context) (paths map[string]string, conve
 		served, failed := p.api.Served(ctx, root)
 		err = errors.Join(err, failed)
 		for _, r := range served {
-			if slices.Contains(r.Verbs, "watch") && group != "events.k8s.io" {
+			if slices.Contains(r.Verbs, "watch") && group != "events.k8s.io" { // only stored resources can be watched; the core group has the same events
 				paths[strings.TrimSuffix(r.Name+"."+group, ".")] = root + "/" + r.Name
 			}
 		}
@@ -107,12 +108,12 @@ func (p *plane) collections(ctx context.Context) (paths map[string]string, conve
 	definitions, failed := p.api.List(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions")
 	for _, d := range definitions {
 		kind := edit.Text(d, "metadata", "name")
-		converted[kind] = edit.Text(d, "spec", "conversion", "strategy") == "Webhook"
+		hasWebhook[kind] = edit.Text(d, "spec", "conversion", "strategy") == "Webhook"
 		for _, v := range edit.List(d, "spec", "versions") {
 			if edit.Get(v, "storage") == true && edit.Get(v, "served") == true && paths[kind] != "" {
 				paths[kind] = "/apis/" + edit.Text(d, "spec", "group") + "/" + edit.Text(v, "name") + "/" + edit.Text(d, "spec", "names", "plural")
 			}
 		}
 	}
-	return paths, converted, errors.Join(err, failed)
+	return paths, hasWebhook, errors.Join(err, failed)
 }

@@ -159,9 +159,10 @@ func (r *Record) checkSlower(earlier []Record) {
 			times = append(times, e.rtoWithoutReplay())
 		}
 	}
-	if slices.Sort(times); len(times) > 0 {
-		if usual := times[len(times)/2]; r.rtoWithoutReplay() > usual+max(usual/5, 5*time.Second) {
-			r.addFinding("slower", i18n.Took(r.rtoWithoutReplay()), i18n.Took(usual))
+	slices.Sort(times)
+	if len(times) > 0 {
+		if median := times[len(times)/2]; r.rtoWithoutReplay() > median+max(median/5, 5*time.Second) {
+			r.addFinding("slower", i18n.Took(r.rtoWithoutReplay()), i18n.Took(median))
 		}
 	}
 }

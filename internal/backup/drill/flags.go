@@ -35,7 +35,7 @@ func Flags(c bundle.Command, dir string) (out []string, err error) {
 			}
 			value = filepath.Join(dir, fmt.Sprint(name, "-", i))
 			err = errors.Join(err, os.WriteFile(value, data, 0o600))
-		case "service-account-issuer", "api-audiences", "etcd-prefix", "service-cluster-ip-range", "runtime-config", "feature-gates", "emulated-version":
+		case "service-account-issuer", "api-audiences", "etcd-prefix", "service-cluster-ip-range", "runtime-config", "feature-gates", "emulated-version": // kept unchanged
 		default:
 			continue
 		}

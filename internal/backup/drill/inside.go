@@ -27,16 +27,15 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// plane is the throwaway control plane.
-type plane struct {
+type controlPlane struct {
 	Spec
 	Record
-	etcd     string
-	api      *client.Client
-	programs sync.WaitGroup
-	memory   atomic.Int64
-	// end aborts the drill, for example when a component exits.
-	end context.CancelCauseFunc
+	etcdURL    string
+	api        *client.Client
+	components sync.WaitGroup
+	peakMemory atomic.Int64
+	// abort aborts the drill, for example when a component exits.
+	abort context.CancelCauseFunc
 }
 
 // The binaries are passed as open file descriptors, in the order that Binaries returns them.
@@ -52,14 +51,14 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 		return err
 	}
 	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("1000"), 0o600) // the OOM killer picks the drill before production
-	p := &plane{}
+	p := &controlPlane{}
 	if err := json.NewDecoder(in).Decode(&p.Spec); err != nil {
 		return err
 	}
-	ctx, p.end = context.WithCancelCause(ctx)
+	ctx, p.abort = context.WithCancelCause(ctx)
 	go func() {
 		_, err := io.Copy(io.Discard, in)
-		p.end(err)
+		p.abort(err)
 	}()
 	try := func(name string, limit time.Duration, do func(context.Context) error) bool {
 		ctx, cancel := context.WithTimeout(ctx, limit)
@@ -68,32 +67,32 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	}
 	if try("etcd", 10*time.Minute, p.startEtcd) && try("api", 5*time.Minute, func(limit context.Context) error { return p.startAPI(ctx, limit) }) {
 		p.start(ctx, scheduler, "scheduler", "--kubeconfig="+p.path("kubeconfig"), "--leader-elect=false", "--secure-port=0")
-		try("token", time.Minute, p.token)
-		try("pod", 3*time.Minute, p.pod)
-		try("objects", 20*time.Minute, p.count)
+		try("token", time.Minute, p.checkToken)
+		try("pod", 3*time.Minute, p.checkScheduling)
+		try("objects", 20*time.Minute, p.countObjects)
 	}
 	if ctx.Err() != nil && p.Succeeded() {
 		return context.Cause(ctx)
 	}
-	p.end(nil)
-	p.programs.Wait()
-	p.Memory = p.memory.Load() + procBytes("/proc/self/status", "VmHWM")
+	p.abort(nil)
+	p.components.Wait()
+	p.Memory = p.peakMemory.Load() + procBytes("/proc/self/status", "VmHWM")
 	return json.NewEncoder(out).Encode(p.Record)
 }
 
-func (p *plane) path(name string) string { return filepath.Join(p.Dir, name) }
+func (p *controlPlane) path(name string) string { return filepath.Join(p.Dir, name) }
 
-func (p *plane) startEtcd(ctx context.Context) (err error) {
-	p.etcd, err = datadir.ServeCopy(ctx, p.Member())
+func (p *controlPlane) startEtcd(ctx context.Context) (err error) {
+	p.etcdURL, err = datadir.ServeCopy(ctx, p.Member())
 	return err
 }
 
 // start runs a component under a process name that cannot be mistaken for production's.
-func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...string) {
-	p.programs.Go(func() {
+func (p *controlPlane) start(ctx context.Context, file uintptr, name string, flags ...string) {
+	p.components.Go(func() {
 		log, err := os.Create(p.path(name + ".log"))
 		if err != nil {
-			p.end(err)
+			p.abort(err)
 			return
 		}
 		defer log.Close()
@@ -102,37 +101,37 @@ func (p *plane) start(ctx context.Context, file uintptr, name string, flags ...s
 		cmd.Env = []string{"GODEBUG=netdns=go"} // the system resolver may use a Unix socket that leaves the namespace
 		err = cmd.Run()
 		if cmd.ProcessState != nil {
-			p.memory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
+			p.peakMemory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
 		}
-		p.end(i18n.Errorf("the %s exited: %w: %s", name, err, node.FatalLogLine(log.Name(), 0)))
+		p.abort(i18n.Errorf("the %s exited: %w: %s", name, err, node.FatalLogLine(log.Name(), 0)))
 	})
 }
 
 // startAPI starts an API server that runs until ctx is done, and waits for it until limit is done.
-func (p *plane) startAPI(ctx, limit context.Context) (err error) {
-	if p.api, err = p.credentials(); err != nil {
+func (p *controlPlane) startAPI(ctx, limit context.Context) (err error) {
+	if p.api, err = p.createCredentials(); err != nil {
 		return err
 	}
-	advertised := "192.0.2.1"
+	advertised := "192.0.2.1" // an unroutable address, which must be of the same IP family as the services
 	if first, _, _ := strings.Cut(cmdline.Flags(p.Flags)["service-cluster-ip-range"], ","); strings.Contains(first, ":") {
 		advertised = "2001:db8::1"
 	}
-	p.start(ctx, apiServer, "apiserver", append(p.Flags, "--etcd-servers="+p.etcd, "--bind-address=127.0.0.1", "--advertise-address="+advertised,
+	p.start(ctx, apiServer, "apiserver", append(p.Flags, "--etcd-servers="+p.etcdURL, "--bind-address=127.0.0.1", "--advertise-address="+advertised,
 		"--tls-cert-file="+p.path("tls.crt"), "--tls-private-key-file="+p.path("tls.key"), "--token-auth-file="+p.path("tokens"),
 		"--authorization-mode=RBAC", "--endpoint-reconciler-type=none", "--watch-cache=false",
 		"--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook,ValidatingAdmissionPolicy,ServiceAccount,ResourceQuota,LimitRanger,PodSecurity")...)
-	return until(limit, func() error {
+	return retryUntilDone(limit, func() error {
 		version, _, err := p.api.Object(limit, "/version")
 		p.Version = edit.Text(version, "gitVersion")
 		if _, _, unread := p.api.Object(limit, "/api/v1/secrets?limit=10"); client.HasStatus(unread, http.StatusInternalServerError) {
-			p.end(unread) // it would never become ready
+			p.abort(unread) // it would never become ready
 		}
 		return cmp.Or(err, p.api.Ready(limit))
 	})
 }
 
-// credentials generates credentials that are valid only for the drill, and returns a client.
-func (p *plane) credentials() (*client.Client, error) {
+// createCredentials generates credentials that are valid only for the drill, and returns a client.
+func (p *controlPlane) createCredentials() (*client.Client, error) {
 	now, token := time.Now(), rand.Text()
 	ca, err := pki.NewAuthority("drill", now)
 	if err != nil {
@@ -155,7 +154,7 @@ users: [{name: drill, user: {token: "` + token + `"}}]`)} {
 	return client.Open(p.path("kubeconfig"), "")
 }
 
-func until(ctx context.Context, try func() error) error {
+func retryUntilDone(ctx context.Context, try func() error) error {
 	var err error
 	for range wait.Every(ctx, 100*time.Millisecond) {
 		if err = try(); err == nil {

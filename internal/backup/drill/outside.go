@@ -42,7 +42,7 @@ func Binaries(dir string, here cluster.Node) (paths []string, err error) {
 		name := string(role)
 		if dir != "" {
 			name = dir + "/" + name
-		} else if exe := running(here, role); exe != "" {
+		} else if exe := runningExecutable(here, role); exe != "" {
 			name = exe
 		}
 		path, err := exec.LookPath(name)
@@ -54,13 +54,13 @@ func Binaries(dir string, here cluster.Node) (paths []string, err error) {
 	return paths, nil
 }
 
-// running returns the executable of a component that runs on this host, or "". Any user can give a
+// runningExecutable returns the executable of a component that runs on this host, or "". Any user can give a
 // process that name, so only an executable owned by root is trusted.
-func running(here cluster.Node, role cluster.Role) string {
+func runningExecutable(here cluster.Node, role cluster.Role) string {
 	p, err := node.OfNode(here, role).Process()
-	var of syscall.Stat_t
+	var stat syscall.Stat_t
 	exe := fmt.Sprintf("/proc/%d/exe", p.PID)
-	if err != nil || here.Component(role) == (cluster.Component{}) || syscall.Stat(exe, &of) != nil || of.Uid != 0 {
+	if err != nil || here.Component(role) == (cluster.Component{}) || syscall.Stat(exe, &stat) != nil || stat.Uid != 0 {
 		return ""
 	}
 	return exe
@@ -69,7 +69,8 @@ func running(here cluster.Node, role cluster.Role) string {
 // CheckMemory returns an error if this host has too little memory for a drill with a snapshot of
 // the given size.
 func CheckMemory(snapshot int64) error {
-	if free, need := procBytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot; free < need {
+	free, need := procBytes("/proc/meminfo", "MemAvailable"), 1<<30+3*snapshot
+	if free < need {
 		return i18n.Errorf("the drill needs about %s of memory, but only %s is available: use another host", i18n.Size(need), i18n.Size(free))
 	}
 	return nil
@@ -85,7 +86,7 @@ func procBytes(path, name string) (n int64) {
 
 // Run re-executes this binary in new namespaces, where it calls Inside, and adds the results to r.
 // The child exits when this process does, and takes all of its own children with it.
-func (r *Record) Run(ctx context.Context, o Spec, programs []string) error {
+func (r *Record) Run(ctx context.Context, spec Spec, programs []string) error {
 	var files []*os.File
 	for _, path := range programs {
 		f, err := os.Open(path)
@@ -96,18 +97,18 @@ func (r *Record) Run(ctx context.Context, o Spec, programs []string) error {
 		files = append(files, f)
 	}
 	var out, stderr bytes.Buffer
-	var refused error
-	for _, way := range isolations() {
+	var startErr error
+	for _, namespaces := range isolations() {
 		cmd := exec.CommandContext(ctx, "/proc/self/exe", "drill-inside")
-		cmd.SysProcAttr, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr, cmd.Env = way, files, &out, &stderr, []string{}
+		cmd.SysProcAttr, cmd.ExtraFiles, cmd.Stdout, cmd.Stderr, cmd.Env = namespaces, files, &out, &stderr, []string{}
 		in, err := cmd.StdinPipe()
 		if err != nil {
 			return err
 		}
-		if refused = cmd.Start(); refused != nil {
+		if startErr = cmd.Start(); startErr != nil {
 			continue
 		}
-		if err := errors.Join(json.NewEncoder(in).Encode(o), cmd.Wait()); err != nil {
+		if err := errors.Join(json.NewEncoder(in).Encode(spec), cmd.Wait()); err != nil {
 			r.Phases = append(r.Phases, Phase{Name: "etcd", Error: fmt.Sprintf("the drill process exited: %v: %.1000s%.1000s", err, &stderr, &out)})
 			return ctx.Err()
 		}
@@ -116,5 +117,5 @@ func (r *Record) Run(ctx context.Context, o Spec, programs []string) error {
 		r.Phases, r.Objects, r.Version, r.Memory = append(r.Phases, found.Phases...), found.Objects, found.Version, found.Memory
 		return err
 	}
-	return errors.Join(i18n.Errorf("a drill needs its own network namespace: run it as root on Linux (for the agent, see docs/DRILL.md)"), refused)
+	return errors.Join(i18n.Errorf("a drill needs its own network namespace: run it as root on Linux (for the agent, see docs/DRILL.md)"), startErr)
 }

@@ -13,8 +13,8 @@ import (
 type Change struct {
 	walstream.Write
 	Index uint64
-	// At is the latest time at which it can have been committed. Before is a revision shortly before
-	// it, or 0 if none is known.
+	// At is the latest time at which it can have been committed. RevisionBefore is a revision shortly
+	// before it, or 0 if none is known.
 	At     time.Time
 	Before int64
 }
@@ -39,10 +39,10 @@ func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Ch
 			return l.outOfRange()
 		}
 		var err error
-		for i := len(all) - 1; i >= 0 && err == nil; i-- {
-			s, before := all[i], visited[all[i].Timeline]
-			err = l.changes(ctx, s, s.between(since, until), func(c Change) {
-				if c.Index > before && !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
+		for i := len(all) - 1; i >= 0 && err == nil; i-- { // oldest first
+			s, lastVisited := all[i], visited[all[i].Timeline] // a retry after damage must not visit a change twice
+			err = l.visitSpan(ctx, s, s.between(since, until), func(c Change) {
+				if c.Index > lastVisited && !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
 					visited[s.Timeline] = c.Index
 					visit(c)
 				}
@@ -61,31 +61,32 @@ func (s logRange) between(since, until time.Time) raftlog.Span {
 		return !one.Latest.Before(since) && (until.IsZero() || !one.Earliest.After(until))
 	})
 	if len(some) == 0 {
-		return raftlog.Span{First: 1}
+		return raftlog.Span{First: 1} // empty
 	}
 	return raftlog.Span{First: max(s.First, some[0].First-1), Last: some.Furthest().Last}
 }
 
-func (l *Log) changes(ctx context.Context, s logRange, span raftlog.Span, visit func(Change)) error {
+// visitSpan visits the writes in a span of entries. Each gets the time of the first mark that covers it.
+func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visit func(Change)) error {
 	opener, err := l.vault.LogOpener()
 	if err != nil {
 		return err
 	}
-	var before int64
+	var revisionBefore int64
 	seen := guards{}
 	return s.Read(ctx, opener, span, func(h raftlog.Header, entries []raftlog.Entry) error {
 		marks := h.Marks
 		for _, e := range entries {
 			for len(marks) > 1 && marks[0].Index < e.Index {
-				before, marks = marks[0].Revision, marks[1:]
+				revisionBefore, marks = marks[0].Revision, marks[1:]
 			}
 			for _, w := range walstream.Entry(e).Writes() {
 				if seen.allow(w) {
-					visit(Change{w, e.Index, marks[0].At, before})
+					visit(Change{w, e.Index, marks[0].At, revisionBefore})
 				}
 			}
 		}
-		before = h.End().Revision
+		revisionBefore = h.End().Revision
 		return nil
 	})
 }

@@ -10,25 +10,25 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// skew is the tolerated difference between the agents' clocks. A larger step back makes a time
+// maxClockSkew is the tolerated difference between the agents' clocks. A larger step back makes a time
 // ambiguous.
-const skew = 30 * time.Second
+const maxClockSkew = 30 * time.Second
 
 // point is a mark together with the range that contains it.
 type point struct {
 	raftlog.Mark
-	in logRange
+	inRange logRange
 }
 
-// at returns the last mark that is not after t. exact is true if the log continues past t. If a
-// clock was set back so that t occurs more than once, at returns an error.
-func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err error) {
-	var passed []point
+// markAt returns the last mark that is not after t. exact is true if the log continues past t. If a
+// clock was set back so that t occurs more than once, that is an error.
+func (l *Log) markAt(ctx context.Context, t time.Time) (p point, exact bool, err error) {
+	var crossed []point
 	for _, s := range slices.Backward(l.ranges()) {
 		// Each target is read separately, because one that caught up late may have later timestamps.
 		var best []raftlog.Mark
-		for _, on := range l.store.Targets {
-			marks, err := s.marksAround(ctx, on.Name(), t)
+		for _, target := range l.store.Targets {
+			marks, err := s.marksAround(ctx, target.Name(), t)
 			if err != nil {
 				return p, false, err
 			}
@@ -44,36 +44,36 @@ func (l *Log) at(ctx context.Context, t time.Time) (p point, exact bool, err err
 			}
 		}
 		for _, m := range best {
-			passed = append(passed, point{m, s})
+			crossed = append(crossed, point{m, s})
 		}
 	}
-	switch len(passed) {
+	switch len(crossed) {
 	case 0:
 		return p, false, nil
 	case 1:
-		return passed[0], true, nil
+		return crossed[0], true, nil
 	}
-	var revisions []int64
-	for _, one := range passed {
+	var revisions []int64 // to offer instead of the ambiguous time
+	for _, one := range crossed {
 		if one.Revision == 0 {
-			if headers, err := one.in.Headers(ctx, one.Index); err == nil {
+			if headers, err := one.inRange.Headers(ctx, one.Index); err == nil {
 				one.Revision = headers[0].End().Revision
 			}
 		}
 		revisions = append(revisions, one.Revision)
 	}
-	return p, false, i18n.Errorf("%s occurs %d times in the log, because a clock was set back: specify one of the revisions %v instead", stamp(t), len(passed), revisions)
+	return p, false, i18n.Errorf("%s occurs %d times in the log, because a clock was set back: specify one of the revisions %v instead", formatTime(t), len(crossed), revisions)
 }
 
 // crossings returns each mark after which the clock went past t.
 func crossings(marks []raftlog.Mark, t time.Time) (found []raftlog.Mark) {
-	armed := true
+	armed := true // false after a crossing, until the clock steps back by more than skew
 	for i, m := range marks[:len(marks)-1] {
 		next := marks[i+1].At
 		if armed && !m.At.After(t) && next.After(t) {
 			found, armed = append(found, m), false
 		}
-		armed = armed || m.At.Sub(next) > skew
+		armed = armed || m.At.Sub(next) > maxClockSkew
 	}
 	return found
 }

@@ -63,7 +63,7 @@ func TestAtToleratesLateTarget(t *testing.T) {
 	late, prompt := [][2]int{{10, 1}, {15, 30}, {25, 30}, {50, 30}}, [][2]int{{10, 1}, {20, 10}, {30, 20}, {40, 25}, {50, 30}}
 	log := must(Open(t.Context(), shipped(t, [][2]int{{5, 0}}, late, prompt), ""))
 	for at, want := range map[int]uint64{0: 0, 1: 10, 19: 20, 20: 30, 29: 40, 99: 50} {
-		if p, _, err := log.at(t.Context(), minute(at)); err != nil || p.Index != want {
+		if p, _, err := log.markAt(t.Context(), minute(at)); err != nil || p.Index != want {
 			t.Errorf("minute %d is entry %d, %v; want %d", at, p.Index, err, want)
 		}
 	}

@@ -24,17 +24,17 @@ func (l *Log) skipDamage(err error) bool {
 	return true
 }
 
-// ReadableEnd is End, but also verifies the log between the backup and the end, and stops
-// before any damage. That is limited by the verify context: the rest is assumed intact.
-func (l *Log) ReadableEnd(ctx, verify context.Context) (End, error) {
+// ReadableEnd is End, but also verifies the log between the backup and the end, and stops before
+// any damage. Once verifyCtx ends, the rest is assumed to be intact.
+func (l *Log) ReadableEnd(ctx, verifyCtx context.Context) (End, error) {
 	for {
 		end, err := l.End(ctx)
 		if err != nil {
 			return end, err
 		}
-		for next := end.Base.Index(); next <= end.Index && err == nil && verify.Err() == nil; {
+		for next := end.Base.Index(); next <= end.Index && err == nil && verifyCtx.Err() == nil; {
 			var headers []raftlog.Header
-			if headers, err = end.in.Headers(verify, next); err == nil {
+			if headers, err = end.inRange.Headers(verifyCtx, next); err == nil {
 				next = headers[len(headers)-1].Last + 1
 			}
 		}
@@ -50,15 +50,15 @@ func (l *Log) ReadableEnd(ctx, verify context.Context) (End, error) {
 func (l *Log) imageDespiteDamage(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	listed := l.ranges()
 	var damage error
-	img, err := l.image(ctx, m, dir)
+	img, err := l.buildImage(ctx, m, dir)
 	for l.skipDamage(err) {
 		l.remark("part of the log is damaged and cannot be replayed: %v", err)
 		damage = cmp.Or(damage, err)
-		img, err = l.image(ctx, m, dir)
+		img, err = l.buildImage(ctx, m, dir)
 	}
 	noLogLeft := errors.Is(err, ErrOutOfRange) || errors.Is(err, raftlog.ErrBad)
 	if damage != nil && m.IsEnd() && noLogLeft {
-		img, err = l.replayOnto(ctx, listed[0].bases[0], goal{}, dir)
+		img, err = l.replayOnto(ctx, listed[0].bases[0], goal{}, dir) // the newest backup alone
 	}
 	img.Damage = damage
 	return img, err

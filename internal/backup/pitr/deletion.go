@@ -22,9 +22,9 @@ import (
 func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error) {
 	for _, s := range l.ranges() {
 		tried, end := s.Last+1, s.segments().Furthest().Latest
-		for back, span := time.Hour, (raftlog.Span{}); span.First != s.First; back *= 6 {
-			span = s.between(end.Add(-back), time.Time{})
-			starts, err := l.deletions(ctx, s, span, key)
+		for window, span := time.Hour, (raftlog.Span{}); span.First != s.First; window *= 6 { // until the window covers the range
+			span = s.between(end.Add(-window), time.Time{})
+			starts, err := l.deletionStarts(ctx, s, span, key)
 			if err != nil {
 				return Image{}, err
 			}
@@ -33,11 +33,11 @@ func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error
 					continue
 				}
 				tried = index
-				img, err := l.build(ctx, goal{in: s, index: index - 1}, dir)
+				img, err := l.replayToGoal(ctx, goal{inRange: s, index: index - 1}, dir)
 				if err != nil {
 					return img, err
 				}
-				if ok, err := untouched(ctx, img.Image, key); ok || err != nil {
+				if ok, err := hasLiveObject(ctx, img.Image, key); ok || err != nil {
 					return img, err
 				}
 			}
@@ -49,15 +49,16 @@ func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error
 	return Image{}, i18n.Errorf("no deletion of %s is in the log: %w", key, l.outOfRange())
 }
 
-// deletions returns the entries at which a deletion of key appears to begin.
-func (l *Log) deletions(ctx context.Context, s logRange, span raftlog.Span, key string) (starts []uint64, err error) {
+// deletionStarts returns the entries at which a deletion of key appears to begin.
+func (l *Log) deletionStarts(ctx context.Context, s logRange, span raftlog.Span, key string) (starts []uint64, err error) {
 	deleting := false
-	err = l.changes(ctx, s, span, func(c Change) {
+	err = l.visitSpan(ctx, s, span, func(c Change) {
 		if !c.Covers(key) {
 			return
 		}
 		was := deleting
-		if deleting = c.Deletes(); deleting && !was {
+		deleting = c.Deletes()
+		if deleting && !was {
 			starts = append(starts, c.Index)
 		}
 	})
@@ -67,14 +68,14 @@ func (l *Log) deletions(ctx context.Context, s logRange, span raftlog.Span, key 
 	return starts, err
 }
 
-// untouched reports whether an image has the object and the object is not being deleted.
-func untouched(ctx context.Context, image, key string) (ok bool, err error) {
+// hasLiveObject reports whether an image has the object and the object is not being deleted.
+func hasLiveObject(ctx context.Context, image, key string) (ok bool, err error) {
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error {
 		if string(kv.Key) != key {
 			return nil
 		}
-		simple := strings.HasPrefix(key, kube.Root+"secrets/") || strings.HasPrefix(key, kube.Root+"configmaps/")
-		if kube.IsEncrypted(kv.Value) && !simple {
+		deletedAtOnce := strings.HasPrefix(key, kube.Root+"secrets/") || strings.HasPrefix(key, kube.Root+"configmaps/") // normally deleted in one step
+		if kube.IsEncrypted(kv.Value) && !deletedAtOnce {
 			return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
 		}
 		ok = !Change{Write: walstream.Write{Key: kv.Key, Value: kv.Value}}.Deletes()

@@ -34,7 +34,7 @@ func (i Image) String() string { return i.Text().String() }
 
 // Text describes what the image was built from.
 func (i Image) Text() i18n.Text {
-	return i18n.Textf("backup %s and %d log entries: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, stamp(i.At))
+	return i18n.Textf("backup %s and %d log entries: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, formatTime(i.At))
 }
 
 // Image builds a snapshot file for a recovery point in the scratch directory dir. It needs free space
@@ -54,7 +54,7 @@ func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, er
 	return l.imageDespiteDamage(ctx, m, dir)
 }
 
-func (l *Log) image(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
+func (l *Log) buildImage(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	switch {
 	case m.Deleted != "":
 		return l.beforeDeletion(ctx, m.Deleted, dir)
@@ -68,18 +68,18 @@ func (l *Log) image(ctx context.Context, m RecoveryPoint, dir string) (Image, er
 		return Image{}, err
 	}
 	if newer, ok := l.Beyond(end); ok {
-		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, stamp(end.At))
+		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, formatTime(end.At))
 		return l.replayOnto(ctx, newer, goal{}, dir)
 	}
-	return l.build(ctx, goal{in: end.in, index: end.Index, orLater: true}, dir)
+	return l.replayToGoal(ctx, goal{inRange: end.inRange, index: end.Index, orLater: true}, dir)
 }
 
 // atRevision replays the range that contains a revision, or else the one that ends closest before it.
 // A range's last mark may understate its last revision.
 func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image, error) {
 	var best logRange
-	var reach int64
-	var holding []string
+	var bestEnd int64
+	var sources []string
 	for _, s := range l.ranges() {
 		i := slices.IndexFunc(s.bases, func(c backup.Candidate) bool { return c.Revision <= revision })
 		if i < 0 {
@@ -90,21 +90,21 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 			end = headers[0].End().Revision
 		}
 		if end >= revision {
-			holding = append(holding, cluster.VaultSource(s.bases[i].ID).At(strconv.FormatInt(revision, 10)).String())
+			sources = append(sources, cluster.VaultSource(s.bases[i].ID).At(strconv.FormatInt(revision, 10)).String())
 		}
-		if end > reach {
-			best, reach = s, end
+		if end > bestEnd {
+			best, bestEnd = s, end
 		}
 	}
 	switch {
-	case reach == 0:
+	case bestEnd == 0:
 		return Image{}, l.outOfRange()
-	case len(holding) > 1:
-		return Image{}, i18n.Errorf("revision %d occurs more than once, because of a restore: specify one of these sources (newest first): %s", revision, strings.Join(holding, ", "))
+	case len(sources) > 1:
+		return Image{}, i18n.Errorf("revision %d occurs more than once, because of a restore: specify one of these sources (newest first): %s", revision, strings.Join(sources, ", "))
 	}
-	img, err := l.build(ctx, goal{in: best, index: best.Last, revision: revision}, dir)
+	img, err := l.replayToGoal(ctx, goal{inRange: best, index: best.Last, revision: revision}, dir)
 	if err == nil && img.Revision < revision {
-		err = i18n.Errorf("%w: the nearest revision before %d is %d, from %s", ErrOutOfRange, revision, img.Revision, stamp(img.At))
+		err = i18n.Errorf("%w: the nearest revision before %d is %d, from %s", ErrOutOfRange, revision, img.Revision, formatTime(img.At))
 	}
 	return img, err
 }
@@ -112,18 +112,18 @@ func (l *Log) atRevision(ctx context.Context, revision int64, dir string) (Image
 // atTime builds the last recovery point that is not after t. If the log has a gap there, or did not
 // exist yet, it uses a backup alone.
 func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, err error) {
-	p, exact, err := l.at(ctx, t)
+	p, exact, err := l.markAt(ctx, t)
 	if err != nil {
 		return img, err
 	}
-	alone := l.backupBefore(t)
+	lastBackup := l.backupBefore(t)
 	switch {
-	case !exact && time.Until(t) > skew:
-		return img, i18n.Errorf("%w: %s is in the future", ErrOutOfRange, stamp(t))
-	case alone.Created.Sub(p.At) > raftlog.Slack:
-		img, err = l.replayOnto(ctx, alone, goal{}, dir)
+	case !exact && time.Until(t) > maxClockSkew:
+		return img, i18n.Errorf("%w: %s is in the future", ErrOutOfRange, formatTime(t))
+	case lastBackup.Created.Sub(p.At) > raftlog.Slack:
+		img, err = l.replayOnto(ctx, lastBackup, goal{}, dir)
 	case p.Index > 0:
-		img, err = l.build(ctx, goal{in: p.in, index: p.Index}, dir)
+		img, err = l.replayToGoal(ctx, goal{inRange: p.inRange, index: p.Index}, dir)
 	default:
 		err = l.outOfRange()
 	}
@@ -131,7 +131,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 		img, err = l.replayOnto(ctx, c, goal{}, dir)
 	}
 	if err == nil && t.Sub(img.At) > raftlog.Slack {
-		l.remark("the last recovery point before %s is %s", stamp(t), stamp(img.At))
+		l.remark("the last recovery point before %s is %s", formatTime(t), formatTime(img.At))
 	}
 	return img, err
 }
@@ -139,7 +139,7 @@ func (l *Log) atTime(ctx context.Context, t time.Time, dir string) (img Image, e
 // backupBefore returns the last usable backup that is not later than t, or the zero value.
 func (l *Log) backupBefore(t time.Time) (last backup.Candidate) {
 	for _, c := range l.backups {
-		if usable(c) && !c.Created.After(t) && c.Created.After(last.Created) {
+		if c.Usable() && !c.Created.After(t) && c.Created.After(last.Created) {
 			last = c
 		}
 	}
@@ -153,7 +153,7 @@ func (l *Log) backupForPrintedTime(t time.Time) (backup.Candidate, bool) {
 	var first backup.Candidate
 	found := false
 	for _, c := range l.backups {
-		if usable(c) && c.Created.Truncate(time.Second).Equal(t) && (!found || c.Created.Before(first.Created)) {
+		if c.Usable() && c.Created.Truncate(time.Second).Equal(t) && (!found || c.Created.Before(first.Created)) {
 			first, found = c, true
 		}
 	}
@@ -163,18 +163,17 @@ func (l *Log) backupForPrintedTime(t time.Time) (backup.Candidate, bool) {
 	return first, found
 }
 
-func usable(c backup.Candidate) bool { return !c.Failed && len(c.Here) > 0 }
-
 // goal is where a replay ends: at the entry index, or earlier if it reaches revision. The zero goal
 // replays nothing.
 type goal struct {
-	in       logRange
+	inRange  logRange
 	index    uint64
 	revision int64
 	// orLater accepts a backup that is newer than the goal.
 	orLater bool
 }
 
+// passed reports whether data at a raft index and a revision is newer than the goal.
 func (g goal) passed(index uint64, revision int64) bool {
 	return g.index > 0 && index > g.index || g.revision > 0 && revision > g.revision
 }
@@ -184,11 +183,11 @@ var errBackupTooNew = i18n.Errorf("the backup is newer than the recovery point")
 
 var errOtherHistory = i18n.Errorf("the backup and the log belong to different histories")
 
-// build replays the log on the newest backup before a goal. It falls back on older backups if that
+// replayToGoal replays the log on the newest backup before a goal. It falls back on older backups if that
 // one is unusable.
-func (l *Log) build(ctx context.Context, g goal, dir string) (Image, error) {
+func (l *Log) replayToGoal(ctx context.Context, g goal, dir string) (Image, error) {
 	failed := l.outOfRange()
-	for _, base := range g.in.bases {
+	for _, base := range g.inRange.bases {
 		if g.passed(base.Index(), base.Revision) {
 			continue
 		}
@@ -203,6 +202,7 @@ func (l *Log) build(ctx context.Context, g goal, dir string) (Image, error) {
 	return Image{}, failed
 }
 
+// replayOnto fetches a backup, replays the log on it up to a goal, and writes the result below dir.
 func (l *Log) replayOnto(ctx context.Context, base backup.Candidate, g goal, dir string) (Image, error) {
 	work := filepath.Join(dir, "replay")
 	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o700)); err != nil {
@@ -231,13 +231,14 @@ func (l *Log) replayOnto(ctx context.Context, base backup.Candidate, g goal, dir
 	if img.Report, err = datadir.Salvage(ctx, source, filepath.Join(work, "image.db"), nil); err != nil {
 		return Image{}, err
 	}
-	if img.At = end.At; img.Revision < end.Revision || g.revision == 0 && img.LastIndex < g.index {
+	img.At = end.At
+	fellShort := img.Revision < end.Revision || g.revision == 0 && img.LastIndex < g.index
+	if fellShort {
 		return Image{}, i18n.Errorf("%w: replaying the log on %s yields revision %d, but the cluster had reached %d", errOtherHistory, base.ID, img.Revision, end.Revision)
 	}
 	return img, nil
 }
 
-// errGoalReached stops the reading of the log.
 var errGoalReached = i18n.Errorf("the recovery point was reached")
 
 // fetchLog writes the entries from the db's consistent index up to a goal to a WAL in dir. It returns
@@ -251,7 +252,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 	if err != nil {
 		return end, err
 	}
-	err = g.in.Read(ctx, opener, raftlog.Span{First: db.ConsistentIndex, Last: g.index}, func(h raftlog.Header, entries []raftlog.Entry) error {
+	err = g.inRange.Read(ctx, opener, raftlog.Span{First: db.ConsistentIndex, Last: g.index}, func(h raftlog.Header, entries []raftlog.Entry) error {
 		if e := entries[0]; e.Index == db.ConsistentIndex && db.Term > 0 && e.Term != db.Term {
 			return i18n.Errorf("%w: entry %d has term %d in the backup and term %d in the log", errOtherHistory, e.Index, db.Term, e.Term)
 		}
@@ -263,10 +264,11 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 			return err
 		}
 		for _, m := range h.Marks {
-			if end.At = m.At; !g.passed(m.Index, m.Revision) {
+			end.At = m.At
+			if !g.passed(m.Index, m.Revision) {
 				end.Revision = m.Revision
 			}
-			if g.passed(m.Index+1, m.Revision+1) {
+			if g.passed(m.Index+1, m.Revision+1) { // the mark is at the goal, or past it
 				return errGoalReached
 			}
 		}
@@ -276,7 +278,7 @@ func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (
 		err = nil
 	}
 	if err != nil && end.Revision > 0 && ctx.Err() == nil {
-		err = i18n.Errorf("the log cannot be read past revision %d (%s): %w", end.Revision, stamp(end.At), err)
+		err = i18n.Errorf("the log cannot be read past revision %d (%s): %w", end.Revision, formatTime(end.At), err)
 	}
 	return end, errors.Join(err, w.Close())
 }

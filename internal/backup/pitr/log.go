@@ -27,13 +27,13 @@ type Log struct {
 	// Down names the targets that could not be listed. They may hold more of the log.
 	Down []string
 
-	vault    *backup.Vault
-	store    *raftlog.Store
-	listed   []backup.Candidate // all backups under the cluster's name
-	backups  []backup.Candidate // those that are eligible
-	named    bool               // From has chosen the backup
-	segments raftlog.Segments
-	others   map[raftlog.Timeline]bool // timelines of the excluded backups
+	vault             *backup.Vault
+	store             *raftlog.Store
+	listed            []backup.Candidate // all backups under the cluster's name
+	backups           []backup.Candidate // those that are eligible
+	backupNamed       bool               // OnlyBackup has chosen the backup
+	segments          raftlog.Segments
+	excludedTimelines map[raftlog.Timeline]bool // timelines of the excluded backups
 }
 
 // Open lists the backups and the log of the named cluster. The name may be empty if the vault has
@@ -67,9 +67,9 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 }
 
 // Of is Open for a caller that already has the listing. The backups and timelines of
-// rehearsals and of second clusters are left out until one is named with From.
+// rehearsals and of second clusters are left out until one is named with OnlyBackup.
 func Of(v *backup.Vault, listing backup.Listing) *Log {
-	l := &Log{others: map[raftlog.Timeline]bool{}, Down: listing.Down, vault: v, store: listing.Store, segments: listing.Segments}
+	l := &Log{excludedTimelines: map[raftlog.Timeline]bool{}, Down: listing.Down, vault: v, store: listing.Store, segments: listing.Segments}
 	l.listed = listing.Candidates(v.Home)
 	l.backups = slices.Clone(l.listed)
 	l.Only(func(c backup.Candidate) bool { return c.Origin() != retention.Foreign })
@@ -79,15 +79,15 @@ func Of(v *backup.Vault, listing backup.Listing) *Log {
 // Only excludes the backups for which fits returns false, and the timelines that start from them.
 func (l *Log) Only(fits func(backup.Candidate) bool) {
 	l.backups = slices.DeleteFunc(l.backups, func(c backup.Candidate) bool {
-		l.others[c.Timeline()] = !fits(c)
+		l.excludedTimelines[c.Timeline()] = !fits(c)
 		return !fits(c)
 	})
 }
 
-// From excludes all backups except the one with an ID, even if it is of another cluster with this
-// name.
+// OnlyBackup excludes all backups except the one with an ID, which may be of another cluster with
+// the same name.
 func (l *Log) From(id string) {
-	l.backups, l.named = slices.Clone(l.listed), true
+	l.backups, l.backupNamed = slices.Clone(l.listed), true
 	l.Only(func(c backup.Candidate) bool { return c.ID == id })
 }
 
@@ -131,7 +131,7 @@ type End struct {
 	// Superseded is true if a newer timeline has begun that has no backup yet.
 	Superseded bool
 
-	in logRange
+	inRange logRange
 }
 
 // End returns the newest recovery point. It needs no private key. It skips damaged segments at the
@@ -139,7 +139,7 @@ type End struct {
 // backup, and raftlog.ErrBad if only damaged segments do.
 func (l *Log) End(ctx context.Context) (End, error) {
 	// Recovery points from a restore that was rolled back can be selected, but are never the default.
-	l.Only(func(c backup.Candidate) bool { return l.named || !c.Origin().Excluded() })
+	l.Only(func(c backup.Candidate) bool { return l.backupNamed || !c.Origin().Excluded() })
 	var firstBad error
 	for {
 		all := l.ranges()
@@ -157,18 +157,20 @@ func (l *Log) End(ctx context.Context) (End, error) {
 			return End{}, err
 		}
 		if firstBad != nil {
-			l.remark("skipped damaged segments at the end of the log, which now ends at %s: %v", stamp(headers[0].End().At), firstBad)
+			l.remark("skipped damaged segments at the end of the log, which now ends at %s: %v", formatTime(headers[0].End().At), firstBad)
 		}
-		own := l.segments.Where(func(one raftlog.Segment) bool { return one.Timeline == s.Timeline || !l.others[one.Timeline] })
+		own := l.segments.Where(func(one raftlog.Segment) bool {
+			return one.Timeline == s.Timeline || !l.excludedTimelines[one.Timeline]
+		})
 		h, newest := headers[0], own[len(own)-1]
 		if newest.Timeline != s.Timeline || newest.Last > s.Last {
-			l.remark("the log continues until %s, but that part follows a gap or a restore, and there is no backup to replay it on", stamp(newest.Latest))
+			l.remark("the log continues until %s, but that part follows a gap or a restore, and there is no backup to replay it on", formatTime(newest.Latest))
 		}
-		return End{h.End(), h.Term, s.bases[0], newest.Timeline != s.Timeline, s}, nil
+		return End{Mark: h.End(), Term: h.Term, Base: s.bases[0], Superseded: newest.Timeline != s.Timeline, inRange: s}, nil
 	}
 }
 
-// Beyond returns the newest backup that has newer data than the end of the log, if there is one.
+// NewerBackup returns the newest backup that has newer data than the end of the log, if there is one.
 func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
 	for _, c := range l.backups {
 		ofCluster := c.Cluster.KubeSystemUID == end.Base.Cluster.KubeSystemUID
@@ -183,7 +185,7 @@ func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
 // savedAfterFailure reports whether a backup of a cluster that no longer took writes, such as one
 // that was salvaged from the members' disks, has writes that were never shipped.
 func savedAfterFailure(c backup.Candidate, end End) bool {
-	usable := !c.Failed && len(c.Here) > 0 && !catalog.Misdated(c.Created, time.Now())
+	usable := c.Usable() && !catalog.Misdated(c.Created, time.Now())
 	ofFailedCluster := c.Cluster.ID == end.Base.Cluster.ID && c.Timeline() == "" && !c.Entry().Manifest.TookWrites()
 	later := c.Created.After(end.At) && c.Revision > max(end.Revision, end.Base.Revision)
 	return usable && ofFailedCluster && later
@@ -207,7 +209,7 @@ func (l *Log) Reaches() (all []Reach) {
 func (l *Log) outOfRange() error {
 	var times []i18n.Text
 	for _, r := range l.Reaches() {
-		times = append(times, i18n.Textf("%s to %s", stamp(r.From), stamp(r.To)))
+		times = append(times, i18n.Textf("%s to %s", formatTime(r.From), formatTime(r.To)))
 	}
 	if len(times) == 0 {
 		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor agent` ships the WAL if vault.log.every is set", ErrOutOfRange)
@@ -215,4 +217,4 @@ func (l *Log) outOfRange() error {
 	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfRange, i18n.Join(times, ", "))
 }
 
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

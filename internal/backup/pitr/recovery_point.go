@@ -38,12 +38,12 @@ func Parse(name string, now time.Time) (m RecoveryPoint, err error) {
 	if id != "newest" {
 		m.Backup = id
 	}
-	revision, notNumber := strconv.ParseInt(when, 10, 64)
+	revision, numberErr := strconv.ParseInt(when, 10, 64)
 	switch {
 	case when == "end":
 	case strings.HasPrefix(when, "delete/"):
 		m.Deleted, err = ParseDeletion(when)
-	case notNumber == nil && revision > 0:
+	case numberErr == nil && revision > 0:
 		m.Revision = revision
 	default:
 		if m.At, _ = ParseTime(when, now); m.At.IsZero() {
@@ -64,8 +64,8 @@ func ParseDeletion(text string) (string, error) {
 		resource = "namespaces"
 	}
 	for _, plural := range []string{resource, resource + "s", resource + "es"} {
-		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} {
-			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) {
+		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} { // these two groups may be omitted
+			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) { // only built-in resources have a Kind
 				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
 					return "", i18n.Errorf("invalid deletion %q: expected delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
 				}
@@ -81,7 +81,7 @@ func ResourceName(path string) string {
 	switch r, ok := api.ByPath(path); {
 	case !ok:
 		return path
-	case r.Kind == "":
+	case r.Kind == "": // a custom resource
 		return r.Name + "." + r.Group
 	default:
 		return r.Name

@@ -22,9 +22,8 @@ type slot struct {
 	writers tally
 }
 
-type tally map[Writer]int
+type tally map[Writer]int // the number of writes
 
-// top returns the n writers with the most writes.
 func (t tally) top(n int) []Writer {
 	all := []Writer{}
 	for w, writes := range t {
@@ -35,7 +34,7 @@ func (t tally) top(n int) []Writer {
 	return all[:min(n, len(all))]
 }
 
-func (b *Builder) count(c pitr.Change, w Writer) {
+func (b *Builder) countInSlot(c pitr.Change, w Writer) {
 	if n := len(b.slots); n == 0 || c.At.Sub(b.slots[n-1].At).Abs() >= slotLength {
 		b.closeSlot()
 		b.slots = append(b.slots, slot{Event{Kind: Burst, At: c.At, RevisionBefore: c.Before, order: b.writes}, tally{}})
@@ -45,12 +44,14 @@ func (b *Builder) count(c pitr.Change, w Writer) {
 	s.writers[w]++
 }
 
+// closeSlot replaces the last slot's tally by the name of its top writer, to save memory.
 func (b *Builder) closeSlot() {
 	if n := len(b.slots) - 1; n >= 0 && b.slots[n].writers != nil {
 		b.slots[n].Subject, b.slots[n].writers = b.slots[n].writers.top(1)[0].String(), nil
 	}
 }
 
+// bursts returns the busy slots as events, and merges those that are adjacent.
 func (b *Builder) bursts() []Event {
 	b.closeSlot()
 	all, counts := []Event{}, []int{}
@@ -59,7 +60,7 @@ func (b *Builder) bursts() []Event {
 	}
 	slices.Sort(counts)
 	for _, s := range b.slots {
-		if s.Count < max(burstWrites, burstFactor*counts[(len(counts)-1)/2]) {
+		if s.Count < max(burstWrites, burstFactor*counts[(len(counts)-1)/2]) { // the median
 			continue
 		}
 		if n := len(all) - 1; n >= 0 && s.At.Sub(all[n].Until).Abs() <= slotLength {

@@ -39,7 +39,7 @@ type Event struct {
 	// Count is the number of deleted objects, or of writes.
 	Count int `json:"count"`
 
-	order int
+	order int // the position of its first write in the log
 }
 
 // Writer counts one client's writes to a resource. etcd does not know Kubernetes users, so the client
@@ -74,16 +74,16 @@ const deletionGap = 5 * time.Second
 
 // Builder builds a Summary from changes, which must be added in log order.
 type Builder struct {
-	writes    int
-	writers   tally
-	slots     []slot
-	events    []*Event
-	deletions *Event            // the latest Deleted event
-	emptied   map[string]*Event // namespaces that are being deleted
+	writes       int
+	writers      tally
+	slots        []slot
+	events       []*Event
+	lastDeletion *Event            // the latest Deleted event
+	terminating  map[string]*Event // namespaces that are being deleted
 }
 
 // New returns an empty Builder.
-func New() *Builder { return &Builder{writers: tally{}, emptied: map[string]*Event{}} }
+func New() *Builder { return &Builder{writers: tally{}, terminating: map[string]*Event{}} }
 
 // Add records the next change.
 func (b *Builder) Add(c pitr.Change) {
@@ -99,43 +99,45 @@ func (b *Builder) Add(c pitr.Change) {
 		w = Writer{Manager: o.Manager, Resource: pitr.ResourceName(place.Resource)}
 	}
 	b.writers[w]++
-	b.count(c, w)
+	b.countInSlot(c, w)
 	subject := path.Join(w.Resource, place.Namespace, place.Name)
 	switch {
 	case len(c.End) > 0:
-		b.begin(RangeDeleted, c, key)
+		b.beginEvent(RangeDeleted, c, key)
 	case place.Resource == "namespaces":
-		b.namespace(c, place.Name, subject)
+		b.trackNamespace(c, place.Name, subject)
 	case c.Delete && isObject && !kube.IsRoutine(key):
-		b.deleted(c, place.Namespace, subject)
+		b.trackDeletion(c, place.Namespace, subject)
 	}
 }
 
-func (b *Builder) begin(k Kind, c pitr.Change, subject string) *Event {
+func (b *Builder) beginEvent(k Kind, c pitr.Change, subject string) *Event {
 	e := &Event{Kind: k, At: c.At, Until: c.At, RevisionBefore: c.Before, Subject: subject, order: b.writes}
 	b.events = append(b.events, e)
 	return e
 }
 
-func (b *Builder) namespace(c pitr.Change, name, subject string) {
-	if c.Deletes() && b.emptied[name] == nil {
-		b.emptied[name] = b.begin(NamespaceDeleted, c, subject)
+// trackNamespace starts an event when a namespace is marked for deletion, and ends it at its removal.
+func (b *Builder) trackNamespace(c pitr.Change, name, subject string) {
+	if c.Deletes() && b.terminating[name] == nil {
+		b.terminating[name] = b.beginEvent(NamespaceDeleted, c, subject)
 	}
 	if c.Delete {
-		b.emptied[name].Until = c.At
-		delete(b.emptied, name)
+		b.terminating[name].Until = c.At
+		delete(b.terminating, name)
 	}
 }
 
-func (b *Builder) deleted(c pitr.Change, namespace, subject string) {
-	e := b.emptied[namespace]
+// trackDeletion adds a deleted object to the event of its namespace, or else to the latest run of deletions.
+func (b *Builder) trackDeletion(c pitr.Change, namespace, subject string) {
+	e := b.terminating[namespace]
 	if e == nil {
 		// Pods are deleted all the time. Other deletions start a new event, so that they stay visible.
-		last := b.deletions
+		last := b.lastDeletion
 		if last == nil || c.At.Sub(last.Until).Abs() > deletionGap || last.Routine() && !strings.HasPrefix(subject, "pods/") {
-			b.deletions = b.begin(Deleted, c, subject)
+			b.lastDeletion = b.beginEvent(Deleted, c, subject)
 		}
-		e = b.deletions
+		e = b.lastDeletion
 	}
 	e.Until, e.Count = c.At, e.Count+1
 }

@@ -71,7 +71,6 @@ func (l Logger) Log(level slog.Level, message i18n.Text) {
 	}
 }
 
-// escaper is a writer that escapes each record.
 type escaper struct {
 	out    io.Writer
 	escape func([]byte) []byte

@@ -83,7 +83,7 @@ type Config struct {
 
 // Agent takes backups when they are due.
 type Agent struct {
-	c       Config
+	config  Config
 	hanging chan struct{} // closed when a timed-out backup finally returns; nil if none is hanging
 	busy    sync.Mutex    // one backup at a time
 
@@ -98,7 +98,7 @@ type Status struct {
 	Next      time.Time // when it acts next
 	Working   bool
 	Newest    time.Time // creation time of the newest completed backup in the vault
-	Taken     time.Time // since when another agent has held the lease, or zero
+	Taken     time.Time // since when another agent has held the lease; zero if none does
 	CheckedAt time.Time // when the vault was last checked
 }
 
@@ -121,7 +121,7 @@ func New(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Agent{c: c, status: Status{SavedState: r}}
+	a := &Agent{config: c, status: Status{SavedState: r}}
 	c.Metrics.Register(a.gauges)
 	return a, nil
 }
@@ -145,13 +145,13 @@ const maxSleep = 5 * time.Minute
 // Run takes backups until ctx is done. It takes a single backup to make up for any that were missed
 // while the agent was down.
 func (a *Agent) Run(ctx context.Context) error {
-	var jittered time.Time // the due time that the jitter was drawn for
+	var jitterFor time.Time // the due time that the jitter was drawn for
 	var jitter time.Duration
 	for ctx.Err() == nil {
-		now := a.c.Now()
-		due := a.c.Schedule.Last(now)
-		if !due.Equal(jittered) {
-			jittered, jitter = due, a.drawJitter()
+		now := a.config.Now()
+		due := a.config.Schedule.Last(now)
+		if !due.Equal(jitterFor) {
+			jitterFor, jitter = due, rand.N(max(a.config.Jitter, 1)) // rand.N rejects 0
 		}
 		a.busy.Lock()
 		at := a.nextRun(ctx, due, jitter, now)
@@ -164,58 +164,50 @@ func (a *Agent) Run(ctx context.Context) error {
 			continue
 		}
 		a.busy.Lock()
-		err := a.round(ctx, due, a.c.Rank)
+		err := a.tryBackup(ctx, due, a.config.Rank)
 		a.busy.Unlock()
 		if err != nil && ctx.Err() == nil {
-			a.c.Log.Error("%v", err)
+			a.config.Log.Error("%v", err)
 		}
 	}
 	return ctx.Err()
 }
 
-func (a *Agent) drawJitter() time.Duration {
-	if a.c.Jitter <= 0 {
-		return 0
-	}
-	return rand.N(a.c.Jitter)
-}
-
-// nextRun returns when the agent should act next.
 func (a *Agent) nextRun(ctx context.Context, due time.Time, jitter time.Duration, now time.Time) time.Time {
 	s := a.Status()
-	next := a.c.Schedule.Next(now)
-	if done, err := a.done(ctx, due, now); err == nil && done || due.IsZero() {
+	next := a.config.Schedule.Next(now)
+	covered, err := a.hasBackupFor(ctx, due, now)
+	if err == nil && covered || due.IsZero() {
 		return next // its jitter is drawn when it becomes due
 	}
 	at := due.Add(jitter)
 	if s.Failures > 0 {
-		if again := s.LastTry.Add(a.backoff(s.Failures)); again.After(at) && !s.LastTry.After(now) {
+		if again := s.LastTry.Add(a.backoffAfter(s.Failures)); again.After(at) && !s.LastTry.After(now) { // unless the clock was set back
 			at = again
 		}
 	}
-	if retry := s.Retry; retry.After(at) && retry.Sub(now) <= a.c.Backoff { // a later retry means that the clock was set back
+	if retry := s.Retry; retry.After(at) && retry.Sub(now) <= a.config.Backoff { // a later retry means that the clock was set back
 		at = retry
 	}
 	return at
 }
 
-// backoff returns the delay after a number of consecutive failures.
-func (a *Agent) backoff(failures int) time.Duration {
-	p := a.c.Backoff
-	for i := 1; i < failures && p < a.c.MaxBackoff; i++ {
-		p *= 2
+func (a *Agent) backoffAfter(failures int) time.Duration {
+	delay := a.config.Backoff
+	for i := 1; i < failures && delay < a.config.MaxBackoff; i++ {
+		delay *= 2
 	}
-	return min(p, a.c.MaxBackoff)
+	return min(delay, a.config.MaxBackoff)
 }
 
-// done reports whether the vault has a backup for the last due time. A backup dated in the future does
-// not count: a clock was set back, and waiting for it to catch up would leave a gap.
-func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
+// hasBackupFor reports whether the vault has a backup for a due time, and if so resolves the alerts.
+// A backup dated in the future does not count: a clock was set back, and waiting would leave a gap.
+func (a *Agent) hasBackupFor(ctx context.Context, due, now time.Time) (bool, error) {
 	covers := func(newest time.Time) bool { return !newest.Before(due) && !newest.After(now.Add(time.Minute)) }
 	if s := a.Status(); !s.Newest.IsZero() && covers(s.Newest) {
 		return true, nil // no need to list the vault again
 	}
-	newest, err := a.c.Work.Newest(ctx)
+	newest, err := a.config.Work.Newest(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -225,7 +217,7 @@ func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
 	}
 	a.update(func(s *Status) { s.Taken = time.Time{} })
 	if s := a.Status(); s.Failures > 0 || s.Notified { // another agent succeeded
-		a.recovered(ctx, "")
+		a.resolveFailures(ctx, "")
 		a.save()
 	}
 	a.recheckTargets(ctx)
@@ -234,9 +226,9 @@ func (a *Agent) done(ctx context.Context, due, now time.Time) (bool, error) {
 
 // Once takes one backup now, whether or not one is due. It returns ErrTaken if another agent is
 // already taking one.
-func (a *Agent) Once(ctx context.Context) error { return a.round(ctx, time.Time{}, a.c.Rank) }
+func (a *Agent) Once(ctx context.Context) error { return a.tryBackup(ctx, time.Time{}, a.config.Rank) }
 
-// Extra takes an unscheduled backup while Run is running. It waits for any backup in progress, and
+// BackUpUnscheduled takes an unscheduled backup while Run is running. It waits for any backup in progress, and
 // then proceeds only if wanted returns true.
 func (a *Agent) Extra(ctx context.Context, wanted func() bool) error {
 	a.busy.Lock()
@@ -244,19 +236,23 @@ func (a *Agent) Extra(ctx context.Context, wanted func() bool) error {
 	if !wanted() {
 		return nil
 	}
-	return a.round(ctx, time.Time{}, 0) // rank 0, because no other agent competes for this backup
+	return a.tryBackup(ctx, time.Time{}, 0) // rank 0, because no other agent competes for this backup
 }
 
-// round attempts one backup. If due is zero, it does so regardless of what the vault has.
-func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
-	lease, err := a.acquire(ctx)
+// tryBackup attempts one backup. If due is zero, it does so regardless of what the vault has.
+func (a *Agent) tryBackup(ctx context.Context, due time.Time, rank int) error {
+	var lease Lease
+	var err error
+	if a.config.Acquire != nil {
+		lease, err = a.config.Acquire(ctx)
+	}
 	if errors.Is(err, ErrTaken) {
 		return a.waitForHolder(ctx, due, err)
 	}
 	a.update(func(s *Status) { s.Taken = time.Time{} })
 	if err != nil {
-		a.c.Log.Warn("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
-		if err := wait.Sleep(ctx, time.Duration(rank)*a.c.Stagger); err != nil {
+		a.config.Log.Warn("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
+		if err := wait.Sleep(ctx, time.Duration(rank)*a.config.Stagger); err != nil {
 			return err
 		}
 	}
@@ -265,43 +261,36 @@ func (a *Agent) round(ctx context.Context, due time.Time, rank int) error {
 			end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 			defer cancel()
 			if err := lease.End(end); err != nil {
-				a.c.Log.Warn("cannot release the backup lease, which will expire instead: %v", err)
+				a.config.Log.Warn("cannot release the backup lease, which will expire instead: %v", err)
 			}
 		}()
 	}
 	if !due.IsZero() {
-		if done, err := a.done(ctx, due, a.c.Now()); err == nil && done {
+		if done, err := a.hasBackupFor(ctx, due, a.config.Now()); err == nil && done {
 			return nil // another agent took it in the meantime
 		}
 	}
-	return a.work(ctx, due, lease)
+	return a.backUpAndReport(ctx, due, lease)
 }
 
 // waitForHolder schedules a retry while another agent holds the lease. Either its backup will
 // appear in the vault, or its lease will expire. A holder that hangs for longer than Config.Limit
 // is a failure.
 func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) error {
-	now := a.c.Now()
+	now := a.config.Now()
 	since := now
 	a.update(func(s *Status) {
-		s.Retry = now.Add(min(a.c.Backoff/4, 5*time.Second))
+		s.Retry = now.Add(min(a.config.Backoff/4, 5*time.Second))
 		if s.Taken.IsZero() || s.Taken.After(now) {
 			s.Taken = now
 		}
 		since = s.Taken
 	})
-	if due.IsZero() || now.Sub(since) <= a.c.Limit {
+	if due.IsZero() || now.Sub(since) <= a.config.Limit {
 		return err
 	}
 	err = i18n.Errorf("no backup has been completed for %s: %w", now.Sub(since).Round(time.Minute), err)
 	a.update(func(s *Status) { s.LastTry = now })
-	a.failed(ctx, "", err)
+	a.recordFailure(ctx, "", err)
 	return err
-}
-
-func (a *Agent) acquire(ctx context.Context) (Lease, error) {
-	if a.c.Acquire == nil {
-		return nil, nil
-	}
-	return a.c.Acquire(ctx)
 }

@@ -22,33 +22,32 @@ type AlertState struct {
 // sharedAlerts reads the shared alert state. If ok is false, the agent relies on its own state,
 // because a duplicate alert is better than none.
 func (a *Agent) sharedAlerts(ctx context.Context) (t AlertState, ok bool) {
-	if a.c.ReadAlerts == nil {
+	if a.config.ReadAlerts == nil {
 		return AlertState{}, false
 	}
-	t, err := a.c.ReadAlerts(ctx)
+	t, err := a.config.ReadAlerts(ctx)
 	if err != nil {
-		a.c.Log.Warn("cannot read the shared alert state, so alerts may be repeated: %v", err)
+		a.config.Log.Warn("cannot read the shared alert state, so alerts may be repeated: %v", err)
 	}
 	return t, err == nil
 }
 
-// share updates the shared alert state and reports whether that succeeded. Only the lease holder
+// updateSharedAlerts updates the shared alert state and reports whether that succeeded. Only the lease holder
 // updates it, so there are no concurrent writers.
-func (a *Agent) share(ctx context.Context, change func(*AlertState)) bool {
+func (a *Agent) updateSharedAlerts(ctx context.Context, change func(*AlertState)) bool {
 	t, ok := a.sharedAlerts(ctx)
 	if !ok {
 		return false
 	}
 	t.Targets = maps.Clone(t.Targets)
 	change(&t)
-	if err := a.c.WriteAlerts(ctx, t); err != nil {
-		a.c.Log.Warn("cannot write the shared alert state, so other agents may repeat alerts: %v", err)
+	if err := a.config.WriteAlerts(ctx, t); err != nil {
+		a.config.Log.Warn("cannot write the shared alert state, so other agents may repeat alerts: %v", err)
 		return false
 	}
 	return true
 }
 
-// alertStateKey is the etcd key that holds the agents' unresolved alerts.
 const alertStateKey = "/salvor/told"
 
 // alertStateTimeout is short, so that an unresponsive etcd does not delay an alert.

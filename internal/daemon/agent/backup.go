@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
-// agentWork implements agent.Work: it takes backups, test-restores them and maintains the vault.
+// agentWork implements Work: it takes backups, test-restores them and maintains the vault.
 type agentWork struct {
 	w      *workflow.Workflow
 	alerts notify.Notifier
@@ -99,7 +99,7 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 	return a.outcome(ctx, v, id, done.Failed), err
 }
 
-// outcome returns the targets that still lack a backup after maintenance, each with the reason.
+// outcome returns the targets that still lack backup id after maintenance. failed has the upload errors.
 func (a *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) Outcome {
 	newest, lacking, err := v.Lacking(ctx, a.identity(ctx), time.Now())
 	if err != nil || newest != id { // fall back on the uploads that failed
@@ -147,11 +147,7 @@ func (a *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	}
 	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(a.cfg), Who: "agent on " + a.w.By, Say: a.w.Progress.Log.Info})
 	if errors.Is(err, backup.ErrProof) {
-		var why []i18n.Text
-		for _, n := range proof.Notes {
-			why = append(why, backup.NoteText(n))
-		}
-		err = i18n.Errorf("%w: %s", err, i18n.Join(why, " "))
+		err = i18n.Errorf("%w: %s", err, i18n.Join(backup.NoteTexts(proof.Notes), " "))
 	}
 	return err
 }
@@ -189,7 +185,6 @@ func (a *agentWork) maintainVault(ctx context.Context, v *backup.Vault) {
 	a.refreshMetrics(ctx, v)
 }
 
-// refreshMetrics updates the vault's metrics.
 func (a *agentWork) refreshMetrics(ctx context.Context, v *backup.Vault) {
 	s, err := v.Status(ctx, time.Now())
 	if err != nil {

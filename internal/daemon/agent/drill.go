@@ -19,10 +19,10 @@ import (
 type drillScheduler struct {
 	*agentWork
 	schedule cron.Schedule
-	// tried is the last scheduled time for which this agent attempted a drill.
-	tried time.Time
-	// broken is true after an alert that a drill could not be started.
-	broken  bool
+	// lastTried is the last scheduled time for which this agent attempted a drill.
+	lastTried time.Time
+	// alerted is true after an alert that a drill could not be started.
+	alerted bool
 	publish func(metrics.Set)
 }
 
@@ -35,8 +35,8 @@ func (a *agentWork) runDrills(ctx context.Context) {
 		return // no schedule; an invalid one is rejected with salvor.yaml
 	}
 	for {
-		if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.broken {
-			d.broken = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
+		if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.alerted {
+			d.alerted = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
 		}
 		if wait.Sleep(ctx, min(slowInterval, time.Until(schedule.Next(time.Now().UTC())))) != nil {
 			return
@@ -44,6 +44,7 @@ func (a *agentWork) runDrills(ctx context.Context) {
 	}
 }
 
+// round publishes the drill metrics, and runs a drill if one became due within the last hour.
 func (d *drillScheduler) round(ctx context.Context) error {
 	v, err := backup.OpenVault(d.cfg, backup.Options{Write: true})
 	if err != nil {
@@ -51,38 +52,39 @@ func (d *drillScheduler) round(ctx context.Context) error {
 	}
 	defer v.Close()
 	due := d.schedule.Last(time.Now().UTC())
-	t, leaseErr := acquireLease(ctx, localConfig(d.cfg), "/salvor/drill", d.w.By, leaseTTL)
+	lease, leaseErr := acquireLease(ctx, localConfig(d.cfg), "/salvor/drill", d.w.By, leaseTTL)
 	if leaseErr == nil {
-		defer func() { _ = t.End(ctx) }() // otherwise the lease expires
+		defer func() { _ = lease.End(ctx) }() // otherwise the lease expires
 	}
 	last, err := drills.History(ctx, d.w.Progress, v, d.cfg.Cluster, 1)
-	late := time.Since(due)
+	overdue := time.Since(due)
 	if len(last) > 0 {
-		late = time.Since(d.schedule.Next(last[0].At))
+		overdue = time.Since(d.schedule.Next(last[0].At))
 	}
-	d.publish(metrics.Drill(last, late))
+	d.publish(metrics.Drill(last, overdue))
 	// Only the lease holder runs the drill. Failing to get the lease can also mean that etcd is
 	// unhealthy, which is a bad time for a drill.
-	if mine := leaseErr == nil; !mine || err != nil || late < 0 || due.Equal(d.tried) || time.Since(due) > time.Hour {
+	if leaseErr != nil || err != nil || overdue < 0 || due.Equal(d.lastTried) || time.Since(due) > time.Hour {
 		return err
 	}
-	d.tried = due
+	d.lastTried = due
 	r, err := drills.Run(ctx, d.w, v, d.cfg, "")
 	if err != nil {
 		return err
 	}
 	err = drills.Save(ctx, d.w.Progress, v, d.cfg, &r)
 	d.publish(metrics.Drill([]drill.Record{r}, 0))
-	d.notifyDrill(ctx, r, d.broken || len(last) > 0 && len(last[0].Findings) > 0)
+	d.notifyDrill(ctx, r, d.alerted || len(last) > 0 && len(last[0].Findings) > 0)
 	return err
 }
 
 func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad bool) {
-	d.broken = false
+	d.alerted = false
 	for _, f := range r.Findings {
 		d.alerts.Send(ctx, notify.Event{Event: "drill", Backup: r.Backup}, f.Text)
 	}
-	if d.w.Progress.Log.With("backup", r.Backup, "findings", len(r.Findings)).Info("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings)); wasBad && len(r.Findings) == 0 {
+	d.w.Progress.Log.With("backup", r.Backup, "findings", len(r.Findings)).Info("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings))
+	if wasBad && len(r.Findings) == 0 {
 		d.alerts.Send(ctx, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
 	}
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
-// keyPoll is how often an agent reads salvor.yaml for changed keys.
-const keyPoll = 2 * time.Second
+const keyPollInterval = 2 * time.Second
 
 // RunWithKeys is Run, restarted whenever load returns other keys for the vault.
 // Otherwise the agent would keep encrypting for a key that was retired.
@@ -30,7 +29,8 @@ func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, 
 		}()
 		err := Run(running, w, cfg, o)
 		stop()
-		if cfg.Vault = <-changed; cfg.Vault == nil || ctx.Err() != nil {
+		cfg.Vault = <-changed
+		if cfg.Vault == nil || ctx.Err() != nil {
 			return err
 		}
 		w.Progress.Log.Info("the vault's keys have changed: restarting with the new ones")
@@ -40,7 +40,7 @@ func RunWithKeys(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, 
 // awaitNewKeys returns the vault with its new keys once they are usable, or nil if ctx ends.
 func awaitNewKeys(ctx context.Context, out progress.Reporter, current cluster.Vault, passphrase []byte, load func() (cluster.Config, error)) *cluster.Vault {
 	var reported string
-	for wait.Sleep(ctx, keyPoll) == nil {
+	for wait.Sleep(ctx, keyPollInterval) == nil {
 		cfg, err := load()
 		if err != nil || cfg.Vault == nil {
 			continue // it may be half written

@@ -32,7 +32,7 @@ type lease struct {
 	c *etcd.Client
 }
 
-// Fence checks that the lease is still held. It reports a lost lease as agent.ErrLost.
+// Fence checks that the lease is still held. It reports a lost lease as ErrLost.
 func (t lease) Fence(ctx context.Context) (time.Time, error) {
 	until, err := t.Lease.Fence(ctx)
 	if errors.Is(err, etcd.ErrLost) {

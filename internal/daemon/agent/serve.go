@@ -14,10 +14,11 @@ import (
 // Healthy returns an error if backups are failing or overdue.
 func (a *Agent) Healthy(now time.Time) error {
 	s := a.Status()
+	allowance := 2 * (a.config.Jitter + a.config.Stagger*time.Duration(a.config.Rank+1)) // twice the longest that this agent waits for its turn
 	switch {
 	case s.Failures > 0:
 		return i18n.Errorf("%d consecutive failures, most recently at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
-	case !s.CheckedAt.IsZero() && s.Newest.Before(s.Due) && !s.Working && now.Sub(s.Due) > 2*(a.c.Jitter+a.c.Stagger*time.Duration(a.c.Rank+1)):
+	case !s.CheckedAt.IsZero() && s.Newest.Before(s.Due) && !s.Working && now.Sub(s.Due) > allowance:
 		return i18n.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -27,22 +28,21 @@ func (a *Agent) Healthy(now time.Time) error {
 func (a *Agent) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		if err := a.Healthy(a.c.Now()); err != nil {
+		if err := a.Healthy(a.config.Now()); err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
 		_, _ = io.WriteString(w, "ok\n") // the client has disconnected
 	})
-	mux.Handle("GET /metrics", a.c.Metrics)
+	mux.Handle("GET /metrics", a.config.Metrics)
 	return mux
 }
 
-// gauges returns the agent's status as metrics.
 func (a *Agent) gauges() metrics.Set {
 	s := a.Status()
 	unix := func(t time.Time) float64 { return float64(max(t.Unix(), 0)) } // 0 for the zero time
 	var m metrics.Set
-	m.Add("salvor_agent_healthy", "1 if backups are succeeding.", metrics.Bool(a.Healthy(a.c.Now()) == nil))
+	m.Add("salvor_agent_healthy", "1 if backups are succeeding.", metrics.Bool(a.Healthy(a.config.Now()) == nil))
 	m.Add("salvor_agent_working", "1 while a backup is in progress.", metrics.Bool(s.Working))
 	m.Add("salvor_agent_failures", "Number of consecutive failures.", float64(s.Failures))
 	m.Add("salvor_agent_targets_lacking", "Number of targets known to have no copy of the newest backup.", float64(len(s.Targets)))

@@ -57,12 +57,12 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 			return err
 		}
 	}
-	one, err := New(conf)
+	scheduler, err := New(conf)
 	if err != nil {
 		return err
 	}
 	if o.Once {
-		if err := one.Once(ctx); !errors.Is(err, ErrTaken) {
+		if err := scheduler.Once(ctx); !errors.Is(err, ErrTaken) {
 			return err
 		}
 		w.Progress.Log.Info("another agent is already taking a backup")
@@ -72,7 +72,7 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 	defer background.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if err := work.startShipping(ctx, &background, one, o); err != nil {
+	if err := work.startShipping(ctx, &background, scheduler, o); err != nil {
 		return err
 	}
 	if err := work.startWatch(ctx, &background, state); err != nil {
@@ -80,16 +80,15 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 	}
 	background.Go(func() { work.runDrills(ctx) })
 	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
-	background.Go(func() { _ = one.Run(ctx) }) // it only returns the error of ctx
+	background.Go(func() { _ = scheduler.Run(ctx) }) // it only returns the error of ctx
 	if cfg.Backup.Listen == "" {
 		<-ctx.Done()
 		return nil
 	}
 	// A failure to listen stops the agent, which would be presumed dead without its health endpoint.
-	return Serve(ctx, cfg.Backup.Listen, one.Handler())
+	return Serve(ctx, cfg.Backup.Listen, scheduler.Handler())
 }
 
-// countFailures returns a webhook that counts the events that post cannot deliver.
 func countFailures(post func(context.Context, notify.Event) error, m *metrics.Exporter) func(context.Context, notify.Event) error {
 	return func(ctx context.Context, e notify.Event) error {
 		err := post(ctx, e)

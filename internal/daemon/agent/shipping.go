@@ -20,9 +20,9 @@ import (
 )
 
 // startShipping starts shipping the WAL of this host's member, if salvor.yaml enables that.
-func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGroup, one *Agent, o Options) error {
+func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGroup, scheduler *Agent, o Options) error {
 	w, cfg := a.w, a.cfg
-	member, found := localMember(cfg, one.c.Rank)
+	member, found := localMember(cfg, scheduler.config.Rank)
 	spool := filepath.Join(backups.AgentStateDir(cfg), "log-spool")
 	if cfg.Vault.Log.Every == 0 || !found {
 		if cfg.Vault.Log.Every > 0 {
@@ -43,8 +43,8 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 	}
 	s := walship.New(walship.Config{Member: member, Client: cfg.ForHost(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
-		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: one.Extra,
-		Notify: one.notifyLog(), Log: w.Progress.Log, Round: o.LogRound, Now: o.LogClock})
+		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: scheduler.Extra,
+		Notify: scheduler.logNotifier(), Log: w.Progress.Log, Round: o.LogRound, Now: o.LogClock})
 	a.metrics.Register(func() metrics.Set {
 		return append(metrics.Log(s.Statuses()), metrics.Shipper(s.Shipping(), s.Spooled())...)
 	})
@@ -67,13 +67,13 @@ func localMember(cfg cluster.Config, rank int) (cluster.Member, bool) {
 	return own[rank%len(own)], true
 }
 
-// notifyLog returns the function that sends the state of the shipped log to the webhook, or nil if
+// logNotifier returns the function that sends the state of the shipped log to the webhook, or nil if
 // there is none.
-func (a *Agent) notifyLog() func(context.Context, raftlog.Status) error {
-	if a.c.Notify == nil {
+func (a *Agent) logNotifier() func(context.Context, raftlog.Status) error {
+	if a.config.Notify == nil {
 		return nil
 	}
 	return func(ctx context.Context, s raftlog.Status) error {
-		return a.c.Notify(ctx, a.targetEvent("log-"+string(s.State), s.Target, "", i18n.Join(backup.LogText(s), " ")))
+		return a.config.Notify(ctx, a.targetEvent("log-"+string(s.State), s.Target, "", i18n.Join(backup.LogText(s), " ")))
 	}
 }

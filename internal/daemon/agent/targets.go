@@ -26,19 +26,19 @@ type TargetAlert struct {
 
 // updateTargets records which targets lack a backup, and sends one alert and one resolution for each.
 // The backup itself has succeeded, so without an alert a missing copy could go unnoticed for weeks.
-func (a *Agent) updateTargets(ctx context.Context, m Outcome) {
+func (a *Agent) updateTargets(ctx context.Context, outcome Outcome) {
 	next := map[string]TargetAlert{}
 	alerts, shared := a.sharedAlerts(ctx)
 	before := knownAlerts(a.Status().Targets, alerts.Targets, shared)
-	for _, name := range slices.Sorted(maps.Keys(m.Lacking)) {
+	for _, name := range slices.Sorted(maps.Keys(outcome.Lacking)) {
 		t, known := before[name]
 		if !known {
-			t.Since = a.c.Now().UTC()
+			t.Since = a.config.Now().UTC()
 		}
-		t.Why = m.Lacking[name].String()
+		t.Why = outcome.Lacking[name].String()
 		if !t.Notified {
 			t.Unshared = !shared
-			t.Notified = a.send(ctx, a.targetEvent("target-failure", name, m.Backup, i18n.Textf("backup %s has no copy on target %s: %s", m.Backup, name, m.Lacking[name])))
+			t.Notified = a.send(ctx, a.targetEvent("target-failure", name, outcome.Backup, i18n.Textf("backup %s has no copy on target %s: %s", outcome.Backup, name, outcome.Lacking[name])))
 		}
 		next[name] = t
 	}
@@ -48,27 +48,25 @@ func (a *Agent) updateTargets(ctx context.Context, m Outcome) {
 			continue
 		}
 		since := t.Since.Format(time.RFC3339)
-		if !a.send(ctx, a.targetEvent("target-recovery", name, m.Backup, i18n.Textf("target %s is receiving backups again; it had been failing since %s", name, since))) {
+		if !a.send(ctx, a.targetEvent("target-recovery", name, outcome.Backup, i18n.Textf("target %s is receiving backups again; it had been failing since %s", name, since))) {
 			next[name] = t // retry next time
 		}
 	}
 	if shared && len(before)+len(next) > 0 {
-		seen := a.share(ctx, func(t *AlertState) { t.Targets = withUnshared(next, false) })
-		next = withUnshared(next, !seen)
+		recorded := a.updateSharedAlerts(ctx, func(t *AlertState) { t.Targets = withUnshared(next, false) })
+		next = withUnshared(next, !recorded)
 	}
 	a.update(func(s *Status) { s.Targets = next })
 }
 
 // knownAlerts returns the alerts that any agent has sent: the shared ones, plus those that this agent
 // sent while the shared state was unavailable.
-func knownAlerts(own, alerts map[string]TargetAlert, shared bool) map[string]TargetAlert {
-	if !shared {
+func knownAlerts(own, shared map[string]TargetAlert, sharedOK bool) map[string]TargetAlert {
+	if !sharedOK {
 		return own
 	}
-	all := maps.Clone(alerts)
-	if all == nil {
-		all = map[string]TargetAlert{}
-	}
+	all := map[string]TargetAlert{}
+	maps.Copy(all, shared)
 	for name, t := range own {
 		if _, known := all[name]; !known && t.Unshared {
 			all[name] = t
@@ -77,11 +75,10 @@ func knownAlerts(own, alerts map[string]TargetAlert, shared bool) map[string]Tar
 	return all
 }
 
-// withUnshared returns a copy of the alerts with Unshared set to the given value.
-func withUnshared(all map[string]TargetAlert, alone bool) map[string]TargetAlert {
+func withUnshared(all map[string]TargetAlert, unshared bool) map[string]TargetAlert {
 	out := map[string]TargetAlert{}
 	for name, t := range all {
-		t.Unshared = alone
+		t.Unshared = unshared
 		out[name] = t
 	}
 	return out
@@ -99,19 +96,19 @@ func (a *Agent) recheckTargets(ctx context.Context) {
 	if len(known) == 0 {
 		return
 	}
-	alone := slices.ContainsFunc(slices.Collect(maps.Values(known)), func(t TargetAlert) bool { return t.Unshared })
-	if alerts, shared := a.sharedAlerts(ctx); shared && !alone { // the agent that took the backup sends the alerts
+	hasUnshared := slices.ContainsFunc(slices.Collect(maps.Values(known)), func(t TargetAlert) bool { return t.Unshared })
+	if alerts, shared := a.sharedAlerts(ctx); shared && !hasUnshared { // the agent that took the backup sends the alerts
 		a.update(func(s *Status) { s.Targets = alerts.Targets })
 		a.save()
 		return
 	}
-	m, err := a.c.Work.Lacking(ctx)
+	outcome, err := a.config.Work.Lacking(ctx)
 	if err != nil {
-		a.c.Log.Warn("cannot check which targets lack a copy: %v", err)
+		a.config.Log.Warn("cannot check which targets lack a copy: %v", err)
 		return
 	}
 	// New failures are reported by the agent that took the backup.
-	maps.DeleteFunc(m.Lacking, func(name string, _ i18n.Text) bool { _, is := known[name]; return !is })
-	a.updateTargets(ctx, m)
+	maps.DeleteFunc(outcome.Lacking, func(name string, _ i18n.Text) bool { _, is := known[name]; return !is })
+	a.updateTargets(ctx, outcome)
 	a.save()
 }

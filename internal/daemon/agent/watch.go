@@ -34,20 +34,18 @@ type watcher struct {
 	// file persists alerted, the findings with an unresolved alert, across restarts.
 	file    string
 	alerted map[string]rules.Finding
-	// before holds the findings of the previous check. A finding must be present, or absent, twice in
+	// previous holds the findings of the previous check. A finding must be present, or absent, twice in
 	// a row to raise or resolve an alert.
-	before map[string]rules.Finding
-	// fresh holds the alerted findings that have been present ever since. The others went away
+	previous map[string]rules.Finding
+	// ongoing holds the alerted findings that have been present ever since. The others went away
 	// without proof that they were resolved, and are alerted again if they return.
-	fresh map[string]rules.Finding
-	// failed is when the webhook last failed.
-	failed time.Time
+	ongoing         map[string]rules.Finding
+	webhookFailedAt time.Time
 }
 
 // slowInterval is how often certificates and the vault are checked.
 const slowInterval = 10 * time.Minute
 
-// startWatch starts the watcher, if salvor.yaml enables it.
 func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, stateDir string) error {
 	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]rules.Finding{}}
 	if x.every == 0 {
@@ -57,10 +55,10 @@ func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, 
 	if err != nil {
 		return err
 	}
-	if b, err := os.ReadFile(x.file); err == nil && json.Unmarshal(b, &x.before) == nil {
-		maps.Copy(x.alerted, x.before)
+	if b, err := os.ReadFile(x.file); err == nil && json.Unmarshal(b, &x.previous) == nil {
+		maps.Copy(x.alerted, x.previous)
 	}
-	x.fresh = maps.Clone(x.alerted)
+	x.ongoing = maps.Clone(x.alerted)
 	background.Go(func() {
 		defer fleet.Close()
 		x.run(ctx, fleet)
@@ -69,25 +67,26 @@ func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, 
 	return nil
 }
 
+// run diagnoses the cluster at every interval, publishes the metrics and sends alerts.
 func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 	publish := x.metrics.Publisher()
 	var certificates metrics.Set
-	var read time.Time
+	var lastSlowCheck time.Time
 	var seen workflow.Observation
 	for range wait.Every(ctx, x.every) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
-		if time.Since(read) > slowInterval || seen.Diagnosis.Replaced() {
+		if time.Since(lastSlowCheck) > slowInterval || seen.Diagnosis.Replaced() {
 			identity = x.w.ExpectedIdentity(ctx, x.cfg)
 		}
 		seen.Facts = fleet.Observe(ctx, time.Now(), workflow.DefaultTimeout, observe.HashNone)
 		seen.Facts.Identity = identity
 		seen.Diagnosis = diagnose.Diagnose(seen.Facts)
-		if time.Since(read) > slowInterval {
-			certificates, read = metrics.Certificates(fleet.Certificates(ctx, workflow.DefaultTimeout)), time.Now()
+		if time.Since(lastSlowCheck) > slowInterval {
+			certificates, lastSlowCheck = metrics.Certificates(fleet.Certificates(ctx, workflow.DefaultTimeout)), time.Now()
 		}
 		if ctx.Err() == nil {
 			publish(slices.Concat(metrics.Diagnosis(seen.Diagnosis), metrics.Alarms(x.cfg.Cluster, seen.Diagnosis), metrics.Margins(seen.Facts), certificates))
-			x.compare(ctx, seen.Diagnosis)
+			x.updateAlerts(ctx, seen.Diagnosis)
 		}
 	}
 }
@@ -105,43 +104,47 @@ func (x *watcher) watchVault(ctx context.Context) {
 	}
 }
 
-// compare sends alerts for new findings and resolves the alerts of those that are gone. A
+// updateAlerts sends alerts for new findings and resolves the alerts of those that are gone. A
 // notification that fails is retried at the next check.
-func (x *watcher) compare(ctx context.Context, d diagnose.Diagnosis) {
-	now, speaks := map[string]rules.Finding{}, x.isNotifier(ctx)
+func (x *watcher) updateAlerts(ctx context.Context, d diagnose.Diagnosis) {
+	current, isNotifier := map[string]rules.Finding{}, x.isNotifier(ctx)
 	for _, f := range d.Findings {
-		now[findingKey(f)] = f
+		current[findingKey(f)] = f
 	}
-	forgets := x.cfg.Backup != nil && x.cfg.Backup.WebhookFormat == cluster.Alertmanager // it loses alerts when it restarts
+	mustRepeat := x.cfg.Backup != nil && x.cfg.Backup.WebhookFormat == cluster.Alertmanager // it loses alerts when it restarts
 	for _, f := range d.Alarms() {
-		if key := findingKey(f); speaks && x.before[key].Code != "" && (x.fresh[key].Code == "" || forgets) {
+		key := findingKey(f)
+		seenTwice, alreadySent := x.previous[key].Code != "", x.ongoing[key].Code != ""
+		if isNotifier && seenTwice && (!alreadySent || mustRepeat) {
 			f.Severity = cmp.Or(x.alerted[key].Severity, f.Severity) // the resolution is matched by severity
 			x.send(ctx, "finding", key, f, f.Text)
 		}
 	}
 	for key, f := range x.alerted {
-		if now[key].Code != "" || x.before[key].Code != "" {
-			continue
+		if current[key].Code != "" || x.previous[key].Code != "" {
+			continue // it has not been absent twice
 		}
-		if delete(x.fresh, key); d.Judged(f.Code) {
+		delete(x.ongoing, key)
+		if d.Judged(f.Code) {
 			x.send(ctx, "finding-recovery", key, f, i18n.New("verify.over", key))
 		}
 	}
-	x.before = now
+	x.previous = current
 }
 
 func findingKey(f rules.Finding) string { return string(f.Code) + " " + f.Subject }
 
+// send sends a finding's alert or its resolution, and saves which alerts are unresolved.
 func (x *watcher) send(ctx context.Context, event, key string, f rules.Finding, text i18n.Text) {
 	e := notify.Event{Event: event, Subject: key, Severity: string(f.Severity)}
 	if !x.alerts.Send(ctx, e, text) {
-		x.failed = time.Now()
+		x.webhookFailedAt = time.Now()
 		return
 	}
 	if e.Resolves() {
 		delete(x.alerted, key)
 	} else {
-		x.alerted[key], x.fresh[key] = f, f
+		x.alerted[key], x.ongoing[key] = f, f
 	}
 	b, err := json.Marshal(x.alerted)
 	if err = cmp.Or(err, durable.WriteFile(x.file, b, 0o600)); err != nil {
@@ -155,18 +158,19 @@ const notifierKey = "/salvor/watch"
 // isNotifier reports whether this agent is the one that sends alerts. If etcd is down, every agent
 // is, because duplicate alerts are better than none.
 func (x *watcher) isNotifier(ctx context.Context) bool {
-	if x.alerts.Post == nil || time.Since(x.failed) < 2*(x.every+workflow.DefaultTimeout) {
+	if x.alerts.Post == nil || time.Since(x.webhookFailedAt) < 2*(x.every+workflow.DefaultTimeout) {
 		return true // an agent that cannot deliver alerts must not claim the key and silence the others
 	}
-	me, another := x.w.By+":"+x.file, false
+	me, takenByOther := x.w.By+":"+x.file, false
 	err := anyMember(ctx, localConfig(x.cfg), func(ctx context.Context, c *etcd.Client) error {
 		text, _, err := c.Read(ctx, notifierKey)
 		at, who, _ := strings.Cut(text, " ")
 		then, _ := time.Parse(time.RFC3339, at) // a missing time counts as long ago
-		if another = who != me && time.Since(then).Abs() < 2*(x.every+workflow.DefaultTimeout); another || err != nil {
+		takenByOther = who != me && time.Since(then).Abs() < 2*(x.every+workflow.DefaultTimeout)
+		if takenByOther || err != nil {
 			return err
 		}
 		return c.Put(ctx, notifierKey, time.Now().UTC().Format(time.RFC3339)+" "+me)
 	})
-	return err != nil || !another
+	return err != nil || !takenByOther
 }

@@ -29,29 +29,28 @@ import (
 type healer struct {
 	w      *workflow.Workflow
 	alerts notify.Notifier
-	// whole is all of salvor.yaml. cfg is limited to the control plane hosts.
-	whole, cfg cluster.Config
-	me         string
-	stateDir   heal.Store
-	state      heal.State
-	streak     heal.Streak
-	// diagnosedAt is the time of the last full diagnosis.
-	diagnosedAt time.Time
-	// refused holds the load balancer changes that failed and must be retried, by host.
-	refused map[string]poolFailure
+	// fullConfig is all of salvor.yaml. cfg is limited to the control plane hosts.
+	fullConfig, cfg   cluster.Config
+	localHost         string
+	stateDir          heal.Store
+	state             heal.State
+	streak            heal.Streak
+	lastFullDiagnosis time.Time
+	// poolFailures holds the load balancer changes that failed and must be retried, by host.
+	poolFailures map[string]poolFailure
 	// alerted holds the reasons for the alerts sent since the cluster was last healthy.
 	alerted map[heal.Reason]bool
 }
 
 // Run runs the self-healing loop on host me until ctx is done.
-func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me cluster.Host) error {
-	cfg := whole.ControlPlanes()
-	h := &healer{w: w, alerts: notify.New(w, cfg), whole: whole, cfg: cfg, me: me.Name, stateDir: heal.StoreOf(me), alerted: map[heal.Reason]bool{}, refused: map[string]poolFailure{}}
-	only, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
+func Run(ctx context.Context, w *workflow.Workflow, fullConfig cluster.Config, me cluster.Host) error {
+	cfg := fullConfig.ControlPlanes()
+	h := &healer{w: w, alerts: notify.New(w, cfg), fullConfig: fullConfig, cfg: cfg, localHost: me.Name, stateDir: heal.StoreOf(me), alerted: map[heal.Reason]bool{}, poolFailures: map[string]poolFailure{}}
+	lock, err := agent.OpenDir(filepath.Join(string(h.stateDir), "lock"))
 	if err != nil {
 		return err
 	}
-	defer only.Close()
+	defer lock.Close()
 	status, err := h.stateDir.Status()
 	if err != nil {
 		return err
@@ -62,15 +61,16 @@ func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me clu
 	}
 	defer fleet.Close()
 	h.state, w.NoCanary = status.State, true
-	w.Progress.Log.Info("self-healing started on %s; allowed repairs: %v", h.me, cfg.Heal.May)
+	w.Progress.Log.Info("self-healing started on %s; allowed repairs: %v", h.localHost, cfg.Heal.May)
 	for wait.Sleep(ctx, h.untilNextCheck()) == nil {
 		if h.stillHealthy(ctx, fleet) {
 			h.followPool(ctx)
 			continue
 		}
-		switch _, d := h.diagnose(ctx, fleet, observe.HashNone); {
+		_, d := h.diagnose(ctx, fleet, observe.HashNone)
+		switch {
 		case ctx.Err() != nil:
-		case d.Act && d.By == h.me:
+		case d.Act && d.By == h.localHost:
 			h.repair(ctx, d.Need)
 		case !d.Call.IsZero():
 			h.alertOnce(ctx, d.Call)
@@ -86,7 +86,7 @@ func Run(ctx context.Context, w *workflow.Workflow, whole cluster.Config, me clu
 // to a struggling cluster, and would not be independent observations.
 func (h *healer) untilNextCheck() time.Duration {
 	every, all := h.cfg.Heal.Every.Or(time.Minute), h.cfg.ClusterHosts()
-	offset := every / time.Duration(len(h.cfg.Hosts)) * time.Duration(slices.Index(all, h.me))
+	offset := every / time.Duration(len(h.cfg.Hosts)) * time.Duration(slices.Index(all, h.localHost))
 	return every - (time.Duration(time.Now().UnixNano())+offset)%every
 }
 
@@ -96,34 +96,34 @@ func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
 	}
 }
 
+// diagnose observes the cluster, shares the result with the other healers, and decides on a repair.
 func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.Hashes) (workflow.Observation, heal.Decision) {
 	seen := workflow.Observe(ctx, fleet, h.w.ObserveTimeout(), hashes)
-	h.diagnosedAt = time.Now()
+	h.lastFullDiagnosis = time.Now()
 	probeUnreachable(ctx, h.cfg, seen.Facts.Hosts)
-	s, all := heal.Assess(seen.Facts, seen.Diagnosis, expiring(ctx, fleet)), fleet.Healers(ctx)
-	h.state.RecallSwitches(all)
-	s.Confer(h.cfg.Heal, h.me, all)
-	back := h.state.Remember(seen.Facts, seen.Diagnosis, h.me, &s)
+	assessment, healers := heal.Assess(seen.Facts, seen.Diagnosis, firstHostDueForRenewal(ctx, fleet)), fleet.Healers(ctx)
+	h.state.RecallSwitches(healers)
+	assessment.Confer(h.cfg.Heal, h.localHost, healers)
+	returnedHosts := h.state.Remember(seen.Facts, seen.Diagnosis, h.localHost, &assessment)
 	var repairs []heal.Decision
-	for _, other := range all {
+	for _, other := range healers {
 		repairs = append(repairs, other.Value.Repairs...)
 	}
-	for _, host := range back {
+	for _, host := range returnedHosts {
 		if !heal.Joined(host, repairs) {
 			h.alerts.Send(ctx, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
 		}
 	}
-	if s.OtherRepairInProgress(all) {
+	if assessment.OtherRepairInProgress(healers) {
 		h.streak = heal.Streak{}
 	}
-	if err := errors.Join(h.stateDir.Save(h.state), h.stateDir.AppendObservation(s)); err != nil {
-		s.Doubt = i18n.New("heal.failed", err)
+	if err := errors.Join(h.stateDir.Save(h.state), h.stateDir.AppendObservation(assessment)); err != nil {
+		assessment.Doubt = i18n.New("heal.failed", err)
 	}
-	return seen, h.streak.Decide(h.cfg.Heal, s, repairs)
+	return seen, h.streak.Decide(h.cfg.Heal, assessment, repairs)
 }
 
-// expiring returns the first host with certificates that are due for renewal, or "".
-func expiring(ctx context.Context, fleet *rpc.Fleet) string {
+func firstHostDueForRenewal(ctx context.Context, fleet *rpc.Fleet) string {
 	if due := certs.Decide(fleet.Certificates(ctx, workflow.DefaultTimeout), certificates.RenewWithin).Tasks; len(due) > 0 {
 		return due[0].Host
 	}
@@ -133,29 +133,30 @@ func expiring(ctx context.Context, fleet *rpc.Fleet) string {
 // stillHealthy is a cheap check that a healthy cluster has not changed. While it passes, the full
 // diagnosis runs only once an hour.
 func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
-	if !h.state.Last.Healthy() || len(h.alerted) > 0 || time.Since(h.diagnosedAt) > time.Hour {
+	if !h.state.Last.Healthy() || len(h.alerted) > 0 || time.Since(h.lastFullDiagnosis) > time.Hour {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.w.ObserveTimeout())
 	defer cancel()
 	leaders := map[cluster.ID]bool{}
 	for _, m := range h.cfg.Members {
-		at, _ := fleet.Host(m.Host) // the host comes from the configuration
-		live, _ := at.Live(ctx, h.cfg, m.Name)
-		if leaders[live.Value.Leader] = true; !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 ||
-			live.Value.Term != h.state.Last.Term { // a member may have come back with different data
+		host, _ := fleet.Host(m.Host) // the host comes from the configuration
+		live, _ := host.Live(ctx, h.cfg, m.Name)
+		leaders[live.Value.Leader] = true
+		newTerm := live.Value.Term != h.state.Last.Term // a member may have come back with different data
+		if !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 || newTerm {
 			return false
 		}
 	}
-	all := fleet.Healers(ctx)
-	h.state.RecallSwitches(all)
-	for _, other := range all {
+	healers := fleet.Healers(ctx)
+	h.state.RecallSwitches(healers)
+	for _, other := range healers {
 		if other.Value.Abandoned() {
 			return false
 		}
 	}
 	h.state.Last.At = time.Now()
-	return expiring(ctx, fleet) == "" && h.stateDir.Save(h.state) == nil && h.stateDir.AppendObservation(h.state.Last) == nil
+	return firstHostDueForRenewal(ctx, fleet) == "" && h.stateDir.Save(h.state) == nil && h.stateDir.AppendObservation(h.state.Last) == nil
 }
 
 // probeUnreachable records which ports of each unreachable host show any sign of life, including a

@@ -25,11 +25,11 @@ import (
 // planFiles makes the first of two plans for a blank replacement host. It restores the files of the
 // host that was replaced.
 func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen workflow.Observation, name string) (plan.Plan, error) {
-	b, err := h.ownFiles(ctx, seen)
+	b, err := h.newestOwnBundle(ctx, seen)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	lines, err := putback.Lines(fleet, b, []string{h.me})
+	lines, err := putback.Lines(fleet, b, []string{h.localHost})
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -38,17 +38,18 @@ func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen workflow.
 	if len(own) == 0 {
 		return plan.Plan{}, lines[0].Failure(i18n.Errorf("the backup has none of the files that the host is missing"))
 	}
-	if putback.Upload(ctx, lines, nil, name); lines[0].Why != "" {
+	putback.Upload(ctx, lines, nil, name)
+	if lines[0].Why != "" {
 		return plan.Plan{}, lines[0].WhyText.Err()
 	}
 	own[0].Units = true
 	return plan.PutBack(h.cfg, own, name)
 }
 
-// ownFiles returns the newest bundle that has this host's files. It refuses a bundle that predates
+// newestOwnBundle returns the newest bundle that has this host's files. It refuses a bundle that predates
 // an upgrade or a key change.
-func (h *healer) ownFiles(ctx context.Context, seen workflow.Observation) (bundle.Bundle, error) {
-	v, err := backup.OpenVault(h.whole, backup.Options{ListWithin: h.w.ObserveTimeout()})
+func (h *healer) newestOwnBundle(ctx context.Context, seen workflow.Observation) (bundle.Bundle, error) {
+	v, err := backup.OpenVault(h.fullConfig, backup.Options{ListWithin: h.w.ObserveTimeout()})
 	if err != nil {
 		return bundle.Bundle{}, err
 	}
@@ -71,20 +72,20 @@ func (h *healer) ownFiles(ctx context.Context, seen workflow.Observation) (bundl
 		if i == 0 {
 			newest, _ = backup.APIServer(b) // there may be none
 		}
-		if at := slices.IndexFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.me && len(x.Files) > 0 }); at >= 0 {
-			n, _ := h.cfg.Node(h.me)
-			if changed := outdated(b.Hosts[at].Command(n.APIServer), newest, seen.Facts); len(changed) > 0 {
-				return b, i18n.Errorf("backup %s is the newest with files of %s, but the other API servers now have a different %s", c.ID, h.me, strings.Join(changed, ", "))
+		if at := slices.IndexFunc(b.Hosts, func(x bundle.Host) bool { return x.Name == h.localHost && len(x.Files) > 0 }); at >= 0 {
+			n, _ := h.cfg.Node(h.localHost)
+			if changed := outdatedSettings(b.Hosts[at].Command(n.APIServer), newest, seen.Facts); len(changed) > 0 {
+				return b, i18n.Errorf("backup %s is the newest with files of %s, but the other API servers now have a different %s", c.ID, h.localHost, strings.Join(changed, ", "))
 			}
 			return b, nil
 		}
 	}
-	return bundle.Bundle{}, i18n.Errorf("no reachable backup of this etcd cluster has the files of %s", h.me)
+	return bundle.Bundle{}, i18n.Errorf("no reachable backup of this etcd cluster has the files of %s", h.localHost)
 }
 
-// outdated returns the settings in which a host's API server differs from the one in the newest
-// backup, or from the running ones, and which they all must share.
-func outdated(own, newest bundle.Command, f cluster.Facts) []string {
+// outdatedSettings returns the settings that all API servers must share, but in which a host's
+// backed-up one differs from the one in the newest backup, or from the version that is running.
+func outdatedSettings(own, newest bundle.Command, f cluster.Facts) []string {
 	if len(own.Argv) == 0 || len(newest.Argv) == 0 {
 		return nil
 	}
@@ -99,13 +100,14 @@ func outdated(own, newest bundle.Command, f cluster.Facts) []string {
 	return standby.Differing(mine, theirs)
 }
 
-// join continues after the first plan, whose result is err. Unless the member gets as far as being
-// started, the host's control plane is disabled. Otherwise its next boot would start etcd without
-// data, and an API server on top of that.
-func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, caseDir casefile.Directory, err error) (casefile.Directory, error) {
+// finishJoin adds a replacement host to etcd once its files are back; err is the result of that first
+// plan. Unless the member gets as far as being started, the host's control plane is disabled.
+// Otherwise its next boot would start etcd without data, and an API server on top of that.
+func (h *healer) finishJoin(ctx context.Context, fleet *rpc.Fleet, need heal.Need, caseDir casefile.Directory, err error) (casefile.Directory, error) {
 	if err == nil {
 		var second casefile.Directory
-		if second, err = h.joinMember(ctx, fleet, need); second.Dir != "" {
+		second, err = h.joinMember(ctx, fleet, need)
+		if second.Dir != "" { // the second plan was started
 			caseDir = second
 		}
 	}
@@ -113,12 +115,12 @@ func (h *healer) join(ctx context.Context, fleet *rpc.Fleet, need heal.Need, cas
 		return caseDir, err
 	}
 	_, failed := h.w.RunUnattended(context.WithoutCancel(ctx), fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
-		return plan.HoldBack(h.cfg, h.me, name)
+		return plan.HoldBack(h.cfg, h.localHost, name)
 	}, nil)
 	if failed != nil {
-		return caseDir, i18n.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.me, failed)
+		return caseDir, i18n.Errorf("%w; do not reboot %s, whose control plane could not be disabled: %w", err, h.localHost, failed)
 	}
-	return caseDir, i18n.Errorf("%w; the control plane of %s stays disabled until you run `salvor recover`", err, h.me)
+	return caseDir, i18n.Errorf("%w; the control plane of %s stays disabled until you run `salvor recover`", err, h.localHost)
 }
 
 // startedMember reports whether a case has started a member, which may be voting by now.
@@ -141,6 +143,6 @@ func (h *healer) joinMember(ctx context.Context, fleet *rpc.Fleet, need heal.Nee
 			return plan.Plan{}, doubt.Err()
 		}
 		p, err := h.w.Plan(ctx, fleet, seen, name, cluster.Source{})
-		return p, cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.me))
+		return p, cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.localHost))
 	}, nil)
 }

@@ -19,7 +19,7 @@ func TestFilesFromBeforeAnUpgradeOrARotationAreOutdated(t *testing.T) {
 	} {
 		f := cluster.Facts{Hosts: []cluster.HostFacts{{}}}
 		f.Hosts[0].Node.APIServers = []cluster.APIServer{{Version: c.running}}
-		if got := fmt.Sprint(outdated(command("v1.3.0", "a"), command(c.backedUp, c.key), f)); got != c.want {
+		if got := fmt.Sprint(outdatedSettings(command("v1.3.0", "a"), command(c.backedUp, c.key), f)); got != c.want {
 			t.Errorf("%+v: got %s, want %s", c, got, c.want)
 		}
 	}

@@ -15,10 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
-// poolFailure is a load balancer change that failed.
 type poolFailure struct {
-	at time.Time
-	on bool
+	at     time.Time
+	enable bool
 	// unsent is the alert about the failure, until the webhook has accepted it.
 	unsent i18n.Text
 }
@@ -27,16 +26,16 @@ type poolFailure struct {
 // matter how they rejoined. Failed changes are retried once an hour.
 func (h *healer) followPool(ctx context.Context) {
 	killSwitchSet := slices.ContainsFunc(slices.Collect(maps.Values(h.state.Switches)), func(off string) bool { return off != "" })
-	may := !killSwitchSet && slices.Contains(h.cfg.Heal.May, cluster.FollowPool)
+	allowed := !killSwitchSet && slices.Contains(h.cfg.Heal.May, cluster.FollowPool)
 	before := len(h.state.Disabled)
 	h.state.Disabled = slices.DeleteFunc(h.state.Disabled, func(host string) bool {
-		on := !slices.Contains(h.state.Ordered, host)
-		due := on
-		if last, failed := h.refused[host]; failed && last.on == on {
+		enable := !slices.Contains(h.state.Ordered, host) // its replacement is no longer awaited
+		due := enable
+		if last, failed := h.poolFailures[host]; failed && last.enable == enable {
 			due = time.Since(last.at) > time.Hour
 		}
-		if may && due {
-			return h.switchServer(ctx, host, on) && on
+		if allowed && due {
+			return h.switchServer(ctx, host, enable) && enable // a host leaves the list once it is enabled
 		}
 		h.alertPoolFailure(ctx, host)
 		return false
@@ -50,49 +49,51 @@ func (h *healer) followPool(ctx context.Context) {
 
 // switchServer enables or disables a host on every load balancer, and reports whether all of them
 // succeeded. It sends an alert about those that failed.
-func (h *healer) switchServer(ctx context.Context, host string, on bool) bool {
+func (h *healer) switchServer(ctx context.Context, host string, enable bool) bool {
 	var err error
 	n, _ := h.cfg.Node(host)
-	for _, name := range h.whole.Balancer.Hosts {
-		if balancer, _ := h.whole.Host(name); name != host && !balancer.Gone && n.API != "" {
-			err = errors.Join(err, h.switchAt(ctx, name, n, on))
+	for _, name := range h.fullConfig.Balancer.Hosts {
+		if balancer, _ := h.fullConfig.Host(name); name != host && !balancer.Gone && n.API != "" {
+			err = errors.Join(err, h.switchOnBalancer(ctx, name, n, enable))
 		}
 	}
 	if err == nil {
-		if delete(h.refused, host); on {
+		delete(h.poolFailures, host)
+		if enable {
 			h.alerts.Send(ctx, notify.Critical("heal-recovery", host), i18n.New("heal.pooled", host))
 		}
 		return true
 	}
-	r, failed := h.refused[host]
-	if !failed || r.on != on {
-		r = poolFailure{on: on, unsent: i18n.New("heal.pool", host, err)}
+	r, failed := h.poolFailures[host]
+	if !failed || r.enable != enable {
+		r = poolFailure{enable: enable, unsent: i18n.New("heal.pool", host, err)}
 	}
 	r.at = time.Now()
-	h.refused[host] = r
+	h.poolFailures[host] = r
 	h.alertPoolFailure(ctx, host)
 	return false
 }
 
 func (h *healer) alertPoolFailure(ctx context.Context, host string) {
-	if r := h.refused[host]; !r.unsent.IsZero() && h.alerts.Send(ctx, notify.Critical("heal", host), r.unsent) {
+	if r := h.poolFailures[host]; !r.unsent.IsZero() && h.alerts.Send(ctx, notify.Critical("heal", host), r.unsent) {
 		r.unsent = i18n.Text{}
-		h.refused[host] = r
+		h.poolFailures[host] = r
 	}
 }
 
-func (h *healer) switchAt(ctx context.Context, host string, n cluster.Node, on bool) error {
+// switchOnBalancer enables or disables node n on the load balancer that runs on host.
+func (h *healer) switchOnBalancer(ctx context.Context, host string, n cluster.Node, enable bool) error {
 	server, err := balancer.ServerOf(n, true)
 	if err != nil {
 		return err
 	}
-	fleet, err := h.w.Fleet(h.whole.Only(func(name string) bool { return name == host }))
+	fleet, err := h.w.Fleet(h.fullConfig.Only(func(name string) bool { return name == host }))
 	if err != nil {
 		return err
 	}
 	defer fleet.Close()
 	_, err = h.w.RunUnattended(ctx, fleet, h.approval(cluster.FollowPool), func(name string) (plan.Plan, error) {
-		return plan.SwitchServer(fleet.Config, host, action.SwitchServer{Address: server.Address, On: on}, name)
+		return plan.SwitchServer(fleet.Config, host, action.SwitchServer{Address: server.Address, On: enable}, name)
 	}, nil)
 	return err
 }

@@ -61,9 +61,9 @@ func TestIntegrationFailedPoolChangeIsRetried(t *testing.T) {
 		}
 	}
 	anHourPasses := func() {
-		r := h.refused["gone"]
+		r := h.poolFailures["gone"]
 		r.at = r.at.Add(-61 * time.Minute)
-		h.refused["gone"] = r
+		h.poolFailures["gone"] = r
 	}
 	h.switchServer(t.Context(), "gone", false)
 	up.Store(true)
@@ -100,6 +100,6 @@ balancer: {hosts: [lb], backend: api, file: %[1]s/haproxy.cfg, reload: [cp, %[1]
 	side := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return run.Methods("test") }}
 	w := &workflow.Workflow{Cases: filepath.Join(dir, "cases"), Version: "test", Progress: progress.Reporter{Write: t.Logf},
 		Transport: func(cluster.Host) (transport.Transport, error) { return transport.Local{Run: side.Run}, nil }}
-	return &healer{w: w, alerts: notify.New(w, cfg), whole: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), refused: map[string]poolFailure{},
+	return &healer{w: w, alerts: notify.New(w, cfg), fullConfig: cfg, cfg: cfg, stateDir: heal.Store(filepath.Join(dir, "heal")), poolFailures: map[string]poolFailure{},
 		state: heal.State{Ordered: []string{"gone"}, Disabled: []string{"gone"}}}
 }

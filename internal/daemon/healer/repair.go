@@ -25,7 +25,8 @@ var errChanged = i18n.Errorf("the state of the cluster has changed")
 
 func (h *healer) repair(ctx context.Context, need heal.Need) {
 	caseDir, err := h.attempt(ctx, need)
-	switch h.streak = (heal.Streak{}); {
+	h.streak = heal.Streak{}
+	switch {
 	case errors.Is(err, errChanged):
 		h.w.Progress.Log.With("repair", need.Repair, "host", need.Host).Warn("skipping %s: %v", need.Repair, err)
 	case err != nil:
@@ -49,23 +50,23 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 		return caseDir, err
 	}
 	defer fleet.Close()
-	end := func() {}
+	end := func() {} // marks the repair as no longer in progress
 	defer func() { end() }()
 	caseDir, err = h.w.RunUnattended(ctx, fleet, h.approval(need.Repair), func(name string) (plan.Plan, error) {
-		seen, d := h.diagnose(ctx, fleet, h.w.Hashes)
+		seen, decision := h.diagnose(ctx, fleet, h.w.Hashes)
 		if doubt := h.state.Last.Doubt; !doubt.IsZero() {
 			return plan.Plan{}, doubt.Err()
-		} else if !d.Act || d.Need != need {
+		} else if !decision.Act || decision.Need != need {
 			return plan.Plan{}, errChanged
 		}
 		if err := h.checkIdentity(ctx, seen.Facts); err != nil {
 			return plan.Plan{}, err
 		}
 		p, err := h.plan(ctx, fleet, seen, need, name)
-		if err = cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.me)); err != nil {
+		if err = cmp.Or(err, heal.CheckPlan(h.cfg.Heal, p, h.localHost)); err != nil {
 			return p, err
 		}
-		h.state.Repairs = append(h.state.Repairs, d)
+		h.state.Repairs = append(h.state.Repairs, decision)
 		_, err = h.w.SaveObservation(name, seen)
 		if err = errors.Join(err, h.stateDir.Save(h.state)); err != nil {
 			return p, err
@@ -76,8 +77,8 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 		}
 		return p, err
 	}, nil)
-	if caseDir.Dir != "" && need.Repair == cluster.JoinMachine {
-		caseDir, err = h.join(ctx, fleet, need, caseDir, err)
+	if caseDir.Dir != "" && need.Repair == cluster.JoinMachine { // the first of its two plans was started
+		caseDir, err = h.finishJoin(ctx, fleet, need, caseDir, err)
 	}
 	if err != nil {
 		return caseDir, err
@@ -88,7 +89,7 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 // checkIdentity refuses to repair a cluster that has replaced the real one, since that would
 // spread its data over the remaining members. h.cfg has neither the vault nor the identity.
 func (h *healer) checkIdentity(ctx context.Context, f cluster.Facts) error {
-	f.Config.Vault, f.Config.Identity, f.Identity = h.whole.Vault, h.whole.Identity, h.w.ExpectedIdentity(ctx, h.whole)
+	f.Config.Vault, f.Config.Identity, f.Identity = h.fullConfig.Vault, h.fullConfig.Identity, h.w.ExpectedIdentity(ctx, h.fullConfig)
 	if d := diagnose.Diagnose(f); d.Replaced() {
 		return d.Summary.Err()
 	}
@@ -125,14 +126,14 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen workflow.Observation, need heal.Need, name string) (plan.Plan, error) {
 	switch need.Repair {
 	case cluster.RenewCertificates:
-		return certificates.PlanRenewal(ctx, h.w, fleet, certificates.RenewWithin, h.me, name)
+		return certificates.PlanRenewal(ctx, h.w, fleet, certificates.RenewWithin, h.localHost, name)
 	case cluster.OrderMachine:
 		gone, _ := h.cfg.Host(need.Host)
 		command, err := nodes.Hook(h.cfg, gone, h.cfg.Hooks.Replace)
 		if err != nil {
 			return plan.Plan{}, err
 		}
-		return plan.Compose(plan.TaskReplace, h.cfg, name, plan.OneAfterAnother(h.me, action.RunHook{Command: command}))
+		return plan.Compose(plan.TaskReplace, h.cfg, name, plan.OneAfterAnother(h.localHost, action.RunHook{Command: command}))
 	case cluster.JoinMachine:
 		return h.planFiles(ctx, fleet, seen, name)
 	default:

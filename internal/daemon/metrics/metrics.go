@@ -35,7 +35,6 @@ func (s Set) Text() string {
 	return b.String()
 }
 
-// collector collects the set that a function returns.
 type collector func() Set
 
 // Describe announces nothing, which allows the metrics to differ between scrapes.

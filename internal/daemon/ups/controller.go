@@ -32,8 +32,8 @@ type controller struct {
 	alerts notify.Notifier
 	cfg    cluster.Config
 	events chan func(context.Context)
-	// failed is the last error that was reported, to avoid repeating it.
-	failed string
+	// lastError is the last error that was reported, to avoid repeating it.
+	lastError string
 	// inMemory returns a directory in tmpfs for cases that do not fit on the disk.
 	inMemory func() (string, error)
 	mu       sync.Mutex
@@ -59,59 +59,62 @@ func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error
 		}
 		return dir, err
 	})
-	if err := os.MkdirAll(filepath.Dir(u.file()), 0o700); err != nil && !errors.Is(err, syscall.ENOSPC) {
+	if err := os.MkdirAll(filepath.Dir(u.stateFile()), 0o700); err != nil && !errors.Is(err, syscall.ENOSPC) {
 		return err
 	}
-	if b, err := os.ReadFile(u.file()); err == nil && json.Unmarshal(b, &u.saved) != nil {
-		w.Progress.Log.Error("%s is damaged: if the cluster is off, start it with `salvor power on`", u.file())
+	if b, err := os.ReadFile(u.stateFile()); err == nil && json.Unmarshal(b, &u.saved) != nil {
+		w.Progress.Log.Error("%s is damaged: if the cluster is off, start it with `salvor power on`", u.stateFile())
 	}
 	u.save(u.saved.Stopped, 0) // create the file while the disk has free space
 	w.Progress.Log.Info("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
 	// A shutdown in progress outlives ctx, and needs UPS readings and notifications until it ends.
-	last, end := context.WithCancel(context.WithoutCancel(ctx))
+	background, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer end()
-	go u.read(last)
-	go u.sendEvents(last)
+	go u.pollUPS(background)
+	go u.sendEvents(background)
 	u.follow(ctx)
 	u.flushEvents()
 	return nil
 }
 
-// flushEvents waits briefly for the queued notifications to be sent.
 func (u *controller) flushEvents() {
-	told := make(chan struct{})
+	flushed := make(chan struct{})
 	select {
-	case u.events <- func(context.Context) { close(told) }:
+	case u.events <- func(context.Context) { close(flushed) }:
 	default:
 	}
 	select {
-	case <-told:
+	case <-flushed:
 	case <-time.After(5 * time.Second):
 	}
 }
 
+// follow acts on the state of the UPS: it takes a backup when mains power fails, stops the cluster
+// before the battery runs out, and makes up to three attempts to start it when power is back.
 func (u *controller) follow(ctx context.Context) {
 	var onBattery, backedUp, off bool
 	for tries := 0; wait.Sleep(ctx, 200*time.Millisecond) == nil; {
 		switch want := u.want(); {
 		case want == Prepare && !onBattery && !u.saved.Stopped:
 			u.enqueue("power", i18n.New("ups.battery", u.runtimeNeeded()))
-			onBattery, backedUp = true, u.runUnless(ctx, func() bool { return u.want() == Stop }, func(ctx context.Context) error { return power.FinalBackup(ctx, u.w, u.cfg) })
+			onBattery = true
+			backedUp = u.runUnless(ctx, func() bool { return u.want() == Stop }, func(ctx context.Context) error { return power.FinalBackup(ctx, u.w, u.cfg) })
 		case want == Stop && !off:
-			onBattery, off, tries = true, u.stop(context.WithoutCancel(ctx), backedUp), 0 // upsmon may be shutting down this host
-			if !off && ctx.Err() != nil && u.saved.Stopped && u.want() == Run {           // no other process would undo this partial shutdown
+			onBattery, tries = true, 0
+			off = u.stop(context.WithoutCancel(ctx), backedUp)                  // upsmon may be shutting down this host
+			if !off && ctx.Err() != nil && u.saved.Stopped && u.want() == Run { // no other process would undo this partial shutdown
 				u.startBeforeExit(context.WithoutCancel(ctx))
 			}
-		case want != Run:
+		case want != Run: // all later cases have stable mains power
 		case u.saved.Stopped && tries < 3:
 			onBattery, off, tries = true, false, tries+1
-			u.save(!u.start(ctx), 0)
+			u.save(!u.tryStart(ctx), 0)
 		case u.saved.Stopped:
 			u.save(false, 0)
 			onBattery, backedUp = false, false
 			u.enqueue("power", i18n.New("ups.given-up"))
 		case onBattery:
-			onBattery, backedUp, off, u.failed = false, false, false, ""
+			onBattery, backedUp, off, u.lastError = false, false, false, ""
 			u.enqueue("power-recovery", i18n.New("ups.back"))
 		}
 	}
@@ -119,22 +122,24 @@ func (u *controller) follow(ctx context.Context) {
 
 // startBeforeExit makes a single attempt to start the cluster while the service is terminating.
 func (u *controller) startBeforeExit(ctx context.Context) {
-	back := u.start(ctx)
-	if u.save(!back, 0); back {
+	started := u.tryStart(ctx)
+	u.save(!started, 0)
+	if started {
 		u.enqueue("power-recovery", i18n.New("ups.back"))
 	}
 }
 
-func (u *controller) file() string {
+func (u *controller) stateFile() string {
 	return filepath.Join(u.cfg.LocalHost().StatePath(), "ups-"+url.PathEscape(u.cfg.Cluster)+".json")
 }
 
+// save records whether the cluster is stopped, and the duration of the shutdown unless that is zero.
 func (u *controller) save(stopped bool, took time.Duration) {
 	u.mu.Lock()
 	u.saved.Stopped, u.saved.Took = stopped, cmp.Or(cluster.Duration(took.Round(time.Second)), u.saved.Took)
 	u.mu.Unlock()
-	b, _ := json.Marshal(u.saved) // cannot fail
-	if err := overwrite(u.file(), fmt.Appendf(nil, "%-127s\n", b)); err != nil {
+	b, _ := json.Marshal(u.saved)                                                     // cannot fail
+	if err := overwrite(u.stateFile(), fmt.Appendf(nil, "%-127s\n", b)); err != nil { // padded, to cover a longer earlier state
 		u.enqueue("power", i18n.New("ups.unkept", err))
 	}
 }
@@ -171,20 +176,21 @@ func (u *controller) enqueue(event string, text i18n.Text) {
 func (u *controller) sendEvents(ctx context.Context) {
 	for {
 		select {
-		case tell := <-u.events:
-			tell(ctx)
+		case send := <-u.events:
+			send(ctx)
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-func (u *controller) read(ctx context.Context) {
+func (u *controller) pollUPS(ctx context.Context) {
 	const maxFailures = 5
 	for failures := 0; wait.Sleep(ctx, time.Second) == nil; {
 		r, err := Read(ctx, u.cfg.Power.UPS)
 		if err != nil {
-			if failures++; failures == maxFailures {
+			failures++
+			if failures == maxFailures {
 				u.enqueue("ups", i18n.New("ups.silent", u.cfg.Power.UPS, err))
 			}
 			continue
@@ -199,21 +205,21 @@ func (u *controller) read(ctx context.Context) {
 	}
 }
 
-// runUnless runs do, and cancels it as soon as overtaken returns true. It reports whether do
+// runUnless runs do, and cancels it as soon as obsolete returns true. It reports whether do
 // succeeded.
-func (u *controller) runUnless(ctx context.Context, overtaken func() bool, do func(context.Context) error) bool {
+func (u *controller) runUnless(ctx context.Context, obsolete func() bool, do func(context.Context) error) bool {
 	work, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- do(work) }()
-	for !overtaken() {
+	for !obsolete() {
 		select {
 		case err := <-done:
 			if err != nil && ctx.Err() == nil {
-				if err.Error() != u.failed {
+				if err.Error() != u.lastError {
 					u.enqueue("power", i18n.New("ups.failed", err))
 				}
-				u.failed = err.Error()
+				u.lastError = err.Error()
 				_ = wait.Sleep(ctx, 5*time.Second)
 			}
 			return err == nil
@@ -246,11 +252,12 @@ func (u *controller) withCaseSpace() *workflow.Workflow {
 	return &w
 }
 
-// stop shuts the cluster down. It aborts if power returns before the first host is switched off.
+// stop shuts the cluster down, and reports whether it is off. It aborts if power returns before the
+// first host is switched off.
 func (u *controller) stop(ctx context.Context, backedUp bool) bool {
-	begin, whole := time.Now(), !u.saved.Stopped
-	var going atomic.Bool
-	return u.runUnless(ctx, func() bool { return !going.Load() && u.want() == Run }, func(ctx context.Context) error {
+	begin, firstAttempt := time.Now(), !u.saved.Stopped
+	var switchingOff atomic.Bool
+	return u.runUnless(ctx, func() bool { return !switchingOff.Load() && u.want() == Run }, func(ctx context.Context) error {
 		fleet, err := u.w.Fleet(u.cfg)
 		if err != nil {
 			return err
@@ -260,24 +267,24 @@ func (u *controller) stop(ctx context.Context, backedUp bool) bool {
 			p, err := power.PlanOff(ctx, u.w, fleet, power.StopOptions{Grace: 30 * time.Second, Force: true}, name)
 			if err = cmp.Or(ctx.Err(), err); err == nil { // record only our own shutdowns, so that we never undo an operator's
 				u.save(true, 0)
-				if u.enqueue("power", i18n.New("ups.stopping")); !backedUp {
+				u.enqueue("power", i18n.New("ups.stopping"))
+				if !backedUp {
 					u.enqueue("power", i18n.New("ups.no-backup"))
 				}
 			}
 			return p, err
-		}, func(x run.Update) { going.CompareAndSwap(false, x.Step.Action.Kind() == action.KindSwitchOff) })
-		if !going.Load() {
+		}, func(x run.Update) { switchingOff.CompareAndSwap(false, x.Step.Action.Kind() == action.KindSwitchOff) })
+		if !switchingOff.Load() {
 			return err
 		}
-		if whole {
+		if firstAttempt {
 			u.save(true, time.Since(begin)+30*time.Second) // allow for the hosts' own shutdown
 		}
 		return errors.Join(err, power.AwaitOff(ctx, u.w.Progress, fleet, caseDir))
-	}) || going.Load()
+	}) || switchingOff.Load()
 }
 
-// start starts the cluster and reports whether that succeeded.
-func (u *controller) start(ctx context.Context) bool {
+func (u *controller) tryStart(ctx context.Context) bool {
 	return u.runUnless(ctx, func() bool { return u.want() == Stop }, func(ctx context.Context) error {
 		fleet, err := u.w.Fleet(u.cfg)
 		if err != nil {

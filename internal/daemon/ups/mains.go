@@ -20,17 +20,17 @@ const (
 // Mains tracks the readings of a UPS.
 type Mains struct {
 	// Flicker is how long a change of power source must last before it is acted on.
-	Flicker   time.Duration
-	last      Reading
-	at, since time.Time
+	Flicker           time.Duration
+	last              Reading
+	readAt, changedAt time.Time // the time of the last reading, and of the last change of power source
 }
 
 // Record records a reading.
 func (m *Mains) Record(r Reading, now time.Time) {
-	if m.at.IsZero() || r.OnBattery != m.last.OnBattery {
-		m.since = now
+	if m.readAt.IsZero() || r.OnBattery != m.last.OnBattery {
+		m.changedAt = now
 	}
-	m.last, m.at = r, now
+	m.last, m.readAt = r, now
 }
 
 // Want decides what to do, given the time that a shutdown needs. If the UPS stops responding while on
@@ -40,11 +40,11 @@ func (m *Mains) Want(now time.Time, need time.Duration) Want {
 	switch {
 	case r.OnBattery && r.Low:
 		return Stop
-	case !r.OnBattery && !r.Low && m.at.Sub(m.since) >= m.Flicker:
+	case !r.OnBattery && !r.Low && m.readAt.Sub(m.changedAt) >= m.Flicker:
 		return Run
-	case !r.OnBattery, now.Sub(m.since) < m.Flicker:
+	case !r.OnBattery, now.Sub(m.changedAt) < m.Flicker:
 		return Wait
-	case r.Runtime < 0 && now.Sub(m.since) < time.Minute, r.Runtime-now.Sub(m.at) > need:
+	case r.Runtime < 0 && now.Sub(m.changedAt) < time.Minute, r.Runtime-now.Sub(m.readAt) > need:
 		return Prepare
 	}
 	return Stop

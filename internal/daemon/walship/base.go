@@ -28,7 +28,7 @@ func (s *Shipper) maintainBase(ctx context.Context) {
 		need, have := uint64(0), uint64(math.MaxUint64)
 		for _, l := range s.lanes {
 			p := l.progress(v.Timeline)
-			need, have = max(need, p.baseNeeded()), min(have, p.based)
+			need, have = max(need, p.baseNeeded()), min(have, p.baseIndex)
 		}
 		satisfied := need <= have && time.Since(checked) < s.Round
 		if !v.ships() || need == 0 || satisfied {
@@ -37,12 +37,13 @@ func (s *Shipper) maintainBase(ctx context.Context) {
 		}
 		checked = time.Now()
 		err := s.ensureBase(ctx, v.Timeline, need)
-		if err != nil && delay > s.Round {
+		if err != nil && delay > s.Round { // it has failed repeatedly
 			for _, l := range s.lanes {
-				l.update(v.Timeline, func(p *progress) { p.baseless = p.baseNeeded() > p.based })
+				l.update(v.Timeline, func(p *progress) { p.baseMissing = p.baseNeeded() > p.baseIndex })
 			}
 		}
-		if delay = min(2*delay, 30*s.Round); err == nil {
+		delay = min(2*delay, 30*s.Round)
+		if err == nil {
 			delay = time.Second
 		}
 		trouble.note(s, i18n.Textf("taking a base backup"), err)
@@ -52,15 +53,15 @@ func (s *Shipper) maintainBase(ctx context.Context) {
 // ensureBase takes a backup, unless one already includes the entry need.
 func (s *Shipper) ensureBase(ctx context.Context, t raftlog.Timeline, need uint64) error {
 	var lookErr error
-	lacking := func() bool {
+	lacking := func() bool { // also records in the lanes what it finds
 		var index uint64
 		if index, lookErr = s.FindBase(ctx, t, need); lookErr != nil {
 			return false // no target would accept a backup either
 		}
 		for _, l := range s.lanes {
 			l.update(t, func(p *progress) {
-				vanished := index < p.based
-				p.based, p.baseless = index, p.baseNeeded() > index && (p.baseless || vanished)
+				vanished := index < p.baseIndex
+				p.baseIndex, p.baseMissing = index, p.baseNeeded() > index && (p.baseMissing || vanished)
 			})
 		}
 		return index < need

@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
-// blockBytes is the approximate maximum size of the entries in one block.
-const blockBytes = 2 << 20
+const maxBlockBytes = 2 << 20
 
 // errOtherHistory reports that the member's entry differs from the one shipped with the same index.
 // The cluster was restored with its old ID, or its disks were reverted.
@@ -25,8 +24,8 @@ type cursor struct {
 	tail raftlog.Header
 	// unsent holds the entries that were read from the WAL but are not on the target yet.
 	unsent []raftlog.Entry
-	// latest is set when filling a gap. It is the time of the first entry after the gap.
-	latest time.Time
+	// gapEndsAt is set when filling a gap. It is the time of the first entry after the gap.
+	gapEndsAt time.Time
 }
 
 // cursorAfter returns a cursor that continues after the furthest of the segments.
@@ -51,7 +50,7 @@ func (c *cursor) close() {
 // read fills unsent if it is empty and the WAL has more entries.
 func (c *cursor) read(applied walstream.Applied) error {
 	for len(c.unsent) == 0 {
-		entries, err := c.log.Read(applied, blockBytes)
+		entries, err := c.log.Read(applied, maxBlockBytes)
 		if err != nil || len(entries) == 0 {
 			return err
 		}
@@ -69,7 +68,6 @@ func (c *cursor) read(applied walstream.Applied) error {
 // skipsEntries reports whether entries are missing between the target's last entry and unsent.
 func (c *cursor) skipsEntries() bool { return c.tail.Last > 0 && c.unsent[0].Index > c.tail.Last+1 }
 
-// send writes the unsent entries to the target.
 func (c *cursor) send(ctx context.Context, t raftlog.Timeline) error {
 	l, h := c.lane, raftlog.Header{Timeline: t, Prev: c.tail.Sum}
 	if c.skipsEntries() {
@@ -82,8 +80,8 @@ func (c *cursor) send(ctx context.Context, t raftlog.Timeline) error {
 	}
 	h.Marks = l.marks.within(raftlog.Span{First: c.unsent[0].Index, Last: c.unsent[len(c.unsent)-1].Index}, revision, l.Now())
 	for i, m := range h.Marks {
-		if !c.latest.IsZero() && m.At.After(c.latest) { // this agent started later, so its own time is too late
-			h.Marks[i].At = c.latest
+		if !c.gapEndsAt.IsZero() && m.At.After(c.gapEndsAt) { // this agent started later, so its own time is too late
+			h.Marks[i].At = c.gapEndsAt
 		}
 	}
 	h, err := l.Store.Put(ctx, l.target, h, c.unsent)

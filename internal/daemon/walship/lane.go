@@ -30,26 +30,25 @@ type progress struct {
 	first, last, verified uint64
 	// settled is the entry up to which this agent's WAL has nothing to add.
 	settled uint64
-	// gap is the newest gap, or nil.
-	gap *raftlog.Gap
-	// listed is when the target was last listed, and moved when it last accepted a block.
-	listed, moved time.Time
-	// lastListed is the last entry that any list has shown. othersAt is when a list last
+	gap     *raftlog.Gap
+	// listedAt is when the target was last listed, and acceptedAt when it last accepted a block.
+	listedAt, acceptedAt time.Time
+	// lastListed is the last entry that any list has shown. othersShippedAt is when a list last
 	// showed new entries that only another agent can have shipped.
-	lastListed uint64
-	othersAt   time.Time
-	// based is the entry that a backup is known to hold.
-	based uint64
-	// baseless is set if the backup that the log needs has vanished, was cut off by damage,
+	lastListed      uint64
+	othersShippedAt time.Time
+	// baseIndex is the entry that a backup is known to hold.
+	baseIndex uint64
+	// baseMissing is set if the backup that the log needs has vanished, was cut off by damage,
 	// or repeatedly could not be made.
-	baseless bool
+	baseMissing bool
 	// unreadable is the newest fault that shipping again does not repair.
 	unreadable raftlog.Fault
 	// truncated is set if the target has lost its newest entries.
 	truncated bool
-	// newest is a later timeline on the target, left by a recovery that was rolled back.
-	newest raftlog.Timeline
-	err    error
+	// laterTimeline is a later timeline on the target, left by a recovery that was rolled back.
+	laterTimeline raftlog.Timeline
+	err           error
 }
 
 func (l *lane) progress(t raftlog.Timeline) progress {
@@ -77,9 +76,9 @@ func (l *lane) update(t raftlog.Timeline, change func(*progress)) {
 // ship sends new entries after each poll of the member, while this agent holds the lease.
 func (l *lane) ship(ctx context.Context) {
 	var c *cursor
-	var of session
-	var sent time.Time
-	var trouble errorLog
+	var current session
+	var sentAt time.Time
+	var errs errorLog
 	for {
 		select {
 		case <-l.wake:
@@ -90,18 +89,19 @@ func (l *lane) ship(ctx context.Context) {
 		v := l.currentView()
 		var truncated bool
 		l.update(v.Timeline, func(p *progress) { truncated, p.truncated = p.truncated, false })
-		if v.session != of || truncated {
+		if v.session != current || truncated {
 			c.close()
-			c, of, sent = nil, v.session, time.Time{}
+			c, current, sentAt = nil, v.session, time.Time{}
 		}
-		if !v.ships() || l.Every > time.Second && time.Since(sent) < l.Every-time.Second/2 {
+		tooSoon := l.Every > time.Second && time.Since(sentAt) < l.Every-time.Second/2 // the member is polled every second
+		if !v.ships() || tooSoon {
 			continue
 		}
 		var err error
-		sent = time.Now()
+		sentAt = time.Now()
 		if c, err = l.catchUp(ctx, v, c); ctx.Err() == nil {
 			l.update(v.Timeline, func(p *progress) { p.err = err })
-			trouble.note(l.Shipper, i18n.Textf("shipping to target %s", l.target.Name()), err)
+			errs.note(l.Shipper, i18n.Textf("shipping to target %s", l.target.Name()), err)
 		}
 	}
 }
@@ -129,10 +129,10 @@ func (l *lane) catchUp(ctx context.Context, v view, c *cursor) (_ *cursor, err e
 			if c.tail.Gap != "" {
 				p.gap = &raftlog.Gap{From: before + 1, To: c.tail.First - 1, Why: c.tail.Gap}
 			}
-			if c.tail.Prev == "" {
+			if c.tail.Prev == "" { // the block starts the log, or follows a gap
 				p.first = c.tail.First
 			}
-			p.last, p.verified, p.moved = c.tail.Last, c.tail.Last, time.Now()
+			p.last, p.verified, p.acceptedAt = c.tail.Last, c.tail.Last, time.Now()
 		})
 	}
 	return c, nil
@@ -147,7 +147,7 @@ func (l *lane) resume(ctx context.Context, v view) (c *cursor, err error) {
 			return nil, err
 		}
 		if timelines := all.Timelines(); len(timelines) > 0 && timelines[0] > v.Timeline {
-			l.update(v.Timeline, func(p *progress) { p.newest = timelines[0] })
+			l.update(v.Timeline, func(p *progress) { p.laterTimeline = timelines[0] })
 		}
 		if c, err = l.cursorAfter(ctx, v, all.Of(v.Timeline)); !errors.Is(err, raftlog.ErrBad) {
 			break

@@ -20,40 +20,42 @@ type maintenance struct {
 // maintain lists the target once a round, and fills the gaps for which this member's WAL has the
 // entries. If this agent holds the lease, it also scrubs and merges.
 func (l *lane) maintain(ctx context.Context) {
-	var trouble errorLog
-	var of session
-	var tended time.Time
+	var errs errorLog
+	var current session
+	var lastRound time.Time
 	var state *maintenance
 	for wait.Sleep(ctx, min(l.Round, time.Second)) == nil {
 		v := l.currentView()
 		// One extra round finds out whether another agent has taken over from a silent member.
-		probe := v.silent(takeoverGrace) && tended.Sub(v.answered) < takeoverGrace
-		if due := v.session != of || probe || time.Since(tended) >= l.Round; v.Timeline == "" || !due {
+		probe := v.silentFor(takeoverGrace) && lastRound.Sub(v.answeredAt) < takeoverGrace
+		due := v.session != current || probe || time.Since(lastRound) >= l.Round
+		if v.Timeline == "" || !due {
 			continue
 		}
-		if v.session != of {
+		if v.session != current {
 			state = &maintenance{unfillable: map[raftlog.Span]bool{}}
 		}
-		of, tended = v.session, time.Now()
+		current, lastRound = v.session, time.Now()
 		if err := l.round(ctx, v, state); ctx.Err() == nil {
-			trouble.note(l.Shipper, i18n.Textf("maintaining target %s", l.target.Name()), err)
+			errs.note(l.Shipper, i18n.Textf("maintaining target %s", l.target.Name()), err)
 		}
 	}
 }
 
-// survey lists the target's segments of the current timeline, without the entries that are
+// listIntact lists the target's segments of the current timeline, without the entries that are
 // found damaged.
-func (l *lane) survey(ctx context.Context, v view, state *maintenance) (raftlog.Segments, error) {
+func (l *lane) listIntact(ctx context.Context, v view, state *maintenance) (raftlog.Segments, error) {
 	begin, before := time.Now(), l.progress(v.Timeline)
 	all, err := l.Store.List(ctx, l.target)
 	all = all.Of(v.Timeline)
 	last, reached := all.Furthest().Last, l.currentView().reached
 	l.update(v.Timeline, func(p *progress) {
-		if p.listed = begin; !v.ships() {
+		p.listedAt = begin
+		if !v.ships() {
 			p.err = err
 		}
 		if last > max(reached, p.lastListed) {
-			p.othersAt = begin
+			p.othersShippedAt = begin
 		}
 		p.lastListed = max(p.lastListed, last)
 	})
@@ -69,21 +71,21 @@ func (l *lane) survey(ctx context.Context, v view, state *maintenance) (raftlog.
 	return all, nil
 }
 
+// round lists a target, fills the gaps that it can, records the progress and merges segments.
 func (l *lane) round(ctx context.Context, v view, state *maintenance) error {
-	all, err := l.survey(ctx, v, state)
+	all, err := l.listIntact(ctx, v, state)
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	hopeless := state.unfillable
 	spans := all.Spans()
 	newest, known := spans[len(spans)-1], l.progress(v.Timeline)
 	if newest.First != known.first {
 		known.gap = l.Store.LastGap(ctx, all)
 	}
 	for i, s := range spans[1:] {
-		if gap := (raftlog.Span{First: spans[i].Last + 1, Last: s.First - 1}); !hopeless[gap] {
-			closed, failed := l.fill(ctx, v, all, gap)
-			hopeless[gap], err = !closed && failed == nil, errors.Join(err, failed)
+		if gap := (raftlog.Span{First: spans[i].Last + 1, Last: s.First - 1}); !state.unfillable[gap] {
+			closed, failed := l.fillGap(ctx, v, all, gap)
+			state.unfillable[gap], err = !closed && failed == nil, errors.Join(err, failed)
 		}
 	}
 	l.update(v.Timeline, func(p *progress) {
@@ -103,9 +105,9 @@ func (l *lane) round(ctx context.Context, v view, state *maintenance) error {
 	return err
 }
 
-// fill ships the entries of a gap, as far as this member's WAL has them. It also ships the entry
+// fillGap ships the entries of a gap, as far as this member's WAL has them. It also ships the entry
 // after the gap, which lets a reader verify that both sides belong to the same history.
-func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
+func (l *lane) fillGap(ctx context.Context, v view, all raftlog.Segments, gap raftlog.Span) (closed bool, err error) {
 	if v.applied.Index <= gap.Last {
 		return false, i18n.Errorf("the member has not applied the entries of a gap yet")
 	}
@@ -114,7 +116,7 @@ func (l *lane) fill(ctx context.Context, v view, all raftlog.Segments, gap raftl
 		return false, err
 	}
 	defer c.close()
-	c.latest = all.Where(func(s raftlog.Segment) bool { return s.First > gap.Last })[0].Earliest
+	c.gapEndsAt = all.Where(func(s raftlog.Segment) bool { return s.First > gap.Last })[0].Earliest
 	for c.tail.Last <= gap.Last {
 		if err := c.read(v.applied); errors.Is(err, errOtherHistory) {
 			return false, nil

@@ -20,13 +20,15 @@ type marks struct {
 
 type mark struct {
 	raftlog.Mark
-	noted time.Time // on the monotonic clock
+	notedAt time.Time // on the monotonic clock
 }
 
+// add appends a mark, unless its index already has one. Marks with higher indexes are dropped.
 func (m *marks) add(next raftlog.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.all = m.all[:m.firstAfter(next.Index)]; len(m.all) > 0 && m.all[len(m.all)-1].Index == next.Index {
+	m.all = m.all[:m.firstAfter(next.Index)]
+	if len(m.all) > 0 && m.all[len(m.all)-1].Index == next.Index {
 		return
 	}
 	if len(m.all) == maxMarks {
@@ -57,9 +59,9 @@ func (m *marks) release(index uint64) {
 }
 
 // within returns the marks in a span, always including one for its last entry. If none was recorded
-// there, that mark gets the time of the next mark and the revision of the previous one, but at least
-// the revision known.
-func (m *marks) within(s raftlog.Span, known int64, now time.Time) (out []raftlog.Mark) {
+// there, it gets the time of the next mark, and the revision of the previous one or minRevision,
+// whichever is higher.
+func (m *marks) within(s raftlog.Span, minRevision int64, now time.Time) (out []raftlog.Mark) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	to := m.firstAfter(s.Last)
@@ -69,9 +71,9 @@ func (m *marks) within(s raftlog.Span, known int64, now time.Time) (out []raftlo
 	if len(out) > 0 && out[len(out)-1].Index == s.Last {
 		return out
 	}
-	end := raftlog.Mark{Index: s.Last, Revision: known, At: now.UTC().Truncate(time.Millisecond)}
+	end := raftlog.Mark{Index: s.Last, Revision: minRevision, At: now.UTC().Truncate(time.Millisecond)}
 	if to > 0 {
-		end.Revision = max(known, m.all[to-1].Revision)
+		end.Revision = max(minRevision, m.all[to-1].Revision)
 	}
 	if to < len(m.all) {
 		end.At = m.all[to].At
@@ -79,12 +81,12 @@ func (m *marks) within(s raftlog.Span, known int64, now time.Time) (out []raftlo
 	return append(out, end)
 }
 
-// waiting returns how long before at the first entry after index was committed.
-func (m *marks) waiting(index uint64, at time.Time) time.Duration {
+// waitingTime returns how long the first entry after index had been committed at the given time.
+func (m *marks) waitingTime(index uint64, at time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if i := m.firstAfter(index); i < len(m.all) {
-		return max(0, at.Sub(m.all[i].noted))
+		return max(0, at.Sub(m.all[i].notedAt))
 	}
 	return 0
 }

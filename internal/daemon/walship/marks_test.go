@@ -29,7 +29,7 @@ func TestMarksAreConservative(t *testing.T) {
 	}
 	m.release(25)
 	later := time.Now().Add(time.Hour)
-	if len(m.all) != 2 || m.waiting(29, later) < time.Hour || m.waiting(30, later) != 0 {
+	if len(m.all) != 2 || m.waitingTime(29, later) < time.Hour || m.waitingTime(30, later) != 0 {
 		t.Errorf("after the release: %v", m.all)
 	}
 }

@@ -27,7 +27,7 @@ type scrubber struct {
 // sweep goes through segments from the newest to the oldest, and then starts over.
 type sweep struct {
 	below    uint64 // the first entry of what was read last
-	credit   int64
+	credit   int64  // bytes that may be read; negative after a large segment
 	failures int
 }
 
@@ -57,9 +57,10 @@ func (l *lane) scrub(ctx context.Context, s *scrubber, t raftlog.Timeline, all r
 		due = merged
 	}
 	s.started = true
-	based := l.progress(t).based
+	based := l.progress(t).baseIndex
 	for _, w := range []*sweep{&s.recent, &s.older} {
-		span, ok := w.next(due.Where(func(one raftlog.Segment) bool { return (one.Last >= based) == (w == &s.recent) }))
+		wantRecent := w == &s.recent
+		span, ok := w.next(due.Where(func(one raftlog.Segment) bool { return (one.Last >= based) == wantRecent }))
 		if !ok {
 			continue
 		}
@@ -76,13 +77,14 @@ func (l *lane) scrub(ctx context.Context, s *scrubber, t raftlog.Timeline, all r
 	}
 }
 
+// noteFault records a fault that calls for a new backup, and logs unreadable entries once.
 func (l *lane) noteFault(t raftlog.Timeline, f raftlog.Fault) {
 	var isNew bool
 	l.update(t, func(p *progress) {
 		if f.Kind == raftlog.Lost || f.Kind == raftlog.NotShipped {
-			p.baseless = p.baseless || p.based > 0 && f.Last >= p.based
-		} else if isNew = f.Last > p.unreadable.Last; isNew {
-			p.unreadable = f
+			p.baseMissing = p.baseMissing || p.baseIndex > 0 && f.Last >= p.baseIndex
+		} else if f.Last > p.unreadable.Last {
+			p.unreadable, isNew = f, true
 		}
 	})
 	if isNew {

@@ -63,22 +63,24 @@ type Shipper struct {
 // view is the latest state reported by the member.
 type view struct {
 	session
-	applied  walstream.Applied // zero while the member does not respond
-	answered time.Time
+	applied    walstream.Applied // zero while the member does not respond
+	answeredAt time.Time
 	// reached is the last entry that the member was seen to apply.
 	reached uint64
 }
 
-// silent reports whether the member has not responded for a while.
-func (v view) silent(d time.Duration) bool { return v.applied.Index == 0 && time.Since(v.answered) > d }
+// silentFor reports whether the member has not responded for a while.
+func (v view) silentFor(d time.Duration) bool {
+	return v.applied.Index == 0 && time.Since(v.answeredAt) > d
+}
 
 // session is the state that a lane's position depends on. When it changes, the lane reads its position
 // from the target again.
 type session struct {
 	raftlog.Current
 	cluster, member cluster.ID
-	// shipping is when this agent started shipping, or zero if it is not.
-	shipping time.Time
+	// shippingSince is when this agent started shipping, or zero if it is not.
+	shippingSince time.Time
 }
 
 // New returns a Shipper without contacting the member or any target.
@@ -118,10 +120,10 @@ func (s *Shipper) currentView() view {
 // Shipping reports whether this agent holds the lease. The lease expires while its member is down.
 func (s *Shipper) Shipping() bool {
 	v := s.currentView()
-	return v.ships() && !v.silent(leaseTTL)
+	return v.ships() && !v.silentFor(leaseTTL)
 }
 
-func (s session) ships() bool { return !s.shipping.IsZero() && s.Timeline != "" }
+func (s session) ships() bool { return !s.shippingSince.IsZero() && s.Timeline != "" }
 
 // follow reads the member's WAL, including the files in the spool.
 func (s *Shipper) follow(v view, from uint64) *walstream.Follower {

@@ -41,15 +41,15 @@ func (s *Shipper) spool(ctx context.Context) {
 			settled = min(settled, max(v.Start, l.progress(v.Timeline).settled))
 		}
 		s.marks.release(settled)
-		sp := spool{wal: s.Member.WAL(), dir: s.spoolDir(v), bound: s.SpoolBytes, reserve: reserve}
+		sp := spool{wal: s.Member.WAL(), dir: s.spoolDir(v), maxBytes: s.SpoolBytes, reserve: reserve}
 		trouble.note(s, i18n.Textf("spooling unshipped WAL files"), sp.keep(settled))
 	}
 }
 
 // spool is a directory that preserves finished WAL files after etcd has purged them.
 type spool struct {
-	wal, dir       string
-	bound, reserve int64
+	wal, dir          string
+	maxBytes, reserve int64
 }
 
 var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its disk is nearly full: dropping the oldest files, which may leave a gap")
@@ -65,8 +65,8 @@ func (s spool) keep(from uint64) error {
 		return err
 	}
 	var kept []string
-	room := s.bound
-	for i := len(files) - 2; i >= 0 && files[i+1].Index > from; i-- {
+	room := s.maxBytes
+	for i := len(files) - 2; i >= 0 && files[i+1].Index > from; i-- { // newest first, without the file that etcd is writing
 		info, failed := os.Stat(files[i].Path)
 		if failed != nil { // just purged, so only the spool has it
 			info, failed = os.Stat(filepath.Join(s.dir, filepath.Base(files[i].Path)))
@@ -108,7 +108,6 @@ func (s spool) preserve(path string, urgent bool) error {
 	return os.Rename(to+".part", to)
 }
 
-// removeAllExcept removes everything in dir except the given names.
 func removeAllExcept(dir string, names ...string) error {
 	all, err := os.ReadDir(dir)
 	for _, e := range all {

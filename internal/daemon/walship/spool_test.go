@@ -70,7 +70,7 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 	check(t, err)
 	defer os.RemoveAll(otherMount)
 	for _, root := range []string{t.TempDir(), otherMount} {
-		s := spool{wal: filepath.Join(t.TempDir(), "wal"), dir: filepath.Join(root, "now"), bound: 1 << 30}
+		s := spool{wal: filepath.Join(t.TempDir(), "wal"), dir: filepath.Join(root, "now"), maxBytes: 1 << 30}
 		check(t, os.Mkdir(filepath.Join(root, "of-an-earlier-timeline"), 0o700))
 		check(t, writeAndPurge(t, s))
 		s.reaches(t, 1)
@@ -85,7 +85,7 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 }
 
 func TestSpoolDropsFilesBeforeFillingDisk(t *testing.T) {
-	for first, s := range map[uint64]spool{6: {bound: 1100 << 10}, 9: {bound: 1 << 30, reserve: 1 << 60}} {
+	for first, s := range map[uint64]spool{6: {maxBytes: 1100 << 10}, 9: {maxBytes: 1 << 30, reserve: 1 << 60}} {
 		s.wal, s.dir = filepath.Join(t.TempDir(), "wal"), filepath.Join(t.TempDir(), "now")
 		if err := writeAndPurge(t, s); !errors.Is(err, errSpoolFull) {
 			t.Errorf("got %v, want errSpoolFull", err)

@@ -19,41 +19,42 @@ func (s *Shipper) Statuses() (all []raftlog.Status) {
 	for _, l := range s.lanes {
 		p := l.progress(v.Timeline)
 		at := time.Now()
-		if !v.ships() && time.Since(p.listed) < 2*s.Round {
-			at = p.listed
+		if !v.ships() && time.Since(p.listedAt) < 2*s.Round {
+			at = p.listedAt
 		}
-		one := raftlog.Status{Target: l.target.Name(), Timeline: v.Timeline, Last: p.last, Gap: p.gap}
-		one.Evaluate(s.marks.waiting(p.last, at), s.Every, v.ships() && (p.gap != nil || p.baseless) && p.first > p.based)
-		if inTheWay := p.based > 0 && p.unreadable.Last >= p.based; inTheWay && v.ships() && one.State == raftlog.UpToDate {
-			one.State = raftlog.Unreadable
-			one.SetWhy(p.unreadable.Text())
+		status := raftlog.Status{Target: l.target.Name(), Timeline: v.Timeline, Last: p.last, Gap: p.gap}
+		lacksBase := v.ships() && (p.gap != nil || p.baseMissing) && p.first > p.baseIndex
+		status.Evaluate(s.marks.waitingTime(p.last, at), s.Every, lacksBase)
+		if blocksReplay := p.baseIndex > 0 && p.unreadable.Last >= p.baseIndex; blocksReplay && v.ships() && status.State == raftlog.UpToDate {
+			status.State = raftlog.Unreadable
+			status.SetWhy(p.unreadable.Text())
 		}
 		if p.err != nil {
-			one.SetWhy(i18n.ErrorText(p.err))
+			status.SetWhy(i18n.ErrorText(p.err))
 		}
 		if stopped {
-			one.State = raftlog.Stopped
-			one.SetWhy(i18n.Textf("member %s is not responding", s.Member.Name))
+			status.State = raftlog.Stopped
+			status.SetWhy(i18n.Textf("member %s is not responding", s.Member.Name))
 		}
-		all = append(all, one)
+		all = append(all, status)
 	}
 	return all
 }
 
 // stopped reports whether the member is down and no other agent ships in its place.
 func (s *Shipper) stopped(v view) bool {
-	if !v.silent(takeoverGrace) {
+	if !v.silentFor(takeoverGrace) {
 		return false
 	}
-	looked := v.Timeline == "" // without a timeline there is nothing to check
+	listedSince := v.Timeline == "" // without a timeline there is nothing to check
 	for _, l := range s.lanes {
 		p := l.progress(v.Timeline)
-		if p.othersAt.After(v.answered) && time.Since(p.othersAt) < s.Round+takeoverGrace {
+		if p.othersShippedAt.After(v.answeredAt) && time.Since(p.othersShippedAt) < s.Round+takeoverGrace {
 			return false
 		}
-		looked = looked || p.listed.Sub(v.answered) >= takeoverGrace
+		listedSince = listedSince || p.listedAt.Sub(v.answeredAt) >= takeoverGrace
 	}
-	return looked || v.silent(takeoverGrace+s.Round) // every target may hang
+	return listedSince || v.silentFor(takeoverGrace+s.Round) // every target may hang
 }
 
 // alertStateKey is the etcd key that holds the last alert for each target, for the agent that takes
@@ -70,62 +71,63 @@ type alertState struct {
 // lease holder raises alerts.
 func (s *Shipper) sendAlerts(ctx context.Context) {
 	var trouble errorLog
-	var turn time.Time
+	var leaseStart time.Time
 	sent := map[string]alertState{}
-	// private are the targets with an alert that could not be recorded in etcd. No other
-	// agent knows of it, so this one has to resolve it, with or without the lease.
-	private := map[string]bool{}
+	// unshared are the targets with an alert that could not be recorded in etcd. No other agent knows
+	// of it, so this agent has to resolve it, with or without the lease.
+	unshared := map[string]bool{}
 	for s.Notify != nil && wait.Sleep(ctx, time.Second) == nil {
 		v := s.currentView()
-		if v.ships() && time.Since(v.shipping) < s.Round/6 { // let it catch up first
+		if v.ships() && time.Since(v.shippingSince) < s.Round/6 { // let it catch up first
 			continue
 		}
-		if v.ships() && v.shipping != turn {
-			turn = v.shipping
+		if v.ships() && v.shippingSince != leaseStart {
+			leaseStart = v.shippingSince
 			for target, shared := range s.readAlertState(ctx) {
-				if !private[target] {
+				if !unshared[target] {
 					sent[target] = shared
 				}
 			}
 		}
-		for _, one := range s.Statuses() {
-			now := alertState{Gap: sent[one.Target].Gap}
+		for _, status := range s.Statuses() {
+			next := alertState{Gap: sent[status.Target].Gap}
 			if v.ships() {
-				now = nextAlertState(&one, sent[one.Target])
-			} else if !private[one.Target] || one.State != raftlog.UpToDate {
+				next = nextAlertState(&status, sent[status.Target])
+			} else if !unshared[status.Target] || status.State != raftlog.UpToDate {
 				continue
-			} else if s.readAlertState(ctx)[one.Target].Trouble != "" { // the new agent has its own alert to resolve
-				delete(private, one.Target)
-				continue
-			}
-			if now == sent[one.Target] {
+			} else if s.readAlertState(ctx)[status.Target].Trouble != "" { // the new agent has its own alert to resolve
+				delete(unshared, status.Target)
 				continue
 			}
-			err := s.Notify(ctx, one)
-			if trouble.note(s, i18n.Textf("calling the webhook"), err); err != nil {
+			if next == sent[status.Target] {
+				continue
+			}
+			err := s.Notify(ctx, status)
+			trouble.note(s, i18n.Textf("calling the webhook"), err)
+			if err != nil {
 				_ = wait.Sleep(ctx, s.Round/6)
 				break
 			}
-			sent[one.Target] = now
+			sent[status.Target] = next
 			recorded := v.ships() && s.writeAlertState(ctx, sent)
-			private[one.Target] = now.Trouble != "" && !recorded
+			unshared[status.Target] = next.Trouble != "" && !recorded
 		}
 	}
 }
 
 // readAlertState returns the shared alert state, or nil if etcd does not respond.
-func (s *Shipper) readAlertState(ctx context.Context) (said map[string]alertState) {
+func (s *Shipper) readAlertState(ctx context.Context) (sent map[string]alertState) {
 	s.withClient(ctx, func(ctx context.Context, c *etcd.Client) {
 		if text, found, _ := c.Read(ctx, alertStateKey); found {
-			_ = json.Unmarshal([]byte(text), &said)
+			_ = json.Unmarshal([]byte(text), &sent)
 		}
 	})
-	return said
+	return sent
 }
 
-func (s *Shipper) writeAlertState(ctx context.Context, said map[string]alertState) (ok bool) {
+func (s *Shipper) writeAlertState(ctx context.Context, sent map[string]alertState) (ok bool) {
 	s.withClient(ctx, func(ctx context.Context, c *etcd.Client) {
-		text, _ := json.Marshal(said)
+		text, _ := json.Marshal(sent)
 		ok = c.Put(ctx, alertStateKey, string(text)) == nil
 	})
 	return ok

@@ -38,8 +38,8 @@ func TestMemberDown(t *testing.T) {
 				}
 				put(10)
 				s := New(Config{Store: store, Every: time.Second, Log: logging.New(t.Output(), i18n.English, logging.Options{})})
-				s.view = view{session: session{Current: raftlog.Current{Timeline: timeline}, shipping: time.Now()}, answered: time.Now(), reached: 10}
-				w := watcher{Shipper: s, now: s.view, confirmed: time.Now()}
+				s.view = view{session: session{Current: raftlog.Current{Timeline: timeline}, shippingSince: time.Now()}, answeredAt: time.Now(), reached: 10}
+				w := watcher{Shipper: s, latest: s.view, holderReadAt: time.Now()}
 				go s.lanes[0].maintain(t.Context())
 
 				stopped := false

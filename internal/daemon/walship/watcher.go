@@ -19,8 +19,7 @@ const (
 	leaseTTL = 4 * time.Second
 	// takeoverGrace is how long other agents have to take over from a member that is down,
 	// before the log counts as stopped. It covers an election and the expiry of the lease.
-	takeoverGrace = 2 * raftlog.Slack
-	// requestTimeout is the timeout for a request to the member.
+	takeoverGrace  = 2 * raftlog.Slack
 	requestTimeout = time.Second
 	// listLimit is the timeout for listing the targets when numbering a new timeline. If a slower target
 	// turns out to have a higher number, another timeline is started.
@@ -32,16 +31,15 @@ const (
 type watcher struct {
 	*Shipper
 	client *etcd.Client
-	now    view
+	latest view
 	lease  *etcd.Lease
-	// stale is true if the timeline recorded in etcd does not belong to this history.
-	stale bool
+	// timelineStale is true if the timeline recorded in etcd does not belong to this history.
+	timelineStale bool
 	// newest is the last timeline that this agent knows of.
 	newest raftlog.Timeline
-	// resting is the time until which this agent leaves the lease to others.
-	resting time.Time
-	// confirmed is when the lease holder was last read from etcd.
-	confirmed time.Time
+	// yieldUntil is the time until which this agent leaves the lease to others.
+	yieldUntil   time.Time
+	holderReadAt time.Time
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -50,10 +48,10 @@ func (w *watcher) run(ctx context.Context) {
 	defer w.disconnect(ctx)
 	var trouble errorLog
 	for {
-		err := w.status(ctx)
+		err := w.pollMember(ctx)
 		w.publish()
 		if err == nil {
-			err = w.agree(ctx)
+			err = w.syncLeaseAndTimeline(ctx)
 		}
 		if ctx.Err() != nil {
 			return
@@ -61,7 +59,7 @@ func (w *watcher) run(ctx context.Context) {
 		if w.overtaken() {
 			w.Log.Info("log: another agent has taken over")
 			w.releaseLease(ctx)
-			w.now.shipping = time.Time{}
+			w.latest.shippingSince = time.Time{}
 			w.publish()
 		}
 		trouble.note(w.Shipper, i18n.Textf("polling member %s", w.Member.Name), err)
@@ -76,16 +74,16 @@ func (w *watcher) run(ctx context.Context) {
 // overtaken reports whether another agent ships while this one cannot learn that from
 // etcd, because its member is down or cut off.
 func (w *watcher) overtaken() bool {
-	if !w.now.ships() || time.Since(w.confirmed) < leaseTTL {
+	if !w.latest.ships() || time.Since(w.holderReadAt) < leaseTTL {
 		return false
 	}
-	return slices.ContainsFunc(w.lanes, func(l *lane) bool { return l.progress(w.now.Timeline).othersAt.After(w.confirmed) })
+	return slices.ContainsFunc(w.lanes, func(l *lane) bool { return l.progress(w.latest.Timeline).othersShippedAt.After(w.holderReadAt) })
 }
 
 // publish hands the view to the lanes.
 func (w *watcher) publish() {
 	w.mu.Lock()
-	w.view = w.now
+	w.view = w.latest
 	w.mu.Unlock()
 	for _, l := range w.lanes {
 		select {
@@ -95,9 +93,9 @@ func (w *watcher) publish() {
 	}
 }
 
-// status records the member's applied index and revision.
-func (w *watcher) status(ctx context.Context) (err error) {
-	w.now.applied = walstream.Applied{}
+// pollMember records the member's applied index and revision.
+func (w *watcher) pollMember(ctx context.Context) (err error) {
+	w.latest.applied = walstream.Applied{}
 	if w.client == nil {
 		if w.client, err = etcd.Dial(ctx, w.Member.ClientURLs, w.Client); err != nil {
 			return err
@@ -112,13 +110,13 @@ func (w *watcher) status(ctx context.Context) (err error) {
 		}
 		return err
 	}
-	if live.ClusterID != w.now.cluster {
+	if live.ClusterID != w.latest.cluster {
 		w.releaseLease(ctx)
-		w.now = view{}
+		w.latest = view{}
 		w.marks.forget()
 	}
-	w.now.cluster, w.now.member, w.now.applied = live.ClusterID, live.MemberID, walstream.Applied{Index: live.AppliedIndex, Term: live.Term}
-	w.now.answered, w.now.reached = time.Now(), live.AppliedIndex
+	w.latest.cluster, w.latest.member, w.latest.applied = live.ClusterID, live.MemberID, walstream.Applied{Index: live.AppliedIndex, Term: live.Term}
+	w.latest.answeredAt, w.latest.reached = time.Now(), live.AppliedIndex
 	if live.Index != live.AppliedIndex {
 		live.Revision-- // the revision may belong to the entry that is being applied
 	}
@@ -144,54 +142,55 @@ func (w *watcher) releaseLease(ctx context.Context) {
 	w.lease = nil
 }
 
-// agree determines which agent ships, and to which timeline. An agent keeps shipping until another is
+// syncLeaseAndTimeline determines which agent ships, and to which timeline. An agent keeps shipping until another is
 // known to have taken over, because the last entries of a cluster that has lost quorum matter most.
-func (w *watcher) agree(ctx context.Context) error {
-	shipped := w.survey()
+func (w *watcher) syncLeaseAndTimeline(ctx context.Context) error {
+	shipped := w.collectProgress()
 	ask, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	keys, err := w.client.ReadAll(ask, "/salvor/log/")
 	if err != nil {
 		return err
 	}
-	w.confirmed = time.Now()
-	if shipped > w.now.applied.Index { // after that linearizable read, the member has every committed entry
-		if err := w.status(ctx); err != nil {
+	w.holderReadAt = time.Now()
+	if shipped > w.latest.applied.Index { // after that linearizable read, the member has every committed entry
+		if err := w.pollMember(ctx); err != nil {
 			return err
 		}
-		w.stale = w.stale || shipped > w.now.applied.Index
+		w.timelineStale = w.timelineStale || shipped > w.latest.applied.Index // a target has entries that this cluster never committed
 	}
-	before := w.now.session
-	w.adopt(raftlog.ParseCurrent([]byte(keys[raftlog.TimelineKey])))
+	before := w.latest.session
+	w.adoptTimeline(raftlog.ParseCurrent([]byte(keys[raftlog.TimelineKey])))
 	err = w.updateLease(ctx, keys[leaseKey])
-	if !w.now.shipping.IsZero() && (w.stale || w.now.Timeline == "") {
+	if !w.latest.shippingSince.IsZero() && (w.timelineStale || w.latest.Timeline == "") {
 		err = errors.Join(err, w.startTimeline(ctx))
 	}
-	if w.now.session != before {
+	if w.latest.session != before {
 		w.publish()
 	}
 	return err
 }
 
-// survey collects what the lanes have found, and returns the last entry that any target holds.
-func (w *watcher) survey() (last uint64) {
+// collectProgress collects what the lanes have found, and returns the last entry that any target holds.
+func (w *watcher) collectProgress() (last uint64) {
 	for _, l := range w.lanes {
-		p := l.progress(w.now.Timeline)
-		last, w.newest = max(last, p.verified), max(w.newest, p.newest)
-		w.stale = w.stale || p.newest != "" || errors.Is(p.err, errOtherHistory)
+		p := l.progress(w.latest.Timeline)
+		last, w.newest = max(last, p.verified), max(w.newest, p.laterTimeline)
+		w.timelineStale = w.timelineStale || p.laterTimeline != "" || errors.Is(p.err, errOtherHistory)
 	}
 	return last
 }
 
-// adopt switches to the timeline recorded in etcd, unless a restore brought it from another cluster.
-func (w *watcher) adopt(named raftlog.Current) {
-	if w.newest = max(w.newest, named.Timeline); !named.Timeline.Of(w.now.cluster.String()) {
+// adoptTimeline switches to the timeline recorded in etcd, unless a restore brought it from another cluster.
+func (w *watcher) adoptTimeline(named raftlog.Current) {
+	w.newest = max(w.newest, named.Timeline)
+	if !named.Timeline.Of(w.latest.cluster.String()) {
 		named = raftlog.Current{}
 	}
-	if named != w.now.Current {
+	if named != w.latest.Current {
 		// A restore that keeps the cluster ID may bring an older name back.
-		w.stale = named.Timeline < w.now.Timeline
-		w.now.Current = named
+		w.timelineStale = named.Timeline < w.latest.Timeline
+		w.latest.Current = named
 	}
 }
 
@@ -201,11 +200,11 @@ func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
 		return nil
 	}
 	w.releaseLease(ctx)
-	if holder == w.Who {
-		w.resting = time.Now().Add(leaseTTL)
+	if holder == w.Who { // it is stuck, so let another agent try
+		w.yieldUntil = time.Now().Add(leaseTTL)
 		return nil
 	}
-	if holder == "" && time.Now().Before(w.resting) {
+	if holder == "" && time.Now().Before(w.yieldUntil) {
 		return nil
 	}
 	if holder == "" {
@@ -214,15 +213,15 @@ func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
 		w.lease, err = w.client.AcquireLease(ask, leaseKey, w.Who, leaseTTL)
 	}
 	if holder != "" || errors.Is(err, etcd.ErrTaken) {
-		w.now.shipping = time.Time{}
+		w.latest.shippingSince = time.Time{}
 		return nil
 	}
-	if w.now.shipping.IsZero() { // even without the lease, which no agent can get while etcd has an alarm
+	if w.latest.shippingSince.IsZero() { // even without the lease, which no agent can get while etcd has an alarm
 		w.Log.With("member", w.Member.Name).Info("log: this agent is now shipping the WAL of member %s", w.Member.Name)
-		w.now.shipping = time.Now()
+		w.latest.shippingSince = time.Now()
 	}
 	if err != nil {
-		w.resting = time.Now().Add(leaseTTL)
+		w.yieldUntil = time.Now().Add(leaseTTL)
 	}
 	return err
 }
@@ -230,14 +229,14 @@ func (w *watcher) updateLease(ctx context.Context, holder string) (err error) {
 // isStuck reports whether this agent has shipped nothing to any target for a while, or nothing to one
 // target for ten times as long. Another agent may reach the targets, or have a readable WAL.
 func (w *watcher) isStuck() bool {
-	long, stuck := w.Every+w.Round/2, 0
+	limit, stuck := w.Every+w.Round/2, 0
 	for _, l := range w.lanes {
-		if p := l.progress(w.now.Timeline); time.Since(p.moved) > long && w.marks.waiting(p.last, time.Now()) > long {
+		if p := l.progress(w.latest.Timeline); time.Since(p.acceptedAt) > limit && w.marks.waitingTime(p.last, time.Now()) > limit {
 			stuck++
 		}
 	}
-	tried := min(time.Since(w.now.shipping), time.Since(w.resting))
-	return stuck == len(w.lanes) && tried > long || stuck > 0 && tried > 10*long
+	shippingFor := min(time.Since(w.latest.shippingSince), time.Since(w.yieldUntil))
+	return stuck == len(w.lanes) && shippingFor > limit || stuck > 0 && shippingFor > 10*limit
 }
 
 // startTimeline starts a new timeline if the cluster has none of its own. That happens at the first
@@ -249,7 +248,7 @@ func (w *watcher) startTimeline(ctx context.Context) error {
 	ask, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	newest := slices.Max(append(all.Timelines(), w.newest))
-	next := raftlog.Current{Timeline: newest.Next(w.now.cluster.String()), Start: w.now.applied.Index}
+	next := raftlog.Current{Timeline: newest.Next(w.latest.cluster.String()), Start: w.latest.applied.Index}
 	value, err := json.Marshal(next)
 	if err != nil {
 		return err
@@ -258,6 +257,6 @@ func (w *watcher) startTimeline(ctx context.Context) error {
 		return err
 	}
 	w.Log.With("timeline", next.Timeline).Info("log: timeline %s starts at entry %d", next.Timeline, next.Start)
-	w.now.Current, w.stale = next, false
+	w.latest.Current, w.timelineStale = next, false
 	return nil
 }

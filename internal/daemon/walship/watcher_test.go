@@ -20,7 +20,7 @@ func TestTimeoutKeepsConnection(t *testing.T) {
 	member := cluster.Member{ClientURLs: []string{fmt.Sprintf("http://127.0.0.1:%d", ports.Free(t))}}
 	w := watcher{Shipper: &Shipper{Config: Config{Member: member}}}
 	defer w.disconnect(t.Context())
-	if err := w.status(overdue{t.Context()}); err == nil || w.client == nil {
+	if err := w.pollMember(overdue{t.Context()}); err == nil || w.client == nil {
 		t.Errorf("status returned %v and kept the connection: %t; want an error and true", err, w.client != nil)
 	}
 }

@@ -19,22 +19,22 @@ import (
 
 // PlanLift plans lifting the named parts of a quarantine.
 func PlanLift(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
-	in, h, err := w.LiveInventory(ctx, fleet)
+	objects, h, err := w.LiveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	all, notes, err := quarantine.Lift(in, names, time.Now())
+	edits, notes, err := quarantine.Lift(objects, names, time.Now())
 	switch {
 	case err != nil:
 		return plan.Plan{}, workflow.Usage(err)
-	case len(all) == 0 && len(notes) > 0:
+	case len(edits) == 0 && len(notes) > 0:
 		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
 	}
-	return plan.Lift(fleet.Config, h.Name, all, controllerLeaderHosts(fleet.Config, in), caseName, workflow.LimitNotes(notes))
+	return plan.Lift(fleet.Config, h.Name, edits, controllerLeaderHosts(fleet.Config, objects), caseName, workflow.LimitNotes(notes))
 }
 
 // controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is
-// HOSTNAME_UUID. If no host matches, it returns all hosts that run one.
+// HOSTNAME_UUID. If no host matches, it returns all hosts that run one. Without a lease, there are none.
 func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts []string) {
 	i := slices.IndexFunc(in.Leases, func(l inventory.Lease) bool { return l.ID() == "kube-system/kube-controller-manager" })
 	for _, n := range cfg.Kubernetes.Nodes {

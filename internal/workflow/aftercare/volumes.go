@@ -14,18 +14,18 @@ import (
 
 // PlanRebind makes the plan that binds a PVC to another disk.
 func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id string, to volumes.Disk, caseName string) (plan.Plan, error) {
-	in, h, err := w.LiveInventory(ctx, fleet)
+	objects, h, err := w.LiveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	c, v, err := volumes.Bound(in, id, to)
-	if err = cmp.Or(err, CheckLifted(in, quarantine.Storage)); err != nil {
+	c, v, err := volumes.Bound(objects, id, to)
+	if err = cmp.Or(err, CheckLifted(objects, quarantine.Storage)); err != nil {
 		return plan.Plan{}, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	claim, err := h.Get(ctx, fleet.Config, c.Path())
-	volume, failed := h.Get(ctx, fleet.Config, v.Path())
+	volume, volumeErr := h.Get(ctx, fleet.Config, v.Path())
 	if claim == nil || volume == nil {
-		return plan.Plan{}, cmp.Or(err, failed, workflow.ErrStale)
+		return plan.Plan{}, cmp.Or(err, volumeErr, workflow.ErrStale)
 	}
 	edits, err := volumes.Rebind(c, v, claim, volume, to, caseName)
 	if err != nil {
@@ -37,12 +37,12 @@ func PlanRebind(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, id 
 // PlanVelero makes the plan that restores namespaces with Velero. It also returns the notes
 // on each PVC, which are among the plan's warnings.
 func PlanVelero(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, namespaces []string, from string, webhooks bool, caseName string) (plan.Plan, []i18n.Text, error) {
-	in, h, err := w.LiveInventory(ctx, fleet)
+	objects, h, err := w.LiveInventory(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, nil, err
 	}
-	edits, notes, err := volumes.Restores(in, namespaces, from, caseName, webhooks)
-	if err = cmp.Or(err, CheckLifted(in, quarantine.Storage, quarantine.Operators)); err != nil {
+	edits, notes, err := volumes.Restores(objects, namespaces, from, caseName, webhooks)
+	if err = cmp.Or(err, CheckLifted(objects, quarantine.Storage, quarantine.Operators)); err != nil {
 		return plan.Plan{}, nil, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	p, err := plan.VeleroRestore(fleet.Config, h.Name, edits, caseName, notes)

@@ -42,7 +42,7 @@ func Guard(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg clust
 
 // recentEnough reports whether the current cluster has a proven backup that is no older than within.
 func recentEnough(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, within time.Duration) (bool, error) {
-	of, err := Identity(ctx, w, cfg)
+	identity, err := Identity(ctx, w, cfg)
 	if err != nil {
 		w.Progress.Print("ignoring earlier backups: %v", err)
 		return false, ctx.Err()
@@ -52,9 +52,10 @@ func recentEnough(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cf
 		return false, err
 	}
 	for _, e := range cat.Entries {
-		old := time.Since(e.Manifest.Created)
-		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && e.Recoverable() && backup.BelongsTo(e.Manifest, of) && old >= 0 && old <= within {
-			w.Progress.Print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(old), proof.When.Format(time.RFC3339))
+		age := time.Since(e.Manifest.Created)
+		recent := age >= 0 && age <= within
+		if proof, ok := e.Proven(v.Objectives.ProofLevel); ok && recent && e.Recoverable() && backup.BelongsTo(e.Manifest, identity) {
+			w.Progress.Print("backup %s is %s old and was test-restored at %s", e.Manifest.ID, i18n.Ago(age), proof.When.Format(time.RFC3339))
 			return true, nil
 		}
 	}

@@ -39,22 +39,22 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 		if h.Gone || !slices.Contains(cfg.Balancer.Hosts, h.Name) {
 			continue
 		}
-		now, err := PoolOn(ctx, h, cfg)
+		current, err := PoolOn(ctx, h, cfg)
 		if err != nil {
 			return nil, i18n.Errorf("read the load balancer's pool: %w", err)
 		}
-		if next := haproxy.For(now.Servers, want); !slices.Equal(now.Servers, next) {
-			pools[h.Name] = action.SetPool{From: now.Servers, To: next}
+		if next := haproxy.For(current.Servers, want); !slices.Equal(current.Servers, next) {
+			pools[h.Name] = action.SetPool{From: current.Servers, To: next}
 		}
 	}
 	return pools, nil
 }
 
-// ServerOf returns the pool entry for a node's API server. If distant is set, loopback addresses
-// are rejected.
-func ServerOf(n cluster.Node, distant bool) (haproxy.Server, error) {
+// ServerOf returns the pool entry for a node's API server. rejectLoopback is for an entry that
+// another host will use.
+func ServerOf(n cluster.Node, rejectLoopback bool) (haproxy.Server, error) {
 	u, err := url.Parse(n.API)
-	if err != nil || u.Host == "" || distant && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
+	if err != nil || u.Host == "" || rejectLoopback && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()) {
 		return haproxy.Server{}, i18n.Errorf("the api of %s in salvor.yaml, %q, is not reachable from other hosts", n.Host, n.API)
 	}
 	return haproxy.Server{Name: n.Host, Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))}, nil
@@ -62,7 +62,7 @@ func ServerOf(n cluster.Node, distant bool) (haproxy.Server, error) {
 
 // PoolOn reads the pool of the load balancer on a host.
 func PoolOn(ctx context.Context, h *rpc.Host, cfg cluster.Config) (found action.Pool, err error) {
-	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{})
+	_, raw, err := h.Done(ctx, cfg, "", action.SetPool{}) // checking an empty action returns the current pool
 	err = cmp.Or(err, json.Unmarshal(raw, &found))
 	return found, err
 }

@@ -39,13 +39,10 @@ func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile
 		return nil // a task only moves copies aside, and later plans may have changed its files
 	}
 	v, err := workflow.VerifyUntilPassed(ctx, fleet, caseDir, p, workflow.SteadyTimeout)
-	switch {
-	case err != nil:
-		return err
-	case !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer"):
+	if err == nil && !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {
 		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
-	return nil
+	return err
 }
 
 // Unstarted is a case whose plan never ran, for example because it was declined.
@@ -61,8 +58,8 @@ type Unstarted struct {
 func OpenUnstarted(w *workflow.Workflow, arg string) (c Unstarted, ok bool, err error) {
 	caseDir, err := Open(w, arg)
 	if errors.Is(err, fs.ErrNotExist) {
-		cfg, lerr := w.Config()
-		return Unstarted{Directory: casefile.Directory{Dir: filepath.Join(w.Cases, filepath.Base(arg))}, Config: cfg, missing: err}, lerr == nil, errors.Join(err, lerr)
+		cfg, configErr := w.Config()
+		return Unstarted{Directory: casefile.Directory{Dir: filepath.Join(w.Cases, filepath.Base(arg))}, Config: cfg, missing: err}, configErr == nil, errors.Join(err, configErr)
 	}
 	if err != nil {
 		return Unstarted{}, false, err
@@ -71,14 +68,14 @@ func OpenUnstarted(w *workflow.Workflow, arg string) (c Unstarted, ok bool, err 
 	if err != nil || casefile.Begun(entries) {
 		return Unstarted{}, false, err
 	}
-	all, err := caseDir.Load()
+	stored, err := caseDir.Load()
 	switch {
 	case err != nil:
 		return Unstarted{}, false, err
-	case all.Plan != nil:
-		return Unstarted{caseDir, all.Plan.Config, all.Plan.Scenario, nil}, all.Plan.Undoes == "", nil
-	case all.Facts != nil && all.Diagnosis != nil:
-		return Unstarted{caseDir, all.Facts.Config, all.Diagnosis.Scenario, nil}, true, nil
+	case stored.Plan != nil:
+		return Unstarted{caseDir, stored.Plan.Config, stored.Plan.Scenario, nil}, stored.Plan.Undoes == "", nil
+	case stored.Facts != nil && stored.Diagnosis != nil:
+		return Unstarted{caseDir, stored.Facts.Config, stored.Diagnosis.Scenario, nil}, true, nil
 	}
 	return Unstarted{}, false, nil
 }
@@ -86,31 +83,31 @@ func OpenUnstarted(w *workflow.Workflow, arg string) (c Unstarted, ok bool, err 
 // PlanForget plans the removal of the backups that were fetched for an unstarted case. No
 // verification is needed, since the case changed nothing.
 func PlanForget(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, c Unstarted) (plan.Plan, error) {
-	away, err := unreachableHosts(ctx, fleet)
+	unreachable, err := unreachableHosts(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	at := fetchedBackups(ctx, fleet)[c.Name()]
-	if len(at) == 0 {
+	fetchedPaths := fetchedBackups(ctx, fleet)[c.Name()]
+	if len(fetchedPaths) == 0 {
 		err := c.missing
 		if err == nil {
 			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor cases` lists all cases")
 		}
-		for _, name := range slices.Sorted(maps.Keys(away)) {
-			out.Print("host %s is unreachable and may still hold files of this case: %v", name, away[name])
+		for _, name := range slices.Sorted(maps.Keys(unreachable)) {
+			out.Print("host %s is unreachable and may still hold files of this case: %v", name, unreachable[name])
 		}
 		return plan.Plan{}, err
 	}
-	if err := checkUnstarted(ctx, fleet, c.Name(), at); err != nil {
+	if err := checkUnstarted(ctx, fleet, c.Name(), fetchedPaths); err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, at, plan.Choices{Case: followUpName(c.Directory, "cleanup")})
+	return plan.DiscardFetched(c.Config, c.Name(), c.scenario, fetchedPaths, plan.Choices{Case: followUpName(c.Directory, "cleanup")})
 }
 
 // checkUnstarted checks the case's mirrors on the hosts. If another coordinator has started the
 // case, it still needs the fetched backups.
-func checkUnstarted(ctx context.Context, fleet *rpc.Fleet, name string, at map[string]string) error {
-	for _, host := range slices.Sorted(maps.Keys(at)) {
+func checkUnstarted(ctx context.Context, fleet *rpc.Fleet, name string, fetchedPaths map[string]string) error {
+	for _, host := range slices.Sorted(maps.Keys(fetchedPaths)) {
 		client, err := fleet.Client(ctx, host)
 		if err != nil {
 			return err

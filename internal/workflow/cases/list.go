@@ -35,8 +35,7 @@ type Line struct {
 	// Err is the error that State holds if a host could not be queried.
 	Err error `json:"-"`
 
-	// cluster is the name of the cluster that the case's plan is for.
-	cluster string
+	clusterName string
 }
 
 // List lists the local cases. If salvor.yaml can be read, it adds the cases for which a host
@@ -89,7 +88,7 @@ func localCases(parent string) ([]Line, error) {
 		}
 		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
 		if c.Plan != nil {
-			l.Scenario, l.cluster = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
+			l.Scenario, l.clusterName = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
 		} else if c.Diagnosis != nil {
 			l.Scenario = string(c.Diagnosis.Scenario)
 		}
@@ -131,7 +130,6 @@ func (l Line) StateText() i18n.Text {
 	}[l.State]
 }
 
-// stateOf returns the state of a case.
 func stateOf(c casefile.Case) string {
 	switch {
 	case c.Verdict != nil && c.Verdict.Passed:
@@ -152,9 +150,8 @@ func stateOf(c casefile.Case) string {
 // not resumed.
 func markRolledBack(lines []Line) []Line {
 	for i, l := range lines {
-		if slices.ContainsFunc(lines, func(o Line) bool {
-			return o.State == stateDone && rollsBack(o.Name, l.Name)
-		}) {
+		undoes := func(other Line) bool { return other.State == stateDone && rollsBack(other.Name, l.Name) }
+		if slices.ContainsFunc(lines, undoes) {
 			lines[i].State = stateRolledBack
 		}
 	}
@@ -164,25 +161,26 @@ func markRolledBack(lines []Line) []Line {
 // fetchedBackups returns the directories of fetched backups, by case and then by host. Unreachable
 // hosts are skipped, because the callers report them separately.
 func fetchedBackups(ctx context.Context, fleet *rpc.Fleet) map[string]map[string]string {
-	at := map[string]map[string]string{}
-	for i, all := range wait.Parallel(fleet.Hosts(), func(h *rpc.Host) []collect.Fetched {
-		all, _ := h.Fetched(ctx, fleet.Config)
-		return all
-	}) {
+	paths := map[string]map[string]string{}
+	byHost := wait.Parallel(fleet.Hosts(), func(h *rpc.Host) []collect.Fetched {
+		fetched, _ := h.Fetched(ctx, fleet.Config)
+		return fetched
+	})
+	for i, all := range byHost {
 		for _, f := range all {
-			if at[f.Case] == nil {
-				at[f.Case] = map[string]string{}
+			if paths[f.Case] == nil {
+				paths[f.Case] = map[string]string{}
 			}
-			at[f.Case][fleet.Hosts()[i].Name] = f.Path
+			paths[f.Case][fleet.Hosts()[i].Name] = f.Path
 		}
 	}
-	return at
+	return paths
 }
 
 // withFetched records in each line the hosts that hold a fetched backup, and adds a line for each
 // case that is known only by such a backup.
-func withFetched(lines []Line, at map[string]map[string]string) []Line {
-	for name, paths := range at {
+func withFetched(lines []Line, fetched map[string]map[string]string) []Line {
+	for name, paths := range fetched {
 		hosts, known := slices.Sorted(maps.Keys(paths)), false
 		for i := range lines {
 			if lines[i].Name == name {

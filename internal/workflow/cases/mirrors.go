@@ -20,7 +20,8 @@ import (
 // gets a line of its own, with the error.
 func mirrors(ctx context.Context, hosts []*rpc.Host) []Line {
 	var out []Line
-	for i, lines := range wait.Parallel(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) }) {
+	byHost := wait.Parallel(hosts, func(h *rpc.Host) []Line { return mirrorsOn(ctx, h) })
+	for i, lines := range byHost {
 		for _, l := range lines {
 			if l.Err != nil {
 				out = append(out, l)
@@ -46,7 +47,6 @@ func stateRank(state string) int {
 	return slices.Index([]string{stateSeen, statePlanned, stateInterrupted, stateDone}, state)
 }
 
-// listMirrors connects to a host and lists the cases that it mirrors.
 func listMirrors(ctx context.Context, h *rpc.Host) (*transport.Client, []transport.CaseInfo, error) {
 	client, err := h.Client(ctx)
 	if err != nil {
@@ -61,16 +61,16 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) (out []Line) {
 	if err != nil {
 		return []Line{{Name: "?", Where: h.Name, State: err.Error(), Err: err}}
 	}
-	for _, i := range all {
-		l := Line{Name: i.Case}
-		c := casefile.Case{Name: i.Case}
-		if b, err := client.GetCase(ctx, i.Case, casefile.PlanFile); err == nil {
+	for _, info := range all {
+		l := Line{Name: info.Case}
+		c := casefile.Case{Name: info.Case}
+		if b, err := client.GetCase(ctx, info.Case, casefile.PlanFile); err == nil {
 			var p plan.Plan
 			if json.Unmarshal(b, &p) == nil {
 				c.Plan, l.Scenario = &p, cmp.Or(string(p.Task), string(p.Scenario))
 			}
 		}
-		if b, err := client.GetCase(ctx, i.Case, casefile.JournalFile); err == nil {
+		if b, err := client.GetCase(ctx, info.Case, casefile.JournalFile); err == nil {
 			c.Journal, _ = casefile.ParseJournal(b) // an unreadable journal counts as not started
 		}
 		l.State = stateOf(c)
@@ -87,7 +87,7 @@ func interruptedCase(ctx context.Context, w *workflow.Workflow) (name, from stri
 		return "", "", err
 	}
 	if cfg, err := w.Config(); err == nil { // ignore the cases of other clusters
-		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.cluster != "" && l.cluster != cfg.Cluster })
+		lines = slices.DeleteFunc(lines, func(l Line) bool { return l.clusterName != "" && l.clusterName != cfg.Cluster })
 	}
 	if name, err = onlyInterrupted(lines); name != "" || err != nil {
 		return name, "", err
@@ -103,7 +103,8 @@ func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found
 	}
 	defer fleet.Close()
 	lines := mirrors(ctx, fleet.Hosts())
-	if found = name; name == "" { // a named case is accepted in any state
+	found = name
+	if name == "" { // a named case is accepted in any state
 		if found, err = onlyInterrupted(lines); err != nil {
 			return "", "", err
 		}
@@ -124,16 +125,12 @@ func onlyInterrupted(lines []Line) (string, error) {
 			names = append(names, l.Name)
 		}
 	}
-	switch len(names) {
-	case 0:
-		return "", nil
-	case 1:
-		return names[0], nil
+	if len(names) <= 1 {
+		return cmp.Or(names...), nil
 	}
 	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
 }
 
-// configuredFleet returns the hosts in salvor.yaml.
 func configuredFleet(w *workflow.Workflow) (*rpc.Fleet, error) {
 	cfg, err := w.Config()
 	if err != nil {

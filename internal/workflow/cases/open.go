@@ -60,8 +60,7 @@ func OpenPlan(w *workflow.Workflow, arg string) (casefile.Directory, plan.Plan, 
 	return caseDir, p, p.Check()
 }
 
-// maxFacts limits the size of a facts file, in bytes.
-const maxFacts = 256 << 20
+const maxFactsBytes = 256 << 20
 
 // LoadObservation reads stored facts from a case, a facts file or an evidence archive, and diagnoses
 // them again. The same facts always produce the same diagnosis.
@@ -88,7 +87,7 @@ func LoadObservation(w *workflow.Workflow, from string) (workflow.Observation, e
 	if strings.HasSuffix(from, ".tgz") || strings.HasSuffix(from, ".tar.gz") {
 		err = factsFromArchive(f, &facts)
 	} else {
-		err = json.NewDecoder(io.LimitReader(f, maxFacts)).Decode(&facts)
+		err = json.NewDecoder(io.LimitReader(f, maxFactsBytes)).Decode(&facts)
 	}
 	if err != nil {
 		return workflow.Observation{}, i18n.Errorf("read facts from %s: %w", from, err)
@@ -99,7 +98,6 @@ func LoadObservation(w *workflow.Workflow, from string) (workflow.Observation, e
 	return workflow.Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}, nil
 }
 
-// factsFromArchive decodes facts.json from an evidence archive.
 func factsFromArchive(f io.Reader, into *cluster.Facts) error {
 	z, err := gzip.NewReader(f)
 	if err != nil {
@@ -116,7 +114,7 @@ func factsFromArchive(f io.Reader, into *cluster.Facts) error {
 			return err
 		}
 		if path.Base(h.Name) == casefile.FactsFile {
-			return json.NewDecoder(io.LimitReader(t, maxFacts)).Decode(into)
+			return json.NewDecoder(io.LimitReader(t, maxFactsBytes)).Decode(into)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func CheckResumable(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 		return err
 	}
 	if p.Expect.BuiltBy == "" || p.Undoes != "" {
-		return nil
+		return nil // the plan builds no new cluster
 	}
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
@@ -54,7 +54,6 @@ func CheckResumable(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	return nil
 }
 
-// hasQuorum reports whether a quorum of members is serving.
 func hasQuorum(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Candidates, func(c selection.Candidate) bool { return c.Kind == selection.FromQuorum })
 }
@@ -68,11 +67,13 @@ func builtClusterID(p plan.Plan, entries []casefile.Entry) cluster.ID {
 	return r.ClusterID
 }
 
-// rollsBack reports whether the case named later is a rollback of the case named of. The hosts list
-// their mirrors only by name, so this decodes what followUpName has made.
-func rollsBack(later, of string) bool { return strings.HasPrefix(later, of+"-"+rollback+"-") }
+// rollsBack reports whether the case named candidate is a rollback of the case named original. The
+// hosts list their mirrors only by name, so this decodes what followUpName has made.
+func rollsBack(candidate, original string) bool {
+	return strings.HasPrefix(candidate, original+"-"+rollbackKind+"-")
+}
 
-// rolledBackBy returns the name of the case that rolled this one back, or "". It checks the local
+// rolledBackBy returns the name of a finished rollback of a case, or "". It checks the local
 // cases and the mirrors on the hosts.
 func rolledBackBy(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) string {
 	name, parent := caseDir.Name(), filepath.Dir(caseDir.Dir)

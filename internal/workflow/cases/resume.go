@@ -20,21 +20,22 @@ import (
 // not stored locally. An empty name selects the interrupted case. from selects the host.
 func ToResume(ctx context.Context, w *workflow.Workflow, name, from string) (string, error) {
 	var err error
-	switch _, missing := Open(w, name); {
+	_, openErr := Open(w, name)
+	switch {
 	case name == "" && from != "":
 		return "", workflow.Usage(i18n.Errorf("--from needs the name of a case: `salvor cases` lists them"))
 	case name == "":
 		name, from, err = interruptedCase(ctx, w)
-	case from == "" && errors.Is(missing, fs.ErrNotExist) && filepath.Base(name) == name:
+	case from == "" && errors.Is(openErr, fs.ErrNotExist) && filepath.Base(name) == name:
 		if _, from, err = mirroredCase(ctx, w, name); err != nil {
-			return "", errors.Join(missing, err)
+			return "", errors.Join(openErr, err)
 		}
 	}
 	if err != nil || from == "" {
 		return name, err
 	}
 	w.Progress.Print("case %s: using the mirror on %s", name, from)
-	return name, fetchCase(ctx, w, from, name)
+	return name, fetchCaseMirror(ctx, w, from, name)
 }
 
 // SyncJournal replaces the local journal with the longest one that any host has for the case. The
@@ -78,8 +79,7 @@ func lastSeq(entries []casefile.Entry) int64 {
 	return entries[len(entries)-1].Seq
 }
 
-// fetchCase copies a case's mirror from a host into the cases directory.
-func fetchCase(ctx context.Context, w *workflow.Workflow, from, name string) error {
+func fetchCaseMirror(ctx context.Context, w *workflow.Workflow, from, name string) error {
 	fleet, err := configuredFleet(w)
 	if err != nil {
 		return err
@@ -132,5 +132,4 @@ func saveMirror(w *workflow.Workflow, name string, docs map[string][]byte) error
 	return nil
 }
 
-// partialCasePrefix starts the name of a case directory that is still being fetched.
 const partialCasePrefix = ".fetching-"

@@ -25,8 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
-// rollback is part of the name of every rollback case.
-const rollback = "rollback"
+const rollbackKind = "rollback"
 
 // PlanRollback makes the plan that undoes a case.
 func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
@@ -41,18 +40,18 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	away, err := unreachableHosts(ctx, fleet)
+	unreachable, err := unreachableHosts(ctx, fleet)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	effects, err := effectsOf(ctx, fleet, p, entries, away)
+	effects, err := effectsOf(ctx, fleet, p, entries, unreachable)
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if err := checkOldDataExists(ctx, fleet, p, effects, away); err != nil {
+	if err := checkOldDataExists(ctx, fleet, p, effects, unreachable); err != nil {
 		return plan.Plan{}, err
 	}
-	if err := checkWALsComplete(ctx, fleet, p, away); err != nil {
+	if err := checkWALsComplete(ctx, fleet, p, unreachable); err != nil {
 		return plan.Plan{}, err
 	}
 	if err := checkKeysUnchanged(ctx, fleet, p, entries); err != nil {
@@ -60,15 +59,15 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 	}
 	f.Hosts = slices.Clone(f.Hosts)
 	for i, h := range f.Hosts {
-		if why := away[h.Name]; why != nil {
+		if why := unreachable[h.Name]; why != nil {
 			f.Hosts[i].Reached = cluster.Unknown[cluster.HostInfo]("%v", why)
 		}
 	}
-	made, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollback)})
+	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind)})
 	if errors.Is(err, plan.ErrIrreversible) {
 		err = i18n.WithHint(err, "the cluster is running: `salvor resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
-	return made, err
+	return undo, err
 }
 
 // unreachableHosts returns the hosts that cannot be reached, each with the reason. A host that
@@ -95,19 +94,19 @@ func unreachableHosts(ctx context.Context, fleet *rpc.Fleet) (map[string]error, 
 // checkOldDataExists requires that everything to be restored still exists, before any member is
 // stopped. A cleanup may have deleted it. If an earlier rollback already restored a directory, it
 // left the replacement next to it with the suffix ".undone".
-func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, away map[string]error) error {
+func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effects map[plan.StepID]plan.Effect, unreachable map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
-		if !ok || effects[s.ID] != plan.EffectApplied || away[s.Host] != nil {
+		if !ok || effects[s.ID] != plan.EffectApplied || unreachable[s.Host] != nil {
 			continue
 		}
 		gone := true
 		for _, path := range []string{a.To, a.To + ".undone"} {
-			state, _, err := isDone(ctx, fleet, p, s.Host, action.Discard{Path: path, Case: p.Case})
+			state, _, err := checkAction(ctx, fleet, p, s.Host, action.Discard{Path: path, Case: p.Case})
 			if err != nil {
 				return i18n.Errorf("check for %s: %w", path, err)
 			}
-			gone = gone && state == action.Yes
+			gone = gone && state == action.Yes // a Discard counts as done if its path does not exist
 		}
 		if gone {
 			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s no longer exists", p.Case, plan.ErrIrreversible, a.To, s.Host),
@@ -119,13 +118,13 @@ func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effe
 
 // checkWALsComplete requires that no WAL was only partly moved aside. Its member would otherwise be
 // started with the remaining files.
-func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away map[string]error) error {
+func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, unreachable map[string]error) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.SetAside)
-		if !ok || !a.LogFiles || away[s.Host] != nil {
+		if !ok || !a.LogFiles || unreachable[s.Host] != nil {
 			continue
 		}
-		gone, _, err := isDone(ctx, fleet, p, s.Host, action.Discard{Path: a.Unfinished(), Case: p.Case})
+		gone, _, err := checkAction(ctx, fleet, p, s.Host, action.Discard{Path: a.Unfinished(), Case: p.Case})
 		if err != nil {
 			return i18n.Errorf("check for %s: %w", a.Unfinished(), err)
 		}
@@ -140,7 +139,7 @@ func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, away 
 // effectsOf determines which steps of a case took effect. It uses the journal, and asks the host
 // about each step that started but did not finish. If that host is unreachable, only a high-risk
 // step is an error.
-func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []casefile.Entry, away map[string]error) (map[plan.StepID]plan.Effect, error) {
+func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []casefile.Entry, unreachable map[string]error) (map[plan.StepID]plan.Effect, error) {
 	started, effects := map[plan.StepID]bool{}, map[plan.StepID]plan.Effect{}
 	for _, e := range entries {
 		switch e.Event {
@@ -149,7 +148,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		case casefile.EventDone:
 			effects[e.Step] = effectOf(e.Result)
 			if s, ok := p.Step(e.Step); ok && s.Action.Kind() == action.KindStopMember && e.Found && !started[e.Step] {
-				effects[e.Step] = plan.EffectNothingThere
+				effects[e.Step] = plan.EffectNothingThere // the member was already stopped
 			}
 		}
 	}
@@ -157,13 +156,13 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 		if effects[s.ID] != plan.EffectNone || !started[s.ID] || s.Action.Kind() == action.KindCopyFiles {
 			continue
 		}
-		if why := away[s.Host]; why != nil {
+		if why := unreachable[s.Host]; why != nil {
 			if s.Action.Risk() == action.RiskHigh {
 				return nil, i18n.Errorf("check whether step %s was done: %w", s.ID, why)
 			}
 			continue
 		}
-		state, result, err := isDone(ctx, fleet, p, s.Host, s.Action)
+		state, result, err := checkAction(ctx, fleet, p, s.Host, s.Action)
 		if err != nil {
 			return nil, i18n.Errorf("check whether step %s was done: %w", s.ID, err)
 		}
@@ -177,8 +176,7 @@ func effectsOf(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, entries []cas
 	return effects, nil
 }
 
-// isDone asks a host of a plan whether an action has taken effect.
-func isDone(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, host string, a action.Action) (action.State, json.RawMessage, error) {
+func checkAction(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, host string, a action.Action) (action.State, json.RawMessage, error) {
 	h, err := fleet.Host(host)
 	if err != nil {
 		return action.No, nil, err
@@ -206,17 +204,17 @@ func effectOf(result json.RawMessage) plan.Effect {
 }
 
 // followUpName returns the name of a rollback or cleanup case, derived from the original case.
-func followUpName(of casefile.Directory, kind string) string {
-	return of.Name() + "-" + kind + "-" + workflow.RandomHex(2)
+func followUpName(original casefile.Directory, kind string) string {
+	return original.Name() + "-" + kind + "-" + workflow.RandomHex(2)
 }
 
 // SaveFollowUp creates the case of an approved rollback or cleanup plan, next to the original case.
-func SaveFollowUp(of casefile.Directory, made plan.Plan) (casefile.Directory, error) {
-	caseDir, err := casefile.Create(filepath.Dir(of.Dir), made.Case)
+func SaveFollowUp(original casefile.Directory, p plan.Plan) (casefile.Directory, error) {
+	caseDir, err := casefile.Create(filepath.Dir(original.Dir), p.Case)
 	if err != nil {
 		return caseDir, err
 	}
-	return caseDir, caseDir.Write(casefile.PlanFile, made)
+	return caseDir, caseDir.Write(casefile.PlanFile, p)
 }
 
 // refuseRollback returns an error for a plan that must be undone by other means than a rollback.
@@ -230,6 +228,7 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	if !p.TakesOver() {
 		return nil
 	}
+	// A takeover can be undone only once no load balancer routes to the standby any more.
 	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor balancer --force --config %s`", p.Config.Standby.Of))
 	primary, err := config.Load(backup.Expand(p.Config.Standby.Of))
 	if err != nil {
@@ -257,10 +256,11 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 // the old keys would lock components out of the cluster.
 func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
 	for _, s := range p.Steps {
-		if a, ok := s.Action.(action.ReplaceFiles); !ok || a.Passing || casefile.Result(journal, s.ID, new(any)) != nil {
-			continue
+		a, ok := s.Action.(action.ReplaceFiles)
+		if !ok || a.Passing || casefile.Result(journal, s.ID, new(any)) != nil {
+			continue // not a lasting replacement, or it never ran
 		}
-		if state, _, err := isDone(ctx, fleet, p, s.Host, s.Action); state != action.Yes {
+		if state, _, err := checkAction(ctx, fleet, p, s.Host, s.Action); state != action.Yes {
 			return i18n.Errorf("case %s %w: %s: %w", p.Case, plan.ErrIrreversible, s.Host, cmp.Or(err, i18n.Errorf("its files have changed since; roll the later case back first")))
 		}
 	}

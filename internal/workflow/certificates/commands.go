@@ -1,6 +1,7 @@
 package certificates
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -17,14 +18,14 @@ import (
 func KubeconfigCommand(p plan.Plan) string {
 	for _, n := range p.Config.Kubernetes.Nodes {
 		h, ok := p.Config.Host(n.Host)
-		if !ok || !renews(p, n.Host, n.Kubeconfig) {
+		if !ok || !planRenewsFile(p, n.Host, n.Kubeconfig) {
 			continue
 		}
 		if h.Via != cluster.ViaSSH {
 			return fmt.Sprintf("cp %s ~/.kube/config", n.Kubeconfig)
 		}
 		port, login := sshArgs(h)
-		if strings.Contains(login, ":") {
+		if strings.Contains(login, ":") { // scp needs brackets around an IPv6 address
 			user, host, _ := strings.Cut(login, "@")
 			login = user + "@[" + host + "]"
 		}
@@ -33,8 +34,7 @@ func KubeconfigCommand(p plan.Plan) string {
 	return ""
 }
 
-// renews reports whether a plan renews the certificate in a file on a host.
-func renews(p plan.Plan, host, path string) bool {
+func planRenewsFile(p plan.Plan, host, path string) bool {
 	return slices.ContainsFunc(p.Steps, func(s plan.Step) bool {
 		r, ok := s.Action.(action.RenewCertificates)
 		return ok && s.Host == host && slices.ContainsFunc(r.Files, func(f certs.Renewal) bool { return f.Path == path })
@@ -65,11 +65,8 @@ func sshArgs(h cluster.Host) (port, login string) {
 	if h.Via != cluster.ViaSSH || err != nil {
 		return "", "root@" + h.Name
 	}
-	if a.User == "" {
-		a.User = "root"
-	}
 	if a.Port != 0 && a.Port != 22 {
 		port = fmt.Sprintf("-p %d ", a.Port)
 	}
-	return port, a.User + "@" + a.Host
+	return port, cmp.Or(a.User, "root") + "@" + a.Host
 }

@@ -28,19 +28,19 @@ var ErrNoneDue = i18n.Errorf("no certificate is due for renewal")
 
 // PlanRenewal plans a certificate renewal. It observes the whole control plane first: a renewal
 // restarts components, and members that Salvor has disabled or that lost their disk must stay down.
-// If only is not empty, the plan is limited to that host.
-func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, only, name string) (plan.Plan, error) {
+// If onlyHost is not empty, the plan is limited to that host.
+func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, onlyHost, caseName string) (plan.Plan, error) {
 	var now workflow.Observation
 	var wg sync.WaitGroup
 	wg.Go(func() { now = workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone) })
-	machines := fleet.Certificates(ctx, workflow.DefaultTimeout)
+	reports := fleet.Certificates(ctx, workflow.DefaultTimeout)
 	wg.Wait()
 	if err := ctx.Err(); err != nil {
 		return plan.Plan{}, err
 	}
 	var seen []string
 	unseen := 0
-	for _, m := range machines {
+	for _, m := range reports {
 		if m.List != nil {
 			seen = append(seen, m.Host)
 		} else if !m.Gone {
@@ -51,22 +51,22 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	if len(seen) == 0 {
 		return plan.Plan{}, i18n.Errorf("%w: cannot read the certificates of any host", workflow.ErrUnobserved)
 	}
-	fleet.Validity(ctx, machines)
-	d := certs.Decide(machines, within)
-	for _, r := range d.Left {
+	fleet.Validity(ctx, reports)
+	decision := certs.Decide(reports, within)
+	for _, r := range decision.Left {
 		w.Progress.Print("%s", r.Text())
 	}
-	if err := renewalRefusal(d, now.Diagnosis); err != nil {
+	if err := renewalRefusal(decision, now.Diagnosis); err != nil {
 		return plan.Plan{}, err
 	}
-	how := restartMode(machines, now.Diagnosis)
-	tasks := completeTasks(fleet.Config, machines, now.Diagnosis, d.Tasks, how)
-	if only != "" {
-		tasks = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != only })
+	mode := restartMode(reports, now.Diagnosis)
+	tasks := completeTasks(fleet.Config, reports, now.Diagnosis, decision.Tasks, mode)
+	if onlyHost != "" {
+		tasks = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != onlyHost })
 	}
-	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, how, name)
+	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, mode, caseName)
 	if errors.Is(err, plan.ErrNothingToDo) {
-		return p, noneDue(unseen, len(d.Left))
+		return p, noneDue(unseen, len(decision.Left))
 	}
 	return p, err
 }
@@ -100,10 +100,11 @@ func noneDue(unseen, left int) error {
 	return i18n.WithHint(ErrNoneDue, "`salvor certs` lists all certificates")
 }
 
-// restartMode decides how a renewal may restart components.
-func restartMode(machines []certs.HostReport, d diagnose.Diagnosis) plan.RestartMode {
+// restartMode restarts components one by one while an API server is serving, all at once if none is
+// but etcd's data is intact, and otherwise not at all.
+func restartMode(reports []certs.HostReport, d diagnose.Diagnosis) plan.RestartMode {
 	switch {
-	case slices.ContainsFunc(machines, certs.HostReport.Serves):
+	case slices.ContainsFunc(reports, certs.HostReport.Serves):
 		return plan.RestartRolling
 	case d.Level.Data == diagnose.D0 && slices.Contains([]diagnose.Scenario{diagnose.CertsExpired, diagnose.Healthy, diagnose.Degraded}, d.Scenario):
 		return plan.RestartAll
@@ -116,17 +117,18 @@ func restartMode(machines []certs.HostReport, d diagnose.Diagnosis) plan.Restart
 //   - If no API server is serving, etcd pods may be in the kubelet's crash backoff, which grows
 //     with each crash. They are restarted too.
 //   - Unreachable workers are issued a certificate that the operator can fetch later.
-func completeTasks(cfg cluster.Config, machines []certs.HostReport, now diagnose.Diagnosis, tasks []certs.Task, how plan.RestartMode) []certs.Task {
+func completeTasks(cfg cluster.Config, reports []certs.HostReport, now diagnose.Diagnosis, tasks []certs.Task, mode plan.RestartMode) []certs.Task {
 	unseen := map[string]string{}
-	for _, m := range machines {
+	for _, m := range reports {
 		if n, is := cfg.Node(m.Host); is && m.List == nil && !m.Gone && n.API == "" {
 			unseen[m.Host] = n.NodeName()
 		}
-		if m.List == nil || how == plan.RestartNone {
+		if m.List == nil || mode == plan.RestartNone {
 			continue
 		}
 		programs := m.Restart()
-		if due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host }); due && how == plan.RestartAll && etcdDownButIntact(cfg, m, now) {
+		due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host })
+		if due && mode == plan.RestartAll && etcdDownButIntact(cfg, m, now) {
 			programs = append(programs, "etcd")
 		}
 		tasks = addRestarts(tasks, m.Host, programs)
@@ -134,7 +136,7 @@ func completeTasks(cfg cluster.Config, machines []certs.HostReport, now diagnose
 	if len(tasks) == 0 {
 		return nil
 	}
-	return append(tasks, certs.ForUnseen(machines, unseen)...)
+	return append(tasks, certs.ForUnseen(reports, unseen)...)
 }
 
 // etcdDownButIntact reports whether a host's etcd does not respond although its data is intact.
@@ -146,7 +148,6 @@ func etcdDownButIntact(cfg cluster.Config, m certs.HostReport, now diagnose.Diag
 	})
 }
 
-// addRestarts adds components to those that are restarted on a host.
 func addRestarts(tasks []certs.Task, host string, programs []string) []certs.Task {
 	if len(programs) == 0 {
 		return tasks

@@ -47,23 +47,24 @@ func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o
 	if err != nil {
 		return p, r, err
 	}
-	prepare, complete, planner, wait := rotate.PrepareCA, rotate.CompleteCA, plan.RotateCA, caRotationWait
+	phase, complete, planner, minWait := rotate.PrepareCA, rotate.CompleteCA, plan.RotateCA, caRotationWait
 	if o.SAKey {
-		prepare, complete, planner, wait = rotate.PrepareSAKey, rotate.CompleteSAKey, plan.RotateSAKey, saRotationWait
+		phase, complete, planner, minWait = rotate.PrepareSAKey, rotate.CompleteSAKey, plan.RotateSAKey, saRotationWait
 	}
 	if o.Completes {
-		prepare = complete
+		phase = complete
 	}
 	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, Completes: o.Completes}
 	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.HostFiles) bool { return m.ChecksKubelets })
-	r.Change, err = prepare(all, time.Now())
-	if left := wait - time.Since(r.Since); err == nil && left > 0 && !o.Early {
+	r.Change, err = phase(all, time.Now())
+	if left := minWait - time.Since(r.Since); err == nil && left > 0 && !o.Early {
 		err = i18n.Errorf("components may need another %s to load the prepared keys; pass --now to skip the wait", left.Round(time.Second))
 	}
 	if err = cmp.Or(err, checkAllNodesKnown(ctx, fleet, in, !o.SAKey)); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
-	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); o.SAKey {
+	r.Edits = rotate.Edits(in, r.Old, r.Bundle, false)
+	if o.SAKey {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)[0])
 	}
 	p, err = planner(r)
@@ -74,8 +75,8 @@ func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o
 // plane node. If kubelets need new files, it must list every node.
 func checkAllNodesKnown(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inventory, kubelets bool) error {
 	for _, n := range in.Nodes {
-		_, plane := n.Labels["node-role.kubernetes.io/control-plane"]
-		if (kubelets || plane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
+		_, isControlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
+		if (kubelets || isControlPlane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
 			return i18n.Errorf("node %s is not in salvor.yaml and would be locked out: add it (`salvor init --host`), or delete the node", n.Name)
 		}
 	}
@@ -89,9 +90,9 @@ func checkAllNodesKnown(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inv
 	return nil
 }
 
-// collectKeys reads the keys of all hosts that are not marked gone. The hosts in bare generate new
-// files from the kubeadm configuration.
-func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm string) ([]*rotate.HostFiles, error) {
+// collectKeys reads the keys of all hosts that are not marked gone. The hosts in keyless generate
+// new files from the kubeadm configuration.
+func collectKeys(ctx context.Context, fleet *rpc.Fleet, keyless []string, kubeadm string) ([]*rotate.HostFiles, error) {
 	hosts := slices.DeleteFunc(slices.Clone(fleet.Hosts()), func(h *rpc.Host) bool { return h.Gone })
 	if len(hosts) == 0 {
 		return nil, i18n.Errorf("all hosts in salvor.yaml are marked as gone")
@@ -100,11 +101,16 @@ func collectKeys(ctx context.Context, fleet *rpc.Fleet, bare []string, kubeadm s
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() {
-			m, err := h.Keys(ctx, fleet.Config, map[bool]string{true: kubeadm}[slices.Contains(bare, h.Name)])
+			var generateFrom string
+			if slices.Contains(keyless, h.Name) {
+				generateFrom = kubeadm
+			}
+			m, err := h.Keys(ctx, fleet.Config, generateFrom)
 			if err == nil && (began.Sub(m.At) > certs.MaxClockSkew || time.Until(m.At) > certs.MaxClockSkew) {
 				err = i18n.Errorf("the host's clock reads %s: synchronize the clocks first", m.At.UTC().Format(time.RFC3339))
 			}
-			if all[i] = m; err != nil {
+			all[i] = m
+			if err != nil {
 				errs[i] = i18n.Errorf("%s: %w", h.Name, err)
 			}
 		})
@@ -143,7 +149,8 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 	if r.Change, err = rotate.Replace(all, r.Bare, time.Now()); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
-	if r.Edits = rotate.Edits(in, r.Old, r.Bundle, false); len(r.Bare) > 0 {
+	r.Edits = rotate.Edits(in, r.Old, r.Bundle, false)
+	if len(r.Bare) > 0 {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)...)
 	}
 	p, err = plan.NewCA(r)
@@ -152,27 +159,27 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 
 // hostsWithoutKeys returns the control plane hosts that have no CA. It fails unless that is all of
 // them or none.
-func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.HostFiles, data bool) (bare []string, err error) {
+func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.HostFiles, haveSnapshot bool) (keyless []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
 		return nil, i18n.Errorf("the API server on %s is working: use `salvor certs rotate-ca prepare` to change the CA without an outage", h.Name)
 	}
-	has := ""
+	hostWithKeys := ""
 	for _, m := range all {
 		if n, _ := fleet.Config.Node(m.Host); m.HasKeys {
-			has = m.Host
+			hostWithKeys = m.Host
 		} else if n.API != "" {
-			bare = append(bare, m.Host)
+			keyless = append(keyless, m.Host)
 		}
 	}
 	switch {
-	case len(bare) > 0 && has != "":
-		return nil, i18n.Errorf("%s has lost its keys, but %s still has them: recover from that host, then rejoin the others", bare[0], has)
-	case len(bare) > 0 && slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" }):
+	case len(keyless) > 0 && hostWithKeys != "":
+		return nil, i18n.Errorf("%s has lost its keys, but %s still has them: recover from that host, then rejoin the others", keyless[0], hostWithKeys)
+	case len(keyless) > 0 && slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" }):
 		return nil, i18n.Errorf("the control plane hosts have no keys, and kubeadm cannot generate them for an external etcd; restore the old keys from a Salvor backup with `salvor vault put-back`")
-	case len(bare) > 0 && !data:
+	case len(keyless) > 0 && !haveSnapshot:
 		return nil, i18n.Errorf("the control plane hosts have no keys: restore them from a Salvor backup with `salvor vault put-back`, or specify a snapshot with --from")
 	}
-	return bare, nil
+	return keyless, nil
 }
 
 // UploadKeys copies the contents of the new files to Salvor's state directory on each host.

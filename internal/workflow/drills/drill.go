@@ -42,28 +42,28 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	}
 	r = drill.Record{Cluster: cfg.Cluster, Backup: c.ID, At: time.Now().UTC(), RPO: c.Age.Round(time.Second).Seconds(), Bytes: c.Bytes}
 	r.Machine, _ = os.Hostname() // only used to decide which timings are comparable
-	below := cmp.Or(backups.ScratchDir(cfg), os.TempDir())
-	dir, done, err := durable.MakeTempDir(below, "salvor-drill-")
+	scratch := cmp.Or(backups.ScratchDir(cfg), os.TempDir())
+	dir, done, err := durable.MakeTempDir(scratch, "salvor-drill-")
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	_, noKey := v.Identities()
+	_, keyErr := v.Identities()
 	withLog, room := id == "" && cfg.Vault.Log.Every > 0, c.Bytes
 	if withLog {
-		room *= 3
+		room *= 3 // the backup, the replayed snapshot and the data dir
 	}
-	if err := cmp.Or(noKey, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(below, room+256<<20)); err != nil {
+	if err := cmp.Or(keyErr, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(scratch, room+256<<20)); err != nil {
 		return r, err
 	}
 	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))
-	o := drill.Spec{Dir: dir, Token: productionToken(ctx, w, cfg)}
+	spec := drill.Spec{Dir: dir, Token: productionToken(ctx, w, cfg)}
 	var image string
 	if withLog {
 		image = replayCopy(ctx, w.Progress, v, c, dir, &r)
 	}
-	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &o) }) {
-		err = r.Run(ctx, o, programs)
+	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &spec) }) {
+		err = r.Run(ctx, spec, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)
 }
@@ -72,7 +72,7 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 // returns "" if no log continues from that backup, or if the replay fails.
 func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c backup.Candidate, dir string, r *drill.Record) (image string) {
 	log, err := pitr.Open(ctx, v, c.Cluster.Name)
-	listed := time.Now()
+	listedAt := time.Now()
 	if err == nil {
 		log.Remark = out.Print
 		log.From(c.ID)
@@ -87,7 +87,7 @@ func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c b
 		}
 		img, err := log.Image(ctx, pitr.RecoveryPoint{}, dir)
 		if err = cmp.Or(err, img.Damage); err == nil {
-			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listed.Sub(img.At), 0).Seconds())}
+			image, r.Log = img.Image, &drill.Log{Revision: img.Revision, Lost: math.Ceil(max(listedAt.Sub(img.At), 0).Seconds())}
 		}
 		return err
 	})
@@ -149,8 +149,8 @@ func Save(ctx context.Context, out progress.Reporter, v *backup.Vault, cfg clust
 }
 
 // History returns the most recent drill records, oldest first.
-func History(ctx context.Context, out progress.Reporter, v *backup.Vault, name string, last int) ([]drill.Record, error) {
-	found, doubtful, err := v.Drills(ctx, name, last)
+func History(ctx context.Context, out progress.Reporter, v *backup.Vault, name string, limit int) ([]drill.Record, error) {
+	found, doubtful, err := v.Drills(ctx, name, limit)
 	for _, key := range doubtful {
 		out.Print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// evidenceTimeout is how long each host has to return its evidence.
 const evidenceTimeout = 20 * time.Second
 
 // Collect fetches evidence from all hosts concurrently. An unreachable host is recorded in
@@ -29,17 +28,16 @@ func Collect(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory) 
 	})...)
 }
 
-// evidenceWriters is how many of a host's files are written at the same time.
-const evidenceWriters = 16
+const maxConcurrentWrites = 16
 
 // saveEvidence stores one host's evidence, or the reason why it is missing. File names come from
 // the host, so names that would escape its directory are skipped.
-func saveEvidence(caseDir casefile.Directory, host string, files []local.EvidenceFile, missing error) error {
-	if missing != nil {
-		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(missing.Error()+"\n"))
+func saveEvidence(caseDir casefile.Directory, host string, files []local.EvidenceFile, fetchErr error) error {
+	if fetchErr != nil {
+		return caseDir.WriteBytes("evidence/"+host+"-missing.txt", []byte(fetchErr.Error()+"\n"))
 	}
 	// Concurrent writes share the file system's flushes.
-	slots := make(chan struct{}, evidenceWriters)
+	slots := make(chan struct{}, maxConcurrentWrites)
 	return cmp.Or(wait.Parallel(files, func(f local.EvidenceFile) error {
 		if !filepath.IsLocal(f.Name) {
 			return nil

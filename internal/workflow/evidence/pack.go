@@ -98,7 +98,6 @@ func redactFile(name string, b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// belongsInPack reports whether a case file is included in the archive.
 func belongsInPack(name string) bool {
 	switch name {
 	case casefile.FactsFile, casefile.DiagnosisFile, "report.md", "report.html", "report.json":

@@ -62,11 +62,7 @@ func Choose(ctx context.Context, out progress.Reporter, v *backup.Vault, want Ch
 			return backup.Candidate{}, err
 		}
 	}
-	clusters := map[string]bool{}
-	for _, c := range all {
-		clusters[c.Cluster.Key()] = true
-	}
-	if want.Name == "" && len(clusters) > 1 && !want.Any {
+	if want.Name == "" && backup.OfSeveralClusters(all) && !want.Any {
 		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("the vault holds backups of several clusters"), "select a cluster with --of, or specify a backup ID; `salvor vault ls -o json` shows the cluster identities")
 	}
 	for _, c := range all {
@@ -88,7 +84,7 @@ func Choose(ctx context.Context, out progress.Reporter, v *backup.Vault, want Ch
 	if down, _ := backup.Down(cat); len(down) > 0 && want.Name != "" {
 		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists the backups and any problems")
 	}
-	_, err = Pick(vault.Catalogue{}, want.Name)
+	_, err = Pick(vault.Catalogue{}, want.Name) // for its ErrNoBackup message
 	return backup.Candidate{}, err
 }
 
@@ -107,18 +103,17 @@ func preferName(all []backup.Candidate, name string) []backup.Candidate {
 func noteHigherRevision(out progress.Reporter, chosen backup.Candidate, all []backup.Candidate) {
 	best := chosen
 	for _, c := range all {
-		if c.Cluster.ID != "" && c.Cluster.ID == chosen.Cluster.ID && c.Revision > best.Revision && !c.Failed && len(c.Here) > 0 {
+		if c.Cluster.ID != "" && c.Cluster.ID == chosen.Cluster.ID && c.Revision > best.Revision && c.Usable() {
 			best = c
 		}
 	}
-	if best.ID == chosen.ID {
-		return
-	}
-	if best.Proven != nil {
+	switch {
+	case best.ID == chosen.ID:
+	case best.Proven != nil:
 		out.Remark("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
-		return
+	default:
+		out.Remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 	}
-	out.Remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 }
 
 // BackupsOf returns the backups of a cluster, matched by name if its UID is unknown.

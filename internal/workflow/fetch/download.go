@@ -20,19 +20,19 @@ func SameCluster(of catalog.Cluster) func(backup.Candidate) bool {
 }
 
 // Replay builds a snapshot file for a recovery point in a scratch directory below dir, which done
-// removes. If of has a UID, only the backups and log of that Kubernetes cluster are used.
-func Replay(ctx context.Context, out progress.Reporter, v *backup.Vault, of catalog.Cluster, m pitr.RecoveryPoint, dir string) (img pitr.Image, done func() error, err error) {
-	log, err := pitr.Open(ctx, v, of.Name)
+// removes. If want has a UID, only the backups and log of that Kubernetes cluster are used.
+func Replay(ctx context.Context, out progress.Reporter, v *backup.Vault, want catalog.Cluster, point pitr.RecoveryPoint, dir string) (img pitr.Image, done func() error, err error) {
+	log, err := pitr.Open(ctx, v, want.Name)
 	if err != nil {
 		return img, nil, err
 	}
 	log.Remark = out.Print
-	log.Only(SameCluster(of))
+	log.Only(SameCluster(want))
 	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}
 	out.Remark("fetching a backup and the shipped log from the vault …")
-	if img, err = log.Image(ctx, m, dir); err != nil {
+	if img, err = log.Image(ctx, point, dir); err != nil {
 		return img, nil, errors.Join(err, done())
 	}
 	out.Remark("replayed %s", img.Text())
@@ -59,7 +59,7 @@ func (t *Transfer) Expect(c backup.Candidate) {
 	t.total = c.Fetch
 }
 
-// Moved counts transferred bytes. It is meant for backup.Options.Progress.
+// AddBytes counts transferred bytes. It is meant for backup.Options.Progress.
 func (t *Transfer) Moved(_, object string, n int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

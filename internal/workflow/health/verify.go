@@ -33,47 +33,50 @@ func Verify(ctx context.Context, fleet *rpc.Fleet) casefile.Verdict {
 	return verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: plan.Plan{Config: fleet.Config, Expect: expect}, Facts: facts}, time.Now())
 }
 
-// Bake verifies a live cluster repeatedly for the duration long: etcd, the diagnosis, the API,
+// Bake verifies a live cluster repeatedly for a duration: etcd, the diagnosis, the API,
 // nodes, pods and applications. A check that fails twice in a row raises an alert, which is resolved
 // when the check passes again. Bake returns the last verdict, which fails if any alert was raised.
-func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, long, every time.Duration) (casefile.Verdict, error) {
+func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, duration, every time.Duration) (casefile.Verdict, error) {
 	began, alerts := time.Now(), notify.New(w, fleet.Config)
-	var before, alerted map[string]casefile.Check
+	var failedBefore, alerted map[string]casefile.Check
 	var pastFailures []casefile.Check
 	for {
-		cfg, last := fleet.Config, time.Since(began) >= long
+		cfg, lastRound := fleet.Config, time.Since(began) >= duration
 		// A database check reads all the data, so it runs only in the first and last round, and while
 		// it is failing.
 		cfg.Applications = slices.DeleteFunc(slices.Clone(cfg.Applications), func(a cluster.Application) bool {
-			return a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand && before != nil && !last && before["applications "+a.Name].Name == ""
+			isDatabase := a.Kind != cluster.AppHTTP && a.Kind != cluster.AppCommand
+			passedBefore := failedBefore != nil && failedBefore["applications "+a.Name].Name == ""
+			return isDatabase && passedBefore && !lastRound
 		})
 		v := bakeOnce(ctx, fleet, plan.HealthCheck(cfg), began)
 		if ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		now, still := failingChecks(v), map[string]casefile.Check{}
-		for _, key := range slices.Sorted(maps.Keys(now)) {
-			c := now[key]
-			if _, twice := before[key]; !twice {
+		failing, stillFailing := failingChecks(v), map[string]casefile.Check{}
+		for _, key := range slices.Sorted(maps.Keys(failing)) {
+			c := failing[key]
+			if _, twice := failedBefore[key]; !twice {
 				continue
 			}
-			if still[key] = c; alerted[key].Name == "" {
+			stillFailing[key] = c
+			if _, sent := alerted[key]; !sent {
 				alerts.Send(ctx, notify.Event{Event: "verify-failure", Subject: key}, c.Text)
 				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text)
 				pastFailures = append(pastFailures, c)
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(alerted)) {
-			if now[key].Name == "" {
+			if failing[key].Name == "" {
 				alerts.Send(ctx, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
 			}
 		}
-		before, alerted = now, still
-		if last {
-			v.Checks, v.Passed = append(v.Checks, pastFailures...), len(now)+len(pastFailures) == 0
+		failedBefore, alerted = failing, stillFailing
+		if lastRound {
+			v.Checks, v.Passed = append(v.Checks, pastFailures...), len(failing)+len(pastFailures) == 0
 			return v, nil
 		}
-		_ = wait.Sleep(ctx, min(every, long-time.Since(began)))
+		_ = wait.Sleep(ctx, min(every, duration-time.Since(began)))
 	}
 }
 
@@ -91,6 +94,7 @@ func failingChecks(v casefile.Verdict) map[string]casefile.Check {
 	return out
 }
 
+// bakeOnce verifies the cluster, and adds a failed check for each root cause in its diagnosis.
 func bakeOnce(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, began time.Time) casefile.Verdict {
 	seen := workflow.Observe(ctx, fleet, workflow.DefaultTimeout, observe.HashNone)
 	v := verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Facts: seen.Facts, Journal: []casefile.Entry{{Event: casefile.EventBegan, At: began}}}, time.Now())

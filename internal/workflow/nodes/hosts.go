@@ -27,7 +27,7 @@ func SSHAddress(h cluster.Host) string {
 	return route.Address.HostPort()
 }
 
-// Boots returns the current boot of each host that responds.
+// Boots returns the current boot session of each host that responds, by host name.
 func Boots(ctx context.Context, fleet *rpc.Fleet) map[string]action.BootSession {
 	ctx, cancel := context.WithTimeout(ctx, workflow.DefaultTimeout)
 	defer cancel()
@@ -37,11 +37,11 @@ func Boots(ctx context.Context, fleet *rpc.Fleet) map[string]action.BootSession 
 	for _, name := range fleet.Config.ClusterHosts() {
 		h, _ := fleet.Host(name) // the host comes from the configuration
 		wg.Go(func() {
-			var l action.BootSession
-			if state, raw, _ := h.Done(ctx, fleet.Config, "", action.AwaitBoot{}); state == action.Yes && json.Unmarshal(raw, &l) == nil {
+			var session action.BootSession
+			if state, raw, _ := h.Done(ctx, fleet.Config, "", action.AwaitBoot{}); state == action.Yes && json.Unmarshal(raw, &session) == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				all[name] = l
+				all[name] = session
 			}
 		})
 	}

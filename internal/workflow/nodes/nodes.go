@@ -26,8 +26,8 @@ import (
 // Observation is one observation of all Kubernetes nodes.
 type Observation struct {
 	nodehealth.Outage
-	in    *inventory.Inventory
-	signs nodehealth.Signs
+	objects *inventory.Inventory
+	signs   nodehealth.Signs
 }
 
 // Observe reads the Node objects from etcd, asks each host what is running on it, and probes
@@ -37,18 +37,18 @@ func Observe(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Obser
 	var n Observation
 	var err error
 	var wg sync.WaitGroup
-	wg.Go(func() { n.in, err = w.Inventory(ctx, fleet.Config) })
+	wg.Go(func() { n.objects, err = w.Inventory(ctx, fleet.Config) })
 	n.signs = askNodes(ctx, w, fleet)
 	wg.Wait()
 	if err != nil {
-		n.in = inventory.New()
+		n.objects = inventory.New()
 		for _, known := range fleet.Config.Kubernetes.Nodes {
-			n.in.Nodes = append(n.in.Nodes, inventory.Node{Meta: inventory.Meta{Ref: edit.Ref{Name: known.NodeName()}}})
+			n.objects.Nodes = append(n.objects.Nodes, inventory.Node{Meta: inventory.Meta{Ref: edit.Ref{Name: known.NodeName()}}})
 		}
 	} else {
-		n.listen(ctx, fleet)
+		n.markResponsive(ctx, fleet)
 	}
-	n.Outage = nodehealth.Evaluate(n.in, n.signs)
+	n.Outage = nodehealth.Evaluate(n.objects, n.signs)
 	return n, err
 }
 
@@ -67,7 +67,8 @@ func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodeh
 			own, err := h.LocalNodeStatus(ctx, fleet.Config, n)
 			mu.Lock()
 			defer mu.Unlock()
-			if s.Gone[n.NodeName()], s.Heard[n.NodeName()] = h.Gone, h.Spoke(); err == nil {
+			s.Gone[n.NodeName()], s.Heard[n.NodeName()] = h.Gone, h.Spoke()
+			if err == nil {
 				s.Own[n.NodeName()] = own
 			}
 		})
@@ -76,16 +77,16 @@ func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodeh
 	return s
 }
 
-// listen marks the nodes that have recently renewed their lease, or whose kubelet is reachable
+// markResponsive marks the nodes that have recently renewed their lease, or whose kubelet is reachable
 // from a control plane host.
-func (n Observation) listen(ctx context.Context, fleet *rpc.Fleet) {
-	for _, l := range n.in.Leases {
+func (n Observation) markResponsive(ctx context.Context, fleet *rpc.Fleet) {
+	for _, l := range n.objects.Leases {
 		if l.Namespace == "kube-node-lease" && time.Since(l.Renewed).Abs() < 15*time.Second {
 			n.signs.Heard[l.Name] = true
 		}
 	}
 	quiet := map[string]string{}
-	for _, node := range n.in.Nodes {
+	for _, node := range n.objects.Nodes {
 		if !n.signs.Heard[node.Name] {
 			quiet[node.Name] = node.Kubelet
 		}
@@ -104,7 +105,7 @@ func (n Observation) listen(ctx context.Context, fleet *rpc.Fleet) {
 	}
 }
 
-// Down observes all nodes and describes the named one.
+// DescribeFailed observes all nodes and describes the named one.
 func Down(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name string) (plan.FailedNode, Observation, error) {
 	all, err := Observe(ctx, w, fleet)
 	if err != nil {
@@ -114,7 +115,7 @@ func Down(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name stri
 	if i < 0 {
 		return plan.FailedNode{}, all, workflow.Usage(i18n.Errorf("the cluster has no node %q: `salvor nodes` lists them", name))
 	}
-	d := plan.FailedNode{NodeStatus: all.Nodes[i], Kubelet: all.in.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
+	d := plan.FailedNode{NodeStatus: all.Nodes[i], Kubelet: all.objects.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
 	for _, n := range fleet.Config.Kubernetes.Nodes {
 		if n.NodeName() == name {
 			h, _ := fleet.Config.Host(n.Host)
@@ -144,7 +145,7 @@ func PlanRelease(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, na
 	if len(all.Together) > 0 {
 		notes = append(notes, all.Cause())
 	}
-	if len(all.Together) > 0 && quarantine.HasPolicies(all.in) {
+	if len(all.Together) > 0 && quarantine.HasPolicies(all.objects) {
 		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, i18n.New("warning.hold"))
 	}
 	return plan.Release(fleet.Config, d, hold, caseName, notes)

@@ -69,9 +69,9 @@ func kubeadmNode(cfg cluster.Config, host string) (id rotate.Node, manifests []s
 	return rotate.Node{Name: n.NodeName(), Member: m.Name, Address: peer.Hostname()}, slices.DeleteFunc(manifests, func(s string) bool { return s == "" }), true
 }
 
-// missingFiles derives a host's files from another's, and returns those that it lacks.
+// missingFiles derives the files of host from those of source, and returns the ones that host lacks.
 func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Host) (out []bundle.File, err error) {
-	has, err := source.Bundle(ctx, cfg)
+	sourceBundle, err := source.Bundle(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -79,17 +79,17 @@ func missingFiles(ctx context.Context, cfg cluster.Config, source, host *rpc.Hos
 	c.From, _, _ = kubeadmNode(cfg, source.Name)
 	c.To, c.Manifests, _ = kubeadmNode(cfg, host.Name)
 	c.Member, _ = cfg.Member(c.To.Member)
-	groups, err := c.Files(has.Files)
+	groups, err := c.Files(sourceBundle.Files)
 	if err != nil {
 		return nil, err
 	}
 	all := slices.Concat(groups...)
-	look, err := host.CompareFiles(ctx, cfg, all)
+	found, err := host.CompareFiles(ctx, cfg, all)
 	if err != nil {
 		return nil, i18n.Errorf("inspect %s: %w", host.Name, err)
 	}
 	states := map[string]hostfiles.State{}
-	for _, s := range look.Files {
+	for _, s := range found.Files {
 		states[s.Path] = s
 	}
 	for _, path := range append(c.Manifests, "/etc/kubernetes/pki/ca.key", "/etc/kubernetes/pki/etcd/ca.key") {

@@ -21,7 +21,6 @@ func (e Event) Resolves() bool {
 	return strings.HasSuffix(e.Event, "recovery") || e.Event == "log-current"
 }
 
-// isInformational reports whether the event neither raises nor resolves an alert.
 func (e Event) isInformational() bool {
 	return e.Event == "test" || e.Event == "healed" || e.Event == "fenced" && e.Severity == ""
 }
@@ -38,9 +37,9 @@ func (e Event) topic() string {
 // maxLine is the smallest message size limit among the chat services, in bytes.
 const maxLine = 2000
 
-// line formats the event for a chat service. It starts with "Salvor", which can serve as a bot's
+// chatLine formats the event for a chat service. It starts with "Salvor", which can serve as a bot's
 // keyword. Angle brackets are replaced, because Slack and Feishu use them to mention users.
-func (e Event) line() string {
+func (e Event) chatLine() string {
 	mark := "✗"
 	if e.Resolves() || e.isInformational() {
 		mark = "✓"
@@ -51,9 +50,9 @@ func (e Event) line() string {
 
 type object = map[string]any
 
-// alert formats the event for Alertmanager's /api/v2/alerts. Only findings are sent repeatedly, so an
-// alert needs a long expiry time.
-func (e Event) alert() []object {
+// alertmanagerBody formats the event for Alertmanager's /api/v2/alerts. Only findings are sent repeatedly, so an
+// alertmanagerBody needs a long expiry time.
+func (e Event) alertmanagerBody() []object {
 	end := e.At.AddDate(0, 0, 30)
 	if e.Resolves() {
 		end = e.At
@@ -68,11 +67,11 @@ func (e Event) alert() []object {
 func (e Event) request(format cluster.WebhookFormat, to, secret string, now time.Time) (string, any) {
 	switch format {
 	case cluster.Alertmanager:
-		return to, e.alert()
+		return to, e.alertmanagerBody()
 	case cluster.Slack:
-		return to, object{"text": strings.ReplaceAll(e.line(), "&", "&amp;"), "mrkdwn": false}
+		return to, object{"text": strings.ReplaceAll(e.chatLine(), "&", "&amp;"), "mrkdwn": false}
 	case cluster.Feishu:
-		body := object{"msg_type": "text", "content": object{"text": e.line()}}
+		body := object{"msg_type": "text", "content": object{"text": e.chatLine()}}
 		if at := fmt.Sprint(now.Unix()); secret != "" {
 			body["timestamp"], body["sign"] = at, sign(at+"\n"+secret, "")
 		}
@@ -81,7 +80,7 @@ func (e Event) request(format cluster.WebhookFormat, to, secret string, now time
 		if at := fmt.Sprint(now.UnixMilli()); secret != "" && format == cluster.DingTalk {
 			to += "&timestamp=" + at + "&sign=" + url.QueryEscape(sign(secret, at+"\n"+secret))
 		}
-		return to, object{"msgtype": "text", "text": object{"content": e.line()}}
+		return to, object{"msgtype": "text", "text": object{"content": e.chatLine()}}
 	}
 	return to, e
 }
@@ -94,13 +93,13 @@ func sign(key, text string) string {
 
 // responseError returns the error from chat services that report errors with HTTP status 200.
 func responseError(format cluster.WebhookFormat, answer io.Reader) error {
-	var said struct {
+	var reply struct {
 		ErrCode, Code int
 		ErrMsg, Msg   string
 	}
 	chat := format == cluster.DingTalk || format == cluster.Feishu || format == cluster.WeCom
-	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&said) == nil && cmp.Or(said.ErrCode, said.Code) != 0 {
-		return i18n.Errorf("call webhook: the service returned error %d: %s", cmp.Or(said.ErrCode, said.Code), said.ErrMsg+said.Msg)
+	if chat && json.NewDecoder(io.LimitReader(answer, 1<<16)).Decode(&reply) == nil && cmp.Or(reply.ErrCode, reply.Code) != 0 {
+		return i18n.Errorf("call webhook: the service returned error %d: %s", cmp.Or(reply.ErrCode, reply.Code), reply.ErrMsg+reply.Msg)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func TestWebhookFormats(t *testing.T) {
 		}
 	}
 	for begins, ends := range map[string]string{"failure": "recovery", "target-failure": "target-recovery", "log-gap": "log-current", "finding": "finding-recovery"} {
-		a, b := Event{Event: begins}.alert()[0], Event{Event: ends}.alert()[0]
+		a, b := Event{Event: begins}.alertmanagerBody()[0], Event{Event: ends}.alertmanagerBody()[0]
 		if !reflect.DeepEqual(a["labels"], b["labels"]) || a["endsAt"].(time.Time).IsZero() || !b["endsAt"].(time.Time).IsZero() {
 			t.Errorf("%v does not resolve %v", b, a)
 		}
@@ -56,9 +56,9 @@ func TestInformationalAlertExpiresSoon(t *testing.T) {
 		Event
 		good bool
 	}{{Event{Event: "healed"}, true}, {Event{Event: "fenced"}, true}, {Event{Event: "fenced", Severity: "critical"}, false}, {Event{Event: "heal"}, false}} {
-		end, _ := c.alert()[0]["endsAt"].(time.Time)
-		if strings.Contains(c.line(), "✓") != c.good || end.Sub(c.At) < time.Hour != c.good {
-			t.Errorf("%+v: %s, until %s", c, c.line(), end)
+		end, _ := c.alertmanagerBody()[0]["endsAt"].(time.Time)
+		if strings.Contains(c.chatLine(), "✓") != c.good || end.Sub(c.At) < time.Hour != c.good {
+			t.Errorf("%+v: %s, until %s", c, c.chatLine(), end)
 		}
 	}
 }

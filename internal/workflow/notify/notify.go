@@ -38,7 +38,7 @@ func New(w *workflow.Workflow, cfg cluster.Config) Notifier {
 // Send logs an event and posts it to the webhook, if there is one. It returns false if that fails.
 func (n Notifier) Send(ctx context.Context, e Event, text i18n.Text) bool {
 	log := n.out.Log.With("event", e.Event, "subject", e.Subject)
-	log.Log(e.level(), i18n.Verbatim(cluster.PrintableLine(text.In(n.out.Lang))))
+	log.Log(e.logLevel(), i18n.Verbatim(cluster.PrintableLine(text.In(n.out.Lang))))
 	if n.Post == nil {
 		return true
 	}
@@ -49,8 +49,7 @@ func (n Notifier) Send(ctx context.Context, e Event, text i18n.Text) bool {
 	return err == nil
 }
 
-// level returns the level at which an event is logged.
-func (e Event) level() slog.Level {
+func (e Event) logLevel() slog.Level {
 	switch {
 	case e.Resolves() || e.isInformational():
 		return slog.LevelInfo

@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
-// Webhook returns a Notify function that posts an event to the URL in a file, with up to three
+// Webhook returns a function that posts an event to the URL in a file, with up to three
 // attempts. An optional second line is the signing secret. Errors never include the URL, which is
 // itself a secret.
 func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context, e Event) error {

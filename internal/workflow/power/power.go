@@ -43,36 +43,38 @@ type StopOptions struct {
 // observeForStop gathers the input for a plan that stops hosts, and the reasons not to stop them.
 func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o StopOptions, hosts []string) (plan.Shutdown, *inventory.Inventory, []i18n.Text) {
 	cfg, s := fleet.Config, plan.Shutdown{Grace: cluster.Duration(o.Grace), Force: o.Force, At: time.Now().UTC()}
-	var against, ending []i18n.Text
+	var objections, expiring []i18n.Text
 	if !o.Force { // runs first and alone, because the other queries add load
-		against = StartBlockers(workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone).Diagnosis)
+		objections = StartBlockers(workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone).Diagnosis)
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()+5*time.Second)
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() { s.Boots = nodes.Boots(ctx, fleet) })
-	wg.Go(func() { ending = expiringBefore(fleet.Certificates(ctx, w.ObserveTimeout()), o.Until) })
+	wg.Go(func() { expiring = expiringBefore(fleet.Certificates(ctx, w.ObserveTimeout()), o.Until) })
 	wg.Go(func() {
 		if h, err := fleet.API(ctx); err == nil {
 			s.Through = h.Name
 		}
 	})
 	in, err := w.Inventory(ctx, cfg)
-	if wg.Wait(); err != nil {
-		in, against = inventory.New(), append(against, i18n.New("power.no-pods", err))
+	wg.Wait()
+	if err != nil {
+		in, objections = inventory.New(), append(objections, i18n.New("power.no-pods", err))
 	}
 	var nodes []string
 	for _, h := range hosts {
 		n, _ := cfg.Node(h)
-		if nodes = append(nodes, n.NodeName()); s.Boots[h].Boot == "" {
-			against = append(against, i18n.New("power.away", h))
+		nodes = append(nodes, n.NodeName())
+		if s.Boots[h].Boot == "" {
+			objections = append(objections, i18n.New("power.away", h))
 		}
 	}
 	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Process != nil }) {
-		against = append(against, i18n.New("power.process"))
+		objections = append(objections, i18n.New("power.process"))
 	}
 	classifyPods(&s, in.Pods, nodes, cfg.Power.Last)
-	return s, in, append(against, ending...)
+	return s, in, append(objections, expiring...)
 }
 
 // StartBlockers returns the problems that could keep the cluster from starting again.
@@ -90,15 +92,17 @@ func StartBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	return out
 }
 
-func expiringBefore(all []certs.HostReport, back time.Time) (out []i18n.Text) {
+// expiringBefore warns of each host with a certificate that expires before the cluster starts again.
+func expiringBefore(all []certs.HostReport, restart time.Time) (out []i18n.Text) {
 	for _, m := range all {
 		if m.List == nil {
 			continue
 		}
-		if i := slices.IndexFunc(m.Certificates, func(c certs.Certificate) bool {
-			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(back) // the diagnosis reports those already expired
-		}); i >= 0 {
-			out = append(out, i18n.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(back).Hours()/24)+1))
+		i := slices.IndexFunc(m.Certificates, func(c certs.Certificate) bool {
+			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(restart) // the diagnosis reports those already expired
+		})
+		if i >= 0 {
+			out = append(out, i18n.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(restart).Hours()/24)+1))
 		}
 	}
 	return out
@@ -106,54 +110,54 @@ func expiringBefore(all []certs.HostReport, back time.Time) (out []i18n.Text) {
 
 // classifyPods sorts pods into shutdown groups. Stateful pods stop after ordinary ones, and system
 // pods last. A namespace with a CSI driver counts as system, because other pods need its storage.
-func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, last []string) {
-	last = append([]string{"kube-system"}, last...)
+func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, systemNamespaces []string) {
+	systemNamespaces = append([]string{"kube-system"}, systemNamespaces...)
 	for _, p := range pods {
 		if strings.Contains(strings.Join(p.Images, " "), "node-driver-registrar") {
-			last, s.Notes = append(last, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts")}
+			systemNamespaces, s.Notes = append(systemNamespaces, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts")}
 		}
 	}
 	s.Stateful, s.System, s.Ready = map[string][]string{}, map[string][]string{}, map[string][]string{}
-	var ending []i18n.Text
+	var wontRestart []i18n.Text
 	for _, p := range pods {
 		switch {
 		case !slices.Contains(nodes, p.Node):
 			continue
-		case slices.Contains(last, p.Namespace), strings.HasPrefix(p.Controller, "DaemonSet/"):
+		case slices.Contains(systemNamespaces, p.Namespace), strings.HasPrefix(p.Controller, "DaemonSet/"):
 			s.System[p.Node] = append(s.System[p.Node], p.UID)
 		case len(p.Claims) > 0, strings.HasPrefix(p.Controller, "StatefulSet/"):
 			s.Stateful[p.Node] = append(s.Stateful[p.Node], p.UID)
 		}
 		if p.Once && p.Phase == "Running" {
-			ending = append(ending, i18n.New("warning.power-once", p.Namespace+"/"+p.Name))
+			wontRestart = append(wontRestart, i18n.New("warning.power-once", p.Namespace+"/"+p.Name))
 		} else if p.Ready && !strings.HasPrefix(p.Controller, "Node/") {
 			s.Ready[p.Node] = append(s.Ready[p.Node], p.UID)
 		}
 	}
-	s.Notes = append(s.Notes, workflow.LimitNotes(ending)...)
+	s.Notes = append(s.Notes, workflow.LimitNotes(wontRestart)...)
 }
 
 // PlanOff makes the plan that stops the cluster.
 func PlanOff(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o StopOptions, caseName string) (plan.Plan, error) {
 	cfg := fleet.Config
-	s, in, against := observeForStop(ctx, w, fleet, o, cfg.ClusterHosts())
+	s, in, objections := observeForStop(ctx, w, fleet, o, cfg.ClusterHosts())
 	for _, n := range in.Nodes {
 		if !slices.ContainsFunc(cfg.Kubernetes.Nodes, func(known cluster.Node) bool { return known.NodeName() == n.Name }) {
-			against = append(against, i18n.New("power.stranger", n.Name))
+			objections = append(objections, i18n.New("power.stranger", n.Name))
 		}
 	}
 	if cfg.Vault == nil {
-		against = append(against, i18n.New("audit.no-vault"))
+		objections = append(objections, i18n.New("audit.no-vault"))
 	}
 	switch {
 	case len(s.Boots) == 0:
 		return plan.Plan{}, i18n.Errorf("%w: no host responded", workflow.ErrUnobserved)
-	case len(against) > 0 && !o.Force:
-		return plan.Plan{}, i18n.WithHint(workflow.Refuse(against), "pass --force to stop the cluster anyway")
+	case len(objections) > 0 && !o.Force:
+		return plan.Plan{}, i18n.WithHint(workflow.Refuse(objections), "pass --force to stop the cluster anyway")
 	case len(cfg.Hooks.PowerOn) == 0:
-		against = append(against, i18n.New("warning.power-no-hook"))
+		objections = append(objections, i18n.New("warning.power-no-hook"))
 	}
-	s.Notes = append(against, s.Notes...)
+	s.Notes = append(objections, s.Notes...)
 	return plan.PowerOff(cfg, s, caseName)
 }
 
@@ -171,9 +175,9 @@ func PlanReboot(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, gra
 			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
 		}
 	}
-	s, _, against := observeForStop(ctx, w, fleet, StopOptions{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
-	if len(against) > 0 {
-		return plan.Plan{}, workflow.Refuse(against)
+	s, _, objections := observeForStop(ctx, w, fleet, StopOptions{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
+	if len(objections) > 0 {
+		return plan.Plan{}, workflow.Refuse(objections)
 	}
 	return plan.Reboot(cfg, s, hosts, caseName)
 }
@@ -217,7 +221,7 @@ func AwaitOff(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, case
 		}
 	}
 	for end := time.Now().Add(3 * time.Minute); err == nil && wait.Sleep(ctx, time.Second) == nil; {
-		up := stillOn(ctx, fleet)
+		up := remoteHostsStillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
 			out.Print("%s", i18n.New("power.off"))
 			break
@@ -228,8 +232,7 @@ func AwaitOff(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, case
 	return cmp.Or(err, ctx.Err())
 }
 
-// stillOn returns the remote hosts that still respond.
-func stillOn(ctx context.Context, fleet *rpc.Fleet) []string {
+func remoteHostsStillOn(ctx context.Context, fleet *rpc.Fleet) []string {
 	ports := map[string]string{}
 	for _, h := range fleet.Config.Hosts {
 		ports[h.Name] = nodes.SSHAddress(h)

@@ -38,8 +38,7 @@ type Line struct {
 	bundle  bundle.Host
 }
 
-// fail records why the host does not get all of its files.
-func (l *Line) fail(why i18n.Text) { l.Why, l.WhyText = why.String(), why }
+func (l *Line) setFailure(why i18n.Text) { l.Why, l.WhyText = why.String(), why }
 
 // Explain returns why some or all of the files were not written, for printing.
 func (l *Line) Explain() i18n.Text { return i18n.Recorded(l.Why, l.WhyText) }
@@ -92,7 +91,7 @@ func Run(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, r Request)
 	}
 	journal, readErr := casefile.ReadJournal(result.CaseDir.Path(casefile.JournalFile))
 	for _, l := range r.Lines {
-		if l.read(journal) {
+		if l.readJournal(journal) {
 			err = nil // the line says why the verification failed
 		}
 	}
@@ -124,9 +123,9 @@ func Lines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*Line, error) {
 }
 
 // Inspect compares the files on all hosts with the backup concurrently, and decides whether
-// each host may be written to. replace lists the files and directories to overwrite. other accepts a
-// host that does not look like the one in the backup.
-func Inspect(ctx context.Context, cfg cluster.Config, lines []*Line, replace []string, other bool) {
+// each host may be written to. replace lists the files and directories to overwrite. otherMachine
+// accepts a host that does not look like the one in the backup.
+func Inspect(ctx context.Context, cfg cluster.Config, lines []*Line, replace []string, otherMachine bool) {
 	var wg sync.WaitGroup
 	for _, l := range lines {
 		wg.Go(func() {
@@ -134,24 +133,24 @@ func Inspect(ctx context.Context, cfg cluster.Config, lines []*Line, replace []s
 			defer cancel()
 			look, err := l.machine.CompareFiles(ctx, cfg, l.bundle.Files)
 			if err != nil {
-				l.fail(i18n.ErrorText(err))
+				l.setFailure(i18n.ErrorText(err))
 				return
 			}
-			l.evaluate(look, replace, other)
+			l.evaluate(look, replace, otherMachine)
 		})
 	}
 	wg.Wait()
 }
 
 // evaluate records a host's state, and the reason if its files must not be written.
-func (l *Line) evaluate(look hostfiles.Facts, replace []string, other bool) {
-	l.Hostname, l.Kubelet, l.Files = look.Hostname, look.Kubelet, look.Files
+func (l *Line) evaluate(found hostfiles.Facts, replace []string, otherMachine bool) {
+	l.Hostname, l.Kubelet, l.Files = found.Hostname, found.Kubelet, found.Files
 	switch {
-	case look.Hostname != l.bundle.Hostname && len(look.Has) == 0 && !other:
-		l.fail(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --at %s=root@ADDRESS",
-			look.Hostname, look.Expected, l.bundle.Hostname, l.Host, l.Host))
-	case len(look.Running) > 0 && l.Changes(replace):
-		l.fail(i18n.Textf("etcd (%s) is running on the host: stop etcd and the kubelet first, or extract individual files with `salvor vault get --bundle DIR`", strings.Join(look.Running, ", ")))
+	case found.Hostname != l.bundle.Hostname && len(found.Has) == 0 && !otherMachine:
+		l.setFailure(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --at %s=root@ADDRESS",
+			found.Hostname, found.Expected, l.bundle.Hostname, l.Host, l.Host))
+	case len(found.Running) > 0 && l.Changes(replace):
+		l.setFailure(i18n.Textf("etcd (%s) is running on the host: stop etcd and the kubelet first, or extract individual files with `salvor vault get --bundle DIR`", strings.Join(found.Running, ", ")))
 	}
 }
 
@@ -164,7 +163,7 @@ func toBeWritten(s hostfiles.State, replace []string) bool {
 	return s.Standing == hostfiles.Missing || s.Standing == hostfiles.Differs && hostfiles.Covered(s.Path, replace)
 }
 
-// Refills returns what is to be written to each host that may get its files.
+// FilesByHost returns what is to be written to each host that may get its files.
 func Refills(lines []*Line, replace []string) []plan.HostFiles {
 	var all []plan.HostFiles
 	for _, l := range lines {
@@ -172,7 +171,7 @@ func Refills(lines []*Line, replace []string) []plan.HostFiles {
 			continue
 		}
 		r := plan.HostFiles{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
-		for _, f := range l.chosen(replace) {
+		for _, f := range l.filesToWrite(replace) {
 			e := hostfiles.EntryOf(f)
 			e.Replace = hostfiles.Covered(f.Path, replace)
 			r.Files = append(r.Files, e)
@@ -182,23 +181,19 @@ func Refills(lines []*Line, replace []string) []plan.HostFiles {
 	return all
 }
 
-// Upload copies the contents of the refills to the hosts' state directories. If that fails
+// Upload copies the files that are to be written to the hosts' state directories. If that fails
 // for a host, its line gets the reason.
 func Upload(ctx context.Context, lines []*Line, replace []string, caseName string) {
 	for _, l := range lines {
-		if l.Why != "" {
-			continue
-		}
-		if files := l.chosen(replace); len(files) > 0 {
+		if files := l.filesToWrite(replace); l.Why == "" && len(files) > 0 {
 			if err := run.StageFiles(ctx, l.machine, caseName, files); err != nil {
-				l.fail(i18n.Textf("%v; nothing was written to the host", err))
+				l.setFailure(i18n.Textf("%v; nothing was written to the host", err))
 			}
 		}
 	}
 }
 
-// chosen returns the files of the backup that would be written.
-func (l *Line) chosen(replace []string) []bundle.File {
+func (l *Line) filesToWrite(replace []string) []bundle.File {
 	var out []bundle.File
 	for _, f := range l.bundle.Files {
 		i := slices.IndexFunc(l.Files, func(s hostfiles.State) bool { return s.Path == f.Path })
@@ -209,18 +204,18 @@ func (l *Line) chosen(replace []string) []bundle.File {
 	return out
 }
 
-// read records the host's results from the journal, and reports whether a step was not done.
-func (l *Line) read(journal []casefile.Entry) (failed bool) {
+// readJournal records the host's results from the journal, and reports whether a step was not done.
+func (l *Line) readJournal(journal []casefile.Entry) (failed bool) {
 	for _, e := range journal {
 		if e.Host != l.Host {
 			continue
 		}
 		switch e.Event {
 		case casefile.EventFailed:
-			l.fail(i18n.Textf("%s; run the command again: files that were already written are skipped", e.Explain()))
+			l.setFailure(i18n.Textf("%s; run the command again: files that were already written are skipped", e.Explain()))
 			failed = true
 		case casefile.EventSkipped:
-			l.fail(i18n.Textf("%v; nothing was written to the host", e.ExplainNote()))
+			l.setFailure(i18n.Textf("%v; nothing was written to the host", e.ExplainNote()))
 			failed = true
 		case casefile.EventDone:
 			var r action.PutFilesResult

@@ -22,14 +22,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
-// auditLimit is the timeout for all of an audit's queries together.
-const auditLimit = 2 * time.Minute
+const auditTimeout = 2 * time.Minute
 
 // Audit grades how well a cluster and its vault are prepared for a disaster.
 func Audit(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (audit.Audit, error) {
 	now := w.Diagnose(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
 	s := audit.Input{Facts: now.Facts, Diagnosis: now.Diagnosis}
-	asking, cancel := context.WithTimeout(ctx, auditLimit)
+	asking, cancel := context.WithTimeout(ctx, auditTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -64,6 +63,7 @@ func auditDrill(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	return d, err
 }
 
+// auditHealers returns the problems of each control plane host's healer: unreachable, off or silent.
 func auditHealers(ctx context.Context, fleet *rpc.Fleet) map[string]cluster.Known[[]i18n.Text] {
 	out := map[string]cluster.Known[[]i18n.Text]{}
 	for name, s := range fleet.Healers(ctx) {
@@ -101,15 +101,15 @@ func auditVault(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	defer v.Close()
 	s, err := v.Status(ctx, time.Now())
 	cat, failed := v.List(ctx)
-	of, _ := backups.Identity(ctx, w, cfg) // a partial identity is good enough
+	identity, _ := backups.Identity(ctx, w, cfg) // a partial identity is good enough
 	for _, c := range s.Clusters {
-		e, there := cat.Find(c.Newest.Backup)
-		if there && !backup.BelongsTo(e.Manifest, of) {
+		e, found := cat.Find(c.Newest.Backup)
+		if found && !backup.BelongsTo(e.Manifest, identity) {
 			continue
 		}
 		b.Proven = b.Proven || c.Proven.Backup != "" && c.Proven.Age <= v.Objectives.ProofAge
 		b.Unmet = append(b.Unmet, backup.NoteTexts(slices.Concat(c.Lacks, c.Newest.Missing, c.Proven.Missing))...)
-		if there {
+		if found {
 			b.Missing = cluster.Is(backup.NoteTexts(e.Manifest.Missing))
 		}
 	}

@@ -32,7 +32,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 		return err
 	}
 	defer os.RemoveAll(part)
-	var stock audit.OfflineSet
+	var exported audit.OfflineSet
 	var sums []byte
 	for _, name := range []string{audit.ImagesFile, audit.ProgramsFile} {
 		stream, err := h.Golden(ctx, fleet.Config, name)
@@ -46,7 +46,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 		}
 		sum := sha256.New()
 		if _, err = io.Copy(io.MultiWriter(f, sum), stream); err == nil {
-			err = stream.Result(&stock)
+			err = stream.Result(&exported)
 		}
 		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 			return err
@@ -54,7 +54,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 		sums = fmt.Appendf(sums, "%x  %s\n", sum.Sum(nil), name)
 	}
 	list := fmt.Appendf(nil, "# Exported from %s. On a new host, run:\n# tar -C / -xf %s\n%s\n# systemctl enable --now containerd\n# ctr -n k8s.io images import %s\n%s\n",
-		h.Name, audit.ProgramsFile, strings.Join(stock.Programs, "\n"), audit.ImagesFile, strings.Join(stock.Images, "\n"))
+		h.Name, audit.ProgramsFile, strings.Join(exported.Programs, "\n"), audit.ImagesFile, strings.Join(exported.Images, "\n"))
 	if err := errors.Join(durable.WriteFile(part+"/SHA256SUMS", sums, 0o644), durable.WriteFile(part+"/LIST.txt", list, 0o644)); err != nil {
 		return err
 	}

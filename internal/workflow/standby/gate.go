@@ -37,7 +37,7 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 		return gateFailed(err)
 	}
 	c.Close()
-	shut, end := false, time.Now().Add(g.Timeout)
+	closed, end := false, time.Now().Add(g.Timeout)
 	for range wait.Every(ctx, time.Second) {
 		at, serves, err := g.ask(ctx)
 		switch {
@@ -46,10 +46,10 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 		case err == nil && !serves:
 			report(i18n.New("standby.gate-open"))
 			return nil
-		case err == nil && !shut:
-			shut = true
+		case err == nil && !closed:
+			closed = true
 			report(i18n.New("standby.gate-shut", at))
-		case shut || time.Now().Before(end): // an API server that is still starting rejects all clients
+		case closed || time.Now().Before(end): // an API server that is still starting rejects all clients
 		case isAuthError(err):
 			return gateFailed(err)
 		default:

@@ -27,21 +27,25 @@ import (
 func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 	for alerted := false; wait.Sleep(ctx, 300*time.Millisecond) == nil; {
 		state, _ := s.stateDir.Read() // Follow reports the error
-		if at := nodes.SSHAddress(h); !slices.Contains(state.Pending, h.Name) || at != "" && !nodehealth.Probe(ctx, map[string]string{at: at})[at] {
+		sshd := nodes.SSHAddress(h)   // empty behind a jump host, where it cannot be probed
+		if !slices.Contains(state.Pending, h.Name) || sshd != "" && !nodehealth.Probe(ctx, map[string]string{sshd: sshd})[sshd] {
 			continue
 		}
-		if err := s.disable(ctx, h, state); err == nil {
+		err := s.disable(ctx, h, state)
+		stillOff := sshd == "" && errors.Is(err, workflow.ErrUnobserved)
+		if err == nil {
 			e := notify.Event{Event: "fenced", Subject: h.Name}
 			if alerted {
 				e, alerted = notify.Critical("fenced-recovery", h.Name), false
 			}
 			s.alerts.Send(ctx, e, i18n.New("standby.disabled", h.Name))
-		} else if wait.Sleep(ctx, 2*time.Second) == nil && !alerted && (nodes.SSHAddress(h) != "" || !errors.Is(err, workflow.ErrUnobserved)) {
+		} else if wait.Sleep(ctx, 2*time.Second) == nil && !alerted && !stillOff {
 			alerted = s.alerts.Send(ctx, notify.Critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
 		}
 	}
 }
 
+// disable disables the control plane on a host of the primary, and takes the host off the pending list.
 func (s *Standby) disable(ctx context.Context, h cluster.Host, state State) error {
 	cfg := s.Primary
 	cfg.Hosts = []cluster.Host{h} // the other hosts may be off, so do not wait for them
@@ -70,7 +74,7 @@ func (s *Standby) disable(ctx context.Context, h cluster.Host, state State) erro
 
 // checkStillPrimary refuses to disable a host that may have been reinstalled as a member of the
 // standby's etcd. It checks the standby's member list, or else the cluster ID on the host's disk.
-func (s *Standby) checkStillPrimary(ctx context.Context, fleet *rpc.Fleet, name, id string) error {
+func (s *Standby) checkStillPrimary(ctx context.Context, fleet *rpc.Fleet, name, primaryClusterID string) error {
 	i := slices.IndexFunc(s.Primary.Members, func(m cluster.Member) bool { return m.Host == name })
 	if i < 0 {
 		return nil
@@ -82,7 +86,7 @@ func (s *Standby) checkStillPrimary(ctx context.Context, fleet *rpc.Fleet, name,
 		return nil
 	}
 	m, _ := workflow.Observe(ctx, fleet, s.w.ObserveTimeout(), observe.HashNone).Facts.Member(s.Primary.Members[i].Name)
-	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != id {
+	if own := m.Disk.Value.ClusterID; !own.OK || own.Value.String() != primaryClusterID {
 		return i18n.Errorf("the standby is not responding and the host does not have the primary's data, so it may have joined the standby")
 	}
 	return nil

@@ -67,7 +67,7 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return err
 	}
 	if !s.stateDir.Intact(have) {
-		have.At = time.Time{}
+		have.At = time.Time{} // so that any backup replaces it
 	}
 	of := catalog.Cluster{Name: s.Primary.Cluster, KubeSystemUID: have.KubeSystemUID}
 	all, err := fetch.BackupsOf(ctx, v, of)
@@ -86,21 +86,22 @@ func (s *Standby) Refresh(ctx context.Context) error {
 	if newest.Created.After(have.At) {
 		path := filepath.Join(dir, "backup.db")
 		if _, err = v.Fetch(ctx, newest, path); err == nil {
-			err = s.take(ctx, v, newest, path, State{At: newest.Created, Revision: newest.Revision, Bytes: newest.Bytes, SHA256: newest.SHA256})
+			err = s.installCopy(ctx, v, newest, path, State{At: newest.Created, Revision: newest.Revision, Bytes: newest.Bytes, SHA256: newest.SHA256})
 		}
 	}
 	if err != nil || v.Config.Log.Every == 0 {
 		return err
 	}
-	img, replayed, err := fetch.Replay(ctx, s.w.Progress, v, newest.Cluster, pitr.RecoveryPoint{}, dir)
+	img, cleanUp, err := fetch.Replay(ctx, s.w.Progress, v, newest.Cluster, pitr.RecoveryPoint{}, dir)
 	if err != nil {
 		return err
 	}
-	defer replayed()
-	return s.take(ctx, v, img.Base, img.Image, State{At: img.At, Revision: img.Revision, Bytes: img.Bytes, SHA256: img.SHA256})
+	defer cleanUp()
+	return s.installCopy(ctx, v, img.Base, img.Image, State{At: img.At, Revision: img.Revision, Bytes: img.Bytes, SHA256: img.SHA256})
 }
 
-func (s *Standby) take(ctx context.Context, v *backup.Vault, c backup.Candidate, path string, next State) error {
+// installCopy makes the snapshot at path, built from backup c, the standby's copy.
+func (s *Standby) installCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, path string, next State) error {
 	b, err := v.Bundle(ctx, c)
 	if err != nil {
 		return err
@@ -145,13 +146,14 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 	}
 	defer fleet.Close()
 	age := time.Since(out.At).Round(time.Second)
-	out.Behind, out.Stale = age.Seconds(), age > s.Primary.Objectives.RPO.Or(24*time.Hour)+s.every()
-	is, err := backup.Identity(ctx, fleet)
-	if err != nil || is.KubeSystemUID == "" {
+	out.Behind, out.Stale = age.Seconds(), age > s.Primary.Objectives.RPO.Or(24*time.Hour)+s.refreshInterval()
+	identity, err := backup.Identity(ctx, fleet)
+	if err != nil || identity.KubeSystemUID == "" {
 		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor cases` shows whether a takeover was interrupted")
 	}
 	out.identified = true
-	if out.Serves = is.KubeSystemUID == out.KubeSystemUID; out.Serves {
+	out.Serves = identity.KubeSystemUID == out.KubeSystemUID
+	if out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
 			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor resume %s`", out.Case)
 		}
@@ -179,7 +181,7 @@ func (s Status) Text() i18n.Text {
 	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
-func (s *Standby) every() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
+func (s *Standby) refreshInterval() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
 
 // Follow refreshes the copy periodically until a takeover. After that, it disables each of the
 // primary's hosts as soon as it comes back.
@@ -190,14 +192,15 @@ func (s *Standby) Follow(ctx context.Context) {
 		wg.Go(func() { s.guard(ctx, h) })
 	}
 	alerted := false
-	for range wait.Every(ctx, s.every()) {
+	for range wait.Every(ctx, s.refreshInterval()) {
 		if state, err := s.stateDir.Read(); err == nil && !state.Fenced.IsZero() {
 			continue
 		}
-		failed := s.Refresh(ctx)
+		refreshErr := s.Refresh(ctx)
 		now, err := s.Status(ctx)
-		if err = errors.Join(failed, err); len(now.Obstacles) > 0 || now.Stale {
-			err = errors.Join(err, append(now.Obstacles, now.Text())[0].Err())
+		err = errors.Join(refreshErr, err)
+		if len(now.Obstacles) > 0 || now.Stale {
+			err = errors.Join(err, append(now.Obstacles, now.Text())[0].Err()) // the first obstacle, or else the copy's age
 		}
 		switch {
 		case ctx.Err() != nil:

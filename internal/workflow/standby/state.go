@@ -152,12 +152,12 @@ func Differing(a, b map[string]string) []string {
 
 // Mismatches returns the reasons why a host's API server could not serve the copy at the primary's
 // URL.
-func (s State) Mismatches(host string, c bundle.Command, at string) (out []i18n.Text) {
+func (s State) Mismatches(host string, c bundle.Command, primaryURL string) (out []i18n.Text) {
 	for _, name := range Differing(Settings(c), s.Settings) {
 		out = append(out, i18n.New("standby.differs", host, name))
 	}
 	chain, _ := pki.ParsePEM(c.File(cmdline.Flags(c.Argv)["tls-cert-file"]))
-	if u, err := url.Parse(at); err == nil && (len(chain) == 0 || chain[0].VerifyHostname(u.Hostname()) != nil) {
+	if u, err := url.Parse(primaryURL); err == nil && (len(chain) == 0 || chain[0].VerifyHostname(u.Hostname()) != nil) {
 		out = append(out, i18n.New("standby.name", host, u.Hostname()))
 	}
 	return out

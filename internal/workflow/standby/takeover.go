@@ -64,7 +64,7 @@ func (s *Standby) tryRefresh(ctx context.Context) {
 	}
 }
 
-// Joined returns the standby's configuration plus the primary's load balancers and workers. They are
+// JoinedConfig returns the standby's configuration plus the primary's load balancers and workers. They are
 // added only if Salvor manages a load balancer that can redirect the workers.
 func (s *Standby) Joined() cluster.Config {
 	cfg, primary := s.Own, s.Primary
@@ -101,7 +101,7 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Status, c
 			continue
 		case h.Gone && len(nodehealth.Probe(ctx, ports)) > 0:
 			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.not-gone", h.Name)})
-		case h.Gone:
+		case h.Gone: // nothing to fence
 		case len(cfg.Hooks.Fence) == 0 || hookHost == "":
 			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.silent", h.Name)})
 		default:
@@ -121,10 +121,10 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Status, c
 // once the whole fence is in place. Until then the standby is not serving, so a primary that comes
 // back is the only control plane.
 func (s *Standby) MarkFenced(off []string) error {
-	return s.mark(time.Now().UTC(), off)
+	return s.recordFence(time.Now().UTC(), off)
 }
 
-func (s *Standby) mark(fenced time.Time, pending []string) error {
+func (s *Standby) recordFence(fenced time.Time, pending []string) error {
 	return s.stateDir.Change(func(x *State) error {
 		x.Fenced, x.Case, x.Pending = fenced, "", pending
 		return nil
@@ -134,21 +134,22 @@ func (s *Standby) mark(fenced time.Time, pending []string) error {
 // MarkRestoring ties the second plan to the fence. It fails if the fence has been lifted.
 func (s *Standby) MarkRestoring(caseName string) error {
 	return s.stateDir.Change(func(x *State) error {
-		if x.Case = caseName; x.Fenced.IsZero() {
+		x.Case = caseName
+		if x.Fenced.IsZero() {
 			return i18n.Errorf("%w: the fence has been lifted", workflow.ErrStale)
 		}
 		return nil
 	})
 }
 
-// PlanTakeover makes the second plan, for the fleet of Joined.
+// PlanTakeover makes the second plan, which restores the copy. fleet has the hosts of JoinedConfig.
 func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
 	s.tryRefresh(ctx) // pick up what was shipped before the fence
 	have, err := s.stateDir.Read()
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if is, err := backup.Identity(ctx, fleet); err != nil || is.KubeSystemUID == have.KubeSystemUID { // check again, now that the hosts are locked
+	if identity, err := backup.Identity(ctx, fleet); err != nil || identity.KubeSystemUID == have.KubeSystemUID { // check again, now that the hosts are locked
 		return plan.Plan{}, cmp.Or(err, workflow.Refuse([]i18n.Text{i18n.New("standby.serves")}))
 	}
 	pools, err := balancer.Pools(ctx, fleet)
@@ -189,5 +190,5 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 
 // MarkUnfenced clears the fence, so that Follow refreshes the copy again.
 func (s *Standby) MarkUnfenced() error {
-	return s.mark(time.Time{}, nil)
+	return s.recordFence(time.Time{}, nil)
 }

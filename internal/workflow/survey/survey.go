@@ -24,7 +24,6 @@ func Hosts(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o dis
 	return all
 }
 
-// surveyAll surveys hosts concurrently.
 func surveyAll(ctx context.Context, w *workflow.Workflow, hosts []cluster.Host, o discover.Options) []discover.Surveyed {
 	out := make([]discover.Surveyed, len(hosts))
 	var wg sync.WaitGroup
