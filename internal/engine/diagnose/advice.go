@@ -140,7 +140,8 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 
 // rebuildAdvice says what to rebuild from when there is no quorum of intact disks.
 func (d Diagnosis) rebuildAdvice() (out []Advice) {
-	switch c, ok := d.Chosen(); {
+	c, ok := d.Chosen()
+	switch {
 	case !ok:
 	case c.Kind == selection.FromPages:
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".db", c.Member, c.Revision.Value)})
@@ -220,6 +221,7 @@ func allowObserving(v view.Cluster, d Diagnosis, allow func(a string, args ...an
 	}
 }
 
+// forbidRestore forbids a restore from a backup, with the reason, wherever it would lose data or not help.
 func forbidRestore(v view.Cluster, d Diagnosis, forbid func(a, why string, args ...any)) {
 	switch {
 	case d.Scenario == CertsExpired:

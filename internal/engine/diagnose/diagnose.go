@@ -35,7 +35,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
 	d.Scenario, d.Moves = withMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
-	d.Level = level(v, d)
+	d.Level = Level{Availability: availability(v, d), Data: data(v, d)}
 	d.Summary = summary(v, d)
 	d.Allowed, d.Forbidden = advice(v, d)
 	d.Next = nextCommand(v, d)
@@ -51,7 +51,8 @@ func unknown(v view.Cluster, fs []rules.Finding) []i18n.Text {
 		}
 	}
 	for _, h := range v.Facts.Hosts {
-		if h.Reached.OK && h.ClientProblem != "" && len(h.ResetFiles()) == 0 && !lostFiles(v, h.Name, fs) {
+		explainedByLostFiles := len(h.ResetFiles()) > 0 || lostFiles(v, h.Name, fs)
+		if h.Reached.OK && h.ClientProblem != "" && !explainedByLostFiles {
 			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
 		}
 	}
@@ -73,15 +74,16 @@ func unknown(v view.Cluster, fs []rules.Finding) []i18n.Text {
 	}
 	if v.QuorumServing {
 		authErrors := authErrors(v)
-		for _, h := range rules.PartlyObserved(v) {
-			m, _ := v.Facts.Config.Member(h)
-			switch why, as := authErrors[h], v.Facts.Config.ForHost(m.Host).Client; {
-			case !why.IsZero() && as.User != "":
-				out = append(out, i18n.New("unknown.login", h, why, as.User, as.PasswordFile))
+		for _, name := range rules.PartlyObserved(v) {
+			m, _ := v.Facts.Config.Member(name)
+			why, login := authErrors[name], v.Facts.Config.ForHost(m.Host).Client
+			switch {
+			case !why.IsZero() && login.User != "":
+				out = append(out, i18n.New("unknown.login", name, why, login.User, login.PasswordFile))
 			case !why.IsZero():
-				out = append(out, i18n.New("unknown.user", h, why))
+				out = append(out, i18n.New("unknown.user", name, why))
 			default:
-				out = append(out, i18n.New("unknown.hidden", h))
+				out = append(out, i18n.New("unknown.hidden", name))
 			}
 		}
 	}
@@ -108,9 +110,8 @@ func newView(f cluster.Facts) view.Cluster {
 	return v
 }
 
-// markRevertedFromFindings is like MarkReverted while a quorum serves. The leader then expects
-// entries that a reverted member had acknowledged, so that member logs an error and exits. It must
-// be replaced.
+// markRevertedFromFindings marks the members whose logs show a reverted disk while a quorum serves. The
+// leader then expects entries that such a member had acknowledged, so it exits and must be replaced.
 func markRevertedFromFindings(v *view.Cluster, fs []rules.Finding) {
 	if !v.QuorumServing {
 		return

@@ -45,7 +45,8 @@ func next(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if d.Scenario == Stopped && rules.MayOnlyBeSlow(v) || mayBeReconnecting(v, d) {
 		return "salvor diagnose", false // observe again before anything is restarted
 	}
-	if onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings); onlyForceFlag || needsPromotion(v, d) {
+	onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings)
+	if onlyForceFlag || needsPromotion(v, d) {
 		return "salvor recover", true
 	}
 	if d.Scenario == MemberLost && onlyResetHostsMissing(v) {
@@ -129,7 +130,8 @@ func nextCommand(v view.Cluster, d Diagnosis) string {
 	// a node that was reset.
 	host, repairable := repairableNode(v, d.Findings)
 	h, _ := v.Facts.Host(host)
-	if recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0; repairable && !recoverFirst && !caseOpen {
+	recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0
+	if repairable && !recoverFirst && !caseOpen {
 		command, plans = "salvor nodes repair "+host, false
 	}
 	moves := d.Moves
@@ -162,7 +164,8 @@ func repairableNode(v view.Cluster, fs []rules.Finding) (host string, ok bool) {
 			continue
 		}
 		lost := lostFiles(v, m.Config.Host, fs)
-		if hasSource = hasSource || !lost; lost && host == "" {
+		hasSource = hasSource || !lost
+		if lost && host == "" {
 			host = m.Config.Host
 		}
 	}
@@ -272,7 +275,8 @@ const (
 // NextKind parses Next, which cases store as a command line.
 func (d Diagnosis) NextKind() NextKind {
 	command, sudo := strings.CutPrefix(d.Next, "sudo ")
-	switch words := strings.Fields(command); {
+	words := strings.Fields(command)
+	switch {
 	case len(words) == 0:
 		return NextNone
 	case len(words) == 1 || !slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]):

@@ -19,7 +19,7 @@ func scenario(v view.Cluster, fs []rules.Finding) Scenario {
 		return scenarioWithQuorum(v, fs)
 	case v.QuorumMayBeServing():
 		return Degraded // the cluster may be serving, so no plan may stop it
-	case (rules.Has(fs, rules.CertExpired, rules.CertNotYetValid)) && certsBlockQuorum(v):
+	case rules.Has(fs, rules.CertExpired, rules.CertNotYetValid) && certsBlockQuorum(v):
 		return CertsExpired
 	case len(v.BehindAPI) > 0 && len(v.Replaced()) == 0:
 		return Unreachable // a quorum serves the API servers, but could not be queried
@@ -164,9 +164,7 @@ func certsBlockQuorum(v view.Cluster) bool {
 
 // certsBlockMember reports whether a member that is not serving has an invalid certificate.
 func certsBlockMember(v view.Cluster) bool {
-	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), func(m view.Member) bool {
-		return m.HasInvalidCert()
-	})
+	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), view.Member.HasInvalidCert)
 }
 
 // withMoves returns Readdressed instead of a scenario, if changed addresses are what a plan
@@ -187,10 +185,6 @@ func withMoves(v view.Cluster, s Scenario, fs []rules.Finding) Scenario {
 	return s
 }
 
-func level(v view.Cluster, d Diagnosis) Level {
-	return Level{Availability: availability(v, d), Data: data(v, d)}
-}
-
 func availability(v view.Cluster, d Diagnosis) Availability {
 	switch {
 	case d.Scenario == Healthy:
@@ -205,15 +199,14 @@ func availability(v view.Cluster, d Diagnosis) Availability {
 	return T3
 }
 
+// data returns the data level: where the most recent data can still be found.
 func data(v view.Cluster, d Diagnosis) Data {
 	switch {
 	case d.Scenario == Rewound, rules.ConflictsIn(d.Findings).DataMayDiffer():
 		return DUnknown
 	case v.QuorumServing, len(v.IntactVoters()) >= v.Quorum:
 		return D0
-	case d.Scenario == Blocked:
-		return DUnknown
-	case d.Scenario == Unreachable, v.QuorumMayBeServing():
+	case d.Scenario == Blocked, d.Scenario == Unreachable, v.QuorumMayBeServing():
 		return DUnknown
 	case len(selection.UsableSurvivors(v)) > 0, d.choseDBWithoutWAL():
 		return D1

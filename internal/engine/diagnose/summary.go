@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
+// summary describes the incident in one sentence. Special cases come before the text of the scenario.
 func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	s := d.Scenario
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
@@ -46,10 +47,11 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	case Stopped:
 		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
+		lost := view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted))
 		if s == MajorityLost && len(v.Unstarted) > 0 {
-			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted)))
+			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), lost)
 		}
-		return i18n.New("scenario."+string(s), view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted)))
+		return i18n.New("scenario."+string(s), lost)
 	case DataDamaged:
 		if broken := damagedMembers(v); len(broken) > 0 {
 			return i18n.New("scenario.data-damaged", view.Names(broken))

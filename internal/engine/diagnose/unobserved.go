@@ -63,7 +63,8 @@ func needsRoot(v view.Cluster) bool {
 			continue
 		}
 		facts, _ := v.Facts.Host(m.Config.Host)
-		if m.Facts.Process.Reason == cluster.ReasonDenied || !m.Facts.Live.OK && m.Facts.Disk.Reason == cluster.ReasonDenied || facts.ClientReason == cluster.ReasonDenied {
+		diskDenied := !m.Facts.Live.OK && m.Facts.Disk.Reason == cluster.ReasonDenied // a status would make up for it
+		if m.Facts.Process.Reason == cluster.ReasonDenied || diskDenied || facts.ClientReason == cluster.ReasonDenied {
 			return true
 		}
 	}

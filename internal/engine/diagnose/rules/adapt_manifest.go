@@ -56,7 +56,8 @@ func sshPrefix(h cluster.Host) string {
 	if a.Port != 0 && a.Port != 22 {
 		out += "-p " + strconv.Itoa(a.Port) + " "
 	}
-	if out += to + " "; h.Sudo {
+	out += to + " "
+	if h.Sudo {
 		out += "sudo "
 	}
 	return out

@@ -122,7 +122,7 @@ func findDuplicateAddresses(v view.Cluster) []occurrence {
 // rateDuplicateAddress is certain if two hosts report the address themselves. A neighbor table entry
 // may instead show an address that has just moved.
 func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	if n := len(holders(v, s.subject)); n > 1 {
+	if len(holders(v, s.subject)) > 1 {
 		return Certain, nil
 	}
 	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
@@ -144,7 +144,8 @@ func findLostAddress(v view.Cluster) []occurrence {
 		}
 		s := occurrence{subject: h.Name}
 		stray := func(address string, where i18n.Text) {
-			if address = v.Facts.Config.Moves.Host(address); lacks(h, address) && len(s.args) == 0 {
+			address = v.Facts.Config.Moves.Host(address)
+			if lacks(h, address) && len(s.args) == 0 {
 				s.args = []any{address, where}
 				s.evidence = []i18n.Text{i18n.Textf("%s is set to %s, but this host has %v", where, address, h.Node.Addresses.Value)}
 			}
@@ -185,24 +186,11 @@ func findOutdated(v view.Cluster) []occurrence {
 
 // isEndpoint reports whether clients use an address to reach an API server or a member.
 func isEndpoint(v view.Cluster, address string) bool {
-	for _, h := range v.Facts.Hosts {
-		for _, a := range h.Node.APIServers {
-			if urlHost(a.URL) == address {
-				return true
-			}
-		}
-	}
-	for _, a := range v.Facts.Outside {
-		if urlHost(a.URL) == address {
-			return true
-		}
-	}
-	for _, m := range v.Members {
-		for _, u := range append(append([]string{}, m.Config.PeerURLs...), m.Config.ClientURLs...) {
-			if urlHost(u) == address {
-				return true
-			}
-		}
-	}
-	return false
+	hasAddress := func(url string) bool { return urlHost(url) == address }
+	probed := func(a cluster.APIServer) bool { return hasAddress(a.URL) }
+	return slices.ContainsFunc(v.Facts.Outside, probed) ||
+		slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.ContainsFunc(h.Node.APIServers, probed) }) ||
+		slices.ContainsFunc(v.Members, func(m view.Member) bool {
+			return slices.ContainsFunc(slices.Concat(m.Config.PeerURLs, m.Config.ClientURLs), hasAddress)
+		})
 }

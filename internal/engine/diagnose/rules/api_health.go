@@ -88,7 +88,7 @@ func apiCauses() []Code {
 
 func findAPIDown(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if a.API.Layer == cluster.LayerNone {
 			out = append(out, occurrenceOf(a.Host, []any{a.API.URL, a.API.Explain()}, i18n.Textf("%s: no TCP connection{: %[2]s}", a.API.URL, a.API.Explain())))
 		}
@@ -100,7 +100,7 @@ func findAPIDown(v view.Cluster) []occurrence {
 // handshake.
 func findAPIHangs(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if (a.API.Layer == cluster.LayerTCP || a.API.Layer == cluster.LayerTLS) && !apiStarved(v, a) {
 			out = append(out, occurrenceOf(a.Host, []any{a.API.URL, a.API.Layer, a.API.Explain()}, i18n.Textf("%s: failed after the %s layer: %s", a.API.URL, a.API.Layer, a.API.Explain())))
 		}
@@ -110,7 +110,7 @@ func findAPIHangs(v view.Cluster) []occurrence {
 
 func findAPINotReady(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		health, path := a.API.Ready, "readyz"
 		if !health.OK {
 			health, path = a.API.Live, "livez" // a server that is not live is not ready either

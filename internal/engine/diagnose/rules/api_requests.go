@@ -43,7 +43,7 @@ func apiRequestRules() []rule {
 		{
 			code: TokenRejected, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{SAKeyDiffers, SAKeyPairBroken, ClockSkew},
-			find:   findTokensRefused(false), params: []string{"component", "line"},
+			find:   findTokensRefused(keysMayHaveChanged), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"ServiceAccount tokens are rejected", "ServiceAccount token 被拒绝"},
 			finding: text{
@@ -63,7 +63,7 @@ func apiRequestRules() []rule {
 		{
 			code: TokenOutdated, severity: Warning, needs: []Need{NeedLogs},
 			causes: []Code{SAKeyDiffers, SAKeyPairBroken},
-			find:   findTokensRefused(true), params: []string{"component", "line"},
+			find:   findTokensRefused(keysAreStable), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"A client still uses a token signed by another key", "有客户端仍在使用其他密钥签发的 token"},
 			finding: text{
@@ -89,7 +89,7 @@ const statusTooManyRequests = 429
 // throttledRequests returns Salvor's own requests that a host's API server rejected with status 429.
 func throttledRequests(v view.Cluster, host string) []i18n.Text {
 	var out []i18n.Text
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if a.Host == host && a.API.Layer == cluster.LayerHTTP && a.API.Refused == statusTooManyRequests {
 			out = append(out, i18n.Textf("%s/readyz: status 429", a.API.URL))
 		}
@@ -122,7 +122,7 @@ func findOverloaded(v view.Cluster) []occurrence {
 
 // anyAPIResponds reports whether any API server responds to HTTP, ready or not.
 func anyAPIResponds(v view.Cluster) bool {
-	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.API.Layer == cluster.LayerHTTP })
+	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool { return a.API.Layer == cluster.LayerHTTP })
 }
 
 // rateOverloaded is certain if Salvor's own request was rejected and the logs agree. A rejection
@@ -138,6 +138,9 @@ func rateOverloaded(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	}
 	return confidence, against
 }
+
+// The two situations in which findTokensRefused reports rejected tokens.
+const keysAreStable, keysMayHaveChanged = true, false
 
 // findTokensRefused returns a detector for API servers that reject ServiceAccount tokens. A rejected
 // client retries at once, so old errors from a responding API server are ignored.
@@ -167,7 +170,8 @@ const tokenRenewalTime = 2 * time.Hour
 func keysSettled(v view.Cluster) (settled bool) {
 	for _, k := range kubes(v) {
 		if p, runs := k.facts.Running.Value["kube-apiserver"]; runs {
-			if settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokenRenewalTime; !settled {
+			settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokenRenewalTime
+			if !settled {
 				return false
 			}
 		}

@@ -12,17 +12,17 @@ import (
 
 // apiReady reports whether a host's own API server is ready.
 func apiReady(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.Host == host && view.Ready(a.API) })
+	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool { return a.Host == host && view.Ready(a.API) })
 }
 
 // apiResponds reports whether a host's own API server responds to HTTP, ready or not.
 func apiResponds(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool { return a.Host == host && a.API.Layer == cluster.LayerHTTP })
+	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool { return a.Host == host && a.API.Layer == cluster.LayerHTTP })
 }
 
 // apiFailsOnlyEtcd reports whether a host's own API server fails its etcd checks and no others.
 func apiFailsOnlyEtcd(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool {
+	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool {
 		failed := a.API.Ready.Value.Failed
 		return a.Host == host && a.API.Ready.OK && len(failed) > 0 &&
 			!slices.ContainsFunc(failed, func(check string) bool { return !isEtcdCheck(check) })
@@ -31,7 +31,7 @@ func apiFailsOnlyEtcd(v view.Cluster, host string) bool {
 
 // apiHasEtcd reports whether a host's own API server passes its etcd checks, even if others fail.
 func apiHasEtcd(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(true), func(a view.APIProbe) bool {
+	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool {
 		r := a.API.Ready
 		return a.Host == host && (view.Ready(a.API) || r.OK && r.Value.Passed > 0 &&
 			!slices.ContainsFunc(r.Value.Failed, func(check string) bool { return strings.HasPrefix(check, "etcd") }))
@@ -41,7 +41,7 @@ func apiHasEtcd(v view.Cluster, host string) bool {
 // readyAPIServers returns the number of API servers that are ready when probed directly.
 func readyAPIServers(v view.Cluster) int {
 	n := 0
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if view.Ready(a.API) {
 			n++
 		}
@@ -52,7 +52,7 @@ func readyAPIServers(v view.Cluster) int {
 // coordinatorName stands for the coordinator's host in a finding.
 const coordinatorName = "salvor"
 
-// coordinatorProbes is like apis for the probes that the coordinator made itself.
+// coordinatorProbes is like view.Cluster.APIProbes for the probes that the coordinator made itself.
 func coordinatorProbes(v view.Cluster, direct bool) []view.APIProbe {
 	var out []view.APIProbe
 	for _, a := range v.Facts.Outside {
@@ -66,18 +66,18 @@ func coordinatorProbes(v view.Cluster, direct bool) []view.APIProbe {
 // coordinatorReachesAPI reports whether the coordinator reaches a ready API server directly. Only
 // then does its failure to reach a load balancer say anything about the load balancer.
 func coordinatorReachesAPI(v view.Cluster) bool {
-	return slices.ContainsFunc(coordinatorProbes(v, true), func(a view.APIProbe) bool { return view.Ready(a.API) })
+	return slices.ContainsFunc(coordinatorProbes(v, view.Direct), func(a view.APIProbe) bool { return view.Ready(a.API) })
 }
 
 // balancers returns the probes through a load balancer, from the hosts and from the coordinator.
 // It leaves out URLs that belong to a single API server.
 func balancers(v view.Cluster) []view.APIProbe {
 	direct := map[string]bool{}
-	for _, a := range append(v.APIProbes(true), coordinatorProbes(v, true)...) {
+	for _, a := range append(v.APIProbes(view.Direct), coordinatorProbes(v, view.Direct)...) {
 		direct[a.API.URL] = true
 	}
 	var out []view.APIProbe
-	for _, a := range append(v.APIProbes(false), coordinatorProbes(v, false)...) {
+	for _, a := range append(v.APIProbes(view.ViaBalancer), coordinatorProbes(v, view.ViaBalancer)...) {
 		if !direct[a.API.URL] {
 			out = append(out, a)
 		}
@@ -87,7 +87,7 @@ func balancers(v view.Cluster) []view.APIProbe {
 
 // reachedFromHosts reports whether any host reaches an API server through the URL u.
 func reachedFromHosts(v view.Cluster, u string) bool {
-	return slices.ContainsFunc(v.APIProbes(false), func(a view.APIProbe) bool {
+	return slices.ContainsFunc(v.APIProbes(view.ViaBalancer), func(a view.APIProbe) bool {
 		return a.API.URL == u && a.API.Layer == cluster.LayerHTTP && !notAnAPIServer(v, a.API)
 	})
 }
@@ -103,7 +103,7 @@ func isolated(v view.Cluster, host string) bool {
 // because all kubeadm CAs have the same name.
 func foreignIssuer(v view.Cluster, a cluster.APIServer) bool {
 	issuers, own := map[string]bool{}, true
-	for _, x := range v.APIProbes(true) {
+	for _, x := range v.APIProbes(view.Direct) {
 		if c := x.API.Certificate; c.OK {
 			issuers[c.Value.Issuer] = true
 			own = own && !c.Value.Stranger

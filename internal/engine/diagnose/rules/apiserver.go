@@ -93,13 +93,11 @@ func etcdCauses() []Code {
 // findAPIBadFlag finds API servers, controller managers and schedulers that exit at startup because
 // of a flag or a file. A component that is running has accepted its flags.
 func findAPIBadFlag(v view.Cluster) []occurrence {
-	var out []logMatch
-	for _, s := range fromComponents(logMatches(v, cluster.CauseBadFlag, cluster.CauseFeatureGate, cluster.CauseFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler") {
-		if (s.component != "kube-apiserver" || !apiResponds(v, s.host)) && !startedSince(v, s) && !laterRunSucceeded(v, s) {
-			out = append(out, s)
-		}
-	}
-	return merged(append(groupBySubject(out), shortLivedAPIServers(v, 0, badFlagExit)...))
+	logged := fromComponents(logMatches(v, cluster.CauseBadFlag, cluster.CauseFeatureGate, cluster.CauseFileMissing), "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+	current := slices.DeleteFunc(logged, func(s logMatch) bool {
+		return s.component == "kube-apiserver" && apiResponds(v, s.host) || startedSince(v, s) || laterRunSucceeded(v, s)
+	})
+	return merged(append(groupBySubject(current), shortLivedAPIServers(v, 0, badFlagExit)...))
 }
 
 // findCannotDecrypt finds API servers that lack the key for stored objects. It ignores a stale error
@@ -118,7 +116,7 @@ func findCannotDecrypt(v view.Cluster) []occurrence {
 func findAPIEtcd(v view.Cluster) []occurrence {
 	logged := fromComponents(logMatches(v, cluster.CauseEtcdUnreachable), "kube-apiserver")
 	all := groupBySubject(slices.DeleteFunc(logged, func(s logMatch) bool { return apiHasEtcd(v, s.host) || laterRunSucceeded(v, s) }))
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if check, ok := failedEtcd(a); ok && !apiStarved(v, a) {
 			all = append(all, occurrenceOf(a.Host, []any{"kube-apiserver", check}, check).rated(Certain))
 		}

@@ -119,12 +119,7 @@ func incompletePlaces(v view.Cluster) []occurrence {
 		}
 		checked = append(checked, p.Host+":"+p.Path)
 	}
-	var lacks []string
-	for _, p := range wanted {
-		if !have[p] {
-			lacks = append(lacks, p)
-		}
-	}
+	lacks := slices.DeleteFunc(wanted, func(part string) bool { return have[part] })
 	if len(lacks) == 0 || len(checked) == 0 {
 		return nil
 	}
@@ -166,12 +161,7 @@ func findNeverProven(v view.Cluster) []occurrence {
 			return nil
 		}
 	}
-	var usable []selection.Candidate
-	for _, c := range selection.StoredCandidates(v) {
-		if c.Integrity != selection.Unusable {
-			usable = append(usable, c)
-		}
-	}
+	usable := slices.DeleteFunc(selection.StoredCandidates(v), func(c selection.Candidate) bool { return c.Integrity == selection.Unusable })
 	if len(usable) == 0 {
 		return nil
 	}
@@ -188,10 +178,8 @@ func findNeverProven(v view.Cluster) []occurrence {
 
 // rateNeverProven is not certain if there are snapshot files, whose test restores leave no record.
 func rateNeverProven(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
-	for _, b := range v.Snapshots() {
-		if v.IsIntactSnapshot(b) {
-			return Possible, []i18n.Text{i18n.Textf("a manual test restore leaves no record that Salvor can read")}
-		}
+	if slices.ContainsFunc(v.Snapshots(), v.IsIntactSnapshot) {
+		return Possible, []i18n.Text{i18n.Textf("a manual test restore leaves no record that Salvor can read")}
 	}
 	return Certain, nil
 }

@@ -197,9 +197,10 @@ func findBackupNone(v view.Cluster) []occurrence {
 			}
 		}
 	}
-	if read == 0 || slices.ContainsFunc(selection.StoredCandidates(v), func(c selection.Candidate) bool {
+	usableCopy := func(c selection.Candidate) bool {
 		return c.Kind == selection.FromCopy && c.Integrity != selection.Unusable
-	}) {
+	}
+	if read == 0 || slices.ContainsFunc(selection.StoredCandidates(v), usableCopy) {
 		return nil
 	}
 	for _, b := range v.Snapshots() {
@@ -210,6 +211,7 @@ func findBackupNone(v view.Cluster) []occurrence {
 	return []occurrence{occurrenceOf("snapshots", []any{read, len(v.Snapshots())}, i18n.Textf("%d locations, %d files, none restorable", read, len(v.Snapshots())))}
 }
 
+// findBackupStale reports that the newest intact snapshot is older than the RPO, unless an unread one may be recent.
 func findBackupStale(v view.Cluster) []occurrence {
 	limit := rpo(v)
 	var newest *view.Snapshot

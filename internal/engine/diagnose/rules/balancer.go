@@ -103,12 +103,13 @@ func balancerRules() []rule {
 // queried directly. A URL that only the coordinator cannot reach is not down.
 func findBalancerDown(v view.Cluster) []occurrence {
 	var out []occurrence
-	at := map[string]int{}
+	at := map[string]int{} // index into out, by URL
 	for _, a := range balancers(v) {
 		readyCount := readyAPIServers(v)
-		if a.Host == coordinatorName {
-			if readyCount = 0; coordinatorReachesAPI(v) && !reachedFromHosts(v, a.API.URL) {
-				readyCount = len(coordinatorProbes(v, true))
+		if a.Host == coordinatorName { // its probe counts only if no host gets through
+			readyCount = 0
+			if coordinatorReachesAPI(v) && !reachedFromHosts(v, a.API.URL) {
+				readyCount = len(coordinatorProbes(v, view.Direct))
 			}
 		}
 		why := a.API.Explain()
@@ -137,7 +138,7 @@ func findBalancerDown(v view.Cluster) []occurrence {
 func findBalancerNotFromUs(v view.Cluster) []occurrence {
 	var out []occurrence
 	seen := map[string]bool{}
-	for _, a := range coordinatorProbes(v, false) {
+	for _, a := range coordinatorProbes(v, view.ViaBalancer) {
 		if a.API.Layer == cluster.LayerHTTP || seen[a.API.URL] || !coordinatorReachesAPI(v) || !reachedFromHosts(v, a.API.URL) {
 			continue
 		}
@@ -167,12 +168,12 @@ func findBalancerUnready(v view.Cluster) []occurrence {
 // asked, or is not in the configuration. Otherwise a ready server failed a single request,
 // as happens on a busy cluster, and the load balancer is not at fault.
 func mayBeUnreadyServer(v view.Cluster, answer cluster.APIServer) bool {
-	direct := v.APIProbes(true)
+	direct := v.APIProbes(view.Direct)
 	unready := func(d view.APIProbe) bool { return d.API.Layer != cluster.LayerNone && !view.Ready(d.API) }
 	if len(direct) < len(v.Facts.Config.APIServers()) || slices.ContainsFunc(direct, unready) {
 		return true
 	}
-	return !slices.ContainsFunc(append(direct, coordinatorProbes(v, true)...), func(d view.APIProbe) bool {
+	return !slices.ContainsFunc(append(direct, coordinatorProbes(v, view.Direct)...), func(d view.APIProbe) bool {
 		return d.API.Certificate.Value.SHA256 == answer.Certificate.Value.SHA256
 	})
 }
@@ -181,7 +182,7 @@ func mayBeUnreadyServer(v view.Cluster, answer cluster.APIServer) bool {
 // that another cluster responds there.
 func findBalancerOther(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, a := range append(v.APIProbes(false), coordinatorProbes(v, false)...) {
+	for _, a := range append(v.APIProbes(view.ViaBalancer), coordinatorProbes(v, view.ViaBalancer)...) {
 		if c := a.API.Certificate; foreignIssuer(v, a.API) {
 			out = append(out, occurrenceOf(a.API.URL, []any{c.Value.Subject, c.Value.Issuer},
 				i18n.Textf("from %s: %s presents certificate %s issued by %s", a.Host, a.API.URL, c.Value.Subject, c.Value.Issuer)))

@@ -101,7 +101,7 @@ func clientRules() []rule {
 	}
 }
 
-// findOngoing returns a detector for an error that clients have logged at least least times, and still log.
+// findOngoing returns a detector for an error that clients have logged at least minCount times, and still log.
 func findOngoing(cause cluster.Cause, least int) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence { return groupBySubject(ongoing(v, cause, least)) }
 }

@@ -94,7 +94,8 @@ func clockOffset(v view.Cluster, h cluster.HostFacts) (time.Duration, bool) {
 	if from.IsZero() || to.IsZero() {
 		from, to = v.Facts.At.Add(-observationTime), v.Facts.At.Add(observationTime)
 	}
-	switch c := h.Reached.Value.Clock; {
+	c := h.Reached.Value.Clock
+	switch {
 	case c.After(to):
 		return c.Sub(to), true
 	case c.Before(from):
@@ -106,34 +107,34 @@ func clockOffset(v view.Cluster, h cluster.HostFacts) (time.Duration, bool) {
 // findSkew finds hosts whose clock differs from the coordinator's. If all hosts agree with each other,
 // it reports the coordinator instead.
 func findSkew(v view.Cluster) []occurrence {
-	type one struct {
-		name string
-		off  time.Duration
+	type skewedHost struct {
+		cluster.HostFacts
+		offset time.Duration
 	}
-	var off []one
+	var skewed []skewedHost
 	total := 0
 	for _, h := range v.Facts.Hosts {
-		d, ok := clockOffset(v, h)
+		offset, ok := clockOffset(v, h)
 		if !ok {
 			continue
 		}
 		total++
-		if d.Abs() > maxSkew {
-			off = append(off, one{h.Name, d})
+		if offset.Abs() > maxSkew {
+			skewed = append(skewed, skewedHost{h, offset})
 		}
 	}
-	agree := len(off) > 1 && len(off) == total
-	for _, o := range off {
-		agree = agree && (o.off-off[0].off).Abs() <= maxSkew
+	hostsAgree := len(skewed) > 1 && len(skewed) == total
+	for _, h := range skewed {
+		hostsAgree = hostsAgree && (h.offset-skewed[0].offset).Abs() <= maxSkew
 	}
-	if agree {
-		return []occurrence{occurrenceOf("coordinator", []any{(-off[0].off).Round(time.Second)},
-			i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, (-off[0].off).Round(time.Second)))}
+	if hostsAgree {
+		offset := (-skewed[0].offset).Round(time.Second)
+		return []occurrence{occurrenceOf("coordinator", []any{offset},
+			i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, offset))}
 	}
 	var out []occurrence
-	for _, o := range off {
-		h, _ := v.Facts.Host(o.name)
-		out = append(out, occurrenceOf(o.name, []any{o.off.Round(time.Second)},
+	for _, h := range skewed {
+		out = append(out, occurrenceOf(h.Name, []any{h.offset.Round(time.Second)},
 			i18n.Textf("clock %s, coordinator %s", formatTime(h.Reached.Value.Clock), formatTime(v.Facts.At))))
 	}
 	return out

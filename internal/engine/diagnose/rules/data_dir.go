@@ -95,9 +95,10 @@ func dataDirRules() []rule {
 func findUnmounted(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		switch f := m.Facts.Mount.Value; {
+		f := m.Facts.Mount.Value
+		switch {
 		case !m.Unmounted():
-		case f.ExpectedFor != "":
+		case f.ExpectedFor != "": // the volume is for a separate WAL dir
 			out = append(out, occurrenceOf(m.Config.Name, []any{f.Expected, f.ExpectedBy, "", "", f.ExpectedFor},
 				i18n.Textf("%s expects %s to be mounted; the WAL dir is %s", f.ExpectedBy, f.Expected, f.ExpectedFor)))
 		default:

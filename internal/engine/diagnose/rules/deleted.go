@@ -80,8 +80,8 @@ func definitionList() nameList {
 		func(o cluster.APIObjects) cluster.Known[[]string] { return o.Definitions }, "CRD"}
 }
 
-// deleted returns the names that are in the newest backup but in no API server, and the URL of an
-// API server that was queried.
+// deleted returns the names that are in the newest backup but in no API server, that backup, and the
+// URL of an API server that was queried.
 func deleted(v view.Cluster, l nameList) (names []string, from view.Snapshot, asked string) {
 	from, ok := lastBackup(v)
 	if !ok || !l.inBackup(from.Hazards.Value).OK {

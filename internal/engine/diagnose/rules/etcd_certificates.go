@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -251,13 +252,9 @@ func uncoveredHost(c cluster.Certificate, urls []string) string {
 		if !strings.HasPrefix(u, "https://") || host == "" || view.Loopback(host) || host == "localhost" {
 			return ""
 		}
-		named := false
-		for _, n := range append(append([]string{}, c.IPs...), c.DNSNames...) {
-			wild, ok := strings.CutPrefix(n, "*.")
-			_, rest, _ := strings.Cut(host, ".")
-			named = named || strings.EqualFold(n, host) || ok && strings.EqualFold(wild, rest)
-		}
-		if named {
+		_, domain, _ := strings.Cut(host, ".")
+		covers := func(name string) bool { return strings.EqualFold(name, host) || strings.EqualFold(name, "*."+domain) }
+		if slices.ContainsFunc(c.IPs, covers) || slices.ContainsFunc(c.DNSNames, covers) {
 			return ""
 		}
 		bad = host

@@ -102,10 +102,11 @@ func findDefragmenting(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		s := occurrence{subject: m.Config.Name, logs: defragInProgress(v, m)}
-		k := m.Facts.Metrics
-		if k.OK && k.Value.Defragmenting {
+		metrics := m.Facts.Metrics
+		runsSilently := !metrics.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.Facts.Live.OK
+		if metrics.OK && metrics.Value.Defragmenting {
 			s.evidence, s.confidence = []i18n.Text{i18n.Textf("its metrics show etcd_disk_defrag_inflight 1")}, Certain
-		} else if silent := !k.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.Facts.Live.OK; !silent || len(s.logs) == 0 {
+		} else if !runsSilently || len(s.logs) == 0 {
 			continue
 		}
 		for _, l := range s.logs {

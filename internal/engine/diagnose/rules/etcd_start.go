@@ -110,10 +110,10 @@ func findStartupErrors(causes ...cluster.Cause) func(view.Cluster) []occurrence 
 			if s.component != "etcd" || laterRunSucceeded(v, s) {
 				continue
 			}
-			for _, m := range v.Members {
-				if m.Config.Name == s.subject && m.State != cluster.StateServing && m.State != cluster.StateNoQuorum && m.State != cluster.StateLearner && !mayBeFixed(m, s.sign) {
-					out = append(out, s)
-				}
+			m := v.Member(s.subject)
+			responds := m.State == cluster.StateServing || m.State == cluster.StateNoQuorum || m.State == cluster.StateLearner
+			if m.Config.Name == s.subject && !responds && !mayBeFixed(m, s.sign) {
+				out = append(out, s)
 			}
 		}
 		return groupBySubject(out)

@@ -44,6 +44,7 @@ func Pages(lang i18n.Language) string {
 	return b.String()
 }
 
+// page writes the rule's Markdown section. all is the rule table, which shows what this failure can cause.
 func (r rule) page(b *strings.Builder, all []rule, lang i18n.Language) {
 	word := func(key string) string { return i18n.New(key).In(lang) }
 	item := func(head, text string) {

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"sort"
 	"strings"
 
@@ -160,19 +161,13 @@ func hazardKubelets(v view.Cluster, h restoreData) []occurrence {
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
 		ours[n.NodeName()] = true
 	}
-	var unconfigured []string
-	for _, n := range h.hazards.Nodes {
-		if !ours[n] {
-			unconfigured = append(unconfigured, n)
-		}
-	}
+	unconfigured := slices.DeleteFunc(slices.Clone(h.hazards.Nodes), func(node string) bool { return ours[node] })
 	sort.Strings(unconfigured)
-	all := append([]i18n.Text{}, evidence...)
 	for _, n := range unconfigured {
-		all = append(all, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
+		evidence = append(evidence, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
 	}
 	if len(list)+len(unconfigured) > 0 {
-		return h.report([]any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, all[:min(len(all), cluster.MaxHazardNames)]...)
+		return h.report([]any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, evidence[:min(len(evidence), cluster.MaxHazardNames)]...)
 	}
 	return nil
 }

@@ -152,11 +152,12 @@ func hazardControllerRules() []rule {
 	}
 }
 
+// hazardJobs finds the Jobs and CronJobs in the data, which may run again after a restore.
 func hazardJobs(_ view.Cluster, h restoreData) []occurrence {
-	j, c := h.hazards.Jobs, h.hazards.CronJobs
-	if j.Count+c.Count > 0 {
-		names := append(append([]string{}, j.First...), c.First...)
-		return h.report([]any{j.Count, c.Count, view.FirstFew(names)}, verbatim(names)...)
+	jobs, cronJobs := h.hazards.Jobs, h.hazards.CronJobs
+	if jobs.Count+cronJobs.Count > 0 {
+		names := append(append([]string{}, jobs.First...), cronJobs.First...)
+		return h.report([]any{jobs.Count, cronJobs.Count, view.FirstFew(names)}, verbatim(names)...)
 	}
 	return nil
 }

@@ -156,9 +156,10 @@ func rateOtherCluster(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
 // configuration, or cannot decrypt them.
 func hazardEncryption(_ view.Cluster, h restoreData) []occurrence {
 	for _, e := range h.hazards.Encrypted {
-		if e.Configured.OK && !e.Configured.Value || e.Opened.OK && !e.Opened.Value {
+		cannotDecrypt := e.Opened.OK && !e.Opened.Value
+		if notConfigured := e.Configured.OK && !e.Configured.Value; notConfigured || cannotDecrypt {
 			why := i18n.Textf("no such key is configured")
-			if e.Opened.OK && !e.Opened.Value {
+			if cannotDecrypt {
 				why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
 			}
 			return h.report([]any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why))

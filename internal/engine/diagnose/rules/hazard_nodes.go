@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -100,12 +101,7 @@ func hazardNodeRules() []rule {
 // hazardLeases finds API server addresses in the data that no configured host has.
 func hazardLeases(v view.Cluster, h restoreData) []occurrence {
 	known := apiAddresses(v)
-	var stale []string
-	for _, a := range h.hazards.MasterLeases {
-		if !known[a] {
-			stale = append(stale, a)
-		}
-	}
+	stale := slices.DeleteFunc(slices.Clone(h.hazards.MasterLeases), func(address string) bool { return known[address] })
 	if len(stale) > 0 && len(known) > 0 {
 		return h.report([]any{len(stale), view.FirstFew(stale)}, verbatim(stale)...)
 	}
@@ -153,7 +149,7 @@ func hazardNodes(v view.Cluster, h restoreData) []occurrence {
 		}
 	}
 	if len(extra)+len(lacking) > 0 {
-		return h.report([]any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(append(append([]string{}, extra...), lacking...))...)
+		return h.report([]any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(slices.Concat(extra, lacking))...)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -9,9 +10,7 @@ import (
 )
 
 // HazardQuota is the finding code for data that nearly fills the quota.
-const (
-	HazardQuota Code = "hazard-db-near-quota"
-)
+const HazardQuota Code = "hazard-db-near-quota"
 
 // hazardQuotaRules detects data that nearly fills the quota.
 func hazardQuotaRules() []rule {
@@ -72,7 +71,7 @@ func quota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
 			commands = append(commands, p.Command)
 		}
 		if k, ok := kube(v, m.Config.Host); ok {
-			for _, f := range append(append([]cluster.Manifest{}, k.facts.Manifests.Value...), k.facts.DisabledManifests.Value...) {
+			for _, f := range slices.Concat(k.facts.Manifests.Value, k.facts.DisabledManifests.Value) {
 				if f.Pod.Value.Name == "etcd" {
 					commands = append(commands, f.Pod.Value.Command)
 				}

@@ -73,7 +73,7 @@ func HazardCodes(c selection.Candidate) (codes []Code) {
 	return codes
 }
 
-// hazardNames returns a finder that reports the objects that of selects.
+// hazardNames returns a finder that reports the objects that selectNames picks from the hazards.
 func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
 	return func(_ view.Cluster, h restoreData) []occurrence {
 		if n := of(h.hazards); n.Count > 0 {

@@ -81,7 +81,7 @@ func findRewound(v view.Cluster) []occurrence {
 	if own < 0 {
 		return nil
 	}
-	s := occurrence{subject: "etcd"}
+	s := occurrence{subject: "etcd"} // the first piece of evidence supplies its args
 	note := func(r int64, who string) {
 		s.evidence = append(s.evidence, i18n.Textf("%s has seen revision %d, but cluster %s has only reached %d", who, r, v.Lineage.Value, own))
 		if len(s.args) == 0 {

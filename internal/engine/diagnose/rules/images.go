@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -87,16 +88,15 @@ func absentImages(k kubeView) (lines []i18n.Text, first string) {
 	if k.facts.Running.OK {
 		idle = idlePods(k)
 	}
-	waits := slices.ContainsFunc(slices.Collect(maps.Keys(idle)), func(pod string) bool { return idle[pod] })
+	anyIdle := slices.Contains(slices.Collect(maps.Values(idle)), true)
 	for _, i := range k.facts.Images.Value {
 		for _, pod := range i.For {
-			if i.Present || !idle[pod] && (pod != cluster.SandboxImage || !waits) {
+			needed := idle[pod] || pod == cluster.SandboxImage && anyIdle
+			if i.Present || !needed {
 				continue
 			}
 			lines = append(lines, i18n.Textf("the runtime at %s does not have image %s, which %s needs", k.facts.Runtime.Value.Endpoint, i.Name, pod))
-			if first == "" {
-				first = i.Name
-			}
+			first = cmp.Or(first, i.Name)
 		}
 	}
 	return lines, first
@@ -144,8 +144,8 @@ func rateImage(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 // is empty, any such pod counts. It is also true if there are no manifests.
 func idlePod(k kubeView, named []string) bool {
 	idle := idlePods(k)
-	for name, is := range idle {
-		if is && (len(named) == 0 || slices.Contains(named, name)) {
+	for name, isIdle := range idle {
+		if isIdle && (len(named) == 0 || slices.Contains(named, name)) {
 			return true
 		}
 	}

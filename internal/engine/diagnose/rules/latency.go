@@ -85,10 +85,12 @@ func latencyRules() []rule {
 // slowFsync and slowCommit are the 99th percentile latencies, in seconds, above which a disk is too
 // slow. For comparison, etcd's own alerts (contrib/mixin) use 1 s for fsync and 0.25 s for commits.
 const (
-	slowFsync   = 1.0
-	slowCommit  = 1.0
-	manyLeaders = 50
+	slowFsync  = 1.0
+	slowCommit = 1.0
 )
+
+// manyLeaders is the number of leader changes that is abnormal even if the member's uptime is unknown.
+const manyLeaders = 50
 
 func findSlowDisk(v view.Cluster) []occurrence {
 	var out []occurrence

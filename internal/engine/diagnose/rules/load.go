@@ -256,13 +256,14 @@ func apiStarved(v view.Cluster, a view.APIProbe) bool {
 	serves := slices.ContainsFunc(v.Members, func(m view.Member) bool { return m.Config.Host == a.Host && m.State == cluster.StateServing })
 	hangs := a.API.Layer == cluster.LayerTCP || a.API.Layer == cluster.LayerTLS
 	_, check := failedEtcd(a)
-	return serves && v.QuorumServing && (hangs || check && !slices.ContainsFunc(a.API.Ready.Value.Failed, func(name string) bool { return !isEtcdCheck(name) }))
+	failsOnlyEtcd := check && !slices.ContainsFunc(a.API.Ready.Value.Failed, func(name string) bool { return !isEtcdCheck(name) })
+	return serves && v.QuorumServing && (hangs || failsOnlyEtcd)
 }
 
 // starvedAPIs returns the evidence that a host's API servers timed out for lack of CPU time.
 func starvedAPIs(v view.Cluster, host string) []i18n.Text {
 	var out []i18n.Text
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		if a.Host == host && apiStarved(v, a) {
 			out = append(out, i18n.Textf("%s: the health check timed out", a.API.URL))
 		}

@@ -146,7 +146,8 @@ const warmUp = time.Minute
 func loggedDuringWarmUp(v view.Cluster, s logMatch) bool {
 	return !s.sign.Last.IsZero() && slices.ContainsFunc(kubes(v), func(k kubeView) bool {
 		since := k.facts.Running.Value["kube-apiserver"].Since
-		return !since.IsZero() && (k.host == s.host || apiReady(v, k.host)) && k.now.Sub(since)-s.now.Sub(s.sign.Last) < warmUp
+		ageAtLastLine := k.now.Sub(since) - s.now.Sub(s.sign.Last) // of the API server
+		return !since.IsZero() && (k.host == s.host || apiReady(v, k.host)) && ageAtLastLine < warmUp
 	})
 }
 
@@ -175,7 +176,7 @@ func findRepeated(cause cluster.Cause) func(view.Cluster) []occurrence {
 	}
 }
 
-// ongoing returns the errors that API clients have logged at least least times and that have not
+// ongoing returns the errors that API clients have logged at least minCount times and that have not
 // stopped. A client that is still rejected logs the error again, so a later observation finds it.
 func ongoing(v view.Cluster, cause cluster.Cause, least int) []logMatch {
 	return slices.DeleteFunc(logMatches(v, cause), func(s logMatch) bool {
@@ -208,7 +209,7 @@ const (
 	minRejectedTokens = 10 // rejected tokens; fewer may be a single user's old token
 )
 
-// often returns the log matches with a count of least or more.
+// often returns the log matches with a count of minCount or more.
 func often(all []logMatch, least int) []logMatch {
 	return slices.DeleteFunc(all, func(s logMatch) bool { return s.sign.Count < least })
 }

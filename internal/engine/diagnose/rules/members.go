@@ -112,10 +112,8 @@ func findStuck(v view.Cluster) []occurrence {
 
 // rateStuck is less certain of a member on an overloaded host.
 func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	for _, m := range v.Members {
-		if why := overloadEvidence(v, m); m.Config.Name == s.subject && len(why) > 0 {
-			return Likely, append([]i18n.Text{i18n.Textf("its host is so busy that the member may only be slow; check again before restarting anything")}, why...)
-		}
+	if why := overloadEvidence(v, v.Member(s.subject)); len(why) > 0 {
+		return Likely, append([]i18n.Text{i18n.Textf("its host is so busy that the member may only be slow; check again before restarting anything")}, why...)
 	}
 	return Certain, nil
 }
@@ -149,7 +147,8 @@ func findIsolated(v view.Cluster) []occurrence {
 func healthFailures(m view.Member) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range m.Facts.Health {
-		switch a := h.Health; {
+		a := h.Health
+		switch {
 		case !a.OK || a.Value.OK:
 		case a.Value.Reason == "":
 			out = append(out, i18n.Textf("%s/health: not healthy", h.URL))

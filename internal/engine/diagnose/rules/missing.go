@@ -9,7 +9,7 @@ import (
 )
 
 // ListUnjudged lists the facts that could not be read, with the checks that need them. Unreachable hosts
-// are reported by unknown instead.
+// are reported in Diagnosis.Unknown instead.
 func ListUnjudged(v view.Cluster) []Unjudged {
 	codes := map[Need][]Code{}
 	var order []Need
@@ -207,7 +207,8 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 		}
 	case NeedSnapshots:
 		for _, s := range h.Snapshots {
-			note(s.DB.OK || s.Stray || s.Unfinished || s.Packed != "" || view.UnreadSnapshot(s) && v.OlderThanRead(s), view.Prefixed(s.Path, s.DB.Explain()))
+			neededButUnread := !s.DB.OK && !s.Stray && !s.Unfinished && s.Packed == "" && !(view.UnreadSnapshot(s) && v.OlderThanRead(s))
+			note(!neededButUnread, view.Prefixed(s.Path, s.DB.Explain()))
 		}
 	case NeedPlaces:
 		for _, p := range node.Places {

@@ -44,8 +44,9 @@ func addressClaims(v view.Cluster, address string, holders []string) []addressCl
 // whose MAC addresses could not be read.
 func macMayBeKnown(v view.Cluster, hardware string, holders []string) bool {
 	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
-		own := h.Node.Hardware
-		return h.Reached.OK && slices.Contains(own.Value, hardware) || h.Reached.OK && !own.OK && (len(holders) == 0 || slices.Contains(holders, h.Name))
+		macs := h.Node.Hardware
+		mayHoldAddress := len(holders) == 0 || slices.Contains(holders, h.Name)
+		return h.Reached.OK && (slices.Contains(macs.Value, hardware) || !macs.OK && mayHoldAddress)
 	})
 }
 

@@ -77,11 +77,12 @@ func likelyAddress(v view.Cluster, h cluster.HostFacts, lost string) string {
 		if err != nil || !ip.IsGlobalUnicast() || ip.Is4() != old.Is4() || address == urlHost(v.Facts.Config.Kubernetes.LoadBalancer) {
 			continue
 		}
-		score := old.BitLen()
+		score := old.BitLen() // reduced to the length of the common prefix
 		for !netip.PrefixFrom(old, score).Contains(ip) {
 			score--
 		}
-		if score += configuredWeight(v, h.Name, address); score > bestScore {
+		score += configuredWeight(v, h.Name, address)
+		if score > bestScore {
 			best, bestScore = address, score
 		}
 	}

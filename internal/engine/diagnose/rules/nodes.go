@@ -171,7 +171,8 @@ func findPhantoms(v view.Cluster) []occurrence {
 		s := occurrence{subject: h.Name}
 		var names []string
 		for _, p := range h.Node.Pods.Value {
-			if age := clockOf(v, h).Sub(p.Created).Seconds(); known[p.UID] || age >= 0 && age < newPodSeconds {
+			age := clockOf(v, h).Sub(p.Created).Seconds()
+			if justCreated := age >= 0 && age < newPodSeconds; known[p.UID] || justCreated {
 				continue
 			}
 			names = append(names, p.Namespace+"/"+p.Name)

@@ -143,10 +143,10 @@ func objects(v view.Cluster) []objectsView {
 // without an endpoint receives none.
 func findEndpointsStale(v view.Cluster) []occurrence {
 	ready, known := map[string]bool{}, map[string]string{}
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(view.Direct) {
 		address := urlHost(a.API.URL)
 		known[address] = a.Host
-		ready[address] = ready[address] || a.API.Ready.OK && a.API.Ready.Value.OK
+		ready[address] = ready[address] || view.Ready(a.API)
 	}
 	for _, o := range objects(v) {
 		if !o.Endpoints.OK || len(known) == 0 {
@@ -200,8 +200,8 @@ func allAPIServersProbed(v view.Cluster) bool {
 	return true
 }
 
-// objectNames returns a detector for the list that of selects, taken from the first API server that
-// returned it. what labels each name in the evidence.
+// objectNames returns a detector for the list that selectNames picks, taken from the first API server
+// that returned it. label precedes each name in the evidence.
 func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what i18n.Text) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		for _, o := range objects(v) {

@@ -125,19 +125,18 @@ func quotaOf(m view.Member) int64 {
 	return defaultQuota
 }
 
+// findFullOfData finds members with a NOSPACE alarm whose quota is filled by live data, so compaction cannot help.
 func findFullOfData(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		l := m.Facts.Live
-		if !l.OK || !v.SameLineage(m) || l.Value.DBInUse == 0 || len(l.Value.Alarms.Value) == 0 {
+		if !l.OK || !v.SameLineage(m) || l.Value.DBInUse == 0 {
 			continue
 		}
-		for _, a := range l.Value.Alarms.Value {
-			if a.Type == "NOSPACE" && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
-				out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
-					i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
-				break
-			}
+		noSpace := slices.ContainsFunc(l.Value.Alarms.Value, func(a cluster.Alarm) bool { return a.Type == "NOSPACE" })
+		if noSpace && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
+			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
+				i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
 		}
 	}
 	return out
@@ -194,7 +193,7 @@ func findAlarm(kind string) func(view.Cluster) []occurrence {
 		for _, id := range ids {
 			s.evidence = append(s.evidence, i18n.Textf("%s alarm on member %s", kind, id))
 		}
-		return append([]occurrence(nil), withSizes(v, s))
+		return []occurrence{withSizes(v, s)}
 	}
 }
 

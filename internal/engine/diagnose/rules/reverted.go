@@ -6,9 +6,7 @@ import (
 )
 
 // DiskReverted is the finding code for disks that were reverted to an earlier state.
-const (
-	DiskReverted Code = "etcd-disk-reverted"
-)
+const DiskReverted Code = "etcd-disk-reverted"
 
 // revertedRules detects disks that were reverted to an earlier state.
 func revertedRules() []rule {

@@ -139,6 +139,8 @@ func Run(v view.Cluster) []Finding {
 // finding. That finding may have a different cause and must stay visible.
 func weakCause(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
 
+// causedBy reports whether found has a finding with the code cause that explains f: one on the same
+// host, or where either finding is about the whole cluster.
 func causedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
 	host := HostOf(v, f.Subject)
 	for _, o := range found {

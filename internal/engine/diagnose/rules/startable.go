@@ -14,7 +14,7 @@ func Startable(v view.Cluster, m view.Member, fs []Finding) bool {
 		return false
 	}
 	for _, f := range fs {
-		ofNeighbor := f.Subject != m.Config.Name && f.Subject != m.Config.Host && v.Member(f.Subject).Config.Name != ""
+		ofNeighbor := f.Subject != m.Config.Name && f.Subject != m.Config.Host && v.Member(f.Subject).Config.Name != "" // another member
 		if HostOf(v, f.Subject) != m.Config.Host || ofNeighbor || f.Confidence == Possible {
 			continue
 		}
@@ -41,12 +41,9 @@ func Startable(v view.Cluster, m view.Member, fs []Finding) bool {
 // kubeletIdle reports whether a host's kubelet is stopped but can be started, because it has neither
 // failed nor been masked. A plan that starts a static pod also starts the kubelet.
 func kubeletIdle(v view.Cluster, host string) bool {
-	for _, k := range kubes(v) {
-		if s := k.facts.Kubelet; k.host == host && s.OK {
-			return s.Value.Active == "inactive" && (s.Value.Load == "" || s.Value.Load == "loaded")
-		}
-	}
-	return false
+	k, _ := kube(v, host)
+	kubelet := k.facts.Kubelet
+	return kubelet.OK && kubelet.Value.Active == "inactive" && (kubelet.Value.Load == "" || kubelet.Value.Load == "loaded")
 }
 
 // PartlyObserved returns the hosts and members for which an essential fact could not be read, so a

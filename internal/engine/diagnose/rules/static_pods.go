@@ -156,7 +156,8 @@ func findOtherFlags(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubes(v) {
 		for _, f := range k.facts.Manifests.Value {
-			p, ok := f.Pod.Value, f.Pod.OK && cluster.IsComponent(f.Pod.Value.Name) && f.Pod.Value.Name != "etcd" // a host may run several etcd processes
+			p := f.Pod.Value
+			ok := f.Pod.OK && cluster.IsComponent(p.Name) && p.Name != "etcd" // a host may run several etcd processes
 			runs, seen := k.facts.Running.Value[p.Name]
 			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(runs.Command) {
 				continue
@@ -185,15 +186,9 @@ func isLiteralCommand(command []string) bool {
 		!slices.ContainsFunc(command, func(a string) bool { return strings.Contains(a, "$(") })
 }
 
-// argsMissingFrom returns the arguments in of that are not in than.
-func argsMissingFrom(of, than []string) []string {
-	var out []string
-	for _, a := range of[1:] {
-		if !slices.Contains(than, a) {
-			out = append(out, a)
-		}
-	}
-	return out
+// argsMissingFrom returns the arguments of command that other lacks.
+func argsMissingFrom(command, other []string) []string {
+	return slices.DeleteFunc(slices.Clone(command[1:]), func(arg string) bool { return slices.Contains(other, arg) })
 }
 
 func findManifestFiles(v view.Cluster) []occurrence {

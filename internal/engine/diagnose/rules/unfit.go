@@ -82,7 +82,7 @@ func findUnfit(reason view.UnfitReason) func(view.Cluster) []occurrence {
 	}
 }
 
-// rateRestoredBeside is only possible if the other member was restored too.
+// rateRestoredBeside lowers the confidence if the other member, named by the first arg, was restored too.
 func rateRestoredBeside(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	for _, o := range v.Members {
 		if o.Config.Name == s.args[0] && o.Facts.Disk.Value.Log.Value.Restored > 0 {

@@ -1,7 +1,8 @@
 package rules
 
 import (
-	"sort"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -114,43 +115,39 @@ func versionFinder(v view.Cluster, stopped bool, hit func(view.Version) bool) []
 	return out
 }
 
-// findVersionHazard includes stopped members, because a crash causes the damage. Their data must be
-// compared once they serve again.
+// findVersionHazard finds versions that can corrupt data in a crash. It includes stopped members, whose
+// data must be compared once they serve again.
 func findVersionHazard(v view.Cluster) []occurrence {
-	return versionFinder(v, true, func(n view.Version) bool { return n[0] == 3 && n[1] == 5 && n[2] <= 5 })
+	return versionFinder(v, true, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch <= 5 })
 }
 
 // findVersionRace finds versions that damage the db if the leader sends a snapshot during a
 // defragmentation. Versions that findVersionHazard reports are left out.
 func findVersionRace(v view.Cluster) []occurrence {
 	return versionFinder(v, false, func(n view.Version) bool {
-		return n[0] == 3 && (n[1] == 4 && n[2] <= 37 || n[1] == 5 && n[2] > 5 && n[2] <= 22 || n[1] == 6 && n[2] <= 4)
+		return n.Major == 3 && (n.Minor == 4 && n.Patch <= 37 || n.Minor == 5 && n.Patch > 5 && n.Patch <= 22 || n.Minor == 6 && n.Patch <= 4)
 	})
 }
 
+// findVersionZombies finds versions that can bring removed members back in an upgrade to 3.6.
 func findVersionZombies(v view.Cluster) []occurrence {
-	return versionFinder(v, false, func(n view.Version) bool { return n[0] == 3 && n[1] == 5 && n[2] > 5 && n[2] <= 25 })
+	return versionFinder(v, false, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch > 5 && n.Patch <= 25 })
 }
 
 func findVersionsMixed(v view.Cluster) []occurrence {
 	minors := map[int][]string{}
-	var order []int
 	for _, m := range v.Members {
 		if l := m.Facts.Live; l.OK && v.SameLineage(m) {
 			if n, ok := view.ParseVersion(l.Value.Version); ok {
-				if minors[n[1]] == nil {
-					order = append(order, n[1])
-				}
-				minors[n[1]] = append(minors[n[1]], m.Config.Name+" "+l.Value.Version)
+				minors[n.Minor] = append(minors[n.Minor], m.Config.Name+" "+l.Value.Version)
 			}
 		}
 	}
-	if len(order) < 2 {
+	if len(minors) < 2 {
 		return nil
 	}
-	sort.Ints(order)
 	var lines []string
-	for _, o := range order {
+	for _, o := range slices.Sorted(maps.Keys(minors)) {
 		lines = append(lines, strings.Join(minors[o], ", "))
 	}
 	return []occurrence{occurrenceOf("etcd", []any{strings.Join(lines, "; ")}, verbatim(lines)...)}

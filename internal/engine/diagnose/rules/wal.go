@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -95,20 +97,20 @@ func findDamage(kinds ...cluster.DamageKind) func(view.Cluster) []occurrence {
 	}
 }
 
+// damageOf returns the occurrence for a member's damage of the given kinds, if it has any.
 func damageOf(m view.Member, kinds []cluster.DamageKind) (occurrence, bool) {
 	s := occurrence{subject: m.Config.Name}
 	for _, d := range m.Facts.Disk.Value.Damage {
-		for _, k := range kinds {
-			if d.Kind == k {
-				where := i18n.Verbatim(d.File)
-				if d.Offset >= 0 {
-					where = i18n.Textf("%s at offset %d", d.File, d.Offset)
-				}
-				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{where, d.Explain()}, ": "))
-				if len(s.args) == 0 {
-					s.args = []any{d.File, d.Offset, d.Explain()}
-				}
-			}
+		if !slices.Contains(kinds, d.Kind) {
+			continue
+		}
+		where := i18n.Verbatim(d.File)
+		if d.Offset >= 0 {
+			where = i18n.Textf("%s at offset %d", d.File, d.Offset)
+		}
+		s.evidence = append(s.evidence, i18n.Join([]i18n.Text{where, d.Explain()}, ": "))
+		if len(s.args) == 0 {
+			s.args = []any{d.File, d.Offset, d.Explain()}
 		}
 	}
 	return s, len(s.evidence) > 0

@@ -187,22 +187,27 @@ const longestBackoff = 17 * time.Minute
 // start, or if it has not recurred for longer than controllers back off. A webhook without a backend
 // has not recovered.
 func hookRecovered(v view.Cluster, s logMatch) bool {
-	listed, over := false, s.stale() && loggedDuringWarmUp(v, s) || !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > longestBackoff
+	dated := !s.sign.Last.IsZero()
+	errorsStopped := s.stale() && loggedDuringWarmUp(v, s) || dated && s.now.Sub(s.sign.Last) > longestBackoff
+	inLogLine := func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }
+	listed := false
 	for _, o := range objects(v) {
 		listed = listed || o.Closed.OK
-		if i := slices.IndexFunc(o.Closed.Value, func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }); o.Closed.OK && i >= 0 {
+		if i := slices.IndexFunc(o.Closed.Value, inLogLine); o.Closed.OK && i >= 0 {
 			w := o.Closed.Value[i]
-			return w.Backend && (over || !s.sign.Last.IsZero() && s.sign.Last.Before(w.Changed.Add(endpointDelay)))
+			readySinceError := dated && s.sign.Last.Before(w.Changed.Add(endpointDelay))
+			return w.Backend && (errorsStopped || readySinceError)
 		}
 	}
-	return listed && len(s.sign.Names) > 0 && over
+	return listed && len(s.sign.Names) > 0 && errorsStopped
 }
 
 // hookGone reports whether the API servers listed their webhooks, and none of the named ones exists.
 func hookGone(v view.Cluster, named []string) bool {
 	listed := false
 	for _, o := range objects(v) {
-		if listed = listed || o.Hooks.OK; slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.Hooks.Value, name) }) {
+		listed = listed || o.Hooks.OK
+		if slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.Hooks.Value, name) }) {
 			return false
 		}
 	}

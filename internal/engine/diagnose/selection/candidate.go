@@ -127,9 +127,8 @@ func (c Candidate) refuse(why i18n.Text) Candidate {
 	return c
 }
 
-// dateByData replaces a file's time by the last lease renewal in its data, if that is known,
-// because copying a file changes its time. A file that was written right after the renewal
-// is the original.
+// dateByData replaces a file's time by the last lease renewal in its data, if that is known, because
+// copying a file changes its time. A file that was written right after the renewal keeps its time.
 func (c *Candidate) dateByData(renewed time.Time) {
 	_, replayed := cluster.ReplayedAt(c.Path)
 	switch {

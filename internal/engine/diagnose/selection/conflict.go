@@ -138,25 +138,25 @@ func resolveByMajority(v view.Cluster, cs []Candidate, k Conflicts) (command str
 	return "", source, false
 }
 
-// Outvoted reports whether all members serve, and only this one's data differs from the others'.
+// Outvoted reports whether all members serve, and only m's data differs from the others'.
 func Outvoted(v view.Cluster, m view.Member, k Conflicts) bool {
 	if len(v.InState(cluster.StateServing)) < len(v.Members) || k.CorruptAlarm || history.LeftOutOfRestore(v, m) {
 		return false
 	}
 	_, groups := history.HashGroups(v)
-	alone, others := false, 0
+	hasUniqueHash, otherGroupSize := false, 0
 	for _, names := range groups {
 		if slices.Equal(names, []string{m.Config.Name}) {
-			alone = true
+			hasUniqueHash = true
 		} else {
-			others = len(names)
+			otherGroupSize = len(names)
 		}
 	}
 	// Equal hashes at the lowest revision say nothing about the revisions above it, and
-	// members with different logs may be unable to form a quorum once this one is stopped.
+	// members with different logs may be unable to form a quorum once m is stopped.
 	rest := slices.DeleteFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return o.Config.Name == m.Config.Name })
 	canReplace := history.ShareOneLog(rest) && !slices.ContainsFunc(rest, view.Member.HasIncompleteWAL)
-	return alone && canReplace && len(groups) == 2 && others >= v.Quorum && others == len(v.Members)-1
+	return hasUniqueHash && canReplace && len(groups) == 2 && otherGroupSize >= v.Quorum && otherGroupSize == len(v.Members)-1
 }
 
 // mostWrites returns the usable source with the most writes. Among equals it prefers a member,
@@ -168,6 +168,7 @@ func mostWrites(v view.Cluster, cs []Candidate, k Conflicts) (best Candidate, fo
 			return cmp.Or(compareMemberWrites(v, a, b), cmp.Compare(sharingHash(v, a.Member), sharingHash(v, b.Member)))
 		}), true
 	}
+	// If a restore by hand raised the members' revision, older sources get the same bump to be comparable.
 	_, bumped := history.LostByBump(v)
 	own := history.OwnRevision(v)
 	writes := func(c Candidate) int64 {
@@ -204,8 +205,8 @@ func contenders(v view.Cluster, cs []Candidate, k Conflicts) (members, stored []
 	for _, c := range cs {
 		inQuorum := c.Kind == FromSurvivor && v.Member(c.Member).State == cluster.StateServing
 		switch {
-		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]:
-		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed:
+		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]: // cannot be restored
+		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed: // represented by another candidate
 		case !c.Stored():
 			members = append(members, c)
 		case !expected.otherCluster(leaseTimeOf(v, c)):

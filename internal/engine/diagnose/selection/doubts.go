@@ -22,7 +22,8 @@ func doubtIfCopyIsNewer(v view.Cluster, cs []Candidate) {
 		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
 		own := max(c.Revision.Value, history.OwnRevision(v))
 		newer, ok := history.NewerDataThan(v, own, c.LastIndex)
-		switch hiddenByBump, bumped := history.AheadOfBump(v, own, history.CopyRevisions(v)); {
+		hiddenByBump, bumped := history.AheadOfBump(v, own, history.CopyRevisions(v))
+		switch {
 		case ok && newer.Entry == 0:
 			doubt = i18n.New("candidate.behind-aside", newer.ID, newer.Revision)
 			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == newer.ID && o.Integrity == Unusable }) {
@@ -57,13 +58,14 @@ func doubtBehindLogs(cs []Candidate) {
 		}
 		doubt := i18n.New("candidate.behind-log", last.Member, last.LastIndex, c.Member, c.LastIndex)
 		l := &cs[i].Loss
-		if l.Proven, l.Doubt = false, &doubt; l.NoneKnown() {
+		l.Proven, l.Doubt = false, &doubt
+		if l.NoneKnown() {
 			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
 		}
 	}
 }
 
-// doubtForced marks the loss as unknown if the quorum is a single member that was forced.
+// doubtForced marks the loss as unknown if the quorum is a single member that was started with --force-new-cluster.
 func doubtForced(v view.Cluster, c *Candidate) {
 	if m, others := history.ForcedAlone(v); len(others) > 0 {
 		doubt := i18n.New("candidate.forced", m.Config.Name, view.Names(others))
@@ -96,10 +98,11 @@ func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
 	if !v.SameLineage(m) || otherCluster || log.Restored > 0 || !listsMember(db, m) || db.Term == 0 {
 		return false
 	}
-	switch term := log.TermAt(db.ConsistentIndex); {
-	case term == db.Term:
+	term := log.TermAt(db.ConsistentIndex)
+	switch {
+	case term == db.Term: // only a comparison of the data can show a fork
 		return slices.Contains(b.ForkedFromLogs, m.Config.Name)
-	case db.ConsistentIndex <= m.CommittedUpTo():
+	case db.ConsistentIndex <= m.CommittedUpTo(): // the WAL has committed that index in another term
 		return term > 0
 	}
 	// Terms never decrease. A WAL that has lost its beginning may still follow a restore.
@@ -128,7 +131,7 @@ func doubtOldLinks(v view.Cluster, cs []Candidate) {
 	var links []i18n.Text
 	for _, b := range v.Snapshots() {
 		if view.DeadLink(b.SnapshotFacts) {
-			links = append(links, view.LinkName(b.Host+":"+b.Path, b.DB.Explain()))
+			links = append(links, view.Prefixed(b.Host+":"+b.Path, b.DB.Explain()))
 		}
 	}
 	if len(links) == 0 {
@@ -212,9 +215,12 @@ func markForkLossUnknown(v view.Cluster, cs []Candidate, k Conflicts) {
 	if k.Forked != "" {
 		why = i18n.Textf("%s has committed writes that the others lack", k.Forked)
 	}
-	for i := range cs {
-		if l := &cs[i].Loss; !why.IsZero() && !cs[i].Stored() {
-			l.Revisions, l.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
+	if why.IsZero() {
+		return
+	}
+	for i, c := range cs {
+		if !c.Stored() {
+			cs[i].Loss.Revisions, cs[i].Loss.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package selection
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -15,7 +14,9 @@ func FoundIdentity(f cluster.Facts) (id cluster.RecordedIdentity) {
 	// Members that serve come first: a stopped one may still hold the cluster that they replaced.
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return !m.Linearizable() })
 	for _, m := range slices.Concat(serving, v.Members) {
-		if uid, _ := view.DataUID(m); v.SameLineage(m) && uid != "" && uid == cmp.Or(id.KubeSystemUID, uid) {
+		uid, _ := view.DataUID(m)
+		agreesWithFirst := id.KubeSystemUID == "" || uid == id.KubeSystemUID
+		if v.SameLineage(m) && uid != "" && agreesWithFirst {
 			id.KubeSystemUID, id.Revision = uid, max(id.Revision, m.AppliedRevision())
 		}
 	}
@@ -39,9 +40,9 @@ func QuorumReliesOnOtherData(v view.Cluster) bool {
 	return v.QuorumServing && v.Voters-len(voters) < v.Quorum
 }
 
-// ReplacementMayBeWanted reports whether only the operator can decide to discard the replacement:
-// it has so many writes that people may depend on it, it was installed with a new CA, or it
-// may have been accepted on a target that does not respond.
+// ReplacementMayBeWanted reports whether only the operator can decide to discard the cluster that has
+// replaced the expected one: it has so many writes that people may depend on it, it was installed with a
+// new CA, or it may have been accepted on a vault target that does not respond.
 func ReplacementMayBeWanted(v view.Cluster) bool {
 	return slices.ContainsFunc(v.Replaced(), func(m view.Member) bool {
 		if uid, known := view.DataUID(m); known && uid == "" && v.QuorumServing {
@@ -51,8 +52,8 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 	})
 }
 
-// ofReplacement reports whether a snapshot was taken of the replacement, for example by a cron job
-// that kept running.
+// ofReplacement reports whether a snapshot was taken of the cluster that has replaced the expected one,
+// for example by a cron job that kept running.
 func ofReplacement(v view.Cluster, s cluster.SnapshotFacts) bool {
 	members := v.Replaced()
 	if len(members) == 0 || !s.Hazards.OK {

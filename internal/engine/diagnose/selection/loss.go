@@ -128,6 +128,7 @@ func revisionsBehind(revision int64, highest cluster.Known[int64]) cluster.Known
 	return cluster.Is(max(0, highest.Value-revision))
 }
 
+// snapshotLoss returns the loss of restoring a snapshot, with the longest list of changes since it that any member has.
 func snapshotLoss(v view.Cluster, s cluster.SnapshotFacts, highest cluster.Known[int64]) Loss {
 	l := fileLoss(s.Modified, s.DB.Value.Revision, highest)
 	l.Doubt = witnessDoubt(v, highest)
@@ -166,7 +167,7 @@ func PodsMissingFrom(v view.Cluster, data cluster.Hazards) []UnknownPod {
 			continue // the data's pods were collected only for configured nodes
 		}
 		for _, p := range host.Node.Pods.Value {
-			if !known[p.UID[:min(len(p.UID), 8)]] {
+			if !known[p.UID[:min(len(p.UID), 8)]] { // the data records only a prefix of each UID
 				out = append(out, UnknownPod{host.Name, p})
 			}
 		}
@@ -182,16 +183,18 @@ func lossOfDisks(v view.Cluster) Loss {
 	if l.Proven {
 		return l
 	}
-	doubt := i18n.New("candidate.unproven", n, v.Voters)
-	if reverted := v.InState(cluster.StateReverted); len(reverted) > 0 {
-		doubt = i18n.New("candidate.reverted", view.Names(reverted))
-	} else if v.Voters == 1 {
-		doubt = i18n.New("candidate.unproven-single")
-	} else if n == 0 {
-		doubt = i18n.New("candidate.unproven-none")
-	} else if slices.ContainsFunc(v.Members, func(m view.Member) bool {
+	lacksCommittedEntry := func(m view.Member) bool {
 		return v.SameLineage(m) && v.IsVoter(m) && m.WALIntact() && !history.WALHasEntry(m, history.LastCommitted(v, m).Position)
-	}) {
+	}
+	doubt, reverted := i18n.New("candidate.unproven", n, v.Voters), v.InState(cluster.StateReverted)
+	switch {
+	case len(reverted) > 0:
+		doubt = i18n.New("candidate.reverted", view.Names(reverted))
+	case v.Voters == 1:
+		doubt = i18n.New("candidate.unproven-single")
+	case n == 0:
+		doubt = i18n.New("candidate.unproven-none")
+	case slices.ContainsFunc(v.Members, lacksCommittedEntry):
 		doubt = i18n.New("candidate.unproven-short", n, v.Voters)
 	}
 	l.Doubt = &doubt

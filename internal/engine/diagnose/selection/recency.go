@@ -71,7 +71,8 @@ func backupsNewerThanSurvivor(v view.Cluster) map[string]bool {
 	shippedLogIsNewer := false
 	for _, b := range history.OwnBackups(v) {
 		if backupIsNewer(v, b, c) {
-			out[view.VaultID(b)], fetched[b.SHA256], shippedLogIsNewer = true, b.SHA256 != "", shippedLogIsNewer || b.LastIndex > 0
+			out[view.VaultID(b)], fetched[b.SHA256] = true, b.SHA256 != ""
+			shippedLogIsNewer = shippedLogIsNewer || b.LastIndex > 0
 		}
 	}
 	for _, h := range v.Facts.Hosts {
@@ -113,7 +114,8 @@ func ownLeaseTime(v view.Cluster, c Candidate) leaseTime {
 func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	m, db := v.Member(c.Member), b.DB.Value
 	snapshotTime := leaseTime{b.Hazards.Value.System, b.Hazards.Value.Renewed}
-	switch survivorTime := leaseTimeOf(v, c); {
+	survivorTime := leaseTimeOf(v, c)
+	switch {
 	case survivorTime.after(snapshotTime), survivorTime.otherCluster(snapshotTime):
 		return false // it is from an earlier history, or from another cluster on these hosts
 	case v.HasDBWithoutWAL(v.Member(c.DB)):
@@ -215,7 +217,8 @@ func preferRecentData(v view.Cluster, cs []Candidate) {
 		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later")
 	}
 	if c := possiblyMoreRecent(v, *recent, lower); c != nil {
-		if doubt = i18n.New("candidate.later-and-less", c.ID); c.Revision.Value >= recent.Revision.Value {
+		doubt = i18n.New("candidate.later-and-less", c.ID)
+		if c.Revision.Value >= recent.Revision.Value {
 			doubt = i18n.New("candidate.later-undated", c.ID)
 		}
 		c.Why = doubt
@@ -227,7 +230,7 @@ func preferRecentData(v view.Cluster, cs []Candidate) {
 	}
 }
 
-// mostRecent returns the candidate with the latest lease time. If that is not high, it prefers a
+// mostRecent returns the candidate with the latest lease time. If that is not chosen, it prefers a
 // vault backup that continues that candidate: one that was taken later and has a higher revision.
 func mostRecent(v view.Cluster, high *Candidate, lower []*Candidate) *Candidate {
 	recent := high

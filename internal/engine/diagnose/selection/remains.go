@@ -34,7 +34,7 @@ func remains(v view.Cluster, newer map[string]bool) []Candidate {
 			out = append(out, c)
 		}
 	}
-	sort.SliceStable(out, func(i, j int) bool {
+	sort.SliceStable(out, func(i, j int) bool { // intact dbs first, then the most advanced
 		a, b := out[i], out[j]
 		if a.Scattered != b.Scattered {
 			return b.Scattered
@@ -125,6 +125,7 @@ func PagesAhead(v view.Cluster, cs []Candidate) (pages Candidate, better bool) {
 	return c, c.At.Sub(backup.At) > staleBackup
 }
 
+// pageRecoveryOf returns the candidate for a member's damaged db, or for its db without a usable WAL.
 func pageRecoveryOf(m view.Member) Candidate {
 	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,

@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
+// quorumCandidate returns the serving quorum as a candidate, represented by its most advanced member.
 func quorumCandidate(v view.Cluster) Candidate {
 	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At,
 		Loss: Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}}

@@ -50,7 +50,7 @@ func forkedFromShipped(v view.Cluster, c Candidate) bool {
 	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= v.Member(c.Member).CommittedUpTo()
 }
 
-// doubtShippedFork marks the loss of both sides of such a fork as unknown.
+// doubtShippedFork marks the loss of both sides of a fork between the shipped log and a survivor as unknown.
 func doubtShippedFork(v view.Cluster, cs []Candidate) {
 	if !slices.ContainsFunc(cs, func(c Candidate) bool { return forkedFromShipped(v, c) }) {
 		return
@@ -70,7 +70,8 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 		c.setTime(at)
 	}
 	b, ok := shipped(v)
-	if fromShippedLog := replayed || c.isShippedLog(); !ok || !fromShippedLog {
+	fromShippedLog := replayed || c.isShippedLog()
+	if !ok || !fromShippedLog {
 		return
 	}
 	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {

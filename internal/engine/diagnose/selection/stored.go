@@ -67,6 +67,7 @@ func snapshotCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidat
 	return out
 }
 
+// snapshotCandidate returns the candidate for a snapshot file. If that is unusable, its Why gives the reason.
 func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
 	c := Candidate{ID: view.SnapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
@@ -190,6 +191,6 @@ func StoredAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
 // Abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
 // or to a history that has been given up.
 func Abandoned(v view.Cluster, c, chosen Candidate) bool {
-	own, its := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
-	return own.otherCluster(its) || own.after(its) || superseded(v)[c.ID]
+	chosenTime, storedTime := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
+	return chosenTime.otherCluster(storedTime) || chosenTime.after(storedTime) || superseded(v)[c.ID]
 }

@@ -56,7 +56,7 @@ func preferUnreverted(v view.Cluster, sorted []Candidate) {
 		return
 	}
 	isReverted := func(c Candidate) bool {
-		// A damaged WAL cannot prove a revert, so its member is not in r.members.
+		// A damaged WAL cannot prove a revert, so its member is not in revert.Members.
 		electedWithoutEntry := c.LastTerm > v.Member(r.Missing.By).Position().Term && !history.WALHasEntry(v.Member(c.Member), r.Missing.Position)
 		return electedWithoutEntry || slices.ContainsFunc(r.Members, func(m view.Member) bool { return m.Config.Name == c.Member })
 	}
@@ -68,6 +68,7 @@ func preferUnreverted(v view.Cluster, sorted []Candidate) {
 	}
 }
 
+// betterThan orders survivors: usable ones first, then by raft position, then those with intact files.
 func (c Candidate) betterThan(o Candidate) bool {
 	if (c.Integrity == Unusable) != (o.Integrity == Unusable) {
 		return c.Integrity != Unusable
@@ -81,14 +82,17 @@ func (c Candidate) betterThan(o Candidate) bool {
 	return c.Member < o.Member
 }
 
+// survivor returns the candidate for m's WAL, replayed on the first base that fits: a member's db, a
+// snapshot, or an empty db. loss is its loss unless the base or damage to the WAL adds to it.
 func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 	p := m.Position()
 	c := Candidate{ID: "survivor:" + m.Config.Name, Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
 		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: modified(m),
 		Revision: m.Revision(), Log: m.Config.Name, Integrity: Intact, Loss: loss}
 	db, ok := dbFor(v, m)
-	switch base, based := baseFor(v, m); {
-	case !ok && based:
+	base, hasSnapshotBase := baseFor(v, m)
+	switch {
+	case !ok && hasSnapshotBase:
 		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.Host, Path: base.Path}
 		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
 		return c
@@ -106,14 +110,15 @@ func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 		c.Integrity = Partial
 	}
 	c.DB = db.Config.Name
-	if !c.Revision.OK && db.Config.Name == m.Config.Name {
+	if !c.Revision.OK && db.Config.Name == m.Config.Name { // the WAL is replayed on an empty db, which has revision 1
 		c.Revision = cluster.Is(1 + m.Facts.Disk.Value.Log.Value.RevisionsBeyondDB)
 	} else if !c.Revision.OK && (db.Facts.Disk.Value.Log.OK || v.HasDBWithoutWAL(db)) {
 		c.Revision = cluster.Is(revisionAt(db, c.LastIndex))
 	}
-	if most := revisionAtMost(db, c.LastIndex); m.Facts.Disk.Value.Log.OK && !m.WALIntact() && most < c.Revision.Value {
-		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-most), cluster.Unknown[int64]("not compared")
-		c.Revision.Value, c.Loss.Proven = most, false
+	reachable := revisionAtMost(db, c.LastIndex)
+	if walDamaged := m.Facts.Disk.Value.Log.OK && !m.WALIntact(); walDamaged && reachable < c.Revision.Value {
+		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-reachable), cluster.Unknown[int64]("not compared")
+		c.Revision.Value, c.Loss.Proven = reachable, false
 	}
 	return c
 }
@@ -140,7 +145,7 @@ func revisionAt(db view.Member, index uint64) int64 {
 	return r
 }
 
-// dbFor returns the member whose db m's WAL can be replayed on. That is m itself or, because all
+// dbFor returns the member with a db on which m's WAL can be replayed. That is m itself or, because all
 // members apply the same entries, another member. The db must reach the start of the WAL.
 func dbFor(v view.Cluster, m view.Member) (view.Member, bool) {
 	if m.UsableDB() && !walStartsAfterDB(m) && !m.HasMismatchedWAL() {
@@ -161,11 +166,8 @@ func dbFor(v view.Cluster, m view.Member) (view.Member, bool) {
 		if !sameCluster || !canLend || history.Contradicts(m, o) {
 			continue
 		}
-		ci := o.Facts.Disk.Value.DB.Value.ConsistentIndex
-		if !log.Continues(ci) {
-			continue
-		}
-		if !found || ci > best.Facts.Disk.Value.DB.Value.ConsistentIndex {
+		applied := o.Facts.Disk.Value.DB.Value.ConsistentIndex
+		if log.Continues(applied) && (!found || applied > best.Facts.Disk.Value.DB.Value.ConsistentIndex) {
 			best, found = o, true
 		}
 	}

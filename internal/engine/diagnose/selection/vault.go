@@ -107,10 +107,7 @@ func backupKeys(all []cluster.BackupFacts) map[string]string {
 	}
 	out := map[string]string{}
 	for _, b := range all {
-		uid := b.KubeSystemUID
-		if uid == "" {
-			uid = uids[b.ClusterID]
-		}
+		uid := cmp.Or(b.KubeSystemUID, uids[b.ClusterID])
 		out[b.ID] = "kube-system " + uid
 		if uid == "" {
 			out[b.ID] = "etcd " + b.ClusterID
@@ -142,11 +139,13 @@ func doubtOtherWriters(v view.Cluster, cs []Candidate) {
 	}
 }
 
-// doubtOrigins applies doubtOrigin to the vault backups and to the files fetched from them.
+// doubtOrigins applies doubtOrigin to the vault backups and to the files fetched from them. It also
+// gives such a file the time of its backup.
 func doubtOrigins(v view.Cluster, all []Candidate) {
 	indexes := map[string][]int{} // indexes into all, by candidate ID and by snapshot digest
 	for i, c := range all {
-		if indexes[c.ID] = append(indexes[c.ID], i); c.Kind == FromSnapshot && c.SHA256 != "" {
+		indexes[c.ID] = append(indexes[c.ID], i)
+		if c.Kind == FromSnapshot && c.SHA256 != "" {
 			indexes[c.SHA256] = append(indexes[c.SHA256], i)
 		}
 	}
@@ -192,9 +191,9 @@ func doubtOrigin(v view.Cluster, c *Candidate, b cluster.BackupFacts, otherClust
 
 // VaultOutage describes which part of the vault did not respond, if any.
 func VaultOutage(v view.Cluster) (i18n.Text, bool) {
-	switch b := v.Facts.Backups; {
+	switch {
 	case v.VaultSilent():
-		return i18n.New("candidate.vault-silent", b.Explain()), true
+		return i18n.New("candidate.vault-silent", v.Facts.Backups.Explain()), true
 	case len(v.Facts.BackupsDown) > 0:
 		return i18n.New("candidate.vault-partly", strings.Join(v.Facts.BackupsDown, ", ")), true
 	}

@@ -146,8 +146,7 @@ func healthyHost(n string) cluster.NodeFacts {
 		}
 		k.Identity = append(k.Identity, cluster.Fingerprint{Name: name, Path: "/etc/kubernetes/" + name, Digest: cluster.Is(digest)})
 	}
-	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/admin.conf", Server: cluster.Is("https://10.0.0.100:6443"), CA: cluster.Is("digest-ca-of-the-cluster")}}
-	k.Configs[0].CA = cluster.Is("digest-ca")
+	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/admin.conf", Server: cluster.Is("https://10.0.0.100:6443"), CA: cluster.Is("digest-ca")}}
 	node.Kubernetes = cluster.Is(k)
 	healthy := healthyAPI()
 	node.Pods = cluster.Is([]cluster.RunningPod{{Namespace: "default", Name: "web", UID: "11111111-" + n, Created: at().Add(-time.Hour)}})

@@ -1,6 +1,10 @@
 package stories
 
-import "github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+)
 
 // Fixture reproduces one finding: Break applies the failure to a healthy world.
 type Fixture struct {
@@ -28,10 +32,6 @@ const gone = "10.9.9.9"
 
 // Fixtures returns at least one fixture for each finding code.
 func Fixtures() []Fixture {
-	var all []Fixture
-	for _, part := range [][]Fixture{hostFixtures(), certificateFixtures(), identityFixtures(), nodeFixtures(), dataFixtures(), memberFixtures(), serviceFixtures(),
-		apiFixtures(), objectFixtures(), balancerFixtures(), backupFixtures(), hazardFixtures()} {
-		all = append(all, part...)
-	}
-	return all
+	return slices.Concat(hostFixtures(), certificateFixtures(), identityFixtures(), nodeFixtures(), dataFixtures(), memberFixtures(), serviceFixtures(),
+		apiFixtures(), objectFixtures(), balancerFixtures(), backupFixtures(), hazardFixtures())
 }

@@ -1,6 +1,7 @@
 package stories
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -14,10 +15,8 @@ func objectFixtures() []Fixture {
 	}
 	gone := func(o *cluster.APIObjects, names ...string) {
 		for i, n := range o.Nodes.Value {
-			for _, name := range names {
-				if n.Name == name {
-					o.Nodes.Value[i].Ready, o.Nodes.Value[i].Why = false, "NodeStatusUnknown: Kubelet stopped posting node status."
-				}
+			if slices.Contains(names, n.Name) {
+				o.Nodes.Value[i].Ready, o.Nodes.Value[i].Why = false, "NodeStatusUnknown: Kubelet stopped posting node status."
 			}
 		}
 	}

@@ -173,7 +173,7 @@ func unknownKubeFact(node *cluster.NodeFacts, n rules.Need) bool {
 		return had
 	case rules.NeedKubeCerts:
 		for i := range k.Certs {
-			k.Certs[i].Certificate = cluster.Unknown[cluster.Certificate]("not observed")
+			setUnknown(&k.Certs[i].Certificate)
 			k.Certs[i].Issued, k.Certs[i].KeyFits = cluster.Known[bool]{}, cluster.Known[bool]{}
 		}
 		k.Served = nil

@@ -14,7 +14,7 @@ type DirCopy struct {
 	ID, Host string
 	// Refusal explains why the copy cannot be restored. It is zero if the copy is usable.
 	Refusal i18n.Text
-	// Revision and end are what a usable copy reaches when its WAL is replayed.
+	// Revision and End are what a usable copy reaches when its WAL is replayed.
 	Revision int64
 	End      view.Position
 }
@@ -24,7 +24,8 @@ func DirCopies(v view.Cluster) (out []DirCopy) {
 	for _, h := range v.Facts.Hosts {
 		for _, f := range h.Copies {
 			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
-			c := DirCopy{f, cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), h.Name, whyUnusable(v, f), db.Revision, view.Position{Term: db.Term, Index: db.ConsistentIndex}}
+			c := DirCopy{CopyFacts: f, ID: cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), Host: h.Name,
+				Refusal: whyUnusable(v, f), Revision: db.Revision, End: view.Position{Term: db.Term, Index: db.ConsistentIndex}}
 			if f.WAL() != "" {
 				c.Revision += min(log.RevisionsBeyondDB, int64(log.ReachIndex-db.ConsistentIndex))
 				c.End = view.Position{Term: log.ReachTerm, Index: log.ReachIndex}
@@ -39,11 +40,12 @@ func DirCopies(v view.Cluster) (out []DirCopy) {
 // obstacle, because it is replayed up to the damage.
 func whyUnusable(v view.Cluster, f cluster.CopyFacts) i18n.Text {
 	d := f.Disk.Value
-	switch i := slices.IndexFunc(d.Damage, view.AffectsDB); {
+	dbDamage := slices.IndexFunc(d.Damage, view.AffectsDB)
+	switch {
 	case !f.Disk.OK:
 		return i18n.New("candidate.unread", f.Disk.Explain())
-	case i >= 0:
-		return i18n.New("candidate.copy-broken", d.Damage[i].Explain())
+	case dbDamage >= 0:
+		return i18n.New("candidate.copy-broken", d.Damage[dbDamage].Explain())
 	case !d.DB.OK:
 		return i18n.New("candidate.copy-broken", d.DB.Explain())
 	case !v.OfThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members):
@@ -100,9 +102,9 @@ func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerD
 		// A restore restarts the raft index, so indexes are comparable only with a bootstrap WAL.
 		higherCommit := HasBootstrapWAL(v) && d.Log.Value.Commit > index
 		further := higherRevision || higherCommit
-		entry := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
-		if !c.Refusal.IsZero() && further && entry > best.Entry && v.OfThisCluster(d.DB.Value.Members) {
-			best = newerData{ID: c.ID, Entry: entry}
+		lastCommitted := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
+		if !c.Refusal.IsZero() && further && lastCommitted > best.Entry && v.OfThisCluster(d.DB.Value.Members) {
+			best = newerData{ID: c.ID, Entry: lastCommitted}
 		}
 	}
 	return best
@@ -136,7 +138,8 @@ func HostsWithUnreadCopies(v view.Cluster) (hosts []string) {
 // WasRecreated reports whether the cluster has just started empty, or was restored by hand.
 func WasRecreated(v view.Cluster) bool { return JustBootstrapped(v) || RestoredByHand(v) }
 
-// DataBeforeRecreation returns the newer data that a recreated cluster has left behind.
+// DataBeforeRecreation returns the newer data that a recreated cluster has left behind. own is the
+// revision that the cluster has reached.
 func DataBeforeRecreation(v view.Cluster, own int64) (newerData, bool) {
 	mayHaveAdvanced := v.QuorumServing && !v.Facts.AskedLast // it was queried before the copies were read
 	if !WasRecreated(v) || mayHaveAdvanced {

@@ -40,8 +40,8 @@ func TwoHistories(v view.Cluster) (fork, bool) {
 	return restoredApart(v, lacking)
 }
 
-// restoredApart looks for a fork among the members that lack a committed entry. Such a member was
-// not reverted if it was restored with the original cluster token and has continued since.
+// restoredApart looks for a fork between a member that lacks a committed entry and one that has it.
+// The former was not reverted if it was restored with the original cluster token and has continued since.
 func restoredApart(v view.Cluster, lacking []view.Member) (fork, bool) {
 	for _, m := range lacking {
 		began, last := m.Facts.Disk.Value.Log.Value.Restored, m.CommittedUpTo()
@@ -141,8 +141,8 @@ func termsOutOfOrder(a, b view.Member) i18n.Text {
 	return i18n.Text{}
 }
 
-// removedByForce describes the case that m has a different entry at the index where by, started with
-// --force-new-cluster, removed the other members. It is unknown whether that entry was acknowledged.
+// removedByForce explains the conflict if the member forced, started with --force-new-cluster, removed
+// the others at an index where m has a different entry. It is unknown whether that entry was acknowledged.
 func removedByForce(by, m view.Member) i18n.Text {
 	log := m.Facts.Disk.Value.Log.Value
 	for _, i := range by.Facts.Disk.Value.Log.Value.Forced {
@@ -161,14 +161,17 @@ const revisionSlack = 1000
 func impossibleRevision(early, late view.Member) i18n.Text {
 	earlyIndex, earlyRevision := appliedState(early)
 	lateIndex, lateRevision := appliedState(late)
-	if most := late.Revision(); early.JustRestored() && earlyIndex > 0 && lateIndex >= earlyIndex && most.OK && most.Value < earlyRevision {
-		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, most.Value)
+	lateBound := late.Revision()
+	if early.JustRestored() && earlyIndex > 0 && lateIndex >= earlyIndex && lateBound.OK && lateBound.Value < earlyRevision {
+		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, lateBound.Value)
 	}
 	slackBelow, slackAbove := int64(revisionSlack), int64(revisionSlack)
 	// Members that were restored from different snapshots have identical WALs, so only their exact
 	// revisions distinguish them. A db needs no slack: it stores both values in one transaction.
-	if !early.Facts.Live.OK && early.Facts.Disk.Value.Log.Value.Restored > 0 && late.Facts.Disk.Value.Log.Value.Restored > 0 {
-		if slackBelow = 0; !late.Facts.Live.OK {
+	bothRestored := early.Facts.Disk.Value.Log.Value.Restored > 0 && late.Facts.Disk.Value.Log.Value.Restored > 0
+	if bothRestored && !early.Facts.Live.OK {
+		slackBelow = 0
+		if !late.Facts.Live.OK {
 			slackAbove = 0
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// HashGroups groups the members by their hash at a revision where they differ. It compares each
-// member's newest hash, and the one at the lowest revision of all, which writes do not change.
+// HashGroups returns a revision at which the members' hashes differ, and the member names by hash, or
+// nil. It compares each member's newest hash, and the one at the lowest revision, which writes do not change.
 func HashGroups(v view.Cluster) (revision int64, byHash map[uint32][]string) {
 	type at struct{ rev, compact int64 }
 	seen := map[at]map[uint32][]string{}

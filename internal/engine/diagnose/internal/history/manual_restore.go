@@ -14,7 +14,7 @@ func RestoredByHand(v view.Cluster) bool {
 }
 
 // RecentlyRestoredByHand reports whether the cluster is serving, and has had little use since
-// such a restore. A restore keeps the revision, but restarts the raft index.
+// a restore by hand. A restore keeps the revision, but restarts the raft index.
 func RecentlyRestoredByHand(v view.Cluster) bool {
 	inUse := func(m view.Member) bool {
 		return v.SameLineage(m) && m.Facts.Live.Value.Index >= cluster.YoungClusterLimit

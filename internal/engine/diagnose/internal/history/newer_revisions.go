@@ -62,7 +62,7 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 		r, atRest := m.Revision().Value, !m.Running() || leftWithDB(v, m)
 		// Any lead counts if the db cannot have changed and the cluster was queried after it was read.
 		isAhead := r > own+lead || r > own && atRest && v.Facts.AskedLast
-		// Only these dbs are left out of own, so only they can be ahead of it.
+		// OwnRevision leaves out only these dbs, so only they can be ahead of it.
 		outsideCluster := v.HasDBWithoutWAL(m) || leftWithDB(v, m) && v.SameLineage(m)
 		if isAhead && outsideCluster {
 			note(r, m.Config.Name)

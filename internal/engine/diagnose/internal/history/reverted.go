@@ -23,7 +23,7 @@ type committedEntry struct {
 	By string
 }
 
-// canCompare reports whether the state of by can be compared with m's WAL. Two running members
+// canCompare reports whether the state of other can be compared with m's WAL. Two running members
 // cannot be compared, because they are read at different times and writes continue in between.
 func canCompare(v view.Cluster, by, m view.Member) bool {
 	return v.SameLineage(by) && !(by.Running() && m.Running())

@@ -24,13 +24,12 @@ func HighestRevision(v view.Cluster) cluster.Known[int64] {
 	// most advanced WAL's bound counts: a shorter WAL cannot really lead to a higher revision.
 	var furthest view.Member
 	for _, m := range v.Members {
-		if r := m.Revision(); !v.SameLineage(m) || !r.OK {
+		if !v.SameLineage(m) || !m.Revision().OK {
 			continue
 		}
 		note(m.AppliedRevision())
-		p, q := furthest.Position(), m.Position()
-		tighterBound := p == q && m.Revision().Value < furthest.Revision().Value
-		if p.Less(q) || tighterBound || furthest.Config.Name == "" {
+		sameEndLowerBound := furthest.Position() == m.Position() && m.Revision().Value < furthest.Revision().Value
+		if furthest.Position().Less(m.Position()) || sameEndLowerBound || furthest.Config.Name == "" {
 			furthest = m
 		}
 	}

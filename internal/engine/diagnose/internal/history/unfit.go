@@ -23,8 +23,8 @@ func MarkUnfit(v *view.Cluster) {
 	}
 }
 
-// usesOthersDataDir checks whether a member has another member's data dir. It reports nothing if a
-// serving member has this member's ID, because replacing this member would remove that one.
+// usesOthersDataDir checks whether m runs on another member's data dir. It reports nothing if a serving
+// member has the ID that the member list assigns to m, because replacing m would remove the serving member.
 func usesOthersDataDir(v view.Cluster, m view.Member) view.Unfit {
 	id, all := m.ID(), v.Facts.Config.Members
 	own, listed := cluster.FindEntry(v.MemberList, m.Config, id, all)
@@ -39,10 +39,9 @@ func usesOthersDataDir(v view.Cluster, m view.Member) view.Unfit {
 	return view.Unfit{}
 }
 
-// restoredBeside checks whether a member was restored while another has a WAL that starts at the first
-// entry. Raft treats their initial membership entries as identical, and sends the restored member the
-// rest. That is correct only if both started from the same snapshot, which a manual restore does not
-// record.
+// restoredBeside checks whether m was restored while another member's WAL starts at the first entry.
+// Raft treats their initial membership entries as identical, and sends m the rest. That is correct only
+// if both started from the same snapshot, which a manual restore does not record.
 func restoredBeside(v view.Cluster, m view.Member) view.Unfit {
 	if !m.JustRestored() {
 		return view.Unfit{}
@@ -66,14 +65,15 @@ func tooNew(v view.Cluster, m view.Member) view.Unfit {
 	dataVersion, binaryVersion := m.Facts.Disk.Value.DB.Value.ClusterVersion, m.Facts.Process.Value.Version
 	data, known := view.ParseVersion(dataVersion)
 	binary, binaryKnown := view.ParseVersion(binaryVersion)
-	if v.QuorumServing || m.State != cluster.StateStopped || !known || !binaryKnown || data[1] < 4 || binary[1] < data[1]+2 {
+	if v.QuorumServing || m.State != cluster.StateStopped || !known || !binaryKnown || data.Minor < 4 || binary.Minor < data.Minor+2 {
 		return view.Unfit{}
 	}
 	h, _ := v.Facts.Host(m.Config.Host)
 	died := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
 		return l.Member == m.Config.Name && l.Fatal != "" && len(l.Signs.Value) == 0
 	})
-	if unreadableV2 := data[1] == 4 && binary[1] >= 7; !died && !unreadableV2 {
+	unreadableV2 := data.Minor == 4 && binary.Minor >= 7
+	if !died && !unreadableV2 {
 		return view.Unfit{}
 	}
 	return view.Unfit{Reason: view.BinaryTooNew, Detail: dataVersion + " → " + binaryVersion, Evidence: i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.Config.DB(), dataVersion, binaryVersion)}

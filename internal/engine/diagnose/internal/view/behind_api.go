@@ -3,6 +3,7 @@ package view
 import (
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -14,17 +15,14 @@ import (
 // the other members.
 func servingBehindAPI(v Cluster) map[string]bool {
 	out := map[string]bool{}
-	for _, a := range v.APIProbes(true) {
+	for _, a := range v.APIProbes(Direct) {
 		if !Ready(a.API) {
 			continue
 		}
 		behind := membersUsedBy(v, a.Host)
-		answers := false
+		anyResponded := slices.ContainsFunc(behind, func(m Member) bool { return m.Facts.Live.OK })
 		for _, m := range behind {
-			answers = answers || m.Facts.Live.OK
-		}
-		for _, m := range behind {
-			if !answers && m.Reached && !v.Foreign(m) {
+			if !anyResponded && m.Reached && !v.Foreign(m) {
 				out[m.Config.Name] = true
 			}
 		}
@@ -73,7 +71,8 @@ func etcdServers(k cluster.KubernetesFacts) string {
 func (m Member) isAt(host string, u *url.URL) bool {
 	for _, raw := range m.Config.ClientURLs {
 		own, err := url.Parse(raw)
-		if err == nil && (own.Host == u.Host || m.Config.Host == host && own.Port() == u.Port() && (Loopback(u.Hostname()) || u.Hostname() == "localhost")) {
+		viaLoopback := m.Config.Host == host && (Loopback(u.Hostname()) || u.Hostname() == "localhost")
+		if err == nil && (own.Host == u.Host || viaLoopback && own.Port() == u.Port()) {
 			return true
 		}
 	}
@@ -86,8 +85,10 @@ type APIProbe struct {
 	API  cluster.APIServer
 }
 
-// APIProbes returns the hosts' probes of their own API servers if direct is true, and otherwise their
-// probes through a load balancer.
+// Direct and ViaBalancer select the probes of an API server's own address, or those through a load balancer.
+const Direct, ViaBalancer = true, false
+
+// APIProbes returns the probes that the hosts made, either Direct or ViaBalancer.
 func (v Cluster) APIProbes(direct bool) []APIProbe {
 	var out []APIProbe
 	for _, h := range v.Facts.Hosts {

@@ -51,7 +51,7 @@ func (m Member) WALBehindDB() bool {
 // (server/etcdserver/api/membership/cluster.go, Recover).
 func (m Member) readsV2Members() bool {
 	n, ok := ParseVersion(m.Facts.Process.Value.Version)
-	return ok && n[0] == 3 && n[1] <= 5
+	return ok && n.Major == 3 && n.Minor <= 5
 }
 
 // DBOlderThanWAL reports whether a db ends before the snapshot record at which its WAL starts.
@@ -65,7 +65,7 @@ func (m Member) DBOlderThanWAL() bool {
 // host is configured to mount there is not mounted.
 func (m Member) Unmounted() bool {
 	f := m.Facts.Mount
-	if f.OK && f.Value.ExpectedFor != "" {
+	if f.OK && f.Value.ExpectedFor != "" { // the volume is for a separate WAL dir
 		return m.HasDamage(cluster.DamageWALMissing)
 	}
 	return f.OK && f.Value.Expected != "" && (m.DirGone() || m.neverWritten())
@@ -143,7 +143,7 @@ func (p Position) Less(o Position) bool {
 func (m Member) Position() Position {
 	d := m.Facts.Disk
 	if !d.OK || !d.Value.Log.OK {
-		if d.OK && m.UsableDB() && d.Value.DB.OK {
+		if m.UsableDB() && d.Value.DB.OK {
 			return Position{d.Value.DB.Value.Term, d.Value.DB.Value.ConsistentIndex}
 		}
 		return Position{}
@@ -156,24 +156,24 @@ func (m Member) Position() Position {
 	return p
 }
 
-// Version is an etcd version as three numbers.
-type Version [3]int
+// Version is an etcd version.
+type Version struct{ Major, Minor, Patch int }
 
 // ParseVersion parses a version such as "v3.5.9-rc.1".
 func ParseVersion(s string) (Version, bool) {
-	var v Version
+	var numbers [3]int
 	parts := strings.SplitN(strings.TrimPrefix(s, "v"), ".", 3)
 	if len(parts) != 3 {
-		return v, false
+		return Version{}, false
 	}
 	for i, p := range parts {
 		n, err := strconv.Atoi(strings.SplitN(p, "-", 2)[0])
 		if err != nil {
-			return v, false
+			return Version{}, false
 		}
-		v[i] = n
+		numbers[i] = n
 	}
-	return v, true
+	return Version{numbers[0], numbers[1], numbers[2]}, true
 }
 
 // HasMismatchedWAL reports whether a member's db and WAL come from different histories.

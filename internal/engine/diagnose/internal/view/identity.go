@@ -26,7 +26,8 @@ func inferIdentity(v *Cluster) {
 	}
 	id, missing := v.Facts.Identity.Value, false
 	for _, m := range v.Members {
-		switch uid, known := DataUID(m); {
+		uid, known := DataUID(m)
+		switch {
 		case !known || !m.Linearizable() || !v.SameLineage(m):
 		case uid == "":
 			missing = true
@@ -88,8 +89,8 @@ func contradicted(v Cluster, m Member) bool {
 	return known && uid != expected.KubeSystemUID && evidenceCounts
 }
 
-// quorumIsEmpty reports whether a member and a quorum of its etcd cluster were bootstrapped
-// and have no kube-system namespace on disk. Such a member is not merely catching up.
+// quorumIsEmpty reports whether m and a quorum of its etcd cluster were bootstrapped and have no
+// kube-system namespace on disk. In that case, m is not merely catching up.
 func quorumIsEmpty(v Cluster, m Member) bool {
 	id, _ := m.ClusterID()
 	isEmpty := func(o Member) bool {

@@ -44,6 +44,7 @@ func lineageOf(members []Member) cluster.Known[cluster.ID] {
 	return cluster.Is(all[0].id)
 }
 
+// add counts the member m, which has this cluster ID, as evidence for the lineage.
 func (l *lineage) add(m Member, all []Member) {
 	l.holders++
 	listed := listedNames(m, all)

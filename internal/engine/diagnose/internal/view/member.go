@@ -59,9 +59,9 @@ func unobservedMember(name string) cluster.MemberFacts {
 
 // Names returns the members' names, separated by commas.
 func Names(ms []Member) string {
-	var out []string
-	for _, m := range ms {
-		out = append(out, m.Config.Name)
+	out := make([]string, len(ms))
+	for i, m := range ms {
+		out[i] = m.Config.Name
 	}
 	return strings.Join(out, ", ")
 }
@@ -144,7 +144,8 @@ func (m Member) WasForced() bool {
 		return true
 	}
 	for _, a := range m.Facts.Process.Value.Command {
-		if name, value, _ := strings.Cut(strings.TrimLeft(a, "-"), "="); strings.HasPrefix(a, "-") && name == "force-new-cluster" && value != "false" {
+		name, value, _ := strings.Cut(strings.TrimLeft(a, "-"), "=")
+		if strings.HasPrefix(a, "-") && name == "force-new-cluster" && value != "false" {
 			return true
 		}
 	}
@@ -159,10 +160,10 @@ type Unfit struct {
 	Evidence i18n.Text
 }
 
-// UnfitReason classifies why a data dir is unfit for its member.
+// UnfitReason classifies why a member must not be started on its data dir.
 type UnfitReason int
 
-// The reasons why a data dir is unfit.
+// The reasons why a member must not be started on its data dir.
 const (
 	Fit UnfitReason = iota
 	OwnedByOther

@@ -44,13 +44,12 @@ func readMembership(v *Cluster) {
 	v.Quorum = v.Voters/2 + 1
 }
 
+// configured reports whether salvor.yaml has a member with the ID, name or a peer URL of e.
 func configured(v Cluster, e cluster.MemberEntry) bool {
-	for _, m := range v.Members {
-		if id := m.ID(); id.OK && id.Value == e.ID || e.Name == m.Config.Name || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(v.Members, func(m Member) bool {
+		id := m.ID()
+		return id.OK && id.Value == e.ID || e.Name == m.Config.Name || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
+	})
 }
 
 // IsVoter reports whether a member can vote. Learners and removed members cannot. A member is
@@ -88,8 +87,7 @@ func (v Cluster) IsIntactVoter(m Member) bool {
 }
 
 // UnobservedVoters returns the number of voters about which nothing is known. A voter that never
-// started has no data, so it counts only if another voter is unobserved: that one may have seen it
-// start.
+// started has no data, so it counts only if another voter is unobserved and may have seen it start.
 func (v Cluster) UnobservedVoters() int {
 	n := len(v.Unconfigured)
 	for _, m := range v.InState(cluster.StateUnknown) {

@@ -82,8 +82,8 @@ func newestSnapshot(v Cluster) (newest cluster.SnapshotFacts) {
 	return newest
 }
 
-// OlderThanRead reports whether an unread snapshot is no newer than one that was fully read, or is
-// another cluster's. The choice does not need to wait for it.
+// OlderThanRead reports whether an unread snapshot is no newer than the newest intact one, or is
+// another cluster's. The choice of a source does not need to wait for it.
 func (v Cluster) OlderThanRead(s cluster.SnapshotFacts) bool {
 	if !v.newestSnapshot.DB.OK {
 		return false
@@ -143,7 +143,7 @@ func (v Cluster) UnreadByKind() (others, links []i18n.Text) {
 		switch {
 		case seen[place]:
 		case u.Reason == cluster.ReasonDangling:
-			links = append(links, LinkName(place, u.Why))
+			links = append(links, Prefixed(place, u.Why))
 		default:
 			others = append(others, i18n.Verbatim(place))
 		}
@@ -173,9 +173,6 @@ func (v Cluster) UnreadByKind() (others, links []i18n.Text) {
 	}
 	return others, links
 }
-
-// LinkName formats a dangling symlink with its target, which shows the operator what to mount.
-func LinkName(place string, why i18n.Text) i18n.Text { return Prefixed(place, why) }
 
 // VaultSilent reports whether the vault was queried and could not be read at all.
 func (v Cluster) VaultSilent() bool { return !v.Facts.Backups.OK && v.Facts.Backups.Why != "" }

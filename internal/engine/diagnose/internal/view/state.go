@@ -1,7 +1,12 @@
 package view
 
-import "github.com/salvor-project/salvor/internal/base/cluster"
+import (
+	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// stateOf classifies a member. The first matching case decides, and missing facts lead to StateUnknown.
 func stateOf(v Cluster, m Member) cluster.State {
 	switch {
 	case m.Gone && !v.QuorumServing:
@@ -55,10 +60,6 @@ func wasRemoved(v Cluster, m Member) bool {
 	if v.removed[id.Value] {
 		return true
 	}
-	for _, e := range v.MemberList {
-		if e.ID == id.Value {
-			return false
-		}
-	}
-	return len(v.MemberList) > 0 && v.QuorumServing
+	listed := slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool { return e.ID == id.Value })
+	return !listed && len(v.MemberList) > 0 && v.QuorumServing // without a quorum, the list may be outdated
 }
