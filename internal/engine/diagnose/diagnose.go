@@ -25,7 +25,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		}
 		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
 	}
-	d.Unknown = unknown(v, d.Findings)
+	d.Unknown = failedObservations(v, d.Findings)
 	d.Unjudged = rules.ListUnjudged(v)
 	d.Candidates = selection.Select(v, conflicts)
 	for i, c := range d.Candidates {
@@ -34,16 +34,16 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	if f, ok := rules.RootCause(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
-	d.Scenario, d.Moves = withMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
-	d.Level = Level{Availability: availability(v, d), Data: data(v, d)}
+	d.Scenario, d.Moves = scenarioWithMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
+	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
 	d.Summary = summary(v, d)
 	d.Allowed, d.Forbidden = advice(v, d)
 	d.Next = nextCommand(v, d)
 	return d
 }
 
-// unknown lists the failed observations that affect the diagnosis.
-func unknown(v view.Cluster, fs []rules.Finding) []i18n.Text {
+// failedObservations lists the failed observations that affect the diagnosis.
+func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK {
@@ -51,7 +51,7 @@ func unknown(v view.Cluster, fs []rules.Finding) []i18n.Text {
 		}
 	}
 	for _, h := range v.Facts.Hosts {
-		explainedByLostFiles := len(h.ResetFiles()) > 0 || lostFiles(v, h.Name, fs)
+		explainedByLostFiles := len(h.ResetFiles()) > 0 || hasLostFiles(v, h.Name, findings)
 		if h.Reached.OK && h.ClientProblem != "" && !explainedByLostFiles {
 			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
 		}
@@ -112,11 +112,11 @@ func newView(f cluster.Facts) view.Cluster {
 
 // markRevertedFromFindings marks the members whose logs show a reverted disk while a quorum serves. The
 // leader then expects entries that such a member had acknowledged, so it exits and must be replaced.
-func markRevertedFromFindings(v *view.Cluster, fs []rules.Finding) {
+func markRevertedFromFindings(v *view.Cluster, findings []rules.Finding) {
 	if !v.QuorumServing {
 		return
 	}
-	for _, f := range fs {
+	for _, f := range findings {
 		lostEntries := f.Code == rules.LogLostEntries || f.Code == rules.WipedRejoin
 		if !lostEntries || f.Confidence == rules.Possible {
 			continue

@@ -12,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// next returns the command to run next, or "" if there is nothing to do. plans is true if the command
+// baseCommand returns the command to run next, or "" if there is nothing to do. plans is true if the command
 // makes a recovery plan.
-func next(v view.Cluster, d Diagnosis) (command string, plans bool) {
+func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if rules.Has(d.Findings, rules.LeftDisabled) {
 		return "salvor resume", false // a case is open, and a new one would start from its half-finished state
 	}
@@ -30,7 +30,7 @@ func next(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if member, ok := rebuildSource(v, d); ok {
 		return selection.RestoreCommand("survivor:" + member), true
 	}
-	if c, ok := keepsMore(v, d); ok {
+	if c, ok := sourceWithMoreData(v, d); ok {
 		return "salvor recover --source " + cmdline.QuoteShell(c.ID), true
 	}
 	if d.Scenario == Healthy && d.FailedJoin() {
@@ -90,7 +90,7 @@ func nextAfterTotalLoss(v view.Cluster, d Diagnosis) (command string, plans bool
 	if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
 		return "salvor recover --source " + c.ID, true
 	}
-	if c, ok := d.onlyByName(); ok && d.Level.Data == D3 {
+	if c, ok := d.sourceOnlyByName(); ok && d.Level.Data == D3 {
 		return selection.RestoreCommand(c.ID), true
 	}
 	return "salvor plan", true
@@ -103,15 +103,15 @@ func needsPromotion(v view.Cluster, d Diagnosis) bool {
 
 // retryCommand returns the command that reads a snapshot which could not be read this time.
 func (d Diagnosis) retryCommand() string {
-	if _, ok := d.waitsFor(); ok {
+	if _, ok := d.snapshotNeedingTime(); ok {
 		return "salvor diagnose --budget 5m"
 	}
 	return "salvor diagnose" // after unpacking the snapshot, as the advice describes
 }
 
-// keepsMore returns a source that has more of this cluster's data than the chosen one, but
+// sourceWithMoreData returns a source that has more of this cluster's data than the chosen one, but
 // is not certain enough to be used without being named.
-func keepsMore(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
+func sourceWithMoreData(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
 	if c, better := newerPages(v, d); better {
 		return c, true
 	}
@@ -124,7 +124,7 @@ func keepsMore(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
 // nextCommand returns the command to run next, and makes it repair lost files and changed addresses,
 // unless another decision comes first.
 func nextCommand(v view.Cluster, d Diagnosis) string {
-	command, plans := next(v, d)
+	command, plans := baseCommand(v, d)
 	caseOpen := rules.Has(d.Findings, rules.LeftDisabled)
 	// No plan can start a member without its node's files, but a lost quorum can be recovered without
 	// a node that was reset.
@@ -147,9 +147,9 @@ func nextCommand(v view.Cluster, d Diagnosis) string {
 	return "salvor recover --readdress " + moves.String()
 }
 
-// lostFiles reports whether a host lacks a manifest, or a file that a manifest names.
-func lostFiles(v view.Cluster, host string, fs []rules.Finding) bool {
-	return slices.ContainsFunc(fs, func(f rules.Finding) bool {
+// hasLostFiles reports whether a host lacks a manifest, or a file that a manifest names.
+func hasLostFiles(v view.Cluster, host string, findings []rules.Finding) bool {
+	return slices.ContainsFunc(findings, func(f rules.Finding) bool {
 		missing := slices.Contains([]rules.Code{rules.NodeReset, rules.ManifestMissing, rules.ManifestFiles}, f.Code)
 		return missing && rules.HostOf(v, f.Subject) == host && !slices.Contains(f.CausedBy, rules.ManifestBroken)
 	})
@@ -157,13 +157,13 @@ func lostFiles(v view.Cluster, host string, fs []rules.Finding) bool {
 
 // repairableNode returns a kubeadm control plane node that has lost keys or manifests, if
 // another node has all of its own.
-func repairableNode(v view.Cluster, fs []rules.Finding) (host string, ok bool) {
+func repairableNode(v view.Cluster, findings []rules.Finding) (host string, ok bool) {
 	hasSource := false
 	for _, m := range v.Members {
 		if n, _ := v.Facts.Config.Node(m.Config.Host); !m.Reached || m.Config.Run.StaticPod == "" || n.APIServer.StaticPod == "" {
 			continue
 		}
-		lost := lostFiles(v, m.Config.Host, fs)
+		lost := hasLostFiles(v, m.Config.Host, findings)
 		hasSource = hasSource || !lost
 		if lost && host == "" {
 			host = m.Config.Host
@@ -189,9 +189,9 @@ func onlyResetHostsMissing(v view.Cluster) bool {
 }
 
 // onlyForceFlagLeft reports whether a leftover --force-new-cluster is the only critical root cause.
-func onlyForceFlagLeft(fs []rules.Finding) bool {
+func onlyForceFlagLeft(findings []rules.Finding) bool {
 	n := 0
-	for _, f := range fs {
+	for _, f := range findings {
 		if f.Severity == rules.Critical && len(f.CausedBy) == 0 {
 			if f.Code != rules.ForceLeft {
 				return false

@@ -11,19 +11,19 @@ import (
 
 // scenario classifies the incident. The order of the cases matters: causes that a restore would not
 // fix come before those that it could.
-func scenario(v view.Cluster, fs []rules.Finding) Scenario {
+func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 	switch {
-	case selection.MustChooseHistory(v, rules.ConflictsIn(fs)):
+	case selection.MustChooseHistory(v, rules.ConflictsIn(findings)):
 		return Rewound
 	case v.QuorumServing:
-		return scenarioWithQuorum(v, fs)
+		return scenarioWithQuorum(v, findings)
 	case v.QuorumMayBeServing():
 		return Degraded // the cluster may be serving, so no plan may stop it
-	case rules.Has(fs, rules.CertExpired, rules.CertNotYetValid) && certsBlockQuorum(v):
+	case rules.Has(findings, rules.CertExpired, rules.CertNotYetValid) && certsBlockQuorum(v):
 		return CertsExpired
 	case len(v.BehindAPI) > 0 && len(v.Replaced()) == 0:
 		return Unreachable // a quorum serves the API servers, but could not be queried
-	case unmountedCouldFormQuorum(v), quorumBlocked(v, fs):
+	case unmountedCouldFormQuorum(v), quorumBlocked(v, findings):
 		return Blocked
 	case len(v.IntactVoters()) >= v.Quorum:
 		if len(v.InState(cluster.StateNoQuorum)) >= v.Quorum {
@@ -32,7 +32,7 @@ func scenario(v view.Cluster, fs []rules.Finding) Scenario {
 		return Stopped
 	case len(v.IntactVoters())+v.UnobservedVoters() >= v.Quorum:
 		return Unreachable // the unobserved members could form a quorum, so the loss may not be permanent
-	case len(selection.UsableSurvivors(v)) > 0 && absent(v) >= len(v.InState(cluster.StateDamaged)) && absent(v) > 0:
+	case len(selection.UsableSurvivors(v)) > 0 && countVotersWithoutData(v) >= len(v.InState(cluster.StateDamaged)) && countVotersWithoutData(v) > 0:
 		return MajorityLost
 	case len(selection.UsableSurvivors(v)) > 0:
 		return DataDamaged
@@ -44,14 +44,16 @@ func scenario(v view.Cluster, fs []rules.Finding) Scenario {
 	return AllLost
 }
 
-// absent returns the number of voters without data, because they lost it or never started.
-func absent(v view.Cluster) int { return len(v.InState(cluster.StateLost)) + len(v.Unstarted) }
+// countVotersWithoutData returns the number of voters without data, because they lost it or never started.
+func countVotersWithoutData(v view.Cluster) int {
+	return len(v.InState(cluster.StateLost)) + len(v.Unstarted)
+}
 
-func scenarioWithQuorum(v view.Cluster, fs []rules.Finding) Scenario {
+func scenarioWithQuorum(v view.Cluster, findings []rules.Finding) Scenario {
 	switch {
-	case rules.Has(fs, rules.SameIDOtherHistory):
+	case rules.Has(findings, rules.SameIDOtherHistory):
 		return Degraded // no plan may start that member or discard the writes that only it has
-	case rules.Has(fs, rules.NoSpaceAlarm):
+	case rules.Has(findings, rules.NoSpaceAlarm):
 		return NoSpace
 	case len(v.InState(cluster.StateOtherCluster)) > 0:
 		return OtherCluster
@@ -59,16 +61,16 @@ func scenarioWithQuorum(v view.Cluster, fs []rules.Finding) Scenario {
 		return MemberLost
 	case certsBlockMember(v):
 		return CertsExpired
-	case rules.Has(fs, rules.DataDirUnmounted):
+	case rules.Has(findings, rules.DataDirUnmounted):
 		return Degraded // the volume must be mounted; the member must not be replaced
 	case len(v.InState(cluster.StateStopped, cluster.StateStuck)) > 0:
 		for _, m := range v.InState(cluster.StateStopped, cluster.StateStuck) {
-			if rules.Startable(v, m, fs) {
+			if rules.Startable(v, m, findings) {
 				return Stopped
 			}
 		}
 		return Degraded // starting them would not help
-	case len(v.InState(cluster.StateServing)) == len(v.Members) && !hasCritical(fs):
+	case len(v.InState(cluster.StateServing)) == len(v.Members) && !hasCritical(findings):
 		if len(rules.PartlyObserved(v)) > 0 {
 			return Unreachable // an essential fact could not be read
 		}
@@ -85,55 +87,55 @@ func hasUnreadMemberData(v view.Cluster) bool {
 		if m.Reached && !m.Facts.Disk.OK && knownToRun {
 			return true
 		}
-		if m.Reached && unreadDB(m) && v.SameLineage(m) {
+		if m.Reached && hasUnreadDB(m) && v.SameLineage(m) {
 			return true
 		}
 	}
 	return false
 }
 
-// unreadDB reports whether a member's db exists but could not be read, because of a timeout or
+// hasUnreadDB reports whether a member's db exists but could not be read, because of a timeout or
 // missing permissions. That does not count as damage.
-func unreadDB(m view.Member) bool {
+func hasUnreadDB(m view.Member) bool {
 	d := m.Facts.Disk
 	return d.OK && d.Value.State == cluster.DirData && !d.Value.DB.OK && !slices.ContainsFunc(d.Value.Damage, view.AffectsDB)
 }
 
 // hasCritical reports whether there is a critical finding that is more than merely possible.
-func hasCritical(fs []rules.Finding) bool {
-	return slices.ContainsFunc(fs, func(f rules.Finding) bool { return f.Severity == rules.Critical && f.Confidence != rules.Possible })
+func hasCritical(findings []rules.Finding) bool {
+	return slices.ContainsFunc(findings, func(f rules.Finding) bool { return f.Severity == rules.Critical && f.Confidence != rules.Possible })
 }
 
 // unmountedCouldFormQuorum reports whether the data dirs on unmounted volumes could complete a
 // quorum. If so, nothing is lost yet.
 func unmountedCouldFormQuorum(v view.Cluster) bool {
-	n := 0
+	unmounted := 0
 	for _, m := range v.Members {
 		if m.Unmounted() && v.IsVoter(m) {
-			n++
+			unmounted++
 		}
 	}
-	return n > 0 && len(v.IntactVoters())+n >= v.Quorum
+	return unmounted > 0 && len(v.IntactVoters())+unmounted >= v.Quorum
 }
 
 // quorumBlocked reports whether so many members cannot start, for reasons that a restore would not
 // fix, that no quorum can form.
-func quorumBlocked(v view.Cluster, fs []rules.Finding) bool {
+func quorumBlocked(v view.Cluster, findings []rules.Finding) bool {
 	intact, startable := v.IntactVoters(), 0
 	for _, m := range intact {
-		if rules.Startable(v, m, fs) {
+		if rules.Startable(v, m, findings) {
 			startable++
 		}
 	}
 	if len(intact) >= v.Quorum {
 		return startable < v.Quorum
 	}
-	return rules.Has(fs, rules.DiskFull, rules.DiskReadOnly) && len(intact)+blockedDamaged(v) >= v.Quorum
+	return rules.Has(findings, rules.DiskFull, rules.DiskReadOnly) && len(intact)+countDamagedOnBlockedDisks(v) >= v.Quorum
 }
 
-// blockedDamaged returns the number of members with damaged files on a full or read-only disk. They
+// countDamagedOnBlockedDisks returns the number of members with damaged files on a full or read-only disk. They
 // may repair themselves once they can write.
-func blockedDamaged(v view.Cluster) int {
+func countDamagedOnBlockedDisks(v view.Cluster) int {
 	n := 0
 	for _, m := range v.InState(cluster.StateDamaged) {
 		if rules.DiskBlocksStart(m) {
@@ -144,22 +146,22 @@ func blockedDamaged(v view.Cluster) int {
 }
 
 // cannotStart reports whether starting or restarting a member with intact files would not help.
-func cannotStart(v view.Cluster, m view.Member, fs []rules.Finding) bool {
+func cannotStart(v view.Cluster, m view.Member, findings []rules.Finding) bool {
 	if m.State == cluster.StateStuck {
-		return slices.ContainsFunc(fs, func(f rules.Finding) bool { return f.Code == rules.SameIDOtherHistory && f.Subject == m.Config.Name })
+		return slices.ContainsFunc(findings, func(f rules.Finding) bool { return f.Code == rules.SameIDOtherHistory && f.Subject == m.Config.Name })
 	}
-	return m.State == cluster.StateStopped && !rules.Startable(v, m, fs)
+	return m.State == cluster.StateStopped && !rules.Startable(v, m, findings)
 }
 
 // certsBlockQuorum reports whether so many members have invalid certificates that no quorum can form.
 func certsBlockQuorum(v view.Cluster) bool {
-	n := 0
+	invalid := 0
 	for _, m := range v.Members {
 		if m.HasInvalidCert() {
-			n++
+			invalid++
 		}
 	}
-	return v.Voters-n < v.Quorum
+	return v.Voters-invalid < v.Quorum
 }
 
 // certsBlockMember reports whether a member that is not serving has an invalid certificate.
@@ -167,22 +169,22 @@ func certsBlockMember(v view.Cluster) bool {
 	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), view.Member.HasInvalidCert)
 }
 
-// withMoves returns Readdressed instead of a scenario, if changed addresses are what a plan
+// scenarioWithMoves returns Readdressed instead of a scenario, if changed addresses are what a plan
 // has to repair. Plans for lost members and lost data repair them too.
-func withMoves(v view.Cluster, s Scenario, fs []rules.Finding) Scenario {
-	changed := rules.Has(fs, rules.AddressOutdated) || slices.ContainsFunc(v.Members, v.HasMoved)
-	if !changed || rules.Has(fs, rules.AddressNotHere, rules.DataDirUnmounted) || rules.ConflictsIn(fs).DataMayDiffer() {
-		return s
+func scenarioWithMoves(v view.Cluster, scenario Scenario, findings []rules.Finding) Scenario {
+	changed := rules.Has(findings, rules.AddressOutdated) || slices.ContainsFunc(v.Members, v.HasMoved)
+	if !changed || rules.Has(findings, rules.AddressNotHere, rules.DataDirUnmounted) || rules.ConflictsIn(findings).DataMayDiffer() {
+		return scenario
 	}
-	if slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck), func(m view.Member) bool { return !rules.Startable(v, m, fs) }) {
-		return s
+	if slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck), func(m view.Member) bool { return !rules.Startable(v, m, findings) }) {
+		return scenario
 	}
-	serves := v.QuorumServing && (s == Healthy || s == Degraded || s == Unreachable)
-	partitioned := s == Blocked && !unmountedCouldFormQuorum(v) && !quorumBlocked(v, fs)
-	if serves || partitioned || s == Stopped {
+	serves := v.QuorumServing && (scenario == Healthy || scenario == Degraded || scenario == Unreachable)
+	partitioned := scenario == Blocked && !unmountedCouldFormQuorum(v) && !quorumBlocked(v, findings)
+	if serves || partitioned || scenario == Stopped {
 		return Readdressed
 	}
-	return s
+	return scenario
 }
 
 func availability(v view.Cluster, d Diagnosis) Availability {
@@ -199,8 +201,8 @@ func availability(v view.Cluster, d Diagnosis) Availability {
 	return T3
 }
 
-// data returns the data level: where the most recent data can still be found.
-func data(v view.Cluster, d Diagnosis) Data {
+// dataLevel returns the data level: where the most recent data can still be found.
+func dataLevel(v view.Cluster, d Diagnosis) Data {
 	switch {
 	case d.Scenario == Rewound, rules.ConflictsIn(d.Findings).DataMayDiffer():
 		return DUnknown

@@ -13,45 +13,45 @@ import (
 
 // summary describes the incident in one sentence. Special cases come before the text of the scenario.
 func summary(v view.Cluster, d Diagnosis) i18n.Text {
-	s := d.Scenario
+	scenario := d.Scenario
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
-	if s == AllLost && d.Level.Data == D3 {
+	if scenario == AllLost && d.Level.Data == D3 {
 		return summaryWithoutData(v, d)
 	}
-	if s == AllLost && d.Level.Data == DUnknown {
+	if scenario == AllLost && d.Level.Data == DUnknown {
 		return summaryOfUnreadBackups(v, d)
 	}
 	if c, _ := newerPages(v, d); c.ID != "" {
 		return i18n.New("scenario.pages-newer", c.Member)
 	}
-	if c, _ := d.Chosen(); s == AllLost && d.choseDBWithoutWAL() {
+	if c, _ := d.Chosen(); scenario == AllLost && d.choseDBWithoutWAL() {
 		return i18n.New("scenario.logs-gone", c.Member)
 	}
-	if s == AllLost && selection.AnyBehindShipped(v) {
+	if scenario == AllLost && selection.AnyBehindShipped(v) {
 		return i18n.New("scenario.log-ahead")
 	}
-	if s == AllLost && selection.AnyOvertaken(v) {
+	if scenario == AllLost && selection.AnyOvertaken(v) {
 		return i18n.New("scenario.backup-ahead")
 	}
-	if back := v.InState(cluster.StateReverted); len(back) > 0 && (s == DataDamaged || s == MajorityLost) {
-		return i18n.New("scenario.reverted", view.Names(back))
+	if reverted := v.InState(cluster.StateReverted); len(reverted) > 0 && (scenario == DataDamaged || scenario == MajorityLost) {
+		return i18n.New("scenario.reverted", view.Names(reverted))
 	}
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.DataLeftBehind }); i >= 0 && !rules.Has(d.Findings, rules.HistoryRewound) {
 		return i18n.New("scenario.left-behind", d.Findings[i].Subject)
 	}
-	switch s {
+	switch scenario {
 	case AllLost, Healthy:
-		return i18n.New("scenario."+string(s), len(v.Members))
+		return i18n.New("scenario."+string(scenario), len(v.Members))
 	case Stopped:
 		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
 		lost := view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted))
-		if s == MajorityLost && len(v.Unstarted) > 0 {
+		if scenario == MajorityLost && len(v.Unstarted) > 0 {
 			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), lost)
 		}
-		return i18n.New("scenario."+string(s), lost)
+		return i18n.New("scenario."+string(scenario), lost)
 	case DataDamaged:
 		if broken := damagedMembers(v); len(broken) > 0 {
 			return i18n.New("scenario.data-damaged", view.Names(broken))
@@ -70,18 +70,18 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 		}
 		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...), unreadableMembers(v)), ", "))
 	}
-	if f, ok := rules.RootCause(d.Findings); ok && (s == Degraded || s == Blocked) && (f.Severity == rules.Critical || explainsCritical(d.Findings, f) || onlyLearners(v)) {
+	if f, ok := rules.RootCause(d.Findings); ok && (scenario == Degraded || scenario == Blocked) && (f.Severity == rules.Critical || explainsCritical(d.Findings, f) || onlyLearners(v)) {
 		return f.Text
 	}
-	if unseen := slices.Concat(unreachableMembers(v), unreadableMembers(v)); s == Degraded && v.QuorumServing && len(unseen) > 0 {
+	if unseen := slices.Concat(unreachableMembers(v), unreadableMembers(v)); scenario == Degraded && v.QuorumServing && len(unseen) > 0 {
 		return i18n.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
-	return i18n.New("scenario." + string(s))
+	return i18n.New("scenario." + string(scenario))
 }
 
 // summaryOfUnreadBackups says which backups could not be read, when no member has data.
 func summaryOfUnreadBackups(v view.Cluster, d Diagnosis) i18n.Text {
-	if id, ok := d.waitsFor(); ok {
+	if id, ok := d.snapshotNeedingTime(); ok {
 		return i18n.New("scenario.newest-unread", len(v.Members), id)
 	}
 	if b, ok := v.NewestPacked(); ok && b.InPieces() {
@@ -100,10 +100,10 @@ func summaryWithoutData(v view.Cluster, d Diagnosis) i18n.Text {
 	if c, ok := d.PageRecovery(); ok {
 		return i18n.New("scenario.remains", len(v.Members), c.Member, c.ID)
 	}
-	if c, ok := d.contested(); ok {
+	if c, ok := d.newestContestedBackup(); ok {
 		return i18n.New("scenario.contested", len(v.Members), selection.RestoreCommand(c.ID))
 	}
-	if c, ok := d.onlyByName(); ok {
+	if c, ok := d.sourceOnlyByName(); ok {
 		return i18n.New("scenario.other-members", len(v.Members), c.Path, selection.RestoreCommand(c.ID))
 	}
 	return i18n.New("scenario.nothing-left", len(v.Members))
@@ -124,8 +124,8 @@ func onlyLearners(v view.Cluster) bool {
 }
 
 // explainsCritical reports whether f is the cause of a critical finding.
-func explainsCritical(fs []rules.Finding, f rules.Finding) bool {
-	return slices.ContainsFunc(fs, func(o rules.Finding) bool { return o.Severity == rules.Critical && slices.Contains(o.CausedBy, f.Code) })
+func explainsCritical(findings []rules.Finding, f rules.Finding) bool {
+	return slices.ContainsFunc(findings, func(o rules.Finding) bool { return o.Severity == rules.Critical && slices.Contains(o.CausedBy, f.Code) })
 }
 
 func summaryOfStopped(v view.Cluster) i18n.Text {
@@ -137,7 +137,7 @@ func summaryOfStopped(v view.Cluster) i18n.Text {
 }
 
 // movedNames returns the members that have moved, or else the hosts with outdated files.
-func movedNames(v view.Cluster, fs []rules.Finding) (out []string) {
+func movedNames(v view.Cluster, findings []rules.Finding) (out []string) {
 	for _, m := range v.Members {
 		if v.HasMoved(m) {
 			out = append(out, m.Config.Name)
@@ -146,7 +146,7 @@ func movedNames(v view.Cluster, fs []rules.Finding) (out []string) {
 	if len(out) > 0 {
 		return out
 	}
-	for _, f := range fs {
+	for _, f := range findings {
 		if f.Code == rules.AddressOutdated {
 			out = append(out, f.Subject)
 		}

@@ -232,8 +232,8 @@ func (d Diagnosis) Waiting() (selection.Candidate, bool) {
 	return selection.First(d.Candidates, func(c selection.Candidate) bool { return c.Awaits.ID != "" })
 }
 
-// waitsFor returns the ID of the snapshot that needs more time to be read before anything is recommended.
-func (d Diagnosis) waitsFor() (id string, ok bool) {
+// snapshotNeedingTime returns the ID of the snapshot that needs more time to be read before anything is recommended.
+func (d Diagnosis) snapshotNeedingTime() (id string, ok bool) {
 	c, waits := d.Waiting()
 	return c.Awaits.ID, waits && !c.Awaits.Packed
 }
@@ -249,8 +249,8 @@ func (d Diagnosis) choseDBWithoutWAL() bool {
 	return c.Kind == selection.FromPages
 }
 
-// contested returns the newest backup of the clusters among which the operator has to choose.
-func (d Diagnosis) contested() (newest selection.Candidate, ok bool) {
+// newestContestedBackup returns the newest backup of the clusters among which the operator has to choose.
+func (d Diagnosis) newestContestedBackup() (newest selection.Candidate, ok bool) {
 	for _, c := range d.Candidates {
 		if c.Kind == selection.FromVault && c.OnlyByName && (!ok || c.At.After(newest.At)) {
 			newest, ok = c, true
@@ -259,10 +259,10 @@ func (d Diagnosis) contested() (newest selection.Candidate, ok bool) {
 	return newest, ok
 }
 
-// onlyByName returns an intact snapshot that is not recommended only because it lists
+// sourceOnlyByName returns an intact snapshot that is not recommended only because it lists
 // other members, as it does after a move to new hosts.
-func (d Diagnosis) onlyByName() (selection.Candidate, bool) {
-	if c, ok := d.contested(); ok {
+func (d Diagnosis) sourceOnlyByName() (selection.Candidate, bool) {
+	if c, ok := d.newestContestedBackup(); ok {
 		return c, true
 	}
 	return selection.First(d.Candidates, func(c selection.Candidate) bool { return c.OnlyByName })

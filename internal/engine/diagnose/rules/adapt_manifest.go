@@ -19,7 +19,7 @@ func adaptManifestCommand(v view.Cluster, host, pod string) string {
 	if !ok || target == "" {
 		return ""
 	}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		from, known := v.Facts.Config.Host(k.host)
 		source := addressOf(v, k.host)
 		if k.host == host || !known || source == "" {
@@ -30,13 +30,13 @@ func adaptManifestCommand(v view.Cluster, host, pod string) string {
 			if !f.Pod.OK || f.Pod.Value.Name != pod || read == "" || write == "" || !shellSafe(f.Path) {
 				continue
 			}
-			next := path.Join(path.Dir(path.Dir(f.Path)), path.Base(f.Path)+".new")
-			names := ""
+			newPath := path.Join(path.Dir(path.Dir(f.Path)), path.Base(f.Path)+".new")
+			renameNode := ""
 			if a, b := nodeName(v, k.host), nodeName(v, host); shellSafe(a) && shellSafe(b) {
-				names = fmt.Sprintf(`; s/\b%s\b/%s/g`, escapeForSed(a), b)
+				renameNode = fmt.Sprintf(`; s/\b%s\b/%s/g`, escapeForSed(a), b)
 			}
 			return fmt.Sprintf(`%scat %s | sed -E '/--(initial-cluster|etcd-servers)=/!{s/\b%s\b/%s/g%s}' | %stee %s   # review the output, then: %smv %s %s`,
-				read, f.Path, escapeForSed(source), target, names, write, next, write, next, f.Path)
+				read, f.Path, escapeForSed(source), target, renameNode, write, newPath, write, newPath, f.Path)
 		}
 	}
 	return ""
@@ -65,19 +65,19 @@ func sshPrefix(h cluster.Host) string {
 
 // addressOf returns the address that a host's manifests use for it.
 func addressOf(v view.Cluster, host string) string {
-	at := ""
+	address := ""
 	if n, ok := v.Facts.Config.Node(host); ok {
-		at = urlHost(n.API)
+		address = urlHost(n.API)
 	}
 	for _, m := range v.Facts.Config.Members {
-		if m.Host == host && len(m.PeerURLs) > 0 && at == "" {
-			at = urlHost(m.PeerURLs[0])
+		if m.Host == host && len(m.PeerURLs) > 0 && address == "" {
+			address = urlHost(m.PeerURLs[0])
 		}
 	}
-	if !shellSafe(at) || at == "127.0.0.1" || at == "localhost" {
+	if !shellSafe(address) || address == "127.0.0.1" || address == "localhost" {
 		return ""
 	}
-	return at
+	return address
 }
 
 func nodeName(v view.Cluster, host string) string {

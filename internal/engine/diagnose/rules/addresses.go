@@ -59,7 +59,7 @@ func addressRules() []rule {
 		},
 		{
 			code: AddressOutdated, severity: Critical, needs: []Need{NeedAddresses},
-			find: findOutdated, params: []string{"files"},
+			find: findOutdatedAddresses, params: []string{"files"},
 			title: text{"Files have a host's old address or name", "文件中仍是主机的旧地址或旧主机名"},
 			finding: text{
 				"{subject} has files that lack the new address or name: {files}.",
@@ -81,10 +81,10 @@ func addressRules() []rule {
 // findDuplicateAddresses finds API server and member addresses that two hosts have, such as a virtual
 // IP with two owners. An unreachable host counts if its MAC address answers for the address.
 func findDuplicateAddresses(v view.Cluster) []occurrence {
-	var order []string
+	var addresses []string
 	consider := func(a string) {
-		if !slices.Contains(order, a) && isEndpoint(v, a) {
-			order = append(order, a)
+		if !slices.Contains(addresses, a) && isEndpoint(v, a) {
+			addresses = append(addresses, a)
 		}
 	}
 	for _, h := range v.Facts.Hosts {
@@ -101,8 +101,8 @@ func findDuplicateAddresses(v view.Cluster) []occurrence {
 		}
 	}
 	var out []occurrence
-	for _, a := range order {
-		names, evidence := holders(v, a), []i18n.Text{}
+	for _, a := range addresses {
+		names, evidence := addressHolders(v, a), []i18n.Text{}
 		if len(names) > 0 {
 			evidence = append(evidence, i18n.Textf("%s is assigned to %v", a, names))
 		}
@@ -110,7 +110,7 @@ func findDuplicateAddresses(v view.Cluster) []occurrence {
 			if !slices.Contains(names, c.name) {
 				names = append(slices.Clip(names), c.name)
 			}
-			evidence = append(evidence, c.line)
+			evidence = append(evidence, c.evidence)
 		}
 		if len(names) > 1 {
 			out = append(out, occurrenceOf(a, []any{fmt.Sprint(names)}, evidence...))
@@ -122,11 +122,11 @@ func findDuplicateAddresses(v view.Cluster) []occurrence {
 // rateDuplicateAddress is certain if two hosts report the address themselves. A neighbor table entry
 // may instead show an address that has just moved.
 func rateDuplicateAddress(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	if len(holders(v, s.subject)) > 1 {
+	if len(addressHolders(v, s.subject)) > 1 {
 		return Certain, nil
 	}
 	against := []i18n.Text{i18n.Textf("an address that moved to another host in the last few seconds looks the same; check again in a minute")}
-	for _, c := range addressClaims(v, s.subject, holders(v, s.subject)) {
+	for _, c := range addressClaims(v, s.subject, addressHolders(v, s.subject)) {
 		if c.byMAC {
 			return Possible, append(against, i18n.Textf("MAC address %s belongs to an unknown host", c.name))
 		}
@@ -143,9 +143,9 @@ func findLostAddress(v view.Cluster) []occurrence {
 			continue
 		}
 		s := occurrence{subject: h.Name}
-		stray := func(address string, where i18n.Text) {
+		noteIfLost := func(address string, where i18n.Text) {
 			address = v.Facts.Config.Moves.Host(address)
-			if lacks(h, address) && len(s.args) == 0 {
+			if lacksAddress(h, address) && len(s.args) == 0 {
 				s.args = []any{address, where}
 				s.evidence = []i18n.Text{i18n.Textf("%s is set to %s, but this host has %v", where, address, h.Node.Addresses.Value)}
 			}
@@ -153,17 +153,17 @@ func findLostAddress(v view.Cluster) []occurrence {
 		for _, m := range v.Members {
 			if m.Config.Host == h.Name && m.State != cluster.StateServing && m.State != cluster.StateNoQuorum {
 				for _, u := range m.Config.PeerURLs {
-					stray(urlHost(u), i18n.Textf("peerURLs of %s", m.Config.Name))
+					noteIfLost(urlHost(u), i18n.Textf("peerURLs of %s", m.Config.Name))
 				}
 			}
 		}
 		for _, a := range h.Node.APIServers {
 			if a.Direct && a.Layer == cluster.LayerNone {
-				stray(urlHost(a.URL), i18n.Verbatim(a.Named))
+				noteIfLost(urlHost(a.URL), i18n.Verbatim(a.Named))
 			}
 		}
 		for _, b := range lostAddresses(v, h) {
-			stray(b.address, b.where)
+			noteIfLost(b.address, b.setting)
 		}
 		if len(s.args) > 0 {
 			out = append(out, s)
@@ -172,8 +172,8 @@ func findLostAddress(v view.Cluster) []occurrence {
 	return out
 }
 
-// findOutdated finds hosts whose files lack a new address, or the node name that they must keep.
-func findOutdated(v view.Cluster) []occurrence {
+// findOutdatedAddresses finds hosts whose files lack a new address, or the node name that they must keep.
+func findOutdatedAddresses(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		use := h.Node.AddressUse.Value

@@ -22,7 +22,7 @@ func apiHealthRules() []rule {
 			code: APIDown, severity: Critical, needs: []Need{NeedAPIServers},
 			causes: apiCauses(),
 			find:   findAPIDown, params: []string{"url", "why"},
-			extraEvidence: lastRun("kube-apiserver"),
+			extraEvidence: lastExitEvidence("kube-apiserver"),
 			title:         text{"API server not running", "API server 未运行"},
 			finding: text{
 				"{subject}: nothing is listening at {url}{ ({why})}.",

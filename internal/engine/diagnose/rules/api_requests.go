@@ -94,8 +94,8 @@ func throttledRequests(v view.Cluster, host string) []i18n.Text {
 			out = append(out, i18n.Textf("%s/readyz: status 429", a.API.URL))
 		}
 	}
-	for _, o := range objects(v) {
-		for _, u := range objectsFact(o.APIObjects) {
+	for _, o := range objectsByHost(v) {
+		for _, u := range objectReadFailures(o.APIObjects) {
 			if o.host == host && u.Reason == cluster.ReasonTooMany {
 				out = append(out, u.Why)
 			}
@@ -115,9 +115,9 @@ func findOverloaded(v view.Cluster) []occurrence {
 		}
 	}
 	if anyAPIResponds(v) {
-		out = append(out, groupBySubject(slices.DeleteFunc(ongoing(v, cluster.CauseTooManyRequests, minRejections), logMatch.past))...)
+		out = append(out, groupBySubject(slices.DeleteFunc(ongoingErrors(v, cluster.CauseTooManyRequests, minRejections), logMatch.isPast))...)
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }
 
 // anyAPIResponds reports whether any API server responds to HTTP, ready or not.
@@ -150,7 +150,7 @@ const keysAreStable, keysMayHaveChanged = true, false
 // many errors come from old tokens. settled selects which of the two situations to report.
 func findTokensRefused(settled bool) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
-		refused := slices.DeleteFunc(logMatches(v, cluster.CauseTokenSignature), func(s logMatch) bool { return s.past() && apiResponds(v, s.host) })
+		refused := slices.DeleteFunc(logMatches(v, cluster.CauseTokenSignature), func(s logMatch) bool { return s.isPast() && apiResponds(v, s.host) })
 		n := 0
 		for _, s := range refused {
 			n += s.recentCount()
@@ -168,7 +168,7 @@ const tokenRenewalTime = 2 * time.Hour
 // keysSettled reports whether all API servers have run for so long that every token which kubelets
 // renew is signed with their current key. They read their keys only at startup.
 func keysSettled(v view.Cluster) (settled bool) {
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		if p, runs := k.facts.Running.Value["kube-apiserver"]; runs {
 			settled = !p.Since.IsZero() && k.now.Sub(p.Since) > tokenRenewalTime
 			if !settled {

@@ -69,9 +69,9 @@ func coordinatorReachesAPI(v view.Cluster) bool {
 	return slices.ContainsFunc(coordinatorProbes(v, view.Direct), func(a view.APIProbe) bool { return view.Ready(a.API) })
 }
 
-// balancers returns the probes through a load balancer, from the hosts and from the coordinator.
+// balancerProbes returns the probes through a load balancer, from the hosts and from the coordinator.
 // It leaves out URLs that belong to a single API server.
-func balancers(v view.Cluster) []view.APIProbe {
+func balancerProbes(v view.Cluster) []view.APIProbe {
 	direct := map[string]bool{}
 	for _, a := range append(v.APIProbes(view.Direct), coordinatorProbes(v, view.Direct)...) {
 		direct[a.API.URL] = true
@@ -92,60 +92,60 @@ func reachedFromHosts(v view.Cluster, u string) bool {
 	})
 }
 
-// isolated reports whether a host's member is cut off while the others have a quorum. That host's
+// isCutOff reports whether a host's member is cut off while the others have a quorum. That host's
 // failure to reach other hosts then says nothing about them.
-func isolated(v view.Cluster, host string) bool {
+func isCutOff(v view.Cluster, host string) bool {
 	return slices.ContainsFunc(v.InState(cluster.StateNoQuorum), func(m view.Member) bool { return v.QuorumServing && m.Config.Host == host })
 }
 
-// foreignIssuer reports whether a's certificate has a different issuer than those of all API
+// hasForeignIssuer reports whether a's certificate has a different issuer than those of all API
 // servers. It compares issuer names. If the API servers use the hosts' own CA it also compares keys,
 // because all kubeadm CAs have the same name.
-func foreignIssuer(v view.Cluster, a cluster.APIServer) bool {
-	issuers, own := map[string]bool{}, true
+func hasForeignIssuer(v view.Cluster, a cluster.APIServer) bool {
+	issuers, useHostCA := map[string]bool{}, true
 	for _, x := range v.APIProbes(view.Direct) {
 		if c := x.API.Certificate; c.OK {
 			issuers[c.Value.Issuer] = true
-			own = own && !c.Value.Stranger
+			useHostCA = useHostCA && !c.Value.Stranger
 		}
 	}
 	c := a.Certificate
-	return len(issuers) > 0 && c.OK && (!issuers[c.Value.Issuer] || own && c.Value.Stranger)
+	return len(issuers) > 0 && c.OK && (!issuers[c.Value.Issuer] || useHostCA && c.Value.Stranger)
 }
 
 // notAnAPIServer reports whether something other than an API server responded: the certificate has
 // a foreign issuer, and the response lists no health checks.
 func notAnAPIServer(v view.Cluster, a cluster.APIServer) bool {
 	checks := len(a.Ready.Value.Failed) + a.Ready.Value.Passed
-	return a.Layer == cluster.LayerHTTP && !view.Ready(a) && checks == 0 && foreignIssuer(v, a)
+	return a.Layer == cluster.LayerHTTP && !view.Ready(a) && checks == 0 && hasForeignIssuer(v, a)
 }
 
-// kubeView is the Kubernetes installation on one host.
-type kubeView struct {
+// kubeHost is the Kubernetes installation on one host.
+type kubeHost struct {
 	host  string
 	now   time.Time
 	node  cluster.NodeFacts
 	facts cluster.KubernetesFacts
 }
 
-// kubes returns the reachable hosts that have Kubernetes installed.
-func kubes(v view.Cluster) []kubeView {
-	var out []kubeView
+// kubeHosts returns the reachable hosts that have Kubernetes installed.
+func kubeHosts(v view.Cluster) []kubeHost {
+	var out []kubeHost
 	for _, h := range v.Facts.Hosts {
 		if k := h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {
-			out = append(out, kubeView{h.Name, clockOf(v, h), h.Node, k.Value})
+			out = append(out, kubeHost{h.Name, clockOf(v, h), h.Node, k.Value})
 		}
 	}
 	return out
 }
 
-func kube(v view.Cluster, host string) (kubeView, bool) {
-	for _, k := range kubes(v) {
+func kubeHostNamed(v view.Cluster, host string) (kubeHost, bool) {
+	for _, k := range kubeHosts(v) {
 		if k.host == host {
 			return k, true
 		}
 	}
-	return kubeView{}, false
+	return kubeHost{}, false
 }
 
 // urlHost returns the host name in a URL, or "" if there is none.

@@ -22,7 +22,7 @@ func apiServerRules() []rule {
 			code: APIBadFlag, severity: Critical, needs: []Need{NeedLogs, NeedRuns},
 			causes: []Code{ManifestDuplicate},
 			find:   findAPIBadFlag, params: []string{"component", "line"},
-			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(againstFlag()),
+			extraEvidence: lastExitEvidence("kube-apiserver"), rate: rateByRunTime(doubtAboutBadFlag()),
 			title: text{"Control plane process exits because of a flag or file", "控制平面进程因参数或文件问题退出"},
 			finding: text{
 				"{subject}: {component} exits immediately: {line}. etcd is not the cause.",
@@ -62,8 +62,8 @@ func apiServerRules() []rule {
 		{
 			code: APIEtcdUnreachable, severity: Critical, needs: []Need{NeedLogs, NeedAPIServers, NeedRuns},
 			causes: etcdCauses(),
-			find:   findAPIEtcd, params: []string{"component", "line"},
-			extraEvidence: lastRun("kube-apiserver"), rate: rateByRunTime(againstEtcd()),
+			find:   findAPIEtcdUnreachable, params: []string{"component", "line"},
+			extraEvidence: lastExitEvidence("kube-apiserver"), rate: rateByRunTime(doubtAboutEtcdTimeout()),
 			title: text{"API server cannot reach etcd", "API server 连不上 etcd"},
 			finding: text{
 				"{subject}: the API server cannot reach etcd: {line}.",
@@ -97,7 +97,7 @@ func findAPIBadFlag(v view.Cluster) []occurrence {
 	current := slices.DeleteFunc(logged, func(s logMatch) bool {
 		return s.component == "kube-apiserver" && apiResponds(v, s.host) || startedSince(v, s) || laterRunSucceeded(v, s)
 	})
-	return merged(append(groupBySubject(current), shortLivedAPIServers(v, 0, badFlagExit)...))
+	return mergeBySubject(append(groupBySubject(current), shortLivedAPIServers(v, 0, badFlagExit)...))
 }
 
 // findCannotDecrypt finds API servers that lack the key for stored objects. It ignores a stale error
@@ -105,30 +105,30 @@ func findAPIBadFlag(v view.Cluster) []occurrence {
 // fails only its etcd checks, because it has then decrypted everything that it caches.
 func findCannotDecrypt(v view.Cluster) []occurrence {
 	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseNoEncryptionKey), func(s logMatch) bool {
-		if s.previous {
+		if s.fromEarlierRun {
 			return apiReady(v, s.host) || apiFailsOnlyEtcd(v, s.host)
 		}
-		return s.stale() && apiResponds(v, s.host)
+		return s.isStale() && apiResponds(v, s.host)
 	}))
 }
 
-// findAPIEtcd finds API servers that cannot reach etcd, according to their log or health check.
-func findAPIEtcd(v view.Cluster) []occurrence {
+// findAPIEtcdUnreachable finds API servers that cannot reach etcd, according to their log or health check.
+func findAPIEtcdUnreachable(v view.Cluster) []occurrence {
 	logged := fromComponents(logMatches(v, cluster.CauseEtcdUnreachable), "kube-apiserver")
 	all := groupBySubject(slices.DeleteFunc(logged, func(s logMatch) bool { return apiHasEtcd(v, s.host) || laterRunSucceeded(v, s) }))
 	for _, a := range v.APIProbes(view.Direct) {
-		if check, ok := failedEtcd(a); ok && !apiStarved(v, a) {
+		if check, ok := failedEtcdCheck(a); ok && !apiStarved(v, a) {
 			all = append(all, occurrenceOf(a.Host, []any{"kube-apiserver", check}, check).rated(Certain))
 		}
 	}
-	return merged(append(all, shortLivedAPIServers(v, etcdTimeoutMin, etcdTimeoutMax)...))
+	return mergeBySubject(append(all, shortLivedAPIServers(v, etcdTimeoutMin, etcdTimeoutMax)...))
 }
 
 // isEtcdCheck reports whether an API server health check queries etcd.
 func isEtcdCheck(check string) bool { return check == "etcd" || check == "etcd-readiness" }
 
-// failedEtcd describes an API server's failed etcd health check, if there is one.
-func failedEtcd(a view.APIProbe) (i18n.Text, bool) {
+// failedEtcdCheck describes an API server's failed etcd health check, if there is one.
+func failedEtcdCheck(a view.APIProbe) (i18n.Text, bool) {
 	if a.API.Layer != cluster.LayerHTTP || !a.API.Ready.OK {
 		return i18n.Text{}, false
 	}

@@ -82,7 +82,7 @@ func backupGapRules() []rule {
 // findBackupIncomplete finds snapshots that are stored without the control plane's keys, and vault
 // backups with missing files. Their data would be unusable on new hosts.
 func findBackupIncomplete(v view.Cluster) []occurrence {
-	out := incompletePlaces(v)
+	out := findIncompleteLocations(v)
 	otherClusters, seen := selection.ForeignBackups(v), map[string]bool{}
 	for _, b := range v.Facts.Backups.Value {
 		lacks := strings.Join(b.Missing, "\n")
@@ -100,9 +100,9 @@ func findBackupIncomplete(v view.Cluster) []occurrence {
 	return out
 }
 
-// incompletePlaces checks all snapshot locations together, because the keys may be in a different
+// findIncompleteLocations checks all snapshot locations together, because the keys may be in a different
 // directory than the snapshots. It is skipped if there is a vault, which stores the keys itself.
-func incompletePlaces(v view.Cluster) []occurrence {
+func findIncompleteLocations(v view.Cluster) []occurrence {
 	wanted := wantedParts(v)
 	if v.Facts.Config.Vault != nil || len(wanted) == 0 || !slices.ContainsFunc(v.Snapshots(), v.IsIntactSnapshot) {
 		return nil
@@ -110,11 +110,11 @@ func incompletePlaces(v view.Cluster) []occurrence {
 	have, checked := map[string]bool{}, []string{}
 	for _, p := range v.Facts.Config.Snapshots {
 		h, ok := v.Facts.Host(p.Host)
-		at := slices.IndexFunc(h.Node.Places, func(b cluster.BackupPlace) bool { return b.Path == p.Path })
-		if !ok || !h.Reached.OK || at < 0 || !h.Node.Places[at].Parts.OK {
+		index := slices.IndexFunc(h.Node.Places, func(b cluster.BackupPlace) bool { return b.Path == p.Path })
+		if !ok || !h.Reached.OK || index < 0 || !h.Node.Places[index].Parts.OK {
 			return nil // the keys may be in this unreadable location
 		}
-		for _, part := range h.Node.Places[at].Parts.Value {
+		for _, part := range h.Node.Places[index].Parts.Value {
 			have[part] = true
 		}
 		checked = append(checked, p.Host+":"+p.Path)
@@ -129,7 +129,7 @@ func incompletePlaces(v view.Cluster) []occurrence {
 // wantedParts returns the keys and configuration that the hosts use and a backup must include.
 func wantedParts(v view.Cluster) []string {
 	wanted := map[string]bool{}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Identity {
 			switch {
 			case !f.Digest.OK:

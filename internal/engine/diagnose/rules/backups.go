@@ -67,7 +67,7 @@ func backupRules() []rule {
 		},
 		{
 			code: BackupOtherCluster, severity: Warning, needs: []Need{NeedSnapshots},
-			find: findBackupOther, params: []string{"member", "members"},
+			find: findBackupOfOtherCluster, params: []string{"member", "members"},
 			title: text{"Backup of another cluster", "备份属于另一个集群"},
 			finding: text{
 				"{subject} lists member {member} ({members} members), which is not in salvor.yaml. It is a backup of another cluster.",
@@ -164,7 +164,7 @@ func findBackupNoDigest(v view.Cluster) []occurrence {
 	return out
 }
 
-func findBackupOther(v view.Cluster) []occurrence {
+func findBackupOfOtherCluster(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, b := range v.Snapshots() {
 		if b.DB.OK && !v.OfThisCluster(b.DB.Value.Members) {

@@ -81,7 +81,7 @@ func balancerRules() []rule {
 		{
 			code: BalancerOther, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside, NeedIdentity},
 			causes: []Code{CADiffers},
-			find:   findBalancerOther, params: []string{"certificate", "issuer"},
+			find:   findBalancerOfOtherCluster, params: []string{"certificate", "issuer"},
 			title: text{"Load balancer leads to another control plane", "负载均衡指向了另一个控制平面"},
 			finding: text{
 				"{subject} presents a certificate from another CA: {certificate}, issued by {issuer}.",
@@ -104,7 +104,7 @@ func balancerRules() []rule {
 func findBalancerDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	at := map[string]int{} // index into out, by URL
-	for _, a := range balancers(v) {
+	for _, a := range balancerProbes(v) {
 		readyCount := readyAPIServers(v)
 		if a.Host == coordinatorName { // its probe counts only if no host gets through
 			readyCount = 0
@@ -118,7 +118,7 @@ func findBalancerDown(v view.Cluster) []occurrence {
 		} else if a.API.Layer == cluster.LayerHTTP {
 			continue
 		}
-		if readyCount == 0 || isolated(v, a.Host) && reachedFromHosts(v, a.API.URL) {
+		if readyCount == 0 || isCutOff(v, a.Host) && reachedFromHosts(v, a.API.URL) {
 			continue
 		}
 		line := i18n.Textf("from %s: %s (%s): failed after the %s layer: %s", a.Host, a.API.URL, a.API.Named, a.API.Layer, why)
@@ -153,14 +153,14 @@ func findBalancerNotFromUs(v view.Cluster) []occurrence {
 // another one is.
 func findBalancerUnready(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, a := range balancers(v) {
+	for _, a := range balancerProbes(v) {
 		if a.API.Ready.OK && !a.API.Ready.Value.OK && readyAPIServers(v) > 0 && !notAnAPIServer(v, a.API) && mayBeUnreadyServer(v, a.API) {
 			out = append(out, occurrenceOf(a.API.URL, []any{a.Host, readyAPIServers(v)},
 				i18n.Textf("from %s: %s/readyz returned %d (%s); ready API servers: %d", a.Host, a.API.URL, a.API.Ready.Value.Status,
 					strings.Join(a.API.Ready.Value.Failed, ", "), readyAPIServers(v))))
 		}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }
 
 // mayBeUnreadyServer reports whether a failed /readyz behind a load balancer can come from a
@@ -178,15 +178,15 @@ func mayBeUnreadyServer(v view.Cluster, answer cluster.APIServer) bool {
 	})
 }
 
-// findBalancerOther finds load balancer URLs that present a certificate from another CA, which means
+// findBalancerOfOtherCluster finds load balancer URLs that present a certificate from another CA, which means
 // that another cluster responds there.
-func findBalancerOther(v view.Cluster) []occurrence {
+func findBalancerOfOtherCluster(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, a := range append(v.APIProbes(view.ViaBalancer), coordinatorProbes(v, view.ViaBalancer)...) {
-		if c := a.API.Certificate; foreignIssuer(v, a.API) {
+		if c := a.API.Certificate; hasForeignIssuer(v, a.API) {
 			out = append(out, occurrenceOf(a.API.URL, []any{c.Value.Subject, c.Value.Issuer},
 				i18n.Textf("from %s: %s presents certificate %s issued by %s", a.Host, a.API.URL, c.Value.Subject, c.Value.Issuer)))
 		}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }

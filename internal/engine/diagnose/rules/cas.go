@@ -20,7 +20,7 @@ func caRules() []rule {
 	return []rule{
 		{
 			code: CADiffers, severity: Critical, needs: []Need{NeedIdentity},
-			find: findDiffers("ca"), params: []string{"file", "groups"},
+			find: findDifferingFile("ca"), params: []string{"file", "groups"},
 			title: text{"Control plane nodes have different CAs", "各控制平面节点的 CA 不一致"},
 			finding: text{
 				"The control plane nodes do not have the same CA {file}: {groups}. Each rejects the certificates that the other has signed.",
@@ -57,7 +57,7 @@ func caRules() []rule {
 		},
 		{
 			code: FrontProxyDiffers, severity: Warning, needs: []Need{NeedIdentity},
-			find: findDiffers("front-proxy-ca"), params: []string{"file", "groups"},
+			find: findDifferingFile("front-proxy-ca"), params: []string{"file", "groups"},
 			title: text{"Control plane nodes have different front-proxy CAs", "各控制平面节点的 front-proxy CA 不一致"},
 			finding: text{
 				"The control plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that handles the request.",
@@ -77,11 +77,11 @@ func caRules() []rule {
 	}
 }
 
-// findDiffers returns a detector for a CA or key file that differs between control plane nodes.
-func findDiffers(name string) func(view.Cluster) []occurrence {
+// findDifferingFile returns a detector for a CA or key file that differs between control plane nodes.
+func findDifferingFile(name string) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var files []heldFile
-		for _, k := range kubes(v) {
+		for _, k := range kubeHosts(v) {
 			for _, f := range k.facts.Identity {
 				if f.Name == name && f.Digest.OK {
 					files = append(files, heldFile{k.host, f.Path, f.Digest.Value})
@@ -96,7 +96,7 @@ func findDiffers(name string) func(view.Cluster) []occurrence {
 // first. The members' own CA files count only while some member is not serving, because they can
 // differ harmlessly during a CA rotation.
 func findEtcdCADiffers(v view.Cluster) []occurrence {
-	if out := findDiffers("etcd-ca")(v); len(out) > 0 || len(v.InState(cluster.StateServing)) == len(v.Members) {
+	if out := findDifferingFile("etcd-ca")(v); len(out) > 0 || len(v.InState(cluster.StateServing)) == len(v.Members) {
 		return out
 	}
 	var files []heldFile

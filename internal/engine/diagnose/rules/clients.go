@@ -102,6 +102,6 @@ func clientRules() []rule {
 }
 
 // findOngoing returns a detector for an error that clients have logged at least minCount times, and still log.
-func findOngoing(cause cluster.Cause, least int) func(view.Cluster) []occurrence {
-	return func(v view.Cluster) []occurrence { return groupBySubject(ongoing(v, cause, least)) }
+func findOngoing(cause cluster.Cause, minCount int) func(view.Cluster) []occurrence {
+	return func(v view.Cluster) []occurrence { return groupBySubject(ongoingErrors(v, cause, minCount)) }
 }

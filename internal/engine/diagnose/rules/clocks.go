@@ -57,7 +57,7 @@ func clockRules() []rule {
 		},
 		{
 			code: ClockUnsynced, severity: Info, needs: []Need{NeedClock},
-			find:      findUnsynced,
+			find:      findUnsyncedClocks,
 			transient: true,
 			title:     text{"Clock not synchronized", "时钟未同步"},
 			finding: text{
@@ -158,7 +158,7 @@ func findHardwareClock(v view.Cluster) []occurrence {
 	return out
 }
 
-func findUnsynced(v view.Cluster) []occurrence {
+func findUnsyncedClocks(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if c := h.Node.Clock; c.OK && c.Value.Synchronized.OK && !c.Value.Synchronized.Value {

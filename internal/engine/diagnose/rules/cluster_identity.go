@@ -62,7 +62,7 @@ func clusterIdentityRules() []rule {
 		{
 			code: ClusterIDMismatch, severity: Critical, needs: []Need{NeedDisk, NeedLive},
 			causes: []Code{ClusterReplaced, SingleMemberBoot, RestoredAlone},
-			find:   findMismatch, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
+			find:   findClusterIDMismatch, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member of another cluster", "成员属于另一个集群"},
 			finding: text{
 				"{subject} belongs to another cluster: ID {id}, {members} member(s), revision {revision}. The others are {cluster} with {voters} members, revision {highest} or higher.",
@@ -94,7 +94,7 @@ func findRebootstrap(v view.Cluster) []occurrence {
 	return out
 }
 
-func findMismatch(v view.Cluster) []occurrence {
+func findClusterIDMismatch(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateOtherCluster) {
 		out = append(out, otherClusterOccurrence(v, m, len(m.MemberList())))
@@ -123,8 +123,8 @@ func findRestoredAlone(v view.Cluster) []occurrence {
 			continue
 		}
 		e := list[0]
-		local := strings.Contains(strings.Join(e.PeerURLs, ","), "localhost") || e.Name == "default"
-		if local || anotherIsAlone(v, m) {
+		hasDefaultIdentity := strings.Contains(strings.Join(e.PeerURLs, ","), "localhost") || e.Name == "default"
+		if hasDefaultIdentity || anotherIsAlone(v, m) {
 			out = append(out, occurrenceOf(m.Config.Name, []any{e.ID, e.Name, strings.Join(e.PeerURLs, ",")},
 				i18n.Textf("%s lists one member: %s %q %s; salvor.yaml lists %d", m.Config.Name, e.ID, e.Name, strings.Join(e.PeerURLs, ","), len(v.Members))))
 		}
@@ -137,8 +137,8 @@ func findRestoredAlone(v view.Cluster) []occurrence {
 func anotherIsAlone(v view.Cluster, m view.Member) bool {
 	id, ok := m.ClusterID()
 	for _, o := range v.Members {
-		other, is := o.ClusterID()
-		if o.Config.Name != m.Config.Name && ok && is && other != id && len(o.MemberList()) == 1 {
+		other, otherKnown := o.ClusterID()
+		if o.Config.Name != m.Config.Name && ok && otherKnown && other != id && len(o.MemberList()) == 1 {
 			return true
 		}
 	}

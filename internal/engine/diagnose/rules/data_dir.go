@@ -37,7 +37,7 @@ func dataDirRules() []rule {
 		{
 			code: DataDirLost, severity: Critical, needs: []Need{NeedDisk},
 			causes: []Code{DataDirUnmounted, NodeReset},
-			find:   findLost, params: []string{"dir", "state"},
+			find:   findLostDataDirs, params: []string{"dir", "state"},
 			title: text{"Data dir is gone", "成员数据目录丢失"},
 			finding: text{
 				"{subject}: the data dir {dir} is {state}. This member's copy of the data is lost, unless it is on a volume that is not mounted.",
@@ -74,7 +74,7 @@ func dataDirRules() []rule {
 		{
 			code: DataDirForeign, severity: Critical, needs: []Need{NeedDisk},
 			causes: []Code{DataDirUnmounted},
-			find:   findForeign, params: []string{"dir"},
+			find:   findForeignDataDirs, params: []string{"dir"},
 			title: text{"Data dir holds no etcd data", "数据目录里不是 etcd 数据"},
 			finding: text{
 				"{subject}: {dir} holds files, but no etcd data. The path may be wrong, or a volume may not be mounted.",
@@ -109,7 +109,7 @@ func findUnmounted(v view.Cluster) []occurrence {
 	return out
 }
 
-func findLost(v view.Cluster) []occurrence {
+func findLostDataDirs(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		d := m.Facts.Disk
@@ -140,7 +140,7 @@ func findAllLost(v view.Cluster) []occurrence {
 	return []occurrence{s}
 }
 
-func findForeign(v view.Cluster) []occurrence {
+func findForeignDataDirs(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if d := m.Facts.Disk; d.OK && d.Value.State == cluster.DirForeign {

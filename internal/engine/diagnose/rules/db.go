@@ -23,7 +23,7 @@ func dbRules() []rule {
 		{
 			code: DBDamaged, severity: Critical, needs: []Need{NeedDisk},
 			find: findDamage(cluster.DamageDB, cluster.DamageFreeList), params: []string{"file", "offset", "what"},
-			extraEvidence: lastRun("etcd"),
+			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"db is damaged", "db 损坏"},
 			finding: text{
 				"{subject}: the db is damaged: {file}: {what}. Do not defragment it, and do not delete it.",
@@ -43,7 +43,7 @@ func dbRules() []rule {
 		{
 			code: DBTruncated, severity: Critical, needs: []Need{NeedDisk},
 			find: findDamage(cluster.DamageDBTruncated), params: []string{"file", "offset", "what"},
-			extraEvidence: lastRun("etcd"),
+			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"db file is truncated", "db 文件被截断"},
 			finding: text{
 				"{subject}: the db file is shorter than the size recorded in it: {file}: {what}. etcd and etcdutl crash on it with SIGBUS.",
@@ -62,7 +62,7 @@ func dbRules() []rule {
 		{
 			code: SnapDBMissing, severity: Critical, needs: []Need{NeedDisk},
 			find: findDamage(cluster.DamageDBMissing), params: []string{"file", "offset", "what"},
-			extraEvidence: lastRun("etcd"),
+			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"db is missing", "缺少 db"},
 			finding: text{
 				"{subject}: the data dir has no db: {what}. etcd cannot start from the WAL alone.",

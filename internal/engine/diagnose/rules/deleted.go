@@ -80,23 +80,23 @@ func definitionList() nameList {
 		func(o cluster.APIObjects) cluster.Known[[]string] { return o.Definitions }, "CRD"}
 }
 
-// deleted returns the names that are in the newest backup but in no API server, that backup, and the
+// deletedNames returns the names that are in the newest backup but in no API server, that backup, and the
 // URL of an API server that was queried.
-func deleted(v view.Cluster, l nameList) (names []string, from view.Snapshot, asked string) {
+func deletedNames(v view.Cluster, l nameList) (names []string, from view.Snapshot, queriedURL string) {
 	from, ok := lastBackup(v)
 	if !ok || !l.inBackup(from.Hazards.Value).OK {
 		return nil, view.Snapshot{}, ""
 	}
 	have := map[string]bool{}
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		if current := l.inCluster(o.APIObjects); current.OK && o.System.OK {
-			asked = o.URL
+			queriedURL = o.URL
 			for _, name := range current.Value {
 				have[name] = true
 			}
 		}
 	}
-	if asked == "" {
+	if queriedURL == "" {
 		return nil, view.Snapshot{}, ""
 	}
 	for _, name := range l.inBackup(from.Hazards.Value).Value {
@@ -104,13 +104,13 @@ func deleted(v view.Cluster, l nameList) (names []string, from view.Snapshot, as
 			names = append(names, name)
 		}
 	}
-	return names, from, asked
+	return names, from, queriedURL
 }
 
 // findDeleted returns a detector for names that are in this cluster's newest backup but not in the API.
 func findDeleted(l nameList) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
-		names, from, asked := deleted(v, l)
+		names, from, asked := deletedNames(v, l)
 		if len(names) == 0 {
 			return nil
 		}
@@ -137,8 +137,8 @@ func rateDeleted(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
 }
 
 // Extractable returns the deleted names that no other finding explains, and the backup that has them.
-func Extractable(v view.Cluster, fs []Finding) (names []string, from view.Snapshot, ok bool) {
-	for _, f := range fs {
+func Extractable(v view.Cluster, findings []Finding) (names []string, from view.Snapshot, ok bool) {
+	for _, f := range findings {
 		l := namespaceList()
 		switch {
 		case len(f.CausedBy) > 0:
@@ -148,7 +148,7 @@ func Extractable(v view.Cluster, fs []Finding) (names []string, from view.Snapsh
 		case f.Code != NamespaceDeleted:
 			continue
 		}
-		more, b, _ := deleted(v, l)
+		more, b, _ := deletedNames(v, l)
 		names, from, ok = append(names, more...), b, true
 	}
 	return names, from, ok
@@ -157,7 +157,7 @@ func Extractable(v view.Cluster, fs []Finding) (names []string, from view.Snapsh
 // kubeSystemUID returns the UID of the kube-system namespace, if all API servers that report one
 // agree.
 func kubeSystemUID(v view.Cluster) (uid string, ok bool) {
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		switch {
 		case !o.System.OK:
 		case ok && o.System.Value != uid:

@@ -81,7 +81,7 @@ func TestQuotaFromCommandLine(t *testing.T) {
 	}
 	f := twoHosts()
 	f.Hosts[0].Node.Kubernetes.Value.Manifests = manifests(cluster.StaticPod{Name: "etcd", Command: []string{"etcd", "--quota-backend-bytes=4096"}})
-	if got, _, _ := quota(view.New(f)); got != 4096 {
+	if got, _, _ := lowestQuota(view.New(f)); got != 4096 {
 		t.Errorf("from the manifest of a stopped member: got %d, want 4096", got)
 	}
 }
@@ -119,7 +119,7 @@ func TestLogMessageExtraction(t *testing.T) {
 		`{"level":"warn"}`: `{"level":"warn"}`,
 		``:                 ``,
 	} {
-		if got := (logMatch{sign: cluster.LogMatch{Sample: line}}).message(); got != want {
+		if got := (logMatch{logged: cluster.LogMatch{Sample: line}}).message(); got != want {
 			t.Errorf("%s\ngot %q, want %q", line, got, want)
 		}
 	}

@@ -43,7 +43,7 @@ func diskRules() []rule {
 		{
 			code: DiskReadOnly, severity: Critical, needs: []Need{NeedSpace},
 			causes: []Code{DiskIOError},
-			find:   findReadOnly, params: []string{"path"},
+			find:   findReadOnlyDisks, params: []string{"path"},
 			title: text{"File system is read-only", "文件系统变为只读"},
 			finding: text{
 				"{subject}: the file system of {path} is read-only, so etcd cannot start. Look for I/O errors in the kernel log, and copy the disk before you remount or fsck it. A restore would not help.",
@@ -61,7 +61,7 @@ func diskRules() []rule {
 		},
 		{
 			code: DiskFull, severity: Critical, needs: []Need{NeedSpace},
-			find: findFull, params: []string{"path", "bytes", "inodes"},
+			find: findFullDisks, params: []string{"path", "bytes", "inodes"},
 			title: text{"Disk of a member is full", "成员磁盘已满"},
 			finding: text{
 				"{subject}: the file system of {path} is full ({bytes} bytes, {inodes} inodes free), and etcd cannot write its WAL. Free space, but never delete anything below the data dir. A restore would not help.",
@@ -100,7 +100,7 @@ func diskRules() []rule {
 		{
 			code: DiskFilling, severity: Warning, needs: []Need{NeedSpace},
 			causes: []Code{DiskFull, NodeDiskFull},
-			find:   findFilling, params: []string{"path", "free", "total"},
+			find:   findFillingDisks, params: []string{"path", "free", "total"},
 			transient: true,
 			title:     text{"Disk of a member is nearly full", "成员磁盘即将写满"},
 			finding: text{
@@ -125,7 +125,7 @@ const spaceNeeded = 64 << 20
 // inodesNeeded is the number of files that etcd must be able to create.
 const inodesNeeded = 16
 
-func isFull(s cluster.Space) bool {
+func isTooFullToStart(s cluster.Space) bool {
 	return s.FreeBytes < spaceNeeded || s.TotalInodes > 0 && s.FreeInodes < inodesNeeded
 }
 
@@ -138,12 +138,12 @@ func isExhausted(s cluster.Space) bool {
 	return s.FreeBytes < minFreeBytes || s.TotalInodes > 0 && s.FreeInodes < inodesNeeded
 }
 
-// fullFor reports whether a file system is too full for a member to keep serving, or to start.
-func fullFor(m view.Member, s cluster.Space) bool {
+// isTooFullFor reports whether a file system is too full for a member to keep serving, or to start.
+func isTooFullFor(m view.Member, s cluster.Space) bool {
 	if m.State == cluster.StateServing {
 		return isExhausted(s)
 	}
-	return isFull(s)
+	return isTooFullToStart(s)
 }
 
 // memberFileSystems returns the file systems of a member's data dir and WAL dir.
@@ -157,11 +157,11 @@ func memberFileSystems(m view.Member) []cluster.Space {
 	return out
 }
 
-func findFull(v view.Cluster) []occurrence {
+func findFullDisks(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
-			if fullFor(m, s) {
+			if isTooFullFor(m, s) {
 				out = append(out, occurrenceOf(m.Config.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
 					i18n.Textf("%s: %d bytes and %d inodes free", s.Path, s.FreeBytes, s.FreeInodes)))
 				break
@@ -171,7 +171,7 @@ func findFull(v view.Cluster) []occurrence {
 	return out
 }
 
-func findReadOnly(v view.Cluster) []occurrence {
+func findReadOnlyDisks(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
@@ -186,7 +186,7 @@ func findReadOnly(v view.Cluster) []occurrence {
 
 // DiskBlocksStart reports whether a full or read-only disk prevents a member from starting.
 func DiskBlocksStart(m view.Member) bool {
-	return slices.ContainsFunc(memberFileSystems(m), func(s cluster.Space) bool { return s.ReadOnly || isFull(s) })
+	return slices.ContainsFunc(memberFileSystems(m), func(s cluster.Space) bool { return s.ReadOnly || isTooFullToStart(s) })
 }
 
 // findNodeFull finds full file systems that the kubelet, the container runtime or logs are on. They
@@ -209,12 +209,12 @@ func findNodeFull(v view.Cluster) []occurrence {
 	return out
 }
 
-// findFilling finds member file systems that are nearly full.
-func findFilling(v view.Cluster) []occurrence {
+// findFillingDisks finds member file systems that are nearly full.
+func findFillingDisks(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		for _, s := range memberFileSystems(m) {
-			if !fullFor(m, s) && s.FreeBytes < s.TotalBytes/20 && s.FreeBytes < 2<<30 {
+			if !isTooFullFor(m, s) && s.FreeBytes < s.TotalBytes/20 && s.FreeBytes < 2<<30 {
 				out = append(out, occurrenceOf(m.Config.Name, []any{s.Path, s.FreeBytes, s.TotalBytes},
 					i18n.Textf("%s: %d of %d bytes free", s.Path, s.FreeBytes, s.TotalBytes)))
 				break

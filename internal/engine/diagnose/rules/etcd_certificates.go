@@ -83,7 +83,7 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: CertExpiring, severity: Warning, needs: []Need{NeedCertificates},
-			find: findCerts(expiring), params: []string{"file", "from", "to", "clock"},
+			find: findCerts(expiresSoon), params: []string{"file", "from", "to", "clock"},
 			title: text{"etcd certificate expires soon", "etcd 证书即将过期"},
 			finding: text{
 				"{subject}: certificate {file} expires at {to}. A running etcd may hide this until its next restart, so renew it in advance.",
@@ -100,7 +100,7 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: ServesOldCert, severity: Warning, needs: []Need{NeedCertificates},
-			find: findServesOld, params: []string{"served", "file"},
+			find: findServesOldCert, params: []string{"served", "file"},
 			title: text{"etcd serves an old certificate", "etcd 仍在使用旧证书"},
 			finding: text{
 				"{subject} serves a different certificate at {served} than the one in {file}.",
@@ -117,7 +117,7 @@ func etcdCertificateRules() []rule {
 		},
 		{
 			code: CertWrongName, severity: Critical, needs: []Need{NeedCertificates},
-			find: findWrongName, params: []string{"file", "name"},
+			find: findCertsWithWrongName, params: []string{"file", "name"},
 			title: text{"etcd certificate lacks the member's address", "etcd 证书中缺少成员地址"},
 			finding: text{
 				"{subject}: certificate {file} does not include {name}; the other members reject it.",
@@ -149,7 +149,7 @@ func findCAExpired(v view.Cluster) []occurrence {
 		out = append(out, occurrenceOf(subject, []any{path, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now)},
 			i18n.Textf("%s (%s): valid %s to %s, clock %s", path, c.Subject, formatTime(c.NotBefore), formatTime(c.NotAfter), formatTime(now))))
 	}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Certs {
 			if strings.HasSuffix(c.Role, "ca") && c.Certificate.OK && view.Expired(c.Certificate.Value, k.now) {
 				add(k.host, c.Path, c.Certificate.Value, k.now)
@@ -166,14 +166,14 @@ func findCAExpired(v view.Cluster) []occurrence {
 	return out
 }
 
-// findCerts returns a detector for the member certificates for which hit is true, using the clock of
+// findCerts returns a detector for the member certificates that match, using the clock of
 // the member's own host.
-func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view.Cluster) []occurrence {
+func findCerts(matches func(cluster.Certificate, time.Time) bool) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
 		for _, m := range v.Members {
 			for _, c := range m.Facts.Certificates {
-				if !c.OK || !hit(c.Value, m.Now) {
+				if !c.OK || !matches(c.Value, m.Now) {
 					continue
 				}
 				out = append(out, occurrenceOf(m.Config.Name, []any{c.Value.Source, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now)},
@@ -181,12 +181,12 @@ func findCerts(hit func(cluster.Certificate, time.Time) bool) func(view.Cluster)
 						c.Value.Subject, formatTime(c.Value.NotBefore), formatTime(c.Value.NotAfter), formatTime(m.Now))))
 			}
 		}
-		return merged(out)
+		return mergeBySubject(out)
 	}
 }
 
-// findServesOld finds members that serve a different certificate than the one on disk.
-func findServesOld(v view.Cluster) []occurrence {
+// findServesOldCert finds members that serve a different certificate than the one on disk.
+func findServesOldCert(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		disk := map[string]cluster.Certificate{}
@@ -207,9 +207,9 @@ func findServesOld(v view.Cluster) []occurrence {
 	return out
 }
 
-// findWrongName finds server and peer certificates that are not valid for the member's address. A
+// findCertsWithWrongName finds server and peer certificates that are not valid for the member's address. A
 // certificate without SANs is skipped.
-func findWrongName(v view.Cluster) []occurrence {
+func findCertsWithWrongName(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if m.State == cluster.StateServing && v.QuorumServing && len(v.InState(cluster.StateServing)) == len(v.Members) {
@@ -238,7 +238,7 @@ func findWrongName(v view.Cluster) []occurrence {
 // expiryWarning is how long before its expiry a certificate is reported.
 const expiryWarning = 30 * 24 * time.Hour
 
-func expiring(c cluster.Certificate, now time.Time) bool {
+func expiresSoon(c cluster.Certificate, now time.Time) bool {
 	return !view.Expired(c, now) && now.Add(expiryWarning).After(c.NotAfter)
 }
 

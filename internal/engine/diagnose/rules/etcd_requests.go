@@ -20,7 +20,7 @@ func etcdRequestRules() []rule {
 	return []rule{
 		{
 			code: AuthLockout, severity: Critical, needs: []Need{NeedLive, NeedLinearizable, NeedDB},
-			find: findAuth, params: []string{"why", "user", "file"},
+			find: findAuthLockout, params: []string{"why", "user", "file"},
 			title: text{"etcd authentication rejects Salvor", "etcd 认证拒绝了 Salvor"},
 			finding: text{
 				"{subject}: etcd's own authentication is enabled and rejects Salvor: {why}. Salvor needs a user with the role root (`client.user` and `client.passwordFile` in salvor.yaml).{ It tried {user}: check that name, its role, and the contents of {file} on that host.}",
@@ -80,16 +80,16 @@ func etcdRequestRules() []rule {
 	}
 }
 
-// findAuth finds members with etcd authentication enabled, for which Salvor has no valid user.
-func findAuth(v view.Cluster) []occurrence {
+// findAuthLockout finds members with etcd authentication enabled, for which Salvor has no valid user.
+func findAuthLockout(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		l, as := m.Facts.Live, v.Facts.Config.ForHost(m.Config.Host).Client
-		if l.OK && !l.Value.Linearizable.OK && l.Value.Linearizable.Reason == cluster.ReasonLogin {
-			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.Linearizable.Explain(), as.User, as.PasswordFile}, view.Prefixed(m.Config.Name, l.Value.Linearizable.Explain())))
+		live, login := m.Facts.Live, v.Facts.Config.ForHost(m.Config.Host).Client
+		if live.OK && !live.Value.Linearizable.OK && live.Value.Linearizable.Reason == cluster.ReasonLogin {
+			out = append(out, occurrenceOf(m.Config.Name, []any{live.Value.Linearizable.Explain(), login.User, login.PasswordFile}, view.Prefixed(m.Config.Name, live.Value.Linearizable.Explain())))
 		} else if m.LockedOut() {
-			out = append(out, occurrenceOf(m.Config.Name, []any{l.Explain(), as.User, as.PasswordFile}, view.Prefixed(m.Config.Name, l.Explain())))
-		} else if d := m.Facts.Disk; !l.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && as.User == "" {
+			out = append(out, occurrenceOf(m.Config.Name, []any{live.Explain(), login.User, login.PasswordFile}, view.Prefixed(m.Config.Name, live.Explain())))
+		} else if d := m.Facts.Disk; !live.OK && d.OK && d.Value.DB.OK && d.Value.DB.Value.AuthEnabled && login.User == "" {
 			out = append(out, occurrenceOf(m.Config.Name, []any{i18n.Textf("auth is enabled in the db"), "", ""}, i18n.Textf("%s: auth is enabled", m.Config.DB())))
 		}
 	}
@@ -121,7 +121,7 @@ func findDefragmenting(v view.Cluster) []occurrence {
 func defragInProgress(v view.Cluster, m view.Member) []logMatch {
 	ended := logMatches(v, cluster.CauseDefragEnded)
 	return slices.DeleteFunc(logMatches(v, cluster.CauseDefragBegun), func(begun logMatch) bool {
-		finishes := func(e logMatch) bool { return e.subject == begun.subject && !begun.sign.Last.After(e.sign.Last) }
+		finishes := func(e logMatch) bool { return e.subject == begun.subject && !begun.logged.Last.After(e.logged.Last) }
 		return begun.subject != m.Config.Name || slices.ContainsFunc(ended, finishes)
 	})
 }

@@ -22,7 +22,7 @@ func startSetupRules() []rule {
 		{
 			code: PortInUse, severity: Critical, needs: []Need{NeedLogs},
 			find: findStartupErrors(cluster.CausePortInUse), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd's port is in use", "etcd 的端口被占用"},
 			finding: text{
 				"{subject}: another process uses its port: {line}. Often it is an etcd started by hand or by an old unit.",
@@ -42,7 +42,7 @@ func startSetupRules() []rule {
 			code: EtcdBadFlag, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ManifestDuplicate},
 			find:   findStartupErrors(cluster.CauseBadFlag), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd does not accept a flag", "etcd 不接受某个参数"},
 			finding: text{
 				"{subject}: etcd does not recognize a flag, or does not accept the value of a flag or variable: {line}.",
@@ -61,7 +61,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdPermission, severity: Critical, needs: []Need{NeedLogs, NeedDisk},
 			causes: []Code{DiskReadOnly},
-			find:   findDenied, params: []string{"component", "line"},
+			find:   findPermissionDenied, params: []string{"component", "line"},
 			rate:  rateByLogAge,
 			title: text{"etcd has no permission to access its files", "etcd 没有文件权限"},
 			finding: text{
@@ -82,7 +82,7 @@ func startSetupRules() []rule {
 			code: EtcdTLSFile, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ManifestFiles},
 			find:   findStartupErrors(cluster.CauseTLSFile), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd cannot use a certificate or key file", "etcd 无法使用某个证书或私钥文件"},
 			finding: text{
 				"{subject}: etcd does not start because it cannot use one of its certificate or key files: {line}.",
@@ -101,7 +101,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdDowngrade, severity: Critical, needs: []Need{NeedLogs},
 			find: findStartupErrors(cluster.CauseDowngrade), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd is older than its data", "etcd 版本低于数据的版本"},
 			finding: text{
 				"{subject}: this etcd is older than the data: {line}.",
@@ -120,7 +120,7 @@ func startSetupRules() []rule {
 		{
 			code: EtcdOldStore, severity: Critical, needs: []Need{NeedLogs},
 			find: findStartupErrors(cluster.CauseOldStore), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd refuses to start with v2 data", "etcd 因存在 v2 数据拒绝启动"},
 			finding: text{
 				"{subject}: this etcd no longer has the v2 API, and the data dir contains v2 keys: {line}.",
@@ -140,7 +140,7 @@ func startSetupRules() []rule {
 			code: EtcdTooManyLearners, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{LearnerUnstarted},
 			find:   findStartupErrors(cluster.CauseTooManyLearners), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"Cluster already has a learner", "集群已有一个 learner"},
 			finding: text{
 				"{subject}: {line}. Either an earlier learner was never promoted or, before 3.5.20, a promotion was not stored.",
@@ -159,9 +159,9 @@ func startSetupRules() []rule {
 	}
 }
 
-// findDenied finds members that are not serving and cannot access their files, according to their
+// findPermissionDenied finds members that are not serving and cannot access their files, according to their
 // logs or to the files' owners and modes.
-func findDenied(v view.Cluster) []occurrence {
+func findPermissionDenied(v view.Cluster) []occurrence {
 	out := findStartupErrors(cluster.CausePermission)(v)
 	for _, m := range v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateDamaged) {
 		if why := m.Facts.Disk.Value.ExplainBarred(); m.Facts.Disk.OK && !why.IsZero() {
@@ -169,5 +169,5 @@ func findDenied(v view.Cluster) []occurrence {
 			out = append(out, occurrenceOf(m.Config.Name, []any{"etcd", why}, why).rated(Likely))
 		}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }

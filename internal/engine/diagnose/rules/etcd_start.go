@@ -23,7 +23,7 @@ func startIdentityRules() []rule {
 			code: WipedRejoin, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{DataDirUnmounted},
 			find:   findStartupErrors(cluster.CauseWiped), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"Wiped member started with its old identity", "数据被清空的成员以旧身份启动"},
 			finding: text{
 				"{subject} was started on an empty data dir with its old member ID: {line}.",
@@ -43,7 +43,7 @@ func startIdentityRules() []rule {
 			code: LogLostEntries, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{ClusterIDMismatch},
 			find:   findStartupErrors(cluster.CauseLogLost), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"WAL has lost acknowledged entries", "WAL 丢失了已确认的记录"},
 			finding: text{
 				"{subject}: its WAL lacks entries that it once had: {line}. Either the disk confirmed writes that it had not stored, or the host was rolled back to an old image.",
@@ -63,7 +63,7 @@ func startIdentityRules() []rule {
 			code: AlreadyBootstrapped, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{DataDirUnmounted, DataDirLost},
 			find:   findBootstrapped, params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd refuses to bootstrap with an old identity", "etcd 拒绝以旧身份重新引导"},
 			finding: text{
 				"{subject}: the other members report that this member has already been bootstrapped: {line}. Its data dir is new, but its identity is old. The error comes from a safety check in etcd and is not the underlying fault.",
@@ -82,7 +82,7 @@ func startIdentityRules() []rule {
 		{
 			code: MemberNameUnknown, severity: Critical, needs: []Need{NeedLogs},
 			find: findStartupErrors(cluster.CauseNameUnknown), params: []string{"component", "line"},
-			extraEvidence: lastRun("etcd"), rate: rateByLogAge,
+			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd's name is missing from --initial-cluster", "--initial-cluster 中没有 etcd 自己的名称"},
 			finding: text{
 				"{subject}: etcd's own name is missing from --initial-cluster: {line}.",
@@ -112,7 +112,7 @@ func findStartupErrors(causes ...cluster.Cause) func(view.Cluster) []occurrence 
 			}
 			m := v.Member(s.subject)
 			responds := m.State == cluster.StateServing || m.State == cluster.StateNoQuorum || m.State == cluster.StateLearner
-			if m.Config.Name == s.subject && !responds && !mayBeFixed(m, s.sign) {
+			if m.Config.Name == s.subject && !responds && !mayBeFixed(m, s.logged) {
 				out = append(out, s)
 			}
 		}

@@ -24,7 +24,7 @@ func Explain(code Code, lang i18n.Language) (string, bool) {
 	for _, r := range all {
 		if r.code == code {
 			var b strings.Builder
-			r.page(&b, all, lang)
+			r.writePage(&b, all, lang)
 			return b.String(), true
 		}
 	}
@@ -39,13 +39,13 @@ func Pages(lang i18n.Language) string {
 	writeIndex(&b, all, lang)
 	for _, r := range all {
 		b.WriteString("\n<a id=\"" + string(r.code) + "\"></a>\n\n") // titles change, codes do not
-		r.page(&b, all, lang)
+		r.writePage(&b, all, lang)
 	}
 	return b.String()
 }
 
-// page writes the rule's Markdown section. all is the rule table, which shows what this failure can cause.
-func (r rule) page(b *strings.Builder, all []rule, lang i18n.Language) {
+// writePage writes the rule's Markdown section. all is the rule table, which shows what this failure can cause.
+func (r rule) writePage(b *strings.Builder, all []rule, lang i18n.Language) {
 	word := func(key string) string { return i18n.New(key).In(lang) }
 	item := func(head, text string) {
 		if text != "" {

@@ -65,27 +65,27 @@ const (
 )
 
 // Has reports whether any finding has one of the codes.
-func Has(fs []Finding, cs ...Code) bool {
-	return slices.ContainsFunc(fs, func(f Finding) bool { return slices.Contains(cs, f.Code) })
+func Has(findings []Finding, cs ...Code) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return slices.Contains(cs, f.Code) })
 }
 
 // RootCause returns the first finding in table order that has no cause, preferring higher severity.
 // An informational finding counts only if it explains a more severe one.
-func RootCause(fs []Finding) (Finding, bool) {
-	for _, f := range fs {
+func RootCause(findings []Finding) (Finding, bool) {
+	for _, f := range findings {
 		if (f.Code == SameIDOtherHistory || f.Code == ClusterReplaced) && len(f.CausedBy) == 0 {
 			return f, true // no other repair is planned before the operator has chosen a history
 		}
 	}
 	for _, s := range []Severity{Critical, Warning} {
-		for _, f := range fs {
+		for _, f := range findings {
 			if f.Severity == s && len(f.CausedBy) == 0 {
 				return f, true
 			}
 		}
 	}
-	for _, f := range fs {
-		if f.Severity == Info && len(f.CausedBy) == 0 && explainsMoreSevere(f, fs) {
+	for _, f := range findings {
+		if f.Severity == Info && len(f.CausedBy) == 0 && explainsMoreSevere(f, findings) {
 			return f, true
 		}
 	}
@@ -93,15 +93,15 @@ func RootCause(fs []Finding) (Finding, bool) {
 }
 
 // explainsMoreSevere reports whether cause explains a warning or a critical finding.
-func explainsMoreSevere(cause Finding, fs []Finding) bool {
-	return slices.ContainsFunc(fs, func(f Finding) bool { return f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) })
+func explainsMoreSevere(cause Finding, findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Severity != Info && slices.Contains(f.CausedBy, cause.Code) })
 }
 
 // ConflictsIn returns the findings that bear on the choice of data.
-func ConflictsIn(fs []Finding) selection.Conflicts {
-	k := selection.Conflicts{Rewound: Has(fs, HistoryRewound), LeftBehind: Has(fs, DataLeftBehind), Diverged: Has(fs, Diverged),
-		CorruptAlarm: Has(fs, CorruptAlarm), RestoredAlone: Has(fs, RestoredAlone)}
-	for _, f := range fs {
+func ConflictsIn(findings []Finding) selection.Conflicts {
+	k := selection.Conflicts{Rewound: Has(findings, HistoryRewound), LeftBehind: Has(findings, DataLeftBehind), Diverged: Has(findings, Diverged),
+		CorruptAlarm: Has(findings, CorruptAlarm), RestoredAlone: Has(findings, RestoredAlone)}
+	for _, f := range findings {
 		if f.Code == SameIDOtherHistory {
 			k.Forked = f.Subject
 		}

@@ -78,42 +78,42 @@ func hazardAccessRules() []rule {
 }
 
 // hazardCA finds data that records a different CA than the one on the hosts.
-func hazardCA(v view.Cluster, h restoreData) []occurrence {
-	a := h.hazards.Authority
+func hazardCA(v view.Cluster, data restoreData) []occurrence {
+	a := data.hazards.Authority
 	if !a.OK {
 		return nil
 	}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Identity {
 			if f.Name == "ca" && f.Digest.OK && f.Digest.Value != a.Value {
-				return h.report([]any{f.Path, k.host}, i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value)))
+				return data.report([]any{f.Path, k.host}, i18n.Textf("the data records CA %s, but %s on %s is %s", shortDigest(a.Value), f.Path, k.host, shortDigest(f.Digest.Value)))
 			}
 		}
 	}
 	return nil
 }
 
-func hazardTokens(_ view.Cluster, h restoreData) []occurrence {
-	if t := h.hazards.TokensSigned; t.OK && !t.Value {
-		return h.report([]any{t.Explain()}, i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain()))
+func hazardTokens(_ view.Cluster, data restoreData) []occurrence {
+	if t := data.hazards.TokensSigned; t.OK && !t.Value {
+		return data.report([]any{t.Explain()}, i18n.Textf("a stored ServiceAccount token cannot be verified: %s", t.Explain()))
 	}
 	return nil
 }
 
 // hazardAdmin finds data in which admin.conf would have no permissions. Since Kubernetes 1.29, kubeadm
 // grants them through a ClusterRoleBinding that older data lacks.
-func hazardAdmin(v view.Cluster, h restoreData) []occurrence {
-	if h.hazards.Objects == 0 {
+func hazardAdmin(v view.Cluster, data restoreData) []occurrence {
+	if data.hazards.Objects == 0 {
 		return nil
 	}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Certs {
 			groups := groupsOf(c.Certificate.Value.Subject)
-			if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, h.hazards.Admins) {
+			if c.Role != "kubeconfig" || !c.Certificate.OK || !strings.HasSuffix(c.Path, "/admin.conf") || len(groups) == 0 || isClusterAdmin(groups, data.hazards.Admins) {
 				continue
 			}
-			return h.report([]any{c.Path, strings.Join(groups, ", ")},
-				i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, firstFewOr(h.hazards.Admins, i18n.Textf("nobody"))))
+			return data.report([]any{c.Path, strings.Join(groups, ", ")},
+				i18n.Textf("%s on %s has subject %s; the data grants cluster-admin to %s", c.Path, k.host, c.Certificate.Value.Subject, firstFewOr(data.hazards.Admins, i18n.Textf("nobody"))))
 		}
 	}
 	return nil

@@ -111,6 +111,6 @@ func hazardAdmissionRules() []rule {
 	}
 }
 
-func hazardWebhooks(_ view.Cluster, h restoreData) []occurrence {
-	return webhookOccurrence(h.subject, h.hazards.Webhooks, webhookEvidence)
+func hazardWebhooks(_ view.Cluster, data restoreData) []occurrence {
+	return webhookOccurrence(data.subject, data.hazards.Webhooks, webhookEvidence)
 }

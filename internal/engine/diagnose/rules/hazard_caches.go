@@ -103,10 +103,10 @@ func hazardCacheRules() []rule {
 
 // hazardRevision finds data that ends below a revision that has been seen. Clients that watch from
 // the higher revision would receive no events and keep their stale caches.
-func hazardRevision(v view.Cluster, h restoreData) []occurrence {
+func hazardRevision(v view.Cluster, data restoreData) []occurrence {
 	seen := history.ConfirmedRevision(v)
-	if end := max(h.db.Value.Revision, h.revision); seen.OK && h.db.OK && end < seen.Value {
-		return h.report([]any{end, seen.Value, seen.Value - end},
+	if end := max(data.db.Value.Revision, data.revision); seen.OK && data.db.OK && end < seen.Value {
+		return data.report([]any{end, seen.Value, seen.Value - end},
 			i18n.Textf("the data ends at revision %d, but revision %d has been seen", end, seen.Value))
 	}
 	return nil
@@ -114,17 +114,17 @@ func hazardRevision(v view.Cluster, h restoreData) []occurrence {
 
 // hazardCaches finds API servers that are running or cannot be checked. After a restore they would
 // keep serving from their caches.
-func hazardCaches(v view.Cluster, h restoreData) []occurrence {
-	var list []string
+func hazardCaches(v view.Cluster, data restoreData) []occurrence {
+	var hosts []string
 	var evidence []i18n.Text
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
 		configured, _ := v.Facts.Config.Host(n.Host)
 		if observed, _ := v.Facts.Host(n.Host); n.API != "" && !observed.Reached.OK && !configured.Gone {
-			list = append(list, n.Host)
+			hosts = append(hosts, n.Host)
 			evidence = append(evidence, i18n.Textf("%s is unreachable, so it is unknown whether its API server (%s) is running", n.Host, n.API))
 		}
 	}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		var why i18n.Text
 		for _, a := range k.node.APIServers {
 			if a.Direct && (a.Layer == cluster.LayerHTTP || a.Layer == cluster.LayerTLS) {
@@ -135,47 +135,47 @@ func hazardCaches(v view.Cluster, h restoreData) []occurrence {
 			why = i18n.Textf("kube-apiserver is running (PID %d)", p.PID)
 		}
 		if !why.IsZero() {
-			list = append(list, k.host)
+			hosts = append(hosts, k.host)
 			evidence = append(evidence, view.Prefixed(k.host, why))
 		}
 	}
-	if len(list) == 0 {
+	if len(hosts) == 0 {
 		return nil
 	}
-	return h.report([]any{len(list), view.FirstFew(list)}, evidence...)
+	return data.report([]any{len(hosts), view.FirstFew(hosts)}, evidence...)
 }
 
 // hazardKubelets finds the kubelets that would keep their stale state: those that are running, and
 // those on nodes that are not in salvor.yaml, which Salvor cannot restart.
-func hazardKubelets(v view.Cluster, h restoreData) []occurrence {
-	ours := map[string]bool{}
-	var list []string
+func hazardKubelets(v view.Cluster, data restoreData) []occurrence {
+	configured := map[string]bool{}
+	var running []string
 	var evidence []i18n.Text
-	for _, k := range kubes(v) {
-		ours[nodeName(v, k.host)] = true
+	for _, k := range kubeHosts(v) {
+		configured[nodeName(v, k.host)] = true
 		if serviceUp(k.facts.Kubelet.Value) && k.facts.Kubelet.OK {
-			list = append(list, k.host)
+			running = append(running, k.host)
 			evidence = append(evidence, i18n.Textf("%s: the kubelet is running", k.host))
 		}
 	}
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
-		ours[n.NodeName()] = true
+		configured[n.NodeName()] = true
 	}
-	unconfigured := slices.DeleteFunc(slices.Clone(h.hazards.Nodes), func(node string) bool { return ours[node] })
+	unconfigured := slices.DeleteFunc(slices.Clone(data.hazards.Nodes), func(node string) bool { return configured[node] })
 	sort.Strings(unconfigured)
 	for _, n := range unconfigured {
 		evidence = append(evidence, i18n.Textf("node %s is in the data but not in salvor.yaml, so Salvor cannot restart its kubelet", n))
 	}
-	if len(list)+len(unconfigured) > 0 {
-		return h.report([]any{len(list), view.FirstFew(list), len(unconfigured), view.FirstFew(unconfigured)}, evidence[:min(len(evidence), cluster.MaxHazardNames)]...)
+	if len(running)+len(unconfigured) > 0 {
+		return data.report([]any{len(running), view.FirstFew(running), len(unconfigured), view.FirstFew(unconfigured)}, evidence[:min(len(evidence), cluster.MaxHazardNames)]...)
 	}
 	return nil
 }
 
 // hazardDataPlane lists the network components to check after a restore, in order.
-func hazardDataPlane(_ view.Cluster, h restoreData) []occurrence {
-	if list := h.hazards.DataPlane; len(list) > 0 {
-		return h.report([]any{strings.Join(list, ", ")}, verbatim(list)...)
+func hazardDataPlane(_ view.Cluster, data restoreData) []occurrence {
+	if list := data.hazards.DataPlane; len(list) > 0 {
+		return data.report([]any{strings.Join(list, ", ")}, verbatim(list)...)
 	}
 	return nil
 }

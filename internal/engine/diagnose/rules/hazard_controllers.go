@@ -153,11 +153,11 @@ func hazardControllerRules() []rule {
 }
 
 // hazardJobs finds the Jobs and CronJobs in the data, which may run again after a restore.
-func hazardJobs(_ view.Cluster, h restoreData) []occurrence {
-	jobs, cronJobs := h.hazards.Jobs, h.hazards.CronJobs
+func hazardJobs(_ view.Cluster, data restoreData) []occurrence {
+	jobs, cronJobs := data.hazards.Jobs, data.hazards.CronJobs
 	if jobs.Count+cronJobs.Count > 0 {
 		names := append(append([]string{}, jobs.First...), cronJobs.First...)
-		return h.report([]any{jobs.Count, cronJobs.Count, view.FirstFew(names)}, verbatim(names)...)
+		return data.report([]any{jobs.Count, cronJobs.Count, view.FirstFew(names)}, verbatim(names)...)
 	}
 	return nil
 }

@@ -125,21 +125,21 @@ func knownSystemUIDs(v view.Cluster) (uids map[string]string, sure bool) {
 }
 
 // hazardOtherCluster finds data whose kube-system UID differs from that of the members' own data.
-func hazardOtherCluster(v view.Cluster, h restoreData) []occurrence {
+func hazardOtherCluster(v view.Cluster, data restoreData) []occurrence {
 	uids, sure := knownSystemUIDs(v)
-	if _, same := uids[h.hazards.System]; sure && same || h.hazards.System == "" {
+	if _, same := uids[data.hazards.System]; sure && same || data.hazards.System == "" {
 		return nil
 	}
 	var others []string
 	for uid, who := range uids {
-		if uid != h.hazards.System {
+		if uid != data.hazards.System {
 			others = append(others, uid+" ("+who+")")
 		}
 	}
 	sort.Strings(others)
 	if len(others) > 0 {
-		return h.report([]any{h.hazards.System, strings.Join(others, ", ")},
-			i18n.Textf("kube-system has UID %s in this data, and %s in other data", h.hazards.System, strings.Join(others, ", ")))
+		return data.report([]any{data.hazards.System, strings.Join(others, ", ")},
+			i18n.Textf("kube-system has UID %s in this data, and %s in other data", data.hazards.System, strings.Join(others, ", ")))
 	}
 	return nil
 }
@@ -154,30 +154,30 @@ func rateOtherCluster(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
 
 // hazardEncryption finds encrypted values whose key is missing from the current encryption
 // configuration, or cannot decrypt them.
-func hazardEncryption(_ view.Cluster, h restoreData) []occurrence {
-	for _, e := range h.hazards.Encrypted {
+func hazardEncryption(_ view.Cluster, data restoreData) []occurrence {
+	for _, e := range data.hazards.Encrypted {
 		cannotDecrypt := e.Opened.OK && !e.Opened.Value
 		if notConfigured := e.Configured.OK && !e.Configured.Value; notConfigured || cannotDecrypt {
 			why := i18n.Textf("no such key is configured")
 			if cannotDecrypt {
 				why = i18n.Textf("the configured key with that name cannot decrypt them: %s", e.Opened.Explain())
 			}
-			return h.report([]any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why))
+			return data.report([]any{e.Values, e.Provider + "/" + e.Key, why}, i18n.Textf("%s: encrypted with %s/%s: %s", e.Example, e.Provider, e.Key, why))
 		}
 	}
 	return nil
 }
 
 // hazardNewer finds data that was written by a newer etcd than a member runs, which refuses it.
-func hazardNewer(v view.Cluster, h restoreData) []occurrence {
+func hazardNewer(v view.Cluster, data restoreData) []occurrence {
 	var versions []string
 	for _, m := range v.Members {
 		versions = append(versions, m.Facts.Process.Value.Version, m.Facts.Live.Value.Version)
 	}
-	has := cluster.OldestMinor(versions...)
-	wrote := h.db.Value.EtcdMinorVersion()
-	if has == "" || wrote == "" || wrote == has || cluster.OldestMinor(has, wrote) != has {
+	oldestMember := cluster.OldestMinor(versions...)
+	writtenBy := data.db.Value.EtcdMinorVersion()
+	if oldestMember == "" || writtenBy == "" || writtenBy == oldestMember || cluster.OldestMinor(oldestMember, writtenBy) != oldestMember {
 		return nil
 	}
-	return h.report([]any{wrote, has}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", wrote, has))
+	return data.report([]any{writtenBy, oldestMember}, i18n.Textf("the data was written by etcd %s; the oldest version among the members is %s", writtenBy, oldestMember))
 }

@@ -78,7 +78,7 @@ func hazardNodeRules() []rule {
 		},
 		{
 			code: HazardPods, severity: Warning, needs: []Need{NeedHazards, NeedPods},
-			hazard: hazardPhantoms, params: []string{"count", "names"},
+			hazard: hazardPodsMissingFromData, params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Running pods are not in the data", "正在运行的 Pod 不在数据中"},
 			finding: text{
@@ -99,11 +99,11 @@ func hazardNodeRules() []rule {
 }
 
 // hazardLeases finds API server addresses in the data that no configured host has.
-func hazardLeases(v view.Cluster, h restoreData) []occurrence {
+func hazardLeases(v view.Cluster, data restoreData) []occurrence {
 	known := apiAddresses(v)
-	stale := slices.DeleteFunc(slices.Clone(h.hazards.MasterLeases), func(address string) bool { return known[address] })
+	stale := slices.DeleteFunc(slices.Clone(data.hazards.MasterLeases), func(address string) bool { return known[address] })
 	if len(stale) > 0 && len(known) > 0 {
-		return h.report([]any{len(stale), view.FirstFew(stale)}, verbatim(stale)...)
+		return data.report([]any{len(stale), view.FirstFew(stale)}, verbatim(stale)...)
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func apiAddresses(v view.Cluster) map[string]bool {
 }
 
 // hazardNodes compares the nodes in the data with those in the configuration.
-func hazardNodes(v view.Cluster, h restoreData) []occurrence {
+func hazardNodes(v view.Cluster, data restoreData) []occurrence {
 	inventory := map[string]bool{}
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
 		inventory[n.NodeName()] = true
@@ -135,34 +135,34 @@ func hazardNodes(v view.Cluster, h restoreData) []occurrence {
 	if len(inventory) == 0 {
 		return nil
 	}
-	data := map[string]bool{}
+	inData := map[string]bool{}
 	var extra, lacking []string
-	for _, n := range h.hazards.Nodes {
-		data[n] = true
+	for _, n := range data.hazards.Nodes {
+		inData[n] = true
 		if !inventory[n] {
 			extra = append(extra, n)
 		}
 	}
 	for _, n := range v.Facts.Config.Kubernetes.Nodes {
-		if !data[n.NodeName()] {
+		if !inData[n.NodeName()] {
 			lacking = append(lacking, n.NodeName())
 		}
 	}
 	if len(extra)+len(lacking) > 0 {
-		return h.report([]any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(slices.Concat(extra, lacking))...)
+		return data.report([]any{len(extra), view.FirstFew(extra), len(lacking), view.FirstFew(lacking)}, verbatim(slices.Concat(extra, lacking))...)
 	}
 	return nil
 }
 
-// hazardPhantoms finds running pods that are missing from the data. After a restore they would keep
+// hazardPodsMissingFromData finds running pods that are missing from the data. After a restore they would keep
 // running, invisible to the API, and hold on to their ports and volumes.
-func hazardPhantoms(v view.Cluster, h restoreData) []occurrence {
+func hazardPodsMissingFromData(v view.Cluster, data restoreData) []occurrence {
 	var pods []string
-	for _, p := range selection.PodsMissingFrom(v, h.hazards) {
+	for _, p := range selection.PodsMissingFrom(v, data.hazards) {
 		pods = append(pods, fmt.Sprintf("%s: %s/%s", p.Host, p.Namespace, p.Name))
 	}
 	if len(pods) > 0 {
-		return h.report([]any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])...)
+		return data.report([]any{len(pods), view.FirstFew(pods)}, verbatim(pods[:min(len(pods), cluster.MaxHazardNames)])...)
 	}
 	return nil
 }

@@ -46,18 +46,18 @@ const defaultQuota = 2 << 30
 const nearQuotaRatio = 0.9
 
 // hazardQuota finds a db that would raise the NOSPACE alarm soon after it is restored.
-func hazardQuota(v view.Cluster, h restoreData) []occurrence {
-	quota, from, _ := quota(v)
-	if h.db.OK && float64(h.db.Value.Size) >= nearQuotaRatio*float64(quota) {
-		return h.report([]any{h.db.Value.Size >> 20, quota >> 20, from},
-			i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", h.db.Value.Size, h.db.Value.InUse, quota, from))
+func hazardQuota(v view.Cluster, data restoreData) []occurrence {
+	quota, from, _ := lowestQuota(v)
+	if data.db.OK && float64(data.db.Value.Size) >= nearQuotaRatio*float64(quota) {
+		return data.report([]any{data.db.Value.Size >> 20, quota >> 20, from},
+			i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", data.db.Value.Size, data.db.Value.InUse, quota, from))
 	}
 	return nil
 }
 
-// quota returns the lowest quota of any member and where it was found. If none was observed, it
+// lowestQuota returns the lowest quota of any member and where it was found. If none was observed, it
 // returns etcd's default.
-func quota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
+func lowestQuota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
 	note := func(n int64, who i18n.Text) {
 		if n > 0 && (bytes == 0 || n < bytes) {
 			bytes, from = n, who
@@ -70,7 +70,7 @@ func quota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
 		if p := m.Config.Run.Process; p != nil {
 			commands = append(commands, p.Command)
 		}
-		if k, ok := kube(v, m.Config.Host); ok {
+		if k, ok := kubeHostNamed(v, m.Config.Host); ok {
 			for _, f := range slices.Concat(k.facts.Manifests.Value, k.facts.DisabledManifests.Value) {
 				if f.Pod.Value.Name == "etcd" {
 					commands = append(commands, f.Pod.Value.Command)
@@ -94,7 +94,7 @@ func quota(v view.Cluster) (bytes int64, from i18n.Text, observed bool) {
 
 // rateQuota is certain only if a quota was observed.
 func rateQuota(v view.Cluster, _ occurrence) (Confidence, []i18n.Text) {
-	if _, _, observed := quota(v); !observed {
+	if _, _, observed := lowestQuota(v); !observed {
 		return Likely, []i18n.Text{i18n.Textf("no quota was found on the members, but a unit or an environment file may set one")}
 	}
 	return Certain, nil

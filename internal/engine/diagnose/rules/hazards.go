@@ -28,9 +28,9 @@ type restoreData struct {
 	revision int64
 }
 
-// toRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
+// dataToRestore returns the data that a recovery would restore: the chosen candidate, if no quorum is
 // serving and the members cannot simply be started. It returns nil if that data was not inspected.
-func toRestore(v view.Cluster) *restoreData {
+func dataToRestore(v view.Cluster) *restoreData {
 	if v.QuorumServing {
 		return nil
 	}
@@ -74,18 +74,18 @@ func HazardCodes(c selection.Candidate) (codes []Code) {
 }
 
 // hazardNames returns a finder that reports the objects that selectNames picks from the hazards.
-func hazardNames(of func(cluster.Hazards) cluster.Names) hazardFinder {
-	return func(_ view.Cluster, h restoreData) []occurrence {
-		if n := of(h.hazards); n.Count > 0 {
-			return h.report([]any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)...)
+func hazardNames(selectNames func(cluster.Hazards) cluster.Names) hazardFinder {
+	return func(_ view.Cluster, data restoreData) []occurrence {
+		if n := selectNames(data.hazards); n.Count > 0 {
+			return data.report([]any{n.Count, view.FirstFew(n.First)}, verbatim(n.First)...)
 		}
 		return nil
 	}
 }
 
 // report returns an occurrence that is about the data.
-func (h restoreData) report(args []any, evidence ...i18n.Text) []occurrence {
-	return []occurrence{occurrenceOf(h.subject, args, evidence...)}
+func (data restoreData) report(args []any, evidence ...i18n.Text) []occurrence {
+	return []occurrence{occurrenceOf(data.subject, args, evidence...)}
 }
 
 // toNames converts a complete list to cluster.Names.

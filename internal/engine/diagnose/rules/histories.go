@@ -104,9 +104,9 @@ func findRewound(v view.Cluster) []occurrence {
 			s.args = []any{v.Lineage.Value, own, more.ID, i18n.Textf("entry %d", more.Entry)}
 		}
 	}
-	if two, ok := history.TwoHistories(v); ok {
-		s.evidence = append(s.evidence, two.Why)
-		less, more := two.A, two.B
+	if fork, ok := history.TwoHistories(v); ok {
+		s.evidence = append(s.evidence, fork.Why)
+		less, more := fork.A, fork.B
 		if less.Revision().Value > more.Revision().Value {
 			less, more = more, less
 		}
@@ -136,10 +136,10 @@ func findOtherHistory(v view.Cluster) []occurrence {
 	if !v.QuorumServing {
 		return nil
 	}
-	var live uint64
+	var servingIndex uint64
 	for _, m := range v.Members {
 		if v.SameLineage(m) && m.Facts.Live.OK {
-			live = max(live, m.Facts.Live.Value.Index)
+			servingIndex = max(servingIndex, m.Facts.Live.Value.Index)
 		}
 	}
 	var out []occurrence
@@ -150,14 +150,14 @@ func findOtherHistory(v view.Cluster) []occurrence {
 			continue
 		}
 		commit := d.Value.Log.Value.Commit
-		if commit > live && v.Facts.AskedLast && !m.Running() {
-			out = append(out, occurrenceOf(m.Config.Name, []any{commit, live},
-				i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, live)))
+		if commit > servingIndex && v.Facts.AskedLast && !m.Running() {
+			out = append(out, occurrenceOf(m.Config.Name, []any{commit, servingIndex},
+				i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, servingIndex)))
 			continue
 		}
 		for _, o := range referenceMembers(v) {
 			if why := history.Contradiction(m, o); !why.IsZero() {
-				out = append(out, occurrenceOf(m.Config.Name, []any{commit, live}, why))
+				out = append(out, occurrenceOf(m.Config.Name, []any{commit, servingIndex}, why))
 				break
 			}
 		}
@@ -245,5 +245,5 @@ func podsLostByRestore(v view.Cluster) []occurrence {
 	if !history.RecentlyRestoredByHand(v) {
 		return nil
 	}
-	return findPhantoms(v)
+	return findPodsMissingFromAPI(v)
 }

@@ -16,7 +16,7 @@ func hostRules() []rule {
 	return []rule{
 		{
 			code: HostUnreachable, severity: Warning, needs: []Need{NeedHost},
-			find: findUnreachable, params: []string{"why"},
+			find: findUnreachableHosts, params: []string{"why"},
 			title: text{"Host unreachable", "主机无法访问"},
 			finding: text{
 				"Host {subject} does not respond ({why}). Its data may be intact: unreachable does not mean lost.",
@@ -51,7 +51,7 @@ func hostRules() []rule {
 	}
 }
 
-func findUnreachable(v view.Cluster) []occurrence {
+func findUnreachableHosts(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK && !v.Facts.IsGone(h.Name) {

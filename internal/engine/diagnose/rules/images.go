@@ -67,23 +67,23 @@ func imageRules() []rule {
 func findImageMissing(v view.Cluster) []occurrence {
 	var out []logMatch
 	for _, s := range logMatches(v, cluster.CauseImage) {
-		if k, ok := kube(v, s.host); !ok || !k.facts.Running.OK || idlePod(k, s.sign.Names) {
+		if k, ok := kubeHostNamed(v, s.host); !ok || !k.facts.Running.OK || anyPodIdle(k, s.logged.Names) {
 			out = append(out, s)
 		}
 	}
 	all := groupBySubject(out)
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		lines, first := absentImages(k)
 		if len(lines) > 0 && (!k.facts.Kubelet.OK || !serviceDown(k.facts.Kubelet.Value)) {
 			all = append(all, occurrenceOf(k.host, []any{"kubelet", first}, lines...))
 		}
 	}
-	return merged(all)
+	return mergeBySubject(all)
 }
 
 // absentImages describes the images that the runtime lacks for pods that are not running, including
 // the sandbox image. first is the name of the first of them.
-func absentImages(k kubeView) (lines []i18n.Text, first string) {
+func absentImages(k kubeHost) (lines []i18n.Text, first string) {
 	idle := map[string]bool{}
 	if k.facts.Running.OK {
 		idle = idlePods(k)
@@ -105,25 +105,25 @@ func absentImages(k kubeView) (lines []i18n.Text, first string) {
 // mayLackImage reports whether the runtime may lack the etcd image or the sandbox image that a
 // member's pod needs.
 func mayLackImage(v view.Cluster, m view.Member) bool {
-	k, ok := kube(v, m.Config.Host)
+	k, ok := kubeHostNamed(v, m.Config.Host)
 	if !ok || !k.facts.Images.OK {
 		return true
 	}
-	etcd := false
+	etcdImageListed := false
 	for _, i := range k.facts.Images.Value {
-		own := slices.Contains(i.For, "etcd")
-		etcd = etcd || own
-		if !i.Present && (own || slices.Contains(i.For, cluster.SandboxImage)) {
+		forEtcd := slices.Contains(i.For, "etcd")
+		etcdImageListed = etcdImageListed || forEtcd
+		if !i.Present && (forEtcd || slices.Contains(i.For, cluster.SandboxImage)) {
 			return true
 		}
 	}
-	return !etcd
+	return !etcdImageListed
 }
 
 // rateImage is certain if the kubelet logs a failed pull and the runtime lacks the image. Without the
 // log line, a pull may be in progress. If the runtime has the image, the log line may be outdated.
 func rateImage(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
-	k, ok := kube(v, s.subject)
+	k, ok := kubeHostNamed(v, s.subject)
 	lines, _ := absentImages(k)
 	switch {
 	case !ok || !k.facts.Images.OK:
@@ -140,9 +140,9 @@ func rateImage(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	return confidence, against
 }
 
-// idlePod reports whether one of the named control plane pods has a manifest but no process. If named
+// anyPodIdle reports whether one of the named control plane pods has a manifest but no process. If named
 // is empty, any such pod counts. It is also true if there are no manifests.
-func idlePod(k kubeView, named []string) bool {
+func anyPodIdle(k kubeHost, named []string) bool {
 	idle := idlePods(k)
 	for name, isIdle := range idle {
 		if isIdle && (len(named) == 0 || slices.Contains(named, name)) {
@@ -153,7 +153,7 @@ func idlePod(k kubeView, named []string) bool {
 }
 
 // idlePods maps each control plane pod that has a manifest to whether it has no process.
-func idlePods(k kubeView) map[string]bool {
+func idlePods(k kubeHost) map[string]bool {
 	idle := map[string]bool{}
 	for _, f := range k.facts.Manifests.Value {
 		if name := f.Pod.Value.Name; f.Pod.OK && cluster.IsComponent(name) {

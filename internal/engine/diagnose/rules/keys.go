@@ -21,7 +21,7 @@ func keyRules() []rule {
 	return []rule{
 		{
 			code: SAKeyDiffers, severity: Critical, needs: []Need{NeedIdentity},
-			find: findDiffers("service-account-public"), params: []string{"file", "groups"},
+			find: findDifferingFile("service-account-public"), params: []string{"file", "groups"},
 			title: text{"Control plane nodes have different ServiceAccount keys", "各控制平面节点的 ServiceAccount 密钥不一致"},
 			finding: text{
 				"The control plane nodes do not have the same ServiceAccount key {file}: {groups}. One API server accepts a pod's token, while another returns 401.",
@@ -59,7 +59,7 @@ func keyRules() []rule {
 		},
 		{
 			code: EncryptionDiffers, severity: Critical, needs: []Need{NeedIdentity, NeedEncryption},
-			find: findDiffers("encryption-config"), params: []string{"file", "groups"},
+			find: findDifferingFile("encryption-config"), params: []string{"file", "groups"},
 			title: text{"Control plane nodes have different encryption configurations", "各控制平面节点的加密配置不一致"},
 			finding: text{
 				"The control plane nodes do not have the same encryption configuration {file}: {groups}. One API server can read a Secret, while another cannot.",
@@ -78,7 +78,7 @@ func keyRules() []rule {
 		{
 			code: CertNotIssuedByCA, severity: Critical, needs: []Need{NeedKubeCerts, NeedCertificates},
 			causes: []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers},
-			find:   findNotIssued, params: []string{"file", "ca"},
+			find:   findCertsNotIssuedByCA, params: []string{"file", "ca"},
 			title: text{"Certificate not signed by the expected CA", "证书不是由对应的 CA 签发的"},
 			finding: text{
 				"{subject}: {file} was not signed by the CA that verifies it{ ({ca})}.",
@@ -137,7 +137,7 @@ func keyRules() []rule {
 // findBrokenPair finds a token signing key that does not match the public key that verifies tokens.
 func findBrokenPair(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		var pub, key cluster.Fingerprint
 		for _, f := range k.facts.Identity {
 			switch f.Name {
@@ -154,7 +154,7 @@ func findBrokenPair(v view.Cluster) []occurrence {
 	return out
 }
 
-func findNotIssued(v view.Cluster) []occurrence {
+func findCertsNotIssuedByCA(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		for _, c := range m.Facts.Certificates {
@@ -166,7 +166,7 @@ func findNotIssued(v view.Cluster) []occurrence {
 		}
 	}
 	var onHosts []occurrence // kept apart, because a member can have its host's name
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Certs {
 			if c.Issued.OK && !c.Issued.Value {
 				onHosts = append(onHosts, occurrenceOf(k.host, []any{c.Path, c.Authority},
@@ -174,12 +174,12 @@ func findNotIssued(v view.Cluster) []occurrence {
 			}
 		}
 	}
-	return append(out, merged(onHosts)...)
+	return append(out, mergeBySubject(onHosts)...)
 }
 
 func findKeyMismatch(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Certs {
 			if c.KeyFits.OK && !c.KeyFits.Value {
 				out = append(out, occurrenceOf(k.host, []any{c.Path}, i18n.Textf("%s: the private key next to it belongs to another certificate", c.Path)))
@@ -193,16 +193,16 @@ func findKeyMismatch(v view.Cluster) []occurrence {
 // findOtherCA finds kubeconfigs that trust a different CA than their own host's.
 func findOtherCA(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
-		own := ""
+	for _, k := range kubeHosts(v) {
+		hostCA := ""
 		for _, f := range k.facts.Identity {
 			if f.Name == "ca" && f.Digest.OK {
-				own = f.Digest.Value
+				hostCA = f.Digest.Value
 			}
 		}
 		for _, c := range k.facts.Configs {
-			if own != "" && c.CA.OK && c.CA.Value != own {
-				out = append(out, occurrenceOf(k.host, []any{c.Path}, i18n.Textf("%s trusts CA %s, but the host's CA is %s", c.Path, shortDigest(c.CA.Value), shortDigest(own))))
+			if hostCA != "" && c.CA.OK && c.CA.Value != hostCA {
+				out = append(out, occurrenceOf(k.host, []any{c.Path}, i18n.Textf("%s trusts CA %s, but the host's CA is %s", c.Path, shortDigest(c.CA.Value), shortDigest(hostCA))))
 				break
 			}
 		}

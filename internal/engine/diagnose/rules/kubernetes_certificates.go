@@ -173,23 +173,23 @@ func certNotYetValid() certTest {
 
 func certExpiring() certTest {
 	return func(c cluster.KubeCertificate, now time.Time) bool {
-		return expiring(c.Certificate.Value, now) && !rotates(c)
+		return expiresSoon(c.Certificate.Value, now) && !isRotatedByKubelet(c)
 	}
 }
 
-// rotates reports whether the kubelet renews a certificate by itself.
-func rotates(c cluster.KubeCertificate) bool {
+// isRotatedByKubelet reports whether the kubelet renews a certificate by itself.
+func isRotatedByKubelet(c cluster.KubeCertificate) bool {
 	return c.Role == "kubelet-client" || c.Role == "kubelet-server"
 }
 
-// findKubeCerts returns a detector for hosts with a certificate for which hit is true. The kubelet's
+// findKubeCerts returns a detector for hosts with a certificate that matches. The kubelet's
 // serving certificate is ignored.
-func findKubeCerts(hit certTest) func(view.Cluster) []occurrence {
+func findKubeCerts(matches certTest) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
-		for _, k := range kubes(v) {
+		for _, k := range kubeHosts(v) {
 			for _, c := range k.facts.Certs {
-				if !c.Certificate.OK || !hit(c, k.now) || c.Role == "kubelet-server" {
+				if !c.Certificate.OK || !matches(c, k.now) || c.Role == "kubelet-server" {
 					continue
 				}
 				out = append(out, occurrenceOf(k.host, []any{c.Path, formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now)},
@@ -197,6 +197,6 @@ func findKubeCerts(hit certTest) func(view.Cluster) []occurrence {
 						formatTime(c.Certificate.Value.NotBefore), formatTime(c.Certificate.Value.NotAfter), formatTime(k.now))))
 			}
 		}
-		return merged(out)
+		return mergeBySubject(out)
 	}
 }

@@ -61,7 +61,7 @@ func latencyRules() []rule {
 		{
 			code: LeaderUnstable, severity: Warning, needs: []Need{NeedMetrics},
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow, LateHeartbeats, ClockSkew},
-			find:   findElections, params: []string{"changes", "hourly"},
+			find:   findFrequentElections, params: []string{"changes", "hourly"},
 			transient: true,
 			title:     text{"Leader changes too often", "leader 频繁切换"},
 			finding: text{
@@ -89,42 +89,42 @@ const (
 	slowCommit = 1.0
 )
 
-// manyLeaders is the number of leader changes that is abnormal even if the member's uptime is unknown.
-const manyLeaders = 50
+// manyLeaderChanges is the number of leader changes that is abnormal even if the member's uptime is unknown.
+const manyLeaderChanges = 50
 
 func findSlowDisk(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		k := m.Facts.Metrics
-		if k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
-			out = append(out, occurrenceOf(m.Config.Name, []any{k.Value.FsyncP99, k.Value.CommitP99},
-				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", k.Value.FsyncP99, k.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)...))
+		metrics := m.Facts.Metrics
+		if metrics.OK && (metrics.Value.FsyncP99 > slowFsync || metrics.Value.CommitP99 > slowCommit) {
+			out = append(out, occurrenceOf(m.Config.Name, []any{metrics.Value.FsyncP99, metrics.Value.CommitP99},
+				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", metrics.Value.FsyncP99, metrics.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)...))
 		}
 	}
 	return out
 }
 
 func findLateHeartbeats(v view.Cluster) []occurrence {
-	return groupBySubject(often(fromComponents(logMatches(v, cluster.CauseLateHeartbeat), "etcd"), minLateHeartbeats))
+	return groupBySubject(loggedAtLeast(fromComponents(logMatches(v, cluster.CauseLateHeartbeat), "etcd"), minLateHeartbeats))
 }
 
-// findElections finds members that have seen abnormally frequent leader changes.
-func findElections(v view.Cluster) []occurrence {
+// findFrequentElections finds members that have seen abnormally frequent leader changes.
+func findFrequentElections(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		k := m.Facts.Metrics
-		if !k.OK || k.Value.LeaderChanges < 4 {
+		metrics := m.Facts.Metrics
+		if !metrics.OK || metrics.Value.LeaderChanges < 4 {
 			continue
 		}
 		hours := 1.0
 		if p := m.Facts.Process; p.OK && !p.Value.Since.IsZero() {
 			hours = max(1, m.Now.Sub(p.Value.Since).Hours())
-		} else if k.Value.LeaderChanges < manyLeaders {
+		} else if metrics.Value.LeaderChanges < manyLeaderChanges {
 			continue
 		}
-		if perHour := float64(k.Value.LeaderChanges) / hours; perHour >= 8 {
-			out = append(out, occurrenceOf(m.Config.Name, []any{k.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
-				i18n.Textf("%d leader changes seen, %.0f per hour", k.Value.LeaderChanges, perHour)))
+		if perHour := float64(metrics.Value.LeaderChanges) / hours; perHour >= 8 {
+			out = append(out, occurrenceOf(m.Config.Name, []any{metrics.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
+				i18n.Textf("%d leader changes seen, %.0f per hour", metrics.Value.LeaderChanges, perHour)))
 		}
 	}
 	return out

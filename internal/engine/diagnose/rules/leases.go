@@ -82,7 +82,7 @@ func leaseRules() []rule {
 		{
 			code: LeaseUnrenewed, severity: Critical, needs: []Need{NeedObjects},
 			causes: []Code{LeftDisabled, ClockSkew, ControllersDown, ClientsUnauthorized, KubeconfigExpired, QuorumLost, NoSpaceAlarm, CorruptAlarm, APIDown, APIHangs, APINotReady, APIOverloaded, WebhookDeadlock, Defragmenting},
-			find:   findUnrenewed, params: []string{"holder", "age"},
+			find:   findUnrenewedLeases, params: []string{"holder", "age"},
 			transient: true,
 			title:     text{"Controller has no leader", "控制平面组件没有 leader"},
 			finding: text{
@@ -113,7 +113,7 @@ func findLeaseLost(v view.Cluster) []occurrence {
 // process.
 func findControllersDown(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		if !k.facts.Manifests.OK || !k.facts.Running.OK {
 			continue
 		}
@@ -155,9 +155,9 @@ func rateLeaders(view.Cluster, occurrence) (Confidence, []i18n.Text) {
 	return Likely, []i18n.Text{i18n.Textf("the API servers were not queried at exactly the same time, so the lease may have changed hands in between")}
 }
 
-// findUnrenewed finds leases that are not being renewed. No instance of the component is then doing
+// findUnrenewedLeases finds leases that are not being renewed. No instance of the component is then doing
 // any work, even if its process is running.
-func findUnrenewed(v view.Cluster) []occurrence {
+func findUnrenewedLeases(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, c := range leaderElectedComponents() {
 		all := leases(v, c)
@@ -165,7 +165,7 @@ func findUnrenewed(v view.Cluster) []occurrence {
 			continue
 		}
 		newest := slices.MaxFunc(all, func(a, b leaseView) int { return a.Renewed.Compare(b.Renewed) })
-		if newest.age() > leaseDead {
+		if newest.age() > abandonedLeaseAge {
 			out = append(out, occurrenceOf(c, []any{newest.Holder, newest.age().Round(time.Second)}, newest.evidence()))
 		}
 	}
@@ -175,20 +175,20 @@ func findUnrenewed(v view.Cluster) []occurrence {
 // By default, the controller manager and the scheduler renew their lease every 2 s, and another
 // instance takes it over after 15 s (k8s.io/component-base/config: LeaseDuration, RetryPeriod).
 const (
-	// leaseLive is the maximum age of a lease that still counts as held.
-	leaseLive = 20 * time.Second
-	// leaseDead is the age at which another instance should have taken the lease over.
-	leaseDead = time.Minute
+	// maxHeldLeaseAge is the maximum age of a lease that still counts as held.
+	maxHeldLeaseAge = 20 * time.Second
+	// abandonedLeaseAge is the age at which another instance should have taken the lease over.
+	abandonedLeaseAge = time.Minute
 )
 
 // leaseView is one lease as one API server returned it.
 type leaseView struct {
 	host, url string
-	at        time.Time
+	queriedAt time.Time
 	cluster.LeaseState
 }
 
-func (l leaseView) age() time.Duration { return l.at.Sub(l.Renewed) }
+func (l leaseView) age() time.Duration { return l.queriedAt.Sub(l.Renewed) }
 
 func (l leaseView) evidence() i18n.Text {
 	return i18n.Textf("%s (queried from %s): lease kube-system/%s is held by %s and was renewed at %s, %s before the response", l.url, l.host, l.Name, l.Holder, formatTime(l.Renewed), l.age().Round(time.Second))
@@ -197,7 +197,7 @@ func (l leaseView) evidence() i18n.Text {
 // leases returns a component's lease from every API server that returned it.
 func leases(v view.Cluster, component string) []leaseView {
 	var out []leaseView
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		at := o.LeasesAt
 		if h, ok := v.Facts.Host(o.host); ok && at.IsZero() {
 			at = clockOf(v, h)
@@ -221,16 +221,16 @@ func leasesConflict(a, b leaseView) bool {
 	if a.url == b.url {
 		return false
 	}
-	if a.Holder != b.Holder && a.age().Abs() <= leaseLive && b.age().Abs() <= leaseLive {
+	if a.Holder != b.Holder && a.age().Abs() <= maxHeldLeaseAge && b.age().Abs() <= maxHeldLeaseAge {
 		return true
 	}
-	asked := a.at.Sub(b.at).Abs()
-	return a.Renewed.Sub(b.Renewed).Abs() > asked+leaseDead
+	queryGap := a.queriedAt.Sub(b.queriedAt).Abs()
+	return a.Renewed.Sub(b.Renewed).Abs() > queryGap+abandonedLeaseAge
 }
 
 // leaderElectionOff reports whether any instance of a component runs with --leader-elect=false.
 func leaderElectionOff(v view.Cluster, component string) bool {
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if p := f.Pod.Value; f.Pod.OK && strings.HasPrefix(p.Name, component) {
 				if elect, ok := p.Flag("leader-elect"); ok && elect == "false" {
@@ -242,36 +242,36 @@ func leaderElectionOff(v view.Cluster, component string) bool {
 	return false
 }
 
-// backOff exceeds the kubelet's longest delay before it restarts a container, which is five minutes
+// maxRestartDelay exceeds the kubelet's longest delay before it restarts a container, which is five minutes
 // (MaxContainerBackOff).
-const backOff = 6 * time.Minute
+const maxRestartDelay = 6 * time.Minute
 
 // staysDown reports whether the component that logged s is not running, although the kubelet would
 // have restarted it by now.
 func staysDown(v view.Cluster, s logMatch) bool {
-	k, ok := kube(v, s.host)
-	if !ok || !k.facts.Running.OK || s.sign.Last.IsZero() {
+	k, ok := kubeHostNamed(v, s.host)
+	if !ok || !k.facts.Running.OK || s.logged.Last.IsZero() {
 		return false
 	}
 	_, runs := k.facts.Running.Value[s.component]
-	return !runs && s.now.Sub(s.sign.Last) > backOff
+	return !runs && s.now.Sub(s.logged.Last) > maxRestartDelay
 }
 
 // leadsAgain reports whether the component has restarted since it logged s, and its lease is held
 // again.
 func leadsAgain(v view.Cluster, s logMatch) bool {
-	if s.sign.Last.IsZero() {
+	if s.logged.Last.IsZero() {
 		return false
 	}
-	k, ok := kube(v, s.host)
+	k, ok := kubeHostNamed(v, s.host)
 	if !ok || !k.facts.Running.OK {
 		return false
 	}
 	p, runs := k.facts.Running.Value[s.component]
-	if !runs || !p.Since.After(s.sign.Last) {
+	if !runs || !p.Since.After(s.logged.Last) {
 		return false
 	}
 	return slices.ContainsFunc(leases(v, s.component), func(l leaseView) bool {
-		return l.Renewed.After(s.sign.Last) && l.age().Abs() <= leaseLive
+		return l.Renewed.After(s.logged.Last) && l.age().Abs() <= maxHeldLeaseAge
 	})
 }

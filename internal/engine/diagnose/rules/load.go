@@ -123,7 +123,7 @@ func findOutOfMemory(v view.Cluster) []occurrence {
 			}
 		}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }
 
 // mayBeOOMKill reports whether a SIGKILL may have come from the kernel: its log cannot be read, the
@@ -176,7 +176,7 @@ func findCPUStarved(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		symptoms := append(latencyWarnings(v, h.Name), starvedAPIs(v, h.Name)...)
-		if !h.Reached.OK || len(symptoms) == 0 || slowDisk(v, h.Name) {
+		if !h.Reached.OK || len(symptoms) == 0 || hasSlowDisk(v, h.Name) {
 			continue
 		}
 		if why := cpuStarvation(h); len(why) > 0 {
@@ -205,16 +205,16 @@ const minSlowWarnings = 5
 func latencyWarnings(v view.Cluster, host string) []i18n.Text {
 	var out []i18n.Text
 	for _, s := range fromComponents(logMatches(v, cluster.CauseLateHeartbeat, cluster.CauseSlowApply, cluster.CauseLinearizableSlow), "etcd") {
-		if s.host == host && s.sign.Count >= minSlowWarnings {
+		if s.host == host && s.logged.Count >= minSlowWarnings {
 			out = append(out, s.evidence())
 		}
 	}
 	return out
 }
 
-// slowDisk reports whether etcd's metrics on a host show a slow disk. The disk is then the cause,
+// hasSlowDisk reports whether etcd's metrics on a host show a slow disk. The disk is then the cause,
 // not the host's load.
-func slowDisk(v view.Cluster, host string) bool {
+func hasSlowDisk(v view.Cluster, host string) bool {
 	for _, m := range v.Members {
 		if k := m.Facts.Metrics; m.Config.Host == host && k.OK && (k.Value.FsyncP99 > slowFsync || k.Value.CommitP99 > slowCommit) {
 			return true
@@ -255,8 +255,8 @@ func apiStarved(v view.Cluster, a view.APIProbe) bool {
 	}
 	serves := slices.ContainsFunc(v.Members, func(m view.Member) bool { return m.Config.Host == a.Host && m.State == cluster.StateServing })
 	hangs := a.API.Layer == cluster.LayerTCP || a.API.Layer == cluster.LayerTLS
-	_, check := failedEtcd(a)
-	failsOnlyEtcd := check && !slices.ContainsFunc(a.API.Ready.Value.Failed, func(name string) bool { return !isEtcdCheck(name) })
+	_, etcdCheckFailed := failedEtcdCheck(a)
+	failsOnlyEtcd := etcdCheckFailed && !slices.ContainsFunc(a.API.Ready.Value.Failed, func(name string) bool { return !isEtcdCheck(name) })
 	return serves && v.QuorumServing && (hangs || failsOnlyEtcd)
 }
 
@@ -312,9 +312,9 @@ func ioPressure(v view.Cluster, host string) []i18n.Text {
 	return nil
 }
 
-// pressureMissing returns the reasons why a host's load is unknown. Values that the kernel does not
+// whyPressureUnknown returns the reasons why a host's load is unknown. Values that the kernel does not
 // measure matter only if etcd reports that it is slow.
-func pressureMissing(v view.Cluster, h cluster.HostFacts) []i18n.Text {
+func whyPressureUnknown(v view.Cluster, h cluster.HostFacts) []i18n.Text {
 	p := h.Node.Pressure
 	if !p.OK {
 		return distinctReasons(p.Explain())

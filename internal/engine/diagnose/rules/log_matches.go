@@ -24,10 +24,10 @@ const (
 // logMatch is a recognized log message, with the host and component that logged it.
 type logMatch struct {
 	host, subject, component, source string
-	// previous is true if an earlier run of the component logged it.
-	previous bool
-	sign     cluster.LogMatch
-	now      time.Time
+	// fromEarlierRun is true if an earlier run of the component logged it.
+	fromEarlierRun bool
+	logged         cluster.LogMatch
+	now            time.Time
 }
 
 // logMatches returns the recent log messages that indicate any of the given causes.
@@ -61,10 +61,10 @@ func clockOf(v view.Cluster, h cluster.HostFacts) time.Time {
 
 // evidence formats the message with its source, count and last time.
 func (s logMatch) evidence() i18n.Text {
-	if s.sign.Last.IsZero() {
-		return view.Prefixed(s.source, i18n.Verbatim(fmt.Sprintf("%d×: %s", s.sign.Count, s.sign.Sample)))
+	if s.logged.Last.IsZero() {
+		return view.Prefixed(s.source, i18n.Verbatim(fmt.Sprintf("%d×: %s", s.logged.Count, s.logged.Sample)))
 	}
-	return i18n.Textf("%s: %d×, last at %s: %s", s.source, s.sign.Count, formatTime(s.sign.Last), s.sign.Sample)
+	return i18n.Textf("%s: %d×, last at %s: %s", s.source, s.logged.Count, formatTime(s.logged.Last), s.logged.Sample)
 }
 
 // groupBySubject returns one occurrence for each subject that has log matches.
@@ -74,7 +74,7 @@ func groupBySubject(all []logMatch) []occurrence {
 		out[i] = occurrenceOf(s.subject, []any{s.component, s.message()}, s.evidence())
 		out[i].logs = []logMatch{s}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }
 
 // findInLogs returns a detector for hosts or members whose logs indicate one of the causes.
@@ -103,8 +103,8 @@ func findInKernelLog(causes ...cluster.Cause) func(view.Cluster) []occurrence {
 func rateByLogAge(_ view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	var newest, now time.Time
 	for _, l := range s.logs {
-		if l.sign.Last.After(newest) {
-			newest, now = l.sign.Last, l.now
+		if l.logged.Last.After(newest) {
+			newest, now = l.logged.Last, l.now
 		}
 	}
 	switch {
@@ -125,16 +125,16 @@ func fromComponents(all []logMatch, names ...string) []logMatch {
 // leader elections retry every few seconds.
 const repeatInterval = 2 * time.Minute
 
-// stale reports whether the message would have been logged again if the problem still existed.
-func (s logMatch) stale() bool {
-	return !s.sign.Last.IsZero() && s.now.Sub(s.sign.Last) > repeatInterval
+// isStale reports whether the message would have been logged again if the problem still existed.
+func (s logMatch) isStale() bool {
+	return !s.logged.Last.IsZero() && s.now.Sub(s.logged.Last) > repeatInterval
 }
 
 // recentCount returns how often the message was logged in the two minutes up to its last line.
-func (s logMatch) recentCount() int { return s.sign.Count - s.sign.Earlier }
+func (s logMatch) recentCount() int { return s.logged.Count - s.logged.Earlier }
 
-// past reports whether the message is stale or comes from an earlier run.
-func (s logMatch) past() bool { return s.previous || s.stale() }
+// isPast reports whether the message is stale or comes from an earlier run.
+func (s logMatch) isPast() bool { return s.fromEarlierRun || s.isStale() }
 
 // warmUp is how long an API server may take after its start to load RBAC roles and fill its caches.
 // It rejects clients until then.
@@ -144,17 +144,17 @@ const warmUp = time.Minute
 // either the one on the same host, or one that is now ready. It compares ages instead of times,
 // because the hosts' clocks may differ.
 func loggedDuringWarmUp(v view.Cluster, s logMatch) bool {
-	return !s.sign.Last.IsZero() && slices.ContainsFunc(kubes(v), func(k kubeView) bool {
+	return !s.logged.Last.IsZero() && slices.ContainsFunc(kubeHosts(v), func(k kubeHost) bool {
 		since := k.facts.Running.Value["kube-apiserver"].Since
-		ageAtLastLine := k.now.Sub(since) - s.now.Sub(s.sign.Last) // of the API server
+		ageAtLastLine := k.now.Sub(since) - s.now.Sub(s.logged.Last) // of the API server
 		return !since.IsZero() && (k.host == s.host || apiReady(v, k.host)) && ageAtLastLine < warmUp
 	})
 }
 
 // startedSince reports whether the component is running and was started after it logged s.
 func startedSince(v view.Cluster, s logMatch) bool {
-	k, _ := kube(v, s.host)
-	return !s.sign.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.sign.Last)
+	k, _ := kubeHostNamed(v, s.host)
+	return !s.logged.Last.IsZero() && k.facts.Running.Value[s.component].Since.After(s.logged.Last)
 }
 
 // startupTime is longer than a process runs if it fails during startup.
@@ -164,28 +164,28 @@ const startupTime = time.Minute
 // error s is then not the reason why the component is down now.
 func laterRunSucceeded(v view.Cluster, s logMatch) bool {
 	h, _ := v.Facts.Host(s.host)
-	return !s.sign.Last.IsZero() && slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
-		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.sign.Last) && l.Newest.Sub(l.Oldest) > startupTime
+	return !s.logged.Last.IsZero() && slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
+		return l.Component == s.component && (l.Member == "" || l.Member == s.subject) && l.Oldest.After(s.logged.Last) && l.Newest.Sub(l.Oldest) > startupTime
 	})
 }
 
 // findRepeated returns a detector for a cause that is logged repeatedly for as long as it lasts.
 func findRepeated(cause cluster.Cause) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
-		return groupBySubject(slices.DeleteFunc(logMatches(v, cause), logMatch.stale))
+		return groupBySubject(slices.DeleteFunc(logMatches(v, cause), logMatch.isStale))
 	}
 }
 
-// ongoing returns the errors that API clients have logged at least minCount times and that have not
+// ongoingErrors returns the errors that API clients have logged at least minCount times and that have not
 // stopped. A client that is still rejected logs the error again, so a later observation finds it.
-func ongoing(v view.Cluster, cause cluster.Cause, least int) []logMatch {
+func ongoingErrors(v view.Cluster, cause cluster.Cause, minCount int) []logMatch {
 	return slices.DeleteFunc(logMatches(v, cause), func(s logMatch) bool {
-		return s.recentCount() < least || s.stale() || loggedDuringWarmUp(v, s) || startedSince(v, s)
+		return s.recentCount() < minCount || s.isStale() || loggedDuringWarmUp(v, s) || startedSince(v, s)
 	})
 }
 
-// merged combines occurrences that have the same subject.
-func merged(all []occurrence) []occurrence {
+// mergeBySubject combines occurrences that have the same subject.
+func mergeBySubject(all []occurrence) []occurrence {
 	var out []occurrence
 	at := map[string]int{}
 	for _, s := range all {
@@ -209,9 +209,9 @@ const (
 	minRejectedTokens = 10 // rejected tokens; fewer may be a single user's old token
 )
 
-// often returns the log matches with a count of minCount or more.
-func often(all []logMatch, least int) []logMatch {
-	return slices.DeleteFunc(all, func(s logMatch) bool { return s.sign.Count < least })
+// loggedAtLeast returns the log matches with a count of minCount or more.
+func loggedAtLeast(all []logMatch, minCount int) []logMatch {
+	return slices.DeleteFunc(all, func(s logMatch) bool { return s.logged.Count < minCount })
 }
 
 // linePrefix matches what precedes the message in a log line: the container runtime's time and
@@ -227,7 +227,7 @@ var zapNumber = regexp.MustCompile(`"([\w-]+)":(\d+)[,}]`)
 // message returns the log line without timestamps, source locations and JSON syntax, for use in a
 // sentence. The evidence keeps the whole line.
 func (s logMatch) message() string {
-	line := linePrefix.ReplaceAllString(s.sign.Sample, "")
+	line := linePrefix.ReplaceAllString(s.logged.Sample, "")
 	if !strings.HasPrefix(line, "{") {
 		return line
 	}

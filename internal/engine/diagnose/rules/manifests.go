@@ -77,7 +77,7 @@ func manifestRules() []rule {
 
 func findManifestBroken(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if !f.Pod.OK {
 				out = append(out, occurrenceOf(k.host, []any{f.Path, f.Pod.Explain()}, i18n.Textf("%s (%d bytes): %s", f.Path, f.Size, f.Pod.Explain())))
@@ -92,7 +92,7 @@ func findManifestBroken(v view.Cluster) []occurrence {
 // their file extensions.
 func findManifestDuplicate(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		first := map[string]cluster.Manifest{}
 		for _, f := range k.facts.Manifests.Value {
 			if !f.Pod.OK {
@@ -113,7 +113,7 @@ func findManifestDuplicate(v view.Cluster) []occurrence {
 // findLeftDisabled finds hosts on which Salvor has disabled pods or units for an unfinished case.
 func findLeftDisabled(v view.Cluster) []occurrence {
 	out := findDisabledUnits(v)
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		if !k.facts.DisabledManifests.OK || len(k.facts.DisabledManifests.Value) == 0 {
 			continue
 		}

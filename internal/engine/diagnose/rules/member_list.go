@@ -22,7 +22,7 @@ func memberListRules() []rule {
 		{
 			code: PeerURLDrift, severity: Warning, needs: []Need{NeedMembers, NeedDB},
 			causes: []Code{SingleMemberBoot, RestoredAlone, DirOfOtherMember},
-			find:   findDrift, params: []string{"listed", "configured"},
+			find:   findPeerURLDrift, params: []string{"listed", "configured"},
 			title: text{"Member's peer URL differs from salvor.yaml", "成员的 peer URL 与 salvor.yaml 不一致"},
 			finding: text{
 				"{subject}: the member list has {listed}, but salvor.yaml has {configured}. The member list takes precedence, because etcd ignores the flags once it has a WAL.",
@@ -59,8 +59,8 @@ func memberListRules() []rule {
 	}
 }
 
-// findDrift finds members whose peer URLs in the member list differ from the configuration.
-func findDrift(v view.Cluster) []occurrence {
+// findPeerURLDrift finds members whose peer URLs in the member list differ from the configuration.
+func findPeerURLDrift(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if !v.SameLineage(m) {
@@ -94,7 +94,7 @@ func findDisagreement(v view.Cluster) []occurrence {
 			leaders[l.Term] = l.Leader
 		}
 		if l.Members.OK {
-			lists[listKey(l.Members.Value)] = true
+			lists[sortedMemberIDs(l.Members.Value)] = true
 		}
 		if other, twice := ids[l.MemberID]; twice {
 			s.evidence = append(s.evidence, i18n.Textf("%s and %s both lead to member %s; check clientURLs", other, m.Config.Name, l.MemberID))
@@ -115,7 +115,7 @@ func findDisagreement(v view.Cluster) []occurrence {
 	return []occurrence{s}
 }
 
-func listKey(list []cluster.MemberEntry) string {
+func sortedMemberIDs(list []cluster.MemberEntry) string {
 	var ids []string
 	for _, e := range list {
 		ids = append(ids, e.ID.String())

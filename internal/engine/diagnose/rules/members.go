@@ -22,8 +22,8 @@ func memberRules() []rule {
 		{
 			code: MemberStuck, severity: Critical, needs: []Need{NeedProcess, NeedLive},
 			causes: append(noResponseCauses(), SameIDOtherHistory),
-			find:   findStuck, params: []string{"pid", "why"},
-			extraEvidence: runAndHealth, rate: rateStuck,
+			find:   findStuckMembers, params: []string{"pid", "why"},
+			extraEvidence: exitAndHealthEvidence, rate: rateStuck,
 			title: text{"Member is running but does not respond", "成员在运行，但无应答"},
 			finding: text{
 				"{subject}: its process is running (PID {pid}) but does not respond: {why}.",
@@ -41,8 +41,8 @@ func memberRules() []rule {
 		{
 			code: MemberStopped, severity: Critical, needs: []Need{NeedProcess},
 			causes: noResponseCauses(),
-			find:   findStopped, params: []string{"dir"},
-			extraEvidence: lastRun("etcd"),
+			find:   findStoppedMembers, params: []string{"dir"},
+			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"Member is stopped", "成员已停止"},
 			finding: text{
 				"{subject} is not running; its files in {dir} are intact.",
@@ -98,7 +98,7 @@ func partitionCauses() []Code {
 	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift}
 }
 
-func findStuck(v view.Cluster) []occurrence {
+func findStuckMembers(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateStuck) {
 		pid, why := m.Facts.Process.Value.PID, m.Facts.Live.Explain()
@@ -118,7 +118,7 @@ func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 	return Certain, nil
 }
 
-func findStopped(v view.Cluster) []occurrence {
+func findStoppedMembers(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateStopped) {
 		out = append(out, occurrenceOf(m.Config.Name, []any{m.Config.DataDir},
@@ -176,7 +176,7 @@ func healthEvidence(v view.Cluster, s occurrence) []i18n.Text {
 	return out
 }
 
-// runAndHealth returns the extra evidence for a member that runs but does not respond.
-func runAndHealth(v view.Cluster, s occurrence) []i18n.Text {
-	return append(lastRun("etcd")(v, s), healthEvidence(v, s)...)
+// exitAndHealthEvidence returns the extra evidence for a member that runs but does not respond.
+func exitAndHealthEvidence(v view.Cluster, s occurrence) []i18n.Text {
+	return append(lastExitEvidence("etcd")(v, s), healthEvidence(v, s)...)
 }

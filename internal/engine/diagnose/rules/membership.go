@@ -58,7 +58,7 @@ func membershipRules() []rule {
 		},
 		{
 			code: MemberRemoved, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			find: findRemoved, params: []string{"id"},
+			find: findRemovedMembers, params: []string{"id"},
 			title: text{"Member was removed from the cluster", "成员已被移出集群"},
 			finding: text{
 				"{subject} has the data of member {id}, which was removed from the cluster. That ID cannot be reused, so the member must join again.",
@@ -136,7 +136,7 @@ func findUnstartedVoters(v view.Cluster) []occurrence {
 	return out
 }
 
-func findRemoved(v view.Cluster) []occurrence {
+func findRemovedMembers(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateRemoved) {
 		id := m.ID()

@@ -23,11 +23,11 @@ func ListUnjudged(v view.Cluster) []Unjudged {
 	}
 	var out []Unjudged
 	for _, n := range order {
-		for _, m := range missing(v, n) {
+		for _, m := range missingFacts(v, n) {
 			out = append(out, newUnjudged(n, m.subject, m.why, codes[n]))
 		}
 	}
-	return append(out, skipped(v, codes)...)
+	return append(out, skippedFacts(v, codes)...)
 }
 
 func newUnjudged(fact Need, subject string, why i18n.Text, codes []Code) Unjudged {
@@ -38,8 +38,8 @@ func newUnjudged(fact Need, subject string, why i18n.Text, codes []Code) Unjudge
 	return u
 }
 
-// skipped lists the facts that were left out on purpose.
-func skipped(v view.Cluster, codes map[Need][]Code) []Unjudged {
+// skippedFacts lists the facts that were left out on purpose.
+func skippedFacts(v view.Cluster, codes map[Need][]Code) []Unjudged {
 	var out []Unjudged
 	for _, m := range v.Members {
 		if why := m.Facts.Live.Value.HashSkipped; m.Facts.Live.OK && why != "" {
@@ -61,15 +61,15 @@ type missingFact struct {
 	why     i18n.Text
 }
 
-// missing returns the subjects for which the fact n could not be read. An unknown fact without a
+// missingFacts returns the subjects for which the fact n could not be read. An unknown fact without a
 // reason was never requested, and is left out.
-func missing(v view.Cluster, n Need) []missingFact {
+func missingFacts(v view.Cluster, n Need) []missingFact {
 	var out []missingFact
 	for _, m := range v.Members {
 		if !m.Reached {
 			continue
 		}
-		if ok, why := memberFact(m.Facts, n); !ok && !why.IsZero() {
+		if ok, why := memberFactKnown(m.Facts, n); !ok && !why.IsZero() {
 			out = append(out, missingFact{m.Config.Name, why})
 		}
 	}
@@ -95,52 +95,52 @@ func missing(v view.Cluster, n Need) []missingFact {
 		if !h.Reached.OK {
 			continue
 		}
-		for _, why := range hostFact(v, h, n) {
+		for _, why := range whyHostFactUnknown(v, h, n) {
 			out = append(out, missingFact{h.Name, why})
 		}
 	}
 	return out
 }
 
-func known[T any](k cluster.Known[T]) (bool, i18n.Text) { return k.OK, k.Explain() }
+func knownOrWhy[T any](k cluster.Known[T]) (bool, i18n.Text) { return k.OK, k.Explain() }
 
-// memberFact reports whether a member's fact n is known, and if not, why. A part of an unknown fact
+// memberFactKnown reports whether a member's fact n is known, and if not, why. A part of an unknown fact
 // counts as known, so that the failure is reported only once.
-func memberFact(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
+func memberFactKnown(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
 	live, disk := m.Live.Value, m.Disk.Value
 	switch n {
 	case NeedProcess:
-		return known(m.Process)
+		return knownOrWhy(m.Process)
 	case NeedDisk:
-		return known(m.Disk)
+		return knownOrWhy(m.Disk)
 	case NeedLive:
 		return m.Live.OK || !m.Process.OK || !m.Process.Value.Running, m.Live.Explain() // a stopped member cannot respond
 	case NeedSpace:
 		if !m.Space.OK {
-			return known(m.Space)
+			return knownOrWhy(m.Space)
 		}
-		return known(m.WALSpace)
+		return knownOrWhy(m.WALSpace)
 	case NeedMount:
-		return known(m.Mount)
+		return knownOrWhy(m.Mount)
 	case NeedStart:
-		return known(m.Start)
+		return knownOrWhy(m.Start)
 	case NeedMetrics:
 		return m.Metrics.OK || !m.Live.OK, m.Metrics.Explain()
 	case NeedHazards:
-		return known(m.Hazards)
+		return knownOrWhy(m.Hazards)
 	case NeedHealth:
-		return m.Live.OK || len(m.Health) == 0 || slices.ContainsFunc(m.Health, func(h cluster.EtcdHealth) bool { return h.Health.OK }), healthWhy(m)
+		return m.Live.OK || len(m.Health) == 0 || slices.ContainsFunc(m.Health, func(h cluster.EtcdHealth) bool { return h.Health.OK }), whyHealthUnknown(m)
 	case NeedCertificates:
 		for _, c := range m.Certificates {
 			if !c.OK {
-				return known(c)
+				return knownOrWhy(c)
 			}
 		}
 	}
 	if disk.State == cluster.DirData && m.Disk.OK {
 		switch n {
 		case NeedLog:
-			return known(disk.Log)
+			return knownOrWhy(disk.Log)
 		case NeedDB:
 			return disk.DB.OK || m.Live.OK || len(disk.Damage) > 0, disk.DB.Explain()
 		}
@@ -148,20 +148,20 @@ func memberFact(m cluster.MemberFacts, n Need) (bool, i18n.Text) {
 	if m.Live.OK {
 		switch n {
 		case NeedLinearizable:
-			return known(live.Linearizable)
+			return knownOrWhy(live.Linearizable)
 		case NeedMembers:
-			return known(live.Members)
+			return knownOrWhy(live.Members)
 		case NeedAlarms:
-			return known(live.Alarms)
+			return knownOrWhy(live.Alarms)
 		case NeedHash:
-			return live.CommonHash.OK || live.HashKV.OK, hashWhy(live)
+			return live.CommonHash.OK || live.HashKV.OK, whyHashUnknown(live)
 		}
 	}
 	return true, i18n.Text{}
 }
 
-// hashWhy explains why a member's hashes are unknown.
-func hashWhy(live cluster.LiveMember) i18n.Text {
+// whyHashUnknown explains why a member's hashes are unknown.
+func whyHashUnknown(live cluster.LiveMember) i18n.Text {
 	own, common := live.HashKV.Explain(), live.CommonHash.Explain()
 	if own.IsZero() || common.IsZero() {
 		return view.FirstText(own, common)
@@ -169,16 +169,16 @@ func hashWhy(live cluster.LiveMember) i18n.Text {
 	return i18n.Join([]i18n.Text{own, common}, "; ")
 }
 
-// healthWhy explains why a member's first health endpoint gave no result.
-func healthWhy(m cluster.MemberFacts) i18n.Text {
+// whyHealthUnknown explains why a member's first health endpoint gave no result.
+func whyHealthUnknown(m cluster.MemberFacts) i18n.Text {
 	if len(m.Health) == 0 {
 		return i18n.Text{}
 	}
 	return view.Prefixed(m.Health[0].URL, m.Health[0].Health.Explain())
 }
 
-// hostFact returns the reasons why a host's fact n is unknown.
-func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
+// whyHostFactUnknown returns the reasons why a host's fact n is unknown.
+func whyHostFactUnknown(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 	var out []i18n.Text
 	note := func(ok bool, why i18n.Text) {
 		if !ok && !why.IsZero() {
@@ -188,18 +188,18 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 	node, k := h.Node, h.Node.Kubernetes
 	switch n {
 	case NeedPressure:
-		return pressureMissing(v, h)
+		return whyPressureUnknown(v, h)
 	case NeedClock:
-		note(known(node.Clock))
+		note(knownOrWhy(node.Clock))
 	case NeedAddresses:
-		note(known(node.Addresses))
+		note(knownOrWhy(node.Addresses))
 	case NeedKernel:
-		note(known(node.Kernel))
+		note(knownOrWhy(node.Kernel))
 	case NeedKubernetes:
-		note(known(k))
+		note(knownOrWhy(k))
 	case NeedFileSystems:
 		for _, f := range node.FileSystems {
-			note(known(f))
+			note(knownOrWhy(f))
 		}
 	case NeedLogs:
 		for _, l := range node.Logs {
@@ -207,8 +207,7 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 		}
 	case NeedSnapshots:
 		for _, s := range h.Snapshots {
-			neededButUnread := !s.DB.OK && !s.Stray && !s.Unfinished && s.Packed == "" && !(view.UnreadSnapshot(s) && v.OlderThanRead(s))
-			note(!neededButUnread, view.Prefixed(s.Path, s.DB.Explain()))
+			note(s.DB.OK || mayStayUnread(v, s), view.Prefixed(s.Path, s.DB.Explain()))
 		}
 	case NeedPlaces:
 		for _, p := range node.Places {
@@ -216,16 +215,16 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 			note(p.Parts.OK || p.Parts.Why == "" || !p.Files.OK, view.Prefixed(p.Path, p.Parts.Explain()))
 		}
 	case NeedPods:
-		note(known(node.Pods))
+		note(knownOrWhy(node.Pods))
 	case NeedRuns:
-		note(known(node.Units))
-		note(known(node.Containers))
+		note(knownOrWhy(node.Units))
+		note(knownOrWhy(node.Containers))
 	case NeedNeighbours:
-		note(known(node.Neighbours))
-		note(known(node.Hardware))
+		note(knownOrWhy(node.Neighbours))
+		note(knownOrWhy(node.Hardware))
 	case NeedObjects:
-		note(known(node.Objects))
-		for _, u := range objectsFact(node.Objects.Value) {
+		note(knownOrWhy(node.Objects))
+		for _, u := range objectReadFailures(node.Objects.Value) {
 			note(false, u.Why)
 		}
 	case NeedHazards:
@@ -244,8 +243,8 @@ func hostFact(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text {
 	return out
 }
 
-// objectsFact returns the reasons why some of the objects could not be read from the API server.
-func objectsFact(o cluster.APIObjects) []view.ReadFailure {
+// objectReadFailures returns the reasons why some of the objects could not be read from the API server.
+func objectReadFailures(o cluster.APIObjects) []view.ReadFailure {
 	var out []view.ReadFailure
 	for _, u := range []view.ReadFailure{view.FailureOf(o.Nodes), view.FailureOf(o.Endpoints), view.FailureOf(o.LostClaims), view.FailureOf(o.Terminating), view.FailureOf(o.Unavailable), view.FailureOf(o.Closed), view.FailureOf(o.Hooks),
 		view.FailureOf(o.Pods), view.FailureOf(o.Leases), view.FailureOf(o.Missing), view.FailureOf(o.KubeadmForces), view.FailureOf(o.Quarantine), view.FailureOf(o.Namespaces), view.FailureOf(o.Definitions), view.FailureOf(o.System)} {
@@ -261,19 +260,19 @@ func noteKubeFact(node cluster.NodeFacts, n Need, note func(ok bool, why i18n.Te
 	k := node.Kubernetes
 	switch n {
 	case NeedManifests:
-		note(known(k.Value.Manifests))
-		note(known(k.Value.DisabledManifests))
-		note(known(node.DisabledUnits))
+		note(knownOrWhy(k.Value.Manifests))
+		note(knownOrWhy(k.Value.DisabledManifests))
+		note(knownOrWhy(node.DisabledUnits))
 	case NeedKubelet:
-		note(known(k.Value.Kubelet))
-		note(known(k.Value.Kubelet.Value.Answers))
+		note(knownOrWhy(k.Value.Kubelet))
+		note(knownOrWhy(k.Value.Kubelet.Value.Answers))
 	case NeedRuntime:
-		note(known(k.Value.Runtime))
-		note(known(k.Value.Runtime.Value.Answers))
+		note(knownOrWhy(k.Value.Runtime))
+		note(knownOrWhy(k.Value.Runtime.Value.Answers))
 	case NeedEncryption:
-		note(known(k.Value.Encrypt))
+		note(knownOrWhy(k.Value.Encrypt))
 	case NeedImages:
-		note(known(k.Value.Images))
+		note(knownOrWhy(k.Value.Images))
 	case NeedKubeCerts:
 		for _, c := range k.Value.Certs {
 			note(c.Certificate.OK, view.Prefixed(c.Path, c.Certificate.Explain()))
@@ -291,4 +290,9 @@ func noteKubeFact(node cluster.NodeFacts, n Need, note func(ok bool, why i18n.Te
 			}
 		}
 	}
+}
+
+// mayStayUnread reports whether a file is no backup, is packed, or is older than a snapshot that was read.
+func mayStayUnread(v view.Cluster, s cluster.SnapshotFacts) bool {
+	return s.Stray || s.Unfinished || s.Packed != "" || view.UnreadSnapshot(s) && v.OlderThanRead(s)
 }

@@ -15,9 +15,9 @@ const maxNeighborAge = 5.0
 
 // addressClaim is a MAC address that answers for an IP address and belongs to no reachable host.
 type addressClaim struct {
-	name  string // the unreachable host with that MAC address, or else the MAC address
-	byMAC bool   // name is a MAC address
-	line  i18n.Text
+	name     string // the unreachable host with that MAC address, or else the MAC address
+	byMAC    bool   // name is a MAC address
+	evidence i18n.Text
 }
 
 // addressClaims returns the MAC addresses that have just answered for an IP address. Reachable hosts
@@ -100,8 +100,8 @@ func addressesFor(v view.Cluster, host string) []string {
 	return slices.DeleteFunc(out, func(a string) bool { return a == "" || view.Loopback(a) })
 }
 
-// holders returns the reachable hosts that have an address and answer for it.
-func holders(v view.Cluster, address string) []string {
+// addressHolders returns the reachable hosts that have an address and answer for it.
+func addressHolders(v view.Cluster, address string) []string {
 	var out []string
 	for _, h := range v.Facts.Hosts {
 		if h.Reached.OK && slices.Contains(h.Node.Addresses.Value, address) && !slices.Contains(h.Node.Quiet, address) {

@@ -12,7 +12,7 @@ import (
 // boundAddress is an IP address that a process binds to, and the setting that it comes from.
 type boundAddress struct {
 	address string
-	where   i18n.Text
+	setting i18n.Text
 }
 
 // lostAddresses returns the addresses that etcd or the kubelet would bind after the
@@ -27,11 +27,11 @@ func lostAddresses(v view.Cluster, h cluster.HostFacts) []boundAddress {
 	for _, ip := range h.Node.AddressUse.Value.NodeIPs {
 		all = append(all, boundAddress{ip, i18n.Textf("the kubelet's --node-ip")})
 	}
-	return slices.DeleteFunc(all, func(b boundAddress) bool { return !lacks(h, v.Facts.Config.Moves.Host(b.address)) })
+	return slices.DeleteFunc(all, func(b boundAddress) bool { return !lacksAddress(h, v.Facts.Config.Moves.Host(b.address)) })
 }
 
-// lacks reports whether a host is known not to have an IP address.
-func lacks(h cluster.HostFacts, address string) bool {
+// lacksAddress reports whether a host is known not to have an IP address.
+func lacksAddress(h cluster.HostFacts, address string) bool {
 	ip, err := netip.ParseAddr(address)
 	own := h.Node.Addresses.Value
 	return err == nil && !ip.IsLoopback() && !ip.IsUnspecified() && len(own) > 0 && !slices.Contains(own, ip.String())
@@ -56,7 +56,7 @@ func SuggestedMoves(v view.Cluster) cluster.Moves {
 		h, _ := v.Facts.Host(m.Config.Host)
 		if own := m.Facts.Start.Value.PeerURLs; len(own) > 0 && len(m.Config.PeerURLs) > 0 {
 			from, to := urlHost(m.Config.PeerURLs[0]), urlHost(own[0])
-			if lacks(h, from) && slices.Contains(h.Node.Addresses.Value, to) && !view.Loopback(to) {
+			if lacksAddress(h, from) && slices.Contains(h.Node.Addresses.Value, to) && !view.Loopback(to) {
 				suggest(from, to)
 			}
 		}

@@ -22,7 +22,7 @@ func resetRules() []rule {
 	return []rule{
 		{
 			code: NodeReset, severity: Critical, needs: []Need{NeedStart},
-			find: findReset, params: []string{"host"},
+			find: findResetHosts, params: []string{"host"},
 			title: text{"Node was reset", "节点被 reset"},
 			finding: text{
 				"{subject} was reset: its keys and the files that start its etcd are gone, as after `kubeadm reset`. As long as there is a quorum, the other members continue without it.",
@@ -46,7 +46,7 @@ func nextStartRules() []rule {
 	return []rule{
 		{
 			code: ForceLeft, severity: Critical, needs: []Need{NeedStart},
-			find: findForceLeft, params: []string{"files"},
+			find: findForceFlagLeft, params: []string{"files"},
 			title: text{"--force-new-cluster was left in place", "--force-new-cluster 没有去掉"},
 			finding: text{
 				"{subject}: --force-new-cluster is still in {files}. At its next start {subject} removes all other members from the cluster, and any writes that they acknowledged without it are lost.",
@@ -137,7 +137,7 @@ func nextStartRules() []rule {
 	}
 }
 
-func findReset(v view.Cluster) []occurrence {
+func findResetHosts(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		if gone := h.ResetFiles(); h.Reached.OK && len(gone) > 0 {
@@ -151,7 +151,7 @@ func findReset(v view.Cluster) []occurrence {
 	return out
 }
 
-func findForceLeft(v view.Cluster) []occurrence {
+func findForceFlagLeft(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		if files := m.Facts.Start.Value.Forced; len(files) > 0 {
@@ -166,7 +166,7 @@ func findForceLeft(v view.Cluster) []occurrence {
 }
 
 func findForceInKubeadm(v view.Cluster) []occurrence {
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		if o.KubeadmForces.Value {
 			return []occurrence{{subject: "kubernetes", evidence: []i18n.Text{i18n.Textf("%s: kube-system/kubeadm-config sets force-new-cluster under etcd.local", o.URL)}}}
 		}

@@ -60,7 +60,7 @@ func nodeRules() []rule {
 		{
 			code: PhantomPods, severity: Warning, needs: []Need{NeedObjects, NeedPods},
 			causes: []Code{RVRegressed},
-			find:   findPhantoms, params: []string{"count", "names"},
+			find:   findPodsMissingFromAPI, params: []string{"count", "names"},
 			rate: ratePhantoms, transient: true,
 			title: text{"Running pods are missing from the API", "有 API 中不存在的 Pod 在运行"},
 			finding: text{
@@ -86,9 +86,9 @@ const (
 	massFailureRatio    = 0.5
 )
 
-// notReady returns the nodes that are not ready, according to the first API server that lists them.
-func notReady(v view.Cluster) (down []cluster.NodeState, all int, source string) {
-	for _, o := range objects(v) {
+// nodesNotReady returns the nodes that are not ready, according to the first API server that lists them.
+func nodesNotReady(v view.Cluster) (down []cluster.NodeState, total int, source string) {
+	for _, o := range objectsByHost(v) {
 		if !o.Nodes.OK {
 			continue
 		}
@@ -102,9 +102,9 @@ func notReady(v view.Cluster) (down []cluster.NodeState, all int, source string)
 	return nil, 0, ""
 }
 
-func downTogether(v view.Cluster) bool {
-	down, all, _ := notReady(v)
-	return len(down) >= massFailureMinNodes && float64(len(down)) >= massFailureRatio*float64(all)
+func mostNodesNotReady(v view.Cluster) bool {
+	down, total, _ := nodesNotReady(v)
+	return len(down) >= massFailureMinNodes && float64(len(down)) >= massFailureRatio*float64(total)
 }
 
 func nodeEvidence(n cluster.NodeState, source string) i18n.Text {
@@ -117,11 +117,11 @@ func nodeEvidence(n cluster.NodeState, source string) i18n.Text {
 // findNodesDown reports that most nodes are not ready at once. They share a cause, and their pods
 // must not be evicted.
 func findNodesDown(v view.Cluster) []occurrence {
-	down, all, source := notReady(v)
-	if !downTogether(v) {
+	down, total, source := nodesNotReady(v)
+	if !mostNodesNotReady(v) {
 		return nil
 	}
-	s := occurrence{subject: "kubernetes", args: []any{len(down), all}}
+	s := occurrence{subject: "kubernetes", args: []any{len(down), total}}
 	for _, n := range down[:min(len(down), cluster.MaxHazardNames)] {
 		s.evidence = append(s.evidence, nodeEvidence(n, source))
 	}
@@ -130,8 +130,8 @@ func findNodesDown(v view.Cluster) []occurrence {
 
 // findNodesNotReady finds individual nodes that are not ready.
 func findNodesNotReady(v view.Cluster) []occurrence {
-	down, _, source := notReady(v)
-	if downTogether(v) {
+	down, _, source := nodesNotReady(v)
+	if mostNodesNotReady(v) {
 		return nil
 	}
 	var out []occurrence
@@ -155,9 +155,9 @@ func hostOfNode(v view.Cluster, node string) string {
 // runtime and the API were queried at different times.
 const newPodSeconds = 30
 
-// findPhantoms finds pods that run on a host but are not in the API. The data was restored from
+// findPodsMissingFromAPI finds pods that run on a host but are not in the API. The data was restored from
 // before they were created, or has lost them.
-func findPhantoms(v view.Cluster) []occurrence {
+func findPodsMissingFromAPI(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, h := range v.Facts.Hosts {
 		o := h.Node.Objects.Value

@@ -43,7 +43,7 @@ func objectRules() []rule {
 		},
 		{
 			code: PVCsLost, severity: Critical, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, i18n.Textf("lost PVC")), params: []string{"count", "names"},
+			find: findObjectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.LostClaims }, i18n.Textf("lost PVC")), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"PersistentVolumeClaims have lost their volumes", "PVC 丢失了对应的 PV"},
 			finding: text{
@@ -63,7 +63,7 @@ func objectRules() []rule {
 		},
 		{
 			code: EssentialsMissing, severity: Warning, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, i18n.Textf("missing object")), params: []string{"count", "names"},
+			find: findObjectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Missing }, i18n.Textf("missing object")), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"kubeadm's objects are missing from kube-system", "缺少 kubeadm 创建的对象"},
 			finding: text{
@@ -82,7 +82,7 @@ func objectRules() []rule {
 		},
 		{
 			code: QuarantineLong, severity: Warning, needs: []Need{NeedObjects},
-			find: objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, i18n.Textf("not lifted")), params: []string{"count", "names"},
+			find: findObjectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Quarantine }, i18n.Textf("not lifted")), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Quarantine not lifted", "隔离尚未解除"},
 			finding: text{
@@ -102,7 +102,7 @@ func objectRules() []rule {
 		{
 			code: NamespaceStuck, severity: Warning, needs: []Need{NeedObjects},
 			causes: []Code{AggregatedAPIDown, ControllersDown},
-			find:   objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, i18n.Textf("terminating namespace")), params: []string{"count", "names"},
+			find:   findObjectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Terminating }, i18n.Textf("terminating namespace")), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Namespace stuck in Terminating", "命名空间卡在 Terminating"},
 			finding: text{
@@ -122,17 +122,17 @@ func objectRules() []rule {
 	}
 }
 
-// objectsView holds the objects that one host read from one API server.
-type objectsView struct {
+// hostObjects holds the objects that one host read from one API server.
+type hostObjects struct {
 	host string
 	cluster.APIObjects
 }
 
-func objects(v view.Cluster) []objectsView {
-	var out []objectsView
+func objectsByHost(v view.Cluster) []hostObjects {
+	var out []hostObjects
 	for _, h := range v.Facts.Hosts {
 		if h.Reached.OK && h.Node.Objects.OK {
-			out = append(out, objectsView{h.Name, h.Node.Objects.Value})
+			out = append(out, hostObjects{h.Name, h.Node.Objects.Value})
 		}
 	}
 	return out
@@ -142,14 +142,14 @@ func objects(v view.Cluster) []objectsView {
 // endpoint without a ready API server still receives its share of connections, and an API server
 // without an endpoint receives none.
 func findEndpointsStale(v view.Cluster) []occurrence {
-	ready, known := map[string]bool{}, map[string]string{}
+	ready, hostByAddress := map[string]bool{}, map[string]string{}
 	for _, a := range v.APIProbes(view.Direct) {
 		address := urlHost(a.API.URL)
-		known[address] = a.Host
+		hostByAddress[address] = a.Host
 		ready[address] = ready[address] || view.Ready(a.API)
 	}
-	for _, o := range objects(v) {
-		if !o.Endpoints.OK || len(known) == 0 {
+	for _, o := range objectsByHost(v) {
+		if !o.Endpoints.OK || len(hostByAddress) == 0 {
 			continue
 		}
 		var dead []string
@@ -157,7 +157,7 @@ func findEndpointsStale(v view.Cluster) []occurrence {
 		listed := map[string]bool{}
 		for _, e := range o.Endpoints.Value {
 			listed[e] = true
-			host, ours := known[e]
+			host, ours := hostByAddress[e]
 			switch {
 			case ours && !ready[e]:
 				dead = append(dead, e)
@@ -168,7 +168,7 @@ func findEndpointsStale(v view.Cluster) []occurrence {
 			}
 		}
 		var missing []string
-		for a := range known {
+		for a := range hostByAddress {
 			if ready[a] && !listed[a] && !view.Loopback(a) {
 				missing = append(missing, a)
 			}
@@ -200,12 +200,12 @@ func allAPIServersProbed(v view.Cluster) bool {
 	return true
 }
 
-// objectNames returns a detector for the list that selectNames picks, taken from the first API server
+// findObjectNames returns a detector for the list that selectNames picks, taken from the first API server
 // that returned it. label precedes each name in the evidence.
-func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what i18n.Text) func(view.Cluster) []occurrence {
+func findObjectNames(selectNames func(cluster.APIObjects) cluster.Known[cluster.Names], label i18n.Text) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
-		for _, o := range objects(v) {
-			n := of(o.APIObjects)
+		for _, o := range objectsByHost(v) {
+			n := selectNames(o.APIObjects)
 			if !n.OK {
 				continue
 			}
@@ -214,7 +214,7 @@ func objectNames(of func(cluster.APIObjects) cluster.Known[cluster.Names], what 
 			}
 			s := occurrence{subject: "kubernetes", args: []any{n.Value.Count, view.FirstFew(n.Value.First)}}
 			for _, name := range n.Value.First {
-				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{i18n.Verbatim(o.URL), what, i18n.Verbatim(name)}, ": "))
+				s.evidence = append(s.evidence, i18n.Join([]i18n.Text{i18n.Verbatim(o.URL), label, i18n.Verbatim(name)}, ": "))
 			}
 			return []occurrence{s}
 		}

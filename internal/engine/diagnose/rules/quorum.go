@@ -77,7 +77,7 @@ func quorumRules() []rule {
 		},
 		{
 			code: NoSpareMember, severity: Info, needs: []Need{NeedLive},
-			find: findNoSpare, params: []string{"serving", "voters"},
+			find: findNoSpareMember, params: []string{"serving", "voters"},
 			title: text{"One more failure stops etcd", "再有一个成员故障，etcd 就不可用"},
 			finding: text{
 				"{serving} of {voters} voting members are serving, so one more failure stops etcd.",
@@ -134,9 +134,9 @@ func findQuorumLost(v view.Cluster) []occurrence {
 		i18n.Textf("%d of %d members respond and %d are needed; no linearizable read succeeded", len(running), v.Voters, v.Quorum))}
 }
 
-// findNoSpare reports that a cluster of three or more voters has lost members, and that one more
+// findNoSpareMember reports that a cluster of three or more voters has lost members, and that one more
 // failure would cost it its quorum.
-func findNoSpare(v view.Cluster) []occurrence {
+func findNoSpareMember(v view.Cluster) []occurrence {
 	if !v.QuorumServing {
 		return nil
 	}

@@ -100,8 +100,8 @@ func quotaRules() []rule {
 	}
 }
 
-// fullOfData is the fraction of the quota above which live data, and not fragmentation, fills the db.
-const fullOfData = 0.8
+// fullOfDataRatio is the fraction of the quota above which live data, and not fragmentation, fills the db.
+const fullOfDataRatio = 0.8
 
 // quotaOf returns a member's quota from its status (etcd 3.6 and later), its metrics or its command
 // line, or else etcd's default. A negative value disables the quota (server/storage/quota.go,
@@ -134,7 +134,7 @@ func findFullOfData(v view.Cluster) []occurrence {
 			continue
 		}
 		noSpace := slices.ContainsFunc(l.Value.Alarms.Value, func(a cluster.Alarm) bool { return a.Type == "NOSPACE" })
-		if noSpace && float64(l.Value.DBInUse) > fullOfData*float64(quotaOf(m)) {
+		if noSpace && float64(l.Value.DBInUse) > fullOfDataRatio*float64(quotaOf(m)) {
 			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
 				i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
 		}
@@ -175,14 +175,14 @@ func findAlarm(kind string) func(view.Cluster) []occurrence {
 			if !v.SameLineage(m) {
 				continue
 			}
-			for _, a := range alarms(m) {
+			for _, a := range alarmsOf(m) {
 				if a.Type == kind {
 					holders[a.MemberID] = true
 				}
 			}
 		}
 		if len(holders) == 0 {
-			return alarmByHealth(v, kind)
+			return findAlarmByHealth(v, kind)
 		}
 		var ids []string
 		for id := range holders {
@@ -197,9 +197,9 @@ func findAlarm(kind string) func(view.Cluster) []occurrence {
 	}
 }
 
-// alarmByHealth finds an alarm through the health endpoints on the members' metrics URLs. It is the
+// findAlarmByHealth finds an alarm through the health endpoints on the members' metrics URLs. It is the
 // fallback for members that do not let Salvor list their alarms.
-func alarmByHealth(v view.Cluster, kind string) []occurrence {
+func findAlarmByHealth(v view.Cluster, kind string) []occurrence {
 	s := occurrence{subject: "etcd", args: []any{"?"}}
 	for _, m := range v.Members {
 		if !v.SameLineage(m) || m.Facts.Live.OK && m.Facts.Live.Value.Alarms.OK {
@@ -230,7 +230,7 @@ func nameOf(v view.Cluster, id cluster.ID) string {
 	return id.String()
 }
 
-func alarms(m view.Member) []cluster.Alarm {
+func alarmsOf(m view.Member) []cluster.Alarm {
 	if m.Facts.Live.OK {
 		return m.Facts.Live.Value.Alarms.Value
 	}

@@ -59,7 +59,7 @@ func renewalRules() []rule {
 		{
 			code: APIServesOldCert, severity: Warning, needs: []Need{NeedKubeCerts, NeedAPIServers},
 			causes: []Code{APICertExpired},
-			find:   findAPIServesOld, params: []string{"url", "served", "disk"},
+			find:   findAPIServesOldCert, params: []string{"url", "served", "disk"},
 			title: text{"API server serves an old certificate", "API server 仍在使用旧证书"},
 			finding: text{
 				"{subject}: {url} still serves a certificate that expires at {served}; the one on disk expires at {disk}.",
@@ -99,7 +99,7 @@ func renewalRules() []rule {
 // verify these certificates, and only if they are configured to.
 func findComponentCerts(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Served {
 			if c.Certificate.OK && view.Expired(c.Certificate.Value, k.now) {
 				out = append(out, occurrenceOf(k.host, []any{c.Role, c.Path, formatTime(c.Certificate.Value.NotAfter)},
@@ -107,13 +107,13 @@ func findComponentCerts(v view.Cluster) []occurrence {
 			}
 		}
 	}
-	return merged(out)
+	return mergeBySubject(out)
 }
 
-// findAPIServesOld finds API servers that still serve a different certificate than the one on disk.
-func findAPIServesOld(v view.Cluster) []occurrence {
+// findAPIServesOldCert finds API servers that still serve a different certificate than the one on disk.
+func findAPIServesOldCert(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		disk := cluster.Known[cluster.Certificate]{}
 		for _, c := range k.facts.Certs {
 			if c.Role == "apiserver" && c.Certificate.OK {
@@ -136,13 +136,13 @@ func findAPIServesOld(v view.Cluster) []occurrence {
 // expiring or expired on others.
 func findPartialRenewal(v view.Cluster) []occurrence {
 	fresh, old := map[string][]i18n.Text{}, map[string][]i18n.Text{}
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, c := range k.facts.Certs {
 			if !c.Certificate.OK || (c.Role != "apiserver" && c.Role != "apiserver-etcd-client" && c.Role != "etcd-peer") {
 				continue
 			}
 			line := i18n.Textf("%s: %s is valid until %s", k.host, c.Path, formatTime(c.Certificate.Value.NotAfter))
-			if view.Expired(c.Certificate.Value, k.now) || expiring(c.Certificate.Value, k.now) {
+			if view.Expired(c.Certificate.Value, k.now) || expiresSoon(c.Certificate.Value, k.now) {
 				old[c.Role] = append(old[c.Role], line)
 			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*expiryWarning {
 				fresh[c.Role] = append(fresh[c.Role], line)

@@ -113,7 +113,7 @@ func (r rule) describe(s occurrence) i18n.Text {
 // Run runs all rules. A finding is linked to a cause that was found on the same host or for
 // the whole cluster.
 func Run(v view.Cluster) []Finding {
-	out, restore := []Finding{}, toRestore(v)
+	out, restore := []Finding{}, dataToRestore(v)
 	for _, r := range table() {
 		for _, s := range r.detect(v, restore) {
 			if r.extraEvidence != nil {
@@ -125,7 +125,7 @@ func Run(v view.Cluster) []Finding {
 				f.Against = i18n.Strings(f.AgainstText)
 			}
 			for _, c := range r.causes {
-				if causedBy(v, out, f, c) {
+				if isCausedBy(v, out, f, c) {
 					f.CausedBy = append(f.CausedBy, c)
 				}
 			}
@@ -135,16 +135,16 @@ func Run(v view.Cluster) []Finding {
 	return out
 }
 
-// weakCause reports whether a failure that is only possible is too weak to explain a certain
+// isWeakCause reports whether a failure that is only possible is too weak to explain a certain
 // finding. That finding may have a different cause and must stay visible.
-func weakCause(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
+func isWeakCause(c Code) bool { return c == OutOfMemory || c == AddressOnTwoHosts }
 
-// causedBy reports whether found has a finding with the code cause that explains f: one on the same
+// isCausedBy reports whether found has a finding with the code cause that explains f: one on the same
 // host, or where either finding is about the whole cluster.
-func causedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
+func isCausedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
 	host := HostOf(v, f.Subject)
 	for _, o := range found {
-		if o.Code != cause || weakCause(cause) && o.Confidence == Possible && f.Confidence == Certain {
+		if o.Code != cause || isWeakCause(cause) && o.Confidence == Possible && f.Confidence == Certain {
 			continue
 		}
 		if cause == TooManyOpenFiles && !etcdOutOfFiles(v, o.Subject) {

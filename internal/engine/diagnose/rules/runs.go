@@ -16,18 +16,18 @@ const (
 	etcdTimeoutMin, etcdTimeoutMax = 18.0, 30.0
 )
 
-// againstFlag returns the reason to doubt a bad flag that is inferred only from the run time.
-func againstFlag() i18n.Text {
+// doubtAboutBadFlag returns the reason to doubt a bad flag that is inferred only from the run time.
+func doubtAboutBadFlag() i18n.Text {
 	return i18n.Textf("its log cannot be read; the only evidence is that it exited at once, which a missing certificate file also causes")
 }
 
-// againstEtcd returns the reason to doubt an unreachable etcd that is inferred only from the run time.
-func againstEtcd() i18n.Text {
+// doubtAboutEtcdTimeout returns the reason to doubt an unreachable etcd that is inferred only from the run time.
+func doubtAboutEtcdTimeout() i18n.Text {
 	return i18n.Textf("its log cannot be read; the only evidence is how long it ran")
 }
 
-// runs returns a host's systemd units and containers for the given components, or for all.
-func runs(h cluster.HostFacts, components ...string) []cluster.Run {
+// unitsAndContainers returns a host's systemd units and containers for the given components, or for all.
+func unitsAndContainers(h cluster.HostFacts, components ...string) []cluster.Run {
 	var out []cluster.Run
 	for _, r := range slices.Concat(h.Node.Units.Value, h.Node.Containers.Value) {
 		if len(components) == 0 || slices.Contains(components, r.Component) {
@@ -41,7 +41,7 @@ func runs(h cluster.HostFacts, components ...string) []cluster.Run {
 func recentExits(v view.Cluster, host string, components ...string) []cluster.Run {
 	h, _ := v.Facts.Host(host)
 	now := clockOf(v, h)
-	return slices.DeleteFunc(runs(h, components...), func(r cluster.Run) bool {
+	return slices.DeleteFunc(unitsAndContainers(h, components...), func(r cluster.Run) bool {
 		return !r.Last.OK || now.Sub(r.Last.Value.Ended) > logMaxAge
 	})
 }
@@ -64,8 +64,8 @@ func describeExit(r cluster.Run) i18n.Text {
 		e.Reason, r.Restarts, r.State)
 }
 
-// lastRun returns a function that describes how a component last exited on an occurrence's host.
-func lastRun(component string) func(view.Cluster, occurrence) []i18n.Text {
+// lastExitEvidence returns a function that describes how a component last exited on an occurrence's host.
+func lastExitEvidence(component string) func(view.Cluster, occurrence) []i18n.Text {
 	return func(v view.Cluster, s occurrence) []i18n.Text {
 		var out []i18n.Text
 		host := HostOf(v, s.subject)
@@ -93,7 +93,7 @@ func justExited(v view.Cluster, h cluster.HostFacts, r cluster.Run) bool {
 // exited with code 1 after running for between from and to seconds.
 func shortLivedAPIServers(v view.Cluster, from, to float64) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		if apiReady(v, k.host) || hasLog(v, k.host, "kube-apiserver") {
 			continue
 		}

@@ -45,7 +45,7 @@ func serviceRules() []rule {
 			code: RuntimeDown, severity: Critical, needs: []Need{NeedRuntime},
 			causes: []Code{RuntimeDBDamaged, NodeDiskFull, DiskReadOnly},
 			find:   findRuntimeDown, params: []string{"unit", "state", "why"},
-			extraEvidence: lastRun("containerd"),
+			extraEvidence: lastExitEvidence("containerd"),
 			title:         text{"Container runtime does not respond", "容器运行时无应答"},
 			finding: text{
 				"{subject}: the container runtime ({unit}) does not respond ({state}; {why}). No pod can be started; etcd's data on the host is not affected.",
@@ -84,7 +84,7 @@ func serviceRules() []rule {
 			code: KubeletDown, severity: Critical, needs: []Need{NeedKubelet},
 			causes: []Code{NodeReset, KubeletCertExpired, KubeletRefuses, RuntimeDown, NodeDiskFull, DiskReadOnly, KubeCertNotYetValid},
 			find:   findKubeletDown, params: []string{"unit", "state", "why"},
-			extraEvidence: lastRun("kubelet"),
+			extraEvidence: lastExitEvidence("kubelet"),
 			title:         text{"Kubelet not running", "kubelet 未运行"},
 			finding: text{
 				"{subject}: the kubelet ({unit}) is not running ({state}; {why}). No static pod is started or restarted.",
@@ -147,7 +147,7 @@ func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
 // responds, an old log line means nothing.
 func findRuntimeDB(v view.Cluster) []occurrence {
 	return groupBySubject(slices.DeleteFunc(fromComponents(logMatches(v, cluster.CauseRuntimeDB), "containerd"), func(s logMatch) bool {
-		k, _ := kube(v, s.host)
+		k, _ := kubeHostNamed(v, s.host)
 		return k.facts.Runtime.OK && k.facts.Runtime.Value.Answers.OK && k.facts.Runtime.Value.Answers.Value
 	}))
 }
@@ -155,7 +155,7 @@ func findRuntimeDB(v view.Cluster) []occurrence {
 // findRuntimeDown finds container runtimes that are not running, or whose socket does not respond.
 func findRuntimeDown(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		s := k.facts.Runtime
 		if s.OK && (serviceDown(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
 			out = append(out, serviceOccurrence(k.host, s.Value))
@@ -167,14 +167,14 @@ func findRuntimeDown(v view.Cluster) []occurrence {
 func findKubeletRefuses(v view.Cluster) []occurrence {
 	refusals := fromComponents(logMatches(v, cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet")
 	return groupBySubject(slices.DeleteFunc(refusals, func(s logMatch) bool {
-		k, _ := kube(v, s.host)
+		k, _ := kubeHostNamed(v, s.host)
 		return k.facts.Kubelet.OK && serviceUp(k.facts.Kubelet.Value)
 	}))
 }
 
 func findKubeletDown(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		if s := k.facts.Kubelet; s.OK && serviceDown(s.Value) {
 			out = append(out, serviceOccurrence(k.host, s.Value))
 		}

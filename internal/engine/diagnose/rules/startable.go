@@ -9,11 +9,11 @@ import (
 
 // Startable reports whether a member with intact files could be started: its disk is writable, and
 // no finding on its host prevents the start.
-func Startable(v view.Cluster, m view.Member, fs []Finding) bool {
+func Startable(v view.Cluster, m view.Member, findings []Finding) bool {
 	if DiskBlocksStart(m) {
 		return false
 	}
-	for _, f := range fs {
+	for _, f := range findings {
 		ofNeighbor := f.Subject != m.Config.Name && f.Subject != m.Config.Host && v.Member(f.Subject).Config.Name != "" // another member
 		if HostOf(v, f.Subject) != m.Config.Host || ofNeighbor || f.Confidence == Possible {
 			continue
@@ -41,7 +41,7 @@ func Startable(v view.Cluster, m view.Member, fs []Finding) bool {
 // kubeletIdle reports whether a host's kubelet is stopped but can be started, because it has neither
 // failed nor been masked. A plan that starts a static pod also starts the kubelet.
 func kubeletIdle(v view.Cluster, host string) bool {
-	k, _ := kube(v, host)
+	k, _ := kubeHostNamed(v, host)
 	kubelet := k.facts.Kubelet
 	return kubelet.OK && kubelet.Value.Active == "inactive" && (kubelet.Value.Load == "" || kubelet.Value.Load == "loaded")
 }
@@ -61,7 +61,7 @@ func PartlyObserved(v view.Cluster) []string {
 	}
 	for _, n := range []Need{NeedKubernetes, NeedManifests, NeedKubeCerts, NeedIdentity, NeedKubelet, NeedRuntime, NeedEncryption,
 		NeedFileSystems, NeedAddresses, NeedHash, NeedLinearizable, NeedMembers, NeedAlarms, NeedCertificates, NeedSpace, NeedMount} {
-		for _, m := range missing(v, n) {
+		for _, m := range missingFacts(v, n) {
 			if !reported[m.subject] {
 				reported[m.subject] = true
 				out = append(out, m.subject)
@@ -88,7 +88,7 @@ func PartlyObserved(v view.Cluster) []string {
 // either, and the URLs that the coordinator could not probe. It skips the names in reported.
 func unobservedAPIs(v view.Cluster, reported map[string]bool) []string {
 	var out []string
-	answered := len(objects(v)) > 0
+	answered := len(objectsByHost(v)) > 0
 	for _, h := range v.Facts.Hosts {
 		if h.Reached.OK && !answered && h.Node.Objects.Why != "" && !reported[h.Name] {
 			out = append(out, h.Name)

@@ -60,7 +60,7 @@ func staticPodRules() []rule {
 		},
 		{
 			code: ManifestFiles, severity: Critical, needs: []Need{NeedManifests},
-			find: findManifestFiles, params: []string{"file", "missing"},
+			find: findMissingManifestFiles, params: []string{"file", "missing"},
 			title: text{"File of a static pod is missing", "静态 Pod 引用的文件不存在"},
 			finding: text{
 				"{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
@@ -82,38 +82,38 @@ func staticPodRules() []rule {
 // findManifestMissing finds control plane hosts that lack a manifest that the others have. An etcd
 // manifest is expected only on hosts with a member.
 func findManifestMissing(v view.Cluster) []occurrence {
-	all := map[string]int{}
+	hostsWithPod := map[string]int{}
 	controlPlaneHosts := 0
-	has := map[string]map[string]bool{}
-	for _, k := range kubes(v) {
+	podsByHost := map[string]map[string]bool{}
+	for _, k := range kubeHosts(v) {
 		if !k.facts.Manifests.OK || !isControlPlaneHost(k) {
 			continue
 		}
 		controlPlaneHosts++
-		has[k.host] = map[string]bool{}
+		podsByHost[k.host] = map[string]bool{}
 		for _, f := range k.facts.Manifests.Value {
-			if f.Pod.OK && cluster.IsComponent(f.Pod.Value.Name) && !has[k.host][f.Pod.Value.Name] {
-				has[k.host][f.Pod.Value.Name] = true
-				all[f.Pod.Value.Name]++
+			if f.Pod.OK && cluster.IsComponent(f.Pod.Value.Name) && !podsByHost[k.host][f.Pod.Value.Name] {
+				podsByHost[k.host][f.Pod.Value.Name] = true
+				hostsWithPod[f.Pod.Value.Name]++
 			}
 		}
 		for _, f := range k.facts.DisabledManifests.Value { // disabled by Salvor, not missing
-			has[k.host][f.Pod.Value.Name] = true
+			podsByHost[k.host][f.Pod.Value.Name] = true
 		}
 	}
 	var out []occurrence
-	for _, k := range kubes(v) {
-		if has[k.host] == nil {
+	for _, k := range kubeHosts(v) {
+		if podsByHost[k.host] == nil {
 			continue
 		}
 		for _, name := range []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
-			wanted := all[name] > 0 || controlPlaneHosts == 1 && name != "etcd"
+			wanted := hostsWithPod[name] > 0 || controlPlaneHosts == 1 && name != "etcd"
 			if name == "etcd" {
 				wanted = wanted && hasMember(v, k.host)
 			}
-			wanted = wanted || configuredPod(v, k.host, name)
-			if wanted && !has[k.host][name] {
-				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane nodes have one", name, all[name], controlPlaneHosts)}
+			wanted = wanted || isConfiguredPod(v, k.host, name)
+			if wanted && !podsByHost[k.host][name] {
+				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane nodes have one", name, hostsWithPod[name], controlPlaneHosts)}
 				if line := adaptManifestCommand(v, k.host, name); line != "" {
 					evidence = append(evidence, i18n.Verbatim(line))
 				}
@@ -125,9 +125,9 @@ func findManifestMissing(v view.Cluster) []occurrence {
 	return out
 }
 
-// configuredPod reports whether the configuration places a static pod on a host. Its manifest is then
+// isConfiguredPod reports whether the configuration places a static pod on a host. Its manifest is then
 // expected even if all hosts have lost it.
-func configuredPod(v view.Cluster, host, pod string) bool {
+func isConfiguredPod(v view.Cluster, host, pod string) bool {
 	for _, m := range v.Members {
 		if pod == "etcd" && m.Config.Host == host && m.Config.Run.StaticPod != "" {
 			return true
@@ -147,31 +147,31 @@ func hasMember(v view.Cluster, host string) bool {
 
 // isControlPlaneHost reports whether a host should run an API server, because it has the API server's
 // certificate.
-func isControlPlaneHost(k kubeView) bool {
+func isControlPlaneHost(k kubeHost) bool {
 	return slices.ContainsFunc(k.facts.Certs, func(c cluster.KubeCertificate) bool { return c.Role == "apiserver" })
 }
 
 // findOtherFlags finds static pods that run with different flags than their manifest specifies.
 func findOtherFlags(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Manifests.Value {
 			p := f.Pod.Value
 			ok := f.Pod.OK && cluster.IsComponent(p.Name) && p.Name != "etcd" // a host may run several etcd processes
-			runs, seen := k.facts.Running.Value[p.Name]
-			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(runs.Command) {
+			process, seen := k.facts.Running.Value[p.Name]
+			if !ok || !k.facts.Running.OK || !seen || !isLiteralCommand(p.Command) || !isLiteralCommand(process.Command) {
 				continue
 			}
-			added, gone := argsMissingFrom(p.Command, runs.Command), argsMissingFrom(runs.Command, p.Command)
+			added, gone := argsMissingFrom(p.Command, process.Command), argsMissingFrom(process.Command, p.Command)
 			if len(added)+len(gone) == 0 {
 				continue
 			}
 			s := occurrenceOf(k.host+":"+f.Path, []any{p.Name, firstFewOr(added, i18n.Textf("nothing")), firstFewOr(gone, i18n.Textf("nothing"))})
 			for _, a := range added {
-				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, runs.PID))
+				s.evidence = append(s.evidence, i18n.Textf("%s sets %s, but %s (PID %d) runs without it", f.Path, a, p.Name, process.PID))
 			}
 			for _, a := range gone {
-				s.evidence = append(s.evidence, i18n.Textf("%s (PID %d) runs with %s, which %s does not set", p.Name, runs.PID, a, f.Path))
+				s.evidence = append(s.evidence, i18n.Textf("%s (PID %d) runs with %s, which %s does not set", p.Name, process.PID, a, f.Path))
 			}
 			out = append(out, s)
 		}
@@ -191,9 +191,9 @@ func argsMissingFrom(command, other []string) []string {
 	return slices.DeleteFunc(slices.Clone(command[1:]), func(arg string) bool { return slices.Contains(other, arg) })
 }
 
-func findManifestFiles(v view.Cluster) []occurrence {
+func findMissingManifestFiles(v view.Cluster) []occurrence {
 	var out []occurrence
-	for _, k := range kubes(v) {
+	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if f.Pod.OK && len(f.Pod.Value.Missing) > 0 {
 				out = append(out, occurrenceOf(k.host, []any{f.Path, strings.Join(f.Pod.Value.Missing, ", ")},

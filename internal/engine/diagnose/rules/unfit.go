@@ -17,7 +17,7 @@ func unfitRules() []rule {
 	return []rule{
 		{
 			code: DirOfOtherMember, severity: Critical, needs: []Need{NeedDisk},
-			find: findUnfit(view.OwnedByOther), params: []string{"owner"},
+			find: findStartBlocker(view.OwnedByOther), params: []string{"owner"},
 			title: text{"Member has another member's data dir", "成员用的是另一个成员的数据目录"},
 			finding: text{
 				"{subject} has the data dir of {owner}: it was copied, or the disks were mixed up. A data dir holds its member's ID, so {subject} cannot join as itself with this one.",
@@ -34,7 +34,7 @@ func unfitRules() []rule {
 		},
 		{
 			code: RestoredBeside, severity: Critical, needs: []Need{NeedDisk, NeedLog},
-			find: findUnfit(view.RestoredBesideOthers), params: []string{"other"}, rate: rateRestoredBeside,
+			find: findStartBlocker(view.RestoredBesideOthers), params: []string{"other"}, rate: rateRestoredBeside,
 			title: text{"Member was restored from a snapshot that the others may not share", "某个成员从快照恢复，而其他成员未必始于同一快照"},
 			finding: text{
 				"{subject} was restored from a snapshot under the cluster's own ID, and {other} has continued without it. If it is started, the others' raft log is replayed onto the snapshot. Unless they started from the same snapshot, it holds different data from then on.",
@@ -51,7 +51,7 @@ func unfitRules() []rule {
 		},
 		{
 			code: VersionSkipped, severity: Critical, needs: []Need{NeedDisk, NeedDB, NeedProcess},
-			find: findUnfit(view.BinaryTooNew), params: []string{"versions"},
+			find: findStartBlocker(view.BinaryTooNew), params: []string{"versions"},
 			title: text{"etcd was upgraded past a minor version", "etcd 跨次版本升级"},
 			finding: text{
 				"{subject} cannot start on its data: the upgrade ({versions}) skips a minor version.",
@@ -70,7 +70,7 @@ func unfitRules() []rule {
 	}
 }
 
-func findUnfit(reason view.UnfitReason) func(view.Cluster) []occurrence {
+func findStartBlocker(reason view.UnfitReason) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
 		for _, m := range v.Members {

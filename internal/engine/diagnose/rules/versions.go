@@ -60,7 +60,7 @@ func versionRules() []rule {
 		},
 		{
 			code: VersionZombies, severity: Info, needs: []Need{NeedLive},
-			find: findVersionZombies, params: []string{"version"},
+			find: findVersionsRevivingMembers, params: []string{"version"},
 			title: text{"etcd version that must not be upgraded to 3.6 directly", "该 etcd 版本不能直接升级到 3.6"},
 			finding: text{
 				"{subject} runs etcd {version}. Upgrade to 3.5.26 or later before 3.6, or removed members come back.",
@@ -97,18 +97,18 @@ func versionRules() []rule {
 	}
 }
 
-// versionFinder finds running members for whose version hit is true. If stopped is true, it also
+// findVersions finds running members with a version that matches. If includeStopped is true, it also
 // checks the binaries of members that do not respond.
-func versionFinder(v view.Cluster, stopped bool, hit func(view.Version) bool) []occurrence {
+func findVersions(v view.Cluster, includeStopped bool, matches func(view.Version) bool) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
 		text := m.Facts.Live.Value.Version
 		evidence := i18n.Textf("%s runs etcd %s", m.Config.Name, text)
-		if p := m.Facts.Process; !m.Facts.Live.OK && p.OK && stopped {
+		if p := m.Facts.Process; !m.Facts.Live.OK && p.OK && includeStopped {
 			text = p.Value.Version
 			evidence = i18n.Textf("the binary of %s is etcd %s", m.Config.Name, text)
 		}
-		if n, ok := view.ParseVersion(text); ok && hit(n) {
+		if n, ok := view.ParseVersion(text); ok && matches(n) {
 			out = append(out, occurrenceOf(m.Config.Name, []any{text}, evidence))
 		}
 	}
@@ -118,20 +118,20 @@ func versionFinder(v view.Cluster, stopped bool, hit func(view.Version) bool) []
 // findVersionHazard finds versions that can corrupt data in a crash. It includes stopped members, whose
 // data must be compared once they serve again.
 func findVersionHazard(v view.Cluster) []occurrence {
-	return versionFinder(v, true, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch <= 5 })
+	return findVersions(v, true, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch <= 5 })
 }
 
 // findVersionRace finds versions that damage the db if the leader sends a snapshot during a
 // defragmentation. Versions that findVersionHazard reports are left out.
 func findVersionRace(v view.Cluster) []occurrence {
-	return versionFinder(v, false, func(n view.Version) bool {
+	return findVersions(v, false, func(n view.Version) bool {
 		return n.Major == 3 && (n.Minor == 4 && n.Patch <= 37 || n.Minor == 5 && n.Patch > 5 && n.Patch <= 22 || n.Minor == 6 && n.Patch <= 4)
 	})
 }
 
-// findVersionZombies finds versions that can bring removed members back in an upgrade to 3.6.
-func findVersionZombies(v view.Cluster) []occurrence {
-	return versionFinder(v, false, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch > 5 && n.Patch <= 25 })
+// findVersionsRevivingMembers finds versions that can bring removed members back in an upgrade to 3.6.
+func findVersionsRevivingMembers(v view.Cluster) []occurrence {
+	return findVersions(v, false, func(n view.Version) bool { return n.Major == 3 && n.Minor == 5 && n.Patch > 5 && n.Patch <= 25 })
 }
 
 func findVersionsMixed(v view.Cluster) []occurrence {

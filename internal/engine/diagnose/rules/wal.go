@@ -40,7 +40,7 @@ func walRules() []rule {
 		{
 			code: WALDamaged, severity: Critical, needs: []Need{NeedDisk},
 			find: findDamage(cluster.DamageWAL), params: []string{"file", "offset", "what"},
-			extraEvidence: lastRun("etcd"),
+			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"WAL is damaged", "WAL 损坏"},
 			finding: text{
 				"{subject}: the write-ahead log is damaged before its end: {file}: {what}. etcd does not start with it. Do not delete WAL files: acknowledged writes would disappear silently.",

@@ -45,7 +45,7 @@ func webhookRules() []rule {
 		{
 			code: WebhookDeadlock, severity: Critical, needs: []Need{NeedLogs},
 			causes: []Code{HookBackendDown},
-			find:   findDeadlock, params: []string{"component", "line"},
+			find:   findWebhookDeadlock, params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Unreachable webhook blocks objects", "webhook 无法访问，阻塞了对象创建"},
 			finding: text{
@@ -66,7 +66,7 @@ func webhookRules() []rule {
 		{
 			code: AggregatedAPIDown, severity: Warning, needs: []Need{NeedLogs, NeedObjects},
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
-			find:   findAggregated, params: []string{"component", "line"},
+			find:   findAggregatedAPIDown, params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
 			title: text{"Aggregated API does not respond", "聚合 API 无应答"},
 			finding: text{
@@ -160,7 +160,7 @@ func webhookEvidence(w cluster.Webhook) i18n.Text {
 
 // findHookBackends finds webhooks that fail closed and have no ready endpoint.
 func findHookBackends(v view.Cluster) []occurrence {
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		if o.Closed.OK {
 			down := slices.DeleteFunc(slices.Clone(o.Closed.Value), func(w cluster.Webhook) bool { return w.Backend })
 			return webhookOccurrence("kubernetes", down, func(w cluster.Webhook) i18n.Text { return view.Prefixed(o.URL, webhookEvidence(w)) })
@@ -169,10 +169,10 @@ func findHookBackends(v view.Cluster) []occurrence {
 	return nil
 }
 
-// findDeadlock finds failed webhook calls in the logs, unless the webhook has since been removed or
+// findWebhookDeadlock finds failed webhook calls in the logs, unless the webhook has since been removed or
 // has recovered.
-func findDeadlock(v view.Cluster) []occurrence {
-	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseWebhook), func(s logMatch) bool { return hookGone(v, s.sign.Names) || hookRecovered(v, s) }))
+func findWebhookDeadlock(v view.Cluster) []occurrence {
+	return groupBySubject(slices.DeleteFunc(logMatches(v, cluster.CauseWebhook), func(s logMatch) bool { return hookGone(v, s.logged.Names) || hookRecovered(v, s) }))
 }
 
 // endpointDelay is how long a ready endpoint may take to become reachable through its Service.
@@ -187,25 +187,25 @@ const longestBackoff = 17 * time.Minute
 // start, or if it has not recurred for longer than controllers back off. A webhook without a backend
 // has not recovered.
 func hookRecovered(v view.Cluster, s logMatch) bool {
-	dated := !s.sign.Last.IsZero()
-	errorsStopped := s.stale() && loggedDuringWarmUp(v, s) || dated && s.now.Sub(s.sign.Last) > longestBackoff
-	inLogLine := func(w cluster.Webhook) bool { return slices.Contains(s.sign.Names, w.Name) }
+	dated := !s.logged.Last.IsZero()
+	errorsStopped := s.isStale() && loggedDuringWarmUp(v, s) || dated && s.now.Sub(s.logged.Last) > longestBackoff
+	inLogLine := func(w cluster.Webhook) bool { return slices.Contains(s.logged.Names, w.Name) }
 	listed := false
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		listed = listed || o.Closed.OK
 		if i := slices.IndexFunc(o.Closed.Value, inLogLine); o.Closed.OK && i >= 0 {
 			w := o.Closed.Value[i]
-			readySinceError := dated && s.sign.Last.Before(w.Changed.Add(endpointDelay))
+			readySinceError := dated && s.logged.Last.Before(w.Changed.Add(endpointDelay))
 			return w.Backend && (errorsStopped || readySinceError)
 		}
 	}
-	return listed && len(s.sign.Names) > 0 && errorsStopped
+	return listed && len(s.logged.Names) > 0 && errorsStopped
 }
 
 // hookGone reports whether the API servers listed their webhooks, and none of the named ones exists.
 func hookGone(v view.Cluster, named []string) bool {
 	listed := false
-	for _, o := range objects(v) {
+	for _, o := range objectsByHost(v) {
 		listed = listed || o.Hooks.OK
 		if slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.Hooks.Value, name) }) {
 			return false
@@ -214,11 +214,11 @@ func hookGone(v view.Cluster, named []string) bool {
 	return len(named) > 0 && listed
 }
 
-// findAggregated finds aggregated APIs that the API server reports as unavailable. It adds those from
+// findAggregatedAPIDown finds aggregated APIs that the API server reports as unavailable. It adds those from
 // the logs, unless the API server reports that all are available.
-func findAggregated(v view.Cluster) []occurrence {
-	unavailable := objectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Unavailable }, i18n.Textf("unavailable API"))(v)
-	if len(unavailable) == 0 && slices.ContainsFunc(objects(v), func(o objectsView) bool { return o.Unavailable.OK }) {
+func findAggregatedAPIDown(v view.Cluster) []occurrence {
+	unavailable := findObjectNames(func(o cluster.APIObjects) cluster.Known[cluster.Names] { return o.Unavailable }, i18n.Textf("unavailable API"))(v)
+	if len(unavailable) == 0 && slices.ContainsFunc(objectsByHost(v), func(o hostObjects) bool { return o.Unavailable.OK }) {
 		return nil
 	}
 	for i := range unavailable {

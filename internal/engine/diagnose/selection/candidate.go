@@ -76,7 +76,7 @@ type Candidate struct {
 	DB  string `json:"db,omitempty"`
 	// Base is the snapshot that the WAL is replayed on if no member has a suitable db.
 	Base *cluster.SnapshotPlace `json:"base,omitempty"`
-	// Scattered is true if the db is damaged and its records must be recovered page by page.
+	// NeedsPageRecovery is true if the db is damaged and its records must be recovered page by page.
 	Scattered bool `json:"scattered,omitempty"`
 	// OnlyByName marks an intact snapshot that may be another cluster's. It is
 	// never recommended, and is restored only if the operator names it.
@@ -109,7 +109,7 @@ func (c Candidate) Location() string {
 	return c.Path
 }
 
-// LogAlone reports whether a survivor's data is rebuilt from its WAL, without any db.
+// FromWALOnly reports whether a survivor's data is rebuilt from its WAL, without any db.
 func (c Candidate) LogAlone() bool {
 	return c.Kind == FromSurvivor && c.Integrity != Unusable && c.DB == "" && c.Base == nil
 }
@@ -118,11 +118,11 @@ func (c Candidate) position() view.Position {
 	return view.Position{Term: c.LastTerm, Index: c.LastIndex}
 }
 
-func (c Candidate) is(host string, s cluster.SnapshotFacts) bool {
+func (c Candidate) isSnapshotFile(host string, s cluster.SnapshotFacts) bool {
 	return c.Kind == FromSnapshot && c.Host == host && c.Path == s.Path
 }
 
-func (c Candidate) refuse(why i18n.Text) Candidate {
+func (c Candidate) refused(why i18n.Text) Candidate {
 	c.Integrity, c.Why = Unusable, why
 	return c
 }
@@ -144,9 +144,9 @@ func (c *Candidate) dateByData(renewed time.Time) {
 func (c *Candidate) setTime(at time.Time) { c.At, c.Loss.Since, c.Loss.SinceIsFileTime = at, at, false }
 
 // First returns the first candidate that matches.
-func First(cs []Candidate, match func(Candidate) bool) (Candidate, bool) {
-	if i := slices.IndexFunc(cs, match); i >= 0 {
-		return cs[i], true
+func First(candidates []Candidate, match func(Candidate) bool) (Candidate, bool) {
+	if i := slices.IndexFunc(candidates, match); i >= 0 {
+		return candidates[i], true
 	}
 	return Candidate{}, false
 }
@@ -154,7 +154,7 @@ func First(cs []Candidate, match func(Candidate) bool) (Candidate, bool) {
 func isChosen(c Candidate) bool { return c.Chosen }
 
 // Chosen returns the recommended candidate.
-func Chosen(cs []Candidate) (Candidate, bool) { return First(cs, isChosen) }
+func Chosen(candidates []Candidate) (Candidate, bool) { return First(candidates, isChosen) }
 
 // RestoreCommand returns the command that restores the whole cluster from a source.
 func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
@@ -182,8 +182,8 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 	return m.Disk.Value.DB, m.Hazards
 }
 
-// ofMembers reports whether a candidate is the data on the disks of members that are not serving.
-func (c Candidate) ofMembers() bool { return c.Kind == FromDisks || c.Kind == FromSurvivor }
+// isOnMemberDisks reports whether a candidate is the data on the disks of members that are not serving.
+func (c Candidate) isOnMemberDisks() bool { return c.Kind == FromDisks || c.Kind == FromSurvivor }
 
 // isBackup reports whether a candidate is a snapshot file or a backup in the vault.
 func (c Candidate) isBackup() bool { return c.Kind == FromSnapshot || c.Kind == FromVault }

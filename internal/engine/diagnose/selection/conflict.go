@@ -26,43 +26,43 @@ type Conflicts struct {
 	CorruptAlarm bool
 	// RestoredAlone is true if members were restored as clusters of one.
 	RestoredAlone bool
-	// Forked names a member that has committed writes which the serving members lack, if any.
+	// ForkedMember names a member that has committed writes which the serving members lack, if any.
 	Forked string
 }
 
-// rivalHistory reports whether another history has writes that the members lack.
-func (k Conflicts) rivalHistory() bool { return k.Rewound || k.LeftBehind }
+// hasRivalHistory reports whether another history has writes that the members lack.
+func (c Conflicts) hasRivalHistory() bool { return c.Rewound || c.LeftBehind }
 
 // membersDiffer reports whether serving members are known to hold different data.
-func (k Conflicts) membersDiffer() bool { return k.Diverged || k.CorruptAlarm }
+func (c Conflicts) membersDiffer() bool { return c.Diverged || c.CorruptAlarm }
 
 // DataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
 // is then known to be correct, even if a quorum is serving.
-func (k Conflicts) DataMayDiffer() bool { return k.membersDiffer() || k.Forked != "" }
+func (c Conflicts) DataMayDiffer() bool { return c.membersDiffer() || c.Forked != "" }
 
 // Conflicting reports whether no copy of the data is known to include all the others.
-func Conflicting(v view.Cluster, k Conflicts) bool {
-	return k.rivalHistory() || k.DataMayDiffer() || k.RestoredAlone || QuorumReliesOnOtherData(v)
+func Conflicting(v view.Cluster, conflicts Conflicts) bool {
+	return conflicts.hasRivalHistory() || conflicts.DataMayDiffer() || conflicts.RestoredAlone || QuorumReliesOnOtherData(v)
 }
 
 // MustChooseHistory reports whether there are two histories or two clusters, of which only the
 // operator can decide which to keep.
-func MustChooseHistory(v view.Cluster, k Conflicts) bool {
-	return k.rivalHistory() || ReplacementMayBeWanted(v) || QuorumReliesOnOtherData(v)
+func MustChooseHistory(v view.Cluster, conflicts Conflicts) bool {
+	return conflicts.hasRivalHistory() || ReplacementMayBeWanted(v) || QuorumReliesOnOtherData(v)
 }
 
 // offerMembers adds the data dir of every member that is not a candidate yet, whatever its
 // cluster ID, and whether it runs or not.
-func offerMembers(v view.Cluster, cs []Candidate) []Candidate {
+func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 	for _, m := range v.Members {
-		listed := slices.ContainsFunc(cs, func(c Candidate) bool {
+		listed := slices.ContainsFunc(candidates, func(c Candidate) bool {
 			return c.Member == m.Config.Name && (c.Kind == FromSurvivor || c.Kind == FromPages)
 		})
 		if listed || m.Replaced || m.Facts.Disk.Value.State != cluster.DirData {
 			continue
 		}
 		if v.HasDBWithoutWAL(m) {
-			cs = append(cs, pageRecoveryOf(m))
+			candidates = append(candidates, pageRecoveryOf(m))
 			continue
 		}
 		// Another member's db may belong to another history, so it must not be borrowed.
@@ -75,9 +75,9 @@ func offerMembers(v view.Cluster, cs []Candidate) []Candidate {
 		if v.Foreign(m) {
 			c.Why = i18n.New("candidate.other-history", c.ID)
 		}
-		cs = append(cs, c)
+		candidates = append(candidates, c)
 	}
-	return cs
+	return candidates
 }
 
 // MemberSources returns the data dir of every member as a source, without borrowing another's db.
@@ -95,20 +95,20 @@ func MemberSources(v view.Cluster) []Candidate {
 
 // Resolve returns the command that ends a conflict by keeping the most writes, and its source.
 // onlyReplacements says that every member that is not serving has to be replaced.
-func Resolve(v view.Cluster, cs []Candidate, k Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
+func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
 	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
-	plainReplacement := len(v.Replaced()) > 0 && !MustChooseHistory(v, k)
-	if !Conflicting(v, k) || plainReplacement {
+	plainReplacement := len(v.Replaced()) > 0 && !MustChooseHistory(v, conflicts)
+	if !Conflicting(v, conflicts) || plainReplacement {
 		return "", source, false
 	}
-	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && k.Forked == ""
-	source, ok = mostWrites(v, cs, k)
+	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && conflicts.Forked == ""
+	source, ok = mostWrites(v, candidates, conflicts)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
-	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, k) && m.Config.Name != source.Member })
-	hashesDecide := k.membersDiffer() && !MustChooseHistory(v, k) && (oneLog || majorityHasMost)
+	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) && m.Config.Name != source.Member })
+	hashesDecide := conflicts.membersDiffer() && !MustChooseHistory(v, conflicts) && (oneLog || majorityHasMost)
 	switch {
 	case hashesDecide:
-		return resolveByMajority(v, cs, k)
+		return resolveByMajority(v, candidates, conflicts)
 	case !ok:
 		return "", source, false
 	case source.Kind != FromQuorum:
@@ -116,31 +116,31 @@ func Resolve(v view.Cluster, cs []Candidate, k Conflicts, onlyReplacements bool)
 	case onlyReplacements && len(v.InState(cluster.StateServing)) >= v.Quorum && canAddMember(v):
 		return "salvor recover --source quorum", source, true
 	}
-	return restoreSurvivor(cs, source.Member)
+	return restoreSurvivor(candidates, source.Member)
 }
 
 // resolveByMajority handles members that have applied the same writes and hold different
 // data. Their revisions cannot show which is damaged, but a majority of hashes can.
-func resolveByMajority(v view.Cluster, cs []Candidate, k Conflicts) (command string, source Candidate, ok bool) {
-	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, k) }) {
-		source, ok = Chosen(cs)
+func resolveByMajority(v view.Cluster, candidates []Candidate, conflicts Conflicts) (command string, source Candidate, ok bool) {
+	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) }) {
+		source, ok = Chosen(candidates)
 		return "salvor recover --hash --source quorum", source, ok
 	}
 	_, groups := history.HashGroups(v)
 	for _, names := range groups {
 		if len(names) >= v.Quorum {
-			return restoreSurvivor(cs, names[0])
+			return restoreSurvivor(candidates, names[0])
 		}
 	}
 	if m, found := TieBreaker(v); found {
-		return restoreSurvivor(cs, m.Facts.HashComparison.Same[0])
+		return restoreSurvivor(candidates, m.Facts.HashComparison.Same[0])
 	}
 	return "", source, false
 }
 
 // Outvoted reports whether all members serve, and only m's data differs from the others'.
-func Outvoted(v view.Cluster, m view.Member, k Conflicts) bool {
-	if len(v.InState(cluster.StateServing)) < len(v.Members) || k.CorruptAlarm || history.LeftOutOfRestore(v, m) {
+func Outvoted(v view.Cluster, m view.Member, conflicts Conflicts) bool {
+	if len(v.InState(cluster.StateServing)) < len(v.Members) || conflicts.CorruptAlarm || history.LeftOutOfRestore(v, m) {
 		return false
 	}
 	_, groups := history.HashGroups(v)
@@ -161,18 +161,18 @@ func Outvoted(v view.Cluster, m view.Member, k Conflicts) bool {
 
 // mostWrites returns the usable source with the most writes. Among equals it prefers a member,
 // then one whose hash more members share, and then the first.
-func mostWrites(v view.Cluster, cs []Candidate, k Conflicts) (best Candidate, found bool) {
-	members, stored := contenders(v, cs, k)
+func mostWrites(v view.Cluster, candidates []Candidate, conflicts Conflicts) (best Candidate, found bool) {
+	members, stored := contenders(v, candidates, conflicts)
 	if len(members) > 0 {
 		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
-			return cmp.Or(compareMemberWrites(v, a, b), cmp.Compare(sharingHash(v, a.Member), sharingHash(v, b.Member)))
+			return cmp.Or(compareMemberWrites(v, a, b), cmp.Compare(countSharingHash(v, a.Member), countSharingHash(v, b.Member)))
 		}), true
 	}
 	// If a restore by hand raised the members' revision, older sources get the same bump to be comparable.
 	_, bumped := history.LostByBump(v)
-	own := history.OwnRevision(v)
+	clusterRevision := history.OwnRevision(v)
 	writes := func(c Candidate) int64 {
-		if bumped && cluster.HiddenByBump(own, c.Revision.Value) {
+		if bumped && cluster.HiddenByBump(clusterRevision, c.Revision.Value) {
 			return c.Revision.Value + cluster.RevisionBump
 		}
 		return c.Revision.Value
@@ -185,8 +185,8 @@ func mostWrites(v view.Cluster, cs []Candidate, k Conflicts) (best Candidate, fo
 	return best, found
 }
 
-// sharingHash returns how many members have a member's hash, or 0 if no hashes differ.
-func sharingHash(v view.Cluster, member string) int {
+// countSharingHash returns how many members have a member's hash, or 0 if no hashes differ.
+func countSharingHash(v view.Cluster, member string) int {
 	_, groups := history.HashGroups(v)
 	for _, names := range groups {
 		if slices.Contains(names, member) {
@@ -198,18 +198,18 @@ func sharingHash(v view.Cluster, member string) int {
 
 // contenders returns the sources that could end a conflict: the members' data, and the backups
 // and copies of this cluster.
-func contenders(v view.Cluster, cs []Candidate, k Conflicts) (members, stored []Candidate) {
+func contenders(v view.Cluster, candidates []Candidate, conflicts Conflicts) (members, stored []Candidate) {
 	// A quorum stands for its members only if they agree.
-	agreed := v.QuorumServing && !k.membersDiffer() && !k.RestoredAlone
-	superseded, expected := superseded(v), leaseTime{kubeSystemUID: v.Facts.ExpectedIdentity().KubeSystemUID}
-	for _, c := range cs {
+	quorumAgrees := v.QuorumServing && !conflicts.membersDiffer() && !conflicts.RestoredAlone
+	superseded, expected := supersededIDs(v), leaseTime{kubeSystemUID: v.Facts.ExpectedIdentity().KubeSystemUID}
+	for _, c := range candidates {
 		inQuorum := c.Kind == FromSurvivor && v.Member(c.Member).State == cluster.StateServing
 		switch {
 		case c.Integrity == Unusable, !c.Revision.OK, superseded[c.ID]: // cannot be restored
-		case c.Kind == FromDisks, c.Kind == FromQuorum && !agreed, inQuorum && agreed: // represented by another candidate
+		case c.Kind == FromDisks, c.Kind == FromQuorum && !quorumAgrees, inQuorum && quorumAgrees: // represented by another candidate
 		case !c.Stored():
 			members = append(members, c)
-		case !expected.otherCluster(leaseTimeOf(v, c)):
+		case !expected.differsInCluster(leaseTimeOf(v, c)):
 			stored = append(stored, c)
 		}
 	}
@@ -223,13 +223,13 @@ func contenders(v view.Cluster, cs []Candidate, k Conflicts) (members, stored []
 // copy that is a billion behind: it belongs to a history that the restore ended. The exception
 // is LostByBump.
 func compareMemberWrites(v view.Cluster, a, b Candidate) int {
-	return cmp.Compare(math.Remainder(float64(withoutRepeats(v, a)-withoutRepeats(v, b)), cluster.RevisionBump), 0)
+	return cmp.Compare(math.Remainder(float64(revisionWithoutRepeats(v, a)-revisionWithoutRepeats(v, b)), cluster.RevisionBump), 0)
 }
 
-// withoutRepeats returns a source's revision without the writes that it has applied twice. A
+// revisionWithoutRepeats returns a source's revision without the writes that it has applied twice. A
 // member that was restored on its own and then rejoined has applied the leader's whole log on
 // top of the snapshot. It has at least the snapshot's writes, and more than the leader's.
-func withoutRepeats(v view.Cluster, c Candidate) int64 {
+func revisionWithoutRepeats(v view.Cluster, c Candidate) int64 {
 	m := v.Member(c.Member)
 	if c.Kind != FromSurvivor || m.Facts.Disk.Value.Log.Value.Restored == 0 {
 		return c.Revision.Value
@@ -243,7 +243,7 @@ func withoutRepeats(v view.Cluster, c Candidate) int64 {
 }
 
 // restoreSurvivor returns the command that rebuilds the cluster from a member, if its data is usable.
-func restoreSurvivor(cs []Candidate, member string) (command string, source Candidate, ok bool) {
-	source, ok = First(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
+func restoreSurvivor(candidates []Candidate, member string) (command string, source Candidate, ok bool) {
+	source, ok = First(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
 	return RestoreCommand(source.ID), source, ok
 }

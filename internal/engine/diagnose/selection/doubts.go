@@ -13,23 +13,23 @@ import (
 
 // doubtIfCopyIsNewer marks the loss of the members' disks as unproven if a copy is ahead of them,
 // or may be. The copy is not chosen, because its history may have been abandoned on purpose.
-func doubtIfCopyIsNewer(v view.Cluster, cs []Candidate) {
-	for i, c := range cs {
-		if !c.ofMembers() || !c.Revision.OK {
+func doubtIfCopyIsNewer(v view.Cluster, candidates []Candidate) {
+	for i, c := range candidates {
+		if !c.isOnMemberDisks() || !c.Revision.OK {
 			continue
 		}
 		var doubt i18n.Text
-		l, revisions := &cs[i].Loss, cluster.Unknown[int64]("not compared")
-		own := max(c.Revision.Value, history.OwnRevision(v))
-		newer, ok := history.NewerDataThan(v, own, c.LastIndex)
-		hiddenByBump, bumped := history.AheadOfBump(v, own, history.CopyRevisions(v))
+		loss, revisions := &candidates[i].Loss, cluster.Unknown[int64]("not compared")
+		diskRevision := max(c.Revision.Value, history.OwnRevision(v))
+		newer, ok := history.NewerDataThan(v, diskRevision, c.LastIndex)
+		hiddenByBump, bumped := history.AheadOfBump(v, diskRevision, history.CopyRevisions(v))
 		switch {
 		case ok && newer.Entry == 0:
 			doubt = i18n.New("candidate.behind-aside", newer.ID, newer.Revision)
-			if slices.ContainsFunc(cs, func(o Candidate) bool { return o.ID == newer.ID && o.Integrity == Unusable }) {
+			if slices.ContainsFunc(candidates, func(o Candidate) bool { return o.ID == newer.ID && o.Integrity == Unusable }) {
 				doubt = i18n.New("candidate.behind-unusable", newer.ID, newer.Revision)
 			}
-			revisions = cluster.Is(max(l.Revisions.Value, newer.Revision-c.Revision.Value))
+			revisions = cluster.Is(max(loss.Revisions.Value, newer.Revision-c.Revision.Value))
 		case ok:
 			doubt = i18n.New("candidate.behind-damaged", newer.ID, newer.Entry)
 		case bumped:
@@ -39,25 +39,25 @@ func doubtIfCopyIsNewer(v view.Cluster, cs []Candidate) {
 		default:
 			continue
 		}
-		l.Proven, l.Doubt, l.Revisions, l.Objects = false, &doubt, revisions, cluster.Unknown[int64]("not compared")
+		loss.Proven, loss.Doubt, loss.Revisions, loss.Objects = false, &doubt, revisions, cluster.Unknown[int64]("not compared")
 	}
 }
 
 // doubtBehindLogs marks the loss of a survivor as unproven if another member has a longer WAL with
 // no base to replay it on. That WAL may contain acknowledged writes that cannot be recovered.
-func doubtBehindLogs(cs []Candidate) {
-	var last Candidate
-	for _, c := range cs {
-		if c.Kind == FromSurvivor && c.Integrity == Unusable && last.position().Less(c.position()) {
-			last = c
+func doubtBehindLogs(candidates []Candidate) {
+	var longestUnusable Candidate
+	for _, c := range candidates {
+		if c.Kind == FromSurvivor && c.Integrity == Unusable && longestUnusable.position().Less(c.position()) {
+			longestUnusable = c
 		}
 	}
-	for i, c := range cs {
-		if c.Kind != FromSurvivor || c.Integrity == Unusable || !c.position().Less(last.position()) {
+	for i, c := range candidates {
+		if c.Kind != FromSurvivor || c.Integrity == Unusable || !c.position().Less(longestUnusable.position()) {
 			continue
 		}
-		doubt := i18n.New("candidate.behind-log", last.Member, last.LastIndex, c.Member, c.LastIndex)
-		l := &cs[i].Loss
+		doubt := i18n.New("candidate.behind-log", longestUnusable.Member, longestUnusable.LastIndex, c.Member, c.LastIndex)
+		l := &candidates[i].Loss
 		l.Proven, l.Doubt = false, &doubt
 		if l.NoneKnown() {
 			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
@@ -76,15 +76,15 @@ func doubtForced(v view.Cluster, c *Candidate) {
 
 // doubtForked marks the loss of the members' disks as unproven if a snapshot contradicts their
 // WALs. All disks were then reverted, and other writes have replaced those in the snapshot.
-func doubtForked(v view.Cluster, cs []Candidate) {
+func doubtForked(v view.Cluster, candidates []Candidate) {
 	for _, b := range v.Snapshots() {
 		if !v.IsIntactSnapshot(b) || !slices.ContainsFunc(v.Members, func(m view.Member) bool { return forkedFrom(v, b, m) }) {
 			continue
 		}
 		doubt := i18n.New("candidate.forked", b.Place())
-		for i, c := range cs {
-			if c.Loss.Proven && c.ofMembers() {
-				cs[i].Loss.Proven, cs[i].Loss.Doubt = false, &doubt
+		for i, c := range candidates {
+			if c.Loss.Proven && c.isOnMemberDisks() {
+				candidates[i].Loss.Proven, candidates[i].Loss.Doubt = false, &doubt
 			}
 		}
 	}
@@ -94,7 +94,7 @@ func doubtForked(v view.Cluster, cs []Candidate) {
 // WALs and other clusters are skipped, because they count entries and terms from the start.
 func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
 	db, log := b.DB.Value, m.Facts.Disk.Value.Log.Value
-	otherCluster := leaseTime{kubeSystemUID: m.Facts.Hazards.Value.System}.otherCluster(leaseTime{kubeSystemUID: b.Hazards.Value.System})
+	otherCluster := leaseTime{kubeSystemUID: m.Facts.Hazards.Value.System}.differsInCluster(leaseTime{kubeSystemUID: b.Hazards.Value.System})
 	if !v.SameLineage(m) || otherCluster || log.Restored > 0 || !listsMember(db, m) || db.Term == 0 {
 		return false
 	}
@@ -111,23 +111,23 @@ func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
 
 // doubtMismatchedWAL marks the loss of stored candidates as unknown if a member's WAL and db come
 // from different histories. The db's revision does not show how many writes that WAL has.
-func doubtMismatchedWAL(v view.Cluster, cs []Candidate) {
-	at := slices.IndexFunc(v.Members, func(m view.Member) bool { return v.SameLineage(m) && m.HasMismatchedWAL() })
-	if at < 0 || v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
+func doubtMismatchedWAL(v view.Cluster, candidates []Candidate) {
+	mismatched := slices.IndexFunc(v.Members, func(m view.Member) bool { return v.SameLineage(m) && m.HasMismatchedWAL() })
+	if mismatched < 0 || v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
 		return
 	}
-	doubt := i18n.New("candidate.other-log", v.Members[at].Config.Name)
-	for i := range cs {
-		if l := &cs[i].Loss; cs[i].Stored() && l.Revisions.OK {
+	doubt := i18n.New("candidate.other-log", v.Members[mismatched].Config.Name)
+	for i := range candidates {
+		if l := &candidates[i].Loss; candidates[i].Stored() && l.Revisions.OK {
 			l.Proven, l.Doubt = false, &doubt
 			l.Revisions, l.Objects = cluster.Unknown[int64]("not compared"), cluster.Unknown[int64]("not compared")
 		}
 	}
 }
 
-// doubtOldLinks mentions dangling symlinks on every candidate that has no other doubt. They do not
+// doubtDanglingLinks mentions dangling symlinks on every candidate that has no other doubt. They do not
 // block the choice, but even an old link may point to a directory of new snapshots.
-func doubtOldLinks(v view.Cluster, cs []Candidate) {
+func doubtDanglingLinks(v view.Cluster, candidates []Candidate) {
 	var links []i18n.Text
 	for _, b := range v.Snapshots() {
 		if view.DeadLink(b.SnapshotFacts) {
@@ -138,18 +138,18 @@ func doubtOldLinks(v view.Cluster, cs []Candidate) {
 		return
 	}
 	doubt := i18n.New("candidate.places-unread", view.FirstFewTexts(links))
-	for i := range cs {
-		if cs[i].Loss.Doubt == nil {
-			cs[i].Loss.Doubt = &doubt
+	for i := range candidates {
+		if candidates[i].Loss.Doubt == nil {
+			candidates[i].Loss.Doubt = &doubt
 		}
 	}
 }
 
 // markAllUnproven marks every candidate's loss as unproven, because each may lack data that another
 // copy holds.
-func markAllUnproven(cs []Candidate) {
-	for i := range cs {
-		if l := &cs[i].Loss; l.Proven {
+func markAllUnproven(candidates []Candidate) {
+	for i := range candidates {
+		if l := &candidates[i].Loss; l.Proven {
 			doubt := i18n.New("candidate.split")
 			l.Proven, l.Doubt = false, &doubt
 		}
@@ -158,29 +158,29 @@ func markAllUnproven(cs []Candidate) {
 
 // markReplacementLoss makes the loss of every candidate unknown. The replacement's writes are
 // discarded too, and revisions of two clusters cannot be subtracted.
-func markReplacementLoss(v view.Cluster, cs []Candidate) {
+func markReplacementLoss(v view.Cluster, candidates []Candidate) {
 	members := v.Replaced()
 	if len(members) == 0 {
 		return
 	}
 	doubt := i18n.New("candidate.discards-replacement", view.Names(members), members[0].Revision().Value)
 	unknown := cluster.Unknown[int64]("the cluster was replaced")
-	for i := range cs {
-		l := &cs[i].Loss
+	for i := range candidates {
+		l := &candidates[i].Loss
 		l.Revisions, l.Objects, l.Sample, l.Proven, l.Doubt = unknown, unknown, nil, false, cmp.Or(l.Doubt, &doubt)
 	}
 }
 
 // markForked records that the time of a source does not limit its loss, because the histories may
 // have split before that time. An empty replacement cluster does not count: it started later.
-func markForked(v view.Cluster, cs []Candidate, k Conflicts) {
+func markForked(v view.Cluster, candidates []Candidate, conflicts Conflicts) {
 	if len(v.Replaced()) > 0 {
 		return
 	}
 	_, stoppedFork := history.TwoHistories(v)
-	forked := stoppedFork || Conflicting(v, k)
-	for i, c := range cs {
-		l := &cs[i].Loss
+	forked := stoppedFork || Conflicting(v, conflicts)
+	for i, c := range candidates {
+		l := &candidates[i].Loss
 		if l.Since.IsZero() {
 			continue
 		}
@@ -195,11 +195,11 @@ func markForked(v view.Cluster, cs []Candidate, k Conflicts) {
 
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters
 // of one. Replacing such a member moves them aside.
-func countSeparateWrites(v view.Cluster, cs []Candidate) {
+func countSeparateWrites(v view.Cluster, candidates []Candidate) {
 	for _, m := range v.InState(cluster.StateOtherCluster) {
-		for i := range cs {
-			if len(m.MemberList()) == 1 && cs[i].Member != m.Config.Name {
-				cs[i].Loss.Separate += m.Facts.Disk.Value.Log.Value.Writes
+		for i := range candidates {
+			if len(m.MemberList()) == 1 && candidates[i].Member != m.Config.Name {
+				candidates[i].Loss.Separate += m.Facts.Disk.Value.Log.Value.Writes
 			}
 		}
 	}
@@ -207,37 +207,37 @@ func countSeparateWrites(v view.Cluster, cs []Candidate) {
 
 // markForkLossUnknown marks the loss of the members' data as unknown if there are two histories.
 // The writes that exist only in the other history cannot be counted.
-func markForkLossUnknown(v view.Cluster, cs []Candidate, k Conflicts) {
+func markForkLossUnknown(v view.Cluster, candidates []Candidate, conflicts Conflicts) {
 	var why i18n.Text
 	if two, ok := history.TwoHistories(v); ok {
 		why = i18n.Textf("%s and %s have each committed writes that the other lacks", two.A.Config.Name, two.B.Config.Name)
 	}
-	if k.Forked != "" {
-		why = i18n.Textf("%s has committed writes that the others lack", k.Forked)
+	if conflicts.Forked != "" {
+		why = i18n.Textf("%s has committed writes that the others lack", conflicts.Forked)
 	}
 	if why.IsZero() {
 		return
 	}
-	for i, c := range cs {
+	for i, c := range candidates {
 		if !c.Stored() {
-			cs[i].Loss.Revisions, cs[i].Loss.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
+			candidates[i].Loss.Revisions, candidates[i].Loss.Objects = cluster.Unknown[int64]("%s", why), cluster.Unknown[int64]("%s", why)
 		}
 	}
 }
 
 // doubtRivalHistories marks the candidates' loss as unknown when there is a rival history.
-func doubtRivalHistories(cs []Candidate, k Conflicts) {
+func doubtRivalHistories(candidates []Candidate, conflicts Conflicts) {
 	uncounted := uncountedLoss()
-	for i, c := range cs {
+	for i, c := range candidates {
 		// A loss of zero ignores the other history. A recreated cluster counts revisions independently,
 		// so there every count is meaningless.
-		l := &cs[i].Loss
-		countMisleads := l.NoneKnown() || l.Revisions.OK && k.LeftBehind
+		l := &candidates[i].Loss
+		countMisleads := l.NoneKnown() || l.Revisions.OK && conflicts.LeftBehind
 		if countMisleads {
 			l.Proven, l.Doubt, l.Revisions, l.Objects = false, uncounted.Doubt, uncounted.Revisions, uncounted.Objects
 		}
 		if c.Chosen && !c.Stored() {
-			cs[i].Why = i18n.New("candidate.one-history", c.ID)
+			candidates[i].Why = i18n.New("candidate.one-history", c.ID)
 		}
 	}
 }

@@ -52,9 +52,9 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 	})
 }
 
-// ofReplacement reports whether a snapshot was taken of the cluster that has replaced the expected one,
+// isOfReplacement reports whether a snapshot was taken of the cluster that has replaced the expected one,
 // for example by a cron job that kept running.
-func ofReplacement(v view.Cluster, s cluster.SnapshotFacts) bool {
+func isOfReplacement(v view.Cluster, s cluster.SnapshotFacts) bool {
 	members := v.Replaced()
 	if len(members) == 0 || !s.Hazards.OK {
 		return false

@@ -19,10 +19,10 @@ type Loss struct {
 	Objects cluster.Known[int64] `json:"objects"`
 	// Sample lists the first of those objects, up to cluster.MaxChangedObjects.
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
-	// Running lists the pods that run on the hosts but are missing from the data. They show what
+	// UnknownPods lists the pods that run on the hosts but are missing from the data. They show what
 	// was deployed later, even if no disk has a record of it.
 	Running []UnknownPod `json:"running,omitempty"`
-	// Separate is the number of writes that members have accepted as single-member clusters.
+	// SeparateWrites is the number of writes that members have accepted as single-member clusters.
 	// They are moved aside with those members' data, and are not counted in Revisions.
 	Separate int64 `json:"separate,omitempty"`
 	// Since is the time after which writes are lost, if any are.
@@ -60,12 +60,12 @@ func assessLoss(v view.Cluster, c *Candidate, notBest bool) {
 	if !c.Revision.OK {
 		return
 	}
-	high := history.HighestRevision(v)
-	if !high.OK { // no member has a readable db
-		high = history.ConfirmedRevision(v)
+	highest := history.HighestRevision(v)
+	if !highest.OK { // no member has a readable db
+		highest = history.ConfirmedRevision(v)
 	}
-	if high.OK && high.Value > c.Revision.Value {
-		c.Loss.Revisions, c.Loss.Proven = cluster.Is(high.Value-c.Revision.Value), false
+	if highest.OK && highest.Value > c.Revision.Value {
+		c.Loss.Revisions, c.Loss.Proven = cluster.Is(highest.Value-c.Revision.Value), false
 		c.Loss.Objects = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
 		return
 	}
@@ -88,7 +88,7 @@ const maxWitnessLag = time.Minute
 // counts only if the other members could not have formed a quorum without them.
 func confirmedByWitness(v view.Cluster, c Candidate) bool {
 	for _, h := range v.Facts.Hosts {
-		if h.Name == c.Host || quorumWithout(v, c.Host, h.Name) {
+		if h.Name == c.Host || hasQuorumWithout(v, c.Host, h.Name) {
 			continue
 		}
 		for _, w := range h.Witnesses {
@@ -100,8 +100,8 @@ func confirmedByWitness(v view.Cluster, c Candidate) bool {
 	return false
 }
 
-// quorumWithout reports whether the voters on all other hosts can form a quorum.
-func quorumWithout(v view.Cluster, hosts ...string) bool {
+// hasQuorumWithout reports whether the voters on all other hosts can form a quorum.
+func hasQuorumWithout(v view.Cluster, hosts ...string) bool {
 	left := v.Voters
 	for _, m := range v.Members {
 		votes := len(v.MemberList) == 0 || slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool {
@@ -178,24 +178,24 @@ func PodsMissingFrom(v view.Cluster, data cluster.Hazards) []UnknownPod {
 // lossOfDisks returns the loss of recovering from the members' disks. No loss is known, and that is
 // proven if the complete WALs intersect every possible quorum.
 func lossOfDisks(v view.Cluster) Loss {
-	n := history.CountCompleteWALs(v)
-	l := Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: n+v.Quorum > v.Voters}
+	completeWALs := history.CountCompleteWALs(v)
+	l := Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: completeWALs+v.Quorum > v.Voters}
 	if l.Proven {
 		return l
 	}
 	lacksCommittedEntry := func(m view.Member) bool {
 		return v.SameLineage(m) && v.IsVoter(m) && m.WALIntact() && !history.WALHasEntry(m, history.LastCommitted(v, m).Position)
 	}
-	doubt, reverted := i18n.New("candidate.unproven", n, v.Voters), v.InState(cluster.StateReverted)
+	doubt, reverted := i18n.New("candidate.unproven", completeWALs, v.Voters), v.InState(cluster.StateReverted)
 	switch {
 	case len(reverted) > 0:
 		doubt = i18n.New("candidate.reverted", view.Names(reverted))
 	case v.Voters == 1:
 		doubt = i18n.New("candidate.unproven-single")
-	case n == 0:
+	case completeWALs == 0:
 		doubt = i18n.New("candidate.unproven-none")
 	case slices.ContainsFunc(v.Members, lacksCommittedEntry):
-		doubt = i18n.New("candidate.unproven-short", n, v.Voters)
+		doubt = i18n.New("candidate.unproven-short", completeWALs, v.Voters)
 	}
 	l.Doubt = &doubt
 	return l

@@ -27,15 +27,15 @@ func leaseTimeOf(v view.Cluster, c Candidate) leaseTime {
 	return leaseTime{h.Value.System, h.Value.Renewed}
 }
 
-func (a leaseTime) comparable(b leaseTime) bool {
+func (a leaseTime) comparableWith(b leaseTime) bool {
 	return a.kubeSystemUID == b.kubeSystemUID && !a.renewed.IsZero() && !b.renewed.IsZero()
 }
 
 func (a leaseTime) after(b leaseTime) bool {
-	return a.comparable(b) && view.ClearlyAfter(a.renewed, b.renewed)
+	return a.comparableWith(b) && view.ClearlyAfter(a.renewed, b.renewed)
 }
 
-func (a leaseTime) otherCluster(b leaseTime) bool {
+func (a leaseTime) differsInCluster(b leaseTime) bool {
 	return a.kubeSystemUID != b.kubeSystemUID && a.kubeSystemUID != "" && b.kubeSystemUID != ""
 }
 
@@ -63,15 +63,15 @@ func backupsNewerThanSurvivor(v view.Cluster) map[string]bool {
 	if v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
 		return nil
 	}
-	all := survivors(v)
-	if len(all) == 0 || all[0].Integrity == Unusable || !all[0].Revision.OK {
+	ranked := survivors(v)
+	if len(ranked) == 0 || ranked[0].Integrity == Unusable || !ranked[0].Revision.OK {
 		return nil
 	}
-	c, out, fetched := all[0], map[string]bool{}, map[string]bool{}
+	best, out, newerDigests := ranked[0], map[string]bool{}, map[string]bool{}
 	shippedLogIsNewer := false
 	for _, b := range history.OwnBackups(v) {
-		if backupIsNewer(v, b, c) {
-			out[view.VaultID(b)], fetched[b.SHA256] = true, b.SHA256 != ""
+		if backupIsNewer(v, b, best) {
+			out[view.VaultID(b)], newerDigests[b.SHA256] = true, b.SHA256 != ""
 			shippedLogIsNewer = shippedLogIsNewer || b.LastIndex > 0
 		}
 	}
@@ -80,8 +80,8 @@ func backupsNewerThanSurvivor(v view.Cluster) map[string]bool {
 			b := view.Snapshot{Host: h.Name, SnapshotFacts: s}
 			_, replayed := cluster.ReplayedAt(b.Path)
 			// A file that was fetched or replayed from a newer vault backup is newer too.
-			fromNewerBackup := fetched[b.SHA256] || shippedLogIsNewer && replayed
-			if v.IsIntactSnapshot(b) && b.DB.Value.Revision > c.Revision.Value && (fromNewerBackup || snapshotIsNewer(v, b, c)) {
+			fromNewerBackup := newerDigests[b.SHA256] || shippedLogIsNewer && replayed
+			if v.IsIntactSnapshot(b) && b.DB.Value.Revision > best.Revision.Value && (fromNewerBackup || snapshotIsNewer(v, b, best)) {
 				out[view.SnapshotID(b.Host, b.Path)] = true
 			}
 		}
@@ -116,7 +116,7 @@ func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	snapshotTime := leaseTime{b.Hazards.Value.System, b.Hazards.Value.Renewed}
 	survivorTime := leaseTimeOf(v, c)
 	switch {
-	case survivorTime.after(snapshotTime), survivorTime.otherCluster(snapshotTime):
+	case survivorTime.after(snapshotTime), survivorTime.differsInCluster(snapshotTime):
 		return false // it is from an earlier history, or from another cluster on these hosts
 	case v.HasDBWithoutWAL(v.Member(c.DB)):
 		return true // nothing proves that the survivor's WAL and the borrowed db belong together
@@ -178,14 +178,14 @@ func mergeOvertaken(v view.Cluster, behind, stored []Candidate, newer map[string
 
 // explainOvertaken explains why a stored candidate was chosen although a member has data. That
 // member is out of date, so the loss cannot be measured against it.
-func explainOvertaken(v view.Cluster, cs []Candidate, newer map[string]bool) {
-	chosen := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && newer[c.ID] })
-	survivor := slices.IndexFunc(cs, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
-	if chosen < 0 || survivor < 0 || behindShipped(v, cs[survivor]) {
+func explainOvertaken(v view.Cluster, candidates []Candidate, newer map[string]bool) {
+	chosen := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Chosen && newer[c.ID] })
+	survivor := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
+	if chosen < 0 || survivor < 0 || behindShipped(v, candidates[survivor]) {
 		return
 	}
-	c := &cs[chosen]
-	c.Why = i18n.New("candidate.chosen.further", cs[survivor].Member, cs[survivor].Revision.Value)
+	c := &candidates[chosen]
+	c.Why = i18n.New("candidate.chosen.further", candidates[survivor].Member, candidates[survivor].Revision.Value)
 	if c.Loss.NoneKnown() {
 		c.Loss.Revisions = cluster.Unknown[int64]("no up-to-date member is left to compare with")
 	}
@@ -195,25 +195,25 @@ func explainOvertaken(v view.Cluster, cs []Candidate, newer map[string]bool) {
 // preferRecentData looks for a stored candidate with a lower revision but more recent data than the
 // chosen one. If the lease times show this, the most recent candidate is chosen instead. If only a
 // file or vault time suggests it, the candidate is mentioned and the choice stands.
-func preferRecentData(v view.Cluster, cs []Candidate) {
-	high := slices.IndexFunc(cs, func(c Candidate) bool { return c.Chosen && c.isBackup() })
-	if high < 0 {
+func preferRecentData(v view.Cluster, candidates []Candidate) {
+	chosen := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Chosen && c.isBackup() })
+	if chosen < 0 {
 		return
 	}
 	var lower []*Candidate
-	for i, c := range cs {
-		if c.isBackup() && c.Integrity != Unusable && c.Revision.Value < cs[high].Revision.Value {
-			lower = append(lower, &cs[i])
+	for i, c := range candidates {
+		if c.isBackup() && c.Integrity != Unusable && c.Revision.Value < candidates[chosen].Revision.Value {
+			lower = append(lower, &candidates[i])
 		}
 	}
 	var doubt i18n.Text
-	recent := mostRecent(v, &cs[high], lower)
-	if recent != &cs[high] {
+	recent := mostRecent(v, &candidates[chosen], lower)
+	if recent != &candidates[chosen] {
 		for _, c := range lower {
 			c.Why = i18n.New("candidate.older", recent.Location())
 		}
-		doubt = i18n.New("candidate.earlier-and-more", cs[high].ID)
-		cs[high].Chosen, cs[high].Why = false, doubt
+		doubt = i18n.New("candidate.earlier-and-more", candidates[chosen].ID)
+		candidates[chosen].Chosen, candidates[chosen].Why = false, doubt
 		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later")
 	}
 	if c := possiblyMoreRecent(v, *recent, lower); c != nil {
@@ -232,15 +232,15 @@ func preferRecentData(v view.Cluster, cs []Candidate) {
 
 // mostRecent returns the candidate with the latest lease time. If that is not chosen, it prefers a
 // vault backup that continues that candidate: one that was taken later and has a higher revision.
-func mostRecent(v view.Cluster, high *Candidate, lower []*Candidate) *Candidate {
-	recent := high
+func mostRecent(v view.Cluster, chosen *Candidate, lower []*Candidate) *Candidate {
+	recent := chosen
 	for _, c := range lower {
 		if leaseTimeOf(v, *c).after(leaseTimeOf(v, *recent)) {
 			recent = c
 		}
 	}
-	if recent == high {
-		return high
+	if recent == chosen {
+		return chosen
 	}
 	continues := map[string]bool{}
 	for _, b := range v.Facts.Backups.Value {
@@ -255,9 +255,9 @@ func mostRecent(v view.Cluster, high *Candidate, lower []*Candidate) *Candidate 
 // possiblyMoreRecent returns a candidate whose lease time cannot be compared, but whose file or
 // vault time is over an hour later. It returns nil if there is none.
 func possiblyMoreRecent(v view.Cluster, chosen Candidate, lower []*Candidate) *Candidate {
-	superseded := superseded(v)
+	superseded := supersededIDs(v)
 	for _, c := range lower {
-		if !leaseTimeOf(v, *c).comparable(leaseTimeOf(v, chosen)) && c.At.After(chosen.At.Add(time.Hour)) && !superseded[c.ID] {
+		if !leaseTimeOf(v, *c).comparableWith(leaseTimeOf(v, chosen)) && c.At.After(chosen.At.Add(time.Hour)) && !superseded[c.ID] {
 			return c
 		}
 	}

@@ -65,15 +65,15 @@ func dbMatchesWAL(db cluster.DB, m view.Member) bool {
 
 // preferDB chooses an intact db without a WAL if it is ahead of the chosen candidate. If nothing
 // was chosen, it does not choose the db, because the operator should look for a backup first.
-func preferDB(v view.Cluster, cs []Candidate) {
+func preferDB(v view.Cluster, candidates []Candidate) {
 	intact := func(c Candidate) bool {
 		return c.Kind == FromPages && !c.Scattered && v.HasDBWithoutWAL(v.Member(c.Member))
 	}
-	chosen, best := slices.IndexFunc(cs, isChosen), slices.IndexFunc(cs, intact)
-	if chosen < 0 || best < 0 || cs[chosen].Kind == FromDisks || cs[best].Revision.Value <= cs[chosen].Revision.Value {
+	chosen, best := slices.IndexFunc(candidates, isChosen), slices.IndexFunc(candidates, intact)
+	if chosen < 0 || best < 0 || candidates[chosen].Kind == FromDisks || candidates[best].Revision.Value <= candidates[chosen].Revision.Value {
 		return
 	}
-	previous, c := &cs[chosen], &cs[best]
+	previous, c := &candidates[chosen], &candidates[best]
 	sameHistory := previous.Kind == FromSurvivor && dbMatchesWAL(v.Member(c.Member).Facts.Disk.Value.DB.Value, v.Member(previous.Member))
 	if sameHistory && c.LastIndex <= previous.LastIndex {
 		return // the survivor has these entries; its lower revision was read from its damaged db
@@ -85,9 +85,9 @@ func preferDB(v view.Cluster, cs []Candidate) {
 		previous.Loss.Proven, previous.Loss.Doubt = false, &doubt
 		return
 	}
-	for i := range cs {
-		if intact(cs[i]) {
-			cs[i].Why = i18n.New("candidate.loses-more", c.ID)
+	for i := range candidates {
+		if intact(candidates[i]) {
+			candidates[i].Why = i18n.New("candidate.loses-more", c.ID)
 		}
 	}
 	c.Chosen, c.Why = true, i18n.New("candidate.chosen.db", previous.ID)
@@ -100,8 +100,8 @@ func preferDB(v view.Cluster, cs []Candidate) {
 // isFromOtherHistory reports whether db, despite its higher revision, belongs to another cluster
 // than c or to an abandoned history. The evidence is more recent data with a lower revision.
 func isFromOtherHistory(v view.Cluster, db, c Candidate) bool {
-	dbTime, other := leaseTimeOf(v, db), leaseTimeOf(v, c)
-	if dbTime.otherCluster(other) || other.after(dbTime) || view.ClearlyAfter(other.renewed, db.At) {
+	dbTime, chosenTime := leaseTimeOf(v, db), leaseTimeOf(v, c)
+	if dbTime.differsInCluster(chosenTime) || chosenTime.after(dbTime) || view.ClearlyAfter(chosenTime.renewed, db.At) {
 		return true
 	}
 	return slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool {
@@ -109,27 +109,27 @@ func isFromOtherHistory(v view.Cluster, db, c Candidate) bool {
 	})
 }
 
-// staleBackup is the age from which a backup loses more than a few damaged pages do.
-const staleBackup = 7 * 24 * time.Hour
+// staleBackupAge is the age from which a backup loses more than a few damaged pages do.
+const staleBackupAge = 7 * 24 * time.Hour
 
 // PagesAhead returns a damaged db that is newer than the chosen backup, if there is one.
 // better reports that the backup is so old that the db's readable pages keep more.
-func PagesAhead(v view.Cluster, cs []Candidate) (pages Candidate, better bool) {
-	backup, _ := Chosen(cs)
-	c, _ := First(cs, func(c Candidate) bool { return c.Kind == FromPages })
+func PagesAhead(v view.Cluster, candidates []Candidate) (pages Candidate, better bool) {
+	backup, _ := Chosen(candidates)
+	c, _ := First(candidates, func(c Candidate) bool { return c.Kind == FromPages })
 	db := v.Member(c.Member).Facts.Disk.Value.DB
 	aheadOfBackup := backup.Stored() && db.OK && db.Value.Revision > backup.Revision.Value
 	if !c.Scattered || !aheadOfBackup {
 		return Candidate{}, false
 	}
-	return c, c.At.Sub(backup.At) > staleBackup
+	return c, c.At.Sub(backup.At) > staleBackupAge
 }
 
 // pageRecoveryOf returns the candidate for a member's damaged db, or for its db without a usable WAL.
 func pageRecoveryOf(m view.Member) Candidate {
 	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
-		At: modified(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
+		At: dataDirModTime(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
 		Integrity: Partial, DB: m.Config.Name, Scattered: !m.UsableDB(),
 		Loss: Loss{Revisions: cluster.Unknown[int64]("the loss is known only after the db is read"), Objects: cluster.Unknown[int64]("not known in advance")}}
 	if d.Log.OK && c.Scattered {

@@ -38,7 +38,7 @@ func disksCandidate(v view.Cluster) (Candidate, bool) {
 			c.LastTerm, c.LastIndex = p.Term, p.Index
 			c.Revision = m.Revision()
 		}
-		if at := modified(m); at.After(c.At) {
+		if at := dataDirModTime(m); at.After(c.At) {
 			c.At = at
 		}
 	}

@@ -15,30 +15,30 @@ import (
 // Select returns the sources that the data could be recovered from, best first, each with its
 // loss. At most one is chosen. Conflicts do not change that choice: they add sources, and cancel the
 // proof that nothing is lost.
-func Select(v view.Cluster, k Conflicts) []Candidate {
-	cs := rank(v)
-	doubtMismatchedWAL(v, cs)
-	if _, two := history.TwoHistories(v); two || k.DataMayDiffer() || history.DbsDisagree(v) {
-		markAllUnproven(cs)
+func Select(v view.Cluster, conflicts Conflicts) []Candidate {
+	candidates := rank(v)
+	doubtMismatchedWAL(v, candidates)
+	if _, two := history.TwoHistories(v); two || conflicts.DataMayDiffer() || history.DbsDisagree(v) {
+		markAllUnproven(candidates)
 	}
-	markReplacementLoss(v, cs)
-	markForkLossUnknown(v, cs, k)
-	if k.rivalHistory() {
-		doubtRivalHistories(cs, k)
+	markReplacementLoss(v, candidates)
+	markForkLossUnknown(v, candidates, conflicts)
+	if conflicts.hasRivalHistory() {
+		doubtRivalHistories(candidates, conflicts)
 	}
-	if Conflicting(v, k) {
-		cs = offerMembers(v, cs)
+	if Conflicting(v, conflicts) {
+		candidates = offerMembers(v, candidates)
 	}
-	countSeparateWrites(v, cs)
-	for i, c := range cs {
+	countSeparateWrites(v, candidates)
+	for i, c := range candidates {
 		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
 			objects := v.SnapshotFiles[c.ID].Hazards.Value
-			cs[i].dateByData(objects.Renewed)
-			cs[i].Loss.Running = PodsMissingFrom(v, objects)
+			candidates[i].dateByData(objects.Renewed)
+			candidates[i].Loss.Running = PodsMissingFrom(v, objects)
 		}
 	}
-	markForked(v, cs, k)
-	return cs
+	markForked(v, candidates, conflicts)
+	return candidates
 }
 
 // rank lists all sources, starting with the one that preserves the most data: the serving
@@ -66,26 +66,26 @@ func rank(v view.Cluster) []Candidate {
 
 // decide chooses the first eligible candidate, unless a snapshot that may be newer is still unread.
 // A stored source with more recent data, or an intact db with more writes, can then replace it.
-func decide(v view.Cluster, cs []Candidate, newer map[string]bool) {
-	first := slices.IndexFunc(cs, Candidate.eligible)
+func decide(v view.Cluster, candidates []Candidate, newer map[string]bool) {
+	first := slices.IndexFunc(candidates, Candidate.eligible)
 	if first < 0 {
 		return
 	}
-	if newest, unread := unreadNewerSnapshot(v, cs[first]); unread {
-		deferChoice(cs, newest)
+	if newest, unread := unreadNewerSnapshot(v, candidates[first]); unread {
+		deferChoice(candidates, newest)
 		return
 	}
-	choose(cs, first)
-	preferRecentData(v, cs)
-	explainOvertaken(v, cs, newer)
-	preferDB(v, cs)
+	choose(candidates, first)
+	preferRecentData(v, candidates)
+	explainOvertaken(v, candidates, newer)
+	preferDB(v, candidates)
 }
 
 // deferChoice leaves all candidates unchosen and explains that a snapshot must be read first.
-func deferChoice(cs []Candidate, unread view.Snapshot) {
+func deferChoice(candidates []Candidate, unread view.Snapshot) {
 	id := view.SnapshotID(unread.Host, unread.Path)
-	for i := range cs {
-		c := &cs[i]
+	for i := range candidates {
+		c := &candidates[i]
 		switch {
 		case !c.eligible():
 			continue
@@ -103,9 +103,9 @@ func deferChoice(cs []Candidate, unread view.Snapshot) {
 }
 
 // choose marks one candidate as chosen, and explains for each of the others why it was not.
-func choose(cs []Candidate, chosen int) {
-	for i := range cs {
-		c := &cs[i]
+func choose(candidates []Candidate, chosen int) {
+	for i := range candidates {
+		c := &candidates[i]
 		switch {
 		case i == chosen:
 			c.Chosen = true
@@ -117,23 +117,23 @@ func choose(cs []Candidate, chosen int) {
 				c.Why = i18n.New("candidate.chosen.disks-unproven")
 			}
 		case !c.eligible():
-		case c.Kind == FromSurvivor && cs[chosen].Kind == FromSurvivor:
-			b := cs[chosen]
+		case c.Kind == FromSurvivor && candidates[chosen].Kind == FromSurvivor:
+			b := candidates[chosen]
 			if c.LastTerm == b.LastTerm && c.LastIndex == b.LastIndex {
 				c.Why = i18n.New("candidate.level", c.LastTerm, c.LastIndex)
 				continue
 			}
 			if b.position().Less(c.position()) { // see preferUnreverted
-				c.Why, cs[chosen].Why = i18n.New("candidate.reverted-log"), i18n.New("candidate.chosen.unreverted")
+				c.Why, candidates[chosen].Why = i18n.New("candidate.reverted-log"), i18n.New("candidate.chosen.unreverted")
 				continue
 			}
 			c.Why = i18n.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
-		case c.Stored() && cs[chosen].Stored():
-			c.Why = i18n.New("candidate.older", cs[chosen].Location())
-		case c.Stored() && c.Revision.Value > cs[chosen].Revision.Value:
-			c.Why = i18n.New("candidate.has-more", cs[chosen].ID, c.ID)
+		case c.Stored() && candidates[chosen].Stored():
+			c.Why = i18n.New("candidate.older", candidates[chosen].Location())
+		case c.Stored() && c.Revision.Value > candidates[chosen].Revision.Value:
+			c.Why = i18n.New("candidate.has-more", candidates[chosen].ID, c.ID)
 		default:
-			c.Why = i18n.New("candidate.loses-more", cs[chosen].ID)
+			c.Why = i18n.New("candidate.loses-more", candidates[chosen].ID)
 		}
 	}
 }

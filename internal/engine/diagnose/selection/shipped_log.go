@@ -10,8 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// shipped returns the vault entry for the end of the shipped log.
-func shipped(v view.Cluster) (cluster.BackupFacts, bool) {
+// shippedLogEnd returns the vault entry for the end of the shipped log.
+func shippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
 	for _, b := range v.Facts.Backups.Value {
 		if b.LastIndex > 0 {
 			return b, true
@@ -20,16 +20,16 @@ func shipped(v view.Cluster) (cluster.BackupFacts, bool) {
 	return cluster.BackupFacts{}, false
 }
 
-// ownShipped is like shipped, but reports false unless the log is from the members' history.
-func ownShipped(v view.Cluster) (cluster.BackupFacts, bool) {
-	b, ok := shipped(v)
+// ownShippedLogEnd is like shipped, but reports false unless the log is from the members' history.
+func ownShippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
+	b, ok := shippedLogEnd(v)
 	return b, ok && !b.Superseded && v.Lineage.OK && b.ClusterID == v.Lineage.Value.String()
 }
 
 // behindShipped reports whether a survivor lacks entries that the shipped log has. Shipped entries
 // were committed, so any entries that the survivor has in their place were not.
 func behindShipped(v view.Cluster, c Candidate) bool {
-	b, ok := ownShipped(v)
+	b, ok := ownShippedLogEnd(v)
 	// A survivor that continued after shipping ended may have been restored under the same cluster
 	// ID. Its raft index then restarted and cannot be compared.
 	continuedLater := c.At.Sub(b.Created) > time.Minute || c.Revision.Value > b.Revision+history.ObservationLead
@@ -42,7 +42,7 @@ func behindShipped(v view.Cluster, c Candidate) bool {
 // index that the survivor has committed. Both entries were committed, so there are two histories:
 // members on old disks have elected each other and continued to ship their log.
 func forkedFromShipped(v view.Cluster, c Candidate) bool {
-	b, ok := ownShipped(v)
+	b, ok := ownShippedLogEnd(v)
 	if !ok || b.Untrusted || c.Kind != FromSurvivor {
 		return false
 	}
@@ -51,14 +51,14 @@ func forkedFromShipped(v view.Cluster, c Candidate) bool {
 }
 
 // doubtShippedFork marks the loss of both sides of a fork between the shipped log and a survivor as unknown.
-func doubtShippedFork(v view.Cluster, cs []Candidate) {
-	if !slices.ContainsFunc(cs, func(c Candidate) bool { return forkedFromShipped(v, c) }) {
+func doubtShippedFork(v view.Cluster, candidates []Candidate) {
+	if !slices.ContainsFunc(candidates, func(c Candidate) bool { return forkedFromShipped(v, c) }) {
 		return
 	}
-	b, _ := ownShipped(v)
-	for i, c := range cs {
+	b, _ := ownShippedLogEnd(v)
+	for i, c := range candidates {
 		if _, replayed := cluster.ReplayedAt(c.Path); replayed || c.ID == view.VaultID(b) || forkedFromShipped(v, c) {
-			cs[i].Loss = uncountedLoss()
+			candidates[i].Loss = uncountedLoss()
 		}
 	}
 }
@@ -69,7 +69,7 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 	if replayed {
 		c.setTime(at)
 	}
-	b, ok := shipped(v)
+	b, ok := shippedLogEnd(v)
 	fromShippedLog := replayed || c.isShippedLog()
 	if !ok || !fromShippedLog {
 		return
@@ -81,9 +81,9 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 	doubtOrigin(v, c, b, clusterIDNotBackedUp(v))
 }
 
-// superseded returns the IDs of backups whose timeline was replaced by a later one. They can have
+// supersededIDs returns the IDs of backups whose timeline was replaced by a later one. They can have
 // higher revisions than the current timeline, for example after a recovery was rolled back.
-func superseded(v view.Cluster) map[string]bool {
+func supersededIDs(v view.Cluster) map[string]bool {
 	ids := map[string]bool{}
 	for _, b := range v.Facts.Backups.Value {
 		ids[view.VaultID(b)] = b.Superseded && b.LastIndex == 0

@@ -31,10 +31,10 @@ func StoredCandidates(v view.Cluster) []Candidate {
 	}
 	doubtOrigins(v, out)
 	if !doubted {
-		doubtOtherWriters(v, out)
+		doubtNewerForeignBackup(v, out)
 	}
-	doubtOldLinks(v, out)
-	superseded := superseded(v)
+	doubtDanglingLinks(v, out)
+	superseded := supersededIDs(v)
 	sort.SliceStable(out, func(i, j int) bool {
 		a, b := out[i], out[j]
 		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
@@ -73,17 +73,17 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
 	switch {
 	case s.Unfinished:
-		return c.refuse(i18n.New("candidate.unfinished", s.Path))
+		return c.refused(i18n.New("candidate.unfinished", s.Path))
 	case s.Packed == cluster.PackedSplit:
-		return c.refuse(i18n.New("candidate.in-pieces", h.Name, s.Unpack))
+		return c.refused(i18n.New("candidate.in-pieces", h.Name, s.Unpack))
 	case s.Unpack != "" && view.UnreadSnapshot(s):
-		return c.refuse(i18n.New("candidate.packed", s.Packed, h.Name, s.Unpack))
+		return c.refused(i18n.New("candidate.packed", s.Packed, h.Name, s.Unpack))
 	case s.Packed != "" && view.UnreadSnapshot(s):
-		return c.refuse(i18n.New("candidate.packed-somehow", s.Packed))
+		return c.refused(i18n.New("candidate.packed-somehow", s.Packed))
 	case view.UnreadSnapshot(s):
-		return c.refuse(i18n.New("candidate.unread", s.DB.Explain()))
+		return c.refused(i18n.New("candidate.unread", s.DB.Explain()))
 	case !s.DB.OK:
-		return c.refuse(i18n.New("candidate.no-snapshot", s.DB.Explain()))
+		return c.refused(i18n.New("candidate.no-snapshot", s.DB.Explain()))
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
 	c.Loss = snapshotLoss(v, s, highest)
@@ -92,24 +92,24 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	}
 	switch {
 	case s.Trailer == cluster.TrailerWrong:
-		return c.refuse(i18n.New("candidate.digest-wrong"))
+		return c.refused(i18n.New("candidate.digest-wrong"))
 	case len(s.Damage) > 0:
-		return c.refuse(i18n.New("candidate.damaged", s.Damage[0].Explain()))
-	case !v.OfThisCluster(s.DB.Value.Members) && !standbyCopy(v, s):
+		return c.refused(i18n.New("candidate.damaged", s.Damage[0].Explain()))
+	case !v.OfThisCluster(s.DB.Value.Members) && !isStandbyCopy(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
-		return c.refuse(i18n.New("candidate.other-cluster"))
-	case ofReplacement(v, s):
+		return c.refused(i18n.New("candidate.other-cluster"))
+	case isOfReplacement(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
-		return c.refuse(i18n.New("candidate.replacement"))
+		return c.refused(i18n.New("candidate.replacement"))
 	case s.Trailer == cluster.TrailerMissing:
-		return c.refuse(noTrailer(v, c))
+		return c.refused(explainMissingDigest(v, c))
 	}
 	return c
 }
 
-// noTrailer explains why a db without a digest is not used as a snapshot. For a file in a member's
+// explainMissingDigest explains why a db without a digest is not used as a snapshot. For a file in a member's
 // own data dir, it also explains how to use it.
-func noTrailer(v view.Cluster, c Candidate) i18n.Text {
+func explainMissingDigest(v view.Cluster, c Candidate) i18n.Text {
 	for _, m := range v.Members {
 		if m.Config.Host == c.Host && strings.HasPrefix(c.Path, filepath.Join(m.Config.DataDir, "member")+"/") {
 			return i18n.New("candidate.renamed-db", m.Config.DB())
@@ -118,9 +118,9 @@ func noTrailer(v view.Cluster, c Candidate) i18n.Text {
 	return i18n.New("candidate.no-trailer")
 }
 
-// standbyCopy reports whether a takeover produced the snapshot. It is expected to list the
+// isStandbyCopy reports whether a takeover produced the snapshot. It is expected to list the
 // primary's members.
-func standbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
+func isStandbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
 	_, replayed := cluster.ReplayedAt(s.Path)
 	return replayed && v.Facts.Config.Standby.Of != ""
 }
@@ -143,7 +143,7 @@ func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, fou
 			// A partly read snapshot has a revision, but its digest is not verified. It must be read
 			// if it would beat c, or if it is c.
 			wouldWin := s.DB.Value.Revision > c.Revision.Value && !v.OlderThanRead(s)
-			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.is(h.Name, s))
+			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.isSnapshotFile(h.Name, s))
 			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true
 			}
@@ -168,7 +168,7 @@ func copyCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 func copyCandidate(f history.DirCopy, highest cluster.Known[int64]) Candidate {
 	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
 	if !f.Refusal.IsZero() {
-		return c.refuse(f.Refusal)
+		return c.refused(f.Refusal)
 	}
 	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.Revision), f.End.Term, f.End.Index
 	c.Loss = fileLoss(c.At, f.Revision, highest)
@@ -178,12 +178,12 @@ func copyCandidate(f history.DirCopy, highest cluster.Known[int64]) Candidate {
 }
 
 // StoredAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
-func StoredAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
-	chosen, _ := Chosen(cs)
+func StoredAheadOfSurvivor(candidates []Candidate) (Candidate, bool) {
+	chosen, _ := Chosen(candidates)
 	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
 		return Candidate{}, false
 	}
-	return First(cs, func(c Candidate) bool {
+	return First(candidates, func(c Candidate) bool {
 		return c.Stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value
 	})
 }
@@ -192,5 +192,5 @@ func StoredAheadOfSurvivor(cs []Candidate) (Candidate, bool) {
 // or to a history that has been given up.
 func Abandoned(v view.Cluster, c, chosen Candidate) bool {
 	chosenTime, storedTime := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
-	return chosenTime.otherCluster(storedTime) || chosenTime.after(storedTime) || superseded(v)[c.ID]
+	return chosenTime.differsInCluster(storedTime) || chosenTime.after(storedTime) || supersededIDs(v)[c.ID]
 }

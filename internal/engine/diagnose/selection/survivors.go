@@ -51,14 +51,14 @@ func UsableSurvivors(v view.Cluster) []Candidate {
 // preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
 // elect each other, so a later term in their logs does not mean that they have all committed writes.
 func preferUnreverted(v view.Cluster, sorted []Candidate) {
-	r := history.FindReverted(v)
-	if len(r.Members) == 0 {
+	revert := history.FindReverted(v)
+	if len(revert.Members) == 0 {
 		return
 	}
 	isReverted := func(c Candidate) bool {
 		// A damaged WAL cannot prove a revert, so its member is not in revert.Members.
-		electedWithoutEntry := c.LastTerm > v.Member(r.Missing.By).Position().Term && !history.WALHasEntry(v.Member(c.Member), r.Missing.Position)
-		return electedWithoutEntry || slices.ContainsFunc(r.Members, func(m view.Member) bool { return m.Config.Name == c.Member })
+		electedWithoutEntry := c.LastTerm > v.Member(revert.Missing.By).Position().Term && !history.WALHasEntry(v.Member(c.Member), revert.Missing.Position)
+		return electedWithoutEntry || slices.ContainsFunc(revert.Members, func(m view.Member) bool { return m.Config.Name == c.Member })
 	}
 	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
 	if i > 0 && compareMemberWrites(v, sorted[i], sorted[0]) > 0 {
@@ -87,35 +87,35 @@ func (c Candidate) betterThan(o Candidate) bool {
 func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 	p := m.Position()
 	c := Candidate{ID: "survivor:" + m.Config.Name, Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
-		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: modified(m),
+		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: dataDirModTime(m),
 		Revision: m.Revision(), Log: m.Config.Name, Integrity: Intact, Loss: loss}
-	db, ok := dbFor(v, m)
+	dbMember, hasDB := dbFor(v, m)
 	base, hasSnapshotBase := baseFor(v, m)
 	switch {
-	case !ok && hasSnapshotBase:
+	case !hasDB && hasSnapshotBase:
 		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.Host, Path: base.Path}
 		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
 		return c
-	case !ok && logOutweighsDB(m):
+	case !hasDB && logOutweighsDB(m):
 		doubt := i18n.New("candidate.log-alone", m.Config.Name)
 		c.Integrity, c.Revision = Partial, cluster.Is(1+m.Facts.Disk.Value.Log.Value.Writes)
 		c.Loss = uncountedLoss()
 		c.Loss.Doubt = &doubt
 		return c
-	case !ok:
+	case !hasDB:
 		c.Integrity = Unusable
 		c.Why = i18n.New("candidate.no-db", m.Config.Name)
 		return c
-	case db.Config.Name != m.Config.Name || !m.WALIntact():
+	case dbMember.Config.Name != m.Config.Name || !m.WALIntact():
 		c.Integrity = Partial
 	}
-	c.DB = db.Config.Name
-	if !c.Revision.OK && db.Config.Name == m.Config.Name { // the WAL is replayed on an empty db, which has revision 1
+	c.DB = dbMember.Config.Name
+	if !c.Revision.OK && dbMember.Config.Name == m.Config.Name { // the WAL is replayed on an empty db, which has revision 1
 		c.Revision = cluster.Is(1 + m.Facts.Disk.Value.Log.Value.RevisionsBeyondDB)
-	} else if !c.Revision.OK && (db.Facts.Disk.Value.Log.OK || v.HasDBWithoutWAL(db)) {
-		c.Revision = cluster.Is(revisionAt(db, c.LastIndex))
+	} else if !c.Revision.OK && (dbMember.Facts.Disk.Value.Log.OK || v.HasDBWithoutWAL(dbMember)) {
+		c.Revision = cluster.Is(revisionAt(dbMember, c.LastIndex))
 	}
-	reachable := revisionAtMost(db, c.LastIndex)
+	reachable := revisionAtMost(dbMember, c.LastIndex)
 	if walDamaged := m.Facts.Disk.Value.Log.OK && !m.WALIntact(); walDamaged && reachable < c.Revision.Value {
 		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-reachable), cluster.Unknown[int64]("not compared")
 		c.Revision.Value, c.Loss.Proven = reachable, false
@@ -137,9 +137,9 @@ func revisionAtMost(m view.Member, index uint64) int64 {
 }
 
 // revisionAt estimates the revision of a db after a WAL is replayed on it up to index.
-func revisionAt(db view.Member, index uint64) int64 {
-	r := db.Revision().Value
-	if last := db.Position().Index; index > last {
+func revisionAt(dbMember view.Member, index uint64) int64 {
+	r := dbMember.Revision().Value
+	if last := dbMember.Position().Index; index > last {
 		r += int64(index - last)
 	}
 	return r
@@ -189,7 +189,7 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 		return best, false
 	}
 	log := m.Facts.Disk.Value.Log.Value
-	_, shipped := ownShipped(v)
+	_, shipped := ownShippedLogEnd(v)
 	for _, b := range v.Snapshots() {
 		db := b.DB.Value
 		if !v.IsIntactSnapshot(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
@@ -238,7 +238,7 @@ func walStartsAfterDB(m view.Member) bool {
 	return d.DB.OK && d.Log.OK && d.Log.Value.StartsAfter(d.DB.Value.ConsistentIndex)
 }
 
-func modified(m view.Member) time.Time {
+func dataDirModTime(m view.Member) time.Time {
 	if !m.Facts.Disk.OK {
 		return time.Time{}
 	}

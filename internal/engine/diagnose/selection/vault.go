@@ -24,13 +24,13 @@ func vaultCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 		why, foreign := otherClusters[b.ID]
 		switch {
 		case foreign:
-			c = c.refuse(why)
+			c = c.refused(why)
 		case len(b.Here) == 0:
-			c = c.refuse(i18n.New("candidate.vault-away", strings.Join(b.Away, ", ")))
+			c = c.refused(i18n.New("candidate.vault-away", strings.Join(b.Away, ", ")))
 		case b.Failed:
-			c = c.refuse(i18n.New("candidate.vault-failed"))
+			c = c.refused(i18n.New("candidate.vault-failed"))
 		case b.Contested:
-			c = c.refuse(i18n.New("candidate.vault-contested", b.Machines, RestoreCommand(c.ID)))
+			c = c.refused(i18n.New("candidate.vault-contested", b.Machines, RestoreCommand(c.ID)))
 			c.OnlyByName = true
 		case !b.Proven.IsZero():
 			c.Integrity = Intact
@@ -44,41 +44,41 @@ func vaultCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 // The cluster's own identity is the first of: the one that the vault has accepted, the one with the
 // members' etcd cluster ID, the recorded one, and that of the newest backup.
 func ForeignBackups(v view.Cluster) map[string]i18n.Text {
-	keys := backupKeys(v.Facts.Backups.Value)
-	ours, newest := "", cluster.BackupFacts{}
-	limit := v.Facts.At.Add(time.Minute) // a later creation time comes from a wrong clock
+	keys := clusterKeysByBackup(v.Facts.Backups.Value)
+	ownKey, newest := "", cluster.BackupFacts{}
+	latestPlausible := v.Facts.At.Add(time.Minute) // a later creation time comes from a wrong clock
 	for _, b := range v.Facts.Backups.Value {
 		if b.Foreign {
 			continue
 		}
 		if v.Lineage.OK && b.ClusterID == v.Lineage.Value.String() {
-			ours, newest = keys[b.ID], b
+			ownKey, newest = keys[b.ID], b
 			break
 		}
 		// Prefer the newest backup that is not dated in the future. If all are, take the earliest.
-		replacesFutureDated := newest.Created.After(limit) && b.Created.Before(newest.Created)
-		plausiblyNewer := !b.Created.After(limit) && b.Created.After(newest.Created)
+		replacesFutureDated := newest.Created.After(latestPlausible) && b.Created.Before(newest.Created)
+		plausiblyNewer := !b.Created.After(latestPlausible) && b.Created.After(newest.Created)
 		if newest.ID == "" || replacesFutureDated || plausiblyNewer {
-			ours, newest = keys[b.ID], b
+			ownKey, newest = keys[b.ID], b
 		}
 	}
-	if id := v.Facts.ExpectedIdentity(); wantsExpected(v, id) {
-		ours, newest.ID = "kube-system "+id.KubeSystemUID, cmp.Or(id.Backup, "-")
+	if id := v.Facts.ExpectedIdentity(); onlyExpectedClusterCounts(v, id) {
+		ownKey, newest.ID = "kube-system "+id.KubeSystemUID, cmp.Or(id.Backup, "-")
 	}
 	out := map[string]i18n.Text{}
 	for _, b := range v.Facts.Backups.Value {
 		switch {
 		case b.Foreign:
 			out[b.ID] = i18n.New("candidate.vault-foreign", b.Machines, RestoreCommand(view.VaultID(b)))
-		case keys[b.ID] != ours && !b.Contested:
-			out[b.ID] = i18n.New("candidate.vault-other", keys[b.ID], ours, newest.ID)
+		case keys[b.ID] != ownKey && !b.Contested:
+			out[b.ID] = i18n.New("candidate.vault-other", keys[b.ID], ownKey, newest.ID)
 		}
 	}
 	return out
 }
 
-// wantsExpected reports whether only the backups of the expected cluster count.
-func wantsExpected(v view.Cluster, id cluster.Identity) bool {
+// onlyExpectedClusterCounts reports whether only the backups of the expected cluster count.
+func onlyExpectedClusterCounts(v view.Cluster, id cluster.Identity) bool {
 	switch {
 	case id.KubeSystemUID == "":
 		return false
@@ -95,10 +95,10 @@ func wantsExpected(v view.Cluster, id cluster.Identity) bool {
 	return backedUp && membersMatchNoBackup
 }
 
-// backupKeys returns the identity of each backup's cluster, by backup ID. That is the kube-system
+// clusterKeysByBackup returns the identity of each backup's cluster, by backup ID. That is the kube-system
 // UID, which survives a restore. A backup without one takes it from another backup with the same
 // etcd cluster ID, or else is identified by that ID.
-func backupKeys(all []cluster.BackupFacts) map[string]string {
+func clusterKeysByBackup(all []cluster.BackupFacts) map[string]string {
 	uids := map[string]string{} // by etcd cluster ID
 	for _, b := range all {
 		if b.ClusterID != "" && b.KubeSystemUID != "" {
@@ -122,9 +122,9 @@ func clusterIDNotBackedUp(v view.Cluster) bool {
 	return v.Lineage.OK && !slices.ContainsFunc(v.Facts.Backups.Value, func(o cluster.BackupFacts) bool { return o.ClusterID == v.Lineage.Value.String() })
 }
 
-// doubtOtherWriters mentions the newest backup of another cluster with this name on every older
+// doubtNewerForeignBackup mentions the newest backup of another cluster with this name on every older
 // candidate, because the cluster may have moved to those hosts.
-func doubtOtherWriters(v view.Cluster, cs []Candidate) {
+func doubtNewerForeignBackup(v view.Cluster, candidates []Candidate) {
 	var newest cluster.BackupFacts
 	for _, b := range v.Facts.Backups.Value {
 		if b.Foreign && b.Created.After(newest.Created) {
@@ -132,33 +132,33 @@ func doubtOtherWriters(v view.Cluster, cs []Candidate) {
 		}
 	}
 	doubt := i18n.New("candidate.vault-newer-elsewhere", newest.ID, newest.Machines)
-	for i, c := range cs {
+	for i, c := range candidates {
 		if c.Integrity != Unusable && newest.Created.After(c.At) {
-			cs[i].Loss.Doubt = &doubt
+			candidates[i].Loss.Doubt = &doubt
 		}
 	}
 }
 
 // doubtOrigins applies doubtOrigin to the vault backups and to the files fetched from them. It also
 // gives such a file the time of its backup.
-func doubtOrigins(v view.Cluster, all []Candidate) {
+func doubtOrigins(v view.Cluster, candidates []Candidate) {
 	indexes := map[string][]int{} // indexes into all, by candidate ID and by snapshot digest
-	for i, c := range all {
+	for i, c := range candidates {
 		indexes[c.ID] = append(indexes[c.ID], i)
 		if c.Kind == FromSnapshot && c.SHA256 != "" {
 			indexes[c.SHA256] = append(indexes[c.SHA256], i)
 		}
 	}
 	dated := map[string]bool{}
-	earlier := clusterIDNotBackedUp(v)
+	noBackupMatchesMembers := clusterIDNotBackedUp(v)
 	for _, b := range v.Facts.Backups.Value {
-		same := indexes[view.VaultID(b)]
+		matching := indexes[view.VaultID(b)]
 		if b.SHA256 != "" {
-			same = slices.Concat(same, indexes[b.SHA256])
+			matching = slices.Concat(matching, indexes[b.SHA256])
 		}
-		for _, i := range same {
-			c := &all[i]
-			doubtOrigin(v, c, b, earlier && b.ClusterID != "")
+		for _, i := range matching {
+			c := &candidates[i]
+			doubtOrigin(v, c, b, noBackupMatchesMembers && b.ClusterID != "")
 			if c.Kind == FromSnapshot && (!dated[c.ID] || b.Created.After(c.At)) {
 				// The file's time is when it was fetched. Its data dates from the last backup with
 				// the same content.
@@ -200,7 +200,7 @@ func VaultOutage(v view.Cluster) (i18n.Text, bool) {
 	return i18n.Text{}, false
 }
 
-// VaultHides reports whether the vault has, or may have, backups that are currently unreachable. It
+// VaultMayHideBackups reports whether the vault has, or may have, backups that are currently unreachable. It
 // is then unknown whether any data is left.
 func VaultHides(v view.Cluster) bool {
 	if _, ok := VaultOutage(v); ok {

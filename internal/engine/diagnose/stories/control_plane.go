@@ -15,14 +15,14 @@ func HealthyControlPlane() *World {
 		h := &w.Facts.Hosts[i]
 		n := h.Members[0].Name
 		w.Facts.Config.Members[i].Run.StaticPod = "/etc/kubernetes/manifests/etcd.yaml"
-		h.Asked, h.Answered = at(), at().Add(time.Second)
+		h.Asked, h.Answered = observedAt(), observedAt().Add(time.Second)
 		h.Node = healthyHost(n)
 		m := &h.Members[0]
 		m.Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(goodCert("/pki/"+n+"/server.crt", "server", n)), cluster.Is(goodCert("/pki/"+n+"/peer.crt", "peer", n))}
 		m.Mount = cluster.Is(cluster.FileSystem{Role: "etcd-data", For: "/d/" + n, MountPoint: "/", Type: "ext4", Device: 1})
 		m.WALSpace = cluster.Is(cluster.Space{Path: "/wal", TotalBytes: 1 << 40, FreeBytes: 1 << 39})
 		m.Metrics = cluster.Is(cluster.EtcdMetrics{FsyncP99: 0.004, CommitP99: 0.008, HasLeader: true, LeaderChanges: 1})
-		m.Process.Value.Since = at().Add(-48 * time.Hour)
+		m.Process.Value.Since = observedAt().Add(-48 * time.Hour)
 		m.Live.Value.Version, m.Live.Value.DBSize, m.Live.Value.DBInUse, m.Live.Value.DBQuota = "3.6.5", 50<<20, 40<<20, 2<<30
 		hash := cluster.Is(cluster.HashKV{Revision: 90, CompactRevision: 10, Hash: 7})
 		m.Live.Value.HashKV, m.Live.Value.CommonHash = hash, hash
@@ -43,8 +43,8 @@ func HealthyControlPlane() *World {
 	w.Snapshot(70)
 	s := &w.Facts.Hosts[0].Snapshots[0]
 	s.Device, s.Hazards, s.Size, s.SHA256 = 9, cluster.Is(goodHazards()), 1<<20, "sha-of-the-snapshot"
-	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b-proven", Created: s.Modified, Revision: 70, ClusterID: home.String(), KubeSystemUID: "uid",
-		Proven: at().Add(-30 * time.Minute), Here: []string{"disk"}, SHA256: s.SHA256}})
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b-proven", Created: s.Modified, Revision: 70, ClusterID: ownClusterID.String(), KubeSystemUID: "uid",
+		Proven: observedAt().Add(-30 * time.Minute), Here: []string{"disk"}, SHA256: s.SHA256}})
 	return w
 }
 
@@ -55,15 +55,15 @@ func healthyAPI() cluster.Known[cluster.APIHealth] {
 func goodObjects(n string) cluster.APIObjects {
 	nodes := []cluster.NodeState{}
 	for _, name := range []string{"hm1", "hm2", "hm3", "worker-1"} {
-		nodes = append(nodes, cluster.NodeState{Name: name, Ready: true, Renewed: at().Add(-time.Second)})
+		nodes = append(nodes, cluster.NodeState{Name: name, Ready: true, Renewed: observedAt().Add(-time.Second)})
 	}
 	none := cluster.Is(cluster.Names{})
 	return cluster.APIObjects{URL: "https://10.0.0." + n[1:] + ":6443", System: cluster.Is("uid"),
 		Namespaces: cluster.Is([]string{"default", "kube-system", "made-since", "shop"}), Definitions: cluster.Is([]string{"orders.example.com"}),
 		Nodes: cluster.Is(nodes), Endpoints: cluster.Is([]string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}),
 		LostClaims: none, Missing: none, Terminating: none, Unavailable: none, Closed: cluster.Is([]cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io",
-			Service: "kruise-system/kruise", Hits: []string{"pods"}, Backend: true}}), Hooks: cluster.Is([]string{"mpod.kb.io"}), Pods: cluster.Is([]string{"11111111-" + n}), LeasesAt: at(),
-		Leases: cluster.Is([]cluster.LeaseState{{Name: "kube-controller-manager", Holder: "hm1_a", Renewed: at().Add(-time.Second)}, {Name: "kube-scheduler", Holder: "hm2_b", Renewed: at().Add(-2 * time.Second)}})}
+			Service: "kruise-system/kruise", Hits: []string{"pods"}, Backend: true}}), Hooks: cluster.Is([]string{"mpod.kb.io"}), Pods: cluster.Is([]string{"11111111-" + n}), LeasesAt: observedAt(),
+		Leases: cluster.Is([]cluster.LeaseState{{Name: "kube-controller-manager", Holder: "hm1_a", Renewed: observedAt().Add(-time.Second)}, {Name: "kube-scheduler", Holder: "hm2_b", Renewed: observedAt().Add(-2 * time.Second)}})}
 }
 
 // Objects returns the API objects that were read on a member's host.
@@ -83,8 +83,8 @@ func (w *World) CoordinatorBalancer() *cluster.APIServer {
 }
 
 func goodCert(path, use, name string) cluster.Certificate {
-	return cluster.Certificate{Source: path, Use: use, Subject: "CN=" + name, Issuer: "CN=ca", Serial: "1", NotBefore: at().Add(-24 * time.Hour),
-		NotAfter: at().Add(300 * 24 * time.Hour), DNSNames: []string{name}, SHA256: "sha-" + path}
+	return cluster.Certificate{Source: path, Use: use, Subject: "CN=" + name, Issuer: "CN=ca", Serial: "1", NotBefore: observedAt().Add(-24 * time.Hour),
+		NotAfter: observedAt().Add(300 * 24 * time.Hour), DNSNames: []string{name}, SHA256: "sha-" + path}
 }
 
 func goodHazards() cluster.Hazards {
@@ -98,14 +98,14 @@ func healthyHost(n string) cluster.NodeFacts {
 	node := cluster.NodeFacts{
 		Pressure: cluster.Is(cluster.PressureFacts{CPU: cluster.Is(cluster.Pressure{Some: 12}), IO: cluster.Is(cluster.Pressure{Some: 3, Full: 1}),
 			Memory: cluster.Is(cluster.Pressure{}), Steal: cluster.Is(0.0), Throttled: cluster.Is(0.0)}),
-		Clock:     cluster.Is(cluster.ClockFacts{Synchronized: cluster.Is(true), System: at(), RTC: cluster.Is(at())}),
+		Clock:     cluster.Is(cluster.ClockFacts{Synchronized: cluster.Is(true), System: observedAt(), RTC: cluster.Is(observedAt())}),
 		Addresses: cluster.Is([]string{ip}),
 		Hardware:  cluster.Is([]string{macOf(n)}),
 		Units: cluster.Is([]cluster.Run{{Component: "kubelet", Source: "systemd:kubelet.service", State: "active/running", Boot: "enabled"},
 			{Component: "containerd", Source: "systemd:containerd.service", State: "active/running", Restarts: 1}}),
 		Containers: cluster.Is([]cluster.Run{{Component: "etcd", Source: "cri:etcd-h" + n, State: "running"},
 			{Component: "kube-apiserver", Source: "cri:kube-apiserver-h" + n, State: "running", Restarts: 3,
-				Last: cluster.Is(cluster.RunEnd{Exit: 137, Reason: "Error", Started: at().Add(-25 * time.Minute), Ended: at().Add(-20 * time.Minute), Seconds: 300})}}),
+				Last: cluster.Is(cluster.RunEnd{Exit: 137, Reason: "Error", Started: observedAt().Add(-25 * time.Minute), Ended: observedAt().Add(-20 * time.Minute), Seconds: 300})}}),
 		Kernel: cluster.Is([]cluster.LogMatch{}),
 		Logs: []cluster.LogFacts{{Component: "etcd", Member: n, Source: "/log/etcd", Signs: cluster.Is([]cluster.LogMatch{})},
 			{Component: "kube-apiserver", Source: "/log/apiserver", Signs: cluster.Is([]cluster.LogMatch{})},
@@ -149,7 +149,7 @@ func healthyHost(n string) cluster.NodeFacts {
 	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/admin.conf", Server: cluster.Is("https://10.0.0.100:6443"), CA: cluster.Is("digest-ca")}}
 	node.Kubernetes = cluster.Is(k)
 	healthy := healthyAPI()
-	node.Pods = cluster.Is([]cluster.RunningPod{{Namespace: "default", Name: "web", UID: "11111111-" + n, Created: at().Add(-time.Hour)}})
+	node.Pods = cluster.Is([]cluster.RunningPod{{Namespace: "default", Name: "web", UID: "11111111-" + n, Created: observedAt().Add(-time.Hour)}})
 	node.Objects = cluster.Is(goodObjects(n))
 	served := goodCert("/etc/kubernetes/pki/apiserver.crt", "apiserver", n)
 	node.APIServers = []cluster.APIServer{
@@ -196,7 +196,7 @@ func (w *World) Image(n, pod string) *cluster.Image {
 // Exited makes a component's container on a member's host exit a minute ago, without a restart.
 func (w *World) Exited(n, component, reason string, exit int, seconds float64) *World {
 	delete(w.Kube(n).Running.Value, component)
-	e := cluster.RunEnd{Exit: exit, Reason: reason, Seconds: seconds, Ended: at().Add(-time.Minute)}
+	e := cluster.RunEnd{Exit: exit, Reason: reason, Seconds: seconds, Ended: observedAt().Add(-time.Minute)}
 	e.Started = e.Ended.Add(-time.Duration(seconds * float64(time.Second)))
 	runs := &w.Node(n).Containers.Value
 	for i, r := range *runs {
@@ -237,7 +237,7 @@ func (w *World) Kube(n string) *cluster.KubernetesFacts { return &w.Node(n).Kube
 
 // Logged adds a line from a minute ago to a component's log on a member's host.
 func (w *World) Logged(n, component string, cause cluster.Cause, count int) *World {
-	return w.LoggedAt(n, component, cause, count, at().Add(-time.Minute))
+	return w.LoggedAt(n, component, cause, count, observedAt().Add(-time.Minute))
 }
 
 // LoggedAt is like Logged for a line with the given time.
@@ -270,7 +270,7 @@ func (w *World) Cert(n, role string) *cluster.KubeCertificate {
 // ExpireCert makes a certificate expire three hours ago on the hosts of the named members.
 func (w *World) ExpireCert(role string, ns ...string) *World {
 	for _, n := range ns {
-		w.Cert(n, role).Certificate.Value.NotAfter = at().Add(-3 * time.Hour)
+		w.Cert(n, role).Certificate.Value.NotAfter = observedAt().Add(-3 * time.Hour)
 	}
 	return w
 }

@@ -28,7 +28,7 @@ func (f Fixture) uncaptured(why string) Fixture {
 	return f
 }
 
-const gone = "10.9.9.9"
+const unknownAddress = "10.9.9.9"
 
 // Fixtures returns at least one fixture for each finding code.
 func Fixtures() []Fixture {

@@ -8,37 +8,37 @@ import (
 )
 
 func apiFixtures() []Fixture {
-	says := func(c rules.Code, component string, cause cluster.Cause) Fixture {
+	logs := func(c rules.Code, component string, cause cluster.Cause) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.Logged("m2", component, cause, 60) }}
 	}
 	unready := func(w *World, failed ...string) {
 		w.API("m2").Ready = cluster.Is(cluster.APIHealth{Status: 500, Failed: failed, Passed: 30})
 	}
-	layer := func(a *cluster.APIServer, l string) {
+	failAtLayer := func(a *cluster.APIServer, l string) {
 		a.Layer, a.Why = l, "connection refused"
 		a.Live, a.Ready = cluster.Unknown[cluster.APIHealth]("not reached"), cluster.Unknown[cluster.APIHealth]("not reached")
 	}
 	return []Fixture{
-		{Code: rules.APIDown, Break: func(w *World) { layer(w.API("m2"), cluster.LayerNone) }},
-		{Code: rules.APIHangs, Break: func(w *World) { layer(w.API("m2"), cluster.LayerTLS) }},
+		{Code: rules.APIDown, Break: func(w *World) { failAtLayer(w.API("m2"), cluster.LayerNone) }},
+		{Code: rules.APIHangs, Break: func(w *World) { failAtLayer(w.API("m2"), cluster.LayerTLS) }},
 		{Code: rules.APINotReady, Break: func(w *World) { unready(w, "informer-sync") }},
 		{Code: rules.APIBadFlag, Break: func(w *World) {
-			layer(w.API("m2"), cluster.LayerNone)
+			failAtLayer(w.API("m2"), cluster.LayerNone)
 			w.Logged("m2", "kube-apiserver", cluster.CauseBadFlag, 3)
 		}},
 		{Code: rules.APIBadFlag, Break: func(w *World) {
-			layer(w.API("m2"), cluster.LayerNone)
+			failAtLayer(w.API("m2"), cluster.LayerNone)
 			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 0.4)
 		}},
 		{Code: rules.APIEtcdUnreachable, Break: func(w *World) {
-			layer(w.API("m2"), cluster.LayerNone)
+			failAtLayer(w.API("m2"), cluster.LayerNone)
 			w.NoLog("m2", "kube-apiserver").Exited("m2", "kube-apiserver", "Error", 1, 20.6)
 		}},
 		{Code: rules.APIEtcdUnreachable, Break: func(w *World) {
-			layer(w.API("m2"), cluster.LayerNone)
+			failAtLayer(w.API("m2"), cluster.LayerNone)
 			w.Logged("m2", "kube-apiserver", cluster.CauseEtcdUnreachable, 3)
 		}},
-		says(rules.APIOverloaded, "kube-controller-manager", cluster.CauseTooManyRequests),
+		logs(rules.APIOverloaded, "kube-controller-manager", cluster.CauseTooManyRequests),
 		{Code: rules.APIOverloaded, Break: func(w *World) {
 			a, unsaid := w.API("m2"), cluster.Unknown[cluster.APIHealth]("it answers with status 429 and does not say")
 			a.Live, a.Ready, a.Refused = unsaid, unsaid, 429
@@ -46,26 +46,26 @@ func apiFixtures() []Fixture {
 		{Code: rules.APIOverloaded, Break: func(w *World) {
 			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("GET /api/v1/nodes: status 429: Too many requests, please try again later.").WithReason(cluster.ReasonTooMany)
 		}},
-		says(rules.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
-		says(rules.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),
+		logs(rules.APICannotDecrypt, "kube-apiserver", cluster.CauseNoEncryptionKey),
+		logs(rules.TokenRejected, "kube-apiserver", cluster.CauseTokenSignature),
 		{Code: rules.TokenOutdated, Uncaptured: "needs API servers that have run for hours; the log lines are the same as for rejected tokens", Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Started(n, "kube-apiserver", 48*time.Hour)
 			}
 			w.Logged("m2", "kube-apiserver", cluster.CauseTokenSignature, 60)
 		}},
-		says(rules.WebhookDeadlock, "kube-apiserver", cluster.CauseWebhook),
+		logs(rules.WebhookDeadlock, "kube-apiserver", cluster.CauseWebhook),
 		{Code: rules.AggregatedAPIDown, Break: func(w *World) {
 			w.Logged("m2", "kube-apiserver", cluster.CauseAPIService, 60).EachObjects(func(o *cluster.APIObjects) { o.Unavailable = cluster.Known[cluster.Names]{} })
 		}},
-		says(rules.FrontProxyRejected, "kube-apiserver", cluster.CauseFrontProxy),
-		says(rules.RVRegressed, "kubelet", cluster.CauseRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
-		says(rules.ControllersFight, "kube-controller-manager", cluster.CauseObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
-		says(rules.RBACMissing, "kube-controller-manager", cluster.CauseForbiddenRBAC),
-		says(rules.ClientsUnauthorized, "kube-controller-manager", cluster.CauseUnauthorized),
+		logs(rules.FrontProxyRejected, "kube-apiserver", cluster.CauseFrontProxy),
+		logs(rules.RVRegressed, "kubelet", cluster.CauseRVTooLarge).uncaptured("needs a kubelet or a controller from an older Kubernetes; in 1.36 they list again without logging an error"),
+		logs(rules.ControllersFight, "kube-controller-manager", cluster.CauseObjectModified).uncaptured("needs a controller with a cache that stays stale for a long time"),
+		logs(rules.RBACMissing, "kube-controller-manager", cluster.CauseForbiddenRBAC),
+		logs(rules.ClientsUnauthorized, "kube-controller-manager", cluster.CauseUnauthorized),
 		{Code: rules.BalancerDown, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
-				layer(w.Balancer(n), cluster.LayerNone)
+				failAtLayer(w.Balancer(n), cluster.LayerNone)
 			}
 		}},
 		{Code: rules.BalancerUnready, Break: func(w *World) {

@@ -22,7 +22,7 @@ func backupFixtures() []Fixture {
 			w.Facts.Hosts[0].Snapshots = nil
 			w.Facts.Hosts[0].Node.Places[0].Files = cluster.Is(0)
 		}},
-		{Code: rules.BackupStale, Break: func(w *World) { snap(w).Modified = at().Add(-14 * 24 * time.Hour) }},
+		{Code: rules.BackupStale, Break: func(w *World) { snap(w).Modified = observedAt().Add(-14 * 24 * time.Hour) }},
 		{Code: rules.BackupIncomplete, Break: func(w *World) {
 			w.Facts.Hosts[0].Node.Places[0].Parts = cluster.Is([]string{cluster.PartCA, cluster.PartEtcdCA})
 		}},

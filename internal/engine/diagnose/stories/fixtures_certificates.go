@@ -19,9 +19,9 @@ func certificateFixtures() []Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.ExpireCert(role, "m2") }}
 	}
 	return []Fixture{
-		{Code: rules.CertExpired, Break: member("m2", at().Add(-time.Hour), at().Add(-time.Minute))},
-		{Code: rules.CertNotYetValid, Break: member("m2", at().Add(time.Hour), at().Add(2*time.Hour))},
-		{Code: rules.CertExpiring, Break: func(w *World) { w.Member("m2").Certificates[0].Value.NotAfter = at().Add(48 * time.Hour) }},
+		{Code: rules.CertExpired, Break: member("m2", observedAt().Add(-time.Hour), observedAt().Add(-time.Minute))},
+		{Code: rules.CertNotYetValid, Break: member("m2", observedAt().Add(time.Hour), observedAt().Add(2*time.Hour))},
+		{Code: rules.CertExpiring, Break: func(w *World) { w.Member("m2").Certificates[0].Value.NotAfter = observedAt().Add(48 * time.Hour) }},
 		{Code: rules.ServesOldCert, Break: func(w *World) {
 			c := goodCert("served:https://m2:2379", "server", "m2")
 			w.Member("m2").Certificates = append(w.Member("m2").Certificates, cluster.Is(c))
@@ -37,25 +37,27 @@ func certificateFixtures() []Fixture {
 		kube(rules.KubeletCertExpired, "kubelet-client"),
 		kube(rules.KubeconfigExpired, "kubeconfig"),
 		kube(rules.FrontProxyExpired, "front-proxy-client"),
-		{Code: rules.KubeCertNotYetValid, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotBefore = at().Add(time.Hour) }},
-		{Code: rules.ComponentCertExpired, Uncaptured: "needs a kubelet, a controller manager or a scheduler with its own certificate in the lab", Break: func(w *World) { w.Kube("m2").Served[0].Certificate.Value.NotAfter = at().Add(-time.Hour) }},
-		{Code: rules.KubeCertExpiring, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotAfter = at().Add(48 * time.Hour) }},
+		{Code: rules.KubeCertNotYetValid, Break: func(w *World) { w.Cert("m2", "apiserver").Certificate.Value.NotBefore = observedAt().Add(time.Hour) }},
+		{Code: rules.ComponentCertExpired, Uncaptured: "needs a kubelet, a controller manager or a scheduler with its own certificate in the lab", Break: func(w *World) { w.Kube("m2").Served[0].Certificate.Value.NotAfter = observedAt().Add(-time.Hour) }},
+		{Code: rules.KubeCertExpiring, Break: func(w *World) {
+			w.Cert("m2", "apiserver").Certificate.Value.NotAfter = observedAt().Add(48 * time.Hour)
+		}},
 		{Code: rules.APIServesOldCert, Break: func(w *World) { w.API("m2").Certificate.Value.SHA256 = "sha-old" }},
 		{Code: rules.RenewalPartial, Break: func(w *World) { w.ExpireCert("apiserver", "m2", "m3") }},
 	}
 }
 
 func identityFixtures() []Fixture {
-	other := func(c rules.Code, name string) Fixture {
+	differs := func(c rules.Code, name string) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.Fingerprint("m2", name).Digest = cluster.Is("another-digest-here") }}
 	}
 	return []Fixture{
-		other(rules.CADiffers, "ca"),
-		other(rules.EtcdCADiffers, "etcd-ca"),
-		other(rules.FrontProxyDiffers, "front-proxy-ca"),
-		other(rules.SAKeyDiffers, "service-account-public"),
-		other(rules.SAKeyPairBroken, "service-account-private"),
-		other(rules.EncryptionDiffers, "encryption-config"),
+		differs(rules.CADiffers, "ca"),
+		differs(rules.EtcdCADiffers, "etcd-ca"),
+		differs(rules.FrontProxyDiffers, "front-proxy-ca"),
+		differs(rules.SAKeyDiffers, "service-account-public"),
+		differs(rules.SAKeyPairBroken, "service-account-private"),
+		differs(rules.EncryptionDiffers, "encryption-config"),
 		{Code: rules.EtcdCADiffers, Break: func(w *World) {
 			w.Dead("m2")
 			for _, n := range []string{"m1", "m2", "m3"} {

@@ -6,7 +6,7 @@ import (
 )
 
 func serviceFixtures() []Fixture {
-	silent := func(c rules.Code, cause cluster.Cause) Fixture {
+	exitsWithLog := func(c rules.Code, cause cluster.Cause) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { w.Dead("m2").Logged("m2", "etcd", cause, 3) }}
 	}
 	alarm := func(kind string) func(*World) {
@@ -25,20 +25,20 @@ func serviceFixtures() []Fixture {
 	}
 	return []Fixture{
 		{Code: rules.AlreadyBootstrapped, Break: func(w *World) { w.Gone("m2").Logged("m2", "etcd", cluster.CauseBootstrapped, 3) }},
-		silent(rules.WipedRejoin, cluster.CauseWiped),
-		silent(rules.LogLostEntries, cluster.CauseLogLost),
-		silent(rules.MemberNameUnknown, cluster.CauseNameUnknown),
-		silent(rules.PortInUse, cluster.CausePortInUse),
-		silent(rules.EtcdBadFlag, cluster.CauseBadFlag),
-		silent(rules.EtcdPermission, cluster.CausePermission),
+		exitsWithLog(rules.WipedRejoin, cluster.CauseWiped),
+		exitsWithLog(rules.LogLostEntries, cluster.CauseLogLost),
+		exitsWithLog(rules.MemberNameUnknown, cluster.CauseNameUnknown),
+		exitsWithLog(rules.PortInUse, cluster.CausePortInUse),
+		exitsWithLog(rules.EtcdBadFlag, cluster.CauseBadFlag),
+		exitsWithLog(rules.EtcdPermission, cluster.CausePermission),
 		{Code: rules.EtcdPermission, Break: func(w *World) {
 			w.Dead("m2").Logged("m2", "etcd", cluster.CauseBootstrapped, 3)
 			w.Member("m2").Disk.Value.Barred = "/d/m2/member/wal is drwx------ of root, and etcd runs as etcd"
 		}},
-		silent(rules.EtcdTLSFile, cluster.CauseTLSFile),
-		silent(rules.EtcdDowngrade, cluster.CauseDowngrade),
-		silent(rules.EtcdOldStore, cluster.CauseOldStore),
-		silent(rules.EtcdTooManyLearners, cluster.CauseTooManyLearners),
+		exitsWithLog(rules.EtcdTLSFile, cluster.CauseTLSFile),
+		exitsWithLog(rules.EtcdDowngrade, cluster.CauseDowngrade),
+		exitsWithLog(rules.EtcdOldStore, cluster.CauseOldStore),
+		exitsWithLog(rules.EtcdTooManyLearners, cluster.CauseTooManyLearners),
 		{Code: rules.NoSpaceAlarm, Break: alarm("NOSPACE")},
 		{Code: rules.CorruptAlarm, Break: alarm("CORRUPT")},
 		{Code: rules.CorruptAlarm, Break: func(w *World) { // all members reject Salvor, but their health endpoints show the alarm

@@ -6,31 +6,31 @@ import (
 )
 
 func hazardFixtures() []Fixture {
-	names := func(c rules.Code, set func(*cluster.Hazards)) Fixture {
+	hazard := func(c rules.Code, set func(*cluster.Hazards)) Fixture {
 		return Fixture{Code: c, Break: func(w *World) { set(w.Restore()) }}
 	}
 	two := cluster.Names{Count: 2, First: []string{"a", "b"}}
 	return []Fixture{
-		names(rules.HazardEncryption, func(h *cluster.Hazards) {
+		hazard(rules.HazardEncryption, func(h *cluster.Hazards) {
 			h.Encrypted = []cluster.EncryptedWith{{Provider: "aescbc", Key: "key2", Values: 9, Example: "/registry/secrets/a/b", Configured: cluster.Is(false), Opened: cluster.Known[bool]{OK: true, Why: "no key"}}}
 		}),
-		names(rules.HazardEssentials, func(h *cluster.Hazards) { h.Missing = []string{"/registry/namespaces/default"} }),
-		names(rules.HazardCA, func(h *cluster.Hazards) { h.Authority = cluster.Is("digest-of-another") }),
-		names(rules.HazardTokens, func(h *cluster.Hazards) {
+		hazard(rules.HazardEssentials, func(h *cluster.Hazards) { h.Missing = []string{"/registry/namespaces/default"} }),
+		hazard(rules.HazardCA, func(h *cluster.Hazards) { h.Authority = cluster.Is("digest-of-another") }),
+		hazard(rules.HazardTokens, func(h *cluster.Hazards) {
 			h.TokensSigned = cluster.Known[bool]{OK: true, Why: "signed with another key"}
 		}),
-		names(rules.HazardWebhook, func(h *cluster.Hazards) {
+		hazard(rules.HazardWebhook, func(h *cluster.Hazards) {
 			h.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise", Hits: []string{"pods"}}}
 		}),
-		names(rules.HazardLeases, func(h *cluster.Hazards) { h.MasterLeases = append(h.MasterLeases, gone) }),
+		hazard(rules.HazardLeases, func(h *cluster.Hazards) { h.MasterLeases = append(h.MasterLeases, unknownAddress) }),
 		{Code: rules.HazardNodes, Break: func(w *World) {
 			w.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1"}, {Host: "hm9"}}
 			w.Restore()
 		}},
-		names(rules.HazardVolumes, func(h *cluster.Hazards) { h.Volumes = two }),
-		names(rules.HazardJobs, func(h *cluster.Hazards) { h.Jobs = two }),
-		names(rules.HazardGroups, func(h *cluster.Hazards) { h.Gone = two }).uncaptured("needs data that a Kubernetes before 1.32 has written"),
-		names(rules.HazardDeleting, func(h *cluster.Hazards) { h.Deleting = two }),
+		hazard(rules.HazardVolumes, func(h *cluster.Hazards) { h.Volumes = two }),
+		hazard(rules.HazardJobs, func(h *cluster.Hazards) { h.Jobs = two }),
+		hazard(rules.HazardGroups, func(h *cluster.Hazards) { h.Gone = two }).uncaptured("needs data that a Kubernetes before 1.32 has written"),
+		hazard(rules.HazardDeleting, func(h *cluster.Hazards) { h.Deleting = two }),
 		{Code: rules.HazardOtherCluster, Break: func(w *World) {
 			w.Restore().System = "another"
 			w.Snapshot(60)
@@ -49,25 +49,25 @@ func hazardFixtures() []Fixture {
 			c := w.Cert("m1", "kubeconfig")
 			c.Path, c.Certificate.Value.Subject = "/etc/kubernetes/admin.conf", "CN=kubernetes-admin,O=kubeadm:cluster-admins"
 		}},
-		names(rules.HazardPolicies, func(h *cluster.Hazards) { h.Policies = two }),
-		names(rules.HazardConverters, func(h *cluster.Hazards) { h.Converters = two }),
-		names(rules.HazardUnserved, func(h *cluster.Hazards) { h.Unserved = two }),
-		names(rules.HazardAggregated, func(h *cluster.Hazards) { h.Aggregated = two }),
-		names(rules.HazardHolders, func(h *cluster.Hazards) { h.Leases = two }),
-		names(rules.HazardAttachments, func(h *cluster.Hazards) { h.Attachments = two }),
-		names(rules.HazardAutoscalers, func(h *cluster.Hazards) { h.Autoscalers = two }),
-		names(rules.HazardGitOps, func(h *cluster.Hazards) { h.GitOps = two }),
-		names(rules.HazardStores, func(h *cluster.Hazards) {
+		hazard(rules.HazardPolicies, func(h *cluster.Hazards) { h.Policies = two }),
+		hazard(rules.HazardConverters, func(h *cluster.Hazards) { h.Converters = two }),
+		hazard(rules.HazardUnserved, func(h *cluster.Hazards) { h.Unserved = two }),
+		hazard(rules.HazardAggregated, func(h *cluster.Hazards) { h.Aggregated = two }),
+		hazard(rules.HazardHolders, func(h *cluster.Hazards) { h.Leases = two }),
+		hazard(rules.HazardAttachments, func(h *cluster.Hazards) { h.Attachments = two }),
+		hazard(rules.HazardAutoscalers, func(h *cluster.Hazards) { h.Autoscalers = two }),
+		hazard(rules.HazardGitOps, func(h *cluster.Hazards) { h.GitOps = two }),
+		hazard(rules.HazardStores, func(h *cluster.Hazards) {
 			h.Stores = []string{"API server: --etcd-servers-overrides=/events#https://e:2379"}
 		}),
-		names(rules.HazardExternal, func(h *cluster.Hazards) { h.External = two }),
+		hazard(rules.HazardExternal, func(h *cluster.Hazards) { h.External = two }),
 		{Code: rules.HazardRevision, Break: func(w *World) {
 			w.Restore()
 			w.Witness(4_000)
 		}},
-		names(rules.HazardCaches, func(*cluster.Hazards) {}).uncaptured(needsLab),
-		names(rules.HazardKubelets, func(*cluster.Hazards) {}),
-		names(rules.HazardDataPlane, func(h *cluster.Hazards) { h.DataPlane = []string{"daemonsets/kube-system/kube-proxy"} }),
+		hazard(rules.HazardCaches, func(*cluster.Hazards) {}).uncaptured(needsLab),
+		hazard(rules.HazardKubelets, func(*cluster.Hazards) {}),
+		hazard(rules.HazardDataPlane, func(h *cluster.Hazards) { h.DataPlane = []string{"daemonsets/kube-system/kube-proxy"} }),
 		{Code: rules.HazardQuota, Break: func(w *World) {
 			w.Restore()
 			w.Facts.Hosts[0].Snapshots[0].DB.Value.Size = 2 << 30
@@ -77,6 +77,6 @@ func hazardFixtures() []Fixture {
 			w.Restore().Pods = map[string][]string{"hm1": {"11111111"}}
 			w.Node("m2").Pods.Value[0].UID = "99999999-made-since"
 		}},
-		names(rules.HazardDangling, func(h *cluster.Hazards) { h.Dangling = two }),
+		hazard(rules.HazardDangling, func(h *cluster.Hazards) { h.Dangling = two }),
 	}
 }

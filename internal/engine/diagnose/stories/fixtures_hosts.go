@@ -11,14 +11,14 @@ func hostFixtures() []Fixture {
 	return []Fixture{
 		{Code: rules.HostUnreachable, Break: func(w *World) { w.Unreached("m2") }},
 		{Code: rules.HostGivenUp, Break: func(w *World) { w.Unreached("m2").GivenUp("m2") }},
-		{Code: rules.ClockSkew, Uncaptured: needsClock, Break: func(w *World) { w.Facts.Hosts[1].Reached.Value.Clock = at().Add(-2 * time.Hour) }},
-		{Code: rules.HardwareClock, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.RTC = cluster.Is(at().AddDate(-6, 0, 0)) }},
+		{Code: rules.ClockSkew, Uncaptured: needsClock, Break: func(w *World) { w.Facts.Hosts[1].Reached.Value.Clock = observedAt().Add(-2 * time.Hour) }},
+		{Code: rules.HardwareClock, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.RTC = cluster.Is(observedAt().AddDate(-6, 0, 0)) }},
 		{Code: rules.ClockUnsynced, Uncaptured: needsClock, Break: func(w *World) { w.Node("m1").Clock.Value.Synchronized = cluster.Is(false) }},
 		{Code: rules.DiskIOError, Uncaptured: "needs a disk that fails", Break: func(w *World) { w.Logged("m2", "kernel", cluster.CauseIOError, 3) }},
 		{Code: rules.OutOfMemory, Uncaptured: "needs the kernel log of a host that runs out of memory", Break: func(w *World) { w.Logged("m2", "kernel", cluster.CauseOOM, 1) }},
 		{Code: rules.OutOfMemory, Break: func(w *World) { w.Exited("m2", "kube-scheduler", cluster.ReasonOOM, 137, 900) }},
 		{Code: rules.OutOfMemory, Break: func(w *World) {
-			w.Node("m2").Units.Value[0].Last = cluster.Is(cluster.RunEnd{Exit: 137, Signal: 9, Reason: cluster.ResultOOM, Ended: at().Add(-time.Minute), Seconds: 40})
+			w.Node("m2").Units.Value[0].Last = cluster.Is(cluster.RunEnd{Exit: 137, Signal: 9, Reason: cluster.ResultOOM, Ended: observedAt().Add(-time.Minute), Seconds: 40})
 		}},
 		{Code: rules.CPUStarved, Uncaptured: "needs a CPU-starved host in the lab", Break: func(w *World) {
 			w.Logged("m2", "etcd", cluster.CauseLateHeartbeat, 40)
@@ -69,7 +69,7 @@ func hostFixtures() []Fixture {
 		}}.uncaptured(needsRuntime),
 		{Code: rules.AddressNotHere, Break: func(w *World) {
 			w.API("m2").Layer, w.API("m2").Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
-			w.Node("m2").Addresses.Value = []string{gone}
+			w.Node("m2").Addresses.Value = []string{unknownAddress}
 		}},
 	}
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // OwnCluster makes a member a single-member cluster that reports itself as healthy.
-func OwnCluster(w *World, n string) { ownCluster(w, n, other) }
+func OwnCluster(w *World, n string) { ownCluster(w, n, otherClusterID) }
 
 func ownCluster(w *World, n string, id cluster.ID) {
 	list := []cluster.MemberEntry{{ID: 0x8e9e05c52164694d, Name: n, PeerURLs: []string{"http://localhost:2380"}}}
@@ -18,7 +18,7 @@ func ownCluster(w *World, n string, id cluster.ID) {
 func memberFixtures() []Fixture {
 	learner := func(name string) func(*World) {
 		return func(w *World) {
-			list := append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: name, PeerURLs: []string{"https://m4:2380"}, Learner: true})
+			list := append(memberEntries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: name, PeerURLs: []string{"https://m4:2380"}, Learner: true})
 			for _, n := range []string{"m1", "m2", "m3"} {
 				w.Member(n).Live.Value.Members, w.Member(n).Live.Value.AppliedIndex = cluster.Is(list), 101
 			}
@@ -41,14 +41,14 @@ func memberFixtures() []Fixture {
 		}}.uncaptured("needs a vault: the tests of package cli replace a real cluster"),
 		{Code: rules.VoterNotConfigured, Break: func(w *World) {
 			for _, n := range []string{"m1", "m2", "m3"} {
-				w.Member(n).Live.Value.Members = cluster.Is(append(entries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: "m9", PeerURLs: []string{"https://m9:2380"}}))
+				w.Member(n).Live.Value.Members = cluster.Is(append(memberEntries("m1", "m2", "m3"), cluster.MemberEntry{ID: 9, Name: "m9", PeerURLs: []string{"https://m9:2380"}}))
 			}
 		}},
 		{Code: rules.VoterUnstarted, Break: func(w *World) { w.AddUnstartedVoter() }},
 		{Code: rules.MemberRemoved, Break: func(w *World) {
 			w.Dead("m3")
 			for _, n := range []string{"m1", "m2"} {
-				w.Member(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
+				w.Member(n).Live.Value.Members = cluster.Is(memberEntries("m1", "m2"))
 			}
 		}},
 		{Code: rules.LearnerUnstarted, Break: learner("")},

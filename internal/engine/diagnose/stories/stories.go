@@ -11,18 +11,18 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
-// at returns the observation time of every story.
-func at() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) }
+// observedAt returns the observation time of every story.
+func observedAt() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC) }
 
 const (
-	home  = cluster.ID(0xc1)
-	other = cluster.ID(0xc2)
+	ownClusterID   = cluster.ID(0xc1)
+	otherClusterID = cluster.ID(0xc2)
 )
 
 // World holds the facts of a cluster. Its methods modify them to simulate failures.
 type World struct{ Facts cluster.Facts }
 
-func entries(names ...string) []cluster.MemberEntry {
+func memberEntries(names ...string) []cluster.MemberEntry {
 	var out []cluster.MemberEntry
 	for _, n := range names {
 		out = append(out, cluster.MemberEntry{ID: cluster.ID(n[1]), Name: n, PeerURLs: []string{"https://" + n + ":2380"}})
@@ -35,34 +35,34 @@ func Serving() *World { return ServingMembers("m1", "m2", "m3") }
 
 // ServingMembers returns a healthy cluster of the named members, which are called m1 to m9.
 func ServingMembers(names ...string) *World {
-	w := &World{Facts: cluster.Facts{Format: cluster.FactsFormat, AskedLast: true, At: at(), Config: cluster.Config{Cluster: "test"}}}
+	w := &World{Facts: cluster.Facts{Format: cluster.FactsFormat, AskedLast: true, At: observedAt(), Config: cluster.Config{Cluster: "test"}}}
 	for i, n := range names {
 		w.Facts.Config.Hosts = append(w.Facts.Config.Hosts, cluster.Host{Name: "h" + n, Via: cluster.ViaLocal})
 		w.Facts.Config.Members = append(w.Facts.Config.Members, cluster.Member{Name: n, Host: "h" + n, DataDir: "/d/" + n,
 			PeerURLs: []string{"https://" + n + ":2380"}, ClientURLs: []string{"https://" + n + ":2379"}})
 		w.Facts.Hosts = append(w.Facts.Hosts, cluster.HostFacts{Name: "h" + n,
-			Reached: cluster.Is(cluster.HostInfo{Hostname: n, Clock: at()}),
+			Reached: cluster.Is(cluster.HostInfo{Hostname: n, Clock: observedAt()}),
 			Members: []cluster.MemberFacts{{Name: n,
 				Process: cluster.Is(cluster.ProcessFacts{Running: true, PID: 100 + i}),
 				Disk:    cluster.Is(goodDir(n)),
 				Space:   cluster.Is(cluster.Space{Path: "/d", TotalBytes: 1 << 40, FreeBytes: 1 << 39}),
 				Live:    cluster.Is(goodLive(n)),
 			}}})
-		w.Member(n).Disk.Value.DB.Value.Members = entries(names...)
-		w.Member(n).Live.Value.Members = cluster.Is(entries(names...))
+		w.Member(n).Disk.Value.DB.Value.Members = memberEntries(names...)
+		w.Member(n).Live.Value.Members = cluster.Is(memberEntries(names...))
 	}
 	return w
 }
 
 func goodDir(n string) cluster.DataDir {
-	return cluster.DataDir{Path: "/d/" + n, State: cluster.DirData, ClusterID: cluster.Is(home), MemberID: cluster.Is(cluster.ID(n[1])),
+	return cluster.DataDir{Path: "/d/" + n, State: cluster.DirData, ClusterID: cluster.Is(ownClusterID), MemberID: cluster.Is(cluster.ID(n[1])),
 		Log: cluster.Is(cluster.Log{Term: 3, Commit: 100, FirstIndex: 1, LastIndex: 101, LastTerm: 3, Whole: true}),
-		DB:  cluster.Is(cluster.DB{ConsistentIndex: 90, Term: 3, Revision: 80, Members: entries("m1", "m2", "m3")}), Modified: at()}
+		DB:  cluster.Is(cluster.DB{ConsistentIndex: 90, Term: 3, Revision: 80, Members: memberEntries("m1", "m2", "m3")}), Modified: observedAt()}
 }
 
 func goodLive(n string) cluster.LiveMember {
-	return cluster.LiveMember{ClusterID: home, MemberID: cluster.ID(n[1]), Leader: cluster.ID('1'), Term: 3, Index: 101, AppliedIndex: 101, Revision: 90,
-		Linearizable: cluster.Is(true), Members: cluster.Is(entries("m1", "m2", "m3")), Alarms: cluster.Is([]cluster.Alarm(nil))}
+	return cluster.LiveMember{ClusterID: ownClusterID, MemberID: cluster.ID(n[1]), Leader: cluster.ID('1'), Term: 3, Index: 101, AppliedIndex: 101, Revision: 90,
+		Linearizable: cluster.Is(true), Members: cluster.Is(memberEntries("m1", "m2", "m3")), Alarms: cluster.Is([]cluster.Alarm(nil))}
 }
 
 // Member returns the facts of a member, for modification.
@@ -178,14 +178,14 @@ func (w *World) Unreached(ns ...string) *World {
 
 // Snapshot adds an intact snapshot that is one hour old.
 func (w *World) Snapshot(rev int64) *World {
-	w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, cluster.SnapshotFacts{Path: "/b/s.db", Modified: at().Add(-time.Hour),
-		Trailer: cluster.TrailerGood, DB: cluster.Is(cluster.DB{Revision: rev, Members: entries("m1", "m2", "m3")})})
+	w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, cluster.SnapshotFacts{Path: "/b/s.db", Modified: observedAt().Add(-time.Hour),
+		Trailer: cluster.TrailerGood, DB: cluster.Is(cluster.DB{Revision: rev, Members: memberEntries("m1", "m2", "m3")})})
 	return w
 }
 
 // Witness adds a witness that has seen a revision.
 func (w *World) Witness(rev int64) *World {
-	w.Facts.Hosts[0].Witnesses = append(w.Facts.Hosts[0].Witnesses, cluster.WitnessFacts{Path: "/w", Revision: cluster.Is(rev), At: at()})
+	w.Facts.Hosts[0].Witnesses = append(w.Facts.Hosts[0].Witnesses, cluster.WitnessFacts{Path: "/w", Revision: cluster.Is(rev), At: observedAt()})
 	return w
 }
 
@@ -267,7 +267,9 @@ func builders() map[string]func() Story {
 		"rewound": func() Story {
 			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", rules.HistoryRewound}
 		},
-		"twin": func() Story { return Story{twin(), diagnose.Degraded, "T1 D0", "quorum", rules.MembersDisagree} },
+		"twin": func() Story {
+			return Story{sharedClientURL(), diagnose.Degraded, "T1 D0", "quorum", rules.MembersDisagree}
+		},
 		"survivor-behind": func() Story {
 			return Story{Serving().Gone("m2", "m3").NoQuorum("m1").Witness(5_000_000), diagnose.MajorityLost, "T2 D1", "survivor:m1", rules.DataDirLost}
 		},
@@ -275,7 +277,7 @@ func builders() map[string]func() Story {
 		"no-vote": func() Story {
 			return Story{noVote(), diagnose.MajorityLost, "T3 D1", "survivor:m2", rules.DataDirLost}
 		},
-		"auth": func() Story { return Story{auth(), diagnose.Degraded, "T? D0", "disks", ""} },
+		"auth": func() Story { return Story{authRequired(), diagnose.Degraded, "T? D0", "disks", ""} },
 		"impostor": func() Story {
 			return Story{impostor(), diagnose.OtherCluster, "T1 D0", "quorum", rules.SingleMemberBoot}
 		},
@@ -305,8 +307,8 @@ func builders() map[string]func() Story {
 
 func impostor() *World {
 	w := Serving()
-	w.Member("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: other, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(entries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
-	w.Member("m3").Disk.Value.ClusterID = cluster.Is(other)
+	w.Member("m3").Live = cluster.Is(cluster.LiveMember{ClusterID: otherClusterID, MemberID: 9, Leader: 9, Revision: 2, Linearizable: cluster.Is(true), Members: cluster.Is(memberEntries("m3")), Alarms: cluster.Is([]cluster.Alarm(nil))})
+	w.Member("m3").Disk.Value.ClusterID = cluster.Is(otherClusterID)
 	return w
 }
 
@@ -319,7 +321,7 @@ func noSpace() *World {
 }
 
 func expiredCerts() *World {
-	w := Serving().Dead("m1", "m2", "m3").Certs(at().Add(-time.Hour), at().Add(-time.Minute))
+	w := Serving().Dead("m1", "m2", "m3").Certs(observedAt().Add(-time.Hour), observedAt().Add(-time.Minute))
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.Member(n).Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 	}
@@ -357,7 +359,7 @@ func oneExpiredCert() *World {
 	w := Serving().Dead("m2")
 	w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 5})
 	w.Member("m2").Certificates = []cluster.Known[cluster.Certificate]{cluster.Is(cluster.Certificate{
-		Source: "/pki/m2", Use: "peer", NotBefore: at().Add(-time.Hour), NotAfter: at().Add(-time.Minute)})}
+		Source: "/pki/m2", Use: "peer", NotBefore: observedAt().Add(-time.Hour), NotAfter: observedAt().Add(-time.Minute)})}
 	return w
 }
 
@@ -390,12 +392,12 @@ func (w *World) AddUnstartedVoter() *World {
 func grownAlone() *World {
 	w := Serving().NoQuorum("m1")
 	w.Facts.Config.Members, w.Facts.Config.Hosts, w.Facts.Hosts = w.Facts.Config.Members[:1], w.Facts.Config.Hosts[:1], w.Facts.Hosts[:1]
-	w.Member("m1").Disk.Value.DB.Value.Members = entries("m1")
+	w.Member("m1").Disk.Value.DB.Value.Members = memberEntries("m1")
 	return w.AddUnstartedVoter()
 }
 
-// twin returns a cluster in which m2's client URL leads to m1.
-func twin() *World {
+// sharedClientURL returns a cluster in which m2's client URL leads to m1.
+func sharedClientURL() *World {
 	w := Serving()
 	w.Member("m2").Live = w.Member("m1").Live
 	return w
@@ -405,7 +407,7 @@ func twin() *World {
 func removed() *World {
 	w := Serving().Dead("m3")
 	for _, n := range []string{"m1", "m2"} {
-		w.Member(n).Live.Value.Members = cluster.Is(entries("m1", "m2"))
+		w.Member(n).Live.Value.Members = cluster.Is(memberEntries("m1", "m2"))
 	}
 	return w
 }
@@ -414,7 +416,7 @@ func removed() *World {
 // not count toward a quorum.
 func noVote() *World {
 	w := Serving().Gone("m1").Dead("m2", "m3")
-	list := entries("m1", "m2", "m3")
+	list := memberEntries("m1", "m2", "m3")
 	list[2].Learner = true
 	for _, n := range []string{"m2", "m3"} {
 		w.Member(n).Disk.Value.DB.Value.Members = list
@@ -422,8 +424,8 @@ func noVote() *World {
 	return w
 }
 
-// auth returns a cluster in which authentication prevents a linearizable read.
-func auth() *World {
+// authRequired returns a cluster in which authentication prevents a linearizable read.
+func authRequired() *World {
 	w := Serving()
 	for _, n := range []string{"m1", "m2", "m3"} {
 		w.Member(n).Live.Value.Linearizable = cluster.Unknown[bool]("permission denied")

@@ -48,15 +48,15 @@ func whyUnusable(v view.Cluster, f cluster.CopyFacts) i18n.Text {
 		return i18n.New("candidate.copy-broken", d.Damage[dbDamage].Explain())
 	case !d.DB.OK:
 		return i18n.New("candidate.copy-broken", d.DB.Explain())
-	case !v.OfThisCluster(d.DB.Value.Members) && !restoredWithoutFlags(d.DB.Value.Members):
+	case !v.OfThisCluster(d.DB.Value.Members) && !isDefaultMemberList(d.DB.Value.Members):
 		return i18n.New("candidate.other-cluster")
 	}
 	return i18n.Text{}
 }
 
-// restoredWithoutFlags reports whether a member list is etcdutl's default, which says
+// isDefaultMemberList reports whether a member list is etcdutl's default, which says
 // nothing about the cluster that the data came from.
-func restoredWithoutFlags(list []cluster.MemberEntry) bool {
+func isDefaultMemberList(list []cluster.MemberEntry) bool {
 	return len(list) == 1 && list[0].Name == "default" && slices.Equal(list[0].PeerURLs, []string{"http://localhost:2380"})
 }
 
@@ -64,7 +64,7 @@ func restoredWithoutFlags(list []cluster.MemberEntry) bool {
 type newerData struct {
 	ID       string
 	Revision int64
-	// Entry is the last committed index in the copy. It is set only if the copy's db is damaged.
+	// DamagedCopyIndex is the last committed index in the copy. It is set only if the copy's db is damaged.
 	Entry uint64
 }
 
@@ -145,13 +145,13 @@ func DataBeforeRecreation(v view.Cluster, own int64) (newerData, bool) {
 	if !WasRecreated(v) || mayHaveAdvanced {
 		return newerData{}, false
 	}
-	last := uint64(0)
+	lastIndex := uint64(0)
 	for _, m := range v.Members {
 		if log := m.Facts.Disk.Value.Log; v.SameLineage(m) && log.OK {
-			last = max(last, log.Value.LastIndex, m.Facts.Live.Value.Index)
+			lastIndex = max(lastIndex, log.Value.LastIndex, m.Facts.Live.Value.Index)
 		}
 	}
-	return NewerDataThan(v, own, last)
+	return NewerDataThan(v, own, lastIndex)
 }
 
 // CopiesAsMembers returns each usable copied data dir as a member, named by its candidate ID.

@@ -37,14 +37,14 @@ func TwoHistories(v view.Cluster) (fork, bool) {
 		}
 	}
 	lacking, _ := findLacking(v)
-	return restoredApart(v, lacking)
+	return findRestoredFork(v, lacking)
 }
 
-// restoredApart looks for a fork between a member that lacks a committed entry and one that has it.
+// findRestoredFork looks for a fork between a member that lacks a committed entry and one that has it.
 // The former was not reverted if it was restored with the original cluster token and has continued since.
-func restoredApart(v view.Cluster, lacking []view.Member) (fork, bool) {
+func findRestoredFork(v view.Cluster, lacking []view.Member) (fork, bool) {
 	for _, m := range lacking {
-		began, last := m.Facts.Disk.Value.Log.Value.Restored, m.CommittedUpTo()
+		restoredAt, lastCommitted := m.Facts.Disk.Value.Log.Value.Restored, m.CommittedUpTo()
 		for _, o := range v.Members {
 			if !v.SameLineage(o) || slices.ContainsFunc(lacking, func(l view.Member) bool { return l.Config.Name == o.Config.Name }) {
 				continue
@@ -52,8 +52,8 @@ func restoredApart(v view.Cluster, lacking []view.Member) (fork, bool) {
 			if why := view.FirstText(impossibleRevision(m, o), impossibleRevision(o, m)); !why.IsZero() {
 				return fork{m, o, why}, true
 			}
-			if began > 0 && last > began && o.WALIntact() && !ShareRequest(m, o) {
-				return fork{m, o, i18n.Textf("the WAL of %s starts with a restore and continues to entry %d; nothing in the WAL of %s shows the same history", m.Config.Name, last, o.Config.Name)}, true
+			if restoredAt > 0 && lastCommitted > restoredAt && o.WALIntact() && !ShareRequest(m, o) {
+				return fork{m, o, i18n.Textf("the WAL of %s starts with a restore and continues to entry %d; nothing in the WAL of %s shows the same history", m.Config.Name, lastCommitted, o.Config.Name)}, true
 			}
 		}
 	}
@@ -101,20 +101,20 @@ func Contradiction(a, b view.Member) i18n.Text {
 	if why := termsOutOfOrder(b, a); !why.IsZero() {
 		return why
 	}
-	if why := view.FirstText(impossibleRevision(a, b), impossibleRevision(b, a), removedByForce(a, b), removedByForce(b, a)); !why.IsZero() {
+	if why := view.FirstText(impossibleRevision(a, b), impossibleRevision(b, a), forcedRemovalConflict(a, b), forcedRemovalConflict(b, a)); !why.IsZero() {
 		return why
 	}
-	both := min(a.CommittedUpTo(), b.CommittedUpTo())
-	x, y := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
-	if x.FirstIndex == 1 && y.FirstIndex == 1 && x.Restored != y.Restored && both > max(x.Restored, y.Restored) {
+	commonIndex := min(a.CommittedUpTo(), b.CommittedUpTo())
+	logA, logB := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
+	if logA.FirstIndex == 1 && logB.FirstIndex == 1 && logA.Restored != logB.Restored && commonIndex > max(logA.Restored, logB.Restored) {
 		return i18n.Textf("the WALs of %s and %s do not start with the same restore", a.Config.Name, b.Config.Name)
 	}
-	if s, t := x.TermAt(both), y.TermAt(both); s > 0 && t > 0 && s != t {
-		return i18n.Textf("%s committed entry %d in term %d, but %s committed it in term %d", a.Config.Name, both, s, b.Config.Name, t)
+	if s, t := logA.TermAt(commonIndex), logB.TermAt(commonIndex); s > 0 && t > 0 && s != t {
+		return i18n.Textf("%s committed entry %d in term %d, but %s committed it in term %d", a.Config.Name, commonIndex, s, b.Config.Name, t)
 	}
-	for i, s := range x.Terms {
-		for j, t := range y.Terms {
-			if i == 0 || j == 0 || s.Term != t.Term || max(s.From, t.From) > both {
+	for i, s := range logA.Terms {
+		for j, t := range logB.Terms {
+			if i == 0 || j == 0 || s.Term != t.Term || max(s.From, t.From) > commonIndex {
 				continue // the oldest term in a WAL may have begun before the WAL does
 			}
 			if s.From != t.From {
@@ -131,8 +131,8 @@ func Contradiction(a, b view.Member) i18n.Text {
 // termsOutOfOrder describes a committed entry of a that has a higher index but a lower term than a
 // committed entry of b. Terms never decrease within one history.
 func termsOutOfOrder(a, b view.Member) i18n.Text {
-	for _, p := range committed(a) {
-		for _, q := range committed(b) {
+	for _, p := range committedEntries(a) {
+		for _, q := range committedEntries(b) {
 			if p.Index > q.Index && p.Term > 0 && p.Term < q.Term {
 				return i18n.Textf("%s committed entry %d in term %d, but %s committed entry %d in term %d, so their histories differ", a.Config.Name, p.Index, p.Term, b.Config.Name, q.Index, q.Term)
 			}
@@ -141,13 +141,13 @@ func termsOutOfOrder(a, b view.Member) i18n.Text {
 	return i18n.Text{}
 }
 
-// removedByForce explains the conflict if the member forced, started with --force-new-cluster, removed
+// forcedRemovalConflict explains the conflict if the member forced, started with --force-new-cluster, removed
 // the others at an index where m has a different entry. It is unknown whether that entry was acknowledged.
-func removedByForce(by, m view.Member) i18n.Text {
+func forcedRemovalConflict(forced, m view.Member) i18n.Text {
 	log := m.Facts.Disk.Value.Log.Value
-	for _, i := range by.Facts.Disk.Value.Log.Value.Forced {
+	for _, i := range forced.Facts.Disk.Value.Log.Value.Forced {
 		if log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i) {
-			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", by.Config.Name, i, m.Config.Name, log.LastIndex)
+			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", forced.Config.Name, i, m.Config.Name, log.LastIndex)
 		}
 	}
 	return i18n.Text{}

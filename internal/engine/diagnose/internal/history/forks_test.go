@@ -57,7 +57,7 @@ func TestMemberFarAheadOfARestoreWasLeftOutOfIt(t *testing.T) {
 		"in the same restore": {member(limit+1, 3, shared), false},
 		"in an older restore": {member(limit+1, 3, unrelated), true},
 	} {
-		if got := restoredWithout(restored, c.other); got != c.want {
+		if got := wasRestoredWithout(restored, c.other); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
@@ -89,7 +89,7 @@ func TestRemovedByForce(t *testing.T) {
 		{cluster.Log{LastIndex: 60}, false}, // only a snapshot record, no entries
 		{cluster.Log{FirstIndex: 1, LastIndex: 60, Forced: []uint64{50}}, false},
 	} {
-		if got := removedByForce(by, withLog(x.log)); got.IsZero() == x.want {
+		if got := forcedRemovalConflict(by, withLog(x.log)); got.IsZero() == x.want {
 			t.Errorf("%+v: got %q, want a contradiction = %t", x.log, got, x.want)
 		}
 	}

@@ -10,31 +10,31 @@ import (
 // HashGroups returns a revision at which the members' hashes differ, and the member names by hash, or
 // nil. It compares each member's newest hash, and the one at the lowest revision, which writes do not change.
 func HashGroups(v view.Cluster) (revision int64, byHash map[uint32][]string) {
-	type at struct{ rev, compact int64 }
-	seen := map[at]map[uint32][]string{}
-	var order []at
-	hashed := func(name string, k cluster.Known[cluster.HashKV]) {
+	type hashPoint struct{ rev, compact int64 }
+	groupsAt := map[hashPoint]map[uint32][]string{}
+	var order []hashPoint
+	addHash := func(name string, k cluster.Known[cluster.HashKV]) {
 		if !k.OK {
 			return
 		}
-		p := at{k.Value.Revision, k.Value.CompactRevision}
-		if seen[p] == nil {
-			seen[p] = map[uint32][]string{}
+		p := hashPoint{k.Value.Revision, k.Value.CompactRevision}
+		if groupsAt[p] == nil {
+			groupsAt[p] = map[uint32][]string{}
 			order = append(order, p)
 		}
-		if names := seen[p][k.Value.Hash]; !slices.Contains(names, name) {
-			seen[p][k.Value.Hash] = append(names, name)
+		if names := groupsAt[p][k.Value.Hash]; !slices.Contains(names, name) {
+			groupsAt[p][k.Value.Hash] = append(names, name)
 		}
 	}
 	for _, m := range v.Members {
 		if v.SameLineage(m) && m.Facts.Live.OK {
-			hashed(m.Config.Name, m.Facts.Live.Value.HashKV)
-			hashed(m.Config.Name, m.Facts.Live.Value.CommonHash)
+			addHash(m.Config.Name, m.Facts.Live.Value.HashKV)
+			addHash(m.Config.Name, m.Facts.Live.Value.CommonHash)
 		}
 	}
 	for _, k := range order {
-		if len(seen[k]) > 1 {
-			return k.rev, seen[k] // one differing revision is enough
+		if len(groupsAt[k]) > 1 {
+			return k.rev, groupsAt[k] // one differing revision is enough
 		}
 	}
 	return 0, nil

@@ -16,16 +16,16 @@ const ObservationLead = 100_000
 func OwnRevision(v view.Cluster) int64 {
 	own := int64(-1)
 	for _, m := range v.Members {
-		if r := m.Revision(); v.SameLineage(m) && !ExcludedByForce(v, m) && !leftWithDB(v, m) && r.OK {
+		if r := m.Revision(); v.SameLineage(m) && !ExcludedByForce(v, m) && !hasDBLeftBehind(v, m) && r.OK {
 			own = max(own, r.Value)
 		}
 	}
 	return own
 }
 
-// leftWithDB reports whether a quorum is serving while m has a db that is ahead of its own WAL. Such
+// hasDBLeftBehind reports whether a quorum is serving while m has a db that is ahead of its own WAL. Such
 // a member applies nothing even if it runs, so its db shows what the cluster once had.
-func leftWithDB(v view.Cluster, m view.Member) bool {
+func hasDBLeftBehind(v view.Cluster, m view.Member) bool {
 	return v.QuorumServing && !m.Facts.Live.OK && m.WALBehindDB()
 }
 
@@ -59,16 +59,16 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 		}
 	}
 	for _, m := range v.Members {
-		r, atRest := m.Revision().Value, !m.Running() || leftWithDB(v, m)
+		r, atRest := m.Revision().Value, !m.Running() || hasDBLeftBehind(v, m)
 		// Any lead counts if the db cannot have changed and the cluster was queried after it was read.
 		isAhead := r > own+lead || r > own && atRest && v.Facts.AskedLast
 		// OwnRevision leaves out only these dbs, so only they can be ahead of it.
-		outsideCluster := v.HasDBWithoutWAL(m) || leftWithDB(v, m) && v.SameLineage(m)
+		outsideCluster := v.HasDBWithoutWAL(m) || hasDBLeftBehind(v, m) && v.SameLineage(m)
 		if isAhead && outsideCluster {
 			note(r, m.Config.Name)
 		}
 	}
-	if r, where := reachedBefore(v); r > own {
+	if r, where := recordedRevision(v); r > own {
 		note(r, where)
 	}
 	for _, b := range OwnBackups(v) {
@@ -80,9 +80,9 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 	}
 }
 
-// reachedBefore returns a revision that the cluster is recorded to have reached, and where.
+// recordedRevision returns a revision that the cluster is recorded to have reached, and where.
 // After a restore by Salvor the operator has accepted what was lost, and revisions start higher.
-func reachedBefore(v view.Cluster) (revision int64, where string) {
+func recordedRevision(v view.Cluster) (revision int64, where string) {
 	id := v.Facts.ExpectedIdentity()
 	if v.Built(v.Lineage.Value) && id.RevisionIn == id.Source().String() {
 		return 0, ""

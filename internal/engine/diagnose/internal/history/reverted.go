@@ -25,8 +25,8 @@ type committedEntry struct {
 
 // canCompare reports whether the state of other can be compared with m's WAL. Two running members
 // cannot be compared, because they are read at different times and writes continue in between.
-func canCompare(v view.Cluster, by, m view.Member) bool {
-	return v.SameLineage(by) && !(by.Running() && m.Running())
+func canCompare(v view.Cluster, other, m view.Member) bool {
+	return v.SameLineage(other) && !(other.Running() && m.Running())
 }
 
 // LastCommitted returns the last committed entry that a member's WAL can be compared with. The
@@ -37,7 +37,7 @@ func LastCommitted(v view.Cluster, against view.Member) committedEntry {
 		if !canCompare(v, m, against) {
 			continue
 		}
-		for _, p := range committed(m) {
+		for _, p := range committedEntries(m) {
 			if p.Index > out.Index || p.Index == out.Index && p.Term > out.Term {
 				out = committedEntry{p, m.Config.Name}
 			}
@@ -46,9 +46,9 @@ func LastCommitted(v view.Cluster, against view.Member) committedEntry {
 	return out
 }
 
-// committed returns the entries that a member knows to be committed. They come from its status,
+// committedEntries returns the entries that a member knows to be committed. They come from its status,
 // from the last hard state in its WAL, and from its db, which applies only committed entries.
-func committed(m view.Member) []view.Position {
+func committedEntries(m view.Member) []view.Position {
 	var out []view.Position
 	if l := m.Facts.Live; l.OK {
 		out = append(out, view.Position{Term: 0, Index: l.Value.Index})
@@ -84,9 +84,9 @@ func WALHasEntry(m view.Member, p view.Position) bool {
 	return log.LastIndex >= p.Index && log.LastTerm >= p.Term
 }
 
-// lastTerm returns the highest term of any entry in the WALs that a member can be compared with,
+// highestTerm returns the highest term of any entry in the WALs that a member can be compared with,
 // and the member that has the entry.
-func lastTerm(v view.Cluster, against view.Member) (term uint64, by string) {
+func highestTerm(v view.Cluster, against view.Member) (term uint64, by string) {
 	for _, m := range v.Members {
 		if canCompare(v, m, against) && m.WALIntact() && m.Facts.Disk.Value.Log.Value.LastTerm > term {
 			term, by = m.Facts.Disk.Value.Log.Value.LastTerm, m.Config.Name
@@ -108,14 +108,14 @@ func FindReverted(v view.Cluster) revert {
 	if v.QuorumServing || v.QuorumMayBeServing() {
 		return revert{} // the WALs of a serving quorum keep changing and cannot be compared
 	}
-	short, why := findLacking(v)
-	if _, two := restoredApart(v, short); two {
+	lacking, why := findLacking(v)
+	if _, two := findRestoredFork(v, lacking); two {
 		return revert{}
 	}
-	if len(short) == 0 {
+	if len(lacking) == 0 {
 		return findInvalidElection(v)
 	}
-	return revert{short, LastCommitted(v, short[0]), why}
+	return revert{lacking, LastCommitted(v, lacking[0]), why}
 }
 
 // findInvalidElection returns the voters that lack a committed entry, if one of them has an entry
@@ -128,8 +128,8 @@ func findInvalidElection(v view.Cluster) revert {
 	voters := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool {
 		return !v.SameLineage(m) || !v.IsVoter(m) || !m.WALIntact() || isDuplicate(v, m)
 	})
-	for _, by := range voters {
-		log, index := by.Facts.Disk.Value.Log.Value, by.CommittedUpTo()
+	for _, committer := range voters {
+		log, index := committer.Facts.Disk.Value.Log.Value, committer.CommittedUpTo()
 		entry := view.Position{Term: log.TermAt(index), Index: index}
 		lacking := slices.DeleteFunc(slices.Clone(voters), func(m view.Member) bool { return !walIsFinal(m) || WALHasEntry(m, entry) })
 		if v.Voters-len(lacking)-1 >= v.Quorum {
@@ -137,8 +137,8 @@ func findInvalidElection(v view.Cluster) revert {
 		}
 		for _, m := range lacking {
 			if term := m.Facts.Disk.Value.Log.Value.LastTerm; term > log.LastTerm {
-				why := i18n.Textf("%s has committed entry %d; the WAL of %s lacks it, but reaches the later term %d", by.Config.Name, index, m.Config.Name, term)
-				return revert{lacking, committedEntry{entry, by.Config.Name}, []i18n.Text{why}}
+				why := i18n.Textf("%s has committed entry %d; the WAL of %s lacks it, but reaches the later term %d", committer.Config.Name, index, m.Config.Name, term)
+				return revert{lacking, committedEntry{entry, committer.Config.Name}, []i18n.Text{why}}
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func findInvalidElection(v view.Cluster) revert {
 }
 
 // findLacking returns a quorum that lacks a committed entry or a term, even if a restore explains that.
-func findLacking(v view.Cluster) (short []view.Member, why []i18n.Text) {
+func findLacking(v view.Cluster) (members []view.Member, why []i18n.Text) {
 	var lacking, lackingTerm []view.Member
 	var entryEvidence, termEvidence []i18n.Text
 	for _, m := range v.Members {
@@ -158,7 +158,7 @@ func findLacking(v view.Cluster) (short []view.Member, why []i18n.Text) {
 			lacking = append(lacking, m)
 			entryEvidence = append(entryEvidence, i18n.Textf("%s has committed entry %d, but the WAL of %s ends at entry %d, term %d", last.By, last.Index, m.Config.Name, log.LastIndex, log.LastTerm))
 		}
-		if term, by := lastTerm(v, m); log.Term < term {
+		if term, by := highestTerm(v, m); log.Term < term {
 			lackingTerm = append(lackingTerm, m)
 			termEvidence = append(termEvidence, i18n.Textf("%s has an entry of term %d, so a quorum voted in that term, but %s has seen no term above %d", by, term, m.Config.Name, log.Term))
 		}
@@ -175,8 +175,8 @@ func findLacking(v view.Cluster) (short []view.Member, why []i18n.Text) {
 // isDuplicate reports whether a member runs on a copy of a data dir that its owner still has.
 func isDuplicate(v view.Cluster, m view.Member) bool {
 	id := m.ID()
-	return usesOthersDataDir(v, m).Reason != view.Fit && slices.ContainsFunc(v.Members, func(o view.Member) bool {
-		return o.Config.Name != m.Config.Name && cluster.Equal(o.ID(), id) && usesOthersDataDir(v, o).Reason == view.Fit
+	return checkDataDirOwner(v, m).Reason != view.Fit && slices.ContainsFunc(v.Members, func(o view.Member) bool {
+		return o.Config.Name != m.Config.Name && cluster.Equal(o.ID(), id) && checkDataDirOwner(v, o).Reason == view.Fit
 	})
 }
 

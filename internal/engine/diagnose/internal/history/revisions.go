@@ -60,31 +60,31 @@ const maxWitnessLead = 10_000_000_000
 // externalRevisions returns the revisions recorded by this cluster's witnesses and snapshots. It
 // leaves out implausible witnesses.
 func externalRevisions(v view.Cluster) (witnesses, snapshots []int64) {
-	base := int64(0)
+	highestOther := int64(0)
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
 			if s.DB.OK && !s.Stray && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood && v.OfThisCluster(s.DB.Value.Members) {
 				snapshots = append(snapshots, s.DB.Value.Revision)
-				base = max(base, s.DB.Value.Revision)
+				highestOther = max(highestOther, s.DB.Value.Revision)
 			}
 		}
 	}
-	if r, _ := reachedBefore(v); r > 0 {
-		snapshots, base = append(snapshots, r), max(base, r)
+	if r, _ := recordedRevision(v); r > 0 {
+		snapshots, highestOther = append(snapshots, r), max(highestOther, r)
 	}
 	for _, b := range OwnBackups(v) {
 		snapshots = append(snapshots, b.Revision)
-		base = max(base, b.Revision)
+		highestOther = max(highestOther, b.Revision)
 	}
 	for _, m := range v.Members {
-		base = max(base, m.Revision().Value)
+		highestOther = max(highestOther, m.Revision().Value)
 		if v.HasDBWithoutWAL(m) {
 			snapshots = append(snapshots, m.Revision().Value)
 		}
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= base+maxWitnessLead {
+			if w.Revision.OK && w.Revision.Value <= highestOther+maxWitnessLead {
 				witnesses = append(witnesses, w.Revision.Value)
 			}
 		}
@@ -106,27 +106,27 @@ func OwnBackups(v view.Cluster) []cluster.BackupFacts {
 // quorumRevision returns the revision that the WALs of a quorum are known to reach, or 0. Any leader
 // that they elect has that revision.
 func quorumRevision(v view.Cluster) int64 {
-	var all []int64
-	last := uint64(0)
+	var revisions []int64
+	latestTerm := uint64(0)
 	for _, m := range v.IntactVoters() {
 		log := m.Facts.Disk.Value.Log.Value
-		if !m.WALIntact() || log.LastTerm < last {
+		if !m.WALIntact() || log.LastTerm < latestTerm {
 			continue // a leader of a later term may discard this WAL's extra entries
 		}
-		if log.LastTerm > last {
-			last, all = log.LastTerm, nil
+		if log.LastTerm > latestTerm {
+			latestTerm, revisions = log.LastTerm, nil
 		}
 		r := m.AppliedRevision()
 		if log.Exact {
 			r = m.Revision().Value
 		}
-		all = append(all, r)
+		revisions = append(revisions, r)
 	}
-	if len(all) < v.Quorum {
+	if len(revisions) < v.Quorum {
 		return 0
 	}
-	slices.SortFunc(all, func(a, b int64) int { return cmp.Compare(b, a) })
-	return all[v.Quorum-1]
+	slices.SortFunc(revisions, func(a, b int64) int { return cmp.Compare(b, a) })
+	return revisions[v.Quorum-1]
 }
 
 // ConfirmedRevision returns the highest revision that certainly existed. Unlike HighestRevision, it

@@ -10,7 +10,7 @@ import (
 func ShareOneLog(members []view.Member) bool {
 	for i, a := range members {
 		for _, b := range members[:i] {
-			if restoredWithout(a, b) || restoredWithout(b, a) {
+			if wasRestoredWithout(a, b) || wasRestoredWithout(b, a) {
 				return false
 			}
 		}
@@ -23,27 +23,27 @@ func ShareOneLog(members []view.Member) bool {
 func LeftOutOfRestore(v view.Cluster, m view.Member) bool {
 	restored := 0
 	for _, o := range v.InState(cluster.StateServing) {
-		if restoredWithout(o, m) {
+		if wasRestoredWithout(o, m) {
 			restored++
 		}
 	}
 	return restored >= v.Quorum
 }
 
-// restoredWithout reports whether m's log began with a restore that did not include other.
+// wasRestoredWithout reports whether m's log began with a restore that did not include other.
 // Both members must be running.
-func restoredWithout(m, other view.Member) bool {
+func wasRestoredWithout(m, other view.Member) bool {
 	restoredAt, otherLog := m.Facts.Disk.Value.Log.Value.Restored, other.Facts.Disk.Value.Log.Value
 	restoredTogether := restoredAt == otherLog.Restored && ShareRequest(m, other)
 	if restoredAt == 0 || restoredTogether {
 		return false
 	}
-	return farBelow(m, other.Facts.Live.Value.Index) || Contradicts(other, m)
+	return isFarBelowIndex(m, other.Facts.Live.Value.Index) || Contradicts(other, m)
 }
 
-// farBelow reports whether a member is current and yet far below a raft index, as it is after a
+// isFarBelowIndex reports whether a member is current and yet far below a raft index, as it is after a
 // restore, which counts entries from the start. A lagging member fails the linearizable read.
-func farBelow(m view.Member, index uint64) bool {
+func isFarBelowIndex(m view.Member, index uint64) bool {
 	return m.Linearizable() && index > 2*m.Facts.Live.Value.Index+revisionSlack
 }
 
@@ -55,7 +55,7 @@ func PartlyRestored(v view.Cluster, members []view.Member) bool {
 			continue
 		}
 		for _, other := range members {
-			aheadEarlier := v.Facts.AskedLast && !ShareRequest(m, other) && farBelow(m, other.CommittedUpTo())
+			aheadEarlier := v.Facts.AskedLast && !ShareRequest(m, other) && isFarBelowIndex(m, other.CommittedUpTo())
 			if other.Facts.Disk.Value.Log.Value.FromBirth || aheadEarlier {
 				return true
 			}
@@ -97,8 +97,8 @@ func revisionIndex(m cluster.LiveMember) (earliest, latest uint64, known bool) {
 // termsConflict reports whether two members have committed one entry in different terms. That
 // happens when a majority of disks is reverted and elects a leader of its own.
 func termsConflict(a, b view.Member) bool {
-	both := min(committedInLog(a), committedInLog(b))
-	s, t := a.Facts.Disk.Value.Log.Value.TermAt(both), b.Facts.Disk.Value.Log.Value.TermAt(both)
+	commonIndex := min(committedInLog(a), committedInLog(b))
+	s, t := a.Facts.Disk.Value.Log.Value.TermAt(commonIndex), b.Facts.Disk.Value.Log.Value.TermAt(commonIndex)
 	return s > 0 && t > 0 && s != t
 }
 

@@ -8,14 +8,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// MarkUnfit marks the members that must not be started on their data dir as damaged. They then do
+// MarkStartBlockers marks the members that must not be started on their data dir as damaged. They then do
 // not count toward a quorum and are replaced, but their data can still be salvaged.
 func MarkUnfit(v *view.Cluster) {
 	for i, m := range v.Members {
 		if !v.SameLineage(m) || !m.Facts.Disk.OK || !awaitsQuorum(m) {
 			continue
 		}
-		for _, u := range []view.Unfit{usesOthersDataDir(*v, m), restoredBeside(*v, m), tooNew(*v, m)} {
+		for _, u := range []view.Unfit{checkDataDirOwner(*v, m), checkRestoredBeside(*v, m), checkBinaryTooNew(*v, m)} {
 			if u.Reason != view.Fit && v.Members[i].Unfit.Reason == view.Fit {
 				v.Members[i].Unfit, v.Members[i].State = u, cluster.StateDamaged
 			}
@@ -23,34 +23,34 @@ func MarkUnfit(v *view.Cluster) {
 	}
 }
 
-// usesOthersDataDir checks whether m runs on another member's data dir. It reports nothing if a serving
+// checkDataDirOwner checks whether m runs on another member's data dir. It reports nothing if a serving
 // member has the ID that the member list assigns to m, because replacing m would remove the serving member.
-func usesOthersDataDir(v view.Cluster, m view.Member) view.Unfit {
-	id, all := m.ID(), v.Facts.Config.Members
-	own, listed := cluster.FindEntry(v.MemberList, m.Config, id, all)
-	if listed && slices.ContainsFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return o.ID().Value == own.ID }) {
+func checkDataDirOwner(v view.Cluster, m view.Member) view.Unfit {
+	id, configured := m.ID(), v.Facts.Config.Members
+	entry, listed := cluster.FindEntry(v.MemberList, m.Config, id, configured)
+	if listed && slices.ContainsFunc(v.InState(cluster.StateServing), func(o view.Member) bool { return o.ID().Value == entry.ID }) {
 		return view.Unfit{}
 	}
 	for _, e := range v.MemberList {
-		if owner := cluster.OtherOwner(e, m.Config, all); id.OK && e.ID == id.Value && owner != "" {
+		if owner := cluster.OtherOwner(e, m.Config, configured); id.OK && e.ID == id.Value && owner != "" {
 			return view.Unfit{Reason: view.OwnedByOther, Detail: owner, Evidence: i18n.Textf("%s has the member ID %s, which the member list assigns to %s", m.Config.DataDir, e.ID, owner)}
 		}
 	}
 	return view.Unfit{}
 }
 
-// restoredBeside checks whether m was restored while another member's WAL starts at the first entry.
+// checkRestoredBeside checks whether m was restored while another member's WAL starts at the first entry.
 // Raft treats their initial membership entries as identical, and sends m the rest. That is correct only
 // if both started from the same snapshot, which a manual restore does not record.
-func restoredBeside(v view.Cluster, m view.Member) view.Unfit {
+func checkRestoredBeside(v view.Cluster, m view.Member) view.Unfit {
 	if !m.JustRestored() {
 		return view.Unfit{}
 	}
 	d := m.Facts.Disk.Value
 	for _, o := range v.Members {
 		log := o.Facts.Disk.Value.Log.Value
-		together := log.Restored > 0 && d.DB.Value.CompactRevision >= cluster.RevisionBump
-		if v.SameLineage(o) && log.FirstIndex == 1 && o.CommittedUpTo() > d.Log.Value.Restored && !together && !Contradicts(m, o) {
+		restoredInOneRebuild := log.Restored > 0 && d.DB.Value.CompactRevision >= cluster.RevisionBump
+		if v.SameLineage(o) && log.FirstIndex == 1 && o.CommittedUpTo() > d.Log.Value.Restored && !restoredInOneRebuild && !Contradicts(m, o) {
 			return view.Unfit{Reason: view.RestoredBesideOthers, Detail: o.Config.Name, Evidence: i18n.Textf("the WAL of %s ends with a restore at revision %d; the WAL of %s has entries 1 to %d",
 				m.Config.Name, d.DB.Value.Revision, o.Config.Name, log.LastIndex)}
 		}
@@ -58,10 +58,10 @@ func restoredBeside(v view.Cluster, m view.Member) view.Unfit {
 	return view.Unfit{}
 }
 
-// tooNew checks whether a member's etcd binary is too new for its data. That is so if it skips a minor
+// checkBinaryTooNew checks whether a member's etcd binary is too new for its data. That is so if it skips a minor
 // version and has crashed, or if it is 3.7 with the WAL of 3.4, whose v2 requests it cannot read.
 // While a quorum serves, nothing is reported, because the binary must be changed instead.
-func tooNew(v view.Cluster, m view.Member) view.Unfit {
+func checkBinaryTooNew(v view.Cluster, m view.Member) view.Unfit {
 	dataVersion, binaryVersion := m.Facts.Disk.Value.DB.Value.ClusterVersion, m.Facts.Process.Value.Version
 	data, known := view.ParseVersion(dataVersion)
 	binary, binaryKnown := view.ParseVersion(binaryVersion)
@@ -69,11 +69,11 @@ func tooNew(v view.Cluster, m view.Member) view.Unfit {
 		return view.Unfit{}
 	}
 	h, _ := v.Facts.Host(m.Config.Host)
-	died := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
+	crashed := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool {
 		return l.Member == m.Config.Name && l.Fatal != "" && len(l.Signs.Value) == 0
 	})
 	unreadableV2 := data.Minor == 4 && binary.Minor >= 7
-	if !died && !unreadableV2 {
+	if !crashed && !unreadableV2 {
 		return view.Unfit{}
 	}
 	return view.Unfit{Reason: view.BinaryTooNew, Detail: dataVersion + " → " + binaryVersion, Evidence: i18n.Textf("%s has cluster version %s, but the binary is etcd %s", m.Config.DB(), dataVersion, binaryVersion)}

@@ -104,7 +104,7 @@ func (v Cluster) APIProbes(direct bool) []APIProbe {
 // Ready reports whether an API server passed its readiness check.
 func Ready(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
 
-// Loopback reports whether s is a loopback IP address.
+// IsLoopback reports whether s is a loopback IP address.
 func Loopback(s string) bool {
 	a, err := netip.ParseAddr(s)
 	return err == nil && a.IsLoopback()

@@ -24,18 +24,18 @@ func inferIdentity(v *Cluster) {
 	if v.Facts.ExpectedIdentity().KubeSystemUID != "" {
 		return
 	}
-	id, missing := v.Facts.Identity.Value, false
+	id, servedWithoutNamespace := v.Facts.Identity.Value, false
 	for _, m := range v.Members {
 		uid, known := DataUID(m)
 		switch {
 		case !known || !m.Linearizable() || !v.SameLineage(m):
 		case uid == "":
-			missing = true
+			servedWithoutNamespace = true
 		default:
 			id.KubeSystemUID, id.Member = uid, m.Config.Name
 		}
 	}
-	if missing {
+	if servedWithoutNamespace {
 		v.Facts.Identity.Value = id
 	}
 }
@@ -55,8 +55,8 @@ func markReplaced(v *Cluster) {
 	for i, m := range v.Members {
 		uid, _ := DataUID(m)
 		// A peer of the replacement may not report its UID, for example while it is starting.
-		peer := v.SameLineage(m) && m.Facts.Process.Value.Running && (uid == "" || uid != expected) && !servesExpected(*v)
-		v.Members[i].Replaced = differs(m) || peer
+		peerOfReplacement := v.SameLineage(m) && m.Facts.Process.Value.Running && (uid == "" || uid != expected) && !servesExpected(*v)
+		v.Members[i].Replaced = differs(m) || peerOfReplacement
 	}
 	v.Lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return m.Replaced }))
 }
@@ -69,7 +69,7 @@ func servesExpected(v Cluster) bool {
 	})
 }
 
-// Built reports whether a Salvor case created the etcd cluster with the given ID.
+// BuiltBySalvor reports whether a Salvor case created the etcd cluster with the given ID.
 func (v Cluster) Built(id cluster.ID) bool {
 	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
 }
@@ -94,9 +94,9 @@ func contradicted(v Cluster, m Member) bool {
 func quorumIsEmpty(v Cluster, m Member) bool {
 	id, _ := m.ClusterID()
 	isEmpty := func(o Member) bool {
-		its, _ := o.ClusterID()
+		otherID, _ := o.ClusterID()
 		log, objects := o.Facts.Disk.Value.Log.Value, o.Facts.Hazards
-		return its == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && o.Revision().Value < cluster.YoungClusterLimit
+		return otherID == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && o.Revision().Value < cluster.YoungClusterLimit
 	}
 	list, empty := m.Facts.Disk.Value.DB.Value.Members, 0
 	for _, e := range list {

@@ -40,14 +40,14 @@ func lineageOf(members []Member) cluster.Known[cluster.ID] {
 	for _, l := range byID {
 		all = append(all, l)
 	}
-	sort.Slice(all, func(i, j int) bool { return all[i].before(all[j]) })
+	sort.Slice(all, func(i, j int) bool { return all[i].outranks(all[j]) })
 	return cluster.Is(all[0].id)
 }
 
 // add counts the member m, which has this cluster ID, as evidence for the lineage.
 func (l *lineage) add(m Member, all []Member) {
 	l.holders++
-	listed := listedNames(m, all)
+	listed := countListedMembers(m, all)
 	l.listed = max(l.listed, listed)
 	if m.Linearizable() && listed > 1 {
 		l.serving = true
@@ -66,8 +66,8 @@ func (l *lineage) add(m Member, all []Member) {
 	}
 }
 
-// before reports whether l is more likely than o to be the cluster's own lineage.
-func (l *lineage) before(o *lineage) bool {
+// outranks reports whether l is more likely than o to be the cluster's own lineage.
+func (l *lineage) outranks(o *lineage) bool {
 	switch {
 	case l.serving != o.serving:
 		return l.serving
@@ -83,8 +83,8 @@ func (l *lineage) before(o *lineage) bool {
 	return l.id < o.id
 }
 
-// listedNames returns the number of configured members in m's member list.
-func listedNames(m Member, all []Member) int {
+// countListedMembers returns the number of configured members in m's member list.
+func countListedMembers(m Member, all []Member) int {
 	n := 0
 	for _, e := range m.MemberList() {
 		for _, c := range all {

@@ -16,7 +16,7 @@ type Member struct {
 	// Now is the time on the member's host, or on the coordinator if that is unknown.
 	Now     time.Time
 	Reached bool
-	// Gone is true if the operator has declared the member's host permanently lost.
+	// HostGone is true if the operator has declared the member's host permanently lost.
 	Gone bool
 	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
 	// unusable. A missing response then says nothing about the member.
@@ -27,23 +27,23 @@ type Member struct {
 	Unfit    Unfit
 }
 
-func viewMember(f cluster.Facts, m cluster.Member) Member {
-	mv := Member{Config: m, Now: f.At, Facts: unobservedMember(m.Name)}
+func newMember(f cluster.Facts, m cluster.Member) Member {
+	member := Member{Config: m, Now: f.At, Facts: unobservedMember(m.Name)}
 	h, ok := f.Host(m.Host)
 	if !ok || !h.Reached.OK {
-		mv.Gone = f.IsGone(m.Host)
-		return mv
+		member.Gone = f.IsGone(m.Host)
+		return member
 	}
-	mv.Reached, mv.badClientTLS = true, h.ClientProblem != ""
+	member.Reached, member.badClientTLS = true, h.ClientProblem != ""
 	if !h.Reached.Value.Clock.IsZero() {
-		mv.Now = h.Reached.Value.Clock
+		member.Now = h.Reached.Value.Clock
 	}
 	for _, mf := range h.Members {
 		if mf.Name == m.Name {
-			mv.Facts = mf
+			member.Facts = mf
 		}
 	}
-	return mv
+	return member
 }
 
 // unobservedMember returns the facts of a member about which nothing is known.
@@ -152,7 +152,7 @@ func (m Member) WasForced() bool {
 	return false
 }
 
-// Unfit is why a member must not be started on its intact data dir. It is zero if the member may be.
+// StartBlocker is why a member must not be started on its intact data dir. It is zero if the member may be.
 type Unfit struct {
 	Reason UnfitReason
 	// Detail is the other member's name, or the two versions.
@@ -160,7 +160,7 @@ type Unfit struct {
 	Evidence i18n.Text
 }
 
-// UnfitReason classifies why a member must not be started on its data dir.
+// BlockerReason classifies why a member must not be started on its data dir.
 type UnfitReason int
 
 // The reasons why a member must not be started on its data dir.

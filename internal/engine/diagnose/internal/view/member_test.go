@@ -20,7 +20,7 @@ func TestLineageOrder(t *testing.T) {
 	order := []lineage{{serving: true, id: 9}, {listed: 1, id: 8}, {holders: 1, id: 7}, {index: 1, id: 6}, {revision: 1, id: 5}, {id: 1}, {id: 2}}
 	for i := range order {
 		for j := range order {
-			if got := order[i].before(&order[j]); got != (i < j) {
+			if got := order[i].outranks(&order[j]); got != (i < j) {
 				t.Errorf("%+v before %+v = %v, want %v", order[i], order[j], got, i < j)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // older list may include members that have since been removed.
 func readMembership(v *Cluster) {
 	v.removed = map[cluster.ID]bool{}
-	var newest uint64
+	var highestApplied uint64
 	for _, m := range v.Members {
 		if !v.SameLineage(m) {
 			continue
@@ -21,8 +21,8 @@ func readMembership(v *Cluster) {
 				v.removed[id] = true
 			}
 		}
-		if list := m.MemberList(); len(list) > 0 && (v.MemberList == nil || m.appliedIndex() > newest) {
-			v.MemberList, newest = list, m.appliedIndex()
+		if list := m.MemberList(); len(list) > 0 && (v.MemberList == nil || m.appliedIndex() > highestApplied) {
+			v.MemberList, highestApplied = list, m.appliedIndex()
 		}
 	}
 	for _, e := range v.MemberList {
@@ -31,7 +31,7 @@ func readMembership(v *Cluster) {
 		}
 		v.Voters++
 		switch {
-		case configured(*v, e):
+		case isConfigured(*v, e):
 		case e.Name == "":
 			v.Unstarted = append(v.Unstarted, e)
 		default:
@@ -44,8 +44,8 @@ func readMembership(v *Cluster) {
 	v.Quorum = v.Voters/2 + 1
 }
 
-// configured reports whether salvor.yaml has a member with the ID, name or a peer URL of e.
-func configured(v Cluster, e cluster.MemberEntry) bool {
+// isConfigured reports whether salvor.yaml has a member with the ID, name or a peer URL of e.
+func isConfigured(v Cluster, e cluster.MemberEntry) bool {
 	return slices.ContainsFunc(v.Members, func(m Member) bool {
 		id := m.ID()
 		return id.OK && id.Value == e.ID || e.Name == m.Config.Name || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)

@@ -33,7 +33,7 @@ func (b Snapshot) Place() string { return b.Host + ":" + b.Path }
 // InPieces reports whether the snapshot was split into several files.
 func (b Snapshot) InPieces() bool { return b.Packed == cluster.PackedSplit }
 
-// Saved returns when a snapshot was taken. Copying it changes the file's time, but not the
+// SavedAt returns when a snapshot was taken. Copying it changes the file's time, but not the
 // last lease renewal in its data.
 func (b Snapshot) Saved() time.Time {
 	return DataTime(b.Modified, b.Hazards.Value.Renewed, MaxCompressTime)
@@ -58,11 +58,11 @@ func (v Cluster) IsIntactSnapshot(b Snapshot) bool {
 	return b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerGood && v.OfThisCluster(b.DB.Value.Members)
 }
 
-// UnreadSnapshot reports whether a file was not read at all, for example because time ran out. It
+// IsUnread reports whether a file was not read at all, for example because time ran out. It
 // is false for a file that was read and is not a snapshot.
 func UnreadSnapshot(s cluster.SnapshotFacts) bool { return !s.DB.OK && s.Trailer == "" }
 
-// DeadLink reports whether a snapshot path is a dangling symlink. It is reported but does not delay
+// IsDanglingLink reports whether a snapshot path is a dangling symlink. It is reported but does not delay
 // the choice: more time would not make it readable, and it may have been dangling for years.
 func DeadLink(s cluster.SnapshotFacts) bool { return s.DB.Reason == cluster.ReasonDangling }
 
@@ -82,7 +82,7 @@ func newestSnapshot(v Cluster) (newest cluster.SnapshotFacts) {
 	return newest
 }
 
-// OlderThanRead reports whether an unread snapshot is no newer than the newest intact one, or is
+// NoNeedToRead reports whether an unread snapshot is no newer than the newest intact one, or is
 // another cluster's. The choice of a source does not need to wait for it.
 func (v Cluster) OlderThanRead(s cluster.SnapshotFacts) bool {
 	if !v.newestSnapshot.DB.OK {
@@ -174,7 +174,7 @@ func (v Cluster) UnreadByKind() (others, links []i18n.Text) {
 	return others, links
 }
 
-// VaultSilent reports whether the vault was queried and could not be read at all.
+// VaultUnreadable reports whether the vault was queried and could not be read at all.
 func (v Cluster) VaultSilent() bool { return !v.Facts.Backups.OK && v.Facts.Backups.Why != "" }
 
 // ReadFailure is why a fact is unknown, as a message and as a classified reason.

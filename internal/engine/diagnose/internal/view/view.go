@@ -40,7 +40,7 @@ type Cluster struct {
 func OfMembers(f cluster.Facts) Cluster {
 	v := Cluster{Facts: f}
 	for _, m := range f.Config.Members {
-		v.Members = append(v.Members, viewMember(f, m))
+		v.Members = append(v.Members, newMember(f, m))
 	}
 	v.Lineage = lineageOf(v.Members)
 	return v
@@ -93,7 +93,7 @@ func (v Cluster) SameLineage(m Member) bool {
 	return ok && !m.Replaced && v.Lineage.OK && id == v.Lineage.Value
 }
 
-// Foreign reports whether a member belongs to a different cluster than the lineage.
+// IsForeign reports whether a member belongs to a different cluster than the lineage.
 func (v Cluster) Foreign(m Member) bool {
 	id, ok := m.ClusterID()
 	differs := ok && v.Lineage.OK && id != v.Lineage.Value
