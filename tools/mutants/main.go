@@ -42,14 +42,16 @@ type subject struct {
 
 // guarded returns the packages that protect data, which `make mutants` tests by default.
 func guarded() []subject {
-	const diagnose = "internal/engine/diagnose"
+	const diagnose, datadir = "internal/engine/diagnose", "internal/etcd/datadir"
 	return []subject{
 		{dir: diagnose}, {dir: diagnose + "/rules", alsoTestedBy: diagnose}, {dir: diagnose + "/selection", alsoTestedBy: diagnose},
 		{dir: diagnose + "/internal/history", alsoTestedBy: diagnose}, {dir: diagnose + "/internal/view", alsoTestedBy: diagnose},
 		{dir: "internal/engine/plan"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
 		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
 		{dir: "internal/vault/retention"}, {dir: "internal/vault"},
-		{dir: "internal/etcd/datadir", files: []string{"salvage.go", "received.go"}},
+		{dir: datadir, files: []string{"salvage.go", "received.go"}},
+		{dir: datadir + "/internal/wal", files: []string{"tail.go"}, alsoTestedBy: datadir},
+		{dir: datadir + "/internal/wire", files: []string{"request.go"}, alsoTestedBy: datadir},
 	}
 }
 
