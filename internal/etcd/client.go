@@ -24,9 +24,9 @@ import (
 
 // Client is a connection to one etcd member.
 type Client struct {
-	c           *clientv3.Client
+	etcd        *clientv3.Client
 	maintenance pb.MaintenanceClient
-	user        *session
+	session     *session
 }
 
 // Dial returns a client for one member. All endpoints must be client URLs of that member. Dial reads
@@ -44,7 +44,7 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 	if err != nil {
 		return nil, i18n.Errorf("dial etcd: %w", err)
 	}
-	recorder, user := &connErrorRecorder{}, &session{user: files.User, password: password}
+	recorder, login := &connErrorRecorder{}, &session{user: files.User, password: password}
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints:            endpoints,
 		TLS:                  conf,
@@ -53,18 +53,18 @@ func Dial(_ context.Context, endpoints []string, files cluster.TLS) (*Client, er
 		DialKeepAliveTimeout: 5 * time.Second,
 		// No retries here: each method decides what to retry.
 		MaxUnaryRetries: 1,
-		DialOptions: append(append(recorder.dialOptions(endpoints[0], conf), user.options()...),
+		DialOptions: append(append(recorder.dialOptions(endpoints[0], conf), login.options()...),
 			grpc.WithChainUnaryInterceptor(traceUnary, failFastUnary, recorder.unary),
 			grpc.WithChainStreamInterceptor(failFastStream)),
 	})
 	if err != nil {
 		return nil, i18n.Errorf("dial etcd %s: %w", strings.Join(endpoints, ","), err)
 	}
-	return &Client{c: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection()), user: user}, nil
+	return &Client{etcd: c, maintenance: pb.NewMaintenanceClient(c.ActiveConnection()), session: login}, nil
 }
 
-// Close closes the connection.
-func (c *Client) Close() error { return c.c.Close() }
+// Close releases the connection.
+func (c *Client) Close() error { return c.etcd.Close() }
 
 // traceUnary traces each request for --debug.
 func traceUnary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) (err error) {

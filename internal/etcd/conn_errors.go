@@ -69,21 +69,20 @@ func (h *connErrorRecorder) dialOptions(endpoint string, conf *tls.Config) []grp
 	return append(out, grpc.WithTransportCredentials(recordingCredentials{credentials.NewTLS(conf), h}))
 }
 
-// recordingConn is a connection that records its errors.
 type recordingConn struct {
 	net.Conn
-	h *connErrorRecorder
+	recorder *connErrorRecorder
 }
 
 func (c recordingConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.h.record(err)
+	c.recorder.record(err)
 	return n, err
 }
 
 func (c recordingConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
-	c.h.record(err)
+	c.recorder.record(err)
 	return n, err
 }
 
@@ -91,20 +90,20 @@ func (c recordingConn) Write(b []byte) (int, error) {
 // 1.3, a server rejects a client certificate only after the handshake, on the first read.
 type recordingCredentials struct {
 	credentials.TransportCredentials
-	h *connErrorRecorder
+	recorder *connErrorRecorder
 }
 
 func (s recordingCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	conn, info, err := s.TransportCredentials.ClientHandshake(ctx, authority, raw)
 	if err != nil {
-		s.h.record(err)
+		s.recorder.record(err)
 		return nil, nil, err
 	}
-	return recordingConn{conn, s.h}, info, nil
+	return recordingConn{conn, s.recorder}, info, nil
 }
 
 func (s recordingCredentials) Clone() credentials.TransportCredentials {
-	return recordingCredentials{s.TransportCredentials.Clone(), s.h}
+	return recordingCredentials{s.TransportCredentials.Clone(), s.recorder}
 }
 
 // unary is an interceptor that adds the recorded connection error to an Unavailable error.

@@ -77,11 +77,11 @@ func Expired(ctx context.Context) bool {
 func retry(ctx context.Context, limit time.Duration, retryable func(error) bool, try func(context.Context) error) error {
 	var err error
 	for range wait.UpTo(ctx, limit, 250*time.Millisecond) {
-		one, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err = try(one)
-		late := Expired(one)
+		attemptCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
+		err = try(attemptCtx)
+		timedOut := Expired(attemptCtx)
 		cancel()
-		if err == nil || !late && !retryable(err) {
+		if err == nil || !timedOut && !retryable(err) {
 			break
 		}
 	}

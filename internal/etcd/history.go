@@ -33,70 +33,70 @@ type RevisionRange struct {
 // oldest first. Compacted revisions are skipped. It needs no quorum. An error from fn stops
 // it and is returned unchanged.
 func (c *Client) History(ctx context.Context, since int64, fn func(Change) error) (RevisionRange, error) {
-	now, err := c.Status(ctx)
+	status, err := c.Status(ctx)
 	if err != nil {
 		return RevisionRange{}, err
 	}
-	r := RevisionRange{From: max(since, 1), To: now.Revision}
+	r := RevisionRange{From: max(since, 1), To: status.Revision}
 	for r.From <= r.To && r.To > 1 { // an empty store is at revision 1
 		// A revision that is itself the compaction point may have no event to wait for:
 		// its deletions are dropped, and a restore raises the revision without a write.
-		empty, err := c.compacted(ctx, r.To-1)
-		if err != nil || empty {
+		nothingLeft, err := c.isCompacted(ctx, r.To-1)
+		if err != nil || nothingLeft {
 			return RevisionRange{From: r.To, To: r.To}, err
 		}
-		compacted, err := c.replay(ctx, r, ordersProgress(now.Version), fn)
-		if err != nil || compacted == 0 {
+		oldestRemaining, err := c.watchRange(ctx, r, hasOrderedProgress(status.Version), fn)
+		if err != nil || oldestRemaining == 0 {
 			return r, err
 		}
-		r.From = compacted
+		r.From = oldestRemaining
 	}
 	return r, nil
 }
 
-// replay watches the revisions in r. If r.From is compacted, it returns the oldest revision
+// watchRange watches the revisions in r. If r.From is compacted, it returns the oldest revision
 // that remains.
 //
 // It watches all keys without a filter, so that the event of r.To marks the end. A revision that
 // a restore has raised has no event, so a progress notification ends it too, if useProgress is set.
-func (c *Client) replay(ctx context.Context, r RevisionRange, useProgress bool, fn func(Change) error) (compacted int64, err error) {
+func (c *Client) watchRange(ctx context.Context, r RevisionRange, useProgress bool, fn func(Change) error) (compacted int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	what := i18n.Textf("read the history from revision %d", r.From)
-	responses := c.c.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
+	responses := c.etcd.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(r.From), clientv3.WithFragment())
 	if useProgress {
 		go c.requestProgress(ctx)
 	}
-	for a := range responses {
-		if a.CompactRevision != 0 {
-			return a.CompactRevision, nil
+	for response := range responses {
+		if response.CompactRevision != 0 {
+			return response.CompactRevision, nil
 		}
-		if a.Err() != nil {
-			return 0, wrapError(what, a.Err())
+		if response.Err() != nil {
+			return 0, wrapError(what, response.Err())
 		}
-		if useProgress && a.IsProgressNotify() && a.Header.Revision >= r.To {
+		if useProgress && response.IsProgressNotify() && response.Header.Revision >= r.To {
 			return 0, nil
 		}
-		for _, e := range a.Events {
+		for _, e := range response.Events {
 			if e.Kv.ModRevision > r.To {
 				break
 			}
-			if err := fn(change(e)); err != nil {
+			if err := fn(changeOf(e)); err != nil {
 				return 0, err
 			}
 		}
 		// The events of one revision are never split across responses.
-		if n := len(a.Events); n > 0 && a.Events[n-1].Kv.ModRevision >= r.To {
+		if n := len(response.Events); n > 0 && response.Events[n-1].Kv.ModRevision >= r.To {
 			return 0, nil
 		}
 	}
 	return 0, i18n.Errorf("%s: %w", what, errNoAnswer(ctx))
 }
 
-// ordersProgress reports whether an etcd version sends a progress notification only after all
+// hasOrderedProgress reports whether an etcd version sends a progress notification only after all
 // pending events. See https://github.com/etcd-io/etcd/issues/15220 and
 // https://github.com/etcd-io/etcd/issues/17507.
-func ordersProgress(version string) bool {
+func hasOrderedProgress(version string) bool {
 	var major, minor, patch int
 	if _, err := fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch); err != nil || major < 3 {
 		return false
@@ -114,12 +114,12 @@ func (c *Client) requestProgress(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			_ = c.c.RequestProgress(ctx) // the watch reports a broken stream
+			_ = c.etcd.RequestProgress(ctx) // the watch reports a broken stream
 		}
 	}
 }
 
-func change(e *clientv3.Event) Change {
+func changeOf(e *clientv3.Event) Change {
 	out := Change{Key: string(e.Kv.Key), Revision: e.Kv.ModRevision, Deleted: e.Type == clientv3.EventTypeDelete}
 	if !out.Deleted {
 		out.Value, out.Created, out.Modified = e.Kv.Value, e.Kv.CreateRevision, e.Kv.ModRevision
@@ -127,8 +127,8 @@ func change(e *clientv3.Event) Change {
 	return out
 }
 
-// compacted reports whether rev is older than the member's compaction point.
-func (c *Client) compacted(ctx context.Context, rev int64) (bool, error) {
+// isCompacted reports whether rev is older than the member's compaction point.
+func (c *Client) isCompacted(ctx context.Context, rev int64) (bool, error) {
 	_, _, err := c.At(ctx, "/salvor/health", rev)
 	if errors.Is(err, ErrCompacted) {
 		return true, nil
@@ -139,7 +139,7 @@ func (c *Client) compacted(ctx context.Context, rev int64) (bool, error) {
 // At returns the last write of key at or before rev, and whether the key existed then. It returns
 // ErrCompacted if rev has been compacted.
 func (c *Client) At(ctx context.Context, key string, rev int64) (Change, bool, error) {
-	r, err := c.c.Get(ctx, key, clientv3.WithRev(rev), clientv3.WithSerializable())
+	r, err := c.etcd.Get(ctx, key, clientv3.WithRev(rev), clientv3.WithSerializable())
 	switch {
 	case isEtcdError(err, rpctypes.ErrGRPCCompacted):
 		return Change{}, false, i18n.Errorf("read %s at revision %d: %w", key, rev, ErrCompacted)

@@ -19,12 +19,12 @@ var ErrLost = i18n.Errorf("the lease was lost")
 // Lease is an exclusive lock on a key, backed by an etcd lease. It expires if its holder dies or
 // stalls. The holder must call Fence immediately before any action that must not happen twice.
 type Lease struct {
-	c       *Client
-	key     string
-	owner   string
-	lease   clientv3.LeaseID
-	created int64 // create revision of the key: the fencing token
-	ttl     time.Duration
+	client         *Client
+	key            string
+	owner          string
+	lease          clientv3.LeaseID
+	createRevision int64 // create revision of the key: the fencing token
+	ttl            time.Duration
 
 	stop context.CancelFunc
 	done chan struct{}
@@ -34,16 +34,16 @@ type Lease struct {
 // lease is renewed until Release is called, and expires if this process stalls for ttl. It writes
 // one key to etcd and needs a quorum.
 func (c *Client) AcquireLease(ctx context.Context, key, owner string, ttl time.Duration) (*Lease, error) {
-	granted, err := c.c.Grant(ctx, int64(ttl/time.Second))
+	granted, err := c.etcd.Grant(ctx, int64(ttl/time.Second))
 	if err != nil {
 		return nil, wrapError(i18n.Textf("acquire the lease"), err)
 	}
-	r, err := c.c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0)).
+	r, err := c.etcd.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(key), "=", 0)).
 		Then(clientv3.OpPut(key, owner, clientv3.WithLease(granted.ID))).Else(clientv3.OpGet(key)).Commit()
 	if err != nil || !r.Succeeded {
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		revokeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer cancel()
-		_, revokeErr := c.c.Revoke(end, granted.ID)
+		_, revokeErr := c.etcd.Revoke(revokeCtx, granted.ID)
 		if err != nil {
 			return nil, errors.Join(wrapError(i18n.Textf("acquire the lease"), err), wrapError(i18n.Textf("revoke the unused lease"), revokeErr))
 		}
@@ -53,14 +53,13 @@ func (c *Client) AcquireLease(ctx context.Context, key, owner string, ttl time.D
 		}
 		return nil, i18n.Errorf("%w: %s", ErrTaken, holder)
 	}
-	t := &Lease{c: c, key: key, owner: owner, lease: granted.ID, created: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
+	t := &Lease{client: c, key: key, owner: owner, lease: granted.ID, createRevision: r.Header.Revision, ttl: ttl, done: make(chan struct{})}
 	renewCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	t.stop = stop
 	go t.keepAlive(renewCtx)
 	return t, nil
 }
 
-// keepAlive renews the lease until ctx is canceled.
 func (t *Lease) keepAlive(ctx context.Context) {
 	defer close(t.done)
 	tick := time.NewTicker(t.ttl / 4)
@@ -72,7 +71,7 @@ func (t *Lease) keepAlive(ctx context.Context) {
 		case <-tick.C:
 		}
 		once, cancel := context.WithTimeout(ctx, t.ttl/4)
-		_, _ = t.c.c.KeepAliveOnce(once, t.lease) // Fence detects a lost lease
+		_, _ = t.client.etcd.KeepAliveOnce(once, t.lease) // Fence detects a lost lease
 		cancel()
 	}
 }
@@ -81,10 +80,10 @@ func (t *Lease) keepAlive(ctx context.Context) {
 // safe to rely on that, or ErrLost.
 func (t *Lease) Fence(ctx context.Context) (time.Time, error) {
 	begin := time.Now()
-	if _, err := t.c.c.KeepAliveOnce(ctx, t.lease); err != nil {
+	if _, err := t.client.etcd.KeepAliveOnce(ctx, t.lease); err != nil {
 		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, wrapError(i18n.Textf("renew the lease"), err))
 	}
-	r, err := t.c.c.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(t.key), "=", t.created)).Commit()
+	r, err := t.client.etcd.Txn(ctx).If(clientv3.Compare(clientv3.CreateRevision(t.key), "=", t.createRevision)).Commit()
 	if err != nil {
 		return time.Time{}, i18n.Errorf("%w: %w", ErrLost, wrapError(i18n.Textf("check the lease"), err))
 	}
@@ -98,20 +97,20 @@ func (t *Lease) Fence(ctx context.Context) (time.Time, error) {
 func (t *Lease) Release(ctx context.Context) error {
 	t.stop()
 	<-t.done
-	_, err := t.c.c.Revoke(ctx, t.lease)
+	_, err := t.client.etcd.Revoke(ctx, t.lease)
 	return wrapError(i18n.Textf("release the lease"), err)
 }
 
 // Put writes one of Salvor's own small keys. It needs a quorum.
 func (c *Client) Put(ctx context.Context, key, value string) error {
-	_, err := c.c.Put(ctx, key, value)
+	_, err := c.etcd.Put(ctx, key, value)
 	return wrapError(i18n.Textf("write key %s", key), err)
 }
 
 // ReadAll returns all keys with the prefix in one request, so it is meant for Salvor's own few
 // keys. It needs a quorum.
 func (c *Client) ReadAll(ctx context.Context, prefix string) (map[string]string, error) {
-	r, err := c.c.Get(ctx, prefix, clientv3.WithPrefix())
+	r, err := c.etcd.Get(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {
 		return nil, wrapError(i18n.Textf("read keys under %s", prefix), err)
 	}

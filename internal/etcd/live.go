@@ -34,27 +34,29 @@ const readTimeout = 2 * time.Second
 // Live writes nothing, not even to the raft log: it takes the alarms from the member's status, because
 // listing them goes through raft. It does not call HashKV, which is expensive.
 //
-// A learner cannot authenticate users, so if auth is enabled, Live logs in at one of the members in
-// all.
-func Live(ctx context.Context, m cluster.Member, files cluster.TLS, all ...cluster.Member) cluster.Known[cluster.LiveMember] {
-	live := queryLive(ctx, m, files, all)
-	closed := slices.ContainsFunc([]error{syscall.ECONNRESET, syscall.EPIPE, io.EOF}, func(err error) bool { return strings.Contains(live.Why, err.Error()) })
-	if closed && ctx.Err() == nil {
+// A learner cannot authenticate users, so if auth is enabled, Live logs in at one of peers.
+func Live(ctx context.Context, m cluster.Member, files cluster.TLS, peers ...cluster.Member) cluster.Known[cluster.LiveMember] {
+	live := queryLive(ctx, m, files, peers)
+	connectionClosed := slices.ContainsFunc([]error{syscall.ECONNRESET, syscall.EPIPE, io.EOF}, func(err error) bool { return strings.Contains(live.Why, err.Error()) })
+	if connectionClosed && ctx.Err() == nil {
 		// A member that crashes closes its connections, and so does one that rejects our TLS
 		// settings. Only the second does so again.
-		return queryLive(ctx, m, files, all)
+		return queryLive(ctx, m, files, peers)
 	}
 	return live
 }
 
-func queryLive(ctx context.Context, m cluster.Member, files cluster.TLS, all []cluster.Member) cluster.Known[cluster.LiveMember] {
+// queryLive makes one attempt of Live, on a new connection.
+func queryLive(ctx context.Context, m cluster.Member, files cluster.TLS, peers []cluster.Member) cluster.Known[cluster.LiveMember] {
 	c, err := Dial(ctx, m.ClientURLs, files)
 	if err != nil {
 		return cluster.Unknown[cluster.LiveMember]("%v", err)
 	}
 	defer c.Close()
 	live, err := c.Status(ctx)
-	if clientErr := (clientError{}); errors.As(err, &clientErr) && isEtcdError(clientErr.err, rpctypes.ErrGRPCNotSupportedForLearner) && c.loginElsewhere(ctx, files, all) {
+	var clientErr clientError
+	learnerRejectedLogin := errors.As(err, &clientErr) && isEtcdError(clientErr.err, rpctypes.ErrGRPCNotSupportedForLearner)
+	if learnerRejectedLogin && c.loginElsewhere(ctx, files, peers) {
 		live, err = c.Status(ctx)
 	}
 	if err != nil {
@@ -109,7 +111,7 @@ func (c *Client) Status(ctx context.Context) (cluster.LiveMember, error) {
 	}
 	h := s.GetHeader()
 	live := cluster.LiveMember{
-		Endpoint:  strings.Join(c.c.Endpoints(), ","),
+		Endpoint:  strings.Join(c.etcd.Endpoints(), ","),
 		ClusterID: cluster.ID(h.GetClusterId()), MemberID: cluster.ID(h.GetMemberId()), Revision: h.GetRevision(),
 		Leader: cluster.ID(s.Leader), Term: s.RaftTerm, Index: s.RaftIndex, AppliedIndex: s.RaftAppliedIndex,
 		Version: s.Version, Learner: s.IsLearner,
@@ -154,7 +156,7 @@ func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
 	var err error
 	for range wait.Every(ctx, 0) {
 		// etcd fails the pending reads when it learns of a new leader, which is no sign of isolation.
-		if _, err = c.c.Get(ctx, "/salvor/health", clientv3.WithCountOnly()); !isEtcdError(err, rpctypes.ErrGRPCLeaderChanged) {
+		if _, err = c.etcd.Get(ctx, "/salvor/health", clientv3.WithCountOnly()); !isEtcdError(err, rpctypes.ErrGRPCLeaderChanged) {
 			break
 		}
 	}
@@ -164,7 +166,7 @@ func (c *Client) Linearizable(ctx context.Context) cluster.Known[bool] {
 	case isEtcdError(err, rpctypes.ErrGRPCPermissionDenied):
 		// etcd checks permissions only after the quorum has responded.
 		return knownWithCause(true, err).WithReason(cluster.ReasonLogin)
-	case isEtcdError(err, rpctypes.ErrGRPCNotSupportedForLearner), isEtcdError(err, rpctypes.ErrGRPCCorrupt), isAuthError(err):
+	case isEtcdError(err, rpctypes.ErrGRPCNotSupportedForLearner, rpctypes.ErrGRPCCorrupt), isAuthError(err):
 		return cluster.Unknown[bool]("%v", clientError{err})
 	}
 	return knownWithCause(false, err)
@@ -191,7 +193,7 @@ func (c *Client) MemberList(ctx context.Context) ([]cluster.MemberEntry, error) 
 }
 
 func (c *Client) members(ctx context.Context, opts ...clientv3.OpOption) ([]cluster.MemberEntry, error) {
-	r, err := c.c.MemberList(ctx, opts...)
+	r, err := c.etcd.MemberList(ctx, opts...)
 	if err != nil {
 		return nil, wrapError(i18n.Textf("list members"), err)
 	}

@@ -14,7 +14,7 @@ import (
 // Compact discards the history before rev, and waits until this member has removed it from its db. The
 // other members do so asynchronously. It returns ErrCompacted if rev was already compacted.
 func (c *Client) Compact(ctx context.Context, rev int64) error {
-	_, err := c.c.Compact(ctx, rev, clientv3.WithCompactPhysical())
+	_, err := c.etcd.Compact(ctx, rev, clientv3.WithCompactPhysical())
 	if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
 		return i18n.Errorf("compact at revision %d: %w", rev, ErrCompacted)
 	}
@@ -24,7 +24,7 @@ func (c *Client) Compact(ctx context.Context, rev int64) error {
 // CheckRevision returns nil if rev can still be read, ErrCompacted if it cannot, and another error
 // if the check failed. It needs no quorum.
 func (c *Client) CheckRevision(ctx context.Context, rev int64) error {
-	_, err := c.c.Get(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithSerializable(), clientv3.WithCountOnly())
+	_, err := c.etcd.Get(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
 		return i18n.Errorf("read at revision %d: %w", rev, ErrCompacted)
 	}
@@ -44,6 +44,6 @@ func (c *Client) Disarm(ctx context.Context, a cluster.Alarm) error {
 	if !ok || kind == int32(pb.AlarmType_NONE) {
 		return i18n.Errorf("disarm alarm: unknown alarm type %q", a.Type)
 	}
-	_, err := c.c.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: uint64(a.MemberID), Alarm: pb.AlarmType(kind)})
+	_, err := c.etcd.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: uint64(a.MemberID), Alarm: pb.AlarmType(kind)})
 	return wrapError(i18n.Textf("disarm alarm %s of member %s", a.Type, a.MemberID), err)
 }

@@ -20,11 +20,11 @@ const changeTimeout = 15 * time.Second
 // ErrNotFound if there is no such member. Transient errors are retried for 15 s.
 func (c *Client) RemoveMember(ctx context.Context, id cluster.ID) error {
 	err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
-		_, err := c.c.MemberRemove(ctx, uint64(id))
+		_, err := c.etcd.MemberRemove(ctx, uint64(id))
 		return err
 	})
 	if isEtcdError(err, rpctypes.ErrGRPCMemberNotFound) {
-		return i18n.Errorf("remove member %s: %w", id, c.notFound(ctx, id))
+		return i18n.Errorf("remove member %s: %w", id, c.notFoundError(ctx, id))
 	}
 	return wrapError(i18n.Textf("remove member %s", id), err)
 }
@@ -32,14 +32,14 @@ func (c *Client) RemoveMember(ctx context.Context, id cluster.ID) error {
 // UpdateMember changes a member's peer URLs. Transient errors are retried for 15 s.
 func (c *Client) UpdateMember(ctx context.Context, id cluster.ID, peerURLs []string) error {
 	return wrapError(i18n.Textf("update member %s", id), retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
-		_, err := c.c.MemberUpdate(ctx, uint64(id), peerURLs)
+		_, err := c.etcd.MemberUpdate(ctx, uint64(id), peerURLs)
 		return err
 	}))
 }
 
-// notFound returns ErrNotFound, or ErrRounded if id is an existing member's ID after rounding to a
+// notFoundError returns ErrNotFound, or ErrRounded if id is an existing member's ID after rounding to a
 // floating-point number. In that case the member is still in the cluster.
-func (c *Client) notFound(ctx context.Context, id cluster.ID) error {
+func (c *Client) notFoundError(ctx context.Context, id cluster.ID) error {
 	list, err := c.MemberList(ctx)
 	if err != nil {
 		return ErrNotFound
@@ -61,16 +61,15 @@ func (c *Client) notFound(ctx context.Context, id cluster.ID) error {
 func (c *Client) AddLearner(ctx context.Context, peerURLs []string) (cluster.MemberEntry, error) {
 	var entry cluster.MemberEntry
 	err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
-		r, err := c.c.MemberAddAsLearner(ctx, peerURLs)
+		r, err := c.etcd.MemberAddAsLearner(ctx, peerURLs)
 		if err == nil {
 			entry = cluster.MemberEntry{ID: cluster.ID(r.Member.ID), PeerURLs: r.Member.PeerURLs, Learner: true}
 		}
 		return err
 	})
-	if err != nil && isEtcdError(err, rpctypes.ErrGRPCPeerURLExist) {
+	if isEtcdError(err, rpctypes.ErrGRPCPeerURLExist) {
 		// An attempt that timed out may have succeeded anyway.
-		list, lerr := c.MemberList(ctx)
-		if lerr == nil {
+		if list, listErr := c.MemberList(ctx); listErr == nil {
 			if m, ok := ByPeerURLs(list, peerURLs); ok && m.Learner && m.Name == "" {
 				return m, nil
 			}
@@ -100,29 +99,29 @@ var ErrLearnerStuck = i18n.Errorf("the learner is not catching up")
 // appliedIndex, which may be nil, returns the learner's applied index, or 0 if it is unknown. Promote
 // gives up if that has not advanced for 60 s and etcd still reports the learner as not in sync.
 func (c *Client) Promote(ctx context.Context, id cluster.ID, appliedIndex func(context.Context) uint64) error {
-	var seen uint64
-	moved := time.Now()
+	var highestApplied uint64
+	lastProgress := time.Now()
 	for {
 		err := retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
-			_, err := c.c.MemberPromote(ctx, uint64(id))
+			_, err := c.etcd.MemberPromote(ctx, uint64(id))
 			return err
 		})
 		switch {
 		case err == nil, isEtcdError(err, rpctypes.ErrGRPCMemberNotLearner):
 			return nil
 		case isEtcdError(err, rpctypes.ErrGRPCMemberNotFound):
-			return i18n.Errorf("promote learner %s: %w", id, c.notFound(ctx, id))
+			return i18n.Errorf("promote learner %s: %w", id, c.notFoundError(ctx, id))
 		case !isEtcdError(err, rpctypes.ErrGRPCLearnerNotReady):
 			return wrapError(i18n.Textf("promote learner %s", id), err)
 		}
 		if appliedIndex != nil {
-			if at := appliedIndex(ctx); at > seen {
-				seen, moved = at, time.Now()
+			if at := appliedIndex(ctx); at > highestApplied {
+				highestApplied, lastProgress = at, time.Now()
 			}
 		}
-		if time.Since(moved) > promoteStall {
+		if time.Since(lastProgress) > promoteStall {
 			return i18n.Errorf("promote learner %s: %w: it has been at raft index %d for %s; check its logs and its network connection to the leader",
-				id, ErrLearnerStuck, seen, promoteStall)
+				id, ErrLearnerStuck, highestApplied, promoteStall)
 		}
 		if serr := wait.Sleep(ctx, 250*time.Millisecond); serr != nil {
 			return wrapError(i18n.Textf("promote learner %s", id), err)
@@ -137,7 +136,7 @@ func (c *Client) Promote(ctx context.Context, id cluster.ID, appliedIndex func(c
 // and etcd then waits forever. The request is therefore repeated for 15 s.
 func (c *Client) MoveLeader(ctx context.Context, to cluster.ID) error {
 	return wrapError(i18n.Textf("move leadership to %s", to), retry(ctx, changeTimeout, isTransient, func(ctx context.Context) error {
-		_, err := c.c.MoveLeader(ctx, uint64(to))
+		_, err := c.etcd.MoveLeader(ctx, uint64(to))
 		if isEtcdError(err, rpctypes.ErrGRPCNotLeader) {
 			return nil
 		}

@@ -37,9 +37,9 @@ const (
 type session struct {
 	user, password string
 
-	mu    sync.Mutex
-	token string
-	since time.Time
+	mu        sync.Mutex
+	token     string
+	loginTime time.Time
 	// authDisabled is true if this etcd does not have auth enabled.
 	authDisabled bool
 	// loginErr is the error of the last login. It is reused for failureAge.
@@ -84,19 +84,20 @@ func (s *session) options() []grpc.DialOption {
 	return []grpc.DialOption{grpc.WithChainUnaryInterceptor(s.unary), grpc.WithChainStreamInterceptor(s.stream)}
 }
 
+// unary adds the token to a call. If etcd rejects the token as stale, it logs in again and retries once.
 func (s *session) unary(ctx context.Context, method string, req, reply any, cc *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 	if method == pb.Auth_Authenticate_FullMethodName {
 		return invoke(ctx, method, req, reply, cc, opts...)
 	}
-	token, refused := s.login(ctx, cc)
+	token, loginErr := s.login(ctx, cc)
 	err := invoke(withToken(ctx, token), method, req, reply, cc, opts...)
-	if token != "" && (isEtcdError(err, rpctypes.ErrGRPCInvalidAuthToken) || isEtcdError(err, rpctypes.ErrGRPCAuthOldRevision)) {
+	if token != "" && isEtcdError(err, rpctypes.ErrGRPCInvalidAuthToken, rpctypes.ErrGRPCAuthOldRevision) {
 		s.forget(token)
-		token, refused = s.login(ctx, cc)
+		token, loginErr = s.login(ctx, cc)
 		err = invoke(withToken(ctx, token), method, req, reply, cc, opts...)
 	}
-	if refused != nil && isEtcdError(err, rpctypes.ErrGRPCUserEmpty) {
-		return refused
+	if loginErr != nil && isEtcdError(err, rpctypes.ErrGRPCUserEmpty) {
+		return loginErr
 	}
 	return err
 }
@@ -118,7 +119,8 @@ func withToken(ctx context.Context, token string) context.Context {
 func (s *session) login(ctx context.Context, cc *grpc.ClientConn) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch age := time.Since(s.since); {
+	age := time.Since(s.loginTime)
+	switch {
 	case s.authDisabled, s.token != "" && age < tokenAge:
 		return s.token, nil
 	case s.loginErr != nil && age < failureAge:
@@ -127,7 +129,7 @@ func (s *session) login(ctx context.Context, cc *grpc.ClientConn) (string, error
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
 	r, err := pb.NewAuthClient(cc).Authenticate(ctx, &pb.AuthenticateRequest{Name: s.user, Password: s.password})
-	s.token, s.since, s.loginErr = r.GetToken(), time.Now(), nil
+	s.token, s.loginTime, s.loginErr = r.GetToken(), time.Now(), nil
 	switch {
 	case err == nil:
 	case isEtcdError(err, rpctypes.ErrGRPCAuthNotEnabled):
@@ -142,20 +144,20 @@ func (s *session) login(ctx context.Context, cc *grpc.ClientConn) (string, error
 
 // loginElsewhere obtains a token from the first member that issues one. A learner rejects logins, but
 // accepts other members' tokens, which it receives through raft.
-func (c *Client) loginElsewhere(ctx context.Context, files cluster.TLS, all []cluster.Member) bool {
-	for _, m := range all {
+func (c *Client) loginElsewhere(ctx context.Context, files cluster.TLS, peers []cluster.Member) bool {
+	for _, m := range peers {
 		other, err := Dial(ctx, m.ClientURLs, files)
 		if err != nil {
 			continue
 		}
-		soon, cancel := context.WithTimeout(ctx, readTimeout)
-		token, _ := other.user.login(soon, other.c.ActiveConnection())
+		loginCtx, cancel := context.WithTimeout(ctx, readTimeout)
+		token, _ := other.session.login(loginCtx, other.etcd.ActiveConnection())
 		cancel()
 		_ = other.Close()
 		if token != "" {
-			c.user.mu.Lock()
-			defer c.user.mu.Unlock()
-			c.user.token, c.user.since, c.user.loginErr = token, time.Now(), nil
+			c.session.mu.Lock()
+			defer c.session.mu.Unlock()
+			c.session.token, c.session.loginTime, c.session.loginErr = token, time.Now(), nil
 			return true
 		}
 	}

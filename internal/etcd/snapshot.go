@@ -49,7 +49,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 		return Snapshot{}, i18n.Errorf("save snapshot: %w", err)
 	}
 	defer part.Close()
-	version, err := c.stream(ctx, part, progress)
+	version, err := c.copySnapshot(ctx, part, progress)
 	if err != nil {
 		return Snapshot{}, wrapError(i18n.Textf("save snapshot %s", out), err)
 	}
@@ -67,9 +67,9 @@ func (c *Client) SaveSnapshot(ctx context.Context, out string, progress func(don
 	return s, durable.SyncDir(filepath.Dir(out))
 }
 
-// stream copies the member's snapshot to a writer and returns its storage version. It fails if no data
+// copySnapshot copies the member's snapshot to a writer and returns its storage version. It fails if no data
 // arrives for 60 s.
-func (c *Client) stream(ctx context.Context, to io.Writer, progress func(done, total int64)) (string, error) {
+func (c *Client) copySnapshot(ctx context.Context, to io.Writer, progress func(done, total int64)) (string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watchdog := time.AfterFunc(streamStall, func() { cancel(i18n.Errorf("no data received for %s", streamStall)) })
@@ -120,16 +120,16 @@ func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	}
 	t := &trailerVerifier{out: io.Discard, sum: sha256.New()}
 	buf := make([]byte, 1<<20)
-	for t.n < size {
-		n, err := io.ReadFull(f, buf[:min(size-t.n, int64(len(buf)))])
+	for t.written < size {
+		n, err := io.ReadFull(f, buf[:min(size-t.written, int64(len(buf)))])
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
 		}
 		_, _ = t.Write(buf[:n]) // io.Discard cannot fail
 	}
-	if !t.good() {
+	if !t.hasValidTrailer() {
 		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
 	}
-	t.sum.Write(t.last)
+	t.sum.Write(t.lastBytes)
 	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(t.sum.Sum(nil))}, nil
 }

@@ -21,37 +21,37 @@ import (
 // this member's local state. progress counts bytes and may be nil.
 func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer, progress func(done, total int64)) (int64, string, error) {
 	t := &trailerVerifier{out: out, sum: sha256.New()}
-	version, err := c.stream(ctx, t, progress)
+	version, err := c.copySnapshot(ctx, t, progress)
 	if err != nil {
-		return t.n, version, wrapError(i18n.Textf("stream snapshot"), err)
+		return t.written, version, wrapError(i18n.Textf("stream snapshot"), err)
 	}
-	if !t.good() {
-		return t.n, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d bytes: %w", t.n, ErrNoTrailer)
+	if !t.hasValidTrailer() {
+		return t.written, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d bytes: %w", t.written, ErrNoTrailer)
 	}
-	return t.n, version, nil
+	return t.written, version, nil
 }
 
 // trailerVerifier passes bytes through to out, and hashes all but the last 32.
 type trailerVerifier struct {
-	out  io.Writer
-	sum  hash.Hash
-	last []byte
-	n    int64
+	out       io.Writer
+	sum       hash.Hash
+	lastBytes []byte
+	written   int64
 }
 
 func (t *trailerVerifier) Write(p []byte) (int, error) {
 	n, err := t.out.Write(p)
-	t.n += int64(n)
-	t.last = append(t.last, p[:n]...)
-	if extra := len(t.last) - sha256.Size; extra > 0 {
-		t.sum.Write(t.last[:extra])
-		t.last = append(t.last[:0], t.last[extra:]...)
+	t.written += int64(n)
+	t.lastBytes = append(t.lastBytes, p[:n]...)
+	if extra := len(t.lastBytes) - sha256.Size; extra > 0 {
+		t.sum.Write(t.lastBytes[:extra])
+		t.lastBytes = append(t.lastBytes[:0], t.lastBytes[extra:]...)
 	}
 	return n, err
 }
 
-func (t *trailerVerifier) good() bool {
-	return t.n > sha256.Size && t.n%512 == sha256.Size && bytes.Equal(t.sum.Sum(nil), t.last)
+func (t *trailerVerifier) hasValidTrailer() bool {
+	return t.written > sha256.Size && t.written%512 == sha256.Size && bytes.Equal(t.sum.Sum(nil), t.lastBytes)
 }
 
 // The number of keys in each Range request. eachPageSize is small because a single Secret can be a
@@ -90,7 +90,7 @@ func (c *Client) EachAt(ctx context.Context, prefix string, rev int64, fn func(k
 // eachInRange is like EachAt for the keys in [from, end). what names the operation in errors.
 func (c *Client) eachInRange(ctx context.Context, what i18n.Text, from, end string, rev, pageSize int64, fn func(kv *mvccpb.KeyValue) error) (int64, error) {
 	for {
-		r, err := c.c.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(rev), clientv3.WithSerializable())
+		r, err := c.etcd.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(pageSize), clientv3.WithRev(rev), clientv3.WithSerializable())
 		if isEtcdError(err, rpctypes.ErrGRPCCompacted) {
 			return rev, i18n.Errorf("%s at revision %d: %w", what, rev, ErrCompacted)
 		}
@@ -124,7 +124,7 @@ func (c *Client) Read(ctx context.Context, key string) (value string, found bool
 }
 
 func (c *Client) get(ctx context.Context, key string, opts ...clientv3.OpOption) ([]byte, bool, error) {
-	r, err := c.c.Get(ctx, key, opts...)
+	r, err := c.etcd.Get(ctx, key, opts...)
 	if err != nil {
 		return nil, false, wrapError(i18n.Textf("read key %s", key), err)
 	}

@@ -28,11 +28,11 @@ const (
 func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	w := c.c.Watch(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithCreatedNotify())
+	w := c.etcd.Watch(ctx, "/salvor/health", clientv3.WithRev(rev), clientv3.WithCreatedNotify())
 	// A lack of events proves nothing until etcd has synced every watch on the stream, and only then
 	// does it respond to a progress request.
-	ask := time.NewTicker(100 * time.Millisecond)
-	defer ask.Stop()
+	progressTicker := time.NewTicker(100 * time.Millisecond)
+	defer progressTicker.Stop()
 	created := false
 	for {
 		select {
@@ -49,14 +49,14 @@ func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, e
 			case r.Created:
 				created = true
 			case r.IsProgressNotify() || len(r.Events) > 0:
-				// Old members send progress before they cancel a compacted watch (see replay).
-				if gone, _ := c.compacted(ctx, rev); !gone {
+				// Old members send progress before they cancel a compacted watch (see watchRange).
+				if compacted, _ := c.isCompacted(ctx, rev); !compacted {
 					return WatchOpen, 0, nil
 				}
 			}
-		case <-ask.C:
+		case <-progressTicker.C:
 			if created {
-				if err := c.c.RequestProgress(ctx); err != nil {
+				if err := c.etcd.RequestProgress(ctx); err != nil {
 					return "", 0, wrapError(i18n.Textf("watch from revision %d", rev), err)
 				}
 			}
@@ -66,6 +66,7 @@ func (c *Client) WatchFrom(ctx context.Context, rev int64) (WatchState, int64, e
 	}
 }
 
+// errNoAnswer explains why a watch ended early: ctx is done, or the member closed the watch.
 func errNoAnswer(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return clientError{err}
@@ -79,15 +80,15 @@ func (c *Client) PutAndWatch(ctx context.Context, key, value string, ttl time.Du
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	what := i18n.Textf("write and watch %s", key)
-	lease, err := c.c.Grant(ctx, int64(ttl/time.Second))
+	lease, err := c.etcd.Grant(ctx, int64(ttl/time.Second))
 	if err != nil {
 		return 0, wrapError(what, err)
 	}
-	w := c.c.Watch(ctx, key, clientv3.WithCreatedNotify())
+	w := c.etcd.Watch(ctx, key, clientv3.WithCreatedNotify())
 	if r, ok := <-w; !ok || r.Err() != nil {
 		return 0, i18n.Errorf("%s: %w", what, errors.Join(clientError{errNoAnswer(ctx)}, r.Err()))
 	}
-	put, err := c.c.Put(ctx, key, value, clientv3.WithLease(lease.ID))
+	put, err := c.etcd.Put(ctx, key, value, clientv3.WithLease(lease.ID))
 	if err != nil {
 		return 0, wrapError(what, err)
 	}

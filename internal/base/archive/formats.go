@@ -50,25 +50,25 @@ func formats() []format {
 // collection of named files. Command returns "" if no single command can extract the file.
 func Command(file, kind string, archive bool) string {
 	all := formats()
-	i := slices.IndexFunc(all, func(k format) bool { return k.name == kind })
+	i := slices.IndexFunc(all, func(packed format) bool { return packed.name == kind })
 	if i < 0 || all[i].encrypted {
 		return ""
 	}
-	k, f := all[i], cmdline.QuoteShell(file)
+	packed, quoted := all[i], cmdline.QuoteShell(file)
 	into := cmdline.QuoteShell(file + ".unpacked")
 	switch {
 	case kind == "zip":
-		return "unzip -n " + f + " -d " + into
+		return "unzip -n " + quoted + " -d " + into
 	case kind == "7z":
-		return "7z x -aos " + f + " -o" + into
+		return "7z x -aos " + quoted + " -o" + into
 	case kind == "rar":
-		return "unrar x -o- " + f + " " + cmdline.QuoteShell(file+".unpacked/")
+		return "unrar x -o- " + quoted + " " + cmdline.QuoteShell(file+".unpacked/")
 	case archive:
-		return "mkdir " + into + " && tar -xf " + f + " -C " + into
-	case slices.Contains(k.suffixes, path.Ext(file)):
-		return k.inPlace + " " + f
+		return "mkdir " + into + " && tar -xf " + quoted + " -C " + into
+	case slices.Contains(packed.suffixes, path.Ext(file)):
+		return packed.inPlace + " " + quoted
 	}
 	db := cmdline.QuoteShell(file + ".db")
 	// With set -C, the shell refuses to overwrite an existing file.
-	return "(set -C; " + strings.Join(k.filter, " ") + " <" + f + " >" + db + ") && touch -r " + f + " " + db
+	return "(set -C; " + strings.Join(packed.filter, " ") + " <" + quoted + " >" + db + ") && touch -r " + quoted + " " + db
 }

@@ -54,7 +54,6 @@ type File struct {
 	In []string
 }
 
-// walk is the state of one Walk.
 type walk struct {
 	ctx       context.Context
 	visit     func(f File, r *bufio.Reader) error
@@ -172,6 +171,7 @@ func (w *walk) inspectDecompressed(r io.Reader, f File, depth int) error {
 	return w.inspect(bufio.NewReaderSize(limitedReader{w, r}, HeadSize), f, depth+1)
 }
 
+// decompressExternally pipes r through the format's external decompressor and inspects the output.
 func (w *walk) decompressExternally(r io.Reader, f File, k format, depth int) error {
 	if len(k.filter) == 0 {
 		return i18n.Errorf("cannot inspect the %s format", k.name)
@@ -198,7 +198,8 @@ func (w *walk) decompressExternally(r io.Reader, f File, k format, depth int) er
 // inspectEntry inspects one file of an archive. If that fails, it records the error and lets the walk
 // continue with the other files.
 func (w *walk) inspectEntry(r io.Reader, f File, depth int) error {
-	if w.files++; w.files > maxFiles {
+	w.files++
+	if w.files > maxFiles {
 		return errTooLarge
 	}
 	err := w.inspect(bufio.NewReaderSize(r, HeadSize), f, depth+1)
@@ -241,7 +242,7 @@ func (w *walk) walkZip(file *os.File, f File) error {
 		if !e.Mode().IsRegular() {
 			continue
 		}
-		if e.Flags&1 != 0 {
+		if e.Flags&1 != 0 { // the zip format's encryption flag
 			return ErrEncrypted
 		}
 		r, err := e.Open()

@@ -25,7 +25,8 @@ func ParseSSHAddress(s string) (SSHAddress, error) {
 		return fail(i18n.Errorf("it is a URL"))
 	}
 	if i := strings.LastIndexByte(s, '@'); i >= 0 {
-		if a.User, a.Host = s[:i], s[i+1:]; a.User == "" || strings.HasPrefix(a.User, "-") || hasUnsafeChars(a.User) {
+		a.User, a.Host = s[:i], s[i+1:]
+		if a.User == "" || strings.HasPrefix(a.User, "-") || hasUnsafeChars(a.User) {
 			return fail(i18n.Errorf("invalid user name before the @"))
 		}
 	}

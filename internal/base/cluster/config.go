@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -91,12 +92,7 @@ type Host struct {
 const DefaultStateDir = "/var/lib/salvor"
 
 // StatePath returns the host's state directory, with the default applied.
-func (h Host) StatePath() string {
-	if h.StateDir == "" {
-		return DefaultStateDir
-	}
-	return h.StateDir
-}
+func (h Host) StatePath() string { return cmp.Or(h.StateDir, DefaultStateDir) }
 
 // FetchedDir is the subdirectory of a host's state directory for backups fetched from the vault. It
 // has one directory per case.
@@ -130,12 +126,7 @@ type Member struct {
 }
 
 // WAL returns the member's WAL directory.
-func (m Member) WAL() string {
-	if m.WALDir != "" {
-		return m.WALDir
-	}
-	return filepath.Join(m.DataDir, "member", "wal")
-}
+func (m Member) WAL() string { return cmp.Or(m.WALDir, filepath.Join(m.DataDir, "member", "wal")) }
 
 // DB returns the path of the member's db file.
 func (m Member) DB() string { return filepath.Join(m.DataDir, "member", "snap", "db") }
@@ -222,10 +213,10 @@ func (d *Duration) UnmarshalText(b []byte) error {
 // Kubespray, for example, names the client certificate files after the host.
 func (c Config) ForHost(host string) Config {
 	h, _ := c.Host(host)
-	all := c.Client
+	clusterWide := c.Client
 	if h.Client.Files() != (TLS{}) {
 		c.Client = h.Client.Files()
-		c.Client.User, c.Client.PasswordFile = all.User, all.PasswordFile
+		c.Client.User, c.Client.PasswordFile = clusterWide.User, clusterWide.PasswordFile
 	}
 	if h.Client.User != "" {
 		c.Client.User, c.Client.PasswordFile = h.Client.User, h.Client.PasswordFile
@@ -278,7 +269,7 @@ func (c Config) HasMember(host string) bool {
 // ClusterHosts returns the names of the hosts that have a member or a node and are not gone.
 func (c Config) ClusterHosts() (names []string) {
 	for _, h := range c.Hosts {
-		if _, is := c.Node(h.Name); !h.Gone && (is || c.HasMember(h.Name)) {
+		if _, hasNode := c.Node(h.Name); !h.Gone && (hasNode || c.HasMember(h.Name)) {
 			names = append(names, h.Name)
 		}
 	}

@@ -168,11 +168,11 @@ func (s *Span) UnmarshalText(b []byte) error {
 	}
 	for rest != "" {
 		n := strings.IndexFunc(rest, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
-		if n <= 0 {
+		if n <= 0 { // a number or its unit is missing
 			return invalid
 		}
-		day := map[byte]float64{'d': 1, 'w': 7, 'y': 365}[rest[n]]
-		if day == 0 {
+		daysPerUnit := map[byte]float64{'d': 1, 'w': 7, 'y': 365}[rest[n]]
+		if daysPerUnit == 0 { // not d, w or y, so the rest is a time.Duration
 			d, err := time.ParseDuration(rest)
 			if err != nil {
 				return invalid
@@ -184,7 +184,7 @@ func (s *Span) UnmarshalText(b []byte) error {
 		if err != nil {
 			return invalid
 		}
-		total += v * day * float64(24*time.Hour)
+		total += v * daysPerUnit * float64(24*time.Hour)
 		rest = rest[n+1:]
 	}
 	if total < 0 || total > 1<<62 {
@@ -237,14 +237,15 @@ func bandwidthUnits() []bandwidthUnit {
 func (t VaultTarget) Argument() string {
 	var u string
 	var options []string
-	switch s, f := t.S3, t.SFTP; {
+	s, f := t.S3, t.SFTP
+	switch {
 	case s != nil:
 		u, options = "s3://"+s.Bucket+"/"+s.Prefix, []string{"endpoint", s.Endpoint, "region", s.Region, "credentials", s.Credentials, "profile", s.Profile, "ca", s.CA,
 			"pathStyle", fmt.Sprint(s.PathStyle), "instanceRole", fmt.Sprint(s.InstanceRole)}
 	case f != nil:
 		u, options = "sftp://"+f.Address+f.Path, []string{"identity", f.Identity, "knownHosts", f.KnownHosts}
 	default:
-		return t.Dir + t.Removable
+		return t.Dir + t.Removable // only one is set
 	}
 	q := url.Values{}
 	for pair := range slices.Chunk(options, 2) {

@@ -13,10 +13,10 @@ import (
 // ContentHasher computes a Content from live keys in ascending byte order. The zero value is not
 // usable; call NewContentHasher.
 type ContentHasher struct {
-	sum  hash.Hash
-	buf  []byte
-	last []byte
-	keys int64
+	sum     hash.Hash
+	buf     []byte
+	lastKey []byte
+	keys    int64
 }
 
 // NewContentHasher returns an empty ContentHasher.
@@ -33,14 +33,14 @@ func (h *ContentHasher) Add(key, value []byte, create, mod, version int64) error
 	if len(key) == 0 {
 		return nil
 	}
-	if h.keys > 0 && bytes.Compare(h.last, key) >= 0 {
-		return i18n.Errorf("hash content: key %q does not come after %q", key, h.last)
+	if h.keys > 0 && bytes.Compare(h.lastKey, key) >= 0 {
+		return i18n.Errorf("hash content: key %q does not come after %q", key, h.lastKey)
 	}
-	h.last = append(h.last[:0], key...)
+	h.lastKey = append(h.lastKey[:0], key...)
 	h.keys++
 	h.buf = h.buf[:0]
-	h.bytes(key)
-	h.bytes(value)
+	h.appendField(key)
+	h.appendField(value)
 	for _, n := range []int64{create, mod, version} {
 		h.buf = binary.BigEndian.AppendUint64(h.buf, 8)
 		h.buf = binary.BigEndian.AppendUint64(h.buf, uint64(n))
@@ -49,7 +49,7 @@ func (h *ContentHasher) Add(key, value []byte, create, mod, version int64) error
 	return nil
 }
 
-func (h *ContentHasher) bytes(b []byte) {
+func (h *ContentHasher) appendField(b []byte) {
 	h.buf = binary.BigEndian.AppendUint64(h.buf, uint64(len(b)))
 	h.buf = append(h.buf, b...)
 }

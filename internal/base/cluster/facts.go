@@ -40,14 +40,14 @@ type HostFacts struct {
 	Name string `json:"name"`
 	// Reached is not OK if the host was unreachable. Everything else about it is then unknown.
 	Reached Known[HostInfo] `json:"reached"`
-	// Heard lists the addresses at which a host that is declared gone still accepts etcd or API server
+	// StillListening lists the addresses at which a host that is declared gone still accepts etcd or API server
 	// connections. If there are any, the host is not treated as gone.
 	Heard     []string        `json:"heard,omitempty"`
 	Members   []MemberFacts   `json:"members"`
 	Snapshots []SnapshotFacts `json:"snapshots,omitempty"`
 	// Copies lists data dirs that were copied or moved aside.
 	Copies []CopyFacts `json:"copies,omitempty"`
-	// Built lists the IDs of the clusters that Salvor has built, according to the journals on this host.
+	// BuiltClusters lists the IDs of the clusters that Salvor has built, according to the journals on this host.
 	Built []ID `json:"built,omitempty"`
 	// Witnesses lists the revisions recorded outside etcd.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
@@ -262,7 +262,7 @@ type SnapshotFacts struct {
 	Device uint64 `json:"device,omitempty"`
 	// Hazards lists the risks of restoring this snapshot. It is collected only for intact snapshots.
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
-	// OfLogs names the members on its host whose WAL has the same history, proven by the writes
+	// SameHistoryAs names the members on its host whose WAL has the same history, proven by the writes
 	// that both have. Only members that do not serve are compared.
 	OfLogs []string `json:"ofLogs,omitempty"`
 	// ForkedFromLogs names the members whose WAL has different writes up to the snapshot's last entry.
@@ -358,9 +358,9 @@ func (f Facts) Host(name string) (HostFacts, bool) {
 
 // IsGone reports whether the operator has declared a host gone and nothing on it responds.
 func (f Facts) IsGone(name string) bool {
-	own, _ := f.Config.Host(name)
+	configured, _ := f.Config.Host(name)
 	h, _ := f.Host(name)
-	return own.Gone && !h.Reached.OK && len(h.Heard) == 0
+	return configured.Gone && !h.Reached.OK && len(h.Heard) == 0
 }
 
 // Member returns the facts of the member with the given name.

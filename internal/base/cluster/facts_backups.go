@@ -30,11 +30,11 @@ type BackupFacts struct {
 	Missing []string `json:"missing,omitempty"`
 	// MissingText is Missing as translatable messages. It is absent in older cases.
 	MissingText []i18n.Text `json:"missingText,omitempty"`
-	// Here lists the reachable targets that have a complete copy. Away lists the targets that have a
+	// OnlineTargets lists the reachable targets that have a complete copy. OfflineTargets lists the targets that have a
 	// copy but are not connected, such as tapes in a safe.
 	Here []string `json:"here,omitempty"`
 	Away []string `json:"away,omitempty"`
-	// Fetch is the number of encrypted bytes to download, and Bytes is the size of the snapshot.
+	// DownloadBytes is the number of encrypted bytes to download, and Bytes is the size of the snapshot.
 	Fetch int64 `json:"fetch"`
 	Bytes int64 `json:"bytes"`
 	// SHA256 is the digest of the snapshot file.

@@ -85,9 +85,9 @@ type Log struct {
 	Writes int64 `json:"writes,omitempty"`
 	// Exact reports that RevisionsBeyondDB is an exact count.
 	Exact bool `json:"exact,omitempty"`
-	// Whole is false if damage makes the WAL unreadable before its real end.
+	// Intact is false if damage makes the WAL unreadable before its real end.
 	Whole bool `json:"whole"`
-	// FromBirth is true if the WAL starts at the first entry of a cluster that was bootstrapped empty,
+	// FromBootstrap is true if the WAL starts at the first entry of a cluster that was bootstrapped empty,
 	// so the WAL alone can rebuild everything up to LastIndex. It is false for a restored member,
 	// whose WAL also starts at entry 1 but whose data came with the db.
 	FromBirth bool `json:"fromBirth,omitempty"`

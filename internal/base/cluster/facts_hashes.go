@@ -27,8 +27,8 @@ func (h HashComparison) Explain() i18n.Text { return i18n.Recorded(h.Error, h.Er
 func (f Facts) FailedCorruptionCheck(m Member) bool {
 	h, _ := f.Host(m.Host)
 	for _, l := range h.Node.Logs {
-		own := l.Component == "etcd" && (l.Member == m.Name || l.Member == "")
-		if own && slices.ContainsFunc(l.Signs.Value, func(s LogMatch) bool { return s.Cause == CauseCorrupt }) {
+		isMembersLog := l.Component == "etcd" && (l.Member == m.Name || l.Member == "")
+		if isMembersLog && slices.ContainsFunc(l.Signs.Value, func(s LogMatch) bool { return s.Cause == CauseCorrupt }) {
 			return true
 		}
 	}

@@ -38,7 +38,7 @@ type Hazards struct {
 	// Jobs lists unfinished Jobs, and CronJobs lists CronJobs that are not suspended.
 	Jobs     Names `json:"jobs,omitzero"`
 	CronJobs Names `json:"cronJobs,omitzero"`
-	// Gone lists stored group versions that the installed API server can no longer read, with the
+	// RemovedAPIs lists stored group versions that the installed API server can no longer read, with the
 	// release that removed them.
 	Gone Names `json:"gone,omitzero"`
 	// Deleting are objects with a deletion timestamp.
@@ -49,7 +49,7 @@ type Hazards struct {
 	// Policies lists admission policies that deny everything they match, because their parameter kind is
 	// missing from the data.
 	Policies Names `json:"policies,omitzero"`
-	// Aggregated lists aggregated APIs whose service has no ready endpoint in the data. Converters lists
+	// Aggregated lists aggregated APIs whose service has no ready endpoint in the data. UnconvertibleCRDs lists
 	// CRDs whose conversion webhook has such a service.
 	Aggregated Names `json:"aggregated,omitzero"`
 	Converters Names `json:"converters,omitzero"`
@@ -66,7 +66,7 @@ type Hazards struct {
 	// Leases lists leases that are held by hosts missing from the data, or whose renewal time is ahead
 	// of the host's clock.
 	Leases Names `json:"leases,omitzero"`
-	// Stores lists other stores that hold cluster state besides this etcd, and what refers to each.
+	// OtherStores lists other stores that hold cluster state besides this etcd, and what refers to each.
 	Stores []string `json:"stores,omitempty"`
 	// Admins lists the subjects with the cluster-admin role, as "Group/NAME" or "User/NAME".
 	Admins []string `json:"admins,omitempty"`
@@ -111,10 +111,10 @@ type Webhook struct {
 	Name   string `json:"name"`
 	// Service is NAMESPACE/NAME of the backend.
 	Service string `json:"service"`
-	// Hits lists what it intercepts, such as "pods", "nodes", "leases", "namespaces", "workloads" or
+	// Intercepts lists what it intercepts, such as "pods", "nodes", "leases", "namespaces", "workloads" or
 	// "everything".
 	Hits []string `json:"hits"`
-	// Backend is false if the service is missing from the data or has no ready endpoint.
+	// BackendReady is false if the service is missing from the data or has no ready endpoint.
 	Backend bool `json:"backend"`
 	// Changed is when the endpoints of its service last changed. It is known only from a running API
 	// server.
@@ -123,7 +123,7 @@ type Webhook struct {
 	// stored pods that match both of its selectors.
 	Namespaces Names `json:"namespaces,omitzero"`
 	Pods       int64 `json:"pods,omitempty"`
-	// Own is true if Namespaces includes the backend's own namespace, so the backend cannot start
+	// BlocksOwnBackend is true if Namespaces includes the backend's own namespace, so the backend cannot start
 	// either.
 	Own bool `json:"own,omitempty"`
 	// Conditions is true if it has matchConditions. They were not evaluated, and may exempt some

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -14,7 +15,7 @@ type NodeFacts struct {
 	FileSystems []Known[FileSystem] `json:"fileSystems,omitempty"`
 	// Addresses lists the IP addresses of the host's interfaces.
 	Addresses Known[[]string] `json:"addresses"`
-	// Quiet lists the Addresses on loopback and dummy devices for which the host does not answer ARP or
+	// NoARPAddresses lists the Addresses on loopback and dummy devices for which the host does not answer ARP or
 	// NDP. Several hosts may share such an address.
 	Quiet []string `json:"quiet,omitempty"`
 	// Kernel lists the causes identified in the kernel log.
@@ -193,7 +194,7 @@ func (p StaticPod) Flag(name string) (string, bool) {
 		switch {
 		case a == long && i+1 < len(p.Command):
 			return p.Command[i+1], true
-		case len(a) > len(long) && a[:len(long)+1] == long+"=":
+		case strings.HasPrefix(a, long+"="):
 			return a[len(long)+1:], true
 		}
 	}
@@ -292,7 +293,7 @@ type APIServer struct {
 	URL string `json:"url"`
 	// Direct is true for the host's own API server, and false for a different address from a kubeconfig.
 	Direct bool `json:"direct"`
-	// Named is the file that contains the address.
+	// NamedIn is the file that contains the address.
 	Named string `json:"named"`
 	// Layer is the highest layer that worked. It is empty if none was tried.
 	Layer string `json:"layer"`

@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 	"strings"
 )
 
@@ -25,7 +26,7 @@ func (f *Facts) UnmarshalJSON(b []byte) error {
 
 // deriveReasons fills in the structured fields that old facts lack, by parsing their text.
 func (f *Facts) deriveReasons() {
-	walk(reflect.ValueOf(f).Elem(), func(v reflect.Value) {
+	eachStruct(reflect.ValueOf(f).Elem(), func(v reflect.Value) {
 		if old, ok := v.Addr().Interface().(interface{ deriveReason() }); ok {
 			old.deriveReason()
 		}
@@ -48,8 +49,8 @@ func (k *Known[T]) deriveReason() {
 	}
 }
 
-// walk calls visit for every struct that is reachable from v without following a pointer or a map.
-func walk(v reflect.Value, visit func(reflect.Value)) {
+// eachStruct calls visit for every struct that is reachable from v without following a pointer or a map.
+func eachStruct(v reflect.Value, visit func(reflect.Value)) {
 	switch v.Kind() {
 	case reflect.Struct:
 		if v.CanAddr() && v.CanInterface() {
@@ -57,12 +58,12 @@ func walk(v reflect.Value, visit func(reflect.Value)) {
 		}
 		for i := range v.NumField() {
 			if v.Type().Field(i).IsExported() {
-				walk(v.Field(i), visit)
+				eachStruct(v.Field(i), visit)
 			}
 		}
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			walk(v.Index(i), visit)
+			eachStruct(v.Index(i), visit)
 		}
 	}
 }
@@ -74,12 +75,7 @@ const legacyCutOff = "the time of this look was over before it answered; give mo
 // as the versions that wrote those cases.
 func reasonFromText(why string) Reason {
 	has := func(signs ...string) bool {
-		for _, s := range signs {
-			if strings.Contains(why, s) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(signs, func(s string) bool { return strings.Contains(why, s) })
 	}
 	switch {
 	case why == "":

@@ -30,10 +30,10 @@ type APIObjects struct {
 	Terminating Known[Names] `json:"terminating,omitzero"`
 	// Unavailable lists aggregated APIs that are unavailable, with the reason.
 	Unavailable Known[Names] `json:"unavailable,omitzero"`
-	// Closed are admission webhooks that fail closed, with whether their
+	// FailClosedWebhooks are admission webhooks that fail closed, with whether their
 	// backend is ready.
 	Closed Known[[]Webhook] `json:"closed,omitzero"`
-	// Hooks lists the names of all admission webhooks, regardless of their rules.
+	// WebhookNames lists the names of all admission webhooks, regardless of their rules.
 	Hooks Known[[]string] `json:"hooks,omitzero"`
 	// Pods lists the UIDs of the pods that the API has on this host's node.
 	Pods Known[[]string] `json:"pods,omitzero"`

@@ -12,7 +12,7 @@ import (
 type NextStart struct {
 	// DataDir is the host path of the data dir that etcd would use. It is empty if unknown.
 	DataDir string `json:"dataDir,omitempty"`
-	// Other is the data dir or WAL directory that etcd would use, if it differs from salvor.yaml.
+	// UnexpectedDir is the data dir or WAL directory that etcd would use, if it differs from salvor.yaml.
 	Other string `json:"other,omitempty"`
 	// PeerURLs are the peer URLs that it would advertise.
 	PeerURLs []string `json:"peerURLs,omitempty"`
@@ -30,7 +30,7 @@ type NextStart struct {
 	Forced []string `json:"forced,omitempty"`
 	// Deletes lists commands that run whenever etcd starts or stops, and that delete or move its data.
 	Deletes []string `json:"deletes,omitempty"`
-	// Gone lists the missing files that are needed to start the member: its manifest or unit, and its
+	// MissingFiles lists the missing files that are needed to start the member: its manifest or unit, and its
 	// certificates if they are missing too.
 	Gone []string `json:"gone,omitempty"`
 	// Reset is true if both the member's manifest or unit and its certificates are missing, as they are

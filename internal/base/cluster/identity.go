@@ -53,6 +53,7 @@ func (id Identity) Source() i18n.Text {
 // have been written after the cluster was replaced.
 func (f Facts) ExpectedIdentity() Identity {
 	id, recorded := f.Identity.Value, f.Config.Identity
+	// Without an answer from a configured vault, salvor.yaml's identity could be outdated.
 	vaultUnasked := f.Config.Vault != nil && !f.Identity.OK && f.Identity.Why == ""
 	if id.KubeSystemUID != "" || recorded.KubeSystemUID == "" || vaultUnasked {
 		return id

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"path/filepath"
 	"strings"
 )
@@ -63,20 +64,10 @@ const (
 )
 
 // NodeName returns the node's name in Kubernetes.
-func (n Node) NodeName() string {
-	if n.Name == "" {
-		return n.Host
-	}
-	return n.Name
-}
+func (n Node) NodeName() string { return cmp.Or(n.Name, n.Host) }
 
 // Unit returns the kubelet's systemd unit.
-func (n Node) Unit() string {
-	if n.Kubelet == "" {
-		return DefaultKubelet
-	}
-	return n.Kubelet
-}
+func (n Node) Unit() string { return cmp.Or(n.Kubelet, DefaultKubelet) }
 
 // Socket returns the path of the container runtime's socket.
 func (n Node) Socket() string {

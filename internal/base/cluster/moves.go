@@ -29,7 +29,7 @@ func ParseMoves(pairs []string) (Moves, error) {
 	seen := map[string]bool{}
 	for _, pair := range pairs {
 		from, to, _ := strings.Cut(pair, "=")
-		m := Move{canonical(from), canonical(to)}
+		m := Move{canonicalAddress(from), canonicalAddress(to)}
 		kind := addressKind(m.From)
 		if kind == "" || kind != addressKind(m.To) {
 			return nil, i18n.Errorf("invalid address change %q: use OLD=NEW with two IPv4 addresses, two IPv6 addresses or two DNS names, such as 10.0.0.11=10.1.0.11", pair)
@@ -45,7 +45,7 @@ func ParseMoves(pairs []string) (Moves, error) {
 	return out, nil
 }
 
-func canonical(address string) string {
+func canonicalAddress(address string) string {
 	if ip, err := netip.ParseAddr(address); err == nil {
 		return ip.String()
 	}
@@ -103,14 +103,14 @@ func (ms Moves) Mentioned(text string) bool { return ms.Replace(text) != text }
 func (ms Moves) Replace(text string) string {
 	for _, m := range ms {
 		var out strings.Builder
-		kind, from := addressKind(m.From), 0
+		kind, copied := addressKind(m.From), 0
 		for _, at := range regexp.MustCompile(regexp.QuoteMeta(m.From)).FindAllStringIndex(text, -1) {
 			if isWholeAddress(kind, text[max(0, at[0]-2):at[0]], text[at[1]:min(len(text), at[1]+2)]) {
-				out.WriteString(text[from:at[0]] + m.To)
-				from = at[1]
+				out.WriteString(text[copied:at[0]] + m.To)
+				copied = at[1]
 			}
 		}
-		text = out.String() + text[from:]
+		text = out.String() + text[copied:]
 	}
 	return text
 }
@@ -129,14 +129,15 @@ func (ms Moves) Extend(urls []string) []string {
 // isWholeAddress reports whether a match is a complete address rather than part of a longer one,
 // given the characters before and after it.
 func isWholeAddress(kind, before, after string) bool {
-	is := func(pattern, s string) bool { return regexp.MustCompile(pattern).MatchString(s) }
+	// before and after have up to two characters each.
+	matches := func(pattern, s string) bool { return regexp.MustCompile(pattern).MatchString(s) }
 	switch {
-	case is(`[\w.]$`, before), is(`^\.?\w`, after):
+	case matches(`[\w.]$`, before), matches(`^\.?\w`, after):
 		return false
 	case kind == kindName:
-		return !is(`-$`, before) && !is(`^-`, after) && (is(`(//|@)$`, before) || is(`^:\d`, after))
+		return !matches(`-$`, before) && !matches(`^-`, after) && (matches(`(//|@)$`, before) || matches(`^:\d`, after))
 	case kind == "ipv6":
-		return !is(`:$`, before) && !is(`^:`, after)
+		return !matches(`:$`, before) && !matches(`^:`, after)
 	}
 	return true
 }

@@ -14,7 +14,7 @@ var ErrReverted = i18n.Errorf("it lacks writes that another source has applied, 
 // because all members of a cluster log the same entries. Either may be missing or unreadable.
 type Replay struct {
 	DB, WAL DataDir
-	// Own is true if the db and the WAL are from one data dir.
+	// SameDataDir is true if the db and the WAL are from one data dir.
 	Own bool
 }
 
@@ -50,9 +50,9 @@ func (r Replay) usesWAL() bool {
 	return r.WAL.Log.OK && wal.Continues(db.ConsistentIndex) && !otherHistory
 }
 
-// revision estimates the revision after the replay. A WAL's writes are counted against its own
+// estimatedRevision estimates the revision after the replay. A WAL's writes are counted against its own
 // db, so they are left out if that db is unreadable.
-func (r Replay) revision() int64 {
+func (r Replay) estimatedRevision() int64 {
 	db, wal, ownDB := r.DB.DB.Value, r.WAL.Log.Value, r.WAL.DB
 	_, end := r.End()
 	limit := max(db.Revision, 1) + int64(end-min(end, db.ConsistentIndex)) // one revision per entry
@@ -91,6 +91,7 @@ func RankReplays[T any](sources []T, replayOf func(T) Replay) (reverted T, found
 	return raftOrder[i], true
 }
 
+// byRaftPosition sorts the replay with the latest term, and then the highest index, first.
 func byRaftPosition(a, b Replay) int {
 	aTerm, aIndex := a.End()
 	bTerm, bIndex := b.End()
@@ -114,22 +115,22 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// lostWrites returns the number of writes that o's db has applied and the replay would lose.
-func (r Replay) lostWrites(o DataDir) int64 {
-	wal, db := r.WAL.Log.Value, o.DB.Value
+// lostWrites returns the number of writes that other's db has applied and the replay would lose.
+func (r Replay) lostWrites(other DataDir) int64 {
+	wal, db := r.WAL.Log.Value, other.DB.Value
 	term, end := r.End()
-	missing := db.Revision - r.revision()
+	missing := db.Revision - r.estimatedRevision()
 	// If the term of the applied entry is unknown, only the revisions can be compared.
-	appliedTerm := max(db.Term, o.Log.Value.TermAt(db.ConsistentIndex))
+	appliedTerm := max(db.Term, other.Log.Value.TermAt(db.ConsistentIndex))
 	hasAppliedEntry := appliedTerm > 0 && db.ConsistentIndex <= end && wal.TermAt(db.ConsistentIndex) <= appliedTerm
 	switch {
 	case missing <= 0:
 		return 0
-	case term == 0:
+	case term == 0: // the replay's position is unknown too
 		return missing
-	case hasAppliedEntry, !r.DB.sameCluster(o):
+	case hasAppliedEntry, !r.DB.sameCluster(other):
 		return 0
-	case wal.Restored > 0 && wal.Restored != o.Log.Value.Restored:
+	case wal.Restored > 0 && wal.Restored != other.Log.Value.Restored:
 		return 0 // a restore goes back on purpose
 	case uint64(missing) > db.ConsistentIndex:
 		return 0 // more revisions than entries: a revision bump
@@ -137,13 +138,13 @@ func (r Replay) lostWrites(o DataDir) int64 {
 	return missing
 }
 
-// sameCluster reports whether d and o are from one cluster. Only a WAL holds the cluster ID, so
+// sameCluster reports whether d and other are from one cluster. Only a WAL holds the cluster ID, so
 // without one they must have a member in common.
-func (d DataDir) sameCluster(o DataDir) bool {
-	if d.ClusterID.OK && o.ClusterID.OK {
-		return d.ClusterID.Value == o.ClusterID.Value
+func (d DataDir) sameCluster(other DataDir) bool {
+	if d.ClusterID.OK && other.ClusterID.OK {
+		return d.ClusterID.Value == other.ClusterID.Value
 	}
-	return slices.ContainsFunc(o.DB.Value.Members, func(m MemberEntry) bool {
+	return slices.ContainsFunc(other.DB.Value.Members, func(m MemberEntry) bool {
 		return m.ID == d.MemberID.Value || slices.ContainsFunc(d.DB.Value.Members, func(own MemberEntry) bool { return own.ID == m.ID })
 	})
 }

@@ -66,8 +66,8 @@ func TestReplayOnAnotherMembersDB(t *testing.T) {
 		"WAL ends before the db": {Replay{DB: stoppedAt("db", 2, 120, 110), WAL: intact}, 2, 120, 110},
 		"entries are missing":    {Replay{DB: stoppedAt("db", 2, 8, 5), WAL: intact}, 2, 8, 5},
 	} {
-		if term, index := c.replay.End(); term != c.term || index != c.index || c.replay.revision() != c.revision {
-			t.Errorf("%s: got term %d, index %d, revision %d; want %d, %d, %d", name, term, index, c.replay.revision(), c.term, c.index, c.revision)
+		if term, index := c.replay.End(); term != c.term || index != c.index || c.replay.estimatedRevision() != c.revision {
+			t.Errorf("%s: got term %d, index %d, revision %d; want %d, %d, %d", name, term, index, c.replay.estimatedRevision(), c.term, c.index, c.revision)
 		}
 	}
 }

@@ -4,11 +4,11 @@ package cluster
 const RevisionBump = 1_000_000_000
 
 // HiddenByBump reports whether data at revision other has more writes than a cluster at revision
-// own, if a restore added one billion to own, as the manuals of etcd and Kubernetes advise.
-func HiddenByBump(own, other int64) bool {
-	return own > RevisionBump && own-other < RevisionBump && OneBumpBehind(own, other)
+// current, once RevisionBump is subtracted from current. The manuals of etcd and Kubernetes advise that bump.
+func HiddenByBump(current, other int64) bool {
+	return current > RevisionBump && current-other < RevisionBump && OneBumpBehind(current, other)
 }
 
-// OneBumpBehind reports whether other is so far behind own that a restore with a revision bump
+// OneBumpBehind reports whether other is so far behind current that a restore with a revision bump
 // must lie between them.
-func OneBumpBehind(own, other int64) bool { return own-other > RevisionBump/2 }
+func OneBumpBehind(current, other int64) bool { return current-other > RevisionBump/2 }

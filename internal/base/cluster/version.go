@@ -25,15 +25,15 @@ func OldestMinor(versions ...string) string {
 	oldest := ""
 	for _, v := range versions {
 		m := Minor(v)
-		if m != "" && (oldest == "" || olderMinor(m, oldest)) {
+		if m != "" && (oldest == "" || isOlderMinor(m, oldest)) {
 			oldest = m
 		}
 	}
 	return oldest
 }
 
-// olderMinor reports whether a is older than b. Both must be results of Minor.
-func olderMinor(a, b string) bool {
+// isOlderMinor reports whether a is older than b. Both must be results of Minor.
+func isOlderMinor(a, b string) bool {
 	number := func(v string) (major, minor uint64) {
 		x, y, _ := strings.Cut(v, ".")
 		major, _ = strconv.ParseUint(x, 10, 16)

@@ -33,8 +33,8 @@ func EnvFile(text string) []string {
 // the end of the value's last line.
 func envValue(s string) (value string, size int) {
 	var b strings.Builder
-	quote, plain := byte(0), false
-	end := -1 // end of the quoted or escaped part, which must not be trimmed
+	quote, plain := byte(0), false // plain: unquoted text has begun, so quotes are literal
+	end := -1                      // end of the quoted or escaped part, which must not be trimmed
 	for i := 0; i < len(s); i++ {
 		c := s[i]
 		switch {
@@ -55,7 +55,7 @@ func envValue(s string) (value string, size int) {
 			quote, end = 0, b.Len()
 		case quote == 0 && !plain && (c == '"' || c == '\''):
 			quote = c
-		case quote == 0 && !plain && (c == ' ' || c == '\t'):
+		case quote == 0 && !plain && (c == ' ' || c == '\t'): // leading blanks are skipped
 		default:
 			plain = plain || quote == 0
 			b.WriteByte(c)

@@ -15,7 +15,7 @@ func EtcdIndex(argv []string) int { return max(0, indexAfterLaunchers(argv, IsEt
 func indexAfterLaunchers(argv []string, wanted func(string) bool) int {
 	for i, w := range argv {
 		switch {
-		case mayPrecedeProgram(w), i > 0 && (strings.HasPrefix(w, "-") || takesName(argv[i-1])):
+		case mayPrecedeProgram(w), i > 0 && (strings.HasPrefix(w, "-") || takesUserName(argv[i-1])):
 		case wanted(w):
 			return i
 		default:
@@ -25,23 +25,25 @@ func indexAfterLaunchers(argv []string, wanted func(string) bool) int {
 	return -1
 }
 
-// takesName reports whether the next word is a user or group name. That name is often "etcd", and
+// takesUserName reports whether the next word is a user or group name. That name is often "etcd", and
 // must not be mistaken for the program.
-func takesName(word string) bool {
+func takesUserName(word string) bool {
 	return slices.Contains([]string{"-u", "--user", "-g", "--group", "gosu", "su-exec"}, filepath.Base(word))
 }
 
 // ScriptIndex returns the index of the script in a command line that passes one to a shell, as in
 // /bin/sh -c "exec etcd $ARGS". It returns -1 if there is none.
 func ScriptIndex(argv []string) int {
-	if su := indexAfterLaunchers(argv, func(w string) bool { return filepath.Base(w) == "su" || filepath.Base(w) == "runuser" }); su >= 0 {
+	isSu := func(word string) bool { return filepath.Base(word) == "su" || filepath.Base(word) == "runuser" }
+	if su := indexAfterLaunchers(argv, isSu); su >= 0 {
+		// After "--" or "-u", the -c belongs to the program that is run.
 		if i := slices.Index(argv[su:len(argv)-1], "-c"); i >= 0 && !slices.Contains(argv[su:su+i], "--") && !slices.Contains(argv[su:su+i], "-u") {
 			return su + i + 1
 		}
 	}
 	shell := indexAfterLaunchers(argv, IsShell)
 	for i := shell + 1; shell >= 0 && i < len(argv)-1 && strings.HasPrefix(argv[i], "-"); i++ {
-		if !strings.HasPrefix(argv[i], "--") && strings.HasSuffix(argv[i], "c") {
+		if !strings.HasPrefix(argv[i], "--") && strings.HasSuffix(argv[i], "c") { // -c, or combined options such as -ec
 			return i + 1
 		}
 		if strings.HasSuffix(argv[i], "o") { // -o pipefail

@@ -26,9 +26,9 @@ type token struct {
 // etcdCommand returns the words of the command that starts etcd in a shell script, beginning with the
 // program. It returns nil if there is none.
 func etcdCommand(script string, env []string) []token {
-	for _, c := range commands(script) {
+	for _, c := range splitCommands(script) {
 		for i, w := range c {
-			if i > 0 && takesName(c[i-1].text) {
+			if i > 0 && takesUserName(c[i-1].text) {
 				continue
 			}
 			if IsEtcd(expandBraces(addBraces(w.text), env)) && !IsAssignment(w.text) {
@@ -45,7 +45,7 @@ func etcdCommand(script string, env []string) []token {
 // UnconditionalCommands returns the commands of a script up to its first conditional or loop.
 func UnconditionalCommands(script string, env []string) [][]string {
 	var out [][]string
-	for _, c := range commands(script) {
+	for _, c := range splitCommands(script) {
 		var words []string
 		for _, w := range c {
 			if len(words) > 0 || !mayPrecedeProgram(w.text) {
@@ -80,9 +80,9 @@ func addBraces(word string) string {
 	return regexp.MustCompile(`\$([A-Za-z_]\w*)`).ReplaceAllString(word, "$${$1}")
 }
 
-// commands splits a script into simple commands. It understands only command separators and quoting,
+// splitCommands splits a script into simple commands. It understands only command separators and quoting,
 // and treats redirections as ordinary words.
-func commands(s string) [][]token {
+func splitCommands(s string) [][]token {
 	var all [][]token
 	var current []token
 	end := func() {
@@ -114,11 +114,10 @@ func commands(s string) [][]token {
 	return all
 }
 
-// shellWord reads the word that begins at i.
 func shellWord(s string, i int) token {
 	w := token{from: i}
 	var b strings.Builder
-	quote, depth := byte(0), 0
+	quote, depth := byte(0), 0 // depth counts the open $( substitutions
 	for ; i < len(s); i++ {
 		c := s[i]
 		switch {
@@ -162,9 +161,10 @@ func endsWord(s string, i int) bool {
 
 // QuoteShell quotes a word so that a POSIX shell reads it literally.
 func QuoteShell(word string) string {
-	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
+	needsQuotes := func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_=/.:,@%+", r))
-	}) {
+	}
+	if word != "" && !strings.ContainsFunc(word, needsQuotes) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -173,20 +173,20 @@ func QuoteShell(word string) string {
 // InsideShell returns the etcd command line in a script that argv passes to a shell, with variables
 // expanded from env. It returns nil if argv does not start etcd through a shell.
 func InsideShell(argv, env []string) []string {
-	at := ScriptIndex(argv)
-	if at < 0 {
+	scriptIndex := ScriptIndex(argv)
+	if scriptIndex < 0 {
 		return nil
 	}
 	var out []string
-	for i, t := range etcdCommand(argv[at], env) {
+	for i, t := range etcdCommand(argv[scriptIndex], env) {
 		switch w := t.text; {
-		case w == "$@" || w == "$*":
-			if len(argv) > at+2 {
-				out = append(out, argv[at+2:]...)
+		case w == "$@" || w == "$*": // the arguments after the script and its $0
+			if len(argv) > scriptIndex+2 {
+				out = append(out, argv[scriptIndex+2:]...)
 			}
 		case i == 0:
 			out = append(out, expandBraces(addBraces(w), env))
-		case regexp.MustCompile(`^\$(\w+|\{[^}]*\})$`).MatchString(w):
+		case regexp.MustCompile(`^\$(\w+|\{[^}]*\})$`).MatchString(w): // a lone variable may hold several words
 			out = append(out, strings.Fields(expandBraces(addBraces(w), env))...)
 		default:
 			out = append(out, expandBraces(addBraces(w), env))
@@ -197,7 +197,7 @@ func InsideShell(argv, env []string) []string {
 
 // Flag parses a word as Go's flag package does: -f, --f, -f=v or --f=v. The name is empty if the word
 // is not a flag.
-func Flag(word string) (name, value string, has bool) {
+func Flag(word string) (name, value string, hasValue bool) {
 	if !strings.HasPrefix(word, "-") || word == "-" || word == "--" {
 		return "", "", false
 	}
@@ -210,12 +210,13 @@ func Flag(word string) (name, value string, has bool) {
 func Flags(args []string) map[string]string {
 	out := map[string]string{}
 	for i := 0; i < len(args); i++ {
-		name, value, has := Flag(args[i])
+		name, value, hasValue := Flag(args[i])
 		if name == "" {
 			continue
 		}
-		if !has {
-			if value = "true"; i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+		if !hasValue {
+			value = "true"
+			if i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
 				i++
 				value = args[i]
 			}
@@ -236,27 +237,27 @@ func IsBootstrapFlag(flag string) bool {
 	return flag == "initial-cluster" || flag == "initial-cluster-state" || flag == ForceNewCluster || flag == "discovery" || strings.HasPrefix(flag, "discovery-")
 }
 
-// Without returns argv without the flags that drop selects and their values, and reports whether it
+// RemoveFlags returns argv without the flags that drop selects and their values, and reports whether it
 // removed any. The first word is the program.
-func Without(argv []string, drop func(flag string) bool) (out []string, had bool) {
+func Without(argv []string, drop func(flag string) bool) (out []string, removed bool) {
 	for i := 0; i < len(argv); i++ {
 		name, _, inline := Flag(argv[i])
 		if i == 0 || name == "" || !drop(name) {
 			out = append(out, argv[i])
 			continue
 		}
-		had = true
+		removed = true
 		if !inline && i+1 < len(argv) && !strings.HasPrefix(argv[i+1], "-") {
 			i++
 		}
 	}
-	return out, had
+	return out, removed
 }
 
 // EditShell changes the flags of the etcd command in a shell script, and nothing else. It removes the
-// flags that drop selects, unless they are inside a variable, and appends more, which then override
+// flags that drop selects, unless they are inside a variable, and appends extraFlags, which then override
 // earlier flags. ok is false if the script does not start etcd.
-func EditShell(script string, env []string, drop func(flag string) bool, more []string) (next string, ok bool) {
+func EditShell(script string, env []string, drop func(flag string) bool, extraFlags []string) (next string, ok bool) {
 	words := etcdCommand(script, env)
 	if words == nil {
 		return script, false
@@ -264,20 +265,20 @@ func EditShell(script string, env []string, drop func(flag string) bool, more []
 	end := words[len(words)-1].to
 	var b strings.Builder
 	b.WriteString(script[:words[0].to])
-	last := words[0].to
+	copied := words[0].to
 	for i := 1; i < len(words); i++ {
 		name, _, inline := Flag(words[i].text)
 		if name == "" || !drop(name) {
 			continue
 		}
-		b.WriteString(strings.TrimRight(script[last:words[i].from], " \t"))
+		b.WriteString(strings.TrimRight(script[copied:words[i].from], " \t"))
 		if !inline && i+1 < len(words) && !strings.HasPrefix(words[i+1].text, "-") {
 			i++
 		}
-		last = words[i].to
+		copied = words[i].to
 	}
-	b.WriteString(script[last:end])
-	for _, f := range more {
+	b.WriteString(script[copied:end])
+	for _, f := range extraFlags {
 		b.WriteString(" " + QuoteShell(f))
 	}
 	b.WriteString(script[end:])

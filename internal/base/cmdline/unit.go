@@ -128,7 +128,7 @@ func Words(s string) []string {
 			quote = 0
 		case quote == 0 && (c == '"' || c == '\''):
 			quote, inWord = c, true
-		case quote == 0 && blank(c):
+		case quote == 0 && isBlank(c):
 			if inWord {
 				out = append(out, word.String())
 			}
@@ -145,7 +145,7 @@ func Words(s string) []string {
 	return out
 }
 
-func blank(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
+func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
 
 // unescape decodes the escape sequence at the start of s, which follows a backslash. It returns the
 // number of bytes consumed.
@@ -218,6 +218,7 @@ func Expand(argv, env []string) []string {
 	return out
 }
 
+// expandBraces replaces each ${NAME} in a word with its value in env, and $$ with $.
 func expandBraces(w string, env []string) string {
 	var b strings.Builder
 	for i := 0; i < len(w); i++ {
@@ -228,7 +229,7 @@ func expandBraces(w string, env []string) string {
 			b.WriteByte('$')
 			i++
 		case strings.HasPrefix(rest, "${") && end > 0:
-			b.WriteString(variable(rest[2:end], env))
+			b.WriteString(variableValue(rest[2:end], env))
 			i += end
 		default:
 			b.WriteByte(w[i])
@@ -237,13 +238,13 @@ func expandBraces(w string, env []string) string {
 	return b.String()
 }
 
-// variable returns the value of ${NAME} or ${NAME:-default}, given the text between the braces.
-func variable(inner string, env []string) string {
-	name, other, _ := strings.Cut(inner, "-")
+// variableValue returns the value of ${NAME} or ${NAME:-default}, given the text between the braces.
+func variableValue(inner string, env []string) string {
+	name, fallback, _ := strings.Cut(inner, "-")
 	if v := Lookup(env, strings.TrimSuffix(name, ":")); v != "" {
 		return v
 	}
-	return other
+	return fallback
 }
 
 // Lookup returns the last value for name in a list of NAME=VALUE entries.

@@ -59,6 +59,7 @@ func Parse(text string) (Schedule, error) {
 	return s, nil
 }
 
+// parseField returns a bit for each value that a field selects, from low to top. names[0] stands for low.
 func parseField(text string, low, top int, names []string) (uint64, error) {
 	var bits uint64
 	for _, part := range strings.Split(text, ",") {
@@ -74,12 +75,12 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 		if span != "*" {
 			first, last, isRange := strings.Cut(span, "-")
 			var err error
-			if from, err = value(first, low, top, names); err != nil {
+			if from, err = parseValue(first, low, top, names); err != nil {
 				return 0, err
 			}
 			switch {
 			case isRange:
-				if to, err = value(last, low, top, names); err != nil {
+				if to, err = parseValue(last, low, top, names); err != nil {
 					return 0, err
 				}
 			case !stepped:
@@ -96,7 +97,8 @@ func parseField(text string, low, top int, names []string) (uint64, error) {
 	return bits, nil
 }
 
-func value(text string, low, top int, names []string) (int, error) {
+// parseValue parses one number or name of a field.
+func parseValue(text string, low, top int, names []string) (int, error) {
 	for i, n := range names {
 		if strings.EqualFold(text, n) {
 			return low + i, nil
@@ -120,7 +122,7 @@ func (s Schedule) Next(t time.Time) time.Time {
 		switch {
 		case s.month>>t.Month()&1 == 0:
 			t = time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC)
-		case !s.isDay(t):
+		case !s.matchesDay(t):
 			t = time.Date(t.Year(), t.Month(), t.Day()+1, 0, 0, 0, 0, time.UTC)
 		case s.hour>>t.Hour()&1 == 0:
 			t = t.Truncate(time.Hour).Add(time.Hour)
@@ -133,7 +135,8 @@ func (s Schedule) Next(t time.Time) time.Time {
 	return time.Time{}
 }
 
-func (s Schedule) isDay(t time.Time) bool {
+// matchesDay applies cron's rule: if both day and weekday are restricted, either may match.
+func (s Schedule) matchesDay(t time.Time) bool {
 	day, weekday := s.day>>t.Day()&1 == 1, s.weekday>>t.Weekday()&1 == 1
 	if s.anyDay || s.anyWeekday {
 		return day && weekday
@@ -144,6 +147,7 @@ func (s Schedule) isDay(t time.Time) bool {
 // Last returns the last scheduled minute at or before t, or the zero time if there was none in the
 // past year.
 func (s Schedule) Last(t time.Time) time.Time {
+	// Search ever longer periods, so that a frequent schedule needs few steps.
 	for _, back := range []time.Duration{time.Hour, 25 * time.Hour, 8 * 24 * time.Hour, 32 * 24 * time.Hour, 367 * 24 * time.Hour} {
 		var last time.Time
 		for at := s.Next(t.Add(-back)); !at.IsZero() && !at.After(t); at = s.Next(at) {

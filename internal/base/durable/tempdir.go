@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -20,9 +21,7 @@ const lockName = ".salvor-scratch"
 // empty. Call done to remove it. It stays locked until then or until the process exits, and unlocked
 // directories with the same prefix, which a killed process left behind, are removed first.
 func MakeTempDir(dir, prefix string) (path string, done func() error, err error) {
-	if dir == "" {
-		dir = os.TempDir()
-	}
+	dir = cmp.Or(dir, os.TempDir())
 	sweep(dir, prefix)
 	for range 3 { // another process's sweep may remove the directory before it is locked
 		path, done, err = makeLocked(dir, prefix)

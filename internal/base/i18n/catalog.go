@@ -21,12 +21,12 @@ func Add(key, en, zh string, names ...string) {
 	if Has(key) {
 		panic("i18n: duplicate message ID " + key)
 	}
-	added[key] = entry{numbered(en, names), numbered(zh, names)}
+	added[key] = entry{placeholdersToVerbs(en, names), placeholdersToVerbs(zh, names)}
 }
 
-// numbered turns a text with {name} placeholders into a format string. It avoids
+// placeholdersToVerbs turns a text with {name} placeholders into a format string. It avoids
 // strings.Replacer, whose construction for each text would slow every start of salvor.
-func numbered(text string, names []string) string {
+func placeholdersToVerbs(text string, names []string) string {
 	text = strings.ReplaceAll(text, "%", "%%")
 	for i, name := range names {
 		text = strings.ReplaceAll(text, "{"+name+"}", fmt.Sprintf("%%[%d]s", i+1))

@@ -38,7 +38,8 @@ func ParsePO(data string) (map[string]string, error) {
 	inTranslation, number := false, 0
 	for line := range strings.Lines(data) {
 		number++
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
 			continue
 		}
 		if rest, ok := strings.CutPrefix(line, "msgid "); ok {

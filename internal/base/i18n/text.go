@@ -138,8 +138,8 @@ func (t Text) In(l Language) string {
 // String renders the message in English.
 func (t Text) String() string { return t.In(English) }
 
-// wire is the JSON form of a Text. EN is for people and scripts; Salvor never reads it.
-type wire struct {
+// textJSON is the JSON form of a Text. EN is for people and scripts; Salvor never reads it.
+type textJSON struct {
 	Key    string       `json:"key"`
 	Args   []string     `json:"args,omitempty"`
 	Nested map[int]Text `json:"nested,omitempty"`
@@ -148,12 +148,12 @@ type wire struct {
 
 // MarshalJSON writes the key, the arguments and the English rendering.
 func (t Text) MarshalJSON() ([]byte, error) {
-	return json.Marshal(wire{Key: t.Key, Args: t.Args, Nested: t.Nested, EN: t.String()})
+	return json.Marshal(textJSON{Key: t.Key, Args: t.Args, Nested: t.Nested, EN: t.String()})
 }
 
 // UnmarshalJSON reads the key and the arguments.
 func (t *Text) UnmarshalJSON(b []byte) error {
-	var w wire
+	var w textJSON
 	if err := json.Unmarshal(b, &w); err != nil {
 		return Errorf("decode message: %w", err)
 	}

@@ -20,14 +20,9 @@ func Parse(data []byte, source, use string) ([]cluster.Certificate, error) {
 	}
 	var out []cluster.Certificate
 	for _, c := range certs {
-		out = append(out, describe(c, source, use))
+		out = append(out, Describe(c, source, use))
 	}
 	return out, nil
-}
-
-// Describe converts a parsed certificate to a cluster.Certificate.
-func Describe(c *x509.Certificate, source, use string) cluster.Certificate {
-	return describe(c, source, use)
 }
 
 // ParsePEM returns the certificates in PEM data. It fails if there are none.
@@ -71,8 +66,8 @@ func SignedBy(chain, authorities []*x509.Certificate) bool {
 		if chain[0].CheckSignatureFrom(ca) == nil {
 			return true
 		}
-		for _, i := range chain[1:] {
-			if chain[0].CheckSignatureFrom(i) == nil && i.CheckSignatureFrom(ca) == nil {
+		for _, intermediate := range chain[1:] {
+			if chain[0].CheckSignatureFrom(intermediate) == nil && intermediate.CheckSignatureFrom(ca) == nil {
 				return true
 			}
 		}
@@ -93,15 +88,15 @@ func KeyMatches(certPEM, keyPEM []byte) (bool, error) {
 	if err != nil {
 		return false, i18n.Errorf("compare certificate with key: %w", err)
 	}
-	own, err := publicKeyDER(keyPEM)
+	fromKey, err := publicKeyDER(keyPEM)
 	if err != nil {
 		return false, err
 	}
-	theirs, err := x509.MarshalPKIXPublicKey(certs[0].PublicKey)
+	fromCert, err := x509.MarshalPKIXPublicKey(certs[0].PublicKey)
 	if err != nil {
 		return false, i18n.Errorf("compare certificate with key: %w", err)
 	}
-	return string(own) == string(theirs), nil
+	return string(fromKey) == string(fromCert), nil
 }
 
 // PublicDigest returns the sha256 of the PKIX public key of the first certificate, public key or
@@ -115,6 +110,7 @@ func PublicDigest(data []byte) (string, error) {
 	return hex.EncodeToString(sum[:]), nil
 }
 
+// publicKeyDER returns the PKIX public key of the first certificate, public key or private key in PEM data.
 func publicKeyDER(data []byte) ([]byte, error) {
 	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
 		var pub any
@@ -150,6 +146,7 @@ func publicKeyDER(data []byte) ([]byte, error) {
 	return nil, i18n.Errorf("read key: no PEM key found")
 }
 
+// publicPart returns the public key for the results of parsing a private key.
 func publicPart[K any](key K, err error) (any, error) {
 	if err != nil {
 		return nil, err

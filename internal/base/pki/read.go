@@ -35,7 +35,7 @@ func Read(path, use string) ([]cluster.Certificate, error) {
 		if err != nil {
 			return nil, i18n.Errorf("read certificate %d of %s: %w", len(found)+1, path, err)
 		}
-		found = append(found, describe(c, path, use))
+		found = append(found, Describe(c, path, use))
 	}
 	if len(found) == 0 {
 		return nil, i18n.Errorf("read certificate %s: no PEM certificate in the file (%d bytes)", path, len(data))
@@ -62,7 +62,8 @@ func readBounded(path string) ([]byte, error) {
 	return data, nil
 }
 
-func describe(c *x509.Certificate, source, use string) cluster.Certificate {
+// Describe converts a parsed certificate to a cluster.Certificate.
+func Describe(c *x509.Certificate, source, use string) cluster.Certificate {
 	sum := sha256.Sum256(c.Raw)
 	d := cluster.Certificate{
 		Source: source, Use: use,

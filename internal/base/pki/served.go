@@ -30,25 +30,25 @@ func Served(ctx context.Context, rawURL, use string) (cluster.Certificate, error
 		return cluster.Certificate{}, i18n.Errorf("read served certificate of %s: %w", rawURL, err)
 	}
 	defer conn.Close()
-	leaf, err := presented(ctx, conn, e.Host)
+	leaf, err := handshakeCertificate(ctx, conn, e.Host)
 	if err != nil {
 		return cluster.Certificate{}, i18n.Errorf("read served certificate of %s: %w", rawURL, err)
 	}
-	return describe(leaf, "served:"+rawURL, use), nil
+	return Describe(leaf, "served:"+rawURL, use), nil
 }
 
-// presented performs a TLS handshake and returns the server's certificate, even if the handshake
+// handshakeCertificate performs a TLS handshake and returns the server's certificate, even if the handshake
 // fails after the certificate was received.
-func presented(ctx context.Context, conn net.Conn, name string) (*x509.Certificate, error) {
+func handshakeCertificate(ctx context.Context, conn net.Conn, name string) (*x509.Certificate, error) {
 	var leaf *x509.Certificate
-	var parse error
+	var parseErr error
 	client := tls.Client(conn, &tls.Config{
 		ServerName:         name,
 		InsecureSkipVerify: true, // the certificate is only inspected, and no data is sent
 		MinVersion:         tls.VersionTLS12,
 		VerifyPeerCertificate: func(raw [][]byte, _ [][]*x509.Certificate) error {
 			if len(raw) > 0 {
-				leaf, parse = x509.ParseCertificate(raw[0])
+				leaf, parseErr = x509.ParseCertificate(raw[0])
 			}
 			return nil
 		},
@@ -57,8 +57,8 @@ func presented(ctx context.Context, conn net.Conn, name string) (*x509.Certifica
 	switch {
 	case leaf != nil:
 		return leaf, nil
-	case parse != nil:
-		return nil, parse
+	case parseErr != nil:
+		return nil, parseErr
 	case err != nil:
 		return nil, err
 	}

@@ -32,26 +32,27 @@ import (
 // Its output must match that of server/storage/mvcc/kvstore_txn.go, server/etcdserver/txn and
 // server/lease/lessor.go. TestAppenderMatchesApplier compares them.
 type appender struct {
-	p *bolt.File
-	w *bolt.Writer
+	source *bolt.File
+	writer *bolt.Writer
 	// tree is nil in an appender that only counts revisions. writeErr records a failed write to it.
 	tree     *bolt.Tree
 	writeErr error
 	// rewritten holds the contents of the buckets that are written from scratch.
 	rewritten map[string]smallBucket
-	// keys is the key index. bound holds the keys attached to each lease that the WAL revokes.
-	keys  *spill.Table[keyState]
-	bound boundKeys
+	// keys is the key index. leaseKeys holds the keys attached to each lease that the WAL revokes.
+	keys      *spill.Table[keyState]
+	leaseKeys keysByLease
 	// rev is the current revision, and sub the sub-revision of the next change in the transaction
 	// being applied.
 	rev, sub int64
-	// compacted is the latest requested compaction revision, or -1 if there is none. pending means
-	// that the compacted records have not been removed yet.
-	compacted   int64
-	pending     bool
-	index, term uint64
-	applied     int
-	scratch     wire.Txn
+	// compacted is the latest requested compaction revision, or -1 if there is none. compactionPending
+	// means that the compacted records have not been removed yet.
+	compacted         int64
+	compactionPending bool
+	// index and term identify the last applied entry.
+	index, term  uint64
+	appliedCount int
+	scratch      wire.Txn // reused between transactions
 }
 
 // appenderBuckets returns the names of the buckets that an appender rewrites.
@@ -59,25 +60,25 @@ func appenderBuckets() [][]byte {
 	return [][]byte{schema.Meta.Name(), schema.Cluster.Name(), schema.Lease.Name()}
 }
 
-// newAppender returns an appender that continues f, a copy of p's pages, using the results of
-// checking p. It returns nil if auth is enabled or an alarm is active, because only etcd's own
+// newAppender returns an appender that continues f, a copy of dbFile's pages, using the results of
+// checking dbFile. It returns nil if auth is enabled or an alarm is active, because only etcd's own
 // applier handles those states.
-func newAppender(ctx context.Context, f *os.File, p *bolt.File, db examinedDB) (*appender, error) {
+func newAppender(ctx context.Context, f *os.File, dbFile *bolt.File, db examinedDB) (*appender, error) {
 	if db.AuthEnabled || len(db.Alarms) > 0 || db.checked.checker == nil {
 		return nil, nil
 	}
-	a := &appender{p: p, keys: db.checked.checker.keys, bound: boundKeys{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term}
-	all, err := p.Buckets(ctx)
+	a := &appender{source: dbFile, keys: db.checked.checker.keys, leaseKeys: keysByLease{}, rev: db.Revision, index: db.ConsistentIndex, term: db.Term}
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if a.w, err = bolt.Extend(ctx, f, p); err != nil {
+	if a.writer, err = bolt.Extend(ctx, f, dbFile); err != nil {
 		return nil, err
 	}
-	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
+	if a.rewritten, err = readBuckets(ctx, dbFile, buckets, appenderBuckets()); err != nil {
 		return nil, err
 	}
-	if err := a.bind(db.checked.checker.bound, all[string(schema.Key.Name())]); err != nil {
+	if err := a.loadLeaseKeys(db.checked.checker.leaseKeys, buckets[string(schema.Key.Name())]); err != nil {
 		return nil, err
 	}
 	meta := a.rewritten[string(schema.Meta.Name())]
@@ -86,20 +87,20 @@ func newAppender(ctx context.Context, f *os.File, p *bolt.File, db examinedDB) (
 		a.compacted = int64(bigEndian(v))
 	}
 	if v, ok := meta[string(schema.ScheduledCompactKeyName)]; ok && int64(bigEndian(v)) > a.compacted {
-		a.compacted, a.pending = int64(bigEndian(v)), true
+		a.compacted, a.compactionPending = int64(bigEndian(v)), true
 	}
 	if a.rev >= math.MaxInt64/2 {
 		return nil, i18n.Errorf("revision %d is too high to apply more entries", a.rev)
 	}
-	a.tree, err = a.w.ResumeTree(string(schema.Key.Name()), p, all[string(schema.Key.Name())])
+	a.tree, err = a.writer.ResumeTree(string(schema.Key.Name()), dbFile, buckets[string(schema.Key.Name())])
 	return a, err
 }
 
-// boundKeys maps a lease ID to the keys attached to it. Leases without an entry are not tracked.
-type boundKeys map[int64]map[string]struct{}
+// keysByLease maps a lease ID to the keys attached to it. Leases without an entry are not tracked.
+type keysByLease map[int64]map[string]struct{}
 
 // move records that a key moved from one lease to another. Lease 0 means no lease.
-func (b boundKeys) move(key []byte, from, to int64) {
+func (b keysByLease) move(key []byte, from, to int64) {
 	if from == to {
 		return
 	}
@@ -109,15 +110,15 @@ func (b boundKeys) move(key []byte, from, to int64) {
 	}
 }
 
-// bind fills a.bound by reading the key of each record that the check found attached to a lease.
-func (a *appender) bind(found map[int64]map[spill.KeyID]bolt.Location, keys bolt.Bucket) error {
-	for id, places := range found {
-		a.bound[id] = map[string]struct{}{}
+// loadLeaseKeys fills a.leaseKeys by reading the key of each record that the check found attached to a lease.
+func (a *appender) loadLeaseKeys(locationsByLease map[int64]map[spill.KeyID]bolt.Location, keys bolt.Bucket) error {
+	for id, locations := range locationsByLease {
+		a.leaseKeys[id] = map[string]struct{}{}
 		if !a.leaseExists(id) {
 			continue // etcd does not attach keys to an unknown lease either
 		}
-		for _, at := range places {
-			_, value, err := a.p.At(keys, at)
+		for _, at := range locations {
+			_, value, err := a.source.At(keys, at)
 			if err != nil {
 				return err
 			}
@@ -125,13 +126,12 @@ func (a *appender) bind(found map[int64]map[spill.KeyID]bolt.Location, keys bolt
 			if err != nil {
 				return err
 			}
-			a.bound[id][string(rec.key)] = struct{}{}
+			a.leaseKeys[id][string(rec.key)] = struct{}{}
 		}
 	}
 	return nil
 }
 
-// leaseExists reports whether a lease has been granted and not revoked.
 func (a *appender) leaseExists(id int64) bool {
 	_, ok := a.rewritten[string(schema.Lease.Name())][leaseKey(id)]
 	return ok
@@ -156,17 +156,17 @@ func (a *appender) apply(e wal.Entry, index, term uint64) (k wire.Kind, ok bool,
 	if index > a.index {
 		a.index, a.term = index, term
 	}
-	a.applied++
+	a.appliedCount++
 	return k, true, nil
 }
 
 // errNeedsApplier stops an appender, leaving the remaining entries to etcd's own applier.
 var errNeedsApplier = i18n.Errorf("the request needs etcd's own applier")
 
-// applyAll applies the entries of t up to the first one that the appender cannot handle.
-func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progressMeter) error {
-	err := t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
-		if t.reached(a.rev) {
+// applyAll applies the entries of tail up to the first one that the appender cannot handle.
+func (a *appender) applyAll(ctx context.Context, tail walTail, report *Report, meter *progressMeter) error {
+	err := tail.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+		if tail.reached(a.rev) {
 			return errNeedsApplier
 		}
 		k, ok, err := a.apply(raw, ref.Index, ref.Term)
@@ -176,8 +176,8 @@ func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progre
 		if !ok {
 			return errNeedsApplier
 		}
-		r.count(k, ref)
-		m.add(int64(ref.Size))
+		report.count(k, ref)
+		meter.add(int64(ref.Size))
 		return nil
 	})
 	if errors.Is(err, errNeedsApplier) {
@@ -188,24 +188,24 @@ func (a *appender) applyAll(ctx context.Context, t walTail, r *Report, m *progre
 
 // applyRequest applies an encoded request, without unmarshaling it if it has a common form.
 func (a *appender) applyRequest(data []byte) (wire.Kind, bool, error) {
-	r, plain := wire.ParseRequest(data)
-	if !plain {
+	r, isSimple := wire.ParseRequest(data)
+	if !isSimple {
 		return a.applyUncommon(data)
 	}
 	a.sub = 0
-	done := false
+	handled := false
 	switch r.Field {
 	case wire.FieldPut:
-		done = a.put(r.Body)
+		handled = a.applyPut(r.Body)
 	case wire.FieldDeleteRange:
-		done = a.remove(r.Body)
+		handled = a.applyDelete(r.Body)
 	case wire.FieldTxn:
-		done = a.txn(r.Body)
+		handled = a.applyTxn(r.Body)
 	}
 	if a.sub > 0 {
 		a.rev++
 	}
-	return wire.KindRequest, done, a.writeErr
+	return wire.KindRequest, handled, a.writeErr
 }
 
 // applyUncommon unmarshals and applies the less frequent requests: lease grants and revocations,
@@ -229,7 +229,8 @@ func (a *appender) applyUncommon(data []byte) (wire.Kind, bool, error) {
 	case req.LeaseGrant != nil:
 		return k, true, a.grant(req.LeaseGrant)
 	case req.LeaseRevoke != nil:
-		if id := req.LeaseRevoke.ID; a.bound[id] != nil || !a.leaseExists(id) {
+		// A lease can be revoked here only if its keys are tracked, or if there is nothing to revoke.
+		if id := req.LeaseRevoke.ID; a.leaseKeys[id] != nil || !a.leaseExists(id) {
 			return k, true, a.revoke(id)
 		}
 	}
@@ -241,9 +242,10 @@ func (a *appender) compact(revision int64) {
 	if revision <= a.compacted || revision > a.rev {
 		return
 	}
-	a.compacted, a.pending = revision, true
+	a.compacted, a.compactionPending = revision, true
 }
 
+// grant adds a lease. It ignores a request that etcd would reject.
 func (a *appender) grant(g *etcdserverpb.LeaseGrantRequest) error {
 	if g.ID == 0 || g.TTL > lease.MaxLeaseTTL || a.leaseExists(g.ID) {
 		return nil
@@ -253,12 +255,13 @@ func (a *appender) grant(g *etcdserverpb.LeaseGrantRequest) error {
 	return err
 }
 
+// revoke deletes a lease, and all its keys in one revision.
 func (a *appender) revoke(id int64) error {
 	if !a.leaseExists(id) {
 		return nil
 	}
 	a.sub = 0
-	for _, k := range slices.Sorted(maps.Keys(a.bound[id])) {
+	for _, k := range slices.Sorted(maps.Keys(a.leaseKeys[id])) {
 		a.deleteKey([]byte(k))
 	}
 	if a.sub > 0 {
@@ -270,28 +273,27 @@ func (a *appender) revoke(id int64) error {
 
 // deleteKey writes a tombstone for key if the key exists.
 func (a *appender) deleteKey(key []byte) {
-	h, _ := a.keys.At(key)
-	if h.version == 0 {
+	state, _ := a.keys.At(key)
+	if state.version == 0 {
 		return
 	}
 	a.write(revision{a.rev + 1, a.sub, true}, record{key: key})
 	a.sub++
-	a.bound.move(key, h.lease, 0)
-	*h = keyState{}
+	a.leaseKeys.move(key, state.lease, 0)
+	*state = keyState{}
 }
 
-// putKey writes a new version of key.
 func (a *appender) putKey(key, value []byte, leaseID int64) {
-	h, _ := a.keys.At(key)
+	state, _ := a.keys.At(key)
 	rev := a.rev + 1
-	if h.version == 0 {
-		h.create = rev
+	if state.version == 0 {
+		state.create = rev
 	}
-	h.mod, h.version = rev, h.version+1
-	a.write(revision{rev, a.sub, false}, record{key: key, value: value, create: h.create, mod: rev, version: h.version, lease: leaseID})
+	state.mod, state.version = rev, state.version+1
+	a.write(revision{rev, a.sub, false}, record{key: key, value: value, create: state.create, mod: rev, version: state.version, lease: leaseID})
 	a.sub++
-	a.bound.move(key, h.lease, leaseID)
-	h.lease = leaseID
+	a.leaseKeys.move(key, state.lease, leaseID)
+	state.lease = leaseID
 }
 
 // write appends a record to the tree. An error is stored in a.writeErr.
@@ -311,21 +313,21 @@ func (a *appender) finish(ctx context.Context) error {
 		return err
 	}
 	meta := a.rewritten[string(schema.Meta.Name())]
-	if a.applied > 0 {
+	if a.appliedCount > 0 {
 		meta[string(schema.MetaConsistentIndexKeyName)] = binary.BigEndian.AppendUint64(nil, a.index)
 		if a.term > 0 {
 			meta[string(schema.MetaTermKeyName)] = binary.BigEndian.AppendUint64(nil, a.term)
 		}
 	}
-	if a.pending {
+	if a.compactionPending {
 		meta[string(schema.ScheduledCompactKeyName)] = revision{main: a.compacted}.bytes()
 		if a.compacted == 0 { // a compaction at revision 0 removes nothing
 			meta[string(schema.FinishedCompactKeyName)] = revision{}.bytes()
-			a.pending = false
+			a.compactionPending = false
 		}
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	return finishDB(a.w, a.rewritten, a.p.Meta.TxID+1)
+	return finishDB(a.writer, a.rewritten, a.source.Meta.TxID+1)
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
-func (a *appender) put(b []byte) bool {
+// applyPut applies an encoded put, and reports whether the appender supports its form.
+func (a *appender) applyPut(b []byte) bool {
 	p, ok := wire.ParsePut(b)
 	if !ok {
 		return false
@@ -19,7 +20,8 @@ func (a *appender) put(b []byte) bool {
 	return true
 }
 
-func (a *appender) remove(b []byte) bool {
+// applyDelete applies an encoded delete, and reports whether the appender supports its form.
+func (a *appender) applyDelete(b []byte) bool {
 	key, ok := wire.ParseDelete(b)
 	if ok {
 		a.deleteKey(key)
@@ -27,9 +29,9 @@ func (a *appender) remove(b []byte) bool {
 	return ok
 }
 
-// txn applies a transaction of single-key puts and deletes. It validates the whole transaction
+// applyTxn applies a transaction of single-key puts and deletes. It validates the whole transaction
 // first, so nothing has changed if it returns false.
-func (a *appender) txn(b []byte) bool {
+func (a *appender) applyTxn(b []byte) bool {
 	t := &a.scratch
 	if !t.Parse(b) {
 		return false
@@ -71,17 +73,17 @@ func (a *appender) compare(b []byte) (holds, ok bool) {
 	if !ok {
 		return false, false
 	}
-	h, _ := a.keys.Lookup(c.Key)
+	state, _ := a.keys.Lookup(c.Key)
 	var have int64
 	switch c.Target {
 	case etcdserverpb.Compare_VERSION:
-		have = h.version
+		have = state.version
 	case etcdserverpb.Compare_CREATE:
-		have = h.create
+		have = state.create
 	case etcdserverpb.Compare_MOD:
-		have = h.mod
+		have = state.mod
 	case etcdserverpb.Compare_LEASE:
-		have = h.lease
+		have = state.lease
 	default:
 		return false, false
 	}

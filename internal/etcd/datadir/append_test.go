@@ -192,7 +192,7 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 			revoked[wire.RevokedLease(data)] = true
 		}
 	}
-	db, err := requireIntact(ctx, p, from, checkOptions{index: true, bound: revoked, slots: slots})
+	db, err := requireIntact(ctx, p, from, checkOptions{keepKeyIndex: true, trackedLeases: revoked, maxSlots: slots})
 	if err != nil {
 		return 0, err
 	}
@@ -222,7 +222,7 @@ func appendTo(ctx context.Context, from, to string, index uint64, entries [][]by
 	if err := a.finish(ctx); err != nil {
 		return taken, err
 	}
-	if taken == len(entries) && a.pending {
+	if taken == len(entries) && a.compactionPending {
 		return taken, compactFile(ctx, to, a.compacted)
 	}
 	return taken, nil

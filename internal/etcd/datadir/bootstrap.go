@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
-// brokenDBError reports that a db is missing or damaged.
 type brokenDBError struct {
 	error
 	// applied is the db's consistent index, or 0 if it could not be read.
@@ -21,28 +20,28 @@ func (e *brokenDBError) Unwrap() error { return e.error }
 
 // replayFromBootstrap builds the image from the WAL alone, as an etcd without a db would. The WAL
 // must start at the cluster's bootstrap and reach at least as far as the broken db did. Otherwise
-// the result is the error why.
-func replayFromBootstrap(ctx context.Context, s Source, why *brokenDBError, out string, progress func(done, total int64)) (Report, error) {
-	if s.WALDir == "" {
-		return Report{}, why
+// the result is dbErr.
+func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, out string, progress func(done, total int64)) (Report, error) {
+	if src.WALDir == "" {
+		return Report{}, dbErr
 	}
-	l, err := wal.Read(ctx, s.WALDir, false)
+	walLog, err := wal.Read(ctx, src.WALDir, false)
 	if ctx.Err() != nil {
 		return Report{}, ctx.Err()
 	}
-	if err != nil || !l.StartsAtBootstrap() {
-		return Report{}, why
+	if err != nil || !walLog.StartsAtBootstrap() {
+		return Report{}, dbErr
 	}
-	if t, _ := l.After(0); t.Last() < why.applied {
-		return Report{}, why
+	if entries, _ := walLog.After(0); entries.Last() < dbErr.applied {
+		return Report{}, dbErr
 	}
 	empty := out + ".empty"
 	defer os.Remove(empty)
 	if err := writeEmptyDB(ctx, empty); err != nil {
 		return Report{}, err
 	}
-	r, err := buildImage(ctx, Source{DB: empty, WALDir: s.WALDir}, out, progress)
-	r.LogAlone, r.LogAloneText = why.Error(), i18n.ErrorText(why)
+	r, err := buildImage(ctx, Source{DB: empty, WALDir: src.WALDir}, out, progress)
+	r.LogAlone, r.LogAloneText = dbErr.Error(), i18n.ErrorText(dbErr)
 	return r, err
 }
 

@@ -92,9 +92,9 @@ func BuildMember(ctx context.Context, b Build, progress func(done, total int64))
 }
 
 func build(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
-	verified, known := LoadVerified(b.Image)
-	w, err := newRestorer(RestoreOptions{
-		Source: b.Image, SkipHashCheck: known, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
+	verified, isVerified := LoadVerified(b.Image)
+	restorer, err := newRestorer(RestoreOptions{
+		Source: b.Image, SkipHashCheck: isVerified, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
 		InitialCluster: b.InitialCluster, Token: b.Token,
 		BumpRevision: b.BumpRevision, MarkCompacted: b.MarkCompacted, Compact: b.MarkCompacted,
 		Target: b.Target,
@@ -102,10 +102,10 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	if err != nil {
 		return Built{}, err
 	}
-	s := stagingOf(b.Dir, b.WALDir)
-	w.stages = []staging{s}
-	built := Built{Dir: b.Dir, ClusterID: w.result.ClusterID, MemberID: w.result.Members[0].MemberID, Build: b}
-	if _, err := os.Lstat(s.note); err == nil {
+	staged := stagingOf(b.Dir, b.WALDir)
+	restorer.stages = []staging{staged}
+	built := Built{Dir: b.Dir, ClusterID: restorer.result.ClusterID, MemberID: restorer.result.Members[0].MemberID, Build: b}
+	if _, err := os.Lstat(staged.note); err == nil { // resumeBuild compares the image's checksum with the earlier build's
 		var trailer cluster.Trailer
 		if built.ImageSHA256, trailer, err = hashFile(ctx, b.Image); err != nil {
 			return Built{}, err
@@ -114,45 +114,45 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 			return Built{}, errTrailer(b.Image, trailer)
 		}
 	}
-	if done, ok, err := resumeBuild(ctx, s, built); ok || err != nil {
+	if done, ok, err := resumeBuild(ctx, staged, built); ok || err != nil {
 		return done, err
 	}
-	if err := s.clear(); err != nil {
+	if err := staged.clear(); err != nil {
 		return Built{}, err
 	}
-	if err := w.write(ctx, progress); err != nil {
+	if err := restorer.write(ctx, progress); err != nil {
 		return Built{}, err
 	}
-	built.ImageSHA256 = w.result.SourceSHA256
-	if known {
+	built.ImageSHA256 = restorer.result.SourceSHA256
+	if isVerified {
 		built.ImageSHA256 = verified.Snapshot.SHA256
 		if again, ok := LoadVerified(b.Image); !ok || again.File != verified.File {
 			return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
 		}
 	}
-	if built.Revision, err = verifyBuild(ctx, s, built); err != nil {
+	if built.Revision, err = verifyBuild(ctx, staged, built); err != nil {
 		return Built{}, err
 	}
 	if len(b.Edits) > 0 {
-		if err := applyEdits(ctx, filepath.Join(s.dir, "member", "snap", "db"), built.Revision, b.Edits); err != nil {
+		if err := applyEdits(ctx, filepath.Join(staged.dir, "member", "snap", "db"), built.Revision, b.Edits); err != nil {
 			return Built{}, err
 		}
 	}
-	return built, s.publish(built)
+	return built, staged.publish(built)
 }
 
 func buildNotePath(dir string) string { return filepath.Clean(dir) + ".salvor.json" }
 
 // resumeBuild returns the result of an earlier identical build, first completing its renames if it
 // was interrupted during them. It fails if anything else occupies the data dir or WAL directory.
-func resumeBuild(ctx context.Context, s staging, want Built) (Built, bool, error) {
+func resumeBuild(ctx context.Context, staged staging, want Built) (Built, bool, error) {
 	member := filepath.Join(want.Dir, "member")
 	walDir := cmp.Or(want.Build.WALDir, filepath.Join(member, "wal"))
-	var before Built
-	raw, err := os.ReadFile(s.note)
-	sameNote := err == nil && json.Unmarshal(raw, &before) == nil && sameBuild(before, jsonRoundTrip(want))
-	if sameNote && s.complete() {
-		if err := s.moveIntoPlace(); err != nil {
+	var earlier Built
+	raw, err := os.ReadFile(staged.note)
+	sameNote := err == nil && json.Unmarshal(raw, &earlier) == nil && sameBuild(earlier, jsonRoundTrip(want))
+	if sameNote && staged.isComplete() {
+		if err := staged.moveIntoPlace(); err != nil {
 			return Built{}, false, err
 		}
 	}
@@ -171,9 +171,9 @@ func resumeBuild(ctx context.Context, s staging, want Built) (Built, bool, error
 		if c, m, err := l.IDs(); err != nil || c != want.ClusterID || m != want.MemberID {
 			return Built{}, false, i18n.Errorf("the data dir does not match its .salvor.json build record: move it aside first")
 		}
-		before.Dir, before.Build = want.Dir, want.Build
-		return before, true, nil
-	case state == cluster.DirAbsent, state == cluster.DirEmpty && !memberExists, state == cluster.DirForeign && onlyLeftover(want.Dir, walDir):
+		earlier.Dir, earlier.Build = want.Dir, want.Build
+		return earlier, true, nil
+	case state == cluster.DirAbsent, state == cluster.DirEmpty && !memberExists, state == cluster.DirForeign && hasOnlyLeftovers(want.Dir, walDir):
 		return Built{}, false, checkWALDirVacant(want.Build.WALDir)
 	}
 	return Built{}, false, occupiedError(want.Dir, state)

@@ -16,22 +16,22 @@ import (
 
 // recordsAbove calls visit for each record after the given revision, in revision order. It reads
 // only the pages that lead to those records. kv is valid only during the call.
-func recordsAbove(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, after int64, visit func(at bolt.Location, r revision, kv *mvccpb.KeyValue) error) error {
-	keys, ok := all[string(schema.Key.Name())]
+func recordsAbove(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, after int64, visit func(at bolt.Location, r revision, kv *mvccpb.KeyValue) error) error {
+	keys, ok := buckets[string(schema.Key.Name())]
 	if !ok {
 		return i18n.Errorf("the db has no \"key\" bucket")
 	}
 	var kv mvccpb.KeyValue
-	return p.EachFrom(ctx, keys, revision{main: after + 1}.bytes(), watching(p, func(at bolt.Location, key, value []byte) error {
+	return dbFile.EachFrom(ctx, keys, revision{main: after + 1}.bytes(), stopOnCommit(dbFile, func(at bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return bolt.NewDefect(p.Offset(at), "%v", err)
+			return bolt.NewDefect(dbFile.Offset(at), "%v", err)
 		}
 		if r.main <= after {
 			return nil
 		}
 		if err := proto.Unmarshal(value, &kv); err != nil {
-			return bolt.NewDefect(p.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
+			return bolt.NewDefect(dbFile.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
 		return visit(at, r, &kv)
 	}))
@@ -44,50 +44,50 @@ func recordsAbove(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket,
 // compaction removes tombstones. A key that was both created and deleted since counts as neither.
 // WAL entries that the db has not applied are not counted. Only the pages that lead to the later
 // records are read, so damage elsewhere does not matter.
-func ChangesSince(ctx context.Context, dbPath string, since int64, n ChangeListOptions) (cluster.Changes, error) {
-	p, db, err := openWithFacts(ctx, dbPath)
+func ChangesSince(ctx context.Context, dbPath string, since int64, opts ChangeListOptions) (cluster.Changes, error) {
+	dbFile, db, err := openWithFacts(ctx, dbPath)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
-	defer p.Close()
-	p.Unlock() // do not block an etcd that starts in the meantime
-	p.ReadAhead = true
-	all, err := p.Buckets(ctx)
+	defer dbFile.Close()
+	dbFile.Unlock() // do not block an etcd that starts in the meantime
+	dbFile.ReadAhead = true
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
-	seen := map[string]keyChange{}
-	err = recordsAbove(ctx, p, all, since, func(at bolt.Location, r revision, kv *mvccpb.KeyValue) error {
-		if len(kv.Key) > 0 {
-			f, again := seen[string(kv.Key)]
-			f.after, f.last = !r.tombstone, at
-			if !again {
-				f.before = r.tombstone || kv.CreateRevision <= since
+	changes := map[string]keyChange{}
+	err = recordsAbove(ctx, dbFile, buckets, since, func(at bolt.Location, r revision, kv *mvccpb.KeyValue) error {
+		if len(kv.Key) > 0 { // a revision bump leaves a record without a key
+			f, seenBefore := changes[string(kv.Key)]
+			f.existsNow, f.latest = !r.tombstone, at
+			if !seenBefore {
+				f.existedBefore = r.tombstone || kv.CreateRevision <= since
 			}
-			seen[string(kv.Key)] = f
+			changes[string(kv.Key)] = f
 		}
 		return nil
 	})
-	if !p.Unchanged() && ctx.Err() == nil {
+	if !dbFile.Unchanged() && ctx.Err() == nil {
 		err = ErrConcurrentWrite
 	}
 	if err != nil {
 		return cluster.Changes{}, i18n.Errorf("count changes in %s: %w", dbPath, err)
 	}
 	c := cluster.Changes{Since: since, Revisions: max(0, db.Revision-since)}
-	maps.DeleteFunc(seen, func(_ string, f keyChange) bool { return f.change() == "" })
-	for _, f := range seen {
-		if f.after {
+	maps.DeleteFunc(changes, func(_ string, f keyChange) bool { return f.change() == "" })
+	for _, f := range changes {
+		if f.existsNow {
 			c.Changed++
 		} else {
 			c.Deleted++
 		}
 	}
-	for _, key := range n.choose(slices.Sorted(maps.Keys(seen))) {
-		f := seen[key]
+	for _, key := range opts.choose(slices.Sorted(maps.Keys(changes))) {
+		f := changes[key]
 		o := cluster.ChangedObject{Key: cluster.PrintableKey(key), Change: f.change()}
-		if value, ok := valueAt(p, all, f.last, key); ok && f.after && n.Describe != nil {
-			n.Describe(&o, value)
+		if value, ok := valueAt(dbFile, buckets, f.latest, key); ok && f.existsNow && opts.Describe != nil {
+			opts.Describe(&o, value)
 		}
 		c.Objects = append(c.Objects, o)
 	}
@@ -125,8 +125,8 @@ func (n ChangeListOptions) choose(keys []string) []string {
 }
 
 // valueAt reads the value of key's record again. It returns false if the record is no longer there.
-func valueAt(p *bolt.File, all map[string]bolt.Bucket, at bolt.Location, key string) ([]byte, bool) {
-	_, record, err := p.At(all[string(schema.Key.Name())], at)
+func valueAt(dbFile *bolt.File, buckets map[string]bolt.Bucket, at bolt.Location, key string) ([]byte, bool) {
+	_, record, err := dbFile.At(buckets[string(schema.Key.Name())], at)
 	if err != nil {
 		return nil, false
 	}
@@ -138,18 +138,18 @@ func valueAt(p *bolt.File, all map[string]bolt.Bucket, at bolt.Location, key str
 // keyChange records whether a key existed at the starting revision, whether it exists now, and
 // where its latest record is.
 type keyChange struct {
-	before, after bool
-	last          bolt.Location
+	existedBefore, existsNow bool
+	latest                   bolt.Location
 }
 
 // change returns what happened to the key, or "" if it was created and deleted again.
 func (f keyChange) change() string {
 	switch {
-	case f.before && f.after:
+	case f.existedBefore && f.existsNow:
 		return "changed"
-	case f.after:
+	case f.existsNow:
 		return "created"
-	case f.before:
+	case f.existedBefore:
 		return "deleted"
 	}
 	return ""

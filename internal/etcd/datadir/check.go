@@ -14,45 +14,44 @@ import (
 
 // checkResult is the result of walking a whole db.
 type checkResult struct {
-	inUse     int64 // bytes in reachable pages
-	keys      int64 // live keys at the latest revision
-	records   int64
-	freePages int64 // unreachable pages, which in an intact db are the free ones
-	defects   []*bolt.Defect
-	// free holds the defects of the freelist. The data is intact despite them, but etcd would
+	bytesInUse  int64 // bytes in reachable pages
+	liveKeys    int64 // live keys at the latest revision
+	records     int64
+	freePages   int64 // unreachable pages, which in an intact db are the free ones
+	pageDefects []*bolt.Defect
+	// freeListDefects holds the defects of the freelist. The data is intact despite them, but etcd would
 	// corrupt it by writing to this file.
-	free []*bolt.Defect
-	// content holds the defects in the contents of records, as opposed to the page structure.
-	content []*bolt.Defect
-	checker *recordChecker
-	buckets map[string]bolt.Bucket
+	freeListDefects []*bolt.Defect
+	// recordDefects are in the contents of records, as opposed to the page structure.
+	recordDefects []*bolt.Defect
+	checker       *recordChecker
+	buckets       map[string]bolt.Bucket
 }
 
-// dataDefects returns the page defects followed by the record defects.
 func (c checkResult) dataDefects() []*bolt.Defect {
-	return append(slices.Clone(c.defects), c.content...)
+	return append(slices.Clone(c.pageDefects), c.recordDefects...)
 }
 
 // checkOptions selects what a check does in addition to verifying the db.
 type checkOptions struct {
-	// bare means that the directory contains snap and wal directly, without "member".
-	bare bool
-	// extra, if not nil, validates each key and value.
-	extra func(key, value []byte) error
-	// also, if not nil, is called for every record in the key bucket. objects makes
+	// noMemberDir means that the directory contains snap and wal directly, without "member".
+	noMemberDir bool
+	// validateValue, if not nil, validates each key and value.
+	validateValue func(key, value []byte) error
+	// onRecord, if not nil, is called for every record in the key bucket. keepObjects makes
 	// examineWithObjects keep track of the live records.
-	also    bolt.Visitor
-	objects bool
+	onRecord    bolt.Visitor
+	keepObjects bool
 	// forecast, if not nil, also sees every record, and then counts the revisions that the WAL adds.
 	forecast *forecast
-	// bound lists the leases whose keys are collected. index keeps the state of every key after
+	// trackedLeases lists the leases whose keys are collected. keepKeyIndex keeps the state of every key after
 	// the check; otherwise it may be discarded.
-	bound map[int64]bool
-	index bool
-	// dir is the directory for spill files. slots limits the in-memory size of the key
+	trackedLeases map[int64]bool
+	keepKeyIndex  bool
+	// spillDir is the directory for spill files. maxSlots limits the in-memory size of the key
 	// table; 0 means the default.
-	dir   string
-	slots int
+	spillDir string
+	maxSlots int
 	// quick reads only the db's metadata and skips the walk.
 	quick bool
 	// unlocked also verifies a db that a running etcd has locked. The result is valid only if etcd
@@ -65,55 +64,56 @@ type checkOptions struct {
 // previous record of the same key. The caller should read the file sequentially at the same time,
 // so that the walk does not wait for a cold disk. It needs the memory of a spill.Tracker plus 40 bytes
 // per lease.
-func check(ctx context.Context, p *bolt.File, compacted int64, o checkOptions) (checkResult, error) {
-	c := checkResult{defects: append([]*bolt.Defect(nil), p.MetaDefects...)}
-	p.TrackPages()
-	p.OnDefect = func(d *bolt.Defect) {
-		if len(c.defects) < bolt.MaxDefects {
-			c.defects = append(c.defects, d)
+func check(ctx context.Context, dbFile *bolt.File, compacted int64, opts checkOptions) (checkResult, error) {
+	result := checkResult{pageDefects: append([]*bolt.Defect(nil), dbFile.MetaDefects...)}
+	dbFile.TrackPages()
+	dbFile.OnDefect = func(d *bolt.Defect) {
+		if len(result.pageDefects) < bolt.MaxDefects {
+			result.pageDefects = append(result.pageDefects, d)
 		}
 	}
-	defer p.StopTracking()
-	free := p.ReadFreeList()
-	all, err := p.Buckets(ctx)
+	defer dbFile.StopTracking()
+	freeList := dbFile.ReadFreeList()
+	unvisited, err := dbFile.Buckets(ctx)
 	if err != nil {
-		return c, err
+		return result, err
 	}
-	c.buckets = maps.Clone(all)
-	h := newRecordChecker(p, compacted, o)
-	defer h.tracker.Close()
+	result.buckets = maps.Clone(unvisited)
+	checker := newRecordChecker(dbFile, compacted, opts)
+	defer checker.tracker.Close()
 	for _, b := range append(schema.AllBuckets, schema.Test) {
-		tree, ok := all[string(b.Name())]
-		delete(all, string(b.Name()))
+		tree, ok := unvisited[string(b.Name())]
+		delete(unvisited, string(b.Name())) // only unknown buckets remain
 		if !ok {
 			if b.ID() == schema.Key.ID() {
-				p.OnDefect(bolt.NewDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd"))
+				dbFile.OnDefect(bolt.NewDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd"))
 			}
 			continue
 		}
 		visit := func(bolt.Location, []byte, []byte) error { return nil }
 		switch b.ID() {
 		case schema.Key.ID():
-			visit = watching(p, h.with(o.also))
+			visit = stopOnCommit(dbFile, checker.visitor(opts.onRecord))
 		case schema.Lease.ID():
-			visit = h.addLease
+			visit = checker.addLease
 		}
-		if err := p.Each(ctx, tree, visit); err != nil {
-			return c, err
+		if err := dbFile.Each(ctx, tree, visit); err != nil {
+			return result, err
 		}
 	}
-	for name := range all {
-		p.OnDefect(bolt.NewDefect(-1, "unknown bucket %q in the db", name))
+	for name := range unvisited {
+		dbFile.OnDefect(bolt.NewDefect(-1, "unknown bucket %q in the db", name))
 	}
-	free.Verify(p, len(c.defects) == len(p.MetaDefects))
-	c.free = free.Defects
-	used := p.StopTracking() // finish may read pages again, to name the key in a defect
-	c.inUse, c.freePages = used*int64(p.Meta.PageSize), int64(p.Meta.End)-used
-	if err := h.finish(ctx, c.buckets[string(schema.Key.Name())], o); err != nil {
-		return c, err
+	walkFoundNoDefect := len(result.pageDefects) == len(dbFile.MetaDefects)
+	freeList.Verify(dbFile, walkFoundNoDefect)
+	result.freeListDefects = freeList.Defects
+	used := dbFile.StopTracking() // finish may read pages again, to name the key in a defect
+	result.bytesInUse, result.freePages = used*int64(dbFile.Meta.PageSize), int64(dbFile.Meta.End)-used
+	if err := checker.finish(ctx, result.buckets[string(schema.Key.Name())], opts); err != nil {
+		return result, err
 	}
-	c.keys, c.records, c.content, c.checker = h.live, h.records, h.defects, h
-	return c, nil
+	result.liveKeys, result.records, result.recordDefects, result.checker = checker.liveKeys, checker.records, checker.defects, checker
+	return result, nil
 }
 
 // validateRecord checks that etcd could have written kv at revision r

@@ -25,7 +25,7 @@ const bootTimeout = time.Minute
 // checkBoot runs level L4. It requires all lower levels to have passed, because damage could make
 // etcd's code terminate the process.
 func (c *levelChecker) checkBoot(ctx context.Context) error {
-	if c.o.Level < L4 {
+	if c.opts.Level < L4 {
 		return nil
 	}
 	if !c.report.Passed {
@@ -37,7 +37,7 @@ func (c *levelChecker) checkBoot(ctx context.Context) error {
 		return err
 	}
 	c.report.HashKV = &want
-	got, err := bootCopy(ctx, c.report.DB, c.o.Scratch, want.Revision)
+	got, err := bootCopy(ctx, c.report.DB, c.opts.Scratch, want.Revision)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -51,11 +51,10 @@ func (c *levelChecker) checkBoot(ctx context.Context) error {
 		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1,
 			i18n.Textf("HashKV mismatch: etcd returns %+v, but the file has %+v", got, want)))
 	}
-	c.add(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
+	c.addResult(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
 	return nil
 }
 
-// bootError reports that the embedded etcd failed to start on a db.
 type bootError struct{ why string }
 
 func (e *bootError) Error() string { return e.Text().String() }
@@ -87,7 +86,7 @@ func bootCopy(ctx context.Context, db, scratch string, revision int64) (KVHash, 
 
 // hashWithEtcd starts the embedded etcd, returns its HashKV at revision, and stops it.
 func hashWithEtcd(ctx context.Context, member RestoreMember, peer string, revision int64) (KVHash, error) {
-	cfg, last := embeddedConfig(member, peer)
+	cfg, fatal := embeddedConfig(member, peer)
 	type started struct {
 		etcd *embed.Etcd
 		err  error
@@ -105,13 +104,13 @@ func hashWithEtcd(ctx context.Context, member RestoreMember, peer string, revisi
 	case <-ctx.Done():
 	}
 	if !ok || s.err != nil {
-		return KVHash{}, &bootError{last.text(s.err)}
+		return KVHash{}, &bootError{fatal.reason(s.err)}
 	}
 	defer s.etcd.Close()
 	select {
 	case <-s.etcd.Server.ReadyNotify():
 	case <-ctx.Done():
-		return KVHash{}, &bootError{last.text(ctx.Err())}
+		return KVHash{}, &bootError{fatal.reason(ctx.Err())}
 	}
 	store := s.etcd.Server.KV()
 	h, _, err := store.HashStorage().HashByRev(revision)
@@ -135,18 +134,18 @@ func startEtcd(cfg *embed.Config) (_ *embed.Etcd, err error) {
 // and listens on a free loopback port.
 func embeddedConfig(member RestoreMember, peer string) (*embed.Config, *fatalHook) {
 	cfg := embed.NewConfig()
-	own, free := url.URL{Scheme: "http", Host: peer[len("http://"):]}, url.URL{Scheme: "http", Host: "127.0.0.1:0"}
+	peerURL, anyPort := url.URL{Scheme: "http", Host: peer[len("http://"):]}, url.URL{Scheme: "http", Host: "127.0.0.1:0"}
 	cfg.Name, cfg.Dir, cfg.InitialCluster = member.Name, member.Dir, member.Name+"="+peer
-	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = nil, []url.URL{own}
-	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{free}, []url.URL{free}
+	cfg.ListenPeerUrls, cfg.AdvertisePeerUrls = nil, []url.URL{peerURL}
+	cfg.ListenClientUrls, cfg.AdvertiseClientUrls = []url.URL{anyPort}, []url.URL{anyPort}
 	cfg.TickMs, cfg.ElectionMs = 10, 100
 	cfg.UnsafeNoFsync = true
 	cfg.QuotaBackendBytes = 1 << 40
 	cfg.ClusterState = embed.ClusterStateFlagExisting
-	last := &fatalHook{}
-	lg := zap.New(zapcore.NewNopCore(), zap.WithFatalHook(last), zap.WithPanicHook(last))
+	fatal := &fatalHook{}
+	lg := zap.New(zapcore.NewNopCore(), zap.WithFatalHook(fatal), zap.WithPanicHook(fatal))
 	cfg.ZapLoggerBuilder = embed.NewZapLoggerBuilder(lg)
-	return cfg, last
+	return cfg, fatal
 }
 
 // fatalHook records etcd's first fatal log message and exits the goroutine that logged it.
@@ -170,7 +169,8 @@ func (w *fatalHook) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	zapcore.WriteThenGoexit.OnWrite(e, fields)
 }
 
-func (w *fatalHook) text(err error) string {
+// reason returns etcd's fatal log message or, if there was none, the message of err.
+func (w *fatalHook) reason(err error) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.message != "" || err == nil {

@@ -137,20 +137,19 @@ func (r CheckReport) Damaged() bool {
 // the files could not be examined. In a data dir, it checks the db that etcd would start from, which may
 // be a snapshot that the leader sent.
 func Check(ctx context.Context, path string, o CheckOptions) (CheckReport, error) {
-	c := levelChecker{o: o, report: CheckReport{Path: path, PathBytes: cluster.BytesIfInvalidUTF8(path), DB: path, Passed: true}}
+	c := levelChecker{opts: o, report: CheckReport{Path: path, PathBytes: cluster.BytesIfInvalidUTF8(path), DB: path, Passed: true}}
 	if err := c.run(ctx); err != nil {
 		return c.report, i18n.Errorf("check %s: %w", path, err)
 	}
 	return c.report, nil
 }
 
-// levelChecker holds the state of one call to Check.
 type levelChecker struct {
-	o      CheckOptions
+	opts   CheckOptions
 	report CheckReport
-	// dir is set for a data dir. bare is set for a member's db, which is not expected to have a trailer.
-	dir, bare bool
-	log       *wal.Log
+	// isMemberDB is set for the db of a data dir, which is not expected to have a trailer.
+	isDataDir, isMemberDB bool
+	log                   *wal.Log
 }
 
 func (c *levelChecker) run(ctx context.Context) error {
@@ -159,29 +158,29 @@ func (c *levelChecker) run(ctx context.Context) error {
 		return err
 	}
 	if info.IsDir() {
-		c.dir, c.bare = true, true
+		c.isDataDir, c.isMemberDB = true, true
 		member := MemberDir(c.report.Path)
-		c.o.WALDir = cmp.Or(c.o.WALDir, filepath.Join(member, "wal"))
-		c.report.DB = effectiveDB(ctx, filepath.Join(member, "snap", "db"), c.o.WALDir)
+		c.opts.WALDir = cmp.Or(c.opts.WALDir, filepath.Join(member, "wal"))
+		c.report.DB = effectiveDB(ctx, filepath.Join(member, "snap", "db"), c.opts.WALDir)
 	}
 	abs, err := filepath.Abs(c.report.DB)
 	if err != nil {
 		return err
 	}
-	c.bare = c.bare || strings.HasSuffix(abs, filepath.Join("member", "snap", "db"))
-	p, err := openStopped(c.report.DB)
+	c.isMemberDB = c.isMemberDB || strings.HasSuffix(abs, filepath.Join("member", "snap", "db"))
+	dbFile, err := openStopped(c.report.DB)
 	if err != nil {
 		return c.failOpen(err)
 	}
-	defer p.Close()
-	if err := c.checkFormat(ctx, p); err != nil {
+	defer dbFile.Close()
+	if err := c.checkFormat(ctx, dbFile); err != nil {
 		return err
 	}
-	return c.checkFile(ctx, p)
+	return c.checkFile(ctx, dbFile)
 }
 
-// add records the result of a level. The level fails if there is damage.
-func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *LevelResult {
+// addResult records the result of a level. The level fails if there is damage.
+func (c *levelChecker) addResult(l Level, note i18n.Text, damage []cluster.Damage) *LevelResult {
 	what := l.description()
 	r := LevelResult{
 		Level: l, Name: l.String(), What: what.String(), WhatText: what,
@@ -196,12 +195,11 @@ func (c *levelChecker) add(l Level, note i18n.Text, damage []cluster.Damage) *Le
 
 // skip records every requested level starting at from as skipped.
 func (c *levelChecker) skip(from Level, why i18n.Text) {
-	for l := from; l <= c.o.Level; l++ {
-		c.add(l, why, nil).State = LevelSkipped
+	for l := from; l <= c.opts.Level; l++ {
+		c.addResult(l, why, nil).State = LevelSkipped
 	}
 }
 
-// description returns what the level checks.
 func (l Level) description() i18n.Text {
 	return [...]i18n.Text{
 		L0: i18n.Textf("size and format"),
@@ -212,7 +210,6 @@ func (l Level) description() i18n.Text {
 	}[l]
 }
 
-// joinNotes joins the parts of a level's note.
 func joinNotes(notes ...i18n.Text) i18n.Text { return i18n.Join(notes, "; ") }
 
 // failOpen fails L0 for a file that cannot be opened as a db. It returns err if that is not damage.
@@ -221,19 +218,19 @@ func (c *levelChecker) failOpen(err error) error {
 	if !ok {
 		return err
 	}
-	c.add(L0, i18n.ErrorText(err), []cluster.Damage{d})
+	c.addResult(L0, i18n.ErrorText(err), []cluster.Damage{d})
 	c.skip(L1, i18n.Textf("the file cannot be read as a db"))
 	return nil
 }
 
 // checkFormat runs level L0.
-func (c *levelChecker) checkFormat(ctx context.Context, p *bolt.File) error {
+func (c *levelChecker) checkFormat(ctx context.Context, dbFile *bolt.File) error {
 	var damage []cluster.Damage
-	if c.dir {
-		l, err := wal.Read(ctx, c.o.WALDir, false)
+	if c.isDataDir {
+		l, err := wal.Read(ctx, c.opts.WALDir, false)
 		switch {
 		case errors.Is(err, os.ErrNotExist):
-			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, c.o.WALDir, -1, i18n.Textf("the WAL directory does not exist")))
+			damage = append(damage, cluster.NewDamage(cluster.DamageWALMissing, c.opts.WALDir, -1, i18n.Textf("the WAL directory does not exist")))
 		case err != nil:
 			return err
 		default:
@@ -245,53 +242,53 @@ func (c *levelChecker) checkFormat(ctx context.Context, p *bolt.File) error {
 			}
 		}
 	}
-	pages := p.Meta.Bytes()
-	note := i18n.Textf("%d bytes, %d pages of %d bytes", p.Size, p.Meta.End, p.Meta.PageSize)
-	if over := p.Size - pages; over > 0 && !c.bare && over != trailerSize {
-		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", over))
+	pages := dbFile.Meta.Bytes()
+	note := i18n.Textf("%d bytes, %d pages of %d bytes", dbFile.Size, dbFile.Meta.End, dbFile.Meta.PageSize)
+	if extra := dbFile.Size - pages; extra > 0 && !c.isMemberDB && extra != trailerSize {
+		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", extra))
 	}
-	c.add(L0, note, damage)
+	c.addResult(L0, note, damage)
 	return nil
 }
 
 // checkFile runs the levels above L0. L1, L2 and L3 share one read of the file.
-func (c *levelChecker) checkFile(ctx context.Context, p *bolt.File) error {
-	if c.o.Level < L1 || (c.o.Level == L1 && c.bare && c.o.SHA256 == "") {
+func (c *levelChecker) checkFile(ctx context.Context, dbFile *bolt.File) error {
+	if c.opts.Level < L1 || (c.opts.Level == L1 && c.isMemberDB && c.opts.SHA256 == "") {
 		c.skip(L1, i18n.Textf("a db in a data dir has no checksum"))
 		return nil
 	}
-	f := newHashScan(c.report.DB, p.Size)
-	f.hash = !c.bare || c.o.SHA256 != ""
-	if c.o.Level == L1 {
-		if err := f.run(ctx); err != nil {
+	scan := newHashScan(c.report.DB, dbFile.Size)
+	scan.hash = !c.isMemberDB || c.opts.SHA256 != ""
+	if c.opts.Level == L1 {
+		if err := scan.run(ctx); err != nil {
 			return err
 		}
-		c.checkChecksum(f)
+		c.checkChecksum(scan)
 		return nil
 	}
-	db, factErr := dbFacts(ctx, p)
+	db, factErr := dbFacts(ctx, dbFile)
 	var found checkResult
-	scanErr, err := walkDuringScan(ctx, p, &f, func(ctx context.Context) (err error) {
-		found, err = check(ctx, p, db.CompactRevision, checkOptions{extra: c.decoder(), dir: c.o.Scratch})
+	scanErr, err := walkDuringScan(ctx, dbFile, &scan, func(ctx context.Context) (err error) {
+		found, err = check(ctx, dbFile, db.CompactRevision, checkOptions{validateValue: c.decoder(), spillDir: c.opts.Scratch})
 		return err
 	})
 	if ctx.Err() != nil || scanErr != nil {
 		return errors.Join(ctx.Err(), scanErr)
 	}
-	c.checkChecksum(f)
+	c.checkChecksum(scan)
 	var d *bolt.Defect
 	if errors.As(errors.Join(err, factErr), &d) {
-		found.defects = append(found.defects, d)
+		found.pageDefects = append(found.pageDefects, d)
 	} else if err != nil || factErr != nil {
 		return errors.Join(err, factErr)
 	}
 	c.report.Revision, c.report.CompactRevision = db.Revision, db.CompactRevision
-	c.report.Keys, c.report.Records, c.report.Free = found.keys, found.records, found.freePages*int64(p.Meta.PageSize)
+	c.report.Keys, c.report.Records, c.report.Free = found.liveKeys, found.records, found.freePages*int64(dbFile.Meta.PageSize)
 	c.checkStructure(found, db.ConsistentIndex)
-	if c.o.Level < L3 {
+	if c.opts.Level < L3 {
 		return nil
 	}
-	if err := c.checkContent(ctx, p, found); err != nil {
+	if err := c.checkContent(ctx, dbFile, found); err != nil {
 		return err
 	}
 	return c.checkBoot(ctx)
@@ -299,11 +296,11 @@ func (c *levelChecker) checkFile(ctx context.Context, p *bolt.File) error {
 
 // decoder wraps CheckOptions.Decode to count the encrypted values. It returns nil below L3.
 func (c *levelChecker) decoder() func(key, value []byte) error {
-	if c.o.Decode == nil || c.o.Level < L3 {
+	if c.opts.Decode == nil || c.opts.Level < L3 {
 		return nil
 	}
 	return func(key, value []byte) error {
-		encrypted, err := c.o.Decode(key, value)
+		encrypted, err := c.opts.Decode(key, value)
 		if encrypted {
 			c.report.Encrypted++
 		}
@@ -311,37 +308,37 @@ func (c *levelChecker) decoder() func(key, value []byte) error {
 	}
 }
 
-// checkChecksum runs level L1.
-func (c *levelChecker) checkChecksum(f fileScan) {
-	if !f.hash {
-		c.add(L1, i18n.Textf("a db in a data dir has no checksum"), nil).State = LevelSkipped
+// checkChecksum runs level L1 on the results of a finished scan.
+func (c *levelChecker) checkChecksum(scan fileScan) {
+	if !scan.hash {
+		c.addResult(L1, i18n.Textf("a db in a data dir has no checksum"), nil).State = LevelSkipped
 		return
 	}
-	c.report.SHA256, c.report.Trailer = f.sum, f.trailer
+	c.report.SHA256, c.report.Trailer = scan.sum, scan.trailer
 	var damage []cluster.Damage
-	bad := func(off int64, what i18n.Text) {
+	addDamage := func(off int64, what i18n.Text) {
 		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, off, what))
 	}
-	given := strings.ToLower(c.o.SHA256)
-	if f.trailer == cluster.TrailerMissing && given == "" && c.o.SkipHashCheck {
-		c.add(L1, i18n.Textf("the file has no trailer, and none is required"), nil).State = LevelSkipped
+	wantSum := strings.ToLower(c.opts.SHA256)
+	if scan.trailer == cluster.TrailerMissing && wantSum == "" && c.opts.SkipHashCheck {
+		c.addResult(L1, i18n.Textf("the file has no trailer, and none is required"), nil).State = LevelSkipped
 		return
 	}
 	switch {
-	case given != "" && given != f.sum:
-		bad(-1, i18n.Textf("the file's sha256 is %s, which is not the expected one: it is damaged or a different file", f.sum))
-	case f.trailer == cluster.TrailerWrong:
-		bad(f.body, i18n.Textf("the sha256 trailer does not match: the file has changed since the snapshot was taken"))
-	case f.trailer == cluster.TrailerMissing && given == "" && !c.bare:
-		bad(f.body, i18n.Textf("the sha256 trailer is missing: the file is truncated, or it is a copied db rather than a snapshot"))
+	case wantSum != "" && wantSum != scan.sum:
+		addDamage(-1, i18n.Textf("the file's sha256 is %s, which is not the expected one: it is damaged or a different file", scan.sum))
+	case scan.trailer == cluster.TrailerWrong:
+		addDamage(scan.bodySize, i18n.Textf("the sha256 trailer does not match: the file has changed since the snapshot was taken"))
+	case scan.trailer == cluster.TrailerMissing && wantSum == "" && !c.isMemberDB:
+		addDamage(scan.bodySize, i18n.Textf("the sha256 trailer is missing: the file is truncated, or it is a copied db rather than a snapshot"))
 	}
-	c.add(L1, i18n.Textf("trailer %s", trailerState(f.trailer)), damage)
+	c.addResult(L1, i18n.Textf("trailer %s", trailerState(scan.trailer)), damage)
 }
 
-// checkStructure runs level L2.
+// checkStructure runs level L2. applied is the db's consistent index.
 func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
-	damage := append(defectsToDamage(c.report.DB, found.defects), found.freeListDamage(c.report.DB)...)
-	note := i18n.Textf("%d bytes in use, %d in free pages", found.inUse, c.report.Free)
+	damage := append(defectsToDamage(c.report.DB, found.pageDefects), found.freeListDamage(c.report.DB)...)
+	note := i18n.Textf("%d bytes in use, %d in free pages", found.bytesInUse, c.report.Free)
 	if c.log != nil {
 		for _, d := range c.log.Damage {
 			if d.Kind != cluster.DamageWALMissing {
@@ -349,37 +346,37 @@ func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
 			}
 		}
 		note = joinNotes(note, i18n.Plural(len(c.log.Segments), "%d WAL segment", "%d WAL segments"))
-		if snap := c.log.Snapshot(); snap > applied && len(found.defects) == 0 {
+		if snap := c.log.Snapshot(); snap > applied && len(found.pageDefects) == 0 {
 			damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1, i18n.Textf(
 				"the db has applied entry %d, but the WAL's latest snapshot is at entry %d: etcd refuses to start from an outdated db; `salvor snapshot salvage` can replay the WAL if it goes back far enough", applied, snap)))
 		}
 	}
-	c.add(L2, note, damage)
+	c.addResult(L2, note, damage)
 }
 
 // checkContent runs level L3.
-func (c *levelChecker) checkContent(ctx context.Context, p *bolt.File, found checkResult) error {
-	list, newer := found.content, i18n.Text{}
-	if found.buckets != nil && len(found.defects) == 0 {
-		more, err := checkReferences(ctx, p, found.buckets, found.checker)
+func (c *levelChecker) checkContent(ctx context.Context, dbFile *bolt.File, found checkResult) error {
+	defects, tooNew := found.recordDefects, i18n.Text{}
+	if found.buckets != nil && len(found.pageDefects) == 0 {
+		referenceDefects, err := checkReferences(ctx, dbFile, found.buckets, found.checker)
 		if err != nil {
 			return err
 		}
-		start, why, err := c.checkStartValues(ctx, p, found.buckets)
+		startupDefects, why, err := c.checkStartValues(ctx, dbFile, found.buckets)
 		if err != nil {
 			return err
 		}
-		list, newer = slices.Concat(list, more, start), why
+		defects, tooNew = slices.Concat(defects, referenceDefects, startupDefects), why
 	}
-	note := i18n.Textf("%d revisions, %d live keys", found.records, found.keys)
-	if c.o.Decode == nil {
+	note := i18n.Textf("%d revisions, %d live keys", found.records, found.liveKeys)
+	if c.opts.Decode == nil {
 		note = joinNotes(note, i18n.Textf("values were not decoded"))
 	} else if c.report.Encrypted > 0 {
 		note = joinNotes(note, i18n.Plural(c.report.Encrypted, "%d value is encrypted", "%d values are encrypted"))
 	}
-	r := c.add(L3, note, defectsToDamage(c.report.DB, list))
-	if !newer.IsZero() {
-		note = joinNotes(note, newer)
+	r := c.addResult(L3, note, defectsToDamage(c.report.DB, defects))
+	if !tooNew.IsZero() {
+		note = joinNotes(note, tooNew)
 		r.State, r.Note, r.NoteText, c.report.Passed = LevelFailed, note.String(), note, false
 	}
 	return nil

@@ -34,22 +34,22 @@ func getKeyState(b []byte) keyState {
 // recordChecker decodes every record in the key bucket and checks it against its revision. After
 // the compaction revision, it also checks each record against the previous one of the same key.
 type recordChecker struct {
-	p             *bolt.File
-	compacted     int64
-	tracker       *spill.Tracker[keyState, recordEvent]
-	live, records int64
-	extra         func(key, value []byte) error
-	defects       []*bolt.Defect
-	// bound collects the live keys of the leases in checkOptions.bound.
-	bound map[int64]map[spill.KeyID]bolt.Location
+	file              *bolt.File
+	compacted         int64
+	tracker           *spill.Tracker[keyState, recordEvent]
+	liveKeys, records int64
+	validateValue     func(key, value []byte) error
+	defects           []*bolt.Defect
+	// leaseKeys collects the live keys of the leases in checkOptions.trackedLeases.
+	leaseKeys map[int64]map[spill.KeyID]bolt.Location
 	// leases is the set of existing leases. orphans counts the live keys attached to other leases.
 	leases  map[int64]bool
 	orphans int
-	// keys is the key index, if checkOptions.index is set.
+	// keys is the key index, if checkOptions.keepKeyIndex is set.
 	keys *spill.Table[keyState]
-	// name is the key of the record being checked. If it is nil, the key is read from bucket again.
-	name   []byte
-	bucket bolt.Bucket
+	// currentKey is the key of the record being checked. If it is nil, the key is read from bucket again.
+	currentKey []byte
+	bucket     bolt.Bucket
 }
 
 // recordEvent is one record of a key: the state that it leads to, and its location.
@@ -61,28 +61,28 @@ type recordEvent struct {
 	deleted, invalid, restored bool
 }
 
-func newRecordChecker(p *bolt.File, compacted int64, o checkOptions) *recordChecker {
-	h := &recordChecker{p: p, compacted: compacted, extra: o.extra, leases: map[int64]bool{}}
-	h.tracker = spill.NewTracker(h, o.dir, o.slots)
-	if o.bound != nil {
-		h.bound = map[int64]map[spill.KeyID]bolt.Location{}
-		for id := range o.bound {
-			h.bound[id] = map[spill.KeyID]bolt.Location{}
+func newRecordChecker(dbFile *bolt.File, compacted int64, opts checkOptions) *recordChecker {
+	h := &recordChecker{file: dbFile, compacted: compacted, validateValue: opts.validateValue, leases: map[int64]bool{}}
+	h.tracker = spill.NewTracker(h, opts.spillDir, opts.maxSlots)
+	if opts.trackedLeases != nil {
+		h.leaseKeys = map[int64]map[spill.KeyID]bolt.Location{}
+		for id := range opts.trackedLeases {
+			h.leaseKeys[id] = map[spill.KeyID]bolt.Location{}
 		}
 	}
 	return h
 }
 
-// with returns a visitor for the key bucket that checks each record and then calls also, if not nil.
-func (h *recordChecker) with(also bolt.Visitor) bolt.Visitor {
-	if also == nil {
+// visitor returns a visitor for the key bucket that checks each record and then calls next, if not nil.
+func (h *recordChecker) visitor(next bolt.Visitor) bolt.Visitor {
+	if next == nil {
 		return h.visit
 	}
 	return func(at bolt.Location, key, value []byte) error {
 		if err := h.visit(at, key, value); err != nil {
 			return err
 		}
-		return also(at, key, value)
+		return next(at, key, value)
 	}
 }
 
@@ -111,30 +111,31 @@ func (h *recordChecker) addLease(_ bolt.Location, key, _ []byte) error {
 	return nil
 }
 
+// checkRecord decodes and validates one record, and passes it to the tracker, which calls Step.
 func (h *recordChecker) checkRecord(at bolt.Location, key, value []byte) error {
 	r, err := parseRevision(key)
 	if err != nil {
-		return bolt.NewDefect(h.p.Offset(at), "page %d: %v", at.Page, err)
+		return bolt.NewDefect(h.file.Offset(at), "page %d: %v", at.Page, err)
 	}
 	h.records++
 	kv, err := parseRecord(value)
 	if err != nil {
-		return bolt.NewDefect(h.p.Offset(at), "page %d: the record of revision %d cannot be decoded: %v", at.Page, r.main, err)
+		return bolt.NewDefect(h.file.Offset(at), "page %d: the record of revision %d cannot be decoded: %v", at.Page, r.main, err)
 	}
 	if len(value) == 0 && !r.tombstone {
 		return nil // left by etcdutl's revision bump
 	}
 	invalid := validateRecord(kv, r)
-	h.name = kv.key
+	h.currentKey = kv.key
 	err = h.tracker.Add(kv.key, recordEvent{keyState{kv.create, r.main, kv.version, kv.lease}, at, r.tombstone, invalid != nil, false})
-	if h.name = nil; err != nil {
+	if h.currentKey = nil; err != nil {
 		return err
 	}
-	if invalid == nil && h.extra != nil && !r.tombstone {
-		invalid = h.extra(kv.key, kv.value)
+	if invalid == nil && h.validateValue != nil && !r.tombstone {
+		invalid = h.validateValue(kv.key, kv.value)
 	}
 	if invalid != nil {
-		return bolt.NewDefect(h.p.Offset(at), "page %d: revision %d: %v", at.Page, r.main, invalid)
+		return bolt.NewDefect(h.file.Offset(at), "page %d: revision %d: %v", at.Page, r.main, invalid)
 	}
 	return nil
 }
@@ -149,7 +150,7 @@ func (h *recordChecker) Step(id spill.KeyID, now *keyState, e recordEvent) error
 	}
 	before := *now
 	if before.version != 0 {
-		h.live--
+		h.liveKeys--
 	}
 	*now = keyState{}
 	if !e.deleted {
@@ -157,26 +158,26 @@ func (h *recordChecker) Step(id spill.KeyID, now *keyState, e recordEvent) error
 		if now.version == 0 {
 			now.version = -1 // the key exists even if its record wrongly has version 0
 		}
-		h.live++
+		h.liveKeys++
 	}
-	if h.bound != nil {
-		h.bind(id, before.lease, now.lease, e.at)
+	if h.leaseKeys != nil {
+		h.moveLease(id, before.lease, now.lease, e.at)
 	}
 	if e.invalid || e.mod <= h.compacted {
 		return nil
 	}
 	if problem := checkSequence(e, before); !problem.IsZero() {
-		return bolt.NewDefect(h.p.Offset(e.at), "page %d: revision %d: %s %s", e.at.Page, e.mod, h.nameOf(e.at), problem)
+		return bolt.NewDefect(h.file.Offset(e.at), "page %d: revision %d: %s %s", e.at.Page, e.mod, h.nameOf(e.at), problem)
 	}
 	return nil
 }
 
-// bind records that a key moved from one lease to another. Lease 0 means no lease.
-func (h *recordChecker) bind(id spill.KeyID, from, to int64, at bolt.Location) {
-	if keys := h.bound[from]; from != to && keys != nil {
+// moveLease records that a key moved from one lease to another. Lease 0 means no lease.
+func (h *recordChecker) moveLease(id spill.KeyID, from, to int64, at bolt.Location) {
+	if keys := h.leaseKeys[from]; from != to && keys != nil {
 		delete(keys, id)
 	}
-	if keys := h.bound[to]; keys != nil {
+	if keys := h.leaseKeys[to]; keys != nil {
 		keys[id] = at
 	}
 }
@@ -202,11 +203,11 @@ func checkSequence(e recordEvent, before keyState) i18n.Text {
 
 // nameOf returns the quoted key of the record at the given location.
 func (h *recordChecker) nameOf(at bolt.Location) i18n.Text {
-	name := h.name
+	name := h.currentKey
 	if name == nil {
-		_, value, err := h.p.At(h.bucket, at)
-		rec, wrong := parseRecord(value)
-		if err != nil || wrong != nil {
+		_, value, err := h.file.At(h.bucket, at)
+		rec, parseErr := parseRecord(value)
+		if err != nil || parseErr != nil {
 			return i18n.Textf("an unreadable key")
 		}
 		name = rec.key
@@ -238,11 +239,11 @@ func (h *recordChecker) Unpack(b []byte) (recordEvent, bool) {
 }
 
 // finish checks the spilled records, counts the keys whose lease does not exist, and builds the key
-// index if o.index is set. It reads pages again only to name the key in a defect.
-func (h *recordChecker) finish(ctx context.Context, keys bolt.Bucket, o checkOptions) (err error) {
+// index if opts.keepKeyIndex is set. It reads pages again only to name the key in a defect.
+func (h *recordChecker) finish(ctx context.Context, keys bolt.Bucket, opts checkOptions) (err error) {
 	h.bucket = keys
 	var index *spill.Codec[keyState]
-	if o.index {
+	if opts.keepKeyIndex {
 		index = &spill.Codec[keyState]{Size: keyStateSize, Put: putKeyState, Get: getKeyState}
 	}
 	h.keys, err = h.tracker.Finish(ctx, h.collectDefect, func(v keyState) {
@@ -254,7 +255,7 @@ func (h *recordChecker) finish(ctx context.Context, keys bolt.Bucket, o checkOpt
 	return err
 }
 
-// close releases the key index.
+// close releases the key index. h is nil if the db's records were not checked.
 func (h *recordChecker) close() {
 	if h != nil {
 		h.keys.Close()

@@ -15,50 +15,50 @@ import (
 
 // checkReferences validates the leases, and checks that the leases of keys and the roles of users
 // exist.
-func checkReferences(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, h *recordChecker) ([]*bolt.Defect, error) {
-	var list []*bolt.Defect
-	p.OnDefect = func(d *bolt.Defect) { list = append(list, d) }
-	defer func() { p.OnDefect = nil }()
-	err := eachInBucket(ctx, p, all, schema.Lease.Name(), func(at bolt.Location, key, value []byte) error {
+func checkReferences(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, checker *recordChecker) ([]*bolt.Defect, error) {
+	var defects []*bolt.Defect
+	dbFile.OnDefect = func(d *bolt.Defect) { defects = append(defects, d) }
+	defer func() { dbFile.OnDefect = nil }()
+	err := eachInBucket(ctx, dbFile, buckets, schema.Lease.Name(), func(at bolt.Location, key, value []byte) error {
 		id, ok := leaseID(key)
 		var l leasepb.Lease
 		switch {
 		case !ok:
-			return bolt.NewDefect(p.Offset(at), "invalid lease ID %x", key)
+			return bolt.NewDefect(dbFile.Offset(at), "invalid lease ID %x", key)
 		case proto.Unmarshal(value, &l) != nil:
-			return bolt.NewDefect(p.Offset(at), "lease %x cannot be decoded", id)
+			return bolt.NewDefect(dbFile.Offset(at), "lease %x cannot be decoded", id)
 		case l.GetID() != id || l.GetTTL() <= 0:
-			return bolt.NewDefect(p.Offset(at), "lease %x has a mismatched ID or an invalid TTL (ID %x, TTL %d s)", id, l.GetID(), l.GetTTL())
+			return bolt.NewDefect(dbFile.Offset(at), "lease %x has a mismatched ID or an invalid TTL (ID %x, TTL %d s)", id, l.GetID(), l.GetTTL())
 		}
 		return nil
 	})
 	if err != nil {
-		return list, err
+		return defects, err
 	}
-	if h.orphans > 0 {
-		list = append(list, bolt.NewDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", h.orphans))
+	if checker.orphans > 0 {
+		defects = append(defects, bolt.NewDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", checker.orphans))
 	}
-	more, err := checkAuth(ctx, p, all)
-	return append(list, more...), err
+	more, err := checkAuth(ctx, dbFile, buckets)
+	return append(defects, more...), err
 }
 
 // checkAuth validates users and roles, reading them as the auth store does
 // (server/storage/schema/auth.go).
-func checkAuth(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) ([]*bolt.Defect, error) {
-	var list []*bolt.Defect
+func checkAuth(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket) ([]*bolt.Defect, error) {
+	var defects []*bolt.Defect
 	roles, users := map[string]bool{}, map[string]*authpb.User{}
-	err := eachInBucket(ctx, p, all, schema.AuthRoles.Name(), func(at bolt.Location, key, value []byte) error {
+	err := eachInBucket(ctx, dbFile, buckets, schema.AuthRoles.Name(), func(at bolt.Location, key, value []byte) error {
 		var r authpb.Role
 		if proto.Unmarshal(value, &r) != nil || string(r.GetName()) != string(key) {
-			return bolt.NewDefect(p.Offset(at), "role %q cannot be decoded", key)
+			return bolt.NewDefect(dbFile.Offset(at), "role %q cannot be decoded", key)
 		}
 		roles[string(key)] = true
 		return nil
 	})
-	err = errors.Join(err, eachInBucket(ctx, p, all, schema.AuthUsers.Name(), func(at bolt.Location, key, value []byte) error {
+	err = errors.Join(err, eachInBucket(ctx, dbFile, buckets, schema.AuthUsers.Name(), func(at bolt.Location, key, value []byte) error {
 		u := &authpb.User{}
 		if proto.Unmarshal(value, u) != nil || string(u.GetName()) != string(key) {
-			return bolt.NewDefect(p.Offset(at), "user %q cannot be decoded", key)
+			return bolt.NewDefect(dbFile.Offset(at), "user %q cannot be decoded", key)
 		}
 		users[string(key)] = u
 		return nil
@@ -69,18 +69,18 @@ func checkAuth(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) ([
 	for name, u := range users {
 		for _, r := range u.GetRoles() {
 			if !roles[r] && r != "root" { // etcd allows granting "root" without creating the role
-				list = append(list, bolt.NewDefect(-1, "user %q has role %q, which does not exist", name, r))
+				defects = append(defects, bolt.NewDefect(-1, "user %q has role %q, which does not exist", name, r))
 			}
 		}
 	}
-	flags, err := readBucket(ctx, p, all, schema.Auth.Name())
-	if v, there := flags[string(schema.AuthRevisionKeyName)]; there && !isNumber(v) {
-		list = append(list, bolt.NewDefect(-1, "the auth revision is damaged: etcd may crash at startup"))
+	flags, err := readBucket(ctx, dbFile, buckets, schema.Auth.Name())
+	if v, ok := flags[string(schema.AuthRevisionKeyName)]; ok && !isNumber(v) {
+		defects = append(defects, bolt.NewDefect(-1, "the auth revision is damaged: etcd may crash at startup"))
 	}
 	if enabled := flags[string(schema.AuthEnabledKeyName)]; len(enabled) == 1 && enabled[0] == 1 {
 		if root := users["root"]; root == nil || !slices.Contains(root.GetRoles(), "root") {
-			list = append(list, bolt.NewDefect(-1, "auth is enabled, but there is no root user with the root role, so the cluster cannot be administered"))
+			defects = append(defects, bolt.NewDefect(-1, "auth is enabled, but there is no root user with the root role, so the cluster cannot be administered"))
 		}
 	}
-	return list, err
+	return defects, err
 }

@@ -18,25 +18,25 @@ import (
 // compacted or in the future, or if damage prevents reading. Memory use is bounded: large key sets
 // are spilled to the system's temporary directory.
 func Each(ctx context.Context, dbPath string, atRevision int64, fn func(kv *mvccpb.KeyValue) error) error {
-	p, db, err := openAt(ctx, dbPath, atRevision)
+	dbFile, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	defer p.Close()
-	live, err := buildLiveIndex(ctx, p, db.Revision, false, "")
+	defer dbFile.Close()
+	live, err := buildLiveIndex(ctx, dbFile, db.Revision, false, "")
 	if err != nil {
 		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	var kv mvccpb.KeyValue
-	var stopped error
+	var visitErr error
 	err = live.eachByKey(ctx, func(value []byte) error {
 		if err := proto.Unmarshal(value, &kv); err != nil {
 			return err
 		}
-		stopped = fn(&kv)
-		return stopped
+		visitErr = fn(&kv)
+		return visitErr
 	})
-	if err != nil && stopped == nil && ctx.Err() == nil {
+	if err != nil && visitErr == nil && ctx.Err() == nil {
 		return i18n.Errorf("read %s: %w", dbPath, err)
 	}
 	return err
@@ -55,13 +55,13 @@ func EachLive(ctx context.Context, dbPath string, fn func(key, value []byte) err
 // at atRevision or, if that is 0, at the latest revision. It fails if the revision is compacted or
 // in the future, or if damage prevents reading.
 func ContentOf(ctx context.Context, dbPath string, atRevision int64) (cluster.Content, error) {
-	p, db, err := openAt(ctx, dbPath, atRevision)
+	dbFile, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return cluster.Content{}, i18n.Errorf("read content of %s: %w", dbPath, err)
 	}
-	defer p.Close()
+	defer dbFile.Close()
 	var c cluster.Content
-	live, err := buildLiveIndex(ctx, p, db.Revision, false, "")
+	live, err := buildLiveIndex(ctx, dbFile, db.Revision, false, "")
 	if err == nil {
 		c, err = live.content(ctx, db.Revision, nil)
 	}

@@ -12,7 +12,7 @@ import (
 
 // cloneFile copies a file and syncs the copy. It tries a reflink (FICLONE) first, then an in-kernel
 // copy (copy_file_range), and finally plain reads and writes.
-func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err error) {
+func cloneFile(ctx context.Context, from, to string, onProgress func(n int)) (err error) {
 	src, err := os.Open(from)
 	if err != nil {
 		return err
@@ -28,10 +28,10 @@ func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err erro
 		return err
 	}
 	if unix.IoctlFileClone(int(dst.Fd()), int(src.Fd())) == nil {
-		seen(int(info.Size()))
+		onProgress(int(info.Size()))
 		return dst.Sync()
 	}
-	begun := int64(0)
+	writebackEnd := int64(0)
 	for at := int64(0); at < info.Size(); {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -41,17 +41,17 @@ func cloneFile(ctx context.Context, from, to string, seen func(n int)) (err erro
 			continue
 		}
 		if err != nil || n == 0 {
-			return errors.Join(copyRest(ctx, src, dst, at, seen), dst.Sync())
+			return errors.Join(copyRest(ctx, src, dst, at, onProgress), dst.Sync())
 		}
 		at += int64(n)
-		seen(n)
-		begun = durable.StartWriteback(dst, begun, at)
+		onProgress(n)
+		writebackEnd = durable.StartWriteback(dst, writebackEnd, at)
 	}
 	return dst.Sync()
 }
 
 // copyRest copies src from offset at with plain reads and writes.
-func copyRest(ctx context.Context, src, dst *os.File, at int64, seen func(n int)) error {
+func copyRest(ctx context.Context, src, dst *os.File, at int64, onProgress func(n int)) error {
 	buf := make([]byte, 1<<20)
 	for ctx.Err() == nil {
 		n, readErr := src.ReadAt(buf, at)
@@ -59,7 +59,7 @@ func copyRest(ctx context.Context, src, dst *os.File, at int64, seen func(n int)
 			return err
 		}
 		at += int64(n)
-		seen(n)
+		onProgress(n)
 		if errors.Is(readErr, io.EOF) {
 			return nil
 		} else if readErr != nil {

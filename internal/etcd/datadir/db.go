@@ -21,16 +21,16 @@ import (
 
 // dbFacts reads the small buckets of a db and the end of the key bucket. That takes a few dozen
 // pages regardless of the db's size. It does not set InUse.
-func dbFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
-	db := cluster.DB{Size: p.Size, PageSize: p.Meta.PageSize}
-	all, err := p.Buckets(ctx)
+func dbFacts(ctx context.Context, dbFile *bolt.File) (cluster.DB, error) {
+	db := cluster.DB{Size: dbFile.Size, PageSize: dbFile.Meta.PageSize}
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return db, err
 	}
 	for _, read := range []func(context.Context, *bolt.File, map[string]bolt.Bucket, *cluster.DB) error{
 		readMetaBucket, readMembers, readAlarms, readRevision, readRootUsers,
 	} {
-		if err := read(ctx, p, all, &db); err != nil {
+		if err := read(ctx, dbFile, buckets, &db); err != nil {
 			return db, err
 		}
 	}
@@ -38,16 +38,17 @@ func dbFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
 }
 
 // readBucket reads a small bucket into memory. A missing bucket is treated as empty.
-func readBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte) (map[string][]byte, error) {
-	b, ok := all[string(name)]
+func readBucket(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, name []byte) (map[string][]byte, error) {
+	b, ok := buckets[string(name)]
 	if !ok {
 		return map[string][]byte{}, nil
 	}
-	return p.ReadAll(ctx, b)
+	return dbFile.ReadAll(ctx, b)
 }
 
-func readMetaBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
-	meta, err := readBucket(ctx, p, all, schema.Meta.Name())
+// readMetaBucket sets db's applied index, compaction revision, versions and auth flag.
+func readMetaBucket(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
+	meta, err := readBucket(ctx, dbFile, buckets, schema.Meta.Name())
 	if err != nil {
 		return err
 	}
@@ -57,12 +58,12 @@ func readMetaBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucke
 	db.CompactRevision = max(0,
 		int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])),
 		int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
-	group, err := readBucket(ctx, p, all, schema.Cluster.Name())
+	group, err := readBucket(ctx, dbFile, buckets, schema.Cluster.Name())
 	if err != nil {
 		return err
 	}
 	db.ClusterVersion = string(group[string(schema.ClusterClusterVersionKeyName)])
-	auth, err := readBucket(ctx, p, all, schema.Auth.Name())
+	auth, err := readBucket(ctx, dbFile, buckets, schema.Auth.Name())
 	if err != nil {
 		return err
 	}
@@ -73,11 +74,11 @@ func readMetaBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucke
 
 // readRootUsers lists the users with the root role (server/storage/schema/auth_users.go). No other
 // fact depends on them, so read errors are left for the page check to report.
-func readRootUsers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
+func readRootUsers(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
 	if !db.AuthEnabled {
 		return nil
 	}
-	users, _ := readBucket(ctx, p, all, schema.AuthUsers.Name())
+	users, _ := readBucket(ctx, dbFile, buckets, schema.AuthUsers.Name())
 	for name, value := range users {
 		var u authpb.User
 		if proto.Unmarshal(value, &u) == nil && slices.Contains(u.Roles, "root") {
@@ -96,8 +97,8 @@ func bigEndian(b []byte) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
-func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
-	members, err := readBucket(ctx, p, all, schema.Members.Name())
+func readMembers(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
+	members, err := readBucket(ctx, dbFile, buckets, schema.Members.Name())
 	if err != nil {
 		return err
 	}
@@ -111,7 +112,7 @@ func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, 
 		})
 	}
 	slices.SortFunc(db.Members, func(a, b cluster.MemberEntry) int { return cmp.Compare(a.ID, b.ID) })
-	removed, err := readBucket(ctx, p, all, schema.MembersRemoved.Name())
+	removed, err := readBucket(ctx, dbFile, buckets, schema.MembersRemoved.Name())
 	if err != nil {
 		return err
 	}
@@ -126,11 +127,11 @@ func readMembers(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, 
 	return nil
 }
 
-func readAlarms(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
-	return eachInBucket(ctx, p, all, schema.Alarm.Name(), func(at bolt.Location, key, _ []byte) error {
+func readAlarms(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
+	return eachInBucket(ctx, dbFile, buckets, schema.Alarm.Name(), func(at bolt.Location, key, _ []byte) error {
 		var m etcdserverpb.AlarmMember
 		if err := proto.Unmarshal(key, &m); err != nil {
-			return bolt.NewDefect(p.Offset(at), "an alarm cannot be decoded: %v", err)
+			return bolt.NewDefect(dbFile.Offset(at), "an alarm cannot be decoded: %v", err)
 		}
 		db.Alarms = append(db.Alarms, cluster.Alarm{MemberID: cluster.ID(m.MemberID), Type: m.Alarm.String()})
 		return nil
@@ -139,13 +140,13 @@ func readAlarms(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, d
 
 // readRevision computes the current revision as etcd does at startup (server/storage/mvcc/kvstore.go,
 // restore): the greater of the last record's revision and the compaction revision, and at least 1.
-func readRevision(_ context.Context, p *bolt.File, all map[string]bolt.Bucket, db *cluster.DB) error {
+func readRevision(_ context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
 	db.Revision = max(1, db.CompactRevision)
-	b, ok := all[string(schema.Key.Name())]
+	b, ok := buckets[string(schema.Key.Name())]
 	if !ok {
 		return nil
 	}
-	key, err := p.LastKey(b)
+	key, err := dbFile.LastKey(b)
 	if err != nil || key == nil {
 		return err
 	}
@@ -177,15 +178,15 @@ func parseRevision(b []byte) (revision, error) {
 }
 
 // stableDBFacts is like dbFacts, but retries if a running etcd commits during the read.
-func stableDBFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
+func stableDBFacts(ctx context.Context, dbFile *bolt.File) (cluster.DB, error) {
 	var db cluster.DB
 	var err error
 	for range 20 {
-		db, err = dbFacts(ctx, p)
-		if p.Consistent() || ctx.Err() != nil {
+		db, err = dbFacts(ctx, dbFile)
+		if dbFile.Consistent() || ctx.Err() != nil {
 			return db, err
 		}
-		if err := p.Reload(); err != nil {
+		if err := dbFile.Reload(); err != nil {
 			return db, err
 		}
 	}
@@ -193,10 +194,10 @@ func stableDBFacts(ctx context.Context, p *bolt.File) (cluster.DB, error) {
 }
 
 // eachInBucket visits the elements of the named bucket. A missing bucket is treated as empty.
-func eachInBucket(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket, name []byte, visit bolt.Visitor) error {
-	b, ok := all[string(name)]
+func eachInBucket(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, name []byte, visit bolt.Visitor) error {
+	b, ok := buckets[string(name)]
 	if !ok {
 		return nil
 	}
-	return p.Each(ctx, b, visit)
+	return dbFile.Each(ctx, b, visit)
 }

@@ -21,7 +21,6 @@ func defectsToDamage(path string, defects []*bolt.Defect) []cluster.Damage {
 	return damage
 }
 
-// describeDamage formats a list of damage as one message.
 func describeDamage(list []cluster.Damage) i18n.Text {
 	if len(list) == 0 {
 		return i18n.Textf("its db or WAL is unreadable, or has unexpected IDs")
@@ -39,15 +38,14 @@ func defectCount(n int) i18n.Text { return i18n.Plural(n, "%d defect", "%d defec
 func (c checkResult) damage(path string, metadataErr error) []cluster.Damage {
 	var d *bolt.Defect
 	if errors.As(metadataErr, &d) {
-		c.defects = append(c.defects, d)
+		c.pageDefects = append(c.pageDefects, d)
 	}
 	return append(defectsToDamage(path, c.dataDefects()), c.freeListDamage(path)...)
 }
 
-// freeListDamage returns the defects of the freelist as damage.
 func (c checkResult) freeListDamage(path string) []cluster.Damage {
 	var damage []cluster.Damage
-	for _, d := range c.free {
+	for _, d := range c.freeListDefects {
 		damage = append(damage, cluster.NewDamage(cluster.DamageFreeList, path, d.Offset,
 			i18n.Textf("%s: etcd would corrupt this file by writing to it, but Salvor can restore intact data from it", d.What)))
 	}

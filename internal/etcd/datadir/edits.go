@@ -43,15 +43,15 @@ func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) 
 				continue
 			}
 			revision++
-			at := append(binary.BigEndian.AppendUint64(nil, uint64(revision)), '_', 0, 0, 0, 0, 0, 0, 0, 0)
+			revisionKey := append(binary.BigEndian.AppendUint64(nil, uint64(revision)), '_', 0, 0, 0, 0, 0, 0, 0, 0) // sub-revision 0
 			kv := &mvccpb.KeyValue{Key: []byte(e.Key), Value: value, ModRevision: revision,
 				CreateRevision: cmp.Or(old.GetCreateRevision(), revision), Version: old.GetVersion() + 1, Lease: old.GetLease()}
 			if value == nil {
-				at, kv = append(at, 't'), &mvccpb.KeyValue{Key: kv.Key}
+				revisionKey, kv = append(revisionKey, 't'), &mvccpb.KeyValue{Key: kv.Key}
 			}
 			live[e.Key] = kv
 			b, err := proto.Marshal(kv)
-			if err = errors.Join(err, tx.Bucket([]byte("key")).Put(at, b)); err != nil {
+			if err = errors.Join(err, tx.Bucket([]byte("key")).Put(revisionKey, b)); err != nil {
 				return err
 			}
 		}
@@ -59,6 +59,7 @@ func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) 
 	}), db.Close())
 }
 
+// liveRecordsFor returns the current record of each edited key, or nil for a key that does not exist.
 func liveRecordsFor(ctx context.Context, path string, edits []Edit) (map[string]*mvccpb.KeyValue, error) {
 	live := map[string]*mvccpb.KeyValue{}
 	for _, e := range edits {

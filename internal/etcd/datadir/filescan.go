@@ -27,8 +27,8 @@ const (
 // and optionally computes the checksums and writes a copy.
 type fileScan struct {
 	path string
-	// body is the size of the db. Any bytes after it may be a trailer.
-	body int64
+	// bodySize is the size of the db. Any bytes after it may be a trailer.
+	bodySize int64
 	// hash enables the checksums.
 	hash bool
 	// copyTo, if not nil, receives the first copyBytes bytes.
@@ -38,10 +38,10 @@ type fileScan struct {
 	// addsTrailer computes sum as if the file already had its trailer appended.
 	addsTrailer bool
 
-	sum     string // SHA-256 of the whole file, in hex
-	bodySum []byte // SHA-256 of the body, once it is complete
-	stored  []byte // the file's trailer, if it has one
-	trailer cluster.Trailer
+	sum           string // SHA-256 of the whole file, in hex
+	bodySum       []byte // SHA-256 of the body, once it is complete
+	storedTrailer []byte // the file's trailer, if it has one
+	trailer       cluster.Trailer
 }
 
 // trailerSize is the size of a trailer. The db before it is a multiple of trailerBoundary bytes long.
@@ -66,21 +66,21 @@ func (f *fileScan) run(ctx context.Context) error {
 	defer file.Close()
 	r := newChunkReader(file)
 	defer r.close()
-	d := scanState{fileScan: f, h: sha256.New()}
+	state := scanState{fileScan: f, hasher: sha256.New()}
 	for {
 		b, err := r.nextChunk(ctx)
 		if err != nil {
 			return err
 		}
 		if len(b) == 0 {
-			d.end()
+			state.finish()
 			return nil
 		}
-		if err := d.copy(b); err != nil {
+		if err := state.copy(b); err != nil {
 			return err
 		}
-		d.digest(b)
-		d.advance(b)
+		state.digest(b)
+		state.advance(b)
 	}
 }
 
@@ -112,7 +112,7 @@ func newChunkReader(file *os.File) *chunkReader {
 }
 
 // read alternates between two buffers, filling one while the consumer uses the other.
-func (r *chunkReader) read(from int, out chan<- chunk) {
+func (r *chunkReader) read(firstChunk int, out chan<- chunk) {
 	defer close(out)
 	var bufs [2][]byte
 	for n := 0; ; n++ {
@@ -121,7 +121,7 @@ func (r *chunkReader) read(from int, out chan<- chunk) {
 			b = make([]byte, scanChunk)
 			bufs[n%2] = b
 		}
-		size, err := r.file.ReadAt(b, int64(from+n*scanReaders)*scanChunk)
+		size, err := r.file.ReadAt(b, int64(firstChunk+n*scanReaders)*scanChunk)
 		if errors.Is(err, io.EOF) {
 			err = nil
 		}
@@ -147,26 +147,24 @@ func (r *chunkReader) nextChunk(ctx context.Context) ([]byte, error) {
 	}
 }
 
-// close stops the readers.
 func (r *chunkReader) close() {
 	close(r.stop)
 	r.wait.Wait()
 }
 
-// scanState is the state of a fileScan in progress.
 type scanState struct {
 	*fileScan
-	h    hash.Hash
-	at   int64
-	rest []byte // the bytes after the body
+	hasher    hash.Hash
+	offset    int64  // file offset of the next chunk
+	afterBody []byte // the bytes after the body
 }
 
 // copy writes the part of a chunk that is within copyBytes.
 func (d *scanState) copy(b []byte) error {
-	if d.copyTo == nil || d.at >= d.copyBytes {
+	if d.copyTo == nil || d.offset >= d.copyBytes {
 		return nil
 	}
-	_, err := d.copyTo.Write(b[:min(int64(len(b)), d.copyBytes-d.at)])
+	_, err := d.copyTo.Write(b[:min(int64(len(b)), d.copyBytes-d.offset)])
 	return err
 }
 
@@ -175,41 +173,41 @@ func (d *scanState) digest(b []byte) {
 	if !d.hash {
 		return
 	}
-	if left := d.body - d.at; left > 0 {
-		d.h.Write(b[:min(int64(len(b)), left)])
+	if left := d.bodySize - d.offset; left > 0 {
+		d.hasher.Write(b[:min(int64(len(b)), left)])
 		if int64(len(b)) >= left {
-			d.bodySum = d.h.Sum(nil)
+			d.bodySum = d.hasher.Sum(nil)
 		}
 	}
-	if from := max(d.body-d.at, 0); from < int64(len(b)) {
-		d.rest = append(d.rest, b[from:]...)
+	if from := max(d.bodySize-d.offset, 0); from < int64(len(b)) {
+		d.afterBody = append(d.afterBody, b[from:]...)
 	}
 }
 
 func (d *scanState) advance(b []byte) {
-	d.at += int64(len(b))
+	d.offset += int64(len(b))
 	if d.onProgress != nil {
 		d.onProgress(len(b))
 	}
 }
 
-// end verifies the trailer and computes the checksum of the whole file.
-func (d *scanState) end() {
+// finish verifies the trailer and computes the checksum of the whole file.
+func (d *scanState) finish() {
 	if !d.hash {
 		return
 	}
 	if d.addsTrailer {
-		d.rest = d.bodySum
+		d.afterBody = d.bodySum
 	}
 	d.trailer = cluster.TrailerMissing
-	if body, has := splitTrailer(d.at); has && body == d.body {
-		d.trailer, d.stored = cluster.TrailerWrong, d.rest
-		if bytes.Equal(d.bodySum, d.rest) {
+	if body, has := splitTrailer(d.offset); has && body == d.bodySize {
+		d.trailer, d.storedTrailer = cluster.TrailerWrong, d.afterBody
+		if bytes.Equal(d.bodySum, d.afterBody) {
 			d.trailer = cluster.TrailerGood
 		}
 	}
-	d.h.Write(d.rest)
-	d.sum = hex.EncodeToString(d.h.Sum(nil))
+	d.hasher.Write(d.afterBody)
+	d.sum = hex.EncodeToString(d.hasher.Sum(nil))
 }
 
 // TrailerError reports that a snapshot's checksum trailer is missing or wrong.
@@ -249,20 +247,20 @@ func errTrailer(path string, t cluster.Trailer) error { return &TrailerError{Pat
 
 // trailerError returns the error for a scan that found a missing or wrong trailer.
 func (f *fileScan) trailerError(path string) error {
-	return &TrailerError{Path: path, Trailer: f.trailer, Expected: f.stored, Got: f.bodySum}
+	return &TrailerError{Path: path, Trailer: f.trailer, Expected: f.storedTrailer, Got: f.bodySum}
 }
 
 // walkDuringScan runs a sequential scan of the file and a tree walk concurrently. A failed scan
 // cancels the walk. A failed walk lets the scan finish, so that its checksums are still available.
-func walkDuringScan(ctx context.Context, p *bolt.File, f *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
-	p.ReadAhead = true
+func walkDuringScan(ctx context.Context, dbFile *bolt.File, scan *fileScan, walk func(ctx context.Context) error) (scanErr, walkErr error) {
+	dbFile.ReadAhead = true
 	scanCtx, stopScan := context.WithCancel(ctx)
 	defer stopScan()
 	walkCtx, stopWalk := context.WithCancel(ctx)
 	defer stopWalk()
 	done := make(chan error, 1)
 	go func() {
-		err := f.run(scanCtx)
+		err := scan.run(scanCtx)
 		if err != nil {
 			stopWalk()
 		}

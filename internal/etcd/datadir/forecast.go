@@ -18,10 +18,10 @@ const maxForecast = 100_000
 // Counting entries is not enough: most are conditional transactions, and those that lose a conflict
 // change nothing. So it simulates them against the state of the keys that they refer to.
 type forecast struct {
-	t wal.Tail
-	// last holds the latest record of each key that the entries refer to, or that is attached to a
+	tail wal.Tail
+	// latest holds the latest record of each key that the entries refer to, or that is attached to a
 	// lease that they revoke.
-	last    map[string]*lastRecord
+	latest  map[string]*lastRecord
 	revoked map[int64]bool
 	// revisions is the result, and exact reports whether it is valid.
 	revisions int64
@@ -36,21 +36,21 @@ type lastRecord struct {
 
 // newForecast collects the keys and leases used by the entries that db has not applied. It returns
 // nil if an exact count is not possible.
-func newForecast(ctx context.Context, l *wal.Log, db cluster.DB) *forecast {
-	t, ok := l.After(db.ConsistentIndex)
-	if !ok || !l.Intact || db.AuthEnabled || len(db.Alarms) > 0 {
+func newForecast(ctx context.Context, walLog *wal.Log, db cluster.DB) *forecast {
+	t, ok := walLog.After(db.ConsistentIndex)
+	if !ok || !walLog.Intact || db.AuthEnabled || len(db.Alarms) > 0 {
 		return nil
 	}
-	f := &forecast{t: t, last: map[string]*lastRecord{}, revoked: map[int64]bool{}}
-	if f.t.Remaining() > maxForecast {
+	f := &forecast{tail: t, latest: map[string]*lastRecord{}, revoked: map[int64]bool{}}
+	if f.tail.Remaining() > maxForecast {
 		return nil
 	}
-	name := func(key []byte) { f.last[string(key)] = &lastRecord{} }
-	if err := f.t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+	trackKey := func(key []byte) { f.latest[string(key)] = &lastRecord{} }
+	if err := f.tail.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
 		if ref.Revokes {
 			f.revoked[wire.RevokedLease(raw.Data)] = true
 		} else if ref.Writes {
-			wire.EachKey(raw.Data, name)
+			wire.EachKey(raw.Data, trackKey)
 		}
 		return nil
 	}); err != nil {
@@ -69,15 +69,15 @@ func (f *forecast) visit(_ bolt.Location, key, value []byte) error {
 	if err != nil {
 		return nil
 	}
-	last := f.last[string(kv.key)]
+	last := f.latest[string(kv.key)]
 	if last == nil {
 		if !f.revoked[kv.lease] || r.tombstone {
 			return nil
 		}
 		last = &lastRecord{}
-		f.last[string(kv.key)] = last
+		f.latest[string(kv.key)] = last
 	}
-	if r.main < last.at.main || r.main == last.at.main && r.sub < last.at.sub {
+	if r.main < last.at.main || r.main == last.at.main && r.sub < last.at.sub { // older than the one kept
 		return nil
 	}
 	*last = lastRecord{at: r}
@@ -88,27 +88,28 @@ func (f *forecast) visit(_ bolt.Location, key, value []byte) error {
 }
 
 // run simulates the entries on the collected state. It writes nothing.
-func (f *forecast) run(ctx context.Context, p *bolt.File, db cluster.DB) {
-	all, err := p.Buckets(ctx)
+func (f *forecast) run(ctx context.Context, dbFile *bolt.File, db cluster.DB) {
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return
 	}
-	a := &appender{p: p, keys: spill.NewTable[keyState](), bound: boundKeys{}, rev: db.Revision, compacted: -1}
-	if a.rewritten, err = readBuckets(ctx, p, all, appenderBuckets()); err != nil {
+	a := &appender{source: dbFile, keys: spill.NewTable[keyState](), leaseKeys: keysByLease{}, rev: db.Revision, compacted: -1}
+	if a.rewritten, err = readBuckets(ctx, dbFile, buckets, appenderBuckets()); err != nil {
 		return
 	}
 	for id := range f.revoked {
-		a.bound[id] = map[string]struct{}{}
+		a.leaseKeys[id] = map[string]struct{}{}
 	}
-	for key, last := range f.last {
+	for key, last := range f.latest {
 		if last.version > 0 {
 			h, _ := a.keys.At([]byte(key))
 			*h = last.keyState
-			a.bound.move([]byte(key), 0, a.leaseOrZero(last.lease))
+			a.leaseKeys.move([]byte(key), 0, a.leaseOrZero(last.lease))
 		}
 	}
-	err = f.t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+	err = f.tail.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
 		_, ok, err := a.apply(raw, ref.Index, ref.Term)
+		// An entry that the appender cannot simulate matters only if it can change the number of revisions.
 		if err == nil && !ok && (ref.Writes || mayBlockWrites(raw.Data)) {
 			err = errNeedsApplier
 		}

@@ -30,15 +30,15 @@ type KVHash struct {
 // will remove, and tombstones at exactly the compaction revision, which etcd versions treat
 // differently. Two members' hashes are comparable if their Revision and CompactRevision are equal.
 func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, error) {
-	p, db, err := openAt(ctx, dbPath, atRevision)
+	dbFile, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
 	}
-	defer p.Close()
+	defer dbFile.Close()
 	k := KVHash{Revision: db.Revision, CompactRevision: cmp.Or(db.CompactRevision, -1)}
-	s, err := buildLiveIndex(ctx, p, db.Revision, true, "")
+	index, err := buildLiveIndex(ctx, dbFile, db.Revision, true, "")
 	if err == nil {
-		err = k.sum(ctx, s)
+		err = k.compute(ctx, index)
 	}
 	if err != nil {
 		return KVHash{}, i18n.Errorf("hash %s: %w", dbPath, err)
@@ -46,15 +46,16 @@ func HashKVOf(ctx context.Context, dbPath string, atRevision int64) (KVHash, err
 	return k, nil
 }
 
-func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
-	k.Keys = s.keys
-	if s.emptyKeyRecord > 0 && s.live.has(s.emptyKeyRecord-1) {
+// compute sets Keys and Hash. index must be the live index at k.Revision.
+func (k *KVHash) compute(ctx context.Context, index *liveIndex) error {
+	k.Keys = index.keys
+	if index.emptyKeyRecord > 0 && index.live.has(index.emptyKeyRecord-1) {
 		k.Keys--
 	}
 	table := crc32.MakeTable(crc32.Castagnoli)
 	k.Hash = crc32.Update(0, table, schema.Key.Name())
 	ordinal := -1
-	return s.p.Each(ctx, s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
+	return index.file.Each(ctx, index.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		ordinal++
 		r, err := parseRevision(key)
 		if err != nil {
@@ -62,7 +63,7 @@ func (k *KVHash) sum(ctx context.Context, s *liveIndex) error {
 		}
 		switch {
 		case r.main > k.Revision,
-			r.main <= k.CompactRevision && s.keys > 0 && !s.live.has(ordinal),
+			r.main <= k.CompactRevision && index.keys > 0 && !index.live.has(ordinal), // the compaction will remove it
 			r.main == k.CompactRevision && r.tombstone:
 			return nil
 		}

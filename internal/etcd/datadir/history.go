@@ -21,28 +21,28 @@ import (
 //
 // Neither etcd nor etcdutl leaves a db with a snapshot trailer, so dbs without one are not read.
 // Read errors are ignored here, because other checks report them as damage.
-func checkCopiedSnapshot(ctx context.Context, l *wal.Log, path string, db cluster.DB) []cluster.Damage {
+func checkCopiedSnapshot(ctx context.Context, walLog *wal.Log, path string, db cluster.DB) []cluster.Damage {
 	if _, trailer := splitTrailer(db.Size); !trailer {
 		return nil
 	}
-	h := compareWrites(ctx, l, path, db)
-	restored := l.RestoredAt() > 0
+	writes := compareWrites(ctx, walLog, path, db)
+	restored := walLog.RestoredAt() > 0
 	// A missing write proves a mismatch unless the request may have failed. Even then, a snapshot that
 	// has none of a restored WAL's writes must be from before the restore.
-	lacksWrite := h.firstMissing > 0 && (!h.mayHaveFailed || restored && h.found == 0)
+	lacksWrite := writes.firstMissing > 0 && (!writes.mayHaveFailed || restored && writes.found == 0)
 	// If a restored WAL is intact but ends before the snapshot's index, the snapshot must have at
 	// least one of its writes.
-	sharesNoWrite := !h.reaches && l.Intact && restored && h.puts > 0 && h.found == 0
+	sharesNoWrite := !writes.reachesDB && walLog.Intact && restored && writes.puts > 0 && writes.found == 0
 	var what i18n.Text
 	switch {
 	case lacksWrite:
-		what = i18n.Textf("the db is a snapshot with applied index %d, but it lacks the write in WAL entry %d", db.ConsistentIndex, h.firstMissing)
+		what = i18n.Textf("the db is a snapshot with applied index %d, but it lacks the write in WAL entry %d", db.ConsistentIndex, writes.firstMissing)
 	case sharesNoWrite:
 		what = i18n.Textf("the db is a snapshot with applied index %d, but it contains none of the WAL's writes", db.ConsistentIndex)
 	default:
 		return nil
 	}
-	return []cluster.Damage{cluster.NewDamage(cluster.DamageOtherLog, l.Dir, -1, what)}
+	return []cluster.Damage{cluster.NewDamage(cluster.DamageOtherLog, walLog.Dir, -1, what)}
 }
 
 // Relation is what the writes in a snapshot and in a WAL prove about their histories.
@@ -66,14 +66,14 @@ func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.Sn
 		return out
 	}
 	for i, s := range snapshots {
-		h := compareWrites(ctx, l, s.Path, s.DB.Value)
+		writes := compareWrites(ctx, l, s.Path, s.DB.Value)
 		// The histories differ if the snapshot has a write that the WAL lacks, or lacks one that cannot
 		// have failed. Either is proof only if the WAL reaches the snapshot's applied index.
-		diverges := h.foreignWrite || h.firstMissing > 0 && !h.mayHaveFailed
+		diverges := writes.foreignWrite || writes.firstMissing > 0 && !writes.mayHaveFailed
 		switch {
-		case h.reaches && diverges:
+		case writes.reachesDB && diverges:
 			out[i] = Forked
-		case h.firstMissing == 0 && h.found > 0:
+		case writes.firstMissing == 0 && writes.found > 0:
 			out[i] = SameHistory
 		}
 	}
@@ -82,9 +82,9 @@ func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.Sn
 
 // writeComparison is the result of looking for a WAL's writes in a db. The zero value proves nothing.
 type writeComparison struct {
-	// reaches means that the WAL extends to the db's applied index. mayHaveFailed means that auth or an
+	// reachesDB means that the WAL extends to the db's applied index. mayHaveFailed means that auth or an
 	// alarm may have rejected requests.
-	reaches, mayHaveFailed bool
+	reachesDB, mayHaveFailed bool
 	// firstMissing is the first entry whose write the db provably lacks, or 0.
 	firstMissing uint64
 	// puts counts the keys whose last write in the WAL is a put, and found those that the db has.
@@ -94,18 +94,19 @@ type writeComparison struct {
 }
 
 // compareWrites looks in the db for the WAL's writes up to the db's applied index.
-func compareWrites(ctx context.Context, l *wal.Log, path string, db cluster.DB) writeComparison {
-	t, reaches := l.Around(db.ConsistentIndex)
+func compareWrites(ctx context.Context, walLog *wal.Log, path string, db cluster.DB) writeComparison {
+	t, reachesDB := walLog.Around(db.ConsistentIndex)
 	last := db.ConsistentIndex
-	if !reaches {
-		last = min(last, t.Last(), l.Commit())
+	if !reachesDB {
+		last = min(last, t.Last(), walLog.Commit())
 	}
-	c := expectedWrites{keys: map[string]*expectedWrite{}, values: map[[sha256.Size]byte]bool{}, mayHaveFailed: db.AuthEnabled || len(db.Alarms) > 0}
-	if last < t.Next || c.collect(ctx, t, last) != nil || len(c.keys) == 0 || c.readDB(ctx, path) != nil {
+	expected := expectedWrites{keys: map[string]*expectedWrite{}, values: map[[sha256.Size]byte]bool{}, mayHaveFailed: db.AuthEnabled || len(db.Alarms) > 0}
+	if last < t.Next || expected.collect(ctx, t, last) != nil || len(expected.keys) == 0 || expected.readDB(ctx, path) != nil {
 		return writeComparison{}
 	}
-	lacking, puts, found := c.compare(reaches, db.CompactRevision > 0)
-	return writeComparison{reaches, c.mayHaveFailed, lacking, puts, found, found > 0 && !c.reusesValues && !c.values[sha256.Sum256(c.newest)]}
+	lacking, puts, found := expected.compare(reachesDB, db.CompactRevision > 0)
+	foreignWrite := found > 0 && !expected.reusesValues && !expected.values[sha256.Sum256(expected.newestValue)]
+	return writeComparison{reachesDB, expected.mayHaveFailed, lacking, puts, found, foreignWrite}
 }
 
 // expectedWrites is what a db must contain, key by key, if it applied a WAL's entries.
@@ -120,26 +121,26 @@ type expectedWrites struct {
 	// value.
 	values       map[[sha256.Size]byte]bool
 	reusesValues bool
-	// newest is the last value stored in the db.
-	newest []byte
+	// newestValue is the last value stored in the db.
+	newestValue []byte
 }
 
 // expectedWrite is a key's last write in the WAL, together with the key's state in the db.
 type expectedWrite struct {
 	index uint64
-	// plain means that the write succeeds whenever its guard holds. guard is as in Write.Guard.
-	plain, put bool
-	guard      int64
-	value      [sha256.Size]byte
-	// mod is the key's mod revision in the db, or 0 if it does not exist. seen means that some
+	// predictable means that the write succeeds whenever its guard holds. guard is as in walstream.Write.Guard.
+	predictable, isPut bool
+	guard              int64
+	value              [sha256.Size]byte
+	// mod is the key's mod revision in the db, or 0 if it does not exist. valueFound means that some
 	// revision of the key in the db has the value.
-	mod  int64
-	seen bool
+	mod        int64
+	valueFound bool
 }
 
 // collect records the writes of the entries up to index last.
-func (c *expectedWrites) collect(ctx context.Context, t wal.Tail, last uint64) error {
-	return t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+func (c *expectedWrites) collect(ctx context.Context, tail wal.Tail, last uint64) error {
+	return tail.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
 		if ref.Index > last || len(raw.Data) == 0 {
 			return nil
 		}
@@ -151,17 +152,18 @@ func (c *expectedWrites) collect(ctx context.Context, t wal.Tail, last uint64) e
 		case req.AuthDisable != nil, req.GetAlarm().GetAction() != etcdserverpb.AlarmRequest_GET:
 			c.mayHaveFailed = true
 		case ref.Writes:
-			c.addWrite(expectedWrite{index: ref.Index, plain: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
+			c.addWrite(expectedWrite{index: ref.Index, predictable: true, guard: -1}, req.GetPut(), req.GetDeleteRange(), req.GetTxn())
 		}
 		return nil
 	})
 }
 
+// addWrite records w as the last write of each key in a request. At most one of put, del and txn is set.
 func (c *expectedWrites) addWrite(w expectedWrite, put *etcdserverpb.PutRequest, del *etcdserverpb.DeleteRangeRequest, txn *etcdserverpb.TxnRequest) {
 	switch {
 	case put != nil:
-		w.put, w.value = true, sha256.Sum256(put.Value)
-		w.plain = w.plain && put.Lease == 0 && !put.IgnoreValue && !put.IgnoreLease
+		w.isPut, w.value = true, sha256.Sum256(put.Value)
+		w.predictable = w.predictable && put.Lease == 0 && !put.IgnoreValue && !put.IgnoreLease
 		c.keys[string(put.Key)], c.values[w.value] = &w, true
 		c.reusesValues = c.reusesValues || put.IgnoreValue
 	case del != nil && len(del.RangeEnd) > 0:
@@ -170,12 +172,12 @@ func (c *expectedWrites) addWrite(w expectedWrite, put *etcdserverpb.PutRequest,
 		c.keys[string(del.Key)] = &w
 	case txn != nil:
 		guard, ok := guardOf(txn)
-		w.plain, w.guard = w.plain && ok, guard
+		w.predictable, w.guard = w.predictable && ok, guard
 		for _, ops := range [][]*etcdserverpb.RequestOp{txn.Success, txn.Failure} {
 			for _, op := range ops {
 				c.addWrite(w, op.GetRequestPut(), op.GetRequestDeleteRange(), op.GetRequestTxn())
 			}
-			w.plain = false
+			w.predictable = false // for the failure branch
 		}
 	}
 }
@@ -196,30 +198,30 @@ func guardOf(txn *etcdserverpb.TxnRequest) (revision int64, ok bool) {
 
 // readDB records the state of the expected keys in the db at path.
 func (c *expectedWrites) readDB(ctx context.Context, path string) error {
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if err != nil {
 		return err
 	}
-	defer p.Close()
-	all, err := p.Buckets(ctx)
+	defer dbFile.Close()
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return err
 	}
-	return p.Each(ctx, all[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
+	return dbFile.Each(ctx, buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
 			return err
 		}
 		kv, err := parseRecord(value)
 		if !r.tombstone && len(kv.key) > 0 { // a revision bump leaves a record without a key
-			c.newest = append(c.newest[:0], kv.value...)
+			c.newestValue = append(c.newestValue[:0], kv.value...)
 		}
 		switch w := c.keys[string(kv.key)]; {
 		case w == nil:
 		case r.tombstone:
 			w.mod = 0
 		default:
-			w.mod, w.seen = r.main, w.seen || w.put && sha256.Sum256(kv.value) == w.value
+			w.mod, w.valueFound = r.main, w.valueFound || w.isPut && sha256.Sum256(kv.value) == w.value
 		}
 		return err
 	})
@@ -228,26 +230,26 @@ func (c *expectedWrites) readDB(ctx context.Context, path string) error {
 // compare returns the first entry whose write the db provably lacks, the number of puts, and how many
 // of them the db has. Compaction keeps only a key's last write, and which write that is can be known
 // only if the WAL reaches the db's applied index.
-func (c *expectedWrites) compare(reaches, compacted bool) (lacking uint64, puts, found int) {
+func (c *expectedWrites) compare(reachesDB, compacted bool) (lacking uint64, puts, found int) {
 	for _, w := range c.keys {
-		if !w.plain {
+		if !w.predictable {
 			continue
 		}
-		if w.put {
+		if w.isPut {
 			puts++
 		}
-		last, lacks := reaches && w.index > c.lastRangeDelete, false
+		isFinal, lacks := reachesDB && w.index > c.lastRangeDelete, false // final: no later put or delete affects the key
 		switch {
-		case w.seen:
+		case w.valueFound:
 			found++
 		case w.guard > 0:
 			lacks = w.mod == w.guard // the guard still holds, so the write would have succeeded
-		case w.guard == 0:
-			lacks = w.put && w.mod == 0 && last && w.index > c.lastRevoke
-		case w.put:
-			lacks = last || !compacted
-		default:
-			lacks = reaches && w.mod > 0
+		case w.guard == 0: // the key had to be absent, and it still is
+			lacks = w.isPut && w.mod == 0 && isFinal && w.index > c.lastRevoke
+		case w.isPut:
+			lacks = isFinal || !compacted
+		default: // an unconditional delete
+			lacks = reachesDB && w.mod > 0
 		}
 		if lacks && (lacking == 0 || w.index < lacking) {
 			lacking = w.index

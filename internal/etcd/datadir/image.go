@@ -19,25 +19,25 @@ import (
 
 // sourceFingerprint hashes the paths, sizes and modification times of a source's files, so that any
 // write to them changes the result.
-func sourceFingerprint(s Source) (string, error) {
+func sourceFingerprint(src Source) (string, error) {
 	h := sha256.New()
-	note := func(path string) error {
+	hashFileInfo := func(path string) error {
 		info, err := os.Stat(path)
 		if err == nil {
 			fmt.Fprintf(h, "%q %d %d\n", path, info.Size(), info.ModTime().UnixNano())
 		}
 		return err
 	}
-	if err := note(s.DB); err != nil && (s.WALDir == "" || !errors.Is(err, fs.ErrNotExist)) {
+	if err := hashFileInfo(src.DB); err != nil && (src.WALDir == "" || !errors.Is(err, fs.ErrNotExist)) {
 		return "", err
 	}
-	if s.WALDir != "" {
-		names, err := wal.SegmentNames(s.WALDir)
+	if src.WALDir != "" {
+		names, err := wal.SegmentNames(src.WALDir)
 		if err != nil {
 			return "", i18n.Errorf("read the WAL: %w", err)
 		}
 		for _, n := range names {
-			if err := note(filepath.Join(s.WALDir, n.Name)); err != nil {
+			if err := hashFileInfo(filepath.Join(src.WALDir, n.Name)); err != nil {
 				return "", err
 			}
 		}
@@ -46,8 +46,8 @@ func sourceFingerprint(s Source) (string, error) {
 }
 
 // loadExistingImage reports whether the image out exists. If so, it reads out.json into report, and
-// fails unless same returns true and the image has the checksum that the report gives.
-func loadExistingImage(ctx context.Context, out string, report any, same func() bool, sha256 *string) (bool, error) {
+// fails unless sameSource returns true and the image has the checksum *wantSum, a field of report.
+func loadExistingImage(ctx context.Context, out string, report any, sameSource func() bool, wantSum *string) (bool, error) {
 	if _, err := os.Stat(out); errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	} else if err != nil {
@@ -57,14 +57,14 @@ func loadExistingImage(ctx context.Context, out string, report any, same func() 
 	if err == nil {
 		err = json.Unmarshal(b, report)
 	}
-	if err != nil || !same() {
+	if err != nil || !sameSource() {
 		return false, i18n.Errorf("%s already exists and was not created from this source: choose another name", out)
 	}
 	sum, trailer, err := hashFile(ctx, out)
 	if err != nil {
 		return false, err
 	}
-	if sum != *sha256 || trailer != cluster.TrailerGood {
+	if sum != *wantSum || trailer != cluster.TrailerGood {
 		return false, i18n.Errorf("%s already exists but does not match its report: choose another name", out)
 	}
 	return true, nil
@@ -72,27 +72,27 @@ func loadExistingImage(ctx context.Context, out string, report any, same func() 
 
 // finalizeImage turns a db into a snapshot file. It verifies every page and record in one pass, and
 // appends the SHA-256 of the pages, as etcd's Snapshot call does
-// (server/etcdserver/api/v3rpc/maintenance.go). It syncs the file and describes it in r.
-func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter) error {
-	p, err := bolt.Open(part)
+// (server/etcdserver/api/v3rpc/maintenance.go). It syncs the file and describes it in report.
+func finalizeImage(ctx context.Context, part string, report *Report, meter *progressMeter) error {
+	dbFile, err := bolt.Open(part)
 	if err != nil {
 		return err
 	}
-	defer p.Close()
-	facts, err := dbFacts(ctx, p)
+	defer dbFile.Close()
+	facts, err := dbFacts(ctx, dbFile)
 	if err != nil {
 		return i18n.Errorf("the new snapshot failed verification: %w", err)
 	}
-	f := fileScan{path: part, body: p.Size, hash: true, addsTrailer: true, onProgress: m.addInt}
+	scan := fileScan{path: part, bodySize: dbFile.Size, hash: true, addsTrailer: true, onProgress: meter.addInt}
 	var db examinedDB
 	var damage []cluster.Damage
 	dir := filepath.Dir(part)
-	s := newLiveIndex(p, facts.Revision, dir)
-	defer s.close()
-	scanErr, err := walkDuringScan(ctx, p, &f, func(ctx context.Context) (err error) {
-		db, damage, err = examine(ctx, p, part, checkOptions{also: s.visitor(false), dir: dir})
+	index := newLiveIndex(dbFile, facts.Revision, dir)
+	defer index.close()
+	scanErr, err := walkDuringScan(ctx, dbFile, &scan, func(ctx context.Context) (err error) {
+		db, damage, err = examine(ctx, dbFile, part, checkOptions{onRecord: index.visitor(false), spillDir: dir})
 		if err == nil {
-			err = s.finish(ctx)
+			err = index.finish(ctx)
 		}
 		return err
 	})
@@ -105,13 +105,13 @@ func finalizeImage(ctx context.Context, part string, r *Report, m *progressMeter
 	if len(damage) > 0 {
 		return i18n.Errorf("the new snapshot failed verification with %s, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
-	s.buckets = db.checked.buckets
-	if r.Content, err = s.content(ctx, facts.Revision, nil); err != nil {
+	index.buckets = db.checked.buckets
+	if report.Content, err = index.content(ctx, facts.Revision, nil); err != nil {
 		return err
 	}
-	r.SHA256, r.Bytes, r.Revision, r.Keys = f.sum, p.Size+trailerSize, facts.Revision, db.keys
-	m.add(m.total)
-	return addTrailer(part, p.Size, f.bodySum)
+	report.SHA256, report.Bytes, report.Revision, report.Keys = scan.sum, dbFile.Size+trailerSize, facts.Revision, db.keys
+	meter.add(meter.total)
+	return addTrailer(part, dbFile.Size, scan.bodySum)
 }
 
 // addTrailer writes sum at offset at, after the last page, and syncs the file.
@@ -156,7 +156,6 @@ func writeJSON(path string, v any) error {
 	return syncPath(filepath.Dir(path))
 }
 
-// syncPath fsyncs a file or a directory.
 func syncPath(path string) error {
 	f, err := os.Open(path)
 	if err != nil {

@@ -40,7 +40,7 @@ func QuickInspect(ctx context.Context, dataDir, walDir string) (cluster.DataDir,
 // InspectCopy is like [Inspect], or [QuickInspect] if quick is set, for a directory that an operator
 // copied or moved aside. dir is either a data dir or a renamed "member" directory.
 func InspectCopy(ctx context.Context, dir, walDir string, quick bool) (cluster.DataDir, error) {
-	d, _, err := inspectDir(ctx, dir, walDir, checkOptions{quick: quick, bare: MemberDir(dir) == dir})
+	d, _, err := inspectDir(ctx, dir, walDir, checkOptions{quick: quick, noMemberDir: MemberDir(dir) == dir})
 	return d, err
 }
 
@@ -56,10 +56,10 @@ func MemberDir(dir string) string {
 	return member
 }
 
-// inspectDir implements Inspect. If opts.objects is set, the caller must close the returned Objects.
+// inspectDir implements Inspect. If opts.keepObjects is set, the caller must close the returned Objects.
 func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) (cluster.DataDir, *Objects, error) {
 	member := filepath.Join(dataDir, "member")
-	if opts.bare {
+	if opts.noMemberDir {
 		member = dataDir
 	}
 	walDir = cmp.Or(walDir, filepath.Join(member, "wal"))
@@ -68,7 +68,8 @@ func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) 
 	if err != nil {
 		return d, unavailableObjects(err), i18n.Errorf("inspect %s: %w", dataDir, err)
 	}
-	if d.State = state; opts.bare && state == cluster.DirForeign {
+	d.State = state
+	if opts.noMemberDir && state == cluster.DirForeign { // dirState expects a "member" directory
 		d.State = cluster.DirData
 	}
 	d.MountPoint = IsMountPoint(dataDir)
@@ -81,9 +82,9 @@ func inspectDir(ctx context.Context, dataDir, walDir string, opts checkOptions) 
 		d.Log, d.DB = cluster.Unknown[cluster.Log]("%s", why), cluster.Unknown[cluster.DB]("%s", why)
 		return d, unavailableObjects(why.Err()), nil
 	}
-	own := filepath.Join(member, "snap", "db")
-	db := effectiveDB(ctx, own, walDir)
-	if db != own {
+	ownDB := filepath.Join(member, "snap", "db")
+	db := effectiveDB(ctx, ownDB, walDir)
+	if db != ownDB {
 		d.Received = db
 	}
 	objects, log, predicted := inspectDB(ctx, &d, db, opts)
@@ -106,7 +107,7 @@ func noDataReason(state cluster.DirState) i18n.Text {
 // inspectDB sets d's db facts and returns the db's objects. For a stopped member it reads the WAL
 // first, and returns it together with a forecast of the revisions that it will add.
 func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkOptions) (*Objects, *wal.Log, *forecast) {
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
 		if damage, ok := asDamage(path, err); ok {
@@ -115,18 +116,19 @@ func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkO
 		return unavailableObjects(err), nil, nil
 	}
 	var log *wal.Log
-	if !p.InUse && !opts.quick {
+	if !dbFile.InUse && !opts.quick {
 		if log, err = wal.Read(ctx, d.WALDir, false); err != nil {
 			log = nil // inspectWAL reports the error
-		} else if facts, err := stableDBFacts(ctx, p); err == nil {
+		} else if facts, err := stableDBFacts(ctx, dbFile); err == nil {
 			opts.forecast = newForecast(ctx, log, facts)
 		}
 	}
 	if info, err := os.Stat(path); err == nil {
 		d.Modified = info.ModTime()
 	}
-	db, damage, objects, err := examineWithObjects(ctx, p, path, opts)
-	if d.DB = cluster.Is(db.DB); err != nil {
+	db, damage, objects, err := examineWithObjects(ctx, dbFile, path, opts)
+	d.DB = cluster.Is(db.DB)
+	if err != nil {
 		d.DB = cluster.Unknown[cluster.DB]("%s", err)
 	}
 	d.Damage = append(d.Damage, damage...)
@@ -141,39 +143,39 @@ type examinedDB struct {
 }
 
 // examine reads a db's metadata, and verifies every page if etcd does not have the db open or
-// o.unlocked is set. An error explains why the metadata is unknown; damage may be returned with it.
-func examine(ctx context.Context, p *bolt.File, path string, o checkOptions) (db examinedDB, damage []cluster.Damage, err error) {
+// opts.unlocked is set. An error explains why the metadata is unknown; damage may be returned with it.
+func examine(ctx context.Context, dbFile *bolt.File, path string, opts checkOptions) (db examinedDB, damage []cluster.Damage, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = i18n.Errorf("reading the db panicked: %v", r)
 			damage = append(damage, cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err)))
 		}
 	}()
-	db.DB, err = stableDBFacts(ctx, p)
-	if p.InUse && err != nil {
+	db.DB, err = stableDBFacts(ctx, dbFile)
+	if dbFile.InUse && err != nil {
 		return db, nil, i18n.Errorf("in use by a running etcd: %w", err)
 	}
-	if p.InUse && !o.unlocked {
+	if dbFile.InUse && !opts.unlocked {
 		return db, nil, nil
 	}
-	if o.quick {
-		c := checkResult{defects: slices.Clone(p.MetaDefects), free: p.ReadFreeList().Defects} // also only a few pages
+	if opts.quick {
+		c := checkResult{pageDefects: slices.Clone(dbFile.MetaDefects), freeListDefects: dbFile.ReadFreeList().Defects} // also only a few pages
 		return db, c.damage(path, err), err
 	}
 	switch {
-	case p.InUse: // its pages are cached already, and etcd needs the disk more than we do
-		p.ReadAhead = true
-	case !p.ReadAhead:
-		p.Warm(ctx)
+	case dbFile.InUse: // its pages are cached already, and etcd needs the disk more than we do
+		dbFile.ReadAhead = true
+	case !dbFile.ReadAhead:
+		dbFile.Warm(ctx)
 	}
-	c, checkErr := check(ctx, p, db.CompactRevision, o)
-	if p.InUse && !p.Unchanged() {
+	c, checkErr := check(ctx, dbFile, db.CompactRevision, opts)
+	if dbFile.InUse && !dbFile.Unchanged() {
 		checkErr = ErrConcurrentWrite
 	}
 	if checkErr != nil {
 		return db, nil, checkErr
 	}
-	db.InUse, db.keys, db.checked = c.inUse, c.keys, c
+	db.InUse, db.keys, db.checked = c.bytesInUse, c.liveKeys, c
 	return db, c.damage(path, err), err
 }
 
@@ -181,17 +183,17 @@ func examine(ctx context.Context, p *bolt.File, path string, o checkOptions) (db
 // damage.
 func asDamage(path string, err error) (cluster.Damage, bool) {
 	d := cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))
-	var short *bolt.TruncatedError
-	var bad *bolt.Defect
-	var no *bolt.NotDBError
+	var truncated *bolt.TruncatedError
+	var defect *bolt.Defect
+	var notDB *bolt.NotDBError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		d = cluster.NewDamage(cluster.DamageDBMissing, path, -1, i18n.Textf("the data dir has no db"))
-	case errors.As(err, &short):
-		d.Kind, d.Offset = cluster.DamageDBTruncated, short.Size
-	case errors.As(err, &bad):
-		d = cluster.NewDamage(cluster.DamageDB, path, bad.Offset, bad.What)
-	case errors.As(err, &no):
+	case errors.As(err, &truncated):
+		d.Kind, d.Offset = cluster.DamageDBTruncated, truncated.Size
+	case errors.As(err, &defect):
+		d = cluster.NewDamage(cluster.DamageDB, path, defect.Offset, defect.What)
+	case errors.As(err, &notDB):
 		d.Offset = 0
 	default:
 		return d, false // we cannot read it, so its state is unknown
@@ -199,14 +201,15 @@ func asDamage(path string, err error) (cluster.Damage, bool) {
 	return d, true
 }
 
-// inspectWAL sets d's WAL facts. It reads the WAL unless l is already set.
-func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, l *wal.Log, predicted *forecast) {
+// inspectWAL sets d's WAL facts, and adds damage if the WAL does not match the db. live means that etcd
+// is running. It reads the WAL unless walLog is already set. predicted may be nil.
+func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live bool, walLog *wal.Log, predicted *forecast) {
 	var err error
-	if l == nil {
-		l, err = wal.Read(ctx, d.WALDir, live)
+	if walLog == nil {
+		walLog, err = wal.Read(ctx, d.WALDir, live)
 	}
-	if err == nil && live && !l.Intact {
-		l, err = wal.Read(ctx, d.WALDir, live) // etcd may have rotated or purged a file during the read
+	if err == nil && live && !walLog.Intact {
+		walLog, err = wal.Read(ctx, d.WALDir, live) // etcd may have rotated or purged a file during the read
 	}
 	if err != nil {
 		why := i18n.ErrorText(err)
@@ -218,43 +221,44 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		d.Log = cluster.Unknown[cluster.Log]("%s", why)
 		return
 	}
-	d.Damage = append(d.Damage, l.Damage...)
-	if l.Modified.After(d.Modified) {
-		d.Modified = l.Modified
+	d.Damage = append(d.Damage, walLog.Damage...)
+	if walLog.Modified.After(d.Modified) {
+		d.Modified = walLog.Modified
 	}
-	c, m, err := l.IDs()
-	d.ClusterID, d.MemberID = cluster.From(c, err), cluster.From(m, err)
-	if len(l.Segments) == 0 {
+	clusterID, memberID, err := walLog.IDs()
+	d.ClusterID, d.MemberID = cluster.From(clusterID, err), cluster.From(memberID, err)
+	if len(walLog.Segments) == 0 {
 		d.Log = cluster.Unknown[cluster.Log]("the WAL has no readable file")
 		return
 	}
 	var mismatch []cluster.Damage
 	if d.DB.OK && d.Received == "" {
-		mismatch = l.CheckAgainstDB(&d.DB.Value, d.MemberID)
+		mismatch = walLog.CheckAgainstDB(&d.DB.Value, d.MemberID)
 		if len(mismatch) == 0 && !live {
-			mismatch = checkCopiedSnapshot(ctx, l, dbPath, d.DB.Value)
+			mismatch = checkCopiedSnapshot(ctx, walLog, dbPath, d.DB.Value)
 		}
 		if live && len(mismatch) > 0 && mismatch[0].Kind != cluster.DamageOldMembers {
 			mismatch = nil // the files are changing, so a mismatch proves nothing until etcd stops
 		}
 		d.Damage = append(d.Damage, mismatch...)
 	}
-	log := l.Facts(d.DB)
+	log := walLog.Facts(d.DB)
 	log.Exact = log.RevisionsBeyondDB == 0
 	if predicted != nil && predicted.exact {
 		log.RevisionsBeyondDB, log.Exact = predicted.revisions, true
 	}
 	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog {
-		log = l.Facts(cluster.Unknown[cluster.DB]("the db belongs to another history"))
+		log = walLog.Facts(cluster.Unknown[cluster.DB]("the db belongs to another history"))
 		log.RevisionsBeyondDB, log.Exact = 0, false // this WAL cannot be replayed on this db
 	}
 	// After its first snapshot, a leader sends new members its db. etcd 3.6 and later also take
 	// snapshots in memory, which the files do not show.
-	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && l.LacksWritesOf(d.DB.Value)
+	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && walLog.LacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
-	if db := d.DB; db.OK && log.Whole && log.LastIndex < db.Value.ConsistentIndex && (!live || walRestartedAfterDB(log, db.Value)) {
+	endsBeforeDB := d.DB.OK && log.Whole && log.LastIndex < d.DB.Value.ConsistentIndex
+	if endsBeforeDB && (!live || walRestartedAfterDB(log, d.DB.Value)) {
 		d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageBehind, d.WALDir, -1,
-			i18n.Textf("the WAL ends at entry %d, but the db has applied entry %d", log.LastIndex, db.Value.ConsistentIndex)))
+			i18n.Textf("the WAL ends at entry %d, but the db has applied entry %d", log.LastIndex, d.DB.Value.ConsistentIndex)))
 	}
 }
 
@@ -313,7 +317,7 @@ func totalSize(ctx context.Context, dirs ...string) (int64, error) {
 	var sum int64
 	for i, dir := range dirs {
 		if i > 0 && strings.HasPrefix(filepath.Clean(dir), filepath.Clean(dirs[0])+string(filepath.Separator)) {
-			continue
+			continue // already counted as part of the first directory
 		}
 		err := filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 			if ctx.Err() != nil {

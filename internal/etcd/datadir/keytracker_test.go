@@ -91,7 +91,7 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 	defer p.Close()
 	judge := func(slots int) (checkResult, []string, map[int64]int) {
 		bound := map[int64]bool{1: true, 2: true, 3: true}
-		c, err := check(t.Context(), p, 0, checkOptions{index: true, bound: bound, slots: slots})
+		c, err := check(t.Context(), p, 0, checkOptions{keepKeyIndex: true, trackedLeases: bound, maxSlots: slots})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 		}
 		slices.Sort(said)
 		n := map[int64]int{}
-		for id, keys := range c.checker.bound {
+		for id, keys := range c.checker.leaseKeys {
 			n[id] = len(keys)
 		}
 		return c, said, n
@@ -118,8 +118,8 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 		if diff := cmp.Diff(said, also) + cmp.Diff(bound, boundAlso); diff != "" {
 			t.Errorf("%d slots: %s", slots, diff)
 		}
-		if got.keys != want.keys || got.records != want.records || got.checker.orphans != want.checker.orphans {
-			t.Errorf("%d slots: got %d keys, %d records, %d orphans; want %d, %d, %d", slots, got.keys, got.records, got.checker.orphans, want.keys, want.records, want.checker.orphans)
+		if got.liveKeys != want.liveKeys || got.records != want.records || got.checker.orphans != want.checker.orphans {
+			t.Errorf("%d slots: got %d keys, %d records, %d orphans; want %d, %d, %d", slots, got.liveKeys, got.records, got.checker.orphans, want.liveKeys, want.records, want.checker.orphans)
 		}
 		for k := range 5_100 { // some do not exist
 			key := fmt.Appendf(nil, "k%d", k)

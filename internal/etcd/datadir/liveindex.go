@@ -18,25 +18,24 @@ import (
 // key bucket's leaves, and which records are live at a given revision. Records are identified by
 // their ordinal, which is their position in revision order.
 type liveIndex struct {
-	p       *bolt.File
+	file    *bolt.File
 	buckets map[string]bolt.Bucket
-	// live marks the ordinals of the records that are live at revision at.
-	at      int64
-	leaves  []leafSpan
-	live    bitmap
-	records int
+	// live marks the ordinals of the records that are live at revision atRevision.
+	atRevision int64
+	leaves     []leafSpan
+	live       bitmap
+	records    int
 	// latest is the highest revision of any record.
 	latest revision
 	// keys is the number of live records, and bytes their total size.
 	keys, bytes int64
 	// tracker follows the latest record of each key during the walk.
-	tracker *spill.AsyncTracker[latestRecord, liveEvent]
-	dir     string // for spill files
+	tracker  *spill.AsyncTracker[latestRecord, liveEvent]
+	spillDir string // for spill files
 	// emptyKeyRecord is the ordinal plus one of the last record with an empty key, or 0.
 	emptyKeyRecord int
 }
 
-// leafSpan is a leaf of the key bucket.
 type leafSpan struct {
 	page  uint32
 	count uint16
@@ -66,31 +65,31 @@ func (b bitmap) clear(i int) { b[i/64] &^= 1 << (i % 64) }
 // latest. It fails on the first damage. etcd treats the empty key left by etcdutl's revision bump
 // as live; here it counts only if withEmptyKey is set. Spill files go to dir. It needs
 // the memory of a spill.Tracker, plus one bit per record and 8 bytes per leaf.
-func buildLiveIndex(ctx context.Context, p *bolt.File, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
-	s := newLiveIndex(p, at, dir)
-	defer s.close()
-	p.TrackPages()
-	defer p.StopTracking()
+func buildLiveIndex(ctx context.Context, dbFile *bolt.File, at int64, withEmptyKey bool, dir string) (*liveIndex, error) {
+	index := newLiveIndex(dbFile, at, dir)
+	defer index.close()
+	dbFile.TrackPages()
+	defer dbFile.StopTracking()
 	var err error
-	if s.buckets, err = p.Buckets(ctx); err != nil {
+	if index.buckets, err = dbFile.Buckets(ctx); err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.buckets)) {
+	for _, name := range slices.Sorted(maps.Keys(index.buckets)) {
 		visit := func(bolt.Location, []byte, []byte) error { return nil }
 		if name == string(schema.Key.Name()) {
-			visit = s.visitor(withEmptyKey)
+			visit = index.visitor(withEmptyKey)
 		}
-		if err := p.Each(ctx, s.buckets[name], visit); err != nil {
+		if err := dbFile.Each(ctx, index.buckets[name], visit); err != nil {
 			return nil, i18n.Errorf("bucket %q: %w", name, err)
 		}
 	}
-	if err := s.finish(ctx); err != nil {
+	if err := index.finish(ctx); err != nil {
 		return nil, err
 	}
-	if _, ok := s.buckets[string(schema.Key.Name())]; !ok {
+	if _, ok := index.buckets[string(schema.Key.Name())]; !ok {
 		return nil, bolt.NewDefect(-1, "the db has no \"key\" bucket, so it was not written by etcd")
 	}
-	return s, nil
+	return index, nil
 }
 
 // visitor returns the visitor for the key bucket. The caller must call finish after the walk.
@@ -98,11 +97,11 @@ func (s *liveIndex) visitor(withEmptyKey bool) bolt.Visitor {
 	return func(at bolt.Location, key, value []byte) error {
 		r, err := parseRevision(key)
 		if err != nil {
-			return bolt.NewDefect(s.p.Offset(at), "%v", err)
+			return bolt.NewDefect(s.file.Offset(at), "%v", err)
 		}
 		rec, err := parseRecord(value)
 		if err != nil {
-			return bolt.NewDefect(s.p.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
+			return bolt.NewDefect(s.file.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
 		if at.Page > math.MaxUint32 || s.records == math.MaxUint32-1 {
 			return i18n.Errorf("the db is too large: page %d, %d records", at.Page, s.records)
@@ -113,17 +112,16 @@ func (s *liveIndex) visitor(withEmptyKey bool) bolt.Visitor {
 		s.leaves[len(s.leaves)-1].count++
 		s.records++
 		s.latest = r
-		if len(rec.key) == 0 && r.main <= s.at {
+		if len(rec.key) == 0 && r.main <= s.atRevision {
 			s.emptyKeyRecord = s.records
 		}
-		if r.main > s.at || (len(rec.key) == 0 && !withEmptyKey) {
+		if r.main > s.atRevision || (len(rec.key) == 0 && !withEmptyKey) {
 			return nil
 		}
 		return s.tracker.Add(rec.key, liveEvent{latestRecord{uint32(s.records), uint32(len(key) + len(value))}, r.tombstone, false})
 	}
 }
 
-// finish completes the index.
 func (s *liveIndex) finish(ctx context.Context) error {
 	err := s.tracker.Finish(ctx)
 	if err == nil {
@@ -183,15 +181,16 @@ func (s *liveIndex) Unpack(b []byte) (liveEvent, bool) {
 	return e, u.done()
 }
 
-func newLiveIndex(p *bolt.File, at int64, dir string) *liveIndex {
-	s := &liveIndex{p: p, at: at, dir: dir}
+func newLiveIndex(dbFile *bolt.File, at int64, dir string) *liveIndex {
+	s := &liveIndex{file: dbFile, atRevision: at, spillDir: dir}
 	s.tracker = spill.NewAsyncTracker(spill.NewTracker(s, dir, 0))
 	if at == 0 {
-		s.at = math.MaxInt64
+		s.atRevision = math.MaxInt64
 	}
 	return s
 }
 
+// anyLive reports whether any record with an ordinal in [from, to) is live.
 func (s *liveIndex) anyLive(from, to int) bool {
 	for i := from; i < to; i++ {
 		if s.live.has(i) {
@@ -203,7 +202,7 @@ func (s *liveIndex) anyLive(from, to int) bool {
 
 // eachByKey calls visit for each live record in key order.
 func (s *liveIndex) eachByKey(ctx context.Context, visit func(value []byte) error) error {
-	sorter := spill.NewSorter(s.dir, keysInMemory)
+	sorter := spill.NewSorter(s.spillDir, keysInMemory)
 	defer sorter.Close()
 	err := s.eachLive(ctx, func(at bolt.Location, _, value []byte) error {
 		rec, err := parseRecord(value)
@@ -215,14 +214,14 @@ func (s *liveIndex) eachByKey(ctx context.Context, visit func(value []byte) erro
 	if err != nil {
 		return err
 	}
-	s.p.ReadAhead = false // key order means random access
+	s.file.ReadAhead = false // key order means random access
 	b := s.buckets[string(schema.Key.Name())]
 	n := 0
 	return sorter.Each(func(at bolt.Location) error {
 		if n++; n%1024 == 0 && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		_, value, err := s.p.At(b, at)
+		_, value, err := s.file.At(b, at)
 		if err != nil {
 			return err
 		}

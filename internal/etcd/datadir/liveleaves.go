@@ -22,9 +22,9 @@ const maxReusedBuffer = 16 << 10
 // liveLeaves reads the leaves that contain live records, one batch ahead of the consumer. It has its
 // own page buffers.
 type liveLeaves struct {
-	s    *liveIndex
-	p    *bolt.File
-	keys bolt.Bucket
+	index *liveIndex
+	file  *bolt.File
+	keys  bolt.Bucket
 	// leaf is the index of the next leaf, and ordinal the position of its first record among all
 	// records.
 	leaf, ordinal int
@@ -33,7 +33,6 @@ type liveLeaves struct {
 	ready         chan *leafBatch
 }
 
-// leafBatch is a batch of leaves.
 type leafBatch struct {
 	leaves []liveLeaf
 	bufs   [liveBatch][]byte
@@ -52,9 +51,9 @@ type liveLeaf struct {
 // eachLive calls visit for each live record in revision order. It reads only the leaves that
 // contain one.
 func (s *liveIndex) eachLive(ctx context.Context, visit bolt.Visitor) error {
-	r := &liveLeaves{s: s, p: s.p.Clone(), keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
+	r := &liveLeaves{index: s, file: s.file.Clone(), keys: s.buckets[string(schema.Key.Name())], spare: &leafBatch{}, ready: make(chan *leafBatch, 1)}
 	defer r.close()
-	r.begin(&leafBatch{})
+	r.startFill(&leafBatch{})
 	for {
 		b := r.take()
 		if err := r.visit(ctx, b, visit); err != nil {
@@ -67,8 +66,7 @@ func (s *liveIndex) eachLive(ctx context.Context, visit bolt.Visitor) error {
 	}
 }
 
-// begin starts filling b in the background.
-func (r *liveLeaves) begin(b *leafBatch) {
+func (r *liveLeaves) startFill(b *leafBatch) {
 	r.reading = true
 	go func() {
 		b.last, b.err = r.fill(b)
@@ -80,7 +78,7 @@ func (r *liveLeaves) begin(b *leafBatch) {
 func (r *liveLeaves) take() *leafBatch {
 	b := <-r.ready
 	if r.reading = false; !b.last {
-		r.begin(r.spare)
+		r.startFill(r.spare)
 	}
 	return b
 }
@@ -89,7 +87,7 @@ func (r *liveLeaves) close() {
 	if r.reading {
 		<-r.ready
 	}
-	r.p.Close()
+	r.file.Close()
 }
 
 // fill reads leaves until the batch is full. last reports that there are no more.
@@ -100,36 +98,35 @@ func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 			b.bufs[i] = nil
 		}
 	}
-	for bytes := 0; r.leaf < len(r.s.leaves) && len(b.leaves) < liveBatch && bytes < liveBytes; {
-		leaf, first := r.s.leaves[r.leaf], r.ordinal
+	for bytes := 0; r.leaf < len(r.index.leaves) && len(b.leaves) < liveBatch && bytes < liveBytes; {
+		leaf, first := r.index.leaves[r.leaf], r.ordinal
 		r.leaf++
 		r.ordinal += int(leaf.count)
-		if !r.s.anyLive(first, r.ordinal) {
+		if !r.index.anyLive(first, r.ordinal) {
 			continue
 		}
-		pg, err := r.p.ReadLeaf(r.keys, uint64(leaf.page), &b.bufs[len(b.leaves)])
+		pg, err := r.file.ReadLeaf(r.keys, uint64(leaf.page), &b.bufs[len(b.leaves)])
 		if err != nil {
 			return true, err
 		}
 		bytes += len(pg.Data)
 		b.leaves = append(b.leaves, liveLeaf{pg, first, int(leaf.count)})
 	}
-	return r.leaf == len(r.s.leaves), nil
+	return r.leaf == len(r.index.leaves), nil
 }
 
-// visit calls visit for each live record in b.
 func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit bolt.Visitor) error {
 	for _, l := range b.leaves {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		for i := range l.records {
-			if !r.s.live.has(l.first + i) {
+			if !r.index.live.has(l.first + i) {
 				continue
 			}
 			_, key, value, ok := l.Leaf(i)
 			if !ok {
-				return bolt.NewDefect(r.p.Offset(bolt.Location{Page: l.Number}), "the page changed while it was being read")
+				return bolt.NewDefect(r.file.Offset(bolt.Location{Page: l.Number}), "the page changed while it was being read")
 			}
 			if err := visit(bolt.Location{l.Number, i}, key, value); err != nil {
 				return err

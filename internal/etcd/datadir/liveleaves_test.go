@@ -108,7 +108,7 @@ func liveOneByOne(t *testing.T, s *liveIndex) [][]byte {
 	t.Helper()
 	var all [][]byte
 	ordinal := 0
-	err := s.p.Each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
+	err := s.file.Each(t.Context(), s.buckets[string(schema.Key.Name())], func(_ bolt.Location, key, value []byte) error {
 		if s.live.has(ordinal) {
 			all = append(all, slices.Concat(key, value))
 		}
@@ -154,8 +154,8 @@ func TestLiveLeavesOfLargeValues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &liveLeaves{s: s, keys: s.buckets[string(schema.Key.Name())]}
-	r.p = p.Clone()
+	r := &liveLeaves{index: s, keys: s.buckets[string(schema.Key.Name())]}
+	r.file = p.Clone()
 	b, seen := &leafBatch{}, 0
 	for last := false; !last; {
 		if last, err = r.fill(b); err != nil {

@@ -21,7 +21,7 @@ import (
 type Lookup struct {
 	path     string
 	revision int64
-	p        *bolt.File
+	file     *bolt.File
 	bucket   bolt.Bucket
 	keys     *spill.Sorter
 }
@@ -30,22 +30,22 @@ type Lookup struct {
 // compacted; 0 means the latest revision. It fails on any damage, or with ErrInUse. The caller must
 // close the Lookup, but may unlink the file before that.
 func OpenLookup(ctx context.Context, dbPath string, atRevision int64) (*Lookup, error) {
-	p, db, err := openAt(ctx, dbPath, atRevision)
+	dbFile, db, err := openAt(ctx, dbPath, atRevision)
 	if err != nil {
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	l := &Lookup{path: dbPath, revision: db.Revision, p: p, keys: spill.NewSorter("", math.MaxInt)}
-	if err := l.index(ctx); err != nil {
+	l := &Lookup{path: dbPath, revision: db.Revision, file: dbFile, keys: spill.NewSorter("", math.MaxInt)}
+	if err := l.buildIndex(ctx); err != nil {
 		l.Close()
 		return nil, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	p.Unlock() // a Lookup may stay open for hours, and must not block etcd from starting
+	dbFile.Unlock() // a Lookup may stay open for hours, and must not block etcd from starting
 	return l, nil
 }
 
-// index collects the locations of the live records and sorts them by key.
-func (l *Lookup) index(ctx context.Context) error {
-	live, err := buildLiveIndex(ctx, l.p, l.revision, false, "")
+// buildIndex collects the locations of the live records and sorts them by key.
+func (l *Lookup) buildIndex(ctx context.Context) error {
+	live, err := buildLiveIndex(ctx, l.file, l.revision, false, "")
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (l *Lookup) index(ctx context.Context) error {
 
 // Close closes the file.
 func (l *Lookup) Close() {
-	l.p.Close()
+	l.file.Close()
 	l.keys.Close()
 }
 
@@ -89,16 +89,16 @@ const recheckEvery = 64
 // unchanged. ErrConcurrentWrite means that etcd has since started and written to the file, so the last
 // records visited may be corrupt.
 func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error {
-	r := l.p.Clone()
+	r := l.file.Clone()
 	r.ReadAhead = false // key order means random access
 	var kv mvccpb.KeyValue
-	var stopped error
+	var visitErr error
 	seen := 0
 	err := l.keys.EachWithPrefix(prefix, from, func(key []byte, at bolt.Location) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if seen++; seen%recheckEvery == 0 && !l.p.Unchanged() {
+		if seen++; seen%recheckEvery == 0 && !l.file.Unchanged() {
 			return ErrConcurrentWrite
 		}
 		_, value, err := r.At(l.bucket, at)
@@ -111,15 +111,15 @@ func (l *Lookup) Each(ctx context.Context, prefix, from string, visit func(kv *m
 		if !bytes.Equal(kv.Key, key) {
 			return i18n.Errorf("a record has moved since the db was indexed")
 		}
-		stopped = visit(&kv)
-		return stopped
+		visitErr = visit(&kv)
+		return visitErr
 	})
 	switch {
 	case ctx.Err() != nil:
 		return err
-	case seen > 0 && !l.p.Unchanged():
+	case seen > 0 && !l.file.Unchanged():
 		return i18n.Errorf("read %s: %w", l.path, ErrConcurrentWrite)
-	case err != nil && stopped == nil:
+	case err != nil && visitErr == nil:
 		return i18n.Errorf("read %s: %w", l.path, err)
 	}
 	return err

@@ -14,7 +14,7 @@ import (
 // the file open (though not locked) and a few bytes of memory per record.
 type Objects struct {
 	path  string
-	p     *bolt.File
+	file  *bolt.File
 	live  *liveIndex
 	inUse bool
 	// indexed means that live is complete. indexErr is the error that prevented that, if any.
@@ -28,7 +28,6 @@ type Objects struct {
 // inspected. Each opens the file and reads it twice.
 func ObjectsOf(dbPath string) *Objects { return &Objects{path: dbPath} }
 
-// unavailableObjects returns Objects whose Each method fails with why.
 func unavailableObjects(why error) *Objects { return &Objects{unavailable: why} }
 
 // InspectObjects is like [Inspect], but also returns the db's objects from the same read. They are
@@ -37,7 +36,7 @@ func unavailableObjects(why error) *Objects { return &Objects{unavailable: why} 
 // The db's lock is released when the inspection ends. If etcd then starts and commits, Objects.Each
 // returns ErrConcurrentWrite.
 func InspectObjects(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
-	return inspectDir(ctx, dataDir, walDir, checkOptions{objects: true})
+	return inspectDir(ctx, dataDir, walDir, checkOptions{keepObjects: true})
 }
 
 // InspectUnlocked is like [InspectObjects], but also reads the whole db of a running etcd, without
@@ -45,47 +44,47 @@ func InspectObjects(ctx context.Context, dataDir, walDir string) (cluster.DataDi
 // of that, it checks that the latest meta page is valid and the same before and after the read.
 // Soon after any commit it fails with ErrConcurrentWrite, which Objects.Each can also return.
 func InspectUnlocked(ctx context.Context, dataDir, walDir string) (cluster.DataDir, *Objects, error) {
-	d, o, err := inspectDir(ctx, dataDir, walDir, checkOptions{objects: true, unlocked: true})
+	d, o, err := inspectDir(ctx, dataDir, walDir, checkOptions{keepObjects: true, unlocked: true})
 	if err == nil && errors.Is(o.unavailable, ErrConcurrentWrite) {
 		err = i18n.Errorf("inspect %s: %w", dataDir, o.unavailable)
 	}
 	return d, o, err
 }
 
-// examineWithObjects is like examine, but also returns the objects, which take ownership of p. If
-// opts.objects is not set, it closes p.
-func examineWithObjects(ctx context.Context, p *bolt.File, path string, opts checkOptions) (examinedDB, []cluster.Damage, *Objects, error) {
-	o := &Objects{path: path, p: p, inUse: p.InUse}
-	if opts.objects {
-		o.live = newLiveIndex(p, 0, "")
-		opts.also = o.deferErrors(o.live.visitor(false))
+// examineWithObjects is like examine, but also returns the objects, which take ownership of dbFile. If
+// opts.keepObjects is not set, it closes dbFile.
+func examineWithObjects(ctx context.Context, dbFile *bolt.File, path string, opts checkOptions) (examinedDB, []cluster.Damage, *Objects, error) {
+	o := &Objects{path: path, file: dbFile, inUse: dbFile.InUse}
+	if opts.keepObjects {
+		o.live = newLiveIndex(dbFile, 0, "")
+		opts.onRecord = o.deferErrors(o.live.visitor(false))
 	}
-	if f, others := opts.forecast, opts.also; f != nil {
-		opts.also = f.visit
+	if f, others := opts.forecast, opts.onRecord; f != nil { // the forecast must see every record too
+		opts.onRecord = f.visit
 		if others != nil {
-			opts.also = func(at bolt.Location, key, value []byte) error {
+			opts.onRecord = func(at bolt.Location, key, value []byte) error {
 				return errors.Join(f.visit(at, key, value), others(at, key, value))
 			}
 		}
 	}
-	db, damage, err := examine(ctx, p, path, opts)
+	db, damage, err := examine(ctx, dbFile, path, opts)
 	if opts.forecast != nil && err == nil && len(damage) == 0 {
-		opts.forecast.run(ctx, p, db.DB)
+		opts.forecast.run(ctx, dbFile, db.DB)
 	}
 	switch {
-	case !opts.objects:
+	case !opts.keepObjects:
 		o.Close()
 	case err != nil:
 		o.fail(err)
-	case p.InUse && !opts.unlocked:
+	case dbFile.InUse && !opts.unlocked:
 		o.fail(ErrInUse)
-	case len(db.checked.defects) == 0 && o.indexErr == nil:
+	case len(db.checked.pageDefects) == 0 && o.indexErr == nil:
 		o.live.buckets = db.checked.buckets
 		o.indexErr = o.live.finish(ctx)
 		o.indexed = o.indexErr == nil
 	}
-	if o.p != nil {
-		o.p.Unlock()
+	if o.file != nil {
+		o.file.Unlock()
 	}
 	return db, damage, o, err
 }
@@ -115,9 +114,9 @@ func (o *Objects) Close() {
 		o.live.close()
 		o.live = nil
 	}
-	if o.p != nil {
-		o.p.Close()
-		o.p = nil
+	if o.file != nil {
+		o.file.Close()
+		o.file = nil
 	}
 	if o.unavailable == nil {
 		o.unavailable = i18n.Errorf("the objects of this db are closed or were not loaded")
@@ -131,41 +130,41 @@ func (o *Objects) Each(ctx context.Context, fn func(key, value []byte) error) er
 	if o.unavailable != nil {
 		return i18n.Errorf("read %s: %w", o.path, o.unavailable)
 	}
-	if o.p == nil {
-		p, _, err := openAt(ctx, o.path, 0)
+	if o.file == nil {
+		dbFile, _, err := openAt(ctx, o.path, 0)
 		if err != nil {
 			return i18n.Errorf("read %s: %w", o.path, err)
 		}
-		o.p, o.live = p, newLiveIndex(p, 0, "")
+		o.file, o.live = dbFile, newLiveIndex(dbFile, 0, "")
 	}
-	var stopped error
-	err := o.each(ctx, func(_ bolt.Location, _, value []byte) error {
+	var visitErr error
+	err := o.eachLive(ctx, func(_ bolt.Location, _, value []byte) error {
 		r, err := parseRecord(value)
 		if err != nil {
 			return err
 		}
-		stopped = fn(r.key, r.value)
-		return stopped
+		visitErr = fn(r.key, r.value)
+		return visitErr
 	})
-	if ctx.Err() == nil && !o.p.Unchanged() {
+	if ctx.Err() == nil && !o.file.Unchanged() {
 		return i18n.Errorf("read %s: %w", o.path, ErrConcurrentWrite)
 	}
-	if err != nil && stopped == nil && ctx.Err() == nil {
+	if err != nil && visitErr == nil && ctx.Err() == nil {
 		return i18n.Errorf("read %s: %w", o.path, err)
 	}
 	return err
 }
 
-// each visits the live records. If the inspection did not locate them, it first walks the db again,
+// eachLive visits the live records. If the inspection did not locate them, it first walks the db again,
 // and fails on the first damage.
-func (o *Objects) each(ctx context.Context, visit bolt.Visitor) error {
+func (o *Objects) eachLive(ctx context.Context, visit bolt.Visitor) error {
 	if !o.indexed {
 		o.live.close()
-		live, err := buildLiveIndex(ctx, o.p, 0, false, "")
+		live, err := buildLiveIndex(ctx, o.file, 0, false, "")
 		if err != nil {
 			return err
 		}
 		o.live, o.indexed = live, true
 	}
-	return o.live.eachLive(ctx, watching(o.p, visit))
+	return o.live.eachLive(ctx, stopOnCommit(o.file, visit))
 }

@@ -23,52 +23,52 @@ func (inUseError) Reason() cluster.Reason { return cluster.ReasonInUse }
 // snapshot file. It reads only a few dozen pages, verifies nothing else and does not set InUse. It
 // returns ErrInUse if etcd has the db open.
 func ReadMetadata(ctx context.Context, dbPath string) (cluster.DB, error) {
-	p, db, err := openWithFacts(ctx, dbPath)
+	dbFile, db, err := openWithFacts(ctx, dbPath)
 	if err != nil {
 		return db, i18n.Errorf("read %s: %w", dbPath, err)
 	}
-	p.Close()
+	dbFile.Close()
 	return db, nil
 }
 
 // openStopped opens a db. It returns ErrInUse if etcd has the db open.
 func openStopped(path string) (*bolt.File, error) {
-	p, err := bolt.Open(path)
-	if err == nil && p.InUse {
-		p.Close()
+	dbFile, err := bolt.Open(path)
+	if err == nil && dbFile.InUse {
+		dbFile.Close()
 		return nil, ErrInUse
 	}
-	return p, err
+	return dbFile, err
 }
 
 // openWithFacts is like openStopped, but also reads the db's metadata.
 func openWithFacts(ctx context.Context, path string) (*bolt.File, cluster.DB, error) {
-	p, err := openStopped(path)
+	dbFile, err := openStopped(path)
 	if err != nil {
 		return nil, cluster.DB{}, err
 	}
-	db, err := dbFacts(ctx, p)
+	db, err := dbFacts(ctx, dbFile)
 	if err != nil {
-		p.Close()
+		dbFile.Close()
 		return nil, db, err
 	}
-	return p, db, nil
+	return dbFile, db, nil
 }
 
 // openAt is like openWithFacts, but prepares for reading the whole db at a revision; 0 means the latest.
 // It fails if the db does not have that revision, and otherwise sets db.Revision to it.
-func openAt(ctx context.Context, path string, revision int64) (p *bolt.File, db cluster.DB, err error) {
-	if p, db, err = openWithFacts(ctx, path); err != nil {
+func openAt(ctx context.Context, path string, revision int64) (dbFile *bolt.File, db cluster.DB, err error) {
+	if dbFile, db, err = openWithFacts(ctx, path); err != nil {
 		return nil, db, err
 	}
 	revision = cmp.Or(revision, db.Revision)
 	if revision < db.CompactRevision || revision > db.Revision {
-		p.Close()
+		dbFile.Close()
 		return nil, db, i18n.Errorf("the db has revisions %d to %d, but not %d", db.CompactRevision, db.Revision, revision)
 	}
 	db.Revision = revision
-	p.Warm(ctx)
-	return p, db, nil
+	dbFile.Warm(ctx)
+	return dbFile, db, nil
 }
 
 // ErrConcurrentWrite means that etcd wrote to a db while it was being read without a lock.
@@ -78,16 +78,16 @@ var ErrConcurrentWrite = i18n.Errorf("etcd wrote to the db while it was being re
 // read.
 const watchEvery = 1024
 
-// watching wraps visit so that an unlocked walk stops with ErrConcurrentWrite soon after a commit.
-func watching(p *bolt.File, visit bolt.Visitor) bolt.Visitor {
-	if p.Locked() {
+// stopOnCommit wraps visit so that an unlocked walk stops with ErrConcurrentWrite soon after a commit.
+func stopOnCommit(dbFile *bolt.File, visit bolt.Visitor) bolt.Visitor {
+	if dbFile.Locked() {
 		return visit
 	}
 	leaves, leaf := 0, uint64(0)
 	return func(at bolt.Location, key, value []byte) error {
 		if at.Page != leaf {
 			leaf = at.Page
-			if leaves++; leaves%watchEvery == 0 && !p.Unchanged() {
+			if leaves++; leaves%watchEvery == 0 && !dbFile.Unchanged() {
 				return ErrConcurrentWrite
 			}
 		}

@@ -97,93 +97,93 @@ const MaxPageList = 1000
 //
 // The source is not modified. out.part and out.work are overwritten. Repeating a finished recovery
 // returns its report, which is stored in out.json.
-func RecoverPages(ctx context.Context, s Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
-	return runOperation(i18n.Textf("recover pages of %s", s.DB), progress, func(progress func(done, total int64)) (RecoveredPages, error) {
-		return recoverPages(ctx, s, out, progress)
+func RecoverPages(ctx context.Context, src Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
+	return runOperation(i18n.Textf("recover pages of %s", src.DB), progress, func(progress func(done, total int64)) (RecoveredPages, error) {
+		return recoverPages(ctx, src, out, progress)
 	})
 }
 
-func recoverPages(ctx context.Context, s Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
-	source, err := sourceFingerprint(s)
+func recoverPages(ctx context.Context, src Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
+	source, err := sourceFingerprint(src)
 	if err != nil {
 		return RecoveredPages{}, err
 	}
-	var before RecoveredPages
-	done, err := loadExistingImage(ctx, out, &before, func() bool { return before.Source == source }, &before.SHA256)
-	if before.Image = out; done || err != nil {
-		return before, err
+	var earlier RecoveredPages
+	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source }, &earlier.SHA256)
+	if earlier.Image = out; done || err != nil {
+		return earlier, err
 	}
-	sc, err := openPageReader(s.DB)
+	reader, err := openPageReader(src.DB)
 	if err != nil {
 		return RecoveredPages{}, err
 	}
-	defer sc.p.Close()
-	sc.m = &progressMeter{total: 3 * sc.p.Size, report: progress}
-	if err := durable.CheckFreeSpace(filepath.Dir(out), 3*sc.p.Size+64<<20); err != nil {
+	defer reader.file.Close()
+	reader.meter = &progressMeter{total: 3 * reader.file.Size, report: progress}
+	if err := durable.CheckFreeSpace(filepath.Dir(out), 3*reader.file.Size+64<<20); err != nil {
 		return RecoveredPages{}, err
 	}
-	if err := sc.collect(ctx); err != nil {
+	if err := reader.collect(ctx); err != nil {
 		return RecoveredPages{}, err
 	}
-	bare := out + ".work"
-	defer os.Remove(bare)
-	if err := sc.write(ctx, bare); err != nil {
+	work := out + ".work"
+	defer os.Remove(work)
+	if err := reader.write(ctx, work); err != nil {
 		return RecoveredPages{}, err
 	}
-	sc.r.Source = source
-	return sc.finish(ctx, s, bare, out)
+	reader.report.Source = source
+	return reader.finish(ctx, src, work, out)
 }
 
 // finish applies the WAL to the recovered db if possible, and publishes the image.
-func (sc *pageReader) finish(ctx context.Context, s Source, bare, out string) (RecoveredPages, error) {
-	r := &sc.r
+func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) (RecoveredPages, error) {
+	r := &sc.report
 	r.LastIndex = r.Index
-	var rep Report
+	var replayed Report
 	quiet := &progressMeter{total: math.MaxInt64, report: func(int64, int64) {}}
-	if s.WALDir != "" {
-		if err := sc.applyWAL(ctx, s.WALDir, bare, out, &rep, quiet); err != nil {
+	if src.WALDir != "" {
+		if err := sc.applyWAL(ctx, src.WALDir, work, out, &replayed, quiet); err != nil {
 			if ctx.Err() != nil {
 				return RecoveredPages{}, err
 			}
 			r.LogProblem, r.LogProblemText = err.Error(), i18n.ErrorText(err)
 		}
 	}
-	if rep.Applied == 0 {
-		if err := os.Rename(bare, out+".part"); err != nil {
+	if replayed.Applied == 0 {
+		if err := os.Rename(work, out+".part"); err != nil {
 			return RecoveredPages{}, err
 		}
 	}
-	if err := finalizeImage(ctx, out+".part", &rep, quiet); err != nil {
+	if err := finalizeImage(ctx, out+".part", &replayed, quiet); err != nil {
 		return RecoveredPages{}, errors.Join(err, os.Remove(out+".part"))
 	}
-	r.Image, r.SHA256, r.Bytes, r.Revision, r.Keys, r.Content = out, rep.SHA256, rep.Bytes, rep.Revision, rep.Keys, rep.Content
-	if rep.Applied > 0 {
-		r.Applied, r.LastIndex = rep.Applied, rep.LastIndex
+	r.Image, r.SHA256, r.Bytes, r.Revision, r.Keys, r.Content = out, replayed.SHA256, replayed.Bytes, replayed.Revision, replayed.Keys, replayed.Content
+	if replayed.Applied > 0 {
+		r.Applied, r.LastIndex = replayed.Applied, replayed.LastIndex
 	}
-	r.Damage = append(r.Damage, rep.Damage...)
-	if again, err := sourceFingerprint(s); err != nil || again != r.Source {
+	r.Damage = append(r.Damage, replayed.Damage...)
+	if again, err := sourceFingerprint(src); err != nil || again != r.Source {
 		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, os.Remove(out+".part"))
 	}
-	sc.m.add(sc.m.total)
+	sc.meter.add(sc.meter.total)
 	return *r, publish(out, *r)
 }
 
 // applyWAL replays the WAL on the recovered db and writes the result to out.part.
-func (sc *pageReader) applyWAL(ctx context.Context, walDir, bare, out string, rep *Report, m *progressMeter) error {
-	if !sc.r.IndexProven {
+func (sc *pageReader) applyWAL(ctx context.Context, walDir, work, out string, rep *Report, meter *progressMeter) error {
+	if !sc.report.IndexProven {
 		return i18n.Errorf("the db's last applied entry is unknown, so there is no safe point to replay the WAL from")
 	}
-	p, err := bolt.Open(bare)
+	dbFile, err := bolt.Open(work)
 	if err != nil {
 		return err
 	}
-	defer p.Close()
-	t, err := tailOf(ctx, Source{DB: bare, WALDir: walDir}, p)
+	defer dbFile.Close()
+	t, err := tailOf(ctx, Source{DB: work, WALDir: walDir}, dbFile)
 	if err != nil || t.Remaining() == 0 {
 		return err
 	}
 	part := out + ".part"
-	if err := rebuildDB(ctx, bare, p, part, t, rep, m); err != nil {
+	if err := rebuildDB(ctx, work, dbFile, part, t, rep, meter); err != nil {
 		*rep = Report{}
 		return errors.Join(err, os.Remove(part))
 	}

@@ -16,25 +16,24 @@ import (
 
 // pageReader collects the readable records of a broken db.
 type pageReader struct {
-	p *bolt.File
-	m *progressMeter
-	r RecoveredPages
-	// root is the page number of the root bucket, and all the buckets that it lists.
+	file   *bolt.File
+	meter  *progressMeter
+	report RecoveredPages
+	// root is the page number of the root bucket, which lists the buckets.
 	root    uint64
-	all     map[string]bolt.Bucket
+	buckets map[string]bolt.Bucket
 	records []foundRecord
 	// reached marks the pages that are reachable in the tree. lost holds the revision ranges of its
 	// broken pages.
 	reached bitmap
 	lost    []RevisionRange
-	// end is the latest revision in the tree, or 0 if the tree's right edge is broken.
-	end int64
+	// treeEnd is the latest revision in the tree, or 0 if the tree's right edge is broken.
+	treeEnd int64
 	// damagedKeyRevision is the newest revision whose key is partly zeroed. That record
 	// could have changed or deleted any older object.
 	damagedKeyRevision int64
 }
 
-// foundRecord is the revision and location of a recovered record.
 type foundRecord struct {
 	revision revision
 	page     uint32
@@ -46,22 +45,22 @@ type foundRecord struct {
 
 // openPageReader opens a db in any condition, even without a valid meta page.
 func openPageReader(path string) (*pageReader, error) {
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if err != nil {
-		if p, err = bolt.OpenBroken(path, err); err != nil {
+		if dbFile, err = bolt.OpenBroken(path, err); err != nil {
 			return nil, err
 		}
 	}
-	if p.InUse {
-		p.Close()
+	if dbFile.InUse {
+		dbFile.Close()
 		return nil, ErrInUse
 	}
-	return &pageReader{p: p, root: p.Meta.Root, r: RecoveredPages{PageSize: p.Meta.PageSize}}, nil
+	return &pageReader{file: dbFile, root: dbFile.Meta.Root, report: RecoveredPages{PageSize: dbFile.Meta.PageSize}}, nil
 }
 
 // collect finds the root, the records still in the tree, and the records in unreachable pages.
 func (sc *pageReader) collect(ctx context.Context) error {
-	sc.r.Tree = "newest"
+	sc.report.Tree = "newest"
 	if !sc.readRoot(ctx) {
 		if err := sc.findRoot(ctx); err != nil {
 			return err
@@ -77,67 +76,66 @@ func (sc *pageReader) collect(ctx context.Context) error {
 
 // readRoot reads the list of buckets and reports whether it includes the key bucket.
 func (sc *pageReader) readRoot(ctx context.Context) bool {
-	if sc.root < 2 || sc.root >= sc.p.Meta.End {
+	if sc.root < 2 || sc.root >= sc.file.Meta.End {
 		return false
 	}
-	all, err := sc.p.Buckets(ctx)
+	buckets, err := sc.file.Buckets(ctx)
 	if err != nil {
 		return false
 	}
-	_, keys := all[string(schema.Key.Name())]
-	sc.all = all
-	return keys
+	_, hasKeyBucket := buckets[string(schema.Key.Name())]
+	sc.buckets = buckets
+	return hasKeyBucket
 }
 
 // findRoot looks for a root left by an earlier transaction. Of the leaves that list etcd's buckets, it
 // picks the one with the highest consistent index.
 func (sc *pageReader) findRoot(ctx context.Context) error {
-	sc.r.Tree, sc.all = "none", nil
-	var best uint64
-	newest := uint64(0)
-	err := sc.p.EachPage(ctx, func(pg bolt.Page) {
+	sc.report.Tree, sc.buckets = "none", nil
+	var bestPage uint64
+	bestIndex := uint64(0)
+	err := sc.file.EachPage(ctx, func(pg bolt.Page) {
 		if !pg.ListsBucket(schema.Key.Name()) {
 			return
 		}
-		sc.p.Meta.Root = pg.Number
-		all, err := sc.p.Buckets(ctx)
+		sc.file.Meta.Root = pg.Number
+		buckets, err := sc.file.Buckets(ctx)
 		if err != nil {
 			return
 		}
-		meta, err := readBucket(ctx, sc.p, all, schema.Meta.Name())
+		meta, err := readBucket(ctx, sc.file, buckets, schema.Meta.Name())
 		index := bigEndian(meta[string(schema.MetaConsistentIndexKeyName)])
-		if err == nil && (best == 0 || index > newest) {
-			best, newest = pg.Number, index
+		if err == nil && (bestPage == 0 || index > bestIndex) {
+			bestPage, bestIndex = pg.Number, index
 		}
 	})
-	if err != nil || best == 0 {
+	if err != nil || bestPage == 0 {
 		return err
 	}
-	sc.root, sc.p.Meta.Root, sc.r.Tree = best, best, "stale"
-	sc.all, err = sc.p.Buckets(ctx)
+	sc.root, sc.file.Meta.Root, sc.report.Tree = bestPage, bestPage, "stale"
+	sc.buckets, err = sc.file.Buckets(ctx)
 	return err
 }
 
 // walkKeys collects the records in the tree and notes its broken pages.
 func (sc *pageReader) walkKeys(ctx context.Context) {
-	b, ok := sc.all[string(schema.Key.Name())]
+	b, ok := sc.buckets[string(schema.Key.Name())]
 	if !ok {
 		return
 	}
 	if b.Root == 0 {
-		if pg, err := sc.p.Inline(b); err == nil {
+		if pg, err := sc.file.Inline(b); err == nil {
 			sc.addLeaf(pg, false)
 		}
-		sc.end = sc.last()
+		sc.treeEnd = sc.latestRevision()
 		return
 	}
-	if sc.subtree(ctx, b.Root, 0, nil, nil) {
-		sc.end = max(sc.last(), 1)
+	if sc.walkSubtree(ctx, b.Root, 0, nil, nil) {
+		sc.treeEnd = max(sc.latestRevision(), 1)
 	}
 }
 
-// last returns the latest revision collected so far.
-func (sc *pageReader) last() int64 {
+func (sc *pageReader) latestRevision() int64 {
 	newest := int64(0)
 	for _, f := range sc.records {
 		newest = max(newest, f.revision.main)
@@ -145,17 +143,17 @@ func (sc *pageReader) last() int64 {
 	return newest
 }
 
-// subtree collects the records under a page whose keys must be in [low, high). It reports whether the
+// walkSubtree collects the records under a page whose keys must be in [low, high). It reports whether the
 // subtree's right edge is readable.
-func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low, high []byte) (edge bool) {
+func (sc *pageReader) walkSubtree(ctx context.Context, number uint64, depth int, low, high []byte) (rightEdgeReadable bool) {
 	if ctx.Err() != nil {
 		return false
 	}
-	if number < sc.p.Meta.End && sc.reached.has(int(number)) {
+	if number < sc.file.Meta.End && sc.reached.has(int(number)) {
 		sc.addBroken(number, low, high, i18n.Textf("page %d is used twice", number))
 		return false
 	}
-	pg, err := sc.p.Page(number, depth+1)
+	pg, err := sc.file.Page(number, depth+1)
 	if err != nil {
 		what := i18n.ErrorText(err)
 		var d *bolt.Defect
@@ -170,24 +168,24 @@ func (sc *pageReader) subtree(ctx context.Context, number uint64, depth int, low
 			sc.addBroken(number, low, high, i18n.Textf("page %d does not contain valid key records", number))
 			return false
 		}
-		sc.r.Leaves++
-		sc.reach(pg)
+		sc.report.Leaves++
+		sc.markReached(pg)
 		return true
 	}
-	sc.reach(pg)
+	sc.markReached(pg)
 	for i := range pg.Count {
 		child, key, next, ok := pg.Child(i, low, high)
 		if !ok {
 			sc.addBroken(number, low, high, i18n.Textf("page %d: branch key %d is out of order or out of bounds", number, i))
-			edge = false
+			rightEdgeReadable = false
 			continue
 		}
-		edge = sc.subtree(ctx, child, depth+1, bytes.Clone(key), bytes.Clone(next))
+		rightEdgeReadable = sc.walkSubtree(ctx, child, depth+1, bytes.Clone(key), bytes.Clone(next))
 	}
-	return edge
+	return rightEdgeReadable
 }
 
-func (sc *pageReader) reach(pg bolt.Page) {
+func (sc *pageReader) markReached(pg bolt.Page) {
 	for n := pg.Number; n <= pg.Number+uint64(pg.Overflow); n++ {
 		sc.reached.set(int(n))
 	}
@@ -195,10 +193,10 @@ func (sc *pageReader) reach(pg bolt.Page) {
 
 // addBroken records an unreadable page of the tree and the revision range that it covered.
 func (sc *pageReader) addBroken(number uint64, low, high []byte, what i18n.Text) {
-	sc.r.Broken++
-	if len(sc.r.Damage) < MaxPageList {
-		offset := int64(number) * int64(sc.p.Meta.PageSize)
-		sc.r.Damage = append(sc.r.Damage, cluster.NewDamage(cluster.DamageDB, sc.p.Name(), offset, what))
+	sc.report.Broken++
+	if len(sc.report.Damage) < MaxPageList {
+		offset := int64(number) * int64(sc.file.Meta.PageSize)
+		sc.report.Damage = append(sc.report.Damage, cluster.NewDamage(cluster.DamageDB, sc.file.Name(), offset, what))
 	}
 	var lost RevisionRange
 	if r, err := parseRevision(low); err == nil {
@@ -254,18 +252,18 @@ func isRecord(key, value []byte) bool {
 
 // collectStrays collects the records of leaves outside the tree, and sorts all records by revision.
 func (sc *pageReader) collectStrays(ctx context.Context) error {
-	skip := uint64(0)
-	err := sc.p.EachPage(ctx, func(pg bolt.Page) {
-		sc.m.add(int64(sc.p.Meta.PageSize) * (1 + int64(pg.Overflow)))
-		if pg.Number < skip || !pg.IsLeaf() || pg.Count == 0 || sc.reached.has(int(pg.Number)) {
+	nextUnclaimed := uint64(0)
+	err := sc.file.EachPage(ctx, func(pg bolt.Page) {
+		sc.meter.add(int64(sc.file.Meta.PageSize) * (1 + int64(pg.Overflow)))
+		if pg.Number < nextUnclaimed || !pg.IsLeaf() || pg.Count == 0 || sc.reached.has(int(pg.Number)) {
 			return
 		}
 		if sc.addLeaf(pg, true) {
-			sc.r.Strays++
-			skip = pg.Number + uint64(pg.Overflow) + 1
+			sc.report.Strays++
+			nextUnclaimed = pg.Number + uint64(pg.Overflow) + 1
 		}
 	})
-	sc.p.ReadAhead = false
+	sc.file.ReadAhead = false
 	slices.SortFunc(sc.records, func(a, b foundRecord) int {
 		// The copy in the tree comes first.
 		return cmp.Or(a.revision.compare(b.revision), falseFirst(a.stray, b.stray), cmp.Compare(a.page, b.page))
@@ -278,7 +276,6 @@ func (r revision) compare(o revision) int {
 	return cmp.Or(cmp.Compare(r.main, o.main), cmp.Compare(r.sub, o.sub), falseFirst(r.tombstone, o.tombstone))
 }
 
-// falseFirst compares two booleans for sorting.
 func falseFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -19,8 +19,8 @@ import (
 // write writes a compacted db with the latest record of each key, and classifies each object as
 // proven or probable in the report.
 func (sc *pageReader) write(ctx context.Context, path string) error {
-	own := sc.buckets(ctx)
-	sc.setBounds(own[string(schema.Meta.Name())])
+	contents := sc.readOtherBuckets(ctx)
+	sc.setBounds(contents[string(schema.Meta.Name())])
 	if len(sc.records) == 0 {
 		return i18n.Errorf("no page in the file contains key records")
 	}
@@ -34,9 +34,9 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 		return err
 	}
 	defer f.Close()
-	w := bolt.NewWriter(ctx, f, sc.r.PageSize, sc.m.addInt)
+	w := bolt.NewWriter(ctx, f, sc.report.PageSize, sc.meter.addInt)
 	t := w.NewTree(string(schema.Key.Name()))
-	certain, leases := sc.certainFrom(), own[string(schema.Lease.Name())]
+	certain, leases := sc.certainFrom(), contents[string(schema.Lease.Name())]
 	for i := range sc.records {
 		if !live.has(i) {
 			continue
@@ -53,49 +53,49 @@ func (sc *pageReader) write(ctx context.Context, path string) error {
 	if err := t.Finish(); err != nil {
 		return err
 	}
-	meta := own[string(schema.Meta.Name())]
+	meta := contents[string(schema.Meta.Name())]
 	for _, name := range [][]byte{schema.ScheduledCompactKeyName, schema.FinishedCompactKeyName} {
-		meta[string(name)] = revision{main: sc.r.Revision}.bytes()
+		meta[string(name)] = revision{main: sc.report.Revision}.bytes()
 	}
-	return finishDB(w, own, 1)
+	return finishDB(w, contents, 1)
 }
 
-// buckets reads every bucket except the key bucket. A bucket that cannot be read completely is
+// readOtherBuckets reads every bucket except the key bucket. A bucket that cannot be read completely is
 // reported as lost.
-func (sc *pageReader) buckets(ctx context.Context) map[string]smallBucket {
-	own := map[string]smallBucket{string(schema.Meta.Name()): {}}
-	for _, name := range slices.Sorted(maps.Keys(sc.all)) {
+func (sc *pageReader) readOtherBuckets(ctx context.Context) map[string]smallBucket {
+	contents := map[string]smallBucket{string(schema.Meta.Name()): {}}
+	for _, name := range slices.Sorted(maps.Keys(sc.buckets)) {
 		if name == string(schema.Key.Name()) {
 			continue
 		}
-		m, err := readBucket(ctx, sc.p, sc.all, []byte(name))
+		m, err := readBucket(ctx, sc.file, sc.buckets, []byte(name))
 		if err != nil {
-			sc.r.LostBuckets = append(sc.r.LostBuckets, name)
+			sc.report.LostBuckets = append(sc.report.LostBuckets, name)
 			continue
 		}
-		own[name] = m
+		contents[name] = m
 	}
-	if sc.all == nil {
-		sc.r.LostBuckets = []string{"all but key"}
+	if sc.buckets == nil {
+		sc.report.LostBuckets = []string{"all but key"}
 	}
-	return own
+	return contents
 }
 
 // setBounds determines the db's applied index and revision range, and drops the records that the db no
 // longer or never contained.
 func (sc *pageReader) setBounds(meta smallBucket) {
-	r := &sc.r
+	r := &sc.report
 	sc.mergeLost()
 	r.Index, r.Term = bigEndian(meta[string(schema.MetaConsistentIndexKeyName)]), bigEndian(meta[string(schema.MetaTermKeyName)])
 	r.CompactRevision = max(int64(bigEndian(meta[string(schema.FinishedCompactKeyName)])), int64(bigEndian(meta[string(schema.ScheduledCompactKeyName)])))
 	// The applied index can be trusted only if the end of the key bucket was readable. A stale root
 	// must also have an intact tree and no later records, or the db had moved on since that root.
-	rootIsCurrent := r.Tree == "newest" || r.Broken == 0 && sc.last() <= sc.end
-	r.IndexProven = sc.end > 0 && r.Index > 0 && rootIsCurrent
+	rootIsCurrent := r.Tree == "newest" || r.Broken == 0 && sc.latestRevision() <= sc.treeEnd
+	r.IndexProven = sc.treeEnd > 0 && r.Index > 0 && rootIsCurrent
 	if r.IndexProven {
 		sc.records = slices.DeleteFunc(sc.records, func(f foundRecord) bool {
 			// Records after the end of the tree are from a transaction that never committed.
-			uncommitted := f.revision.main > sc.end
+			uncommitted := f.revision.main > sc.treeEnd
 			// A record outside the tree was compacted, unless the tree is broken at its revision.
 			compacted := f.stray && !sc.isLost(f.revision.main)
 			return uncommitted || compacted
@@ -108,7 +108,7 @@ func (sc *pageReader) setBounds(meta smallBucket) {
 	}
 }
 
-// mergeLost sorts the lost ranges and merges those that overlap.
+// mergeLost sorts the lost ranges and merges those that overlap. A Last of 0 means no upper bound.
 func (sc *pageReader) mergeLost() {
 	slices.SortFunc(sc.lost, func(a, b RevisionRange) int { return cmp.Compare(a.First, b.First) })
 	merged := sc.lost[:0]
@@ -136,21 +136,21 @@ func (sc *pageReader) isLost(main int64) bool {
 // countMissing finds the revisions after the compaction for which no record was found. Each of those
 // revisions must have had at least one.
 func (sc *pageReader) countMissing() {
-	miss := func(first, last int64) {
+	addMissing := func(first, last int64) {
 		if last != 0 {
-			sc.r.Missing += last - first + 1
+			sc.report.Missing += last - first + 1
 		}
-		sc.r.MissingRanges = append(sc.r.MissingRanges, RevisionRange{first, last})
+		sc.report.MissingRanges = append(sc.report.MissingRanges, RevisionRange{first, last})
 	}
-	before := max(sc.r.CompactRevision, 1)
+	previous := max(sc.report.CompactRevision, 1)
 	for _, f := range sc.records {
-		if f.revision.main > before+1 {
-			miss(before+1, f.revision.main-1)
+		if f.revision.main > previous+1 {
+			addMissing(previous+1, f.revision.main-1)
 		}
-		before = max(before, f.revision.main)
+		previous = max(previous, f.revision.main)
 	}
-	if !sc.r.IndexProven {
-		miss(before+1, 0)
+	if !sc.report.IndexProven {
+		addMissing(previous+1, 0)
 	}
 }
 
@@ -158,16 +158,16 @@ func (sc *pageReader) countMissing() {
 // is at or after it, the key has no newer record. It must be called after findLive.
 func (sc *pageReader) certainFrom() int64 {
 	from := sc.damagedKeyRevision
-	for _, m := range sc.r.MissingRanges {
-		from = max(from, cmp.Or(m.Last, sc.r.Revision)+1)
+	for _, m := range sc.report.MissingRanges {
+		from = max(from, cmp.Or(m.Last, sc.report.Revision)+1)
 	}
 	// A transaction can span several leaves, so a lost leaf need not leave a gap. Below a
 	// broken branch, there is no telling whether all leaves were found.
 	for _, l := range sc.lost {
-		from = max(from, cmp.Or(l.Last, sc.r.Revision+1))
+		from = max(from, cmp.Or(l.Last, sc.report.Revision+1))
 	}
-	if n := len(sc.r.MissingRanges); n > MaxPageList {
-		sc.r.MissingRanges = sc.r.MissingRanges[n-MaxPageList:]
+	if n := len(sc.report.MissingRanges); n > MaxPageList {
+		sc.report.MissingRanges = sc.report.MissingRanges[n-MaxPageList:]
 	}
 	return from
 }
@@ -177,8 +177,8 @@ func (sc *pageReader) certainFrom() int64 {
 func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 	var live bitmap
 	keys := spill.NewTable[uint32]()
-	var last []byte
-	kept := 0
+	var firstValue []byte
+	firstCopy := 0
 	for i, f := range sc.records {
 		if i%1024 == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
@@ -187,26 +187,27 @@ func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 		if err != nil {
 			return nil, err
 		}
-		if i > 0 && f.revision.compare(sc.records[kept].revision) == 0 {
-			if !bytes.Equal(last, value) {
-				sc.r.Conflicts++
-				sc.records[kept].suspect = true
+		if i > 0 && f.revision.compare(sc.records[firstCopy].revision) == 0 {
+			if !bytes.Equal(firstValue, value) {
+				sc.report.Conflicts++
+				sc.records[firstCopy].suspect = true
 			}
 			continue
 		}
-		kept = i
-		last = append(last[:0], value...)
-		sc.r.Records++
+		firstCopy = i
+		firstValue = append(firstValue[:0], value...)
+		sc.report.Records++
 		if f.stray {
-			sc.r.StrayRecords++
+			sc.report.StrayRecords++
 		}
-		if len(key) == 18 || len(value) > 0 {
+		if len(key) == 18 || len(value) > 0 { // a tombstone or a put, not the empty record of a revision bump
 			sc.trackLatest(&live, keys, i, value)
 		}
 	}
 	return live, nil
 }
 
+// trackLatest makes record i the latest of its key in live. keys holds each key's live record number plus one.
 func (sc *pageReader) trackLatest(live *bitmap, keys *spill.Table[uint32], i int, value []byte) {
 	rec, err := parseRecord(value)
 	if err != nil {
@@ -228,11 +229,11 @@ func (sc *pageReader) trackLatest(live *bitmap, keys *spill.Table[uint32], i int
 
 // read reads a record from the file again.
 func (sc *pageReader) read(f foundRecord) (key, value []byte, err error) {
-	b := sc.all[string(schema.Key.Name())]
+	b := sc.buckets[string(schema.Key.Name())]
 	if f.stray || uint64(f.page) != b.Parent {
-		b = bolt.Bucket{Root: 1}
+		b = bolt.Bucket{Root: 1} // any bucket that is not inline makes At read the page itself
 	}
-	return sc.p.At(b, bolt.Location{Page: uint64(f.page), Index: int(f.index)})
+	return sc.file.At(b, bolt.Location{Page: uint64(f.page), Index: int(f.index)})
 }
 
 // detachLostLease removes the lease from a record if that lease no longer exists.
@@ -241,7 +242,7 @@ func (sc *pageReader) detachLostLease(value []byte, leases smallBucket) []byte {
 	if err != nil || rec.lease == 0 || leases[leaseKey(rec.lease)] != nil {
 		return value
 	}
-	sc.r.Unbound++
+	sc.report.Unbound++
 	rec.lease = 0
 	return rec.appendTo(nil)
 }
@@ -250,13 +251,13 @@ func (sc *pageReader) detachLostLease(value []byte, leases smallBucket) []byte {
 func (sc *pageReader) classify(f foundRecord, value []byte, certain int64) {
 	main := f.revision.main
 	// An unreachable record from before the compaction may be one that the compaction removed.
-	notCompacted := !f.stray || main > sc.r.CompactRevision
+	notCompacted := !f.stray || main > sc.report.CompactRevision
 	if !f.suspect && main >= certain && notCompacted {
-		sc.r.Proven++
+		sc.report.Proven++
 		return
 	}
-	sc.r.Probable++
-	if rec, err := parseRecord(value); err == nil && len(sc.r.ProbableKeys) < MaxPageList {
-		sc.r.ProbableKeys = append(sc.r.ProbableKeys, cluster.PrintableKey(string(rec.key)))
+	sc.report.Probable++
+	if rec, err := parseRecord(value); err == nil && len(sc.report.ProbableKeys) < MaxPageList {
+		sc.report.ProbableKeys = append(sc.report.ProbableKeys, cluster.PrintableKey(string(rec.key)))
 	}
 }

@@ -31,15 +31,15 @@ func effectiveDB(ctx context.Context, path, walDir string) string {
 	if _, err := os.Stat(received); err != nil {
 		return path
 	}
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return received
 	}
 	if err != nil {
 		return path
 	}
-	defer p.Close()
-	if db, err := dbFacts(ctx, p); err != nil || p.InUse || db.ConsistentIndex >= l.Snapshot() {
+	defer dbFile.Close()
+	if db, err := dbFacts(ctx, dbFile); err != nil || dbFile.InUse || db.ConsistentIndex >= l.Snapshot() {
 		return path
 	}
 	return received

@@ -30,7 +30,7 @@ func parseRecord(b []byte) (r record, err error) {
 		}
 		b = b[n:]
 		switch {
-		case (number == 1 || number == 5) && kind == protowire.BytesType:
+		case (number == 1 || number == 5) && kind == protowire.BytesType: // key or value
 			v, n := protowire.ConsumeBytes(b)
 			if n < 0 {
 				return r, errRecordShape
@@ -41,12 +41,12 @@ func parseRecord(b []byte) (r record, err error) {
 				r.value = v
 			}
 			b = b[n:]
-		case number >= 2 && number <= 6 && number != 5 && kind == protowire.VarintType:
+		case number >= 2 && number <= 6 && number != 5 && kind == protowire.VarintType: // see setNumber
 			v, n := protowire.ConsumeVarint(b)
 			if n < 0 {
 				return r, errRecordShape
 			}
-			r.number(number, int64(v))
+			r.setNumber(number, int64(v))
 			b = b[n:]
 		default:
 			n := protowire.ConsumeFieldValue(number, kind, b)
@@ -60,7 +60,7 @@ func parseRecord(b []byte) (r record, err error) {
 	return r, nil
 }
 
-func (r *record) number(field protowire.Number, v int64) {
+func (r *record) setNumber(field protowire.Number, v int64) {
 	switch field {
 	case 2:
 		r.create = v

@@ -122,7 +122,6 @@ func openReplayer(ctx context.Context, path string, size int64) (r *replayer, er
 	return r, r.waitResumedCompaction(ctx)
 }
 
-// updateUnrestricted checks whether auth or an alarm could reject requests.
 func (r *replayer) updateUnrestricted() {
 	r.unrestricted = !r.users.IsAuthEnabled() && len(r.alarms.Get(etcdserverpb.AlarmType_NONE)) == 0
 }
@@ -149,7 +148,6 @@ func (r *replayer) waitResumedCompaction(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// waitCompaction waits for an applied compaction to finish.
 func (r *replayer) waitCompaction(ctx context.Context, done <-chan struct{}) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, compactionTimeout, errCompaction)
 	defer cancel()

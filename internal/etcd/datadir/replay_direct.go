@@ -23,7 +23,7 @@ func (r *replayer) applyDirect(req *etcdserverpb.InternalRaftRequest) bool {
 	}
 	switch {
 	case req.Put != nil:
-		if !r.simplePut(req.Put) {
+		if !r.isSimplePut(req.Put) {
 			return false
 		}
 		r.inWriteTxn(func(tx mvcc.TxnWrite) { putIn(tx, req.Put) })
@@ -47,7 +47,8 @@ func (r *replayer) inWriteTxn(do func(tx mvcc.TxnWrite)) {
 	}, "")
 }
 
-func (r *replayer) simplePut(p *etcdserverpb.PutRequest) bool {
+// isSimplePut reports whether p cannot fail and does not depend on the key's previous value or lease.
+func (r *replayer) isSimplePut(p *etcdserverpb.PutRequest) bool {
 	return !p.IgnoreValue && !p.IgnoreLease && (p.Lease == 0 || r.lessor.Lookup(lease.LeaseID(p.Lease)) != nil)
 }
 
@@ -68,9 +69,10 @@ func openEnd(end []byte) []byte {
 	return end
 }
 
+// applyTxnDirect is applyDirect for a transaction. If it returns false, it has changed nothing.
 func (r *replayer) applyTxnDirect(t *etcdserverpb.TxnRequest) bool {
 	for _, c := range t.Compare {
-		if !simpleCompare(c) {
+		if !isSimpleCompare(c) {
 			return false
 		}
 	}
@@ -90,7 +92,7 @@ func (r *replayer) applyTxnDirect(t *etcdserverpb.TxnRequest) bool {
 				return false
 			}
 		case *etcdserverpb.RequestOp_RequestPut:
-			if q.RequestPut == nil || !r.simplePut(q.RequestPut) {
+			if q.RequestPut == nil || !r.isSimplePut(q.RequestPut) {
 				return false
 			}
 			writes = true
@@ -119,8 +121,8 @@ func (r *replayer) applyTxnDirect(t *etcdserverpb.TxnRequest) bool {
 	return true
 }
 
-// simpleCompare reports whether c is about a single key and can be answered from the key index.
-func simpleCompare(c *etcdserverpb.Compare) bool {
+// isSimpleCompare reports whether c is about a single key and can be answered from the key index.
+func isSimpleCompare(c *etcdserverpb.Compare) bool {
 	if len(c.RangeEnd) > 0 || c.Result < etcdserverpb.Compare_EQUAL || c.Result > etcdserverpb.Compare_NOT_EQUAL {
 		return false
 	}

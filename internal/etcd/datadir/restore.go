@@ -106,7 +106,7 @@ func AllMembers(dir, initialCluster string) ([]RestoreMember, error) {
 // The whole structure of the source is verified along the way. Restore fails on damage, on a wrong
 // trailer, or if there is not enough free space.
 //
-// These are the differences from etcdutl (etcdutl/snapshot/v3_snapshot.go), along with one more: a
+// Apart from the above, it differs from etcdutl (etcdutl/snapshot/v3_snapshot.go) in one way: a
 // compacting restore leaves no record with an empty key. etcd then takes its revision from the
 // finished compaction (server/storage/mvcc/kvstore.go, restore).
 func Restore(ctx context.Context, o RestoreOptions, progress func(done, total int64)) (Restored, error) {
@@ -119,7 +119,6 @@ func Restore(ctx context.Context, o RestoreOptions, progress func(done, total in
 	})
 }
 
-// check validates the options.
 func (o RestoreOptions) check() error {
 	if (o.BumpRevision > 0) != o.MarkCompacted || o.BumpRevision < 0 {
 		return i18n.Errorf("a positive revision bump and marking as compacted must be used together")
@@ -141,7 +140,7 @@ func (o RestoreOptions) check() error {
 		if m.Dir == "" {
 			return i18n.Errorf("member %q has no data dir", m.Name)
 		}
-		if _, inside := within(m.WALDir, m.Dir); inside && m.WALDir != "" {
+		if _, inside := relativeInside(m.WALDir, m.Dir); inside && m.WALDir != "" {
 			return i18n.Errorf("data dir %s is inside %s, which must contain only its WAL: choose another directory", m.Dir, m.WALDir)
 		}
 	}

@@ -34,26 +34,26 @@ type SnapshotStream struct {
 //
 // A full restore streams directly into the new db. A compacting restore temporarily needs free
 // space for the whole snapshot, in an unlinked file next to the first target.
-func RestoreStream(ctx context.Context, o RestoreOptions, a SnapshotStream, progress func(done, total int64)) (Restored, error) {
-	o.Source = a.Name
-	return runOperation(i18n.Textf("restore %s", a.Name), progress, func(progress func(done, total int64)) (Restored, error) {
-		if _, has := splitTrailer(a.Size); !has && !o.SkipHashCheck {
-			return Restored{}, errTrailer(a.Name, cluster.TrailerMissing)
+func RestoreStream(ctx context.Context, o RestoreOptions, stream SnapshotStream, progress func(done, total int64)) (Restored, error) {
+	o.Source = stream.Name
+	return runOperation(i18n.Textf("restore %s", stream.Name), progress, func(progress func(done, total int64)) (Restored, error) {
+		if _, has := splitTrailer(stream.Size); !has && !o.SkipHashCheck {
+			return Restored{}, errTrailer(stream.Name, cluster.TrailerMissing)
 		}
 		w, err := newRestorer(o)
 		if err != nil {
 			return Restored{}, err
 		}
-		w.stream = &a
+		w.stream = &stream
 		return w.restore(ctx, progress)
 	})
 }
 
 // readStream receives and verifies the stream, and creates the first member's db. The caller must
-// close both the survey's file and db.
-func (w *restorer) readStream(ctx context.Context, m *progressMeter) (_ *liveIndex, db *os.File, err error) {
-	m.total = w.stream.Size * int64(1+len(w.stages))
-	if db, err = w.stage(); err != nil {
+// close both the index's file and db.
+func (w *restorer) readStream(ctx context.Context, meter *progressMeter) (_ *liveIndex, db *os.File, err error) {
+	meter.total = w.stream.Size * int64(1+len(w.stages))
+	if db, err = w.createStaging(); err != nil {
 		return nil, nil, err
 	}
 	defer func() {
@@ -61,81 +61,81 @@ func (w *restorer) readStream(ctx context.Context, m *progressMeter) (_ *liveInd
 			_ = db.Close()
 		}
 	}()
-	p, err := w.receive(ctx, db, m)
+	p, err := w.receive(ctx, db, meter)
 	if err != nil {
 		return nil, nil, err
 	}
 	p.ReadAhead = true
 	synced := make(chan error, 1)
 	go func() { synced <- db.Sync() }() // flush to disk during the walk
-	s, err := buildLiveIndex(ctx, p, 0, false, filepath.Dir(w.stages[0].db()))
+	index, err := buildLiveIndex(ctx, p, 0, false, filepath.Dir(w.stages[0].db()))
 	if err != nil {
-		err = w.damaged(ctx, err)
+		err = w.damagedError(ctx, err)
 	}
 	if err = errors.Join(err, <-synced); err != nil {
 		p.Close()
 		return nil, nil, err
 	}
-	return s, db, nil
+	return index, db, nil
 }
 
 // receive writes the stream to db and opens the result. A compacting restore needs only the live
 // records, so it writes to a temporary file instead, which is unlinked and disappears when closed.
-func (w *restorer) receive(ctx context.Context, db *os.File, m *progressMeter) (*bolt.File, error) {
+func (w *restorer) receive(ctx context.Context, db *os.File, meter *progressMeter) (*bolt.File, error) {
 	body, _ := splitTrailer(w.stream.Size)
 	checkSpace := w.checkFreeSpace // checks every member's disk
-	if w.o.Compact {
+	if w.opts.Compact {
 		checkSpace = func(size int64) error { return durable.CheckFreeSpace(filepath.Dir(w.stages[0].dir), size) }
 	}
 	if err := checkSpace(body); err != nil {
 		return nil, err
 	}
-	to, into := db, io.Writer(&durable.WritebackWriter{File: db})
-	if w.o.Compact {
+	file, writer := db, io.Writer(&durable.WritebackWriter{File: db})
+	if w.opts.Compact {
 		f, err := os.OpenFile(filepath.Join(w.stages[0].dir, "arriving"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
 			return nil, err
 		}
 		defer f.Close()
 		defer os.Remove(f.Name())
-		to, into = f, f // a temporary file need not reach the disk
+		file, writer = f, f // a temporary file need not reach the disk
 	}
-	if err := w.copyStream(ctx, &fileScan{path: w.stream.Name, body: body, hash: true, copyTo: into, copyBytes: body, onProgress: m.addInt}); err != nil {
+	if err := w.copyStream(ctx, &fileScan{path: w.stream.Name, bodySize: body, hash: true, copyTo: writer, copyBytes: body, onProgress: meter.addInt}); err != nil {
 		return nil, err
 	}
-	p, err := bolt.Open(to.Name())
+	dbFile, err := bolt.Open(file.Name())
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", w.stream.Name, err)
 	}
-	return p, nil
+	return dbFile, nil
 }
 
 // copyStream reads the stream to its end and verifies its size, checksum and trailer.
-func (w *restorer) copyStream(ctx context.Context, f *fileScan) (err error) {
-	a := w.stream
-	r, err := a.Open(ctx)
+func (w *restorer) copyStream(ctx context.Context, scan *fileScan) (err error) {
+	stream := w.stream
+	r, err := stream.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	s := &streamWriter{ctx: ctx, scanState: scanState{fileScan: f, h: sha256.New()}, size: a.Size}
-	_, err = io.CopyBuffer(s, r, make([]byte, scanChunk))
-	if s.err != nil {
-		err = s.err // the reader may have replaced the error with its own
+	writer := &streamWriter{ctx: ctx, scanState: scanState{fileScan: scan, hasher: sha256.New()}, size: stream.Size}
+	_, err = io.CopyBuffer(writer, r, make([]byte, scanChunk))
+	if writer.err != nil {
+		err = writer.err // the reader may have replaced the error with its own
 	}
 	if err != nil {
 		return err
 	}
-	s.end()
-	if s.at != a.Size || f.sum != strings.ToLower(a.SHA256) {
-		return i18n.Errorf("%s: received %d bytes with SHA-256 %s, expected %d bytes with %s: %w", a.Name, s.at, f.sum, a.Size, a.SHA256, ErrStreamMismatch)
+	writer.finish()
+	if writer.offset != stream.Size || scan.sum != strings.ToLower(stream.SHA256) {
+		return i18n.Errorf("%s: received %d bytes with SHA-256 %s, expected %d bytes with %s: %w", stream.Name, writer.offset, scan.sum, stream.Size, stream.SHA256, ErrStreamMismatch)
 	}
-	if !w.o.SkipHashCheck {
-		if f.trailer != cluster.TrailerGood {
-			return errTrailer(a.Name, f.trailer)
+	if !w.opts.SkipHashCheck {
+		if scan.trailer != cluster.TrailerGood {
+			return errTrailer(stream.Name, scan.trailer)
 		}
 	}
-	w.result.SourceSHA256, w.trailer = f.sum, f.trailer
+	w.result.SourceSHA256, w.trailer = scan.sum, scan.trailer
 	return nil
 }
 
@@ -165,7 +165,7 @@ func (s *streamWriter) write(b []byte) error {
 	if err := s.ctx.Err(); err != nil {
 		return err
 	}
-	if s.at+int64(len(b)) > s.size {
+	if s.offset+int64(len(b)) > s.size {
 		return i18n.Errorf("%s: received more than the expected %d bytes: %w", s.path, s.size, ErrStreamMismatch)
 	}
 	done := make(chan struct{})

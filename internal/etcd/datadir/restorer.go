@@ -23,9 +23,8 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
-// restorer holds the state of one restore.
 type restorer struct {
-	o      RestoreOptions
+	opts   RestoreOptions
 	group  *membership.RaftCluster
 	stages []staging
 	result Restored
@@ -46,15 +45,15 @@ func newRestorer(o RestoreOptions) (*restorer, error) {
 	if config.CheckDuplicateURL(urls) {
 		return nil, i18n.Errorf("initial cluster %q contains a duplicate URL", o.InitialCluster)
 	}
-	w := &restorer{o: o}
+	w := &restorer{opts: o}
 	if w.group, err = membership.NewClusterFromURLsMap(panicLogger(), o.Token, urls); err != nil {
 		return nil, i18n.Errorf("compute cluster ID: %w", err)
 	}
 	w.result.ClusterID = cluster.ID(w.group.ID())
 	note := filepath.Clean(o.Members[0].Dir) + ".salvor.restore.json"
 	for _, m := range o.Members {
-		id := w.group.MemberByName(m.Name)
-		if id == nil {
+		member := w.group.MemberByName(m.Name)
+		if member == nil {
 			return nil, i18n.Errorf("member %q is not in the initial cluster %q", m.Name, o.InitialCluster)
 		}
 		if err := checkPeerURLs(m, urls); err != nil {
@@ -63,7 +62,7 @@ func newRestorer(o RestoreOptions) (*restorer, error) {
 		s := stagingOf(m.Dir, m.WALDir)
 		s.note = note
 		w.stages = append(w.stages, s)
-		w.result.Members = append(w.result.Members, RestoredMember{m.Name, m.Dir, cluster.ID(id.ID), cluster.BytesIfInvalidUTF8(m.Dir)})
+		w.result.Members = append(w.result.Members, RestoredMember{m.Name, m.Dir, cluster.ID(member.ID), cluster.BytesIfInvalidUTF8(m.Dir)})
 	}
 	return w, nil
 }
@@ -71,7 +70,7 @@ func newRestorer(o RestoreOptions) (*restorer, error) {
 // checkPeerURLs checks that a member's peer URLs match its URLs in the initial cluster. It resolves
 // host names only if the URLs differ as text, whereas etcdutl always does (server/config/config.go,
 // VerifyBootstrap).
-func checkPeerURLs(m RestoreMember, all types.URLsMap) error {
+func checkPeerURLs(m RestoreMember, initialCluster types.URLsMap) error {
 	if len(m.PeerURLs) == 0 {
 		return nil
 	}
@@ -79,26 +78,26 @@ func checkPeerURLs(m RestoreMember, all types.URLsMap) error {
 	if err != nil {
 		return i18n.Errorf("parse peer URLs %q: %w", m.PeerURLs, err)
 	}
-	a, b := urls.StringSlice(), all[m.Name].StringSlice()
+	a, b := urls.StringSlice(), initialCluster[m.Name].StringSlice()
 	slices.Sort(a)
 	slices.Sort(b)
 	if slices.Equal(a, b) {
 		return nil
 	}
-	c := config.ServerConfig{Logger: panicLogger(), Name: m.Name, PeerURLs: urls, InitialPeerURLsMap: all}
+	c := config.ServerConfig{Logger: panicLogger(), Name: m.Name, PeerURLs: urls, InitialPeerURLsMap: initialCluster}
 	return c.VerifyBootstrap()
 }
 
 // restore implements Restore and RestoreStream.
 func (w *restorer) restore(ctx context.Context, progress func(done, total int64)) (Restored, error) {
-	source, err := w.source()
+	source, err := w.sourceFingerprint()
 	if err != nil {
 		return Restored{}, err
 	}
 	if done, ok, err := w.resume(source); ok || err != nil {
 		return done, err
 	}
-	for i, m := range w.o.Members {
+	for i, m := range w.opts.Members {
 		if err := checkVacant(ctx, m.Dir, m.WALDir); err != nil {
 			return Restored{}, i18n.Errorf("%s: %w", m.Dir, err)
 		}
@@ -109,11 +108,11 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 	if err := w.write(ctx, progress); err != nil {
 		return Restored{}, errors.Join(err, w.discard())
 	}
-	if again, err := w.source(); err != nil || again != source {
+	if again, err := w.sourceFingerprint(); err != nil || again != source {
 		return Restored{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, w.discard())
 	}
 	note := w.stages[0].note
-	if err := writeJSON(note, restoreNote{source, w.o, w.result}); err != nil {
+	if err := writeJSON(note, restoreNote{source, w.opts, w.result}); err != nil {
 		return Restored{}, err
 	}
 	for _, s := range w.stages {
@@ -124,12 +123,12 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 	return w.result, errors.Join(os.Remove(note), syncPath(filepath.Dir(note)))
 }
 
-// source returns a fingerprint that changes if the source does.
-func (w *restorer) source() (string, error) {
+// sourceFingerprint returns a fingerprint that changes if the source does.
+func (w *restorer) sourceFingerprint() (string, error) {
 	if w.stream != nil {
 		return "sha256:" + w.stream.SHA256, nil
 	}
-	return sourceFingerprint(Source{DB: w.o.Source})
+	return sourceFingerprint(Source{DB: w.opts.Source})
 }
 
 // restoreNote is stored next to the first member's data dir while the finished data dirs are being
@@ -151,11 +150,11 @@ func (w *restorer) resume(source string) (Restored, bool, error) {
 		return Restored{}, false, err
 	}
 	var n restoreNote
-	if json.Unmarshal(raw, &n) != nil || n.Source != source || !reflect.DeepEqual(n.Options, jsonRoundTrip(w.o)) {
+	if json.Unmarshal(raw, &n) != nil || n.Source != source || !reflect.DeepEqual(n.Options, jsonRoundTrip(w.opts)) {
 		return Restored{}, false, nil
 	}
 	for _, s := range w.stages {
-		if !s.complete() {
+		if !s.isComplete() {
 			return Restored{}, false, nil // something has been removed since, so start over
 		}
 	}
@@ -179,8 +178,8 @@ func checkVacant(ctx context.Context, dir, walDir string) error {
 		return err
 	}
 	_, err = os.Stat(filepath.Join(dir, "member"))
-	switch {
-	case state == cluster.DirAbsent, state == cluster.DirEmpty && err != nil, state == cluster.DirForeign && onlyLeftover(dir, walDir):
+	switch { // an empty tree is vacant only without a "member" directory
+	case state == cluster.DirAbsent, state == cluster.DirEmpty && err != nil, state == cluster.DirForeign && hasOnlyLeftovers(dir, walDir):
 		return nil
 	}
 	return occupiedError(dir, state)
@@ -197,28 +196,28 @@ func (w *restorer) discard() error {
 
 // write fills and syncs the staging directories.
 func (w *restorer) write(ctx context.Context, progress func(done, total int64)) error {
-	m := &progressMeter{report: progress}
-	take := w.readFile
+	meter := &progressMeter{report: progress}
+	readSource := w.readFile
 	if w.stream != nil {
-		take = w.readStream
+		readSource = w.readStream
 	}
-	s, db, err := take(ctx, m)
+	index, db, err := readSource(ctx, meter)
 	if err != nil {
 		return err
 	}
-	defer s.p.Close()
+	defer index.file.Close()
 	defer db.Close()
-	if err := w.writeDB(ctx, db, s, m); err != nil {
+	if err := w.writeDB(ctx, db, index, meter); err != nil {
 		return err
 	}
-	if err := w.writeMembers(ctx, db, m); err != nil {
+	if err := w.writeMembers(ctx, db, meter); err != nil {
 		return err
 	}
-	return w.verify(ctx, m)
+	return w.verify(ctx, meter)
 }
 
-// stage creates the staging directories and the first member's empty db file.
-func (w *restorer) stage() (*os.File, error) {
+// createStaging creates the staging directories and the first member's empty db file.
+func (w *restorer) createStaging() (*os.File, error) {
 	for _, s := range w.stages {
 		if err := os.MkdirAll(filepath.Join(s.dir, "member", "snap"), 0o700); err != nil {
 			return nil, err
@@ -229,26 +228,26 @@ func (w *restorer) stage() (*os.File, error) {
 
 // readFile reads and verifies the source file, and creates the first member's db. The caller must
 // close both the index's file and db.
-func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex, db *os.File, err error) {
-	p, err := bolt.Open(w.o.Source)
+func (w *restorer) readFile(ctx context.Context, meter *progressMeter) (_ *liveIndex, db *os.File, err error) {
+	dbFile, err := bolt.Open(w.opts.Source)
 	if err != nil {
 		return nil, nil, errors.Join(w.wrongTrailerError(ctx), err)
 	}
 	defer func() {
 		if err != nil {
-			p.Close()
+			dbFile.Close()
 		}
 	}()
-	if p.InUse {
+	if dbFile.InUse {
 		return nil, nil, ErrInUse
 	}
-	body, trailer := splitTrailer(p.Size)
-	if !trailer && !w.o.SkipHashCheck {
-		return nil, nil, errTrailer(w.o.Source, cluster.TrailerMissing)
+	body, trailer := splitTrailer(dbFile.Size)
+	if !trailer && !w.opts.SkipHashCheck {
+		return nil, nil, errTrailer(w.opts.Source, cluster.TrailerMissing)
 	}
-	m.total = p.Size + int64(len(w.stages))*p.Size
-	f := &fileScan{path: w.o.Source, body: body, hash: !w.o.SkipHashCheck, onProgress: m.addInt}
-	if db, err = w.stage(); err != nil {
+	meter.total = dbFile.Size + int64(len(w.stages))*dbFile.Size
+	f := &fileScan{path: w.opts.Source, bodySize: body, hash: !w.opts.SkipHashCheck, onProgress: meter.addInt}
+	if db, err = w.createStaging(); err != nil {
 		return nil, nil, err
 	}
 	defer func() {
@@ -256,37 +255,37 @@ func (w *restorer) readFile(ctx context.Context, m *progressMeter) (_ *liveIndex
 			_ = db.Close()
 		}
 	}()
-	if !w.o.Compact {
-		f.copyBytes = p.Meta.Bytes()
+	if !w.opts.Compact {
+		f.copyBytes = dbFile.Meta.Bytes()
 		f.copyTo = &durable.WritebackWriter{File: db}
 		if err := w.checkFreeSpace(f.copyBytes); err != nil {
 			return nil, nil, err
 		}
 	}
-	s, err := w.read(ctx, p, f)
+	s, err := w.scanSource(ctx, dbFile, f)
 	return s, db, err
 }
 
 // wrongTrailerError returns a TrailerError if the source, which cannot be opened as a db, has a wrong
 // trailer. That shows that it was a snapshot and has been modified.
 func (w *restorer) wrongTrailerError(ctx context.Context) error {
-	info, err := os.Stat(w.o.Source)
-	if err != nil || !info.Mode().IsRegular() || w.o.SkipHashCheck {
+	info, err := os.Stat(w.opts.Source)
+	if err != nil || !info.Mode().IsRegular() || w.opts.SkipHashCheck {
 		return nil
 	}
-	f := newHashScan(w.o.Source, info.Size())
+	f := newHashScan(w.opts.Source, info.Size())
 	if f.run(ctx) != nil || f.trailer != cluster.TrailerWrong {
 		return nil
 	}
-	return f.trailerError(w.o.Source)
+	return f.trailerError(w.opts.Source)
 }
 
-// read makes the single pass over the source, which verifies its checksum and structure and locates
+// scanSource makes the single pass over the source, which verifies its checksum and structure and locates
 // the live records.
-func (w *restorer) read(ctx context.Context, p *bolt.File, f *fileScan) (*liveIndex, error) {
+func (w *restorer) scanSource(ctx context.Context, dbFile *bolt.File, scan *fileScan) (*liveIndex, error) {
 	var s *liveIndex
-	scanErr, err := walkDuringScan(ctx, p, f, func(ctx context.Context) (err error) {
-		s, err = buildLiveIndex(ctx, p, 0, false, filepath.Dir(w.stages[0].db()))
+	scanErr, err := walkDuringScan(ctx, dbFile, scan, func(ctx context.Context) (err error) {
+		s, err = buildLiveIndex(ctx, dbFile, 0, false, filepath.Dir(w.stages[0].db()))
 		return err
 	})
 	if ctx.Err() != nil {
@@ -295,18 +294,18 @@ func (w *restorer) read(ctx context.Context, p *bolt.File, f *fileScan) (*liveIn
 	if scanErr != nil {
 		return nil, scanErr
 	}
-	if f.hash && f.trailer != cluster.TrailerGood {
-		return nil, f.trailerError(w.o.Source)
+	if scan.hash && scan.trailer != cluster.TrailerGood {
+		return nil, scan.trailerError(w.opts.Source)
 	}
 	if err != nil {
-		return nil, w.damaged(ctx, err)
+		return nil, w.damagedError(ctx, err)
 	}
-	w.result.SourceSHA256, w.trailer = f.sum, f.trailer
+	w.result.SourceSHA256, w.trailer = scan.sum, scan.trailer
 	return s, nil
 }
 
-// damaged wraps an error from verifying the source's structure.
-func (w *restorer) damaged(ctx context.Context, err error) error {
+// damagedError wraps an error from verifying the source's structure.
+func (w *restorer) damagedError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -336,56 +335,57 @@ func (w *restorer) checkFreeSpace(size int64) error {
 	return nil
 }
 
-// writeDB writes the first member's db.
-func (w *restorer) writeDB(ctx context.Context, db *os.File, s *liveIndex, m *progressMeter) error {
-	facts, err := dbFacts(ctx, s.p)
+// writeDB writes the first member's db with the new cluster's members. A compacting restore writes only
+// the live records. Otherwise db already has a copy of the source's pages, and only the changes are added.
+func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m *progressMeter) error {
+	facts, err := dbFacts(ctx, index.file)
 	if err != nil {
 		return err
 	}
-	if facts.Revision > math.MaxInt64/2-w.o.BumpRevision {
-		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, w.o.BumpRevision)
+	if facts.Revision > math.MaxInt64/2-w.opts.BumpRevision {
+		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, w.opts.BumpRevision)
 	}
-	latest := facts.Revision + w.o.BumpRevision
+	latest := facts.Revision + w.opts.BumpRevision
 	for _, m := range facts.Members {
 		if w.group.Member(types.ID(m.ID)) != nil {
 			w.result.SameIDs = append(w.result.SameIDs, m.ID)
 		}
 	}
-	own, err := readBuckets(ctx, s.p, s.buckets, rewrittenBuckets())
+	rewritten, err := readBuckets(ctx, index.file, index.buckets, rewrittenBuckets())
 	if err != nil {
 		return err
 	}
-	r := clusterReset{group: w.group, target: w.o.Target}
+	reset := clusterReset{group: w.group, target: w.opts.Target}
 	w.result.Revision, w.result.CompactRevision = latest, facts.CompactRevision
-	w.result.Keys, w.result.Records = s.keys, int64(s.records)
-	if w.o.Compact || w.o.MarkCompacted {
-		r.scheduled, w.result.CompactRevision = latest, latest
+	w.result.Keys, w.result.Records = index.keys, int64(index.records)
+	if w.opts.Compact || w.opts.MarkCompacted {
+		reset.scheduled, w.result.CompactRevision = latest, latest
 	}
-	if !w.o.Compact {
-		if err := r.apply(own); err != nil {
+	if !w.opts.Compact {
+		if err := reset.apply(rewritten); err != nil {
 			return err
 		}
 		var bump *revision
-		if w.o.MarkCompacted {
+		if w.opts.MarkCompacted {
 			bump = &revision{main: latest}
 			w.result.Records++
 		}
-		return writeOverlay(ctx, db, s.p, own, bump)
+		return writeOverlay(ctx, db, index.file, rewritten, bump)
 	}
-	r.finished, w.result.Records = latest, s.keys
-	if err := r.apply(own); err != nil {
+	reset.finished, w.result.Records = latest, index.keys
+	if err := reset.apply(rewritten); err != nil {
 		return err
 	}
-	out := s.bytes + s.bytes/4 + 1<<20
-	if err := w.checkFreeSpace(out); err != nil {
+	estimatedSize := index.bytes + index.bytes/4 + 1<<20 // an estimate that allows for page overhead
+	if err := w.checkFreeSpace(estimatedSize); err != nil {
 		return err
 	}
-	m.total = s.p.Size + int64(len(w.stages))*out
-	return writeCompact(ctx, db, s, own, m.addInt)
+	m.total = index.file.Size + int64(len(w.stages))*estimatedSize
+	return writeCompact(ctx, db, index, rewritten, m.addInt)
 }
 
 // writeMembers copies the db to the other members and writes each member's WAL, all in parallel.
-func (w *restorer) writeMembers(ctx context.Context, db *os.File, m *progressMeter) error {
+func (w *restorer) writeMembers(ctx context.Context, db *os.File, meter *progressMeter) error {
 	errs := make([]error, len(w.stages))
 	var group sync.WaitGroup
 	for i, s := range w.stages {
@@ -393,10 +393,10 @@ func (w *restorer) writeMembers(ctx context.Context, db *os.File, m *progressMet
 			if i == 0 {
 				errs[i] = db.Sync()
 			} else {
-				errs[i] = cloneFile(ctx, db.Name(), s.db(), m.addInt)
+				errs[i] = cloneFile(ctx, db.Name(), s.db(), meter.addInt)
 			}
 			if errs[i] == nil {
-				errs[i] = writeRaftFiles(w.group, w.o.Members[i].Name, filepath.Dir(s.db()), s.walDir())
+				errs[i] = writeRaftFiles(w.group, w.opts.Members[i].Name, filepath.Dir(s.db()), s.walDir())
 			}
 			for _, tree := range []string{s.dir, s.wal} {
 				if tree != "" && errs[i] == nil {
@@ -410,7 +410,7 @@ func (w *restorer) writeMembers(ctx context.Context, db *os.File, m *progressMet
 }
 
 // verify reads back the new db's metadata and compares it with the expected values.
-func (w *restorer) verify(ctx context.Context, m *progressMeter) error {
+func (w *restorer) verify(ctx context.Context, meter *progressMeter) error {
 	db, err := ReadMetadata(ctx, w.stages[0].db())
 	if err != nil {
 		return err
@@ -421,6 +421,6 @@ func (w *restorer) verify(ctx context.Context, m *progressMeter) error {
 		return i18n.Errorf("the new db failed verification: revision %d, compacted at %d, %d members, applied index %d",
 			db.Revision, db.CompactRevision, len(db.Members), db.ConsistentIndex)
 	}
-	m.add(m.total)
+	meter.add(meter.total)
 	return nil
 }

@@ -82,9 +82,9 @@ type Report struct {
 //
 // Repeating a finished salvage returns its Report, which is stored in out.json. The work files
 // out.work and out.part may be overwritten at any time.
-func Salvage(ctx context.Context, s Source, out string, progress func(done, total int64)) (Report, error) {
-	return runOperation(i18n.Textf("salvage %s", s.DB), progress, func(progress func(done, total int64)) (Report, error) {
-		return salvage(ctx, s, out, progress)
+func Salvage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+	return runOperation(i18n.Textf("salvage %s", src.DB), progress, func(progress func(done, total int64)) (Report, error) {
+		return salvage(ctx, src, out, progress)
 	})
 }
 
@@ -101,159 +101,161 @@ func runOperation[R any](what i18n.Text, progress func(done, total int64), do fu
 	return r, nil
 }
 
-func salvage(ctx context.Context, s Source, out string, progress func(done, total int64)) (Report, error) {
-	s.DB = effectiveDB(ctx, s.DB, s.WALDir)
-	source, err := sourceFingerprint(s)
+// salvage returns the report of an identical earlier salvage, or else builds and publishes the image.
+func salvage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+	src.DB = effectiveDB(ctx, src.DB, src.WALDir)
+	source, err := sourceFingerprint(src)
 	if err != nil {
 		return Report{}, err
 	}
-	var before Report
-	done, err := loadExistingImage(ctx, out, &before, func() bool { return before.Source == source }, &before.SHA256)
-	if before.Image = out; done || err != nil {
-		return before, err
+	var earlier Report
+	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source }, &earlier.SHA256)
+	if earlier.Image = out; done || err != nil {
+		return earlier, err
 	}
-	r, err := buildImage(ctx, s, out, progress)
-	var b *brokenDBError
-	if errors.As(err, &b) {
-		r, err = replayFromBootstrap(ctx, s, b, out, progress)
+	r, err := buildImage(ctx, src, out, progress)
+	var brokenDB *brokenDBError
+	if errors.As(err, &brokenDB) {
+		r, err = replayFromBootstrap(ctx, src, brokenDB, out, progress)
 	}
 	if err != nil {
 		return Report{}, err
 	}
 	r.Source = source
-	if again, err := sourceFingerprint(s); err != nil || again != source {
+	if again, err := sourceFingerprint(src); err != nil || again != source {
 		return Report{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err)
 	}
 	return r, publish(out, r)
 }
 
 // buildImage writes the finished image of a db and its WAL to out.part.
-func buildImage(ctx context.Context, s Source, out string, progress func(done, total int64)) (Report, error) {
-	if s.DB == "" {
+func buildImage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+	if src.DB == "" {
 		return Report{}, &brokenDBError{i18n.Errorf("the db belongs to another history"), 0}
 	}
-	p, err := openStopped(s.DB)
+	dbFile, err := openStopped(src.DB)
 	if err != nil {
-		if _, damaged := asDamage(s.DB, err); damaged {
+		if _, damaged := asDamage(src.DB, err); damaged {
 			err = &brokenDBError{err, 0}
 		}
 		return Report{}, err
 	}
-	defer p.Close()
-	t, err := tailOf(ctx, s, p)
+	defer dbFile.Close()
+	tail, err := tailOf(ctx, src, dbFile)
 	if err != nil {
 		return Report{}, err
 	}
 	debug.FreeOSMemory() // release the buffer of a whole WAL segment
-	body := p.Meta.Bytes()
-	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*t.bytes+64<<20); err != nil {
+	body := dbFile.Meta.Bytes()
+	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*tail.bytes+64<<20); err != nil {
 		return Report{}, err
 	}
-	m := &progressMeter{total: p.Size + body + 2*t.bytes, report: progress}
+	meter := &progressMeter{total: dbFile.Size + body + 2*tail.bytes, report: progress}
 	r := Report{Image: out}
 	work := out + ".work"
 	defer os.Remove(work)
-	if err := rebuildDB(ctx, s.DB, p, work, t, &r, m); err != nil {
+	if err := rebuildDB(ctx, src.DB, dbFile, work, tail, &r, meter); err != nil {
 		return Report{}, err
 	}
-	p.Close()
+	dbFile.Close()
 	if err := os.Rename(work, out+".part"); err != nil {
 		return Report{}, err
 	}
-	if err := finalizeImage(ctx, out+".part", &r, m); err != nil {
+	if err := finalizeImage(ctx, out+".part", &r, meter); err != nil {
 		return Report{}, errors.Join(err, os.Remove(out+".part"))
 	}
 	return r, nil
 }
 
-// rebuildDB copies the db to work and applies the tail of the WAL to it.
-func rebuildDB(ctx context.Context, path string, p *bolt.File, work string, t walTail, r *Report, m *progressMeter) error {
+// rebuildDB copies the db to work and applies the tail of the WAL to it: first with the fast appender,
+// and then the entries that remain with etcd's own applier.
+func rebuildDB(ctx context.Context, path string, dbFile *bolt.File, work string, tail walTail, report *Report, meter *progressMeter) error {
 	f, err := os.OpenFile(work, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	db, err := copyVerified(ctx, path, p, f, t, m)
+	db, err := copyVerified(ctx, path, dbFile, f, tail, meter)
 	if err != nil {
 		return err
 	}
 	defer db.checked.checker.close()
-	if t.Log != nil {
-		r.Damage, r.Commit = t.Log.Damage, t.Log.Commit()
+	if tail.Log != nil {
+		report.Damage, report.Commit = tail.Log.Damage, tail.Log.Commit()
 	}
-	r.DBIndex, r.LastIndex, r.LastTerm = db.ConsistentIndex, db.ConsistentIndex, db.Term
-	rest := 0
-	if t.Remaining() > 0 {
-		if rest, err = appendTail(ctx, f, p, db, t, r, m); err != nil {
+	report.DBIndex, report.LastIndex, report.LastTerm = db.ConsistentIndex, db.ConsistentIndex, db.Term
+	appended := 0
+	if tail.Remaining() > 0 {
+		if appended, err = appendTail(ctx, f, dbFile, db, tail, report, meter); err != nil {
 			return err
 		}
-	} else if err := bolt.WriteMetas(ctx, f, p.Meta); err != nil {
+	} else if err := bolt.WriteMetas(ctx, f, dbFile.Meta); err != nil {
 		return err
 	}
-	if rest == t.Remaining() {
+	if appended == tail.Remaining() {
 		return nil
 	}
 	db.checked = checkResult{}
-	t.Next += uint64(rest)
+	tail.Next += uint64(appended)
 	debug.FreeOSMemory() // release our key index before etcd builds its own
-	return replay(ctx, work, t, r, m)
+	return replay(ctx, work, tail, report, meter)
 }
 
 // copyVerified copies the db's pages to f while verifying every page and record.
-func copyVerified(ctx context.Context, path string, p *bolt.File, f *os.File, t walTail, m *progressMeter) (examinedDB, error) {
-	c := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: p.Meta.Bytes(), onProgress: m.addInt}
+func copyVerified(ctx context.Context, path string, dbFile *bolt.File, f *os.File, tail walTail, meter *progressMeter) (examinedDB, error) {
+	scan := &fileScan{path: path, copyTo: &durable.WritebackWriter{File: f}, copyBytes: dbFile.Meta.Bytes(), onProgress: meter.addInt}
 	var db examinedDB
-	feedErr, err := walkDuringScan(ctx, p, c, func(ctx context.Context) (err error) {
-		db, err = requireIntact(ctx, p, path, checkOptions{index: t.Remaining() > 0, bound: t.revoked, dir: filepath.Dir(f.Name())})
+	scanErr, err := walkDuringScan(ctx, dbFile, scan, func(ctx context.Context) (err error) {
+		db, err = requireIntact(ctx, dbFile, path, checkOptions{keepKeyIndex: tail.Remaining() > 0, trackedLeases: tail.revoked, spillDir: filepath.Dir(f.Name())})
 		return err
 	})
 	if ctx.Err() != nil {
 		return db, ctx.Err()
 	}
-	return db, errors.Join(feedErr, err)
+	return db, errors.Join(scanErr, err)
 }
 
 // appendTail applies as many entries as an appender can handle, and returns their number. It leaves f
 // as a valid db.
-func appendTail(ctx context.Context, f *os.File, p *bolt.File, db examinedDB, t walTail, r *Report, m *progressMeter) (int, error) {
-	a, err := newAppender(ctx, f, p, db)
+func appendTail(ctx context.Context, f *os.File, dbFile *bolt.File, db examinedDB, tail walTail, report *Report, meter *progressMeter) (int, error) {
+	a, err := newAppender(ctx, f, dbFile, db)
 	if err != nil {
 		return 0, err
 	}
 	if a == nil {
-		return 0, bolt.WriteMetas(ctx, f, p.Meta)
+		return 0, bolt.WriteMetas(ctx, f, dbFile.Meta)
 	}
-	if err := a.applyAll(ctx, t, r, m); err != nil {
+	if err := a.applyAll(ctx, tail, report, meter); err != nil {
 		return 0, err
 	}
 	if err := a.finish(ctx); err != nil {
 		return 0, err
 	}
-	if t.reached(a.rev) {
-		a.applied = t.Remaining() // skip the remaining entries
+	if tail.reached(a.rev) {
+		a.appliedCount = tail.Remaining() // skip the remaining entries
 	}
-	if a.pending && a.applied == t.Remaining() {
+	if a.compactionPending && a.appliedCount == tail.Remaining() {
 		a.keys = nil
 		db.checked.checker.close()
-		return a.applied, compactFile(ctx, f.Name(), a.compacted)
+		return a.appliedCount, compactFile(ctx, f.Name(), a.compacted)
 	}
-	return a.applied, nil
+	return a.appliedCount, nil
 }
 
 // requireIntact examines a db and fails with a brokenDBError if its data is damaged.
-func requireIntact(ctx context.Context, p *bolt.File, path string, o checkOptions) (examinedDB, error) {
-	bad := len(p.MetaDefects) // one invalid meta page is harmless, because the other is used
-	db, damage, err := examine(ctx, p, path, o)
+func requireIntact(ctx context.Context, dbFile *bolt.File, path string, opts checkOptions) (examinedDB, error) {
+	metaDefects := len(dbFile.MetaDefects) // one invalid meta page is harmless, because the other is used
+	db, damage, err := examine(ctx, dbFile, path, opts)
 	if err != nil {
 		return db, err
 	}
 	// The copy is written without a freelist, so a broken one is harmless.
 	damage = slices.DeleteFunc(damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageFreeList })
-	if len(damage) > bad {
+	if len(damage) > metaDefects {
 		db.checked.checker.close()
-		d := damage[bad]
+		d := damage[metaDefects]
 		return db, &brokenDBError{i18n.Errorf("the db is damaged (%s, the first at byte %d: %s): use another member's db with this WAL",
-			defectCount(len(damage)-bad), d.Offset, d.WhatText), db.ConsistentIndex}
+			defectCount(len(damage)-metaDefects), d.Offset, d.WhatText), db.ConsistentIndex}
 	}
 	return db, nil
 }
@@ -272,29 +274,29 @@ type walTail struct {
 func (t walTail) reached(revision int64) bool { return t.until > 0 && revision >= t.until }
 
 // tailOf returns the WAL entries after the db's applied index.
-func tailOf(ctx context.Context, s Source, p *bolt.File) (walTail, error) {
-	if s.WALDir == "" {
+func tailOf(ctx context.Context, src Source, dbFile *bolt.File) (walTail, error) {
+	if src.WALDir == "" {
 		return walTail{}, nil
 	}
-	db, err := dbFacts(ctx, p)
+	db, err := dbFacts(ctx, dbFile)
 	if err != nil {
 		return walTail{}, &brokenDBError{i18n.Errorf("the db is damaged: %w: use another member's db with this WAL", err), db.ConsistentIndex}
 	}
-	l, err := wal.Read(ctx, s.WALDir, false)
+	walLog, err := wal.Read(ctx, src.WALDir, false)
 	if err != nil {
 		return walTail{}, i18n.Errorf("read the WAL: %w", err)
 	}
-	rest, ok := l.After(db.ConsistentIndex)
-	t := walTail{Tail: rest, until: s.Until}
+	rest, ok := walLog.After(db.ConsistentIndex)
+	t := walTail{Tail: rest, until: src.Until}
 	if !ok {
-		return t, l.GapError(db.ConsistentIndex)
+		return t, walLog.GapError(db.ConsistentIndex)
 	}
-	_, own, idErr := l.IDs()
-	mismatch := l.CheckAgainstDB(&db, cluster.From(own, idErr))
+	_, memberID, idErr := walLog.IDs()
+	mismatch := walLog.CheckAgainstDB(&db, cluster.From(memberID, idErr))
 	if len(mismatch) == 0 {
-		mismatch = checkCopiedSnapshot(ctx, l, s.DB, db)
+		mismatch = checkCopiedSnapshot(ctx, walLog, src.DB, db)
 	}
-	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog && !s.Served {
+	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog && !src.Served {
 		return t, i18n.Errorf("the WAL belongs to another history: %s", mismatch[0].WhatText)
 	}
 	t.bytes, t.revoked, err = t.Survey()
@@ -302,7 +304,7 @@ func tailOf(ctx context.Context, s Source, p *bolt.File) (walTail, error) {
 }
 
 // replay applies the tail to the work file with etcd's own applier.
-func replay(ctx context.Context, work string, t walTail, r *Report, m *progressMeter) (err error) {
+func replay(ctx context.Context, work string, tail walTail, report *Report, meter *progressMeter) (err error) {
 	info, err := os.Stat(work)
 	if err != nil {
 		return err
@@ -311,8 +313,8 @@ func replay(ctx context.Context, work string, t walTail, r *Report, m *progressM
 	if err != nil {
 		return i18n.Errorf("open the copy of the db: %w", err)
 	}
-	err = t.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
-		if t.until > 0 && t.reached(e.kv.Rev()) {
+	err = tail.Each(ctx, func(ref wal.Ref, raw wal.Entry) error {
+		if tail.until > 0 && tail.reached(e.kv.Rev()) {
 			return nil
 		}
 		k, err := e.apply(ctx, raw.Raft(ref))
@@ -320,13 +322,13 @@ func replay(ctx context.Context, work string, t walTail, r *Report, m *progressM
 			// Do not close the replayer: a panic in etcd's packages leaves their locks held.
 			return &fatalApplyError{i18n.Errorf("apply entry %d: %w", ref.Index, err)}
 		}
-		r.count(k, ref)
-		m.add(int64(ref.Size))
+		report.count(k, ref)
+		meter.add(int64(ref.Size))
 		return nil
 	})
-	var l *fatalApplyError
-	if errors.As(err, &l) {
-		return l.error
+	var fatal *fatalApplyError
+	if errors.As(err, &fatal) {
+		return fatal.error
 	}
 	if err = errors.Join(err, e.close()); err != nil {
 		return err

@@ -23,7 +23,7 @@ func InspectSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, e
 // InspectSnapshotObjects is like [InspectSnapshot], but also returns the snapshot's objects from
 // the same read. They are never nil and must be closed.
 func InspectSnapshotObjects(ctx context.Context, path string) (cluster.SnapshotFacts, *Objects, error) {
-	return inspectSnapshot(ctx, path, checkOptions{objects: true})
+	return inspectSnapshot(ctx, path, checkOptions{keepObjects: true})
 }
 
 // InspectContent is like [InspectSnapshot], but also returns the fingerprint of the live keys at the
@@ -42,13 +42,13 @@ func InspectContent(ctx context.Context, path string) (cluster.SnapshotFacts, cl
 	if ctx.Err() != nil {
 		return s, found, i18n.Errorf("inspect snapshot: %w", ctx.Err())
 	}
-	if !o.p.Unchanged() {
+	if !o.file.Unchanged() {
 		found = cluster.Unknown[cluster.Content]("%v", ErrConcurrentWrite)
 	}
 	return s, found, nil
 }
 
-// inspectSnapshot implements InspectSnapshot. If opts.objects is set, the caller must close the
+// inspectSnapshot implements InspectSnapshot. If opts.keepObjects is set, the caller must close the
 // Objects.
 func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (cluster.SnapshotFacts, *Objects, error) {
 	info, err := os.Stat(path)
@@ -56,17 +56,17 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 		return cluster.SnapshotFacts{}, unavailableObjects(err), i18n.Errorf("inspect snapshot: %w", err)
 	}
 	s := cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), Trailer: cluster.TrailerMissing}
-	var digests fileScan
+	var scan fileScan
 	if info.Mode().IsRegular() {
-		digests = newHashScan(path, info.Size())
+		scan = newHashScan(path, info.Size())
 	}
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if err != nil {
 		s.DB, s.Damage = cluster.Unknown[cluster.DB]("%s", err), snapshotDamage(path, err)
 		objects := unavailableObjects(err)
-		if digests.path != "" {
-			err = digests.run(ctx)
-			s.SHA256, s.Trailer = digests.sum, digests.trailer
+		if scan.path != "" { // a regular file, which can still be hashed
+			err = scan.run(ctx)
+			s.SHA256, s.Trailer = scan.sum, scan.trailer
 			if err != nil {
 				return s, objects, i18n.Errorf("inspect snapshot: %w", err)
 			}
@@ -76,17 +76,18 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 	var db examinedDB
 	var damage []cluster.Damage
 	var objects *Objects
-	feedErr, err := walkDuringScan(ctx, p, &digests, func(ctx context.Context) (err error) {
-		db, damage, objects, err = examineWithObjects(ctx, p, path, opts)
+	scanErr, err := walkDuringScan(ctx, dbFile, &scan, func(ctx context.Context) (err error) {
+		db, damage, objects, err = examineWithObjects(ctx, dbFile, path, opts)
 		return err
 	})
-	if feedErr != nil || ctx.Err() != nil {
-		return s, objects, i18n.Errorf("inspect snapshot: %w", errors.Join(feedErr, ctx.Err()))
+	if scanErr != nil || ctx.Err() != nil {
+		return s, objects, i18n.Errorf("inspect snapshot: %w", errors.Join(scanErr, ctx.Err()))
 	}
-	s.SHA256, s.Trailer = digests.sum, digests.trailer
+	s.SHA256, s.Trailer = scan.sum, scan.trailer
 	s.Damage, s.Keys = damage, db.keys
 	db.Size = s.Size
-	if s.DB = cluster.Is(db.DB); err != nil {
+	s.DB = cluster.Is(db.DB)
+	if err != nil {
 		s.DB = cluster.Unknown[cluster.DB]("%s", err)
 	}
 	return s, objects, nil
@@ -96,8 +97,8 @@ func inspectSnapshot(ctx context.Context, path string, opts checkOptions) (clust
 // regardless of its size. It does not set Keys or SHA256, and Trailer is TrailerUnread if the file
 // should have one. A file that cannot be opened as a db is read in full.
 func QuickInspectSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
-	s, no := peek(ctx, path)
-	if no != nil {
+	s, openErr := peek(ctx, path)
+	if openErr != nil {
 		return InspectSnapshot(ctx, path)
 	}
 	if ctx.Err() != nil {
@@ -110,13 +111,13 @@ func QuickInspectSnapshot(ctx context.Context, path string) (cluster.SnapshotFac
 // truncated or not a db. For such a file, Trailer is TrailerUnread and DB gives the reason. An
 // error means that the file could not be opened.
 func PeekSnapshot(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
-	s, no := peek(ctx, path)
+	s, openErr := peek(ctx, path)
 	if ctx.Err() != nil {
-		no = ctx.Err()
+		openErr = ctx.Err()
 	}
-	if no != nil {
-		if _, judged := asDamage(path, no); !judged {
-			return s, i18n.Errorf("inspect snapshot: %w", no)
+	if openErr != nil {
+		if _, isDamage := asDamage(path, openErr); !isDamage {
+			return s, i18n.Errorf("inspect snapshot: %w", openErr)
 		}
 	}
 	return s, nil
@@ -128,16 +129,16 @@ func peek(ctx context.Context, path string) (cluster.SnapshotFacts, error) {
 	if info, err := os.Stat(path); err == nil {
 		s.Size, s.Modified = info.Size(), info.ModTime()
 	}
-	p, err := bolt.Open(path)
+	dbFile, err := bolt.Open(path)
 	if err != nil {
 		s.Trailer, s.DB, s.Damage = cluster.TrailerUnread, cluster.Unknown[cluster.DB]("%s", err), snapshotDamage(path, err)
 		return s, err
 	}
-	defer p.Close()
+	defer dbFile.Close()
 	if _, expected := splitTrailer(s.Size); expected {
 		s.Trailer = cluster.TrailerUnread
 	}
-	db, damage, err := examine(ctx, p, path, checkOptions{quick: true})
+	db, damage, err := examine(ctx, dbFile, path, checkOptions{quick: true})
 	s.Damage, s.DB = damage, cluster.From(db.DB, err)
 	return s, nil
 }
@@ -162,10 +163,9 @@ func hashFile(ctx context.Context, path string) (string, cluster.Trailer, error)
 	return f.sum, f.trailer, err
 }
 
-// newHashScan returns a scan that computes a snapshot's checksums.
 func newHashScan(path string, size int64) fileScan {
 	body, _ := splitTrailer(size)
-	return fileScan{path: path, body: body, hash: true}
+	return fileScan{path: path, bodySize: body, hash: true}
 }
 
 // LastCommitID identifies the last commit of the db that starts with b. Two files with the same ID

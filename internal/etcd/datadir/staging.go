@@ -23,22 +23,20 @@ const partName = ".salvor.part"
 type staging struct {
 	dir, wal string       // wal is empty for the default, member/wal in dir
 	parts    []stagedPart // the data dir comes last
-	targets  []string
-	note     string
+	targets  []string     // the final data dir and, if separate, WAL directory
+	note     string       // path of the file that declares the staged parts complete
 }
 
-// stagedPart is one staged directory and its target. If files is set, the target is an existing WAL
+// stagedPart is one staged directory and its target. If byFile is set, the target is an existing WAL
 // directory and the files are moved one by one, because it may be a mount point and must keep its
 // owner and mode. Otherwise a single rename moves it.
 type stagedPart struct {
 	from, to string
-	files    bool
+	byFile   bool
 }
 
-// db returns the path of the staged db.
 func (s staging) db() string { return filepath.Join(s.dir, "member", "snap", "db") }
 
-// walDir returns the path of the staged WAL directory.
 func (s staging) walDir() string { return cmp.Or(s.wal, filepath.Join(s.dir, "member", "wal")) }
 
 // stagingOf chooses the staging directories for a data dir and its optional separate WAL directory.
@@ -52,13 +50,13 @@ func stagingOf(dir, walDir string) staging {
 	}
 	if wal := filepath.Clean(walDir); walDir != "" && wal != filepath.Join(dir, "member", "wal") {
 		s.targets = append(s.targets, wal)
-		switch below, inside := within(dir, wal); {
+		switch below, inside := relativeInside(dir, wal); {
 		case pathExists(wal):
 			s.wal = filepath.Join(wal, partName)
-			s.parts = append(s.parts, stagedPart{from: s.wal, to: wal, files: true})
+			s.parts = append(s.parts, stagedPart{from: s.wal, to: wal, byFile: true})
 		case inside: // staged inside the data dir, and may be moved along with it
 			s.wal = filepath.Join(s.dir, below)
-			if _, comes := within(data.to, wal); !comes {
+			if _, movesWithData := relativeInside(data.to, wal); !movesWithData {
 				s.parts = append(s.parts, stagedPart{from: s.wal, to: wal})
 			}
 		default:
@@ -75,8 +73,8 @@ func pathExists(path string) bool {
 	return err == nil
 }
 
-// within reports whether path is strictly inside dir, and returns it relative to dir.
-func within(dir, path string) (below string, inside bool) {
+// relativeInside reports whether path is strictly inside dir, and returns it relative to dir.
+func relativeInside(dir, path string) (below string, inside bool) {
 	below, err := filepath.Rel(dir, path)
 	return below, err == nil && below != "." && below != ".." && !strings.HasPrefix(below, "../")
 }
@@ -85,13 +83,13 @@ func within(dir, path string) (below string, inside bool) {
 // the note first, because a note declares them complete. It tries both possible locations, because
 // a target that exists now may not have existed then.
 func (s staging) clear() error {
-	left := []string{s.note}
-	for _, home := range s.targets {
-		for _, at := range []string{home + partName, filepath.Join(home, partName)} {
-			left = append(left, at, at+".tmp") // wal.Create works in a .tmp directory
+	leftovers := []string{s.note}
+	for _, target := range s.targets {
+		for _, at := range []string{target + partName, filepath.Join(target, partName)} {
+			leftovers = append(leftovers, at, at+".tmp") // wal.Create works in a .tmp directory
 		}
 	}
-	for _, path := range left {
+	for _, path := range leftovers {
 		if err := os.RemoveAll(path); err != nil && !errors.Is(err, syscall.ENOTDIR) {
 			return err
 		}
@@ -117,8 +115,8 @@ func jsonRoundTrip[T any](v T) T {
 	return again
 }
 
-// complete reports whether every part is either still staged or already in place.
-func (s staging) complete() bool {
+// isComplete reports whether every part is either still staged or already in place.
+func (s staging) isComplete() bool {
 	for _, p := range s.parts {
 		if !p.isStaged() && !p.isInPlace() {
 			return false
@@ -130,7 +128,7 @@ func (s staging) complete() bool {
 func (p stagedPart) isStaged() bool { return pathExists(p.from) }
 
 func (p stagedPart) isInPlace() bool {
-	if !p.files {
+	if !p.byFile {
 		_, err := os.Stat(p.to)
 		return err == nil
 	}
@@ -159,7 +157,7 @@ func (p stagedPart) moveIntoPlace() error {
 	switch {
 	case !p.isStaged():
 		return nil
-	case p.files:
+	case p.byFile:
 		move = p.moveSegments
 	}
 	return errors.Join(move(), syncPath(filepath.Dir(p.to)))
@@ -209,22 +207,22 @@ func checkWALDirVacant(walDir string) error {
 		return err
 	case !info.IsDir():
 		return i18n.Errorf("WAL path %s exists and is not a directory: move it aside first", walDir)
-	case !onlyLeftover(walDir, walDir):
+	case !hasOnlyLeftovers(walDir, walDir):
 		return i18n.Errorf("WAL directory %s is not empty: move it aside first", walDir)
 	}
 	return nil
 }
 
-// onlyLeftover reports whether dir contains nothing but the leftovers of an interrupted build,
+// hasOnlyLeftovers reports whether dir contains nothing but the leftovers of an interrupted build,
 // lost+found, and the directories that lead to walDir.
-func onlyLeftover(dir, walDir string) bool {
+func hasOnlyLeftovers(dir, walDir string) bool {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
-		_, inside := within(path, walDir)
+		_, inside := relativeInside(path, walDir)
 		switch {
 		case strings.HasPrefix(e.Name(), partName), e.Name() == "lost+found":
-		case (inside || path == filepath.Clean(walDir)) && onlyLeftover(path, walDir):
+		case (inside || path == filepath.Clean(walDir)) && hasOnlyLeftovers(path, walDir):
 		default:
 			return false
 		}
@@ -232,7 +230,6 @@ func onlyLeftover(dir, walDir string) bool {
 	return err == nil
 }
 
-// occupiedError explains why a data dir cannot be written to dir.
 func occupiedError(dir string, state cluster.DirState) error {
 	switch {
 	case state == cluster.DirEmpty:

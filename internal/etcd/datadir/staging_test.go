@@ -85,7 +85,7 @@ func interruptRestore(t *testing.T, o RestoreOptions, moved int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	source, err := w.source()
+	source, err := w.sourceFingerprint()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func interruptRestore(t *testing.T, o RestoreOptions, moved int) {
 		t.Fatal(err)
 	}
 	s := w.stages[0]
-	if err := writeJSON(s.note, restoreNote{source, w.o, w.result}); err != nil {
+	if err := writeJSON(s.note, restoreNote{source, w.opts, w.result}); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range s.parts[:min(moved, len(s.parts))] {

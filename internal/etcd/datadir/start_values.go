@@ -46,9 +46,9 @@ func versionValues() []startValue {
 }
 
 // damagedIn reports whether the value is present and is not one that etcd could have written.
-func (s startValue) damagedIn(own map[string]smallBucket) bool {
-	v, there := own[string(s.bucket.Name())][string(s.key)]
-	return there && !s.valid(v)
+func (s startValue) damagedIn(buckets map[string]smallBucket) bool {
+	v, present := buckets[string(s.bucket.Name())][string(s.key)]
+	return present && !s.valid(v)
 }
 
 func isNumber(b []byte) bool { return len(b) == 8 }
@@ -80,34 +80,34 @@ func isMinorFrom(oldest semver.Version) func([]byte) bool {
 
 // startDefects returns the damage in the values that etcd parses at startup but a restore does not
 // need.
-func startDefects(own map[string]smallBucket) (list []*bolt.Defect) {
-	note := func(bucket, key, value []byte) {
+func startDefects(buckets map[string]smallBucket) (list []*bolt.Defect) {
+	addDefect := func(bucket, key, value []byte) {
 		list = append(list, bolt.NewDefect(-1,
 			"the value of %q in bucket %s is damaged (%.60q): etcd may crash at startup, but a restore by Salvor does not need it", key, bucket, value))
 	}
 	for _, s := range startValues() {
-		if s.damagedIn(own) {
-			note(s.bucket.Name(), s.key, own[string(s.bucket.Name())][string(s.key)])
+		if s.damagedIn(buckets) {
+			addDefect(s.bucket.Name(), s.key, buckets[string(s.bucket.Name())][string(s.key)])
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(own[string(schema.Members.Name())])) {
+	for _, key := range slices.Sorted(maps.Keys(buckets[string(schema.Members.Name())])) {
 		if _, err := types.IDFromString(key); err != nil {
-			note(schema.Members.Name(), []byte("ID"), []byte(key))
+			addDefect(schema.Members.Name(), []byte("ID"), []byte(key))
 		}
 	}
 	return list
 }
 
-// newerEtcd returns an explanation if the db records a newer etcd version than Salvor supports, or
+// newerEtcdProblem returns an explanation if the db records a newer etcd version than Salvor supports, or
 // else the zero Text. The file cannot show whether that version is real or a corrupted digit.
-func newerEtcd(own map[string]smallBucket) i18n.Text {
-	known := Targets()[len(Targets())-1]
+func newerEtcdProblem(buckets map[string]smallBucket) i18n.Text {
+	newestSupported := Targets()[len(Targets())-1]
 	for _, s := range versionValues() {
-		v := own[string(s.bucket.Name())][string(s.key)]
-		if s.valid(v) && semver.New(string(known)+".0").LessThan(*semver.New(string(v))) {
+		v := buckets[string(s.bucket.Name())][string(s.key)]
+		if s.valid(v) && semver.New(string(newestSupported)+".0").LessThan(*semver.New(string(v))) {
 			return i18n.Textf("its %s is %s, but this version of Salvor supports etcd up to %s, which cannot start on it. "+
 				"If a newer etcd wrote it, it may be intact: check it with a newer Salvor. "+
-				"If you have never run a newer etcd, the value is damaged: restore with --target-version", s.key, v, known)
+				"If you have never run a newer etcd, the value is damaged: restore with --target-version", s.key, v, newestSupported)
 		}
 	}
 	return i18n.Text{}
@@ -115,15 +115,15 @@ func newerEtcd(own map[string]smallBucket) i18n.Text {
 
 // repairStartValues keeps damaged startup values out of a new db. It deletes a damaged version, which
 // etcd determines again, and repairs the compaction marks. Every restore rewrites the other values.
-func repairStartValues(own map[string]smallBucket) {
+func repairStartValues(buckets map[string]smallBucket) {
 	for _, s := range versionValues() {
-		if s.damagedIn(own) {
-			delete(own[string(s.bucket.Name())], string(s.key))
+		if s.damagedIn(buckets) {
+			delete(buckets[string(s.bucket.Name())], string(s.key))
 		}
 	}
-	meta := own[string(schema.Meta.Name())]
+	meta := buckets[string(schema.Meta.Name())]
 	for _, key := range compactMarkKeys() {
-		if v, there := meta[string(key)]; there && !isCompactMark(v) {
+		if v, present := meta[string(key)]; present && !isCompactMark(v) {
 			meta[string(key)] = repairedMark(v)
 		}
 	}
@@ -153,13 +153,13 @@ func repairedMark(b []byte) []byte { return revision{main: max(0, int64(bigEndia
 
 // checkStartValues is the part of L3 that checks the values that etcd parses at startup. It returns
 // the damage, and an explanation if the db may be too new for this version of Salvor.
-func (c *levelChecker) checkStartValues(ctx context.Context, p *bolt.File, all map[string]bolt.Bucket) (list []*bolt.Defect, newer i18n.Text, err error) {
-	if c.o.ForRestore {
+func (c *levelChecker) checkStartValues(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket) (defects []*bolt.Defect, newer i18n.Text, err error) {
+	if c.opts.ForRestore {
 		return nil, i18n.Text{}, nil
 	}
-	own, err := readBuckets(ctx, p, all, rewrittenBuckets())
+	contents, err := readBuckets(ctx, dbFile, buckets, rewrittenBuckets())
 	if err != nil {
 		return nil, i18n.Text{}, err
 	}
-	return startDefects(own), newerEtcd(own), nil
+	return startDefects(contents), newerEtcdProblem(contents), nil
 }

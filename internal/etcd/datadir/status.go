@@ -32,46 +32,48 @@ type Status struct {
 // status` does, but without mmap and without waiting for a lock. It fails on a truncated file and
 // on the first damage. Like etcdutl, it does not verify the trailer.
 func StatusOf(ctx context.Context, dbPath string) (Status, error) {
-	p, db, err := openAt(ctx, dbPath, 0)
+	dbFile, db, err := openAt(ctx, dbPath, 0)
 	if err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
-	defer p.Close()
-	if wrong := p.MetaHeaderDefects(); len(wrong) > 0 {
+	defer dbFile.Close()
+	if wrong := dbFile.MetaHeaderDefects(); len(wrong) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, wrong[0])
 	}
-	p.TrackPages()
-	free := p.ReadFreeList()
-	s := Status{TotalSize: p.Meta.Bytes()}
+	dbFile.TrackPages()
+	free := dbFile.ReadFreeList()
+	s := Status{TotalSize: dbFile.Meta.Bytes()}
 	if v, err := semver.NewVersion(db.StorageVersion); err == nil {
 		s.Version = v.String()
 	}
-	if err := s.read(ctx, p); err != nil {
+	if err := s.compute(ctx, dbFile); err != nil {
 		return Status{}, i18n.Errorf("read status of %s: %w", dbPath, err)
 	}
-	if free.Verify(p, true); len(free.Defects) > 0 {
+	free.Verify(dbFile, true) // the walk found no damage
+	if len(free.Defects) > 0 {
 		return Status{}, i18n.Errorf("read status of %s: damaged %w", dbPath, free.Defects[0])
 	}
 	return s, nil
 }
 
-func (s *Status) read(ctx context.Context, p *bolt.File) error {
-	all, err := p.Buckets(ctx)
+// compute sets Hash, Revision and TotalKey from one walk through all buckets.
+func (s *Status) compute(ctx context.Context, dbFile *bolt.File) error {
+	buckets, err := dbFile.Buckets(ctx)
 	if err != nil {
 		return err
 	}
-	live := newLiveIndex(p, 0, "")
+	live := newLiveIndex(dbFile, 0, "")
 	defer live.close()
-	note, table := live.visitor(true), crc32.MakeTable(crc32.Castagnoli)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	trackRecord, table := live.visitor(true), crc32.MakeTable(crc32.Castagnoli)
+	for _, name := range slices.Sorted(maps.Keys(buckets)) {
 		s.Hash = crc32.Update(s.Hash, table, []byte(name))
-		err := p.Each(ctx, all[name], func(at bolt.Location, key, value []byte) error {
+		err := dbFile.Each(ctx, buckets[name], func(at bolt.Location, key, value []byte) error {
 			s.Hash = crc32.Update(s.Hash, table, key)
 			s.Hash = crc32.Update(s.Hash, table, value)
 			if name != string(schema.Key.Name()) {
 				return nil
 			}
-			return note(at, key, value)
+			return trackRecord(at, key, value)
 		})
 		if err != nil {
 			return err

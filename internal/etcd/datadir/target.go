@@ -67,12 +67,12 @@ type clusterReset struct {
 // apply edits the buckets in place. It replaces the members, resets the applied index to a new WAL
 // with one entry per member, and removes alarms and any pending downgrade. etcdutl leaves the
 // alarms, the downgrade and the ConfState unchanged (etcdutl/snapshot/v3_snapshot.go).
-func (r clusterReset) apply(b map[string]smallBucket) error {
-	repairStartValues(b)
-	meta, versions := b[string(schema.Meta.Name())], b[string(schema.Cluster.Name())]
-	clear(b[string(schema.Members.Name())])
-	clear(b[string(schema.MembersRemoved.Name())])
-	clear(b[string(schema.Alarm.Name())])
+func (r clusterReset) apply(buckets map[string]smallBucket) error {
+	repairStartValues(buckets)
+	meta, versions := buckets[string(schema.Meta.Name())], buckets[string(schema.Cluster.Name())]
+	clear(buckets[string(schema.Members.Name())])
+	clear(buckets[string(schema.MembersRemoved.Name())])
+	clear(buckets[string(schema.Alarm.Name())])
 	voters := &raftpb.ConfState{}
 	for _, id := range r.group.MemberIDs() {
 		voters.Voters = append(voters.Voters, uint64(id))
@@ -80,7 +80,7 @@ func (r clusterReset) apply(b map[string]smallBucket) error {
 		if err != nil {
 			return err
 		}
-		b[string(schema.Members.Name())][string(schema.BackendMemberKey(id))] = m
+		buckets[string(schema.Members.Name())][string(schema.BackendMemberKey(id))] = m
 	}
 	conf, err := json.Marshal(voters)
 	if err != nil {

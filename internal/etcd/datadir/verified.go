@@ -42,44 +42,44 @@ type Received struct {
 }
 
 // VerifyReceived verifies a snapshot file that has just been received, as [InspectSnapshot] does, and
-// computes the fingerprint of its live keys. It calls each for every live key in key order; key and
-// value are valid only during the call. The checksum in a is reused if the file has not changed since.
+// computes the fingerprint of its live keys. It calls visit for every live key in key order; key and
+// value are valid only during the call. The checksum in received is reused if the file has not changed since.
 // It fails if the snapshot is invalid or changes during the check.
-func VerifyReceived(ctx context.Context, path string, a Received, each func(key, value []byte)) (Verified, error) {
-	l, err := verifyReceived(ctx, path, a, each)
+func VerifyReceived(ctx context.Context, path string, received Received, visit func(key, value []byte)) (Verified, error) {
+	l, err := verifyReceived(ctx, path, received, visit)
 	if err != nil {
 		return Verified{}, i18n.Errorf("verify the received snapshot: %w", err)
 	}
 	return l, nil
 }
 
-func verifyReceived(ctx context.Context, path string, a Received, each func(key, value []byte)) (Verified, error) {
-	l := Verified{Format: verifiedFormat, Path: filepath.Clean(path)}
+func verifyReceived(ctx context.Context, path string, received Received, visit func(key, value []byte)) (Verified, error) {
+	result := Verified{Format: verifiedFormat, Path: filepath.Clean(path)}
 	var err error
-	if l.File, err = settledFileID(ctx, path); err != nil {
-		return l, err
+	if result.File, err = settledFileID(ctx, path); err != nil {
+		return result, err
 	}
 	info, err := os.Stat(path)
 	if err != nil {
-		return l, err
+		return result, err
 	}
-	s := &l.Snapshot
-	*s = cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), SHA256: a.SHA256, Trailer: cluster.TrailerGood}
-	if a.File != l.File || !a.Sealed {
+	s := &result.Snapshot
+	*s = cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), SHA256: received.SHA256, Trailer: cluster.TrailerGood}
+	if received.File != result.File || !received.Sealed {
 		if s.SHA256, s.Trailer, err = hashFile(ctx, path); err != nil {
-			return l, err
+			return result, err
 		}
 	}
 	if s.Trailer != cluster.TrailerGood {
-		return l, errTrailer(path, s.Trailer)
+		return result, errTrailer(path, s.Trailer)
 	}
-	if err := l.read(ctx, each); err != nil {
-		return l, err
+	if err := result.read(ctx, visit); err != nil {
+		return result, err
 	}
-	if now, err := durable.Identify(path); err != nil || now != l.File {
-		return l, errors.Join(i18n.Errorf("%s changed while it was being read", path), err)
+	if now, err := durable.Identify(path); err != nil || now != result.File {
+		return result, errors.Join(i18n.Errorf("%s changed while it was being read", path), err)
 	}
-	return l, nil
+	return result, nil
 }
 
 // settledFileID returns the file's ID once its timestamps are old enough that any further write would
@@ -98,15 +98,15 @@ func settledFileID(ctx context.Context, path string) (durable.FileID, error) {
 
 // read verifies the whole file in one walk, and then reads its live records.
 func (l *Verified) read(ctx context.Context, each func(key, value []byte)) error {
-	p, err := openStopped(l.Path)
+	dbFile, err := openStopped(l.Path)
 	if err != nil {
 		return err
 	}
-	defer p.Close()
-	p.ReadAhead = true // the file was just written, so it is in the page cache
-	live := newLiveIndex(p, 0, "")
+	defer dbFile.Close()
+	dbFile.ReadAhead = true // the file was just written, so it is in the page cache
+	live := newLiveIndex(dbFile, 0, "")
 	defer live.close()
-	db, damage, err := examine(ctx, p, l.Path, checkOptions{also: live.visitor(false)})
+	db, damage, err := examine(ctx, dbFile, l.Path, checkOptions{onRecord: live.visitor(false)})
 	if err != nil {
 		return err
 	}

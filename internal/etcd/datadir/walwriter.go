@@ -26,11 +26,11 @@ type WALWriter struct{ w *etcdwal.WAL }
 // CreateWAL creates a WAL for db in dir, which must not exist.
 func CreateWAL(dir string, db cluster.DB) (l *WALWriter, err error) {
 	defer recoverAs(&err)
-	var own uint64
+	var memberID uint64
 	if len(db.Members) > 0 {
-		own = uint64(db.Members[0].ID)
+		memberID = uint64(db.Members[0].ID)
 	}
-	metadata, err := proto.Marshal(&etcdserverpb.Metadata{NodeID: &own})
+	metadata, err := proto.Marshal(&etcdserverpb.Metadata{NodeID: &memberID})
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +99,7 @@ func writeRaftFiles(group *membership.RaftCluster, name, snapDir, walDir string)
 	return w.SaveSnapshot(&walpb.Snapshot{Index: new(last), Term: new(wal.FirstTerm), ConfState: conf})
 }
 
+// memberEntries returns one raft entry that adds each member, starting at index 1, and the members' IDs.
 func memberEntries(group *membership.RaftCluster) (entries []*raftpb.Entry, voters []uint64, err error) {
 	for i, id := range group.MemberIDs() {
 		context, err := json.Marshal(group.Member(id))

@@ -43,11 +43,11 @@ type Follower struct {
 	clusterID cluster.ID
 	dirs      []string
 
-	file  *os.File
-	at    File
-	off   int64
-	chain wal.Chain
-	buf   []byte
+	file    *os.File
+	current File
+	off     int64
+	chain   wal.Chain
+	buf     []byte
 
 	// from is the first index requested, and next the first one not yet known to be committed.
 	from, next uint64
@@ -95,7 +95,7 @@ func (f *Follower) Read(applied Applied, limit int) ([]Entry, error) {
 	if applied.Index == 0 {
 		applied.Index = math.MaxUint64
 	}
-	n := 0
+	n := 0 // the number of ready entries that are applied and consecutive
 	for n < len(f.ready) && f.ready[n].Index <= applied.Index && f.ready[n].Index == f.ready[0].Index+uint64(n) {
 		f.readyBytes -= len(f.ready[n].Data)
 		n++
@@ -110,23 +110,23 @@ func (f *Follower) advance() (bool, error) {
 	if f.file == nil {
 		return true, f.openFirst()
 	}
-	if moved, _, err := f.readRecords(); moved || err != nil {
-		return moved, err
+	if progressed, _, err := f.readRecords(); progressed || err != nil {
+		return progressed, err
 	}
 	files, err := Files(f.dirs...)
 	if err != nil {
 		return false, err
 	}
-	i := slices.IndexFunc(files, func(l File) bool { return l.Seq > f.at.Seq })
+	i := slices.IndexFunc(files, func(l File) bool { return l.Seq > f.current.Seq })
 	if i < 0 {
 		return false, f.checkNotReplaced()
 	}
 	// The next file exists, so this one is complete. Its last records may have been written just now.
-	moved, clean, err := f.readRecords()
-	if moved || err != nil {
-		return moved, err
+	progressed, atCleanEnd, err := f.readRecords()
+	if progressed || err != nil {
+		return progressed, err
 	}
-	if !clean || files[i].Seq != f.at.Seq+1 {
+	if !atCleanEnd || files[i].Seq != f.current.Seq+1 {
 		f.pending, f.chain = nil, wal.Chain{}
 	}
 	return true, f.open(files[i])
@@ -149,7 +149,7 @@ func (f *Follower) openFirst() error {
 
 func (f *Follower) open(l File) (err error) {
 	f.Close()
-	f.at, f.off = l, 0
+	f.current, f.off = l, 0
 	f.file, err = os.Open(l.Path)
 	return err
 }
@@ -160,15 +160,15 @@ func (f *Follower) checkNotReplaced() error {
 	if err != nil {
 		return err
 	}
-	if now, err := os.Stat(f.at.Path); err != nil || !os.SameFile(held, now) {
+	if now, err := os.Stat(f.current.Path); err != nil || !os.SameFile(held, now) {
 		return ErrReplaced
 	}
 	return nil
 }
 
-// readRecords processes the complete records in the next chunk. clean means that only unwritten
+// readRecords processes the complete records in the next chunk. atCleanEnd means that only unwritten
 // space follows them, as opposed to a partly written record or damage.
-func (f *Follower) readRecords() (moved, clean bool, err error) {
+func (f *Follower) readRecords() (progressed, atCleanEnd bool, err error) {
 	buf, err := f.readChunk()
 	if err != nil {
 		return false, false, err
@@ -205,12 +205,13 @@ func (f *Follower) readChunk() ([]byte, error) {
 	}
 }
 
+// addRecord queues an entry, commits pending entries for a HardState, and checks the metadata's cluster ID.
 func (f *Follower) addRecord(r wal.Frame) error {
 	switch r.Type {
 	case etcdwal.MetadataType:
 		var m etcdserverpb.Metadata
 		if proto.Unmarshal(r.Data, &m) != nil || cluster.ID(m.GetClusterID()) != f.clusterID {
-			return i18n.Errorf("%s does not belong to cluster %s", f.at.Path, f.clusterID)
+			return i18n.Errorf("%s does not belong to cluster %s", f.current.Path, f.clusterID)
 		}
 	case etcdwal.StateType:
 		var s raftpb.HardState
@@ -223,8 +224,8 @@ func (f *Follower) addRecord(r wal.Frame) error {
 		if proto.Unmarshal(r.Data, &s) != nil {
 			return wal.ErrRecord
 		}
-		own := slices.ContainsFunc(f.pending, func(e Entry) bool { return e.Index == s.GetIndex() && e.Term == s.GetTerm() })
-		if s.GetIndex() >= f.next && !own {
+		isLocalSnapshot := slices.ContainsFunc(f.pending, func(e Entry) bool { return e.Index == s.GetIndex() && e.Term == s.GetTerm() })
+		if s.GetIndex() >= f.next && !isLocalSnapshot {
 			f.pending = nil // the leader sent this snapshot, so the next commit does not cover them
 		}
 	case etcdwal.EntryType:
@@ -233,6 +234,7 @@ func (f *Follower) addRecord(r wal.Frame) error {
 	return nil
 }
 
+// addEntry adds an entry to the pending ones, and drops those that it overwrites or does not follow.
 func (f *Follower) addEntry(r wal.Frame) error {
 	e, index, term, err := wal.ParseEntry(r.Data)
 	if err != nil {
@@ -252,6 +254,7 @@ func (f *Follower) addEntry(r wal.Frame) error {
 	return nil
 }
 
+// commit moves the pending entries up to index to the ready ones.
 func (f *Follower) commit(index uint64) {
 	for len(f.pending) > 0 && f.pending[0].Index <= index {
 		e := f.pending[0]

@@ -41,6 +41,7 @@ func (e Entry) Writes() []Write {
 	return writesOf(req.GetPut(), req.GetDeleteRange(), req.GetTxn())
 }
 
+// writesOf returns the writes of one operation. At most one of its arguments is set.
 func writesOf(put *etcdserverpb.PutRequest, del *etcdserverpb.DeleteRangeRequest, txn *etcdserverpb.TxnRequest) []Write {
 	switch {
 	case put != nil:

@@ -94,8 +94,8 @@ type File struct {
 	InUse bool
 	// unlocked is true if the lock was released while the file is still being read.
 	unlocked bool
-	// seen marks the pages that a full walk has visited. It is nil for a partial read.
-	seen []uint64
+	// visited marks the pages that a full walk has visited. It is nil for a partial read.
+	visited []uint64
 	// OnDefect, if not nil, receives each defect and the walk continues. Otherwise the first defect
 	// stops the walk and is returned as its error.
 	OnDefect func(*Defect)
@@ -125,6 +125,7 @@ func Open(path string) (*File, error) {
 	return p, nil
 }
 
+// open checks that the file is a complete db, tries to lock it, and reads its latest meta page.
 func (p *File) open() error {
 	info, err := p.f.Stat()
 	if err != nil {
@@ -214,25 +215,25 @@ func (p *File) Unchanged() bool {
 
 // ReadMeta returns the latest valid meta page, and the defects of both meta pages.
 func ReadMeta(r io.ReaderAt) (Meta, []*Defect, error) {
-	m, bad, err := newestMeta(r)
+	m, defects, err := newestMeta(r)
 	if err != nil {
 		return m, nil, err
 	}
-	for _, d := range metaHeaders(r, m.PageSize) {
-		if !slices.ContainsFunc(bad, func(b *Defect) bool { return b.Offset == d.Offset }) {
-			bad = append(bad, d)
+	for _, d := range metaHeaderDefects(r, m.PageSize) {
+		if !slices.ContainsFunc(defects, func(b *Defect) bool { return b.Offset == d.Offset }) {
+			defects = append(defects, d)
 		}
 	}
-	return m, bad, nil
+	return m, defects, nil
 }
 
 // MetaHeaderDefects returns the defects in the headers of the two meta pages.
-func (p *File) MetaHeaderDefects() []*Defect { return metaHeaders(p.f, p.Meta.PageSize) }
+func (p *File) MetaHeaderDefects() []*Defect { return metaHeaderDefects(p.f, p.Meta.PageSize) }
 
-// metaHeaders returns a defect for each of the first two pages whose header does not identify it as a
+// metaHeaderDefects returns a defect for each of the first two pages whose header does not identify it as a
 // meta page. etcd starts anyway and repairs the header with its next writes, but any tool that checks
 // the db with bbolt rejects it (bbolt internal/common/page.go, FastCheck).
-func metaHeaders(r io.ReaderAt, pageSize int) []*Defect {
+func metaHeaderDefects(r io.ReaderAt, pageSize int) []*Defect {
 	var bad []*Defect
 	for n := range uint64(2) {
 		b, off := make([]byte, pageHeaderSize), int64(n)*int64(pageSize)
@@ -250,16 +251,16 @@ func metaHeaders(r io.ReaderAt, pageSize int) []*Defect {
 // first is invalid, it looks for the second at every possible page size, as bbolt does (db.go,
 // getPageSizeFromSecondMeta).
 func newestMeta(r io.ReaderAt) (Meta, []*Defect, error) {
-	at := func(off int64) (Meta, bool) {
+	readAt := func(off int64) (Meta, bool) {
 		b := make([]byte, pageHeaderSize+metaSize)
 		if n, err := r.ReadAt(b, off); n < len(b) || (err != nil && !errors.Is(err, io.EOF)) {
 			return Meta{}, false
 		}
 		return parseMeta(b[pageHeaderSize:])
 	}
-	first, ok := at(0)
+	first, ok := readAt(0)
 	if ok {
-		second, ok := at(int64(first.PageSize))
+		second, ok := readAt(int64(first.PageSize))
 		if !ok {
 			return first, []*Defect{NewDefect(int64(first.PageSize), "meta page %d is invalid; using the other one", 1)}, nil
 		}
@@ -269,7 +270,7 @@ func newestMeta(r io.ReaderAt) (Meta, []*Defect, error) {
 		return first, nil, nil
 	}
 	for shift := minPageShift; shift <= maxPageShift; shift++ {
-		if second, ok := at(1 << shift); ok && second.PageSize == 1<<shift {
+		if second, ok := readAt(1 << shift); ok && second.PageSize == 1<<shift {
 			return second, []*Defect{NewDefect(0, "meta page %d is invalid; using the other one", 0)}, nil
 		}
 	}

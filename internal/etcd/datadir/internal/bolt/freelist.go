@@ -42,7 +42,7 @@ func (p *File) ReadFreeList() *FreeList {
 		l.addDefect(l.at, "page %d should be the freelist, but its header is invalid", n)
 		return l
 	}
-	if err := p.mark(Page{Number: n, flags: flags, Count: count, Overflow: overflow}); err != nil {
+	if err := p.markUsed(Page{Number: n, flags: flags, Count: count, Overflow: overflow}); err != nil {
 		l.addDefect(l.at, "%v", err)
 		return l
 	}
@@ -81,28 +81,28 @@ func (l *FreeList) parse(list []byte, count int, end uint64) {
 }
 
 // Verify compares the freelist with the pages that a full walk marked as used. Leaked pages are
-// reported only if whole is set, meaning that the walk found no damage; otherwise it may have missed
+// reported only if walkIntact is set, meaning that the walk found no damage; otherwise it may have missed
 // pages that are in use.
-func (l *FreeList) Verify(p *File, whole bool) {
+func (l *FreeList) Verify(p *File, walkIntact bool) {
 	if l.free == nil {
 		return
 	}
 	leaked, first := 0, uint64(0)
-	for i, used := range p.seen {
+	for i, used := range p.visited {
 		for both := used & l.free[i]; both != 0; both &= both - 1 {
 			n := uint64(i*64 + bits.TrailingZeros64(both))
 			l.addDefect(int64(n)*int64(p.Meta.PageSize), "page %d is both in use and in the freelist", n)
 		}
 		neither := ^(used | l.free[i])
 		if over := int64(i*64+64) - int64(p.Meta.End); over > 0 {
-			neither = neither << over >> over
+			neither = neither << over >> over // clear the bits beyond the last page
 		}
 		if neither != 0 && leaked == 0 {
 			first = uint64(i*64 + bits.TrailingZeros64(neither))
 		}
 		leaked += bits.OnesCount64(neither)
 	}
-	if whole && leaked > 0 {
+	if walkIntact && leaked > 0 {
 		l.addDefect(int64(first)*int64(p.Meta.PageSize), "%d pages, starting with page %d, are neither in use nor in the freelist", leaked, first)
 	}
 }

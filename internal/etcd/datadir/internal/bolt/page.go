@@ -54,9 +54,10 @@ func (p *File) Page(n uint64, depth int) (Page, error) {
 	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > len(buf) {
 		return Page{}, NewDefect(off, "page %d is not a valid branch or leaf (flags %#x, count %d)", n, flags, count)
 	}
-	return pg, p.mark(pg)
+	return pg, p.markUsed(pg)
 }
 
+// read returns size bytes at off. They are valid until the next read at the same tree depth.
 func (p *File) read(off int64, size, depth int) ([]byte, error) {
 	if cap(p.bufs[depth]) < size {
 		p.bufs[depth] = make([]byte, size)
@@ -76,29 +77,29 @@ func (p *File) read(off int64, size, depth int) ([]byte, error) {
 
 // TrackPages starts a full walk. Until StopTracking, reading a page for the second time is a defect.
 func (p *File) TrackPages() {
-	p.seen = make([]uint64, p.Meta.End/64+1)
-	p.seen[0] |= 3 // the meta pages
+	p.visited = make([]uint64, p.Meta.End/64+1)
+	p.visited[0] |= 3 // the meta pages
 }
 
 // StopTracking ends a full walk, clears OnDefect, and returns the number of pages in use.
 func (p *File) StopTracking() (used int64) {
-	for _, word := range p.seen {
+	for _, word := range p.visited {
 		used += int64(bits.OnesCount64(word))
 	}
-	p.seen, p.OnDefect = nil, nil
+	p.visited, p.OnDefect = nil, nil
 	return used
 }
 
-// mark records pg's pages as used during a full walk, and fails if one already is.
-func (p *File) mark(pg Page) error {
-	if p.seen == nil {
+// markUsed records pg's pages as used during a full walk, and fails if one already is.
+func (p *File) markUsed(pg Page) error {
+	if p.visited == nil {
 		return nil
 	}
 	for n := pg.Number; n <= pg.Number+uint64(pg.Overflow); n++ {
-		if p.seen[n/64]&(1<<(n%64)) != 0 {
+		if p.visited[n/64]&(1<<(n%64)) != 0 {
 			return NewDefect(int64(n)*int64(p.Meta.PageSize), "page %d is used twice", n)
 		}
-		p.seen[n/64] |= 1 << (n % 64)
+		p.visited[n/64] |= 1 << (n % 64)
 	}
 	return nil
 }

@@ -17,10 +17,10 @@ const windowSize = 256 << 10
 // readWindow buffers the part of a file that a tree walk is about to read. While the walk consumes
 // one window, a goroutine prefetches the next; with a warm page cache, reading is half the work.
 type readWindow struct {
-	buf  []byte
-	from int64
-	last int64 // offset of the previous read
-	hint int64 // end of the range that the kernel was asked to read ahead
+	buf        []byte
+	from       int64
+	lastOffset int64 // offset of the previous read
+	advisedEnd int64 // end of the range that the kernel was asked to read ahead
 	// spare is the buffer that the walk is not using. next is the offset being prefetched into it,
 	// or 0 if there is none. The filled buffer arrives on ready.
 	spare    []byte
@@ -29,7 +29,6 @@ type readWindow struct {
 	ready    chan []byte
 }
 
-// prefetchRequest asks the prefetch goroutine to fill buf from offset off.
 type prefetchRequest struct {
 	off int64
 	buf []byte
@@ -58,13 +57,13 @@ func (w *readWindow) read(f *os.File, buf []byte, off int64) bool {
 	if len(buf) > windowSize/2 {
 		return false
 	}
-	forward := off >= w.last && off-w.last < windowSize
-	w.last = off
+	forward := off >= w.lastOffset && off-w.lastOffset < windowSize
+	w.lastOffset = off
 	if w.copyOut(buf, off) {
 		return true
 	}
 	end := w.from + int64(len(w.buf))
-	onwards := w.buf != nil && off >= end && off < end+windowSize/4
+	inNextWindow := w.buf != nil && off >= end && off < end+windowSize/4
 	switch {
 	case !forward, w.next > 0 && off < end: // a read that spans two windows goes to the file
 		return false
@@ -76,7 +75,7 @@ func (w *readWindow) read(f *os.File, buf []byte, off int64) bool {
 	if !w.copyOut(buf, off) {
 		return false
 	}
-	if onwards { // prefetching is wasted on a walk that jumps around
+	if inNextWindow { // prefetching is wasted on a walk that jumps around
 		w.prefetchNext(f)
 	}
 	return true
@@ -90,7 +89,7 @@ func (w *readWindow) moveTo(f *os.File, off int64) {
 	if w.buf == nil {
 		w.buf, w.spare = make([]byte, windowSize), make([]byte, windowSize)
 	}
-	w.hint = readAhead(f, off, w.hint)
+	w.advisedEnd = readAhead(f, off, w.advisedEnd)
 	n, _ := f.ReadAt(w.buf[:windowSize], off)
 	w.buf, w.from = w.buf[:n], off
 }
@@ -101,7 +100,6 @@ func (w *readWindow) advance() {
 	w.next = 0
 }
 
-// prefetchNext starts reading the window after the current one.
 func (w *readWindow) prefetchNext(f *os.File) {
 	if len(w.buf) < windowSize {
 		return // end of file
@@ -116,7 +114,7 @@ func (w *readWindow) prefetchNext(f *os.File) {
 		}(w.requests, w.ready)
 	}
 	w.next = w.from + windowSize
-	w.hint = readAhead(f, w.next, w.hint)
+	w.advisedEnd = readAhead(f, w.next, w.advisedEnd)
 	w.requests <- prefetchRequest{w.next, w.spare}
 }
 

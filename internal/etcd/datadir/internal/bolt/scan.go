@@ -37,19 +37,19 @@ func OpenBroken(path string, why error) (*File, error) {
 // guessPageSize returns the page size at which the most bytes are in pages whose header has the right
 // ID. It returns 0 if there are no such pages at any size.
 func guessPageSize(f *os.File, size int64) int {
-	best, most := 0, 0
+	best, mostBytes := 0, 0
 	for shift := 12; shift <= 16; shift++ {
-		n, b := 0, make([]byte, pageHeaderSize)
+		validPages, b := 0, make([]byte, pageHeaderSize)
 		for i := int64(2); i < 4000 && i<<shift+pageHeaderSize <= size; i++ {
 			if _, err := f.ReadAt(b, i<<shift); err != nil {
 				break
 			}
 			if id, flags, _, _ := pageHeader(b); id == uint64(i) && (flags == leafPage || flags == branchPage) {
-				n++
+				validPages++
 			}
 		}
-		if n<<shift > most {
-			best, most = 1<<shift, n<<shift
+		if validPages<<shift > mostBytes {
+			best, mostBytes = 1<<shift, validPages<<shift
 		}
 	}
 	return best

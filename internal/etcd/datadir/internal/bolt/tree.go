@@ -17,18 +17,16 @@ type Tree struct {
 	levels []*openBranch
 }
 
-// openLeaf is the leaf that is being filled.
 type openLeaf struct {
 	elements []leafElement
 	data     []byte
 }
 
 type leafElement struct {
-	flags     uint32
-	key, size int // lengths of key and value
+	flags              uint32
+	keySize, valueSize int
 }
 
-// openBranch is a branch page that is being filled.
 type openBranch struct {
 	keys     []byte
 	ends     []int // where each key ends in keys
@@ -71,7 +69,7 @@ func (t *Tree) add(flags uint32, key, value []byte) error {
 
 // makeRoom starts a new leaf if a record of size bytes should not be added to the open one.
 func (t *Tree) makeRoom(size int) error {
-	if t.leaf.full(t.w.pageSize, elementSize+size) {
+	if t.leaf.shouldClose(t.w.pageSize, elementSize+size) {
 		return t.closeLeaf()
 	}
 	return nil
@@ -84,22 +82,22 @@ func (l *openLeaf) add(flags uint32, key, value []byte) {
 
 func (l *openLeaf) size() int { return pageHeaderSize + len(l.elements)*elementSize + len(l.data) }
 
-// full reports whether the leaf should be closed before adding more bytes. That is the case if they
+// shouldClose reports whether the leaf should be closed before adding more bytes. That is the case if they
 // need another page, and either closing now wastes little space or the leaf would become too large.
-func (l *openLeaf) full(pageSize, more int) bool {
+func (l *openLeaf) shouldClose(pageSize, more int) bool {
 	if len(l.elements) == 0 {
 		return false
 	}
 	size := l.size()
 	room := (size + pageSize - 1) / pageSize * pageSize
-	if size+more <= room && len(l.elements) < 0xfffe {
+	if size+more <= room && len(l.elements) < 0xfffe { // a page's element count has 16 bits
 		return false
 	}
 	return room-size <= room/16 || size+more > maxLeafPages*pageSize || len(l.elements) >= 0xfffe
 }
 
-// put writes the elements to b, after the page header.
-func (l *openLeaf) put(b []byte) {
+// writeTo writes the elements to b, after the page header.
+func (l *openLeaf) writeTo(b []byte) {
 	ne := binary.NativeEndian
 	data := pageHeaderSize + len(l.elements)*elementSize
 	copy(b[data:], l.data)
@@ -107,28 +105,28 @@ func (l *openLeaf) put(b []byte) {
 		at := pageHeaderSize + i*elementSize
 		ne.PutUint32(b[at:], e.flags)
 		ne.PutUint32(b[at+4:], uint32(data-at))
-		ne.PutUint32(b[at+8:], uint32(e.key))
-		ne.PutUint32(b[at+12:], uint32(e.size))
-		data += e.key + e.size
+		ne.PutUint32(b[at+8:], uint32(e.keySize))
+		ne.PutUint32(b[at+12:], uint32(e.valueSize))
+		data += e.keySize + e.valueSize
 	}
 }
 
+// closeLeaf writes the open leaf as a page, adds it to the lowest branch, and starts an empty leaf.
 func (t *Tree) closeLeaf() error {
-	number, b, err := t.w.page(leafPage, len(t.leaf.elements), t.leaf.size())
+	number, b, err := t.w.allocPage(leafPage, len(t.leaf.elements), t.leaf.size())
 	if err != nil {
 		return err
 	}
-	t.leaf.put(b)
+	t.leaf.writeTo(b)
 	var first []byte
 	if len(t.leaf.elements) > 0 {
-		first = t.leaf.data[:t.leaf.elements[0].key]
+		first = t.leaf.data[:t.leaf.elements[0].keySize]
 	}
 	err = t.addChild(0, first, number)
 	t.leaf.elements, t.leaf.data = t.leaf.elements[:0], t.leaf.data[:0]
 	return err
 }
 
-// addChild adds a page to the branch at the given level.
 func (t *Tree) addChild(level int, key []byte, number uint64) error {
 	if level == len(t.levels) {
 		t.levels = append(t.levels, &openBranch{})
@@ -149,9 +147,10 @@ func (b *openBranch) size() int {
 	return pageHeaderSize + len(b.children)*elementSize + len(b.keys)
 }
 
+// closeBranch writes a level's open branch as a page, adds it to the level above, and empties it.
 func (t *Tree) closeBranch(level int) error {
 	b := t.levels[level]
-	number, page, err := t.w.page(branchPage, len(b.children), b.size())
+	number, page, err := t.w.allocPage(branchPage, len(b.children), b.size())
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ func (w *Writer) ResumeTree(name string, p *File, b Bucket) (*Tree, error) {
 	}
 	number := b.Root
 	for depth := 0; ; depth++ {
-		pg, err := p.inlineOr(b, number, depth)
+		pg, err := p.bucketPage(b, number, depth)
 		if err != nil {
 			return nil, err
 		}
@@ -30,7 +30,6 @@ func (w *Writer) ResumeTree(name string, p *File, b Bucket) (*Tree, error) {
 	}
 }
 
-// load copies the elements of pg into l.
 func (l *openLeaf) load(p *File, pg Page) error {
 	for i := range pg.Count {
 		flags, k, v, ok := pg.Leaf(i)
@@ -97,7 +96,7 @@ func appendBelow(w *Writer, p *File, number uint64, depth int, key []byte) (uint
 		if err != nil {
 			return 0, err
 		}
-		next, b, err := w.page(branchPage, pg.Count, len(pg.Data))
+		next, b, err := w.allocPage(branchPage, pg.Count, len(pg.Data))
 		if err != nil {
 			return 0, err
 		}
@@ -110,10 +109,10 @@ func appendBelow(w *Writer, p *File, number uint64, depth int, key []byte) (uint
 		return 0, err
 	}
 	l.add(0, key, nil)
-	next, b, err := w.page(leafPage, len(l.elements), l.size())
+	next, b, err := w.allocPage(leafPage, len(l.elements), l.size())
 	if err != nil {
 		return 0, err
 	}
-	l.put(b)
+	l.writeTo(b)
 	return next, nil
 }

@@ -28,12 +28,12 @@ type Visitor func(at Location, key, value []byte) error
 // root returns the root bucket, which lists all other buckets.
 func (p *File) root() Bucket { return Bucket{Root: p.Meta.Root} }
 
-// asBucket parses the value of an element that has the bucket flag.
-func asBucket(value []byte, around uint64) (Bucket, bool) {
+// asBucket parses the value of an element that has the bucket flag. parentPage contains the element.
+func asBucket(value []byte, parentPage uint64) (Bucket, bool) {
 	if len(value) < bucketHeader {
 		return Bucket{}, false
 	}
-	b := Bucket{Root: binary.NativeEndian.Uint64(value), Parent: around}
+	b := Bucket{Root: binary.NativeEndian.Uint64(value), Parent: parentPage}
 	if b.Root == 0 {
 		b.inline = bytes.Clone(value[bucketHeader:])
 	}
@@ -43,7 +43,7 @@ func asBucket(value []byte, around uint64) (Bucket, bool) {
 // Buckets lists the buckets of the db.
 func (p *File) Buckets(ctx context.Context) (map[string]Bucket, error) {
 	all := map[string]Bucket{}
-	w := treeWalk{p: p, ctx: ctx, element: func(at Location, flags uint32, key, value []byte) error {
+	w := treeWalk{file: p, ctx: ctx, visit: func(at Location, flags uint32, key, value []byte) error {
 		b, ok := asBucket(value, at.Page)
 		if flags&bucketFlag == 0 || !ok {
 			return NewDefect(p.Offset(at), "root entry %q is not a bucket", key)
@@ -51,7 +51,7 @@ func (p *File) Buckets(ctx context.Context) (map[string]Bucket, error) {
 		all[string(key)] = b
 		return nil
 	}}
-	return all, w.bucket(p.root())
+	return all, w.walkBucket(p.root())
 }
 
 // Each visits every element of b.
@@ -71,13 +71,13 @@ func (p *File) ReadAll(ctx context.Context, b Bucket) (map[string][]byte, error)
 // EachFrom visits the elements of b starting at the leaf that contains from, so it may also visit some
 // earlier keys.
 func (p *File) EachFrom(ctx context.Context, b Bucket, from []byte, visit Visitor) error {
-	w := treeWalk{p: p, ctx: ctx, from: from, element: func(at Location, flags uint32, key, value []byte) error {
+	w := treeWalk{file: p, ctx: ctx, from: from, visit: func(at Location, flags uint32, key, value []byte) error {
 		if flags&bucketFlag != 0 {
 			return NewDefect(p.Offset(at), "unexpected nested bucket %q", key)
 		}
 		return visit(at, key, value)
 	}}
-	return w.bucket(b)
+	return w.walkBucket(b)
 }
 
 // Offset returns the file offset of the page at a location.
@@ -85,7 +85,7 @@ func (p *File) Offset(at Location) int64 { return int64(at.Page) * int64(p.Meta.
 
 // At reads the element at a known location.
 func (p *File) At(b Bucket, at Location) (key, value []byte, err error) {
-	pg, err := p.inlineOr(b, at.Page, 0)
+	pg, err := p.bucketPage(b, at.Page, 0)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -99,13 +99,13 @@ func (p *File) At(b Bucket, at Location) (key, value []byte, err error) {
 // ReadLeaf reads a leaf of b into *buf, which it grows if necessary. The page stays valid during later reads.
 func (p *File) ReadLeaf(b Bucket, number uint64, buf *[]byte) (Page, error) {
 	p.bufs[0] = *buf
-	pg, err := p.inlineOr(b, number, 0)
+	pg, err := p.bucketPage(b, number, 0)
 	*buf, p.bufs[0] = p.bufs[0], nil
 	return pg, err
 }
 
-// inlineOr returns the inline page of b if it has one, and otherwise the page with the given number.
-func (p *File) inlineOr(b Bucket, number uint64, depth int) (Page, error) {
+// bucketPage returns the inline page of b if it has one, and otherwise the page with the given number.
+func (p *File) bucketPage(b Bucket, number uint64, depth int) (Page, error) {
 	if b.Root == 0 {
 		return p.Inline(b)
 	}
@@ -116,7 +116,7 @@ func (p *File) inlineOr(b Bucket, number uint64, depth int) (Page, error) {
 func (p *File) LastKey(b Bucket) ([]byte, error) {
 	number := b.Root
 	for depth := 0; ; depth++ {
-		pg, err := p.inlineOr(b, number, depth)
+		pg, err := p.bucketPage(b, number, depth)
 		if err != nil {
 			return nil, err
 		}
@@ -142,52 +142,52 @@ func (p *File) LastKey(b Bucket) ([]byte, error) {
 // types, that no page is used twice, and the order of keys within a page and relative to its
 // parent.
 type treeWalk struct {
-	p       *File
-	ctx     context.Context
-	element func(at Location, flags uint32, key, value []byte) error
+	file  *File
+	ctx   context.Context
+	visit func(at Location, flags uint32, key, value []byte) error
 	// from, if not nil, skips the subtrees that end before this key.
 	from []byte
 }
 
-func (w *treeWalk) bucket(b Bucket) error {
+func (w *treeWalk) walkBucket(b Bucket) error {
 	if b.Root == 0 {
-		pg, err := w.p.Inline(b)
+		pg, err := w.file.Inline(b)
 		if err != nil {
-			return w.fail(err)
+			return w.reportDefect(err)
 		}
-		return w.leaf(pg, nil, nil)
+		return w.walkLeaf(pg, nil, nil)
 	}
-	return w.page(b.Root, 0, nil, nil)
+	return w.walkPage(b.Root, 0, nil, nil)
 }
 
-// fail passes a defect to the file's OnDefect function and returns nil. If there is no such function, or
+// reportDefect passes a defect to the file's OnDefect function and returns nil. If there is no such function, or
 // err is not a defect, it returns err.
-func (w *treeWalk) fail(err error) error {
+func (w *treeWalk) reportDefect(err error) error {
 	var d *Defect
-	if errors.As(err, &d) && w.p.OnDefect != nil {
-		w.p.OnDefect(d)
+	if errors.As(err, &d) && w.file.OnDefect != nil {
+		w.file.OnDefect(d)
 		return nil
 	}
 	return err
 }
 
-// page visits the subtree at page number, whose keys must be in [low, high).
-func (w *treeWalk) page(number uint64, depth int, low, high []byte) error {
+// walkPage visits the subtree at page number, whose keys must be in [low, high).
+func (w *treeWalk) walkPage(number uint64, depth int, low, high []byte) error {
 	if err := w.ctx.Err(); err != nil {
 		return err
 	}
-	pg, err := w.p.Page(number, depth)
+	pg, err := w.file.Page(number, depth)
 	if err != nil {
-		return w.fail(err)
+		return w.reportDefect(err)
 	}
 	if pg.flags == leafPage {
-		return w.leaf(pg, low, high)
+		return w.walkLeaf(pg, low, high)
 	}
 	for i := range pg.Count {
 		child, key, next, ok := pg.Child(i, low, high)
 		if !ok {
-			err := NewDefect(w.p.Offset(Location{Page: number}), "page %d: branch key %d is out of order or out of bounds", number, i)
-			if err := w.fail(err); err != nil {
+			err := NewDefect(w.file.Offset(Location{Page: number}), "page %d: branch key %d is out of order or out of bounds", number, i)
+			if err := w.reportDefect(err); err != nil {
 				return err
 			}
 			continue
@@ -195,26 +195,27 @@ func (w *treeWalk) page(number uint64, depth int, low, high []byte) error {
 		if w.from != nil && next != nil && bytes.Compare(next, w.from) <= 0 {
 			continue
 		}
-		if err := w.page(child, depth+1, key, next); err != nil {
+		if err := w.walkPage(child, depth+1, key, next); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *treeWalk) leaf(pg Page, low, high []byte) error {
-	var before []byte
+// walkLeaf visits the elements of a leaf, whose keys must be ascending and in [low, high).
+func (w *treeWalk) walkLeaf(pg Page, low, high []byte) error {
+	var previousKey []byte
 	for i := range pg.Count {
 		flags, key, value, ok := pg.Leaf(i)
 		var err error
-		if !ok || !between(key, low, high) || (i > 0 && bytes.Compare(before, key) >= 0) {
-			err = NewDefect(w.p.Offset(Location{Page: pg.Number}), "page %d: key %d is out of order or out of bounds", pg.Number, i)
+		if !ok || !between(key, low, high) || (i > 0 && bytes.Compare(previousKey, key) >= 0) {
+			err = NewDefect(w.file.Offset(Location{Page: pg.Number}), "page %d: key %d is out of order or out of bounds", pg.Number, i)
 		} else {
-			before = key
-			err = w.element(Location{pg.Number, i}, flags, key, value)
+			previousKey = key
+			err = w.visit(Location{pg.Number, i}, flags, key, value)
 		}
 		if err != nil {
-			if err := w.fail(err); err != nil {
+			if err := w.reportDefect(err); err != nil {
 				return err
 			}
 		}

@@ -13,14 +13,14 @@ import (
 
 // Writer writes the buckets of a db page by page. The file is a valid db only after Commit.
 type Writer struct {
-	ctx        context.Context
-	f          *os.File
-	pageSize   int
-	next       uint64 // number of the next page
-	buf        []byte
-	at         int64 // file offset of buf
-	begun      int64 // offset up to which writeback has been started
-	onProgress func(n int)
+	ctx          context.Context
+	f            *os.File
+	pageSize     int
+	next         uint64 // number of the next page
+	buf          []byte
+	offset       int64 // file offset of buf
+	writebackEnd int64 // offset up to which writeback has been started
+	onProgress   func(n int)
 	// buckets holds each bucket's entry in the root bucket.
 	buckets map[string][]byte
 }
@@ -36,11 +36,11 @@ func NewWriter(ctx context.Context, f *os.File, pageSize int, onProgress func(n 
 // are left alone; new ones are written after them.
 func Extend(ctx context.Context, f *os.File, p *File) (*Writer, error) {
 	w := newPageWriter(ctx, f, p.Meta.PageSize, p.Meta.End)
-	walk := treeWalk{p: p, ctx: ctx, element: func(_ Location, _ uint32, key, value []byte) error {
+	walk := treeWalk{file: p, ctx: ctx, visit: func(_ Location, _ uint32, key, value []byte) error {
 		w.buckets[string(key)] = slices.Clone(value)
 		return nil
 	}}
-	return w, walk.bucket(p.root())
+	return w, walk.walkBucket(p.root())
 }
 
 // WriteMetas makes both meta pages of f point to the state m, and truncates f after its last page.
@@ -50,7 +50,7 @@ func WriteMetas(ctx context.Context, f *os.File, m Meta) error {
 
 func newPageWriter(ctx context.Context, f *os.File, pageSize int, next uint64) *Writer {
 	at := int64(next) * int64(pageSize)
-	return &Writer{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), at: at, begun: at, buckets: map[string][]byte{}}
+	return &Writer{ctx: ctx, f: f, pageSize: pageSize, next: next, buf: make([]byte, 0, 1<<20), offset: at, writebackEnd: at, buckets: map[string][]byte{}}
 }
 
 // Has reports whether the db has the named bucket.
@@ -67,7 +67,7 @@ func (w *Writer) Put(name string, records map[string][]byte) error {
 	if l.size() <= w.pageSize/4 {
 		b := make([]byte, bucketHeader+l.size())
 		putPageHeader(b[bucketHeader:], 0, leafPage, len(keys), 0)
-		l.put(b[bucketHeader:])
+		l.writeTo(b[bucketHeader:])
 		w.buckets[name] = b
 		return nil
 	}
@@ -112,9 +112,9 @@ func (w *Writer) Commit(txid uint64) error {
 	return w.writeMetas(root, txid)
 }
 
-// page allocates a page of at least size bytes, with overflow pages as needed. It returns the page
+// allocPage allocates a page of at least size bytes, with overflow pages as needed. It returns the page
 // number and the page's bytes, zeroed after the header and valid until the next call.
-func (w *Writer) page(flags uint16, count, size int) (uint64, []byte, error) {
+func (w *Writer) allocPage(flags uint16, count, size int) (uint64, []byte, error) {
 	pages := max(1, (size+w.pageSize-1)/w.pageSize)
 	bytes := pages * w.pageSize
 	if len(w.buf)+bytes > cap(w.buf) {
@@ -150,15 +150,15 @@ func (w *Writer) flush() error {
 	if len(w.buf) == 0 {
 		return nil
 	}
-	if _, err := w.f.WriteAt(w.buf, w.at); err != nil {
+	if _, err := w.f.WriteAt(w.buf, w.offset); err != nil {
 		return err
 	}
-	w.at += int64(len(w.buf))
+	w.offset += int64(len(w.buf))
 	if w.onProgress != nil {
 		w.onProgress(len(w.buf))
 	}
 	w.buf = w.buf[:0]
-	w.begun = durable.StartWriteback(w.f, w.begun, w.at)
+	w.writebackEnd = durable.StartWriteback(w.f, w.writebackEnd, w.offset)
 	return nil
 }
 

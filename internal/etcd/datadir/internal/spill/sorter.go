@@ -29,18 +29,17 @@ type Sorter struct {
 // keyLocation locates a live record: the offset and length of its key in the arena, its leaf page,
 // and its index in that page.
 type keyLocation struct {
-	key, size, page uint32
-	index           uint16
+	offset, size, page uint32
+	index              uint16
 }
 
-// keyLocationSize is the size of a keyLocation in bytes.
 const keyLocationSize = 16
 
 // NewSorter returns a sorter that spills to dir once it holds limit bytes. An empty dir means the
 // system's temporary directory.
 func NewSorter(dir string, limit int) *Sorter { return &Sorter{limit: limit, dir: dir} }
 
-func (s *Sorter) name(p keyLocation) []byte { return s.arena[p.key : p.key+p.size] }
+func (s *Sorter) keyAt(p keyLocation) []byte { return s.arena[p.offset : p.offset+p.size] }
 
 // Add copies a key and remembers its location.
 func (s *Sorter) Add(key []byte, at bolt.Location) error {
@@ -62,7 +61,7 @@ func (s *Sorter) Add(key []byte, at bolt.Location) error {
 
 // Sort sorts the keys in memory.
 func (s *Sorter) Sort() {
-	slices.SortFunc(s.locations, func(a, b keyLocation) int { return bytes.Compare(s.name(a), s.name(b)) })
+	slices.SortFunc(s.locations, func(a, b keyLocation) int { return bytes.Compare(s.keyAt(a), s.keyAt(b)) })
 }
 
 // flush spills the keys in memory to the file as one sorted run.
@@ -84,7 +83,7 @@ func (s *Sorter) flush() (err error) {
 		binary.NativeEndian.PutUint32(head[4:], p.page)
 		binary.NativeEndian.PutUint16(head[8:], p.index)
 		_, _ = w.Write(head[:])
-		_, _ = w.Write(s.name(p))
+		_, _ = w.Write(s.keyAt(p))
 		end += runHeaderSize + int64(p.size)
 	}
 	if err := w.Flush(); err != nil {
@@ -99,12 +98,12 @@ func (s *Sorter) flush() (err error) {
 // than from. They must have been sorted. It is safe for concurrent use.
 func (s *Sorter) EachWithPrefix(prefix, from string, visit func(key []byte, at bolt.Location) error) error {
 	start := []byte(max(prefix, from))
-	first := sort.Search(len(s.locations), func(i int) bool { return bytes.Compare(s.name(s.locations[i]), start) >= 0 })
+	first := sort.Search(len(s.locations), func(i int) bool { return bytes.Compare(s.keyAt(s.locations[i]), start) >= 0 })
 	for _, p := range s.locations[first:] {
-		if !bytes.HasPrefix(s.name(p), []byte(prefix)) {
+		if !bytes.HasPrefix(s.keyAt(p), []byte(prefix)) {
 			return nil
 		}
-		if err := visit(s.name(p), bolt.Location{Page: uint64(p.page), Index: int(p.index)}); err != nil {
+		if err := visit(s.keyAt(p), bolt.Location{Page: uint64(p.page), Index: int(p.index)}); err != nil {
 			return err
 		}
 	}
@@ -114,7 +113,6 @@ func (s *Sorter) EachWithPrefix(prefix, from string, visit func(key []byte, at b
 // runHeaderSize is the size of the header before each key in a run: key length, page and index.
 const runHeaderSize = 10
 
-// Close releases the spill file.
 func (s *Sorter) Close() {
 	if s.spill != nil {
 		_ = s.spill.Close()
@@ -141,8 +139,8 @@ type sortedRun struct {
 	at  bolt.Location
 }
 
-// step reads the next key. It returns io.EOF at the end of the run.
-func (r *sortedRun) step() error {
+// next reads the next key. It returns io.EOF at the end of the run.
+func (r *sortedRun) next() error {
 	var head [runHeaderSize]byte
 	if _, err := io.ReadFull(r.r, head[:]); err != nil {
 		return err
@@ -167,13 +165,14 @@ func (h *runHeap) Pop() any {
 	return last
 }
 
+// merge calls visit for the locations of all spilled runs, in key order.
 func (s *Sorter) merge(visit func(at bolt.Location) error) error {
 	var runs runHeap
 	from := int64(0)
 	for _, end := range s.runEnds {
 		r := &sortedRun{r: bufio.NewReaderSize(io.NewSectionReader(s.spill, from, end-from), 64<<10)}
 		from = end
-		if err := r.step(); err != nil {
+		if err := r.next(); err != nil {
 			return i18n.Errorf("sort keys: %w", err)
 		}
 		runs = append(runs, r)
@@ -183,7 +182,7 @@ func (s *Sorter) merge(visit func(at bolt.Location) error) error {
 		if err := visit(runs[0].at); err != nil {
 			return err
 		}
-		switch err := runs[0].step(); {
+		switch err := runs[0].next(); {
 		case err == nil:
 			heap.Fix(&runs, 0)
 		case errors.Is(err, io.EOF):

@@ -109,7 +109,7 @@ func (t *Table[V]) Close() {
 
 // at returns a pointer to id's value, inserting a zero value if id is new.
 func (s *tableShard[V]) at(id KeyID) (v *V, known bool) {
-	if 4*(s.used+1) > 3*len(s.slots) {
+	if 4*(s.used+1) > 3*len(s.slots) { // keep the load below 75%
 		s.grow()
 	}
 	slot := s.find(id)
@@ -132,6 +132,7 @@ func (s *tableShard[V]) lookup(id KeyID) (v V, known bool) {
 // home returns the slot at which linear probing for id starts in a shard of n slots.
 func (id KeyID) home(n int) int { return int((id.a / tableShards) % uint64(n)) }
 
+// find returns the slot that holds id, or the empty slot where it belongs.
 func (s *tableShard[V]) find(id KeyID) *tableSlot[V] {
 	for i := id.home(len(s.slots)); ; i++ {
 		if i == len(s.slots) {

@@ -11,18 +11,17 @@ import (
 // they were in memory, and are probed in the same way. It keeps only each shard's offset and size
 // in memory.
 type diskTable[V any] struct {
-	f      *os.File
-	size   int // bytes per slot
-	put    func(b []byte, v V)
-	get    func(b []byte) V
-	shards [tableShards]struct {
+	f        *os.File
+	slotSize int // in bytes: the KeyID's 16, then the value
+	put      func(b []byte, v V)
+	get      func(b []byte) V
+	shards   [tableShards]struct {
 		at    int64
 		slots int
 	}
 	end int64
 	buf []byte
-	// err records a failed read or write.
-	err error
+	err error // of a failed read or write
 }
 
 // Codec stores the values of a table on disk, in Size bytes each.
@@ -37,13 +36,12 @@ func newDiskTable[V any](dir string, c Codec[V]) (*diskTable[V], error) {
 	if err != nil {
 		return nil, err
 	}
-	return &diskTable[V]{f: f, size: 16 + c.Size, put: c.Put, get: c.Get}, nil
+	return &diskTable[V]{f: f, slotSize: 16 + c.Size, put: c.Put, get: c.Get}, nil
 }
 
-// store writes a shard to the file.
 func (s *diskTable[V]) store(shard int, from *tableShard[V]) error {
 	ne := binary.NativeEndian
-	need := s.size * len(from.slots)
+	need := s.slotSize * len(from.slots)
 	if cap(s.buf) < need {
 		s.buf = make([]byte, need)
 	}
@@ -51,10 +49,10 @@ func (s *diskTable[V]) store(shard int, from *tableShard[V]) error {
 	clear(b)
 	for i, slot := range from.slots {
 		if slot.b != 0 {
-			at := b[i*s.size:]
+			at := b[i*s.slotSize:]
 			ne.PutUint64(at, slot.a)
 			ne.PutUint64(at[8:], slot.b)
-			s.put(at[16:s.size], slot.v)
+			s.put(at[16:s.slotSize], slot.v)
 		}
 	}
 	at := s.end
@@ -73,18 +71,18 @@ func (s *diskTable[V]) store(shard int, from *tableShard[V]) error {
 func (s *diskTable[V]) load(shard int) tableShard[V] {
 	var t tableShard[V]
 	n := s.shards[shard].slots
-	if cap(s.buf) < n*s.size {
-		s.buf = make([]byte, n*s.size)
+	if cap(s.buf) < n*s.slotSize {
+		s.buf = make([]byte, n*s.slotSize)
 	}
-	b := s.buf[:n*s.size]
+	b := s.buf[:n*s.slotSize]
 	if _, err := s.f.ReadAt(b, s.shards[shard].at); err != nil && n > 0 {
 		s.err = i18n.Errorf("read the key index: %w", err)
 		return t
 	}
-	for ; len(b) > 0; b = b[s.size:] {
+	for ; len(b) > 0; b = b[s.slotSize:] {
 		if id := (KeyID{binary.NativeEndian.Uint64(b), binary.NativeEndian.Uint64(b[8:])}); id.b != 0 {
 			v, _ := t.at(id)
-			*v = s.get(b[16:s.size])
+			*v = s.get(b[16:s.slotSize])
 		}
 	}
 	return t
@@ -93,31 +91,31 @@ func (s *diskTable[V]) load(shard int) tableShard[V] {
 // probeSlots is the number of slots that a lookup reads at once.
 const probeSlots = 8
 
-// lookup returns the value of id.
+// lookup returns the value of id, by linear probing in the file. A read error is stored in s.err.
 func (s *diskTable[V]) lookup(id KeyID) (v V, known bool) {
 	n := s.shards[id.shard()].slots
 	if n == 0 || s.err != nil {
 		return v, false
 	}
 	var buf [probeSlots * 64]byte
-	for i, seen := id.home(n), 0; seen < n; {
-		reach := min(probeSlots, n-i, len(buf)/s.size)
-		b := buf[:reach*s.size]
-		if _, err := s.f.ReadAt(b, s.shards[id.shard()].at+int64(i)*int64(s.size)); err != nil {
+	for i, probed := id.home(n), 0; probed < n; {
+		count := min(probeSlots, n-i, len(buf)/s.slotSize)
+		b := buf[:count*s.slotSize]
+		if _, err := s.f.ReadAt(b, s.shards[id.shard()].at+int64(i)*int64(s.slotSize)); err != nil {
 			s.err = i18n.Errorf("read the key index: %w", err)
 			return v, false
 		}
-		for ; len(b) > 0; b = b[s.size:] {
+		for ; len(b) > 0; b = b[s.slotSize:] {
 			slot := KeyID{binary.NativeEndian.Uint64(b), binary.NativeEndian.Uint64(b[8:])}
 			switch {
 			case slot.b == 0:
 				return v, false
 			case slot == id:
-				return s.get(b[16:s.size]), true
+				return s.get(b[16:s.slotSize]), true
 			}
-			seen++
+			probed++
 		}
-		if i += reach; i == n {
+		if i += count; i == n {
 			i = 0
 		}
 	}

@@ -55,7 +55,6 @@ func (t *Tracker[V, E]) Spilled() bool { return t.file != nil }
 // Add applies or spills an event for key.
 func (t *Tracker[V, E]) Add(key []byte, e E) error { return t.addID(t.table.id(key), e) }
 
-// addAll adds a batch of events in order.
 func (t *Tracker[V, E]) addAll(batch []keyEvent[E]) error {
 	for i := range batch {
 		if err := t.addID(batch[i].id, batch[i].e); err != nil {
@@ -65,6 +64,7 @@ func (t *Tracker[V, E]) addAll(batch []keyEvent[E]) error {
 	return nil
 }
 
+// addID applies an event, or writes it to disk if the tracker has spilled. It spills once the table is full.
 func (t *Tracker[V, E]) addID(id KeyID, e E) error {
 	if t.file != nil {
 		return t.spillEvent(id, e)
@@ -79,7 +79,6 @@ func (t *Tracker[V, E]) addID(id KeyID, e E) error {
 	return t.evict()
 }
 
-// spillEvent writes an event to the spill file.
 func (t *Tracker[V, E]) spillEvent(id KeyID, e E) error {
 	t.buf = t.rules.Pack(t.buf[:0], e)
 	return t.file.add(id, t.buf)
@@ -131,12 +130,12 @@ func (t *Tracker[V, E]) Finish(ctx context.Context, onError func(error) error, v
 	return t.table, nil
 }
 
-// finishShards applies the spilled events one shard at a time. onError and keep may be nil. keep receives
+// finishShards applies the spilled events one shard at a time. onError and visitShard may be nil. visitShard receives
 // the final states of each shard. If the tracker has spilled, any states that it does not save are lost.
-func (t *Tracker[V, E]) finishShards(ctx context.Context, onError func(error) error, keep func(shard int, s *tableShard[V]) error) error {
+func (t *Tracker[V, E]) finishShards(ctx context.Context, onError func(error) error, visitShard func(shard int, s *tableShard[V]) error) error {
 	if t.file == nil {
-		for i := 0; keep != nil && i < tableShards; i++ {
-			if err := keep(i, &t.table.shards[i]); err != nil {
+		for i := 0; visitShard != nil && i < tableShards; i++ {
+			if err := visitShard(i, &t.table.shards[i]); err != nil {
 				return err
 			}
 		}
@@ -161,8 +160,8 @@ func (t *Tracker[V, E]) finishShards(ctx context.Context, onError func(error) er
 			}
 			return err
 		})
-		if err == nil && keep != nil {
-			err = keep(i, &s)
+		if err == nil && visitShard != nil {
+			err = visitShard(i, &s)
 		}
 		if err != nil {
 			return err
@@ -171,7 +170,7 @@ func (t *Tracker[V, E]) finishShards(ctx context.Context, onError func(error) er
 	return nil
 }
 
-// Close closes the spill file.
+// Close releases the spill file, if there is one.
 func (t *Tracker[V, E]) Close() {
 	if t.file != nil {
 		t.file.close()
@@ -213,6 +212,7 @@ func newSpillFile(dir string) (*spillFile, error) {
 // spillHead is the size of the header before each packed event: its length and its key ID.
 const spillHead = 17
 
+// add buffers a packed event in its key's partition, and writes that to the file when a block is full.
 func (s *spillFile) add(id KeyID, b []byte) error {
 	if len(b) > maxEvent {
 		return i18n.Errorf("an event of %d bytes is too long", len(b))

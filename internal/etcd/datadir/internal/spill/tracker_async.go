@@ -15,7 +15,6 @@ type AsyncTracker[V comparable, E any] struct {
 	inFlight chan error // result of the batch in progress, or nil if there is none
 }
 
-// keyEvent is an event together with the key that it applies to.
 type keyEvent[E any] struct {
 	id KeyID
 	e  E

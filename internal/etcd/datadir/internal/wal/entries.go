@@ -46,9 +46,9 @@ const (
 type entryMark struct {
 	from, term uint64
 	segment    uint32
-	// first is the index of the first request at or after the mark, or 0. sum is its checksum.
-	first uint64
-	sum   uint32
+	// firstRequest is the index of the first request at or after the mark, or 0. sum is its checksum.
+	firstRequest uint64
+	sum          uint32
 }
 
 func (r *entryRun) count() int {
@@ -59,7 +59,6 @@ func (r *entryRun) count() int {
 	return (n-1)*chunkEntries + len(r.chunks[n-1])
 }
 
-// last returns the index of the last entry.
 func (r *entryRun) last() uint64 { return r.base + uint64(r.count()) }
 
 // add appends e, whose index must follow the last one.
@@ -85,8 +84,8 @@ func (r *entryRun) add(e Ref) {
 // checksumRequest records the checksum of the last added entry if it is the first request since the
 // latest mark.
 func (r *entryRun) checksumRequest(data []byte) {
-	if m := &r.marks[len(r.marks)-1]; m.first == 0 {
-		m.first, m.sum = r.last(), crc32.Checksum(data, castagnoli)
+	if m := &r.marks[len(r.marks)-1]; m.firstRequest == 0 {
+		m.firstRequest, m.sum = r.last(), crc32.Checksum(data, castagnoli)
 	}
 }
 
@@ -117,8 +116,8 @@ func (r *entryRun) truncateAfter(index uint64) {
 	for len(r.marks) > 0 && r.marks[len(r.marks)-1].from > index {
 		r.marks = r.marks[:len(r.marks)-1]
 	}
-	if n := len(r.marks); n > 0 && r.marks[n-1].first > index {
-		r.marks[n-1].first, r.marks[n-1].sum = 0, 0
+	if n := len(r.marks); n > 0 && r.marks[n-1].firstRequest > index {
+		r.marks[n-1].firstRequest, r.marks[n-1].sum = 0, 0
 	}
 }
 
@@ -143,14 +142,14 @@ func (r *entryRun) terms(commit uint64) []cluster.TermStart {
 	if r.baseTerm > 0 {
 		out = append(out, cluster.TermStart{Term: r.baseTerm, From: r.base})
 	}
-	signed := uint64(0)
+	summedTerm := uint64(0) // the latest term whose first request has been seen
 	for _, m := range r.marks {
 		if n := len(out); n == 0 || out[n-1].Term != m.term {
 			out = append(out, cluster.TermStart{Term: m.term, From: m.from})
 		}
-		if m.first > 0 && m.term != signed {
-			signed = m.term
-			if m.first <= commit {
+		if m.firstRequest > 0 && m.term != summedTerm {
+			summedTerm = m.term
+			if m.firstRequest <= commit {
 				out[len(out)-1].Sum = m.sum
 			}
 		}

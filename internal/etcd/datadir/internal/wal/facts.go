@@ -15,7 +15,7 @@ func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
 	first := l.runs[0]
 	log := cluster.Log{
 		Segments: l.Segments, Whole: l.Intact,
-		Term: l.hard.GetTerm(), Vote: cluster.ID(l.hard.GetVote()), Commit: l.hard.GetCommit(),
+		Term: l.hardState.GetTerm(), Vote: cluster.ID(l.hardState.GetVote()), Commit: l.hardState.GetCommit(),
 		SnapshotIndex: l.Snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.StartsAtBootstrap(), Restored: l.RestoredAt(), Forced: l.forced,
 	}
 	if first.count() > 0 {
@@ -47,7 +47,7 @@ func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
 // Snapshot returns the index of the last committed snapshot record, which etcd would start from, or 0.
 func (l *Log) Snapshot() uint64 {
 	for _, index := range slices.Backward(l.snapshots) {
-		if index <= l.hard.GetCommit() {
+		if index <= l.hardState.GetCommit() {
 			return index
 		}
 	}
@@ -67,4 +67,4 @@ func (l *Log) IDs() (clusterID, memberID cluster.ID, err error) {
 }
 
 // Commit returns the commit index of the last HardState.
-func (l *Log) Commit() uint64 { return l.hard.GetCommit() }
+func (l *Log) Commit() uint64 { return l.hardState.GetCommit() }

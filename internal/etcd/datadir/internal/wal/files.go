@@ -65,7 +65,6 @@ func WithMissingHint(problem i18n.Text, dir string) i18n.Text {
 	return i18n.Textf("%s; found a WAL in %s", problem, strings.Join(found, ", "))
 }
 
-// readInto reads a whole file into a reusable buffer.
 func readInto(path string, buf *[]byte) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {

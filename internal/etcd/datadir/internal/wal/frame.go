@@ -69,7 +69,7 @@ func ParseFrame(buf []byte, off int64) (Frame, error) {
 // errTooLong means that a WAL file or one of its entries is larger than etcd could have written.
 var errTooLong = i18n.Errorf("the file is larger than any WAL file that etcd writes")
 
-// hasValidType reports whether f's type is consistent with its position and contents. second says
+// hasValidType reports whether f's type is consistent with its position and contents. isSecond says
 // whether f is the second record in its file.
 //
 // The checksum does not cover the type, and the messages are similar enough to decode as each other.
@@ -79,20 +79,20 @@ var errTooLong = i18n.Errorf("the file is larger than any WAL file that etcd wri
 //     anywhere else (server/storage/wal/wal.go, Create and cut).
 //   - A configuration change entry has data.
 //   - A HardState has a term, and no fields other than its three numbers.
-func hasValidType(f Frame, second bool) bool {
+func hasValidType(f Frame, isSecond bool) bool {
 	switch f.Type {
 	case etcdwal.CrcType:
 		return f.off == 0 && len(f.Data) == 0
 	case etcdwal.MetadataType:
-		return second
+		return isSecond
 	case etcdwal.EntryType:
 		e, _, _, err := ParseEntry(f.Data)
-		return f.off > 0 && !second && err == nil && (e.Type == raftpb.EntryNormal ||
+		return f.off > 0 && !isSecond && err == nil && (e.Type == raftpb.EntryNormal ||
 			len(e.Data) > 0 && (e.Type == raftpb.EntryConfChange || e.Type == raftpb.EntryConfChangeV2))
 	case etcdwal.StateType:
-		return f.off > 0 && !second && IsHardState(f.Data)
+		return f.off > 0 && !isSecond && IsHardState(f.Data)
 	}
-	return f.off > 0 && !second
+	return f.off > 0 && !isSecond
 }
 
 // IsHardState reports whether b is a raftpb.HardState with a term.
@@ -147,7 +147,7 @@ func isTorn(buf []byte, f Frame) bool {
 	return false
 }
 
-// allZero reports whether b contains only zeros.
+// allZero reports whether b contains only zeros. Comparing b with itself shifted is faster than a loop.
 func allZero(b []byte) bool {
 	return len(b) == 0 || (b[0] == 0 && bytes.Equal(b[1:], b[:len(b)-1]))
 }
@@ -215,8 +215,8 @@ func ParseEntry(b []byte) (e Entry, index, term uint64, err error) {
 // false if it is invalid or has no type.
 func parseRecord(b []byte) (kind int64, crc uint32, data []byte, ok bool) {
 	for len(b) > 0 {
-		f, rest, fine := wire.NextField(b)
-		if !fine {
+		f, rest, valid := wire.NextField(b)
+		if !valid {
 			return 0, 0, nil, false
 		}
 		b = rest

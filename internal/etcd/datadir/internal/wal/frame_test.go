@@ -55,7 +55,7 @@ func entriesOf(t *testing.T, dir string, b []byte) (*Log, map[uint64]string) {
 	for _, r := range l.runs {
 		for i := r.base + 1; i <= r.last(); i++ {
 			ref := r.at(i)
-			e, err := l.entry(b, ref)
+			e, err := l.parseEntryAt(b, ref)
 			if err != nil {
 				t.Fatal(err)
 			}

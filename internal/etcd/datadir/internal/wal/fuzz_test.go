@@ -55,7 +55,7 @@ func FuzzWAL(f *testing.F) {
 		for _, r := range l.runs {
 			for i := r.base + 1; i <= r.last(); i++ {
 				ref := r.at(i)
-				if _, err = l.entry(b, ref); err != nil {
+				if _, err = l.parseEntryAt(b, ref); err != nil {
 					t.Fatalf("entry %d cannot be read again: %v", ref.Index, err)
 				}
 			}

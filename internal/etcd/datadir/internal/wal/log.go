@@ -26,15 +26,15 @@ import (
 
 // Log is the result of reading a WAL frame by frame.
 type Log struct {
-	Dir      string
-	Segments []cluster.Segment
-	Modified time.Time
-	metadata []byte
-	hard     raftpb.HardState
+	Dir       string
+	Segments  []cluster.Segment
+	Modified  time.Time
+	metadata  []byte
+	hardState raftpb.HardState
 	// snapshots holds the indexes of the snapshot records, in WAL order.
 	snapshots []uint64
-	// joined holds the entries that added members, in WAL order.
-	joined []memberJoin
+	// joins holds the entries that added members, in WAL order.
+	joins []memberJoin
 	// forced holds the indexes of the member removals written by --force-new-cluster.
 	forced []uint64
 	// beforeSnapshot is the run that a leader's snapshot record replaced. It is kept until something
@@ -90,9 +90,9 @@ func (l *Log) addDamage(kind cluster.DamageKind, file string, off int64, what i1
 // startRun starts a new run, because the following entries do not connect to the previous ones.
 func (l *Log) startRun() {
 	last := len(l.runs) - 1
-	l.runs[last].commit = l.hard.GetCommit()
+	l.runs[last].commit = l.hardState.GetCommit()
 	if l.beforeSnapshot != nil { // the damage hides whether etcd continued from the snapshot, so keep both runs
-		l.beforeSnapshot.commit = l.hard.GetCommit()
+		l.beforeSnapshot.commit = l.hardState.GetCommit()
 		l.runs = append(l.runs[:last], *l.beforeSnapshot, l.runs[last])
 		l.beforeSnapshot = nil
 	}
@@ -109,6 +109,7 @@ func (l *Log) dropUncertainEntries() {
 			if r.count() == 0 || later.count() == 0 {
 				continue
 			}
+			// A new leader restarted the log within r, at a point that the damage hides.
 			if later.base < r.last() && later.at(later.base+1).Term > r.at(r.last()).Term && r.commit < r.last() {
 				r.truncateAfter(max(r.commit, r.base))
 			}
@@ -116,52 +117,53 @@ func (l *Log) dropUncertainEntries() {
 	}
 }
 
-// readSegment reads one WAL file.
-func (l *Log) readSegment(n SegmentName, last, live bool, c *Chain) {
-	path := filepath.Join(l.Dir, n.Name)
+// readSegment adds the records of one WAL file to the log, and continues past damage. chain carries
+// the checksum from file to file. isLast marks the newest file, and live means that etcd is writing it.
+func (l *Log) readSegment(segment SegmentName, isLast, live bool, chain *Chain) {
+	path := filepath.Join(l.Dir, segment.Name)
 	buf, err := readInto(path, &l.buf)
 	if err != nil {
 		l.startRun()
 		l.addDamage(cluster.DamageWAL, path, 0, i18n.Textf("cannot read: %v", err))
-		*c = Chain{}
+		*chain = Chain{}
 		return
 	}
-	l.Segments = append(l.Segments, cluster.Segment{Name: n.Name, Size: int64(len(buf))})
+	l.Segments = append(l.Segments, cluster.Segment{Name: segment.Name, Size: int64(len(buf))})
 	if info, err := os.Stat(path); err == nil && info.ModTime().After(l.Modified) {
 		l.Modified = info.ModTime()
 	}
-	for off, second := int64(0), false; ; {
+	for off, isSecond := int64(0), false; ; {
 		f, err := ParseFrame(buf, off)
 		if err == nil {
-			next := *c
-			if !hasValidType(f, second) {
+			next := *chain
+			if !hasValidType(f, isSecond) {
 				err = ErrRecord
 			} else if next.Accepts(f) {
 				if err = l.addRecord(f); err == nil {
-					*c, off, second = next, f.End, off == 0
+					*chain, off, isSecond = next, f.End, off == 0
 					continue
 				}
 			} else {
 				err = i18n.Errorf("%w: the record's stored checksum is %x", etcdwal.ErrCRCMismatch, f.crc)
 			}
 		}
-		resumeAt, ok := l.handleBadFrame(path, buf, f, err, last, live, c)
+		resumeAt, ok := l.handleBadFrame(path, buf, f, err, isLast, live, chain)
 		if !ok {
 			return
 		}
-		off, second = resumeAt, false
+		off, isSecond = resumeAt, false
 	}
 }
 
 // handleBadFrame decides whether an unreadable frame is the normal end of a segment, a torn write or
 // damage. If valid records resume later in the segment, it returns their offset and true.
-func (l *Log) handleBadFrame(path string, buf []byte, f Frame, err error, last, live bool, c *Chain) (int64, bool) {
+func (l *Log) handleBadFrame(path string, buf []byte, f Frame, err error, isLast, live bool, chain *Chain) (int64, bool) {
 	var resumeAt int64
 	var next Chain
 	found := false
 	// Zeros normally end a segment. But in the last segment of a stopped member, data after the zeros
 	// means that records were wiped.
-	mayResume := !errors.Is(err, ErrEnd) || (last && !live && !allZero(buf[min(f.off, int64(len(buf))):]))
+	mayResume := !errors.Is(err, ErrEnd) || (isLast && !live && !allZero(buf[min(f.off, int64(len(buf))):]))
 	if mayResume {
 		resumeAt, next, found = resync(buf, f)
 	}
@@ -173,19 +175,19 @@ func (l *Log) handleBadFrame(path string, buf []byte, f Frame, err error, last, 
 		}
 		l.startRun()
 		l.addDamage(cluster.DamageWAL, path, f.off, i18n.Textf("%s; valid records resume at byte %d", what, resumeAt))
-		*c = next
+		*chain = next
 		return resumeAt, true
 	case errors.Is(err, ErrEnd):
 		return 0, false
-	case last && live:
+	case isLast && live:
 		return 0, false
-	case last && (errors.Is(err, ErrOverrun) || isTorn(buf, f)):
+	case isLast && (errors.Is(err, ErrOverrun) || isTorn(buf, f)):
 		l.addDamage(cluster.DamageTornTail, path, f.off, i18n.Textf("the last record was only partly written"))
 		return 0, false
 	}
 	l.startRun()
 	l.addDamage(cluster.DamageWAL, path, f.off, i18n.ErrorText(err))
-	*c = Chain{}
+	*chain = Chain{}
 	return 0, false
 }
 
@@ -202,9 +204,9 @@ func (l *Log) addRecord(f Frame) error {
 		if err := proto.Unmarshal(f.Data, &s); err != nil {
 			return ErrRecord
 		}
-		proto.Reset(&l.hard)
-		proto.Merge(&l.hard, &s)
-		if l.beforeSnapshot != nil && l.hard.GetCommit() >= l.runs[len(l.runs)-1].base {
+		proto.Reset(&l.hardState)
+		proto.Merge(&l.hardState, &s)
+		if l.beforeSnapshot != nil && l.hardState.GetCommit() >= l.runs[len(l.runs)-1].base {
 			l.beforeSnapshot = nil
 		}
 	case etcdwal.SnapshotType:
@@ -226,7 +228,7 @@ func (l *Log) addSnapshot(s *walpb.Snapshot) {
 	l.snapshots = append(l.snapshots, s.GetIndex())
 	r := &l.runs[len(l.runs)-1]
 	if s.GetIndex() > r.last() || (r.count() == 0 && s.GetIndex() == r.base) {
-		if before := *r; l.beforeSnapshot == nil && before.last() > 0 && s.GetIndex() > l.hard.GetCommit() {
+		if before := *r; l.beforeSnapshot == nil && before.last() > 0 && s.GetIndex() > l.hardState.GetCommit() {
 			l.beforeSnapshot = &before
 		}
 		*r = entryRun{base: s.GetIndex(), baseTerm: s.GetTerm()}
@@ -250,12 +252,12 @@ func (l *Log) addEntry(f Frame) error {
 	if err != nil {
 		return ErrRecord
 	}
-	number := len(l.Segments) - 1
-	l.Segments[number].Entries++
+	segment := len(l.Segments) - 1
+	l.Segments[segment].Entries++
 	if f.End > math.MaxUint32 || f.End-f.off > maxEntrySize {
 		return errTooLong
 	}
-	ref := Ref{Index: index, Term: term, Segment: uint32(number), Offset: uint32(f.off), Size: uint32(f.End - f.off)}
+	ref := Ref{Index: index, Term: term, Segment: uint32(segment), Offset: uint32(f.off), Size: uint32(f.End - f.off)}
 	if e.Type == raftpb.EntryNormal && len(e.Data) > 0 {
 		ref.Writes, ref.Revokes = wire.Writes(e.Data), wire.RevokesLease(e.Data)
 	}
@@ -267,12 +269,12 @@ func (l *Log) addEntry(f Frame) error {
 		l.beforeSnapshot = nil
 	}
 	switch {
-	case r.count() == 0 && (r.base == 0 || ref.Index != r.base+1):
+	case r.count() == 0 && (r.base == 0 || ref.Index != r.base+1): // the first entry, unless it follows a snapshot
 		*r = entryRun{base: ref.Index - 1}
-	case ref.Index <= r.base:
+	case ref.Index <= r.base: // it overwrites the whole run
 		*r = entryRun{base: ref.Index - 1}
 	case ref.Index > r.last()+1:
-		l.addDamage(cluster.DamageWAL, filepath.Join(l.Dir, l.Segments[number].Name), f.off,
+		l.addDamage(cluster.DamageWAL, filepath.Join(l.Dir, l.Segments[segment].Name), f.off,
 			i18n.Textf("gap in the WAL: entry %d follows entry %d", ref.Index, r.last()))
 		l.startRun()
 		r = &l.runs[len(l.runs)-1]
@@ -289,7 +291,7 @@ func (l *Log) addEntry(f Frame) error {
 		l.forced = append(l.forced, ref.Index)
 	}
 	if c, ok := parseJoin(ref.Index, e); ok {
-		l.joined = append(slices.DeleteFunc(l.joined, func(old memberJoin) bool { return old.index >= c.index }), memberJoin{c.index, c.id, bytes.Clone(c.context)})
+		l.joins = append(slices.DeleteFunc(l.joins, func(old memberJoin) bool { return old.index >= c.index }), memberJoin{c.index, c.id, bytes.Clone(c.context)})
 	}
 	return nil
 }

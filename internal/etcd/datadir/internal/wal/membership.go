@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// memberJoin is a WAL entry that adds a member.
 type memberJoin struct {
 	index uint64
 	id    cluster.ID
@@ -45,55 +44,56 @@ func (l *Log) RestoredAt() uint64 {
 	if len(l.runs) == 0 || l.runs[0].base != 0 || len(l.snapshots) == 0 {
 		return 0
 	}
-	for _, s := range l.snapshots {
-		n := 0
-		for _, c := range l.joined {
-			if c.index <= s {
-				n++
+	for _, snapshotIndex := range l.snapshots {
+		joinsBefore := 0
+		for _, c := range l.joins {
+			if c.index <= snapshotIndex {
+				joinsBefore++
 			}
 		}
-		if s > 0 && uint64(n) == s {
-			return s
+		if snapshotIndex > 0 && uint64(joinsBefore) == snapshotIndex {
+			return snapshotIndex
 		}
 	}
 	return 0
 }
 
-// CheckAgainstDB checks that db and this WAL, which belongs to member own, are from the same history.
+// CheckAgainstDB checks that db and this WAL, which belongs to member walMember, are from the same history.
 // Being in one data dir does not prove it: a restore may have missed a separate WAL directory, a file
 // may have been copied in, or only one of two volumes may have been reverted.
 //
 // After a restore by etcdctl 3.4 the two do belong together, even though the db still has the term
 // and the members from before the restore. In that case CheckAgainstDB corrects db.
-func (l *Log) CheckAgainstDB(db *cluster.DB, own cluster.Known[cluster.ID]) []cluster.Damage {
-	first, applied := &l.runs[0], db.ConsistentIndex
-	if first.last() < applied {
+func (l *Log) CheckAgainstDB(db *cluster.DB, walMember cluster.Known[cluster.ID]) []cluster.Damage {
+	firstRun, applied := &l.runs[0], db.ConsistentIndex
+	if firstRun.last() < applied {
 		return nil // the WAL has nothing to add to the db
 	}
 	// The db knows the WAL's member if it lists it as current or removed, or if the member joins in an
 	// entry that the db has yet to apply. Without an ID or a member list there is nothing to contradict.
-	listed := !own.OK || len(db.Members) == 0 || slices.Contains(db.RemovedMembers, own.Value) ||
-		slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == own.Value }) ||
-		slices.ContainsFunc(l.joined, func(c memberJoin) bool { return c.id == own.Value && c.index > applied })
+	listed := !walMember.OK || len(db.Members) == 0 || slices.Contains(db.RemovedMembers, walMember.Value) ||
+		slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == walMember.Value }) ||
+		slices.ContainsFunc(l.joins, func(c memberJoin) bool { return c.id == walMember.Value && c.index > applied })
 	mismatch := func(kind cluster.DamageKind, what i18n.Text) []cluster.Damage {
 		return []cluster.Damage{cluster.NewDamage(kind, l.Dir, -1, what)}
 	}
-	began := l.RestoredAt()
-	if began > 0 && applied <= began && first.last() == began {
-		db.ConsistentIndex, db.Term = began, first.at(began).Term
+	restoredAt := l.RestoredAt()
+	// The WAL has only the entries that a restore wrote, and the db has applied nothing after them.
+	if restoredAt > 0 && applied <= restoredAt && firstRun.last() == restoredAt {
+		db.ConsistentIndex, db.Term = restoredAt, firstRun.at(restoredAt).Term
 		if listed && applied > 0 {
 			return nil
 		}
-		if list := l.members(began); len(list) > 0 {
+		if list := l.membersUpTo(restoredAt); len(list) > 0 {
 			db.Members, db.RemovedMembers = list, nil
 		}
 		return mismatch(cluster.DamageOldMembers, i18n.Textf("etcdctl 3.4 restored this data dir, and its db still lists the members from before the restore: etcd 3.6 and later cannot find their own member in it"))
 	}
-	if term, ok := first.term(applied); ok && applied > 0 && db.Term > 0 && term != db.Term {
+	if term, ok := firstRun.term(applied); ok && applied > 0 && db.Term > 0 && term != db.Term {
 		return mismatch(cluster.DamageOtherLog, i18n.Textf("WAL entry %d has term %d, but the db applied it with term %d", applied, term, db.Term))
 	}
 	if !listed {
-		return mismatch(cluster.DamageOtherLog, i18n.Textf("the WAL belongs to member %s, which the db does not list", own.Value))
+		return mismatch(cluster.DamageOtherLog, i18n.Textf("the WAL belongs to member %s, which the db does not list", walMember.Value))
 	}
 	if l.LacksWritesOf(*db) {
 		return mismatch(cluster.DamageOtherLog, i18n.Textf("the db is at revision %d, but the WAL up to its applied entry %d accounts for at most revision %d", db.Revision, applied, l.revisionsUpTo(applied)+1))
@@ -108,10 +108,10 @@ func (l *Log) LacksWritesOf(db cluster.DB) bool {
 	return l.RestoredAt() == 0 && writes >= 0 && db.Revision > writes+1
 }
 
-// members returns the members that joined up to and including entry upTo.
-func (l *Log) members(upTo uint64) []cluster.MemberEntry {
+// membersUpTo returns the members that joined up to and including entry upTo.
+func (l *Log) membersUpTo(upTo uint64) []cluster.MemberEntry {
 	var out []cluster.MemberEntry
-	for _, c := range l.joined {
+	for _, c := range l.joins {
 		var m struct {
 			Name       string   `json:"name"`
 			PeerURLs   []string `json:"peerURLs"`

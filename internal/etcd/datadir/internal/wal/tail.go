@@ -87,12 +87,13 @@ func (t Tail) Survey() (bytes int64, revoked map[int64]bool, err error) {
 		if !e.Revokes {
 			continue
 		}
+		// A run of this entry alone keeps the batch from including its successors.
 		b := reader.read(&entryRun{base: i - 1, chunks: [][]entryLocation{{{e.Offset, e.Size}}}, marks: []entryMark{{from: i, term: e.Term, segment: e.Segment}}}, i, buf)
 		if b.err != nil {
 			return bytes, revoked, b.err
 		}
 		buf = b.buf
-		if id := wire.RevokedLease(b.list[0].Data); id != 0 {
+		if id := wire.RevokedLease(b.entries[0].Data); id != 0 {
 			revoked[id] = true
 		}
 	}
@@ -107,10 +108,10 @@ const (
 
 // batch holds consecutive entries that have been read and parsed.
 type batch struct {
-	refs []Ref
-	list []Entry
-	buf  []byte
-	err  error
+	refs    []Ref
+	entries []Entry
+	buf     []byte
+	err     error
 }
 
 // Entry is the type and the encoded payload of a WAL entry.
@@ -167,7 +168,7 @@ func (t Tail) Each(ctx context.Context, visit func(ref Ref, raw Entry) error) er
 		if b.err != nil {
 			return b.err
 		}
-		for i, raw := range b.list {
+		for i, raw := range b.entries {
 			if err := visit(b.refs[i], raw); err != nil {
 				return err
 			}
@@ -190,13 +191,14 @@ func (r *tailReader) close() {
 	}
 }
 
-// read reads one batch of entries, starting at index.
-func (r *tailReader) read(from *entryRun, index uint64, buf []byte) batch {
-	first := from.at(index)
+// read reads and parses the entries of run from index on, as many as fit into one batch and are in the
+// same segment. It reuses buf if that is large enough.
+func (r *tailReader) read(run *entryRun, index uint64, buf []byte) batch {
+	first := run.at(index)
 	refs, end := []Ref{first}, first.Offset+first.Size
-	for index < from.last() && len(refs) < batchEntries {
+	for index < run.last() && len(refs) < batchEntries {
 		index++
-		e := from.at(index)
+		e := run.at(index)
 		if e.Segment != first.Segment || e.Offset < end || e.Offset+e.Size-first.Offset > batchBytes {
 			break
 		}
@@ -206,7 +208,7 @@ func (r *tailReader) read(from *entryRun, index uint64, buf []byte) batch {
 	if cap(buf) < size {
 		buf = make([]byte, max(size, batchBytes))
 	}
-	b := batch{refs: refs, list: make([]Entry, 0, len(refs)), buf: buf[:size]}
+	b := batch{refs: refs, entries: make([]Entry, 0, len(refs)), buf: buf[:size]}
 	if r.segment != int(first.Segment) {
 		r.close()
 		r.segment = int(first.Segment)
@@ -219,18 +221,18 @@ func (r *tailReader) read(from *entryRun, index uint64, buf []byte) batch {
 	}
 	for _, ref := range b.refs {
 		ref.Offset -= first.Offset
-		e, err := r.log.entry(b.buf, ref)
+		e, err := r.log.parseEntryAt(b.buf, ref)
 		if err != nil {
 			b.err = i18n.Errorf("read entry %d: %w", ref.Index, err)
 			return b
 		}
-		b.list = append(b.list, e)
+		b.entries = append(b.entries, e)
 	}
 	return b
 }
 
-// entry parses the entry that ref locates in buf. The entry's data points into buf.
-func (l *Log) entry(buf []byte, ref Ref) (Entry, error) {
+// parseEntryAt parses the entry that ref locates in buf. The entry's data points into buf.
+func (l *Log) parseEntryAt(buf []byte, ref Ref) (Entry, error) {
 	f, err := ParseFrame(buf, int64(ref.Offset))
 	if err != nil {
 		return Entry{}, err

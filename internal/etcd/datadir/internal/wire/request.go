@@ -107,11 +107,11 @@ func Writes(b []byte) bool {
 
 // RevokesLease reports whether a request revokes a lease.
 func RevokesLease(b []byte) bool {
-	is, v2 := false, false
+	revokes, v2 := false, false
 	err := eachField(b, func(field protowire.Number, _ []byte) {
-		is, v2 = is || field == fieldLeaseRevoke, v2 || field == fieldV2
+		revokes, v2 = revokes || field == fieldLeaseRevoke, v2 || field == fieldV2
 	})
-	return is && !v2 && err == nil
+	return revokes && !v2 && err == nil
 }
 
 // RevokedLease returns the lease that a request revokes, or 0.
@@ -123,6 +123,7 @@ func RevokedLease(data []byte) int64 {
 	return req.LeaseRevoke.ID
 }
 
+// txnWrites reports whether either branch of an encoded transaction has a put or a delete.
 func txnWrites(b []byte, depth int) bool {
 	if depth > maxNesting {
 		return true

@@ -27,9 +27,9 @@ type Request struct {
 	Body  []byte
 }
 
-// ParseRequest extracts the put, delete or transaction from an encoded request. plain is false for
+// ParseRequest extracts the put, delete or transaction from an encoded request. isSimple is false for
 // any other request, and for one with unexpected fields.
-func ParseRequest(b []byte) (r Request, plain bool) {
+func ParseRequest(b []byte) (r Request, isSimple bool) {
 	for len(b) > 0 {
 		field, typ, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -183,7 +183,7 @@ type Compare struct {
 // ParseCompare parses a comparison. ok is false if it has a value or a range, has no key, or has a
 // number that does not belong to its target.
 func ParseCompare(b []byte) (c Compare, ok bool) {
-	union := protowire.Number(0)
+	wantField := protowire.Number(0)
 	for len(b) > 0 {
 		var f Field
 		if f, b, ok = NextField(b); !ok {
@@ -196,31 +196,31 @@ func ParseCompare(b []byte) (c Compare, ok bool) {
 			c.Target = etcdserverpb.Compare_CompareTarget(f.Number)
 		case f.ID == compareKey && f.Bytes:
 			c.Key = f.Data
-		case f.Varint && f.ID >= compareVersion && f.ID <= compareLease && union == 0:
-			union, c.Want = f.ID, int64(f.Number)
+		case f.Varint && f.ID >= compareVersion && f.ID <= compareLease && wantField == 0:
+			wantField, c.Want = f.ID, int64(f.Number)
 		default:
 			return c, false
 		}
 	}
 	// The numbers' fields are in the order of the targets, starting with VERSION.
-	return c, len(c.Key) > 0 && (union == 0 || union == compareVersion+protowire.Number(c.Target))
+	return c, len(c.Key) > 0 && (wantField == 0 || wantField == compareVersion+protowire.Number(c.Target))
 }
 
-// EachKey calls name for each key that a request compares or writes. It understands the same
+// EachKey calls visit for each key that a request compares or writes. It understands the same
 // requests as ParseRequest.
-func EachKey(data []byte, name func(key []byte)) {
-	r, plain := ParseRequest(data)
-	if !plain {
+func EachKey(data []byte, visit func(key []byte)) {
+	r, isSimple := ParseRequest(data)
+	if !isSimple {
 		return
 	}
 	put := func(b []byte) {
 		if p, ok := ParsePut(b); ok {
-			name(p.Key)
+			visit(p.Key)
 		}
 	}
 	remove := func(b []byte) {
 		if key, ok := ParseDelete(b); ok {
-			name(key)
+			visit(key)
 		}
 	}
 	switch r.Field {
@@ -233,7 +233,7 @@ func EachKey(data []byte, name func(key []byte)) {
 			_ = eachField(b, func(field protowire.Number, inner []byte) {
 				switch {
 				case part == txnCompare && field == compareKey:
-					name(inner)
+					visit(inner)
 				case part != txnCompare && field == opPut:
 					put(inner)
 				case part != txnCompare && field == opDeleteRange:
