@@ -129,14 +129,14 @@ func readSeries(r io.Reader, wanted map[string]*series) error {
 	in := bufio.NewScanner(r)
 	in.Buffer(nil, 1<<20)
 	for in.Scan() {
-		name := string(in.Bytes()[:max(0, bytes.IndexAny(in.Bytes(), "{ "))])
-		to := wanted[name]
+		name := in.Bytes()[:max(0, bytes.IndexAny(in.Bytes(), "{ "))]
+		to := wanted[string(name)]
 		if to == nil {
 			continue
 		}
 		families, err := parser.TextToMetricFamilies(strings.NewReader(in.Text() + "\n"))
-		if err == nil && families[name] != nil {
-			samples, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, families[name]) // fails only for an unknown metric type
+		if err == nil && families[string(name)] != nil {
+			samples, _ := expfmt.ExtractSamples(&expfmt.DecodeOptions{}, families[string(name)]) // fails only for an unknown metric type
 			*to = append(*to, samples...)
 		}
 	}
