@@ -48,8 +48,8 @@ func (ui *UI) Message(key string, args ...any) string {
 }
 
 // TranslateAll returns each text in the language of --lang.
-func (ui *UI) TranslateAll(all []i18n.Text) (out []string) {
-	for _, t := range all {
+func (ui *UI) TranslateAll(texts []i18n.Text) (out []string) {
+	for _, t := range texts {
 		out = append(out, t.In(ui.Language()))
 	}
 	return out

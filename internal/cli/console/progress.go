@@ -48,7 +48,7 @@ type activeStep struct {
 func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
 	ui.SurviveHangup()
 	async := newAsyncWriter(ui.Err)
-	s := &progress{out: async, async: async, lang: i18n.Language(ui.Lang), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	s := &progress{out: async, async: async, lang: ui.Language(), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
 	for i, step := range p.Steps {
 		s.stepNumbers[step.ID] = i + 1
 	}

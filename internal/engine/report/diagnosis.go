@@ -29,7 +29,7 @@ func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) er
 	s.textList("screen.forbidden", MarkBad, o.advice(d.Forbidden))
 	if d.Next != "" {
 		s.heading("screen.next")
-		s.line("    " + s.paint("1", d.Next))
+		s.line("    " + s.paint(bold, d.Next))
 	}
 	if s.err != nil {
 		return i18n.Errorf("write diagnosis: %w", s.err)
@@ -51,7 +51,7 @@ func levelMark(d diagnose.Diagnosis) Mark {
 
 func (s *screen) title(d diagnose.Diagnosis, f cluster.Facts) {
 	m := levelMark(d)
-	s.line(s.paint("1;"+m.ansi(), m.sign()+" "+d.Level.String()) + "  " + s.o.word("name", string(d.Scenario)))
+	s.line(s.paint(bold+";"+m.ansi(), m.sign()+" "+d.Level.String()) + "  " + s.o.word("name", string(d.Scenario)))
 	s.item(MarkNone, joinCells([]string{f.Config.Cluster, timestamp(d.At), s.o.levelWords(d.Level)}))
 	s.item(m, s.o.labelled(s.o.say("screen.cause"), s.o.text(d.Summary)))
 }
@@ -110,13 +110,7 @@ func (s *screen) hazards(d diagnose.Diagnosis, c selection.Candidate) {
 
 // joinCells joins the non-empty cells with a separator.
 func joinCells(cells []string) string {
-	var out []string
-	for _, c := range cells {
-		if c != "" {
-			out = append(out, c)
-		}
-	}
-	return strings.Join(out, " · ")
+	return strings.Join(slices.DeleteFunc(slices.Clone(cells), func(c string) bool { return c == "" }), " · ")
 }
 
 // textList writes a list under the heading with the message ID head, unless the list is empty.

@@ -17,7 +17,7 @@ import (
 // steps, and the questions that will be asked.
 func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
-	s.line(s.paint("1", o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
+	s.line(s.paint(bold, o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
 	if !p.MayLoseIndirectly() {
 		s.item(lossMark(p.Loss), o.lossText(p.Loss))
@@ -73,13 +73,8 @@ func (s *screen) lostItems(heading string, lines []string) {
 
 // warnings returns the plan's warnings, except one that is already shown as the loss's doubt.
 func warnings(p plan.Plan) []i18n.Text {
-	var out []i18n.Text
-	for _, t := range p.Warnings {
-		if p.Loss.Doubt == nil || p.Loss.Doubt.String() != t.String() {
-			out = append(out, t)
-		}
-	}
-	return out
+	isDoubt := func(t i18n.Text) bool { return p.Loss.Doubt != nil && p.Loss.Doubt.String() == t.String() }
+	return slices.DeleteFunc(slices.Clone(p.Warnings), isDoubt)
 }
 
 func (o Options) renderAll(ts []i18n.Text) []string {

@@ -59,6 +59,9 @@ func (s *screen) line(text string) {
 	}
 }
 
+// The ANSI codes for text styles.
+const bold, dim = "1", "2"
+
 // paint colors text with an ANSI code.
 func (s *screen) paint(code, text string) string {
 	if !s.o.Colour || code == "" || text == "" {
@@ -69,7 +72,7 @@ func (s *screen) paint(code, text string) string {
 
 func (s *screen) heading(key string) {
 	s.line("")
-	s.line(s.paint("1", s.o.say(key)))
+	s.line(s.paint(bold, s.o.say(key)))
 }
 
 // item writes a mark and a wrapped text with a hanging indent.
@@ -86,7 +89,7 @@ func (s *screen) item(m Mark, text string) {
 // detail writes indented, dimmed text below an item.
 func (s *screen) detail(text string) {
 	for _, l := range wrap(text, s.o.width()-4) {
-		s.line("    " + s.paint("2", l))
+		s.line("    " + s.paint(dim, l))
 	}
 }
 
@@ -102,7 +105,7 @@ func (s *screen) grid(t Table) {
 			widths[i] = max(widths[i], columns(oneLine(c)))
 		}
 	}
-	s.line("    " + s.paint("2", aligned(t.Head, widths)))
+	s.line("    " + s.paint(dim, aligned(t.Head, widths)))
 	for _, r := range t.Rows {
 		s.line("  " + s.paint(r.Mark.ansi(), r.Mark.sign()) + " " + aligned(r.Cells, widths))
 	}
@@ -128,7 +131,7 @@ func Items(w io.Writer, head string, m Mark, texts []string, o Options) error {
 	s := &screen{w: w, o: o}
 	if head != "" {
 		s.line("")
-		s.line(s.paint("1", head))
+		s.line(s.paint(bold, head))
 	}
 	for _, t := range texts {
 		s.item(m, t)

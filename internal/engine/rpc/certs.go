@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -62,10 +63,8 @@ func serveValidity(ctx context.Context, q request, _ func(transport.Progress)) (
 // Validity fills in kubeadm's certificate validity period from the cluster's data, if no host has it
 // in a file. It queries one host at a time, and can take seconds if a large db has to be read.
 func (f *Fleet) Validity(ctx context.Context, machines []certs.HostReport) {
-	for _, m := range machines {
-		if m.List != nil && m.Validity > 0 {
-			return
-		}
+	if slices.ContainsFunc(machines, func(m certs.HostReport) bool { return m.List != nil && m.Validity > 0 }) {
+		return
 	}
 	for _, m := range machines {
 		h, err := f.Host(m.Host)

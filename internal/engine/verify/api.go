@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -26,14 +27,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 	if len(v.Plan.Expect.APIServers) == 0 {
 		return nil
 	}
-	var nodes []cluster.Node
-	for _, n := range v.Plan.Config.APIServers() {
-		for _, u := range v.Plan.Expect.APIServers {
-			if n.API == u {
-				nodes = append(nodes, n)
-			}
-		}
-	}
+	nodes := slices.DeleteFunc(v.Plan.Config.APIServers(), func(n cluster.Node) bool { return !slices.Contains(v.Plan.Expect.APIServers, n.API) })
 	all := make([]apiResult, len(nodes))
 	var wg sync.WaitGroup
 	for i, n := range nodes {

@@ -14,7 +14,7 @@ func (v verifier) nextStart() []casefile.Check {
 	observed := false
 	for _, name := range v.Plan.Expect.Members {
 		m, ok := v.Facts.Member(name)
-		if notObserved := !ok || !m.Start.OK && m.Start.Why == ""; notObserved {
+		if !ok || !m.Start.OK && m.Start.Why == "" { // it was not observed, and no attempt failed
 			continue
 		}
 		observed = true

@@ -354,10 +354,8 @@ func (v verifier) canary(context.Context) casefile.Check {
 			return passed("canary", "canary", r.Revision)
 		}
 	}
-	for _, s := range v.Plan.Steps {
-		if s.Action.Kind() == action.KindCanary {
-			return failed("canary", "canary-missing")
-		}
+	if v.Plan.HasStep(action.KindCanary) {
+		return failed("canary", "canary-missing")
 	}
 	return skipped("canary", "canary-none")
 }

@@ -70,11 +70,10 @@ func listCerts(sess *session.Session, c *cobra.Command, opts listOptions) error 
 	}
 	var within time.Duration
 	if opts.failOn != "" {
-		d, err := parseDuration(opts.failOn)
-		if err != nil {
+		var err error
+		if within, err = parseDuration(opts.failOn); err != nil {
 			return exit.Usagef("--fail-on: %w", err)
 		}
-		within = d
 	}
 	fleet, err := sess.Fleet()
 	if err != nil {

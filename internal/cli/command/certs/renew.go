@@ -41,12 +41,7 @@ are restarted. The plan is shown for approval and saved as a case, so
 		if err != nil {
 			return exit.Usagef("--within: %w", err)
 		}
-		fleet, err := sess.Fleet()
-		if err != nil {
-			return err
-		}
-		defer fleet.Close()
-		return Renew(c.Context(), sess, fleet, "", d, approval)
+		return sess.WithFleet(func(fleet *rpc.Fleet) error { return Renew(c.Context(), sess, fleet, "", d, approval) })
 	}
 	return c
 }

@@ -194,10 +194,10 @@ func openSource(ctx context.Context, sess *session.Session, opts undeleteOptions
 func undeleteTarget(sess *session.Session, opts undeleteOptions) (*rpc.Fleet, error) {
 	var cfg cluster.Config
 	var err error
-	if !opts.targetsOtherCluster() {
-		cfg, err = sess.LoadConfig()
-	} else {
+	if opts.targetsOtherCluster() {
 		cfg, err = undelete.Elsewhere(opts.kubeconfig, opts.context, filepath.Join(filepath.Dir(sess.Cases), "state"))
+	} else {
+		cfg, err = sess.LoadConfig()
 	}
 	if err != nil {
 		return nil, err

@@ -218,10 +218,9 @@ func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) {
 	ui.JSON("SnapshotInspection", i)
 	sheet := console.Sheet{Lang: ui.OutputLanguage()}
 	sheet.Row(i18n.Textf("path"), "%s", i.Path)
-	switch {
-	case i.DataDir != nil:
+	if i.DataDir != nil {
 		dataDirRows(&sheet, *i.DataDir)
-	default:
+	} else {
 		sheet.Row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
 		sheet.Row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
 		sheet.Row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))

@@ -120,9 +120,7 @@ func (o *restoreOptions) validate(c *cobra.Command) error {
 	}
 	if o.newToken {
 		var b [16]byte
-		if _, err := rand.Read(b[:]); err != nil {
-			return err
-		}
+		_, _ = rand.Read(b[:]) // crypto/rand never returns an error
 		o.token = hex.EncodeToString(b[:])
 	}
 	if o.dataDir == "" {
