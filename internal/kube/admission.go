@@ -19,7 +19,7 @@ type Hook struct {
 	// secrets, serviceaccounts, endpointslices, workloads (Deployments and similar) and
 	// customresourcedefinitions, or "everything" for a rule that matches all resources.
 	Hits []string
-	// Conditions is true if it has matchConditions, which may exempt some requests. They are not
+	// HasMatchConditions is true if it has matchConditions, which may exempt some requests. They are not
 	// evaluated.
 	Conditions bool
 
@@ -29,18 +29,19 @@ type Hook struct {
 // HasObjectSelector reports whether an object selector may exempt some objects.
 func (h Hook) HasObjectSelector() bool { return narrows(h.objects) }
 
+// narrows reports whether a selector excludes anything. A nil or empty one matches all objects.
 func narrows(s *metav1.LabelSelector) bool {
 	return s != nil && len(s.MatchLabels)+len(s.MatchExpressions) > 0
 }
 
 // MatchesNamespace reports whether the webhook applies to a namespace with these labels. An invalid
 // selector matches everything.
-func (h Hook) MatchesNamespace(set map[string]string) bool { return selects(h.namespaces, set) }
+func (h Hook) MatchesNamespace(set map[string]string) bool { return selectorMatches(h.namespaces, set) }
 
 // MatchesObject is like MatchesNamespace, for an object's own labels.
-func (h Hook) MatchesObject(set map[string]string) bool { return selects(h.objects, set) }
+func (h Hook) MatchesObject(set map[string]string) bool { return selectorMatches(h.objects, set) }
 
-func selects(s *metav1.LabelSelector, set map[string]string) bool {
+func selectorMatches(s *metav1.LabelSelector, set map[string]string) bool {
 	if !narrows(s) {
 		return true
 	}
@@ -103,10 +104,9 @@ func criticalResource(resource string) (group, name string) {
 	return "", ""
 }
 
-// criticalHits returns the critical resources whose creation or update the rules match. The only
-// critical subresources are those of pods and nodes, such as binding and status.
+// criticalHits returns the critical resources whose creation or update the rules match.
 func criticalHits(rules []admissionv1.RuleWithOperations) []string {
-	var out []string
+	var hits []string
 	for _, r := range rules {
 		if !slices.ContainsFunc(r.Operations, createsOrUpdates) {
 			continue
@@ -114,20 +114,22 @@ func criticalHits(rules []admissionv1.RuleWithOperations) []string {
 		for _, res := range r.Resources {
 			base, sub, _ := strings.Cut(res, "/")
 			group, name := criticalResource(base)
+			// The only subresources that matter are those of pods and nodes.
+			criticalSubresource := sub == "" || base == "pods" || base == "nodes"
 			switch {
 			case base == "*" && (sub == "" || sub == "*") && inGroups(r.APIGroups, ""):
 				name = "everything"
 			case base == "*" && sub == "" && inGroups(r.APIGroups, "apps"):
 				name = "workloads"
-			case name == "" || !inGroups(r.APIGroups, group) || sub != "" && base != "pods" && base != "nodes":
+			case name == "" || !inGroups(r.APIGroups, group) || !criticalSubresource:
 				continue
 			}
-			if !slices.Contains(out, name) {
-				out = append(out, name)
+			if !slices.Contains(hits, name) {
+				hits = append(hits, name)
 			}
 		}
 	}
-	return out
+	return hits
 }
 
 func inGroups(groups []string, group string) bool {
@@ -142,9 +144,9 @@ func createsOrUpdates(o admissionv1.OperationType) bool {
 // parameters.
 type Policy struct{ Group, Kind string }
 
-// ReadPolicy decodes a stored ValidatingAdmissionPolicy. closed reports whether its failure policy
+// ReadPolicy decodes a stored ValidatingAdmissionPolicy. failsClosed reports whether its failure policy
 // is Fail.
-func ReadPolicy(value []byte) (p Policy, closed bool, err error) {
+func ReadPolicy(value []byte) (p Policy, failsClosed bool, err error) {
 	var v admissionv1.ValidatingAdmissionPolicy
 	if err := decodeTyped(value, &v); err != nil {
 		return p, false, err

@@ -20,7 +20,7 @@ func DecodeBrief(key string, value []byte, labels bool) (Metadata, error) {
 		switch number {
 		case 1: // runtime.Unknown.typeMeta
 			return o.parseTypeMeta(v)
-		case 2:
+		case 2: // runtime.Unknown.raw
 			raw = v
 		}
 		return nil
@@ -74,7 +74,7 @@ func eachField(b []byte, visit func(protowire.Number, []byte) error) error {
 func (o *Metadata) parseTypeMeta(typeMeta []byte) error {
 	return eachField(typeMeta, func(number protowire.Number, v []byte) error {
 		switch number {
-		case 1:
+		case 1: // apiVersion
 			o.Group, o.Version = SplitAPIVersion(string(v))
 		case 2:
 			o.Kind = string(v)
@@ -89,13 +89,13 @@ func (o *Metadata) parseMeta(b []byte, labels bool) error {
 		switch number {
 		case 5:
 			o.UID = string(v)
-		case 9:
+		case 9: // deletionTimestamp
 			o.Deleting = true
-		case 11:
+		case 11: // one label
 			if labels {
 				return o.parseLabel(v)
 			}
-		case 13:
+		case 13: // one ownerReference, whose field 4 is the UID
 			return eachField(v, func(number protowire.Number, v []byte) error {
 				if number == 4 {
 					o.Owners = append(o.Owners, string(v))
@@ -107,6 +107,7 @@ func (o *Metadata) parseMeta(b []byte, labels bool) error {
 	})
 }
 
+// parseLabel adds one entry of a protobuf map, which has the key in field 1 and the value in field 2.
 func (o *Metadata) parseLabel(entry []byte) error {
 	var name, value string
 	err := eachField(entry, func(number protowire.Number, v []byte) error {
@@ -124,15 +125,15 @@ func (o *Metadata) parseLabel(entry []byte) error {
 	return err
 }
 
-// podNode reads nodeName (spec, field 10) and phase (status, field 1) of a
+// decodePodPlacement reads nodeName (spec, field 10) and phase (status, field 1) of a
 // protobuf pod (k8s.io/api/core/v1/generated.proto).
-func podNode(value []byte) (node, phase string, err error) {
+func decodePodPlacement(value []byte) (node, phase string, err error) {
 	err = eachField(value[len(prefixProtobuf):], func(number protowire.Number, raw []byte) error {
-		if number != 2 {
+		if number != 2 { // runtime.Unknown.raw
 			return nil
 		}
 		return eachField(raw, func(part protowire.Number, v []byte) error {
-			if part != 2 && part != 3 {
+			if part != 2 && part != 3 { // spec and status
 				return nil
 			}
 			return eachField(v, func(number protowire.Number, v []byte) error {

@@ -7,7 +7,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 )
 
-// ReadySlice returns the Service that a stored EndpointSlice belongs to, and whether any of its
+// ReadEndpointSlice returns the Service that a stored EndpointSlice belongs to, and whether any of its
 // endpoints is ready.
 func ReadySlice(value []byte) (service string, ready bool, err error) {
 	var s discoveryv1.EndpointSlice

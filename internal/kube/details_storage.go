@@ -7,7 +7,7 @@ import (
 
 // Volume holds the fields that decide whether a PersistentVolume would be deleted.
 type Volume struct {
-	// Delete is true if the reclaim policy is Delete, and Released if the phase is Released or Failed.
+	// DeleteOnRelease is true if the reclaim policy is Delete, and Released if the phase is Released or Failed.
 	Delete, Released bool
 	// ClaimNamespace and Claim identify the PVC that it is bound to.
 	ClaimNamespace, Claim string

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// JobRuns reports whether a stored Job is neither finished nor suspended.
+// IsJobActive reports whether a stored Job is neither finished nor suspended.
 func JobRuns(value []byte) (bool, error) {
 	var j batchv1.Job
 	if err := decodeTyped(value, &j); err != nil {
@@ -27,7 +27,7 @@ func JobRuns(value []byte) (bool, error) {
 	return true, nil
 }
 
-// CronJobRuns reports whether a stored CronJob is not suspended.
+// IsCronJobActive reports whether a stored CronJob is not suspended.
 func CronJobRuns(value []byte) (bool, error) {
 	var j batchv1.CronJob
 	if err := decodeTyped(value, &j); err != nil {
@@ -42,11 +42,11 @@ func CanScale(value []byte) (bool, error) {
 	if err := decodeTyped(value, &h); err != nil {
 		return false, err
 	}
-	least := int32(1)
+	minReplicas := int32(1)
 	if h.Spec.MinReplicas != nil {
-		least = *h.Spec.MinReplicas
+		minReplicas = *h.Spec.MinReplicas
 	}
-	return h.Spec.MaxReplicas > least, nil
+	return h.Spec.MaxReplicas > minReplicas, nil
 }
 
 // PodNode returns the node that a stored Pod is bound to, and whether the Pod should be running,
@@ -56,7 +56,7 @@ func PodNode(value []byte) (node string, runs bool, err error) {
 		return phase == string(corev1.PodSucceeded) || phase == string(corev1.PodFailed)
 	}
 	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
-		node, phase, err := podNode(value)
+		node, phase, err := decodePodPlacement(value)
 		if err != nil {
 			return "", false, i18n.Errorf("read stored pod: %w", err)
 		}

@@ -63,20 +63,20 @@ func ReadEncryption(b []byte) (Encryption, error) {
 		return Encryption{}, i18n.Errorf("read encryption configuration: unexpected kind %q", f.Kind)
 	}
 	var e Encryption
-	var invalid error
+	var firstErr error
 	for _, r := range f.Resources {
 		for _, p := range r.Providers {
-			for provider, of := range p {
+			for provider, settings := range p {
 				switch {
 				case provider == "identity":
 					e.Identity = true
 				case provider == "kms":
-					e.addName("kms/" + of.Name)
+					e.addName("kms/" + settings.Name)
 				}
-				for _, k := range of.Keys {
+				for _, k := range settings.Keys {
 					secret, err := base64.StdEncoding.DecodeString(k.Secret)
 					if err != nil {
-						invalid = cmp.Or(invalid, i18n.Errorf("read encryption configuration: invalid base64 in key %s of provider %s", k.Name, provider))
+						firstErr = cmp.Or(firstErr, i18n.Errorf("read encryption configuration: invalid base64 in key %s of provider %s", k.Name, provider))
 						e.Invalid = append(e.Invalid, k.Name)
 						continue
 					}
@@ -86,7 +86,7 @@ func ReadEncryption(b []byte) (Encryption, error) {
 			}
 		}
 	}
-	return e, invalid
+	return e, firstErr
 }
 
 func (e *Encryption) addName(name string) {
@@ -127,7 +127,7 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 	}
 	parts := strings.SplitN(string(value), ":", 6)
 	body := []byte(parts[5])
-	last := i18n.Errorf("decrypt %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
+	lastErr := i18n.Errorf("decrypt %s: no key %s/%s is configured", key, o.Provider, o.KeyName)
 	for _, k := range e.keys {
 		if k.provider != o.Provider || k.name != o.KeyName {
 			continue
@@ -136,12 +136,12 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 		if err == nil {
 			return plain, nil
 		}
-		last = i18n.Errorf("decrypt %s with key %s/%s: %w", key, k.provider, k.name, err)
+		lastErr = i18n.Errorf("decrypt %s with key %s/%s: %w", key, k.provider, k.name, err)
 	}
-	return nil, last
+	return nil, lastErr
 }
 
-// With returns a configuration that has the keys of both e and other.
+// Merge returns a configuration that has the keys of both e and other.
 func (e Encryption) With(other Encryption) Encryption {
 	both := Encryption{Identity: e.Identity || other.Identity, Names: slices.Clone(e.Names), keys: slices.Concat(e.keys, other.keys)}
 	for _, n := range other.Names {

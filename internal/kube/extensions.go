@@ -13,9 +13,9 @@ type Backend struct {
 	Name      string `json:"name"`
 }
 
-// fromJSON decodes a value that kube-apiserver always stores as JSON: a custom resource, a CRD or
+// decodeStoredJSON decodes a value that kube-apiserver always stores as JSON: a custom resource, a CRD or
 // an APIService. Those use the codecs of k8s.io/apiextensions-apiserver and k8s.io/kube-aggregator.
-func fromJSON(value []byte, into any) error {
+func decodeStoredJSON(value []byte, into any) error {
 	if !isJSONObject(value) {
 		return i18n.Errorf("read stored object: the value is not JSON")
 	}
@@ -33,7 +33,7 @@ func APIServiceBackend(value []byte) (Backend, error) {
 			Service *Backend `json:"service"`
 		} `json:"spec"`
 	}
-	if err := fromJSON(value, &a); err != nil || a.Spec.Service == nil {
+	if err := decodeStoredJSON(value, &a); err != nil || a.Spec.Service == nil {
 		return Backend{}, err
 	}
 	return *a.Spec.Service, nil
@@ -54,7 +54,7 @@ func ReadCRD(value []byte) (CRD, error) {
 	type client struct {
 		Service *Backend `json:"service"`
 	}
-	var d struct {
+	var crd struct {
 		Spec struct {
 			Group string `json:"group"`
 			Names struct {
@@ -76,21 +76,21 @@ func ReadCRD(value []byte) (CRD, error) {
 			Stored []string `json:"storedVersions"`
 		} `json:"status"`
 	}
-	if err := fromJSON(value, &d); err != nil {
+	if err := decodeStoredJSON(value, &crd); err != nil {
 		return CRD{}, err
 	}
-	out := CRD{Group: d.Spec.Group, Kind: d.Spec.Names.Kind}
-	for _, c := range []client{d.Spec.Conversion.Webhook.ClientConfig, d.Spec.Conversion.ClientConfig} {
-		if d.Spec.Conversion.Strategy == "Webhook" && c.Service != nil {
+	out := CRD{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind}
+	for _, c := range []client{crd.Spec.Conversion.Webhook.ClientConfig, crd.Spec.Conversion.ClientConfig} {
+		if crd.Spec.Conversion.Strategy == "Webhook" && c.Service != nil {
 			out.Converter = *c.Service
 		}
 	}
-	var has []string
-	for _, v := range d.Spec.Versions {
-		has = append(has, v.Name)
+	var definedVersions []string
+	for _, v := range crd.Spec.Versions {
+		definedVersions = append(definedVersions, v.Name)
 	}
-	for _, v := range d.Status.Stored {
-		if !slices.Contains(has, v) {
+	for _, v := range crd.Status.Stored {
+		if !slices.Contains(definedVersions, v) {
 			out.Unserved = append(out.Unserved, v)
 		}
 	}
@@ -122,7 +122,7 @@ func Reconciles(resource string, value []byte) (bool, error) {
 			} `json:"syncPolicy"`
 		} `json:"spec"`
 	}
-	if err := fromJSON(value, &o); err != nil {
+	if err := decodeStoredJSON(value, &o); err != nil {
 		return false, err
 	}
 	if resource == "argoproj.io/applications" {

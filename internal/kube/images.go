@@ -19,7 +19,7 @@ func Images(value []byte) []string {
 	if bytes.HasPrefix(value, []byte(prefixProtobuf)) {
 		var envelope runtime.Unknown
 		if envelope.Unmarshal(value[len(prefixProtobuf):]) == nil {
-			spec = podSpec(envelope.Kind, envelope.Raw)
+			spec = podSpecInProtobuf(envelope.Kind, envelope.Raw)
 		}
 	} else {
 		spec = podSpecInJSON(value)
@@ -33,9 +33,9 @@ func Images(value []byte) []string {
 	return out
 }
 
-// podSpec returns the Pod spec of a built-in kind that has one. Kind names are unique among the
+// podSpecInProtobuf returns the Pod spec of a built-in kind that has one. Kind names are unique among the
 // types stored as protobuf, so the group is not needed.
-func podSpec(kind string, raw []byte) corev1.PodSpec {
+func podSpecInProtobuf(kind string, raw []byte) corev1.PodSpec {
 	switch kind {
 	case "Pod":
 		return specIn(raw, func(o *corev1.Pod) corev1.PodSpec { return o.Spec })
@@ -64,6 +64,7 @@ func podSpec(kind string, raw []byte) corev1.PodSpec {
 	return corev1.PodSpec{}
 }
 
+// specIn decodes protobuf as a T and returns the Pod spec that spec picks from it, or an empty one.
 func specIn[T any, P interface {
 	*T
 	Unmarshal([]byte) error

@@ -31,10 +31,10 @@ func (p ObjectKey) String() string {
 	return Root + p.Resource + "/" + p.Namespace + "/" + p.Name
 }
 
-// resource returns the key prefix of a built-in kind, relative to /registry, and whether it is
+// builtinKeyPrefix returns the key prefix of a built-in kind, relative to /registry, and whether it is
 // namespaced. For some kinds kube-apiserver still uses an old name (k8s.io/kubernetes
 // pkg/kubeapiserver/default_storage_factory_builder.go: SpecialDefaultResourcePrefixes).
-func resource(gk schema.GroupKind) (path string, namespaced, ok bool) {
+func builtinKeyPrefix(gk schema.GroupKind) (path string, namespaced, ok bool) {
 	switch gk {
 	case schema.GroupKind{Kind: "Node"}:
 		return "minions", false, true
@@ -66,7 +66,7 @@ func (c *Codec) Key(obj runtime.Object) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("build the key of a %s: %w", gvk.Kind, err)
 	}
-	path, namespaced, ok := resource(gvk.GroupKind())
+	path, namespaced, ok := builtinKeyPrefix(gvk.GroupKind())
 	if !ok {
 		return "", i18n.Errorf("build the key of a %s: unknown kind", gvk.Kind)
 	}
@@ -96,19 +96,17 @@ func Split(key string) (ObjectKey, bool) {
 		return ObjectKey{}, false
 	}
 	parts := strings.Split(rest, "/")
-	n := 1
+	resourceLen := 1 // segments in the resource: two for "services/specs" and for GROUP/PLURAL
 	if (parts[0] == "services" && len(parts) > 1) || strings.Contains(parts[0], ".") {
-		n = 2
+		resourceLen = 2
 	}
-	if len(parts) <= n {
+	if len(parts) <= resourceLen {
 		return ObjectKey{}, false
 	}
-	p := ObjectKey{Resource: strings.Join(parts[:n], "/")}
-	switch below := parts[n:]; len(below) {
-	case 1:
-		p.Name = below[0]
-	default:
-		p.Namespace, p.Name = below[0], strings.Join(below[1:], "/")
+	p := ObjectKey{Resource: strings.Join(parts[:resourceLen], "/")}
+	p.Name = parts[resourceLen]
+	if len(parts) > resourceLen+1 {
+		p.Namespace, p.Name = parts[resourceLen], strings.Join(parts[resourceLen+1:], "/")
 	}
 	return p, p.Name != ""
 }

@@ -22,7 +22,8 @@ func LayerOf(namespace, name string) Layer {
 	for i, words := range [][]string{{"kube-proxy"}, {"calico", "cilium", "flannel", "weave", "canal", "antrea", "kube-router", "kindnet", "ovn"},
 		{"coredns", "kube-dns", "nodelocaldns", "node-local-dns"}, {"ingress", "traefik", "haproxy", "contour", "envoy", "istio", "gateway"}} {
 		for _, w := range words {
-			if strings.Contains(name, w) && (Layers()[i] == LayerIngress || namespace == "kube-system" || strings.Contains(namespace, w)) {
+			plausibleNamespace := Layers()[i] == LayerIngress || namespace == "kube-system" || strings.Contains(namespace, w)
+			if strings.Contains(name, w) && plausibleNamespace {
 				return Layers()[i]
 			}
 		}

@@ -27,19 +27,19 @@ func PodOf(o *corev1.Pod) (p Pod, ok bool) {
 		return Pod{}, false
 	}
 	p = Pod{Namespace: o.Namespace, Name: o.Name, Node: o.Spec.NodeName, Why: string(o.Status.Phase)}
-	is := map[corev1.PodConditionType]bool{}
+	conditionTrue := map[corev1.PodConditionType]bool{}
 	for _, c := range o.Status.Conditions {
-		is[c.Type] = c.Status == corev1.ConditionTrue
+		conditionTrue[c.Type] = c.Status == corev1.ConditionTrue
 		if c.Type == corev1.PodReady {
-			p.Ready, p.Changed = is[c.Type], c.LastTransitionTime.Time
+			p.Ready, p.Changed = conditionTrue[c.Type], c.LastTransitionTime.Time
 			if c.Reason != "" {
 				p.Why = c.Reason
 			}
 		}
 	}
-	p.ContainersReady = is[corev1.ContainersReady]
+	p.ContainersReady = conditionTrue[corev1.ContainersReady]
 	for _, g := range o.Spec.ReadinessGates {
-		p.ContainersReady = p.ContainersReady && is[g.ConditionType]
+		p.ContainersReady = p.ContainersReady && conditionTrue[g.ConditionType]
 	}
 	for _, s := range o.Status.ContainerStatuses {
 		if w := s.State.Waiting; w != nil && w.Reason != "" {

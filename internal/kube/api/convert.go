@@ -25,13 +25,13 @@ func Convert(obj runtime.Object, to schema.GroupVersionKind) (runtime.Object, bo
 		return u, true
 	}
 	if e, ok := obj.(*corev1.Event); ok && to.Group == eventsv1.GroupName {
-		return newEvent(e), true
+		return toEventsV1(e), true
 	}
 	all, err := scheme()
 	if err != nil {
 		return obj, false
 	}
-	other, err := all.New(to)
+	converted, err := all.New(to)
 	if err != nil {
 		return obj, false
 	}
@@ -41,16 +41,16 @@ func Convert(obj runtime.Object, to schema.GroupVersionKind) (runtime.Object, bo
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
-	if d.Decode(other) != nil {
+	if d.Decode(converted) != nil {
 		return obj, false
 	}
-	other.GetObjectKind().SetGroupVersionKind(to)
-	return other, true
+	converted.GetObjectKind().SetGroupVersionKind(to)
+	return converted, true
 }
 
-// newEvent converts an Event from the core group, in which it is stored, to events.k8s.io
+// toEventsV1 converts an Event from the core group, in which it is stored, to events.k8s.io
 // (k8s.io/kubernetes pkg/apis/events/v1/conversion.go).
-func newEvent(e *corev1.Event) *eventsv1.Event {
+func toEventsV1(e *corev1.Event) *eventsv1.Event {
 	out := &eventsv1.Event{ObjectMeta: e.ObjectMeta, EventTime: e.EventTime, Action: e.Action, Reason: e.Reason, Type: e.Type, Related: e.Related,
 		ReportingController: e.ReportingController, ReportingInstance: e.ReportingInstance, Regarding: e.InvolvedObject, Note: e.Message,
 		DeprecatedSource: e.Source, DeprecatedFirstTimestamp: e.FirstTimestamp, DeprecatedLastTimestamp: e.LastTimestamp, DeprecatedCount: e.Count}
@@ -64,15 +64,15 @@ func newEvent(e *corev1.Event) *eventsv1.Event {
 // ToPreferredVersion converts an object of a built-in kind to the version that a recent API server
 // prefers. It returns any object that it cannot convert unchanged.
 func ToPreferredVersion(obj runtime.Object) runtime.Object {
-	of := obj.GetObjectKind().GroupVersionKind()
-	if version := preferred()[of.GroupKind()]; version != "" && version != of.Version {
-		obj, _ = Convert(obj, of.GroupKind().WithVersion(version))
+	gvk := obj.GetObjectKind().GroupVersionKind()
+	if version := preferredVersions()[gvk.GroupKind()]; version != "" && version != gvk.Version {
+		obj, _ = Convert(obj, gvk.GroupKind().WithVersion(version))
 	}
 	return obj
 }
 
-// preferred returns the preferred version of each built-in kind. The map must not be modified.
-var preferred = sync.OnceValue(func() map[schema.GroupKind]string {
+// preferredVersions returns the preferred version of each built-in kind. The map must not be modified.
+var preferredVersions = sync.OnceValue(func() map[schema.GroupKind]string {
 	all := map[schema.GroupKind]string{}
 	groups, err := PublishedDiscovery()
 	if err != nil {

@@ -3,9 +3,9 @@ package api
 // convertCRDToV1 converts a CRD in place from v1beta1, in which CRDs are stored, to v1
 // (k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1/conversion.go). Settings that v1beta1
 // shares between all versions are copied into each version.
-func convertCRDToV1(d map[string]any) {
-	d["apiVersion"] = "apiextensions.k8s.io/v1"
-	spec, _ := d["spec"].(map[string]any)
+func convertCRDToV1(crd map[string]any) {
+	crd["apiVersion"] = "apiextensions.k8s.io/v1"
+	spec, _ := crd["spec"].(map[string]any)
 	if spec == nil {
 		return
 	}
@@ -58,6 +58,7 @@ func convertColumnsToV1(columns []any) []any {
 	return out
 }
 
+// convertConversionToV1 moves the webhook settings of spec.conversion into its webhook field.
 func convertConversionToV1(c map[string]any) {
 	client, reviews := c["webhookClientConfig"], c["conversionReviewVersions"]
 	delete(c, "webhookClientConfig")

@@ -39,17 +39,17 @@ func DecodeLossless(value []byte) (map[string]any, error) {
 	if err != nil {
 		return nil, i18n.Errorf("encode %s: %w", envelope.Kind, err)
 	}
-	if !preserved(envelope.Raw, encoded) {
+	if !preservesValues(envelope.Raw, encoded) {
 		return nil, i18n.Errorf("the object has fields that are not in Kubernetes %s, the version that this Salvor supports", PublishedVersion)
 	}
 	return Map(obj)
 }
 
-// preserved reports whether every value in the stored protobuf message is also in its
+// preservesValues reports whether every value in the stored protobuf message is also in its
 // re-encoding. Empty fields may be missing: Kubernetes writes unset strings too, such as
 // metadata.clusterName up to 1.24. A number or boolean always counts as a value, because an
 // explicit 0 or false can differ from the field's default.
-func preserved(stored, encoded []byte) bool {
+func preservesValues(stored, encoded []byte) bool {
 	if bytes.Equal(stored, encoded) {
 		return true
 	}
@@ -67,7 +67,7 @@ func preserved(stored, encoded []byte) bool {
 				if len(v.data) > 0 {
 					return false
 				}
-			} else if v.kind == protowire.BytesType && !preserved(v.data, after[number][i].data) {
+			} else if v.kind == protowire.BytesType && !preservesValues(v.data, after[number][i].data) {
 				return false
 			}
 		}

@@ -32,13 +32,13 @@ const aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 // them into an archive for [ReadDocument]. It skips the OpenAPI documents of custom resources,
 // because their CRDs contain the schemas.
 func Describe(ctx context.Context, get func(ctx context.Context, path, accept string) ([]byte, error)) ([]byte, error) {
-	all := map[string][]byte{}
+	documents := map[string][]byte{}
 	for name, accept := range map[string]string{VersionName: "application/json", CoreName: aggregated, GroupsName: aggregated} {
 		b, err := get(ctx, "/"+name, accept)
 		if err != nil {
 			return nil, i18n.Errorf("fetch the API description: %w", err)
 		}
-		all[name] = b
+		documents[name] = b
 	}
 	index, err := get(ctx, "/openapi/v3", "application/json")
 	var list struct {
@@ -51,22 +51,22 @@ func Describe(ctx context.Context, get func(ctx context.Context, path, accept st
 	}
 	for path, at := range list.Paths {
 		parts := strings.Split(path, "/")
-		if path != "api/v1" && (len(parts) != 3 || !servedByKubernetes(parts[1])) {
+		if path != "api/v1" && (len(parts) != 3 || !servedByKubernetes(parts[1])) { // not apis/BUILT-IN-GROUP/VERSION
 			continue
 		}
 		if err == nil {
-			all[OpenAPIName+path], err = get(ctx, at.URL, "application/json")
+			documents[OpenAPIName+path], err = get(ctx, at.URL, "application/json")
 		}
 	}
 	if err != nil {
 		return nil, i18n.Errorf("fetch the API description: %w", err)
 	}
-	return pack(all)
+	return pack(documents)
 }
 
 // servedByKubernetes reports whether an API group is part of Kubernetes itself.
 func servedByKubernetes(group string) bool {
-	return !strings.Contains(group, ".") || builtinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
+	return !strings.Contains(group, ".") || isBuiltinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
 }
 
 // window is the zstd window size. The documents have so much in common that, with a large window, they
@@ -76,17 +76,18 @@ const window = 32 << 20
 // maxWindow is the window size that the embedded documents were compressed with.
 const maxWindow = 128 << 20
 
-func pack(all map[string][]byte) ([]byte, error) {
+// pack returns the documents as a zstd-compressed tar archive.
+func pack(documents map[string][]byte) ([]byte, error) {
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithEncoderLevel(zstd.SpeedBetterCompression), zstd.WithWindowSize(window), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return nil, err
 	}
 	t := tar.NewWriter(z)
-	names := slices.Sorted(maps.Keys(all)) // puts "api" and "apis" first, where they are found quickly
+	names := slices.Sorted(maps.Keys(documents)) // puts "api" and "apis" first, where they are found quickly
 	for _, name := range names {
-		if err = t.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(all[name])), Typeflag: tar.TypeReg}); err == nil {
-			_, err = t.Write(all[name])
+		if err = t.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(documents[name])), Typeflag: tar.TypeReg}); err == nil {
+			_, err = t.Write(documents[name])
 		}
 		if err != nil {
 			return nil, i18n.Errorf("pack the API description: %w", err)

@@ -18,15 +18,15 @@ type Resource struct {
 // data that no API serves, and for built-in kinds that are newer than this version of Salvor or
 // were removed long ago.
 func ByPath(path string) (Resource, bool) {
-	if r, ok := builtin()[path]; ok {
+	if r, ok := builtinResources()[path]; ok {
 		return r, true
 	}
 	group, name, ok := strings.Cut(path, "/")
 	return Resource{Group: group, Name: name, Path: path}, ok && strings.Contains(group, ".")
 }
 
-// builtin returns the resources that Kubernetes stores, by path. The map must not be modified.
-var builtin = sync.OnceValue(func() map[string]Resource {
+// builtinResources returns the resources that Kubernetes stores, by path. The map must not be modified.
+var builtinResources = sync.OnceValue(func() map[string]Resource {
 	all := map[string]Resource{}
 	add := func(group string, namespaced bool, kinds ...string) {
 		for _, k := range kinds {
@@ -147,15 +147,15 @@ func Path(group, resource string) string {
 	case "apiextensions.k8s.io", "apiregistration.k8s.io":
 		return group + "/" + resource
 	}
-	if group == "" || !strings.Contains(group, ".") || builtinGroup(group) {
+	if !strings.Contains(group, ".") || isBuiltinGroup(group) {
 		return strings.ToLower(resource)
 	}
 	return group + "/" + resource
 }
 
-// builtinGroup distinguishes the built-in k8s.io groups from those of CRDs, which can also end in
+// isBuiltinGroup distinguishes the built-in k8s.io groups from those of CRDs, which can also end in
 // k8s.io.
-func builtinGroup(group string) bool {
+func isBuiltinGroup(group string) bool {
 	switch group {
 	case "admissionregistration.k8s.io", "auditregistration.k8s.io", "authentication.k8s.io", "authorization.k8s.io", "certificates.k8s.io", "coordination.k8s.io", "discovery.k8s.io", "events.k8s.io", "flowcontrol.apiserver.k8s.io", "internal.apiserver.k8s.io", "lifecycle.k8s.io", "networking.k8s.io", "node.k8s.io", "rbac.authorization.k8s.io", "resource.k8s.io", "scheduling.k8s.io", "storage.k8s.io", "storagemigration.k8s.io":
 		return true

@@ -64,7 +64,6 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 	return list, now, nil
 }
 
-// endpointSlicesPath returns the API path of a Service's EndpointSlices.
 func endpointSlicesPath(namespace, service string) string {
 	return "/apis/discovery.k8s.io/v1/namespaces/" + url.PathEscape(namespace) + "/endpointslices?labelSelector=" + url.QueryEscape(discoveryv1.LabelServiceName+"="+service)
 }

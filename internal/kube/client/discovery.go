@@ -18,7 +18,7 @@ func (c *Client) Served(ctx context.Context, root string) ([]Served, error) {
 	return l.APIResources, err
 }
 
-// Roots returns the path of each API group's preferred version.
+// GroupVersionPaths returns the path of each API group's preferred version.
 func (c *Client) Roots(ctx context.Context) ([]string, error) {
 	var l metav1.APIGroupList
 	if err := c.get(ctx, "/apis", mediaJSON, &l); err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// maxOutput is roughly how many bytes of a command's output are kept.
 const maxOutput = 1 << 20
 
 // Exec runs a command in a container of the Pod at the given API path, and returns its combined
@@ -36,7 +35,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 		switch {
 		case err != nil:
 			return string(out), i18n.Errorf("exec ended without a result: %w", cmp.Or(ctx.Err(), err))
-		case len(b) < 2:
+		case len(b) < 2: // only the channel number, without data
 		case b[0] == statusChannel:
 			var s struct{ Status, Message string }
 			if json.Unmarshal(b[1:], &s) != nil || s.Status != "Success" {
@@ -49,7 +48,6 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	}
 }
 
-// openStream upgrades a request to a WebSocket.
 func (c *Client) openStream(ctx context.Context, path string) (*gorilla.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // limits only the handshake
 	defer cancel()

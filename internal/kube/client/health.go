@@ -27,7 +27,7 @@ type ProbeResult struct {
 	// says why.
 	Live, Ready       *Health
 	LiveErr, ReadyErr error
-	// Refused is the status code of a response that does not indicate health, such as 401, or else 0.
+	// RefusedStatus is the status code of a response that does not indicate health, such as 401, or else 0.
 	Refused int
 	// Version is the server's gitVersion, if it reported one.
 	Version string
@@ -91,7 +91,7 @@ func (p *ProbeResult) connect(ctx context.Context, address, name string) (*tls.C
 // queryHealth requests /livez and /readyz concurrently on separate connections, because each takes
 // two seconds or more when etcd is down. It then requests /version.
 func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, name string) {
-	var second ProbeResult
+	var second ProbeResult // discarded: p already records the connection's layers
 	var ready *Health
 	var readyErr error
 	done := make(chan struct{})
@@ -103,10 +103,10 @@ func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, 
 			return
 		}
 		defer other.Close()
-		ready, readyErr = parseHealth(get(ctx, other, bufio.NewReader(other), address, "/readyz?verbose"))
+		ready, readyErr = parseHealth(getOnConn(ctx, other, bufio.NewReader(other), address, "/readyz?verbose"))
 	}()
 	in := bufio.NewReader(conn)
-	p.Live, p.LiveErr = parseHealth(get(ctx, conn, in, address, "/livez?verbose"))
+	p.Live, p.LiveErr = parseHealth(getOnConn(ctx, conn, in, address, "/livez?verbose"))
 	<-done
 	p.Ready, p.ReadyErr = ready, readyErr
 	var refused *noHealthError
@@ -121,7 +121,7 @@ func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, 
 	if p.LiveErr != nil && !errors.As(p.LiveErr, &refused) {
 		return // the connection is no longer usable
 	}
-	if status, body, err := get(ctx, conn, in, address, "/version"); err == nil && status == http.StatusOK {
+	if status, body, err := getOnConn(ctx, conn, in, address, "/version"); err == nil && status == http.StatusOK {
 		var v struct {
 			GitVersion string `json:"gitVersion"`
 		}
@@ -131,8 +131,7 @@ func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, 
 	}
 }
 
-// get requests path on an open connection.
-func get(ctx context.Context, conn net.Conn, in *bufio.Reader, host, path string) (int, string, error) {
+func getOnConn(ctx context.Context, conn net.Conn, in *bufio.Reader, host, path string) (int, string, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+host+path, nil)
 	if err != nil {
 		return 0, "", err
@@ -159,6 +158,7 @@ func (r *noHealthError) Text() i18n.Text {
 	return i18n.Textf("the server responded with status %d and did not report its health", r.status)
 }
 
+// parseHealth interprets the result of requesting a health endpoint, and passes its error on.
 func parseHealth(status int, body string, err error) (*Health, error) {
 	switch {
 	case err != nil:

@@ -60,20 +60,19 @@ func (e *extras) UnmarshalYAML(n *yaml.Node) error {
 // The DNS Service may be named kube-dns or, with Kubespray, coredns.
 func (c *Client) MissingKubeadmObjects(ctx context.Context) ([]string, error) {
 	const core = "/api/v1/namespaces/kube-system/"
-	out, err := c.missing(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
+	out, err := c.missingPaths(ctx, []string{core + "configmaps/kubeadm-config", core + "configmaps/kubelet-config", "/api/v1/namespaces/kube-public/configmaps/cluster-info"})
 	if err != nil {
 		return nil, err
 	}
 	dns := []string{core + "services/kube-dns", core + "services/coredns"}
-	lacks, err := c.missing(ctx, dns)
-	if len(lacks) == len(dns) {
+	missingDNS, err := c.missingPaths(ctx, dns)
+	if len(missingDNS) == len(dns) {
 		out = append(out, dns[0])
 	}
 	return out, err
 }
 
-// missing returns the object paths for which the API server responds with 404.
-func (c *Client) missing(ctx context.Context, paths []string) ([]string, error) {
+func (c *Client) missingPaths(ctx context.Context, paths []string) ([]string, error) {
 	var out []string
 	for _, p := range paths {
 		if found, err := c.find(ctx, p, nil); err != nil {

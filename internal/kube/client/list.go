@@ -24,7 +24,6 @@ type page[T any] struct {
 // metadata is an object of which only the metadata is read.
 type metadata = metav1.PartialObjectMetadata
 
-// withLimit adds a limit to the query of path.
 func withLimit(path string, limit int) string {
 	if strings.Contains(path, "?") {
 		return fmt.Sprintf("%s&limit=%d", path, limit)

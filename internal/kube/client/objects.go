@@ -15,7 +15,8 @@ func (c *Client) Namespaces(ctx context.Context) (names []string, system string,
 	all, err := listSmall[metadata](ctx, c, "/api/v1/namespaces", mediaMetadata)
 	names = []string{}
 	for _, o := range all {
-		if names = append(names, o.Name); o.Name == "kube-system" {
+		names = append(names, o.Name)
+		if o.Name == "kube-system" {
 			system = string(o.UID)
 		}
 	}
@@ -56,7 +57,7 @@ func (c *Client) LostClaims(ctx context.Context) ([]string, error) {
 	return out, err
 }
 
-// Terminating returns the namespaces that have been terminating since before the given time, each
+// TerminatingNamespaces returns the namespaces that have been terminating since before the given time, each
 // with the reason from its conditions.
 func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, error) {
 	all, err := listSmall[statusObject](ctx, c, "/api/v1/namespaces", mediaJSON)
@@ -76,7 +77,7 @@ func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, e
 	return out, err
 }
 
-// Unavailable returns the aggregated APIs that are not available, each with the reason.
+// UnavailableAPIServices returns the aggregated APIs that are not available, each with the reason.
 func (c *Client) Unavailable(ctx context.Context) ([]string, error) {
 	all, err := listSmall[statusObject](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices", mediaJSON)
 	out := []string{}

@@ -103,7 +103,7 @@ func (c *Client) send(ctx context.Context, r request, body, out any) (header htt
 // safe, because a rejected request had no effect. A read is repeated only if the server asks for it.
 func (c *Client) awaitRetry(ctx context.Context, r request, response http.Header) bool {
 	seconds, err := strconv.Atoi(response.Get("Retry-After"))
-	if c.noRetries || err != nil && r.method == http.MethodGet {
+	if c.noRetries || err != nil && r.method == http.MethodGet { // err means that there is no Retry-After
 		return false
 	}
 	select {
@@ -123,7 +123,7 @@ func (c *Client) sendOnce(ctx context.Context, r request) (http.Header, []byte, 
 	defer res.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(res.Body, maxResponse))
 	if err == nil && res.StatusCode/100 != 2 {
-		return res.Header, nil, statusOf(res.StatusCode, b)
+		return res.Header, nil, newStatusError(res.StatusCode, b)
 	}
 	return res.Header, b, err
 }

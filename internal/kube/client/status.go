@@ -35,7 +35,6 @@ func HasStatus(err error, status int) bool {
 	return errors.As(err, &e) && e.Code == status
 }
 
-// ignoreNotFound returns nil if err is a 404 response, and otherwise err.
 func ignoreNotFound(err error) error {
 	if HasStatus(err, http.StatusNotFound) {
 		return nil
@@ -43,8 +42,7 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// statusOf returns the StatusError for a response.
-func statusOf(code int, body []byte) error {
+func newStatusError(code int, body []byte) error {
 	e := &StatusError{Code: code}
 	var s struct {
 		Reason, Message string

@@ -17,6 +17,7 @@ type WriteOptions struct {
 	Dry bool
 }
 
+// query returns the URL query of a write. more holds further parameters, as pairs of name and value.
 func (w WriteOptions) query(more ...string) string {
 	q := url.Values{"fieldManager": {w.Manager}, "fieldValidation": {"Warn"}}
 	if w.Dry {

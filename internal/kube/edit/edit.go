@@ -95,23 +95,23 @@ func (e Edit) Matches(o Object) bool {
 	return !slices.ContainsFunc(e.If, func(f Field) bool { return !equalJSON(Get(o, f.Path...), f.To) })
 }
 
-// Apply sets the fields that are forced or still have their old value. others lists the fields that
+// Apply sets the fields that are forced or still have their old value. conflicts lists the fields that
 // have neither the old nor the new value: something else changed them, so they are left alone.
-func (e Edit) Apply(o Object) (changed bool, others []string) {
+func (e Edit) Apply(o Object) (changed bool, conflicts []string) {
 	if !e.Matches(o) {
 		return false, nil
 	}
 	for _, f := range e.Fields {
-		switch is := Get(o, f.Path...); {
-		case equalJSON(is, f.To):
-		case equalJSON(is, f.From) || f.Forced:
+		switch current := Get(o, f.Path...); {
+		case equalJSON(current, f.To): // already applied
+		case equalJSON(current, f.From) || f.Forced:
 			set(o, f.Path, normalize(f.To))
 			changed = true
 		default:
-			others = append(others, strings.Join(f.Path, "."))
+			conflicts = append(conflicts, strings.Join(f.Path, "."))
 		}
 	}
-	return changed, others
+	return changed, conflicts
 }
 
 // Reverse returns the edits that undo all, omitting those that cannot be undone.
@@ -127,7 +127,7 @@ func Reverse(all []Edit) []Edit {
 		case Change:
 			e.Fields = ReverseFields(e.Fields)
 		}
-		if e.Body != nil || e.Op == Change && len(e.Fields) > 0 {
+		if reversible := e.Body != nil || e.Op == Change && len(e.Fields) > 0; reversible {
 			out = append(out, e)
 		}
 	}

@@ -71,8 +71,9 @@ func Get(v any, path ...string) any {
 	for _, step := range path {
 		list, _ := v.([]any)
 		m, _ := v.(Object)
-		if v = m[step]; entryIndex(list, step) >= 0 {
-			v = list[entryIndex(list, step)]
+		v = m[step]
+		if i := entryIndex(list, step); i >= 0 {
+			v = list[i]
 		}
 	}
 	return v
@@ -96,6 +97,7 @@ func Map(v any, path ...string) Object {
 	return m
 }
 
+// entryIndex returns the index of the list entry that a path element such as "name=web" selects, or -1.
 func entryIndex(list []any, step string) int {
 	key, value, _ := strings.Cut(step, "=")
 	return slices.IndexFunc(list, func(e any) bool { return Get(e, key) == value })
@@ -116,12 +118,14 @@ func set(v any, path []string, to any) any {
 	if !ok {
 		m = Object{}
 	}
-	if m[path[0]] = set(m[path[0]], path[1:], to); m[path[0]] == nil {
+	m[path[0]] = set(m[path[0]], path[1:], to)
+	if m[path[0]] == nil {
 		delete(m, path[0])
 	}
 	return m
 }
 
+// setEntry is set for a path that starts with a list entry. A missing entry is added only as a whole.
 func setEntry(list []any, path []string, to any) []any {
 	if i := entryIndex(list, path[0]); i >= 0 {
 		list[i] = set(list[i], path[1:], to)

@@ -12,7 +12,7 @@ func (s *Scan) scanJSONKinds(key string, p kube.ObjectKey, value []byte) error {
 	case p.Resource == "apiregistration.k8s.io/apiservices":
 		b, err := kube.APIServiceBackend(value)
 		if b.Name != "" {
-			s.aggregated[p.Name] = b.Namespace + "/" + b.Name
+			s.apiServiceBackends[p.Name] = b.Namespace + "/" + b.Name
 		}
 		return err
 	case p.Resource == crds:
@@ -20,9 +20,9 @@ func (s *Scan) scanJSONKinds(key string, p kube.ObjectKey, value []byte) error {
 		if err != nil {
 			return err
 		}
-		s.kinds[d.Group+"/"+d.Kind] = true
+		s.crdKinds[d.Group+"/"+d.Kind] = true
 		if d.Converter.Name != "" {
-			s.converters[p.Name] = d.Converter.Namespace + "/" + d.Converter.Name
+			s.conversionBackends[p.Name] = d.Converter.Namespace + "/" + d.Converter.Name
 		}
 		if len(d.Unserved) > 0 {
 			s.out.Unserved.Add(p.Name + " (" + strings.Join(d.Unserved, ", ") + ")")

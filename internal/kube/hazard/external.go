@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-func (s *Scan) external(key string, value []byte) error {
+func (s *Scan) recordExternalAddress(key string, value []byte) error {
 	address, err := kube.ExternalAddress(value)
 	if address != "" {
 		s.out.External.Add(strings.TrimPrefix(key, kube.Root+"services/specs/") + " (" + address + ")")
@@ -18,18 +18,18 @@ func (s *Scan) external(key string, value []byte) error {
 // findExternalStore checks whether Calico or Cilium is configured to keep its state in a separate
 // store.
 func (s *Scan) findExternalStore(p kube.ObjectKey, value []byte) error {
-	field, what := "", ""
+	field, product := "", ""
 	switch p.Name {
 	case "calico-config":
-		field, what = "etcd_endpoints", "Calico"
+		field, product = "etcd_endpoints", "Calico"
 	case "cilium-config":
-		field, what = "kvstore", "Cilium"
+		field, product = "kvstore", "Cilium"
 	default:
 		return nil
 	}
 	data, err := kube.ConfigMap(value)
-	if v := data[field]; v != "" && !strings.HasPrefix(v, "http://<") {
-		s.out.Stores = append(s.out.Stores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", what, p.Namespace, p.Name, field, v))
+	if v := data[field]; v != "" && !strings.HasPrefix(v, "http://<") { // not the placeholder in Calico's manifest
+		s.out.Stores = append(s.out.Stores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", product, p.Namespace, p.Name, field, v))
 	}
 	return err
 }

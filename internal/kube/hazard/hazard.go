@@ -37,21 +37,21 @@ type Scan struct {
 	in  Inputs
 	out cluster.Hazards
 
-	uids            map[string]bool
-	owned           []owned
-	claims          map[string]bool
-	volumes         []volume
+	uids            map[string]bool // UIDs of all readable objects
+	owned           []owned         // objects that have owners
+	claims          map[string]bool // NAMESPACE/NAME of all PVCs
+	volumes         []volume        // volumes with the reclaim policy Delete
 	volumeNames     map[string]bool // names of all persistent volumes
-	services        map[string]bool
-	readyServices   map[string]bool
+	services        map[string]bool // NAMESPACE/NAME of all Services
+	readyServices   map[string]bool // whether each Service has a ready endpoint
 	hooks           []hook
 	namespaces      map[string]map[string]string // name → labels
 	pods            []pod
-	encrypted       map[string]*cluster.EncryptedWith
+	encrypted       map[string]*cluster.EncryptedWith // by PROVIDER/KEY
 	removedVersions map[string]bool
-	names           map[string]bool
-	listed          map[string][]string // resource → names of the objects that are not being deleted
-	tokens          int
+	foundEssentials map[string]bool     // the essential keys that were found
+	namesByResource map[string][]string // resource → names of the objects that are not being deleted
+	tokensChecked   int
 	pending
 }
 
@@ -68,7 +68,7 @@ type volume struct {
 // New starts a scan.
 func New(in Inputs) *Scan {
 	s := &Scan{in: in, uids: map[string]bool{}, claims: map[string]bool{}, volumeNames: map[string]bool{}, services: map[string]bool{}, readyServices: map[string]bool{},
-		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, removedVersions: map[string]bool{}, names: map[string]bool{}, listed: map[string][]string{}, pending: newPending(in)}
+		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, removedVersions: map[string]bool{}, foundEssentials: map[string]bool{}, namesByResource: map[string][]string{}, pending: newPending(in)}
 	s.out.Authority = cluster.Unknown[string]("the data has no ConfigMap kube-system/kube-root-ca.crt")
 	s.out.TokensSigned = cluster.Unknown[bool]("no stored token was found")
 	return s
@@ -86,11 +86,11 @@ func (s *Scan) Add(key string, value []byte) {
 		return
 	}
 	s.out.Objects++
-	if slices.Contains(essentials(), key) {
-		s.names[key] = true
+	if slices.Contains(essentialKeys(), key) {
+		s.foundEssentials[key] = true
 	}
-	if compared(place.Resource) && !o.Deleting {
-		s.listed[place.Resource] = append(s.listed[place.Resource], place.Name)
+	if isCompared(place.Resource) && !o.Deleting {
+		s.namesByResource[place.Resource] = append(s.namesByResource[place.Resource], place.Name)
 	}
 	if o.Encoding == kube.Encrypted {
 		s.countEncrypted(key, value, o)
@@ -105,8 +105,8 @@ func (s *Scan) Add(key string, value []byte) {
 	if len(o.Owners) > 0 {
 		s.owned = append(s.owned, owned{key, o.Owners})
 	}
-	if at := kube.RemovedInMinor(o.Group, o.Version); at > 0 && s.in.Minor >= at {
-		s.removedVersions[fmt.Sprintf("%s/%s %s (removed in 1.%d)", o.Group, o.Version, o.Kind, at)] = true
+	if removedIn := kube.RemovedInMinor(o.Group, o.Version); removedIn > 0 && s.in.Minor >= removedIn {
+		s.removedVersions[fmt.Sprintf("%s/%s %s (removed in 1.%d)", o.Group, o.Version, o.Kind, removedIn)] = true
 	}
 	if err := s.scanKind(key, place, value, o); err != nil {
 		s.out.Unreadable.Add(key)
@@ -119,11 +119,11 @@ const (
 	crds       = "apiextensions.k8s.io/customresourcedefinitions"
 )
 
-func compared(resource string) bool { return resource == namespaces || resource == crds }
+func isCompared(resource string) bool { return resource == namespaces || resource == crds }
 
-// list returns the sorted object names of one resource. It is unknown if there are too many.
-func (s *Scan) list(resource string) cluster.Known[[]string] {
-	all := s.listed[resource]
+// listNames returns the sorted object names of one resource. It is unknown if there are too many.
+func (s *Scan) listNames(resource string) cluster.Known[[]string] {
+	all := s.namesByResource[resource]
 	if len(all) > cluster.MaxListed {
 		return cluster.Unknown[[]string]("the data has %d such objects, more than the %d that can be listed", len(all), cluster.MaxListed)
 	}
@@ -131,8 +131,8 @@ func (s *Scan) list(resource string) cluster.Known[[]string] {
 	return cluster.Is(append([]string{}, all...))
 }
 
-// essentials returns the keys that every Kubernetes cluster must have.
-func essentials() []string {
+// essentialKeys returns the keys that every Kubernetes cluster must have.
+func essentialKeys() []string {
 	return []string{"/registry/namespaces/default", "/registry/namespaces/kube-system", "/registry/services/specs/default/kubernetes",
 		"/registry/clusterroles/cluster-admin", "/registry/clusterrolebindings/cluster-admin"}
 }
@@ -145,7 +145,7 @@ func (s *Scan) Done() cluster.Hazards {
 		}
 	}
 	sort.Strings(s.out.Nodes)
-	s.out.Namespaces, s.out.Definitions = s.list(namespaces), s.list(crds)
+	s.out.Namespaces, s.out.Definitions = s.listNames(namespaces), s.listNames(crds)
 	sort.Strings(s.out.MasterLeases)
 	s.evaluatePending()
 	for _, v := range s.volumes {
@@ -169,8 +169,8 @@ func (s *Scan) Done() cluster.Hazards {
 		s.out.Gone.Add(g)
 	}
 	if s.out.Objects > 0 {
-		for _, k := range essentials() {
-			if !s.names[k] {
+		for _, k := range essentialKeys() {
+			if !s.foundEssentials[k] {
 				s.out.Missing = append(s.out.Missing, k)
 			}
 		}

@@ -23,7 +23,7 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 		}
 	case "services/specs":
 		s.services[p.Namespace+"/"+p.Name] = true
-		return s.external(key, value)
+		return s.recordExternalAddress(key, value)
 	case "persistentvolumeclaims":
 		s.claims[p.Namespace+"/"+p.Name] = true
 	case "endpointslices":
@@ -47,7 +47,7 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 	case "cronjobs":
 		return addIfActive(&s.out.CronJobs, key, value, kube.CronJobRuns)
 	case "validatingwebhookconfigurations", "mutatingwebhookconfigurations":
-		return s.webhooks(p, value, o)
+		return s.recordWebhooks(p, value, o)
 	case "configmaps":
 		return errors.Join(s.readRootCA(p, value), s.findExternalStore(p, value))
 	case "secrets":
@@ -56,9 +56,10 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 	return s.collect(key, p, value, o)
 }
 
+// addIfActive adds key to n if runs reports that the stored object is active.
 func addIfActive(n *cluster.Names, key string, value []byte, runs func([]byte) (bool, error)) error {
-	is, err := runs(value)
-	if is {
+	active, err := runs(value)
+	if active {
 		n.Add(key)
 	}
 	return err
@@ -79,10 +80,10 @@ func (s *Scan) readRootCA(p kube.ObjectKey, value []byte) error {
 // checkToken verifies the signatures of the first three stored tokens with the host's public key.
 func (s *Scan) checkToken(value []byte) error {
 	token, err := kube.LegacyToken(value)
-	if err != nil || token == "" || s.tokens >= 3 {
+	if err != nil || token == "" || s.tokensChecked >= 3 {
 		return err
 	}
-	s.tokens++
+	s.tokensChecked++
 	if !s.in.TokenKey.OK {
 		s.out.TokensSigned = cluster.Unknown[bool]("%s", s.in.TokenKey.Explain())
 		return nil
@@ -90,7 +91,7 @@ func (s *Scan) checkToken(value []byte) error {
 	switch err := pki.TokenSigned(token, s.in.TokenKey.Value); {
 	case err == nil:
 		s.out.TokensSigned = cluster.Is(true)
-	case s.out.TokensSigned.OK:
+	case s.out.TokensSigned.OK: // keep the result of an earlier token
 	case errors.Is(err, pki.ErrSignature):
 		why := i18n.Textf("signed with a key other than sa.pub")
 		s.out.TokensSigned = cluster.Known[bool]{OK: true, Why: why.String(), WhyText: why}

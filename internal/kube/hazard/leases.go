@@ -6,7 +6,6 @@ import (
 	"time"
 )
 
-// maxSkew is how far in the future a Lease's renewal time may be.
 const maxSkew = time.Minute
 
 // strayLeases returns the Leases that belong to or are held by an unknown node, or were renewed in
@@ -15,11 +14,11 @@ func (s *Scan) strayLeases() []string {
 	var out []string
 	for name, l := range s.leases {
 		switch {
-		case l.Host != "" && len(s.nodes) > 0 && !s.nodes[l.Host]:
+		case l.Host != "" && len(s.storedNodes) > 0 && !s.storedNodes[l.Host]:
 			out = append(out, name+" (of "+l.Host+")")
 		case !s.in.Now.IsZero() && l.Renewed.After(s.in.Now.Add(maxSkew)):
 			out = append(out, name+" (renewed at "+l.Renewed.Format(time.RFC3339)+", later than now)")
-		case path.Dir(name) == "kube-system" && l.Holder != "" && len(s.inventory) > 0 && s.heldByUnknownNode(l.Holder):
+		case path.Dir(name) == "kube-system" && l.Holder != "" && len(s.configuredNodes) > 0 && s.heldByUnknownNode(l.Holder):
 			out = append(out, name+" (held by "+l.Holder+")")
 		}
 	}
@@ -33,7 +32,7 @@ func (s *Scan) heldByUnknownNode(holder string) bool {
 	if !ok || len(id) != 36 {
 		return false // some other naming scheme
 	}
-	return !s.inventory[host] && !s.nodes[host]
+	return !s.configuredNodes[host] && !s.storedNodes[host]
 }
 
 // lastRenewed estimates when the data was written, from the Leases in kube-system, which the

@@ -1,7 +1,9 @@
 package hazard
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"strings"
@@ -12,35 +14,35 @@ import (
 
 // pending holds what can be evaluated only after all objects have been seen.
 type pending struct {
-	policies    map[string]kube.Policy // policies that fail closed and take parameters
-	denying     map[string]bool        // policies that have a binding with the Deny action
-	kinds       map[string]bool        // GROUP/KIND of each CRD
-	aggregated  map[string]string      // APIService → its Service
-	converters  map[string]string      // CRD → the Service of its conversion webhook
-	attachments map[string]kube.Attachment
-	leases      map[string]kube.Lease
-	inventory   map[string]bool
-	nodes       map[string]bool
-	dataPlane   map[string]int // data plane workload → its dataPlaneRank
+	policies           map[string]kube.Policy // policies that fail closed and take parameters
+	hasDenyBinding     map[string]bool        // policies that have a binding with the Deny action
+	crdKinds           map[string]bool        // GROUP/KIND of each CRD
+	apiServiceBackends map[string]string      // APIService → its Service
+	conversionBackends map[string]string      // CRD → the Service of its conversion webhook
+	attachments        map[string]kube.Attachment
+	leases             map[string]kube.Lease
+	configuredNodes    map[string]bool // the nodes in Salvor's configuration
+	storedNodes        map[string]bool // the nodes in the scanned data
+	dataPlaneRanks     map[string]int  // data plane workload → its dataPlaneRank
 }
 
 func newPending(in Inputs) pending {
-	l := pending{policies: map[string]kube.Policy{}, denying: map[string]bool{}, kinds: map[string]bool{}, aggregated: map[string]string{}, converters: map[string]string{},
-		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, inventory: map[string]bool{}, nodes: map[string]bool{}, dataPlane: map[string]int{}}
+	p := pending{policies: map[string]kube.Policy{}, hasDenyBinding: map[string]bool{}, crdKinds: map[string]bool{}, apiServiceBackends: map[string]string{}, conversionBackends: map[string]string{},
+		attachments: map[string]kube.Attachment{}, leases: map[string]kube.Lease{}, configuredNodes: map[string]bool{}, storedNodes: map[string]bool{}, dataPlaneRanks: map[string]int{}}
 	for _, n := range in.Inventory {
-		l.inventory[n] = true
+		p.configuredNodes[n] = true
 	}
-	return l
+	return p
 }
 
 // collect records the kinds that are evaluated at the end of the scan.
 func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	switch p.Resource {
 	case "pods":
-		return s.pod(p, value, o)
+		return s.recordPod(p, value, o)
 	case "daemonsets", "deployments":
 		if rank := dataPlaneRank(p); rank > 0 {
-			s.dataPlane[p.Resource+"/"+p.Namespace+"/"+p.Name] = rank
+			s.dataPlaneRanks[p.Resource+"/"+p.Namespace+"/"+p.Name] = rank
 		}
 	case "leases":
 		l, err := kube.ReadLease(value)
@@ -71,7 +73,7 @@ func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metada
 		return err
 	case "validatingadmissionpolicybindings":
 		name, denies, err := kube.PolicyBinding(value)
-		s.denying[name] = s.denying[name] || denies
+		s.hasDenyBinding[name] = s.hasDenyBinding[name] || denies
 		return err
 	}
 	return s.scanJSONKinds(key, p, value)
@@ -80,7 +82,7 @@ func (s *Scan) collect(key string, p kube.ObjectKey, value []byte, o kube.Metada
 // evaluatePending evaluates the hazards that depend on more than one object.
 func (s *Scan) evaluatePending() {
 	for _, n := range s.out.Nodes {
-		s.nodes[n] = true
+		s.storedNodes[n] = true
 	}
 	add := func(to *cluster.Names, list []string) {
 		sort.Strings(list)
@@ -90,27 +92,24 @@ func (s *Scan) evaluatePending() {
 	}
 	var policies, attachments []string
 	for name, p := range s.policies {
-		if s.denying[name] && strings.Contains(p.Group, ".") && !strings.HasSuffix(p.Group, ".k8s.io") && !s.kinds[p.Group+"/"+p.Kind] {
+		customParameters := strings.Contains(p.Group, ".") && !strings.HasSuffix(p.Group, ".k8s.io")
+		if s.hasDenyBinding[name] && customParameters && !s.crdKinds[p.Group+"/"+p.Kind] { // without the CRD, it denies every request
 			policies = append(policies, fmt.Sprintf("%s (%s of %s)", name, p.Kind, p.Group))
 		}
 	}
 	add(&s.out.Policies, policies)
-	add(&s.out.Aggregated, s.unready(s.aggregated))
-	add(&s.out.Converters, s.unready(s.converters))
+	add(&s.out.Aggregated, s.withUnreadyService(s.apiServiceBackends))
+	add(&s.out.Converters, s.withUnreadyService(s.conversionBackends))
 	for name, a := range s.attachments {
-		if !s.nodes[a.Node] || a.Volume != "" && !s.volumeNames[a.Volume] {
+		if !s.storedNodes[a.Node] || a.Volume != "" && !s.volumeNames[a.Volume] {
 			attachments = append(attachments, fmt.Sprintf("%s (%s at %s)", name, a.Volume, a.Node))
 		}
 	}
 	add(&s.out.Attachments, attachments)
 	add(&s.out.Leases, s.strayLeases())
 	s.out.Renewed = s.lastRenewed()
-	for name := range s.dataPlane {
-		s.out.DataPlane = append(s.out.DataPlane, name)
-	}
-	sort.Slice(s.out.DataPlane, func(i, j int) bool {
-		a, b := s.out.DataPlane[i], s.out.DataPlane[j]
-		return s.dataPlane[a] < s.dataPlane[b] || s.dataPlane[a] == s.dataPlane[b] && a < b
+	s.out.DataPlane = slices.SortedFunc(maps.Keys(s.dataPlaneRanks), func(a, b string) int {
+		return cmp.Or(cmp.Compare(s.dataPlaneRanks[a], s.dataPlaneRanks[b]), cmp.Compare(a, b))
 	})
 	s.out.DataPlane = s.out.DataPlane[:min(len(s.out.DataPlane), cluster.MaxHazardNames)]
 	s.out.Stores = append(slices.Clone(s.in.Stores), s.out.Stores...)
@@ -118,10 +117,10 @@ func (s *Scan) evaluatePending() {
 	s.out.Admins = slices.Compact(s.out.Admins)
 }
 
-// unready returns the entries of on whose Service is missing or has no ready endpoint.
-func (s *Scan) unready(on map[string]string) []string {
+// withUnreadyService returns the names in serviceOf whose Service is missing or has no ready endpoint.
+func (s *Scan) withUnreadyService(serviceOf map[string]string) []string {
 	var out []string
-	for name, service := range on {
+	for name, service := range serviceOf {
 		if !s.services[service] || !s.readyServices[service] {
 			out = append(out, name+" ("+service+")")
 		}

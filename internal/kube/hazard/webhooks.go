@@ -20,7 +20,7 @@ type pod struct {
 	labels    map[string]string
 }
 
-func (s *Scan) webhooks(p kube.ObjectKey, value []byte, o kube.Metadata) error {
+func (s *Scan) recordWebhooks(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	hooks, err := kube.ReadHooks(value, p.Resource == "mutatingwebhookconfigurations")
 	for _, h := range hooks {
 		if h.Service != "" {
@@ -36,29 +36,29 @@ func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 	backend := h.Namespace + "/" + h.Service
 	w = cluster.Webhook{Object: h.object, Name: h.Name, Service: backend, Hits: h.Hits, Conditions: h.Conditions,
 		Backend: s.services[backend] && s.readyServices[backend]}
-	var in []string
+	var matchedNamespaces []string
 	for name, labels := range s.namespaces {
 		if h.MatchesNamespace(withNameLabel(name, labels)) {
-			in = append(in, name)
+			matchedNamespaces = append(matchedNamespaces, name)
 		}
 	}
-	sort.Strings(in)
-	for _, name := range in {
+	sort.Strings(matchedNamespaces)
+	for _, name := range matchedNamespaces {
 		w.Namespaces.Add(name)
 	}
 	for _, p := range s.pods {
-		if slices.Contains(in, p.namespace) && h.MatchesObject(p.labels) {
+		if slices.Contains(matchedNamespaces, p.namespace) && h.MatchesObject(p.labels) {
 			w.Pods++
 		}
 	}
 	if h.HasObjectSelector() && w.Pods == 0 {
 		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return hit == "pods" })
 	}
-	if len(in) == 0 && len(s.namespaces) > 0 {
+	if len(matchedNamespaces) == 0 && len(s.namespaces) > 0 {
 		// The namespace selector does not apply to cluster-scoped objects.
 		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return !mayBeClusterScoped(hit) })
 	}
-	w.Own = slices.Contains(in, h.Namespace)
+	w.Own = slices.Contains(matchedNamespaces, h.Namespace)
 	return w, len(w.Hits) > 0
 }
 

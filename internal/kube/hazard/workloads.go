@@ -10,16 +10,17 @@ import (
 // one node.
 const uidPrefixLen = 8
 
-func (s *Scan) pod(p kube.ObjectKey, value []byte, o kube.Metadata) error {
+// recordPod records a Pod's labels and, if it should be running on a configured node, its UID.
+func (s *Scan) recordPod(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
-	if len(s.inventory) == 0 {
+	if len(s.configuredNodes) == 0 {
 		return nil
 	}
 	node, runs, err := kube.PodNode(value)
 	if err != nil {
 		return err
 	}
-	if runs && s.inventory[node] {
+	if runs && s.configuredNodes[node] {
 		if s.out.Pods == nil {
 			s.out.Pods = map[string][]string{}
 		}

@@ -25,25 +25,25 @@ type Hook struct {
 	Name string
 	// Service is the ID of its backend Service, or empty if the backend is a URL.
 	Service string
-	// Closed is true if it fails closed, rejecting requests while it is unreachable.
+	// FailsClosed is true if it fails closed, rejecting requests while it is unreachable.
 	Closed   bool
 	Timeout  *int32
 	CABundle []byte
 }
 
 func (w *Webhooks) add(name string, c admissionv1.WebhookClientConfig, p *admissionv1.FailurePolicyType, timeout *int32) {
-	h := Hook{Name: name, Closed: value(p) == admissionv1.Fail, Timeout: timeout, CABundle: c.CABundle}
+	h := Hook{Name: name, Closed: valueOrZero(p) == admissionv1.Fail, Timeout: timeout, CABundle: c.CABundle}
 	if c.Service != nil {
 		h.Service = c.Service.Namespace + "/" + c.Service.Name
 	}
 	w.Hooks = append(w.Hooks, h)
 }
 
-func (in *Inventory) backends(o *discoveryv1.EndpointSlice) {
+func (in *Inventory) addBackends(o *discoveryv1.EndpointSlice) {
 	service := o.Namespace + "/" + o.Labels[discoveryv1.LabelServiceName]
 	for _, e := range o.Endpoints {
 		if kube.EndpointReady(e) {
-			in.Backends[service] = append(in.Backends[service], string(value(e.TargetRef).UID))
+			in.Backends[service] = append(in.Backends[service], string(valueOrZero(e.TargetRef).UID))
 		}
 	}
 }
@@ -75,7 +75,7 @@ func (b Binding) Account(s Subject) string {
 	return ""
 }
 
-func (in *Inventory) bind(m Meta, to rbacv1.RoleRef, subjects []Subject, annotations map[string]string) {
+func (in *Inventory) addBinding(m Meta, to rbacv1.RoleRef, subjects []Subject, annotations map[string]string) {
 	role := edit.Ref{Group: m.Group, Resource: "clusterroles", Name: to.Name}
 	if to.Kind == "Role" {
 		role.Resource, role.Namespace = "roles", m.Namespace
@@ -101,7 +101,7 @@ func (in *Inventory) Writers() []string {
 	for _, b := range in.Bindings {
 		for _, s := range b.Subjects {
 			switch {
-			case !in.writes[b.Role]:
+			case !in.roleAllowsWrites[b.Role]: // a read-only role
 			case b.Account(s) != "":
 				out[b.Account(s)] = true
 			case s.Kind == rbacv1.GroupKind:
@@ -123,7 +123,7 @@ type CAConfigMap struct {
 	Field, Text string
 }
 
-func (in *Inventory) configMap(m Meta, data map[string]string) {
+func (in *Inventory) addConfigMap(m Meta, data map[string]string) {
 	switch {
 	case m.Name == "kube-root-ca.crt":
 		in.Trust = append(in.Trust, CAConfigMap{m, "ca.crt", data["ca.crt"]})

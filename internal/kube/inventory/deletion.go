@@ -30,13 +30,13 @@ func (in *Inventory) pendingDeletion(presumed func(uid string) bool) map[string]
 		}
 	}
 	stays := func(uid string) bool { return (exists[uid] || presumed(uid)) && !doomed[uid] }
-	for more := true; more; {
-		more = false
+	for changed := true; changed; {
+		changed = false
 		for _, m := range in.All {
 			// The garbage collector deletes an object once all its owners are gone, which can cascade.
 			orphaned := func() bool { return len(m.Owners) > 0 && !slices.ContainsFunc(m.Owners, stays) }
 			if !doomed[m.UID] && (m.Deleting || terminating[m.Namespace] || orphaned()) {
-				doomed[m.UID], more = true, true
+				doomed[m.UID], changed = true, true
 			}
 		}
 	}

@@ -68,14 +68,14 @@ type Inventory struct {
 	APIServers []string
 	// Marked holds the objects with QuarantineLabel, and Backups the Velero and volume snapshot objects.
 	Marked, Backups []FullObject
-	// Trust lists the ConfigMaps that publish the cluster's CA. Tokens holds the IDs of service
+	// CAConfigMaps lists the ConfigMaps that publish the cluster's CA. Tokens holds the IDs of service
 	// account token Secrets. Kubeadm holds the text of the kubeadm and kubelet configurations.
 	Trust           []CAConfigMap
 	Tokens, Kubeadm []string
 	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int
 
-	writes map[edit.Ref]bool // whether each role allows writes
+	roleAllowsWrites map[edit.Ref]bool // whether each role allows writes
 	// An unreadable object has no known UID, so an owner is looked up among them by name.
 	unreadable map[objectName]bool
 	owners     map[string]objectName // by UID; the namespace is that of a dependent
@@ -84,38 +84,39 @@ type Inventory struct {
 // New returns an empty Inventory.
 func New() *Inventory {
 	return &Inventory{Claims: map[string]Claim{}, Backends: map[string][]string{}, Attached: map[string][]string{},
-		Revisions: map[string]string{}, Unread: map[string]int{}, writes: map[edit.Ref]bool{},
+		Revisions: map[string]string{}, Unread: map[string]int{}, roleAllowsWrites: map[edit.Ref]bool{},
 		unreadable: map[objectName]bool{}, owners: map[string]objectName{}}
 }
 
 // Add adds the object stored under an etcd key. value is not retained.
 func (in *Inventory) Add(key string, value []byte) {
-	at, ok := kube.Split(key)
-	if at.Resource == "masterleases" {
-		in.APIServers = append(in.APIServers, at.Name)
+	place, ok := kube.Split(key)
+	if place.Resource == "masterleases" {
+		in.APIServers = append(in.APIServers, place.Name)
 	}
-	r, served := api.ByPath(at.Resource)
+	r, served := api.ByPath(place.Resource)
 	if !ok || !served || r.Name == "events" {
 		return
 	}
 	o, err := kube.Decode(key, value)
 	if err != nil || o.Encoding == kube.Encrypted {
 		in.Unread[r.Name]++
-		in.unreadable[objectName{r.Group, r.Kind, at.Namespace, at.Name}] = true
+		in.unreadable[objectName{r.Group, r.Kind, place.Namespace, place.Name}] = true
 		return
 	}
-	for _, w := range o.OwnerRefs {
-		group, _ := kube.SplitAPIVersion(w.APIVersion)
-		in.owners[string(w.UID)] = objectName{group, w.Kind, at.Namespace, w.Name}
+	for _, owner := range o.OwnerRefs {
+		group, _ := kube.SplitAPIVersion(owner.APIVersion)
+		in.owners[string(owner.UID)] = objectName{group, owner.Kind, place.Namespace, owner.Name}
 	}
-	m := Meta{edit.Ref{Group: r.Group, Resource: r.Name, Namespace: at.Namespace, Name: at.Name}, o.UID, o.Created, o.Deleting, o.Owners}
+	m := Meta{edit.Ref{Group: r.Group, Resource: r.Name, Namespace: place.Namespace, Name: place.Name}, o.UID, o.Created, o.Deleting, o.Owners}
 	in.All = append(in.All, m)
-	if err := in.decode(m, value, o.Labels[QuarantineLabel] != ""); err != nil {
+	if err := in.addContent(m, value, o.Labels[QuarantineLabel] != ""); err != nil {
 		in.Unread[r.Name]++
 	}
 }
 
-func (in *Inventory) decode(m Meta, value []byte, marked bool) error {
+// addContent adds the content of an object, if the inventory needs it. marked means that it has QuarantineLabel.
+func (in *Inventory) addContent(m Meta, value []byte, marked bool) error {
 	isBackup := m.Group == "velero.io" || m.Group == "snapshot.storage.k8s.io"
 	if !marked && !isBackup && !needsContent(m.Resource) {
 		return nil
@@ -152,9 +153,9 @@ func (in *Inventory) addTyped(m Meta, obj runtime.Object) {
 	case *corev1.Node:
 		in.Nodes = append(in.Nodes, nodeOf(m, o))
 	case *corev1.Pod:
-		in.pod(m, o)
+		in.addPod(m, o)
 	case *corev1.ConfigMap:
-		in.configMap(m, o.Data)
+		in.addConfigMap(m, o.Data)
 	case *corev1.Secret:
 		if o.Type == corev1.SecretTypeServiceAccountToken {
 			in.Tokens = append(in.Tokens, m.ID())
@@ -164,20 +165,20 @@ func (in *Inventory) addTyped(m Meta, obj runtime.Object) {
 	case *corev1.PersistentVolumeClaim:
 		in.Claims[m.ID()] = Claim{m, o.Spec.VolumeName, string(o.Status.Phase)}
 	case *storagev1.VolumeAttachment:
-		name := value(o.Spec.Source.PersistentVolumeName)
+		name := valueOrZero(o.Spec.Source.PersistentVolumeName)
 		in.Attached[name] = append(in.Attached[name], o.Spec.NodeName)
 	case *batchv1.Job:
-		in.job(m, o)
+		in.addJob(m, o)
 	case *batchv1.CronJob:
-		in.cronJob(m, o)
+		in.addCronJob(m, o)
 	case *autoscalingv2.HorizontalPodAutoscaler:
 		in.Autoscalers = append(in.Autoscalers, autoscalerOf(m, o))
 	case *appsv1.StatefulSet:
 		in.Revisions[m.UID] = o.Status.UpdateRevision
 	case *coordinationv1.Lease:
-		in.Leases = append(in.Leases, Lease{m, value(o.Spec.HolderIdentity), value(o.Spec.RenewTime).Time})
+		in.Leases = append(in.Leases, Lease{m, valueOrZero(o.Spec.HolderIdentity), valueOrZero(o.Spec.RenewTime).Time})
 	case *discoveryv1.EndpointSlice:
-		in.backends(o)
+		in.addBackends(o)
 	case *admissionv1.ValidatingWebhookConfiguration:
 		w := Webhooks{Meta: m}
 		for _, h := range o.Webhooks {
@@ -191,17 +192,17 @@ func (in *Inventory) addTyped(m Meta, obj runtime.Object) {
 		}
 		in.Webhooks = append(in.Webhooks, w)
 	case *rbacv1.Role:
-		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
+		in.roleAllowsWrites[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
 	case *rbacv1.ClusterRole:
-		in.writes[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
+		in.roleAllowsWrites[m.Ref] = slices.ContainsFunc(o.Rules, allowsWrites)
 	case *rbacv1.RoleBinding:
-		in.bind(m, o.RoleRef, o.Subjects, o.Annotations)
+		in.addBinding(m, o.RoleRef, o.Subjects, o.Annotations)
 	case *rbacv1.ClusterRoleBinding:
-		in.bind(m, o.RoleRef, o.Subjects, o.Annotations)
+		in.addBinding(m, o.RoleRef, o.Subjects, o.Annotations)
 	}
 }
 
-func value[T any](p *T) (v T) {
+func valueOrZero[T any](p *T) (v T) {
 	if p != nil {
 		v = *p
 	}

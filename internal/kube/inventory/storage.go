@@ -49,7 +49,7 @@ func volumeOf(m Meta, o *corev1.PersistentVolume) Volume {
 			v.Driver += " " + server
 		}
 	}
-	for _, t := range value(value(o.Spec.NodeAffinity).Required).NodeSelectorTerms {
+	for _, t := range valueOrZero(valueOrZero(o.Spec.NodeAffinity).Required).NodeSelectorTerms {
 		for _, e := range t.MatchExpressions {
 			if IsZone(e.Key) {
 				v.Zone = strings.Join(e.Values, ",")

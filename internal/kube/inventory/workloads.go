@@ -79,11 +79,11 @@ type Pod struct {
 	Claims, Images []string
 	// Controller is the KIND/NAME of its controlling owner.
 	Controller string
-	// Once is true if the Pod runs to completion: its restart policy is Never or OnFailure.
+	// RunsToCompletion is true if the Pod runs to completion: its restart policy is Never or OnFailure.
 	Once, Ready bool
 }
 
-func (in *Inventory) pod(m Meta, o *corev1.Pod) {
+func (in *Inventory) addPod(m Meta, o *corev1.Pod) {
 	if o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed || o.Annotations[corev1.MirrorPodAnnotationKey] != "" {
 		return
 	}
@@ -98,7 +98,7 @@ func (in *Inventory) pod(m Meta, o *corev1.Pod) {
 		p.Images = append(p.Images, c.Image)
 	}
 	for _, r := range o.OwnerReferences {
-		if value(r.Controller) {
+		if valueOrZero(r.Controller) {
 			p.Controller = r.Kind + "/" + r.Name
 		}
 	}
@@ -106,7 +106,7 @@ func (in *Inventory) pod(m Meta, o *corev1.Pod) {
 	in.Pods = append(in.Pods, p)
 }
 
-func (in *Inventory) job(m Meta, o *batchv1.Job) {
+func (in *Inventory) addJob(m Meta, o *batchv1.Job) {
 	ended := func(c batchv1.JobCondition) bool {
 		return (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue
 	}
@@ -123,9 +123,9 @@ type CronJob struct {
 	Last time.Time
 }
 
-func (in *Inventory) cronJob(m Meta, o *batchv1.CronJob) {
-	if !value(o.Spec.Suspend) {
-		in.CronJobs = append(in.CronJobs, CronJob{m, o.Spec.Schedule, value(o.Spec.TimeZone), cmp.Or(value(o.Status.LastScheduleTime).Time, o.CreationTimestamp.Time)})
+func (in *Inventory) addCronJob(m Meta, o *batchv1.CronJob) {
+	if !valueOrZero(o.Spec.Suspend) {
+		in.CronJobs = append(in.CronJobs, CronJob{m, o.Spec.Schedule, valueOrZero(o.Spec.TimeZone), cmp.Or(valueOrZero(o.Status.LastScheduleTime).Time, o.CreationTimestamp.Time)})
 	}
 }
 
@@ -140,7 +140,7 @@ type Autoscaler struct {
 
 func autoscalerOf(m Meta, o *autoscalingv2.HorizontalPodAutoscaler) Autoscaler {
 	return Autoscaler{m, o.Spec.ScaleTargetRef.Kind + "/" + o.Spec.ScaleTargetRef.Name,
-		o.Status.CurrentReplicas, min(max(o.Status.DesiredReplicas, value(o.Spec.MinReplicas)), o.Spec.MaxReplicas),
+		o.Status.CurrentReplicas, min(max(o.Status.DesiredReplicas, valueOrZero(o.Spec.MinReplicas)), o.Spec.MaxReplicas),
 		slices.ContainsFunc(o.Status.Conditions, func(c autoscalingv2.HorizontalPodAutoscalerCondition) bool { return c.Reason == "FailedUpdateScale" })}
 }
 

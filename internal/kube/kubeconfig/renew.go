@@ -21,28 +21,28 @@ func Renew(path string, b, cert, key []byte) ([]byte, error) {
 		return nil, readError(path, err)
 	}
 	user := config.Contexts[config.CurrentContext].AuthInfo
-	var certAt, keyAt *yaml.Node
-	for _, u := range entries(child(&doc, "users")) {
+	var certNode, keyNode *yaml.Node
+	for _, u := range sequenceItems(child(&doc, "users")) {
 		if name := child(u, "name"); name != nil && name.Value == user {
-			certAt, keyAt = child(child(u, "user"), "client-certificate-data"), child(child(u, "user"), "client-key-data")
+			certNode, keyNode = child(child(u, "user"), "client-certificate-data"), child(child(u, "user"), "client-key-data")
 		}
 	}
-	if certAt == nil || keyAt == nil {
+	if certNode == nil || keyNode == nil {
 		return nil, i18n.Errorf("renew kubeconfig %s: the current user has no embedded certificate and key", path)
 	}
 	out := b
 	for _, r := range []struct {
 		at *yaml.Node
 		is []byte
-	}{{certAt, cert}, {keyAt, key}} {
-		old, now := []byte(r.at.Value), base64.StdEncoding.EncodeToString(r.is)
+	}{{certNode, cert}, {keyNode, key}} {
+		old, encoded := []byte(r.at.Value), base64.StdEncoding.EncodeToString(r.is)
 		if len(old) == 0 || bytes.Count(out, old) != 1 {
 			// The value is folded across lines or appears twice, so re-encode the whole document.
-			certAt.SetString(base64.StdEncoding.EncodeToString(cert))
-			keyAt.SetString(base64.StdEncoding.EncodeToString(key))
+			certNode.SetString(base64.StdEncoding.EncodeToString(cert))
+			keyNode.SetString(base64.StdEncoding.EncodeToString(key))
 			return yaml.Marshal(&doc)
 		}
-		out = bytes.Replace(out, old, []byte(now), 1)
+		out = bytes.Replace(out, old, []byte(encoded), 1)
 	}
 	return out, nil
 }
@@ -63,7 +63,7 @@ func child(n *yaml.Node, key string) *yaml.Node {
 	return nil
 }
 
-func entries(n *yaml.Node) []*yaml.Node {
+func sequenceItems(n *yaml.Node) []*yaml.Node {
 	if n == nil || n.Kind != yaml.SequenceNode {
 		return nil
 	}

@@ -69,14 +69,13 @@ type Version struct {
 	meta kube.Metadata
 }
 
-// describe builds a Change from the key's state on both sides.
-func describe(kind Kind, a, b *Entry) Change {
+func newChange(kind Kind, a, b *Entry) Change {
 	c := Change{Kind: kind}
 	if kind != Created {
-		c.A = c.version(a)
+		c.A = c.readSide(a)
 	}
 	if kind != Deleted {
-		c.B = c.version(b)
+		c.B = c.readSide(b)
 	}
 	if kind == Changed {
 		c.SameSpec = c.A.UID == c.B.UID && c.A.meta.Generation > 0 && c.A.meta.Generation == c.B.meta.Generation
@@ -88,14 +87,13 @@ func describe(kind Kind, a, b *Entry) Change {
 	return c
 }
 
-// sameLabelsAndAnnotations reports whether the user-managed metadata is the same on both sides.
 func (c *Change) sameLabelsAndAnnotations() bool {
 	a, b := c.A.meta, c.B.meta
 	return maps.Equal(a.Labels, b.Labels) && maps.Equal(a.Annotations, b.Annotations)
 }
 
-// version returns the state of one side, and sets c's key, resource, namespace and name from it.
-func (c *Change) version(o *Entry) *Version {
+// readSide returns the state of one side, and sets c's key, resource, namespace and name from it.
+func (c *Change) readSide(o *Entry) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
 	c.KeyBytes = cluster.BytesIfInvalidUTF8(c.Key)

@@ -56,8 +56,8 @@ func Compare(ctx context.Context, a, b Stream, visit func(Change) error) (Summar
 		kind, same := compareHeads(left.head, right.head)
 		s.countKeys(kind, same, left.head, right.head)
 		if !same {
-			change := describe(kind, left.head, right.head)
-			s.count(change)
+			change := newChange(kind, left.head, right.head)
+			s.countChange(change)
 			if err := visit(change); err != nil {
 				return s, err
 			}
@@ -95,11 +95,11 @@ func compareHeads(a, b *Entry) (k Kind, same bool) {
 
 // cursor iterates over one stream. head is nil at the end.
 type cursor struct {
-	head *Entry
-	last []byte
-	next func() (Entry, bool)
-	stop func()
-	err  error
+	head    *Entry
+	lastKey []byte
+	next    func() (Entry, bool)
+	stop    func()
+	err     error
 }
 
 var errStopped = i18n.Errorf("stopped")
@@ -127,8 +127,8 @@ func (p *cursor) step() {
 		p.head = nil
 		return
 	}
-	if p.head != nil && bytes.Compare(o.Key, p.last) <= 0 {
-		p.err = i18n.Errorf("compare: %q comes after %q: the keys are not in ascending order", o.Key, p.last)
+	if p.head != nil && bytes.Compare(o.Key, p.lastKey) <= 0 {
+		p.err = i18n.Errorf("compare: %q comes after %q: the keys are not in ascending order", o.Key, p.lastKey)
 	}
-	p.head, p.last = &o, append(p.last[:0], o.Key...)
+	p.head, p.lastKey = &o, append(p.lastKey[:0], o.Key...)
 }

@@ -22,7 +22,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
 		for _, p := range nodes[node] {
 			key := PodPrefix + p.Namespace + "/" + p.Name
-			value, err := asStored(p)
+			value, err := encodeRunningPod(p)
 			if err != nil {
 				return Summary{}, err
 			}
@@ -40,7 +40,8 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 			return nil
 		}
 		o.Key, o.Value = []byte(key), slices.Clone(o.Value)
-		if stored[key] = o; uids[key] == uid {
+		stored[key] = o
+		if uids[key] == uid { // the same Pod, so it must compare as equal
 			running[key] = o
 		}
 		return nil
@@ -48,7 +49,7 @@ func CompareRunning(ctx context.Context, pods Stream, nodes map[string][]cluster
 	if err != nil {
 		return Summary{}, err
 	}
-	return Compare(ctx, sorted(stored), sorted(running), visit)
+	return Compare(ctx, sortedStream(stored), sortedStream(running), visit)
 }
 
 // podPlacement returns a stored Pod's UID and its node. The node is empty for terminated and static
@@ -68,8 +69,8 @@ func podPlacement(o Entry) (uid, node string, err error) {
 	return meta.UID, node, err
 }
 
-// asStored encodes a Pod reported by a container runtime as an API server would store it.
-func asStored(p cluster.RunningPod) ([]byte, error) {
+// encodeRunningPod encodes a Pod reported by a container runtime as an API server would store it.
+func encodeRunningPod(p cluster.RunningPod) ([]byte, error) {
 	type fields = map[string]any
 	var containers []fields
 	for _, image := range p.Images {
@@ -79,7 +80,7 @@ func asStored(p cluster.RunningPod) ([]byte, error) {
 		"metadata": fields{"namespace": p.Namespace, "name": p.Name, "uid": p.UID, "creationTimestamp": p.Created}})
 }
 
-func sorted(all map[string]Entry) Stream {
+func sortedStream(all map[string]Entry) Stream {
 	return func(_ context.Context, visit func(Entry) error) error {
 		for _, key := range slices.Sorted(maps.Keys(all)) {
 			if err := visit(all[key]); err != nil {

@@ -12,8 +12,8 @@ import (
 
 // CSV writes changes as RFC 4180 CSV in UTF-8, with a header row. Use NewCSV to create one.
 type CSV struct {
-	w     *csv.Writer
-	begun bool
+	w             *csv.Writer
+	headerWritten bool
 }
 
 // NewCSV returns a CSV that writes to w.
@@ -21,14 +21,14 @@ func NewCSV(w io.Writer) *CSV { return &CSV{w: csv.NewWriter(w)} }
 
 // Change writes one row.
 func (t *CSV) Change(c Change) error {
-	if err := t.open(); err != nil {
+	if err := t.writeHeaderOnce(); err != nil {
 		return err
 	}
 	before, after := versionOrZero(c.A), versionOrZero(c.B)
 	newest := c.newest()
 	line := []string{
 		string(c.Kind), c.Resource, c.Namespace, c.Name, newest.Kind, formatTime(newest.Created), formatTime(newest.Written), strconv.FormatBool(c.SameSpec), strconv.FormatBool(c.Routine),
-		strings.Join(before.Images, " "), strings.Join(after.Images, " "), revision(before), revision(after), newest.Encrypted, newest.Unreadable, c.Key,
+		strings.Join(before.Images, " "), strings.Join(after.Images, " "), formatRevision(before), formatRevision(after), newest.Encrypted, newest.Unreadable, c.Key,
 	}
 	for i := range line {
 		line[i] = escapeFormula(cluster.PrintableLine(line[i]))
@@ -36,11 +36,11 @@ func (t *CSV) Change(c Change) error {
 	return t.w.Write(line)
 }
 
-func (t *CSV) open() error {
-	if t.begun {
+func (t *CSV) writeHeaderOnce() error {
+	if t.headerWritten {
 		return nil
 	}
-	t.begun = true
+	t.headerWritten = true
 	return t.w.Write([]string{
 		"change", "resource", "namespace", "name", "kind", "created", "written", "same_spec", "routine",
 		"images_a", "images_b", "revision_a", "revision_b", "encrypted", "unreadable", "key",
@@ -49,7 +49,7 @@ func (t *CSV) open() error {
 
 // Summary finishes the output. It omits the counts, so that every row is an object.
 func (t *CSV) Summary(Summary) error {
-	if err := t.open(); err != nil {
+	if err := t.writeHeaderOnce(); err != nil {
 		return err
 	}
 	t.w.Flush()
@@ -92,7 +92,7 @@ func formatTime(t time.Time) string {
 	return t.Format(time.RFC3339)
 }
 
-func revision(v Version) string {
+func formatRevision(v Version) string {
 	if v.ModRevision == 0 {
 		return ""
 	}
@@ -104,13 +104,13 @@ func revision(v Version) string {
 // escapes text after a semicolon.
 func escapeFormula(s string) string {
 	var b strings.Builder
-	begins := true
+	atCellStart := true
 	for _, r := range s {
-		if begins && strings.ContainsRune("=+-@\t\r", r) {
+		if atCellStart && strings.ContainsRune("=+-@\t\r", r) {
 			b.WriteByte('\'')
 		}
 		b.WriteRune(r)
-		begins = r == ';'
+		atCellStart = r == ';'
 	}
 	return b.String()
 }

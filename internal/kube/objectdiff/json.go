@@ -18,8 +18,8 @@ type Document struct {
 // JSON writes a comparison as one JSON object, streaming the changes before the summary. Use
 // NewJSON to create one.
 type JSON struct {
-	w     io.Writer
-	begun bool
+	w          io.Writer
+	hasChanges bool
 }
 
 // NewJSON returns a JSON that writes to w.
@@ -31,16 +31,20 @@ func (j *JSON) Change(c Change) error {
 	if err != nil {
 		return err
 	}
-	if err := j.open(); err != nil {
+	if err := j.writeOpeningOnce(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(j.w, "%s\n    %s", map[bool]string{true: ",", false: ""}[j.begun], cluster.PrintableJSON(b))
-	j.begun = true
+	separator := ""
+	if j.hasChanges {
+		separator = ","
+	}
+	_, err = fmt.Fprintf(j.w, "%s\n    %s", separator, cluster.PrintableJSON(b))
+	j.hasChanges = true
 	return err
 }
 
-func (j *JSON) open() error {
-	if j.begun {
+func (j *JSON) writeOpeningOnce() error {
+	if j.hasChanges {
 		return nil
 	}
 	_, err := io.WriteString(j.w, "{\n  \"kind\": \"SnapshotDiff\",\n  \"changes\": [")
@@ -49,7 +53,7 @@ func (j *JSON) open() error {
 
 // Summary writes the summary and closes the object.
 func (j *JSON) Summary(s Summary) error {
-	if err := j.open(); err != nil {
+	if err := j.writeOpeningOnce(); err != nil {
 		return err
 	}
 	b, err := json.MarshalIndent(s, "  ", "  ")

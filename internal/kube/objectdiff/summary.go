@@ -53,7 +53,6 @@ type Summary struct {
 // Equal reports whether both sides have the same objects.
 func (s Summary) Equal() bool { return s.Created+s.Changed+s.Deleted == 0 }
 
-// countKeys updates the key totals for one step of the comparison.
 func (s *Summary) countKeys(kind Kind, same bool, a, b *Entry) {
 	if kind != Created {
 		s.KeysA++
@@ -69,7 +68,7 @@ func (s *Summary) countKeys(kind Kind, same bool, a, b *Entry) {
 	}
 }
 
-func (s *Summary) count(c Change) {
+func (s *Summary) countChange(c Change) {
 	if c.Routine {
 		s.Routine++
 	}

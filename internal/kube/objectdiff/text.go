@@ -1,6 +1,7 @@
 package objectdiff
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -30,21 +31,18 @@ func (t *Text) In(lang i18n.Language) *Text {
 
 // Change writes one line, preceded by a heading if it is the first change of its resource.
 func (t *Text) Change(c Change) error {
-	resource := c.Resource
-	if resource == "" {
-		resource = Other
-	}
+	resource := cmp.Or(c.Resource, Other)
 	if !t.begun || resource != t.resource {
 		t.begun, t.resource = true, resource
 		if _, err := fmt.Fprintf(t.w, "%s\n", cluster.PrintableLine(resource)); err != nil {
 			return err
 		}
 	}
-	_, err := fmt.Fprintf(t.w, "  %s %-48s %s\n", sign(c.Kind), c.label(), cluster.PrintableLine(c.detail().In(t.lang)))
+	_, err := fmt.Fprintf(t.w, "  %s %-48s %s\n", changeSymbol(c.Kind), c.label(), cluster.PrintableLine(c.detail().In(t.lang)))
 	return err
 }
 
-func sign(k Kind) string {
+func changeSymbol(k Kind) string {
 	switch k {
 	case Created:
 		return "+"

@@ -20,31 +20,31 @@ func admissionregistration() map[string]Kind {
 			return []any{o.Name, int64(len(o.Webhooks)), now.age(o.ObjectMeta)}
 		}, webhooks...),
 		"ValidatingAdmissionPolicy": kind(func(o *admissionv1.ValidatingAdmissionPolicy, now clock) []any {
-			return []any{o.Name, int64(len(o.Spec.Validations)), parameters(o.Spec.ParamKind), now.age(o.ObjectMeta)}
+			return []any{o.Name, int64(len(o.Spec.Validations)), formatParamKind(o.Spec.ParamKind), now.age(o.ObjectMeta)}
 		}, name(), number("Validations", "Validations indicates the number of validation rules defined in this configuration"), parameterKind, age()),
 		"MutatingAdmissionPolicy": kind(func(o *admissionv1.MutatingAdmissionPolicy, now clock) []any {
-			return []any{o.Name, int64(len(o.Spec.Mutations)), parameters(o.Spec.ParamKind), now.age(o.ObjectMeta)}
+			return []any{o.Name, int64(len(o.Spec.Mutations)), formatParamKind(o.Spec.ParamKind), now.age(o.ObjectMeta)}
 		}, name(), number("Mutations", "Mutation indicates the number of mutations rules defined in this configuration"), parameterKind, age()),
 		"ValidatingAdmissionPolicyBinding": kind(func(o *admissionv1.ValidatingAdmissionPolicyBinding, now clock) []any {
 			p := deref(o.Spec.ParamRef, admissionv1.ParamRef{})
-			return []any{o.Name, o.Spec.PolicyName, parameter(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
+			return []any{o.Name, o.Spec.PolicyName, formatParamRef(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
 		}, bindings...),
 		"MutatingAdmissionPolicyBinding": kind(func(o *admissionv1.MutatingAdmissionPolicyBinding, now clock) []any {
 			p := deref(o.Spec.ParamRef, admissionv1.ParamRef{})
-			return []any{o.Name, o.Spec.PolicyName, parameter(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
+			return []any{o.Name, o.Spec.PolicyName, formatParamRef(p.Namespace, p.Name, p.Selector), now.age(o.ObjectMeta)}
 		}, bindings...),
 	}
 }
 
-func parameters(k *admissionv1.ParamKind) string {
+func formatParamKind(k *admissionv1.ParamKind) string {
 	if k == nil {
 		return "<unset>"
 	}
 	return k.APIVersion + "/" + k.Kind
 }
 
-// parameter formats a policy binding's parameter reference, which is a name or a selector.
-func parameter(namespace, name string, selector *metav1.LabelSelector) string {
+// formatParamRef formats a policy binding's parameter reference, which is a name or a selector.
+func formatParamRef(namespace, name string, selector *metav1.LabelSelector) string {
 	switch {
 	case name != "" && namespace != "":
 		return namespace + "/" + name

@@ -28,7 +28,8 @@ func apiregistration() map[string]Kind {
 				if c.Type != "Available" {
 					continue
 				}
-				if available = string(c.Status); c.Status != metav1.ConditionTrue && c.Reason != "" {
+				available = string(c.Status)
+				if c.Status != metav1.ConditionTrue && c.Reason != "" {
 					available += " (" + c.Reason + ")"
 				}
 				break

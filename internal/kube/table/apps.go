@@ -19,7 +19,7 @@ func apps() map[string]Kind {
 			return []any{o.Name, fmt.Sprintf("%d/%d", o.Status.ReadyReplicas, deref(o.Spec.Replicas, 1)), now.age(o.ObjectMeta), names, images}
 		}, name(), text("Ready", "Number of the pod with ready state"), age(), wide(containerNames()), wide(containerImages())),
 		"ControllerRevision": kind(func(o *appsv1.ControllerRevision, now clock) []any {
-			return []any{o.Name, controller(o), o.Revision, now.age(o.ObjectMeta)}
+			return []any{o.Name, formatController(o), o.Revision, now.age(o.ObjectMeta)}
 		}, name(), text("Controller", "Controller of the object"), text("Revision", doc(appsv1.ControllerRevision{}, "revision")), age()),
 	}
 }
@@ -46,7 +46,7 @@ func replicaSets() Kind {
 	return kind(func(o *appsv1.ReplicaSet, now clock) []any {
 		return append([]any{
 			o.Name, int64(deref(o.Spec.Replicas, 1)), int64(o.Status.Replicas), int64(o.Status.ReadyReplicas), now.age(o.ObjectMeta),
-		}, template(o.Spec.Template, o.Spec.Selector)...)
+		}, templateCells(o.Spec.Template, o.Spec.Selector)...)
 	}, name(), number("Desired", doc(spec, "replicas")), number("Current", doc(status, "replicas")), number("Ready", doc(status, "readyReplicas")),
 		age(), wide(containerNames()), wide(containerImages()), wide(text("Selector", doc(spec, "selector"))))
 }
@@ -58,7 +58,7 @@ func daemonSets() Kind {
 		return append([]any{
 			o.Name, int64(s.DesiredNumberScheduled), int64(s.CurrentNumberScheduled), int64(s.NumberReady), int64(s.UpdatedNumberScheduled),
 			int64(s.NumberAvailable), labels.FormatLabels(o.Spec.Template.Spec.NodeSelector), now.age(o.ObjectMeta),
-		}, template(o.Spec.Template, o.Spec.Selector)...)
+		}, templateCells(o.Spec.Template, o.Spec.Selector)...)
 	}, name(), number("Desired", doc(status, "desiredNumberScheduled")), number("Current", doc(status, "currentNumberScheduled")),
 		number("Ready", doc(status, "numberReady")), number("Up-to-date", doc(status, "updatedNumberScheduled")),
 		number("Available", doc(status, "numberAvailable")), text("Node Selector", doc(corev1.PodSpec{}, "nodeSelector")), age(),
@@ -67,8 +67,8 @@ func daemonSets() Kind {
 	return k
 }
 
-// controller returns an object's controlling owner, formatted like "statefulset.apps/db".
-func controller(o metav1.Object) string {
+// formatController returns an object's controlling owner, formatted like "statefulset.apps/db".
+func formatController(o metav1.Object) string {
 	ref := metav1.GetControllerOfNoCopy(o)
 	if ref == nil {
 		return "<none>"

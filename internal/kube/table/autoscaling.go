@@ -21,12 +21,12 @@ func autoscaling() map[string]Kind {
 func autoscalers() Kind {
 	spec := autoscalingv2.HorizontalPodAutoscalerSpec{}
 	k := kindOf(readAutoscaler, func(o *autoscalingv2.HorizontalPodAutoscaler, now clock) []any {
-		least := "<unset>"
+		minReplicas := "<unset>"
 		if o.Spec.MinReplicas != nil {
-			least = fmt.Sprint(*o.Spec.MinReplicas)
+			minReplicas = fmt.Sprint(*o.Spec.MinReplicas)
 		}
 		return []any{
-			o.Name, o.Spec.ScaleTargetRef.Kind + "/" + o.Spec.ScaleTargetRef.Name, scalingTargets(o), least,
+			o.Name, o.Spec.ScaleTargetRef.Kind + "/" + o.Spec.ScaleTargetRef.Name, scalingTargets(o), minReplicas,
 			int64(o.Spec.MaxReplicas), int64(o.Status.CurrentReplicas), now.age(o.ObjectMeta),
 		}
 	}, name(), text("Reference", doc(spec, "scaleTargetRef")), text("Targets", doc(spec, "metrics")), text("MinPods", doc(spec, "minReplicas")),
@@ -41,78 +41,78 @@ func scalingTargets(o *autoscalingv2.HorizontalPodAutoscaler) string {
 	}
 	var all []string
 	for i, m := range o.Spec.Metrics {
-		var now autoscalingv2.MetricStatus
+		var status autoscalingv2.MetricStatus
 		if i < len(o.Status.CurrentMetrics) {
-			now = o.Status.CurrentMetrics[i]
+			status = o.Status.CurrentMetrics[i]
 		}
-		all = append(all, scalingTarget(m, now))
+		all = append(all, scalingTarget(m, status))
 	}
 	return joinFirst(2, all, ", ")
 }
 
 // scalingTarget formats one metric as "current/target". The current value is used only if it is for
 // the same metric type.
-func scalingTarget(m autoscalingv2.MetricSpec, now autoscalingv2.MetricStatus) string {
+func scalingTarget(m autoscalingv2.MetricSpec, status autoscalingv2.MetricStatus) string {
 	var current *autoscalingv2.MetricValueStatus
 	switch {
 	case m.External != nil:
-		if now.External != nil {
-			current = &now.External.Current
+		if status.External != nil {
+			current = &status.External.Current
 		}
-		return amount(m.External.Target, current)
+		return formatTotalMetric(m.External.Target, current)
 	case m.Object != nil:
-		if now.Object != nil {
-			current = &now.Object.Current
+		if status.Object != nil {
+			current = &status.Object.Current
 		}
-		return amount(m.Object.Target, current)
+		return formatTotalMetric(m.Object.Target, current)
 	case m.Pods != nil:
-		if now.Pods != nil {
-			current = &now.Pods.Current
+		if status.Pods != nil {
+			current = &status.Pods.Current
 		}
-		return average(m.Pods.Target, current)
+		return formatPerPodMetric(m.Pods.Target, current)
 	case m.Resource != nil:
-		if now.Resource != nil {
-			current = &now.Resource.Current
+		if status.Resource != nil {
+			current = &status.Resource.Current
 		}
-		return fmt.Sprintf("%s: %s", m.Resource.Name, average(m.Resource.Target, current))
+		return fmt.Sprintf("%s: %s", m.Resource.Name, formatPerPodMetric(m.Resource.Target, current))
 	case m.ContainerResource != nil:
-		if now.ContainerResource != nil {
-			current = &now.ContainerResource.Current
+		if status.ContainerResource != nil {
+			current = &status.ContainerResource.Current
 		}
-		return fmt.Sprintf("%s: %s", m.ContainerResource.Name, average(m.ContainerResource.Target, current))
+		return fmt.Sprintf("%s: %s", m.ContainerResource.Name, formatPerPodMetric(m.ContainerResource.Target, current))
 	}
 	return "<unknown type>"
 }
 
-// amount formats a metric whose target is either a total or an average per Pod.
-func amount(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
-	now := "<unknown>"
+// formatTotalMetric formats a metric whose target is either a total or an average per Pod.
+func formatTotalMetric(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
+	currentText := "<unknown>"
 	if target.AverageValue == nil {
 		if current != nil {
-			now = current.Value.String()
+			currentText = current.Value.String()
 		}
-		return now + "/" + target.Value.String()
+		return currentText + "/" + target.Value.String()
 	}
 	if current != nil && current.AverageValue != nil {
-		now = current.AverageValue.String()
+		currentText = current.AverageValue.String()
 	}
-	return now + "/" + target.AverageValue.String() + " (avg)"
+	return currentText + "/" + target.AverageValue.String() + " (avg)"
 }
 
-// average formats a per-Pod metric, either as a quantity or as a percentage of the Pods' requests.
-func average(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
-	now, want := "<unknown>", "<auto>"
+// formatPerPodMetric formats a per-Pod metric, either as a quantity or as a percentage of the Pods' requests.
+func formatPerPodMetric(target autoscalingv2.MetricTarget, current *autoscalingv2.MetricValueStatus) string {
+	currentText, targetText := "<unknown>", "<auto>"
 	if target.AverageValue != nil {
 		if current != nil {
-			now = current.AverageValue.String()
+			currentText = current.AverageValue.String()
 		}
-		return now + "/" + target.AverageValue.String()
+		return currentText + "/" + target.AverageValue.String()
 	}
 	if current != nil && current.AverageUtilization != nil {
-		now = fmt.Sprintf("%d%%", *current.AverageUtilization)
+		currentText = fmt.Sprintf("%d%%", *current.AverageUtilization)
 	}
 	if target.AverageUtilization != nil {
-		want = fmt.Sprintf("%d%%", *target.AverageUtilization)
+		targetText = fmt.Sprintf("%d%%", *target.AverageUtilization)
 	}
-	return now + "/" + want
+	return currentText + "/" + targetText
 }

@@ -12,11 +12,11 @@ import (
 // only for CPU and keeps all other metrics in annotations (k8s.io/kubernetes
 // pkg/apis/autoscaling/v1/conversion.go).
 func readAutoscaler(obj runtime.Object) (*autoscalingv2.HorizontalPodAutoscaler, error) {
-	_, old := obj.(*autoscalingv1.HorizontalPodAutoscaler)
-	if !old && obj.GetObjectKind().GroupVersionKind().Version != "v1" {
-		return read[autoscalingv2.HorizontalPodAutoscaler](obj)
+	_, isV1 := obj.(*autoscalingv1.HorizontalPodAutoscaler)
+	if !isV1 && obj.GetObjectKind().GroupVersionKind().Version != "v1" {
+		return convertTo[autoscalingv2.HorizontalPodAutoscaler](obj)
 	}
-	o, err := read[autoscalingv1.HorizontalPodAutoscaler](obj)
+	o, err := convertTo[autoscalingv1.HorizontalPodAutoscaler](obj)
 	if err != nil {
 		return nil, err
 	}

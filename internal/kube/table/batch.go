@@ -14,8 +14,8 @@ func batch() map[string]Kind {
 	selector := wide(text("Selector", doc(batchv1.JobSpec{}, "selector")))
 	return map[string]Kind{
 		"Job": kind(func(o *batchv1.Job, now clock) []any {
-			return append([]any{o.Name, jobStatus(o), completions(o), jobDuration(o, now.now), now.age(o.ObjectMeta)},
-				template(o.Spec.Template, o.Spec.Selector)...)
+			return append([]any{o.Name, jobStatus(o), formatCompletions(o), jobDuration(o, now.now), now.age(o.ObjectMeta)},
+				templateCells(o.Spec.Template, o.Spec.Selector)...)
 		}, name(), text("Status", "Status of the job."), text("Completions", doc(batchv1.JobStatus{}, "succeeded")),
 			text("Duration", "Time required to complete the job."), age(), wide(containerNames()), wide(containerImages()), selector),
 		"CronJob": kind(func(o *batchv1.CronJob, now clock) []any {
@@ -29,7 +29,7 @@ func batch() map[string]Kind {
 			}
 			return append([]any{
 				o.Name, o.Spec.Schedule, deref(o.Spec.TimeZone, "<none>"), suspended, int64(len(o.Status.Active)), last, now.age(o.ObjectMeta),
-			}, template(o.Spec.JobTemplate.Spec.Template, o.Spec.JobTemplate.Spec.Selector)...)
+			}, templateCells(o.Spec.JobTemplate.Spec.Template, o.Spec.JobTemplate.Spec.Selector)...)
 		}, name(), text("Schedule", doc(spec, "schedule")), text("Timezone", doc(spec, "timeZone")), flag("Suspend", doc(spec, "suspend")),
 			number("Active", doc(status, "active")), text("Last Schedule", doc(status, "lastScheduleTime")), age(),
 			wide(containerNames()), wide(containerImages()), selector),
@@ -58,7 +58,7 @@ func jobStatus(o *batchv1.Job) string {
 	return "Running"
 }
 
-func completions(o *batchv1.Job) string {
+func formatCompletions(o *batchv1.Job) string {
 	if o.Spec.Completions != nil {
 		return fmt.Sprintf("%d/%d", o.Status.Succeeded, *o.Spec.Completions)
 	}

@@ -54,7 +54,6 @@ func (m clock) since(t time.Time) string {
 
 func (m clock) age(o metav1.ObjectMeta) string { return m.since(o.CreationTimestamp.Time) }
 
-// deref returns *p, or otherwise if p is nil.
 func deref[T any](p *T, otherwise T) T {
 	if p == nil {
 		return otherwise

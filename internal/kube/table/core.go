@@ -91,7 +91,6 @@ func containerImages() column {
 	return text("Images", "Images referenced by each container in the template.")
 }
 
-// containers returns the names and the images of a template's containers.
 func containers(t corev1.PodTemplateSpec) (names, images string) {
 	var n, i []string
 	for _, c := range t.Spec.Containers {
@@ -100,8 +99,8 @@ func containers(t corev1.PodTemplateSpec) (names, images string) {
 	return strings.Join(n, ","), strings.Join(i, ",")
 }
 
-// template returns the last cells of a workload's row: containers, images and selector.
-func template(t corev1.PodTemplateSpec, selector *metav1.LabelSelector) []any {
+// templateCells returns the last cells of a workload's row: containers, images and selector.
+func templateCells(t corev1.PodTemplateSpec, selector *metav1.LabelSelector) []any {
 	names, images := containers(t)
 	return []any{names, images, metav1.FormatLabelSelector(selector)}
 }

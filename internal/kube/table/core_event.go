@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-func events() Kind { return eventsOf(read[corev1.Event]) }
+func events() Kind { return eventsOf(convertTo[corev1.Event]) }
 
 // eventsV1 returns the table for events.k8s.io. Those Events are stored in the core group, so it
 // accepts either form.
@@ -18,7 +18,7 @@ func eventsV1() Kind {
 		if o, ok := obj.(*corev1.Event); ok {
 			return o, nil
 		}
-		e, err := read[eventsv1.Event](obj)
+		e, err := convertTo[eventsv1.Event](obj)
 		if err != nil {
 			return nil, err
 		}
@@ -35,7 +35,6 @@ func eventsOf(read func(runtime.Object) (*corev1.Event, error)) Kind {
 		wide(text("Count", doc(e, "count"))), wide(name()))
 }
 
-// toCoreEvent converts an Event to the core group.
 func toCoreEvent(e *eventsv1.Event) *corev1.Event {
 	o := &corev1.Event{
 		ObjectMeta: e.ObjectMeta, InvolvedObject: e.Regarding, Reason: e.Reason, Message: e.Note, Type: e.Type,

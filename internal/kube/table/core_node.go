@@ -20,11 +20,11 @@ func nodes() Kind {
 func nodeCells(o *corev1.Node, now clock) []any {
 	status := "Unknown"
 	for _, c := range o.Status.Conditions {
-		if c.Type != corev1.NodeReady {
-			continue
-		}
-		if status = "NotReady"; c.Status == corev1.ConditionTrue {
+		switch {
+		case c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue:
 			status = "Ready"
+		case c.Type == corev1.NodeReady:
+			status = "NotReady"
 		}
 	}
 	if o.Spec.Unschedulable {

@@ -23,16 +23,16 @@ func pods() Kind {
 		wide(text("Nominated Node", doc(corev1.PodStatus{}, "nominatedNodeName"))),
 		wide(text("Readiness Gates", doc(corev1.PodSpec{}, "readinessGates"))),
 	}, row: func(obj runtime.Object, now clock) (metav1.TableRow, error) {
-		p, err := read[corev1.Pod](obj)
+		p, err := convertTo[corev1.Pod](obj)
 		if err != nil {
 			return metav1.TableRow{}, err
 		}
-		return metav1.TableRow{Cells: podCells(p, now), Conditions: podEnded(p.Status.Phase)}, nil
+		return metav1.TableRow{Cells: podCells(p, now), Conditions: completedConditions(p.Status.Phase)}, nil
 	}}
 }
 
-// podEnded returns the row conditions for a Pod that has terminated.
-func podEnded(phase corev1.PodPhase) []metav1.TableRowCondition {
+// completedConditions returns the row conditions for a Pod that has terminated.
+func completedConditions(phase corev1.PodPhase) []metav1.TableRowCondition {
 	message := ""
 	switch phase {
 	case corev1.PodSucceeded:
@@ -46,33 +46,31 @@ func podEnded(phase corev1.PodPhase) []metav1.TableRowCondition {
 }
 
 func podCells(p *corev1.Pod, now clock) []any {
-	s := summary(p)
+	s := summarizePod(p)
 	ip := p.Status.PodIP
 	if ip == "" && len(p.Status.PodIPs) > 0 {
 		ip = p.Status.PodIPs[0].IP
 	}
 	return []any{
 		p.Name, fmt.Sprintf("%d/%d", s.ready, s.wanted), s.status, s.restarts.text(now), now.age(p.ObjectMeta),
-		cmp.Or(ip, "<none>"), cmp.Or(p.Spec.NodeName, "<none>"), cmp.Or(p.Status.NominatedNodeName, "<none>"), gates(p),
+		cmp.Or(ip, "<none>"), cmp.Or(p.Spec.NodeName, "<none>"), cmp.Or(p.Status.NominatedNodeName, "<none>"), readinessGatesCell(p),
 	}
 }
 
-// gates counts the readiness gates whose condition is true.
-func gates(p *corev1.Pod) string {
+func readinessGatesCell(p *corev1.Pod) string {
 	if len(p.Spec.ReadinessGates) == 0 {
 		return "<none>"
 	}
 	open := 0
 	for _, g := range p.Spec.ReadinessGates {
-		if podHas(p, g.ConditionType) {
+		if hasTrueCondition(p, g.ConditionType) {
 			open++
 		}
 	}
 	return fmt.Sprintf("%d/%d", open, len(p.Spec.ReadinessGates))
 }
 
-// podHas reports whether the Pod has the condition with status True.
-func podHas(p *corev1.Pod, t corev1.PodConditionType) bool {
+func hasTrueCondition(p *corev1.Pod, t corev1.PodConditionType) bool {
 	for _, c := range p.Status.Conditions {
 		if c.Type == t {
 			return c.Status == corev1.ConditionTrue
@@ -81,7 +79,6 @@ func podHas(p *corev1.Pod, t corev1.PodConditionType) bool {
 	return false
 }
 
-// restarts is a container restart count with the time of the last restart.
 type restarts struct {
 	count int
 	last  time.Time
@@ -107,33 +104,33 @@ type podSummary struct {
 	status        string
 	// restarts covers sidecars and regular containers. Init containers count only until the Pod is
 	// initialized.
-	restarts, ofSidecars restarts
+	restarts, sidecarRestarts restarts
 }
 
-func summary(p *corev1.Pod) podSummary {
+func summarizePod(p *corev1.Pod) podSummary {
 	s := podSummary{wanted: len(p.Spec.Containers), status: cmp.Or(p.Status.Reason, string(p.Status.Phase))}
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonSchedulingGated {
 			s.status = corev1.PodReasonSchedulingGated
 		}
 	}
-	if s.initContainers(p) || podHas(p, corev1.PodInitialized) {
-		s.containers(p)
+	if s.addInitContainers(p) || hasTrueCondition(p, corev1.PodInitialized) {
+		s.addContainers(p)
 	}
 	if p.DeletionTimestamp != nil {
 		switch {
 		case p.Status.Reason == "NodeLost": // the kubelet is not reporting, so the Pod's state is unknown
 			s.status = "Unknown"
-		case podEnded(p.Status.Phase) == nil:
+		case completedConditions(p.Status.Phase) == nil: // the Pod has not terminated
 			s.status = "Terminating"
 		}
 	}
 	return s
 }
 
-// initContainers adds the init containers to the summary, up to the first unfinished one. It
+// addInitContainers adds the init containers to the summary, up to the first unfinished one. It
 // reports whether all have finished.
-func (s *podSummary) initContainers(p *corev1.Pod) bool {
+func (s *podSummary) addInitContainers(p *corev1.Pod) bool {
 	sidecars := map[string]bool{}
 	for _, c := range p.Spec.InitContainers {
 		if deref(c.RestartPolicy, "") == corev1.ContainerRestartPolicyAlways {
@@ -144,7 +141,7 @@ func (s *podSummary) initContainers(p *corev1.Pod) bool {
 	for i, c := range p.Status.InitContainerStatuses {
 		s.restarts.add(c)
 		if sidecars[c.Name] {
-			s.ofSidecars.add(c)
+			s.sidecarRestarts.add(c)
 		}
 		if t := c.State.Terminated; t != nil && t.ExitCode == 0 {
 			continue
@@ -182,10 +179,10 @@ func terminationReason(t *corev1.ContainerStateTerminated) string {
 	return fmt.Sprintf("ExitCode:%d", t.ExitCode)
 }
 
-// containers adds the regular containers to the summary. The first one that is waiting or
+// addContainers adds the regular containers to the summary. The first one that is waiting or
 // terminated determines the status, unless others are still running.
-func (s *podSummary) containers(p *corev1.Pod) {
-	s.restarts = s.ofSidecars
+func (s *podSummary) addContainers(p *corev1.Pod) {
+	s.restarts = s.sidecarRestarts
 	running, failed := false, ""
 	for i := len(p.Status.ContainerStatuses) - 1; i >= 0; i-- {
 		c := p.Status.ContainerStatuses[i]
@@ -194,7 +191,8 @@ func (s *podSummary) containers(p *corev1.Pod) {
 		case c.State.Waiting != nil && c.State.Waiting.Reason != "":
 			s.status = c.State.Waiting.Reason
 		case c.State.Terminated != nil:
-			if s.status = terminationReason(c.State.Terminated); c.State.Terminated.ExitCode != 0 {
+			s.status = terminationReason(c.State.Terminated)
+			if c.State.Terminated.ExitCode != 0 {
 				failed = s.status
 			}
 		case c.Ready && c.State.Running != nil:
@@ -206,7 +204,7 @@ func (s *podSummary) containers(p *corev1.Pod) {
 		return
 	}
 	switch {
-	case running && podHas(p, corev1.PodReady):
+	case running && hasTrueCondition(p, corev1.PodReady):
 		s.status = "Running"
 	case failed != "":
 		s.status = failed

@@ -3,6 +3,7 @@ package table
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,17 +83,9 @@ func endpointAddresses(o *endpointsObject) string {
 		}
 		for _, p := range s.Ports {
 			for _, a := range s.Addresses {
-				all = append(all, fmt.Sprintf("%s:%d", host(a.IP), p.Port))
+				all = append(all, net.JoinHostPort(a.IP, strconv.Itoa(int(p.Port))))
 			}
 		}
 	}
 	return joinFirst(3, all, ",")
-}
-
-// host formats an IP address for use before a port.
-func host(ip string) string {
-	if strings.Contains(ip, ":") {
-		return "[" + ip + "]"
-	}
-	return ip
 }

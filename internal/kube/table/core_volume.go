@@ -1,6 +1,7 @@
 package table
 
 import (
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -70,10 +71,6 @@ func volumeMode(m *corev1.PersistentVolumeMode) string {
 
 // accessModes abbreviates the modes, each once and in a fixed order.
 func accessModes(modes []corev1.PersistentVolumeAccessMode) string {
-	has := map[corev1.PersistentVolumeAccessMode]bool{}
-	for _, m := range modes {
-		has[m] = true
-	}
 	var short []string
 	for _, m := range []struct {
 		mode corev1.PersistentVolumeAccessMode
@@ -81,7 +78,7 @@ func accessModes(modes []corev1.PersistentVolumeAccessMode) string {
 	}{
 		{corev1.ReadWriteOnce, "RWO"}, {corev1.ReadOnlyMany, "ROX"}, {corev1.ReadWriteMany, "RWX"}, {corev1.ReadWriteOncePod, "RWOP"},
 	} {
-		if has[m.mode] {
+		if slices.Contains(modes, m.mode) {
 			short = append(short, m.word)
 		}
 	}

@@ -21,7 +21,6 @@ type printerColumn struct {
 	JSONPath                        string
 }
 
-// customColumn is a custom resource column with its compiled JSONPath.
 type customColumn struct {
 	column
 	path *jsonpath.JSONPath
@@ -48,16 +47,16 @@ func Custom(definition []byte, version string) (Kind, error) {
 			continue
 		}
 		if len(v.AdditionalPrinterColumns) > 0 {
-			return custom(v.AdditionalPrinterColumns), nil
+			return customKind(v.AdditionalPrinterColumns), nil
 		}
-		return custom(d.Spec.AdditionalPrinterColumns), nil
+		return customKind(d.Spec.AdditionalPrinterColumns), nil
 	}
 	return Kind{}, i18n.Errorf("CRD %q has no version %q", d.Metadata.Name, version)
 }
 
-// custom uses the columns up to the first one with an invalid JSONPath, as API servers do
+// customKind uses the columns up to the first one with an invalid JSONPath, as API servers do
 // (k8s.io/apiextensions-apiserver pkg/registry/customresource/tableconvertor).
-func custom(printed []printerColumn) Kind {
+func customKind(printed []printerColumn) Kind {
 	if len(printed) == 0 {
 		a := age()
 		printed = []printerColumn{{Name: a.Name, Type: "date", Description: a.Description, JSONPath: ".metadata.creationTimestamp"}}
@@ -131,6 +130,7 @@ func (c customColumn) cell(content map[string]any, now clock) any {
 	return nil
 }
 
+// numeric converts a JSON number to int64 if whole is true, or else to float64. Other values give nil.
 func numeric(value any, whole bool) any {
 	switch n := value.(type) {
 	case int64:

@@ -38,7 +38,7 @@ func networking() map[string]Kind {
 			return []any{o.Name, strings.Join(o.Spec.CIDRs, ","), now.age(o.ObjectMeta)}
 		}, name(), text("CIDRs", `CIDRs defines the IP blocks in CIDR notation (e.g. "192.168.0.0/24" or "2001:db8::/64") from which to assign service cluster IPs. Max of two CIDRs is allowed, one of each IP family. This field is immutable.`), age()),
 		"IPAddress": kind(func(o *networkingv1.IPAddress, now clock) []any {
-			return []any{o.Name, parent(o.Spec.ParentRef), now.age(o.ObjectMeta)} // the age has no column in 1.36
+			return []any{o.Name, formatParentRef(o.Spec.ParentRef), now.age(o.ObjectMeta)} // the age has no column in 1.36
 		}, name(), text("ParentRef", "ParentRef references the resource that an IPAddress is attached to. An IPAddress must reference a parent object.")),
 	}
 }
@@ -50,7 +50,8 @@ func ingressHosts(rules []networkingv1.IngressRule) string {
 		if r.Host == "" {
 			continue
 		}
-		if hosts = append(hosts, r.Host); len(hosts) == 3 && i+1 < len(rules) {
+		hosts = append(hosts, r.Host)
+		if len(hosts) == 3 && i+1 < len(rules) {
 			return fmt.Sprintf("%s + %d more...", strings.Join(hosts, ","), len(rules)-3)
 		}
 	}
@@ -70,7 +71,6 @@ func ingressClassCells(o *networkingv1.IngressClass, now clock) []any {
 	}
 }
 
-// className returns the name of a class, marked if it is the default.
 func className(name string, isDefault bool) string {
 	if isDefault {
 		return name + " (default)"
@@ -78,7 +78,7 @@ func className(name string, isDefault bool) string {
 	return name
 }
 
-func parent(p *networkingv1.ParentReference) string {
+func formatParentRef(p *networkingv1.ParentReference) string {
 	if p == nil {
 		return "<none>"
 	}

@@ -8,14 +8,14 @@ import (
 func policy() map[string]Kind {
 	return map[string]Kind{
 		"PodDisruptionBudget": kind(func(o *policyv1.PodDisruptionBudget, now clock) []any {
-			return []any{o.Name, limit(o.Spec.MinAvailable), limit(o.Spec.MaxUnavailable), int64(o.Status.DisruptionsAllowed), now.age(o.ObjectMeta)}
+			return []any{o.Name, formatDisruptionLimit(o.Spec.MinAvailable), formatDisruptionLimit(o.Spec.MaxUnavailable), int64(o.Status.DisruptionsAllowed), now.age(o.ObjectMeta)}
 		}, name(), text("Min Available", "The minimum number of pods that must be available."),
 			text("Max Unavailable", "The maximum number of pods that may be unavailable."),
 			number("Allowed Disruptions", "Calculated number of pods that may be disrupted at this time."), age()),
 	}
 }
 
-func limit(l *intstr.IntOrString) string {
+func formatDisruptionLimit(l *intstr.IntOrString) string {
 	if l == nil {
 		return "N/A"
 	}

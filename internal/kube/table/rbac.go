@@ -11,10 +11,10 @@ func rbac() map[string]Kind {
 	const unresolved = " If the RoleRef cannot be resolved, the Authorizer must return an error."
 	return map[string]Kind{
 		"RoleBinding": kind(func(o *rbacv1.RoleBinding, now clock) []any {
-			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjects(o.Subjects)...)
+			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjectCells(o.Subjects)...)
 		}, bindingColumns("roleBinding", "RoleRef can reference a Role in the current namespace or a ClusterRole in the global namespace."+unresolved)...),
 		"ClusterRoleBinding": kind(func(o *rbacv1.ClusterRoleBinding, now clock) []any {
-			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjects(o.Subjects)...)
+			return append([]any{o.Name, o.RoleRef.Kind + "/" + o.RoleRef.Name, now.age(o.ObjectMeta)}, subjectCells(o.Subjects)...)
 		}, bindingColumns("clusterRoleBinding", "RoleRef can only reference a ClusterRole in the global namespace."+unresolved)...),
 	}
 }
@@ -26,8 +26,7 @@ func bindingColumns(binding, role string) []column {
 	}
 }
 
-// subjects returns the cells for users, groups and service accounts.
-func subjects(all []rbacv1.Subject) []any {
+func subjectCells(all []rbacv1.Subject) []any {
 	var users, groups, accounts []string
 	for _, s := range all {
 		switch s.Kind {

@@ -62,10 +62,12 @@ func poolRequestCells(o *resourcev1alpha3.ResourcePoolStatusRequest, now clock) 
 	status, completed := "Pending", "<none>"
 	answer := deref(o.Status, resourcev1alpha3.ResourcePoolStatusRequestStatus{})
 	for _, c := range answer.Conditions {
-		if c.Status != metav1.ConditionTrue || c.Type != resourcev1alpha3.ResourcePoolStatusRequestConditionComplete && c.Type != resourcev1alpha3.ResourcePoolStatusRequestConditionFailed {
+		finished := c.Type == resourcev1alpha3.ResourcePoolStatusRequestConditionComplete || c.Type == resourcev1alpha3.ResourcePoolStatusRequestConditionFailed
+		if !finished || c.Status != metav1.ConditionTrue {
 			continue
 		}
-		if status = c.Type; status == resourcev1alpha3.ResourcePoolStatusRequestConditionComplete {
+		status = c.Type
+		if status == resourcev1alpha3.ResourcePoolStatusRequestConditionComplete {
 			completed = now.since(c.LastTransitionTime.Time)
 		}
 		break

@@ -53,11 +53,11 @@ func podGroupCells(o *podGroup, now clock) []any {
 			status = c.Reason
 			break
 		}
-		if c.Type != "PodGroupScheduled" {
-			continue
-		}
-		if status = "Unschedulable"; c.Status == metav1.ConditionTrue {
+		switch {
+		case c.Type == "PodGroupScheduled" && c.Status == metav1.ConditionTrue:
 			status = "Scheduled"
+		case c.Type == "PodGroupScheduled":
+			status = "Unschedulable"
 		}
 	}
 	return []any{o.Name, policy, workload, status, now.age(o.ObjectMeta)}

@@ -49,14 +49,14 @@ type Kind struct {
 // For returns the table format for a built-in kind. As in an API server, a kind that is unknown or
 // has no columns of its own shows only name and creation time.
 func For(k schema.GroupKind) Kind {
-	if found, ok := group(k.Group)[k.Kind]; ok {
+	if found, ok := kindsInGroup(k.Group)[k.Kind]; ok {
 		return found
 	}
 	return defaultKind()
 }
 
-// group returns the kinds in an API group that have their own columns.
-func group(name string) map[string]Kind {
+// kindsInGroup returns the kinds in an API group that have their own columns.
+func kindsInGroup(name string) map[string]Kind {
 	switch name {
 	case "":
 		return core()
@@ -141,7 +141,7 @@ func (k Kind) metadataRow(obj runtime.Object, now clock) metav1.TableRow {
 		case "Age":
 			cells[i] = now.since(m.GetCreationTimestamp().Time)
 		case "Created At":
-			cells[i] = created(m)
+			cells[i] = formatCreated(m)
 		default:
 			cells[i] = "<unknown>"
 		}
@@ -170,7 +170,7 @@ func (k Kind) rowObject(obj runtime.Object, include metav1.IncludeObjectPolicy) 
 
 // kind returns a Kind whose objects are converted to T, and whose cells come from the cells function.
 func kind[T any](cells func(*T, clock) []any, columns ...column) Kind {
-	return kindOf(read[T], cells, columns...)
+	return kindOf(convertTo[T], cells, columns...)
 }
 
 // kindOf is like kind, but with a custom conversion.
@@ -184,9 +184,9 @@ func kindOf[T any](read func(runtime.Object) (*T, error), cells func(*T, clock) 
 	}}
 }
 
-// read converts obj to T. An object of another type is converted through JSON, in which the
+// convertTo converts obj to T. An object of another type is converted through JSON, in which the
 // versions of a kind differ little.
-func read[T any](obj runtime.Object) (*T, error) {
+func convertTo[T any](obj runtime.Object) (*T, error) {
 	if o, ok := any(obj).(*T); ok {
 		return o, nil
 	}
@@ -209,11 +209,11 @@ func defaultKind() Kind {
 		if err != nil {
 			return metav1.TableRow{}, err
 		}
-		return metav1.TableRow{Cells: []any{m.GetName(), created(m)}}, nil
+		return metav1.TableRow{Cells: []any{m.GetName(), formatCreated(m)}}, nil
 	}
 	return Kind{columns: []column{name(), {Name: "Created At", Type: "date", Description: age().Description}}, row: row}
 }
 
-func created(m metav1.Object) string {
+func formatCreated(m metav1.Object) string {
 	return m.GetCreationTimestamp().UTC().Format(time.RFC3339)
 }

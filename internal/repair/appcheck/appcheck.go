@@ -52,10 +52,10 @@ func (r Result) Text() i18n.Text {
 // Check runs the application's check in each of its pods.
 func Check(ctx context.Context, c *client.Client, a cluster.Application) Result {
 	r := Result{Name: a.Name, Priority: a.Priority, Owner: a.Owner}
-	at := edit.Ref{Resource: "pods", Namespace: a.Namespace}
-	listing, cancel := context.WithTimeout(ctx, 30*time.Second)
+	podRef := edit.Ref{Resource: "pods", Namespace: a.Namespace}
+	listCtx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	pods, err := c.List(listing, at.Collection()+"?"+url.Values{"labelSelector": {a.Selector}, "fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}}.Encode())
+	pods, err := c.List(listCtx, podRef.Collection()+"?"+url.Values{"labelSelector": {a.Selector}, "fieldSelector": {"status.phase!=Succeeded,status.phase!=Failed"}}.Encode())
 	pods = slices.DeleteFunc(pods, func(p edit.Object) bool { return edit.Get(p, "metadata", "deletionTimestamp") != nil })
 	if len(pods) == 0 {
 		r.SaidText = i18n.ErrorText(cmp.Or(err, i18n.Errorf("no pod in namespace %s matches %s", a.Namespace, a.Selector)))
@@ -65,12 +65,12 @@ func Check(ctx context.Context, c *client.Client, a cluster.Application) Result 
 	r.Well = true
 	var lines []i18n.Text
 	for _, pod := range pods {
-		at.Name = edit.Text(pod, "metadata", "name")
-		output, err := checkPod(ctx, c, a, at.Path(), pod)
+		podRef.Name = edit.Text(pod, "metadata", "name")
+		output, err := checkPod(ctx, c, a, podRef.Path(), pod)
 		if err == nil && !strings.Contains(output, a.Want) {
 			err = i18n.Errorf("output does not contain %q", a.Want)
 		}
-		line := i18n.Textf("%s: %s", at.Name, describe(output, err))
+		line := i18n.Textf("%s: %s", podRef.Name, describe(output, err))
 		r.Well, r.Said, lines = r.Well && err == nil, append(r.Said, line.String()), append(lines, line)
 	}
 	r.SaidText = i18n.Join(lines, "; ")
@@ -80,12 +80,12 @@ func Check(ctx context.Context, c *client.Client, a cluster.Application) Result 
 // describe summarizes one pod's check. If a command failed and printed something, its output
 // replaces the error, which would only give the exit code.
 func describe(output string, err error) i18n.Text {
-	output = tail(output)
+	output = outputTail(output)
 	if err == nil || output != "" && errors.As(err, new(client.ExitError)) {
 		return i18n.Verbatim(cmp.Or(output, "ok"))
 	}
 	cause := i18n.ErrorText(err)
-	if short := tail(err.Error()); short != cause.String() {
+	if short := outputTail(err.Error()); short != cause.String() {
 		cause = i18n.Verbatim(short)
 	}
 	if output == "" {
@@ -106,10 +106,10 @@ func checkPod(ctx context.Context, c *client.Client, a cluster.Application, path
 	if all := edit.List(pod, "spec", "containers"); name == "" && len(all) > 0 {
 		name = edit.Text(all[0], "name")
 	}
-	return c.Exec(ctx, path, name, command(a))
+	return c.Exec(ctx, path, name, checkCommand(a))
 }
 
-func command(a cluster.Application) []string {
+func checkCommand(a cluster.Application) []string {
 	switch a.Kind {
 	case cluster.AppPostgreSQL:
 		return []string{"sh", "-c", postgresql}
@@ -119,8 +119,8 @@ func command(a cluster.Application) []string {
 	return a.Command
 }
 
-// tail returns the end of a command's output as a single line.
-func tail(output string) string {
+// outputTail returns the end of a command's output as a single line.
+func outputTail(output string) string {
 	r := []rune(strings.Join(strings.Fields(output), " "))
 	if len(r) > 300 {
 		return "…" + string(r[len(r)-300:])

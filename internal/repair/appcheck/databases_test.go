@@ -69,7 +69,7 @@ func (s *server) start(line, ready string) (stop func()) {
 // assertCheck runs the check script as a pod would, and checks its result and output.
 func (s *server) assertCheck(kind cluster.ApplicationKind, well bool, want string, env ...string) {
 	s.Helper()
-	out, err := s.command(command(cluster.Application{Kind: kind})[2], env...).CombinedOutput()
+	out, err := s.command(checkCommand(cluster.Application{Kind: kind})[2], env...).CombinedOutput()
 	if (err == nil) != well || !strings.Contains(string(out), want) {
 		s.Errorf("got error %v, want success=%v and output with %q\n%s", err, well, want, out)
 	}

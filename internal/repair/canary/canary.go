@@ -74,29 +74,30 @@ func (w Way) testAll(ctx context.Context) Result {
 		layer   kube.Layer
 		address string
 	}{{kube.LayerProxy, w.Service}, {kube.LayerDNS, w.DNS}, {kube.LayerIngress, w.Ingress}} {
-		failed := make([]error, tries)
+		errs := make([]error, tries)
 		var wg sync.WaitGroup
 		for i := 0; i < tries && leg.address != ""; i++ {
-			wg.Go(func() { failed[i] = w.try(ctx, leg.address) })
+			wg.Go(func() { errs[i] = w.try(ctx, leg.address) })
 		}
 		wg.Wait()
-		switch err := cmp.Or(failed...); {
-		case leg.layer == kube.LayerIngress && errors.Is(err, errGuarded):
+		switch err := cmp.Or(errs...); {
+		case leg.layer == kube.LayerIngress && errors.Is(err, errPlainHTTPRejected):
 			w.Ingress = ""
 		case err != nil:
-			return Result{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(failed, nil)}
+			return Result{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(errs, nil)}
 		}
 	}
 	return Result{Way: w}
 }
 
-// errGuarded means that a server requires HTTPS, a login, the PROXY protocol or another source address.
-var errGuarded = i18n.Errorf("plain HTTP requests are rejected")
+// errPlainHTTPRejected means that a server requires HTTPS, a login, the PROXY protocol or another source address.
+var errPlainHTTPRejected = i18n.Errorf("plain HTTP requests are rejected")
 
+// try sends one request through address, and returns nil if this canary answers it.
 func (w Way) try(ctx context.Context, address string) error {
 	switch status, body, err := get(ctx, "http://"+address, w.host(), 3*time.Second); {
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), status >= 300 && status < 500 && status != http.StatusNotFound:
-		return i18n.Errorf("%s: %w", address, errGuarded)
+		return i18n.Errorf("%s: %w", address, errPlainHTTPRejected)
 	case err == nil && string(body) != w.Name:
 		return i18n.Errorf("%s responded with status %d, but the response is not from the canary", address, status)
 	default:
@@ -107,25 +108,25 @@ func (w Way) try(ctx context.Context, address string) error {
 func (w Way) host() string { return w.Name + ".invalid" }
 
 // Ask runs the tests in the canary pod at address.
-func Ask(ctx context.Context, address string) (w Result) {
+func Ask(ctx context.Context, address string) (result Result) {
 	_, body, err := get(ctx, "http://"+address+"/walk", "", 12*time.Second)
-	if err = cmp.Or(err, json.Unmarshal(body, &w)); err != nil {
+	if err = cmp.Or(err, json.Unmarshal(body, &result)); err != nil {
 		return Result{Broken: kube.LayerNetwork, Why: err.Error(), WhyText: i18n.ErrorText(err)}
 	}
-	return w
+	return result
 }
 
-func get(ctx context.Context, at, name string, limit time.Duration) (int, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func get(ctx context.Context, url, hostHeader string, timeout time.Duration) (int, []byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return 0, nil, err
 	}
-	req.Host = name
+	req.Host = hostHeader
 	res, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
-		return 0, nil, i18n.Errorf("%s: %w", at, err)
+		return 0, nil, i18n.Errorf("%s: %w", url, err)
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))

@@ -19,12 +19,12 @@ func NewCA(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 	if err != nil {
 		return pki.Pair{}, err
 	}
-	name, _, _ := strings.Cut(old.Subject.CommonName, " of 2")
+	name, _, _ := strings.Cut(old.Subject.CommonName, " of 2") // drops the time that an earlier call added
 	c := &x509.Certificate{Subject: pkix.Name{CommonName: name + " of " + now.UTC().Format(time.DateTime), Organization: old.Subject.Organization},
 		NotBefore: now.Add(-backdate), NotAfter: now.Add(10 * year), IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign}
 	der, err := x509.CreateCertificate(rand.Reader, c, c, key.Public(), key)
-	private, failed := keyPEM(key)
-	return pki.Pair{Cert: PEM(der), Key: private}, errors.Join(err, failed)
+	private, keyErr := keyPEM(key)
+	return pki.Pair{Cert: PEM(der), Key: private}, errors.Join(err, keyErr)
 }
 
 // CrossSign signs another CA's certificate, so that clients that trust only s accept that CA's servers.

@@ -3,6 +3,7 @@
 package certs
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -77,7 +78,7 @@ type User struct {
 	Program string `json:"program"`
 	// Reloads is true if the component picks up a renewed certificate without a restart.
 	Reloads bool `json:"reloads"`
-	// Former is true if the component still uses the previous certificate and needs a restart.
+	// NeedsRestart is true if the component still uses the previous certificate and needs a restart.
 	Former bool `json:"former,omitempty"`
 }
 
@@ -90,7 +91,7 @@ type Port struct {
 	// File is the path of the certificate that the port should present. It is empty if the
 	// component generates its own.
 	File string `json:"file,omitempty"`
-	// Former is true if the port presents a different certificate than the one in the file.
+	// Outdated is true if the port presents a different certificate than the one in the file.
 	Former bool `json:"former,omitempty"`
 }
 
@@ -110,10 +111,7 @@ func (u Unread) Explain() i18n.Text { return i18n.Recorded(u.Why, u.WhyText) }
 
 // RealPath returns the path of the certificate's file, after following symbolic links.
 func (c Certificate) RealPath() string {
-	if c.File != "" {
-		return c.File
-	}
-	return c.Source
+	return cmp.Or(c.File, c.Source)
 }
 
 // CA reports whether c is a CA certificate.
@@ -131,7 +129,7 @@ func (l List) State(c cluster.Certificate, within time.Duration) pki.State {
 	return pki.ValidityAt(c, l.At, within)
 }
 
-// Restart returns the components that still use a replaced certificate, or an expired one that they
+// ProgramsToRestart returns the components that still use a replaced certificate, or an expired one that they
 // generated themselves, in the order in which to restart them.
 func (l List) Restart() []string {
 	var out []string
@@ -153,12 +151,11 @@ func (l List) Restart() []string {
 			add(p.Program)
 		}
 	}
-	slices.SortFunc(out, func(a, b string) int { return order(a) - order(b) })
+	slices.SortFunc(out, func(a, b string) int { return startOrder(a) - startOrder(b) })
 	return out
 }
 
-// order returns a component's position in the control plane's start order.
-func order(program string) int {
+func startOrder(program string) int {
 	return slices.Index([]string{programEtcd, programAPIServer, programControllers, programScheduler, programKubelet}, program)
 }
 

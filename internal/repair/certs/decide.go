@@ -20,7 +20,7 @@ type Renewal struct {
 	// Key is the path of the private key. It equals Path if one file holds both, and is empty for
 	// a kubeconfig.
 	Key string `json:"key,omitempty"`
-	// Own is true if a component generated the certificate itself, so there is no CA to sign with.
+	// SelfSigned is true if a component generated the certificate itself, so there is no CA to sign with.
 	Own bool `json:"own,omitempty"`
 	// Signer and SignerKey are the paths of the CA's certificate and key on the signing host.
 	Signer    string `json:"signer,omitempty"`
@@ -31,7 +31,7 @@ type Renewal struct {
 	Lifetime cluster.Duration `json:"lifetime,omitzero"`
 	// Old is the current certificate in DER. It is set if another host signs.
 	Old []byte `json:"old,omitempty"`
-	// As replaces the common name. It is used to issue a certificate for the kubelet of an
+	// CommonName replaces the common name. It is used to issue a certificate for the kubelet of an
 	// unreachable host.
 	As string `json:"as,omitempty"`
 }
@@ -44,7 +44,7 @@ type Task struct {
 	From string
 	// Restart lists the components that do not reload the new files, in restart order.
 	Restart []string
-	// Unseen is true if Host was unreachable. Its new files then stay on From.
+	// Unreachable is true if Host was unreachable. Its new files then stay on From.
 	Unseen bool
 }
 
@@ -102,7 +102,7 @@ func (r Refusal) Text() i18n.Text {
 type Decision struct {
 	Tasks    []Task
 	Refusals []Refusal
-	// Left are the skipped files, with the reasons.
+	// Skipped are the skipped files, with the reasons.
 	Left []Refusal
 }
 
@@ -110,23 +110,23 @@ type Decision struct {
 // It skips hosts without a list; the caller reports those.
 func Decide(hosts []HostReport, within time.Duration) Decision {
 	d := decider{hosts: hosts, within: within}
-	for _, m := range hosts {
-		if m.List == nil {
+	for _, report := range hosts {
+		if report.List == nil {
 			continue
 		}
-		if off := time.Duration(m.Behind); off.Abs() > MaxClockSkew {
-			d.refuse(WrongClock, m, off.Abs().String()) // with a wrong clock, expiry cannot be determined
+		if off := time.Duration(report.Behind); off.Abs() > MaxClockSkew {
+			d.refuse(WrongClock, report, off.Abs().String()) // with a wrong clock, expiry cannot be determined
 		}
-		for _, u := range m.Unread {
+		for _, u := range report.Unread {
 			if u.Denied {
-				d.addRefusal(Refusal{Reason: Denied, Host: m.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
+				d.addRefusal(Refusal{Reason: Denied, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			} else {
-				d.out.Left = append(d.out.Left, Refusal{Reason: Missing, Host: m.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
+				d.out.Left = append(d.out.Left, Refusal{Reason: Missing, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			}
 		}
-		for _, c := range m.Certificates {
+		for _, c := range report.Certificates {
 			if !c.CA() {
-				d.decideLeaf(m, c)
+				d.decideLeaf(report, c)
 			}
 		}
 	}
@@ -155,42 +155,42 @@ func (d *decider) addRefusal(r Refusal) {
 
 // decideLeaf plans the renewal of a leaf certificate if it is due, or records why it cannot be
 // renewed.
-func (d *decider) decideLeaf(m HostReport, c Certificate) {
-	state := m.State(c.Certificate, d.within)
+func (d *decider) decideLeaf(report HostReport, c Certificate) {
+	state := report.State(c.Certificate, d.within)
 	due := state == pki.Expired || state == pki.Expiring
-	if why := d.skipReason(m, c); why != "" {
+	if why := d.skipReason(report, c); why != "" {
 		if due {
-			d.out.Left = append(d.out.Left, Refusal{Reason: why, Host: m.Host, Args: []string{c.Source}})
+			d.out.Left = append(d.out.Left, Refusal{Reason: why, Host: report.Host, Args: []string{c.Source}})
 		}
 		return
 	}
 	if state == pki.NotYetValid {
-		d.refuse(NotYet, m, c.Source, c.NotBefore.Format(time.RFC3339))
+		d.refuse(NotYet, report, c.Source, c.NotBefore.Format(time.RFC3339))
 		return
 	}
-	r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, Own: c.SelfSigned, Lifetime: d.validity(m)}
-	from := m.Host
+	r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, Own: c.SelfSigned, Lifetime: d.validity(report)}
+	signingHost := report.Host
 	if !r.Own {
-		host, ca, ok := d.signer(m, c)
+		host, ca, ok := d.findSigner(report, c)
 		switch {
 		case !ok:
-			return // signer recorded a refusal: an invalid CA blocks the renewal even if c is not due
+			return // findSigner recorded a refusal: an invalid CA blocks the renewal even if c is not due
 		case !due:
 			return
 		case host == "":
-			d.refuse(NoKey, m, c.Source, c.Issuer)
+			d.refuse(NoKey, report, c.Source, c.Issuer)
 			return
 		}
-		r.Signer, r.SignerKey, from = ca.RealPath(), ca.Key, host
+		r.Signer, r.SignerKey, signingHost = ca.RealPath(), ca.Key, host
 	}
 	if c.Embedded {
 		r.Key = ""
 	}
-	if from != m.Host {
+	if signingHost != report.Host {
 		r.Old = c.DER
 	}
 	if due {
-		d.addRenewal(m.Host, from, r, c.Users)
+		d.addRenewal(report.Host, signingHost, r, c.Users)
 	}
 }
 
@@ -206,7 +206,7 @@ func (d *decider) skipReason(m HostReport, c Certificate) Reason {
 		return ""
 	}
 	refusals := d.out.Refusals
-	host, _, ok := d.signer(m, c)
+	host, _, ok := d.findSigner(m, c)
 	d.out.Refusals = refusals // an unused certificate must not block the renewal
 	if !ok || host == "" {
 		return Foreign
@@ -225,34 +225,35 @@ func (d *decider) validity(m HostReport) cluster.Duration {
 	return 0
 }
 
-// signer finds the valid CA that signed c, and a host with its private key, preferring m. host is
-// empty if none has the key. If the CA is expired or not valid yet, signer records a refusal and
+// findSigner finds the valid CA that signed c, and a host with its private key, preferring the host of m. host is
+// empty if none has the key. If the CA is expired or not valid yet, findSigner records a refusal and
 // returns false.
-func (d *decider) signer(m HostReport, c Certificate) (host string, ca Certificate, ok bool) {
-	var bad *Refusal
-	for _, o := range append([]HostReport{m}, d.hosts...) {
-		if o.List == nil {
+func (d *decider) findSigner(m HostReport, c Certificate) (host string, ca Certificate, ok bool) {
+	var invalidCA *Refusal
+	for _, report := range append([]HostReport{m}, d.hosts...) {
+		if report.List == nil {
 			continue
 		}
-		for _, a := range o.Certificates {
-			if !a.CA() || c.SignerPublicKey == "" || a.PublicKey != c.SignerPublicKey {
+		for _, candidate := range report.Certificates {
+			if !candidate.CA() || c.SignerPublicKey == "" || candidate.PublicKey != c.SignerPublicKey {
 				continue
 			}
-			switch o.State(a.Certificate, 0) {
+			switch report.State(candidate.Certificate, 0) {
 			case pki.Expired:
-				bad = cmp.Or(bad, &Refusal{Reason: CAExpired, Host: o.Host, Args: []string{a.Source, a.NotAfter.Format(time.RFC3339)}})
+				invalidCA = cmp.Or(invalidCA, &Refusal{Reason: CAExpired, Host: report.Host, Args: []string{candidate.Source, candidate.NotAfter.Format(time.RFC3339)}})
 				continue
 			case pki.NotYetValid:
-				bad = cmp.Or(bad, &Refusal{Reason: CANotYet, Host: o.Host, Args: []string{a.Source, a.NotBefore.Format(time.RFC3339)}})
+				invalidCA = cmp.Or(invalidCA, &Refusal{Reason: CANotYet, Host: report.Host, Args: []string{candidate.Source, candidate.NotBefore.Format(time.RFC3339)}})
 				continue
 			}
-			if ok = true; a.Key != "" {
-				return o.Host, a, true
+			ok = true
+			if candidate.Key != "" {
+				return report.Host, candidate, true
 			}
 		}
 	}
-	if !ok && bad != nil {
-		d.refuse(bad.Reason, HostReport{Host: bad.Host}, bad.Args...)
+	if !ok && invalidCA != nil {
+		d.refuse(invalidCA.Reason, HostReport{Host: invalidCA.Host}, invalidCA.Args...)
 		return "", ca, false
 	}
 	return "", ca, true
@@ -273,9 +274,10 @@ func (d *decider) addRenewal(host, from string, r Renewal, users []User) {
 		t.Files = append(t.Files, r)
 	}
 	for _, u := range users {
-		if u.Program != programSalvor && (!u.Reloads || r.Own) && !slices.Contains(t.Restart, u.Program) {
+		needsRestart := !u.Reloads || r.Own
+		if u.Program != programSalvor && needsRestart && !slices.Contains(t.Restart, u.Program) {
 			t.Restart = append(t.Restart, u.Program)
 		}
 	}
-	slices.SortFunc(t.Restart, func(a, b string) int { return cmp.Compare(order(a), order(b)) })
+	slices.SortFunc(t.Restart, func(a, b string) int { return cmp.Compare(startOrder(a), startOrder(b)) })
 }

@@ -22,7 +22,7 @@ import (
 // resolve returns the path that a symbolic link leads to.
 func (r *reader) resolve(path string) string {
 	for range 10 {
-		to, err := os.Readlink(r.at(path))
+		to, err := os.Readlink(r.underRoot(path))
 		if err != nil {
 			break
 		}
@@ -37,14 +37,14 @@ func (r *reader) resolve(path string) string {
 // read returns a file's content and its real path.
 func (r *reader) read(path string) (data []byte, real string, err error) {
 	real = r.resolve(path)
-	info, err := os.Stat(r.at(real))
+	info, err := os.Stat(r.underRoot(real))
 	if err != nil {
 		return nil, real, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxFile {
 		return nil, real, i18n.Errorf("%s is not a certificate file", real)
 	}
-	data, err = os.ReadFile(r.at(real))
+	data, err = os.ReadFile(r.underRoot(real))
 	return data, real, err
 }
 
@@ -53,9 +53,9 @@ func digest(data []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// file adds the certificates in a file: all of them for a CA bundle, and otherwise only the first,
+// addFile adds the certificates in a file: all of them for a CA bundle, and otherwise only the first,
 // which is the leaf.
-func (r *reader) file(path, key string, u User) {
+func (r *reader) addFile(path, key string, u User) {
 	if r.addUser(path, u) {
 		return
 	}
@@ -73,20 +73,20 @@ func (r *reader) file(path, key string, u User) {
 		all = all[:1]
 	}
 	for _, c := range all {
-		made := Certificate{Digest: digest(data), Key: r.keyOf(c, real, key)}
-		if made.Key == "" && key != "" && !c.IsCA {
-			made.Key, made.WrongKey = r.resolve(key), true
+		entry := Certificate{Digest: digest(data), Key: r.keyOf(c, real, key)}
+		if entry.Key == "" && key != "" && !c.IsCA {
+			entry.Key, entry.WrongKey = r.resolve(key), true
 		}
 		if real != path {
-			made.File = real
+			entry.File = real
 		}
-		r.addCertificate(c, path, real, made, u)
+		r.addCertificate(c, path, real, entry, u)
 	}
 }
 
 // addUser adds a user to a file that is already listed under any path, and reports whether it is.
 func (r *reader) addUser(path string, u User) bool {
-	known := r.find(path)
+	known := r.indexesOf(path)
 	for _, i := range known {
 		users := &r.list.Certificates[i].Users
 		if u.Program == "" || slices.ContainsFunc(*users, func(o User) bool { return o.Program == u.Program }) {
@@ -97,9 +97,9 @@ func (r *reader) addUser(path string, u User) bool {
 	return len(known) > 0
 }
 
-// find returns the list indexes of a file's certificates.
-func (r *reader) find(path string) []int {
-	info, err := os.Stat(r.at(r.resolve(path)))
+// indexesOf returns the list indexes of a file's certificates.
+func (r *reader) indexesOf(path string) []int {
+	info, err := os.Stat(r.underRoot(r.resolve(path)))
 	if err != nil {
 		return nil
 	}
@@ -112,19 +112,20 @@ func (r *reader) find(path string) []int {
 	return out
 }
 
-func (r *reader) addCertificate(c *x509.Certificate, path, real string, made Certificate, u User) {
-	info, err := os.Stat(r.at(real))
+// addCertificate completes entry from c and lists it. path is the configured file, and real its link target.
+func (r *reader) addCertificate(c *x509.Certificate, path, real string, entry Certificate, u User) {
+	info, err := os.Stat(r.underRoot(real))
 	if err != nil {
 		r.recordUnread(path, err)
 		return
 	}
-	made.Certificate = pki.Describe(c, path, useOf(c))
-	made.PublicKey = digest(c.RawSubjectPublicKeyInfo)
-	made.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || strings.Contains(c.Issuer.CommonName, throwawayCAMarker)
+	entry.Certificate = pki.Describe(c, path, useOf(c))
+	entry.PublicKey = digest(c.RawSubjectPublicKeyInfo)
+	entry.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || strings.Contains(c.Issuer.CommonName, throwawayCAMarker)
 	if u.Program != "" {
-		made.Users = []User{u}
+		entry.Users = []User{u}
 	}
-	r.list.Certificates = append(r.list.Certificates, made)
+	r.list.Certificates = append(r.list.Certificates, entry)
 	r.parsed, r.infos = append(r.parsed, c), append(r.infos, info)
 }
 
@@ -140,26 +141,22 @@ func useOf(c *x509.Certificate) string {
 
 // keyOf returns the path of a certificate's private key. It tries the configured key file, the
 // certificate's own file, and files named after it.
-func (r *reader) keyOf(c *x509.Certificate, path, named string) string {
+func (r *reader) keyOf(c *x509.Certificate, path, configuredKey string) string {
 	base := strings.TrimSuffix(path, filepath.Ext(path))
-	for _, candidate := range []string{named, path, base + ".key", base + "-key.pem", base + ".key.pem"} {
+	for _, candidate := range []string{configuredKey, path, base + ".key", base + "-key.pem", base + ".key.pem"} {
 		if candidate == "" {
 			continue
 		}
-		data, real, err := r.read(candidate)
-		if err != nil {
-			continue
-		}
-		if key, err := privateKey(data); err == nil && samePublic(key.Public(), c.PublicKey) {
+		if data, real, err := r.read(candidate); err == nil && HoldsKey(data, c) {
 			return real
 		}
 	}
 	return ""
 }
 
-// kubeconfig adds the client certificate of a kubeconfig's current user. own is false for a user's
+// addKubeconfig adds the client certificate of a kubeconfig's current user. ofCluster is false for a user's
 // personal kubeconfig, which may be for another cluster and is added only if a known CA signed it.
-func (r *reader) kubeconfig(path string, p node.Program, own bool) {
+func (r *reader) addKubeconfig(path string, p node.Program, ofCluster bool) {
 	u := User{}
 	if p.Name != "" {
 		u = r.startupUser(path, p)
@@ -174,15 +171,15 @@ func (r *reader) kubeconfig(path string, p node.Program, own bool) {
 	}
 	access, err := kubeconfig.Read(path, data)
 	if err != nil {
-		if own {
+		if ofCluster {
 			r.recordUnread(path, err)
 		}
 		return
 	}
 	if len(access.Client) == 0 {
-		if access.ClientFile != "" && own {
+		if access.ClientFile != "" && ofCluster {
 			u.Former, u.Reloads = false, p.Name != programKubelet // client-go reloads certificate files (transport.go, loadTLSFiles)
-			r.file(access.ClientFile, "", u)
+			r.addFile(access.ClientFile, "", u)
 		}
 		return // no embedded certificate: it uses a file, a token or a credential plugin
 	}
@@ -191,19 +188,20 @@ func (r *reader) kubeconfig(path string, p node.Program, own bool) {
 		r.recordUnread(path, err)
 		return
 	}
-	if !own && !slices.ContainsFunc(r.parsed, func(ca *x509.Certificate) bool { return ca.IsCA && all[0].CheckSignatureFrom(ca) == nil }) {
+	if !ofCluster && !slices.ContainsFunc(r.parsed, func(ca *x509.Certificate) bool { return ca.IsCA && all[0].CheckSignatureFrom(ca) == nil }) {
 		return
 	}
-	if !own && !embedsKey(data, all[0]) { // otherwise anyone could paste in a certificate and be issued a key for it
+	if !ofCluster && !embedsKey(data, all[0]) { // otherwise anyone could paste in a certificate and be issued a key for it
 		return
 	}
-	made := Certificate{Digest: digest(data), Embedded: true, Key: real}
+	entry := Certificate{Digest: digest(data), Embedded: true, Key: real}
 	if real != path {
-		made.File = real
+		entry.File = real
 	}
-	r.addCertificate(all[0], path, real, made, u)
+	r.addCertificate(all[0], path, real, entry, u)
 }
 
+// embedsKey reports whether a kubeconfig contains the private key of c.
 func embedsKey(kubeconfig []byte, c *x509.Certificate) bool {
 	return slices.ContainsFunc(regexp.MustCompile(`client-key-data"?:\s*["']?([\w+/=]+)`).FindAllSubmatch(kubeconfig, -1), func(found [][]byte) bool {
 		key, err := base64.StdEncoding.AppendDecode(nil, found[1])

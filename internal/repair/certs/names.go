@@ -50,17 +50,17 @@ func (s Signer) AddNames(file []byte, names []string) ([]byte, error) {
 
 // Sibling issues a certificate like another host's, for a new key. rename supplies the new
 // common name, and the alternative names to add.
-func (s Signer) Sibling(of *x509.Certificate, rename map[string]string, now time.Time) (pki.Pair, error) {
-	like, subject := *of, of.Subject
+func (s Signer) Sibling(model *x509.Certificate, rename map[string]string, now time.Time) (pki.Pair, error) {
+	template, subject := *model, model.Subject
 	subject.CommonName = cmp.Or(rename[subject.CommonName], subject.CommonName)
 	var err error
-	if like.RawSubject, err = asn1.Marshal(subject.ToRDNSequence()); err != nil {
+	if template.RawSubject, err = asn1.Marshal(subject.ToRDNSequence()); err != nil {
 		return pki.Pair{}, err
 	}
-	like.Extensions = withoutNames(of.Extensions)
-	p, err := s.Successor(&like, now, Lifetime(of, s.Certificate, 0))
-	names := slices.Clone(of.DNSNames)
-	for _, ip := range of.IPAddresses {
+	template.Extensions = withoutNames(model.Extensions)
+	p, err := s.Successor(&template, now, Lifetime(model, s.Certificate, 0))
+	names := slices.Clone(model.DNSNames)
+	for _, ip := range model.IPAddresses {
 		names = append(names, ip.String())
 	}
 	if err != nil || len(names) == 0 {

@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/url"
@@ -19,7 +20,6 @@ const reloadDelay = 90 * time.Second
 // tlsEndpoint is a URL that a component serves, with the certificate file that it should present.
 type tlsEndpoint struct{ program, url, file string }
 
-// tlsEndpoints returns a component's TLS endpoints.
 func tlsEndpoints(p node.Program) []tlsEndpoint {
 	var out []tlsEndpoint
 	if p.Name == programEtcd {
@@ -32,24 +32,18 @@ func tlsEndpoints(p node.Program) []tlsEndpoint {
 		}
 		return out
 	}
-	port, usual := p.Flags["secure-port"], map[string]string{programAPIServer: "6443", programControllers: "10257", programScheduler: "10259", programKubelet: "10250"}
+	port, host := p.Flags["secure-port"], p.Flags["bind-address"]
 	if p.Name == programKubelet {
-		port = p.Flags["port"]
+		port, host = p.Flags["port"], p.Flags["address"]
 	}
-	if port == "" {
-		port = usual[p.Name]
-	}
+	defaultPorts := map[string]string{programAPIServer: "6443", programControllers: "10257", programScheduler: "10259", programKubelet: "10250"}
+	port = cmp.Or(port, defaultPorts[p.Name])
 	if port == "" || port == "0" {
 		return nil
-	}
-	host := p.Flags["bind-address"]
-	if p.Name == programKubelet {
-		host = p.Flags["address"]
 	}
 	return []tlsEndpoint{{p.Name, localURL(host, port), p.Flags["tls-cert-file"]}}
 }
 
-// localURL returns the URL of a port on this host.
 func localURL(host, port string) string {
 	switch host {
 	case "", "0.0.0.0", "::":
@@ -58,9 +52,9 @@ func localURL(host, port string) string {
 	return "https://" + net.JoinHostPort(host, port)
 }
 
-// ports records the certificates that are actually served. It omits ports that do not respond;
+// probePorts records the certificates that are actually served. It omits ports that do not respond;
 // other checks report whether a component is running.
-func (r *reader) ports(ctx context.Context, programs []node.Program) {
+func (r *reader) probePorts(ctx context.Context, programs []node.Program) {
 	var all []tlsEndpoint
 	seen := map[string]bool{}
 	for _, p := range programs {
@@ -86,18 +80,18 @@ func (r *reader) ports(ctx context.Context, programs []node.Program) {
 	wg.Wait()
 	for i, p := range found {
 		if p != nil {
-			r.compare(p, all[i].file)
+			r.compareWithFile(p, all[i].file)
 			r.list.Ports = append(r.list.Ports, *p)
 		}
 	}
 }
 
-// compare compares the certificate that a port presents with the one in its file.
-func (r *reader) compare(p *Port, file string) {
+// compareWithFile sets the port's file, and marks the port if it presents another certificate than that file.
+func (r *reader) compareWithFile(p *Port, file string) {
 	if file == "" {
 		return
 	}
-	known := r.find(file)
+	known := r.indexesOf(file)
 	if len(known) == 0 {
 		return
 	}

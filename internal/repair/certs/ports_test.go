@@ -44,8 +44,8 @@ func TestPortWithStaleCertificate(t *testing.T) {
 	look := func() List {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
 		p := node.Program{Name: programAPIServer, Flags: map[string]string{"secure-port": port, "tls-cert-file": "/srv/pki/apiserver.crt"}}
-		r.program(p)
-		r.ports(t.Context(), []node.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
+		r.addProgramFiles(p)
+		r.probePorts(t.Context(), []node.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
 		return r.list
 	}
 	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {

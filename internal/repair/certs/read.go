@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -29,7 +30,6 @@ const (
 	maxDirEntries = 100
 )
 
-// reader gathers the certificates of one host.
 type reader struct {
 	root string
 	list List
@@ -47,11 +47,11 @@ func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	r := &reader{root: root, list: List{At: time.Now().UTC(), Certificates: []Certificate{}}}
 	programs := r.programs(cfg, host)
 	for _, p := range programs {
-		r.program(p)
+		r.addProgramFiles(p)
 	}
-	r.configured(cfg, host)
+	r.addConfiguredFiles(cfg, host)
 	if ownsHost(cfg, host) {
-		r.standardKubeconfigs()
+		r.addStandardKubeconfigs()
 		r.list.Validity = r.validity()
 	}
 	for i := 0; i < len(r.dirs); i++ {
@@ -59,7 +59,7 @@ func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	}
 	r.findSigners()
 	if root == "" {
-		r.ports(ctx, programs)
+		r.probePorts(ctx, programs)
 	}
 	slices.SortStableFunc(r.list.Certificates, func(a, b Certificate) int { return strings.Compare(a.Source, b.Source) })
 	return r.list
@@ -74,6 +74,7 @@ func ownsHost(cfg cluster.Config, host string) bool {
 	return slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.Process == nil })
 }
 
+// programs returns the control plane components on this host, with their flags.
 func (r *reader) programs(cfg cluster.Config, host string) []node.Program {
 	var out []node.Program
 	if ownsHost(cfg, host) {
@@ -96,59 +97,54 @@ func (r *reader) programs(cfg cluster.Config, host string) []node.Program {
 	return out
 }
 
-// program adds the files that a component's settings refer to.
-func (r *reader) program(p node.Program) {
-	for _, f := range pairs() {
+func (r *reader) addProgramFiles(p node.Program) {
+	for _, f := range certKeyFlags() {
 		if path := p.Flags[f.cert]; path != "" {
-			r.file(path, p.Flags[f.key], User{Program: p.Name, Reloads: true})
+			r.addFile(path, p.Flags[f.key], User{Program: p.Name, Reloads: true})
 			r.addDirOf(path)
 		}
 	}
-	for _, f := range authorities() {
+	for _, f := range caFlags() {
 		if path := p.Flags[f.flag]; path != "" {
 			key := ""
 			if f.flag == "cluster-signing-cert-file" {
 				key = p.Flags["cluster-signing-key-file"]
 			}
-			r.file(path, key, User{Program: p.Name, Reloads: f.reloads})
+			r.addFile(path, key, User{Program: p.Name, Reloads: f.reloads})
 			r.addDirOf(path)
 		}
 	}
-	for _, f := range kubeconfigs() {
+	for _, f := range kubeconfigFlags() {
 		if path := p.Flags[f]; path != "" {
-			r.kubeconfig(path, p, true)
+			r.addKubeconfig(path, p, true)
 		}
 	}
 	if p.Name == programKubelet {
-		r.kubelet(p)
+		r.addKubeletFiles(p)
 	}
 }
 
-// kubelet adds the certificates that a kubelet manages itself: its client certificate, which it
+// addKubeletFiles adds the certificates that a kubelet manages itself: its client certificate, which it
 // rotates while it runs, and its serving certificate.
-func (r *reader) kubelet(p node.Program) {
-	dir := p.Flags["cert-dir"]
-	if dir == "" {
-		dir = kubeletPKI
-	}
+func (r *reader) addKubeletFiles(p node.Program) {
+	dir := cmp.Or(p.Flags["cert-dir"], kubeletPKI)
 	for _, name := range []string{"kubelet-client-current.pem", "kubelet-server-current.pem", "kubelet.crt"} {
 		if path := filepath.Join(dir, name); r.exists(path) && (name != "kubelet.crt" || p.Flags["tls-cert-file"] == "") {
-			r.file(path, "", User{Program: p.Name}) // never marked as Former: the kubelet may have written the file itself
+			r.addFile(path, "", User{Program: p.Name}) // never marked as NeedsRestart: the kubelet may have written the file itself
 		}
 	}
 	if p.Flags["kubeconfig"] == "" && r.exists(kubernetesDir+"/kubelet.conf") {
-		r.kubeconfig(kubernetesDir+"/kubelet.conf", p, true)
+		r.addKubeconfig(kubernetesDir+"/kubelet.conf", p, true)
 	}
 }
 
 // startupUser returns the User for a component that reads a file only when it starts.
 func (r *reader) startupUser(path string, p node.Program) User {
-	info, err := os.Stat(r.at(r.resolve(path)))
+	info, err := os.Stat(r.underRoot(r.resolve(path)))
 	return User{Program: p.Name, Former: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
 }
 
-// configured adds the files that salvor.yaml refers to.
-func (r *reader) configured(cfg cluster.Config, host string) {
+func (r *reader) addConfiguredFiles(cfg cluster.Config, host string) {
 	for _, m := range cfg.Members {
 		if m.Host != host {
 			continue
@@ -164,7 +160,7 @@ func (r *reader) configured(cfg cluster.Config, host string) {
 	r.addIfPresent(client.Cert, client.Key, User{Program: programSalvor, Reloads: true})
 	r.addIfPresent(client.CA, "", User{Program: programSalvor, Reloads: true})
 	if n, ok := cfg.Node(host); ok && n.Kubeconfig != "" && r.exists(n.Kubeconfig) {
-		r.kubeconfig(n.Kubeconfig, node.Program{Name: programSalvor}, true)
+		r.addKubeconfig(n.Kubeconfig, node.Program{Name: programSalvor}, true)
 	}
 }
 
@@ -172,30 +168,27 @@ func (r *reader) configured(cfg cluster.Config, host string) {
 // components' own settings may point elsewhere.
 func (r *reader) addIfPresent(path, key string, u User) {
 	if path != "" && r.exists(path) {
-		r.file(path, key, u)
+		r.addFile(path, key, u)
 		r.addDirOf(path)
 	}
 }
 
-// standardKubeconfigs adds the kubeconfigs at well-known paths, including those of users.
-func (r *reader) standardKubeconfigs() {
+// addStandardKubeconfigs adds the kubeconfigs at well-known paths, including those of users.
+func (r *reader) addStandardKubeconfigs() {
 	for _, pattern := range []string{kubernetesDir + "/admin.conf", kubernetesDir + "/super-admin.conf", kubernetesDir + "/controller-manager.conf",
 		kubernetesDir + "/scheduler.conf", "/root/.kube/config", "/home/*/.kube/config"} {
-		found, err := filepath.Glob(r.at(pattern))
-		if err != nil {
-			continue
-		}
+		found, _ := filepath.Glob(r.underRoot(pattern)) // the patterns are well-formed
 		for _, f := range found {
 			path := "/" + strings.TrimPrefix(strings.TrimPrefix(f, r.root), "/")
-			r.kubeconfig(path, node.Program{}, strings.HasPrefix(path, kubernetesDir))
+			r.addKubeconfig(path, node.Program{}, strings.HasPrefix(path, kubernetesDir))
 		}
 	}
 }
 
-func (r *reader) at(path string) string { return filepath.Join(r.root, path) }
+func (r *reader) underRoot(path string) string { return filepath.Join(r.root, path) }
 
 func (r *reader) exists(path string) bool {
-	_, err := os.Lstat(r.at(path))
+	_, err := os.Lstat(r.underRoot(path))
 	return err == nil
 }
 
@@ -209,7 +202,7 @@ func (r *reader) addDirOf(path string) {
 // scanDir adds the certificates in a directory that no setting refers to, such as kubeadm's
 // healthcheck-client.crt.
 func (r *reader) scanDir(dir string) {
-	entries, err := os.ReadDir(r.at(dir))
+	entries, err := os.ReadDir(r.underRoot(dir))
 	if err != nil {
 		r.recordUnread(dir, err)
 		return
@@ -219,13 +212,11 @@ func (r *reader) scanDir(dir string) {
 	}
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
-		switch filepath.Ext(path) {
-		case ".crt", ".pem", ".cert":
-		default:
+		if !slices.Contains([]string{".crt", ".pem", ".cert"}, filepath.Ext(path)) {
 			continue
 		}
 		if data, _, err := r.read(path); err == nil && strings.Contains(string(data), "-----BEGIN CERTIFICATE-----") {
-			r.file(path, "", User{})
+			r.addFile(path, "", User{})
 		}
 	}
 }

@@ -107,7 +107,7 @@ func TestRestartAfterKubeconfigRenewal(t *testing.T) {
 	m := newTestHost(t, time.Now().AddDate(0, -1, 0), time.Now().AddDate(1, 0, 0))
 	for began, want := range map[time.Duration][]string{-time.Hour: {"kube-controller-manager"}, time.Hour: nil} {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
-		r.program(node.Program{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
+		r.addProgramFiles(node.Program{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
 			"kubeconfig": "/etc/kubernetes/controller-manager.conf", "cluster-signing-cert-file": "/srv/pki/ca.crt"}})
 		if got := r.list.Restart(); !slices.Equal(got, want) {
 			t.Errorf("started %s from now: restart %q, want %q", began, got, want)

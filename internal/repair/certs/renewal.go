@@ -2,7 +2,6 @@ package certs
 
 import (
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"io/fs"
 	"os"
@@ -40,19 +39,20 @@ func (r Renewal) Done(now time.Time) (bool, error) {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return false, i18n.Errorf("%s: %w", r.Path, ErrChanged)
 	}
-	if r.Key == "" {
+	if r.Key == "" { // a kubeconfig
 		return true, nil
 	}
 	key, err := os.ReadFile(r.Key)
 	if err != nil {
 		return false, err
 	}
-	if k, err := privateKey(key); err != nil || !samePublic(k.Public(), c.PublicKey) {
+	if !HoldsKey(key, c) {
 		return false, i18n.Errorf("%s is not the key of %s: %w", r.Key, r.Path, ErrChanged)
 	}
 	return true, nil
 }
 
+// certificate parses the leaf certificate in the file's content, which is a kubeconfig if Key is empty.
 func (r Renewal) certificate(data []byte) (*x509.Certificate, error) {
 	if r.Key == "" {
 		access, err := kubeconfig.Read(r.Path, data)
@@ -119,10 +119,10 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 		return nil, i18n.Errorf("%s: %w", r.Path, ErrChanged)
 	}
 	switch r.Key {
-	case "":
-		now, err := kubeconfig.Renew(r.Path, data, p.Cert, p.Key)
-		return []File{{r.Path, now}}, err
-	case r.Path:
+	case "": // a kubeconfig
+		renewed, err := kubeconfig.Renew(r.Path, data, p.Cert, p.Key)
+		return []File{{r.Path, renewed}}, err
+	case r.Path: // one file holds both
 		return []File{{r.Path, Replace(data, p)}}, nil
 	}
 	key, err := os.ReadFile(r.Key)
@@ -156,5 +156,5 @@ func SplitPair(data []byte) (pki.Pair, error) {
 		return pki.Pair{}, i18n.Errorf("private key does not match the certificate")
 	}
 	private, err := keyPEM(key)
-	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: all[0].Raw}), Key: private}, err
+	return pki.Pair{Cert: PEM(all[0].Raw), Key: private}, err
 }

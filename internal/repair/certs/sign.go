@@ -9,21 +9,23 @@ func (r *reader) findSigners() {
 			if i == j || !ca.IsCA || r.list.Certificates[i].SelfSigned || c.CheckSignatureFrom(ca) != nil {
 				continue
 			}
-			if best < 0 || r.better(j, best) {
+			if best < 0 || r.isBetterSigner(j, best) {
 				best = j
 			}
 		}
 		if best < 0 {
 			continue
 		}
-		own, ca := &r.list.Certificates[i], r.list.Certificates[best]
-		if own.Signer, own.SignerPublicKey = ca.Source, ca.PublicKey; ca.Key == "" && !own.CA() {
-			own.DER = c.Raw
+		entry, ca := &r.list.Certificates[i], r.list.Certificates[best]
+		entry.Signer, entry.SignerPublicKey = ca.Source, ca.PublicKey
+		if ca.Key == "" && !entry.CA() { // another host will have to sign its replacement
+			entry.DER = c.Raw
 		}
 	}
 }
 
-func (r *reader) better(a, b int) bool {
+// isBetterSigner reports whether the listed CA at index a is preferable to the one at index b.
+func (r *reader) isBetterSigner(a, b int) bool {
 	x, y := r.list.Certificates[a], r.list.Certificates[b]
 	if (x.Key != "") != (y.Key != "") {
 		return x.Key != ""

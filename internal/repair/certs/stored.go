@@ -16,10 +16,8 @@ import (
 // kubeadmConfig is where the API server stores kubeadm's configuration.
 const kubeadmConfig = "/configmaps/kube-system/kubeadm-config"
 
-// queryTimeout is how long a member may take to return the configuration.
 const queryTimeout = 3 * time.Second
 
-// errFound stops the iteration over keys.
 var errFound = i18n.Errorf("found")
 
 // StoredValidity returns the certificate validity period in the cluster's kubeadm-config, or zero

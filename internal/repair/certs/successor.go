@@ -102,7 +102,7 @@ func (s Signer) Successor(old *x509.Certificate, now time.Time, lifetime time.Du
 	if err != nil {
 		return fail(err)
 	}
-	return pki.Pair{Cert: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), Key: private}, nil
+	return pki.Pair{Cert: PEM(der), Key: private}, nil
 }
 
 // SelfSign replaces a certificate that a component generated itself, such as a kubelet's serving
@@ -124,7 +124,7 @@ func SelfSign(old *x509.Certificate, now time.Time) (pki.Pair, error) {
 		return pki.Pair{}, err
 	}
 	p, err := Signer{ca, key}.Successor(old, now, year)
-	p.Cert = append(p.Cert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	p.Cert = append(p.Cert, PEM(der)...)
 	return p, err
 }
 

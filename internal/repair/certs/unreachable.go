@@ -21,7 +21,7 @@ const nodeNamePrefix = "system:node:"
 // stays on the signing host until the operator copies it.
 func ForUnseen(hosts []HostReport, nodes map[string]string) []Task {
 	d := decider{hosts: hosts}
-	like, from, ok := d.kubelet()
+	like, from, ok := d.findKubeletModel()
 	if !ok {
 		return nil
 	}
@@ -35,8 +35,8 @@ func ForUnseen(hosts []HostReport, nodes map[string]string) []Task {
 	return out
 }
 
-// kubelet finds a kubelet certificate to use as a model, and a host that has its CA's key.
-func (d *decider) kubelet() (like Renewal, from string, ok bool) {
+// findKubeletModel finds a kubelet certificate to use as a model, and a host that has its CA's key.
+func (d *decider) findKubeletModel() (like Renewal, from string, ok bool) {
 	for _, m := range d.hosts {
 		if m.List == nil {
 			continue
@@ -45,7 +45,7 @@ func (d *decider) kubelet() (like Renewal, from string, ok bool) {
 			if c.SelfSigned || c.CA() || !strings.Contains(c.Subject, "CN="+nodeNamePrefix) {
 				continue
 			}
-			host, ca, ok := d.signer(m, c)
+			host, ca, ok := d.findSigner(m, c)
 			if !ok || host == "" || host != m.Host && c.DER == nil {
 				continue
 			}

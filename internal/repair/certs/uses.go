@@ -16,13 +16,12 @@ const (
 	programSalvor = "salvor"
 )
 
-// pair is the two flags that name a certificate and its key.
 type pair struct{ cert, key string }
 
-// pairs returns the flag pairs of all components. All of them reload these files: etcd on every
+// certKeyFlags returns the flag pairs of all components. All of them reload these files: etcd on every
 // handshake (client/pkg/transport/listener.go), and the others every minute
 // (apiserver dynamiccertificates, client-go transport/cert_rotation.go).
-func pairs() []pair {
+func certKeyFlags() []pair {
 	return []pair{
 		{"tls-cert-file", "tls-private-key-file"}, {"etcd-certfile", "etcd-keyfile"}, {"kubelet-client-certificate", "kubelet-client-key"},
 		{"proxy-client-cert-file", "proxy-client-key-file"}, // kube-apiserver
@@ -31,18 +30,17 @@ func pairs() []pair {
 	}
 }
 
-// authority is a flag that names a CA file.
 type authority struct {
 	flag    string
 	reloads bool
 }
 
-func authorities() []authority {
+func caFlags() []authority {
 	return []authority{{"client-ca-file", true}, {"requestheader-client-ca-file", true}, {"cluster-signing-cert-file", true},
 		{"root-ca-file", false}, {"kubelet-certificate-authority", false}, {"etcd-cafile", false}, {"trusted-ca-file", false}, {"peer-trusted-ca-file", false}}
 }
 
-// kubeconfigs returns the flags that name kubeconfigs, which components read only at startup.
-func kubeconfigs() []string {
+// kubeconfigFlags returns the flags that name kubeconfigs, which components read only at startup.
+func kubeconfigFlags() []string {
 	return []string{"kubeconfig", "authentication-kubeconfig", "authorization-kubeconfig"}
 }

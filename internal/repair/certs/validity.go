@@ -11,12 +11,9 @@ import (
 // or zero if none sets it.
 func (r *reader) validity() cluster.Duration {
 	for _, pattern := range []string{kubernetesDir + "/kubeadm*", "/root/kubeadm*", "/etc/kubeadm*"} {
-		found, err := filepath.Glob(r.at(pattern))
-		if err != nil {
-			continue
-		}
+		found, _ := filepath.Glob(r.underRoot(pattern)) // the patterns are well-formed
 		for _, f := range found {
-			path, err := filepath.Rel(r.at("/"), f)
+			path, err := filepath.Rel(r.underRoot("/"), f)
 			if err != nil {
 				continue
 			}

@@ -87,8 +87,8 @@ func NewClock(pages []Page) Clock {
 // enoughMarks is the number of lease renewals above which events are ignored.
 const enoughMarks = 20
 
-// mark records the time of a write, if its value contains one.
-func (p *Page) mark(x etcd.Change) {
+// recordWriteTime records the time of a write, if its value contains one.
+func (p *Page) recordWriteTime(x etcd.Change) {
 	add := func(marks *[]Mark, at time.Time) {
 		if !at.IsZero() {
 			*marks = append(*marks, Mark{x.Revision, at.UTC()})

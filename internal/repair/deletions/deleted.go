@@ -3,6 +3,7 @@ package deletions
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,24 +59,24 @@ func Read(ctx context.Context, cfg cluster.Config, member string, since int64) (
 	}
 	defer c.Close()
 	var p Page
-	var last int64
-	bytes := 0
-	reach, err := c.History(ctx, since, func(x etcd.Change) error {
+	var lastRevision int64
+	size := 0
+	reach, err := c.History(ctx, since, func(change etcd.Change) error {
 		// A page ends between revisions, because the next one starts at a revision.
-		if x.Revision != last && bytes+markBytes*(len(p.Leases)+len(p.Events)) > pageBytes {
-			p.Next = x.Revision
+		if change.Revision != lastRevision && size+markBytes*(len(p.Leases)+len(p.Events)) > pageBytes {
+			p.Next = change.Revision
 			return errFull
 		}
-		last = x.Revision
-		if !x.Deleted {
-			p.mark(x)
+		lastRevision = change.Revision
+		if !change.Deleted {
+			p.recordWriteTime(change)
 			return nil
 		}
-		if !strings.HasPrefix(x.Key, kube.Root) || isEphemeral(x.Key) {
+		if !strings.HasPrefix(change.Key, kube.Root) || isEphemeral(change.Key) {
 			return nil
 		}
-		d, err := lastState(ctx, c, x)
-		bytes += len(d.Key) + len(d.Value)
+		d, err := lastState(ctx, c, change)
+		size += len(d.Key) + len(d.Value)
 		p.Deleted = append(p.Deleted, d)
 		return err
 	})
@@ -96,13 +97,8 @@ func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client,
 
 // isEphemeral reports whether a key belongs to something that is routinely created and deleted.
 func isEphemeral(key string) bool {
-	rest := strings.TrimPrefix(key, kube.Root)
-	for _, p := range []string{"events/", "leases/", "masterleases/", "peerserverleases/", "ranges/"} {
-		if strings.HasPrefix(rest, p) {
-			return true
-		}
-	}
-	return false
+	resource, _, found := strings.Cut(strings.TrimPrefix(key, kube.Root), "/")
+	return found && slices.Contains([]string{"events", "leases", "masterleases", "peerserverleases", "ranges"}, resource)
 }
 
 // lastState returns a deleted object as it was before its deletion began. From then on its
@@ -118,15 +114,15 @@ func lastState(ctx context.Context, c *etcd.Client, deletion etcd.Change) (Delet
 			return d, nil
 		}
 		d.Value, d.Created, d.Modified = x.Value, x.Created, x.Modified
-		if d.Modified == d.Created || !terminating(d) {
+		if d.Modified == d.Created || !isTerminating(d) {
 			return d, nil
 		}
 	}
 }
 
-// terminating reports whether the object has a deletionTimestamp. It is false for a value
+// isTerminating reports whether the object has a deletionTimestamp. It is false for a value
 // that cannot be decoded.
-func terminating(d Deleted) bool {
+func isTerminating(d Deleted) bool {
 	o, err := kube.Decode(d.Key, d.Value)
 	return err == nil && o.Deleting
 }

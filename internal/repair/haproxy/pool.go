@@ -12,37 +12,37 @@ import (
 // Server is a server that a backend should have.
 type Server struct{ Name, Address string }
 
-// find splits text into lines, and returns the indexes of a backend's server lines.
-func find(text, backend string) (lines []string, at []int, err error) {
+// findServerLines splits text into lines, and returns the indexes of a backend's server lines.
+func findServerLines(text, backend string) (lines []string, indexes []int, err error) {
 	sections := strings.Fields("global defaults frontend backend listen peers ring resolvers log-forward")
-	lines, in := strings.Split(text, "\n"), false
+	lines, inBackend := strings.Split(text, "\n"), false
 	for i, line := range lines {
 		line, _, _ = strings.Cut(line, "#")
-		switch w := append(strings.Fields(line), "", "", ""); {
-		case slices.Contains(sections, w[0]):
-			in = (w[0] == "backend" || w[0] == "listen") && w[1] == backend
-		case in && (w[0] == "server-template" || strings.HasPrefix(w[0], ".")):
-			return nil, nil, i18n.Errorf("line %d: a backend with %s must be edited manually", i+1, w[0])
-		case in && w[0] == "server" && w[2] != "":
-			at = append(at, i)
+		switch words := append(strings.Fields(line), "", "", ""); { // padded, so that the first three words exist
+		case slices.Contains(sections, words[0]):
+			inBackend = (words[0] == "backend" || words[0] == "listen") && words[1] == backend
+		case inBackend && (words[0] == "server-template" || strings.HasPrefix(words[0], ".")):
+			return nil, nil, i18n.Errorf("line %d: a backend with %s must be edited manually", i+1, words[0])
+		case inBackend && words[0] == "server" && words[2] != "":
+			indexes = append(indexes, i)
 		}
 	}
-	if len(at) == 0 {
+	if len(indexes) == 0 {
 		return nil, nil, i18n.Errorf("backend %q does not exist or has no servers", backend)
 	}
-	return lines, at, nil
+	return lines, indexes, nil
 }
 
 // Pool returns a backend's server lines.
 func Pool(text, backend string) (pool []string, err error) {
-	lines, at, err := find(text, backend)
+	lines, at, err := findServerLines(text, backend)
 	for _, i := range at {
 		pool = append(pool, lines[i])
 	}
 	return pool, err
 }
 
-// For returns the server lines for want. Existing lines are kept, and re-enabled if SetEnabled
+// PoolFor returns the server lines for want. Existing lines are kept, and re-enabled if SetEnabled
 // disabled them. New servers get the options of the pool's first line.
 func For(pool []string, want []Server) []string {
 	out := slices.DeleteFunc(slices.Clone(pool), func(line string) bool {
@@ -52,37 +52,38 @@ func For(pool []string, want []Server) []string {
 	first, _, _ = strings.Cut(first, "#")
 	options := slices.DeleteFunc(strings.Fields(first)[2:], func(o string) bool { return o == "disabled" || o == "backup" })
 	for _, s := range want {
-		if out = SetEnabled(out, s.Address, true); !slices.ContainsFunc(pool, func(line string) bool { return address(line) == s.Address }) {
+		out = SetEnabled(out, s.Address, true)
+		if !slices.Contains(Addresses(pool), s.Address) {
 			out = append(out, strings.Join(append([]string{indent + "server", s.Name, s.Address}, options...), " "))
 		}
 	}
 	return out
 }
 
-// mark is appended to the options of a server that SetEnabled has disabled.
-const mark = " disabled # by salvor"
+// disabledMark is appended to the options of a server that SetEnabled has disabled.
+const disabledMark = " disabled # by salvor"
 
 // SetEnabled returns the pool with the server at an address enabled or disabled. It never enables a
 // server that Salvor did not disable.
-func SetEnabled(pool []string, at string, on bool) []string {
+func SetEnabled(pool []string, serverAddress string, enable bool) []string {
 	out := slices.Clone(pool)
 	for i, line := range pool {
 		options, _, _ := strings.Cut(line, "#")
 		options = strings.TrimRight(options, " \t\r")
 		switch {
-		case address(line) != at:
-		case on:
-			out[i] = strings.Replace(line, mark, "", 1)
+		case address(line) != serverAddress:
+		case enable:
+			out[i] = strings.Replace(line, disabledMark, "", 1)
 		case !slices.Contains(strings.Fields(options), "disabled"):
-			out[i] = options + mark + line[len(options):]
+			out[i] = options + disabledMark + line[len(options):]
 		}
 	}
 	return out
 }
 
-// With returns text with the backend's server lines replaced by pool.
+// ReplacePool returns text with the backend's server lines replaced by pool.
 func With(text, backend string, pool []string) (string, error) {
-	lines, at, err := find(text, backend)
+	lines, at, err := findServerLines(text, backend)
 	if err != nil {
 		return "", err
 	}
@@ -92,6 +93,7 @@ func With(text, backend string, pool []string) (string, error) {
 	return strings.Join(slices.Insert(lines, at[0], pool...), "\n"), nil
 }
 
+// address returns the third word of a line "server NAME ADDRESS", or "" if there is none.
 func address(line string) string { return append(strings.Fields(line), "", "", "")[2] }
 
 // Addresses returns the server addresses in a pool.

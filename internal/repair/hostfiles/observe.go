@@ -26,13 +26,13 @@ type Facts struct {
 
 // Observe compares files with those on this host, whose name in the configuration is host.
 func Observe(ctx context.Context, cfg cluster.Config, host string, files []Entry) (Facts, error) {
-	var b Facts
+	var facts Facts
 	var err error
-	if b.Hostname, err = os.Hostname(); err != nil {
-		return b, i18n.Errorf("get hostname: %w", err)
+	if facts.Hostname, err = os.Hostname(); err != nil {
+		return facts, i18n.Errorf("get hostname: %w", err)
 	}
-	if b.Expected, b.Has, err = addresses(cfg, host); err != nil {
-		return b, err
+	if facts.Expected, facts.Has, err = addresses(cfg, host); err != nil {
+		return facts, err
 	}
 	for _, m := range cfg.Members {
 		if m.Host != host {
@@ -41,24 +41,24 @@ func Observe(ctx context.Context, cfg cluster.Config, host string, files []Entry
 		// Check only the process: on a reinstalled host, the unit usually does not exist yet.
 		found, err := node.Process(m)
 		if err != nil {
-			return b, err
+			return facts, err
 		}
 		if found.Running {
-			b.Running = append(b.Running, m.Name)
+			facts.Running = append(facts.Running, m.Name)
 		}
 	}
 	if n, ok := cfg.Node(host); ok {
-		if b.Kubelet, err = node.KubeletUnit(ctx, n); err != nil {
-			return b, err
+		if facts.Kubelet, err = node.KubeletUnit(ctx, n); err != nil {
+			return facts, err
 		}
 	}
-	b.Files, err = Compare(files)
-	return b, err
+	facts.Files, err = Compare(files)
+	return facts, err
 }
 
 // addresses returns the configured IP addresses of a host's members and API server, and which of
 // them are assigned to this host.
-func addresses(cfg cluster.Config, name string) (expected, has []string, err error) {
+func addresses(cfg cluster.Config, name string) (expected, assigned []string, err error) {
 	var urls []string
 	for _, m := range cfg.Members {
 		if m.Host == name {
@@ -68,7 +68,7 @@ func addresses(cfg cluster.Config, name string) (expected, has []string, err err
 	if n, ok := cfg.Node(name); ok {
 		urls = append(urls, n.API)
 	}
-	own, err := net.InterfaceAddrs()
+	interfaces, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil, nil, i18n.Errorf("list network addresses: %w", err)
 	}
@@ -79,9 +79,9 @@ func addresses(cfg cluster.Config, name string) (expected, has []string, err err
 			continue
 		}
 		expected = append(expected, ip.String())
-		if slices.ContainsFunc(own, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }) {
-			has = append(has, ip.String())
+		if slices.ContainsFunc(interfaces, func(a net.Addr) bool { n, ok := a.(*net.IPNet); return ok && n.IP.Equal(ip) }) {
+			assigned = append(assigned, ip.String())
 		}
 	}
-	return expected, has, nil
+	return expected, assigned, nil
 }

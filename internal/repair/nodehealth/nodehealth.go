@@ -69,9 +69,9 @@ type Outage struct {
 
 // Signs are the signs of life, by node name.
 type Signs struct {
-	// Own has the facts of the hosts that responded.
+	// Facts has the facts of the hosts that responded.
 	Own map[string]HostFacts
-	// Heard is true if the control plane can connect to the host, and Gone if the operator has
+	// Connectable is true if the control plane can connect to the host, and Gone if the operator has
 	// marked it as gone.
 	Heard, Gone map[string]bool
 }
@@ -84,15 +84,15 @@ func Evaluate(in *inventory.Inventory, s Signs) Outage {
 		pods[p.Node] = append(pods[p.Node], p)
 	}
 	for _, n := range in.Nodes {
-		m := NodeStatus{Name: n.Name, State: s.state(n), Since: n.Since.UTC(), Released: slices.Contains(n.Taints, OutOfService), Pods: len(pods[n.Name]),
+		status := NodeStatus{Name: n.Name, State: s.state(n), Since: n.Since.UTC(), Released: slices.Contains(n.Taints, OutOfService), Pods: len(pods[n.Name]),
 			Address: n.Address, Zone: n.Zone(), ProviderID: n.ProviderID, Machine: n.Annotations["cluster.x-k8s.io/machine"]}
 		strays := maps.Clone(s.Own[n.Name].Pods.Value)
 		for _, p := range pods[n.Name] {
-			m.Claims = append(m.Claims, p.Claims...)
+			status.Claims = append(status.Claims, p.Claims...)
 			delete(strays, p.UID)
 		}
-		m.Asked, m.Strays = s.Own[n.Name].Pods.OK, slices.Sorted(maps.Values(strays))
-		o.Nodes = append(o.Nodes, m)
+		status.Asked, status.Strays = s.Own[n.Name].Pods.OK, slices.Sorted(maps.Values(strays))
+		o.Nodes = append(o.Nodes, status)
 	}
 	down := failedTogether(in.Nodes)
 	if len(down) < 2 || 3*len(down) < len(in.Nodes) {
@@ -106,15 +106,15 @@ func Evaluate(in *inventory.Inventory, s Signs) Outage {
 }
 
 func (s Signs) state(n inventory.Node) State {
-	own, answers := s.Own[n.Name]
+	facts, responded := s.Own[n.Name]
 	switch {
-	case answers && own.Idle() == nil:
+	case responded && facts.Idle() == nil:
 		return Stopped
-	case answers && !own.ReachesAPI:
+	case responded && !facts.ReachesAPI:
 		return CutOff
-	case n.Ready && (answers || s.Heard[n.Name]):
+	case n.Ready && (responded || s.Heard[n.Name]):
 		return Ready
-	case answers || s.Heard[n.Name]:
+	case responded || s.Heard[n.Name]:
 		return Unseen
 	case s.Gone[n.Name] || slices.Contains(n.Taints, OutOfService):
 		return Dead
@@ -123,18 +123,18 @@ func (s Signs) state(n inventory.Node) State {
 }
 
 // failedTogether returns the largest group of nodes that became NotReady within ten minutes.
-func failedTogether(all []inventory.Node) (most []inventory.Node) {
+func failedTogether(all []inventory.Node) (largest []inventory.Node) {
 	down := slices.DeleteFunc(slices.Clone(all), func(n inventory.Node) bool { return n.Ready })
 	slices.SortStableFunc(down, func(a, b inventory.Node) int { return a.Since.Compare(b.Since) })
 	for first, last := 0, 0; last < len(down); last++ {
 		for down[last].Since.Sub(down[first].Since) > 10*time.Minute {
 			first++
 		}
-		if last+1-first >= len(most) {
-			most = down[first : last+1]
+		if last+1-first >= len(largest) {
+			largest = down[first : last+1]
 		}
 	}
-	return most
+	return largest
 }
 
 // sharedTraits returns the traits that all down nodes have and most ready nodes lack.
@@ -157,6 +157,7 @@ func sharedTraits(down, all []inventory.Node) (out []string) {
 	return out
 }
 
+// countTraits increments the count of each NAME=VALUE attribute that a node has.
 func countTraits(traits map[string]int, n inventory.Node) {
 	all := map[string]string{"kernel": n.Kernel, "image": n.Image, "runtime": n.Runtime, "kubelet": n.Version}
 	if ip := net.ParseIP(n.Address).To4(); ip != nil {
@@ -173,10 +174,10 @@ func countTraits(traits map[string]int, n inventory.Node) {
 // Fill substitutes the node's attributes into a hook command. The kubelet controls some of them, so
 // only values made of safe characters are accepted.
 func (m NodeStatus) Fill(hook []string) ([]string, error) {
-	out, plain := slices.Clone(hook), regexp.MustCompile(`^[\w:][\w.:/@-]*$`)
+	out, safe := slices.Clone(hook), regexp.MustCompile(`^[\w:][\w.:/@-]*$`)
 	for name, value := range map[string]string{"{node}": m.Name, "{address}": m.Address, "{zone}": m.Zone, "{providerID}": m.ProviderID} {
 		for i := range out {
-			if strings.Contains(out[i], name) && !plain.MatchString(value) {
+			if strings.Contains(out[i], name) && !safe.MatchString(value) {
 				return nil, i18n.Errorf("the hook uses %s, but its value for node %s is empty or unsafe: %q", name, m.Name, value)
 			}
 			out[i] = strings.ReplaceAll(out[i], name, value)

@@ -17,7 +17,7 @@ func TestIdleRequiresEveryCondition(t *testing.T) {
 		if err := os.WriteFile(table, []byte("/dev/vda / ext4 rw 0 0\ntmpfs /var/lib/kubelet/pods/1/volumes/kubernetes.io~projected/token tmpfs rw 0 0\n"+more), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return cluster.From(mounted(table))
+		return cluster.From(mountedVolumes(table))
 	}
 	for i, spoil := range []func(*HostFacts){
 		func(*HostFacts) {},

@@ -31,7 +31,8 @@ func Probe(ctx context.Context, addresses map[string]string) map[string]bool {
 		slots <- struct{}{}
 		wg.Go(func() {
 			c, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", address)
-			if <-slots; err == nil {
+			<-slots
+			if err == nil {
 				_ = c.Close()
 			}
 			mu.Lock()
@@ -68,12 +69,13 @@ func Observe(ctx context.Context, cfg cluster.Config, n cluster.Node) HostFacts 
 			addresses[raw] = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
 		}
 	}
-	return HostFacts{cluster.From(node.KubeletUnit(ctx, n)), cluster.From(runningPods(ctx, n)), cluster.From(mounted("/proc/1/mounts")),
-		slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)}
+	reachesAPI := slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)
+	return HostFacts{Kubelet: cluster.From(node.KubeletUnit(ctx, n)), Pods: cluster.From(runningPods(ctx, n)),
+		Mounted: cluster.From(mountedVolumes("/proc/1/mounts")), ReachesAPI: reachesAPI}
 }
 
-// mounted returns the kubelet's block device mounts. They remain after the kubelet and its pods stop.
-func mounted(table string) ([]string, error) {
+// mountedVolumes returns the kubelet's block device mounts. They remain after the kubelet and its pods stop.
+func mountedVolumes(table string) ([]string, error) {
 	text, err := os.ReadFile(table)
 	disks := regexp.MustCompile(`(?m)^/dev/\S+ (\S*/(?:plugins/kubernetes\.io/|volumes/kubernetes\.io~)\S+)`)
 	var out []string
@@ -91,20 +93,21 @@ func runningPods(ctx context.Context, n cluster.Node) (map[string]string, error)
 	}
 	defer c.Close()
 	pods, err := c.Pods(ctx)
-	containers, failed := c.RunningImages(ctx)
+	containers, imagesErr := c.RunningImages(ctx)
 	out := map[string]string{}
 	for uid := range containers { // containers can outlive their sandbox
 		out[uid] = uid
 	}
 	for _, p := range pods {
-		if out[p.UID] = p.Namespace + "/" + p.Name; p.Static {
+		out[p.UID] = p.Namespace + "/" + p.Name
+		if p.Static {
 			delete(out, p.UID)
 		}
 	}
-	return out, errors.Join(err, failed)
+	return out, errors.Join(err, imagesErr)
 }
 
-// Idle returns nil if the host has no running pod, no mounted volume and no active kubelet. An
+// CheckIdle returns nil if the host has no running pod, no mounted volume and no active kubelet. An
 // unresponsive container runtime is an error, because containers can outlive it.
 func (o HostFacts) Idle() error {
 	switch {

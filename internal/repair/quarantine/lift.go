@@ -18,7 +18,7 @@ import (
 type Lifting struct {
 	Wave  Wave
 	Edits []edit.Edit
-	// Whole is true if the entire wave is lifted, and Policy if the edits remove its admission policy.
+	// WholeWave is true if the entire wave is lifted, and RemovesPolicy if the edits remove its admission policy.
 	Whole, Policy bool
 }
 
@@ -32,34 +32,35 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 		}
 	}
 	abandoned := in.Abandoned()
-	for _, h := range StatusOf(in, now).Waves {
-		l, whole := Lifting{Wave: h.Wave}, slices.Contains(names, "all") || slices.Contains(names, string(h.Wave))
+	for _, held := range StatusOf(in, now).Waves {
+		lifting, wholeWave := Lifting{Wave: held.Wave}, slices.Contains(names, "all") || slices.Contains(names, string(held.Wave))
 		for _, m := range in.Marked {
-			single := slices.Contains(names, m.String())
-			if waveIn(m) != h.Wave || !whole && !single {
+			namedItself := slices.Contains(names, m.String())
+			if labeledWave(m) != held.Wave || !wholeWave && !namedItself {
 				continue
 			}
-			if why, stays := reasonToStay(in, m); stays && !single {
+			if why, stays := reasonToStay(in, m); stays && !namedItself {
 				notes = append(notes, why)
-				h.Objects = slices.DeleteFunc(h.Objects, func(name string) bool { return name == m.String() })
+				held.Objects = slices.DeleteFunc(held.Objects, func(name string) bool { return name == m.String() })
 				continue
 			}
-			loses := m.Resource == "persistentvolumes" && abandoned[m.Name]
-			if loses && single {
+			losesDisk := m.Resource == "persistentvolumes" && abandoned[m.Name]
+			if losesDisk && namedItself {
 				notes = append(notes, i18n.New("would.delete-disk", m.Name))
 			}
-			e, err := release(m, loses && !single)
+			e, err := release(m, losesDisk && !namedItself)
 			if err != nil {
 				return nil, nil, err
 			}
-			l.Edits, l.Policy = append(l.Edits, e), l.Policy || isPolicy(m)
+			lifting.Edits, lifting.Policy = append(lifting.Edits, e), lifting.Policy || isPolicy(m)
 		}
-		if len(l.Edits) == 0 {
+		if len(lifting.Edits) == 0 {
 			continue
 		}
-		l.Whole = whole
-		if out = append(out, l); whole {
-			notes = append(notes, predictEffects(in, h, now)...)
+		lifting.Whole = wholeWave
+		out = append(out, lifting)
+		if wholeWave {
+			notes = append(notes, predictEffects(in, held, now)...)
 		}
 	}
 	return out, notes, nil
@@ -74,7 +75,8 @@ func reasonToStay(in *inventory.Inventory, m inventory.FullObject) (why i18n.Tex
 	}
 	for _, w := range in.Webhooks {
 		for _, h := range w.Hooks {
-			if w.Ref == m.Ref && h.Service != "" && len(in.Backends[h.Service]) == 0 && strings.Contains(annotation(m, annotationUndo), `"name=`+h.Name+`"`) {
+			bypassed := w.Ref == m.Ref && strings.Contains(annotation(m, annotationUndo), `"name=`+h.Name+`"`)
+			if bypassed && h.Service != "" && len(in.Backends[h.Service]) == 0 {
 				return i18n.New("quarantine.stays", m, h.Service), true
 			}
 		}
@@ -83,15 +85,15 @@ func reasonToStay(in *inventory.Inventory, m inventory.FullObject) (why i18n.Tex
 }
 
 // release returns the edit that removes an object's quarantine label and annotations and, unless
-// keep is true, undoes the quarantine's changes.
-func release(m inventory.FullObject, keep bool) (edit.Edit, error) {
-	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", waveIn(m))}
+// keepChanges is true, undoes the quarantine's changes.
+func release(m inventory.FullObject, keepChanges bool) (edit.Edit, error) {
+	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", labeledWave(m))}
 	if isPolicy(m) {
 		e.Op, e.Body = edit.Park, edit.WithoutServerFields(m.Object)
 		return e, nil
 	}
 	switch {
-	case keep:
+	case keepChanges:
 		e.Why = i18n.New("edit.keeps-retain")
 	case m.Resource == "pods":
 		e.Fields = []edit.Field{edit.Force(nil, "spec", "schedulingGates", "name="+inventory.QuarantineLabel)}
@@ -102,22 +104,22 @@ func release(m inventory.FullObject, keep bool) (edit.Edit, error) {
 		}
 	}
 	if len(e.Fields) > 0 && slices.Equal(e.Fields[0].Path, []string{"subjects"}) {
-		e.Fields[0] = rejoin(e.Fields[0], edit.List(m.Object, "subjects"))
+		e.Fields[0] = restoreSubjects(e.Fields[0], edit.List(m.Object, "subjects"))
 	}
-	e.Fields = append(e.Fields, edit.ReverseFields(marks(waveIn(m), annotation(m, annotationUndo), annotation(m, client.QuarantineSince)))...)
+	e.Fields = append(e.Fields, edit.ReverseFields(marks(labeledWave(m), annotation(m, annotationUndo), annotation(m, client.QuarantineSince)))...)
 	for i := range e.Fields { // a scheduled pod cannot be gated again
 		e.Fields[i].Forced = m.Resource == "pods"
 	}
 	return e, nil
 }
 
-// rejoin adds the subjects that the quarantine removed to a binding's current subjects.
-func rejoin(back edit.Field, today []any) edit.Field {
-	all := slices.Clone(today)
-	for _, s := range edit.List(back.To) {
-		if !slices.ContainsFunc(slices.Concat(today, edit.List(back.From)), func(x any) bool { return reflect.DeepEqual(x, s) }) {
+// restoreSubjects adds the subjects that the quarantine removed to a binding's current subjects.
+func restoreSubjects(undo edit.Field, current []any) edit.Field {
+	all := slices.Clone(current)
+	for _, s := range edit.List(undo.To) {
+		if !slices.ContainsFunc(slices.Concat(current, edit.List(undo.From)), func(x any) bool { return reflect.DeepEqual(x, s) }) {
 			all = append(all, s)
 		}
 	}
-	return edit.Set(today, all, back.Path...)
+	return edit.Set(current, all, undo.Path...)
 }

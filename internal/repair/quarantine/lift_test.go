@@ -113,7 +113,7 @@ func TestCronJobIsDueInItsOwnTimeZone(t *testing.T) {
 		{"0 11 * * *", "Asia/Shanghai", false},
 		{"invalid", "", true},
 	} {
-		if got := due(inventory.CronJob{Schedule: c.schedule, Zone: c.zone, Last: now.Add(-2 * time.Hour)}, now); got != c.want {
+		if got := missedRun(inventory.CronJob{Schedule: c.schedule, Zone: c.zone, Last: now.Add(-2 * time.Hour)}, now); got != c.want {
 			t.Errorf("%q in zone %q: got due %t, want %t", c.schedule, c.zone, got, c.want)
 		}
 	}

@@ -15,25 +15,25 @@ import (
 // policy cannot prevent that.
 func (p *proposer) gatePods(held map[Wave][]string) {
 	newer, warned := p.newerOnClaims(), map[string]bool{}
-	for _, old := range p.in.Pods {
-		if w := waveOf(old.Account); w != "" && slices.Contains(held[w], old.Account) {
-			p.Excused = append(p.Excused, old.ID())
+	for _, restored := range p.in.Pods {
+		if w := waveOf(restored.Account); w != "" && slices.Contains(held[w], restored.Account) {
+			p.Excused = append(p.Excused, restored.ID())
 		}
-		if p.runs[old.UID] || old.Deleting {
+		if p.runningUIDs[restored.UID] || restored.Deleting {
 			continue
 		}
-		for _, claim := range old.Claims {
-			r, used := newer[claim]
+		for _, claim := range restored.Claims {
+			newerPod, used := newer[claim]
 			if !used {
 				continue
 			}
 			warned[claim] = true
-			p.warn("quarantine.newer-writer", old.ID()+" @ "+old.Node, claim, r.Name, strings.Join(old.Images, ", "), strings.Join(r.Images, ", "))
+			p.warn("quarantine.newer-writer", restored.ID()+" @ "+restored.Node, claim, newerPod.Name, strings.Join(restored.Images, ", "), strings.Join(newerPod.Images, ", "))
 			// The newer pod needs time to terminate, and may have written data in a newer format.
-			p.gate(Storage, old, i18n.New("edit.gate-volume"))
+			p.gate(Storage, restored, i18n.New("edit.gate-volume"))
 		}
-		if _, asked := p.Running[old.Node]; old.Once && (asked || old.Node == "") {
-			p.gate(Jobs, old, i18n.New("edit.gate-job"))
+		if _, asked := p.Running[restored.Node]; restored.Once && (asked || restored.Node == "") { // known not to be running, so it would start again
+			p.gate(Jobs, restored, i18n.New("edit.gate-job"))
 		}
 	}
 	for _, claim := range slices.Sorted(maps.Keys(newer)) {
@@ -50,7 +50,8 @@ func (p *proposer) newerOnClaims() map[string]cluster.RunningPod {
 		known[pod.UID] = true
 	}
 	for _, v := range p.in.Volumes {
-		if claims[v.Name] = v.Claim; v.Driver == "hostPath" {
+		claims[v.Name] = v.Claim
+		if v.Driver == "hostPath" {
 			claims[v.Handle] = v.Claim
 		}
 	}
@@ -82,10 +83,10 @@ func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 	for _, name := range []string{"containerStatuses", "initContainerStatuses", "podIP", "podIPs", "hostIP", "hostIPs", "startTime"} {
 		fields = append(fields, edit.Force(nil, "status", name))
 	}
-	tied := len(pod.Owners) == 0 || slices.ContainsFunc(p.in.Volumes, func(v inventory.Volume) bool {
+	tiedToNode := len(pod.Owners) == 0 || slices.ContainsFunc(p.in.Volumes, func(v inventory.Volume) bool {
 		return v.Driver == "hostPath" && slices.Contains(pod.Claims, v.Claim)
 	})
-	if n, _ := p.in.Node(pod.Node); tied && n.Labels[hostname] != "" && !slices.Contains(p.Silent, n.Name) {
+	if n, _ := p.in.Node(pod.Node); tiedToNode && n.Labels[hostname] != "" && !slices.Contains(p.Silent, n.Name) {
 		fields = append(fields, edit.Force(n.Labels[hostname], "spec", "nodeSelector", hostname))
 	}
 	if !p.marked[pod.Ref] { // a survivor's WAL may have a newer state of the pod than its db
@@ -101,7 +102,8 @@ func (p *proposer) removeStrandedPods() {
 		if !slices.Contains(p.Fenced, old.Node) {
 			continue
 		}
-		if p.Excused = append(p.Excused, old.ID()); len(old.Claims) == 0 && strings.HasPrefix(old.Controller, "ReplicaSet/") {
+		p.Excused = append(p.Excused, old.ID())
+		if len(old.Claims) == 0 && strings.HasPrefix(old.Controller, "ReplicaSet/") {
 			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: old.Ref, Why: i18n.New("edit.stranded")})
 		}
 	}

@@ -28,13 +28,12 @@ const (
 // sharedIdentity is the user name of all controllers without --use-service-account-credentials.
 const sharedIdentity = "system:kube-controller-manager"
 
-// admissionPolicy is a wave's admission policy.
 type admissionPolicy struct {
 	wave     Wave
 	caseName string
-	// now is the policy's creation time. Objects created up to old count as restored data.
-	now, old time.Time
-	accounts []string
+	// now is the policy's creation time. Objects created up to restoredUntil count as restored data.
+	now, restoredUntil time.Time
+	accounts           []string
 	// jobs are the UIDs of the unfinished Jobs, and volumes the names of all PersistentVolumes.
 	jobs, volumes []string
 }
@@ -42,15 +41,15 @@ type admissionPolicy struct {
 // oneOf returns a CEL expression that tests whether value is in all. If the list is too long for an
 // expression, it matches every value.
 func oneOf(value string, all []string) string {
-	if text := list(all); len(text) < 60_000 {
+	if text := celList(all); len(text) < 60_000 {
 		return value + " in " + text
 	}
 	return "true"
 }
 
-// refused returns the CEL expression for what the wave's controllers may not do. It matches on
+// deniedExpression returns the CEL expression for what the wave's controllers may not do. It matches on
 // resources, so that it also works if the controllers share one identity.
-func (b admissionPolicy) refused() string {
+func (b admissionPolicy) deniedExpression() string {
 	const (
 		creates = "request.operation == 'CREATE' && "
 		storage = "request.resource.resource in ['persistentvolumes', 'persistentvolumeclaims']"
@@ -77,43 +76,44 @@ func (b admissionPolicy) refused() string {
 	return "false"
 }
 
-func list(words []string) string {
+func celList(words []string) string {
 	b, _ := json.Marshal(append([]string{}, words...)) // JSON strings are valid CEL
 	return string(b)
 }
 
-func users(accounts []string) (out []string) {
+func accountUserNames(accounts []string) (out []string) {
 	for _, a := range accounts {
 		out = append(out, "system:serviceaccount:"+strings.Replace(a, "/", ":", 1))
 	}
 	return out
 }
 
+// spec returns the ValidatingAdmissionPolicy's spec, which restricts the controllers and b.accounts.
 func (b admissionPolicy) spec(controllers []string) edit.Object {
 	named := func(name, expression string) edit.Object { return edit.Object{"name": name, "expression": expression} }
 	rule := func(groups []string, resources ...string) []edit.Object {
 		return []edit.Object{{"apiGroups": groups, "apiVersions": []string{"*"}, "operations": []string{"*"}, "resources": resources}}
 	}
 	probe := "(request.dryRun && has(request.name) && request.name == '" + b.wave.Name() + "')"
-	operator := "true"
+	deniedToAccounts := "true"
 	if b.wave == Storage { // still let drivers provision new PVCs and register nodes
-		operator = "variables.deletes || variables.changes && request.resource.resource.startsWith('persistentvolume')"
+		deniedToAccounts = "variables.deletes || variables.changes && request.resource.resource.startsWith('persistentvolume')"
 	}
 	return edit.Object{
 		"failurePolicy": "Fail",
 		"matchConstraints": edit.Object{"resourceRules": rule([]string{"*"}, "*/*"),
 			"excludeResourceRules": rule([]string{"", "events.k8s.io", "coordination.k8s.io"}, "events", "leases", "serviceaccounts/token")},
 		"matchConditions": []edit.Object{
-			named("held", "request.userInfo.username in "+list(append(users(slices.Concat(controllers, b.accounts)), sharedIdentity))+" || "+probe),
+			named("held", "request.userInfo.username in "+celList(append(accountUserNames(slices.Concat(controllers, b.accounts)), sharedIdentity))+" || "+probe),
 			named("no-status", "!has(request.subResource) || request.subResource != 'status'")},
 		"variables": []edit.Object{
 			named("part", "has(request.subResource) ? request.subResource : ''"),
-			named("old", "oldObject != null && timestamp(oldObject.metadata.creationTimestamp) <= timestamp('"+b.old.UTC().Format(time.RFC3339)+"')"),
+			named("old", "oldObject != null && timestamp(oldObject.metadata.creationTimestamp) <= timestamp('"+b.restoredUntil.UTC().Format(time.RFC3339)+"')"),
 			// Removing a finalizer counts as deleting.
 			named("deletes", "variables.old && (request.operation == 'DELETE' || has(oldObject.metadata.deletionTimestamp))"),
 			named("changes", "variables.old && object != null && has(object.spec) && has(oldObject.spec) && object.spec != oldObject.spec")},
 		"validations": []edit.Object{{"reason": "Forbidden",
-			"expression": "!" + probe + " && !(request.userInfo.username in " + list(users(b.accounts)) + " ? (" + operator + ") : (" + b.refused() + "))",
+			"expression": "!" + probe + " && !(request.userInfo.username in " + celList(accountUserNames(b.accounts)) + " ? (" + deniedToAccounts + ") : (" + b.deniedExpression() + "))",
 			// Enforced recognizes this message by the lift command in it.
 			"message": fmt.Sprintf("held by Salvor since case %s: see `salvor quarantine show`, then `salvor quarantine lift %s`", b.caseName, b.wave)}},
 	}
@@ -143,7 +143,7 @@ func (b admissionPolicy) edits() []edit.Edit {
 
 // HoldEvictions returns the edits that stop Kubernetes from evicting pods from nodes that are down.
 func HoldEvictions(caseName string, now time.Time) []edit.Edit {
-	return admissionPolicy{wave: Evictions, caseName: caseName, now: now, old: now}.edits()
+	return admissionPolicy{wave: Evictions, caseName: caseName, now: now, restoredUntil: now}.edits()
 }
 
 // Enforced reports whether an API server enforces a wave's policy. As a probe, the policy denies

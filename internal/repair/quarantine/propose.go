@@ -26,7 +26,7 @@ type Present struct {
 	Fenced []string `json:"fenced,omitempty"`
 	// CA is the control plane's current CA, in PEM.
 	CA []byte `json:"ca,omitempty"`
-	// Free disables the quarantine. The data is only adapted to the current control plane.
+	// NoQuarantine disables the quarantine. The data is only adapted to the current control plane.
 	Free bool `json:"free,omitempty"`
 }
 
@@ -49,35 +49,35 @@ type Proposal struct {
 type proposer struct {
 	Proposal
 	Present
-	in     *inventory.Inventory
-	marked map[edit.Ref]bool
-	// runs has the UIDs of the running pods.
-	runs map[string]bool
+	in          *inventory.Inventory
+	marked      map[edit.Ref]bool
+	runningUIDs map[string]bool
 }
 
 // Propose plans the quarantine of restored data.
-func Propose(in *inventory.Inventory, today Present) Proposal {
-	p := &proposer{Present: today, in: in, marked: map[edit.Ref]bool{}, runs: map[string]bool{}}
+func Propose(in *inventory.Inventory, present Present) Proposal {
+	p := &proposer{Present: present, in: in, marked: map[edit.Ref]bool{}, runningUIDs: map[string]bool{}}
 	for _, m := range in.Marked { // keep the undo information of an earlier quarantine
 		p.marked[m.Ref] = true
 	}
-	for _, pods := range today.Running {
+	for _, pods := range present.Running {
 		for _, r := range pods {
-			p.runs[r.UID] = true
+			p.runningUIDs[r.UID] = true
 		}
 	}
 	p.removeLeases()
 	p.removeStrandedPods()
-	if p.updateCA(); today.Free {
+	p.updateCA()
+	if present.Free {
 		return p.Proposal
 	}
-	held, fitted := accounts(in), len(p.Edits)
+	held, adaptingEdits := accountsByWave(in), len(p.Edits)
 	p.addPolicies(held)
 	p.bypassWebhooks(p.removeBindings(held))
 	p.retainAbandonedVolumes()
 	p.gatePods(held)
 	p.cordonUnreachableNodes()
-	p.Holds = len(p.Edits) > fitted
+	p.Holds = len(p.Edits) > adaptingEdits
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		if resource != "secrets" && resource != "configmaps" {
 			p.Incomplete = true
@@ -97,12 +97,13 @@ func (p *proposer) change(w Wave, r edit.Ref, why i18n.Text, fields ...edit.Fiel
 		return
 	}
 	p.marked[r] = true
-	back, _ := json.Marshal(edit.ReverseFields(fields)) // cannot fail: the fields are plain data
-	p.Edits = append(p.Edits, edit.Edit{Op: edit.Change, Object: r, Why: why, Fields: append(fields, marks(w, string(back), p.Now.UTC().Format(time.RFC3339))...)})
+	undoJSON, _ := json.Marshal(edit.ReverseFields(fields)) // cannot fail: the fields are plain data
+	p.Edits = append(p.Edits, edit.Edit{Op: edit.Change, Object: r, Why: why, Fields: append(fields, marks(w, string(undoJSON), p.Now.UTC().Format(time.RFC3339))...)})
 }
 
-func marks(w Wave, back, since string) []edit.Field {
-	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.QuarantineLabel), edit.Set(nil, back, "metadata", "annotations", annotationUndo),
+// marks returns the label and the annotations of an object in quarantine. undoJSON reverses its edit.
+func marks(w Wave, undoJSON, since string) []edit.Field {
+	return []edit.Field{edit.Set(nil, w, "metadata", "labels", inventory.QuarantineLabel), edit.Set(nil, undoJSON, "metadata", "annotations", annotationUndo),
 		edit.Set(nil, since, "metadata", "annotations", client.QuarantineSince)}
 }
 
@@ -115,27 +116,28 @@ func HasPolicies(in *inventory.Inventory) bool {
 	return known && (in.Minor() == 0 || in.Minor() >= 30) && in.Unread["flowschemas"]+in.Unread["validatingadmissionpolicies"] == 0
 }
 
+// addPolicies adds an admission policy for each wave that suspends controllers or accounts.
 func (p *proposer) addPolicies(held map[Wave][]string) {
 	if !HasPolicies(p.in) {
 		p.warn("quarantine.no-policies")
 		return
 	}
-	b := admissionPolicy{caseName: p.Case, now: p.Now, old: p.Now}
+	policy := admissionPolicy{caseName: p.Case, now: p.Now, restoredUntil: p.Now}
 	for _, m := range p.in.All {
-		if m.Created.After(b.old) {
-			b.old = m.Created
+		if m.Created.After(policy.restoredUntil) {
+			policy.restoredUntil = m.Created
 		}
 	}
 	for _, j := range p.in.Jobs {
-		b.jobs = append(b.jobs, j.UID)
+		policy.jobs = append(policy.jobs, j.UID)
 	}
 	for _, v := range p.in.Volumes {
-		b.volumes = append(b.volumes, v.Name)
+		policy.volumes = append(policy.volumes, v.Name)
 	}
-	for _, b.wave = range Waves() {
-		b.accounts = held[b.wave]
-		if edits := b.edits(); b.wave != Evictions && len(edits) > 0 {
-			p.Edits, p.Policies = append(p.Edits, edits...), append(p.Policies, b.wave)
+	for _, wave := range Waves() {
+		policy.wave, policy.accounts = wave, held[wave]
+		if edits := policy.edits(); policy.wave != Evictions && len(edits) > 0 {
+			p.Edits, p.Policies = append(p.Edits, edits...), append(p.Policies, policy.wave)
 		}
 	}
 }
@@ -145,7 +147,7 @@ func (p *proposer) addPolicies(held map[Wave][]string) {
 func (p *proposer) removeBindings(held map[Wave][]string) map[string]Wave {
 	policies, waves := len(p.Policies) > 0, map[string]Wave{}
 	for _, w := range Waves() {
-		for _, c := range w.unbound(policies) {
+		for _, c := range w.controllersToUnbind(policies) {
 			waves["kube-system/"+c] = w
 		}
 		for _, a := range held[w] {
@@ -155,19 +157,19 @@ func (p *proposer) removeBindings(held map[Wave][]string) map[string]Wave {
 		}
 	}
 	for _, b := range p.in.Bindings {
-		var rest []inventory.Subject
+		var remaining []inventory.Subject
 		var wave Wave
 		for _, s := range b.Subjects {
 			if w := waves[b.Account(s)]; w == "" {
-				rest = append(rest, s)
-			} else if slices.Index(Waves(), w) > slices.Index(Waves(), wave) {
+				remaining = append(remaining, s)
+			} else if slices.Index(Waves(), w) > slices.Index(Waves(), wave) { // the binding is restored with the last of its waves
 				wave = w
 			}
 		}
 		if wave == "" {
 			continue
 		}
-		fields := []edit.Field{edit.Set(b.Subjects, rest, "subjects")}
+		fields := []edit.Field{edit.Set(b.Subjects, remaining, "subjects")}
 		if was, has := b.Annotations[inventory.AutoUpdate]; has {
 			fields = append(fields, edit.Set(was, "false", "metadata", "annotations", inventory.AutoUpdate))
 		}
@@ -183,7 +185,7 @@ func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 	for _, pod := range p.in.Pods {
 		mayExit[pod.UID] = unbound[pod.Account] != ""
 	}
-	staysUp := func(uid string) bool { return uid == "" || p.runs[uid] && !mayExit[uid] }
+	staysUp := func(uid string) bool { return uid == "" || p.runningUIDs[uid] && !mayExit[uid] }
 	for _, w := range p.in.Webhooks {
 		var fields []edit.Field
 		for _, h := range w.Hooks {
@@ -195,6 +197,7 @@ func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 	}
 }
 
+// retainAbandonedVolumes keeps the disks of volumes that lost their PVC, and warns of deletions in progress.
 func (p *proposer) retainAbandonedVolumes() {
 	for _, m := range p.in.All {
 		if m.Deleting && (m.Resource == "volumeattachments" || m.Resource == "volumesnapshotcontents") {
@@ -259,7 +262,7 @@ func (p *proposer) updateCA() {
 		}
 	}
 	for _, pod := range p.in.Pods {
-		if bound[pod.Account] && p.runs[pod.UID] && !pod.Once {
+		if bound[pod.Account] && p.runningUIDs[pod.UID] && !pod.Once {
 			p.Restart[pod.Node] = append(p.Restart[pod.Node], pod.ID())
 		}
 	}

@@ -35,7 +35,7 @@ type Held struct {
 	Would []i18n.Text `json:"would,omitempty"`
 }
 
-func waveIn(m inventory.FullObject) Wave {
+func labeledWave(m inventory.FullObject) Wave {
 	return Wave(edit.Text(m.Object, "metadata", "labels", inventory.QuarantineLabel))
 }
 
@@ -43,7 +43,9 @@ func annotation(m inventory.FullObject, name string) string {
 	return edit.Text(m.Object, "metadata", "annotations", name)
 }
 
-func isPolicy(m inventory.FullObject) bool { return m.Group == admission && m.Name == waveIn(m).Name() }
+func isPolicy(m inventory.FullObject) bool {
+	return m.Group == admission && m.Name == labeledWave(m).Name()
+}
 
 // StatusOf returns what is currently suspended.
 func StatusOf(in *inventory.Inventory, now time.Time) Status {
@@ -52,7 +54,7 @@ func StatusOf(in *inventory.Inventory, now time.Time) Status {
 	for _, w := range Waves() {
 		h := Held{Wave: w}
 		for _, m := range in.Marked {
-			if waveIn(m) != w {
+			if labeledWave(m) != w {
 				continue
 			}
 			if isPolicy(m) {
@@ -70,7 +72,7 @@ func StatusOf(in *inventory.Inventory, now time.Time) Status {
 		}
 	}
 	if len(s.Waves) > 0 {
-		all := slices.Concat(slices.Collect(maps.Values(accounts(in)))...)
+		all := slices.Concat(slices.Collect(maps.Values(accountsByWave(in)))...)
 		s.Free = slices.DeleteFunc(all, func(a string) bool { return slices.Contains(who, a) })
 		slices.Sort(s.Free)
 	}
@@ -97,7 +99,7 @@ func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.
 		}
 	case Jobs:
 		for _, c := range in.CronJobs {
-			if due(c, now) {
+			if missedRun(c, now) {
 				add("would.cron", c.ID(), c.Last.UTC().Format(time.RFC3339))
 			}
 		}
@@ -119,28 +121,28 @@ func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.
 	case Webhooks:
 		add("would.refuse")
 	case Cleanup:
-		out = append(out, garbage(in)...)
+		out = append(out, predictGarbage(in)...)
 		fallthrough
 	case Evictions:
-		out = append(out, evicted(in)...)
+		out = append(out, predictEvictions(in)...)
 	}
 	return out
 }
 
-// due reports whether a CronJob has missed a run. An invalid schedule counts as due.
-func due(c inventory.CronJob, now time.Time) bool {
+// missedRun reports whether a CronJob has missed a run. An invalid schedule counts as due.
+func missedRun(c inventory.CronJob, now time.Time) bool {
 	s, err := cron.Parse(c.Schedule)
-	zone, unknown := time.LoadLocation(c.Zone)
-	if err != nil || unknown != nil {
+	zone, zoneErr := time.LoadLocation(c.Zone)
+	if err != nil || zoneErr != nil {
 		return true
 	}
 	_, seconds := now.In(zone).Zone()
-	ahead := time.Duration(seconds) * time.Second
-	return s.Last(now.Add(ahead)).After(c.Last.Add(ahead))
+	utcOffset := time.Duration(seconds) * time.Second
+	return s.Last(now.Add(utcOffset)).After(c.Last.Add(utcOffset))
 }
 
-// garbage names the objects that Kubernetes would delete on its own.
-func garbage(in *inventory.Inventory) (out []i18n.Text) {
+// predictGarbage names the objects that Kubernetes would delete on its own.
+func predictGarbage(in *inventory.Inventory) (out []i18n.Text) {
 	doomed := in.PendingDeletion()
 	for _, m := range in.All {
 		if doomed[m.UID] {
@@ -150,8 +152,8 @@ func garbage(in *inventory.Inventory) (out []i18n.Text) {
 	return out
 }
 
-// evicted counts the pods that Kubernetes would evict from each node that is not ready.
-func evicted(in *inventory.Inventory) (out []i18n.Text) {
+// predictEvictions counts the pods that Kubernetes would evict from each node that is not ready.
+func predictEvictions(in *inventory.Inventory) (out []i18n.Text) {
 	pods := map[string]int{}
 	for _, p := range in.Pods {
 		if p.Node != "" && !strings.HasPrefix(p.Controller, "DaemonSet/") {

@@ -21,11 +21,11 @@ type Question struct {
 	Present
 }
 
-// Survey reads a db on this host that no etcd is using, and proposes its quarantine. If listen is
+// Survey reads a db on this host that no etcd is using, and proposes its quarantine. If probeKubelets is
 // true, it probes the kubelets of the nodes that were not queried. That requires a host that can
 // reach them, such as one with an API server.
-func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
-	in, db, today := inventory.New(), q.DB, q.Present
+func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, error) {
+	in, db, present := inventory.New(), q.DB, q.Present
 	var prefixes []string
 	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
 		key := string(kv.Key)
@@ -38,34 +38,35 @@ func Survey(ctx context.Context, q Question, listen bool) (Proposal, error) {
 	if err != nil {
 		return Proposal{}, err
 	}
-	others := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
-	unsupported := len(others) > 0 && !today.Free
-	if unsupported && len(others) == len(prefixes) {
-		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix", strings.Join(others, ", "))}}, nil
+	// A kube-system namespace outside /registry belongs to an API server with another --etcd-prefix.
+	otherPrefixes := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
+	unsupported := len(otherPrefixes) > 0 && !present.Free
+	if unsupported && len(otherPrefixes) == len(prefixes) {
+		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix", strings.Join(otherPrefixes, ", "))}}, nil
 	}
 	if len(in.All)+len(in.Unread) == 0 && !unsupported {
 		return Proposal{}, nil
 	}
-	if listen {
-		today.Silent = unreachableNodes(ctx, in, today)
+	if probeKubelets {
+		present.Silent = unreachableNodes(ctx, in, present)
 	}
-	p := Propose(in, today)
+	p := Propose(in, present)
 	if unsupported {
-		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes", strings.Join(others, ", ")))
+		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes", strings.Join(otherPrefixes, ", ")))
 	}
 	return p, p.dropFailingEdits(ctx, db)
 }
 
-func unreachableNodes(ctx context.Context, in *inventory.Inventory, today Present) (names []string) {
+func unreachableNodes(ctx context.Context, in *inventory.Inventory, present Present) (names []string) {
 	unasked := map[string]string{}
 	for _, n := range in.Nodes {
-		if _, asked := today.Running[n.Name]; !asked {
+		if _, asked := present.Running[n.Name]; !asked {
 			unasked[n.Name] = n.Kubelet
 		}
 	}
-	heard := nodehealth.Probe(ctx, unasked)
+	accepts := nodehealth.Probe(ctx, unasked)
 	for name := range unasked {
-		if !heard[name] {
+		if !accepts[name] {
 			names = append(names, name)
 		}
 	}

@@ -56,13 +56,13 @@ func (w Wave) controllers() []string {
 	return nil
 }
 
-// unbound returns the controllers that also lose their role, because their actions are irreversible.
+// controllersToUnbind returns the controllers that also lose their role, because their actions are irreversible.
 // Without admission policies, that is every controller that the cluster can run without.
-func (w Wave) unbound(policies bool) []string {
+func (w Wave) controllersToUnbind(hasPolicies bool) []string {
 	switch {
 	case w == Cleanup:
 		return []string{"generic-garbage-collector", "pod-garbage-collector", "namespace-controller"}
-	case !policies && w != Evictions:
+	case !hasPolicies && w != Evictions:
 		return w.controllers()
 	case w == Jobs:
 		return []string{"ttl-after-finished-controller"}
@@ -98,29 +98,30 @@ func actsOutsideCluster(account string) bool {
 		strings.HasSuffix(account, "/cert-manager")
 }
 
-// accounts groups the service accounts that could do harm by wave, except Kubernetes' own. An
+// accountsByWave groups the service accounts that could do harm by wave, except Kubernetes' own. An
 // account that no pod uses is assumed to belong to a person or a pipeline, and gets no wave. Neither
 // does a database: Patroni and similar tools step down if they cannot write their lock.
-func accounts(in *inventory.Inventory) map[Wave][]string {
-	all, runs, own := in.Writers(), map[string]bool{}, map[string]bool{}
+func accountsByWave(in *inventory.Inventory) map[Wave][]string {
+	candidates, usedByPod, builtin := in.Writers(), map[string]bool{}, map[string]bool{}
 	stateful := map[string]bool{}
 	for _, p := range in.Pods {
 		stateful[p.Account] = stateful[p.Account] || len(p.Claims) > 0 && strings.HasPrefix(p.Controller, "StatefulSet/")
-		if runs[p.Account] = true; actsOutsideCluster(p.Account) {
-			all = append(all, p.Account)
+		usedByPod[p.Account] = true
+		if actsOutsideCluster(p.Account) {
+			candidates = append(candidates, p.Account)
 		}
 	}
 	for _, b := range in.Bindings {
 		if name, is := strings.CutPrefix(b.Name, controllerRole); is {
-			own["kube-system/"+name] = true
+			builtin["kube-system/"+name] = true
 		}
 	}
-	slices.Sort(all)
+	slices.Sort(candidates)
 	out := map[Wave][]string{}
-	for _, a := range slices.Compact(all) {
+	for _, a := range slices.Compact(candidates) {
 		switch w := waveOf(a); {
-		case own[a] || strings.HasPrefix(a, "kube-system/kube-") && !runs[a]:
-		case runs[a] && !(stateful[a] && w == Operators) || w == GitOps:
+		case builtin[a] || strings.HasPrefix(a, "kube-system/kube-") && !usedByPod[a]: // part of Kubernetes
+		case usedByPod[a] && !(stateful[a] && w == Operators) || w == GitOps:
 			out[w] = append(out[w], a)
 		default:
 			out[""] = append(out[""], a)

@@ -13,9 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// certificates reissues the serving certificates that lack a new address. They keep their keys, so
+// reissueCertificates reissues the serving certificates that lack a new address. They keep their keys, so
 // only one file changes for each, and their old names, so that clients can be updated later.
-func (h Host) certificates() (changes []Change, unsignable []string, err error) {
+func (h Host) reissueCertificates() (changes []Change, unsignable []string, err error) {
 	serving, cas := h.certificateFiles()
 	files, err := readAll(serving)
 	if err != nil {
@@ -54,7 +54,7 @@ func (h Host) certificateFiles() (serving, cas []string) {
 	if n, _ := h.Config.Node(h.Name); n.APIServer.StaticPod != "" {
 		manifest, _ := os.ReadFile(Locate(n.APIServer.StaticPod)) // textFiles reports the error
 		if m := regexp.MustCompile(`--tls-cert-file=([^\s"']+)`).FindSubmatch(manifest); m != nil {
-			serving = append(serving, h.at(string(m[1])))
+			serving = append(serving, h.underRoot(string(m[1])))
 		}
 	}
 	unset := func(path string) bool { return path == "" }

@@ -15,13 +15,12 @@ import (
 // glob returns the files that match standard paths, without hidden ones.
 func (h Host) glob(patterns ...string) (out []string) {
 	for _, p := range patterns {
-		matches, _ := filepath.Glob(h.at(p)) // the patterns are well-formed
+		matches, _ := filepath.Glob(h.underRoot(p)) // the patterns are well-formed
 		out = append(out, matches...)
 	}
 	return slices.DeleteFunc(out, func(path string) bool { return strings.HasPrefix(filepath.Base(path), ".") })
 }
 
-// unitFiles returns a systemd unit with its drop-ins.
 func (h Host) unitFiles(unit string) (out []string) {
 	for _, dir := range []string{"/etc/systemd/system/", "/usr/lib/systemd/system/"} {
 		out = append(out, h.glob(dir+node.UnitName(unit), dir+node.UnitName(unit)+".d/*.conf")...)
@@ -61,8 +60,8 @@ func (h Host) textFiles(ctx context.Context) []string {
 		"/etc/kubernetes/kubeadm-*.yaml", "/root/.kube/config", "/etc/hosts"))
 }
 
-// unmanaged returns the files with an old address whose services Salvor does not restart.
-func (h Host) unmanaged() (out []string) {
+// unmanagedFiles returns the files with an old address whose services Salvor does not restart.
+func (h Host) unmanagedFiles() (out []string) {
 	for _, path := range h.glob("/etc/haproxy/*.cfg", "/etc/keepalived/*.conf", "/etc/nginx/nginx.conf", "/etc/cni/net.d/*",
 		"/etc/salvor/*.yaml", "/home/*/.kube/config") {
 		if data, err := os.ReadFile(path); err == nil && h.Config.Moves.Mentioned(string(data)) {

@@ -9,10 +9,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-// kubeadmFlags is where kubeadm keeps the kubelet's flags.
 const kubeadmFlags = "/var/lib/kubelet/kubeadm-flags.env"
 
-// kubeletFiles returns the files that hold the kubelet's flags and configuration.
 func (h Host) kubeletFiles() []string {
 	n, ok := h.Config.Node(h.Name)
 	if !ok {
@@ -22,8 +20,7 @@ func (h Host) kubeletFiles() []string {
 		"/etc/sysconfig/kubelet", "/etc/kubernetes/kubelet.env", "/etc/kubernetes/kubelet-config.yaml")...)
 }
 
-// settings joins files without their comments.
-func settings(files []Change) string {
+func joinWithoutComments(files []Change) string {
 	var all strings.Builder
 	for _, f := range files {
 		all.WriteString(string(f.Data) + "\n")
@@ -35,7 +32,7 @@ func settings(files []Change) string {
 // because it is not known which one takes effect.
 func nodeIPs(kubelet []Change) []string {
 	var values []string
-	for _, m := range regexp.MustCompile(`--node-ip[= ]["']?([0-9a-fA-F.:,]+)`).FindAllStringSubmatch(settings(kubelet), -1) {
+	for _, m := range regexp.MustCompile(`--node-ip[= ]["']?([0-9a-fA-F.:,]+)`).FindAllStringSubmatch(joinWithoutComments(kubelet), -1) {
 		values = append(values, m[1])
 	}
 	if values = slices.Compact(values); len(values) != 1 {
@@ -47,12 +44,12 @@ func nodeIPs(kubelet []Change) []string {
 // nameToKeep returns the node name in the kubelet's certificate, if the kubelet would
 // register under another name: the API server would refuse that.
 func (h Host) nameToKeep(kubelet []Change) string {
-	flags := settings(kubelet)
+	flags := joinWithoutComments(kubelet)
 	hasOwnName := strings.Contains(flags, "hostname-override") || strings.Contains(flags, "cloud-provider")
-	if hasOwnName || withNodeName(flags, "") == flags {
+	if hasOwnName || withNodeName(flags, "") == flags { // the second: kubeadm's flags, where the name would go, are missing
 		return ""
 	}
-	data, _ := os.ReadFile(h.at("/var/lib/kubelet/pki/kubelet-client-current.pem")) // if it is unreadable, the node name is unknown
+	data, _ := os.ReadFile(h.underRoot("/var/lib/kubelet/pki/kubelet-client-current.pem")) // if it is unreadable, the node name is unknown
 	all, err := pki.ParsePEM(data)
 	if err != nil {
 		return ""

@@ -44,17 +44,17 @@ func (h Host) Observe(ctx context.Context) (facts cluster.AddressFacts, changes 
 		if files, err = readAll(h.textFiles(ctx)); err != nil {
 			return facts, nil, err
 		}
-		if changes, facts.Unsignable, err = h.certificates(); err != nil {
+		if changes, facts.Unsignable, err = h.reissueCertificates(); err != nil {
 			return facts, nil, err
 		}
-		facts.Unmanaged = h.unmanaged()
+		facts.Unmanaged = h.unmanagedFiles()
 	}
 	for _, f := range files {
 		text := string(f.Data)
 		if isOutdated(text, moves) {
 			text = moves.Replace(text)
 		}
-		if facts.NodeName != "" && f.Path == h.at(kubeadmFlags) {
+		if facts.NodeName != "" && f.Path == h.underRoot(kubeadmFlags) {
 			text = withNodeName(text, facts.NodeName)
 		}
 		if text != string(f.Data) {
@@ -89,10 +89,10 @@ func Locate(path string) string {
 // path. A manifest comes back disabled, so that its pod starts only when the plan enables it.
 func (h Host) RestorePath(path string) string {
 	n, _ := h.Config.Node(h.Name)
-	manifest := slices.ContainsFunc(cluster.Roles(), func(r cluster.Role) bool { return n.Component(r).StaticPod == path }) ||
+	isManifest := slices.ContainsFunc(cluster.Roles(), func(r cluster.Role) bool { return n.Component(r).StaticPod == path }) ||
 		slices.ContainsFunc(h.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == path })
 	at := Locate(path)
-	if _, err := os.Lstat(at); err == nil || manifest {
+	if _, err := os.Lstat(at); err == nil || isManifest {
 		return at
 	}
 	return node.Resolve(path)
@@ -120,4 +120,4 @@ func readAll(paths []string) ([]Change, error) {
 	return out, nil
 }
 
-func (h Host) at(path string) string { return filepath.Join(h.Root, path) }
+func (h Host) underRoot(path string) string { return filepath.Join(h.Root, path) }

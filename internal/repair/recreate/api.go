@@ -71,15 +71,15 @@ func Wrote(o map[string]any, manager string) bool {
 // Overwritten reports whether another field manager wrote to an object after the given one. It
 // ignores status updates and writes by the control plane.
 func Overwritten(o map[string]any, manager string) bool {
-	own := ""
+	lastOwnWrite := ""
 	for _, e := range edit.List(o, "metadata", "managedFields") {
 		if edit.Text(e, "manager") == manager {
-			own = max(own, edit.Text(e, "time")) // RFC 3339 times in one zone sort as strings
+			lastOwnWrite = max(lastOwnWrite, edit.Text(e, "time")) // RFC 3339 times in one zone sort as strings
 		}
 	}
 	return slices.ContainsFunc(edit.List(o, "metadata", "managedFields"), func(e any) bool {
-		by := edit.Text(e, "manager")
-		return by != manager && edit.Text(e, "subresource") != "status" && !strings.HasPrefix(by, "kube-") && edit.Text(e, "time") > own
+		writer := edit.Text(e, "manager")
+		return writer != manager && edit.Text(e, "subresource") != "status" && !strings.HasPrefix(writer, "kube-") && edit.Text(e, "time") > lastOwnWrite
 	})
 }
 

@@ -15,7 +15,7 @@ func Clean(o Object) {
 	if m["deletionTimestamp"] != nil {
 		delete(m, "finalizers")
 	}
-	for _, name := range serverSet() {
+	for _, name := range serverSetFields() {
 		delete(m, name)
 	}
 	delete(o.Body, "status")
@@ -33,12 +33,10 @@ func Clean(o Object) {
 	}
 }
 
-// serverSet returns the metadata fields that the API server sets.
-func serverSet() []string {
+func serverSetFields() []string {
 	return []string{"uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink"}
 }
 
-// dropAnnotations removes the annotations that start with one of the prefixes.
 func dropAnnotations(metadata map[string]any, prefixes ...string) {
 	all := edit.Map(metadata, "annotations")
 	maps.DeleteFunc(all, func(name string, _ any) bool {

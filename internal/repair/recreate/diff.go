@@ -30,6 +30,7 @@ type differ struct {
 	found  []Difference
 }
 
+// compare records the differences between two JSON values at path, descending into objects and lists.
 func (d *differ) compare(path string, a, b any) {
 	am, aMap := a.(map[string]any)
 	bm, bMap := b.(map[string]any)
@@ -47,14 +48,14 @@ func (d *differ) compare(path string, a, b any) {
 			d.compare(below, am[name], bm[name])
 		}
 	case aList && bList:
-		d.lists(path, al, bl)
-	case !same(a, b):
-		d.found = append(d.found, Difference{path, d.show(path, a), d.show(path, b)})
+		d.compareLists(path, al, bl)
+	case !equalJSON(a, b):
+		d.found = append(d.found, Difference{path, d.formatValue(path, a), d.formatValue(path, b)})
 	}
 }
 
-// lists compares list items by name if all have one, and otherwise by index.
-func (d *differ) lists(path string, a, b []any) {
+// compareLists compares list items by name if all have one, and otherwise by index.
+func (d *differ) compareLists(path string, a, b []any) {
 	names := func(l []any) map[string]any {
 		out := map[string]any{}
 		for _, v := range l {
@@ -84,20 +85,20 @@ func (d *differ) lists(path string, a, b []any) {
 	}
 }
 
-// same compares two values of decoded JSON. Numbers of different types can be equal.
-func same(a, b any) bool {
+// equalJSON compares two values of decoded JSON. Numbers of different types can be equal.
+func equalJSON(a, b any) bool {
 	if reflect.TypeOf(a) == reflect.TypeOf(b) { // as float64, large integers would be rounded
 		return reflect.DeepEqual(a, b)
 	}
 	x, ok := float(a)
-	y, too := float(b)
-	return ok && too && x == y
+	y, alsoOK := float(b)
+	return ok && alsoOK && x == y
 }
 
-// maxShown is how many characters of a value are shown.
 const maxShown = 200
 
-func (d *differ) show(path string, v any) string {
+// formatValue formats a value for a Difference. It shortens long values, and hides those of a Secret.
+func (d *differ) formatValue(path string, v any) string {
 	if v == nil {
 		return ""
 	}

@@ -83,7 +83,7 @@ type Answer struct {
 // Try performs a server-side dry run. Objects that the API server rejects are reported in the
 // Answer; an error means that a request failed.
 func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
-	t := dryRun{API: a, Question: q, coming: map[Need]bool{}, blocked: map[Need]bool{}, namespaces: map[string]namespaceState{}}
+	t := dryRun{API: a, Question: q, coming: map[Need]bool{}, blockedClaims: map[Need]bool{}, namespaces: map[string]namespaceState{}}
 	for _, r := range q.Coming {
 		t.coming[r.ID()] = true
 	}
@@ -101,10 +101,10 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 			return Answer{}, err
 		}
 		one.Ref, one.Beneath = o.Ref, o.Beneath
-		t.blocked[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyTerminating}, one.Why)
-		out.Tried = append(out.Tried, t.volumes...)
+		t.blockedClaims[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyTerminating}, one.Why)
+		out.Tried = append(out.Tried, t.volumeChanges...)
 		out.Tried = append(out.Tried, one)
-		t.volumes = nil
+		t.volumeChanges = nil
 	}
 	out.Gone = t.Gone
 	return out, nil
@@ -114,15 +114,14 @@ type dryRun struct {
 	*API
 	Question
 	coming map[Need]bool
-	// blocked are the PVCs that cannot be created now.
-	blocked map[Need]bool
-	// namespaces caches the state of each namespace.
-	namespaces map[string]namespaceState
-	// addresses and ports are the cluster IPs and node ports in use. They are loaded on first use.
-	addresses map[string]bool
-	ports     []int
-	// volumes are the changes to volumes that the current object needs.
-	volumes []Tried
+	// blockedClaims are the PVCs that cannot be created now.
+	blockedClaims map[Need]bool
+	namespaces    map[string]namespaceState
+	// usedClusterIPs and usedNodePorts are loaded on first use.
+	usedClusterIPs map[string]bool
+	usedNodePorts  []int
+	// volumeChanges are the changes to volumes that the current object needs.
+	volumeChanges []Tried
 }
 
 func skipped(why Why, detail string) Tried { return Tried{Why: why, Detail: detail} }
@@ -130,6 +129,8 @@ func skipped(why Why, detail string) Tried { return Tried{Why: why, Detail: deta
 func refused(detail i18n.Text) Tried {
 	return Tried{Why: WhyRefused, Detail: detail.String(), DetailText: detail}
 }
+
+// try determines what would happen to one object, whether or not it still exists.
 func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	_, known, err := t.find(ctx, o.Ref)
 	switch {
@@ -142,7 +143,7 @@ func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 		return skipped(WhyNotServed, strings.Join(versions, ", ")), err
 	}
 	if t.namespaces[o.Namespace] == missing { // so the object cannot exist either
-		return t.create(ctx, o)
+		return t.tryCreate(ctx, o)
 	}
 	live, there, err := t.Live(ctx, o.Ref)
 	switch {
@@ -151,9 +152,9 @@ func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	case there && Terminating(live):
 		return skipped(WhyTerminating, ""), nil
 	case there:
-		return t.change(ctx, o, live)
+		return t.tryUpdate(ctx, o, live)
 	}
-	return t.create(ctx, o)
+	return t.tryCreate(ctx, o)
 }
 
 // crdComing reports whether the CRD of r's kind is among the objects to be created.
@@ -184,33 +185,34 @@ func (t *dryRun) useServedVersion(ctx context.Context, o *Object) error {
 // standIn is the namespace for the dry run of objects whose own namespace does not exist yet.
 const standIn = "default"
 
-func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
+// tryCreate determines whether a missing object can be created, and adapts it to the volumes that are left.
+func (t *dryRun) tryCreate(ctx context.Context, o Object) (Tried, error) {
 	out := Tried{Change: Created, Body: copyOf(o.Body)}
 	namespace := o.Namespace
 	if namespace != "" {
-		is, err := t.namespace(ctx, o.Ref)
+		state, err := t.stateOfNamespace(ctx, o.Ref)
 		switch {
 		case err != nil:
 			return out, err
-		case is == terminating:
+		case state == terminating:
 			return skipped(WhyTerminating, namespace), nil
-		case is == missing && !t.coming[namespaceOf(o.Ref).ID()]:
+		case state == missing && !t.coming[namespaceOf(o.Ref).ID()]:
 			return refused(i18n.Textf("namespace %s does not exist", namespace)), nil
-		case is == missing:
+		case state == missing:
 			namespace = standIn
 		}
 	}
 	if o.is("/PersistentVolumeClaim") {
-		if why, err := t.claim(ctx, &out, o); err != nil || why != "" {
+		if why, err := t.checkClaimVolume(ctx, &out, o); err != nil || why != "" {
 			return skipped(why, edit.Text(o.Body, "spec", "volumeName")), err
 		}
 	}
 	for _, claim := range templateClaims(o) {
-		if t.blocked[claim] {
+		if t.blockedClaims[claim] {
 			return skipped(WhyClaim, claim.Name), nil
 		}
 	}
-	if note, held := Suspend(Object{Ref: o.Ref, Body: out.Body}, t.goneIn(o.Namespace)); held {
+	if note, held := Suspend(Object{Ref: o.Ref, Body: out.Body}, t.goneClaimsIn(o.Namespace)); held {
 		out.Notes = append(out.Notes, note)
 	}
 	if note, managed := Managed(out.Body); managed {
@@ -226,7 +228,6 @@ func (t *dryRun) create(ctx context.Context, o Object) (Tried, error) {
 	return t.post(ctx, o.Ref, namespace, out)
 }
 
-// namespaceState is the state of a namespace.
 type namespaceState int
 
 const (
@@ -235,30 +236,29 @@ const (
 	active
 )
 
-// namespace returns the state of an object's namespace.
-func (t *dryRun) namespace(ctx context.Context, r Ref) (namespaceState, error) {
-	if is, known := t.namespaces[r.Namespace]; known {
-		return is, nil
+func (t *dryRun) stateOfNamespace(ctx context.Context, r Ref) (namespaceState, error) {
+	if state, known := t.namespaces[r.Namespace]; known {
+		return state, nil
 	}
 	ns, there, err := t.Live(ctx, namespaceOf(r))
-	is := active
+	state := active
 	switch {
 	case err != nil:
 		return missing, err
 	case !there:
-		is = missing
+		state = missing
 	case Terminating(ns):
-		is = terminating
+		state = terminating
 	}
-	t.namespaces[r.Namespace] = is
-	return is, nil
+	t.namespaces[r.Namespace] = state
+	return state, nil
 }
 
 func namespaceOf(r Ref) Ref {
 	return Ref{Version: "v1", Resource: "namespaces", Kind: "Namespace", Name: r.Namespace}
 }
 
-func (t *dryRun) goneIn(namespace string) []string {
+func (t *dryRun) goneClaimsIn(namespace string) []string {
 	var out []string
 	for _, c := range t.Gone {
 		if ns, name, _ := strings.Cut(c, "/"); ns == namespace {
@@ -269,9 +269,10 @@ func (t *dryRun) goneIn(namespace string) []string {
 }
 
 // post dry-runs the creation of an object, dropping addresses and ports that are already in use.
+// namespace is where the request is made: the object's own, or standIn.
 func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (Tried, error) {
 	body := copyOf(out.Body)
-	gone, err := Link(body, r.Namespace, t.owner(ctx))
+	gone, err := Link(body, r.Namespace, t.ownerUIDLookup(ctx))
 	if err != nil {
 		return out, err
 	}
@@ -281,12 +282,12 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 	if err := t.checkClusterIP(ctx, r, body, &out); err != nil {
 		return out, err
 	}
-	own := namespace == r.Namespace
-	if !own {
+	inOwnNamespace := namespace == r.Namespace
+	if !inOwnNamespace {
 		r.Namespace = namespace
 		edit.Map(body, "metadata")["namespace"] = namespace
 	}
-	for range 4 {
+	for range 4 { // the API server may reject one allocated field at a time
 		_, warnings, err := t.Create(ctx, r.Collection(), body, client.WriteOptions{Manager: t.Manager, Dry: true})
 		if fields := DropAllocated(body, err); len(fields) > 0 {
 			if strings.Contains(err.Error(), "port is already allocated") && !t.portTaken(out.Body) {
@@ -299,7 +300,7 @@ func (t *dryRun) post(ctx context.Context, r Ref, namespace string, out Tried) (
 		for _, w := range warnings {
 			out.Notes = append(out.Notes, i18n.New("undelete.note.warning", w))
 		}
-		return interpret(out, err, own)
+		return interpret(out, err, inOwnNamespace)
 	}
 	return refused(i18n.Textf("its addresses or ports are already in use")), nil
 }
@@ -310,18 +311,18 @@ func (t *dryRun) checkClusterIP(ctx context.Context, r Ref, body map[string]any,
 	if !r.is("/Service") || ip == "" || ip == "None" {
 		return nil
 	}
-	if t.addresses == nil {
+	if t.usedClusterIPs == nil {
 		all, err := t.List(ctx, "/api/v1/services")
 		if err != nil {
 			return err
 		}
-		t.addresses = map[string]bool{}
+		t.usedClusterIPs = map[string]bool{}
 		for _, s := range all {
-			t.addresses[edit.Text(s, "spec", "clusterIP")] = true
-			t.ports = append(t.ports, nodePorts(s)...)
+			t.usedClusterIPs[edit.Text(s, "spec", "clusterIP")] = true
+			t.usedNodePorts = append(t.usedNodePorts, nodePorts(s)...)
 		}
 	}
-	if t.addresses[ip] {
+	if t.usedClusterIPs[ip] {
 		for _, b := range []map[string]any{body, out.Body} {
 			drop(b, "spec", "clusterIP")
 			drop(b, "spec", "clusterIPs")
@@ -331,10 +332,10 @@ func (t *dryRun) checkClusterIP(ctx context.Context, r Ref, body map[string]any,
 	return nil
 }
 
-// portTaken reports whether another Service uses one of this one's node ports. A dry run consults
+// portTaken reports whether an existing Service uses a node port of service. A dry run consults
 // its API server's in-memory state, which misses ports that were freed through other API servers.
 func (t *dryRun) portTaken(service map[string]any) bool {
-	return t.addresses == nil || slices.ContainsFunc(nodePorts(service), func(p int) bool { return slices.Contains(t.ports, p) })
+	return t.usedClusterIPs == nil || slices.ContainsFunc(nodePorts(service), func(p int) bool { return slices.Contains(t.usedNodePorts, p) })
 }
 
 func nodePorts(service map[string]any) (ports []int) {
@@ -349,24 +350,24 @@ func nodePorts(service map[string]any) (ports []int) {
 	return ports
 }
 
-// interpret evaluates the response to a dry run. own is false if it ran in the stand-in namespace.
+// interpret evaluates the response to a dry run. inOwnNamespace is false for the stand-in namespace.
 // A rejection there proves nothing, and a name conflict means success, because it is checked last.
-func interpret(out Tried, err error, own bool) (Tried, error) {
+func interpret(out Tried, err error, inOwnNamespace bool) (Tried, error) {
 	var status *client.StatusError
 	switch {
-	case err == nil, !own && client.HasStatus(err, http.StatusConflict):
+	case err == nil, !inOwnNamespace && client.HasStatus(err, http.StatusConflict):
 		return out, nil
 	case !errors.As(err, &status):
 		return out, err
-	case strings.Contains(status.Message, "does not support dry run"), !own:
+	case strings.Contains(status.Message, "does not support dry run"), !inOwnNamespace:
 		out.Notes = append(out.Notes, i18n.New("undelete.note.untried", status.Message))
 		return out, nil
 	}
 	return skipped(WhyRefused, status.Message), nil
 }
 
-// owner returns the UID lookup for a dry run. An owner that is yet to be created gets a placeholder.
-func (t *dryRun) owner(ctx context.Context) func(Ref) (string, bool, error) {
+// ownerUIDLookup returns the UID lookup for a dry run. An owner that is yet to be created gets a placeholder.
+func (t *dryRun) ownerUIDLookup(ctx context.Context) func(Ref) (string, bool, error) {
 	return func(w Ref) (string, bool, error) {
 		if t.coming[w.ID()] || t.coming[Need{w.Group, w.Kind, "", w.Name}] {
 			return "00000000-0000-0000-0000-000000000000", true, nil
@@ -375,8 +376,8 @@ func (t *dryRun) owner(ctx context.Context) func(Ref) (string, bool, error) {
 	}
 }
 
-// change determines what would happen to an existing object.
-func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tried, error) {
+// tryUpdate determines what would happen to an existing object.
+func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (Tried, error) {
 	out := Tried{Differences: Differences(o.Ref, live, o.Body)}
 	switch {
 	case len(out.Differences) == 0:
@@ -388,7 +389,7 @@ func (t *dryRun) change(ctx context.Context, o Object, live map[string]any) (Tri
 	}
 	out.Body = copyOf(o.Body)
 	body := copyOf(o.Body)
-	if _, err := Link(body, o.Namespace, t.owner(ctx)); err != nil {
+	if _, err := Link(body, o.Namespace, t.ownerUIDLookup(ctx)); err != nil {
 		return out, err
 	}
 	w := client.WriteOptions{Manager: t.Manager, Dry: true}

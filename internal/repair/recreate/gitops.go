@@ -7,7 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// Managed returns a note if a GitOps tool manages the object. Such a tool deletes the object again
+// GitOpsNote returns a note if a GitOps tool manages the object. Such a tool deletes the object again
 // unless it is also in the tool's source repository.
 func Managed(body map[string]any) (i18n.Text, bool) {
 	mark := func(name string) string {

@@ -11,18 +11,18 @@ import (
 // namespace even if the owner is cluster-scoped.
 func Link(body map[string]any, namespace string, uid func(Ref) (string, bool, error)) (gone []string, err error) {
 	var kept []any
-	for _, w := range owners(body, namespace) {
-		_, version := kube.SplitAPIVersion(edit.Text(w.entry, "apiVersion"))
-		u, there, err := uid(Ref{Group: w.Group, Version: version, Kind: w.Kind, Namespace: namespace, Name: w.Name})
+	for _, owner := range owners(body, namespace) {
+		_, version := kube.SplitAPIVersion(edit.Text(owner.entry, "apiVersion"))
+		ownerUID, exists, err := uid(Ref{Group: owner.Group, Version: version, Kind: owner.Kind, Namespace: namespace, Name: owner.Name})
 		if err != nil {
 			return nil, err
 		}
-		if !there {
-			gone = append(gone, w.Kind+"/"+w.Name)
+		if !exists {
+			gone = append(gone, owner.Kind+"/"+owner.Name)
 			continue
 		}
-		w.entry["uid"] = u
-		kept = append(kept, w.entry)
+		owner.entry["uid"] = ownerUID
+		kept = append(kept, owner.entry)
 	}
 	m := edit.Map(body, "metadata")
 	switch {

@@ -17,7 +17,7 @@ func (r Ref) ID() Need { return Need{r.Group, r.Kind, r.Namespace, r.Name} }
 // to, and the role that it grants. They do not all have to exist.
 func Needs(o Object) []Need {
 	var out []Need
-	core := func(kind, name string) {
+	addCore := func(kind, name string) {
 		if name != "" {
 			out = append(out, Need{Kind: kind, Namespace: o.Namespace, Name: name})
 		}
@@ -32,32 +32,32 @@ func Needs(o Object) []Need {
 		out = append(out, Need{Kind: "PersistentVolume", Name: edit.Text(o.Body, "spec", "volumeName")})
 	}
 	spec := edit.Get(o.template(), "spec")
-	core("ServiceAccount", edit.Text(spec, "serviceAccountName"))
+	addCore("ServiceAccount", edit.Text(spec, "serviceAccountName"))
 	for _, v := range edit.List(spec, "imagePullSecrets") {
-		core("Secret", edit.Text(v, "name"))
+		addCore("Secret", edit.Text(v, "name"))
 	}
 	for _, v := range edit.List(spec, "volumes") {
-		core("Secret", edit.Text(v, "secret", "secretName"))
-		core("ConfigMap", edit.Text(v, "configMap", "name"))
-		core("PersistentVolumeClaim", edit.Text(v, "persistentVolumeClaim", "claimName"))
+		addCore("Secret", edit.Text(v, "secret", "secretName"))
+		addCore("ConfigMap", edit.Text(v, "configMap", "name"))
+		addCore("PersistentVolumeClaim", edit.Text(v, "persistentVolumeClaim", "claimName"))
 		for _, s := range edit.List(v, "projected", "sources") {
-			core("Secret", edit.Text(s, "secret", "name"))
-			core("ConfigMap", edit.Text(s, "configMap", "name"))
+			addCore("Secret", edit.Text(s, "secret", "name"))
+			addCore("ConfigMap", edit.Text(s, "configMap", "name"))
 		}
 	}
 	for _, containers := range []string{"initContainers", "containers"} {
 		for _, c := range edit.List(spec, containers) {
 			for _, e := range edit.List(c, "envFrom") {
-				core("Secret", edit.Text(e, "secretRef", "name"))
-				core("ConfigMap", edit.Text(e, "configMapRef", "name"))
+				addCore("Secret", edit.Text(e, "secretRef", "name"))
+				addCore("ConfigMap", edit.Text(e, "configMapRef", "name"))
 			}
 			for _, e := range edit.List(c, "env") {
-				core("Secret", edit.Text(e, "valueFrom", "secretKeyRef", "name"))
-				core("ConfigMap", edit.Text(e, "valueFrom", "configMapKeyRef", "name"))
+				addCore("Secret", edit.Text(e, "valueFrom", "secretKeyRef", "name"))
+				addCore("ConfigMap", edit.Text(e, "valueFrom", "configMapKeyRef", "name"))
 			}
 		}
 	}
-	return slices.Concat(out, templateClaims(o), role(o))
+	return slices.Concat(out, templateClaims(o), grantedRole(o))
 }
 
 // Awaited returns what must not be created after o: its owners, which it would not be linked to, and
@@ -94,7 +94,7 @@ func templateClaims(o Object) []Need {
 	return out
 }
 
-// Lasting is false for a PersistentVolume whose disk is deleted along with it, and true for every
+// SurvivesDeletion is false for a PersistentVolume whose disk is deleted along with it, and true for every
 // other object.
 func Lasting(o Object) bool {
 	return !o.is("/PersistentVolume") || edit.Text(o.Body, "spec", "persistentVolumeReclaimPolicy") == "Retain"

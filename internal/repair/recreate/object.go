@@ -3,6 +3,7 @@ package recreate
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube"
@@ -68,20 +69,13 @@ func (r Ref) Collection() string {
 func (r Ref) Path() string { return r.Collection() + "/" + url.PathEscape(r.Name) }
 
 // is reports whether r has one of the kinds, given as GROUP/KIND: "apps/Deployment", "/Secret".
-func (r Ref) is(kinds ...string) bool {
-	for _, k := range kinds {
-		if r.Group+"/"+r.Kind == k {
-			return true
-		}
-	}
-	return false
-}
+func (r Ref) is(kinds ...string) bool { return slices.Contains(kinds, r.Group+"/"+r.Kind) }
 
 // Object is a former object, as decoded JSON.
 type Object struct {
 	Ref
 	Body map[string]any `json:"body"`
-	// Named is true if the object was requested by name. Beneath is true if it was not requested,
+	// Named is true if the object was requested by name. Dependency is true if it was not requested,
 	// but a requested object depends on it.
 	Named   bool `json:"named,omitempty"`
 	Beneath bool `json:"beneath,omitempty"`
@@ -94,14 +88,14 @@ func drop(m map[string]any, path ...string) {
 	}
 	if len(path) > 1 {
 		below := edit.Map(m, path[0])
-		if drop(below, path[1:]...); below == nil || len(below) > 0 {
+		drop(below, path[1:]...)
+		if below == nil || len(below) > 0 {
 			return
 		}
 	}
 	delete(m, path[0])
 }
 
-// owner is one of an object's ownerReferences.
 type owner struct {
 	Need
 	controller bool

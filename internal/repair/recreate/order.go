@@ -40,29 +40,29 @@ func rank(r Ref) int {
 func Order(all []Object) []Object {
 	sorted := slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b Object) int { return cmp.Or(cmp.Compare(rank(a.Ref), rank(b.Ref)), Compare(a.Ref, b.Ref)) })
-	at := map[Need]int{}
+	indexOf := map[Need]int{}
 	for i, o := range sorted {
-		at[o.ID()] = i
+		indexOf[o.ID()] = i
 	}
 	out := make([]Object, 0, len(all))
-	begun := make([]bool, len(sorted))
-	var take func(int)
-	take = func(i int) {
-		if begun[i] {
+	visited := make([]bool, len(sorted))
+	var appendAfterOwners func(int)
+	appendAfterOwners = func(i int) {
+		if visited[i] {
 			return
 		}
-		begun[i] = true
+		visited[i] = true
 		for _, w := range owners(sorted[i].Body, sorted[i].Namespace) {
 			for _, namespace := range []string{w.Namespace, ""} { // an owner is in the same namespace or cluster-scoped
-				if k, there := at[Need{w.Group, w.Kind, namespace, w.Name}]; there {
-					take(k)
+				if k, there := indexOf[Need{w.Group, w.Kind, namespace, w.Name}]; there {
+					appendAfterOwners(k)
 				}
 			}
 		}
 		out = append(out, sorted[i])
 	}
 	for i := range sorted {
-		take(i)
+		appendAfterOwners(i)
 	}
 	return out
 }

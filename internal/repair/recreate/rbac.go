@@ -8,7 +8,7 @@ import (
 
 const rbac = "rbac.authorization.k8s.io"
 
-// ClusterBinding reports whether r is a ClusterRoleBinding.
+// IsClusterBinding reports whether r is a ClusterRoleBinding.
 func (r Ref) ClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
 
 // GrantsOnlyTo reports whether all subjects of a binding are service accounts in one namespace. Such
@@ -20,8 +20,8 @@ func GrantsOnlyTo(binding Object, namespace string) bool {
 	})
 }
 
-// role returns the role that a binding grants, or nil for other objects.
-func role(o Object) []Need {
+// grantedRole returns the role that a binding grants, or nil for other objects.
+func grantedRole(o Object) []Need {
 	if !o.ClusterBinding() && !o.is(rbac+"/RoleBinding") {
 		return nil
 	}

@@ -68,7 +68,7 @@ func SkipReason(o Object, withChildren bool) Why {
 		return WhyAutomatic
 	case o.Namespace == "kube-system" && (edit.Get(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
 		return WhyCanary
-	case !withChildren && !o.Named && controlled(o):
+	case !withChildren && !o.Named && isRecreatedByController(o):
 		return WhyChild
 	case !o.Named && isFinished(o):
 		return WhyFinished
@@ -76,10 +76,10 @@ func SkipReason(o Object, withChildren bool) Why {
 	return ""
 }
 
-// controlled reports whether a controller will recreate the object from its owner. Except for pods,
+// isRecreatedByController reports whether a controller will recreate the object from its owner. Except for pods,
 // objects owned by a custom resource do not count. They may hold data that the operator would
 // generate differently, such as passwords.
-func controlled(o Object) bool {
+func isRecreatedByController(o Object) bool {
 	return slices.ContainsFunc(owners(o.Body, o.Namespace), func(w owner) bool {
 		builtIn := slices.Contains([]string{"apps", "batch", ""}, w.Group)
 		return w.controller && (builtIn || o.is("/Pod"))
@@ -118,10 +118,8 @@ func isFinished(o Object) bool {
 	})
 }
 
-// isDefaultAccount reports whether o is the service account that every namespace gets.
 func isDefaultAccount(o Object) bool { return o.is("/ServiceAccount") && o.Name == "default" }
 
-// isUnmodifiedAccount reports whether a service account has no pull secrets, labels or annotations.
 func isUnmodifiedAccount(account map[string]any) bool {
 	return account["imagePullSecrets"] == nil && edit.Get(account, "metadata", "labels") == nil && edit.Get(account, "metadata", "annotations") == nil
 }

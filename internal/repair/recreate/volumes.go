@@ -10,12 +10,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-// claims returns those of the PVC names in all that a workload uses, including through its
+// usedClaims returns those of the PVC names in candidates that a workload uses, including through its
 // volumeClaimTemplates.
-func (o Object) claims(all []string) []string {
+func (o Object) usedClaims(candidates []string) []string {
 	var out []string
 	for _, v := range edit.List(o.template(), "spec", "volumes") {
-		if name := edit.Text(v, "persistentVolumeClaim", "claimName"); name != "" && slices.Contains(all, name) {
+		if name := edit.Text(v, "persistentVolumeClaim", "claimName"); name != "" && slices.Contains(candidates, name) {
 			out = append(out, name)
 		}
 	}
@@ -24,7 +24,7 @@ func (o Object) claims(all []string) []string {
 	}
 	for _, t := range edit.List(o.Body, "spec", "volumeClaimTemplates") {
 		prefix := edit.Text(t, "metadata", "name") + "-" + o.Name + "-"
-		for _, name := range all {
+		for _, name := range candidates {
 			ordinal, ok := strings.CutPrefix(name, prefix)
 			if _, err := strconv.Atoi(ordinal); ok && err == nil {
 				out = append(out, name)
@@ -38,7 +38,7 @@ func (o Object) claims(all []string) []string {
 // empty is worse than one that is down. gone lists the PVCs in its namespace that lost their
 // volumes. It returns a note for the operator, or false if the workload may start.
 func Suspend(o Object, gone []string) (i18n.Text, bool) {
-	missing := o.claims(gone)
+	missing := o.usedClaims(gone)
 	spec := edit.Map(o.Body, "spec")
 	if len(missing) == 0 || spec == nil {
 		return i18n.Text{}, false
@@ -59,7 +59,6 @@ func Suspend(o Object, gone []string) (i18n.Text, bool) {
 	return i18n.New("undelete.note.waits", names), true
 }
 
-// number returns an integer from decoded JSON.
 func number(v any) (int, bool) {
 	n, ok := float(v)
 	return int(n), ok
@@ -84,9 +83,9 @@ func VolumeOf(r Ref, body map[string]any) (Ref, bool) {
 	return Ref{Version: "v1", Resource: "persistentvolumes", Kind: "PersistentVolume", Name: name}, r.is("/PersistentVolumeClaim") && name != ""
 }
 
-// claim checks a PVC's former volume. If it still exists, it is reserved for the PVC. If it is gone,
+// checkClaimVolume checks a PVC's former volume. If it still exists, it is reserved for the PVC. If it is gone,
 // the PVC is skipped, unless it was requested by name, in which case it gets a new, empty volume.
-func (t *dryRun) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
+func (t *dryRun) checkClaimVolume(ctx context.Context, out *Tried, o Object) (Why, error) {
 	volume, bound := VolumeOf(o.Ref, o.Body)
 	name := volume.Name
 	if !bound {
@@ -100,7 +99,7 @@ func (t *dryRun) claim(ctx context.Context, out *Tried, o Object) (Why, error) {
 	reservedForOther := ref != nil && (edit.Text(ref, "namespace") != o.Namespace || edit.Text(ref, "name") != o.Name)
 	if there && !Terminating(live) && !reservedForOther {
 		if edit.Text(ref, "uid") != "" || edit.Text(live, "spec", "persistentVolumeReclaimPolicy") != "Retain" {
-			t.volumes = append(t.volumes, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
+			t.volumeChanges = append(t.volumeChanges, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
 		}
 		return "", nil
 	}

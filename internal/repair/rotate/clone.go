@@ -55,14 +55,14 @@ func (c Clone) Files(source []bundle.File) ([][]bundle.File, error) {
 
 // wanted returns the files that every control plane node needs.
 func (c Clone) wanted(m *HostFiles) []bundle.File {
-	var named strings.Builder
+	var manifestText strings.Builder
 	for _, path := range c.Manifests {
-		named.Write(m.file(path).Data)
+		manifestText.Write(m.file(path).Data)
 	}
 	always := slices.Concat(c.Manifests, []string{kubeletClient, "/etc/kubernetes/admin.conf", "/etc/kubernetes/kubelet.conf",
 		"/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env"})
 	return slices.DeleteFunc(slices.Clone(m.Files), func(f bundle.File) bool {
-		return !slices.Contains(always, f.Path) && !strings.HasPrefix(f.Path, kubeadmPKI) && !strings.Contains(named.String(), "="+f.Path)
+		return !slices.Contains(always, f.Path) && !strings.HasPrefix(f.Path, kubeadmPKI) && !strings.Contains(manifestText.String(), "="+f.Path)
 	})
 }
 
@@ -77,14 +77,15 @@ func (c Clone) derive(m *HostFiles, f bundle.File) ([]bundle.File, error) {
 		group, err := c.derive(m, target)
 		return append(group, f), err
 	}
-	if old, embedded := leaf(f); old != nil {
+	if old, embedded := leafCertificate(f); old != nil {
 		return c.reissue(m, f, old, embedded)
 	}
-	if slices.ContainsFunc(m.Files, func(o bundle.File) bool { x, _ := leaf(o); return x != nil && certs.HoldsKey(f.Data, x) }) {
+	if slices.ContainsFunc(m.Files, func(o bundle.File) bool { x, _ := leafCertificate(o); return x != nil && certs.HoldsKey(f.Data, x) }) {
 		return nil, nil
 	}
 	var err error
-	if f.Data = c.rename(f.Data); f.Path == c.Member.Run.StaticPod && f.Link == "" {
+	f.Data = c.rename(f.Data)
+	if f.Path == c.Member.Run.StaticPod && f.Link == "" {
 		f.Data, err = RequireData(f.Data, c.Member)
 	}
 	return []bundle.File{f}, err
@@ -102,7 +103,7 @@ func RequireData(manifest []byte, m cluster.Member) ([]byte, error) {
 	return out, err
 }
 
-// rename replaces the other node's address and names in a text.
+// rename replaces the address and names of c.From with those of c.To.
 func (c Clone) rename(data []byte) []byte {
 	text := cluster.Moves{{From: c.From.Address, To: c.To.Address}}.Replace(string(data))
 	text = regexp.MustCompile(`(system:node:|--hostname-override=)`+regexp.QuoteMeta(c.From.Name)+`\b`).ReplaceAllString(text, "${1}"+c.To.Name)
@@ -136,7 +137,7 @@ func (c Clone) reissue(m *HostFiles, f bundle.File, old *x509.Certificate, embed
 // signerOf returns the CA that has signed a certificate, if the host has its key.
 func (m *HostFiles) signerOf(c *x509.Certificate) (certs.Signer, bool) {
 	for _, f := range m.Files {
-		for _, ca := range authorities(f.Data) {
+		for _, ca := range parseCAs(f.Data) {
 			if c.CheckSignatureFrom(ca) != nil {
 				continue
 			}
@@ -150,5 +151,5 @@ func (m *HostFiles) signerOf(c *x509.Certificate) (certs.Signer, bool) {
 
 // IsShared reports whether a file must be the same on all control plane nodes.
 func IsShared(f bundle.File) bool {
-	return strings.HasPrefix(f.Path, kubeadmPKI) && (len(authorities(f.Data)) > 0 || filepath.Base(f.Path) == "sa.pub")
+	return strings.HasPrefix(f.Path, kubeadmPKI) && (len(parseCAs(f.Data)) > 0 || filepath.Base(f.Path) == "sa.pub")
 }

@@ -20,21 +20,21 @@ import (
 // Swap returns a CA bundle with the old CAs replaced by with. A bundle that contains none of them is
 // returned unchanged. CAs are compared by public key, which a renewal does not change.
 func Swap(pemData []byte, old []*x509.Certificate, with []byte) []byte {
-	all := authorities(pemData)
+	all := parseCAs(pemData)
 	if !slices.ContainsFunc(all, func(c *x509.Certificate) bool { return containsCA(old, c) }) {
 		return pemData
 	}
 	out := slices.Clone(with)
 	for _, c := range all {
-		if !containsCA(old, c) && !containsCA(authorities(with), c) {
+		if !containsCA(old, c) && !containsCA(parseCAs(with), c) {
 			out = append(out, certs.PEM(c.Raw)...)
 		}
 	}
 	return out
 }
 
-// authorities returns the certificates in a CA bundle, or nil for any other file.
-func authorities(data []byte) []*x509.Certificate {
+// parseCAs returns the certificates in a CA bundle, or nil for any other file.
+func parseCAs(data []byte) []*x509.Certificate {
 	if all, err := pki.ParsePEM(data); err == nil && all[0].IsCA {
 		return all
 	}
@@ -60,8 +60,8 @@ func swapEmbedded(text []byte, old []*x509.Certificate, with []byte) []byte {
 	})
 }
 
-// trust replaces the old CAs in all of a host's bundles and kubeconfigs.
-func (m *HostFiles) trust(old []*x509.Certificate, with []byte) {
+// replaceTrustedCAs replaces the old CAs in all of a host's bundles and kubeconfigs.
+func (m *HostFiles) replaceTrustedCAs(old []*x509.Certificate, with []byte) {
 	for _, f := range m.Files {
 		m.set(f.Path, swapEmbedded(Swap(f.Data, old, with), old, with))
 	}
@@ -79,8 +79,8 @@ func (m *HostFiles) keyOf(c *x509.Certificate, beside string) (path string) {
 
 func stem(path string) string { return strings.TrimSuffix(path, filepath.Ext(path)) }
 
-// leaf returns the non-CA certificate in a file or kubeconfig, or nil if there is none.
-func leaf(f bundle.File) (c *x509.Certificate, embedded bool) {
+// leafCertificate returns the non-CA certificate in a file or kubeconfig, or nil if there is none.
+func leafCertificate(f bundle.File) (c *x509.Certificate, embedded bool) {
 	data := f.Data
 	if access, err := kubeconfig.Read(f.Path, f.Data); err == nil && len(access.Client) > 0 {
 		data, embedded = access.Client, true
@@ -93,19 +93,19 @@ func leaf(f bundle.File) (c *x509.Certificate, embedded bool) {
 
 // reissuer reissues the certificates that the old CAs signed.
 type reissuer struct {
-	old []*x509.Certificate
-	by  certs.Signer
-	now time.Time
-	// clients skips server certificates. chain is appended to each server certificate.
-	clients bool
-	chain   []byte
+	old    []*x509.Certificate
+	signer certs.Signer
+	now    time.Time
+	// clientsOnly skips server certificates. serverChain is appended to each server certificate.
+	clientsOnly bool
+	serverChain []byte
 }
 
-func (i reissuer) wants(c *x509.Certificate) bool {
-	return c != nil && !(i.clients && serves(c)) && slices.ContainsFunc(i.old, func(ca *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil })
+func (i reissuer) shouldReissue(c *x509.Certificate) bool {
+	return c != nil && !(i.clientsOnly && isServerCertificate(c)) && slices.ContainsFunc(i.old, func(ca *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil })
 }
 
-func serves(c *x509.Certificate) bool {
+func isServerCertificate(c *x509.Certificate) bool {
 	return slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageServerAuth)
 }
 
@@ -113,16 +113,16 @@ func serves(c *x509.Certificate) bool {
 func (i reissuer) apply(m *HostFiles) error {
 	before := HostFiles{Files: slices.Clone(m.Files)}
 	for _, f := range before.Files {
-		c, embedded := leaf(f)
-		if !i.wants(c) {
+		c, embedded := leafCertificate(f)
+		if !i.shouldReissue(c) {
 			continue
 		}
-		p, err := i.by.Successor(c, i.now, certs.Lifetime(c, i.old[0], 0))
+		p, err := i.signer.Successor(c, i.now, certs.Lifetime(c, i.old[0], 0))
 		if err != nil {
 			return err
 		}
-		if serves(c) {
-			p.Cert = append(p.Cert, i.chain...)
+		if isServerCertificate(c) {
+			p.Cert = append(p.Cert, i.serverChain...)
 		}
 		switch key := before.keyOf(c, f.Path); {
 		case embedded:

@@ -42,7 +42,7 @@ type HostFiles struct {
 	// Missing are the files that the API server is configured to read and that cannot be regenerated.
 	Missing []string `json:"missing,omitempty"`
 
-	changed []string
+	changedPaths []string
 }
 
 // Collect reads the files on this host.
@@ -95,6 +95,7 @@ func resolved(path string) string {
 	return ""
 }
 
+// read adds the file at from to m.Files under the path as, unless from is empty or as is already there.
 func (m *HostFiles) read(from, as string) error {
 	if from == "" || m.file(as).Path != "" {
 		return nil
@@ -112,6 +113,7 @@ func (m *HostFiles) read(from, as string) error {
 	return err
 }
 
+// file returns the collected file at path. If there is none, it returns an empty File, whose Path is "".
 func (m *HostFiles) file(path string) *bundle.File {
 	if i := slices.IndexFunc(m.Files, func(f bundle.File) bool { return f.Path == path }); i >= 0 {
 		return &m.Files[i]
@@ -125,8 +127,8 @@ func (m *HostFiles) set(path string, data []byte) {
 		m.Files = append(m.Files, bundle.File{Path: path, Mode: 0o600, UID: like.UID, GID: like.GID})
 	}
 	f := m.file(path)
-	if !bytes.Equal(f.Data, data) && !slices.Contains(m.changed, path) {
-		m.changed = append(m.changed, path)
+	if !bytes.Equal(f.Data, data) && !slices.Contains(m.changedPaths, path) {
+		m.changedPaths = append(m.changedPaths, path)
 	}
 	f.Data = data
 }
@@ -134,19 +136,19 @@ func (m *HostFiles) set(path string, data []byte) {
 // Stage is the files that change together, by host, in the order in which to write them.
 type Stage map[string][]bundle.File
 
-// stage applies a change to all hosts and returns the files that it modified.
-func stage(all []*HostFiles, change func(*HostFiles) error) (Stage, error) {
+// applyStage applies a change to all hosts and returns the files that it modified.
+func applyStage(all []*HostFiles, change func(*HostFiles) error) (Stage, error) {
 	s := Stage{}
 	for _, m := range all {
 		if err := change(m); err != nil {
 			return nil, i18n.Errorf("%s: %w", m.Host, err)
 		}
-		for _, path := range m.changed {
+		for _, path := range m.changedPaths {
 			f := *m.file(path)
 			f.Modified = time.Time{}
 			s[m.Host] = append(s[m.Host], f)
 		}
-		m.changed = nil
+		m.changedPaths = nil
 	}
 	return s, nil
 }

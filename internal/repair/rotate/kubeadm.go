@@ -31,13 +31,13 @@ const kubeadmPKI = "/etc/kubernetes/pki/"
 // generated CAs are unique to this host.
 func Generate(ctx context.Context, cfg cluster.Config, name, configuration string) (m *HostFiles, err error) {
 	n, _ := cfg.Node(name)
-	dir, done, err := durable.MakeTempDir(os.TempDir(), "salvor-kubeadm-")
+	dir, removeDir, err := durable.MakeTempDir(os.TempDir(), "salvor-kubeadm-")
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, done()) }()
-	own, err := initConfiguration(ctx, n)
-	if err = cmp.Or(err, os.WriteFile(dir+"/kubeadm.yaml", []byte(own+"\n---\n"+configuration), 0o600), os.Mkdir(dir+"/out", 0o700)); err != nil {
+	defer func() { err = errors.Join(err, removeDir()) }()
+	initConfig, err := initConfiguration(ctx, n)
+	if err = cmp.Or(err, os.WriteFile(dir+"/kubeadm.yaml", []byte(initConfig+"\n---\n"+configuration), 0o600), os.Mkdir(dir+"/out", 0o700)); err != nil {
 		return nil, err
 	}
 	cmd := exec.CommandContext(ctx, "kubeadm", "init", "--dry-run", "--config", dir+"/kubeadm.yaml",
@@ -47,20 +47,21 @@ func Generate(ctx context.Context, cfg cluster.Config, name, configuration strin
 	if err := cmd.Run(); err != nil {
 		return nil, i18n.Errorf("kubeadm init --dry-run: %w: %s", err, stderr.Bytes())
 	}
-	keys := kubeadmPKI
+	pkiDir := kubeadmPKI
 	if found := regexp.MustCompile(`(?m)^certificatesDir: (/\S+)`).FindStringSubmatch(configuration); found != nil {
-		keys = filepath.Clean(found[1]) + "/"
+		pkiDir = filepath.Clean(found[1]) + "/"
 	}
-	m = &HostFiles{Host: name, At: time.Now(), CA: keys + "ca.crt", SAKey: keys + "sa.key", SAPub: keys + "sa.pub"}
+	m = &HostFiles{Host: name, At: time.Now(), CA: pkiDir + "ca.crt", SAKey: pkiDir + "sa.key", SAPub: pkiDir + "sa.pub"}
 	err = filepath.WalkDir(dir+"/out", func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
-		return m.read(path, installPath(path, keys))
+		return m.read(path, installPath(path, pkiDir))
 	})
-	return m, cmp.Or(err, m.finish(n))
+	return m, cmp.Or(err, m.finalizeKubelet(n))
 }
 
+// initConfiguration returns the node's InitConfiguration, in the API version of the installed kubeadm.
 func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
 	at, err := url.Parse(n.API)
 	if err != nil || net.ParseIP(at.Hostname()) == nil || net.ParseIP(at.Hostname()).IsLoopback() {
@@ -79,10 +80,10 @@ func initConfiguration(ctx context.Context, n cluster.Node) (string, error) {
 }
 
 // installPath returns the real location of a file from the dry run's flat output directory.
-func installPath(path, keys string) string {
+func installPath(path, pkiDir string) string {
 	switch name := filepath.Base(path); {
 	case filepath.Base(filepath.Dir(path)) == "etcd":
-		return keys + "etcd/" + name
+		return pkiDir + "etcd/" + name
 	case filepath.Ext(name) == ".conf":
 		return "/etc/kubernetes/" + name
 	case cluster.IsComponent(stem(name)):
@@ -90,13 +91,13 @@ func installPath(path, keys string) string {
 	case filepath.Ext(name) == ".yaml" || filepath.Ext(name) == ".env":
 		return "/var/lib/kubelet/" + name
 	default:
-		return keys + name
+		return pkiDir + name
 	}
 }
 
-// finish points the kubelet at a certificate file that it can rotate, as kubeadm's kubelet-finalize
+// finalizeKubelet points the kubelet at a certificate file that it can rotate, as kubeadm's kubelet-finalize
 // phase does. It also records the files that the API server needs but that do not exist.
-func (m *HostFiles) finish(n cluster.Node) error {
+func (m *HostFiles) finalizeKubelet(n cluster.Node) error {
 	const conf, current = "/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"
 	embedded := regexp.MustCompile(`(client-(?:certificate|key))-data: (\S+)`)
 	var pair []byte

@@ -15,19 +15,19 @@ import (
 )
 
 // Edits returns the edits that replace old CAs in the cluster's objects. They update cluster-info
-// and, if published is true, kube-root-ca.crt, which the controller manager would only update later.
+// and, if withRootCA is true, kube-root-ca.crt, which the controller manager would only update later.
 // Webhooks get the new CAs in addition to the old ones, which signed their serving certificates.
-func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, published bool) (out []edit.Edit) {
+func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, withRootCA bool) (out []edit.Edit) {
 	for _, t := range in.Trust {
-		if now := string(swapEmbedded(Swap([]byte(t.Text), old, with), old, with)); now != t.Text && (published || t.Name == "cluster-info") {
+		if now := string(swapEmbedded(Swap([]byte(t.Text), old, with), old, with)); now != t.Text && (withRootCA || t.Name == "cluster-info") {
 			out = append(out, edit.Edit{Op: edit.Change, Object: t.Ref, Why: i18n.New("edit.trust"), Fields: []edit.Field{edit.Set(t.Text, now, "data", t.Field)}})
 		}
 	}
 	for _, w := range in.Webhooks {
 		e := edit.Edit{Op: edit.Change, Object: w.Ref, Why: i18n.New("edit.trust")}
 		for _, h := range w.Hooks {
-			now, has := bytes.TrimSpace(h.CABundle), authorities(h.CABundle)
-			for _, c := range authorities(with) {
+			now, has := bytes.TrimSpace(h.CABundle), parseCAs(h.CABundle)
+			for _, c := range parseCAs(with) {
 				if !containsCA(has, c) && slices.ContainsFunc(old, func(o *x509.Certificate) bool { return containsCA(has, o) }) {
 					now = slices.Concat(now, []byte("\n"), certs.PEM(c.Raw))
 				}
@@ -46,9 +46,9 @@ func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, publis
 // Outdated returns the CAs in the cluster's data if none of them is in the current bundle.
 func Outdated(in *inventory.Inventory, today []byte) []*x509.Certificate {
 	for _, t := range in.Trust {
-		had, has := authorities([]byte(t.Text)), authorities(today)
-		if t.Namespace == "kube-system" && len(has) > 0 && !slices.ContainsFunc(had, func(c *x509.Certificate) bool { return containsCA(has, c) }) {
-			return had
+		stored, current := parseCAs([]byte(t.Text)), parseCAs(today)
+		if t.Namespace == "kube-system" && len(current) > 0 && !slices.ContainsFunc(stored, func(c *x509.Certificate) bool { return containsCA(current, c) }) {
+			return stored
 		}
 	}
 	return nil

@@ -19,16 +19,16 @@ type role struct {
 }
 
 // groupCAsByRole groups the hosts' CA files. Two files have the same role if they have the same path
-// or the same CA. clusters is the path of the cluster CA on the control plane hosts.
-func groupCAsByRole(all []*HostFiles, clusters string) (out []*role) {
+// or the same CA. clusterCAPath is the path of the cluster CA on the control plane hosts.
+func groupCAsByRole(all []*HostFiles, clusterCAPath string) (out []*role) {
 	for _, m := range all {
 		for _, f := range m.Files {
-			cas := authorities(f.Data)
+			cas := parseCAs(f.Data)
 			if len(cas) == 0 {
 				continue
 			}
 			if f.Path == kubeadmPKI+"ca.crt" { // workers keep the cluster CA here, even if control plane hosts use another path
-				f.Path = cmp.Or(clusters, f.Path)
+				f.Path = cmp.Or(clusterCAPath, f.Path)
 			}
 			i := slices.IndexFunc(out, func(r *role) bool { return slices.Contains(r.paths, f.Path) || containsCA(r.old, cas[0]) })
 			if i < 0 {
@@ -41,15 +41,15 @@ func groupCAsByRole(all []*HostFiles, clusters string) (out []*role) {
 }
 
 // usage reports whether the CA signed any certificate on the hosts, and whether a host has its key.
-func (r *role) usage(all []*HostFiles) (used, key bool) {
+func (r *role) usage(all []*HostFiles) (used, hasKey bool) {
 	for _, m := range all {
-		key = key || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return m.keyOf(c, "") != "" })
+		hasKey = hasKey || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return m.keyOf(c, "") != "" })
 		for _, f := range m.Files {
-			c, _ := leaf(f)
-			used = used || reissuer{old: r.old}.wants(c)
+			c, _ := leafCertificate(f)
+			used = used || reissuer{old: r.old}.shouldReissue(c)
 		}
 	}
-	return used, key
+	return used, hasKey
 }
 
 // repair replaces a CA that is in use if it has expired, has lost its key or differs between hosts.
@@ -57,13 +57,15 @@ func (r *role) usage(all []*HostFiles) (used, key bool) {
 // the extended certificate replaces the expired copies.
 func (r *role) repair(all []*HostFiles, now time.Time) ([]byte, error) {
 	slices.SortStableFunc(r.old, func(a, b *x509.Certificate) int { return b.NotAfter.Compare(a.NotAfter) })
-	switch used, key := r.usage(all); {
+	used, hasKey := r.usage(all)
+	differs := slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return !containsCA(r.old[:1], c) })
+	switch {
 	case !used:
-	case !key || now.After(r.old[0].NotAfter) || slices.ContainsFunc(r.old, func(c *x509.Certificate) bool { return !containsCA(r.old[:1], c) }):
-		return r.replace(all, key, now)
+	case !hasKey || now.After(r.old[0].NotAfter) || differs:
+		return r.replace(all, hasKey, now)
 	case now.After(r.old[len(r.old)-1].NotAfter):
 		for _, m := range all {
-			m.trust(r.old, certs.PEM(r.old[0].Raw))
+			m.replaceTrustedCAs(r.old, certs.PEM(r.old[0].Raw))
 		}
 	}
 	return nil, nil
@@ -81,22 +83,23 @@ func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err erro
 		} else if ca == nil {
 			continue
 		}
-		if c.Warnings = append(c.Warnings, i18n.New("warning.ca-replaced", r.paths[0])); slices.Contains(r.paths, first.CA) {
+		c.Warnings = append(c.Warnings, i18n.New("warning.ca-replaced", r.paths[0]))
+		if slices.Contains(r.paths, first.CA) {
 			c.Old, c.Bundle = r.old, ca
 		}
 	}
-	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *HostFiles) bool { return len(m.changed) > 0 }) {
+	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *HostFiles) bool { return len(m.changedPaths) > 0 }) {
 		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews the certificates that they signed")
 	}
-	err = c.add(all, func(m *HostFiles) error {
+	err = c.addStages(all, func(m *HostFiles) error {
 		if !slices.Contains(bare, m.Host) {
 			return nil
 		}
 		m.set(m.SAKey, first.file(first.SAKey).Data)
 		m.set(m.SAPub, first.file(first.SAPub).Data)
-		m.changed = nil
+		m.changedPaths = nil
 		for _, f := range m.Files {
-			m.changed = append(m.changed, f.Path)
+			m.changedPaths = append(m.changedPaths, f.Path)
 		}
 		if len(m.Missing) > 0 {
 			c.Warnings = append(c.Warnings, i18n.New("warning.files-missing", m.Host, strings.Join(m.Missing, ", ")))
@@ -107,8 +110,8 @@ func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err erro
 }
 
 // replace creates a new CA and reissues its certificates. The new key goes wherever the old one was.
-// If no host had it (kept is false), it goes to the hosts whose API server or etcd uses the CA.
-func (r *role) replace(all []*HostFiles, kept bool, now time.Time) ([]byte, error) {
+// If no host had it (keyExists is false), it goes to the hosts whose API server or etcd uses the CA.
+func (r *role) replace(all []*HostFiles, keyExists bool, now time.Time) ([]byte, error) {
 	ca, err := certs.NewCA(r.old[0], now)
 	if err != nil {
 		return nil, err
@@ -119,17 +122,17 @@ func (r *role) replace(all []*HostFiles, kept bool, now time.Time) ([]byte, erro
 	}
 	for _, m := range all {
 		for _, f := range m.Files {
-			cas := authorities(f.Data)
+			cas := parseCAs(f.Data)
 			if len(cas) == 0 || !containsCA(r.old, cas[0]) {
 				continue
 			}
-			home := m.CA != "" && filepath.Dir(m.CA) == filepath.Dir(f.Path) || slices.Contains(m.EtcdCAs, f.Path)
-			if key := m.keyOf(cas[0], f.Path); key != "" || !kept && home {
+			usedByControlPlane := m.CA != "" && filepath.Dir(m.CA) == filepath.Dir(f.Path) || slices.Contains(m.EtcdCAs, f.Path)
+			if key := m.keyOf(cas[0], f.Path); key != "" || !keyExists && usedByControlPlane {
 				m.set(cmp.Or(key, stem(f.Path)+".key"), ca.Key)
 			}
 		}
-		m.trust(r.old, ca.Cert)
-		if err := (reissuer{old: r.old, by: signer, now: now}).apply(m); err != nil {
+		m.replaceTrustedCAs(r.old, ca.Cert)
+		if err := (reissuer{old: r.old, signer: signer, now: now}).apply(m); err != nil {
 			return nil, i18n.Errorf("%s: %w", m.Host, err)
 		}
 	}

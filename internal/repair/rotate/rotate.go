@@ -25,9 +25,9 @@ type Change struct {
 	Warnings []i18n.Text
 }
 
-func (c *Change) add(all []*HostFiles, changes ...func(*HostFiles) error) error {
+func (c *Change) addStages(all []*HostFiles, changes ...func(*HostFiles) error) error {
 	for _, change := range changes {
-		s, err := stage(all, change)
+		s, err := applyStage(all, change)
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,8 @@ func agreedControlPlane(all []*HostFiles, file func(*HostFiles) string) (first *
 		if file(m) == "" {
 			continue
 		}
-		if first = cmp.Or(first, m); !bytes.Equal(m.file(file(m)).Data, first.file(file(first)).Data) {
+		first = cmp.Or(first, m)
+		if !bytes.Equal(m.file(file(m)).Data, first.file(file(first)).Data) {
 			return nil, i18n.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor cases`)", file(m), first.Host, m.Host)
 		}
 	}
@@ -55,9 +56,9 @@ func agreedControlPlane(all []*HostFiles, file func(*HostFiles) string) (first *
 
 func clusterCA(m *HostFiles) string { return m.CA }
 
-// next returns the path, without extension, of the files with only the new CA. The controller manager
+// nextCAPath returns the path, without extension, of the files with only the new CA. The controller manager
 // needs a file with exactly one certificate (kubernetes pkg/controller/certificates/signer/ca_provider.go).
-func (m *HostFiles) next() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
+func (m *HostFiles) nextCAPath() string { return filepath.Join(filepath.Dir(m.CA), "ca-next") }
 
 // signWith points the controller manager's signing flags at other files in the same directory.
 func (m *HostFiles) signWith(cert, key string) error {
@@ -80,7 +81,7 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	if err != nil {
 		return c, err
 	}
-	if c.Old = authorities(first.file(first.CA).Data); len(c.Old) != 1 {
+	if c.Old = parseCAs(first.file(first.CA).Data); len(c.Old) != 1 {
 		return c, i18n.Errorf("%s contains %d CAs, expected one; if a rotation is already prepared, run `salvor certs rotate-ca complete`", first.CA, len(c.Old))
 	}
 	ca, err := certs.NewCA(c.Old[0], now)
@@ -92,17 +93,18 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
-	err = c.add(all, func(m *HostFiles) error {
-		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(authorities(m.file(path).Data), c.Old[0]) }) {
+	err = c.addStages(all, func(m *HostFiles) error {
+		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(parseCAs(m.file(path).Data), c.Old[0]) }) {
 			return i18n.Errorf("etcd uses the same CA and cannot reload it while running")
 		}
-		if m.trust(c.Old, c.Bundle); m.CA == "" {
+		m.replaceTrustedCAs(c.Old, c.Bundle)
+		if m.CA == "" { // no API server on this host
 			return nil
 		}
-		m.set(m.next()+".key", ca.Key)
-		m.set(m.next()+".crt", ca.Cert)
-		return m.signWith(m.next()+".crt", m.next()+".key")
-	}, reissuer{old: c.Old, by: signer, now: now, clients: true}.apply)
+		m.set(m.nextCAPath()+".key", ca.Key)
+		m.set(m.nextCAPath()+".crt", ca.Cert)
+		return m.signWith(m.nextCAPath()+".crt", m.nextCAPath()+".key")
+	}, reissuer{old: c.Old, signer: signer, now: now, clientsOnly: true}.apply)
 	return c, err
 }
 
@@ -114,33 +116,34 @@ func CompleteCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	if err != nil {
 		return c, err
 	}
-	both, key := authorities(first.file(first.CA).Data), first.file(first.next()+".key")
-	signer, err := certs.NewSigner(first.file(first.next()+".crt").Data, key.Data)
-	if err != nil || len(both) != 2 || !both[1].Equal(signer.Certificate) {
+	oldAndNew, key := parseCAs(first.file(first.CA).Data), first.file(first.nextCAPath()+".key")
+	signer, err := certs.NewSigner(first.file(first.nextCAPath()+".crt").Data, key.Data)
+	if err != nil || len(oldAndNew) != 2 || !oldAndNew[1].Equal(signer.Certificate) {
 		return c, i18n.Errorf("no rotation is prepared: run `salvor certs rotate-ca prepare` first")
 	}
-	c = Change{Old: both[:1], Bundle: certs.PEM(both[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
-	servers := reissuer{old: c.Old, by: signer, now: now}
-	if old, lost := certs.NewSigner(certs.PEM(both[0].Raw), first.file(first.keyOf(both[0], first.CA)).Data); lost != nil {
+	c = Change{Old: oldAndNew[:1], Bundle: certs.PEM(oldAndNew[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
+	servers := reissuer{old: c.Old, signer: signer, now: now}
+	if old, noOldKey := certs.NewSigner(certs.PEM(oldAndNew[0].Raw), first.file(first.keyOf(oldAndNew[0], first.CA)).Data); noOldKey != nil {
 		c.Warnings = append(c.Warnings, i18n.New("warning.ca-no-bridge"))
-	} else if servers.chain, err = old.CrossSign(both[1]); err != nil {
+	} else if servers.serverChain, err = old.CrossSign(oldAndNew[1]); err != nil {
 		return c, err
 	}
 	private := key.Data
-	err = c.add(all, func(m *HostFiles) error {
+	err = c.addStages(all, func(m *HostFiles) error {
 		for _, f := range m.Files {
-			if shown, _ := leaf(f); (reissuer{old: c.Old, clients: true}).wants(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
+			if shown, _ := leafCertificate(f); (reissuer{old: c.Old, clientsOnly: true}).shouldReissue(shown) && strings.HasPrefix(shown.Subject.CommonName, "system:") {
 				return i18n.Errorf("%s is still signed by the old CA: resume the case that prepared the rotation", f.Path)
 			}
 		}
 		return servers.apply(m)
 	}, func(m *HostFiles) error {
-		if m.trust(c.Old, c.Bundle); m.CA == "" {
+		m.replaceTrustedCAs(c.Old, c.Bundle)
+		if m.CA == "" { // no API server on this host
 			return nil
 		}
-		at := cmp.Or(m.keyOf(both[0], m.CA), stem(m.CA)+".key")
-		m.set(at, private)
-		return m.signWith(m.CA, at)
+		keyPath := cmp.Or(m.keyOf(oldAndNew[0], m.CA), stem(m.CA)+".key")
+		m.set(keyPath, private)
+		return m.signWith(m.CA, keyPath)
 	})
 	return c, err
 }
@@ -157,7 +160,7 @@ func PrepareSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 	}
 	public, err := certs.PublicKey(private)
 	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared")}
-	err = cmp.Or(err, c.add(all, setOnControlPlanes(saPub, append(public, first.file(first.SAPub).Data...)), setOnControlPlanes(saKey, private)))
+	err = cmp.Or(err, c.addStages(all, setOnControlPlanes(saPub, append(public, first.file(first.SAPub).Data...)), setOnControlPlanes(saKey, private)))
 	return c, err
 }
 
@@ -171,7 +174,7 @@ func CompleteSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 		return c, i18n.Errorf("tokens are still signed with the old key: resume the case that prepared the rotation")
 	}
 	c.Since = first.file(first.SAKey).Modified
-	err = c.add(all, setOnControlPlanes(saPub, public))
+	err = c.addStages(all, setOnControlPlanes(saPub, public))
 	return c, err
 }
 
@@ -182,8 +185,8 @@ func saPub(m *HostFiles) string { return m.SAPub }
 // It returns one of the hosts and the public part of the signing key.
 func saKeys(all []*HostFiles, want int, hint i18n.Text) (first *HostFiles, public []byte, err error) {
 	first, err = agreedControlPlane(all, saKey)
-	if _, differ := agreedControlPlane(all, saPub); err != nil || differ != nil {
-		return nil, nil, cmp.Or(err, differ)
+	if _, pubErr := agreedControlPlane(all, saPub); err != nil || pubErr != nil {
+		return nil, nil, cmp.Or(err, pubErr)
 	}
 	if n := bytes.Count(first.file(first.SAPub).Data, []byte("BEGIN PUBLIC KEY")); n != want || first.SAPub == first.SAKey {
 		return nil, nil, i18n.Errorf("%s contains %d public keys, expected %d; %s", first.SAPub, n, want, hint)

@@ -52,7 +52,7 @@ apiServer: {extraArgs: [{name: encryption-provider-config, value: /lost/keys.yam
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.Manifest, m.changed = "/etc/kubernetes/manifests/kube-controller-manager.yaml", nil
+		m.Manifest, m.changedPaths = "/etc/kubernetes/manifests/kube-controller-manager.yaml", nil
 		all = append(all, m)
 	}
 	return append(all, &HostFiles{Host: "w", Files: []bundle.File{*all[1].file(all[1].CA), *all[1].file(kubeletCert)}})
@@ -97,7 +97,7 @@ func (d disks) assertMutualTrust(t *testing.T, now time.Time) {
 	const p = kubeadmPKI
 	for _, server := range []map[string][]byte{d["a"], d["b"]} {
 		signs := regexp.MustCompile(`--cluster-signing-\w+-file=(\S+)`).FindAllStringSubmatch(string(server["/etc/kubernetes/manifests/kube-controller-manager.yaml"]), -1)
-		if n := len(authorities(server[signs[0][1]])); n != 1 {
+		if n := len(parseCAs(server[signs[0][1]])); n != 1 {
 			t.Errorf("the controller manager has %d CAs to sign with", n)
 		}
 		for i, err := range []error{
@@ -194,12 +194,12 @@ func checkObjectEdits(t *testing.T, old, today, other []byte) {
 	}
 	want := map[string]any{"kube-root-ca.crt": string(slices.Concat(today, other)), "two": base64.StdEncoding.EncodeToString(slices.Concat(old, today)),
 		"cluster-info": "certificate-authority-data: " + base64.StdEncoding.EncodeToString(today)}
-	for _, e := range Edits(in, authorities(old), today, true) {
+	for _, e := range Edits(in, parseCAs(old), today, true) {
 		if len(e.Fields) == 1 && e.Fields[0].To == want[e.Object.Name] {
 			delete(want, e.Object.Name)
 		}
 	}
-	if len(want) > 0 || len(Edits(in, authorities(old), today, false)) != 2 {
+	if len(want) > 0 || len(Edits(in, parseCAs(old), today, false)) != 2 {
 		t.Errorf("missing edits %v, or not two edits without published", want)
 	}
 }

@@ -55,52 +55,52 @@ func Bound(in *inventory.Inventory, id string, to Disk) (inventory.Claim, invent
 // Rebind returns the edits that move a PVC to another disk. A PVC's volume is immutable, so the PVC
 // is recreated. The old volume is retained, and stays reserved for a PVC of that name.
 func Rebind(c inventory.Claim, v inventory.Volume, claim, volume edit.Object, to Disk, caseName string) ([]edit.Edit, error) {
-	next := edit.Ref{Resource: v.Resource, Name: edit.NameOf(caseName)}
+	newVolume := edit.Ref{Resource: v.Resource, Name: edit.NameOf(caseName)}
 	retain := edit.Force("Retain", "spec", "persistentVolumeReclaimPolicy")
 	unbind := []edit.Field{edit.Force(nil, "spec", "claimRef", "uid"), edit.Force(nil, "spec", "claimRef", "resourceVersion"),
 		edit.Force(nil, "metadata", "annotations", "pv.kubernetes.io/bound-by-controller")}
-	volume = with(volume, append(unbind, retain, edit.Force(next.Name, "metadata", "name"), edit.Force(nil, "metadata", "finalizers"), edit.Force(to.Handle, v.HandlePath...))...)
-	if err := errors.Join(setAttributes(volume, v, to), move(volume, inventory.IsZone, to.Zone), move(volume, inventory.IsHost, to.Node)); err != nil {
+	volume = copyWithFields(volume, append(unbind, retain, edit.Force(newVolume.Name, "metadata", "name"), edit.Force(nil, "metadata", "finalizers"), edit.Force(to.Handle, v.HandlePath...))...)
+	if err := errors.Join(setAttributes(volume, v, to), moveTopology(volume, inventory.IsZone, to.Zone), moveTopology(volume, inventory.IsHost, to.Node)); err != nil {
 		return nil, err
 	}
-	claim = with(claim, unbind[2], edit.Force(nil, "metadata", "annotations", "pv.kubernetes.io/bind-completed"),
+	claim = copyWithFields(claim, unbind[2], edit.Force(nil, "metadata", "annotations", "pv.kubernetes.io/bind-completed"),
 		edit.Force(nil, "metadata", "annotations", "volume.kubernetes.io/selected-node"), edit.Force(nil, "metadata", "finalizers"))
-	on := func(name string) []edit.Field { return []edit.Field{edit.Force(name, "spec", "volumeName")} }
+	boundTo := func(name string) []edit.Field { return []edit.Field{edit.Force(name, "spec", "volumeName")} }
 	return []edit.Edit{
 		{Op: edit.Change, Object: v.Ref, Fields: []edit.Field{retain}, Why: i18n.New("edit.old-disk")},
-		{Op: edit.Add, Object: next, Body: volume, If: []edit.Field{edit.Force(to.Handle, v.HandlePath...), retain}, Why: i18n.New("edit.new-disk")},
-		{Op: edit.Park, Object: c.Ref, Body: claim, If: on(v.Name), Why: i18n.New("edit.claim")},
+		{Op: edit.Add, Object: newVolume, Body: volume, If: []edit.Field{edit.Force(to.Handle, v.HandlePath...), retain}, Why: i18n.New("edit.new-disk")},
+		{Op: edit.Park, Object: c.Ref, Body: claim, If: boundTo(v.Name), Why: i18n.New("edit.claim")},
 		{Op: edit.Change, Object: v.Ref, Fields: unbind, Why: i18n.New("edit.old-disk")},
-		{Op: edit.Add, Object: c.Ref, Body: with(claim, on(next.Name)...), If: on(next.Name), Why: i18n.New("edit.claim")},
+		{Op: edit.Add, Object: c.Ref, Body: copyWithFields(claim, boundTo(newVolume.Name)...), If: boundTo(newVolume.Name), Why: i18n.New("edit.claim")},
 	}, nil
 }
 
-func with(o edit.Object, fields ...edit.Field) edit.Object {
+func copyWithFields(o edit.Object, fields ...edit.Field) edit.Object {
 	o = edit.WithoutServerFields(o)
 	edit.Edit{Fields: fields}.Apply(o)
 	return o
 }
 
-// move changes a volume's labels and node affinity to another zone or node.
-func move(volume edit.Object, is func(label string) bool, to string) error {
+// moveTopology changes a volume's labels and node affinity to another zone or node.
+func moveTopology(volume edit.Object, isTopologyLabel func(label string) bool, to string) error {
 	if to == "" {
 		return nil
 	}
-	tied := false
-	labels, _ := edit.Get(volume, "metadata", "labels").(edit.Object)
+	changed := false
+	labels := edit.Map(volume, "metadata", "labels")
 	for name := range labels {
-		if is(name) {
-			labels[name], tied = to, true
+		if isTopologyLabel(name) {
+			labels[name], changed = to, true
 		}
 	}
 	for _, term := range edit.List(volume, "spec", "nodeAffinity", "required", "nodeSelectorTerms") {
 		for _, e := range edit.List(term, "matchExpressions") {
-			if e, ok := e.(edit.Object); ok && is(edit.Text(e, "key")) {
-				e["operator"], e["values"], tied = "In", []string{to}, true
+			if e, ok := e.(edit.Object); ok && isTopologyLabel(edit.Text(e, "key")) {
+				e["operator"], e["values"], changed = "In", []string{to}, true
 			}
 		}
 	}
-	if !tied {
+	if !changed {
 		return i18n.Errorf("the volume has no zone or node affinity to change to %s: omit that flag", to)
 	}
 	return nil
@@ -109,13 +109,14 @@ func move(volume edit.Object, is func(label string) bool, to string) error {
 // setAttributes sets a CSI volume's attributes, and rejects any that still refer to the old disk.
 // Drivers such as NFS, SMB and Ceph mount by attributes rather than by handle.
 func setAttributes(volume edit.Object, old inventory.Volume, to Disk) error {
-	had, _ := edit.Get(volume, "spec", "csi", "volumeAttributes").(edit.Object)
-	for _, name := range slices.Sorted(maps.Keys(had)) {
-		value := strings.Trim(edit.Text(had, name), "/")
-		names := strings.Contains(value, old.Name) || strings.Contains(value, old.Handle[max(0, len(old.Handle)-12):]) ||
+	attributes := edit.Map(volume, "spec", "csi", "volumeAttributes")
+	for _, name := range slices.Sorted(maps.Keys(attributes)) {
+		value := strings.Trim(edit.Text(attributes, name), "/")
+		// The value has the old volume's name, the end of its handle, or a part that only the old handle has.
+		refersToOldDisk := strings.Contains(value, old.Name) || strings.Contains(value, old.Handle[max(0, len(old.Handle)-12):]) ||
 			len(value) > 3 && strings.Contains(old.Handle, value) && !strings.Contains(to.Handle, value)
-		if _, given := to.Attributes[name]; names && !given && !strings.Contains(name, ".io/") {
-			return i18n.Errorf("attribute %s=%s refers to the old disk: pass --attribute %[1]s=VALUE", name, had[name])
+		if _, given := to.Attributes[name]; refersToOldDisk && !given && !strings.Contains(name, ".io/") {
+			return i18n.Errorf("attribute %s=%s refers to the old disk: pass --attribute %[1]s=VALUE", name, attributes[name])
 		}
 	}
 	for name, value := range to.Attributes {

@@ -89,14 +89,14 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 		}
 	}
 	hooks := []string{"validatingwebhookconfigurations.admissionregistration.k8s.io", "mutatingwebhookconfigurations.admissionregistration.k8s.io"}
-	edits = append(edits, restore(source, edit.NameOf(caseName), edit.Object{"includedNamespaces": namespaces, "excludedResources": hooks, "restorePVs": true}))
+	edits = append(edits, restoreEdit(source, edit.NameOf(caseName), edit.Object{"includedNamespaces": namespaces, "excludedResources": hooks, "restorePVs": true}))
 	if webhooks {
-		edits = append(edits, restore(source, edit.NameOf(caseName)+"-webhooks", edit.Object{"includedResources": hooks, "includeClusterResources": true}))
+		edits = append(edits, restoreEdit(source, edit.NameOf(caseName)+"-webhooks", edit.Object{"includedResources": hooks, "includeClusterResources": true}))
 	}
 	return edits, notes, nil
 }
 
-func restore(from Copy, name string, spec edit.Object) edit.Edit {
+func restoreEdit(from Copy, name string, spec edit.Object) edit.Edit {
 	spec["backupName"] = from.Name
 	return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: "velero.io", Resource: "restores", Namespace: from.Namespace, Name: name}, Why: i18n.New("edit.restore", from.Name),
 		Body: edit.Object{"apiVersion": "velero.io/v1", "kind": "Restore", "metadata": edit.Object{"name": name, "namespace": from.Namespace}, "spec": spec}}

@@ -50,19 +50,19 @@ func List(in *inventory.Inventory) []Volume {
 			nodes[c] = append(nodes[c], p.Node)
 		}
 	}
-	out, alone := []Volume{}, maps.Clone(in.Claims)
+	out, claimsWithoutVolume := []Volume{}, maps.Clone(in.Claims)
 	for _, v := range in.Volumes {
 		row := Volume{Claim: v.Claim, Volume: v.Name, Phase: v.Phase, Driver: v.Driver, Handle: v.Handle, Zone: v.Zone, Reclaim: v.Reclaim,
 			Endangered: abandoned[v.Name] && v.Reclaim != "Retain", Nodes: append(strings.Split(v.Node, ","), in.Attached[v.Name]...)}
 		if c, there := in.Claims[v.Claim]; !there || c.Volume == v.Name {
 			row.Nodes, row.Copies = append(row.Nodes, nodes[v.Claim]...), copies[v.Claim]
-			delete(alone, v.Claim)
+			delete(claimsWithoutVolume, v.Claim)
 		}
 		slices.Sort(row.Nodes)
 		row.Nodes = slices.DeleteFunc(slices.Compact(row.Nodes), func(n string) bool { return n == "" })
 		out = append(out, row)
 	}
-	for id, c := range alone {
+	for id, c := range claimsWithoutVolume {
 		out = append(out, Volume{Claim: id, Volume: c.Volume, Phase: c.Phase, Copies: copies[id]})
 	}
 	slices.SortFunc(out, func(a, b Volume) int { return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(a.Volume, b.Volume)) })
@@ -87,7 +87,7 @@ func copiesOf(in *inventory.Inventory) map[string][]Copy {
 		switch {
 		case b.Resource == "volumesnapshots" && edit.Get(b.Object, "status", "readyToUse") == true:
 			claim, c.By, c.Name = b.Namespace+"/"+text("spec", "source", "persistentVolumeClaimName"), "snapshot", b.Name
-		case text("status", "phase") != "Completed" || !usable[c.Namespace+"/"+c.Name]:
+		case text("status", "phase") != "Completed" || !usable[c.Namespace+"/"+c.Name]: // unfinished, or part of an unusable Backup
 		case b.Resource == "datauploads":
 			claim = text("spec", "sourceNamespace") + "/" + text("spec", "sourcePVC")
 		case b.Resource == "podvolumebackups":

@@ -25,7 +25,7 @@ type served struct {
 	// Fields are the fields that a field selector may use, besides name and namespace.
 	Fields []string
 	Custom bool // defined by a CRD
-	// Fixed is true if objects are returned in their storage version, because only the cluster's
+	// NeedsConversionWebhook is true if objects are returned in their storage version, because only the cluster's
 	// conversion webhook could convert them.
 	Fixed bool
 }
@@ -38,7 +38,6 @@ func (s served) groupResource() schema.GroupResource {
 	return schema.GroupResource{Group: s.Group, Resource: s.Name}
 }
 
-// catalog lists the resources that are served.
 type catalog struct {
 	groups    []apidiscoveryv2.APIGroupDiscovery
 	resources map[schema.GroupVersionResource]served
@@ -89,8 +88,12 @@ func discoveryOf(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.AP
 	if err != nil {
 		return nil, err
 	}
-	if rest, err := s.Described(api.GroupsName); core != nil && rest != nil || err != nil {
-		return parseDiscovery(core, rest, err)
+	rest, err := s.Described(api.GroupsName)
+	if err != nil {
+		return nil, err
+	}
+	if core != nil && rest != nil {
+		return parseDiscovery(core, rest)
 	}
 	groups, err := api.PublishedDiscovery()
 	for _, g := range groups {
@@ -108,10 +111,7 @@ func discoveryOf(s *objects.Source, stored map[string]bool) ([]apidiscoveryv2.AP
 	return groups, err
 }
 
-func parseDiscovery(core, rest []byte, err error) ([]apidiscoveryv2.APIGroupDiscovery, error) {
-	if err != nil {
-		return nil, err
-	}
+func parseDiscovery(core, rest []byte) ([]apidiscoveryv2.APIGroupDiscovery, error) {
 	first, err := api.ReadDiscovery(core)
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (c *catalog) addBuiltin(ctx context.Context, from *objects.Source, g apidis
 		for _, r := range v.Resources {
 			if isReview(r.Resource) {
 				r.Verbs, r.Subresources = []string{"create"}, nil
-				c.describe(g.Name, v.Version, r)
+				c.addToDiscovery(g.Name, v.Version, r)
 				continue
 			}
 			known, ok := api.ByPath(api.Path(g.Name, r.Resource))
@@ -143,9 +143,9 @@ func (c *catalog) addBuiltin(ctx context.Context, from *objects.Source, g apidis
 			known.Group, known.Name, known.Kind, known.Namespaced = g.Name, r.Resource, r.ResponseKind.Kind, r.Scope == apidiscoveryv2.ScopeNamespace
 			s := served{Resource: known, Version: v.Version, Fields: fieldsOf(known)}
 			if versions[r.Resource] > 1 {
-				if shown, err := s.canConvert(ctx, from); err != nil {
+				if convertible, err := s.canConvert(ctx, from); err != nil {
 					return err
-				} else if !shown {
+				} else if !convertible {
 					versions[r.Resource]--
 					continue
 				}
@@ -190,12 +190,12 @@ func (c *catalog) addCustom(d crd) {
 
 func (c *catalog) add(s served, r apidiscoveryv2.APIResourceDiscovery) {
 	r.Verbs, r.Subresources = []string{"get", "list", "watch"}, nil
-	c.describe(s.Group, s.Version, r)
+	c.addToDiscovery(s.Group, s.Version, r)
 	c.resources[schema.GroupVersionResource{Group: s.Group, Version: s.Version, Resource: s.Name}] = s
 }
 
-// describe adds a resource to discovery, replacing any entry with the same name.
-func (c *catalog) describe(group, version string, r apidiscoveryv2.APIResourceDiscovery) {
+// addToDiscovery adds a resource to discovery, replacing any entry with the same name.
+func (c *catalog) addToDiscovery(group, version string, r apidiscoveryv2.APIResourceDiscovery) {
 	i := slices.IndexFunc(c.groups, func(g apidiscoveryv2.APIGroupDiscovery) bool { return g.Name == group })
 	if i < 0 {
 		i = len(c.groups)

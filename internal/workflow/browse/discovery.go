@@ -3,6 +3,7 @@ package browse
 import (
 	"mime"
 	"net/http"
+	"slices"
 	"strings"
 
 	apidiscoveryv2 "k8s.io/api/apidiscovery/v2"
@@ -16,7 +17,7 @@ import (
 // discover serves /api and /apis, in the aggregated or the legacy discovery format.
 func (s *Server) discover(w http.ResponseWriter, r *http.Request, parts []string) {
 	core := parts[0] == "api"
-	if version := aggregated(r.Header.Get("Accept")); len(parts) == 1 && version != "" {
+	if version := aggregatedVersion(r.Header.Get("Accept")); len(parts) == 1 && version != "" {
 		list := apidiscoveryv2.APIGroupDiscoveryList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupDiscoveryList", APIVersion: "apidiscovery.k8s.io/" + version}}
 		for _, g := range s.catalog.groups {
 			if (g.Name == "") == core {
@@ -27,44 +28,42 @@ func (s *Server) discover(w http.ResponseWriter, r *http.Request, parts []string
 		respond(w, http.StatusOK, list)
 		return
 	}
-	group, version := "", ""
-	if rest := parts[1:]; core && len(rest) > 0 {
-		version = rest[0]
-	} else if !core {
-		group = strings.Join(rest[:min(1, len(rest))], "")
-		version = strings.Join(rest[min(1, len(rest)):], "")
+	padded := append(slices.Clone(parts[1:]), "", "") // api/VERSION or apis/GROUP/VERSION, each optional
+	group, version := padded[0], padded[1]
+	if core {
+		group, version = "", padded[0]
 	}
 	switch {
 	case version != "":
-		s.resources(w, schema.GroupVersion{Group: group, Version: version})
+		s.serveResources(w, schema.GroupVersion{Group: group, Version: version})
 	case core:
 		respond(w, http.StatusOK, metav1.APIVersions{TypeMeta: metav1.TypeMeta{Kind: "APIVersions"}, Versions: []string{"v1"},
 			ServerAddressByClientCIDRs: []metav1.ServerAddressByClientCIDR{}})
 	default:
-		s.groups(w, group)
+		s.serveGroups(w, group)
 	}
 }
 
-// aggregated returns the version of aggregated discovery that a client prefers, or "" for the legacy
+// aggregatedVersion returns the version of aggregated discovery that a client prefers, or "" for the legacy
 // format.
-func aggregated(accept string) string {
+func aggregatedVersion(accept string) string {
 	for one := range strings.SplitSeq(accept, ",") {
-		kind, how, err := mime.ParseMediaType(one)
+		kind, params, err := mime.ParseMediaType(one)
 		if err != nil || kind != "application/json" {
 			continue
 		}
-		if how["as"] == "" {
+		if params["as"] == "" {
 			return ""
 		}
-		if how["as"] == "APIGroupDiscoveryList" && (how["v"] == "v2" || how["v"] == "v2beta1") {
-			return how["v"]
+		if params["as"] == "APIGroupDiscoveryList" && (params["v"] == "v2" || params["v"] == "v2beta1") {
+			return params["v"]
 		}
 	}
 	return ""
 }
 
-// groups serves the list of API groups, or the group only if that is not empty.
-func (s *Server) groups(w http.ResponseWriter, only string) {
+// serveGroups serves the list of API groups, or just the group named only if that is set.
+func (s *Server) serveGroups(w http.ResponseWriter, only string) {
 	list := metav1.APIGroupList{TypeMeta: metav1.TypeMeta{Kind: "APIGroupList", APIVersion: "v1"}, Groups: []metav1.APIGroup{}}
 	for _, g := range s.catalog.groups {
 		if g.Name == "" {
@@ -89,8 +88,7 @@ func (s *Server) groups(w http.ResponseWriter, only string) {
 	respond(w, http.StatusOK, list)
 }
 
-// resources serves the resources of a group version.
-func (s *Server) resources(w http.ResponseWriter, of schema.GroupVersion) {
+func (s *Server) serveResources(w http.ResponseWriter, of schema.GroupVersion) {
 	list := metav1.APIResourceList{TypeMeta: metav1.TypeMeta{Kind: "APIResourceList", APIVersion: "v1"}, GroupVersion: of.String(), APIResources: []metav1.APIResource{}}
 	for _, g := range s.catalog.groups {
 		for _, v := range g.Versions {
@@ -110,8 +108,8 @@ func (s *Server) resources(w http.ResponseWriter, of schema.GroupVersion) {
 	respond(w, http.StatusOK, list)
 }
 
-// version serves the version of the API server whose discovery data is used.
-func (s *Server) version(w http.ResponseWriter) {
+// serveVersion serves the version of the API server whose discovery data is used.
+func (s *Server) serveVersion(w http.ResponseWriter) {
 	if kept, err := s.source.Described(api.VersionName); err == nil && kept != nil {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(kept)

@@ -34,11 +34,11 @@ func (s *Server) formatOf(r *http.Request) (format, bool) {
 		return f, true
 	}
 	for one := range strings.SplitSeq(accepted, ",") {
-		kind, how, err := mime.ParseMediaType(one)
+		kind, params, err := mime.ParseMediaType(one)
 		if err != nil || kind != "application/json" && kind != "*/*" && kind != "application/*" {
 			continue
 		}
-		switch how["as"] {
+		switch params["as"] {
 		case "":
 			return f, true
 		case "Table":
@@ -52,8 +52,7 @@ func (s *Server) formatOf(r *http.Request) (format, bool) {
 	return f, false
 }
 
-// write encodes one object.
-func (f format) write(q request, obj runtime.Object) ([]byte, error) {
+func (f format) encode(q request, obj runtime.Object) ([]byte, error) {
 	switch {
 	case f.table:
 		return json.Marshal(q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include}))
@@ -69,9 +68,9 @@ func (f format) write(q request, obj runtime.Object) ([]byte, error) {
 	return api.JSON(obj)
 }
 
-// item encodes one item of a list. As in an API server's response, built-in objects omit apiVersion
+// encodeItem encodes one item of a list. As in an API server's response, built-in objects omit apiVersion
 // and kind if those match the list's.
-func (f format) item(q request, obj runtime.Object) ([]byte, error) {
+func (f format) encodeItem(q request, obj runtime.Object) ([]byte, error) {
 	if !f.table && !f.metadata && !q.Custom && obj.GetObjectKind().GroupVersionKind() == q.kind() {
 		if u, ok := obj.(*unstructured.Unstructured); ok {
 			delete(u.Object, "apiVersion")
@@ -81,13 +80,12 @@ func (f format) item(q request, obj runtime.Object) ([]byte, error) {
 		}
 	}
 	if f.table {
-		return f.row(q, obj)
+		return f.encodeRow(q, obj)
 	}
-	return f.write(q, obj)
+	return f.encode(q, obj)
 }
 
-// row encodes an object as one row of a table.
-func (f format) row(q request, obj runtime.Object) ([]byte, error) {
+func (f format) encodeRow(q request, obj runtime.Object) ([]byte, error) {
 	t := q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include})
 	if len(t.Rows) != 1 {
 		return nil, i18n.Errorf("the table for one %s has %d rows", q.Kind, len(t.Rows))

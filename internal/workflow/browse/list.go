@@ -25,7 +25,6 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// keyPrefix returns the etcd key prefix of the requested objects.
 func (q request) keyPrefix() string {
 	if q.namespace != "" {
 		return kube.Root + q.Path + "/" + q.namespace + "/"
@@ -44,11 +43,11 @@ func (s *Server) get(w http.ResponseWriter, r *http.Request, q request) {
 	case err != nil:
 		fail(w, apierrors.NewInternalError(err))
 		return
-	case !found || (q.namespace == "") == q.Namespaced:
+	case !found || (q.namespace == "") == q.Namespaced: // the path's scope must match the resource's
 		fail(w, notFound(q.groupResource(), q.name, ""))
 		return
 	}
-	b, err := f.write(q, s.show(q, o))
+	b, err := f.encode(q, s.servedObject(q, o))
 	if err != nil {
 		fail(w, apierrors.NewInternalError(err))
 		return
@@ -65,9 +64,9 @@ func notAcceptable() *apierrors.StatusError {
 // unreadable is the annotation on an object that could not be decrypted or decoded.
 const unreadable = "salvor/unreadable"
 
-// show returns an object in the requested version. An unreadable object is returned with only its
+// servedObject returns an object in the requested version. An unreadable object is returned with only its
 // name, and the reason in an annotation.
-func (s *Server) show(q request, o objects.Object) runtime.Object {
+func (s *Server) servedObject(q request, o objects.Object) runtime.Object {
 	err := o.Unreadable
 	if err == nil {
 		var obj runtime.Object
@@ -85,13 +84,13 @@ func (s *Server) show(q request, o objects.Object) runtime.Object {
 }
 
 // each visits the requested objects that match the selector, starting at the key from.
-func (s *Server) each(ctx context.Context, q request, choose selector, from string, visit func(key string, obj runtime.Object) error) error {
+func (s *Server) each(ctx context.Context, q request, sel selector, from string, visit func(key string, obj runtime.Object) error) error {
 	return s.source.EachFrom(ctx, q.keyPrefix(), from, func(o objects.Object) error {
-		if !choose.mayMatch(o) {
+		if !sel.mayMatch(o) {
 			return nil
 		}
-		obj := s.show(q, o)
-		if !choose.matches(obj) {
+		obj := s.servedObject(q, o)
+		if !sel.matches(obj) {
 			return nil
 		}
 		return visit(o.Key, obj)
@@ -109,12 +108,13 @@ type listing struct {
 	more  bool
 }
 
-func (l *listing) item(key string, obj runtime.Object) error {
+// writeItem writes one object, or returns errStop if the page is full.
+func (l *listing) writeItem(key string, obj runtime.Object) error {
 	if l.limit > 0 && l.items == l.limit {
 		l.more = true
 		return errStop
 	}
-	b, err := l.f.item(l.q, obj)
+	b, err := l.f.encodeItem(l.q, obj)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,6 @@ func (l *listing) item(key string, obj runtime.Object) error {
 	return err
 }
 
-// trackingWriter records whether anything has been sent to the client.
 type trackingWriter struct {
 	w     io.Writer
 	begun bool
@@ -144,9 +143,9 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
 		fail(w, notAcceptable())
 		return
 	}
-	choose, from, limit, bad := s.listOptions(r.URL.Query(), q)
-	if bad != nil {
-		fail(w, bad)
+	sel, from, limit, statusErr := s.listOptions(r.URL.Query(), q)
+	if statusErr != nil {
+		fail(w, statusErr)
 		return
 	}
 	head, err := f.head(q)
@@ -158,7 +157,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
 	l := &listing{w: bufio.NewWriterSize(out, 256<<10), f: f, q: q, limit: limit}
 	w.Header().Set("Content-Type", "application/json")
 	_, _ = l.w.Write(head)
-	err = s.ordered(r.Context(), l, choose, from)
+	err = s.writeItems(r.Context(), l, sel, from)
 	switch {
 	case err == nil || errors.Is(err, errStop):
 	case out.begun: // abort, so that a truncated list is not mistaken for a complete one
@@ -167,14 +166,14 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
 		fail(w, apierrors.NewInternalError(err))
 		return
 	}
-	about := metav1.ListMeta{ResourceVersion: s.revision()}
+	listMeta := metav1.ListMeta{ResourceVersion: s.revision()}
 	if l.more {
-		about.Continue = base64.RawURLEncoding.EncodeToString([]byte(l.last + "\x00"))
-		if choose.all() {
-			about.RemainingItemCount = s.remaining(q, l.last)
+		listMeta.Continue = base64.RawURLEncoding.EncodeToString([]byte(l.last + "\x00"))
+		if sel.matchesAll() {
+			listMeta.RemainingItemCount = s.countAfter(q, l.last)
 		}
 	}
-	end, err := json.Marshal(about)
+	end, err := json.Marshal(listMeta)
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
@@ -182,22 +181,22 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, q request) {
 	_ = l.w.Flush() // the client may have disconnected
 }
 
-// ordered writes the items in key order. A table of FlowSchemas is instead sorted by matching
+// writeItems writes the items in key order. A table of FlowSchemas is instead sorted by matching
 // precedence, as an API server does (k8s.io/kubernetes pkg/printers/internalversion,
 // printFlowSchemaList). There are few of them, so that table is not paginated.
-func (s *Server) ordered(ctx context.Context, l *listing, choose selector, from string) error {
+func (s *Server) writeItems(ctx context.Context, l *listing, sel selector, from string) error {
 	if !l.f.table || l.q.Kind != "FlowSchema" {
-		return s.each(ctx, l.q, choose, from, l.item)
+		return s.each(ctx, l.q, sel, from, l.writeItem)
 	}
 	l.limit = 0
 	var all []runtime.Object
-	err := s.each(ctx, l.q, choose, from, func(_ string, obj runtime.Object) error {
+	err := s.each(ctx, l.q, sel, from, func(_ string, obj runtime.Object) error {
 		all = append(all, obj)
 		return nil
 	})
 	slices.SortStableFunc(all, func(a, b runtime.Object) int { return cmp.Compare(precedence(a), precedence(b)) })
 	for _, obj := range all {
-		err = errors.Join(err, l.item("", obj))
+		err = errors.Join(err, l.writeItem("", obj))
 	}
 	return err
 }
@@ -209,8 +208,7 @@ func precedence(obj runtime.Object) int32 {
 	return math.MaxInt32
 }
 
-// remaining counts the objects after a key.
-func (s *Server) remaining(q request, after string) *int64 {
+func (s *Server) countAfter(q request, after string) *int64 {
 	n := int64(0)
 	s.source.Keys(q.keyPrefix(), func(key []byte) bool {
 		if string(key) > after {
@@ -226,23 +224,22 @@ func (s *Server) revision() string {
 	return strconv.FormatInt(max(1, s.source.Info().Revision), 10)
 }
 
-// listOptions parses the query parameters of a list request.
-func (s *Server) listOptions(v url.Values, q request) (choose selector, from string, limit int64, bad *apierrors.StatusError) {
-	choose, err := newSelector(v.Get("labelSelector"), v.Get("fieldSelector"), q)
+func (s *Server) listOptions(v url.Values, q request) (sel selector, from string, limit int64, statusErr *apierrors.StatusError) {
+	sel, err := newSelector(v.Get("labelSelector"), v.Get("fieldSelector"), q)
 	if err != nil {
-		return choose, "", 0, apierrors.NewBadRequest(err.Error())
+		return sel, "", 0, apierrors.NewBadRequest(err.Error())
 	}
 	if text := v.Get("limit"); text != "" {
 		if limit, err = strconv.ParseInt(text, 10, 64); err != nil || limit < 0 {
-			return choose, "", 0, apierrors.NewBadRequest("invalid limit " + text + ": expected a non-negative integer")
+			return sel, "", 0, apierrors.NewBadRequest("invalid limit " + text + ": expected a non-negative integer")
 		}
 	}
 	key, err := base64.RawURLEncoding.DecodeString(v.Get("continue"))
 	if err != nil {
-		return choose, "", 0, apierrors.NewBadRequest("invalid continue token")
+		return sel, "", 0, apierrors.NewBadRequest("invalid continue token")
 	}
 	if q.Namespaced || q.namespace == "" {
-		return choose, string(key), limit, nil
+		return sel, string(key), limit, nil
 	}
-	return choose, "", 0, notFound(schema.GroupResource{Group: q.Group, Resource: q.Name}, "", "the server could not find the requested resource")
+	return sel, "", 0, notFound(schema.GroupResource{Group: q.Group, Resource: q.Name}, "", "the server could not find the requested resource")
 }

@@ -3,6 +3,7 @@ package browse
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -11,9 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
-// openAPI serves /openapi/v3, for "kubectl explain". An empty path returns the index, and a path
+// serveOpenAPI serves /openapi/v3, for "kubectl explain". An empty path returns the index, and a path
 // such as "api/v1" or "apis/apps/v1" returns the document of that group version.
-func (s *Server) openAPI(w http.ResponseWriter, path string) {
+func (s *Server) serveOpenAPI(w http.ResponseWriter, path string) {
 	if path == "" {
 		paths := map[string]any{}
 		for _, g := range s.catalog.groups {
@@ -28,7 +29,7 @@ func (s *Server) openAPI(w http.ResponseWriter, path string) {
 		respond(w, http.StatusOK, map[string]any{"paths": paths})
 		return
 	}
-	document, err := s.description(path)
+	document, err := s.openAPIDocument(path)
 	switch {
 	case err != nil:
 		fail(w, apierrors.NewInternalError(err))
@@ -40,9 +41,9 @@ func (s *Server) openAPI(w http.ResponseWriter, path string) {
 	}
 }
 
-// description returns the OpenAPI document saved with the source. Failing that, it generates one
+// openAPIDocument returns the OpenAPI document saved with the source. Failing that, it generates one
 // from the CRDs, or uses the one published with Kubernetes.
-func (s *Server) description(path string) ([]byte, error) {
+func (s *Server) openAPIDocument(path string) ([]byte, error) {
 	if kept, err := s.source.Described(api.OpenAPIName + path); kept != nil || err != nil {
 		return kept, err
 	}
@@ -67,7 +68,7 @@ func (c *catalog) openAPIOf(group, version string) map[string]any {
 			}
 			kind := []any{map[string]any{"group": group, "version": version, "kind": d.names.Kind}}
 			name := reversed(group) + "." + version + "." + d.names.Kind
-			schemas[name] = v.described(kind)
+			schemas[name] = v.fullSchema(kind)
 			path := "/apis/" + group + "/" + version + "/"
 			if d.namespaced {
 				path += "namespaces/{namespace}/"
@@ -85,8 +86,8 @@ func (c *catalog) openAPIOf(group, version string) map[string]any {
 		"paths": paths, "components": map[string]any{"schemas": schemas}}
 }
 
-// described returns the schema of a version, with apiVersion, kind and metadata added.
-func (v crdVersion) described(kind []any) map[string]any {
+// fullSchema returns the schema of a version, with apiVersion, kind and metadata added.
+func (v crdVersion) fullSchema(kind []any) map[string]any {
 	schema := map[string]any{}
 	if json.Unmarshal(v.schema, &schema) != nil || len(schema) == 0 {
 		schema = map[string]any{"type": "object"}
@@ -106,8 +107,6 @@ func (v crdVersion) described(kind []any) map[string]any {
 // reversed turns example.com into com.example.
 func reversed(group string) string {
 	parts := strings.Split(group, ".")
-	for i, j := 0, len(parts)-1; i < j; i, j = i+1, j-1 {
-		parts[i], parts[j] = parts[j], parts[i]
-	}
+	slices.Reverse(parts)
 	return strings.Join(parts, ".")
 }

@@ -25,10 +25,9 @@ func isReview(resource string) bool {
 	return false
 }
 
-// maxReviewBytes limits the size of a review request.
 const maxReviewBytes = 1 << 20
 
-func (s *Server) review(w http.ResponseWriter, r *http.Request, resource string) {
+func (s *Server) serveReview(w http.ResponseWriter, r *http.Request, resource string) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxReviewBytes))
 	if err != nil {
 		fail(w, apierrors.NewBadRequest(err.Error()))

@@ -19,7 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// selector combines a label selector and a field selector.
 type selector struct {
 	labels labels.Selector
 	fields fields.Requirements
@@ -73,13 +72,12 @@ func newSelector(byLabel, byField string, q request) (selector, error) {
 	return s, nil
 }
 
-// all reports whether the selector matches every object.
-func (s selector) all() bool { return s.labels.Empty() && len(s.fields) == 0 }
+func (s selector) matchesAll() bool { return s.labels.Empty() && len(s.fields) == 0 }
 
 // mayMatch checks only the key and the labels, which is cheaper than decoding the object.
 func (s selector) mayMatch(o objects.Object) bool {
 	for _, r := range s.fields {
-		if r.Field == "metadata.name" && !fits(r, o.Name) || r.Field == "metadata.namespace" && !fits(r, o.Namespace) {
+		if r.Field == "metadata.name" && !satisfies(r, o.Name) || r.Field == "metadata.namespace" && !satisfies(r, o.Namespace) {
 			return false
 		}
 	}
@@ -91,7 +89,7 @@ func (s selector) mayMatch(o objects.Object) bool {
 }
 
 func (s selector) matches(obj runtime.Object) bool {
-	if s.all() {
+	if s.matchesAll() {
 		return true
 	}
 	m, err := meta.Accessor(obj)
@@ -112,14 +110,14 @@ func (s selector) matches(obj runtime.Object) bool {
 			}
 			value = fieldOf(content, r.Field)
 		}
-		if !fits(r, value) {
+		if !satisfies(r, value) {
 			return false
 		}
 	}
 	return true
 }
 
-func fits(r fields.Requirement, value string) bool {
+func satisfies(r fields.Requirement, value string) bool {
 	return (r.Operator == selection.NotEquals) != (r.Value == value)
 }
 

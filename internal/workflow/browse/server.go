@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,17 +50,17 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
 	switch {
 	case parts[0] == "api" && len(parts) > 2:
-		s.resource(w, r, schema.GroupVersion{Version: parts[1]}, parts[2:])
+		s.serveResource(w, r, schema.GroupVersion{Version: parts[1]}, parts[2:])
 	case parts[0] == "apis" && len(parts) > 3:
-		s.resource(w, r, schema.GroupVersion{Group: parts[1], Version: parts[2]}, parts[3:])
+		s.serveResource(w, r, schema.GroupVersion{Group: parts[1], Version: parts[2]}, parts[3:])
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		s.refuse(w)
 	case parts[0] == "api" || parts[0] == "apis":
 		s.discover(w, r, parts)
 	case r.URL.Path == "/openapi/v3" || strings.HasPrefix(r.URL.Path, "/openapi/v3/"):
-		s.openAPI(w, strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/openapi/v3"), "/"))
+		s.serveOpenAPI(w, strings.TrimPrefix(strings.TrimPrefix(r.URL.Path, "/openapi/v3"), "/"))
 	case parts[0] == "version":
-		s.version(w)
+		s.serveVersion(w)
 	case parts[0] == "healthz" || parts[0] == "livez" || parts[0] == "readyz":
 		_, _ = w.Write([]byte("ok"))
 	default:
@@ -73,14 +74,14 @@ type request struct {
 	namespace, name, sub string
 }
 
-// resource serves a path below a group version.
-func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.GroupVersion, parts []string) {
+func (s *Server) serveResource(w http.ResponseWriter, r *http.Request, of schema.GroupVersion, parts []string) {
 	var q request
-	if len(parts) > 2 && parts[0] == "namespaces" && !(len(parts) == 3 && (parts[2] == "status" || parts[2] == "finalize")) {
+	namespaceSubresource := len(parts) == 3 && (parts[2] == "status" || parts[2] == "finalize")
+	if len(parts) > 2 && parts[0] == "namespaces" && !namespaceSubresource {
 		q.namespace, parts = parts[1], parts[2:]
 	}
 	if r.Method == http.MethodPost && len(parts) == 1 && isReview(parts[0]) {
-		s.review(w, r, parts[0])
+		s.serveReview(w, r, parts[0])
 		return
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -98,19 +99,18 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request, of schema.Grou
 	if len(parts) > 2 {
 		q.sub = parts[2]
 	}
-	switch watching := r.URL.Query().Get("watch"); {
+	switch watching := slices.Contains([]string{"true", "1"}, r.URL.Query().Get("watch")); {
 	case q.sub != "" && q.sub != "status":
 		fail(w, methodNotAllowed(fmt.Sprintf("%s contains only the data stored in etcd, so the %s subresource of %s is not available", s.source.Info().What, q.sub, q.Name)))
-	case q.name != "" && watching != "true" && watching != "1":
-		s.get(w, r, q)
-	case watching == "true" || watching == "1":
+	case watching:
 		s.watch(w, r, q)
+	case q.name != "":
+		s.get(w, r, q)
 	default:
 		s.list(w, r, q)
 	}
 }
 
-// refuse rejects a write request.
 func (s *Server) refuse(w http.ResponseWriter) {
 	m := s.source.Info()
 	fail(w, methodNotAllowed(fmt.Sprintf("%s is read-only; to restore one of its objects to a live cluster, run: salvor undelete KIND/NAME --from %s", m.What, m.Source)))

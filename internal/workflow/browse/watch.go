@@ -25,30 +25,30 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request, q request) {
 	if q.name != "" {
 		v.Set("fieldSelector", fields.AndSelectors(fields.OneTermEqualSelector("metadata.name", q.name)).String())
 	}
-	choose, _, _, bad := s.listOptions(v, q)
-	if bad != nil {
-		fail(w, bad)
+	sel, _, _, statusErr := s.listOptions(v, q)
+	if statusErr != nil {
+		fail(w, statusErr)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusOK)
 	initial := v.Get("sendInitialEvents") == "true"
 	if since := v.Get("resourceVersion"); initial || since == "" || since == "0" {
-		err := s.each(r.Context(), q, choose, "", func(_ string, obj runtime.Object) error {
-			b, err := f.write(q, obj)
+		err := s.each(r.Context(), q, sel, "", func(_ string, obj runtime.Object) error {
+			b, err := f.encode(q, obj)
 			if err != nil {
 				return err
 			}
-			return event(w, "ADDED", b)
+			return writeEvent(w, "ADDED", b)
 		})
 		if err != nil {
 			b, _ := json.Marshal(apierrors.NewInternalError(err).Status())
-			_ = event(w, "ERROR", b)
+			_ = writeEvent(w, "ERROR", b)
 			return
 		}
 	}
 	if initial || v.Get("allowWatchBookmarks") == "true" {
-		_ = event(w, "BOOKMARK", s.bookmark(q, f, initial))
+		_ = writeEvent(w, "BOOKMARK", s.bookmark(q, f, initial))
 	}
 	_ = http.NewResponseController(w).Flush()
 	until := make(<-chan time.Time)
@@ -61,7 +61,7 @@ func (s *Server) watch(w http.ResponseWriter, r *http.Request, q request) {
 	}
 }
 
-func event(w http.ResponseWriter, kind string, object []byte) error {
+func writeEvent(w http.ResponseWriter, kind string, object []byte) error {
 	_, err := w.Write([]byte(`{"type":"` + kind + `","object":` + string(object) + "}\n"))
 	return err
 }
@@ -77,7 +77,7 @@ func (s *Server) bookmark(q request, f format, initial bool) []byte {
 		m.SetGroupVersionKind(metav1.SchemeGroupVersion.WithKind("PartialObjectMetadata"))
 	}
 	if f.table {
-		if b, err := f.write(q, &m); err == nil {
+		if b, err := f.encode(q, &m); err == nil {
 			return b
 		}
 	}

@@ -45,7 +45,7 @@ func isBootstrapped(body map[string]any) bool {
 // other.
 func clean(o objects.Object, body map[string]any) {
 	recreate.Clean(recreate.Object{Ref: o.Ref, Body: body})
-	metadata, _ := body["metadata"].(map[string]any)
+	metadata := edit.Map(body, "metadata")
 	delete(metadata, "ownerReferences") // they contain UIDs from the source cluster
 	if annotations, ok := metadata["annotations"].(map[string]any); ok {
 		maps.DeleteFunc(annotations, func(name string, _ any) bool {
@@ -55,7 +55,7 @@ func clean(o objects.Object, body map[string]any) {
 			delete(metadata, "annotations")
 		}
 	}
-	spec, _ := body["spec"].(map[string]any)
+	spec := edit.Map(body, "spec")
 	if o.Kind == "Service" && o.Group == "" && spec["clusterIP"] != "None" {
 		for _, given := range []string{"clusterIP", "clusterIPs", "healthCheckNodePort"} {
 			delete(spec, given)

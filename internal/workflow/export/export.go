@@ -71,19 +71,18 @@ func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, 
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	work, err := os.MkdirTemp(parent, stagingPrefix)
+	staging, err := os.MkdirTemp(parent, stagingPrefix)
 	if err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	w := writer{Options: o, dir: work, Result: Result{Folder: dir, Parts: []string{}, Left: []Left{}}}
-	err = s.Each(ctx, "", w.object)
+	w := writer{Options: o, dir: staging, Result: Result{Folder: dir, Parts: []string{}, Left: []Left{}}}
+	err = s.Each(ctx, "", w.exportObject)
 	if err == nil {
 		err = w.publish(dir)
 	}
-	return w.Result, errors.Join(err, os.RemoveAll(work)) // remove the staging directory
+	return w.Result, errors.Join(err, os.RemoveAll(staging)) // remove the staging directory
 }
 
-// stagingPrefix starts the name of the directory in which an export is built.
 const stagingPrefix = ".salvor-export-"
 
 // checkEmpty returns an error if an export to the directory could overwrite a file.
@@ -101,15 +100,16 @@ func checkEmpty(dir string) error {
 	return nil
 }
 
-// writer writes objects below dir.
 type writer struct {
 	Options
 	Result
 	dir string
 }
 
-func (w *writer) object(o objects.Object) error {
-	if len(w.Namespaces) > 0 && !slices.Contains(w.Namespaces, o.Namespace) && !(o.Group == "" && o.Resource == "namespaces" && slices.Contains(w.Namespaces, o.Name)) {
+// exportObject writes one object's manifest, or records why it is skipped.
+func (w *writer) exportObject(o objects.Object) error {
+	selectedNamespace := o.Group == "" && o.Resource == "namespaces" && slices.Contains(w.Namespaces, o.Name)
+	if len(w.Namespaces) > 0 && !slices.Contains(w.Namespaces, o.Namespace) && !selectedNamespace {
 		return nil
 	}
 	body, err := o.Current()
@@ -131,7 +131,7 @@ func (w *writer) object(o objects.Object) error {
 	if err != nil {
 		return i18n.Errorf("export %s: %w", o.Key, err)
 	}
-	path := filepath.Join(w.dir, file(o))
+	path := filepath.Join(w.dir, manifestPath(o))
 	if secret {
 		path += ".age"
 		if text, err = crypt.Document(text, w.Recipients); err != nil {

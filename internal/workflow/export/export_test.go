@@ -120,7 +120,7 @@ func TestEscapeName(t *testing.T) {
 	long := strings.Repeat("a", 250)
 	for _, name := range []string{"web", "Web", "web.", "system:node", "system%3Anode", ".git", "..", "aux", "aux.x", "com1", "con-x", "a b", "ä", long, long + "b", strings.Repeat(":", 250), "x/../../y"} {
 		got := escapeName(name)
-		if strings.ContainsAny(got, "/\\: ") || got != strings.ToLower(got) && !strings.Contains(got, "%") || strings.HasPrefix(got, ".") || len(got) > maxName || reserved(strings.SplitN(got, ".", 2)[0]) {
+		if strings.ContainsAny(got, "/\\: ") || got != strings.ToLower(got) && !strings.Contains(got, "%") || strings.HasPrefix(got, ".") || len(got) > maxName || isWindowsDevice(strings.SplitN(got, ".", 2)[0]) {
 			t.Errorf("%q becomes %q", name, got)
 		}
 		if other, twice := seen[strings.ToLower(got)]; twice {

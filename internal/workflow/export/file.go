@@ -9,9 +9,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// file returns the path of an object: definitions/NAME.yaml, cluster/RESOURCE.GROUP/NAME.yaml
+// manifestPath returns the path of an object: definitions/NAME.yaml, cluster/RESOURCE.GROUP/NAME.yaml
 // or namespaces/NAMESPACE/RESOURCE.GROUP/NAME.yaml.
-func file(o objects.Object) string {
+func manifestPath(o objects.Object) string {
 	name := escapeName(o.Name) + ".yaml"
 	resource := o.Resource
 	if o.Group != "" {
@@ -43,7 +43,7 @@ func escapeName(name string) string {
 		}
 	}
 	out := b.String()
-	if first, _, _ := strings.Cut(out, "."); reserved(first) {
+	if first, _, _ := strings.Cut(out, "."); isWindowsDevice(first) {
 		out = fmt.Sprintf("%%%02X", out[0]) + out[1:]
 	}
 	if len(out) > maxName {
@@ -53,8 +53,8 @@ func escapeName(name string) string {
 	return out
 }
 
-// reserved reports whether Windows treats a name as a device, whatever its extension.
-func reserved(name string) bool {
+// isWindowsDevice reports whether Windows treats a name as a device, whatever its extension.
+func isWindowsDevice(name string) bool {
 	switch name {
 	case "con", "prn", "aux", "nul":
 		return true

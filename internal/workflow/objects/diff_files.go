@@ -28,7 +28,6 @@ func DiffFiles(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.
 	return s, err
 }
 
-// dbStream returns the live keys of a db file.
 func dbStream(side objectdiff.Side) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
 		return datadir.Each(ctx, side.Path, side.Revision, func(kv *mvccpb.KeyValue) error {

@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -10,15 +11,14 @@ import (
 // timestamps, but kubelets and controllers renew their Leases every few seconds. Without a Lease,
 // the time is unchanged.
 func (s *Source) estimateTime(ctx context.Context) error {
-	newest := s.info.At
-	found := false
+	var newest time.Time
 	err := s.Each(ctx, kube.Root+"leases/", func(o Object) error {
 		l, err := kube.ReadLease(o.Stored)
-		if o.Unreadable == nil && err == nil && (!found || l.Renewed.After(newest)) && !l.Renewed.IsZero() {
-			newest, found = l.Renewed, true
+		if o.Unreadable == nil && err == nil && l.Renewed.After(newest) {
+			newest, s.info.At = l.Renewed, l.Renewed
 		}
 		return nil
 	})
-	s.info.At, s.info.Estimated = newest, !newest.IsZero()
+	s.info.Estimated = !s.info.At.IsZero()
 	return err
 }

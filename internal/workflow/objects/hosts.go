@@ -30,20 +30,20 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 		return err
 	}
 	defer fleet.Close()
-	host, running, err := locate(ctx, fleet, source, o)
+	host, liveMember, err := locate(ctx, fleet, source, o)
 	if err != nil {
 		return err
 	}
 	var stream rpc.Source
-	if running == "" {
+	if liveMember == "" {
 		s.info.describe(i18n.Verbatim(source.String()))
 		stream, err = host.StoredRecords(ctx, cfg, source, o.Revision)
 	} else {
-		s.info.describe(i18n.Textf("live etcd member %s on host %s", running, host.Name))
+		s.info.describe(i18n.Textf("live etcd member %s on host %s", liveMember, host.Name))
 		if o.Revision == 0 {
 			s.info.At = time.Now().UTC()
 		}
-		stream, err = host.Records(ctx, cfg, running, o.Revision)
+		stream, err = host.Records(ctx, cfg, liveMember, o.Revision)
 	}
 	if err == nil {
 		defer stream.Close()
@@ -56,13 +56,13 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 }
 
 // locate returns the host of a source, and the member to query if the source is a running etcd.
-func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Options) (host *rpc.Host, running string, err error) {
+func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Options) (host *rpc.Host, liveMember string, err error) {
 	switch source.Kind {
 	case cluster.SourceLive:
-		if host, running, _, err = backup.BestLiveMember(ctx, fleet); err != nil {
+		if host, liveMember, _, err = backup.BestLiveMember(ctx, fleet); err != nil {
 			err = i18n.Errorf("%w; to read one member, running or stopped, use survivor:MEMBER", err)
 		}
-		return host, running, err
+		return host, liveMember, err
 	case cluster.SourceSurvivor:
 		m, ok := fleet.Config.Member(source.Name)
 		if !ok {
@@ -76,12 +76,12 @@ func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Opti
 			switch {
 			case status.Member != m.Name:
 			case status.Live.OK:
-				running = m.Name
+				liveMember = m.Name
 			default:
 				o.remark("%s is not responding (%s); reading its data dir", m.Name, status.Live.Explain())
 			}
 		}
-		return host, running, err
+		return host, liveMember, err
 	default:
 		host, err = fleet.Host(source.Host)
 		return host, "", err

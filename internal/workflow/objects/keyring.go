@@ -13,51 +13,51 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-// keyTimeout is how long the hosts have to return their encryption keys.
 const keyTimeout = 20 * time.Second
 
 // keyring decrypts values that are encrypted at rest. It fetches the keys from the hosts when it
 // first needs them.
 type keyring struct {
-	own  kube.Encryption
-	ask  func(context.Context) (kube.Encryption, error)
-	once sync.Once
-	err  error // the error from ask
+	keys      kube.Encryption
+	fetchKeys func(context.Context) (kube.Encryption, error) // nil if the keys came from a file or the source
+	once      sync.Once
+	err       error // the error from fetchKeys
 }
 
 func newKeyring(o Options) (*keyring, error) {
 	if o.EncryptionConfig == "" {
-		return &keyring{ask: o.hostKeys}, nil
+		return &keyring{fetchKeys: o.hostKeys}, nil
 	}
 	b, err := os.ReadFile(o.EncryptionConfig)
 	if err != nil {
 		return nil, i18n.Errorf("read encryption configuration: %w", err)
 	}
-	own, err := kube.ReadEncryption(b)
+	keys, err := kube.ReadEncryption(b)
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", o.EncryptionConfig, err)
 	}
-	return &keyring{own: own}, nil
+	return &keyring{keys: keys}, nil
 }
 
 // useSourceKeys sets the keys that came with the source, so that the hosts are not asked.
 func (k *keyring) useSourceKeys(e kube.Encryption) {
-	if len(e.Names) > 0 && k.ask != nil {
-		k.own, k.ask = e, nil
+	if len(e.Names) > 0 && k.fetchKeys != nil {
+		k.keys, k.fetchKeys = e, nil
 	}
 }
 
-func (k *keyring) decrypt(ctx context.Context) func(string, []byte) ([]byte, error) {
+// decrypter returns a function that decrypts a stored value. Its errors say how to provide missing keys.
+func (k *keyring) decrypter(ctx context.Context) func(string, []byte) ([]byte, error) {
 	return func(key string, value []byte) ([]byte, error) {
 		k.once.Do(func() {
-			if k.ask == nil {
+			if k.fetchKeys == nil {
 				return
 			}
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), keyTimeout) // the result is shared by all readers
 			defer cancel()
-			k.own, k.err = k.ask(ctx)
+			k.keys, k.err = k.fetchKeys(ctx)
 		})
-		plain, err := k.own.Decrypt(key, value)
+		plain, err := k.keys.Decrypt(key, value)
 		switch {
 		case err == nil || errors.Is(err, kube.ErrKMSKey):
 			return plain, err

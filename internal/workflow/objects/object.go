@@ -4,6 +4,8 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/runtime"
+
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -42,20 +44,20 @@ func read(key string, value []byte, created, modified int64, decrypt func(key st
 	}
 	o.Created, o.Modified, o.Checksum = created, modified, crc32.ChecksumIEEE(value)
 	if kube.IsEncrypted(value) {
-		if value, o.Unreadable = decrypt(key, value); o.Unreadable != nil {
+		value, o.Unreadable = decrypt(key, value)
+		if o.Unreadable != nil {
 			return o, true
 		}
 	}
-	says, err := kube.DecodeBrief(key, value, false)
+	stored, err := kube.DecodeBrief(key, value, false)
 	if err != nil {
 		o.Unreadable = err
 		return o, true
 	}
-	o.Stored, o.Group, o.Version, o.Kind = value, says.Group, says.Version, says.Kind
+	o.Stored, o.Group, o.Version, o.Kind = value, stored.Group, stored.Version, stored.Kind
 	return o, true
 }
 
-// fromKey returns the parts of an object that can be derived from its key.
 func fromKey(key string) (Object, bool) {
 	place, ok := kube.Split(key)
 	if !ok {
@@ -74,13 +76,18 @@ func fromKey(key string) (Object, bool) {
 	return o, true
 }
 
-// Map returns the object as the API server's JSON decoded into a map, including apiVersion, kind and
-// metadata.resourceVersion. The caller may modify it.
-func (o Object) Map() (map[string]any, error) {
+// decode returns the object as an API server would, or the reason why it is unreadable.
+func (o Object) decode() (runtime.Object, error) {
 	if o.Unreadable != nil {
 		return nil, o.Unreadable
 	}
-	obj, err := api.Decode(o.Stored, o.Modified)
+	return api.Decode(o.Stored, o.Modified)
+}
+
+// Map returns the object as the API server's JSON decoded into a map, including apiVersion, kind and
+// metadata.resourceVersion. The caller may modify it.
+func (o Object) Map() (map[string]any, error) {
+	obj, err := o.decode()
 	if err != nil {
 		return nil, err
 	}
@@ -90,10 +97,7 @@ func (o Object) Map() (map[string]any, error) {
 // Current is like Map, but converts to the version that a recent API server prefers, if that loses
 // no fields.
 func (o Object) Current() (map[string]any, error) {
-	if o.Unreadable != nil {
-		return nil, o.Unreadable
-	}
-	obj, err := api.Decode(o.Stored, o.Modified)
+	obj, err := o.decode()
 	if err != nil {
 		return nil, err
 	}
@@ -102,10 +106,7 @@ func (o Object) Current() (map[string]any, error) {
 
 // JSON returns the object as an API server would.
 func (o Object) JSON() ([]byte, error) {
-	if o.Unreadable != nil {
-		return nil, o.Unreadable
-	}
-	obj, err := api.Decode(o.Stored, o.Modified)
+	obj, err := o.decode()
 	if err != nil {
 		return nil, err
 	}

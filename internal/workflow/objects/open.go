@@ -35,7 +35,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 		}
 		image, applied, remove, err := collect.Image(ctx, path, o.WALDir, o.Scratch)
 		if err != nil {
-			return inUse(path, err)
+			return explainInUse(path, err)
 		}
 		defer remove() // the open file stays readable
 		if applied > 0 {
@@ -46,7 +46,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	} else if o.WALDir != "" {
 		return i18n.Errorf("a WAL directory can only be used with a data dir, but %s is a file", path)
 	}
-	return inUse(path, s.openDB(ctx, db, o.Revision))
+	return explainInUse(path, s.openDB(ctx, db, o.Revision))
 }
 
 func (s *Source) openDB(ctx context.Context, path string, revision int64) error {
@@ -58,8 +58,7 @@ func (s *Source) openDB(ctx context.Context, path string, revision int64) error 
 	return nil
 }
 
-// inUse extends the error for files that a running etcd is using.
-func inUse(path string, err error) error {
+func explainInUse(path string, err error) error {
 	if errors.Is(err, datadir.ErrInUse) || errors.Is(err, datadir.ErrConcurrentWrite) {
 		return i18n.Errorf("%w; use the source \"live\" to query the etcd that is running on %s", err, path)
 	}

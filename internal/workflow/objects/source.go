@@ -119,7 +119,6 @@ type Info struct {
 	Estimated bool      `json:"estimated,omitempty"`
 }
 
-// describe sets What and WhatText.
 func (m *Info) describe(what i18n.Text) { m.What, m.WhatText = what.String(), what }
 
 // Info describes the source.
@@ -143,7 +142,7 @@ func (s *Source) EachFrom(ctx context.Context, prefix, from string, visit func(O
 		prefix = kube.Root
 	}
 	return s.records.Each(ctx, prefix, from, func(kv *mvccpb.KeyValue) error {
-		o, ok := read(string(kv.Key), kv.Value, kv.CreateRevision, kv.ModRevision, s.keys.decrypt(ctx))
+		o, ok := read(string(kv.Key), kv.Value, kv.CreateRevision, kv.ModRevision, s.keys.decrypter(ctx))
 		if !ok {
 			return nil
 		}

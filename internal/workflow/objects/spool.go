@@ -20,17 +20,16 @@ import (
 // spool stores records that arrive as a stream. The values may be secret, so they are kept in an
 // unlinked file that disappears with the process.
 type spool struct {
-	f    *os.File
-	w    *bufio.Writer
-	size int64
-	all  []spooled
+	f       *os.File
+	w       *bufio.Writer
+	size    int64
+	records []spooled
 }
 
-// spooled is the location of a record in the file.
 type spooled struct {
-	key  string
-	at   int64
-	size int
+	key    string
+	offset int64
+	size   int
 	// rank orders several records with the same key. The lowest wins.
 	rank int
 }
@@ -58,7 +57,7 @@ func (s *spool) addRecord(key string, record []byte, rank int) error {
 	if _, err := s.w.Write(record); err != nil {
 		return i18n.Errorf("write to a temporary file: %w", err)
 	}
-	s.all = append(s.all, spooled{key, s.size, len(record), rank})
+	s.records = append(s.records, spooled{key, s.size, len(record), rank})
 	s.size += int64(len(record))
 	return nil
 }
@@ -97,10 +96,10 @@ func (s *spool) readFrom(r io.Reader) error {
 
 // finish sorts the records and drops duplicates. Nothing may be added afterwards.
 func (s *spool) finish() error {
-	slices.SortStableFunc(s.all, func(a, b spooled) int {
+	slices.SortStableFunc(s.records, func(a, b spooled) int {
 		return cmp.Or(strings.Compare(a.key, b.key), cmp.Compare(a.rank, b.rank))
 	})
-	s.all = slices.CompactFunc(s.all, func(a, b spooled) bool { return a.key == b.key })
+	s.records = slices.CompactFunc(s.records, func(a, b spooled) bool { return a.key == b.key })
 	if err := s.w.Flush(); err != nil {
 		return i18n.Errorf("write to a temporary file: %w", err)
 	}
@@ -108,14 +107,14 @@ func (s *spool) finish() error {
 	return nil
 }
 
-// from returns the records whose key starts with prefix and is not less than from.
-func (s *spool) from(prefix, from string) []spooled {
+// recordsFrom returns the records whose key starts with prefix and is not less than from.
+func (s *spool) recordsFrom(prefix, from string) []spooled {
 	at := func(key string) int {
-		i, _ := slices.BinarySearchFunc(s.all, key, func(r spooled, key string) int { return strings.Compare(r.key, key) })
+		i, _ := slices.BinarySearchFunc(s.records, key, func(r spooled, key string) int { return strings.Compare(r.key, key) })
 		return i
 	}
 	first := at(max(prefix, from))
-	rest := s.all[first:]
+	rest := s.records[first:]
 	end := slices.IndexFunc(rest, func(r spooled) bool { return !strings.HasPrefix(r.key, prefix) })
 	if end >= 0 {
 		rest = rest[:end]
@@ -125,7 +124,7 @@ func (s *spool) from(prefix, from string) []spooled {
 
 // Keys behaves like datadir.Lookup.Keys.
 func (s *spool) Keys(prefix, from string, visit func(key []byte) bool) {
-	for _, r := range s.from(prefix, from) {
+	for _, r := range s.recordsFrom(prefix, from) {
 		if !visit([]byte(r.key)) {
 			return
 		}
@@ -136,12 +135,12 @@ func (s *spool) Keys(prefix, from string, visit func(key []byte) bool) {
 func (s *spool) Each(ctx context.Context, prefix, from string, visit func(kv *mvccpb.KeyValue) error) error {
 	var buf []byte
 	var kv mvccpb.KeyValue
-	for _, r := range s.from(prefix, from) {
+	for _, r := range s.recordsFrom(prefix, from) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		buf = slices.Grow(buf[:0], r.size)[:r.size]
-		if _, err := s.f.ReadAt(buf, r.at); err != nil {
+		if _, err := s.f.ReadAt(buf, r.offset); err != nil {
 			return i18n.Errorf("read from a temporary file: %w", err)
 		}
 		kv.Reset()

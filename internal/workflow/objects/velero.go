@@ -42,7 +42,7 @@ func (s *Source) openVelero(ctx context.Context, file string, o Options) (err er
 	if err = s.unpack(ctx, tar.NewReader(z), spool); err == nil {
 		err = spool.finish()
 	}
-	if err == nil && len(spool.all) == 0 {
+	if err == nil && len(spool.records) == 0 {
 		err = i18n.Errorf("not a Velero backup: there are no objects below resources/")
 	}
 	if err != nil {
@@ -113,7 +113,6 @@ func veleroKey(name string) (key string, rank int, ok bool) {
 	return p.String(), rank, true
 }
 
-// resourceVersion returns the resourceVersion of a JSON object, or 0 if it has none.
 func resourceVersion(value []byte) int64 {
 	var o struct {
 		Metadata struct {

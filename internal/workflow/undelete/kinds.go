@@ -20,7 +20,6 @@ func (w kindName) matches(r recreate.Ref) bool {
 	return (!grouped || r.Group == group) && (name == strings.ToLower(r.Resource) || name == strings.ToLower(r.Kind))
 }
 
-// shortNames returns kubectl's short names for the built-in kinds.
 func shortNames() map[string]string {
 	return map[string]string{
 		"cm": "configmaps", "crd": "customresourcedefinitions", "crds": "customresourcedefinitions", "cj": "cronjobs", "deploy": "deployments",
@@ -42,12 +41,12 @@ func nearest(name string, all []string) []string {
 		if n == "" || name == "" {
 			continue
 		}
-		far := spelling.Distance(name, n)
+		distance := spelling.Distance(name, n)
 		if strings.Contains(n, name) || strings.Contains(name, n) {
-			far = min(far, 1)
+			distance = min(distance, 1)
 		}
-		if far <= max(2, len(name)/3) {
-			found = append(found, near{n, far})
+		if distance <= max(2, len(name)/3) {
+			found = append(found, near{n, distance})
 		}
 	}
 	slices.SortStableFunc(found, func(a, b near) int { return a.far - b.far })

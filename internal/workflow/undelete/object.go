@@ -30,7 +30,6 @@ func decode(o objects.Object) Decoded {
 	return Decoded{Object: recreate.Object{Ref: o.Ref, Body: body}, Bytes: len(o.Stored)}
 }
 
-// labels returns the object's labels.
 func (o Decoded) labels() map[string]string {
 	out := map[string]string{}
 	for k, v := range edit.Map(o.Body, "metadata", "labels") {

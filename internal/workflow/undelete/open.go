@@ -38,15 +38,15 @@ func (o *Opened) Close() error {
 // Open opens the pool that f selects.
 func Open(ctx context.Context, f From) (*Opened, error) {
 	o, newest := f.Options, cluster.VaultSource(cluster.NewestBackup)
-	unnamed := f.Source.Kind == ""
+	fromHistory := f.Source.Kind == ""
 	switch {
-	case f.At.IsZero() || unnamed || f.Source.Kind == cluster.SourceLive:
+	case f.At.IsZero() || fromHistory || f.Source.Kind == cluster.SourceLive: // no time is given, or it is looked up in etcd's history below
 	case f.Source == newest:
 		f.Source, f.At = newest.At(f.At.Format(time.RFC3339Nano)), time.Time{}
 	default:
 		return nil, &SelectionError{i18n.Textf("--at works only with etcd's history or --from vault:newest"), i18n.Textf("omit --at: %s has a single point in time", f.Source)}
 	}
-	if unnamed || !f.At.IsZero() {
+	if fromHistory || !f.At.IsZero() {
 		r, err := f.recent(ctx)
 		if err != nil {
 			return nil, err
@@ -54,8 +54,9 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 		if f.At.IsZero() {
 			return &Opened{Pool: r.Pool()}, nil
 		}
-		if o.Revision = r.clock.Revision(f.At); o.Revision < r.From {
-			if cfg, err := f.Config(); err == nil && unnamed && cfg.Vault != nil && cfg.Vault.Log.Every > 0 {
+		o.Revision = r.clock.Revision(f.At)
+		if o.Revision < r.From {
+			if cfg, err := f.Config(); err == nil && fromHistory && cfg.Vault != nil && cfg.Vault.Log.Every > 0 {
 				f.Source = newest // the shipped log reaches further
 				return Open(ctx, f)
 			}

@@ -57,10 +57,10 @@ type Picked struct {
 
 // Pick returns the selected objects and their dependencies.
 func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
-	fits := func(map[string]string) bool { return true }
+	matchesLabels := func(map[string]string) bool { return true }
 	if w.Labels != "" {
 		var err error
-		if fits, err = kube.Selector(w.Labels); err != nil {
+		if matchesLabels, err = kube.Selector(w.Labels); err != nil {
 			return Picked{}, err
 		}
 	}
@@ -74,7 +74,7 @@ func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 		if err != nil {
 			return Picked{}, err
 		}
-		if fits(o.labels()) {
+		if matchesLabels(o.labels()) {
 			c.take(o, f.named, false)
 		}
 	}
@@ -97,16 +97,17 @@ type hit struct {
 	named bool
 }
 
+// find returns the entries that w selects by name, kind or namespace. It ignores the labels.
 func (p Pool) find(w Wanted) ([]hit, error) {
 	var out []hit
 	if len(w.Names) == 0 {
-		for _, e := range p.all {
+		for _, e := range p.entries {
 			if w.inScope(e.Ref) {
 				out = append(out, hit{e, false})
 			}
 		}
 		if len(out) == 0 {
-			return nil, p.noNamespace(w.AllIn + w.Namespace)
+			return nil, p.unknownNamespaceError(w.AllIn + w.Namespace)
 		}
 		return out, nil
 	}
@@ -115,11 +116,11 @@ func (p Pool) find(w Wanted) ([]hit, error) {
 		if named && name == "" { // possibly from an empty shell variable, which must not select everything
 			return nil, &SelectionError{i18n.Textf("the name is missing in %s", text), i18n.Textf("use KIND/NAME, or KIND alone for all objects of a kind")}
 		}
-		some, err := p.named(kindName(kind), name, w.Namespace)
+		found, err := p.findNamed(kindName(kind), name, w.Namespace)
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range some {
+		for _, e := range found {
 			out = append(out, hit{e, named})
 		}
 	}
@@ -150,34 +151,35 @@ func (w Wanted) inScope(r recreate.Ref) bool {
 	return true
 }
 
-// named returns the object with a kind and a name, or all objects of the kind if name is empty.
-func (p Pool) named(kind kindName, name, namespace string) ([]entry, error) {
+// findNamed returns the object with a kind and a name, or all objects of the kind if name is empty.
+func (p Pool) findNamed(kind kindName, name, namespace string) ([]entry, error) {
 	var ofKind, out []entry
-	var names, in, elsewhere []string
-	for _, e := range p.all {
+	var names, namespaces, otherNamespaces []string
+	for _, e := range p.entries {
 		if !kind.matches(e.Ref) {
 			continue
 		}
 		ofKind = append(ofKind, e)
 		if namespace != "" && e.Namespace != "" && e.Namespace != namespace {
 			if e.Name == name {
-				elsewhere = append(elsewhere, "-n "+e.Namespace)
+				otherNamespaces = append(otherNamespaces, "-n "+e.Namespace)
 			}
 			continue
 		}
-		if names = append(names, e.Name); name == "" || e.Name == name {
-			out, in = append(out, e), append(in, e.Namespace)
+		names = append(names, e.Name)
+		if name == "" || e.Name == name {
+			out, namespaces = append(out, e), append(namespaces, e.Namespace)
 		}
 	}
 	switch {
 	case len(ofKind) == 0:
-		return nil, p.noKind(string(kind))
+		return nil, p.unknownKindError(string(kind))
 	case len(out) == 0:
 		m := p.notFound(i18n.Textf("%s %s", ofKind[0].Kind, name))
-		return nil, m.suggest(append(nearest(name, names), elsewhere[:min(len(elsewhere), 3)]...))
+		return nil, m.suggest(append(nearest(name, names), otherNamespaces[:min(len(otherNamespaces), 3)]...))
 	case name != "" && len(out) > 1:
-		slices.Sort(in)
-		return nil, &SelectionError{i18n.Textf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(in, ", ")), i18n.Textf("select one with -n NAMESPACE")}
+		slices.Sort(namespaces)
+		return nil, &SelectionError{i18n.Textf("%s %s is in several namespaces: %s", out[0].Kind, name, strings.Join(namespaces, ", ")), i18n.Textf("select one with -n NAMESPACE")}
 	}
 	return out, nil
 }
@@ -193,9 +195,9 @@ func (p Pool) notFound(what i18n.Text) *SelectionError {
 		i18n.Textf("`salvor undelete` lists what was deleted since then; `--from vault:newest` searches the newest backup")}
 }
 
-func (p Pool) noKind(kind string) error {
+func (p Pool) unknownKindError(kind string) error {
 	var kinds, objects []string
-	for _, e := range p.all {
+	for _, e := range p.entries {
 		kinds = append(kinds, strings.ToLower(e.Kind))
 		if one := strings.ToLower(e.Kind) + "/" + e.Name; e.Name == kind && !slices.Contains(objects, one) { // as in "deploy web"
 			objects = append(objects, one)
@@ -206,9 +208,9 @@ func (p Pool) noKind(kind string) error {
 	return p.notFound(i18n.Textf("objects of kind %s", kind)).suggest(append(objects, nearest(strings.ToLower(kind), kinds)...))
 }
 
-func (p Pool) noNamespace(name string) error {
+func (p Pool) unknownNamespaceError(name string) error {
 	var names []string
-	for _, e := range p.all {
+	for _, e := range p.entries {
 		names = append(names, e.Namespace)
 	}
 	return p.notFound(i18n.Textf("objects of namespace %s", name)).suggest(nearest(name, names))
@@ -223,18 +225,20 @@ type choice struct {
 	out    Picked
 }
 
-func (c *choice) take(o Decoded, named, beneath bool) {
+// take selects an object and queues its dependencies, or records why it is skipped. named and
+// dependency are as in recreate.Object.
+func (c *choice) take(o Decoded, named, dependency bool) {
 	if c.taken[o.ID()] {
 		return
 	}
 	c.taken[o.ID()], c.out.named[o.ID()] = true, named
-	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: beneath}
+	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: dependency}
 	why, detail := recreate.WhyUnreadable, o.Unreadable
 	if detail.IsZero() {
 		why = recreate.SkipReason(r, c.wanted.WithChildren)
 	}
 	if why != "" {
-		if !beneath {
+		if !dependency {
 			c.out.Left = append(c.out.Left, recreate.Tried{Ref: o.Ref, Why: why, Detail: detail.String(), DetailText: detail})
 		}
 		return
@@ -250,7 +254,7 @@ func (c *choice) addClusterBindings(ctx context.Context) error {
 	if c.wanted.AllIn == "" || c.wanted.Labels != "" {
 		return nil
 	}
-	for _, e := range c.pool.all {
+	for _, e := range c.pool.entries {
 		if !e.ClusterBinding() {
 			continue
 		}
@@ -268,14 +272,14 @@ func (c *choice) addClusterBindings(ctx context.Context) error {
 // addDependencies adds the objects that the selected ones depend on, if the pool has them. The dry
 // run later skips those that still exist.
 func (c *choice) addDependencies(ctx context.Context) error {
-	at := map[recreate.Need]entry{}
-	for _, e := range c.pool.all {
-		at[e.ID()] = e
+	byID := map[recreate.Need]entry{}
+	for _, e := range c.pool.entries {
+		byID[e.ID()] = e
 	}
 	for len(c.needs) > 0 {
 		n := c.needs[0]
 		c.needs = c.needs[1:]
-		e, there := at[n]
+		e, there := byID[n]
 		if !there || c.taken[n] {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 // pool returns a pool of objects, each given as "group kind namespace/name JSON".
 func pool(t *testing.T, texts ...string) Pool {
 	t.Helper()
-	p := Pool{What: i18n.Verbatim("the test"), get: func(_ context.Context, e entry) (Decoded, error) { return *e.opened, nil }}
+	p := Pool{What: i18n.Verbatim("the test"), get: func(_ context.Context, e entry) (Decoded, error) { return *e.decoded, nil }}
 	for _, text := range texts {
 		part := strings.SplitN(text, " ", 4)
 		group, kind := part[0], part[1]
@@ -28,7 +28,7 @@ func pool(t *testing.T, texts ...string) Pool {
 			}
 		}
 		o := Decoded{Object: recreate.Object{Body: body, Ref: recreate.Ref{Group: strings.TrimPrefix(group, "-"), Version: "v1", Resource: strings.ToLower(kind) + "s", Kind: kind, Namespace: namespace, Name: name}}}
-		p.all = append(p.all, entry{Ref: o.Ref, opened: &o})
+		p.entries = append(p.entries, entry{Ref: o.Ref, decoded: &o})
 	}
 	return p
 }

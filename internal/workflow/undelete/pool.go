@@ -20,26 +20,26 @@ type Pool struct {
 	// System is the UID of kube-system, which identifies the cluster. It is empty if the pool lacks it.
 	System string
 
-	all []entry
-	get func(context.Context, entry) (Decoded, error)
+	entries []entry
+	get     func(context.Context, entry) (Decoded, error)
 }
 
 // entry is an object that may not have been decoded yet.
 type entry struct {
 	recreate.Ref
-	key    string
-	opened *Decoded
+	key     string
+	decoded *Decoded
 }
 
 // Pool returns the most recently deleted version of each object.
 func (r Recent) Pool() Pool {
 	what := i18n.Textf("etcd's history")
-	p := Pool{What: what, Since: r.Since, get: func(_ context.Context, e entry) (Decoded, error) { return *e.opened, nil }}
+	p := Pool{What: what, Since: r.Since, get: func(_ context.Context, e entry) (Decoded, error) { return *e.decoded, nil }}
 	seen := map[recreate.Need]bool{}
 	for _, d := range r.Deleted {
 		if !seen[d.ID()] {
 			seen[d.ID()] = true
-			p.all = append(p.all, entry{Ref: d.Ref, opened: &d.Decoded})
+			p.entries = append(p.entries, entry{Ref: d.Ref, decoded: &d.Decoded})
 		}
 	}
 	return p
@@ -57,7 +57,7 @@ func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 		return decode(o), err
 	}
 	err := s.Each(ctx, "", func(o objects.Object) error {
-		p.all = append(p.all, entry{Ref: o.Ref, key: o.Key})
+		p.entries = append(p.entries, entry{Ref: o.Ref, key: o.Key})
 		if o.Group == "" && o.Resource == "namespaces" && o.Name == "kube-system" {
 			p.System, _ = recreate.Identity(decode(o).Body)
 		}

@@ -17,11 +17,11 @@ import (
 type Preview struct {
 	// Host is the host whose API server ran it.
 	Host string
-	// Changes are the objects to write, in order. Left are the objects that are skipped.
+	// Changes are the objects to write, in order. Skipped are the objects that are skipped.
 	Changes []recreate.Tried
 	Left    []recreate.Tried
 
-	// omitted are the objects in Left that make the result incomplete.
+	// omitted are the objects in Skipped that make the result incomplete.
 	omitted []string
 }
 
@@ -99,22 +99,22 @@ func preview(host string, p Picked, tried []recreate.Tried) Preview {
 		switch {
 		case t.Change != "":
 			out.Changes = append(out.Changes, t)
-		case !t.Beneath || t.Why != recreate.WhySame && t.Why != recreate.WhyExists:
+		case !t.Beneath || t.Why != recreate.WhySame && t.Why != recreate.WhyExists: // a dependency that exists is not reported
 			out.Left = append(out.Left, t)
 		}
 	}
 	for _, t := range out.Left {
-		if omitted(t.Why, p.named[t.ID()]) {
+		if makesIncomplete(t.Why, p.named[t.ID()]) {
 			out.omitted = append(out.omitted, t.String())
 		}
 	}
 	return out
 }
 
-// omitted reports whether an object that is left alone makes the result incomplete. That is
+// makesIncomplete reports whether an object that is left alone makes the result incomplete. That is
 // so if it cannot be restored. An object that undelete skips on purpose, such as a Pod that
 // its controller recreates, counts only if it was requested by name.
-func omitted(why recreate.Why, named bool) bool {
+func makesIncomplete(why recreate.Why, named bool) bool {
 	switch why {
 	case recreate.WhySame, recreate.WhyExists:
 		return false
@@ -146,6 +146,6 @@ func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, []bundle.F
 	for _, b := range recreate.Pack(contents) {
 		files = append(files, bundle.File{Data: b, Mode: 0o600})
 	}
-	made, err := plan.Undelete(cfg, p.Host, items, caseName, p.omitted...)
-	return made, files, err
+	result, err := plan.Undelete(cfg, p.Host, items, caseName, p.omitted...)
+	return result, files, err
 }

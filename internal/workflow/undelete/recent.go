@@ -36,7 +36,7 @@ type Recent struct {
 	Deleted []Deleted
 	// Audited is true if an audit log was read.
 	Audited bool
-	// Unasked has an error for each host whose audit log could not be read.
+	// AuditErrors has an error for each host whose audit log could not be read.
 	Unasked []i18n.Text
 
 	clock deletions.Clock
@@ -61,7 +61,7 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 			r.From = p.Compacted
 		}
 		for _, d := range p.Deleted {
-			if o, is := read(d, keys); is {
+			if o, is := decodeDeleted(d, keys); is {
 				r.Deleted = append(r.Deleted, Deleted{Decoded: o, Revision: d.Revision})
 			}
 		}
@@ -96,13 +96,13 @@ func hostKeys(ctx context.Context, fleet *rpc.Fleet) kube.Encryption {
 	return b.Encryption()
 }
 
-// read decodes a deleted object. It calls keys only if the value is encrypted.
-func read(d deletions.Deleted, keys func() kube.Encryption) (Decoded, bool) {
-	var own kube.Encryption
+// decodeDeleted decodes a deleted object. It calls keys only if the value is encrypted.
+func decodeDeleted(d deletions.Deleted, keys func() kube.Encryption) (Decoded, bool) {
+	var encryption kube.Encryption
 	if kube.IsEncrypted(d.Value) {
-		own = keys()
+		encryption = keys()
 	}
-	o, is := objects.Read(d.Key, d.Value, d.Created, d.Modified, own)
+	o, is := objects.Read(d.Key, d.Value, d.Created, d.Modified, encryption)
 	return decode(o), is
 }
 
@@ -111,36 +111,36 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 	from := r.Since.Add(-time.Minute)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	var all []deletions.Request
+	var requests []deletions.Request
 	for _, n := range fleet.Config.APIServers() {
 		wg.Go(func() {
 			h, err := fleet.Host(n.Host)
 			if err != nil {
 				return
 			}
-			one, err := h.Audited(ctx, fleet.Config, from)
+			audit, err := h.Audited(ctx, fleet.Config, from)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
 				r.Unasked = append(r.Unasked, i18n.Textf("%s: %s", n.Host, err))
 			}
-			r.Audited = r.Audited || one.Log != "" && err == nil
-			all = append(all, one.List...)
+			r.Audited = r.Audited || audit.Log != "" && err == nil
+			requests = append(requests, audit.List...)
 		})
 	}
 	wg.Wait()
 	slices.SortFunc(r.Unasked, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
-	slices.SortFunc(all, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
+	slices.SortFunc(requests, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
 	for i := range r.Deleted {
-		r.Deleted[i].By = requestFor(all, r.Deleted[i])
+		r.Deleted[i].By = requestFor(requests, r.Deleted[i])
 	}
 }
 
 // requestFor returns the request that deleted an object: the last one for its name or its whole
 // collection before it disappeared.
-func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
-	for i := range slices.Backward(all) {
-		q := all[i]
+func requestFor(requests []deletions.Request, d Deleted) *deletions.Request {
+	for i := range slices.Backward(requests) {
+		q := requests[i]
 		late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))
 		if !late && q.Group == d.Group && q.Resource == d.Resource && q.Namespace == d.Namespace && (q.Name == d.Name || q.Name == "") {
 			return &q
@@ -149,7 +149,7 @@ func requestFor(all []deletions.Request, d Deleted) *deletions.Request {
 	return nil
 }
 
-// Child reports whether undelete leaves the object alone by default, mostly because a
+// SkippedByDefault reports whether undelete leaves the object alone by default, mostly because a
 // controller recreates it.
 func (d Deleted) Child() bool {
 	return d.Unreadable.IsZero() && recreate.SkipReason(d.Object, false) != ""

@@ -38,7 +38,6 @@ func about(namespace, name string) metav1.ObjectMeta {
 		CreationTimestamp: metav1.NewTime(Renewed().Add(-24 * time.Hour)), Labels: map[string]string{"app": "web"}}
 }
 
-// fill writes a variety of objects.
 func (w *World) fill() {
 	w.Helper()
 	replicas := int32(1)
