@@ -236,11 +236,11 @@ func TestSalvagePrefersWritesToTheTermOfARevertedMember(t *testing.T) {
 		return source{salvage: true, member: cluster.Member{Name: name}, disk: cluster.DataDir{
 			ClusterID: cluster.Is(cluster.ID(1)),
 			DB:        cluster.Is(cluster.DB{ConsistentIndex: index, Term: term, Revision: revision}),
-			Log:       cluster.Is(cluster.Log{Whole: true, FirstIndex: 1, LastTerm: term, LastIndex: index, ReachTerm: term, ReachIndex: index}),
+			Log:       cluster.Is(cluster.Log{Intact: true, FirstIndex: 1, LastTerm: term, LastIndex: index, ReachTerm: term, ReachIndex: index}),
 		}}
 	}
 	dirs := []source{stopped("a", 9, 50, 40), stopped("b", 2, 100, 90), stopped("c", 9, 50, 40)}
-	dirs[2].disk.Log.Value.Whole = false
+	dirs[2].disk.Log.Value.Intact = false
 	all, warnings := rankStopped(pairDBsWithWALs(dirs), cluster.Config{})
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0].String(), "data dir of a:") {
 		t.Errorf("got the warnings %q, want one about a", warnings)

@@ -70,11 +70,11 @@ type Foreign struct {
 // first. Backups of other clusters are returned separately. If the cluster has no identity, every
 // backup matches.
 func (v *Vault) Candidates(ctx context.Context, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
-	return v.Named(ctx, "", cluster, now)
+	return v.CandidatesWithID(ctx, "", cluster, now)
 }
 
 // CandidatesWithID is Candidates limited to the backup with an ID, unless id is empty.
-func (v *Vault) Named(ctx context.Context, id string, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+func (v *Vault) CandidatesWithID(ctx context.Context, id string, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
 	cat, err := v.ListOne(ctx, id)
 	if err != nil {
 		return nil, nil, cat, err
@@ -130,7 +130,7 @@ func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (
 		return !wanted
 	})
 	if id == "newest" {
-		if matching, err = Own(matching); err != nil {
+		if matching, err = ExcludeOtherClusters(matching); err != nil {
 			return Candidate{}, err
 		}
 	}

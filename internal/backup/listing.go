@@ -37,13 +37,13 @@ func (v *Vault) ListCluster(ctx context.Context, name string) (Listing, error) {
 	if err != nil {
 		return Listing{}, err
 	}
-	return v.WithLog(ctx, cat, name)
+	return v.ListLog(ctx, cat, name)
 }
 
 // ListLog is ListCluster for a caller that already has the catalog, so it only lists the log.
-func (v *Vault) WithLog(ctx context.Context, cat vault.Catalogue, name string) (l Listing, err error) {
+func (v *Vault) ListLog(ctx context.Context, cat vault.Catalogue, name string) (l Listing, err error) {
 	l = Listing{Catalogue: cat, Name: name, entries: entriesNamed(cat, name), proofLevel: v.Objectives.ProofLevel, listedAt: time.Now()}
-	if l.Down, err = Down(cat); err != nil {
+	if l.Down, err = DownTargets(cat); err != nil {
 		return Listing{}, err
 	}
 	if !slices.ContainsFunc(l.entries, func(e catalog.Entry) bool { return e.Manifest.Log.Timeline != "" }) {
@@ -130,7 +130,7 @@ func (v *Vault) origins(ctx context.Context, cat vault.Catalogue) (map[string]re
 		if len(clusters[name]) == 1 {
 			continue
 		}
-		l, err := v.WithLog(ctx, cat, name)
+		l, err := v.ListLog(ctx, cat, name)
 		if err != nil {
 			return nil, err
 		}

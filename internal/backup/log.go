@@ -25,7 +25,7 @@ func (v *Vault) Log(ctx context.Context, cluster string) (*raftlog.Store, error)
 }
 
 // LogDecrypter returns a decrypter for the log's entries. It needs the private key.
-func (v *Vault) LogOpener() (*crypt.Decrypter, error) {
+func (v *Vault) LogDecrypter() (*crypt.Decrypter, error) {
 	keys, err := v.Identities()
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func Bases(all []Candidate, t raftlog.Timeline) []Candidate {
 
 // NewerThanLog reports whether a usable backup has newer data than the log of timeline t, whose
 // last entry has the given index and time.
-func (c Candidate) Beyond(t raftlog.Timeline, lastIndex uint64, end time.Time) bool {
+func (c Candidate) NewerThanLog(t raftlog.Timeline, lastIndex uint64, end time.Time) bool {
 	switch {
 	case !c.Usable():
 		return false

@@ -36,9 +36,9 @@ func (f *BaseFinder) Find(ctx context.Context, t raftlog.Timeline, need uint64) 
 
 // newestIndex is Find for the backup with an ID, or for all backups if id is empty.
 func (f *BaseFinder) newestIndex(ctx context.Context, id string, t raftlog.Timeline) (uint64, error) {
-	all, _, cat, err := f.Vault.Named(ctx, id, catalog.Cluster{}, time.Now())
+	all, _, cat, err := f.Vault.CandidatesWithID(ctx, id, catalog.Cluster{}, time.Now())
 	if err == nil {
-		_, err = Down(cat)
+		_, err = DownTargets(cat)
 	}
 	bases := Bases(all, t)
 	if err != nil || len(bases) == 0 {

@@ -57,7 +57,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 	}
 	var keys raftlog.Keys
 	if o.Decrypt {
-		if keys.Decrypter, err = v.LogOpener(); err != nil {
+		if keys.Decrypter, err = v.LogDecrypter(); err != nil {
 			return nil, err
 		}
 	}
@@ -167,7 +167,7 @@ func (v *Vault) LogKeys() (keys raftlog.Keys) {
 		keys.Recipients = crypt.Fingerprints(all)
 	}
 	if v.Config.PassphraseFile != "" || len(v.Config.Recipients) == 0 { // these cases have no fingerprint to compare
-		keys.Decrypter, _ = v.LogOpener()
+		keys.Decrypter, _ = v.LogDecrypter()
 	}
 	return keys
 }

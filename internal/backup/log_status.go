@@ -28,7 +28,7 @@ func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[c
 	}
 	e := logEvaluator{store, backups, live, time.Duration(v.Config.Log.Every), v.LogKeys()}
 	if e.keys.Decrypter == nil && v.Config.Identity != "" {
-		e.keys.Decrypter, _ = v.LogOpener() // the key may be kept elsewhere
+		e.keys.Decrypter, _ = v.LogDecrypter() // the key may be kept elsewhere
 	}
 	all := wait.Parallel(store.Targets, func(t target.Target) raftlog.Status {
 		s := e.awaitStatus(ctx, t)

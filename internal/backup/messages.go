@@ -120,7 +120,7 @@ func ProblemText(p vault.Problem) i18n.Text {
 }
 
 // DescribeSources lists the targets that data was fetched from, and how many bad responses each sent.
-func Sources(all []vault.Fetched) i18n.Text {
+func DescribeSources(all []vault.Fetched) i18n.Text {
 	var parts []i18n.Text
 	for _, t := range all {
 		switch {

@@ -38,7 +38,7 @@ func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
 		if _, known := ended[t]; !known {
 			const noLaterIndex = math.MaxUint64 // so that a backup on the same timeline never counts as newer
 			ended[t] = slices.ContainsFunc(all, func(o Candidate) bool {
-				return o.origin == retention.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.Beyond(t, noLaterIndex, lastActivity[t])
+				return o.origin == retention.Own && o.Cluster.KubeSystemUID == c.Cluster.KubeSystemUID && o.NewerThanLog(t, noLaterIndex, lastActivity[t])
 			})
 		}
 		all[i].superseded = ended[t] || c.origin == retention.Moved || c.origin.Excluded()
@@ -47,7 +47,7 @@ func markSuperseded(all []Candidate, logEnds map[string]time.Time) {
 
 // ExcludeOtherClusters returns the backups that may be chosen without being named. It fails if the vault does
 // not show which of several clusters is meant.
-func Own(all []Candidate) ([]Candidate, error) {
+func ExcludeOtherClusters(all []Candidate) ([]Candidate, error) {
 	if contenders := Contenders(all); len(contenders) > 0 {
 		var list []string
 		for _, c := range contenders {

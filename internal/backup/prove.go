@@ -178,7 +178,7 @@ func (t *testRestore) checkSnapshot(ctx context.Context, image string) error {
 	if err != nil {
 		return err
 	}
-	for _, level := range r.Rungs {
+	for _, level := range r.Levels {
 		if level.State == datadir.LevelPassed && int(level.Level) == t.proof.Level+1 {
 			t.proof.Level = int(level.Level)
 		}
@@ -233,7 +233,7 @@ func (t *testRestore) checkBundle(ctx context.Context, image string) error {
 	for _, n := range t.entry.Manifest.Missing {
 		knownMissing[noteKey(n.Code, n.Args)] = true
 	}
-	for _, n := range bundle.Absent(bundle.Check(b, d), configuredAbsent(b)) {
+	for _, n := range bundle.WithoutAbsent(bundle.Check(b, d), configuredAbsent(b)) {
 		if !knownMissing[noteKey(n.Code, n.Args)] {
 			t.fail(ProofBundle, "code", n.Code, "what", noteKey(n.Code, n.Args))
 		}

@@ -117,9 +117,9 @@ type attempt struct {
 	discovery    []byte // API discovery data
 	earlier      predecessors
 	sourceFailed bool
-	streamed     collect.Made // what the host reports once the snapshot has been streamed
-	data         bundle.Data  // what the cluster's data says the bundle must contain
-	dataErr      error        // the error from querying the member's data separately from the snapshot
+	streamed     collect.SnapshotInfo // what the host reports once the snapshot has been streamed
+	data         bundle.Data          // what the cluster's data says the bundle must contain
+	dataErr      error                // the error from querying the member's data separately from the snapshot
 	facts        vault.Facts
 }
 
@@ -321,7 +321,7 @@ func (a *attempt) findMissing(ctx context.Context, b bundle.Bundle, prefixes []s
 	if a.Fleet.Config.Backup != nil {
 		absent = a.Fleet.Config.Backup.Absent
 	}
-	notes := bundle.Absent(bundle.Check(b, a.data), absent)
+	notes := bundle.WithoutAbsent(bundle.Check(b, a.data), absent)
 	if a.dataErr != nil {
 		notes = append(notes, bundle.Note{Code: bundle.DataUnread, Args: map[string]string{"why": a.dataErr.Error()}})
 	}

@@ -66,7 +66,7 @@ func explainDownTargets(lacks []catalog.Note, targets []vault.TargetState) {
 
 // DownTargets returns the targets that did not respond, except removable media that are not inserted. It
 // returns an error if no target responded, because nothing is known about the vault then.
-func Down(cat vault.Catalogue) ([]string, error) {
+func DownTargets(cat vault.Catalogue) ([]string, error) {
 	var down []string
 	var failed []error
 	for _, t := range cat.Targets {
@@ -138,7 +138,7 @@ func (v *Vault) newest(ctx context.Context, of catalog.Cluster, now time.Time, f
 }
 
 func newest(cat vault.Catalogue, of catalog.Cluster, now time.Time, fit func(catalog.Entry) bool) (catalog.Entry, error) {
-	if _, err := Down(cat); err != nil {
+	if _, err := DownTargets(cat); err != nil {
 		return catalog.Entry{}, err
 	}
 	for _, e := range cat.Entries {

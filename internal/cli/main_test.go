@@ -64,9 +64,9 @@ func salvor(o faults) int {
 		return exit.OK
 	case host:
 	case o.Marks != "":
-		sess.At = newReaper(o).at
+		sess.StepHook = newReaper(o).at
 	case o.WaitAt != "":
-		sess.At = (&gate{faults: o, interrupted: ctx}).at
+		sess.StepHook = (&gate{faults: o, interrupted: ctx}).at
 	}
 	return execute(ctx, sess, os.Args[1:])
 }

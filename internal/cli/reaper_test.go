@@ -223,7 +223,7 @@ func (o faults) hostSide(ctx context.Context, sess *session.Session, args []stri
 	if args[1] != "serve" {
 		return o.transfer(ctx, sess, args)
 	}
-	c := sess.HostSide()
+	c := sess.HostServer()
 	honest := c.Methods
 	c.Methods = func(dir string) transport.Methods {
 		all := honest(dir)
@@ -247,10 +247,10 @@ func (o faults) hostSide(ctx context.Context, sess *session.Session, args []stri
 func (o faults) transfer(ctx context.Context, sess *session.Session, args []string) error {
 	mark := transferMark(args[1], args[len(args)-1])
 	if marked(o.HostMarks, mark) {
-		return sess.HostSide().Main(ctx, args)
+		return sess.HostServer().Main(ctx, args)
 	}
 	time.AfterFunc(randomDelayForKind(action.KindCopyFiles), func() { die(o.HostMarks, mark) })
-	err := sess.HostSide().Main(ctx, args)
+	err := sess.HostServer().Main(ctx, args)
 	die(o.HostMarks, mark)
 	return err
 }

@@ -201,7 +201,7 @@ func TestIntegrationUndelete(t *testing.T) {
 	}
 
 	ctx, stop := context.WithCancel(t.Context())
-	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &strings.Builder{}, Err: &strings.Builder{}}, Version: "dev", At: func(p run.Point, _ plan.StepID) {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &strings.Builder{}, Err: &strings.Builder{}}, Version: "dev", StepHook: func(p run.Point, _ plan.StepID) {
 		if p == run.AfterStarted {
 			stop()
 		}

@@ -45,7 +45,7 @@ users: [{name: plugin, user: {exec: {apiVersion: client.authentication.k8s.io/v1
 	s.salvor(exit.Usage, "undelete", "cm/settings", "--context", "", "--yes")
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &strings.Builder{}, Err: &strings.Builder{}}, Version: "dev", At: func(p run.Point, _ plan.StepID) {
+	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &strings.Builder{}, Err: &strings.Builder{}}, Version: "dev", StepHook: func(p run.Point, _ plan.StepID) {
 		if p == run.AfterStarted {
 			stop()
 		}

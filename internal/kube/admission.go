@@ -21,7 +21,7 @@ type Hook struct {
 	Hits []string
 	// HasMatchConditions is true if it has matchConditions, which may exempt some requests. They are not
 	// evaluated.
-	Conditions bool
+	HasMatchConditions bool
 
 	namespaces, objects *metav1.LabelSelector
 }
@@ -57,7 +57,7 @@ func ReadHooks(value []byte, mutating bool) ([]Hook, error) {
 		if w.FailurePolicy != nil && *w.FailurePolicy == admissionv1.Ignore {
 			return // the default in v1 is Fail
 		}
-		h := Hook{Name: w.Name, Hits: criticalHits(w.Rules), Conditions: len(w.MatchConditions) > 0, namespaces: w.NamespaceSelector, objects: w.ObjectSelector}
+		h := Hook{Name: w.Name, Hits: criticalHits(w.Rules), HasMatchConditions: len(w.MatchConditions) > 0, namespaces: w.NamespaceSelector, objects: w.ObjectSelector}
 		if s := w.ClientConfig.Service; s != nil {
 			h.Namespace, h.Service = s.Namespace, s.Name
 		}

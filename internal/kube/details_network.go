@@ -9,7 +9,7 @@ import (
 
 // ReadEndpointSlice returns the Service that a stored EndpointSlice belongs to, and whether any of its
 // endpoints is ready.
-func ReadySlice(value []byte) (service string, ready bool, err error) {
+func ReadEndpointSlice(value []byte) (service string, ready bool, err error) {
 	var s discoveryv1.EndpointSlice
 	if err := decodeTyped(value, &s); err != nil {
 		return "", false, err

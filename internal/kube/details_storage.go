@@ -8,7 +8,7 @@ import (
 // Volume holds the fields that decide whether a PersistentVolume would be deleted.
 type Volume struct {
 	// DeleteOnRelease is true if the reclaim policy is Delete, and Released if the phase is Released or Failed.
-	Delete, Released bool
+	DeleteOnRelease, Released bool
 	// ClaimNamespace and Claim identify the PVC that it is bound to.
 	ClaimNamespace, Claim string
 }
@@ -19,7 +19,7 @@ func ReadVolume(value []byte) (Volume, error) {
 	if err := decodeTyped(value, &p); err != nil {
 		return Volume{}, err
 	}
-	v := Volume{Delete: p.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete,
+	v := Volume{DeleteOnRelease: p.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete,
 		Released: p.Status.Phase == corev1.VolumeReleased || p.Status.Phase == corev1.VolumeFailed}
 	if c := p.Spec.ClaimRef; c != nil {
 		v.ClaimNamespace, v.Claim = c.Namespace, c.Name

@@ -11,7 +11,7 @@ import (
 )
 
 // IsJobActive reports whether a stored Job is neither finished nor suspended.
-func JobRuns(value []byte) (bool, error) {
+func IsJobActive(value []byte) (bool, error) {
 	var j batchv1.Job
 	if err := decodeTyped(value, &j); err != nil {
 		return false, err
@@ -28,7 +28,7 @@ func JobRuns(value []byte) (bool, error) {
 }
 
 // IsCronJobActive reports whether a stored CronJob is not suspended.
-func CronJobRuns(value []byte) (bool, error) {
+func IsCronJobActive(value []byte) (bool, error) {
 	var j batchv1.CronJob
 	if err := decodeTyped(value, &j); err != nil {
 		return false, err

@@ -142,7 +142,7 @@ func (e Encryption) Decrypt(key string, value []byte) ([]byte, error) {
 }
 
 // Merge returns a configuration that has the keys of both e and other.
-func (e Encryption) With(other Encryption) Encryption {
+func (e Encryption) Merge(other Encryption) Encryption {
 	both := Encryption{Identity: e.Identity || other.Identity, Names: slices.Clone(e.Names), keys: slices.Concat(e.keys, other.keys)}
 	for _, n := range other.Names {
 		both.addName(n)

@@ -16,7 +16,7 @@ import (
 // execute runs a plan. approval is the text of the operator's approval. It is empty on a resume,
 // because the journal already has it. watch receives each event.
 func (w *Workflow) execute(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, approval string, watch func(run.Update)) error {
-	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: approval, Watch: watch, At: w.At}
+	r := run.Runner{Fleet: fleet, Case: caseDir, By: w.By, Accepted: approval, OnUpdate: watch, OnPoint: w.At}
 	if p.Undoes == "" && p.Task == "" && !factsAreFresh(fleet, caseDir) { // only a recovery can go stale
 		r.Recheck = func(ctx context.Context) error { return w.CheckStale(ctx, fleet, caseDir, p) }
 	}
@@ -46,7 +46,7 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	}
 	var stopped *run.Stopped
 	switch {
-	case errors.As(err, &stopped) && stopped.Undo:
+	case errors.As(err, &stopped) && stopped.IsUndo:
 		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: continue with `salvor resume %s`", caseDir.Dir)
 	case errors.As(err, &stopped):
 		err = i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)

@@ -51,11 +51,11 @@ func TestPredecessorAfterARebuild(t *testing.T) {
 		e.Manifest.ID, e.Manifest.Cluster.ID, e.Manifest.Revision = id.String(), id.String(), revision
 		return e
 	}
-	listing, err := new(backup.Vault).WithLog(t.Context(), vault.Catalogue{Entries: []catalog.Entry{entry(rebuilt, bump+130), entry(old, 80)}}, "prod")
+	listing, err := new(backup.Vault).ListLog(t.Context(), vault.Catalogue{Entries: []catalog.Entry{entry(rebuilt, bump+130), entry(old, 80)}}, "prod")
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts := cluster.Facts{Identity: cluster.Is(cluster.Identity{Backup: rebuilt.String()}), Hosts: []cluster.HostFacts{{Built: []cluster.ID{rebuilt}}}}
+	facts := cluster.Facts{Identity: cluster.Is(cluster.Identity{Backup: rebuilt.String()}), Hosts: []cluster.HostFacts{{BuiltClusters: []cluster.ID{rebuilt}}}}
 	for name, c := range map[string]struct {
 		revision int64
 		want     cluster.ID

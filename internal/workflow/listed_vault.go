@@ -238,7 +238,7 @@ func factsOfBackups(all []backup.Candidate) (out []cluster.BackupFacts) {
 
 func factsOfBackup(c backup.Candidate) cluster.BackupFacts {
 	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
-		Here: c.Here, Away: c.Away, Fetch: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
+		OnlineTargets: c.Here, OfflineTargets: c.Away, DownloadBytes: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
 		Foreign: c.Origin().Excluded(), Contested: c.Origin() == retention.Contested}
 	if b.Foreign || b.Contested {
@@ -280,7 +280,7 @@ func (l *listedVault) logEndFacts(ctx context.Context, log *pitr.Log) []cluster.
 func (l *listedVault) contestedEnds(ctx context.Context, contenders []backup.Candidate) (ends []cluster.BackupFacts) {
 	log := pitr.Of(l.vault, l.Listing)
 	for _, c := range contenders {
-		log.From(c.ID)
+		log.OnlyBackup(c.ID)
 		if end, err := log.End(ctx); err == nil {
 			ends = append(ends, factsOfLogEnd(c.ID+"@end", end))
 		}
@@ -340,7 +340,7 @@ func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Obser
 func backedUpClusterID(l backup.Listing, f cluster.Facts, currentID cluster.ID, revision int64) string {
 	newest := l.ClusterIDOf(f.Identity.Value.Backup)
 	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
-		return slices.ContainsFunc(h.Built, func(b cluster.ID) bool { return b.String() == newest })
+		return slices.ContainsFunc(h.BuiltClusters, func(b cluster.ID) bool { return b.String() == newest })
 	})
 	ownBackup, _ := l.End(currentID.String())
 	newestBackup, _ := l.End(newest)

@@ -17,7 +17,7 @@ import (
 // restore. If the data cannot be read in advance, the restore proceeds anyway, with a warning.
 func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Observation, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
-	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, Free: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
+	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, NoQuarantine: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
 	for _, n := range f.Config.Kubernetes.Nodes {
 		seen, _ := f.Host(n.Host)
 		if seen.Node.Pods.OK {

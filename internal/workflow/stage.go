@@ -186,7 +186,7 @@ func (st stager) stageBackup(ctx context.Context, to cluster.Host, id string, s 
 	if st.w.Progress.Fetching != nil {
 		t.Show = st.w.Progress.Fetching()
 	}
-	v, err := backup.OpenVault(st.fleet.Config, backup.Options{Progress: t.Moved})
+	v, err := backup.OpenVault(st.fleet.Config, backup.Options{Progress: t.AddBytes})
 	if err != nil {
 		return "", created, err
 	}
@@ -217,7 +217,7 @@ func (st stager) stageBackup(ctx context.Context, to cluster.Host, id string, s 
 	path = filepath.Join(to.FetchedPath(), st.caseName, id+".db")
 	err = st.w.UploadSnapshot(ctx, st.fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, path, func() {
 		st.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
-			i18n.Size(in.Size), backup.Sources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, st.caseName)
+			i18n.Size(in.Size), backup.DescribeSources(in.Fetched()), i18n.Took(time.Since(begin)), path, to.Name, st.caseName)
 	})
 	if err != nil {
 		return "", created, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))

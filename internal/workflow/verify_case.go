@@ -43,7 +43,7 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		if p.Task == "" { // a task is verified by its own steps
 			facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 		}
-		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, Before: before}, time.Now())
+		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, EarlierVerdict: before}, time.Now())
 		pause := verifyRetryPause
 		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
 			timeoutStart, pause = time.Now(), min(verifyRetryPause+time.Since(begin)/8, podsPause)

@@ -74,7 +74,7 @@ func TestRestoredByHandWithABump(t *testing.T) {
 	l.wantExplicitSource("disks")
 
 	f := l.facts()
-	f.Hosts[0].Built = append(f.Hosts[0].Built, diagnose.Diagnose(f).ClusterID.Value)
+	f.Hosts[0].BuiltClusters = append(f.Hosts[0].BuiltClusters, diagnose.Diagnose(f).ClusterID.Value)
 	if d := diagnose.Diagnose(f); d.Scenario == diagnose.Rewound {
 		t.Errorf("a member left over from Salvor's own rebuild is reported as a second history: %v", d.Findings)
 	}

@@ -148,7 +148,7 @@ func (t *trial) checkLoss(l selection.Loss, before map[string]writes) {
 		maps.Copy(existed, w)
 	}
 	lost := existed.without(t.agreed())
-	if l.Proven && l.Revisions.OK && int64(len(lost)) > l.Revisions.Value+l.Separate {
+	if l.Proven && l.Revisions.OK && int64(len(lost)) > l.Revisions.Value+l.SeparateWrites {
 		t.Errorf("the plan called a loss of %d revisions proven, but these writes are lost: %v", l.Revisions.Value, lost)
 	}
 }

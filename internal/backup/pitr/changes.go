@@ -15,8 +15,8 @@ type Change struct {
 	Index uint64
 	// At is the latest time at which it can have been committed. RevisionBefore is a revision shortly
 	// before it, or 0 if none is known.
-	At     time.Time
-	Before int64
+	At             time.Time
+	RevisionBefore int64
 }
 
 // Deletes reports whether a change removes its object, or updates one that is being deleted.
@@ -68,7 +68,7 @@ func (s logRange) between(since, until time.Time) raftlog.Span {
 
 // visitSpan visits the writes in a span of entries. Each gets the time of the first mark that covers it.
 func (l *Log) visitSpan(ctx context.Context, s logRange, span raftlog.Span, visit func(Change)) error {
-	opener, err := l.vault.LogOpener()
+	opener, err := l.vault.LogDecrypter()
 	if err != nil {
 		return err
 	}

@@ -44,8 +44,8 @@ func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, er
 		l.remark("target %s is not responding, and may have more of the log", name)
 	}
 	if m.Backup != "" {
-		l.From(m.Backup)
-	} else if _, err := backup.Own(l.backups); err != nil {
+		l.OnlyBackup(m.Backup)
+	} else if _, err := backup.ExcludeOtherClusters(l.backups); err != nil {
 		return Image{}, err
 	}
 	if len(l.backups) == 0 {
@@ -67,7 +67,7 @@ func (l *Log) buildImage(ctx context.Context, m RecoveryPoint, dir string) (Imag
 	if err != nil {
 		return Image{}, err
 	}
-	if newer, ok := l.Beyond(end); ok {
+	if newer, ok := l.NewerBackup(end); ok {
 		l.remark("backup %s is newer than the end of the log (%s), and is used instead", newer.ID, formatTime(end.At))
 		return l.replayOnto(ctx, newer, goal{}, dir)
 	}
@@ -244,7 +244,7 @@ var errGoalReached = i18n.Errorf("the recovery point was reached")
 // fetchLog writes the entries from the db's consistent index up to a goal to a WAL in dir. It returns
 // the time of the goal, and a lower bound for the cluster's revision at that point.
 func (l *Log) fetchLog(ctx context.Context, db cluster.DB, g goal, dir string) (end raftlog.Mark, err error) {
-	opener, err := l.vault.LogOpener()
+	opener, err := l.vault.LogDecrypter()
 	if err != nil {
 		return end, err
 	}

@@ -43,7 +43,7 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := backup.Down(cat); err != nil {
+	if _, err := backup.DownTargets(cat); err != nil {
 		return nil, err
 	}
 	names := map[string]bool{}
@@ -59,7 +59,7 @@ func Open(ctx context.Context, v *backup.Vault, cluster string) (*Log, error) {
 	case !names[cluster]:
 		return nil, i18n.Errorf("the vault holds backups of %s: set cluster in salvor.yaml to one of these names", list)
 	}
-	listing, err := v.WithLog(ctx, cat, cluster)
+	listing, err := v.ListLog(ctx, cat, cluster)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (l *Log) Only(fits func(backup.Candidate) bool) {
 
 // OnlyBackup excludes all backups except the one with an ID, which may be of another cluster with
 // the same name.
-func (l *Log) From(id string) {
+func (l *Log) OnlyBackup(id string) {
 	l.backups, l.backupNamed = slices.Clone(l.listed), true
 	l.Only(func(c backup.Candidate) bool { return c.ID == id })
 }
@@ -171,10 +171,10 @@ func (l *Log) End(ctx context.Context) (End, error) {
 }
 
 // NewerBackup returns the newest backup that has newer data than the end of the log, if there is one.
-func (l *Log) Beyond(end End) (newest backup.Candidate, ok bool) {
+func (l *Log) NewerBackup(end End) (newest backup.Candidate, ok bool) {
 	for _, c := range l.backups {
 		ofCluster := c.Cluster.KubeSystemUID == end.Base.Cluster.KubeSystemUID
-		beyond := c.Beyond(end.Base.Timeline(), end.Index, end.At) || savedAfterFailure(c, end)
+		beyond := c.NewerThanLog(end.Base.Timeline(), end.Index, end.At) || savedAfterFailure(c, end)
 		if ofCluster && beyond && (!ok || c.Created.After(newest.Created)) {
 			newest, ok = c, true
 		}

@@ -37,7 +37,7 @@ func (t tally) top(n int) []Writer {
 func (b *Builder) countInSlot(c pitr.Change, w Writer) {
 	if n := len(b.slots); n == 0 || c.At.Sub(b.slots[n-1].At).Abs() >= slotLength {
 		b.closeSlot()
-		b.slots = append(b.slots, slot{Event{Kind: Burst, At: c.At, RevisionBefore: c.Before, order: b.writes}, tally{}})
+		b.slots = append(b.slots, slot{Event{Kind: Burst, At: c.At, RevisionBefore: c.RevisionBefore, order: b.writes}, tally{}})
 	}
 	s := &b.slots[len(b.slots)-1]
 	s.Until, s.Count = c.At, s.Count+1

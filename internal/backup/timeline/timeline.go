@@ -112,7 +112,7 @@ func (b *Builder) Add(c pitr.Change) {
 }
 
 func (b *Builder) beginEvent(k Kind, c pitr.Change, subject string) *Event {
-	e := &Event{Kind: k, At: c.At, Until: c.At, RevisionBefore: c.Before, Subject: subject, order: b.writes}
+	e := &Event{Kind: k, At: c.At, Until: c.At, RevisionBefore: c.RevisionBefore, Subject: subject, order: b.writes}
 	b.events = append(b.events, e)
 	return e
 }

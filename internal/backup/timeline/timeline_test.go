@@ -16,7 +16,7 @@ func TestSummary(t *testing.T) {
 	gone := map[int64][]string{10: {"pods/a/p1", "events/a/e"}, 12: {"pods/a/p2"}, 13: {"services/specs/a/web", "pods/a/p3"}, 30: {"example.com/widgets/w"}}
 	for second := range int64(100) {
 		add := func(key, end string, deletes bool) {
-			b.Add(pitr.Change{Write: walstream.Write{Key: []byte(key), End: []byte(end), Delete: deletes}, At: time.Unix(second, 0), Before: 1000 + second})
+			b.Add(pitr.Change{Write: walstream.Write{Key: []byte(key), End: []byte(end), Delete: deletes}, At: time.Unix(second, 0), RevisionBefore: 1000 + second})
 		}
 		add("/registry/leases/kube-system/x", "", false)
 		add("/salvor/log/turn", "", false)

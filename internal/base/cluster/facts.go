@@ -42,13 +42,13 @@ type HostFacts struct {
 	Reached Known[HostInfo] `json:"reached"`
 	// StillListening lists the addresses at which a host that is declared gone still accepts etcd or API server
 	// connections. If there are any, the host is not treated as gone.
-	Heard     []string        `json:"heard,omitempty"`
-	Members   []MemberFacts   `json:"members"`
-	Snapshots []SnapshotFacts `json:"snapshots,omitempty"`
+	StillListening []string        `json:"heard,omitempty"`
+	Members        []MemberFacts   `json:"members"`
+	Snapshots      []SnapshotFacts `json:"snapshots,omitempty"`
 	// Copies lists data dirs that were copied or moved aside.
 	Copies []CopyFacts `json:"copies,omitempty"`
 	// BuiltClusters lists the IDs of the clusters that Salvor has built, according to the journals on this host.
-	Built []ID `json:"built,omitempty"`
+	BuiltClusters []ID `json:"built,omitempty"`
 	// Witnesses lists the revisions recorded outside etcd.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
 	// ClientProblem describes a problem with the certificate, key or CA that Salvor uses to query this
@@ -264,7 +264,7 @@ type SnapshotFacts struct {
 	Hazards Known[Hazards] `json:"hazards,omitzero"`
 	// SameHistoryAs names the members on its host whose WAL has the same history, proven by the writes
 	// that both have. Only members that do not serve are compared.
-	OfLogs []string `json:"ofLogs,omitempty"`
+	SameHistoryAs []string `json:"ofLogs,omitempty"`
 	// ForkedFromLogs names the members whose WAL has different writes up to the snapshot's last entry.
 	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
 	// Stray is true if the file is outside the snapshot locations in salvor.yaml.
@@ -360,7 +360,7 @@ func (f Facts) Host(name string) (HostFacts, bool) {
 func (f Facts) IsGone(name string) bool {
 	configured, _ := f.Config.Host(name)
 	h, _ := f.Host(name)
-	return configured.Gone && !h.Reached.OK && len(h.Heard) == 0
+	return configured.Gone && !h.Reached.OK && len(h.StillListening) == 0
 }
 
 // Member returns the facts of the member with the given name.

@@ -32,11 +32,11 @@ type BackupFacts struct {
 	MissingText []i18n.Text `json:"missingText,omitempty"`
 	// OnlineTargets lists the reachable targets that have a complete copy. OfflineTargets lists the targets that have a
 	// copy but are not connected, such as tapes in a safe.
-	Here []string `json:"here,omitempty"`
-	Away []string `json:"away,omitempty"`
+	OnlineTargets  []string `json:"here,omitempty"`
+	OfflineTargets []string `json:"away,omitempty"`
 	// DownloadBytes is the number of encrypted bytes to download, and Bytes is the size of the snapshot.
-	Fetch int64 `json:"fetch"`
-	Bytes int64 `json:"bytes"`
+	DownloadBytes int64 `json:"fetch"`
+	Bytes         int64 `json:"bytes"`
 	// SHA256 is the digest of the snapshot file.
 	SHA256 string `json:"sha256,omitempty"`
 	// LastTerm and LastIndex are set only for "newest@end", which is the newest backup plus the log

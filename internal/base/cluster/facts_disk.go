@@ -86,11 +86,11 @@ type Log struct {
 	// Exact reports that RevisionsBeyondDB is an exact count.
 	Exact bool `json:"exact,omitempty"`
 	// Intact is false if damage makes the WAL unreadable before its real end.
-	Whole bool `json:"whole"`
+	Intact bool `json:"whole"`
 	// FromBootstrap is true if the WAL starts at the first entry of a cluster that was bootstrapped empty,
 	// so the WAL alone can rebuild everything up to LastIndex. It is false for a restored member,
 	// whose WAL also starts at entry 1 but whose data came with the db.
-	FromBirth bool `json:"fromBirth,omitempty"`
+	FromBootstrap bool `json:"fromBirth,omitempty"`
 	// Incomplete is true if a member that joins may be sent this log from its first entry,
 	// although the db has data that the log lacks. That happens after a WAL was deleted.
 	Incomplete bool `json:"incomplete,omitempty"`

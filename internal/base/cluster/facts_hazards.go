@@ -40,7 +40,7 @@ type Hazards struct {
 	CronJobs Names `json:"cronJobs,omitzero"`
 	// RemovedAPIs lists stored group versions that the installed API server can no longer read, with the
 	// release that removed them.
-	Gone Names `json:"gone,omitzero"`
+	RemovedAPIs Names `json:"gone,omitzero"`
 	// Deleting are objects with a deletion timestamp.
 	Deleting Names `json:"deleting,omitzero"`
 	// Dangling are objects all of whose owners are missing from the data: the
@@ -51,8 +51,8 @@ type Hazards struct {
 	Policies Names `json:"policies,omitzero"`
 	// Aggregated lists aggregated APIs whose service has no ready endpoint in the data. UnconvertibleCRDs lists
 	// CRDs whose conversion webhook has such a service.
-	Aggregated Names `json:"aggregated,omitzero"`
-	Converters Names `json:"converters,omitzero"`
+	Aggregated        Names `json:"aggregated,omitzero"`
+	UnconvertibleCRDs Names `json:"converters,omitzero"`
 	// Unserved lists CRDs with objects stored in a version that the CRD no longer has.
 	Unserved Names `json:"unserved,omitzero"`
 	// Attachments lists volume attachments whose node or volume is missing from the data.
@@ -67,7 +67,7 @@ type Hazards struct {
 	// of the host's clock.
 	Leases Names `json:"leases,omitzero"`
 	// OtherStores lists other stores that hold cluster state besides this etcd, and what refers to each.
-	Stores []string `json:"stores,omitempty"`
+	OtherStores []string `json:"stores,omitempty"`
 	// Admins lists the subjects with the cluster-admin role, as "Group/NAME" or "User/NAME".
 	Admins []string `json:"admins,omitempty"`
 	// DataPlane lists the node components that cache API state and may need a restart, in restart order.
@@ -113,9 +113,9 @@ type Webhook struct {
 	Service string `json:"service"`
 	// Intercepts lists what it intercepts, such as "pods", "nodes", "leases", "namespaces", "workloads" or
 	// "everything".
-	Hits []string `json:"hits"`
+	Intercepts []string `json:"hits"`
 	// BackendReady is false if the service is missing from the data or has no ready endpoint.
-	Backend bool `json:"backend"`
+	BackendReady bool `json:"backend"`
 	// Changed is when the endpoints of its service last changed. It is known only from a running API
 	// server.
 	Changed time.Time `json:"changed,omitzero"`
@@ -125,7 +125,7 @@ type Webhook struct {
 	Pods       int64 `json:"pods,omitempty"`
 	// BlocksOwnBackend is true if Namespaces includes the backend's own namespace, so the backend cannot start
 	// either.
-	Own bool `json:"own,omitempty"`
+	BlocksOwnBackend bool `json:"own,omitempty"`
 	// Conditions is true if it has matchConditions. They were not evaluated, and may exempt some
 	// requests.
 	Conditions bool `json:"conditions,omitempty"`

@@ -17,7 +17,7 @@ type NodeFacts struct {
 	Addresses Known[[]string] `json:"addresses"`
 	// NoARPAddresses lists the Addresses on loopback and dummy devices for which the host does not answer ARP or
 	// NDP. Several hosts may share such an address.
-	Quiet []string `json:"quiet,omitempty"`
+	NoARPAddresses []string `json:"quiet,omitempty"`
 	// Kernel lists the causes identified in the kernel log.
 	Kernel Known[[]LogMatch] `json:"kernel"`
 	// Logs lists the causes identified in each component's log.
@@ -294,7 +294,7 @@ type APIServer struct {
 	// Direct is true for the host's own API server, and false for a different address from a kubeconfig.
 	Direct bool `json:"direct"`
 	// NamedIn is the file that contains the address.
-	Named string `json:"named"`
+	NamedIn string `json:"named"`
 	// Layer is the highest layer that worked. It is empty if none was tried.
 	Layer string `json:"layer"`
 	// Why explains why the next layer failed.

@@ -32,9 +32,9 @@ type APIObjects struct {
 	Unavailable Known[Names] `json:"unavailable,omitzero"`
 	// FailClosedWebhooks are admission webhooks that fail closed, with whether their
 	// backend is ready.
-	Closed Known[[]Webhook] `json:"closed,omitzero"`
+	FailClosedWebhooks Known[[]Webhook] `json:"closed,omitzero"`
 	// WebhookNames lists the names of all admission webhooks, regardless of their rules.
-	Hooks Known[[]string] `json:"hooks,omitzero"`
+	WebhookNames Known[[]string] `json:"hooks,omitzero"`
 	// Pods lists the UIDs of the pods that the API has on this host's node.
 	Pods Known[[]string] `json:"pods,omitzero"`
 	// Missing lists the kubeadm objects that are missing from kube-system and kube-public. It is queried

@@ -13,7 +13,7 @@ type NextStart struct {
 	// DataDir is the host path of the data dir that etcd would use. It is empty if unknown.
 	DataDir string `json:"dataDir,omitempty"`
 	// UnexpectedDir is the data dir or WAL directory that etcd would use, if it differs from salvor.yaml.
-	Other string `json:"other,omitempty"`
+	UnexpectedDir string `json:"other,omitempty"`
 	// PeerURLs are the peer URLs that it would advertise.
 	PeerURLs []string `json:"peerURLs,omitempty"`
 	// ListenURLs are the client and peer URLs that it would listen on, client URLs first.
@@ -32,7 +32,7 @@ type NextStart struct {
 	Deletes []string `json:"deletes,omitempty"`
 	// MissingFiles lists the missing files that are needed to start the member: its manifest or unit, and its
 	// certificates if they are missing too.
-	Gone []string `json:"gone,omitempty"`
+	MissingFiles []string `json:"gone,omitempty"`
 	// Reset is true if both the member's manifest or unit and its certificates are missing, as they are
 	// after kubeadm reset.
 	Reset bool `json:"reset,omitempty"`
@@ -61,7 +61,7 @@ func (h HostFacts) ResetFiles() []string {
 		if !m.Start.Value.Reset || m.Live.OK || m.Process.Value.Running {
 			return nil
 		}
-		out = append(out, m.Start.Value.Gone...)
+		out = append(out, m.Start.Value.MissingFiles...)
 	}
 	return out
 }

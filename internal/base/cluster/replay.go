@@ -15,11 +15,11 @@ var ErrReverted = i18n.Errorf("it lacks writes that another source has applied, 
 type Replay struct {
 	DB, WAL DataDir
 	// SameDataDir is true if the db and the WAL are from one data dir.
-	Own bool
+	SameDataDir bool
 }
 
 // Replay returns the replay of d's own WAL on its db.
-func (d DataDir) Replay() Replay { return Replay{DB: d, WAL: d, Own: true} }
+func (d DataDir) Replay() Replay { return Replay{DB: d, WAL: d, SameDataDir: true} }
 
 // StartsAfter reports whether entries are missing between an applied index and the WAL.
 // A WAL without entries starts after its last snapshot record.
@@ -34,7 +34,7 @@ func (l Log) Continues(applied uint64) bool { return !l.StartsAfter(applied) && 
 func (r Replay) End() (term, index uint64) {
 	db, wal := r.DB.DB.Value, r.WAL.Log.Value
 	switch {
-	case r.Own && r.WAL.Log.OK:
+	case r.SameDataDir && r.WAL.Log.OK:
 		return max(wal.ReachTerm, wal.TermAt(wal.ReachIndex)), wal.ReachIndex // etcd 3.4 stores no term in the db
 	case r.usesWAL():
 		return wal.LastTerm, wal.LastIndex
@@ -59,7 +59,7 @@ func (r Replay) estimatedRevision() int64 {
 	switch {
 	case ownDB.OK && !wal.StartsAfter(ownDB.Value.ConsistentIndex):
 		return max(db.Revision, min(limit, ownDB.Value.Revision+wal.RevisionsBeyondDB))
-	case wal.FromBirth:
+	case wal.FromBootstrap:
 		return max(db.Revision, min(limit, 1+wal.Writes))
 	}
 	return db.Revision
@@ -101,7 +101,7 @@ func byRaftPosition(a, b Replay) int {
 // byLeastWork prefers a member's own files, and then the db with the fewest entries to replay.
 // A db alone comes last: a damaged WAL may have more entries after the damage than End can see.
 func byLeastWork(a, b Replay) int {
-	return cmp.Or(trueFirst(a.WAL.Log.OK, b.WAL.Log.OK), trueFirst(a.Own, b.Own),
+	return cmp.Or(trueFirst(a.WAL.Log.OK, b.WAL.Log.OK), trueFirst(a.SameDataDir, b.SameDataDir),
 		cmp.Compare(b.DB.DB.Value.ConsistentIndex, a.DB.DB.Value.ConsistentIndex))
 }
 

@@ -10,7 +10,7 @@ func stoppedAt(path string, term, index uint64, revision int64) DataDir {
 	return DataDir{
 		Path: path, ClusterID: Is(ID(1)), MemberID: Is(ID(2)),
 		DB: Is(DB{ConsistentIndex: index, Term: term, Revision: revision, Members: []MemberEntry{{ID: 2}}}),
-		Log: Is(Log{Whole: true, FirstIndex: 10, LastIndex: index, LastTerm: term,
+		Log: Is(Log{Intact: true, FirstIndex: 10, LastIndex: index, LastTerm: term,
 			ReachIndex: index, ReachTerm: term, Writes: int64(index) - 9}),
 	}
 }
@@ -30,7 +30,7 @@ func TestRankReplays(t *testing.T) {
 	}{
 		"shorter WAL in a later term": {func(_, _ *DataDir) {}, "other", true},
 		"longer WAL without writes":   {electedAt(51), "other", true},
-		"damaged WAL":                 {func(old, _ *DataDir) { old.Log.Value.Whole = false }, "other", true},
+		"damaged WAL":                 {func(old, _ *DataDir) { old.Log.Value.Intact = false }, "other", true},
 		"newer db without a WAL":      {withoutWAL, "other", true},
 		"WAL has the applied entry":   {electedAt(101), "old", false},
 		"lagging follower":            {func(old, _ *DataDir) { *old = stoppedAt("old", 2, 50, 40) }, "other", false},
@@ -94,7 +94,7 @@ func TestRankReplaysAcrossMembers(t *testing.T) {
 		var all []Replay
 		for _, wal := range c.inputs {
 			for _, db := range c.inputs {
-				all = append(all, Replay{DB: db, WAL: wal, Own: db.Path == wal.Path})
+				all = append(all, Replay{DB: db, WAL: wal, SameDataDir: db.Path == wal.Path})
 			}
 		}
 		_, found := RankReplays(all, func(r Replay) Replay { return r })

@@ -239,7 +239,7 @@ func IsBootstrapFlag(flag string) bool {
 
 // RemoveFlags returns argv without the flags that drop selects and their values, and reports whether it
 // removed any. The first word is the program.
-func Without(argv []string, drop func(flag string) bool) (out []string, removed bool) {
+func RemoveFlags(argv []string, drop func(flag string) bool) (out []string, removed bool) {
 	for i := 0; i < len(argv); i++ {
 		name, _, inline := Flag(argv[i])
 		if i == 0 || name == "" || !drop(name) {

@@ -78,7 +78,7 @@ func (a Approval) acceptsLoss(l selection.Loss) bool {
 // approve prompts for approval of a plan, unless the flags decide. It returns a record of the
 // approval for the journal.
 func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval) (string, error) {
-	accepted, pods := "loss "+lossConfirmation(p.Loss), len(p.Loss.Running)
+	accepted, pods := "loss "+lossConfirmation(p.Loss), len(p.Loss.UnknownPods)
 	if pods > 0 {
 		accepted += fmt.Sprintf(", the end of %d pods", pods)
 	}

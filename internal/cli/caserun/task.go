@@ -22,13 +22,13 @@ type Request struct {
 	*workflow.Workflow
 	Fleet *rpc.Fleet
 	Args  []string
-	// Name is the name of the new case.
-	Name string
+	// CaseName is the name of the new case.
+	CaseName string
 	// Files are uploaded to the hosts once the plan is approved.
 	Files plan.Rekeying
-	// Before runs once the plan is approved, and After runs once it has succeeded. Both may be nil.
-	Before func() error
-	After  func(casefile.Directory) error
+	// BeforeRun runs once the plan is approved, and After runs once it has succeeded. Both may be nil.
+	BeforeRun    func() error
+	AfterSuccess func(casefile.Directory) error
 }
 
 // TaskFlags holds the flags that all task commands share.
@@ -76,7 +76,7 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 	r := &Request{Workflow: sess.Workflow(), Fleet: fleet, Args: args}
 	result, err := Run(ctx, sess, fleet, workflow.Case{
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
-			r.Name = name
+			r.CaseName = name
 			return planner(ctx, r)
 		},
 		DryRun:  f.DryRun,
@@ -88,8 +88,8 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 		exit.Print(sess.UI, err, exit.OK)
 		return nil
 	case result.CaseDir.Dir != "": // the plan was approved and saved, so it has started to run
-		if err == nil && r.After != nil {
-			err = r.After(result.CaseDir)
+		if err == nil && r.AfterSuccess != nil {
+			err = r.AfterSuccess(result.CaseDir)
 		}
 		return errors.Join(err, ShowLeftInPlace(sess.UI, result.CaseDir))
 	case err != nil:
@@ -102,8 +102,8 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 
 // prepare uploads the planner's files and calls its hook, after approval and before the run.
 func (r *Request) prepare(ctx context.Context) error {
-	if err := certificates.UploadKeys(ctx, r.Fleet, r.Files); err != nil || r.Before == nil {
+	if err := certificates.UploadKeys(ctx, r.Fleet, r.Files); err != nil || r.BeforeRun == nil {
 		return err
 	}
-	return r.Before()
+	return r.BeforeRun()
 }

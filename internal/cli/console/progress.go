@@ -94,7 +94,7 @@ func (s *progress) update(u run.Update) {
 	case casefile.EventDone:
 		s.markFinished(u.Step.ID)
 		status := i18n.Textf("done")
-		if u.Found {
+		if u.AlreadyDone {
 			status = i18n.Textf("found")
 		}
 		s.printFinished(u.Step, status, "  "+i18n.Took(u.Elapsed))

@@ -79,8 +79,8 @@ func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
 	return cfg, nil
 }
 
-// With opens the vault, calls do, and closes the vault.
-func (o *Vault) With(ctx context.Context, sess *session.Session, options backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
+// WithVault opens the vault, calls do, and closes the vault.
+func (o *Vault) WithVault(ctx context.Context, sess *session.Session, options backup.Options, do func(context.Context, *backup.Vault, cluster.Config) error) error {
 	cfg, err := o.Config(sess)
 	if err != nil {
 		return err

@@ -45,8 +45,8 @@ type Session struct {
 	Hashes observe.Hashes
 	// RepeatFlags are the flags to repeat in a suggested next command.
 	RepeatFlags []string
-	// At is a test hook that the runner calls around each step.
-	At func(run.Point, plan.StepID)
+	// StepHook is a test hook that the runner calls around each step.
+	StepHook func(run.Point, plan.StepID)
 	// LeaseTTL is the TTL of the agent's lease. Zero selects the default. Only tests set it.
 	LeaseTTL time.Duration
 	// LogRound is how often the agent merges the shipped log, and LogClock is its clock. Only tests
@@ -79,7 +79,7 @@ func (sess *Session) Fleet() (*rpc.Fleet, error) {
 func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
 	switch h.Via {
 	case cluster.ViaLocal:
-		return transport.Local{Run: sess.HostSide().Run, Name: h.Name}, nil
+		return transport.Local{Run: sess.HostServer().Run, Name: h.Name}, nil
 	case cluster.ViaChild:
 		return transport.Child{Name: h.Name}, nil
 	case cluster.ViaSSH:
@@ -88,8 +88,8 @@ func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
 	return nil, i18n.WithHint(i18n.Errorf("unknown transport %s", h.Via), "use ssh, local or child")
 }
 
-// HostSide returns the server that handles the coordinator's requests on a host.
-func (sess *Session) HostSide() transport.Command {
+// HostServer returns the server that handles the coordinator's requests on a host.
+func (sess *Session) HostServer() transport.Command {
 	return transport.Command{Version: sess.BuildID(), Sources: rpc.Sources(),
 		Methods: func(string) transport.Methods { return run.Methods(sess.BuildID()) }}
 }
@@ -119,7 +119,7 @@ func (sess *Session) Workflow() *workflow.Workflow {
 			Fetching: func() func(done, total int64) { return sess.UI.BytesProgress(i18n.Textf("fetching")) },
 		},
 		By: workflow.Operator(), NextFlags: sess.RepeatFlags,
-		At: sess.At,
+		At: sess.StepHook,
 	}
 }
 

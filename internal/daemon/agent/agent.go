@@ -94,12 +94,12 @@ type Agent struct {
 // Status is an agent's current state.
 type Status struct {
 	SavedState
-	Due       time.Time // the last due time
-	Next      time.Time // when it acts next
-	Working   bool
-	Newest    time.Time // creation time of the newest completed backup in the vault
-	Taken     time.Time // since when another agent has held the lease; zero if none does
-	CheckedAt time.Time // when the vault was last checked
+	Due          time.Time // the last due time
+	Next         time.Time // when it acts next
+	Working      bool
+	Newest       time.Time // creation time of the newest completed backup in the vault
+	LeaseTakenAt time.Time // since when another agent has held the lease; zero if none does
+	CheckedAt    time.Time // when the vault was last checked
 }
 
 // New returns an agent. Unset fields of c get their defaults.
@@ -215,7 +215,7 @@ func (a *Agent) hasBackupFor(ctx context.Context, due, now time.Time) (bool, err
 	if !covers(newest) {
 		return false, nil
 	}
-	a.update(func(s *Status) { s.Taken = time.Time{} })
+	a.update(func(s *Status) { s.LeaseTakenAt = time.Time{} })
 	if s := a.Status(); s.Failures > 0 || s.Notified { // another agent succeeded
 		a.resolveFailures(ctx, "")
 		a.save()
@@ -230,7 +230,7 @@ func (a *Agent) Once(ctx context.Context) error { return a.tryBackup(ctx, time.T
 
 // BackUpUnscheduled takes an unscheduled backup while Run is running. It waits for any backup in progress, and
 // then proceeds only if wanted returns true.
-func (a *Agent) Extra(ctx context.Context, wanted func() bool) error {
+func (a *Agent) BackUpUnscheduled(ctx context.Context, wanted func() bool) error {
 	a.busy.Lock()
 	defer a.busy.Unlock()
 	if !wanted() {
@@ -249,7 +249,7 @@ func (a *Agent) tryBackup(ctx context.Context, due time.Time, rank int) error {
 	if errors.Is(err, ErrTaken) {
 		return a.waitForHolder(ctx, due, err)
 	}
-	a.update(func(s *Status) { s.Taken = time.Time{} })
+	a.update(func(s *Status) { s.LeaseTakenAt = time.Time{} })
 	if err != nil {
 		a.config.Log.Warn("cannot acquire the backup lease, possibly because etcd has no quorum: %v; continuing after the agents of lower rank", err)
 		if err := wait.Sleep(ctx, time.Duration(rank)*a.config.Stagger); err != nil {
@@ -281,10 +281,10 @@ func (a *Agent) waitForHolder(ctx context.Context, due time.Time, err error) err
 	since := now
 	a.update(func(s *Status) {
 		s.Retry = now.Add(min(a.config.Backoff/4, 5*time.Second))
-		if s.Taken.IsZero() || s.Taken.After(now) {
-			s.Taken = now
+		if s.LeaseTakenAt.IsZero() || s.LeaseTakenAt.After(now) {
+			s.LeaseTakenAt = now
 		}
-		since = s.Taken
+		since = s.LeaseTakenAt
 	})
 	if due.IsZero() || now.Sub(since) <= a.config.Limit {
 		return err

@@ -43,7 +43,7 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 	}
 	s := walship.New(walship.Config{Member: member, Client: cfg.ForHost(member.Host).Client, Store: store, Who: w.By + " " + rand.Text()[:8],
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
-		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: scheduler.Extra,
+		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: scheduler.BackUpUnscheduled,
 		Notify: scheduler.logNotifier(), Log: w.Progress.Log, Round: o.LogRound, Now: o.LogClock})
 	a.metrics.Register(func() metrics.Set {
 		return append(metrics.Log(s.Statuses()), metrics.Shipper(s.Shipping(), s.Spooled())...)

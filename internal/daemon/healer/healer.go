@@ -103,7 +103,7 @@ func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.
 	probeUnreachable(ctx, h.cfg, seen.Facts.Hosts)
 	assessment, healers := heal.Assess(seen.Facts, seen.Diagnosis, firstHostDueForRenewal(ctx, fleet)), fleet.Healers(ctx)
 	h.state.RecallSwitches(healers)
-	assessment.Confer(h.cfg.Heal, h.localHost, healers)
+	assessment.ConsultPeers(h.cfg.Heal, h.localHost, healers)
 	returnedHosts := h.state.Remember(seen.Facts, seen.Diagnosis, h.localHost, &assessment)
 	var repairs []heal.Decision
 	for _, other := range healers {
@@ -164,7 +164,7 @@ func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
 func probeUnreachable(ctx context.Context, cfg cluster.Config, hosts []cluster.HostFacts) {
 	for i, f := range hosts {
 		if h, _ := cfg.Host(f.Name); !f.Reached.OK {
-			hosts[i].Heard = slices.Sorted(maps.Keys(nodehealth.Probe(ctx, nodes.Ports(cfg, h))))
+			hosts[i].StillListening = slices.Sorted(maps.Keys(nodehealth.Probe(ctx, nodes.Ports(cfg, h))))
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen workflow.
 		return plan.Plan{}, err
 	}
 	putback.Inspect(ctx, h.cfg, lines, nil, false)
-	own := putback.Refills(lines, nil)
+	own := putback.FilesByHost(lines, nil)
 	if len(own) == 0 {
 		return plan.Plan{}, lines[0].Failure(i18n.Errorf("the backup has none of the files that the host is missing"))
 	}
@@ -42,7 +42,7 @@ func (h *healer) planFiles(ctx context.Context, fleet *rpc.Fleet, seen workflow.
 	if lines[0].Why != "" {
 		return plan.Plan{}, lines[0].WhyText.Err()
 	}
-	own[0].Units = true
+	own[0].HasUnits = true
 	return plan.PutBack(h.cfg, own, name)
 }
 

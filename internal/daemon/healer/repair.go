@@ -71,7 +71,7 @@ func (h *healer) attempt(ctx context.Context, need heal.Need) (caseDir casefile.
 		if err = errors.Join(err, h.stateDir.Save(h.state)); err != nil {
 			return p, err
 		}
-		ended, err := h.stateDir.Begin()
+		ended, err := h.stateDir.BeginRepair()
 		if err == nil {
 			end = ended
 		}
@@ -120,7 +120,7 @@ func (h *healer) finish(ctx context.Context, fleet *rpc.Fleet, need heal.Need) e
 	if now, err := h.stateDir.Status(); err != nil || !now.OffForRepair() { // an operator has set the switch meanwhile
 		return err
 	}
-	return h.stateDir.On()
+	return h.stateDir.ClearKillSwitch()
 }
 
 func (h *healer) plan(ctx context.Context, fleet *rpc.Fleet, seen workflow.Observation, need heal.Need, name string) (plan.Plan, error) {

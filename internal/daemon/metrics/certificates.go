@@ -19,7 +19,7 @@ func Certificates(hosts []certs.HostReport) Set {
 			s.Add("salvor_served_certificate_not_after_seconds", "When the certificate served on a port expires.", float64(p.Certificate.NotAfter.Unix()),
 				"host", h.Host, "program", p.Program, "url", p.URL)
 		}
-		for _, program := range h.Restart() {
+		for _, program := range h.ProgramsToRestart() {
 			s.Add("salvor_certificate_not_loaded", "A component that has to be restarted to use the certificate on disk; always 1.", 1, "host", h.Host, "program", program)
 		}
 		s.Add("salvor_certificate_files_unread", "Number of configured certificate files that could not be read.", float64(len(h.Unread)), "host", h.Host)

@@ -38,7 +38,7 @@ func everyGauge() Set {
 		Live: cluster.Is(cluster.LiveMember{DBSize: 4096, Term: 7}), Metrics: cluster.Is(cluster.EtcdMetrics{Quota: 8192, FsyncP99: 0.004})}}}}
 
 	c := cluster.Certificate{Source: "/pki/ca.crt", Subject: "ca", NotBefore: time.Unix(10, 0), NotAfter: time.Unix(20, 0)}
-	list := &certs.List{Certificates: make([]certs.Certificate, 1), Ports: []certs.Port{{Program: "etcd", URL: "https://h1:2379", Certificate: c, Former: true}}}
+	list := &certs.List{Certificates: make([]certs.Certificate, 1), Ports: []certs.Port{{Program: "etcd", URL: "https://h1:2379", Certificate: c, Outdated: true}}}
 	list.Certificates[0].Certificate, list.Certificates[0].Use, list.Certificates[0].Serial = c, "ca", "01"
 
 	newest := retention.BackupStatus{Backup: "b1", Created: time.Unix(900, 0), Age: 100 * time.Second, Offsite: 1, Offline: 2, Immutable: 3}

@@ -90,7 +90,7 @@ type Input struct {
 	Facts        cluster.Facts
 	Diagnosis    diagnose.Diagnosis
 	Certificates []certs.HostReport
-	Machines     map[string]cluster.Known[HostFacts]
+	Hosts        map[string]cluster.Known[HostFacts]
 	Objects      cluster.Known[*inventory.Inventory]
 	Backups      cluster.Known[Backups]
 	Drill        cluster.Known[Drill]

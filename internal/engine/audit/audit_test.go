@@ -15,7 +15,7 @@ import (
 )
 
 func passingInput() Input {
-	s := Input{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Machines: map[string]cluster.Known[HostFacts]{},
+	s := Input{Facts: stories.Serving().Facts, Objects: cluster.Is(inventory.New()), Hosts: map[string]cluster.Known[HostFacts]{},
 		Backups: cluster.Is(Backups{Proven: true, Missing: cluster.Is([]i18n.Text{})})}
 	s.Drill = cluster.Is(Drill{At: s.Facts.At.AddDate(0, -3, 0)})
 	cfg := &s.Facts.Config
@@ -24,7 +24,7 @@ func passingInput() Input {
 	for i, h := range cfg.Hosts {
 		cfg.Hosts[i].Via = cluster.ViaSSH
 		cfg.Hosts[i].Zone, s.Facts.Hosts[i].Node.Clock.Value.Synchronized = h.Name, cluster.Is(true)
-		s.Machines[h.Name] = cluster.Is(HostFacts{Boot: h.Name, Backends: map[string]bool{"api": true}})
+		s.Hosts[h.Name] = cluster.Is(HostFacts{Boot: h.Name, Backends: map[string]bool{"api": true}})
 	}
 	return s
 }
@@ -36,7 +36,7 @@ func TestGrades(t *testing.T) {
 			s.Certificates = []certs.HostReport{{List: &certs.List{At: s.Facts.At, Certificates: []certs.Certificate{{Certificate: c}}}}}
 		}
 	}
-	first := func(m HostFacts) func(*Input) { return func(s *Input) { s.Machines["hm1"] = cluster.Is(m) } }
+	first := func(m HostFacts) func(*Input) { return func(s *Input) { s.Hosts["hm1"] = cluster.Is(m) } }
 	for _, x := range []struct {
 		want  string
 		spoil func(*Input)
@@ -75,7 +75,7 @@ func TestGrades(t *testing.T) {
 		{"warn rebuild", first(HostFacts{Stock: OfflineSet{Absent: []string{"pause"}}})},
 		{"warn api-versions", first(HostFacts{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
 		{"warn volumes", func(s *Input) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
-		{"unknown write-caches load-balancer rebuild api-versions", func(s *Input) { s.Machines["hm1"] = cluster.Unknown[HostFacts]("away") }},
+		{"unknown write-caches load-balancer rebuild api-versions", func(s *Input) { s.Hosts["hm1"] = cluster.Unknown[HostFacts]("away") }},
 	} {
 		s := passingInput()
 		x.spoil(&s)

@@ -137,7 +137,7 @@ func (s Input) failureDomains(i *Item) {
 		n, _ := cfg.Node(m.Host)
 		h, _ := cfg.Host(m.Host)
 		node, _ := cmp.Or(s.Objects.Value, inventory.New()).Node(n.NodeName())
-		machine, zone := "machine "+cmp.Or(s.Machines[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, node.Zone())
+		machine, zone := "machine "+cmp.Or(s.Hosts[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, node.Zone())
 		membersIn[machine] = append(membersIn[machine], m.Name)
 		if zone == "" {
 			i.note(Unknown, i18n.New("audit.no-zone"))
@@ -159,8 +159,8 @@ func (s Input) failureDomains(i *Item) {
 
 // forEachHost calls visit for each host that responded. Any other host makes the item unknown.
 func (s Input) forEachHost(i *Item, visit func(host string, m HostFacts)) {
-	for _, name := range slices.Sorted(maps.Keys(s.Machines)) {
-		if m := s.Machines[name]; m.OK {
+	for _, name := range slices.Sorted(maps.Keys(s.Hosts)) {
+		if m := s.Hosts[name]; m.OK {
 			visit(name, m.Value)
 		} else {
 			i.unknown(about(name, m.Explain()))

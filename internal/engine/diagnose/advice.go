@@ -110,13 +110,17 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 		forbidden = append(forbidden, Advice{ActWrong, i18n.New("wrong." + string(c.Code))})
 	}
 	forbidRestore(v, d, forbid)
-	_, remains := d.PageRecovery()
-	disksMatter := d.Level.Data != D2 && (d.Level.Data != D3 || remains) // they may hold data that no backup has
-	if d.Scenario != Healthy && disksMatter {
+	if d.Scenario != Healthy && disksMatter(d) {
 		forbid(ActForceNew, "tail")
 		forbid(ActWipe, "evidence")
 	}
 	return allowed, forbidden
+}
+
+// disksMatter reports whether the members' disks may hold data that no backup has.
+func disksMatter(d Diagnosis) bool {
+	_, pagesRemain := d.PageRecovery()
+	return d.Level.Data != D2 && (d.Level.Data != D3 || pagesRemain)
 }
 
 // sourceAdvice returns the advice on which data to continue with.
@@ -182,7 +186,7 @@ func quotaAlarmAction(d Diagnosis) string {
 
 // allowSearch advises how to read the backups that could not be inspected.
 func allowSearch(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
-	if _, ok := selection.VaultOutage(v); ok || d.Level.Data == DUnknown && selection.VaultHides(v) {
+	if _, ok := selection.VaultOutage(v); ok || d.Level.Data == DUnknown && selection.VaultMayHideBackups(v) {
 		allow(ActReachVault)
 	}
 	if b, packed := v.NewestPacked(); packed {

@@ -48,7 +48,7 @@ func TestBackupIncomplete(t *testing.T) {
 		t.Error("hosts without keys: got backup-incomplete, want none")
 	}
 	w = stories.HealthyControlPlane()
-	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Here: []string{"disk"}, Missing: []string{"cp-1: sa.key"}}})
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, OnlineTargets: []string{"disk"}, Missing: []string{"cp-1: sa.key"}}})
 	if f, ok := find(diagnose.Diagnose(w.Facts), rules.BackupIncomplete); !ok || f.Subject != "vault:b1" {
 		t.Errorf("manifest lists missing files: got %+v, want a finding for vault:b1", f)
 	}

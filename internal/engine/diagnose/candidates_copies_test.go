@@ -88,7 +88,7 @@ func TestEmptyClusterNextToOldData(t *testing.T) {
 	} {
 		w := withCopy(stories.Serving(), x.more, 0, 0)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.Member(n).Disk.Value.Log.Value.FromBirth, w.Member(n).Live.Value.Revision = x.born, x.revision
+			w.Member(n).Disk.Value.Log.Value.FromBootstrap, w.Member(n).Live.Value.Revision = x.born, x.revision
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.want {
 			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.want)
@@ -119,7 +119,7 @@ func TestDamagedOrUnreadableCopy(t *testing.T) {
 		w := withCopy(stories.Serving(), x.more, x.more, x.more)
 		x.spoil(&w.Facts.Hosts[0].Copies[0].Disk)
 		for _, n := range []string{"m1", "m2", "m3"} {
-			w.Member(n).Disk.Value.Log.Value.FromBirth = x.born
+			w.Member(n).Disk.Value.Log.Value.FromBootstrap = x.born
 		}
 		if d := diagnose.Diagnose(w.Facts); d.Scenario != x.serving {
 			t.Errorf("%s: got %s %v, want %s", name, d.Scenario, codesOf(d), x.serving)

@@ -86,7 +86,7 @@ func TestDamagedDBMustBeNamed(t *testing.T) {
 					continue
 				}
 				offered++
-				if x.Chosen || x.Scattered != c.scattered || x.Loss.Proven || x.Loss.Revisions.OK || x.Loss.Doubt == nil || x.DB == "" {
+				if x.Chosen || x.NeedsPageRecovery != c.scattered || x.Loss.Proven || x.Loss.Revisions.OK || x.Loss.Doubt == nil || x.DB == "" {
 					t.Errorf("got %+v, want an unchosen candidate with an unknown loss", x)
 				}
 			}
@@ -138,7 +138,7 @@ func TestHazardsOfScatteredPagesAreUnknown(t *testing.T) {
 		if w.Member("m1").Hazards = cluster.Is(cluster.Hazards{System: "uid"}); damaged {
 			w.Damaged("m1", cluster.DamageDB)
 		}
-		if c := candidate(withoutLogs(w), "remains:m1"); c.Scattered != damaged || (c.HazardsUnknown != nil) != damaged {
+		if c := candidate(withoutLogs(w), "remains:m1"); c.NeedsPageRecovery != damaged || (c.HazardsUnknown != nil) != damaged {
 			t.Errorf("damaged: %t; got %+v", damaged, c)
 		}
 	}

@@ -47,7 +47,7 @@ func TestNewerSnapshotBeatsSurvivor(t *testing.T) {
 	own := candidate(lastSurvivor(), "survivor:m1")
 	byWrites := func(index uint64) func(world, file) {
 		return func(_ world, s file) {
-			s.Hazards, s.OfLogs, s.DB.Value.ConsistentIndex = cluster.Known[cluster.Hazards]{}, []string{"m1"}, index
+			s.Hazards, s.SameHistoryAs, s.DB.Value.ConsistentIndex = cluster.Known[cluster.Hazards]{}, []string{"m1"}, index
 		}
 	}
 	for name, x := range map[string]struct {
@@ -100,11 +100,11 @@ func TestNewerBackupBeatsSurvivor(t *testing.T) {
 		"failed its test restore":     {func(_ world, b backup) { b.Failed = true }, false},
 		"a longer shipped log":        {func(_ world, b backup) { b.LastIndex = 102 }, true},
 		"an equally long shipped log": {func(_ world, b backup) { b.LastIndex = 101 }, false},
-		"on offline media":            {func(_ world, b backup) { b.Here = nil }, false},
+		"on offline media":            {func(_ world, b backup) { b.OnlineTargets = nil }, false},
 		"with no more revisions":      {func(w world, b backup) { b.Revision = candidate(w, "survivor:m1").Revision.Value }, false},
 	} {
 		w := lastSurvivor()
-		b := cluster.BackupFacts{ID: "b", Here: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
+		b := cluster.BackupFacts{ID: "b", OnlineTargets: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour), Revision: 5000}
 		x.change(w, &b)
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{b})
 		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != map[bool]string{true: "vault:b", false: "survivor:m1"}[x.first] {
@@ -148,8 +148,8 @@ func TestMostRecentDataIsChosen(t *testing.T) {
 func TestLaterBackupWithLowerRevisionIsMentioned(t *testing.T) {
 	w := allGone()
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{
-		{ID: "wed", Here: []string{"disk"}, Created: w.Facts.At.Add(-time.Hour), Revision: 500},
-		{ID: "tue", Here: []string{"disk"}, Created: w.Facts.At.Add(-25 * time.Hour), Revision: 900},
+		{ID: "wed", OnlineTargets: []string{"disk"}, Created: w.Facts.At.Add(-time.Hour), Revision: 500},
+		{ID: "tue", OnlineTargets: []string{"disk"}, Created: w.Facts.At.Add(-25 * time.Hour), Revision: 900},
 	})
 	if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != "vault:tue" || c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "--source vault:wed") {
 		t.Errorf("chose %s with loss %+v, want vault:tue with a doubt that names vault:wed", c.ID, c.Loss)
@@ -180,7 +180,7 @@ func TestWALOnSubstituteBase(t *testing.T) {
 	}{
 		"a snapshot": {func(w *stories.World) {
 			withSnapshot(w.Gone("m3"), "base", 70, func(s *cluster.SnapshotFacts) {
-				s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.OfLogs = 80, 3, []string{"m1"}
+				s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.SameHistoryAs = 80, 3, []string{"m1"}
 			})
 		}, true},
 		"a db without its WAL": {func(w *stories.World) { logGone(w, "m3", 80) }, false},
@@ -276,7 +276,7 @@ func TestIntactDBBeatsOlderSources(t *testing.T) {
 		}, "snapshot:hm1:/b/s.db", "candidate.behind-aside"},
 		"a later backup with less": {func(w world) {
 			w.Gone("m3").Member("m1").Disk.Value.Modified = w.Facts.At.Add(-time.Hour)
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, Created: w.Facts.At, Revision: 499}})
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", OnlineTargets: []string{"disk"}, Created: w.Facts.At, Revision: 499}})
 		}, "vault:b", "candidate.behind-aside"},
 		"an unreachable vault":              {func(w world) { w.Facts.Backups = cluster.Unknown[[]cluster.BackupFacts]("no route") }, "remains:m1", "candidate.vault-silent"},
 		"an older snapshot":                 {snapshot(499, time.Hour), "remains:m1", "candidate.remains-whole-doubt"},
@@ -331,7 +331,7 @@ func TestEntriesAfterDamageAreLost(t *testing.T) {
 	for db, want := range map[cluster.DamageKind]int64{cluster.DamageTornTail: 91, cluster.DamageDB: 102} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageWAL).Damaged("m1", db)
 		log := &w.Member("m1").Disk.Value.Log.Value
-		log.RevisionsBeyondDB, log.FromBirth = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
+		log.RevisionsBeyondDB, log.FromBootstrap = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
 		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Value != 19 {
 			t.Errorf("%s: to revision %d, want %d; it loses %+v, want 19", db, c.Revision.Value, want, c.Loss.Revisions)
 		}
@@ -352,7 +352,7 @@ func TestRenamedDBAdvice(t *testing.T) {
 func TestFileFetchedFromNewerBackupRanksFirst(t *testing.T) {
 	for _, sum := range []string{"abc", ""} {
 		w := withSnapshot(lastSurvivor(), "fetched", 5000, func(s *cluster.SnapshotFacts) { s.SHA256 = sum })
-		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", SHA256: sum, Here: []string{"disk"}, Revision: 5000,
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", SHA256: sum, OnlineTargets: []string{"disk"}, Revision: 5000,
 			ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-time.Hour)}})
 		all := diagnose.Diagnose(w.Facts).Candidates
 		at := func(id string) int {
@@ -379,7 +379,7 @@ func TestWALOnSnapshotBeatsOlderData(t *testing.T) {
 	}
 	backup := func(ago time.Duration) func(world) {
 		return func(w world) {
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Here: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-ago), Revision: 90000}})
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", OnlineTargets: []string{"disk"}, ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-ago), Revision: 90000}})
 		}
 	}
 	for name, x := range map[string]struct {
@@ -399,7 +399,7 @@ func TestWALOnSnapshotBeatsOlderData(t *testing.T) {
 		}
 		x.beside(withSnapshot(w, "base", 70, func(s *cluster.SnapshotFacts) {
 			saved(w, time.Hour)(s)
-			s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.OfLogs = 80, 3, []string{"m1"}
+			s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.SameHistoryAs = 80, 3, []string{"m1"}
 		}))
 		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != x.chosen {
 			t.Errorf("beside %s: chose %s, want %s", name, c.ID, x.chosen)
@@ -412,7 +412,7 @@ func TestBackupAfterLatestLeaseTime(t *testing.T) {
 	const day = 24 * time.Hour
 	backup := func(revision int64, ago time.Duration) func(*stories.World) {
 		return func(w *stories.World) {
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "thu", Here: []string{"disk"}, Created: w.Facts.At.Add(-ago), Revision: revision}})
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "thu", OnlineTargets: []string{"disk"}, Created: w.Facts.At.Add(-ago), Revision: revision}})
 		}
 	}
 	for name, x := range map[string]struct {

@@ -29,7 +29,7 @@ func TestShippedLogAgainstASurvivor(t *testing.T) {
 		w.Member("m1").Disk.Value.Log.Value.LastIndex += 2 // uncommitted, so a later leader may replace them
 		before := diagnose.Diagnose(w.Facts)
 		s, _ := before.Chosen()
-		b := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,
+		b := cluster.BackupFacts{ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,
 			Revision: s.Revision.Value, LastTerm: s.LastTerm, LastIndex: s.LastIndex + 1}
 		c.change(&b)
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{b})
@@ -47,7 +47,7 @@ func TestLogShippedByRevertedMembersIsAFork(t *testing.T) {
 		before := diagnose.Diagnose(w.Facts)
 		s, _ := before.Chosen()
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{
-			ID: "newest@end", Here: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,
+			ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,
 			Revision: s.Revision.Value + extraWrites, LastTerm: s.LastTerm + 1, LastIndex: s.LastIndex - 30,
 		}})
 		if _, got := chosen(w); got.ID != want || got.Loss.Revisions.OK {

@@ -15,7 +15,7 @@ import (
 func onlyVault(backups ...cluster.BackupFacts) *stories.World {
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	for i := range backups {
-		backups[i].Here = append(backups[i].Here, "disk")
+		backups[i].OnlineTargets = append(backups[i].OnlineTargets, "disk")
 	}
 	w.Facts.Backups = cluster.Is(backups)
 	return w
@@ -129,7 +129,7 @@ func TestUnreachableVaultIsNotEmpty(t *testing.T) {
 		"one target is down, the others are empty": {func() *stories.World { w := onlyVault(); w.Facts.BackupsDown = []string{"bucket"}; return w }(), diagnose.DUnknown},
 		"on offline media": {func() *stories.World {
 			w := onlyVault()
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Away: []string{"tape"}}})
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", OfflineTargets: []string{"tape"}}})
 			return w
 		}(), diagnose.DUnknown},
 		"empty": {onlyVault(), diagnose.D3},

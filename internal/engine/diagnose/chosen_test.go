@@ -35,7 +35,7 @@ func TestUnusableNewerBackupIsSkipped(t *testing.T) {
 		}
 	}
 	w := stories.Serving().Gone("m1", "m2", "m3")
-	backup := cluster.BackupFacts{ID: "b-older", Created: w.Facts.At.Add(-2 * time.Hour), Revision: 60, KubeSystemUID: "uid", Here: []string{"disk"}}
+	backup := cluster.BackupFacts{ID: "b-older", Created: w.Facts.At.Add(-2 * time.Hour), Revision: 60, KubeSystemUID: "uid", OnlineTargets: []string{"disk"}}
 	failed := backup
 	failed.ID, failed.Created, failed.Revision, failed.Failed = "b-failed", w.Facts.At.Add(-time.Hour), 70, true
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{failed, backup})

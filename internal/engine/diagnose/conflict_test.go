@@ -202,7 +202,7 @@ func TestSnapshotRevealsRevertedDisks(t *testing.T) {
 		s, disk := &w.Facts.Hosts[0].Snapshots[0], &w.Member("m1").Disk.Value
 		s.DB.Value.ConsistentIndex, s.DB.Value.Term, s.ForkedFromLogs = c.index, c.term, c.forkedFrom
 		disk.Log.Value.Terms, disk.Log.Value.Commit, disk.DB.Value.ConsistentIndex = []cluster.TermStart{{Term: 3, From: 10}}, 50, 50
-		disk.Log.Value.FromBirth = !strings.HasSuffix(name, "restore")
+		disk.Log.Value.FromBootstrap = !strings.HasSuffix(name, "restore")
 		if got, _ := diagnose.Diagnose(w.Facts).Chosen(); got.Kind != selection.FromDisks || got.Loss.Proven != c.proven {
 			t.Errorf("%s: %s is chosen with %+v; want proven %v", name, got.ID, got.Loss, c.proven)
 		}
@@ -221,10 +221,10 @@ func TestWritesOfAMemberThatRanAloneAreCounted(t *testing.T) {
 	disk := &w.Member("m3").Disk.Value
 	disk.ClusterID, disk.Log.Value.Writes = cluster.Is(cluster.ID(0xbad)), 7
 	disk.DB.Value.Members, disk.DB.Value.Revision = disk.DB.Value.Members[2:], 8
-	if _, c := chosen(w); c.Kind != selection.FromQuorum || c.Loss.Separate != 7 {
+	if _, c := chosen(w); c.Kind != selection.FromQuorum || c.Loss.SeparateWrites != 7 {
 		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
 	}
-	if c := diagnose.MemberSources(w.Facts)[0]; c.Loss.Separate != 7 {
+	if c := diagnose.MemberSources(w.Facts)[0]; c.Loss.SeparateWrites != 7 {
 		t.Errorf("a restore from %s loses %+v, want 7 separate writes", c.ID, c.Loss)
 	}
 }
@@ -250,7 +250,7 @@ func TestWritesThatWereAppliedTwiceCountOnce(t *testing.T) {
 	for revisions, want := range map[[3]int64]string{{140, 359, 300}: "m3", {140, 359, 140}: "m2", {250, 469, 250}: "m2"} {
 		w := positions(true, revisions, [3]uint64{101, 101, 101})
 		first, second := &w.Member("m1").Disk.Value.Log.Value, &w.Member("m2").Disk.Value.Log.Value
-		first.FromBirth, second.Restored = true, 3
+		first.FromBootstrap, second.Restored = true, 3
 		first.Terms = []cluster.TermStart{{Term: 3, From: 1, Sum: 7}}
 		second.Terms = first.Terms
 		if want == "m2" { // an earlier state of m2 has the same repeats, and must not overtake it

@@ -56,7 +56,7 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
 		}
 	}
-	if v.VaultSilent() {
+	if v.VaultUnreadable() {
 		out = append(out, i18n.New("unknown.vault", v.Facts.Backups.Explain()))
 	}
 	for _, t := range v.Facts.BackupsDown {
@@ -106,7 +106,7 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 func newView(f cluster.Facts) view.Cluster {
 	v := view.New(f)
 	history.MarkReverted(&v)
-	history.MarkUnfit(&v)
+	history.MarkStartBlockers(&v)
 	return v
 }
 

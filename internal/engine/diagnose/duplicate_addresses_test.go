@@ -20,7 +20,7 @@ func TestSharedAddressWithoutARP(t *testing.T) {
 		for _, n := range []string{"m1", "m2", "m3"} {
 			w.Node(n).Addresses.Value = append(slices.Clone(w.Node(n).Addresses.Value), address)
 			if quiet {
-				w.Node(n).Quiet = []string{address}
+				w.Node(n).NoARPAddresses = []string{address}
 			}
 		}
 		d := diagnose.Diagnose(w.Facts)

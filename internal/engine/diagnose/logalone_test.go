@@ -16,14 +16,14 @@ func TestLogAlone(t *testing.T) {
 		change func(d *cluster.DataDir)
 		usable bool
 	}{
-		"from the bootstrap": {func(d *cluster.DataDir) { d.Log.Value.FromBirth = true }, true},
+		"from the bootstrap": {func(d *cluster.DataDir) { d.Log.Value.FromBootstrap = true }, true},
 		"from a later entry": {func(*cluster.DataDir) {}, false},
 		"cut by damage": {func(d *cluster.DataDir) {
-			d.Log.Value.FromBirth = true
+			d.Log.Value.FromBootstrap = true
 			d.DB = cluster.Is(cluster.DB{ConsistentIndex: d.Log.Value.LastIndex + 1})
 		}, false},
 		"as far as its db": {func(d *cluster.DataDir) {
-			d.Log.Value.FromBirth = true
+			d.Log.Value.FromBootstrap = true
 			d.DB = cluster.Is(cluster.DB{ConsistentIndex: d.Log.Value.LastIndex})
 		}, true},
 	} {
@@ -49,9 +49,9 @@ func TestLongerWALBeatsDBOfAnotherHistory(t *testing.T) {
 	for writes, want := range map[int64]bool{79: false, 80: true} { // the db is at revision 80
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageOtherLog)
 		m := w.Member("m1")
-		m.Disk.Value.Log.Value.FromBirth, m.Disk.Value.Log.Value.Writes = true, writes
+		m.Disk.Value.Log.Value.FromBootstrap, m.Disk.Value.Log.Value.Writes = true, writes
 		c := candidate(w, "survivor:m1")
-		if c.LogAlone() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {
+		if c.FromWALOnly() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {
 			t.Errorf("%d writes in the WAL: got %+v, want LogAlone = %t", writes, c, want)
 		}
 	}

@@ -85,7 +85,7 @@ func serviceRows() []lookAlike {
 				w.EachObjects(func(o *cluster.APIObjects) { o.Leases.Value[0].Renewed = o.LeasesAt.Add(-time.Hour) })
 			}, rules.LeaseUnrenewed, []rules.Code{rules.ControllersDown, rules.WebhookDeadlock, rules.NoSpaceAlarm}},
 			{func(w *stories.World) {
-				w.EachObjects(func(o *cluster.APIObjects) { o.Closed.Value[0].Backend = false })
+				w.EachObjects(func(o *cluster.APIObjects) { o.FailClosedWebhooks.Value[0].BackendReady = false })
 			},
 				rules.HookBackendDown, []rules.Code{rules.LeaseUnrenewed, rules.NoSpaceAlarm}}}},
 		{"everything is green, and nothing changes", nothing, []lookAlikeCase{

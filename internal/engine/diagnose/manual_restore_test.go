@@ -38,7 +38,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 		h.Copies = slices.Insert(h.Copies, 0, older)
 		restoredAt(w, c.revision, c.index, c.restored)
 		if c.bySalvor {
-			h.Built = []cluster.ID{w.Member("m1").Live.Value.ClusterID}
+			h.BuiltClusters = []cluster.ID{w.Member("m1").Live.Value.ClusterID}
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if evidence := fmt.Sprint("the cluster is at revision ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
@@ -89,7 +89,7 @@ func TestNewerBackupAfterARestoreWithABump(t *testing.T) {
 	}
 	inVault := func(w *stories.World) {
 		w.Facts.Identity = cluster.Is(cluster.Identity{Revision: 130, RevisionIn: "vault:b"})
-		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 130, Created: w.Facts.At, Here: []string{"disk"}}})
+		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 130, Created: w.Facts.At, OnlineTargets: []string{"disk"}}})
 	}
 	for name, c := range map[string]struct {
 		add   func(*stories.World)

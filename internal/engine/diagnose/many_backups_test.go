@@ -34,7 +34,7 @@ func TestThousandsOfBackups(t *testing.T) {
 				}
 			})
 			w.Facts.Backups.Value = append(w.Facts.Backups.Value, cluster.BackupFacts{ID: fmt.Sprintf("b%d", i), Created: ago(w, time.Duration(n-i)*time.Hour), Revision: int64(i), ClusterID: "a",
-				SHA256: fmt.Sprintf("a%d", i), Here: []string{"disk"}, Missing: []string{"keys"}})
+				SHA256: fmt.Sprintf("a%d", i), OnlineTargets: []string{"disk"}, Missing: []string{"keys"}})
 		}
 		return w.Facts
 	}

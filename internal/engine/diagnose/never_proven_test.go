@@ -34,7 +34,7 @@ func TestNeverProvenConsidersAllBackups(t *testing.T) {
 			backup(w).Proven = time.Time{}
 			w.Facts.Backups.Value = append(w.Facts.Backups.Value, old)
 		}, ""},
-		"the proven one is on offline media": {func(w *stories.World) { backup(w).Here, backup(w).Away = nil, []string{"tape"} }, ""},
+		"the proven one is on offline media": {func(w *stories.World) { backup(w).OnlineTargets, backup(w).OfflineTargets = nil, []string{"tape"} }, ""},
 		"a vault that was not asked": {func(w *stories.World) {
 			w.Facts.Backups, w.Facts.Config.Vault = cluster.Known[[]cluster.BackupFacts]{}, &cluster.Vault{}
 		}, ""},

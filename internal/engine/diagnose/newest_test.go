@@ -81,12 +81,12 @@ func TestUnrestorableBackupIsNotChosen(t *testing.T) {
 	good := cluster.BackupFacts{ID: "good", Created: at.Add(-2 * time.Hour), Revision: 60, ClusterID: "a"}
 	for name, b := range map[string]cluster.BackupFacts{
 		"its test restore failed": {Failed: true, Proven: at.Add(-3 * time.Hour)},
-		"it is on offline media":  {Away: []string{"tape"}},
+		"it is on offline media":  {OfflineTargets: []string{"tape"}},
 	} {
 		b.ID, b.Created, b.Revision, b.ClusterID = "bad", at.Add(-time.Hour), 80, "a"
 		w := onlyVault(good, b)
-		if len(b.Away) > 0 {
-			w.Facts.Backups.Value[1].Here = nil
+		if len(b.OfflineTargets) > 0 {
+			w.Facts.Backups.Value[1].OnlineTargets = nil
 		}
 		d := diagnose.Diagnose(w.Facts)
 		if c, ok := d.Chosen(); !ok || c.ID != "vault:good" {

@@ -81,7 +81,7 @@ func nextAfterTotalLoss(v view.Cluster, d Diagnosis) (command string, plans bool
 	if _, packed := v.NewestPacked(); waits || packed && d.Level.Data == DUnknown {
 		return d.retryCommand(), false
 	}
-	if d.Level.Data == DUnknown && selection.VaultHides(v) {
+	if d.Level.Data == DUnknown && selection.VaultMayHideBackups(v) {
 		return "salvor vault ls", false
 	}
 	if d.Level.Data == DUnknown {

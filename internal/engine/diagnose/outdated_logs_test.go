@@ -32,11 +32,11 @@ func TestOutdatedLogLinesAreIgnored(t *testing.T) {
 		{"a webhook that is there", func(w *stories.World) { says(w, cluster.CauseWebhook, false, hook) }, rules.WebhookDeadlock, true},
 		{"a webhook that was deleted", func(w *stories.World) {
 			says(w, cluster.CauseWebhook, false, hook)
-			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Is([]string{"another.kb.io"}) })
+			w.EachObjects(func(o *cluster.APIObjects) { o.WebhookNames = cluster.Is([]string{"another.kb.io"}) })
 		}, rules.WebhookDeadlock, false},
 		{"a webhook of which nothing is known", func(w *stories.World) {
 			says(w, cluster.CauseWebhook, false, hook)
-			w.EachObjects(func(o *cluster.APIObjects) { o.Hooks = cluster.Unknown[[]string]("no answer") })
+			w.EachObjects(func(o *cluster.APIObjects) { o.WebhookNames = cluster.Unknown[[]string]("no answer") })
 		}, rules.WebhookDeadlock, true},
 		{"a line that names no webhook", func(w *stories.World) { says(w, cluster.CauseWebhook, false, "failed calling webhook") }, rules.WebhookDeadlock, true},
 		{"a key that is missing now", func(w *stories.World) { says(w, cluster.CauseNoEncryptionKey, false, "x") }, rules.APICannotDecrypt, true},
@@ -152,7 +152,7 @@ func TestLinesOfAHealthyCluster(t *testing.T) {
 	hook := func(w world, ago, changed time.Duration, backend bool) {
 		say(w, api, cluster.CauseWebhook, 12, ago)
 		w.EachObjects(func(o *cluster.APIObjects) {
-			o.Closed.Value[0].Backend, o.Closed.Value[0].Changed = backend, w.Facts.At.Add(-changed)
+			o.FailClosedWebhooks.Value[0].BackendReady, o.FailClosedWebhooks.Value[0].Changed = backend, w.Facts.At.Add(-changed)
 		})
 	}
 	portOnce := func(w world, then time.Duration) {

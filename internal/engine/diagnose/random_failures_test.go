@@ -35,8 +35,8 @@ func randomDisk(r *rand.Rand, w *stories.World, name string, behind bool) (disk,
 	d.first = []uint64{0, d.db / 2, d.db - 5}[r.IntN(3)]
 	files := &w.Member(name).Disk.Value
 	log := &files.Log.Value
-	*log = cluster.Log{Term: 3, Commit: commit, FirstIndex: d.first + 1, LastIndex: end, LastTerm: 3, ReachIndex: end, ReachTerm: 3, Whole: true,
-		FromBirth: d.first == 0, RevisionsBeyondDB: int64(end - d.db), Exact: true, Terms: []cluster.TermStart{{Term: 3, From: d.first + 1}}}
+	*log = cluster.Log{Term: 3, Commit: commit, FirstIndex: d.first + 1, LastIndex: end, LastTerm: 3, ReachIndex: end, ReachTerm: 3, Intact: true,
+		FromBootstrap: d.first == 0, RevisionsBeyondDB: int64(end - d.db), Exact: true, Terms: []cluster.TermStart{{Term: 3, From: d.first + 1}}}
 	files.DB.Value.ConsistentIndex, files.DB.Value.Revision = d.db, int64(d.db)+1
 	fates := []string{"stopped", "stopped", "db unreadable", "db damaged", "log cut", "both damaged", "log missing", "log's end removed", "gone", "unreached"}
 	fate := fates[r.IntN(len(fates))]

@@ -15,7 +15,7 @@ func TestDataLeftBehindUnderOtherClusterID(t *testing.T) {
 	type dir = *cluster.DataDir
 	onlyItsLog := func(whole bool) func(dir) {
 		return func(d dir) {
-			d.DB, d.Log.Value.FromBirth, d.Log.Value.RevisionsBeyondDB = cluster.Unknown[cluster.DB]("gone"), whole, 30
+			d.DB, d.Log.Value.FromBootstrap, d.Log.Value.RevisionsBeyondDB = cluster.Unknown[cluster.DB]("gone"), whole, 30
 		}
 	}
 	for name, x := range map[string]struct {
@@ -23,7 +23,7 @@ func TestDataLeftBehindUnderOtherClusterID(t *testing.T) {
 		revision string // the revision that is reported, or "" for no finding
 	}{
 		"written with the others":     {func(dir) {}, "80"},
-		"from the first entry on":     {func(d dir) { d.Log.Value.FromBirth = true }, "80"},
+		"from the first entry on":     {func(d dir) { d.Log.Value.FromBootstrap = true }, "80"},
 		"with one other":              {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[1:] }, "80"},
 		"alone":                       {func(d dir) { d.DB.Value.Members = d.DB.Value.Members[2:] }, ""},
 		"its db lists no members":     {func(d dir) { d.DB.Value.Members = nil }, "80"},
@@ -33,7 +33,7 @@ func TestDataLeftBehindUnderOtherClusterID(t *testing.T) {
 		"the end of a WAL":            {onlyItsLog(false), ""},
 	} {
 		w := stories.Serving().Dead("m3")
-		w.Member("m1").Disk.Value.Log.Value.FromBirth = true
+		w.Member("m1").Disk.Value.Log.Value.FromBootstrap = true
 		w.Member("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
 		x.change(&w.Member("m3").Disk.Value)
 		all := diagnose.Diagnose(w.Facts).Findings

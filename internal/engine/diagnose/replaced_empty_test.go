@@ -13,7 +13,7 @@ func TestReplacedBeforeKubeSystemExists(t *testing.T) {
 	empty := func(w *stories.World, names ...string) *stories.World {
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b-proven"})
 		for _, n := range names {
-			w.Member(n).Hazards, w.Member(n).Disk.Value.Log.Value.FromBirth = cluster.Is(cluster.Hazards{}), true
+			w.Member(n).Hazards, w.Member(n).Disk.Value.Log.Value.FromBootstrap = cluster.Is(cluster.Hazards{}), true
 		}
 		return w
 	}

@@ -98,7 +98,7 @@ func TestRevertedOfFive(t *testing.T) {
 
 // backedUp puts one backup into the vault.
 func backedUp(w *stories.World, revision int64, of cluster.ID) {
-	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-time.Hour), Revision: revision, ClusterID: of.String(), Here: []string{"disk"}}})
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: w.Facts.At.Add(-time.Hour), Revision: revision, ClusterID: of.String(), OnlineTargets: []string{"disk"}}})
 }
 
 // Two reverted members can elect each other. Their WALs then end in a later term without new writes.

@@ -122,7 +122,7 @@ func TestRecordedRevisionCountsUnlessSalvorRestored(t *testing.T) {
 		w := stories.Serving()
 		w.Facts.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: "uid", Revision: 900}
 		if restored {
-			w.Facts.Hosts[0].Built = []cluster.ID{w.Member("m1").Disk.Value.ClusterID.Value}
+			w.Facts.Hosts[0].BuiltClusters = []cluster.ID{w.Member("m1").Disk.Value.ClusterID.Value}
 		}
 		if d := diagnose.Diagnose(w.Facts); has(d.Findings, rules.HistoryRewound) == restored {
 			t.Errorf("restored by Salvor: %t; findings %v", restored, codesOf(d))

@@ -220,7 +220,7 @@ func dataLevel(v view.Cluster, d Diagnosis) Data {
 	if c, ok := d.Chosen(); ok && c.Stored() {
 		return D2
 	}
-	if selection.VaultHides(v) || v.MayHaveUnreadSnapshots() {
+	if selection.VaultMayHideBackups(v) || v.MayHaveUnreadSnapshots() {
 		return DUnknown // unreachable backups are not lost
 	}
 	return D3

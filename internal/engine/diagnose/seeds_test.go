@@ -55,7 +55,7 @@ func seedTwoWeeks() *stories.World {
 	w.Gone("m2", "m3").NoQuorum("m1")
 	s := &w.Facts.Hosts[0].Snapshots[0]
 	s.Modified = w.Facts.At.Add(-14 * 24 * time.Hour)
-	s.Hazards.Value.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise-webhook-service", Hits: []string{"pods"}}}
+	s.Hazards.Value.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise-webhook-service", Intercepts: []string{"pods"}}}
 	return w
 }
 

@@ -14,7 +14,7 @@ import (
 func beginLogWithRestore(w *stories.World, names ...string) {
 	for _, n := range names {
 		log := &w.Member(n).Disk.Value.Log.Value
-		log.FirstIndex, log.Restored, log.FromBirth = 1, 3, false
+		log.FirstIndex, log.Restored, log.FromBootstrap = 1, 3, false
 		log.Terms = []cluster.TermStart{{Term: 3, From: 4, Sum: 7}}
 	}
 }
@@ -36,7 +36,7 @@ func TestPartialRestoreIsFoundWithoutHashes(t *testing.T) {
 		w := positions(true, [3]int64{90, 95, 90}, [3]uint64{101, c.index, 101})
 		w.Member("m2").Live.Value.Index, w.Facts.AskedLast = c.index, !c.readLater
 		log := &w.Member("m2").Disk.Value.Log.Value
-		log.FirstIndex, log.FromBirth, log.Commit, log.LastIndex = c.firstIndex, c.firstIndex == 1, c.index, c.index
+		log.FirstIndex, log.FromBootstrap, log.Commit, log.LastIndex = c.firstIndex, c.firstIndex == 1, c.index, c.index
 		for _, n := range []string{"m1", "m3"} {
 			beginLogWithRestore(w, n)
 			w.Member(n).Live.Value.Linearizable = cluster.Is(!c.othersLag)

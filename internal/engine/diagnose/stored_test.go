@@ -102,16 +102,16 @@ func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 		"without the member":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
 		"damaged":                      {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
 		"any snapshot":                 {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
-		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m1"} }, 91},
-		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
-		"such a one of term 2":         {func(s *file, _ *cluster.BackupFacts) { s.OfLogs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
-		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.OfLogs = "/b/s.db", []string{"m9"} }, 0},
+		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Path, s.SameHistoryAs = "/b/s.db", []string{"m1"} }, 91},
+		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
+		"such a one of term 2":         {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
+		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.SameHistoryAs = "/b/s.db", []string{"m9"} }, 0},
 		"of a superseded timeline":     {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
 	} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)
 		disk := &w.Member("m1").Disk.Value
 		disk.Log.Value.FirstIndex, disk.Log.Value.Terms = 51, []cluster.TermStart{{Term: 3, From: 1}}
-		end := cluster.BackupFacts{ID: "newest@end", Here: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
+		end := cluster.BackupFacts{ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
 		withSnapshot(w, replayed(), 70, func(s *file) {
 			s.DB.Value.ConsistentIndex, s.DB.Value.Term = 80, 3
 			x.change(s, &end)
@@ -161,7 +161,7 @@ func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 		created := w.Facts.At.Add(-time.Hour)
 		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
-			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), Here: []string{"nas"}}})
+			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), OnlineTargets: []string{"nas"}}})
 		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == selection.FromSurvivor {
 			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
 		}

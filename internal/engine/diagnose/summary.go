@@ -89,7 +89,7 @@ func summaryOfUnreadBackups(v view.Cluster, d Diagnosis) i18n.Text {
 	} else if ok {
 		return i18n.New("scenario.packed", len(v.Members), b.Host, b.Path, b.Packed)
 	}
-	if places := v.UnreadLocations(); len(places) > 0 && !selection.VaultHides(v) {
+	if places := v.UnreadLocations(); len(places) > 0 && !selection.VaultMayHideBackups(v) {
 		return i18n.New("scenario.places-unread", len(v.Members), view.FirstFewTexts(places))
 	}
 	return i18n.New("scenario.vault-silent", len(v.Members))

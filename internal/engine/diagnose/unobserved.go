@@ -12,7 +12,7 @@ import (
 func unreachableMembers(v view.Cluster) []string {
 	var out []string
 	for _, m := range v.InState(cluster.StateUnknown) {
-		if !m.Reached && !m.Gone {
+		if !m.Reached && !m.HostGone {
 			out = append(out, m.Config.Name)
 		}
 	}

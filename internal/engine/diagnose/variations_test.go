@@ -175,7 +175,7 @@ func statements(d diagnose.Diagnosis) []string {
 		if !c.Loss.Since.IsZero() {
 			add("  %s loses the last %s", c.ID, d.At.Sub(c.Loss.Since))
 		}
-		for _, w := range c.Loss.Running {
+		for _, w := range c.Loss.UnknownPods {
 			add("  %s lacks %v", c.ID, w)
 		}
 		for _, h := range c.Hazards {

@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// Confer updates the observation with the status of the healers on all hosts, including this one.
+// ConsultPeers updates the observation with the status of the healers on all hosts, including this one.
 // It sets Agreed if another healer sees the same need, and Doubt if any status rules out an
 // unattended repair.
-func (s *Observation) Confer(c cluster.Heal, me string, statuses map[string]cluster.Known[Status]) {
+func (s *Observation) ConsultPeers(c cluster.Heal, me string, statuses map[string]cluster.Known[Status]) {
 	ordered := false
 	for _, host := range slices.Sorted(maps.Keys(statuses)) {
 		other := statuses[host].Value

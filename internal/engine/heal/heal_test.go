@@ -125,7 +125,7 @@ func TestConfer(t *testing.T) {
 	} {
 		s := last(c.mine).Last
 		s.Agreed = false
-		s.Confer(cluster.Heal{}, "a", map[string]cluster.Known[Status]{"a": cluster.Is(Status{State: last(c.mine)}), "b": c.other})
+		s.ConsultPeers(cluster.Heal{}, "a", map[string]cluster.Known[Status]{"a": cluster.Is(Status{State: last(c.mine)}), "b": c.other})
 		if got := fmt.Sprint(s.Agreed, s.Doubt.Key); got != c.want {
 			t.Errorf("case %d: got %s, want %s", i, got, c.want)
 		}
@@ -145,11 +145,11 @@ func TestCheckPlan(t *testing.T) {
 
 func TestKillSwitchBlocksRepairs(t *testing.T) {
 	f, s := Store(t.TempDir()), State{}
-	if err := f.Off("Li"); err != nil {
+	if err := f.SetKillSwitch("Li"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Begin(); err == nil {
-		t.Error("Begin succeeded although the kill switch is set")
+	if _, err := f.BeginRepair(); err == nil {
+		t.Error("BeginRepair succeeded although the kill switch is set")
 	}
 	s.RecallSwitches(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
 	for range 2 {
@@ -167,7 +167,7 @@ func TestWaitsOnlyForRunningRepair(t *testing.T) {
 	awaits := func(s Observation) bool {
 		return s.OtherRepairInProgress(map[string]cluster.Known[Status]{"b": cluster.From(f.Status())})
 	}
-	end, err := f.Begin()
+	end, err := f.BeginRepair()
 	if err = errors.Join(err, f.Save(State{Repairs: []Decision{{At: s.At}}})); err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func worldWithFailures(codes string) *stories.World {
 func TestHostBeingInstalledDoesNotHideSecondFault(t *testing.T) {
 	for host, want := range map[string]string{"hm2": string(notRepairable), "hm1": "heal.also"} {
 		w := worldWithFailures("host-unreachable")
-		w.Facts.Hosts[1].Heard = []string{"sshd"}
+		w.Facts.Hosts[1].StillListening = []string{"sshd"}
 		d := diagnose.Diagnose(w.Facts)
 		d.Findings = append(d.Findings, rules.Finding{Code: "kubelet-down", Subject: host})
 		if got := Assess(w.Facts, d, ""); got.Doubt.Key != want || got.Down != "hm2" {

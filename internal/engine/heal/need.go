@@ -152,7 +152,7 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 	h, _ := f.Host(m.Host)
 	facts, _ := f.Member(m.Name)
 	switch {
-	case !h.Reached.OK && len(h.Heard) == 0: // neither SSH nor etcd nor the API server responds
+	case !h.Reached.OK && len(h.StillListening) == 0: // neither SSH nor etcd nor the API server responds
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
 		return Need{}, notRepairable.text(m.Name, m.State) // an operator may have stopped or removed it

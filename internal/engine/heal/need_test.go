@@ -42,7 +42,7 @@ func TestRemovedMemberNeedsOperator(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			f := withoutM2(c.code)
 			s := Assess(f, diagnose.Diagnose(f), "")
-			s.Confer(cluster.Heal{}, "hm1", map[string]cluster.Known[Status]{
+			s.ConsultPeers(cluster.Heal{}, "hm1", map[string]cluster.Known[Status]{
 				"hm1": cluster.Is(Status{State: c.other}), "hm2": cluster.Is(Status{State: c.own}),
 			})
 			s.Agreed = true

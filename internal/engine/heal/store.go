@@ -83,7 +83,7 @@ func (f Store) Status() (s Status, err error) {
 	terminals, _ := filepath.Glob("/dev/pts/[0-9]*")
 	s.Terminals = len(terminals)
 	release, err := f.lock(syscall.LOCK_SH | syscall.LOCK_NB)
-	s.Busy = errors.Is(err, syscall.EWOULDBLOCK) // Begin holds the lock during a repair
+	s.Busy = errors.Is(err, syscall.EWOULDBLOCK) // BeginRepair holds the lock during a repair
 	if err == nil {
 		release()
 	}
@@ -101,16 +101,16 @@ func (f Store) write(name string, data []byte) error {
 	return cmp.Or(os.MkdirAll(string(f), 0o700), durable.WriteFile(f.path(name), data, 0o600))
 }
 
-// Off sets the kill switch, which turns self-healing off.
-func (f Store) Off(why string) error { return f.write("off", []byte(why+"\n")) }
+// SetKillSwitch sets the kill switch, which turns self-healing off.
+func (f Store) SetKillSwitch(why string) error { return f.write("off", []byte(why+"\n")) }
 
 // repairing is the content of the kill switch during a repair. The switch therefore stays set if the
 // repair fails or is killed. The text is stored on disk and compared, so it must not change.
 const repairing = "a repair has not ended well, or not yet"
 
-// Begin sets the kill switch to repairing, and fails if it is already set. The healer is Busy until
+// BeginRepair sets the kill switch to repairing, and fails if it is already set. The healer is Busy until
 // it calls end or exits.
-func (f Store) Begin() (end func(), err error) {
+func (f Store) BeginRepair() (end func(), err error) {
 	if end, err = f.lock(syscall.LOCK_EX); err != nil {
 		return nil, err
 	}
@@ -132,8 +132,8 @@ func (f Store) lock(how int) (release func(), err error) {
 	return func() { _ = dir.Close() }, nil
 }
 
-// On clears the kill switch.
-func (f Store) On() error { return ignoreNotExist(os.Remove(f.path("off"))) }
+// ClearKillSwitch clears the kill switch.
+func (f Store) ClearKillSwitch() error { return ignoreNotExist(os.Remove(f.path("off"))) }
 
 // Save writes the healer's state.
 func (f Store) Save(s State) error {

@@ -27,9 +27,9 @@ func ProbeGoneHosts(ctx context.Context, facts *cluster.Facts) {
 			continue
 		}
 		wg.Go(func() {
-			h.Heard = acceptingAddresses(ctx, EndpointsOn(facts.Config, h.Name))
-			if len(h.Heard) > 0 {
-				h.Reached = probe.WithWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.Heard, ", ")))
+			h.StillListening = acceptingAddresses(ctx, EndpointsOn(facts.Config, h.Name))
+			if len(h.StillListening) > 0 {
+				h.Reached = probe.WithWhy(h.Reached, i18n.Textf("%s; but the host is not gone: %s accepts connections", h.Reached.Explain(), strings.Join(h.StillListening, ", ")))
 			}
 		})
 	}

@@ -24,12 +24,12 @@ func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
 	for _, n := range cfg.Kubernetes.Nodes {
 		remoteLoopback := cfg.IsRemote(n.Host) && isLoopbackURL(n.API)
 		if n.API != "" && !remoteLoopback {
-			targets = append(targets, cluster.APIServer{URL: strings.TrimSuffix(n.API, "/"), Direct: true, Named: "salvor.yaml"})
+			targets = append(targets, cluster.APIServer{URL: strings.TrimSuffix(n.API, "/"), Direct: true, NamedIn: "salvor.yaml"})
 		}
 	}
 	if u := strings.TrimSuffix(cfg.Kubernetes.LoadBalancer, "/"); u != "" {
 		for range min(len(cfg.APIServers())+1, maxTries) {
-			targets = append(targets, cluster.APIServer{URL: u, Named: "salvor.yaml"})
+			targets = append(targets, cluster.APIServer{URL: u, NamedIn: "salvor.yaml"})
 		}
 	}
 	return probeOutside(ctx, targets)
@@ -61,7 +61,7 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 			remoteLoopback := f.Config.IsRemote(h.Name) && isLoopbackURL(a.URL)
 			if a.URL != "" && !seen[a.URL] && !remoteLoopback {
 				seen[a.URL] = true
-				targets = append(targets, cluster.APIServer{URL: a.URL, Named: h.Name + ":" + a.Named})
+				targets = append(targets, cluster.APIServer{URL: a.URL, NamedIn: h.Name + ":" + a.NamedIn})
 			}
 		}
 	}

@@ -85,9 +85,9 @@ func TestOutside(t *testing.T) {
 			t.Errorf("without time: %+v", a)
 		}
 	}
-	f.Hosts = []cluster.HostFacts{{Name: "a", Node: cluster.NodeFacts{APIServers: []cluster.APIServer{{URL: ill, Direct: true}, {URL: balancer, Named: "admin.conf"},
-		{URL: "https://127.0.0.1:1", Named: "kubelet.conf"}}}}}
-	if named := OutsideNamed(t.Context(), f); len(named) != 1 || named[0].Layer != cluster.LayerNone || named[0].Named != "a:kubelet.conf" {
+	f.Hosts = []cluster.HostFacts{{Name: "a", Node: cluster.NodeFacts{APIServers: []cluster.APIServer{{URL: ill, Direct: true}, {URL: balancer, NamedIn: "admin.conf"},
+		{URL: "https://127.0.0.1:1", NamedIn: "kubelet.conf"}}}}}
+	if named := OutsideNamed(t.Context(), f); len(named) != 1 || named[0].Layer != cluster.LayerNone || named[0].NamedIn != "a:kubelet.conf" {
 		t.Errorf("address from a kubeconfig: %+v", named)
 	}
 }

@@ -42,7 +42,7 @@ func (p Plan) Edits() (out []edit.Edit) {
 func (b rebuilder) recordPods() {
 	for _, n := range b.reachableNodes() {
 		a := action.RecordPods{Out: b.caseFile(n.Host, "ended-pods.json")}
-		for _, w := range b.plan.Loss.Running {
+		for _, w := range b.plan.Loss.UnknownPods {
 			if w.Host == n.Host {
 				a.UIDs = append(a.UIDs, w.UID)
 			}

@@ -33,7 +33,7 @@ func TestAftercareAfterRestoringOldData(t *testing.T) {
 	}
 	d, c := diagnose.Diagnose(w.Facts), choices()
 	for i := range d.Candidates {
-		d.Candidates[i].Loss = selection.Loss{Revisions: cluster.Is(int64(5)), Running: []selection.UnknownPod{{Host: "worker"}}}
+		d.Candidates[i].Loss = selection.Loss{Revisions: cluster.Is(int64(5)), UnknownPods: []selection.UnknownPod{{Host: "worker"}}}
 	}
 	c.Quarantine = quarantine.Proposal{Holds: true, Edits: quarantine.HoldEvictions("case", time.Time{}), Policies: quarantine.Waves(), Restart: map[string][]string{"worker": {"a/b"}}}
 	p, err := plan.Build(w.Facts, d, c)
@@ -99,7 +99,7 @@ func TestRekeyStepOrder(t *testing.T) {
 	inOrder(t, made(plan.NewCA(r)), "replace-files@hm2-1", "stop-member@m3", "start-member@m1", "restart-component@hm2.kube-apiserver", "restart-kubelet@worker", "await-nodes@hm1")
 	r.ChecksKubelets = true
 	inOrder(t, made(plan.RotateCA(r)), "replace-files@hm2-1", "await-api@hm3-1", "replace-files@worker-2", "restart-kubelet@worker", "restart-component@hm1.kube-scheduler")
-	r.Completes = true
+	r.SecondHalf = true
 	inOrder(t, made(plan.RotateCA(r)), "replace-files@hm2-1", "await-certificates@hm3", "replace-files@worker-2")
 }
 

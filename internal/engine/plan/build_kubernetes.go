@@ -142,7 +142,7 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 	nodesReady := b.awaitNodesAndBalancer(apis, last)
 	if withKubelets {
 		for _, n := range b.reachableNodes() { // a second restart, only where the first left pods stuck
-			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{HeldUp: true}, nodesReady)
+			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{OnlyIfPodsStuck: true}, nodesReady)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func (b rebuilder) salvage(stops []StepID) StepID {
 	if !hasWAL {
 		walMember = dbMember
 	}
-	s := action.Salvage{DB: dbMember.DB(), Out: b.caseFile(walMember.Host, imageName), Scattered: src.Scattered}
+	s := action.Salvage{DB: dbMember.DB(), Out: b.caseFile(walMember.Host, imageName), Scattered: src.NeedsPageRecovery}
 	sameMember, walFacts := src.DB == src.Log, b.memberFacts(walMember.Name)
 	if hasWAL && (!sameMember || !runsOnNewWAL(walFacts)) {
 		s.WALDir = walMember.WAL()
@@ -91,7 +91,7 @@ func (b rebuilder) salvage(stops []StepID) StepID {
 	if src.Base != nil { // the WAL is replayed on a backup, not on a member's db
 		dbMember.Name, dbMember.Host, s.DB = "vault", src.Base.Host, src.Base.Path
 	}
-	if src.LogAlone() {
+	if src.FromWALOnly() {
 		dbMember.Host, s.DB = walMember.Host, ""
 	}
 	needs := stops
@@ -116,7 +116,7 @@ func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []Step
 		}
 		data, wal := b.dirSwaps(m)
 		build := action.BuildMember{Member: m.Name, Image: imageOn[m.Host], Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
-			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), Like: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
+			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), OwnerFrom: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
 		if wal != nil {
 			build.WALDir = wal.build
 		}

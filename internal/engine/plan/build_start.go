@@ -103,13 +103,13 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, rules.DataNotMounted)
 		case start.WALUnmounted != "":
 			return i18n.Errorf("%w: the static pod of %s has no mount for its --wal-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, rules.DataNotMounted)
-		case start.Other != "":
-			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.Other, rules.StartsElsewhere)
+		case start.UnexpectedDir != "":
+			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.UnexpectedDir, rules.StartsElsewhere)
 		case len(start.Deletes) > 0:
 			return i18n.Errorf("%w: every start of %s would remove its data with `%s`; see `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], rules.StartDeletes)
-		case len(start.Gone) > 0 && rejoins:
+		case len(start.MissingFiles) > 0 && rejoins:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but cannot start without %s; restore that file from a backup (`salvor vault put-back`), or copy it from another host and change the names and addresses in it",
-				ErrRefused, a.Member, start.Gone[0])
+				ErrRefused, a.Member, start.MissingFiles[0])
 		case start.Refuses != "" && rejoins:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but Salvor cannot configure it to join: %s", ErrRefused, a.Member, start.ExplainRefuses())
 		}

@@ -39,7 +39,7 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, mo
 	var hosts []string
 	for _, t := range tasks {
 		r.renewFiles(t)
-		if t.Unseen {
+		if t.Unreachable {
 			continue
 		}
 		if _, known := componentsByHost[t.Host]; !known {
@@ -122,18 +122,18 @@ func (r *renewal) renewFiles(t certs.Task) {
 		return // its components only need a restart
 	}
 	subject, caseDir := t.Host, filepath.Join(r.stateDir(t.Host), "cases", r.caseName)
-	a := action.RenewCertificates{Files: t.Files, Made: filepath.Join(caseDir, "certificates"),
+	a := action.RenewCertificates{Files: t.Files, StagingDir: filepath.Join(caseDir, "certificates"),
 		Aside: filepath.Join(r.stateDir(t.Host), "replaced", r.caseName)}
 	if t.From == "" {
 		r.add(t.Host, subject, a)
 		return
 	}
 	subject += "-from-" + t.From
-	a.Made += "-from-" + t.From
+	a.StagingDir += "-from-" + t.From
 	a.Issued = filepath.Join(caseDir, "issued-by-"+t.From)
 	issuedDir := filepath.Join(r.stateDir(t.From), "cases", r.caseName, "issued-for-"+t.Host)
 	issued := r.add(t.From, subject, action.IssueCertificates{For: t.Host, Files: t.Files, To: issuedDir})
-	if t.Unseen {
+	if t.Unreachable {
 		return
 	}
 	copied := r.add(t.Host, subject, action.CopyFiles{FromHost: t.From, From: issuedDir, To: a.Issued, Folder: true}, issued)

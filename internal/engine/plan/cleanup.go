@@ -67,7 +67,7 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.RenewCertificates:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
-		discard("-made", a.Made)
+		discard("-made", a.StagingDir)
 	case action.IssueCertificates:
 		discard("", a.To)
 	case action.SaveSnapshot:

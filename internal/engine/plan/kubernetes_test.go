@@ -98,7 +98,7 @@ func TestControlPlaneRebuildOrder(t *testing.T) {
 	}
 	always, held := 0, 0
 	for _, id := range ids("restart-kubelet") {
-		if s, _ := p.Step(id); s.Action == action.Action(action.RestartKubelet{HeldUp: true}) && s.Optional {
+		if s, _ := p.Step(id); s.Action == action.Action(action.RestartKubelet{OnlyIfPodsStuck: true}) && s.Optional {
 			held++
 		} else if s.Action == action.Action(action.RestartKubelet{}) {
 			always++

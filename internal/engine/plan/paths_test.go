@@ -82,7 +82,7 @@ func TestOnlyOwnDirectoriesBlockAJoin(t *testing.T) {
 }
 
 func TestJoinBlockersDoNotBlockAPlainStart(t *testing.T) {
-	for _, start := range []cluster.NextStart{{Gone: []string{"/unit"}}, {Refuses: "a script starts it"}} {
+	for _, start := range []cluster.NextStart{{MissingFiles: []string{"/unit"}}, {Refuses: "a script starts it"}} {
 		w := stories.Serving()
 		w.Member("m1").Start = cluster.Is(start)
 		for _, clients := range [][]string{nil, {"https://m2:2379"}} {

@@ -180,7 +180,7 @@ func (p Plan) Step(id StepID) (Step, bool) {
 func (p Plan) Hosts() []string {
 	var all []string
 	for _, s := range p.Steps {
-		all = append(all, s.Host, s.Action.Traits().From)
+		all = append(all, s.Host, s.Action.Traits().SourceHost)
 	}
 	return slices.DeleteFunc(unique(all), func(h string) bool { return h == "" })
 }

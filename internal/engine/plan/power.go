@@ -24,13 +24,13 @@ const (
 // Shutdown holds the inputs for planning a shutdown or reboot.
 type Shutdown struct {
 	// BootSessions identifies the current boot of each host that responded.
-	Boots map[string]action.BootSession
+	BootSessions map[string]action.BootSession
 	// StatefulPods and SystemPods are the UIDs of the pods that stop second and last, by node.
-	Stateful, System map[string][]string
+	StatefulPods, SystemPods map[string][]string
 	// ReadyPods lists, by node, the UIDs of the pods that were ready at the observation time At.
-	Ready map[string][]string
-	At    time.Time
-	Grace cluster.Duration
+	ReadyPods map[string][]string
+	At        time.Time
+	Grace     cluster.Duration
 	// Through is a host with a working API server. It may be empty.
 	Through string
 	// Force continues the shutdown after a step fails.
@@ -41,7 +41,7 @@ type Shutdown struct {
 // PowerOff returns a plan that shuts down all hosts that responded.
 func PowerOff(cfg cluster.Config, shutdown Shutdown, caseName string) (Plan, error) {
 	var s sequence
-	s.halt(cfg, shutdown, slices.Sorted(maps.Keys(shutdown.Boots)), false)
+	s.halt(cfg, shutdown, slices.Sorted(maps.Keys(shutdown.BootSessions)), false)
 	if shutdown.Force {
 		s.markOptional(0)
 	}
@@ -56,11 +56,11 @@ func Reboot(cfg cluster.Config, shutdown Shutdown, hosts []string, caseName stri
 			s.awaitMembers(cfg, cfg.ClusterHosts(), "before."+h)
 		}
 		s.halt(cfg, shutdown, []string{h}, true)
-		s.then(h, h, action.AwaitBoot{BootSession: shutdown.Boots[h]})
+		s.then(h, h, action.AwaitBoot{BootSession: shutdown.BootSessions[h]})
 		s.then(h, h, action.Wake{})
 		s.resumeService(cfg, []string{h}, shutdown.Through)
 		if n, isNode := cfg.Node(h); isNode && shutdown.Through != "" {
-			s.then(shutdown.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: shutdown.Ready[n.NodeName()], Since: shutdown.At})
+			s.then(shutdown.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: shutdown.ReadyPods[n.NodeName()], Since: shutdown.At})
 		}
 	}
 	return Compose(TaskReboot, cfg, caseName, s.steps, shutdown.Notes...)
@@ -114,13 +114,13 @@ func (s *sequence) halt(cfg cluster.Config, shutdown Shutdown, hosts []string, r
 	var waves [3][]Step
 	var switchOffs []Step
 	for _, h := range hosts {
-		switchOffs = append(switchOffs, step(h, h, action.SwitchOff{BootSession: shutdown.Boots[h], Reboot: reboot}))
+		switchOffs = append(switchOffs, step(h, h, action.SwitchOff{BootSession: shutdown.BootSessions[h], Reboot: reboot}))
 		n, isNode := cfg.Node(h)
 		// A wave stops all pods except those of the later waves. A later wave without pods is left out.
-		laterWaves := [][]string{shutdown.Stateful[n.NodeName()], shutdown.System[n.NodeName()]}
+		laterWaves := [][]string{shutdown.StatefulPods[n.NodeName()], shutdown.SystemPods[n.NodeName()]}
 		for i, wave := range []string{"stateless", "stateful", "system"} {
 			if isNode && (i == 0 || len(laterWaves[i-1]) > 0) {
-				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: shutdown.Boots[h], Wave: wave, Except: slices.Concat(laterWaves[i:]...), Grace: shutdown.Grace}))
+				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: shutdown.BootSessions[h], Wave: wave, Except: slices.Concat(laterWaves[i:]...), Grace: shutdown.Grace}))
 			}
 		}
 	}
@@ -138,7 +138,7 @@ func (s *sequence) haltRoles(cfg cluster.Config, shutdown Shutdown, hosts []stri
 		n, isNode := cfg.Node(h)
 		for _, r := range roles {
 			if r == action.RoleKubelet && isNode || r == action.RoleEtcd && cfg.HasMember(h) || hasComponent(n, r) {
-				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: shutdown.Boots[h], Role: r}))
+				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: shutdown.BootSessions[h], Role: r}))
 			}
 		}
 	}

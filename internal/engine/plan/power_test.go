@@ -30,7 +30,7 @@ func TestPowerStepOrder(t *testing.T) {
 	unit := cluster.Component{Systemd: "u"}
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "c"}, {Name: "e"}, {Name: "w"}}, Members: []cluster.Member{{Name: "c", Host: "c"}, {Name: "e", Host: "e"}},
 		Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "c", APIServer: unit, Scheduler: unit}, {Host: "w"}}}}
-	o := plan.Shutdown{Boots: map[string]action.BootSession{"c": {}, "e": {}, "w": {}}, Through: "c", Stateful: map[string][]string{"w": {"db"}}, System: map[string][]string{"w": {"csi"}}}
+	o := plan.Shutdown{BootSessions: map[string]action.BootSession{"c": {}, "e": {}, "w": {}}, Through: "c", StatefulPods: map[string][]string{"w": {"db"}}, SystemPods: map[string][]string{"w": {"csi"}}}
 	for got, want := range map[string]string{
 		order(plan.PowerOff(cfg, o, "x")): "cordon@c | halt@kubelet.c halt@kubelet.w | halt@kube-scheduler.c | halt-pods@stateless.c halt-pods@stateless.w | halt-pods@stateful.w | " +
 			"halt-pods@system.w | halt@kube-apiserver.c | halt@etcd.c halt@etcd.e | switch-off@c switch-off@e switch-off@w",
@@ -58,7 +58,7 @@ func TestPowerOnToleratesFailures(t *testing.T) {
 	on, _ := plan.PowerOn(cfg, nil, "", "x")
 	boot, _ := on.Step("await-boot@hm1")
 	quorum, _ := on.Step("await-quorum@m1.after")
-	off, _ := plan.PowerOff(cfg, plan.Shutdown{Boots: map[string]action.BootSession{"hm1": {}}}, "x")
+	off, _ := plan.PowerOff(cfg, plan.Shutdown{BootSessions: map[string]action.BootSession{"hm1": {}}}, "x")
 	if !boot.Optional || quorum.Optional || !on.ToleratesFullDisks() || off.ToleratesFullDisks() {
 		t.Errorf("want an optional boot, a required quorum, and full disks tolerated only by power-on; got\n%+v\n%+v", boot, quorum)
 	}

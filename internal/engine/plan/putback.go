@@ -16,9 +16,9 @@ type HostFiles struct {
 	Files []hostfiles.Entry
 	// HasKubelet is true if a kubelet runs on the host. It would start etcd without data as soon as
 	// it found the manifest.
-	Kubelet bool
+	HasKubelet bool
 	// HasUnits is true if the members' systemd units exist. They would start once their files are back.
-	Units bool
+	HasUnits bool
 }
 
 // PutBack returns a plan that restores files on hosts.
@@ -30,11 +30,11 @@ func PutBack(cfg cluster.Config, hosts []HostFiles, caseName string) (Plan, erro
 		slices.SortStableFunc(files, func(a, b hostfiles.Entry) int { return manifestsLast(a.Path) - manifestsLast(b.Path) })
 		put := action.PutFiles{Files: files, From: FetchedDir(h, caseName), Aside: filepath.Join(h.StatePath(), "replaced", caseName)}
 		actions := []action.Action{put}
-		if r.Kubelet {
+		if r.HasKubelet {
 			actions = []action.Action{action.StopKubelet{}, put}
 		}
 		i := slices.IndexFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == r.Host && m.Run.Systemd != "" })
-		if i >= 0 && r.Units {
+		if i >= 0 && r.HasUnits {
 			actions = slices.Insert(actions, 0, action.Action(action.StopMember{Member: cfg.Members[i].Name}))
 		}
 		hostSteps := OneAfterAnother(r.Host, actions...)

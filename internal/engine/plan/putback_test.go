@@ -19,7 +19,7 @@ func TestManifestsAreRestoredLast(t *testing.T) {
 		{Path: "/etc/kubernetes/manifests/kube-apiserver.yaml"}, {Path: "/etc/kubernetes/admin.conf"},
 	}
 	given := slices.Clone(files)
-	p, err := plan.PutBack(stories.Serving().Facts.Config, []plan.HostFiles{{Host: "hm1", Files: files, Kubelet: true}, {Host: "hm2", Files: files}}, "c")
+	p, err := plan.PutBack(stories.Serving().Facts.Config, []plan.HostFiles{{Host: "hm1", Files: files, HasKubelet: true}, {Host: "hm2", Files: files}}, "c")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,11 +18,11 @@ func Lift(cfg cluster.Config, through string, liftings []quarantine.Lifting, hos
 	needsRestart := false
 	for _, l := range liftings {
 		s.then(through, string(l.Wave), action.EditObjects{Edits: l.Edits})
-		if l.Policy {
+		if l.RemovesPolicy {
 			s.then(through, string(l.Wave), action.AwaitQuarantine{Waves: []quarantine.Wave{l.Wave}, Lifted: true})
 		}
 		backsOff := l.Wave == quarantine.Jobs || l.Wave == quarantine.Cleanup || l.Wave == quarantine.Evictions
-		needsRestart = needsRestart || l.Whole && backsOff
+		needsRestart = needsRestart || l.WholeWave && backsOff
 	}
 	firstRestart := len(s.steps)
 	if needsRestart {

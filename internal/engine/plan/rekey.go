@@ -34,12 +34,12 @@ type Rekeying struct {
 	Edits   []edit.Edit
 	Through string
 	// SecondHalf is true for the second half of a rotation.
-	Completes bool
+	SecondHalf bool
 	// ChecksKubelets is true if API servers verify kubelet certificates. They read the CAs for
 	// that only at startup.
 	ChecksKubelets bool
 	// HostsWithoutData lists control plane hosts that get all their files but have no etcd data yet.
-	Bare []string
+	HostsWithoutData []string
 	// Restarts selects what is restarted after CAs are replaced.
 	Restarts RestartMode
 
@@ -63,10 +63,10 @@ func (r *Rekeying) writeFiles(stage int) {
 		}
 		subject := fmt.Sprint(h.Name, "-", stage+1)
 		switch {
-		case slices.Contains(r.Bare, h.Name): // its kubelet has been stopped
+		case slices.Contains(r.HostsWithoutData, h.Name): // its kubelet has been stopped
 			all = append(all, step(h.Name, subject, put))
 		case len(put.Files) > 0:
-			all = append(all, step(h.Name, subject, action.ReplaceFiles{PutFiles: put, Passing: intermediate}))
+			all = append(all, step(h.Name, subject, action.ReplaceFiles{PutFiles: put, Intermediate: intermediate}))
 		}
 	}
 	r.together(all)
@@ -134,23 +134,23 @@ func (r *Rekeying) finish(t Task) (Plan, error) {
 // certificates and their client CAs without a restart.
 func RotateCA(r Rekeying) (Plan, error) {
 	r.writeFiles(0)
-	if r.Completes {
+	if r.SecondHalf {
 		withNewKubeletFiles := slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool {
 			return !slices.ContainsFunc(r.Stages[0][n.Host], func(f bundle.File) bool { return strings.Contains(f.Path, "kubelet") })
 		})
 		r.onNodes(withNewKubeletFiles, "", action.RestartKubelet{}) // their serving certificate has changed
 		r.onNodes(r.nodesWith(cluster.RoleAPIServer), "", action.AwaitCertificates{})
 	}
-	if !r.Completes && r.ChecksKubelets {
+	if !r.SecondHalf && r.ChecksKubelets {
 		r.restartAPIServers(0)
 	}
 	r.writeFiles(1)
 	r.onNodes(r.nodesWith(cluster.RoleAPIServer), "-trusts", action.AwaitAPI{})
-	if !r.Completes {
+	if !r.SecondHalf {
 		r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	}
 	r.restart(cluster.RoleControllerManager, cluster.RoleScheduler)
-	if r.Completes {
+	if r.SecondHalf {
 		r.onNodes(r.nodes(), "-trusts", action.RestartKubelet{})
 	}
 	return r.finish(TaskRotateCA)
@@ -163,7 +163,7 @@ func RotateSAKey(r Rekeying) (Plan, error) {
 		r.writeFiles(stage)
 		r.restartAPIServers(stage)
 	}
-	if !r.Completes { // a restarted kubelet requests new tokens for its pods
+	if !r.SecondHalf { // a restarted kubelet requests new tokens for its pods
 		r.restart(cluster.RoleControllerManager)
 		r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	}
@@ -172,7 +172,7 @@ func RotateSAKey(r Rekeying) (Plan, error) {
 
 // NewCA returns a plan that replaces CAs on all hosts at once.
 func NewCA(r Rekeying) (Plan, error) {
-	bareNodes := slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.Bare, n.Host) })
+	bareNodes := slices.DeleteFunc(r.nodes(), func(n cluster.Node) bool { return !slices.Contains(r.HostsWithoutData, n.Host) })
 	r.onNodes(bareNodes, "", action.StopKubelet{})
 	r.writeFiles(0)
 	if r.Restarts == RestartNone {

@@ -39,7 +39,7 @@ func TestRotationWaitsForAllAPIServersAndWarnsIfOnlyOne(t *testing.T) {
 func TestAPIServersRestartOnlyForKubeletCA(t *testing.T) {
 	for _, c := range []struct{ checks, completes, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
 		r := rekeying(3)
-		r.ChecksKubelets, r.Completes = c.checks, c.completes
+		r.ChecksKubelets, r.SecondHalf = c.checks, c.completes
 		if got := order(plan.RotateCA(r)); strings.Contains(got, "restart-component@hm1-1") != c.want {
 			t.Errorf("%+v: got steps %s", c, got)
 		}

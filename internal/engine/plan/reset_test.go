@@ -53,7 +53,7 @@ func TestResetHost(t *testing.T) {
 // A member's startup configuration is checked before the member list is changed.
 func TestMemberThatCannotRejoinIsNotRemoved(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
-		"cannot start without /etc/kubernetes/manifests/etcd.yaml": {Gone: []string{"/etc/kubernetes/manifests/etcd.yaml"}},
+		"cannot start without /etc/kubernetes/manifests/etcd.yaml": {MissingFiles: []string{"/etc/kubernetes/manifests/etcd.yaml"}},
 		"`rm -rf /d/m2`":                 {Deletes: []string{"rm -rf /d/m2"}},
 		"cannot configure it to join: x": {Refuses: "x"},
 	} {

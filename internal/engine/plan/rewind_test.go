@@ -22,7 +22,7 @@ func TestRewind(t *testing.T) {
 	w := stories.Serving().Unreached("m3").Snapshot(70)
 	_, err := planFrom(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
 	wantError(t, "an unreachable member", err, "m3 is unreachable")
-	w.GivenUp("m3").Facts.Hosts[2].Heard = []string{"m3:2380"}
+	w.GivenUp("m3").Facts.Hosts[2].StillListening = []string{"m3:2380"}
 	_, err = planFrom(w, theSnapshot, func(c *plan.Choices) { c.Rewind = true })
 	wantError(t, "a member marked as gone that still responds", err, "m3 is unreachable")
 }

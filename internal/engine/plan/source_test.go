@@ -164,7 +164,7 @@ func TestNewWALOfRunningMemberIsNotReplayed(t *testing.T) {
 func TestWALSalvageIgnoresForeignDB(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m3").Dead("m2").Damaged("m2", cluster.DamageOtherLog)
 	log := &w.Member("m2").Disk.Value.Log.Value
-	log.FromBirth, log.Writes = true, 100
+	log.FromBootstrap, log.Writes = true, 100
 	s, _ := kubePlan(t, w).Step("salvage@m2")
 	if a, _ := s.Action.(action.Salvage); a.DB != "" || a.WALDir != "/d/m2/member/wal" {
 		t.Errorf("got %+v, want m2's WAL and no db", s.Action)

@@ -108,7 +108,7 @@ func (t Takeover) adopt(c selection.Candidate) selection.Candidate {
 		c.Why = standbyCopy.text()
 	}
 	unknown := cluster.Unknown[int64]("the primary may have newer writes")
-	c.At, c.Loss = t.At, selection.Loss{Revisions: unknown, Objects: unknown, Since: t.At, Running: c.Loss.Running}
+	c.At, c.Loss = t.At, selection.Loss{Revisions: unknown, Objects: unknown, Since: t.At, UnknownPods: c.Loss.UnknownPods}
 	return c
 }
 

@@ -105,7 +105,7 @@ func TestForcedSingleMemberDoesNotProveNoLoss(t *testing.T) {
 func TestMisconfiguredMemberIsNotReplaced(t *testing.T) {
 	for want, start := range map[string]cluster.NextStart{
 		"container":                   {DataDir: "/x", Unmounted: true},
-		"does not match salvor.yaml":  {Other: "/x"},
+		"does not match salvor.yaml":  {UnexpectedDir: "/x"},
 		"cannot configure it to join": {Refuses: "a script"},
 	} {
 		w := stories.Serving().Gone("m3")

@@ -52,5 +52,5 @@ func losesNoMore(approved, current Plan) bool {
 	if !shown.Revisions.OK {
 		return true // any loss was accepted
 	}
-	return loss.Revisions.OK && loss.Revisions.Value <= shown.Revisions.Value && loss.Separate <= shown.Separate && (loss.Proven || !shown.Proven)
+	return loss.Revisions.OK && loss.Revisions.Value <= shown.Revisions.Value && loss.SeparateWrites <= shown.SeparateWrites && (loss.Proven || !shown.Proven)
 }

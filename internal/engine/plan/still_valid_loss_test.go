@@ -8,7 +8,7 @@ import (
 
 func TestApprovalDoesNotCoverALargerLoss(t *testing.T) {
 	var shown Plan
-	shown.Loss.Revisions, shown.Loss.Separate, shown.Loss.Proven = cluster.Is[int64](5), 2, true
+	shown.Loss.Revisions, shown.Loss.SeparateWrites, shown.Loss.Proven = cluster.Is[int64](5), 2, true
 	for name, tc := range map[string]struct {
 		change func(*Plan)
 		want   bool
@@ -17,7 +17,7 @@ func TestApprovalDoesNotCoverALargerLoss(t *testing.T) {
 		"fewer revisions":      {func(p *Plan) { p.Loss.Revisions.Value-- }, true},
 		"more revisions":       {func(p *Plan) { p.Loss.Revisions.Value++ }, false},
 		"unknown loss":         {func(p *Plan) { p.Loss.Revisions = cluster.Known[int64]{} }, false},
-		"more separate writes": {func(p *Plan) { p.Loss.Separate++ }, false},
+		"more separate writes": {func(p *Plan) { p.Loss.SeparateWrites++ }, false},
 		"no longer proven":     {func(p *Plan) { p.Loss.Proven = false }, false},
 	} {
 		now := shown

@@ -61,7 +61,7 @@ func TestLiftRestartsOnlyControllersInBackoff(t *testing.T) {
 	cfg := kubeadm(stories.Serving()).Facts.Config
 	for _, wave := range quarantine.Waves() {
 		for _, whole := range []bool{true, false} {
-			p, err := plan.Lift(cfg, "hm1", []quarantine.Lifting{{Wave: wave, Whole: whole}}, []string{"hm1", "hm2"}, "c", nil)
+			p, err := plan.Lift(cfg, "hm1", []quarantine.Lifting{{Wave: wave, WholeWave: whole}}, []string{"hm1", "hm2"}, "c", nil)
 			want := " edit-objects@" + string(wave)
 			if whole && slices.Contains([]quarantine.Wave{quarantine.Jobs, quarantine.Cleanup, quarantine.Evictions}, wave) {
 				want += " | restart-component@hm1 | restart-component@hm2"
@@ -122,7 +122,7 @@ func TestChecksFollowFromPlan(t *testing.T) {
 func TestUnitIsStoppedBeforeItsFilesAreRestored(t *testing.T) {
 	cfg := stories.Serving().Facts.Config
 	cfg.Members[0].Run.Systemd, cfg.Members[1].Run.Systemd = "etcd", "etcd"
-	got := order(plan.PutBack(cfg, []plan.HostFiles{{Host: "hm1", Units: true}, {Host: "hm2"}, {Host: "hm3", Units: true}}, "c"))
+	got := order(plan.PutBack(cfg, []plan.HostFiles{{Host: "hm1", HasUnits: true}, {Host: "hm2"}, {Host: "hm3", HasUnits: true}}, "c"))
 	if want := " stop-member@hm1 | put-files@hm1 | put-files@hm2 | put-files@hm3"; got != want {
 		t.Errorf("got %s\nwant %s", got, want)
 	}

@@ -21,7 +21,7 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 		w.Snapshot(int64(60 - i))
 		w.Facts.Hosts[0].Snapshots[i+1].Path, w.Facts.Hosts[0].Snapshots[i+1].Hazards = path, hazards[i]
 	}
-	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Revision: 10, Here: []string{"disk"}}})
+	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Revision: 10, OnlineTargets: []string{"disk"}}})
 	d := diagnose.Diagnose(w.Facts)
 	wanted := map[string]string{"snapshot:hm1:/b/s.db": "hazard-gitops-acts", "snapshot:hm1:/b/older.db": "hazard-gitops-acts", "snapshot:hm1:/b/unread.db": "no time was left",
 		"snapshot:hm1:/b/unasked.db": "were not checked", "vault:b1": "when it is fetched"}

@@ -26,7 +26,7 @@ func (o Options) lossText(l selection.Loss) string {
 	switch {
 	case !l.Revisions.OK:
 		parts = append(parts, o.say("loss.unknown", l.Revisions.Explain()))
-	case l.None() && l.Separate > 0:
+	case l.None() && l.SeparateWrites > 0:
 		parts = append(parts, o.say("loss.none-of-cluster"))
 	case l.None():
 		return o.say("loss.none")
@@ -47,8 +47,8 @@ func (o Options) lossText(l selection.Loss) string {
 			parts = append(parts, o.say("loss.forked"))
 		}
 	}
-	if l.Separate > 0 {
-		parts = append(parts, o.say("loss.separate", l.Separate))
+	if l.SeparateWrites > 0 {
+		parts = append(parts, o.say("loss.separate", l.SeparateWrites))
 	}
 	if l.Doubt != nil && !l.Proven {
 		parts = append(parts, o.text(*l.Doubt))
@@ -108,7 +108,7 @@ const podsOnScreen = 10
 // lossRunning returns a heading and lines for up to limit running pods that the source lacks, or
 // nothing if there are none.
 func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines []string) {
-	for _, p := range l.Running[:min(limit, len(l.Running))] {
+	for _, p := range l.UnknownPods[:min(limit, len(l.UnknownPods))] {
 		parts := []string{o.say("loss.started", timestamp(p.Created))}
 		if len(p.Images) > 0 {
 			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
@@ -118,5 +118,5 @@ func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines
 	if len(lines) == 0 {
 		return "", nil
 	}
-	return o.say("loss.running", len(lines), len(l.Running)), lines
+	return o.say("loss.running", len(lines), len(l.UnknownPods)), lines
 }

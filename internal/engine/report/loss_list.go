@@ -70,7 +70,7 @@ func (t builder) addLossEvidence(s *Section) {
 	}
 	all := t.c.Diagnosis.Candidates
 	source := sourceName(p.Source, all)
-	if heading, lines := t.o.lossRunning(p.Loss, len(p.Loss.Running)); heading != "" {
+	if heading, lines := t.o.lossRunning(p.Loss, len(p.Loss.UnknownPods)); heading != "" {
 		s.addText(MarkNone, heading)
 		s.addItems(lines)
 		s.addText(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))

@@ -45,7 +45,7 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 		s.item(MarkNone, o.say("screen.below", paths.Below))
 	}
 	s.steps(p, paths)
-	s.textList("screen.asked", MarkNone, o.renderAll(Asks(p)))
+	s.textList("screen.asked", MarkNone, o.renderAll(ApprovalQuestions(p)))
 	if s.err != nil {
 		return i18n.Errorf("write plan: %w", s.err)
 	}
@@ -85,9 +85,9 @@ func (o Options) renderAll(ts []i18n.Text) []string {
 	return out
 }
 
-// Asks returns the questions that the operator is asked before a plan runs, and what the approval
+// ApprovalQuestions returns the questions that the operator is asked before a plan runs, and what the approval
 // covers. The result is never empty.
-func Asks(p plan.Plan) []i18n.Text {
+func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
 	case !p.Loss.Revisions.OK:
@@ -101,7 +101,7 @@ func Asks(p plan.Plan) []i18n.Text {
 	default:
 		out = append(out, i18n.New("ask.once"))
 	}
-	if len(p.Loss.Running) > 0 {
+	if len(p.Loss.UnknownPods) > 0 {
 		out = append(out, i18n.New("ask.pods"))
 	}
 	var high []int

@@ -260,14 +260,14 @@ func TestAsks(t *testing.T) {
 		{plan.Plan{Loss: selection.Loss{}}, []string{"ask.loss-unknown"}},
 	} {
 		var got []string
-		for _, x := range Asks(c.p) {
+		for _, x := range ApprovalQuestions(c.p) {
 			got = append(got, x.Key)
 		}
 		if d := cmp.Diff(c.want, got); d != "" {
 			t.Errorf("%v: %s", c.p.Loss, d)
 		}
 	}
-	if got := Asks(plan.Plan{Loss: noLoss(), Steps: high})[1].Args; got[0] != "2-4" {
+	if got := ApprovalQuestions(plan.Plan{Loss: noLoss(), Steps: high})[1].Args; got[0] != "2-4" {
 		t.Errorf("the steps that cannot be undone are %v", got)
 	}
 }
@@ -379,7 +379,7 @@ func TestWriteErrors(t *testing.T) {
 
 func TestSeparateWritesAreNotCalledNoLoss(t *testing.T) {
 	l, o := noLoss(), Options{}
-	l.Separate = 7
+	l.SeparateWrites = 7
 	if got := o.lossText(l); !strings.Contains(got, "7") || strings.Contains(got, o.lossText(noLoss())) {
 		t.Errorf("got %q", got)
 	}

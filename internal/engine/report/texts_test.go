@@ -25,7 +25,7 @@ func TestMessagesHaveNoGaps(t *testing.T) {
 		all := textsOf(reflect.ValueOf(d))
 		p, err := plan.Build(w.Facts, d, plan.Choices{Case: "c", Token: "t"})
 		if err == nil {
-			all = append(append(all, textsOf(reflect.ValueOf(p))...), Asks(p)...)
+			all = append(append(all, textsOf(reflect.ValueOf(p))...), ApprovalQuestions(p)...)
 			for _, s := range p.Steps {
 				all = append(all, s.Action.Text())
 			}

@@ -25,8 +25,8 @@ func serveAudit(ctx context.Context, q request, _ func(transport.Progress)) (any
 	return audit.Observe(ctx, q.Config, q.Host)
 }
 
-// Golden streams a file from the host's offline recovery set. The stream's result is an audit.OfflineSet.
-func (h *Host) Golden(ctx context.Context, cfg cluster.Config, file string) (Source, error) {
+// OfflineSetFile streams a file from the host's offline recovery set. The stream's result is an audit.OfflineSet.
+func (h *Host) OfflineSetFile(ctx context.Context, cfg cluster.Config, file string) (Source, error) {
 	return h.stream(ctx, goldenSource, subjectRequest[string]{h.request(cfg), file})
 }
 

@@ -178,7 +178,7 @@ func (h *Host) CopyWAL(ctx context.Context, dir string, to *Host) (string, error
 	if err != nil {
 		return "", err
 	}
-	path := collect.Lent(to.StatePath())
+	path := collect.NewLentDir(to.StatePath())
 	_, _, err = transport.Relay(ctx, src, dir, dst, path, nil)
 	return path, err
 }
@@ -186,10 +186,10 @@ func (h *Host) CopyWAL(ctx context.Context, dir string, to *Host) (string, error
 // Sources returns the streams that a host can serve.
 func Sources() transport.Sources {
 	return transport.Sources{
-		snapshotSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.Made, error) {
+		snapshotSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.SnapshotInfo, error) {
 			return collect.Snapshot(ctx, p.Config, p.Member, w)
 		}),
-		salvageSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.Made, error) {
+		salvageSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.SnapshotInfo, error) {
 			return collect.Salvage(ctx, p.Config, p.Host, p.Member, p.WAL, w)
 		}),
 		goldenSource: sourceOf(serveGolden),

@@ -34,7 +34,7 @@ func TestBootingHostMayBeUnreachable(t *testing.T) {
 	x.booting(action.BootSession{})
 	x.dead["b"] = true
 	r := x.runner()
-	r.Watch = func(u Update) {
+	r.OnUpdate = func(u Update) {
 		if u.Step.ID == "await-boot@b" && u.Event == casefile.EventStarted {
 			x.dead["b"] = false
 		}
@@ -57,7 +57,7 @@ func TestRunWaitsForNewBootID(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	r := x.runner()
-	r.Watch = func(u Update) {
+	r.OnUpdate = func(u Update) {
 		if u.Step.ID == "await-boot@b" {
 			time.AfterFunc(time.Second, cancel)
 		}

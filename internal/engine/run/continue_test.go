@@ -127,8 +127,8 @@ func TestStepIsAdaptedAfterAnyLoss(t *testing.T) {
 	away, failed := rebuild(t), rebuild(t)
 	away.unreachable["hm1"], failed.skipped["await-api@hm1"] = errTest, errTest
 	for _, r := range []*Runner{away, failed} {
-		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Optional || r.remaining().First != "hm2" {
-			t.Errorf("got step %+v and first API server %s, want an optional step and hm2 for both", s, r.remaining().First)
+		if s := r.adapted(plan.Step{Host: "hm1", Action: action.AwaitNodes{}}); s.Host != "hm2" || !s.Optional || r.remaining().FirstAPIHost != "hm2" {
+			t.Errorf("got step %+v and first API server %s, want an optional step and hm2 for both", s, r.remaining().FirstAPIHost)
 		}
 	}
 	if s := failed.adapted(plan.Step{Action: action.AwaitQuorum{Member: "m1", Voters: 3}}); s.Optional || s.Action != (action.AwaitQuorum{Member: "m1", Voters: 3}) {

@@ -47,7 +47,7 @@ func TestAdviceWhenAStartedMemberExits(t *testing.T) {
 			defer stop()
 			r := x.runner()
 			x.asResume(r)
-			r.Watch = func(u Update) {
+			r.OnUpdate = func(u Update) {
 				if tc.exits && u.Event == casefile.EventDone && u.Step.ID == "start" {
 					stop()
 				}

@@ -65,7 +65,7 @@ func Unreachable(err error) bool {
 func (sc *schedule) hasOnlyMinorSteps(name string) bool {
 	for _, s := range sc.plan.Steps {
 		t := s.Action.Traits()
-		if (s.Host == name && !(s.Optional && t.Minor)) || t.From == name {
+		if (s.Host == name && !(s.Optional && t.Minor)) || t.SourceHost == name {
 			return false
 		}
 	}

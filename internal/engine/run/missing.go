@@ -30,8 +30,8 @@ func (sc *schedule) checkAttemptable(s plan.Step) error {
 		return unreachableError{s.Host, err}
 	}
 	t := s.Action.Traits()
-	if err, away := sc.unreachable[t.From]; away {
-		return unreachableError{t.From, err}
+	if err, away := sc.unreachable[t.SourceHost]; away {
+		return unreachableError{t.SourceHost, err}
 	}
 	if t.Queries != "" && !sc.anyAvailable(t.Queries) {
 		return i18n.Errorf("no %s is ready to be queried", t.Queries)
@@ -183,7 +183,7 @@ func (sc *schedule) adapted(s plan.Step) plan.Step {
 
 // remaining returns the members, API servers and nodes that the run continues with.
 func (sc *schedule) remaining() action.Remaining {
-	remaining := action.Remaining{Case: sc.plan.Case, Quorum: len(sc.plan.Config.Members)/2 + 1, Lost: map[string]bool{}}
+	remaining := action.Remaining{Case: sc.plan.Case, Quorum: len(sc.plan.Config.Members)/2 + 1, LostNodes: map[string]bool{}}
 	if missing := sc.missingMembers(plan.Step{}); len(missing) > 0 {
 		for _, name := range sc.plan.Expect.Members {
 			if m, ok := sc.plan.Config.Member(name); ok && !slices.Contains(missing, name) {
@@ -194,14 +194,14 @@ func (sc *schedule) remaining() action.Remaining {
 	for _, x := range sc.plan.Steps {
 		t := x.Action.Traits()
 		_, away := sc.unreachable[x.Host]
-		if t.Awaits == cluster.RoleAPIServer && remaining.First == "" && sc.checkAttemptable(x) == nil && sc.skipped[x.ID] == nil {
-			remaining.First = x.Host
+		if t.Awaits == cluster.RoleAPIServer && remaining.FirstAPIHost == "" && sc.checkAttemptable(x) == nil && sc.skipped[x.ID] == nil {
+			remaining.FirstAPIHost = x.Host
 		}
 		n, ok := sc.plan.Config.Node(x.Host)
 		switch {
 		case !ok:
 		case t.Awaits != cluster.RoleAPIServer:
-			remaining.Lost[n.NodeName()] = remaining.Lost[n.NodeName()] || away || t.Minor && sc.skipped[x.ID] != nil
+			remaining.LostNodes[n.NodeName()] = remaining.LostNodes[n.NodeName()] || away || t.Minor && sc.skipped[x.ID] != nil
 		case !away && sc.skipped[x.ID] == nil:
 			remaining.APIServers = append(remaining.APIServers, n)
 		}

@@ -151,7 +151,7 @@ func TestNoAPIServerIsWaitedForWithoutItsMember(t *testing.T) {
 	if own, other := r.checkAttemptable(r.get(t, "await-api@hm1")), r.checkAttemptable(r.get(t, "await-api@hm2")); own == nil || other != nil {
 		t.Errorf("got %v on the member's host and %v on another, want only the first blocked", own, other)
 	}
-	if first := r.remaining().First; first != "hm2" {
+	if first := r.remaining().FirstAPIHost; first != "hm2" {
 		t.Errorf("the write is tried on %q, want hm2", first)
 	}
 }

@@ -42,7 +42,7 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 	mayHaveWrites := !r.anyMemberStarted(begun) || len(risky) > len(r.plan.Config.Members)/2
 	if len(risky) > 0 && mayHaveWrites {
 		s := risky[0]
-		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, Undo: r.plan.Undoes != "",
+		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, IsUndo: r.plan.Undoes != "",
 			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readerAfter(s.ID, done)),
 			advice: i18n.Textf("the member's files were not replaced: run `salvor rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
 				r.Case.Dir)}
@@ -185,7 +185,7 @@ func (sc *schedule) readerAfter(stop plan.StepID, done map[plan.StepID]bool) pla
 			continue
 		}
 		after[s.ID] = true
-		if s.Action.Traits().Reads && done[s.ID] {
+		if s.Action.Traits().ReadsMemberFiles && done[s.ID] {
 			return s.ID
 		}
 	}

@@ -26,9 +26,9 @@ type Runner struct {
 	// called with the locks held, and only if no step has changed anything yet.
 	Recheck func(context.Context) error
 	// OnUpdate, if not nil, receives progress updates. It is called from several goroutines.
-	Watch func(Update)
+	OnUpdate func(Update)
 	// OnPoint, if not nil, is called at every Point of a step. Tests use it to kill the process there.
-	At func(Point, plan.StepID)
+	OnPoint func(Point, plan.StepID)
 
 	schedule
 	journal *mirroredJournal
@@ -56,12 +56,12 @@ const (
 
 // Update reports the progress of a step.
 type Update struct {
-	Step     plan.Step
-	Event    casefile.Event
-	Found    bool
-	Progress *transport.Progress
-	Elapsed  time.Duration
-	Err      error
+	Step        plan.Step
+	Event       casefile.Event
+	AlreadyDone bool
+	Progress    *transport.Progress
+	Elapsed     time.Duration
+	Err         error
 }
 
 // Stopped is the error for a run that ended before its plan was complete. Nothing is lost, and the
@@ -70,10 +70,10 @@ type Stopped struct {
 	// Case is the path of the case directory.
 	Case string
 	// IsUndo is true if the plan was itself a rollback or a cleanup.
-	Undo bool
-	Step plan.StepID
-	Host string
-	Err  error
+	IsUndo bool
+	Step   plan.StepID
+	Host   string
+	Err    error
 	// advice, if not zero, replaces the default hint.
 	advice i18n.Text
 }
@@ -94,7 +94,7 @@ func (s *Stopped) Hint() i18n.Text {
 	if !s.advice.IsZero() {
 		return s.advice
 	}
-	if s.Undo {
+	if s.IsUndo {
 		return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s`", s.Case)
 	}
 	return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
@@ -232,7 +232,7 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	if errors.As(err, &away) {
 		host = away.host
 	}
-	return &Stopped{Case: r.Case.Dir, Undo: r.plan.Undoes != "", Step: s.ID, Host: host, Err: err, advice: r.plan.Task.Advice()}
+	return &Stopped{Case: r.Case.Dir, IsUndo: r.plan.Undoes != "", Step: s.ID, Host: host, Err: err, advice: r.plan.Task.Advice()}
 }
 
 // checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps,
@@ -268,13 +268,13 @@ func (sc *schedule) ready(done, begun map[plan.StepID]bool) []plan.Step {
 }
 
 func (r *Runner) notify(u Update) {
-	if r.Watch != nil {
-		r.Watch(u)
+	if r.OnUpdate != nil {
+		r.OnUpdate(u)
 	}
 }
 
 func (r *Runner) reachPoint(p Point, id plan.StepID) {
-	if r.At != nil {
-		r.At(p, id)
+	if r.OnPoint != nil {
+		r.OnPoint(p, id)
 	}
 }

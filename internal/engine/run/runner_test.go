@@ -151,7 +151,7 @@ func TestAStalePlanTouchesNothing(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	r = x.runner()
-	r.At = func(p Point, id plan.StepID) {
+	r.OnPoint = func(p Point, id plan.StepID) {
 		if p == AfterDone && id == "set-aside@a" {
 			cancel()
 		}
@@ -394,7 +394,7 @@ func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 		r := x.runner()
 		defer r.Fleet.Close()
 		x.asResume(r)
-		r.Watch = func(u Update) {
+		r.OnUpdate = func(u Update) {
 			if u.Event == casefile.EventDone {
 				out = append(out, string(u.Step.ID))
 			}
@@ -441,7 +441,7 @@ func TestInterruptionIsNotAFailure(t *testing.T) {
 	x := twoHosts(t)
 	ctx, stop := context.WithCancel(t.Context())
 	r := x.runner()
-	r.At = func(p Point, _ plan.StepID) {
+	r.OnPoint = func(p Point, _ plan.StepID) {
 		if p == AfterStarted {
 			stop()
 		}

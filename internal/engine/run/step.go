@@ -92,7 +92,7 @@ func (r *Runner) finish(ctx context.Context, s plan.Step, result json.RawMessage
 		return err
 	}
 	r.reachPoint(AfterDone, s.ID)
-	r.notify(Update{Step: s, Event: casefile.EventDone, Found: alreadyDone, Elapsed: time.Since(begin)})
+	r.notify(Update{Step: s, Event: casefile.EventDone, AlreadyDone: alreadyDone, Elapsed: time.Since(begin)})
 	return nil
 }
 

@@ -48,7 +48,7 @@ func (v verifier) api(ctx context.Context) []casefile.Check {
 
 // apiRequest returns what to check on a host. Its Source is the first snapshot that the plan has on that host.
 func (v verifier) apiRequest(host string) apiprobe.Request {
-	r := apiprobe.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), Living: v.Plan.Expect.BuiltBy == "", Excused: v.Plan.Expect.Excused}
+	r := apiprobe.Request{WatchFrom: v.Plan.Expect.WatchRefusedFrom, Before: v.began(), KeptServing: v.Plan.Expect.BuiltBy == "", Excused: v.Plan.Expect.Excused}
 	for _, s := range v.Plan.Steps {
 		if s.Host != host || r.Source != "" {
 			continue
@@ -118,8 +118,8 @@ func apiObjects(all []apiResult) casefile.Check {
 		switch {
 		case len(server.Missing) > 0:
 			return failed("api-objects", "api-objects-fewer", strings.Join(server.Missing, "; "))
-		case len(server.Strange) > 0:
-			return failed("api-objects", "api-objects-strange", strings.Join(server.Strange, "; "))
+		case len(server.Unexpected) > 0:
+			return failed("api-objects", "api-objects-strange", strings.Join(server.Unexpected, "; "))
 		case len(server.More)+len(server.Gone) > 0:
 			return passed("api-objects", "api-objects-since", server.Objects.Value, orNone(server.More), orNone(server.Gone))
 		}

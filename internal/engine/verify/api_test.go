@@ -46,7 +46,7 @@ func TestAPIChecksDetectFaults(t *testing.T) {
 			a.SourceUID, b.SourceUID = cluster.Unknown[string](""), cluster.Unknown[string]("")
 		}},
 		{"objects are missing", "api-objects", casefile.Failed, "secrets: 2", func(a, _ *apiResult) { a.Missing = []string{"secrets: 2"} }},
-		{"objects from other data", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Strange = []string{"nodes: 1"} }},
+		{"objects from other data", "api-objects", casefile.Failed, "nodes: 1", func(a, _ *apiResult) { a.Unexpected = []string{"nodes: 1"} }},
 		{"objects were made since", "api-objects", casefile.Passed, "leases: 3", func(a, _ *apiResult) { a.More = []string{"leases: 3"} }},
 		{"objects were removed since", "api-objects", casefile.Passed, "pods: 4", func(a, _ *apiResult) { a.Gone = []string{"pods: 4"} }},
 		{"only the other could count", "api-objects", casefile.Failed, "secrets: 2", func(a, b *apiResult) {
@@ -100,7 +100,7 @@ func TestAPIRequestSource(t *testing.T) {
 		}
 	}
 	v.Plan.Expect.BuiltBy = ""
-	if !v.apiRequest("a").Living {
+	if !v.apiRequest("a").KeptServing {
 		t.Error("Living = false for a cluster that was not rebuilt, want true")
 	}
 }

@@ -267,9 +267,9 @@ func (w *world) checkCompacted() {
 	w.setResult("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
 	w.wantFailure("content", casefile.NotKnown, "compacted")
 	earlier := casefile.Check{Name: "content", Result: casefile.Failed}
-	w.Before = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
+	w.EarlierVerdict = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
 	w.wantFailure("content", casefile.NotKnown, "compacted")
-	w.Before.Checks[1].Result = casefile.Passed
+	w.EarlierVerdict.Checks[1].Result = casefile.Passed
 	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
 		w.Errorf("verdict failed although the content check passed earlier: %+v", v.Checks)
 	}
@@ -281,7 +281,7 @@ func (w *world) checkDamagedSource() {
 	w.Helper()
 	old := w.Subject
 	defer func() { w.Subject = old }()
-	w.Plan.Source.Scattered = true
+	w.Plan.Source.NeedsPageRecovery = true
 	w.setResult("salvage@m1", map[string]any{"content": w.content("m1"), "image": "/x/image.db", "proven": 7, "probable": 1, "missing": 4})
 	v := Verify(w.Context(), w.Subject, time.Now())
 	last := v.Checks[len(v.Checks)-1]

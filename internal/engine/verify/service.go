@@ -127,7 +127,7 @@ func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Eve
 	case action.KindAwaitBalancer:
 		return allPassed("load-balancer")
 	case action.KindRestartKubelet:
-		if s.Action == action.Action(action.RestartKubelet{HeldUp: true}) {
+		if s.Action == action.Action(action.RestartKubelet{OnlyIfPodsStuck: true}) {
 			return allPassed("pods")
 		}
 		return allPassed("nodes")

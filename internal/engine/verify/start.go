@@ -25,14 +25,14 @@ func (v verifier) nextStart() []casefile.Check {
 			wrong = append(wrong, i18n.Textf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Deletes) > 0:
 			wrong = append(wrong, i18n.Textf("every start of %s runs `%s`", name, s.Deletes[0]))
-		case len(s.Gone) > 0:
-			wrong = append(wrong, i18n.Textf("%s cannot start because %s is missing", name, s.Gone[0]))
+		case len(s.MissingFiles) > 0:
+			wrong = append(wrong, i18n.Textf("%s cannot start because %s is missing", name, s.MissingFiles[0]))
 		case s.Unmounted:
 			wrong = append(wrong, i18n.Textf("the data dir %s of %s is not on a mounted volume", s.DataDir, name))
 		case s.WALUnmounted != "":
 			wrong = append(wrong, i18n.Textf("the WAL directory %s of %s is not on a mounted volume", s.WALUnmounted, name))
-		case s.Other != "":
-			wrong = append(wrong, i18n.Textf("%s would start with the directory %s", name, s.Other))
+		case s.UnexpectedDir != "":
+			wrong = append(wrong, i18n.Textf("%s would start with the directory %s", name, s.UnexpectedDir))
 		}
 	}
 	switch {

@@ -18,9 +18,9 @@ func TestNextStart(t *testing.T) {
 		"as it is":            {cluster.Is(cluster.NextStart{DataDir: "/d"}), casefile.Passed, ""},
 		"a new cluster":       {cluster.Is(cluster.NextStart{Forced: []string{"/m/etcd.yaml"}}), casefile.Failed, "/m/etcd.yaml"},
 		"an emptied data dir": {cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d"}}), casefile.Failed, "rm -rf /d"},
-		"nothing to start":    {cluster.Is(cluster.NextStart{Gone: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
+		"nothing to start":    {cluster.Is(cluster.NextStart{MissingFiles: []string{"/m/gone.yaml"}}), casefile.Failed, "/m/gone.yaml"},
 		"no mount":            {cluster.Is(cluster.NextStart{DataDir: "/d", Unmounted: true}), casefile.Failed, "not on a mounted volume"},
-		"another directory":   {cluster.Is(cluster.NextStart{Other: "/elsewhere"}), casefile.Failed, "/elsewhere"},
+		"another directory":   {cluster.Is(cluster.NextStart{UnexpectedDir: "/elsewhere"}), casefile.Failed, "/elsewhere"},
 		"unreadable":          {cluster.Unknown[cluster.NextStart]("permission denied"), casefile.NotKnown, "permission denied"},
 	} {
 		v := verifier{}

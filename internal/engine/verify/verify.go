@@ -25,8 +25,8 @@ type Subject struct {
 	Journal []casefile.Entry
 	// Facts were gathered after the recovery.
 	Facts cluster.Facts
-	// Before is the verdict of an earlier verification. It is empty if there was none.
-	Before casefile.Verdict
+	// EarlierVerdict is the verdict of an earlier verification. It is empty if there was none.
+	EarlierVerdict casefile.Verdict
 }
 
 // liveMember is a member that responded.
@@ -311,7 +311,7 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 // source reports how much of the data is verified, if it was recovered from a damaged db. No check
 // of the new cluster could determine that.
 func (v verifier) source() []casefile.Check {
-	if !v.Plan.Source.Scattered {
+	if !v.Plan.Source.NeedsPageRecovery {
 		return nil
 	}
 	var image struct {
@@ -330,7 +330,7 @@ func (v verifier) source() []casefile.Check {
 // contentBefore returns the content check of an earlier verdict, if it passed. The check cannot be
 // repeated once the revision has been compacted, which kube-apiserver does every five minutes.
 func (v verifier) contentBefore() (casefile.Check, bool) {
-	for _, c := range v.Before.Checks {
+	for _, c := range v.EarlierVerdict.Checks {
 		if c.Name == "content" && c.Result == casefile.Passed {
 			return c, true
 		}

@@ -83,7 +83,7 @@ func TestRestoredWALIsNotSalvagedAlone(t *testing.T) {
 	if r, err := Salvage(t.Context(), restored, filepath.Join(t.TempDir(), "x"), nil); err == nil || !strings.Contains(err.Error(), "no such file") {
 		t.Errorf("got %+v, %v; want an error about the missing db", r, err)
 	}
-	if d, err := Inspect(t.Context(), dir, ""); err != nil || !d.Log.OK || d.Log.Value.FromBirth {
+	if d, err := Inspect(t.Context(), dir, ""); err != nil || !d.Log.OK || d.Log.Value.FromBootstrap {
 		t.Errorf("got WAL %+v, %v; want FromBirth = false", d.Log, err)
 	}
 }

@@ -107,7 +107,7 @@ type CheckReport struct {
 	PathBytes []byte `json:"pathBytes,omitempty"`
 	// DB is the path of the db that was read.
 	DB     string        `json:"db"`
-	Rungs  []LevelResult `json:"rungs"`
+	Levels []LevelResult `json:"rungs"`
 	Passed bool          `json:"passed"`
 	// SHA256 is the checksum of the whole file, and Trailer the state of its checksum trailer. Both
 	// are empty below L1.
@@ -128,7 +128,7 @@ type CheckReport struct {
 
 // Damaged reports whether any damage was found. A db from a newer etcd fails the check without damage.
 func (r CheckReport) Damaged() bool {
-	return slices.ContainsFunc(r.Rungs, func(x LevelResult) bool { return len(x.Damage) > 0 })
+	return slices.ContainsFunc(r.Levels, func(x LevelResult) bool { return len(x.Damage) > 0 })
 }
 
 // Check verifies a snapshot file, a db file or a stopped member's data dir up to o.Level, without
@@ -189,8 +189,8 @@ func (c *levelChecker) addResult(l Level, note i18n.Text, damage []cluster.Damag
 	if len(damage) > 0 {
 		r.State, c.report.Passed = LevelFailed, false
 	}
-	c.report.Rungs = append(c.report.Rungs, r)
-	return &c.report.Rungs[len(c.report.Rungs)-1]
+	c.report.Levels = append(c.report.Levels, r)
+	return &c.report.Levels[len(c.report.Levels)-1]
 }
 
 // skip records every requested level starting at from as skipped.

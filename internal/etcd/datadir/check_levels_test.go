@@ -15,7 +15,7 @@ import (
 // failedLevels returns the names of the levels that failed.
 func failedLevels(r datadir.CheckReport) string {
 	var names []string
-	for _, x := range r.Rungs {
+	for _, x := range r.Levels {
 		if x.State == datadir.LevelFailed {
 			names = append(names, x.Name)
 		}
@@ -66,7 +66,7 @@ func (c crashed) checkLevels(t *testing.T) {
 	root := t.TempDir()
 	before := treeState(t, filepath.Dir(c.saved))
 	r := check(t, c.saved, datadir.L4)
-	if failedLevels(r) != "" || len(r.Rungs) != 5 || r.HashKV == nil || r.HashKV.Keys != r.Keys || r.Keys == 0 {
+	if failedLevels(r) != "" || len(r.Levels) != 5 || r.HashKV == nil || r.HashKV.Keys != r.Keys || r.Keys == 0 {
 		t.Errorf("intact snapshot: got %+v, want all five levels to pass", r)
 	}
 	if diff := cmp.Diff(before, treeState(t, filepath.Dir(c.saved))); diff != "" {
@@ -97,12 +97,12 @@ func (c crashed) checkLevels(t *testing.T) {
 		}
 		r := check(t, path, datadir.L4)
 		said := ""
-		for _, rung := range r.Rungs {
+		for _, rung := range r.Levels {
 			for _, d := range rung.Damage {
 				said += d.What + "\n"
 			}
 		}
-		if failedLevels(r) != x.fails || !strings.Contains(said, x.says) || r.Passed || len(r.Rungs) != 5 {
+		if failedLevels(r) != x.fails || !strings.Contains(said, x.says) || r.Passed || len(r.Levels) != 5 {
 			t.Errorf("%s: got failed levels %q and damage %q; want %q and %q", x.name, failedLevels(r), said, x.fails, x.says)
 		}
 	}

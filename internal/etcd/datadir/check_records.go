@@ -234,7 +234,7 @@ func (h *recordChecker) Unpack(b []byte) (recordEvent, bool) {
 	for _, n := range [...]*int64{&e.create, &e.mod, &e.version, &e.lease} {
 		*n = int64(u.number())
 	}
-	e.at = bolt.Location{u.number(), int(u.number())}
+	e.at = bolt.Location{Page: u.number(), Index: int(u.number())}
 	return e, u.done()
 }
 

@@ -211,7 +211,7 @@ func (c crashed) leftovers(t *testing.T) {
 		}
 	}
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
-	if len(d.Damage) > 0 || !d.Log.Value.Whole || d.Log.Value.LastIndex != c.status.RaftIndex {
+	if len(d.Damage) > 0 || !d.Log.Value.Intact || d.Log.Value.LastIndex != c.status.RaftIndex {
 		t.Errorf("got %+v, want an intact data dir", d)
 	}
 	before := treeState(t, dir)
@@ -282,7 +282,7 @@ func (c crashed) storedFreelist(t *testing.T) {
 		return b
 	})
 	r := check(t, path, datadir.L2)
-	if !strings.Contains(failedLevels(r), "L2") || !strings.Contains(fmt.Sprint(r.Rungs), "in use and in the freelist") {
+	if !strings.Contains(failedLevels(r), "L2") || !strings.Contains(fmt.Sprint(r.Levels), "in use and in the freelist") {
 		t.Errorf("got %+v, want L2 to report a page that is both used and free", r)
 	}
 }
@@ -300,8 +300,8 @@ func (c crashed) inconsistent(t *testing.T) {
 		"cannot be administered":                             {"auth": {"authEnabled": {1}}},
 	} {
 		r := check(t, c.altered(t, change), datadir.L3)
-		if failedLevels(r) != "L3" || !strings.Contains(fmt.Sprint(r.Rungs), says) {
-			t.Errorf("want L3 to report %q, got failed levels %q: %+v", says, failedLevels(r), r.Rungs)
+		if failedLevels(r) != "L3" || !strings.Contains(fmt.Sprint(r.Levels), says) {
+			t.Errorf("want L3 to report %q, got failed levels %q: %+v", says, failedLevels(r), r.Levels)
 		}
 	}
 }
@@ -322,8 +322,8 @@ func (c crashed) olderDB(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := must(datadir.Check(t.Context(), dir, datadir.CheckOptions{Level: datadir.L3}))(t)
-	if failedLevels(r) != "L2" || !strings.Contains(fmt.Sprint(r.Rungs), "an outdated db") {
-		t.Errorf("want L2 to report an outdated db, got failed levels %q: %+v", failedLevels(r), r.Rungs)
+	if failedLevels(r) != "L2" || !strings.Contains(fmt.Sprint(r.Levels), "an outdated db") {
+		t.Errorf("want L2 to report an outdated db, got failed levels %q: %+v", failedLevels(r), r.Levels)
 	}
 	if got := c.salvagePrefix(t, dir); got.Content != c.live {
 		t.Errorf("got content %+v, want %+v", got.Content, c.live)

@@ -114,7 +114,7 @@ func expectRejected(t *testing.T, path, want string) {
 	_, err := StatusOf(t.Context(), path)
 	holds("status", text(err))
 	r, err := Check(t.Context(), path, CheckOptions{Level: L2})
-	if err != nil || r.Passed != (want == "") || r.Rungs[len(r.Rungs)-1].State == LevelPassed != r.Passed {
+	if err != nil || r.Passed != (want == "") || r.Levels[len(r.Levels)-1].State == LevelPassed != r.Passed {
 		t.Errorf("check: %+v %v", r, err)
 	}
 	s, err := InspectSnapshot(t.Context(), path)

@@ -255,7 +255,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	// snapshots in memory, which the files do not show.
 	log.Incomplete = d.DB.OK && log.SnapshotIndex == 0 && walLog.LacksWritesOf(d.DB.Value)
 	d.Log = cluster.Is(log)
-	endsBeforeDB := d.DB.OK && log.Whole && log.LastIndex < d.DB.Value.ConsistentIndex
+	endsBeforeDB := d.DB.OK && log.Intact && log.LastIndex < d.DB.Value.ConsistentIndex
 	if endsBeforeDB && (!live || walRestartedAfterDB(log, d.DB.Value)) {
 		d.Damage = append(d.Damage, cluster.NewDamage(cluster.DamageBehind, d.WALDir, -1,
 			i18n.Textf("the WAL ends at entry %d, but the db has applied entry %d", log.LastIndex, d.DB.Value.ConsistentIndex)))

@@ -128,7 +128,7 @@ func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit bolt.Visitor
 			if !ok {
 				return bolt.NewDefect(r.file.Offset(bolt.Location{Page: l.Number}), "the page changed while it was being read")
 			}
-			if err := visit(bolt.Location{l.Number, i}, key, value); err != nil {
+			if err := visit(bolt.Location{Page: l.Number, Index: i}, key, value); err != nil {
 				return err
 			}
 		}

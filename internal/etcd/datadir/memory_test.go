@@ -45,7 +45,7 @@ func memoryTasks() map[string]func(ctx context.Context, dir string) error {
 			r, err := Check(ctx, filepath.Join(dir, "db"), CheckOptions{Level: L3, SkipHashCheck: true, Scratch: dir,
 				Decode: func([]byte, []byte) (bool, error) { return false, nil }})
 			if err == nil && !r.Passed {
-				err = fmt.Errorf("%+v", r.Rungs)
+				err = fmt.Errorf("%+v", r.Levels)
 			}
 			return err
 		},

@@ -39,7 +39,7 @@ func (c crashed) snapshotFromLeader(t *testing.T) {
 			t.Errorf("%s: etcd starts from snapshot %d, want %d", when, got, snapshot)
 		}
 		d := must(datadir.Inspect(t.Context(), dir, ""))(t)
-		if l := d.Log.Value; l.SnapshotIndex != snapshot || l.LastIndex != last || !l.Whole || len(d.Damage) > 0 {
+		if l := d.Log.Value; l.SnapshotIndex != snapshot || l.LastIndex != last || !l.Intact || len(d.Damage) > 0 {
 			t.Errorf("%s: got WAL %+v, damage %+v; want snapshot %d and last index %d", when, l, d.Damage, snapshot, last)
 		}
 	}

@@ -66,7 +66,7 @@ func exercise(t *testing.T, m *member, revision int64) {
 	before := liveContent(t, m.client)
 	m.stop()
 	if r := check(t, m.dir, datadir.L2); !r.Passed {
-		t.Errorf("after etcd wrote to it: got %+v, want the check to pass", r.Rungs)
+		t.Errorf("after etcd wrote to it: got %+v, want the check to pass", r.Levels)
 	}
 	buckets(t, dbOf(m.dir))
 	start(t, m)

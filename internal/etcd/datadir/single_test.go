@@ -143,7 +143,7 @@ func (c crashed) inspect(t *testing.T) {
 	if uint64(d.ClusterID.Value) != c.status.Header.ClusterId || uint64(d.MemberID.Value) != c.status.Header.MemberId {
 		t.Errorf("got IDs %s and %s, want those in the member's status", d.ClusterID.Value, d.MemberID.Value)
 	}
-	if log.LastIndex != c.status.RaftIndex || log.ReachIndex != log.LastIndex || log.LastTerm != c.status.RaftTerm || !log.Whole {
+	if log.LastIndex != c.status.RaftIndex || log.ReachIndex != log.LastIndex || log.LastTerm != c.status.RaftTerm || !log.Intact {
 		t.Errorf("log %+v, want last index %d", log, c.status.RaftIndex)
 	}
 	if len(log.Segments) < 2 {
@@ -306,7 +306,7 @@ func (c crashed) walFlipped(t *testing.T) {
 		return b
 	})
 	d := expectOneDamage(t, dir, cluster.DamageWAL, last, int64(at))
-	if l := d.Log.Value; l.Whole || l.LastIndex >= c.status.RaftIndex || l.LastIndex < d.DB.Value.ConsistentIndex {
+	if l := d.Log.Value; l.Intact || l.LastIndex >= c.status.RaftIndex || l.LastIndex < d.DB.Value.ConsistentIndex {
 		t.Errorf("got WAL %+v, want it cut short after the db's applied index", l)
 	}
 	r := c.salvagePrefix(t, dir)
@@ -372,7 +372,7 @@ func (c crashed) walTorn(t *testing.T) {
 		}
 	})
 	d := expectOneDamage(t, dir, cluster.DamageTornTail, last, int64(at))
-	if !d.Log.Value.Whole {
+	if !d.Log.Value.Intact {
 		t.Error("torn tail: got Whole = false, want true")
 	}
 	c.salvagePrefix(t, dir)
@@ -405,7 +405,7 @@ func (c crashed) walSegmentMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := expectOneDamage(t, dir, cluster.DamageWALMissing, all[len(all)-1], -1)
-	if d.Log.Value.Whole {
+	if d.Log.Value.Intact {
 		t.Error("missing segment: got Whole = true, want false")
 	}
 	if d.Log.Value.LastIndex >= d.DB.Value.ConsistentIndex {

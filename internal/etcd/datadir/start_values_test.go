@@ -56,8 +56,8 @@ func (c crashed) startValues(t *testing.T) {
 	} {
 		path := c.withValue(t, x[0], x[1], x[2])
 		r := checkCopy(t, path, datadir.L4, false)
-		if d := r.Rungs[3].Damage; failedLevels(r) != "L3" || len(d) != 1 || !strings.Contains(d[0].What, x[1]) {
-			t.Errorf("%q: want L3 to name it, got %+v", x, r.Rungs)
+		if d := r.Levels[3].Damage; failedLevels(r) != "L3" || len(d) != 1 || !strings.Contains(d[0].What, x[1]) {
+			t.Errorf("%q: want L3 to name it, got %+v", x, r.Levels)
 		} else if zh := d[0].WhatText.In(i18n.Chinese); strings.Contains(zh, "damaged") {
 			t.Errorf("not in Chinese: %s", zh)
 		}
@@ -69,10 +69,10 @@ func (c crashed) startValues(t *testing.T) {
 		}
 	}
 	if r := checkCopy(t, c.withValue(t, "meta", "finishedCompactRev", badMark), datadir.L4, true); !r.Passed || r.HashKV == nil {
-		t.Errorf("want etcd to serve what is restored from a damaged mark, got %+v", r.Rungs)
+		t.Errorf("want etcd to serve what is restored from a damaged mark, got %+v", r.Levels)
 	}
 	if r := checkCopy(t, c.withValue(t, "auth", "authRevision", "short"), datadir.L4, true); failedLevels(r) != "L3" {
-		t.Errorf("want L3 to fail for what a restore carries over, got %+v", r.Rungs)
+		t.Errorf("want L3 to fail for what a restore carries over, got %+v", r.Levels)
 	}
 }
 
@@ -81,15 +81,15 @@ func (c crashed) newerEtcd(t *testing.T) {
 	for _, x := range [][3]string{{"cluster", "clusterVersion", "9.7.0"}, {"meta", "storageVersion", "3.19.0"}} {
 		path := c.withValue(t, x[0], x[1], x[2])
 		r := checkCopy(t, path, datadir.L3, false)
-		l3 := r.Rungs[3]
+		l3 := r.Levels[3]
 		if r.Passed || failedLevels(r) != "L3" || r.Damaged() || !strings.Contains(l3.Note, fmt.Sprintf("%s is %s", x[1], x[2])) {
-			t.Errorf("%q: want L3 to fail without damage, got %+v", x, r.Rungs)
+			t.Errorf("%q: want L3 to fail without damage, got %+v", x, r.Levels)
 		}
 		if zh := l3.NoteText.In(i18n.Chinese); strings.Contains(zh, "newer") {
 			t.Errorf("not in Chinese: %s", zh)
 		}
 		if r := checkCopy(t, path, datadir.L3, true); !r.Passed {
-			t.Errorf("%q: want it to pass for a restore, got %+v", x, r.Rungs)
+			t.Errorf("%q: want it to pass for a restore, got %+v", x, r.Levels)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (c crashed) walPurged(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
-	if l := d.Log.Value; len(d.Damage) > 0 || !l.Whole || l.FirstIndex < 2 || l.LastIndex != c.status.RaftIndex {
+	if l := d.Log.Value; len(d.Damage) > 0 || !l.Intact || l.FirstIndex < 2 || l.LastIndex != c.status.RaftIndex {
 		t.Errorf("got %+v, damage %+v", l, d.Damage)
 	}
 	if r := c.salvagePrefix(t, dir); r.Content != c.live {
@@ -208,7 +208,7 @@ func TestOverwrittenInsideDamage(t *testing.T) {
 		return b
 	})
 	d := must(datadir.Inspect(t.Context(), dir, ""))(t)
-	if l := d.Log.Value; l.Whole || l.LastIndex != 2 || l.LastTerm != 1 {
+	if l := d.Log.Value; l.Intact || l.LastIndex != 2 || l.LastTerm != 1 {
 		t.Errorf("got WAL %+v, damage %+v; want it to end at entry 2 of term 1", l, d.Damage)
 	}
 }
@@ -239,7 +239,7 @@ func TestOverwrittenEntries(t *testing.T) {
 	if !cluster.Equal(d.ClusterID, cluster.Is(cluster.ID(9))) || !cluster.Equal(d.MemberID, cluster.Is(cluster.ID(7))) {
 		t.Errorf("got IDs %+v and %+v, want 9 and 7", d.ClusterID, d.MemberID)
 	}
-	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.Term != 2 || l.Commit != 3 || !l.Whole {
+	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.Term != 2 || l.Commit != 3 || !l.Intact {
 		t.Errorf("overwritten: got %+v, want entries 1 to 4, ending in term 2", l)
 	}
 	own := must(wal.OpenForRead(zap.NewNop(), walOf(dir), &walpb.Snapshot{}))(t)
@@ -250,7 +250,7 @@ func TestOverwrittenEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
-	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.SnapshotIndex != 0 || !l.Whole {
+	if l.FirstIndex != 1 || l.LastIndex != 4 || l.LastTerm != 2 || l.SnapshotIndex != 0 || !l.Intact {
 		t.Errorf("uncommitted snapshot: got %+v, want entries 1 to 4", l)
 	}
 	save(3, 100, nil)
@@ -258,17 +258,17 @@ func TestOverwrittenEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
-	if l.FirstIndex != 0 || l.LastIndex != 100 || l.LastTerm != 3 || l.SnapshotIndex != 100 || !l.Whole {
+	if l.FirstIndex != 0 || l.LastIndex != 100 || l.LastTerm != 3 || l.SnapshotIndex != 100 || !l.Intact {
 		t.Errorf("committed snapshot: got %+v, want no entries and last index 100", l)
 	}
 	save(3, 101, entries(3, 101, 102))
 	l = must(datadir.Inspect(t.Context(), dir, ""))(t).Log.Value
-	if l.FirstIndex != 101 || l.LastIndex != 102 || !l.Whole {
+	if l.FirstIndex != 101 || l.LastIndex != 102 || !l.Intact {
 		t.Errorf("after the snapshot: got %+v, want entries 101 to 102", l)
 	}
 	save(3, 101, entries(3, 110))
 	d = must(datadir.Inspect(t.Context(), dir, ""))(t)
-	if d.Log.Value.Whole || d.Log.Value.LastIndex != 102 {
+	if d.Log.Value.Intact || d.Log.Value.LastIndex != 102 {
 		t.Errorf("with a gap: got %+v, want a damaged WAL that ends at 102", d.Log.Value)
 	}
 	w.Close()

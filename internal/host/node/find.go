@@ -86,7 +86,7 @@ func newMatcher(m cluster.Member) matcher {
 	}
 	k.db, _ = os.Stat(filepath.Join(m.DataDir, "member", "snap", "db"))
 	if m.Run.Process != nil {
-		k.command, _ = cmdline.Without(m.Run.Process.Command, cmdline.IsBootstrapFlag)
+		k.command, _ = cmdline.RemoveFlags(m.Run.Process.Command, cmdline.IsBootstrapFlag)
 		k.env = slices.DeleteFunc(slices.Clone(m.Run.Process.Env), func(e string) bool {
 			return !strings.HasPrefix(e, "ETCD_NAME=") && !strings.HasPrefix(e, "ETCD_DATA_DIR=/") && !strings.HasPrefix(e, "ETCD_CONFIG_FILE=/")
 		})
@@ -209,7 +209,7 @@ func (m matcher) matchesArguments(p proc.Process) bool {
 // host can have the same command, and differ only in their environment, their working directory or
 // the files that they have open.
 func (m matcher) matchesCommand(p proc.Process) bool {
-	command, _ := cmdline.Without(p.Command, cmdline.IsBootstrapFlag)
+	command, _ := cmdline.RemoveFlags(p.Command, cmdline.IsBootstrapFlag)
 	if len(m.command) == 0 || !slices.Equal(command, m.command) {
 		return false
 	}

@@ -54,7 +54,7 @@ func (s Start) Join(initialCluster, dataDir string) (j JoinSettings, err error) 
 		j.Env = []string{"ETCD_CONFIG_FILE=" + j.File}
 		flags = []string{"--config-file", j.File}
 	}
-	_, hasBootstrapFlags := cmdline.Without(s.etcdArgv, cmdline.IsBootstrapFlag)
+	_, hasBootstrapFlags := cmdline.RemoveFlags(s.etcdArgv, cmdline.IsBootstrapFlag)
 	// The settings go into flags if etcd's flags would override the variables, or etcd would not get them.
 	j.Changed = hasBootstrapFlags || len(s.etcdArgv) > 0 && (j.File != "" || !s.takesEnvironment())
 	if j.Changed {
@@ -84,7 +84,7 @@ func (j *JoinSettings) addFlags(s Start, flags []string) error {
 	case s.configFile() == "" && strings.Contains(s.shellText(), "ETCD_CONFIG_FILE="):
 		return i18n.Errorf("its start script sets ETCD_CONFIG_FILE: pass --config-file to etcd instead")
 	case scriptAt < 0 && j.Changed:
-		otherArgs, _ := cmdline.Without(s.etcdArgv, cmdline.IsBootstrapFlag)
+		otherArgs, _ := cmdline.RemoveFlags(s.etcdArgv, cmdline.IsBootstrapFlag)
 		j.Argv = slices.Concat(slices.DeleteFunc(slices.Clone(s.launcher()), assignsJoin), otherArgs, flags)
 	case scriptAt >= 0 && len(s.etcdArgv) == 0:
 		return i18n.Errorf("no etcd command found in its start script: %.200q", s.argv[scriptAt])

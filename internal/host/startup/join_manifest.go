@@ -20,7 +20,7 @@ func JoinManifest(manifest []byte, initialCluster string) (out []byte, same bool
 	}
 	start := ofPod(p)
 	flags := cmdline.Flags(start.etcdArgv)
-	_, hasOtherBootstrapFlags := cmdline.Without(start.etcdArgv, func(f string) bool {
+	_, hasOtherBootstrapFlags := cmdline.RemoveFlags(start.etcdArgv, func(f string) bool {
 		return cmdline.IsBootstrapFlag(f) && f != "initial-cluster" && f != "initial-cluster-state"
 	})
 	if flags["initial-cluster"] == initialCluster && flags["initial-cluster-state"] == "existing" && !hasOtherBootstrapFlags && !slices.ContainsFunc(start.env, joinsByVariable) {

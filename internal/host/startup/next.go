@@ -35,7 +35,7 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 // withoutStartFiles describes a member whose unit or manifest is missing. If all of its certificates
 // are missing too, the host was reset, and the member cannot be recreated from what is left.
 func withoutStartFiles(m cluster.Member) cluster.NextStart {
-	out := cluster.NextStart{Gone: []string{m.Run.StaticPod + m.Run.Systemd}}
+	out := cluster.NextStart{MissingFiles: []string{m.Run.StaticPod + m.Run.Systemd}}
 	configured, gone := 0, 0
 	for _, f := range []string{m.Certificates.Server, m.Certificates.Peer, m.Certificates.CA, m.Certificates.PeerCA} {
 		if f == "" {
@@ -44,8 +44,8 @@ func withoutStartFiles(m cluster.Member) cluster.NextStart {
 		configured++
 		if _, err := os.Stat(f); errors.Is(err, fs.ErrNotExist) {
 			gone++
-			if !slices.Contains(out.Gone, f) {
-				out.Gone = append(out.Gone, f)
+			if !slices.Contains(out.MissingFiles, f) {
+				out.MissingFiles = append(out.MissingFiles, f)
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func (s Start) Next(m cluster.Member) (cluster.NextStart, error) {
 	if set["data-dir"] == "" && s.startsEtcdDirectly() && m.Run.Systemd != "" { // the unit may still exist although its settings were deleted
 		_, err := os.Stat(filepath.Join(m.DataDir, "member"))
 		if missing := withoutStartFiles(m); missing.Reset && errors.Is(err, fs.ErrNotExist) {
-			return cluster.NextStart{Gone: missing.Gone[1:], Reset: true}, nil // Gone[0] is the unit
+			return cluster.NextStart{MissingFiles: missing.MissingFiles[1:], Reset: true}, nil // Gone[0] is the unit
 		}
 	}
 	var out cluster.NextStart
@@ -103,7 +103,7 @@ func (s Start) recordDirs(m cluster.Member, set etcdflags.Settings, out *cluster
 		return
 	}
 	if node.Resolve(out.DataDir) != node.Resolve(m.DataDir) {
-		out.Other = out.DataDir
+		out.UnexpectedDir = out.DataDir
 		return
 	}
 	wal := set["wal-dir"]
@@ -119,7 +119,7 @@ func (s Start) recordDirs(m cluster.Member, set etcdflags.Settings, out *cluster
 		}
 	}
 	if node.Resolve(wal) != node.Resolve(m.WAL()) {
-		out.Other = wal
+		out.UnexpectedDir = wal
 	}
 }
 

@@ -53,13 +53,13 @@ func TestMissingManifestOrResetHost(t *testing.T) {
 	m := cluster.Member{Name: "cp-1", DataDir: "/var/lib/etcd", Run: cluster.Supervisor{StaticPod: filepath.Join(dir, "etcd.yaml")},
 		Certificates: cluster.MemberCertificates{Server: "/not/there/server.crt", Peer: "/not/there/peer.crt", CA: ca, PeerCA: ca}}
 	s, err := Next(t.Context(), m)
-	if diff := cmp.Diff(cluster.NextStart{Gone: []string{m.Run.StaticPod, "/not/there/server.crt", "/not/there/peer.crt"}}, s); diff != "" || err != nil {
+	if diff := cmp.Diff(cluster.NextStart{MissingFiles: []string{m.Run.StaticPod, "/not/there/server.crt", "/not/there/peer.crt"}}, s); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 	if err := os.Remove(ca); err != nil {
 		t.Fatal(err)
 	}
-	if s, err = Next(t.Context(), m); err != nil || !s.Reset || len(s.Gone) != 4 {
+	if s, err = Next(t.Context(), m); err != nil || !s.Reset || len(s.MissingFiles) != 4 {
 		t.Errorf("%+v, %v", s, err)
 	}
 }
@@ -95,7 +95,7 @@ func TestNextStartUsesOtherDirs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s, err := g.Next(cluster.Member{Name: "a", DataDir: "/d", WALDir: "/w"}); err != nil || s.Other != want {
+		if s, err := g.Next(cluster.Member{Name: "a", DataDir: "/d", WALDir: "/w"}); err != nil || s.UnexpectedDir != want {
 			t.Errorf("%q: %+v, %v; want %q", text, s, err, want)
 		}
 	}
@@ -138,7 +138,7 @@ func TestNextStartOfManifest(t *testing.T) {
 		{"/var/lib/etcd\n    - --wal-dir=/wal", "/srv/etcd", cluster.NextStart{DataDir: "/srv/etcd", WALUnmounted: "/wal"}},
 		{"/var/lib/etcd\n    - --key-file=/var/lib/etcd/tls.key", "/srv/etcd", cluster.NextStart{DataDir: "/srv/etcd", Uses: []string{"/srv/etcd/tls.key"}}},
 		{"/var/lib/etcd/sub", "/srv/etcd/sub", cluster.NextStart{DataDir: "/srv/etcd/sub"}},
-		{"/var/lib/etcd", "/var/lib/etcd", cluster.NextStart{DataDir: "/srv/etcd", Other: "/srv/etcd"}},
+		{"/var/lib/etcd", "/var/lib/etcd", cluster.NextStart{DataDir: "/srv/etcd", UnexpectedDir: "/srv/etcd"}},
 		{"/var/lib/etcd-restored", "/var/lib/etcd-restored", cluster.NextStart{DataDir: "/var/lib/etcd-restored", Unmounted: true}},
 	} {
 		text := strings.Replace(nodetest.Etcd, "--data-dir=/var/lib/etcd", "--data-dir="+c.flag, 1) + mounts

@@ -19,7 +19,7 @@ func (c *Client) Served(ctx context.Context, root string) ([]Served, error) {
 }
 
 // GroupVersionPaths returns the path of each API group's preferred version.
-func (c *Client) Roots(ctx context.Context) ([]string, error) {
+func (c *Client) GroupVersionPaths(ctx context.Context) ([]string, error) {
 	var l metav1.APIGroupList
 	if err := c.get(ctx, "/apis", mediaJSON, &l); err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ type ProbeResult struct {
 	Live, Ready       *Health
 	LiveErr, ReadyErr error
 	// RefusedStatus is the status code of a response that does not indicate health, such as 401, or else 0.
-	Refused int
+	RefusedStatus int
 	// Version is the server's gitVersion, if it reported one.
 	Version string
 }
@@ -111,9 +111,9 @@ func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, 
 	p.Ready, p.ReadyErr = ready, readyErr
 	var refused *noHealthError
 	if errors.As(p.ReadyErr, &refused) || errors.As(p.LiveErr, &refused) {
-		p.Refused = refused.status
+		p.RefusedStatus = refused.status
 	}
-	p.HTTP = p.Live != nil || p.Ready != nil || p.Refused != 0
+	p.HTTP = p.Live != nil || p.Ready != nil || p.RefusedStatus != 0
 	if !p.HTTP {
 		p.Err = p.LiveErr
 		return

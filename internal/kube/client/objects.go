@@ -59,7 +59,7 @@ func (c *Client) LostClaims(ctx context.Context) ([]string, error) {
 
 // TerminatingNamespaces returns the namespaces that have been terminating since before the given time, each
 // with the reason from its conditions.
-func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, error) {
+func (c *Client) TerminatingNamespaces(ctx context.Context, before time.Time) ([]string, error) {
 	all, err := listSmall[statusObject](ctx, c, "/api/v1/namespaces", mediaJSON)
 	out := []string{}
 	for _, o := range all {
@@ -78,7 +78,7 @@ func (c *Client) Terminating(ctx context.Context, before time.Time) ([]string, e
 }
 
 // UnavailableAPIServices returns the aggregated APIs that are not available, each with the reason.
-func (c *Client) Unavailable(ctx context.Context) ([]string, error) {
+func (c *Client) UnavailableAPIServices(ctx context.Context) ([]string, error) {
 	all, err := listSmall[statusObject](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices", mediaJSON)
 	out := []string{}
 	for _, o := range all {

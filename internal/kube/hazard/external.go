@@ -29,7 +29,7 @@ func (s *Scan) findExternalStore(p kube.ObjectKey, value []byte) error {
 	}
 	data, err := kube.ConfigMap(value)
 	if v := data[field]; v != "" && !strings.HasPrefix(v, "http://<") { // not the placeholder in Calico's manifest
-		s.out.Stores = append(s.out.Stores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", product, p.Namespace, p.Name, field, v))
+		s.out.OtherStores = append(s.out.OtherStores, fmt.Sprintf("%s: ConfigMap %s/%s, %s: %s", product, p.Namespace, p.Name, field, v))
 	}
 	return err
 }

@@ -166,7 +166,7 @@ func (s *Scan) Done() cluster.Hazards {
 		s.out.Encrypted = append(s.out.Encrypted, *s.encrypted[id])
 	}
 	for _, g := range slices.Sorted(maps.Keys(s.removedVersions)) {
-		s.out.Gone.Add(g)
+		s.out.RemovedAPIs.Add(g)
 	}
 	if s.out.Objects > 0 {
 		for _, k := range essentialKeys() {

@@ -67,7 +67,7 @@ func TestHealthyData(t *testing.T) {
 	s := New(Inputs{Minor: 34})
 	addEssentials(t, s)
 	h := s.Done()
-	if h.Objects != 5 || h.System != "uid--kube-system" || len(h.Missing)+len(h.Webhooks)+len(h.Encrypted) > 0 || h.Deleting.Count+h.Unreadable.Count+h.Gone.Count+h.Dangling.Count > 0 {
+	if h.Objects != 5 || h.System != "uid--kube-system" || len(h.Missing)+len(h.Webhooks)+len(h.Encrypted) > 0 || h.Deleting.Count+h.Unreadable.Count+h.RemovedAPIs.Count+h.Dangling.Count > 0 {
 		t.Errorf("got %+v, want 5 objects and no hazards", h)
 	}
 	if h = New(Inputs{}).Done(); len(h.Missing) > 0 {
@@ -115,7 +115,7 @@ func TestHazards(t *testing.T) {
 	s.Add("/registry/endpointslices/kruise/hook-x", stored(t, "discovery.k8s.io/v1", "EndpointSlice", &discoveryv1.EndpointSlice{ObjectMeta: meta("kruise", "hook-x")}))
 	s.Add("/registry/configmaps/default/broken", []byte("k8s\x00garbage"))
 	h := s.Done()
-	if len(h.Webhooks) != 1 || h.Webhooks[0].Name != "mpod.kb.io" || h.Webhooks[0].Backend || h.Webhooks[0].Hits[0] != "pods" {
+	if len(h.Webhooks) != 1 || h.Webhooks[0].Name != "mpod.kb.io" || h.Webhooks[0].BackendReady || h.Webhooks[0].Intercepts[0] != "pods" {
 		t.Errorf("got webhooks %+v, want only mpod.kb.io, blocking pods without a backend", h.Webhooks)
 	}
 	for what, c := range map[string]struct {
@@ -123,7 +123,7 @@ func TestHazards(t *testing.T) {
 		want string
 	}{
 		"volumes": {h.Volumes, "released claimless"}, "jobs": {h.Jobs, "/registry/jobs/default/open"}, "cron jobs": {h.CronJobs, "/registry/cronjobs/default/nightly"},
-		"gone": {h.Gone, "autoscaling/v2beta2 HorizontalPodAutoscaler (removed in 1.36)"}, "deleting": {h.Deleting, "/registry/configmaps/default/dying"},
+		"gone": {h.RemovedAPIs, "autoscaling/v2beta2 HorizontalPodAutoscaler (removed in 1.36)"}, "deleting": {h.Deleting, "/registry/configmaps/default/dying"},
 		"dangling": {h.Dangling, "/registry/configmaps/default/orphan"}, "unreadable": {h.Unreadable, "/registry/configmaps/default/broken"},
 	} {
 		if got := strings.Join(c.got.First, " "); got != c.want {

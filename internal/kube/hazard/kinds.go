@@ -27,7 +27,7 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 	case "persistentvolumeclaims":
 		s.claims[p.Namespace+"/"+p.Name] = true
 	case "endpointslices":
-		service, ready, err := kube.ReadySlice(value)
+		service, ready, err := kube.ReadEndpointSlice(value)
 		if err != nil {
 			return err
 		}
@@ -38,14 +38,14 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 			return err
 		}
 		s.volumeNames[p.Name] = true
-		if v.Delete {
+		if v.DeleteOnRelease {
 			s.out.DeletePolicy++
 			s.volumes = append(s.volumes, volume{p.Name, v})
 		}
 	case "jobs":
-		return addIfActive(&s.out.Jobs, key, value, kube.JobRuns)
+		return addIfActive(&s.out.Jobs, key, value, kube.IsJobActive)
 	case "cronjobs":
-		return addIfActive(&s.out.CronJobs, key, value, kube.CronJobRuns)
+		return addIfActive(&s.out.CronJobs, key, value, kube.IsCronJobActive)
 	case "validatingwebhookconfigurations", "mutatingwebhookconfigurations":
 		return s.recordWebhooks(p, value, o)
 	case "configmaps":

@@ -99,7 +99,7 @@ func (s *Scan) evaluatePending() {
 	}
 	add(&s.out.Policies, policies)
 	add(&s.out.Aggregated, s.withUnreadyService(s.apiServiceBackends))
-	add(&s.out.Converters, s.withUnreadyService(s.conversionBackends))
+	add(&s.out.UnconvertibleCRDs, s.withUnreadyService(s.conversionBackends))
 	for name, a := range s.attachments {
 		if !s.storedNodes[a.Node] || a.Volume != "" && !s.volumeNames[a.Volume] {
 			attachments = append(attachments, fmt.Sprintf("%s (%s at %s)", name, a.Volume, a.Node))
@@ -112,7 +112,7 @@ func (s *Scan) evaluatePending() {
 		return cmp.Or(cmp.Compare(s.dataPlaneRanks[a], s.dataPlaneRanks[b]), cmp.Compare(a, b))
 	})
 	s.out.DataPlane = s.out.DataPlane[:min(len(s.out.DataPlane), cluster.MaxHazardNames)]
-	s.out.Stores = append(slices.Clone(s.in.Stores), s.out.Stores...)
+	s.out.OtherStores = append(slices.Clone(s.in.Stores), s.out.OtherStores...)
 	slices.Sort(s.out.Admins)
 	s.out.Admins = slices.Compact(s.out.Admins)
 }

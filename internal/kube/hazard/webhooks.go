@@ -34,8 +34,8 @@ func (s *Scan) recordWebhooks(p kube.ObjectKey, value []byte, o kube.Metadata) e
 // its selectors exclude everything critical.
 func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 	backend := h.Namespace + "/" + h.Service
-	w = cluster.Webhook{Object: h.object, Name: h.Name, Service: backend, Hits: h.Hits, Conditions: h.Conditions,
-		Backend: s.services[backend] && s.readyServices[backend]}
+	w = cluster.Webhook{Object: h.object, Name: h.Name, Service: backend, Intercepts: h.Hits, Conditions: h.HasMatchConditions,
+		BackendReady: s.services[backend] && s.readyServices[backend]}
 	var matchedNamespaces []string
 	for name, labels := range s.namespaces {
 		if h.MatchesNamespace(withNameLabel(name, labels)) {
@@ -52,14 +52,14 @@ func (s *Scan) evaluateHook(h hook) (w cluster.Webhook, blocks bool) {
 		}
 	}
 	if h.HasObjectSelector() && w.Pods == 0 {
-		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return hit == "pods" })
+		w.Intercepts = slices.DeleteFunc(slices.Clone(w.Intercepts), func(hit string) bool { return hit == "pods" })
 	}
 	if len(matchedNamespaces) == 0 && len(s.namespaces) > 0 {
 		// The namespace selector does not apply to cluster-scoped objects.
-		w.Hits = slices.DeleteFunc(slices.Clone(w.Hits), func(hit string) bool { return !mayBeClusterScoped(hit) })
+		w.Intercepts = slices.DeleteFunc(slices.Clone(w.Intercepts), func(hit string) bool { return !mayBeClusterScoped(hit) })
 	}
-	w.Own = slices.Contains(matchedNamespaces, h.Namespace)
-	return w, len(w.Hits) > 0
+	w.BlocksOwnBackend = slices.Contains(matchedNamespaces, h.Namespace)
+	return w, len(w.Intercepts) > 0
 }
 
 // withNameLabel adds the name label that every namespace has had since Kubernetes 1.21.

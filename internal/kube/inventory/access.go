@@ -26,13 +26,13 @@ type Hook struct {
 	// Service is the ID of its backend Service, or empty if the backend is a URL.
 	Service string
 	// FailsClosed is true if it fails closed, rejecting requests while it is unreachable.
-	Closed   bool
-	Timeout  *int32
-	CABundle []byte
+	FailsClosed bool
+	Timeout     *int32
+	CABundle    []byte
 }
 
 func (w *Webhooks) add(name string, c admissionv1.WebhookClientConfig, p *admissionv1.FailurePolicyType, timeout *int32) {
-	h := Hook{Name: name, Closed: valueOrZero(p) == admissionv1.Fail, Timeout: timeout, CABundle: c.CABundle}
+	h := Hook{Name: name, FailsClosed: valueOrZero(p) == admissionv1.Fail, Timeout: timeout, CABundle: c.CABundle}
 	if c.Service != nil {
 		h.Service = c.Service.Namespace + "/" + c.Service.Name
 	}
@@ -126,9 +126,9 @@ type CAConfigMap struct {
 func (in *Inventory) addConfigMap(m Meta, data map[string]string) {
 	switch {
 	case m.Name == "kube-root-ca.crt":
-		in.Trust = append(in.Trust, CAConfigMap{m, "ca.crt", data["ca.crt"]})
+		in.CAConfigMaps = append(in.CAConfigMaps, CAConfigMap{m, "ca.crt", data["ca.crt"]})
 	case m.ID() == "kube-public/cluster-info":
-		in.Trust = append(in.Trust, CAConfigMap{m, "kubeconfig", data["kubeconfig"]})
+		in.CAConfigMaps = append(in.CAConfigMaps, CAConfigMap{m, "kubeconfig", data["kubeconfig"]})
 	case m.ID() == "kube-system/kubeadm-config" || m.ID() == "kube-system/kubelet-config":
 		in.Kubeadm = append(in.Kubeadm, data["ClusterConfiguration"]+data["kubelet"])
 	}

@@ -70,7 +70,7 @@ type Inventory struct {
 	Marked, Backups []FullObject
 	// CAConfigMaps lists the ConfigMaps that publish the cluster's CA. Tokens holds the IDs of service
 	// account token Secrets. Kubeadm holds the text of the kubeadm and kubelet configurations.
-	Trust           []CAConfigMap
+	CAConfigMaps    []CAConfigMap
 	Tokens, Kubeadm []string
 	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int

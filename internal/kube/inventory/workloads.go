@@ -80,7 +80,7 @@ type Pod struct {
 	// Controller is the KIND/NAME of its controlling owner.
 	Controller string
 	// RunsToCompletion is true if the Pod runs to completion: its restart policy is Never or OnFailure.
-	Once, Ready bool
+	RunsToCompletion, Ready bool
 }
 
 func (in *Inventory) addPod(m Meta, o *corev1.Pod) {
@@ -88,7 +88,7 @@ func (in *Inventory) addPod(m Meta, o *corev1.Pod) {
 		return
 	}
 	p := Pod{Meta: m, Node: o.Spec.NodeName, Phase: string(o.Status.Phase), Account: m.Namespace + "/" + cmp.Or(o.Spec.ServiceAccountName, "default"),
-		Once: o.Spec.RestartPolicy == corev1.RestartPolicyNever || o.Spec.RestartPolicy == corev1.RestartPolicyOnFailure}
+		RunsToCompletion: o.Spec.RestartPolicy == corev1.RestartPolicyNever || o.Spec.RestartPolicy == corev1.RestartPolicyOnFailure}
 	for _, v := range o.Spec.Volumes {
 		if v.PersistentVolumeClaim != nil {
 			p.Claims = append(p.Claims, m.Namespace+"/"+v.PersistentVolumeClaim.ClaimName)
@@ -132,8 +132,8 @@ func (in *Inventory) addCronJob(m Meta, o *batchv1.CronJob) {
 // Autoscaler is a HorizontalPodAutoscaler with its current and desired replica counts.
 type Autoscaler struct {
 	Meta
-	Target     string
-	Has, Wants int32
+	Target                           string
+	CurrentReplicas, DesiredReplicas int32
 	// Refused is true if its scale update was rejected. Its status then lacks the desired count.
 	Refused bool
 }

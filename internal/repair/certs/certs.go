@@ -79,7 +79,7 @@ type User struct {
 	// Reloads is true if the component picks up a renewed certificate without a restart.
 	Reloads bool `json:"reloads"`
 	// NeedsRestart is true if the component still uses the previous certificate and needs a restart.
-	Former bool `json:"former,omitempty"`
+	NeedsRestart bool `json:"former,omitempty"`
 }
 
 // Port is a TLS port of a component.
@@ -92,7 +92,7 @@ type Port struct {
 	// component generates its own.
 	File string `json:"file,omitempty"`
 	// Outdated is true if the port presents a different certificate than the one in the file.
-	Former bool `json:"former,omitempty"`
+	Outdated bool `json:"former,omitempty"`
 }
 
 // Unread is a file that could not be read.
@@ -131,7 +131,7 @@ func (l List) State(c cluster.Certificate, within time.Duration) pki.State {
 
 // ProgramsToRestart returns the components that still use a replaced certificate, or an expired one that they
 // generated themselves, in the order in which to restart them.
-func (l List) Restart() []string {
+func (l List) ProgramsToRestart() []string {
 	var out []string
 	add := func(program string) {
 		if !slices.Contains(out, program) {
@@ -140,14 +140,14 @@ func (l List) Restart() []string {
 	}
 	for _, c := range l.Certificates {
 		for _, u := range c.Users {
-			if u.Former {
+			if u.NeedsRestart {
 				add(u.Program)
 			}
 		}
 	}
 	for _, p := range l.Ports {
 		// A component that generates its own certificate does so again when it starts.
-		if p.Former || p.File == "" && l.State(p.Certificate, 0) == pki.Expired {
+		if p.Outdated || p.File == "" && l.State(p.Certificate, 0) == pki.Expired {
 			add(p.Program)
 		}
 	}

@@ -21,7 +21,7 @@ type Renewal struct {
 	// a kubeconfig.
 	Key string `json:"key,omitempty"`
 	// SelfSigned is true if a component generated the certificate itself, so there is no CA to sign with.
-	Own bool `json:"own,omitempty"`
+	SelfSigned bool `json:"own,omitempty"`
 	// Signer and SignerKey are the paths of the CA's certificate and key on the signing host.
 	Signer    string `json:"signer,omitempty"`
 	SignerKey string `json:"signerKey,omitempty"`
@@ -33,7 +33,7 @@ type Renewal struct {
 	Old []byte `json:"old,omitempty"`
 	// CommonName replaces the common name. It is used to issue a certificate for the kubelet of an
 	// unreachable host.
-	As string `json:"as,omitempty"`
+	CommonName string `json:"as,omitempty"`
 }
 
 // Task is the renewals for one host.
@@ -45,7 +45,7 @@ type Task struct {
 	// Restart lists the components that do not reload the new files, in restart order.
 	Restart []string
 	// Unreachable is true if Host was unreachable. Its new files then stay on From.
-	Unseen bool
+	Unreachable bool
 }
 
 // Reason is why a renewal is refused or a file is skipped.
@@ -103,7 +103,7 @@ type Decision struct {
 	Tasks    []Task
 	Refusals []Refusal
 	// Skipped are the skipped files, with the reasons.
-	Left []Refusal
+	Skipped []Refusal
 }
 
 // Decide selects every certificate that has expired or expires within the given time, except CAs.
@@ -121,7 +121,7 @@ func Decide(hosts []HostReport, within time.Duration) Decision {
 			if u.Denied {
 				d.addRefusal(Refusal{Reason: Denied, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			} else {
-				d.out.Left = append(d.out.Left, Refusal{Reason: Missing, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
+				d.out.Skipped = append(d.out.Skipped, Refusal{Reason: Missing, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			}
 		}
 		for _, c := range report.Certificates {
@@ -160,7 +160,7 @@ func (d *decider) decideLeaf(report HostReport, c Certificate) {
 	due := state == pki.Expired || state == pki.Expiring
 	if why := d.skipReason(report, c); why != "" {
 		if due {
-			d.out.Left = append(d.out.Left, Refusal{Reason: why, Host: report.Host, Args: []string{c.Source}})
+			d.out.Skipped = append(d.out.Skipped, Refusal{Reason: why, Host: report.Host, Args: []string{c.Source}})
 		}
 		return
 	}
@@ -168,9 +168,9 @@ func (d *decider) decideLeaf(report HostReport, c Certificate) {
 		d.refuse(NotYet, report, c.Source, c.NotBefore.Format(time.RFC3339))
 		return
 	}
-	r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, Own: c.SelfSigned, Lifetime: d.validity(report)}
+	r := Renewal{Path: c.RealPath(), Digest: c.Digest, Key: c.Key, SelfSigned: c.SelfSigned, Lifetime: d.validity(report)}
 	signingHost := report.Host
-	if !r.Own {
+	if !r.SelfSigned {
 		host, ca, ok := d.findSigner(report, c)
 		switch {
 		case !ok:
@@ -274,7 +274,7 @@ func (d *decider) addRenewal(host, from string, r Renewal, users []User) {
 		t.Files = append(t.Files, r)
 	}
 	for _, u := range users {
-		needsRestart := !u.Reloads || r.Own
+		needsRestart := !u.Reloads || r.SelfSigned
 		if u.Program != programSalvor && needsRestart && !slices.Contains(t.Restart, u.Program) {
 			t.Restart = append(t.Restart, u.Program)
 		}

@@ -21,7 +21,7 @@ func TestDecide(t *testing.T) {
 	m.pair("etcd-ca", "srv/pki/etcd/server", "cp-1", true, now.Add(-day), now.Add(300*day)) // renewed already
 	l := m.list()
 	d := Decide([]HostReport{{Host: "cp-1", List: &l}, {Host: "cp-2", Why: "no route"}}, 30*day)
-	if len(d.Refusals)+len(d.Left) > 0 || len(d.Tasks) != 1 || d.Tasks[0].Host != "cp-1" || d.Tasks[0].From != "" {
+	if len(d.Refusals)+len(d.Skipped) > 0 || len(d.Tasks) != 1 || d.Tasks[0].Host != "cp-1" || d.Tasks[0].From != "" {
 		t.Fatalf("got %+v", d)
 	}
 	var paths []string
@@ -40,7 +40,7 @@ func TestDecide(t *testing.T) {
 		t.Errorf("restart %q, want %q", d.Tasks[0].Restart, want)
 	}
 	l.Unread = []Unread{{Path: "/srv/pki/apiserver.crt", Why: "file does not exist"}}
-	if d := Decide([]HostReport{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Left) != 1 {
+	if d := Decide([]HostReport{{Host: "cp-1", List: &l}}, 0); len(d.Refusals) > 0 || len(d.Tasks) != 1 || len(d.Skipped) != 1 {
 		t.Errorf("with a missing file: got %+v, want one task and one skipped file", d)
 	}
 }
@@ -137,7 +137,7 @@ func TestDecideSkipsUnrelatedCertificates(t *testing.T) {
 			}
 			continue
 		}
-		if len(d.Refusals)+len(d.Tasks) > 0 || len(d.Left) != 1 || d.Left[0].Reason != k.want {
+		if len(d.Refusals)+len(d.Tasks) > 0 || len(d.Skipped) != 1 || d.Skipped[0].Reason != k.want {
 			t.Errorf("%s: got %+v, want it skipped as %q", name, d, k.want)
 		}
 	}

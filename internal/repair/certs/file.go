@@ -178,7 +178,7 @@ func (r *reader) addKubeconfig(path string, p node.Program, ofCluster bool) {
 	}
 	if len(access.Client) == 0 {
 		if access.ClientFile != "" && ofCluster {
-			u.Former, u.Reloads = false, p.Name != programKubelet // client-go reloads certificate files (transport.go, loadTLSFiles)
+			u.NeedsRestart, u.Reloads = false, p.Name != programKubelet // client-go reloads certificate files (transport.go, loadTLSFiles)
 			r.addFile(access.ClientFile, "", u)
 		}
 		return // no embedded certificate: it uses a file, a token or a credential plugin

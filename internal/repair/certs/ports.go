@@ -97,7 +97,7 @@ func (r *reader) compareWithFile(p *Port, file string) {
 	}
 	c := r.list.Certificates[known[0]]
 	p.File = c.Source
-	p.Former = c.SHA256 != p.Certificate.SHA256 && r.list.At.Sub(r.infos[known[0]].ModTime()) > reloadDelay
+	p.Outdated = c.SHA256 != p.Certificate.SHA256 && r.list.At.Sub(r.infos[known[0]].ModTime()) > reloadDelay
 }
 
 // kubeletServingCert returns the serving certificate file of a kubelet that has none configured.

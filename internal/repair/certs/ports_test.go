@@ -48,17 +48,17 @@ func TestPortWithStaleCertificate(t *testing.T) {
 		r.probePorts(t.Context(), []node.Program{p, {Name: programScheduler, Flags: map[string]string{"secure-port": "0"}}})
 		return r.list
 	}
-	if l := look(); len(l.Ports) != 1 || l.Ports[0].Former || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.Restart()) > 0 {
+	if l := look(); len(l.Ports) != 1 || l.Ports[0].Outdated || l.Ports[0].File != "/srv/pki/apiserver.crt" || len(l.ProgramsToRestart()) > 0 {
 		t.Errorf("before the renewal: got ports %+v, want one that is up to date", l.Ports)
 	}
 	m.pair("kubernetes", "srv/pki/apiserver", "kube-apiserver", true, now, now.Add(300*day))
-	if l := look(); len(l.Restart()) > 0 {
+	if l := look(); len(l.ProgramsToRestart()) > 0 {
 		t.Errorf("just renewed: got ports %+v, want no restart yet", l.Ports)
 	}
 	if err := os.Chtimes(file, now.Add(-time.Hour), now.Add(-time.Hour)); err != nil {
 		t.Fatal(err)
 	}
-	if l := look(); !slices.Equal(l.Restart(), []string{"kube-apiserver"}) {
+	if l := look(); !slices.Equal(l.ProgramsToRestart(), []string{"kube-apiserver"}) {
 		t.Errorf("renewed an hour ago: got ports %+v, want a restart of kube-apiserver", l.Ports)
 	}
 }

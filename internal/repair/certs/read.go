@@ -141,7 +141,7 @@ func (r *reader) addKubeletFiles(p node.Program) {
 // startupUser returns the User for a component that reads a file only when it starts.
 func (r *reader) startupUser(path string, p node.Program) User {
 	info, err := os.Stat(r.underRoot(r.resolve(path)))
-	return User{Program: p.Name, Former: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
+	return User{Program: p.Name, NeedsRestart: err == nil && !p.Since.IsZero() && info.ModTime().After(p.Since)}
 }
 
 func (r *reader) addConfiguredFiles(cfg cluster.Config, host string) {

@@ -109,7 +109,7 @@ func TestRestartAfterKubeconfigRenewal(t *testing.T) {
 		r := &reader{root: m.root, list: List{At: time.Now()}}
 		r.addProgramFiles(node.Program{Name: programControllers, Since: time.Now().Add(began), Flags: map[string]string{
 			"kubeconfig": "/etc/kubernetes/controller-manager.conf", "cluster-signing-cert-file": "/srv/pki/ca.crt"}})
-		if got := r.list.Restart(); !slices.Equal(got, want) {
+		if got := r.list.ProgramsToRestart(); !slices.Equal(got, want) {
 			t.Errorf("started %s from now: restart %q, want %q", began, got, want)
 		}
 	}

@@ -81,7 +81,7 @@ func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 	if err != nil {
 		return pki.Pair{}, i18n.Errorf("renew %s: %w", r.Path, err)
 	}
-	if r.Own {
+	if r.SelfSigned {
 		return SelfSign(old, now)
 	}
 	cert, err := os.ReadFile(r.Signer)
@@ -100,9 +100,9 @@ func (r Renewal) Issue(now time.Time) (pki.Pair, error) {
 		return pki.Pair{}, i18n.Errorf("renew %s: it was not signed by %s", r.Path, r.Signer)
 	}
 	lifetime := Lifetime(old, s.Certificate, time.Duration(r.Lifetime))
-	if r.As != "" {
-		if old, err = withCommonName(old, r.As); err != nil {
-			return pki.Pair{}, i18n.Errorf("issue a certificate for %s: %w", r.As, err)
+	if r.CommonName != "" {
+		if old, err = withCommonName(old, r.CommonName); err != nil {
+			return pki.Pair{}, i18n.Errorf("issue a certificate for %s: %w", r.CommonName, err)
 		}
 	}
 	return s.Successor(old, now, lifetime)
@@ -133,7 +133,7 @@ func (r Renewal) Files(p pki.Pair) ([]File, error) {
 		key = p.Key // the key file is missing or invalid, so replace all of it
 	}
 	cert := p.Cert
-	if !r.Own {
+	if !r.SelfSigned {
 		cert = Replace(data, p)
 	}
 	return []File{{r.Key, Replace(key, p)}, {r.Path, cert}}, nil

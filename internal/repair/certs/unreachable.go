@@ -28,8 +28,8 @@ func ForUnseen(hosts []HostReport, nodes map[string]string) []Task {
 	var out []Task
 	for host, node := range nodes {
 		r := like
-		r.As = nodeNamePrefix + node
-		out = append(out, Task{Host: host, From: from, Unseen: true, Files: []Renewal{r}})
+		r.CommonName = nodeNamePrefix + node
+		out = append(out, Task{Host: host, From: from, Unreachable: true, Files: []Renewal{r}})
 	}
 	slices.SortFunc(out, func(a, b Task) int { return strings.Compare(a.Host, b.Host) })
 	return out

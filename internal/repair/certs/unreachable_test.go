@@ -15,7 +15,7 @@ func TestForUnseen(t *testing.T) {
 	m := newTestHost(t, now.Add(-400*day), now.Add(-day))
 	l := m.list()
 	tasks := ForUnseen([]HostReport{{Host: "w-1", Why: "no route"}, {Host: "cp-1", List: &l}}, map[string]string{"w-2": "node-2", "w-1": "node-1"})
-	if len(tasks) != 2 || tasks[0].Host != "w-1" || tasks[0].From != "cp-1" || !tasks[0].Unseen || len(tasks[0].Files) != 1 {
+	if len(tasks) != 2 || tasks[0].Host != "w-1" || tasks[0].From != "cp-1" || !tasks[0].Unreachable || len(tasks[0].Files) != 1 {
 		t.Fatalf("got %+v", tasks)
 	}
 	r := tasks[1].Files[0]

@@ -44,7 +44,7 @@ func Pool(text, backend string) (pool []string, err error) {
 
 // PoolFor returns the server lines for want. Existing lines are kept, and re-enabled if SetEnabled
 // disabled them. New servers get the options of the pool's first line.
-func For(pool []string, want []Server) []string {
+func PoolFor(pool []string, want []Server) []string {
 	out := slices.DeleteFunc(slices.Clone(pool), func(line string) bool {
 		return !slices.ContainsFunc(want, func(s Server) bool { return s.Address == address(line) })
 	})
@@ -82,7 +82,7 @@ func SetEnabled(pool []string, serverAddress string, enable bool) []string {
 }
 
 // ReplacePool returns text with the backend's server lines replaced by pool.
-func With(text, backend string, pool []string) (string, error) {
+func ReplacePool(text, backend string, pool []string) (string, error) {
 	lines, at, err := findServerLines(text, backend)
 	if err != nil {
 		return "", err

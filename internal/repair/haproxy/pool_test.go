@@ -13,7 +13,7 @@ func TestSetEnabled(t *testing.T) {
 		if !slices.Equal(off, slices.Replace(slices.Clone(pool), i, i+1, want)) || !slices.Equal(off, SetEnabled(off, at, false)) {
 			t.Errorf("%s disabled: got %q, want the line %q", at, off, want)
 		}
-		if all := For(off, []Server{{"x", at}}); !slices.Equal(all, pool[i:i+1]) {
+		if all := PoolFor(off, []Server{{"x", at}}); !slices.Equal(all, pool[i:i+1]) {
 			t.Errorf("For(%s): got %q, want %q", at, all, pool[i:i+1])
 		}
 		if on := SetEnabled(off, at, true); !slices.Equal(on, pool) {

@@ -70,10 +70,10 @@ type Outage struct {
 // Signs are the signs of life, by node name.
 type Signs struct {
 	// Facts has the facts of the hosts that responded.
-	Own map[string]HostFacts
+	Facts map[string]HostFacts
 	// Connectable is true if the control plane can connect to the host, and Gone if the operator has
 	// marked it as gone.
-	Heard, Gone map[string]bool
+	Connectable, Gone map[string]bool
 }
 
 // Evaluate determines the state of every node.
@@ -86,12 +86,12 @@ func Evaluate(in *inventory.Inventory, s Signs) Outage {
 	for _, n := range in.Nodes {
 		status := NodeStatus{Name: n.Name, State: s.state(n), Since: n.Since.UTC(), Released: slices.Contains(n.Taints, OutOfService), Pods: len(pods[n.Name]),
 			Address: n.Address, Zone: n.Zone(), ProviderID: n.ProviderID, Machine: n.Annotations["cluster.x-k8s.io/machine"]}
-		strays := maps.Clone(s.Own[n.Name].Pods.Value)
+		strays := maps.Clone(s.Facts[n.Name].Pods.Value)
 		for _, p := range pods[n.Name] {
 			status.Claims = append(status.Claims, p.Claims...)
 			delete(strays, p.UID)
 		}
-		status.Asked, status.Strays = s.Own[n.Name].Pods.OK, slices.Sorted(maps.Values(strays))
+		status.Asked, status.Strays = s.Facts[n.Name].Pods.OK, slices.Sorted(maps.Values(strays))
 		o.Nodes = append(o.Nodes, status)
 	}
 	down := failedTogether(in.Nodes)
@@ -106,15 +106,15 @@ func Evaluate(in *inventory.Inventory, s Signs) Outage {
 }
 
 func (s Signs) state(n inventory.Node) State {
-	facts, responded := s.Own[n.Name]
+	facts, responded := s.Facts[n.Name]
 	switch {
-	case responded && facts.Idle() == nil:
+	case responded && facts.CheckIdle() == nil:
 		return Stopped
 	case responded && !facts.ReachesAPI:
 		return CutOff
-	case n.Ready && (responded || s.Heard[n.Name]):
+	case n.Ready && (responded || s.Connectable[n.Name]):
 		return Ready
-	case responded || s.Heard[n.Name]:
+	case responded || s.Connectable[n.Name]:
 		return Unseen
 	case s.Gone[n.Name] || slices.Contains(n.Taints, OutOfService):
 		return Dead

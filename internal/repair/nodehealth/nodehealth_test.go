@@ -32,7 +32,7 @@ func TestIdleRequiresEveryCondition(t *testing.T) {
 	} {
 		o := HostFacts{Kubelet: cluster.Is("inactive"), Pods: cluster.Is(map[string]string{}), Mounted: mounts("")}
 		spoil(&o)
-		if got := (Signs{Own: map[string]HostFacts{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
+		if got := (Signs{Facts: map[string]HostFacts{"": o}}).state(inventory.Node{}); got != map[bool]State{true: Stopped, false: CutOff}[i == 0] {
 			t.Errorf("case %d, %+v: got state %s; only case 0 is stopped, the others cut off", i, o, got)
 		}
 	}

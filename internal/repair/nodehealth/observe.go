@@ -109,7 +109,7 @@ func runningPods(ctx context.Context, n cluster.Node) (map[string]string, error)
 
 // CheckIdle returns nil if the host has no running pod, no mounted volume and no active kubelet. An
 // unresponsive container runtime is an error, because containers can outlive it.
-func (o HostFacts) Idle() error {
+func (o HostFacts) CheckIdle() error {
 	switch {
 	case !o.Kubelet.OK || !o.Pods.OK || !o.Mounted.OK:
 		for _, why := range []i18n.Text{o.Kubelet.Explain(), o.Pods.Explain()} {

@@ -19,7 +19,7 @@ type Lifting struct {
 	Wave  Wave
 	Edits []edit.Edit
 	// WholeWave is true if the entire wave is lifted, and RemovesPolicy if the edits remove its admission policy.
-	Whole, Policy bool
+	WholeWave, RemovesPolicy bool
 }
 
 // Lift returns the edits that release the named waves, single objects, or "all". The notes describe
@@ -52,12 +52,12 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 			if err != nil {
 				return nil, nil, err
 			}
-			lifting.Edits, lifting.Policy = append(lifting.Edits, e), lifting.Policy || isPolicy(m)
+			lifting.Edits, lifting.RemovesPolicy = append(lifting.Edits, e), lifting.RemovesPolicy || isPolicy(m)
 		}
 		if len(lifting.Edits) == 0 {
 			continue
 		}
-		lifting.Whole = wholeWave
+		lifting.WholeWave = wholeWave
 		out = append(out, lifting)
 		if wholeWave {
 			notes = append(notes, predictEffects(in, held, now)...)

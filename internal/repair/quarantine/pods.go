@@ -32,7 +32,7 @@ func (p *proposer) gatePods(held map[Wave][]string) {
 			// The newer pod needs time to terminate, and may have written data in a newer format.
 			p.gate(Storage, restored, i18n.New("edit.gate-volume"))
 		}
-		if _, asked := p.Running[restored.Node]; restored.Once && (asked || restored.Node == "") { // known not to be running, so it would start again
+		if _, asked := p.Running[restored.Node]; restored.RunsToCompletion && (asked || restored.Node == "") { // known not to be running, so it would start again
 			p.gate(Jobs, restored, i18n.New("edit.gate-job"))
 		}
 	}

@@ -27,7 +27,7 @@ type Present struct {
 	// CA is the control plane's current CA, in PEM.
 	CA []byte `json:"ca,omitempty"`
 	// NoQuarantine disables the quarantine. The data is only adapted to the current control plane.
-	Free bool `json:"free,omitempty"`
+	NoQuarantine bool `json:"free,omitempty"`
 }
 
 // Proposal is the quarantine for one cluster's restored data.
@@ -68,7 +68,7 @@ func Propose(in *inventory.Inventory, present Present) Proposal {
 	p.removeLeases()
 	p.removeStrandedPods()
 	p.updateCA()
-	if present.Free {
+	if present.NoQuarantine {
 		return p.Proposal
 	}
 	held, adaptingEdits := accountsByWave(in), len(p.Edits)
@@ -189,7 +189,7 @@ func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 	for _, w := range p.in.Webhooks {
 		var fields []edit.Field
 		for _, h := range w.Hooks {
-			if at := "name=" + h.Name; h.Closed && h.Service != "" && !slices.ContainsFunc(p.in.Backends[h.Service], staysUp) {
+			if at := "name=" + h.Name; h.FailsClosed && h.Service != "" && !slices.ContainsFunc(p.in.Backends[h.Service], staysUp) {
 				fields = append(fields, edit.Set("Fail", "Ignore", "webhooks", at, "failurePolicy"), edit.Set(h.Timeout, 2, "webhooks", at, "timeoutSeconds"))
 			}
 		}
@@ -262,7 +262,7 @@ func (p *proposer) updateCA() {
 		}
 	}
 	for _, pod := range p.in.Pods {
-		if bound[pod.Account] && p.runningUIDs[pod.UID] && !pod.Once {
+		if bound[pod.Account] && p.runningUIDs[pod.UID] && !pod.RunsToCompletion {
 			p.Restart[pod.Node] = append(p.Restart[pod.Node], pod.ID())
 		}
 	}

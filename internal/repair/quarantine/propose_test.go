@@ -62,7 +62,7 @@ func TestWithoutSchedulingGatesTheOperatorIsWarned(t *testing.T) {
 
 func TestDisabledQuarantineOnlyRemovesLeases(t *testing.T) {
 	now := present()
-	now.Free = true
+	now.NoQuarantine = true
 	if p := Propose(restored(36).inventory(), now); p.Holds || len(p.Edits) != 1 || p.Edits[0].Object.Key() != lease {
 		t.Errorf("got %+v, want only the removal of %s", p, lease)
 	}

@@ -108,10 +108,10 @@ func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.
 		}
 	case Autoscaling:
 		for _, a := range in.Autoscalers {
-			if a.Has != a.Wants {
-				add("would.scale", a.ID(), a.Target, a.Has, a.Wants)
+			if a.CurrentReplicas != a.DesiredReplicas {
+				add("would.scale", a.ID(), a.Target, a.CurrentReplicas, a.DesiredReplicas)
 			} else if a.Refused {
-				add("would.rescale", a.Namespace, a.Name, a.Has)
+				add("would.rescale", a.Namespace, a.Name, a.CurrentReplicas)
 			}
 		}
 	case Operators:

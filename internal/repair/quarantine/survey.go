@@ -40,7 +40,7 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 	}
 	// A kube-system namespace outside /registry belongs to an API server with another --etcd-prefix.
 	otherPrefixes := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
-	unsupported := len(otherPrefixes) > 0 && !present.Free
+	unsupported := len(otherPrefixes) > 0 && !present.NoQuarantine
 	if unsupported && len(otherPrefixes) == len(prefixes) {
 		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix", strings.Join(otherPrefixes, ", "))}}, nil
 	}

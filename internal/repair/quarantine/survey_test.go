@@ -56,7 +56,7 @@ func TestSurveyWarnsOfAnotherEtcdPrefix(t *testing.T) {
 		{"/kubernetes.io/namespaces/kube-system", true, false},
 		{"/service/postgres/leader", false, false},
 	} {
-		p, err := Survey(t.Context(), Question{DB: writeDB(t, "{}", c.key), Present: Present{Free: c.free}}, false)
+		p, err := Survey(t.Context(), Question{DB: writeDB(t, "{}", c.key), Present: Present{NoQuarantine: c.free}}, false)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -162,7 +162,7 @@ func (a *API) Contents(ctx context.Context, r Ref, live map[string]any) ([]strin
 }
 
 func (a *API) namespaceContents(ctx context.Context, name string) ([]string, error) {
-	roots, err := a.Roots(ctx)
+	roots, err := a.GroupVersionPaths(ctx)
 	if err != nil {
 		return nil, err
 	}

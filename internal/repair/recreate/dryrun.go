@@ -64,7 +64,7 @@ type Tried struct {
 	Notes []i18n.Text `json:"notes,omitempty"`
 	// Differences are the changes to an existing object.
 	Differences []Difference `json:"differences,omitempty"`
-	Beneath     bool         `json:"beneath,omitempty"`
+	Dependency  bool         `json:"beneath,omitempty"`
 	// Body is the content to send.
 	Body map[string]any `json:"body,omitempty"`
 }
@@ -100,7 +100,7 @@ func (a *API) Try(ctx context.Context, q Question) (Answer, error) {
 		if err != nil {
 			return Answer{}, err
 		}
-		one.Ref, one.Beneath = o.Ref, o.Beneath
+		one.Ref, one.Dependency = o.Ref, o.Dependency
 		t.blockedClaims[o.ID()] = o.is("/PersistentVolumeClaim") && slices.Contains([]Why{WhyRefused, WhyTerminating}, one.Why)
 		out.Tried = append(out.Tried, t.volumeChanges...)
 		out.Tried = append(out.Tried, one)
@@ -215,10 +215,10 @@ func (t *dryRun) tryCreate(ctx context.Context, o Object) (Tried, error) {
 	if note, held := Suspend(Object{Ref: o.Ref, Body: out.Body}, t.goneClaimsIn(o.Namespace)); held {
 		out.Notes = append(out.Notes, note)
 	}
-	if note, managed := Managed(out.Body); managed {
+	if note, managed := GitOpsNote(out.Body); managed {
 		out.Notes = append(out.Notes, note)
 	}
-	if o.Beneath && o.ClusterBinding() {
+	if o.Dependency && o.IsClusterBinding() {
 		out.Notes = append(out.Notes, i18n.New("undelete.note.rights", edit.Text(o.Body, "roleRef", "name")))
 	}
 	if isDefaultAccount(o) { // the control plane may create it first
@@ -383,7 +383,7 @@ func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (
 	case len(out.Differences) == 0:
 		out.Why = WhySame
 		return out, nil
-	case t.Conflict == Skip, o.Beneath:
+	case t.Conflict == Skip, o.Dependency:
 		out.Why = WhyExists
 		return out, nil
 	}
@@ -408,7 +408,7 @@ func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (
 	if out.Differences = Differences(o.Ref, live, after); len(out.Differences) == 0 {
 		return Tried{Why: WhySame}, nil
 	}
-	if note, managed := Managed(live); managed {
+	if note, managed := GitOpsNote(live); managed {
 		out.Notes = append(out.Notes, note)
 	}
 	return out, nil

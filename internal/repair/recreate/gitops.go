@@ -9,7 +9,7 @@ import (
 
 // GitOpsNote returns a note if a GitOps tool manages the object. Such a tool deletes the object again
 // unless it is also in the tool's source repository.
-func Managed(body map[string]any) (i18n.Text, bool) {
+func GitOpsNote(body map[string]any) (i18n.Text, bool) {
 	mark := func(name string) string {
 		return cmp.Or(edit.Text(body, "metadata", "annotations", name), edit.Text(body, "metadata", "labels", name))
 	}

@@ -96,6 +96,6 @@ func templateClaims(o Object) []Need {
 
 // SurvivesDeletion is false for a PersistentVolume whose disk is deleted along with it, and true for every
 // other object.
-func Lasting(o Object) bool {
+func SurvivesDeletion(o Object) bool {
 	return !o.is("/PersistentVolume") || edit.Text(o.Body, "spec", "persistentVolumeReclaimPolicy") == "Retain"
 }

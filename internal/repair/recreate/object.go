@@ -77,8 +77,8 @@ type Object struct {
 	Body map[string]any `json:"body"`
 	// Named is true if the object was requested by name. Dependency is true if it was not requested,
 	// but a requested object depends on it.
-	Named   bool `json:"named,omitempty"`
-	Beneath bool `json:"beneath,omitempty"`
+	Named      bool `json:"named,omitempty"`
+	Dependency bool `json:"beneath,omitempty"`
 }
 
 // drop removes a field, and any parent that becomes empty.

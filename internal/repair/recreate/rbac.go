@@ -9,7 +9,7 @@ import (
 const rbac = "rbac.authorization.k8s.io"
 
 // IsClusterBinding reports whether r is a ClusterRoleBinding.
-func (r Ref) ClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
+func (r Ref) IsClusterBinding() bool { return r.is(rbac + "/ClusterRoleBinding") }
 
 // GrantsOnlyTo reports whether all subjects of a binding are service accounts in one namespace. Such
 // a binding belongs to that namespace, even if it is cluster-scoped.
@@ -22,7 +22,7 @@ func GrantsOnlyTo(binding Object, namespace string) bool {
 
 // grantedRole returns the role that a binding grants, or nil for other objects.
 func grantedRole(o Object) []Need {
-	if !o.ClusterBinding() && !o.is(rbac+"/RoleBinding") {
+	if !o.IsClusterBinding() && !o.is(rbac+"/RoleBinding") {
 		return nil
 	}
 	n := Need{Group: rbac, Kind: edit.Text(o.Body, "roleRef", "kind"), Name: edit.Text(o.Body, "roleRef", "name")}

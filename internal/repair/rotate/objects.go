@@ -18,7 +18,7 @@ import (
 // and, if withRootCA is true, kube-root-ca.crt, which the controller manager would only update later.
 // Webhooks get the new CAs in addition to the old ones, which signed their serving certificates.
 func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, withRootCA bool) (out []edit.Edit) {
-	for _, t := range in.Trust {
+	for _, t := range in.CAConfigMaps {
 		if now := string(swapEmbedded(Swap([]byte(t.Text), old, with), old, with)); now != t.Text && (withRootCA || t.Name == "cluster-info") {
 			out = append(out, edit.Edit{Op: edit.Change, Object: t.Ref, Why: i18n.New("edit.trust"), Fields: []edit.Field{edit.Set(t.Text, now, "data", t.Field)}})
 		}
@@ -45,7 +45,7 @@ func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, withRo
 
 // Outdated returns the CAs in the cluster's data if none of them is in the current bundle.
 func Outdated(in *inventory.Inventory, today []byte) []*x509.Certificate {
-	for _, t := range in.Trust {
+	for _, t := range in.CAConfigMaps {
 		stored, current := parseCAs([]byte(t.Text)), parseCAs(today)
 		if t.Namespace == "kube-system" && len(current) > 0 && !slices.ContainsFunc(stored, func(c *x509.Certificate) bool { return containsCA(current, c) }) {
 			return stored

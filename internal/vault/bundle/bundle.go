@@ -88,7 +88,7 @@ const Format = 1
 
 // WithoutAbsent drops the notes about paths that are allowed to be missing: those listed in absent,
 // and everything under them.
-func Absent(notes []Note, absent []string) []Note {
+func WithoutAbsent(notes []Note, absent []string) []Note {
 	mayBeAbsent := func(p string) bool {
 		return slices.ContainsFunc(absent, func(a string) bool { return p == a || strings.HasPrefix(p, strings.TrimSuffix(a, "/")+"/") })
 	}

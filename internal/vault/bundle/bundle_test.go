@@ -262,7 +262,7 @@ func TestCollectAndCheck(t *testing.T) {
 		d.Sealed = nil
 		p.want(b, d, "bundle-authority-key /etc/kubernetes/pki/ca.key", "bundle-file /srv/keys/enc.conf",
 			"bundle-encryption-key k1", "bundle-encryption-key k2", "bundle-encryption-key k3")
-		if left := codes(bundle.Absent(bundle.Check(b, bundle.Data{}), []string{"/srv/keys", "/etc/kubernetes/pki/ca.key"})); len(left) != 0 {
+		if left := codes(bundle.WithoutAbsent(bundle.Check(b, bundle.Data{}), []string{"/srv/keys", "/etc/kubernetes/pki/ca.key"})); len(left) != 0 {
 			t.Errorf("got notes %q, want none after Absent", left)
 		}
 		p.authority("/etc/kubernetes/pki/ca", "kubernetes")

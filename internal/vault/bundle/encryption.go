@@ -25,7 +25,7 @@ func (b Bundle) readEncryption() (keys kube.Encryption, bad []Note) {
 		for _, name := range one.Invalid {
 			bad = append(bad, note(BadEncryption, "host", f.host, "path", f.Path, "why", "the secret of key "+name+" is not valid base64"))
 		}
-		keys = keys.With(one)
+		keys = keys.Merge(one)
 	}
 	return keys, bad
 }

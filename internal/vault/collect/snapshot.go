@@ -21,7 +21,7 @@ import (
 )
 
 // SnapshotInfo describes a snapshot after it has been streamed.
-type Made struct {
+type SnapshotInfo struct {
 	Bytes          int64           `json:"bytes"`
 	Revision       int64           `json:"revision,omitempty"` // a lower bound; set only for a running member
 	StorageVersion string          `json:"storageVersion,omitempty"`
@@ -30,25 +30,25 @@ type Made struct {
 }
 
 // Snapshot streams a snapshot of a running member to w.
-func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Writer) (Made, error) {
+func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Writer) (SnapshotInfo, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
-		return Made{}, err
+		return SnapshotInfo{}, err
 	}
 	defer c.Close()
 	status, err := c.Status(ctx)
 	if err != nil {
-		return Made{}, err
+		return SnapshotInfo{}, err
 	}
 	n, version, err := c.StreamSnapshot(ctx, w, nil)
-	return Made{Bytes: n, Revision: status.Revision, StorageVersion: version}, err
+	return SnapshotInfo{Bytes: n, Revision: status.Revision, StorageVersion: version}, err
 }
 
 // Salvage builds a snapshot from a stopped member's files in a temporary directory and streams it
 // to w. The member's files are only read. If wal is not empty, it is a local directory with another
 // member's WAL, which is used instead of the member's own. If NewLentDir created that name, the
 // directory is removed afterwards.
-func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal string, w io.Writer) (info Made, err error) {
+func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal string, w io.Writer) (info SnapshotInfo, err error) {
 	m, ok := cfg.Member(member)
 	h, hostOK := cfg.Host(hostName)
 	if !ok || !hostOK {
@@ -88,7 +88,7 @@ func Salvage(ctx context.Context, cfg cluster.Config, hostName, member, wal stri
 const lentPrefix = "lent-"
 
 // NewLentDir returns a new path in a host's state directory for files copied from another host.
-func Lent(state string) string { return filepath.Join(state, lentPrefix+rand.Text()) }
+func NewLentDir(state string) string { return filepath.Join(state, lentPrefix+rand.Text()) }
 
 // removeLent removes dir if NewLentDir named it, and any other such directory that is over a day old.
 func removeLent(state, dir string) error {

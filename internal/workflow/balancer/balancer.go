@@ -43,7 +43,7 @@ func Pools(ctx context.Context, fleet *rpc.Fleet) (plan.Pools, error) {
 		if err != nil {
 			return nil, i18n.Errorf("read the load balancer's pool: %w", err)
 		}
-		if next := haproxy.For(current.Servers, want); !slices.Equal(current.Servers, next) {
+		if next := haproxy.PoolFor(current.Servers, want); !slices.Equal(current.Servers, next) {
 			pools[h.Name] = action.SetPool{From: current.Servers, To: next}
 		}
 	}

@@ -27,7 +27,7 @@ type served struct {
 	Custom bool // defined by a CRD
 	// NeedsConversionWebhook is true if objects are returned in their storage version, because only the cluster's
 	// conversion webhook could convert them.
-	Fixed bool
+	NeedsConversionWebhook bool
 }
 
 func (s served) kind() schema.GroupVersionKind {
@@ -182,7 +182,7 @@ func (c *catalog) addCustom(d crd) {
 		if d.namespaced {
 			scope = apidiscoveryv2.ScopeNamespace
 		}
-		c.add(served{Resource: r, Version: v.name, Table: v.table, Fields: v.fields, Custom: true, Fixed: d.webhook}, apidiscoveryv2.APIResourceDiscovery{
+		c.add(served{Resource: r, Version: v.name, Table: v.table, Fields: v.fields, Custom: true, NeedsConversionWebhook: d.webhook}, apidiscoveryv2.APIResourceDiscovery{
 			Resource: d.names.Plural, SingularResource: d.names.Singular, ShortNames: d.names.ShortNames, Categories: d.names.Categories, Scope: scope,
 			ResponseKind: &metav1.GroupVersionKind{Group: d.group, Version: v.name, Kind: d.names.Kind}})
 	}

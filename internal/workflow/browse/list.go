@@ -71,7 +71,7 @@ func (s *Server) servedObject(q request, o objects.Object) runtime.Object {
 	if err == nil {
 		var obj runtime.Object
 		if obj, err = api.Decode(o.Stored, o.Modified); err == nil {
-			if !q.Fixed {
+			if !q.NeedsConversionWebhook {
 				obj, _ = api.Convert(obj, q.kind())
 			}
 			return obj

@@ -46,7 +46,7 @@ func planRenewsFile(p plan.Plan, host, path string) bool {
 func FetchCertificateCommand(p plan.Plan, host string) string {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.IssueCertificates)
-		if !ok || a.For != host || len(a.Files) == 0 || a.Files[0].As == "" {
+		if !ok || a.For != host || len(a.Files) == 0 || a.Files[0].CommonName == "" {
 			continue
 		}
 		from, _ := p.Config.Host(s.Host)

@@ -53,7 +53,7 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	}
 	fleet.Validity(ctx, reports)
 	decision := certs.Decide(reports, within)
-	for _, r := range decision.Left {
+	for _, r := range decision.Skipped {
 		w.Progress.Print("%s", r.Text())
 	}
 	if err := renewalRefusal(decision, now.Diagnosis); err != nil {
@@ -66,7 +66,7 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	}
 	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, mode, caseName)
 	if errors.Is(err, plan.ErrNothingToDo) {
-		return p, noneDue(unseen, len(decision.Left))
+		return p, noneDue(unseen, len(decision.Skipped))
 	}
 	return p, err
 }
@@ -126,7 +126,7 @@ func completeTasks(cfg cluster.Config, reports []certs.HostReport, now diagnose.
 		if m.List == nil || mode == plan.RestartNone {
 			continue
 		}
-		programs := m.Restart()
+		programs := m.ProgramsToRestart()
 		due := slices.ContainsFunc(tasks, func(t certs.Task) bool { return t.Host == m.Host })
 		if due && mode == plan.RestartAll && etcdDownButIntact(cfg, m, now) {
 			programs = append(programs, "etcd")

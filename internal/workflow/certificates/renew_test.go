@@ -37,7 +37,7 @@ func TestCompleteTasks(t *testing.T) {
 		}
 	}
 	// A component that still serves an old certificate is restarted, even if no certificate is due.
-	silent.Ports = []certs.Port{{Program: "kube-scheduler", File: "/x", Former: true}}
+	silent.Ports = []certs.Port{{Program: "kube-scheduler", File: "/x", Outdated: true}}
 	if tasks := completeTasks(cfg, []certs.HostReport{heard, silent}, diagnose.Diagnosis{}, nil, plan.RestartRolling); len(tasks) != 1 || !slices.Equal(tasks[0].Restart, []string{"kube-scheduler"}) {
 		t.Errorf("old certificate: got tasks %+v, want a restart of kube-scheduler", tasks)
 	}
@@ -65,8 +65,8 @@ func TestRenewalRestartsAndRefusals(t *testing.T) {
 func TestFetchCertificateCommand(t *testing.T) {
 	cfg := cluster.Config{Hosts: []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH, Address: "ops@10.0.0.11"}, {Name: "w-1"}}}
 	cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", API: "https://10.0.0.11:6443"}, {Host: "w-1"}}
-	file := certs.Renewal{Path: "/var/lib/kubelet/pki/kubelet-client-current.pem", As: "system:node:w-1"}
-	p, err := plan.RenewCertificates(cfg, []certs.Task{{Host: "w-1", From: "cp-1", Unseen: true, Files: []certs.Renewal{file}}}, []string{"cp-1"}, plan.RestartRolling, "case-1")
+	file := certs.Renewal{Path: "/var/lib/kubelet/pki/kubelet-client-current.pem", CommonName: "system:node:w-1"}
+	p, err := plan.RenewCertificates(cfg, []certs.Task{{Host: "w-1", From: "cp-1", Unreachable: true, Files: []certs.Renewal{file}}}, []string{"cp-1"}, plan.RestartRolling, "case-1")
 	if err != nil {
 		t.Fatal(err)
 	}

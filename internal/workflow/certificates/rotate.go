@@ -54,7 +54,7 @@ func PlanRotation(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o
 	if o.Completes {
 		phase = complete
 	}
-	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, Completes: o.Completes}
+	r = plan.Rekeying{Config: fleet.Config, Case: caseName, Through: h.Name, SecondHalf: o.Completes}
 	r.ChecksKubelets = slices.ContainsFunc(all, func(m *rotate.HostFiles) bool { return m.ChecksKubelets })
 	r.Change, err = phase(all, time.Now())
 	if left := minWait - time.Since(r.Since); err == nil && left > 0 && !o.Early {
@@ -130,7 +130,7 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 	if err != nil {
 		return p, r, err
 	}
-	if r.Bare, err = hostsWithoutKeys(ctx, fleet, all, from != nil); err != nil {
+	if r.HostsWithoutData, err = hostsWithoutKeys(ctx, fleet, all, from != nil); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	in := inventory.New()
@@ -139,18 +139,18 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 			return p, r, err
 		}
 	}
-	if len(r.Bare) == 0 {
+	if len(r.HostsWithoutData) == 0 {
 		r.Restarts = restartMode(nil, workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone).Diagnosis)
 	} else if len(in.Kubeadm) < 2 {
 		return p, r, i18n.Errorf("cannot generate the control plane files: the ConfigMaps kubeadm-config and kubelet-config are missing or unreadable in this data")
-	} else if all, err = collectKeys(ctx, fleet, r.Bare, strings.Join(in.Kubeadm, "\n---\n")); err != nil {
+	} else if all, err = collectKeys(ctx, fleet, r.HostsWithoutData, strings.Join(in.Kubeadm, "\n---\n")); err != nil {
 		return p, r, err
 	}
-	if r.Change, err = rotate.Replace(all, r.Bare, time.Now()); err != nil {
+	if r.Change, err = rotate.Replace(all, r.HostsWithoutData, time.Now()); err != nil {
 		return p, r, i18n.Errorf("%w: %w", plan.ErrRefused, err)
 	}
 	r.Edits = rotate.Edits(in, r.Old, r.Bundle, false)
-	if len(r.Bare) > 0 {
+	if len(r.HostsWithoutData) > 0 {
 		r.Warnings = append(r.Warnings, rotate.InvalidatedSecrets(in)...)
 	}
 	p, err = plan.NewCA(r)

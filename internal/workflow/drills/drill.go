@@ -75,7 +75,7 @@ func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c b
 	listedAt := time.Now()
 	if err == nil {
 		log.Remark = out.Print
-		log.From(c.ID)
+		log.OnlyBackup(c.ID)
 		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfRange) {
 			out.Print("%s", i18n.New("drill.no-log"))
 			return ""

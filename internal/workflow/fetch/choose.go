@@ -48,7 +48,7 @@ type Choice struct {
 
 // Choose returns the selected backup. It fails if the choice is ambiguous between clusters.
 func Choose(ctx context.Context, out progress.Reporter, v *backup.Vault, want Choice) (backup.Candidate, error) {
-	all, foreign, cat, err := v.Named(ctx, want.Name, want.Of, time.Now())
+	all, foreign, cat, err := v.CandidatesWithID(ctx, want.Name, want.Of, time.Now())
 	if err != nil {
 		return backup.Candidate{}, err
 	}
@@ -58,7 +58,7 @@ func Choose(ctx context.Context, out progress.Reporter, v *backup.Vault, want Ch
 		}
 	}
 	if want.Name == "" {
-		if all, err = backup.Own(preferName(all, want.Of.Name)); err != nil {
+		if all, err = backup.ExcludeOtherClusters(preferName(all, want.Of.Name)); err != nil {
 			return backup.Candidate{}, err
 		}
 	}
@@ -81,7 +81,7 @@ func Choose(ctx context.Context, out progress.Reporter, v *backup.Vault, want Ch
 			return c, i18n.WithHint(i18n.Errorf("backup %s is on removable media that are not inserted: %v", c.ID, c.Away), "insert one of them")
 		}
 	}
-	if down, _ := backup.Down(cat); len(down) > 0 && want.Name != "" {
+	if down, _ := backup.DownTargets(cat); len(down) > 0 && want.Name != "" {
 		return backup.Candidate{}, i18n.WithHint(i18n.Errorf("%w %q on the targets that responded", ErrNoBackup, want.Name), "`salvor vault ls` lists the backups and any problems")
 	}
 	_, err = Pick(vault.Catalogue{}, want.Name) // for its ErrNoBackup message
@@ -122,7 +122,7 @@ func BackupsOf(ctx context.Context, v *backup.Vault, of catalog.Cluster) ([]back
 	if err != nil {
 		return nil, err
 	}
-	return backup.Own(slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }))
+	return backup.ExcludeOtherClusters(slices.DeleteFunc(all, func(c backup.Candidate) bool { return c.Cluster.Name != of.Name }))
 }
 
 // Advise adds a hint to an error from fetching a backup.

@@ -60,7 +60,7 @@ func (t *Transfer) Expect(c backup.Candidate) {
 }
 
 // AddBytes counts transferred bytes. It is meant for backup.Options.Progress.
-func (t *Transfer) Moved(_, object string, n int64) {
+func (t *Transfer) AddBytes(_, object string, n int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.Show == nil || t.total == 0 || !strings.Contains(object, "/"+backup.SnapshotPart) {

@@ -55,7 +55,7 @@ func Observe(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Obser
 func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodehealth.Signs {
 	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
 	defer cancel()
-	s := nodehealth.Signs{Own: map[string]nodehealth.HostFacts{}, Heard: map[string]bool{}, Gone: map[string]bool{}}
+	s := nodehealth.Signs{Facts: map[string]nodehealth.HostFacts{}, Connectable: map[string]bool{}, Gone: map[string]bool{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, h := range fleet.Hosts() {
@@ -67,9 +67,9 @@ func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodeh
 			own, err := h.LocalNodeStatus(ctx, fleet.Config, n)
 			mu.Lock()
 			defer mu.Unlock()
-			s.Gone[n.NodeName()], s.Heard[n.NodeName()] = h.Gone, h.Spoke()
+			s.Gone[n.NodeName()], s.Connectable[n.NodeName()] = h.Gone, h.Spoke()
 			if err == nil {
-				s.Own[n.NodeName()] = own
+				s.Facts[n.NodeName()] = own
 			}
 		})
 	}
@@ -82,23 +82,23 @@ func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodeh
 func (n Observation) markResponsive(ctx context.Context, fleet *rpc.Fleet) {
 	for _, l := range n.objects.Leases {
 		if l.Namespace == "kube-node-lease" && time.Since(l.Renewed).Abs() < 15*time.Second {
-			n.signs.Heard[l.Name] = true
+			n.signs.Connectable[l.Name] = true
 		}
 	}
 	quiet := map[string]string{}
 	for _, node := range n.objects.Nodes {
-		if !n.signs.Heard[node.Name] {
+		if !n.signs.Connectable[node.Name] {
 			quiet[node.Name] = node.Kubelet
 		}
 	}
 	for _, server := range fleet.Config.APIServers() {
-		if _, answers := n.signs.Own[server.NodeName()]; !answers {
+		if _, answers := n.signs.Facts[server.NodeName()]; !answers {
 			continue
 		}
 		h, _ := fleet.Host(server.Host) // it has just responded
 		if heard, err := h.Reachable(ctx, fleet.Config, quiet); err == nil {
 			for name := range heard {
-				n.signs.Heard[name] = true
+				n.signs.Connectable[name] = true
 			}
 			return
 		}
@@ -106,7 +106,7 @@ func (n Observation) markResponsive(ctx context.Context, fleet *rpc.Fleet) {
 }
 
 // DescribeFailed observes all nodes and describes the named one.
-func Down(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name string) (plan.FailedNode, Observation, error) {
+func DescribeFailed(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name string) (plan.FailedNode, Observation, error) {
 	all, err := Observe(ctx, w, fleet)
 	if err != nil {
 		return plan.FailedNode{}, all, err
@@ -132,7 +132,7 @@ func Down(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name stri
 // PlanRelease plans the release of a failed node's pods and volumes. If many nodes failed together,
 // the plan first suspends evictions from the others.
 func PlanRelease(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, name string, gone bool, caseName string) (plan.Plan, error) {
-	d, all, err := Down(ctx, w, fleet, name)
+	d, all, err := DescribeFailed(ctx, w, fleet, name)
 	if err != nil {
 		return plan.Plan{}, err
 	}

@@ -50,7 +50,7 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()+5*time.Second)
 	defer cancel()
 	var wg sync.WaitGroup
-	wg.Go(func() { s.Boots = nodes.Boots(ctx, fleet) })
+	wg.Go(func() { s.BootSessions = nodes.Boots(ctx, fleet) })
 	wg.Go(func() { expiring = expiringBefore(fleet.Certificates(ctx, w.ObserveTimeout()), o.Until) })
 	wg.Go(func() {
 		if h, err := fleet.API(ctx); err == nil {
@@ -66,7 +66,7 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	for _, h := range hosts {
 		n, _ := cfg.Node(h)
 		nodes = append(nodes, n.NodeName())
-		if s.Boots[h].Boot == "" {
+		if s.BootSessions[h].Boot == "" {
 			objections = append(objections, i18n.New("power.away", h))
 		}
 	}
@@ -117,21 +117,21 @@ func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, systemNamespace
 			systemNamespaces, s.Notes = append(systemNamespaces, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts")}
 		}
 	}
-	s.Stateful, s.System, s.Ready = map[string][]string{}, map[string][]string{}, map[string][]string{}
+	s.StatefulPods, s.SystemPods, s.ReadyPods = map[string][]string{}, map[string][]string{}, map[string][]string{}
 	var wontRestart []i18n.Text
 	for _, p := range pods {
 		switch {
 		case !slices.Contains(nodes, p.Node):
 			continue
 		case slices.Contains(systemNamespaces, p.Namespace), strings.HasPrefix(p.Controller, "DaemonSet/"):
-			s.System[p.Node] = append(s.System[p.Node], p.UID)
+			s.SystemPods[p.Node] = append(s.SystemPods[p.Node], p.UID)
 		case len(p.Claims) > 0, strings.HasPrefix(p.Controller, "StatefulSet/"):
-			s.Stateful[p.Node] = append(s.Stateful[p.Node], p.UID)
+			s.StatefulPods[p.Node] = append(s.StatefulPods[p.Node], p.UID)
 		}
-		if p.Once && p.Phase == "Running" {
+		if p.RunsToCompletion && p.Phase == "Running" {
 			wontRestart = append(wontRestart, i18n.New("warning.power-once", p.Namespace+"/"+p.Name))
 		} else if p.Ready && !strings.HasPrefix(p.Controller, "Node/") {
-			s.Ready[p.Node] = append(s.Ready[p.Node], p.UID)
+			s.ReadyPods[p.Node] = append(s.ReadyPods[p.Node], p.UID)
 		}
 	}
 	s.Notes = append(s.Notes, workflow.LimitNotes(wontRestart)...)
@@ -150,7 +150,7 @@ func PlanOff(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o Stop
 		objections = append(objections, i18n.New("audit.no-vault"))
 	}
 	switch {
-	case len(s.Boots) == 0:
+	case len(s.BootSessions) == 0:
 		return plan.Plan{}, i18n.Errorf("%w: no host responded", workflow.ErrUnobserved)
 	case len(objections) > 0 && !o.Force:
 		return plan.Plan{}, i18n.WithHint(workflow.Refuse(objections), "pass --force to stop the cluster anyway")

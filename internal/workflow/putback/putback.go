@@ -69,7 +69,7 @@ type Request struct {
 // that is refused, cannot receive its files or fails a step is not an error: its line has the
 // reason.
 func Run(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, r Request) (workflow.Result, error) {
-	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, Refills(r.Lines, r.Replace), r.Name) }
+	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, FilesByHost(r.Lines, r.Replace), r.Name) }
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name
 		Inspect(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)
@@ -164,13 +164,13 @@ func toBeWritten(s hostfiles.State, replace []string) bool {
 }
 
 // FilesByHost returns what is to be written to each host that may get its files.
-func Refills(lines []*Line, replace []string) []plan.HostFiles {
+func FilesByHost(lines []*Line, replace []string) []plan.HostFiles {
 	var all []plan.HostFiles
 	for _, l := range lines {
 		if l.Why != "" || !l.Changes(replace) {
 			continue
 		}
-		r := plan.HostFiles{Host: l.Host, Kubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
+		r := plan.HostFiles{Host: l.Host, HasKubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
 		for _, f := range l.filesToWrite(replace) {
 			e := hostfiles.EntryOf(f)
 			e.Replace = hostfiles.Covered(f.Path, replace)

@@ -32,7 +32,7 @@ func Audit(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (audit.A
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		s.Certificates, s.Machines = fleet.Certificates(asking, workflow.DefaultTimeout), fleet.Audit(asking)
+		s.Certificates, s.Hosts = fleet.Certificates(asking, workflow.DefaultTimeout), fleet.Audit(asking)
 	})
 	wg.Go(func() { s.Objects = cluster.From(w.Inventory(asking, fleet.Config)) })
 	wg.Go(func() { s.Backups = cluster.From(auditVault(asking, w, fleet.Config)) })

@@ -35,7 +35,7 @@ func Golden(ctx context.Context, fleet *rpc.Fleet, to string) error {
 	var exported audit.OfflineSet
 	var sums []byte
 	for _, name := range []string{audit.ImagesFile, audit.ProgramsFile} {
-		stream, err := h.Golden(ctx, fleet.Config, name)
+		stream, err := h.OfflineSetFile(ctx, fleet.Config, name)
 		if err != nil {
 			return err
 		}

@@ -34,7 +34,7 @@ func (s *Standby) Ready(ctx context.Context) (Status, error) {
 	if err != nil || len(now.Obstacles) > 0 {
 		return now, cmp.Or(err, workflow.Refuse(now.Obstacles))
 	}
-	fleet, err := s.w.Fleet(s.Joined())
+	fleet, err := s.w.Fleet(s.JoinedConfig())
 	if err != nil {
 		return now, err
 	}
@@ -66,7 +66,7 @@ func (s *Standby) tryRefresh(ctx context.Context) {
 
 // JoinedConfig returns the standby's configuration plus the primary's load balancers and workers. They are
 // added only if Salvor manages a load balancer that can redirect the workers.
-func (s *Standby) Joined() cluster.Config {
+func (s *Standby) JoinedConfig() cluster.Config {
 	cfg, primary := s.Own, s.Primary
 	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), primary.Balancer
 	cfg.Balancer.Hosts = nil

@@ -49,7 +49,7 @@ func (m *SelectionError) suggest(similar []string) *SelectionError {
 // skipped.
 type Picked struct {
 	Objects []recreate.Object
-	Left    []recreate.Tried
+	Skipped []recreate.Tried
 
 	// named are the objects that were requested as KIND/NAME.
 	named map[recreate.Need]bool
@@ -232,14 +232,14 @@ func (c *choice) take(o Decoded, named, dependency bool) {
 		return
 	}
 	c.taken[o.ID()], c.out.named[o.ID()] = true, named
-	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Beneath: dependency}
+	r := recreate.Object{Ref: o.Ref, Body: o.Body, Named: named, Dependency: dependency}
 	why, detail := recreate.WhyUnreadable, o.Unreadable
 	if detail.IsZero() {
 		why = recreate.SkipReason(r, c.wanted.WithChildren)
 	}
 	if why != "" {
 		if !dependency {
-			c.out.Left = append(c.out.Left, recreate.Tried{Ref: o.Ref, Why: why, Detail: detail.String(), DetailText: detail})
+			c.out.Skipped = append(c.out.Skipped, recreate.Tried{Ref: o.Ref, Why: why, Detail: detail.String(), DetailText: detail})
 		}
 		return
 	}
@@ -255,7 +255,7 @@ func (c *choice) addClusterBindings(ctx context.Context) error {
 		return nil
 	}
 	for _, e := range c.pool.entries {
-		if !e.ClusterBinding() {
+		if !e.IsClusterBinding() {
 			continue
 		}
 		o, err := c.pool.get(ctx, e)
@@ -287,7 +287,7 @@ func (c *choice) addDependencies(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if o.Unreadable.IsZero() && !recreate.Lasting(o.Object) {
+		if o.Unreadable.IsZero() && !recreate.SurvivesDeletion(o.Object) {
 			c.taken[n] = true // its disk was deleted along with it
 			continue
 		}

@@ -68,7 +68,7 @@ func TestPick(t *testing.T) {
 		for _, o := range got.Objects {
 			names = append(names, o.String())
 		}
-		for _, l := range got.Left {
+		for _, l := range got.Skipped {
 			left = append(left, l.String())
 		}
 		if d := cmp.Diff([]string{x.want, x.left}, []string{strings.Join(names, ", "), strings.Join(left, ", ")}); d != "" {

@@ -19,7 +19,7 @@ type Preview struct {
 	Host string
 	// Changes are the objects to write, in order. Skipped are the objects that are skipped.
 	Changes []recreate.Tried
-	Left    []recreate.Tried
+	Skipped []recreate.Tried
 
 	// omitted are the objects in Skipped that make the result incomplete.
 	omitted []string
@@ -28,7 +28,7 @@ type Preview struct {
 // NoChangesError returns the error for a preview without changes. It is nil if every object already
 // exists unchanged.
 func (p Preview) NoChangesError() error {
-	for _, t := range p.Left {
+	for _, t := range p.Skipped {
 		if t.Why != recreate.WhySame {
 			return i18n.Errorf("%w: none of the objects can be restored", plan.ErrRefused)
 		}
@@ -94,16 +94,16 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 
 // preview sorts the results of a dry run into changes and objects that are left alone.
 func preview(host string, p Picked, tried []recreate.Tried) Preview {
-	out := Preview{Host: host, Left: slices.Clone(p.Left)}
+	out := Preview{Host: host, Skipped: slices.Clone(p.Skipped)}
 	for _, t := range tried {
 		switch {
 		case t.Change != "":
 			out.Changes = append(out.Changes, t)
-		case !t.Beneath || t.Why != recreate.WhySame && t.Why != recreate.WhyExists: // a dependency that exists is not reported
-			out.Left = append(out.Left, t)
+		case !t.Dependency || t.Why != recreate.WhySame && t.Why != recreate.WhyExists: // a dependency that exists is not reported
+			out.Skipped = append(out.Skipped, t)
 		}
 	}
-	for _, t := range out.Left {
+	for _, t := range out.Skipped {
 		if makesIncomplete(t.Why, p.named[t.ID()]) {
 			out.omitted = append(out.omitted, t.String())
 		}

@@ -37,7 +37,7 @@ type Recent struct {
 	// Audited is true if an audit log was read.
 	Audited bool
 	// AuditErrors has an error for each host whose audit log could not be read.
-	Unasked []i18n.Text
+	AuditErrors []i18n.Text
 
 	clock deletions.Clock
 }
@@ -122,14 +122,14 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				r.Unasked = append(r.Unasked, i18n.Textf("%s: %s", n.Host, err))
+				r.AuditErrors = append(r.AuditErrors, i18n.Textf("%s: %s", n.Host, err))
 			}
 			r.Audited = r.Audited || audit.Log != "" && err == nil
 			requests = append(requests, audit.List...)
 		})
 	}
 	wg.Wait()
-	slices.SortFunc(r.Unasked, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
+	slices.SortFunc(r.AuditErrors, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	slices.SortFunc(requests, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
 	for i := range r.Deleted {
 		r.Deleted[i].By = requestFor(requests, r.Deleted[i])
@@ -151,6 +151,6 @@ func requestFor(requests []deletions.Request, d Deleted) *deletions.Request {
 
 // SkippedByDefault reports whether undelete leaves the object alone by default, mostly because a
 // controller recreates it.
-func (d Deleted) Child() bool {
+func (d Deleted) SkippedByDefault() bool {
 	return d.Unreadable.IsZero() && recreate.SkipReason(d.Object, false) != ""
 }

@@ -139,7 +139,7 @@ func checkTask(level datadir.Level) func(context.Context, []string) (string, err
 	return func(ctx context.Context, a []string) (string, error) {
 		r, err := datadir.Check(ctx, a[0], datadir.CheckOptions{Level: level, Scratch: filepath.Dir(a[0]), Decode: decode})
 		if err == nil && !r.Passed {
-			err = fmt.Errorf("check failed: %+v", r.Rungs)
+			err = fmt.Errorf("check failed: %+v", r.Levels)
 		}
 		return fmt.Sprintf("%d revisions, %d live keys", r.Records, r.Keys), err
 	}

@@ -70,7 +70,7 @@ func planCanary(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	return plan.Canary(r.Fleet.Config, h.Name, r.Name)
+	return plan.Canary(r.Fleet.Config, h.Name, r.CaseName)
 }
 
 func verifyCase(ctx context.Context, sess *session.Session, name string) error {

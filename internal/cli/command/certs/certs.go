@@ -133,7 +133,7 @@ func summarizeCerts(hosts []certs.HostReport, within time.Duration) Summary {
 			}
 			continue
 		}
-		s.Restart += len(m.Restart())
+		s.Restart += len(m.ProgramsToRestart())
 		for _, u := range m.Unread {
 			if u.Denied {
 				s.Unseen++

@@ -41,7 +41,7 @@ func TestCertsExitError(t *testing.T) {
 		"expires soon":  {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, 2*day)}}}, exit.ErrFindings},
 		"expired":       {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(-day, -time.Hour)}}}, exit.ErrFindings},
 		"from tomorrow": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good, cert(day, 10*day)}}}, exit.ErrFindings},
-		"not loaded": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Ports: []certs.Port{{Program: "kubelet", File: "/x", Former: true}}}},
+		"not loaded": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Ports: []certs.Port{{Program: "kubelet", File: "/x", Outdated: true}}}},
 			exit.ErrFindings},
 		"a file is gone": {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y"}}}}, exit.ErrFindings},
 		"not root":       {certs.HostReport{List: &certs.List{At: now, Certificates: []certs.Certificate{good}, Unread: []certs.Unread{{Path: "/y", Denied: true}}}}, workflow.ErrUnobserved},

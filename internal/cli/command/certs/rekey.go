@@ -36,7 +36,7 @@ func rotateCommand(sess *session.Session, o certificates.Rotation, c *cobra.Comm
 	c.Flags().BoolVar(&o.Early, "now", false, "complete without the waiting period, for example if the old key was stolen")
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		o.Completes = r.Args[0] == "complete"
-		p, r.Files, err = certificates.PlanRotation(ctx, r.Workflow, r.Fleet, o, r.Name)
+		p, r.Files, err = certificates.PlanRotation(ctx, r.Workflow, r.Fleet, o, r.CaseName)
 		return p, err
 	})
 }
@@ -68,7 +68,7 @@ new CA.
 			}
 			defer data.Close()
 		}
-		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.Name)
+		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.CaseName)
 		return p, err
 	})
 }

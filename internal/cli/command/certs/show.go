@@ -107,7 +107,7 @@ func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, un
 		for _, u := range m.Unread {
 			unread = append(unread, ui.Sprintf("%s: %s: %s", m.Host, u.Path, u.Explain()))
 		}
-		for _, p := range m.Restart() {
+		for _, p := range m.ProgramsToRestart() {
 			restart = append(restart, ui.Message("certs.restart", m.Host, p))
 		}
 		switch d := time.Duration(m.Behind); {

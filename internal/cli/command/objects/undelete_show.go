@@ -62,7 +62,7 @@ func listDeleted(ctx context.Context, sess *session.Session, opts undeleteOption
 	}
 	lines, hiddenChildren := []deletedLine{}, 0
 	for _, d := range r.Deleted {
-		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.Child(), d.Unreadable.String()}
+		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.SkippedByDefault(), d.Unreadable.String()}
 		switch {
 		case opts.Namespace != "" && d.Namespace != opts.Namespace:
 		case l.Child && !opts.WithChildren:
@@ -72,7 +72,7 @@ func listDeleted(ctx context.Context, sess *session.Session, opts undeleteOption
 		}
 	}
 	if sess.UI.IsJSON() {
-		return sess.UI.JSON("Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.Unasked), hiddenChildren, lines})
+		return sess.UI.JSON("Deleted", DeletedDocument{r.From, r.Since, r.Audited, i18n.Strings(r.AuditErrors), hiddenChildren, lines})
 	}
 	return showDeleted(sess.UI, r, lines, hiddenChildren)
 }
@@ -96,7 +96,7 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenC
 	if hiddenChildren > 0 {
 		notes = append(notes, ui.Message("undelete.children", hiddenChildren))
 	}
-	for _, u := range r.Unasked {
+	for _, u := range r.AuditErrors {
 		notes = append(notes, ui.Message("undelete.unasked", u))
 	}
 	if err := ui.Items("", report.MarkNone, notes); err != nil || len(lines) == 0 {
@@ -179,7 +179,7 @@ func newUndeletePreview(from undelete.Pool, p undelete.Preview) UndeletePreview 
 		}
 		return out
 	}
-	return UndeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Left)}
+	return UndeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Skipped)}
 }
 
 // showPreview prints the objects that would be created, changed or skipped, and notes on them.
@@ -208,7 +208,7 @@ func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Pre
 		{source, report.MarkNone, nil},
 		{ui.Message("undelete.head.create", len(created)), report.MarkGood, namesByKind(ui, created)},
 		{ui.Message("undelete.head.change", len(changed)), report.MarkWarn, describeDifferences(ui, changed)},
-		{ui.Message("undelete.head.left", len(p.Left)), report.MarkNone, describeSkipped(ui, p.Left)},
+		{ui.Message("undelete.head.left", len(p.Skipped)), report.MarkNone, describeSkipped(ui, p.Skipped)},
 		{ui.Message("undelete.head.notes"), report.MarkWarn, notes},
 	}
 	for i, s := range parts {

@@ -38,7 +38,7 @@ whatever is stopped. Nodes that were cordoned before the shutdown stay cordoned.
 This also undoes a shutdown that was interrupted.`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return power.PlanOn(ctx, r.Fleet, r.Name)
+		return power.PlanOn(ctx, r.Fleet, r.CaseName)
 	}))
 	return c
 }
@@ -62,7 +62,7 @@ planned restart.`,
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
 	addGraceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		r.Before = func() error {
+		r.BeforeRun = func() error {
 			err := power.FinalBackup(ctx, r.Workflow, r.Fleet.Config)
 			if err != nil && o.Force {
 				exit.Print(sess.UI, err, exit.OK)
@@ -70,11 +70,11 @@ planned restart.`,
 			}
 			return err
 		}
-		r.After = func(directory casefile.Directory) error {
+		r.AfterSuccess = func(directory casefile.Directory) error {
 			return power.AwaitOff(ctx, r.Workflow.Progress, r.Fleet, directory)
 		}
 		o.Until = time.Now().Add(time.Duration(downtime))
-		return power.PlanOff(ctx, r.Workflow, r.Fleet, o, r.Name)
+		return power.PlanOff(ctx, r.Workflow, r.Fleet, o, r.CaseName)
 	})
 }
 
@@ -97,7 +97,7 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 		if workers {
 			r.Args = slices.DeleteFunc(r.Fleet.Config.ClusterHosts(), r.Fleet.Config.IsControlPlane)
 		}
-		return power.PlanReboot(ctx, r.Workflow, r.Fleet, grace, r.Args, r.Name)
+		return power.PlanReboot(ctx, r.Workflow, r.Fleet, grace, r.Args, r.CaseName)
 	})
 }
 

@@ -65,9 +65,11 @@ heal.may it only observes (docs/HEAL.md).`,
 			return healer.Run(ctx, sess.Workflow(), cfg, me)
 		})),
 		healerCommand(sess, "off", "Set the kill switch on this host, so that no healer starts a repair", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
-			return heal.StoreOf(me).Off(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
+			return heal.StoreOf(me).SetKillSwitch(workflow.Operator() + ", " + time.Now().UTC().Format(time.RFC3339))
 		}),
-		healerCommand(sess, "on", "Clear the kill switch on this host", func(_ context.Context, _ cluster.Config, me cluster.Host) error { return heal.StoreOf(me).On() }),
+		healerCommand(sess, "on", "Clear the kill switch on this host", func(_ context.Context, _ cluster.Config, me cluster.Host) error {
+			return heal.StoreOf(me).ClearKillSwitch()
+		}),
 		peerCommand(sess))
 	return c
 }

@@ -18,7 +18,7 @@ func HostCommand(sess *session.Session) *cobra.Command {
 		Use: "host", Hidden: true, DisableFlagParsing: true,
 		Short: "Serve a coordinator's requests on standard input and output",
 		RunE: func(c *cobra.Command, args []string) error {
-			return sess.HostSide().Main(c.Context(), append([]string{"host"}, args...))
+			return sess.HostServer().Main(c.Context(), append([]string{"host"}, args...))
 		},
 	}
 }

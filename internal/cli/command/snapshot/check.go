@@ -67,7 +67,7 @@ func decodeObject(key, value []byte) (encrypted bool, err error) {
 
 func showCheck(ui *console.UI, r datadir.CheckReport) {
 	ui.JSON("SnapshotCheck", r)
-	for _, x := range r.Rungs {
+	for _, x := range r.Levels {
 		line := fmt.Sprintf("%s  %-8s %s", x.Name, ui.Message("rung."+string(x.State)), ui.Message("rung."+x.Name, i18n.Recorded(x.What, x.WhatText)))
 		if x.Note != "" {
 			line = ui.Sprintf("%s: %s", line, i18n.Recorded(x.Note, x.NoteText))
@@ -83,7 +83,7 @@ func showCheck(ui *console.UI, r datadir.CheckReport) {
 	}
 	switch {
 	case r.Passed:
-		ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Rungs[len(r.Rungs)-1].Name))
+		ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Levels[len(r.Levels)-1].Name))
 	case r.Damaged():
 		ui.Linef("%s", ui.Message("rung.not-whole", r.Path))
 	default:

@@ -206,7 +206,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 	if name == cluster.NewestBackup {
 		name = ""
 	}
-	return o.vault.With(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+	return o.vault.WithVault(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		if pitr.IsRecoveryPoint(name) {
 			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(members))
 		}
@@ -221,7 +221,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 		if err != nil {
 			return err
 		}
-		sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.Sources(r.Targets), i18n.Took(r.Took))
+		sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.DescribeSources(r.Targets), i18n.Took(r.Took))
 		return showRestored(sess.UI, RestoreDocument{r.Restored, o.token, r.Backup})
 	})
 }

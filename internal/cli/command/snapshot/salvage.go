@@ -149,7 +149,7 @@ func pairings(inputs []salvageInput) []pairing {
 			walInput.wal = "" // salvage the db alone
 		}
 		for j, db := range inputs {
-			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: walInput.wal}, cluster.Replay{DB: db.facts, WAL: walInput.facts, Own: i == j}})
+			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: walInput.wal}, cluster.Replay{DB: db.facts, WAL: walInput.facts, SameDataDir: i == j}})
 		}
 	}
 	return out

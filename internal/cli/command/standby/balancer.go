@@ -36,7 +36,7 @@ keepalived and kube-vip have no server pool, so they need no change.`,
 		if err != nil {
 			return plan.Plan{}, err
 		}
-		return pools.Plan(r.Fleet.Config, r.Name)
+		return pools.Plan(r.Fleet.Config, r.CaseName)
 	})
 	c.Flags().BoolVar(&force, "force", false, "proceed even if no API server responds")
 	return c

@@ -38,8 +38,8 @@ the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
 		Long:  "Undo the fencing of the primary. This is refused while the standby serves the\nprimary's data.",
 	}, func(ctx context.Context, s *standby.Standby) error {
 		return caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-			r.Before = s.MarkUnfenced
-			return s.PlanUnfence(ctx, r.Name)
+			r.BeforeRun = s.MarkUnfenced
+			return s.PlanUnfence(ctx, r.CaseName)
 		})
 	})
 	f.AddFlags(unfence)
@@ -139,22 +139,22 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 	var poweredOff []string
 	fenced := false
 	err = caserun.RunTaskOn(ctx, sess, s.Primary, f, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
-		r.Before = func() error { fenced = true; return s.MarkFenced(status.Pending) }
-		r.After = func(casefile.Directory) error { return s.MarkFenced(poweredOff) }
-		p, poweredOff, err = s.PlanFence(ctx, r.Fleet, status, r.Name)
+		r.BeforeRun = func() error { fenced = true; return s.MarkFenced(status.Pending) }
+		r.AfterSuccess = func(casefile.Directory) error { return s.MarkFenced(poweredOff) }
+		p, poweredOff, err = s.PlanFence(ctx, r.Fleet, status, r.CaseName)
 		return p, err
 	})
 	if err != nil || f.DryRun {
 		return err
 	}
-	err = caserun.RunTaskOn(ctx, sess, s.Joined(), f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		r.Before = func() (err error) {
+	err = caserun.RunTaskOn(ctx, sess, s.JoinedConfig(), f, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		r.BeforeRun = func() (err error) {
 			if !fenced { // all hosts were declared gone, so no fencing plan ran
 				err = s.MarkFenced(poweredOff)
 			}
-			return cmp.Or(err, s.MarkRestoring(r.Name))
+			return cmp.Or(err, s.MarkRestoring(r.CaseName))
 		}
-		return s.PlanTakeover(ctx, r.Fleet, r.Name)
+		return s.PlanTakeover(ctx, r.Fleet, r.CaseName)
 	})
 	if fenced && (errors.Is(err, console.ErrDeclined) || errors.Is(err, plan.ErrRefused)) {
 		sess.UI.Noticef("%s", sess.UI.Message("standby.halfway"))

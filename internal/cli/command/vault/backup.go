@@ -47,7 +47,7 @@ exit code is 3 if something is missing, or if a target did not get its copy.`,
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.vault.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return o.vault.With(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.vault.WithVault(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if _, err := v.Identities(); err != nil && o.prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}

@@ -50,7 +50,7 @@ damaged. Run "salvor vault complete --verify" to repair it from another copy.`,
 	}
 	c.Flags().BoolVar(&all, "all", false, "check all backups")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			var cat vault.Catalogue
 			var err error
 			if all {
@@ -215,7 +215,7 @@ that follows the newest one. The exit code is 3 if any of them cannot be decrypt
 Run this on the host where the key is stored, after every key change.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return keyCheck(ctx, sess.UI, v, n)
 			})
 		},

@@ -65,7 +65,7 @@ clusters, select one with --of.`,
 			name = args[0]
 		}
 		t := &fetch.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
-		return vaultFlags.With(c.Context(), sess, backup.Options{Progress: t.Moved}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		return vaultFlags.WithVault(c.Context(), sess, backup.Options{Progress: t.AddBytes}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			return runGet(ctx, sess, v, name, opts, t)
 		})
 	}
@@ -100,7 +100,7 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 			return fetch.Advise(err)
 		}
 		result.Snapshot = &got
-		sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.Sources(got.Targets), i18n.Took(got.Took))
+		sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.DescribeSources(got.Targets), i18n.Took(got.Took))
 	}
 	if opts.bundleDir != "" || opts.configFile != "" {
 		if err := getBundle(ctx, sess.UI, v, chosen, opts, &result); err != nil {

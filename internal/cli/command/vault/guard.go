@@ -41,7 +41,7 @@ Files missing from the bundle are reported, but do not prevent it from running.`
 		if err != nil {
 			return exit.UsageError(err) // fail before taking a backup
 		}
-		err = o.With(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		err = o.WithVault(c.Context(), sess, backup.Options{Encrypt: true, Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return backups.Guard(ctx, sess.Workflow(), v, cfg, within)
 		})
 		if err = cmp.Or(err, c.Context().Err()); err != nil {

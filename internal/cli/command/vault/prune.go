@@ -58,7 +58,7 @@ removed too, as is the shipped log older than vault.log.keep.`,
 	}
 	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be deleted and why, without deleting it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return vaultFlags.With(c.Context(), sess, backup.Options{Write: !dry}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return vaultFlags.WithVault(c.Context(), sess, backup.Options{Write: !dry}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			if err := runPrune(ctx, sess.UI, v, dry); err != nil {
 				return err
 			}
@@ -182,7 +182,7 @@ func releaseCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Comma
 
 // withBackup opens the vault for writing, which needs the signing key, and calls do with one backup.
 func withBackup(ctx context.Context, sess *session.Session, vaultFlags *flags.Vault, name string, do func(context.Context, *backup.Vault, cluster.Config, catalog.Entry) error) error {
-	return vaultFlags.With(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+	return vaultFlags.WithVault(ctx, sess, backup.Options{Write: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		cat, err := v.ListFor(ctx, name)
 		if err != nil {
 			return err
@@ -223,7 +223,7 @@ uploads are resumed, and damaged copies are replaced. Run this after a target wa
 or after you insert a removable medium. The exit code is 3 if a copy fails.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return vaultFlags.With(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.WithVault(c.Context(), sess, options, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return runComplete(ctx, sess.UI, v)
 			})
 		},

@@ -78,7 +78,7 @@ A host that it describes as local may now be remote: pass its address with --at.
 		if len(args) == 1 && args[0] != cluster.NewestBackup {
 			name = args[0]
 		}
-		return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			return runPutBack(ctx, sess, v, name, cfg, opts)
 		})
 	}

@@ -53,7 +53,7 @@ cron. Use -o prometheus to get metrics.`,
 		Args:    cobra.NoArgs,
 		PreRunE: sess.Formats("text", "json", "prometheus"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			return vaultFlags.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runStatus(ctx, sess, v, cfg)
 			})
 		},

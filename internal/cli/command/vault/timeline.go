@@ -74,7 +74,7 @@ key but no running cluster. Each event shows the revision just before it.`,
 		if !to.IsZero() && to.Before(from) {
 			return exit.Usagef("--until must not be earlier than --since")
 		}
-		return o.vault.With(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		return o.vault.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 			d, err := readTimeline(ctx, sess.UI, v, cfg.Cluster, from, to)
 			if err != nil {
 				return err

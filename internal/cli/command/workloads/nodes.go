@@ -47,7 +47,7 @@ are ready and in service.`,
 remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return nodes.PlanHold(ctx, r.Workflow, r.Fleet, r.Name)
+		return nodes.PlanHold(ctx, r.Workflow, r.Fleet, r.CaseName)
 	}), caserun.Task(sess, &cobra.Command{
 		Use:   "replace NAME",
 		Short: "Request a replacement host for a released node",
@@ -60,11 +60,11 @@ remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
 // onNode returns a Planner that observes the node named in the first argument and passes it to planner.
 func onNode(planner func(cluster.Config, plan.FailedNode, string) (plan.Plan, error)) caserun.Planner {
 	return func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		d, _, err := nodes.Down(ctx, r.Workflow, r.Fleet, r.Args[0])
+		d, _, err := nodes.DescribeFailed(ctx, r.Workflow, r.Fleet, r.Args[0])
 		if err != nil {
 			return plan.Plan{}, err
 		}
-		return planner(r.Fleet.Config, d, r.Name)
+		return planner(r.Fleet.Config, d, r.CaseName)
 	}
 }
 
@@ -79,7 +79,7 @@ successful hooks.fence from salvor.yaml, an inspection of the host that finds no
 kubelet and no pods, or your confirmation with --gone.`,
 		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.Name)
+		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.CaseName)
 	})
 	c.Flags().BoolVar(&gone, "gone", false, "confirm that the host is powered off; refused if it responds")
 	return c
@@ -155,7 +155,7 @@ If the node has also lost its etcd data, the etcd manifest is changed so that it
 cannot start an empty cluster. Run "salvor recover" afterwards.`,
 		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
-		p, r.Files, err = nodes.PlanRepair(ctx, r.Workflow, r.Fleet, r.Args[0], r.Name)
+		p, r.Files, err = nodes.PlanRepair(ctx, r.Workflow, r.Fleet, r.Args[0], r.CaseName)
 		return p, err
 	})
 }

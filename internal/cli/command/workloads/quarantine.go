@@ -48,7 +48,7 @@ An OBJECT, named as in "salvor quarantine show", is reverted without these check
 "salvor rollback CASE" suspends again what was lifted.`,
 		Args: cobra.MinimumNArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
-		return aftercare.PlanLift(ctx, r.Workflow, r.Fleet, r.Args, r.Name)
+		return aftercare.PlanLift(ctx, r.Workflow, r.Fleet, r.Args, r.CaseName)
 	}))
 	return c
 }

@@ -100,7 +100,7 @@ the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, 
 		if to.Handle == "" {
 			return plan.Plan{}, exit.Usagef("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")
 		}
-		return aftercare.PlanRebind(ctx, r.Workflow, r.Fleet, r.Args[0], to, r.Name)
+		return aftercare.PlanRebind(ctx, r.Workflow, r.Fleet, r.Args[0], to, r.CaseName)
 	})
 	c.Flags().StringVar(&to.Handle, "to", "", "the new disk, as its driver identifies it: a volume handle or a path")
 	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
@@ -115,7 +115,7 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 	var run, webhooks bool
 	var notes []i18n.Text
 	planner := func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
-		p, notes, err = aftercare.PlanVelero(ctx, r.Workflow, r.Fleet, r.Args, from, webhooks, r.Name)
+		p, notes, err = aftercare.PlanVelero(ctx, r.Workflow, r.Fleet, r.Args, from, webhooks, r.CaseName)
 		return p, err
 	}
 	c := &cobra.Command{
@@ -130,7 +130,7 @@ or create it with --run. Velero skips objects that already exist, including PVCs
 				return caserun.RunTask(c.Context(), sess, f, args, planner)
 			}
 			return sess.WithFleet(func(fleet *rpc.Fleet) error {
-				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: args, Name: time.Now().String()})
+				p, err := planner(c.Context(), &caserun.Request{Workflow: sess.Workflow(), Fleet: fleet, Args: args, CaseName: time.Now().String()})
 				return cmp.Or(err, printRestores(sess.UI, p, notes))
 			})
 		},

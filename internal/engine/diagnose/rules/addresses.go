@@ -159,7 +159,7 @@ func findLostAddress(v view.Cluster) []occurrence {
 		}
 		for _, a := range h.Node.APIServers {
 			if a.Direct && a.Layer == cluster.LayerNone {
-				noteIfLost(urlHost(a.URL), i18n.Verbatim(a.Named))
+				noteIfLost(urlHost(a.URL), i18n.Verbatim(a.NamedIn))
 			}
 		}
 		for _, b := range lostAddresses(v, h) {

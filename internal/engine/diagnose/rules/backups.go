@@ -216,18 +216,18 @@ func findBackupStale(v view.Cluster) []occurrence {
 	limit := rpo(v)
 	var newest *view.Snapshot
 	for _, b := range v.Snapshots() {
-		if v.IsIntactSnapshot(b) && (newest == nil || b.Saved().After(newest.Saved())) {
+		if v.IsIntactSnapshot(b) && (newest == nil || b.SavedAt().After(newest.SavedAt())) {
 			newest = &b
 		}
 	}
-	if newest == nil || v.Facts.At.Sub(newest.Saved()) <= limit {
+	if newest == nil || v.Facts.At.Sub(newest.SavedAt()) <= limit {
 		return nil
 	}
 	for _, b := range v.Snapshots() {
-		if b.MayBeIntact() && v.Facts.At.Sub(b.Saved()) <= limit {
+		if b.MayBeIntact() && v.Facts.At.Sub(b.SavedAt()) <= limit {
 			return nil
 		}
 	}
-	age := v.Facts.At.Sub(newest.Saved()).Round(time.Minute)
+	age := v.Facts.At.Sub(newest.SavedAt()).Round(time.Minute)
 	return []occurrence{occurrenceOf(newest.Place(), []any{age, limit}, i18n.Textf("%s was written %s ago; the limit is %s", newest.Path, age, limit))}
 }

@@ -121,7 +121,7 @@ func findBalancerDown(v view.Cluster) []occurrence {
 		if readyCount == 0 || isCutOff(v, a.Host) && reachedFromHosts(v, a.API.URL) {
 			continue
 		}
-		line := i18n.Textf("from %s: %s (%s): failed after the %s layer: %s", a.Host, a.API.URL, a.API.Named, a.API.Layer, why)
+		line := i18n.Textf("from %s: %s (%s): failed after the %s layer: %s", a.Host, a.API.URL, a.API.NamedIn, a.API.Layer, why)
 		if i, seen := at[a.API.URL]; seen {
 			out[i].evidence = append(out[i].evidence, line)
 			continue

@@ -249,7 +249,7 @@ func uncoveredHost(c cluster.Certificate, urls []string) string {
 	bad := ""
 	for _, u := range urls {
 		host := urlHost(u)
-		if !strings.HasPrefix(u, "https://") || host == "" || view.Loopback(host) || host == "localhost" {
+		if !strings.HasPrefix(u, "https://") || host == "" || view.IsLoopback(host) || host == "localhost" {
 			return ""
 		}
 		_, domain, _ := strings.Cut(host, ".")

@@ -103,7 +103,7 @@ func ConflictsIn(findings []Finding) selection.Conflicts {
 		CorruptAlarm: Has(findings, CorruptAlarm), RestoredAlone: Has(findings, RestoredAlone)}
 	for _, f := range findings {
 		if f.Code == SameIDOtherHistory {
-			k.Forked = f.Subject
+			k.ForkedMember = f.Subject
 		}
 	}
 	return k

@@ -56,7 +56,7 @@ func hazardAdmissionRules() []rule {
 		},
 		{
 			code: HazardConverters, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Converters }), params: []string{"count", "names"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.UnconvertibleCRDs }), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Custom resources cannot be read until a webhook runs", "转换 webhook 运行之前，无法读取自定义资源"},
 			finding: text{

@@ -114,7 +114,7 @@ func hazardControllerRules() []rule {
 		},
 		{
 			code: HazardStores, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.Stores) }), params: []string{"count", "names"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.OtherStores) }), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Cluster state outside this data", "集群状态还存在于其他存储中"},
 			finding: text{

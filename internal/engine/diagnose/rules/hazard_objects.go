@@ -14,7 +14,7 @@ func hazardObjectRules() []rule {
 	return []rule{
 		{
 			code: HazardGroups, severity: Warning, needs: []Need{NeedHazards},
-			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.Gone }), params: []string{"count", "names"},
+			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return h.RemovedAPIs }), params: []string{"count", "names"},
 			transient: true,
 			title:     text{"Data has API versions that this Kubernetes cannot read", "数据中有当前 Kubernetes 无法读取的 API 版本"},
 			finding: text{

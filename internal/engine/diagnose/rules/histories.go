@@ -89,19 +89,19 @@ func findRewound(v view.Cluster) []occurrence {
 		}
 	}
 	for _, m := range v.Members {
-		if r := m.Revision(); (v.Foreign(m) || history.ExcludedByForce(v, m)) && r.OK && r.Value > own {
+		if r := m.Revision(); (v.IsForeign(m) || history.ExcludedByForce(v, m)) && r.OK && r.Value > own {
 			note(r.Value, m.Config.Name)
 		}
 	}
 	if v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
 		history.NoteNewerRevisions(v, own, note)
 	}
-	if more, ok := history.DataBeforeRecreation(v, own); ok && more.Entry == 0 {
+	if more, ok := history.DataBeforeRecreation(v, own); ok && more.DamagedCopyIndex == 0 {
 		note(more.Revision, more.ID)
 	} else if ok {
-		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed entries; cluster %s was recreated without it", more.ID, more.Entry, v.Lineage.Value))
+		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed entries; cluster %s was recreated without it", more.ID, more.DamagedCopyIndex, v.Lineage.Value))
 		if len(s.args) == 0 {
-			s.args = []any{v.Lineage.Value, own, more.ID, i18n.Textf("entry %d", more.Entry)}
+			s.args = []any{v.Lineage.Value, own, more.ID, i18n.Textf("entry %d", more.DamagedCopyIndex)}
 		}
 	}
 	if fork, ok := history.TwoHistories(v); ok {
@@ -186,7 +186,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 	var out []occurrence
 	note := func(m view.Member, why i18n.Text) {
 		r := m.Revision().Value
-		if log := m.Facts.Disk.Value.Log.Value; r == 0 && log.FromBirth { // the db is gone, but the WAL has all writes
+		if log := m.Facts.Disk.Value.Log.Value; r == 0 && log.FromBootstrap { // the db is gone, but the WAL has all writes
 			r = 1 + log.RevisionsBeyondDB
 		}
 		if r > 1 && (r <= history.OwnRevision(v) || !m.Revision().OK) { // a db with a higher revision is reported as HistoryRewound
@@ -194,7 +194,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 		}
 	}
 	for _, m := range v.Members {
-		if id, _ := m.ClusterID(); v.Foreign(m) && hadQuorum(v, m) && (history.HasBootstrapWAL(v) || history.RestoredByHand(v)) {
+		if id, _ := m.ClusterID(); v.IsForeign(m) && hadQuorum(v, m) && (history.HasBootstrapWAL(v) || history.RestoredByHand(v)) {
 			note(m, i18n.Textf("%s has the data of cluster %s, which had the same members; cluster %s was created without that data", m.Config.Name, id, v.Lineage.Value))
 		}
 	}
@@ -228,7 +228,7 @@ func hadQuorum(v view.Cluster, m view.Member) bool {
 
 // whyOtherHistory explains why a copy is not from the members' history, or returns the zero Text.
 func whyOtherHistory(v view.Cluster, c view.Member) (why i18n.Text) {
-	if v.Foreign(c) {
+	if v.IsForeign(c) {
 		return i18n.Textf("%s has a different cluster ID than the members, which started empty", c.Config.Name)
 	}
 	for _, m := range v.Members {

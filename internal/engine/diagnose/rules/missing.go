@@ -74,7 +74,7 @@ func missingFacts(v view.Cluster, n Need) []missingFact {
 		}
 	}
 	if n == NeedVault {
-		if v.VaultSilent() {
+		if v.VaultUnreadable() {
 			out = append(out, missingFact{"vault", v.Facts.Backups.Explain()})
 		} else if why := v.Facts.Identity.Explain(); !why.IsZero() {
 			out = append(out, missingFact{"vault", why})
@@ -246,7 +246,7 @@ func whyHostFactUnknown(v view.Cluster, h cluster.HostFacts, n Need) []i18n.Text
 // objectReadFailures returns the reasons why some of the objects could not be read from the API server.
 func objectReadFailures(o cluster.APIObjects) []view.ReadFailure {
 	var out []view.ReadFailure
-	for _, u := range []view.ReadFailure{view.FailureOf(o.Nodes), view.FailureOf(o.Endpoints), view.FailureOf(o.LostClaims), view.FailureOf(o.Terminating), view.FailureOf(o.Unavailable), view.FailureOf(o.Closed), view.FailureOf(o.Hooks),
+	for _, u := range []view.ReadFailure{view.FailureOf(o.Nodes), view.FailureOf(o.Endpoints), view.FailureOf(o.LostClaims), view.FailureOf(o.Terminating), view.FailureOf(o.Unavailable), view.FailureOf(o.FailClosedWebhooks), view.FailureOf(o.WebhookNames),
 		view.FailureOf(o.Pods), view.FailureOf(o.Leases), view.FailureOf(o.Missing), view.FailureOf(o.KubeadmForces), view.FailureOf(o.Quarantine), view.FailureOf(o.Namespaces), view.FailureOf(o.Definitions), view.FailureOf(o.System)} {
 		if !u.Why.IsZero() {
 			out = append(out, view.ReadFailure{Why: view.Prefixed(o.URL, u.Why), Reason: u.Reason})
@@ -294,5 +294,5 @@ func noteKubeFact(node cluster.NodeFacts, n Need, note func(ok bool, why i18n.Te
 
 // mayStayUnread reports whether a file is no backup, is packed, or is older than a snapshot that was read.
 func mayStayUnread(v view.Cluster, s cluster.SnapshotFacts) bool {
-	return s.Stray || s.Unfinished || s.Packed != "" || view.UnreadSnapshot(s) && v.OlderThanRead(s)
+	return s.Stray || s.Unfinished || s.Packed != "" || view.IsUnread(s) && v.NoNeedToRead(s)
 }

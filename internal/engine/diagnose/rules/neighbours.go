@@ -97,14 +97,14 @@ func addressesFor(v view.Cluster, host string) []string {
 	if n, ok := v.Facts.Config.Node(host); ok {
 		out = append(out, urlHost(n.API))
 	}
-	return slices.DeleteFunc(out, func(a string) bool { return a == "" || view.Loopback(a) })
+	return slices.DeleteFunc(out, func(a string) bool { return a == "" || view.IsLoopback(a) })
 }
 
 // addressHolders returns the reachable hosts that have an address and answer for it.
 func addressHolders(v view.Cluster, address string) []string {
 	var out []string
 	for _, h := range v.Facts.Hosts {
-		if h.Reached.OK && slices.Contains(h.Node.Addresses.Value, address) && !slices.Contains(h.Node.Quiet, address) {
+		if h.Reached.OK && slices.Contains(h.Node.Addresses.Value, address) && !slices.Contains(h.Node.NoARPAddresses, address) {
 			out = append(out, h.Name)
 		}
 	}

@@ -56,7 +56,7 @@ func SuggestedMoves(v view.Cluster) cluster.Moves {
 		h, _ := v.Facts.Host(m.Config.Host)
 		if own := m.Facts.Start.Value.PeerURLs; len(own) > 0 && len(m.Config.PeerURLs) > 0 {
 			from, to := urlHost(m.Config.PeerURLs[0]), urlHost(own[0])
-			if lacksAddress(h, from) && slices.Contains(h.Node.Addresses.Value, to) && !view.Loopback(to) {
+			if lacksAddress(h, from) && slices.Contains(h.Node.Addresses.Value, to) && !view.IsLoopback(to) {
 				suggest(from, to)
 			}
 		}

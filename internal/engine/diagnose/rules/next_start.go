@@ -189,8 +189,8 @@ func findNotMounted(v view.Cluster) []occurrence {
 func findStartsElsewhere(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {
-		if s := m.Facts.Start.Value; s.Other != "" {
-			out = append(out, occurrenceOf(m.Config.Name, []any{s.Other, m.Config.DataDir}, i18n.Textf("%s is configured to start on %s; salvor.yaml has data dir %s and WAL dir %s", m.Config.Name, s.Other, m.Config.DataDir, m.Config.WAL())))
+		if s := m.Facts.Start.Value; s.UnexpectedDir != "" {
+			out = append(out, occurrenceOf(m.Config.Name, []any{s.UnexpectedDir, m.Config.DataDir}, i18n.Textf("%s is configured to start on %s; salvor.yaml has data dir %s and WAL dir %s", m.Config.Name, s.UnexpectedDir, m.Config.DataDir, m.Config.WAL())))
 		}
 	}
 	return out

@@ -169,7 +169,7 @@ func findEndpointsStale(v view.Cluster) []occurrence {
 		}
 		var missing []string
 		for a := range hostByAddress {
-			if ready[a] && !listed[a] && !view.Loopback(a) {
+			if ready[a] && !listed[a] && !view.IsLoopback(a) {
 				missing = append(missing, a)
 			}
 		}

@@ -39,5 +39,5 @@ func findRevertedDisks(v view.Cluster) []occurrence {
 	if len(r.Members) == 0 {
 		return nil
 	}
-	return []occurrence{occurrenceOf("etcd", []any{view.Names(r.Members), r.Missing.Index, r.Missing.By}, r.Evidence...)}
+	return []occurrence{occurrenceOf("etcd", []any{view.Names(r.Members), r.MissingEntry.Index, r.MissingEntry.KnownBy}, r.Evidence...)}
 }

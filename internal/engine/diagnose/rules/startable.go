@@ -74,7 +74,7 @@ func PartlyObserved(v view.Cluster) []string {
 			incomplete = incomplete || a.Layer == ""
 		}
 		for _, s := range h.Snapshots {
-			incomplete = incomplete || view.UnreadSnapshot(s) && !view.DeadLink(s) && !s.Stray && !v.OlderThanRead(s) // it could reveal a newer history
+			incomplete = incomplete || view.IsUnread(s) && !view.IsDanglingLink(s) && !s.Stray && !v.NoNeedToRead(s) // it could reveal a newer history
 		}
 		if incomplete && !reported[h.Name] {
 			reported[h.Name] = true

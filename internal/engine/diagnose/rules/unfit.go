@@ -70,12 +70,12 @@ func unfitRules() []rule {
 	}
 }
 
-func findStartBlocker(reason view.UnfitReason) func(view.Cluster) []occurrence {
+func findStartBlocker(reason view.BlockerReason) func(view.Cluster) []occurrence {
 	return func(v view.Cluster) []occurrence {
 		var out []occurrence
 		for _, m := range v.Members {
-			if m.Unfit.Reason == reason {
-				out = append(out, occurrenceOf(m.Config.Name, []any{m.Unfit.Detail}, m.Unfit.Evidence))
+			if m.StartBlocker.Reason == reason {
+				out = append(out, occurrenceOf(m.Config.Name, []any{m.StartBlocker.Detail}, m.StartBlocker.Evidence))
 			}
 		}
 		return out

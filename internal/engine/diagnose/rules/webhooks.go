@@ -109,9 +109,9 @@ func webhookRules() []rule {
 // webhookName formats a webhook for a list.
 func webhookName(w cluster.Webhook) i18n.Text {
 	if w.Conditions {
-		return i18n.Textf("%s (%s → %s; %s)", w.Object, strings.Join(w.Hits, "+"), w.Service, mayNotMatch())
+		return i18n.Textf("%s (%s → %s; %s)", w.Object, strings.Join(w.Intercepts, "+"), w.Service, mayNotMatch())
 	}
-	return i18n.Verbatim(fmt.Sprintf("%s (%s → %s)", w.Object, strings.Join(w.Hits, "+"), w.Service))
+	return i18n.Verbatim(fmt.Sprintf("%s (%s → %s)", w.Object, strings.Join(w.Intercepts, "+"), w.Service))
 }
 
 // mayNotMatch returns the note for a webhook with matchConditions, which Salvor does not evaluate.
@@ -142,14 +142,14 @@ func rateHooks(view.Cluster, occurrence) (Confidence, []i18n.Text) {
 
 // webhookEvidence describes which requests a webhook blocks.
 func webhookEvidence(w cluster.Webhook) i18n.Text {
-	parts := []i18n.Text{i18n.Textf("%s: webhook %s fails closed and calls Service %s for %s", w.Object, w.Name, w.Service, strings.Join(w.Hits, ", "))}
+	parts := []i18n.Text{i18n.Textf("%s: webhook %s fails closed and calls Service %s for %s", w.Object, w.Name, w.Service, strings.Join(w.Intercepts, ", "))}
 	if w.Namespaces.Count > 0 {
 		parts = append(parts, i18n.Textf("it applies to %d namespaces (%s) with %d stored pods", w.Namespaces.Count, view.FirstFew(w.Namespaces.First), w.Pods))
 	}
-	if w.Own {
+	if w.BlocksOwnBackend {
 		parts = append(parts, i18n.Textf("its own backend's namespace is among them, so the backend cannot start either"))
 	}
-	if !w.Backend {
+	if !w.BackendReady {
 		parts = append(parts, i18n.Textf("its Service has no ready endpoint"))
 	}
 	if w.Conditions {
@@ -161,8 +161,8 @@ func webhookEvidence(w cluster.Webhook) i18n.Text {
 // findHookBackends finds webhooks that fail closed and have no ready endpoint.
 func findHookBackends(v view.Cluster) []occurrence {
 	for _, o := range objectsByHost(v) {
-		if o.Closed.OK {
-			down := slices.DeleteFunc(slices.Clone(o.Closed.Value), func(w cluster.Webhook) bool { return w.Backend })
+		if o.FailClosedWebhooks.OK {
+			down := slices.DeleteFunc(slices.Clone(o.FailClosedWebhooks.Value), func(w cluster.Webhook) bool { return w.BackendReady })
 			return webhookOccurrence("kubernetes", down, func(w cluster.Webhook) i18n.Text { return view.Prefixed(o.URL, webhookEvidence(w)) })
 		}
 	}
@@ -192,11 +192,11 @@ func hookRecovered(v view.Cluster, s logMatch) bool {
 	inLogLine := func(w cluster.Webhook) bool { return slices.Contains(s.logged.Names, w.Name) }
 	listed := false
 	for _, o := range objectsByHost(v) {
-		listed = listed || o.Closed.OK
-		if i := slices.IndexFunc(o.Closed.Value, inLogLine); o.Closed.OK && i >= 0 {
-			w := o.Closed.Value[i]
+		listed = listed || o.FailClosedWebhooks.OK
+		if i := slices.IndexFunc(o.FailClosedWebhooks.Value, inLogLine); o.FailClosedWebhooks.OK && i >= 0 {
+			w := o.FailClosedWebhooks.Value[i]
 			readySinceError := dated && s.logged.Last.Before(w.Changed.Add(endpointDelay))
-			return w.Backend && (errorsStopped || readySinceError)
+			return w.BackendReady && (errorsStopped || readySinceError)
 		}
 	}
 	return listed && len(s.logged.Names) > 0 && errorsStopped
@@ -206,8 +206,8 @@ func hookRecovered(v view.Cluster, s logMatch) bool {
 func hookGone(v view.Cluster, named []string) bool {
 	listed := false
 	for _, o := range objectsByHost(v) {
-		listed = listed || o.Hooks.OK
-		if slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.Hooks.Value, name) }) {
+		listed = listed || o.WebhookNames.OK
+		if slices.ContainsFunc(named, func(name string) bool { return slices.Contains(o.WebhookNames.Value, name) }) {
 			return false
 		}
 	}

@@ -77,7 +77,7 @@ type Candidate struct {
 	// Base is the snapshot that the WAL is replayed on if no member has a suitable db.
 	Base *cluster.SnapshotPlace `json:"base,omitempty"`
 	// NeedsPageRecovery is true if the db is damaged and its records must be recovered page by page.
-	Scattered bool `json:"scattered,omitempty"`
+	NeedsPageRecovery bool `json:"scattered,omitempty"`
 	// OnlyByName marks an intact snapshot that may be another cluster's. It is
 	// never recommended, and is restored only if the operator names it.
 	OnlyByName bool `json:"onlyByName,omitempty"`
@@ -110,7 +110,7 @@ func (c Candidate) Location() string {
 }
 
 // FromWALOnly reports whether a survivor's data is rebuilt from its WAL, without any db.
-func (c Candidate) LogAlone() bool {
+func (c Candidate) FromWALOnly() bool {
 	return c.Kind == FromSurvivor && c.Integrity != Unusable && c.DB == "" && c.Base == nil
 }
 
@@ -176,7 +176,7 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 		}
 	}
 	m := v.Member(c.DB).Facts
-	if c.Scattered || c.LogAlone() {
+	if c.NeedsPageRecovery || c.FromWALOnly() {
 		return m.Disk.Value.DB, cluster.Known[cluster.Hazards]{}
 	}
 	return m.Disk.Value.DB, m.Hazards

@@ -27,7 +27,7 @@ type Conflicts struct {
 	// RestoredAlone is true if members were restored as clusters of one.
 	RestoredAlone bool
 	// ForkedMember names a member that has committed writes which the serving members lack, if any.
-	Forked string
+	ForkedMember string
 }
 
 // hasRivalHistory reports whether another history has writes that the members lack.
@@ -38,7 +38,7 @@ func (c Conflicts) membersDiffer() bool { return c.Diverged || c.CorruptAlarm }
 
 // DataMayDiffer reports whether members of one cluster hold, or may hold, different data. No copy
 // is then known to be correct, even if a quorum is serving.
-func (c Conflicts) DataMayDiffer() bool { return c.membersDiffer() || c.Forked != "" }
+func (c Conflicts) DataMayDiffer() bool { return c.membersDiffer() || c.ForkedMember != "" }
 
 // Conflicting reports whether no copy of the data is known to include all the others.
 func Conflicting(v view.Cluster, conflicts Conflicts) bool {
@@ -72,7 +72,7 @@ func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 			continue
 		}
 		c.Loss, c.Why = uncountedLoss(), i18n.New("candidate.one-history", c.ID)
-		if v.Foreign(m) {
+		if v.IsForeign(m) {
 			c.Why = i18n.New("candidate.other-history", c.ID)
 		}
 		candidates = append(candidates, c)
@@ -101,7 +101,7 @@ func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyRe
 	if !Conflicting(v, conflicts) || plainReplacement {
 		return "", source, false
 	}
-	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && conflicts.Forked == ""
+	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && conflicts.ForkedMember == ""
 	source, ok = mostWrites(v, candidates, conflicts)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) && m.Config.Name != source.Member })
@@ -235,7 +235,7 @@ func revisionWithoutRepeats(v view.Cluster, c Candidate) int64 {
 		return c.Revision.Value
 	}
 	for _, o := range v.InState(cluster.StateServing) {
-		if r := o.Revision().Value; o.Facts.Disk.Value.Log.Value.FromBirth && history.ShareRequest(m, o) && r < c.Revision.Value {
+		if r := o.Revision().Value; o.Facts.Disk.Value.Log.Value.FromBootstrap && history.ShareRequest(m, o) && r < c.Revision.Value {
 			return max(c.Revision.Value-r, r) + 1
 		}
 	}

@@ -24,14 +24,14 @@ func doubtIfCopyIsNewer(v view.Cluster, candidates []Candidate) {
 		newer, ok := history.NewerDataThan(v, diskRevision, c.LastIndex)
 		hiddenByBump, bumped := history.AheadOfBump(v, diskRevision, history.CopyRevisions(v))
 		switch {
-		case ok && newer.Entry == 0:
+		case ok && newer.DamagedCopyIndex == 0:
 			doubt = i18n.New("candidate.behind-aside", newer.ID, newer.Revision)
 			if slices.ContainsFunc(candidates, func(o Candidate) bool { return o.ID == newer.ID && o.Integrity == Unusable }) {
 				doubt = i18n.New("candidate.behind-unusable", newer.ID, newer.Revision)
 			}
 			revisions = cluster.Is(max(loss.Revisions.Value, newer.Revision-c.Revision.Value))
 		case ok:
-			doubt = i18n.New("candidate.behind-damaged", newer.ID, newer.Entry)
+			doubt = i18n.New("candidate.behind-damaged", newer.ID, newer.DamagedCopyIndex)
 		case bumped:
 			doubt = i18n.New("candidate.behind-aside", hiddenByBump.ID, hiddenByBump.Revision)
 		case len(history.HostsWithUnreadCopies(v)) > 0:
@@ -106,7 +106,7 @@ func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
 		return term > 0
 	}
 	// Terms never decrease. A WAL that has lost its beginning may still follow a restore.
-	return log.FromBirth && log.TermAt(m.CommittedUpTo()) > db.Term
+	return log.FromBootstrap && log.TermAt(m.CommittedUpTo()) > db.Term
 }
 
 // doubtMismatchedWAL marks the loss of stored candidates as unknown if a member's WAL and db come
@@ -130,7 +130,7 @@ func doubtMismatchedWAL(v view.Cluster, candidates []Candidate) {
 func doubtDanglingLinks(v view.Cluster, candidates []Candidate) {
 	var links []i18n.Text
 	for _, b := range v.Snapshots() {
-		if view.DeadLink(b.SnapshotFacts) {
+		if view.IsDanglingLink(b.SnapshotFacts) {
 			links = append(links, view.Prefixed(b.Host+":"+b.Path, b.DB.Explain()))
 		}
 	}
@@ -199,7 +199,7 @@ func countSeparateWrites(v view.Cluster, candidates []Candidate) {
 	for _, m := range v.InState(cluster.StateOtherCluster) {
 		for i := range candidates {
 			if len(m.MemberList()) == 1 && candidates[i].Member != m.Config.Name {
-				candidates[i].Loss.Separate += m.Facts.Disk.Value.Log.Value.Writes
+				candidates[i].Loss.SeparateWrites += m.Facts.Disk.Value.Log.Value.Writes
 			}
 		}
 	}
@@ -212,8 +212,8 @@ func markForkLossUnknown(v view.Cluster, candidates []Candidate, conflicts Confl
 	if two, ok := history.TwoHistories(v); ok {
 		why = i18n.Textf("%s and %s have each committed writes that the other lacks", two.A.Config.Name, two.B.Config.Name)
 	}
-	if conflicts.Forked != "" {
-		why = i18n.Textf("%s has committed writes that the others lack", conflicts.Forked)
+	if conflicts.ForkedMember != "" {
+		why = i18n.Textf("%s has committed writes that the others lack", conflicts.ForkedMember)
 	}
 	if why.IsZero() {
 		return

@@ -21,10 +21,10 @@ type Loss struct {
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
 	// UnknownPods lists the pods that run on the hosts but are missing from the data. They show what
 	// was deployed later, even if no disk has a record of it.
-	Running []UnknownPod `json:"running,omitempty"`
+	UnknownPods []UnknownPod `json:"running,omitempty"`
 	// SeparateWrites is the number of writes that members have accepted as single-member clusters.
 	// They are moved aside with those members' data, and are not counted in Revisions.
-	Separate int64 `json:"separate,omitempty"`
+	SeparateWrites int64 `json:"separate,omitempty"`
 	// Since is the time after which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
 	// SinceIsFileTime is true when Since is only the modification time of a file. If that file
@@ -74,7 +74,7 @@ func assessLoss(v view.Cluster, c *Candidate, notBest bool) {
 		c.Loss.Proven, c.Loss.Doubt = false, &doubt
 		return
 	}
-	if !notBest && !c.Loss.Proven && !c.LogAlone() && confirmedByWitness(v, *c) {
+	if !notBest && !c.Loss.Proven && !c.FromWALOnly() && confirmedByWitness(v, *c) {
 		c.Loss.Proven, c.Loss.Doubt = true, nil
 	}
 }

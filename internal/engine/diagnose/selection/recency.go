@@ -133,7 +133,7 @@ func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 // backupIsNewer reports whether the vault backup b has a higher revision than the survivor c, and
 // was taken after the survivor stopped receiving writes.
 func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
-	restorable := !b.Failed && len(b.Here) > 0
+	restorable := !b.Failed && len(b.OnlineTargets) > 0
 	// Only the shipped log has a LastIndex. It must pass the survivor's index as well.
 	shippedLogNotAhead := b.LastIndex > 0 && b.LastIndex <= c.LastIndex
 	if !hasReliableTime(v, b) || !restorable || b.Revision <= c.Revision.Value || shippedLogNotAhead {

@@ -36,8 +36,8 @@ func remains(v view.Cluster, newer map[string]bool) []Candidate {
 	}
 	sort.SliceStable(out, func(i, j int) bool { // intact dbs first, then the most advanced
 		a, b := out[i], out[j]
-		if a.Scattered != b.Scattered {
-			return b.Scattered
+		if a.NeedsPageRecovery != b.NeedsPageRecovery {
+			return b.NeedsPageRecovery
 		}
 		if a.position() != b.position() {
 			return b.position().Less(a.position())
@@ -67,7 +67,7 @@ func dbMatchesWAL(db cluster.DB, m view.Member) bool {
 // was chosen, it does not choose the db, because the operator should look for a backup first.
 func preferDB(v view.Cluster, candidates []Candidate) {
 	intact := func(c Candidate) bool {
-		return c.Kind == FromPages && !c.Scattered && v.HasDBWithoutWAL(v.Member(c.Member))
+		return c.Kind == FromPages && !c.NeedsPageRecovery && v.HasDBWithoutWAL(v.Member(c.Member))
 	}
 	chosen, best := slices.IndexFunc(candidates, isChosen), slices.IndexFunc(candidates, intact)
 	if chosen < 0 || best < 0 || candidates[chosen].Kind == FromDisks || candidates[best].Revision.Value <= candidates[chosen].Revision.Value {
@@ -119,7 +119,7 @@ func PagesAhead(v view.Cluster, candidates []Candidate) (pages Candidate, better
 	c, _ := First(candidates, func(c Candidate) bool { return c.Kind == FromPages })
 	db := v.Member(c.Member).Facts.Disk.Value.DB
 	aheadOfBackup := backup.Stored() && db.OK && db.Value.Revision > backup.Revision.Value
-	if !c.Scattered || !aheadOfBackup {
+	if !c.NeedsPageRecovery || !aheadOfBackup {
 		return Candidate{}, false
 	}
 	return c, c.At.Sub(backup.At) > staleBackupAge
@@ -130,21 +130,21 @@ func pageRecoveryOf(m view.Member) Candidate {
 	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
 		At: dataDirModTime(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
-		Integrity: Partial, DB: m.Config.Name, Scattered: !m.UsableDB(),
+		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(),
 		Loss: Loss{Revisions: cluster.Unknown[int64]("the loss is known only after the db is read"), Objects: cluster.Unknown[int64]("not known in advance")}}
-	if d.Log.OK && c.Scattered {
+	if d.Log.OK && c.NeedsPageRecovery {
 		c.Log = m.Config.Name // replayed on the recovered db as far as possible
 	}
 	why := "candidate.remains-whole"
 	switch {
-	case c.Scattered:
+	case c.NeedsPageRecovery:
 		why = "candidate.remains"
 	case m.HasMismatchedWAL():
 		why = "candidate.remains-alone"
 	}
 	if d.DB.OK {
 		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
-		if !c.Scattered {
+		if !c.NeedsPageRecovery {
 			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("there is no WAL to compare with")
 		}
 	}

@@ -34,7 +34,7 @@ func Select(v view.Cluster, conflicts Conflicts) []Candidate {
 		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
 			objects := v.SnapshotFiles[c.ID].Hazards.Value
 			candidates[i].dateByData(objects.Renewed)
-			candidates[i].Loss.Running = PodsMissingFrom(v, objects)
+			candidates[i].Loss.UnknownPods = PodsMissingFrom(v, objects)
 		}
 	}
 	markForked(v, candidates, conflicts)

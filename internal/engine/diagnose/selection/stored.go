@@ -76,11 +76,11 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 		return c.refused(i18n.New("candidate.unfinished", s.Path))
 	case s.Packed == cluster.PackedSplit:
 		return c.refused(i18n.New("candidate.in-pieces", h.Name, s.Unpack))
-	case s.Unpack != "" && view.UnreadSnapshot(s):
+	case s.Unpack != "" && view.IsUnread(s):
 		return c.refused(i18n.New("candidate.packed", s.Packed, h.Name, s.Unpack))
-	case s.Packed != "" && view.UnreadSnapshot(s):
+	case s.Packed != "" && view.IsUnread(s):
 		return c.refused(i18n.New("candidate.packed-somehow", s.Packed))
-	case view.UnreadSnapshot(s):
+	case view.IsUnread(s):
 		return c.refused(i18n.New("candidate.unread", s.DB.Explain()))
 	case !s.DB.OK:
 		return c.refused(i18n.New("candidate.no-snapshot", s.DB.Explain()))
@@ -139,10 +139,10 @@ func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, fou
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
 			// Only the file time is known about a snapshot that was not read at all.
-			savedLater := view.UnreadSnapshot(s) && !view.DeadLink(s) && s.Modified.After(since) && (c.Stored() || !v.OlderThanRead(s))
+			savedLater := view.IsUnread(s) && !view.IsDanglingLink(s) && s.Modified.After(since) && (c.Stored() || !v.NoNeedToRead(s))
 			// A partly read snapshot has a revision, but its digest is not verified. It must be read
 			// if it would beat c, or if it is c.
-			wouldWin := s.DB.Value.Revision > c.Revision.Value && !v.OlderThanRead(s)
+			wouldWin := s.DB.Value.Revision > c.Revision.Value && !v.NoNeedToRead(s)
 			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.isSnapshotFile(h.Name, s))
 			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true

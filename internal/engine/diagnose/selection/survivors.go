@@ -57,7 +57,7 @@ func preferUnreverted(v view.Cluster, sorted []Candidate) {
 	}
 	isReverted := func(c Candidate) bool {
 		// A damaged WAL cannot prove a revert, so its member is not in revert.Members.
-		electedWithoutEntry := c.LastTerm > v.Member(revert.Missing.By).Position().Term && !history.WALHasEntry(v.Member(c.Member), revert.Missing.Position)
+		electedWithoutEntry := c.LastTerm > v.Member(revert.MissingEntry.KnownBy).Position().Term && !history.WALHasEntry(v.Member(c.Member), revert.MissingEntry.Position)
 		return electedWithoutEntry || slices.ContainsFunc(revert.Members, func(m view.Member) bool { return m.Config.Name == c.Member })
 	}
 	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
@@ -213,7 +213,7 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 // contradict it.
 func sharesHistory(v view.Cluster, b view.Snapshot, m view.Member) bool {
 	return slices.ContainsFunc(v.Members, func(o view.Member) bool {
-		return slices.Contains(b.OfLogs, o.Config.Name) && v.SameLineage(o) && !history.Contradicts(m, o)
+		return slices.Contains(b.SameHistoryAs, o.Config.Name) && v.SameLineage(o) && !history.Contradicts(m, o)
 	})
 }
 
@@ -221,14 +221,14 @@ func sharesHistory(v view.Cluster, b view.Snapshot, m view.Member) bool {
 func walHasAllWrites(m view.Member) bool {
 	d := m.Facts.Disk.Value
 	dbIsAhead := d.DB.OK && d.DB.Value.ConsistentIndex > d.Log.Value.LastIndex
-	return d.Log.OK && d.Log.Value.FromBirth && !dbIsAhead
+	return d.Log.OK && d.Log.Value.FromBootstrap && !dbIsAhead
 }
 
 // logOutweighsDB reports whether a WAL that goes back to the bootstrap has more writes than the db
 // from another history that is in the same data dir.
 func logOutweighsDB(m view.Member) bool {
 	d := m.Facts.Disk.Value
-	return m.HasMismatchedWAL() && m.WALIntact() && d.Log.Value.FromBirth && 1+d.Log.Value.Writes > d.DB.Value.Revision
+	return m.HasMismatchedWAL() && m.WALIntact() && d.Log.Value.FromBootstrap && 1+d.Log.Value.Writes > d.DB.Value.Revision
 }
 
 // walStartsAfterDB reports whether there is a gap between a member's db and the start of its WAL.

@@ -25,8 +25,8 @@ func vaultCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 		switch {
 		case foreign:
 			c = c.refused(why)
-		case len(b.Here) == 0:
-			c = c.refused(i18n.New("candidate.vault-away", strings.Join(b.Away, ", ")))
+		case len(b.OnlineTargets) == 0:
+			c = c.refused(i18n.New("candidate.vault-away", strings.Join(b.OfflineTargets, ", ")))
 		case b.Failed:
 			c = c.refused(i18n.New("candidate.vault-failed"))
 		case b.Contested:
@@ -192,7 +192,7 @@ func doubtOrigin(v view.Cluster, c *Candidate, b cluster.BackupFacts, otherClust
 // VaultOutage describes which part of the vault did not respond, if any.
 func VaultOutage(v view.Cluster) (i18n.Text, bool) {
 	switch {
-	case v.VaultSilent():
+	case v.VaultUnreadable():
 		return i18n.New("candidate.vault-silent", v.Facts.Backups.Explain()), true
 	case len(v.Facts.BackupsDown) > 0:
 		return i18n.New("candidate.vault-partly", strings.Join(v.Facts.BackupsDown, ", ")), true
@@ -202,13 +202,13 @@ func VaultOutage(v view.Cluster) (i18n.Text, bool) {
 
 // VaultMayHideBackups reports whether the vault has, or may have, backups that are currently unreachable. It
 // is then unknown whether any data is left.
-func VaultHides(v view.Cluster) bool {
+func VaultMayHideBackups(v view.Cluster) bool {
 	if _, ok := VaultOutage(v); ok {
 		return true
 	}
 	otherClusters := ForeignBackups(v)
 	for _, b := range v.Facts.Backups.Value {
-		if _, foreign := otherClusters[b.ID]; !foreign && len(b.Here) == 0 {
+		if _, foreign := otherClusters[b.ID]; !foreign && len(b.OnlineTargets) == 0 {
 			return true
 		}
 	}

@@ -32,10 +32,10 @@ func HealthyControlPlane() *World {
 		h.Node.Neighbours = cluster.Is(goodNeighbours(n))
 	}
 	for _, a := range []string{"10.0.0.1", "10.0.0.2", "10.0.0.3"} {
-		w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://" + a + ":6443", Direct: true, Named: "salvor.yaml", Layer: cluster.LayerHTTP,
+		w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://" + a + ":6443", Direct: true, NamedIn: "salvor.yaml", Layer: cluster.LayerHTTP,
 			Live: healthyAPI(), Ready: healthyAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", a))})
 	}
-	w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://10.0.0.100:6443", Named: "salvor.yaml", Layer: cluster.LayerHTTP,
+	w.Facts.Outside = append(w.Facts.Outside, cluster.APIServer{URL: "https://10.0.0.100:6443", NamedIn: "salvor.yaml", Layer: cluster.LayerHTTP,
 		Live: healthyAPI(), Ready: healthyAPI(), Certificate: cluster.Is(goodCert("served", "apiserver", "m1"))})
 	w.Facts.Config.Snapshots = []cluster.SnapshotPlace{{Host: "hm1", Path: "/b"}}
 	w.Facts.Hosts[0].Node.Places = []cluster.BackupPlace{{Path: "/b", Files: cluster.Is(1),
@@ -44,7 +44,7 @@ func HealthyControlPlane() *World {
 	s := &w.Facts.Hosts[0].Snapshots[0]
 	s.Device, s.Hazards, s.Size, s.SHA256 = 9, cluster.Is(goodHazards()), 1<<20, "sha-of-the-snapshot"
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b-proven", Created: s.Modified, Revision: 70, ClusterID: ownClusterID.String(), KubeSystemUID: "uid",
-		Proven: observedAt().Add(-30 * time.Minute), Here: []string{"disk"}, SHA256: s.SHA256}})
+		Proven: observedAt().Add(-30 * time.Minute), OnlineTargets: []string{"disk"}, SHA256: s.SHA256}})
 	return w
 }
 
@@ -61,8 +61,8 @@ func goodObjects(n string) cluster.APIObjects {
 	return cluster.APIObjects{URL: "https://10.0.0." + n[1:] + ":6443", System: cluster.Is("uid"),
 		Namespaces: cluster.Is([]string{"default", "kube-system", "made-since", "shop"}), Definitions: cluster.Is([]string{"orders.example.com"}),
 		Nodes: cluster.Is(nodes), Endpoints: cluster.Is([]string{"10.0.0.1", "10.0.0.2", "10.0.0.3"}),
-		LostClaims: none, Missing: none, Terminating: none, Unavailable: none, Closed: cluster.Is([]cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io",
-			Service: "kruise-system/kruise", Hits: []string{"pods"}, Backend: true}}), Hooks: cluster.Is([]string{"mpod.kb.io"}), Pods: cluster.Is([]string{"11111111-" + n}), LeasesAt: observedAt(),
+		LostClaims: none, Missing: none, Terminating: none, Unavailable: none, FailClosedWebhooks: cluster.Is([]cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io",
+			Service: "kruise-system/kruise", Intercepts: []string{"pods"}, BackendReady: true}}), WebhookNames: cluster.Is([]string{"mpod.kb.io"}), Pods: cluster.Is([]string{"11111111-" + n}), LeasesAt: observedAt(),
 		Leases: cluster.Is([]cluster.LeaseState{{Name: "kube-controller-manager", Holder: "hm1_a", Renewed: observedAt().Add(-time.Second)}, {Name: "kube-scheduler", Holder: "hm2_b", Renewed: observedAt().Add(-2 * time.Second)}})}
 }
 
@@ -153,8 +153,8 @@ func healthyHost(n string) cluster.NodeFacts {
 	node.Objects = cluster.Is(goodObjects(n))
 	served := goodCert("/etc/kubernetes/pki/apiserver.crt", "apiserver", n)
 	node.APIServers = []cluster.APIServer{
-		{URL: "https://" + ip + ":6443", Direct: true, Named: "kube-apiserver.yaml", Layer: cluster.LayerHTTP, Live: healthy, Ready: healthy, Certificate: cluster.Is(served)},
-		{URL: "https://10.0.0.100:6443", Named: "/etc/kubernetes/admin.conf", Layer: cluster.LayerHTTP, Live: healthy, Ready: healthy, Certificate: cluster.Is(served)}}
+		{URL: "https://" + ip + ":6443", Direct: true, NamedIn: "kube-apiserver.yaml", Layer: cluster.LayerHTTP, Live: healthy, Ready: healthy, Certificate: cluster.Is(served)},
+		{URL: "https://10.0.0.100:6443", NamedIn: "/etc/kubernetes/admin.conf", Layer: cluster.LayerHTTP, Live: healthy, Ready: healthy, Certificate: cluster.Is(served)}}
 	return node
 }
 

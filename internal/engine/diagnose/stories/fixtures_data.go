@@ -26,7 +26,7 @@ func dataFixtures() []Fixture {
 		{Code: rules.DirOfOtherMember, Break: func(w *World) { w.Dead("m2").Member("m2").Disk.Value.MemberID = w.Member("m1").Disk.Value.MemberID }},
 		{Code: rules.RestoredBeside, Break: func(w *World) {
 			d := &w.Dead("m2").Member("m2").Disk.Value
-			d.Log.Value = cluster.Log{Term: 1, Commit: 3, SnapshotIndex: 3, Restored: 3, FirstIndex: 1, LastIndex: 3, LastTerm: 1, Whole: true}
+			d.Log.Value = cluster.Log{Term: 1, Commit: 3, SnapshotIndex: 3, Restored: 3, FirstIndex: 1, LastIndex: 3, LastTerm: 1, Intact: true}
 			d.DB.Value.ConsistentIndex, d.DB.Value.Term, d.DB.Value.Revision = 3, 1, 50
 		}},
 		{Code: rules.VersionSkipped, Break: func(w *World) {

@@ -20,7 +20,7 @@ func hazardFixtures() []Fixture {
 			h.TokensSigned = cluster.Known[bool]{OK: true, Why: "signed with another key"}
 		}),
 		hazard(rules.HazardWebhook, func(h *cluster.Hazards) {
-			h.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise", Hits: []string{"pods"}}}
+			h.Webhooks = []cluster.Webhook{{Object: "MutatingWebhookConfiguration/kruise", Name: "mpod.kb.io", Service: "kruise-system/kruise", Intercepts: []string{"pods"}}}
 		}),
 		hazard(rules.HazardLeases, func(h *cluster.Hazards) { h.MasterLeases = append(h.MasterLeases, unknownAddress) }),
 		{Code: rules.HazardNodes, Break: func(w *World) {
@@ -29,7 +29,7 @@ func hazardFixtures() []Fixture {
 		}},
 		hazard(rules.HazardVolumes, func(h *cluster.Hazards) { h.Volumes = two }),
 		hazard(rules.HazardJobs, func(h *cluster.Hazards) { h.Jobs = two }),
-		hazard(rules.HazardGroups, func(h *cluster.Hazards) { h.Gone = two }).uncaptured("needs data that a Kubernetes before 1.32 has written"),
+		hazard(rules.HazardGroups, func(h *cluster.Hazards) { h.RemovedAPIs = two }).uncaptured("needs data that a Kubernetes before 1.32 has written"),
 		hazard(rules.HazardDeleting, func(h *cluster.Hazards) { h.Deleting = two }),
 		{Code: rules.HazardOtherCluster, Break: func(w *World) {
 			w.Restore().System = "another"
@@ -50,7 +50,7 @@ func hazardFixtures() []Fixture {
 			c.Path, c.Certificate.Value.Subject = "/etc/kubernetes/admin.conf", "CN=kubernetes-admin,O=kubeadm:cluster-admins"
 		}},
 		hazard(rules.HazardPolicies, func(h *cluster.Hazards) { h.Policies = two }),
-		hazard(rules.HazardConverters, func(h *cluster.Hazards) { h.Converters = two }),
+		hazard(rules.HazardConverters, func(h *cluster.Hazards) { h.UnconvertibleCRDs = two }),
 		hazard(rules.HazardUnserved, func(h *cluster.Hazards) { h.Unserved = two }),
 		hazard(rules.HazardAggregated, func(h *cluster.Hazards) { h.Aggregated = two }),
 		hazard(rules.HazardHolders, func(h *cluster.Hazards) { h.Leases = two }),
@@ -58,7 +58,7 @@ func hazardFixtures() []Fixture {
 		hazard(rules.HazardAutoscalers, func(h *cluster.Hazards) { h.Autoscalers = two }),
 		hazard(rules.HazardGitOps, func(h *cluster.Hazards) { h.GitOps = two }),
 		hazard(rules.HazardStores, func(h *cluster.Hazards) {
-			h.Stores = []string{"API server: --etcd-servers-overrides=/events#https://e:2379"}
+			h.OtherStores = []string{"API server: --etcd-servers-overrides=/events#https://e:2379"}
 		}),
 		hazard(rules.HazardExternal, func(h *cluster.Hazards) { h.External = two }),
 		{Code: rules.HazardRevision, Break: func(w *World) {

@@ -29,7 +29,7 @@ func memberFixtures() []Fixture {
 		{Code: rules.ClusterIDMismatch, Break: func(w *World) { OwnCluster(w, "m3") }},
 		{Code: rules.RestoredAlone, Break: func(w *World) { ownCluster(w, "m1", 1); ownCluster(w, "m2", 2); ownCluster(w, "m3", 3) }},
 		{Code: rules.DataLeftBehind, Break: func(w *World) {
-			w.Member("m1").Disk.Value.Log.Value.FromBirth = true
+			w.Member("m1").Disk.Value.Log.Value.FromBootstrap = true
 			w.Dead("m3").Member("m3").Disk.Value.ClusterID = cluster.Is(cluster.ID(0xbad))
 		}},
 		{Code: rules.HistoryRewound, Break: func(w *World) { w.Facts.Hosts[0].Snapshots[0].DB.Value.Revision = 9_000_000 }},

@@ -65,7 +65,7 @@ func nodeFixtures() []Fixture {
 			w.Member("m2").Start = cluster.Is(cluster.NextStart{Deletes: []string{"rm -rf /d/m2"}})
 		}},
 		{Code: rules.NodeReset, Uncaptured: "covered with real files by the tests of package startup; a whole host needs the lab", Break: func(w *World) { w.Gone("m2").Reset("m2") }},
-		{Code: rules.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.Member("m2").Start = cluster.Is(cluster.NextStart{Other: "/var/lib/other"}) }},
+		{Code: rules.StartsElsewhere, Uncaptured: "covered with real files by the tests of package startup", Break: func(w *World) { w.Member("m2").Start = cluster.Is(cluster.NextStart{UnexpectedDir: "/var/lib/other"}) }},
 		{Code: rules.ManifestFiles, Break: func(w *World) { (*manifests(w))[1].Pod.Value.Missing = []string{"/etc/kubernetes/enc.yaml"} }},
 		{Code: rules.ControllersDown, Uncaptured: needsLab, Break: func(w *World) { delete(w.Kube("m2").Running.Value, "kube-scheduler") }},
 	}

@@ -32,7 +32,7 @@ func objectFixtures() []Fixture {
 		each(rules.CRDDeleted, func(o *cluster.APIObjects) { o.Definitions = cluster.Is([]string{}) }),
 		each(rules.NamespaceStuck, func(o *cluster.APIObjects) { o.Terminating = two }),
 		each(rules.AggregatedAPIDown, func(o *cluster.APIObjects) { o.Unavailable = two }),
-		each(rules.HookBackendDown, func(o *cluster.APIObjects) { o.Closed.Value[0].Backend = false }),
+		each(rules.HookBackendDown, func(o *cluster.APIObjects) { o.FailClosedWebhooks.Value[0].BackendReady = false }),
 		each(rules.EndpointsStale, func(o *cluster.APIObjects) { o.Endpoints.Value = append(o.Endpoints.Value, "10.9.9.9") }),
 		each(rules.EndpointsStale, func(o *cluster.APIObjects) { o.Endpoints.Value = o.Endpoints.Value[:2] }),
 		{Code: rules.LeadersDisagree, Uncaptured: "needs API servers on separate etcd clusters in the lab", Break: func(w *World) { w.Objects("m3").Leases.Value[0].Holder = "hm3_c" }},

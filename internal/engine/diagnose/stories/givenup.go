@@ -18,7 +18,7 @@ func (w *World) GivenUp(members ...string) *World {
 func goneHostsRespond(w *World) *World {
 	for i, h := range w.Facts.Config.Hosts {
 		if h.Gone {
-			w.Facts.Hosts[i].Heard = []string{"10.0.0.2:2379"}
+			w.Facts.Hosts[i].StillListening = []string{"10.0.0.2:2379"}
 		}
 	}
 	return w

@@ -21,7 +21,7 @@ func (w *World) MakeUnknown(n rules.Need, host int) bool {
 	}
 	if n == rules.NeedOutside { // these facts belong to the coordinator, not to a host
 		for i, a := range w.Facts.Outside {
-			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
+			w.Facts.Outside[i] = cluster.APIServer{URL: a.URL, Direct: a.Direct, NamedIn: a.NamedIn, Why: "not observed"}
 		}
 		return len(w.Facts.Outside) > 0
 	}
@@ -184,7 +184,7 @@ func unknownKubeFact(node *cluster.NodeFacts, n rules.Need) bool {
 	case rules.NeedAPIServers:
 		for i := range node.APIServers {
 			a := &node.APIServers[i]
-			*a = cluster.APIServer{URL: a.URL, Direct: a.Direct, Named: a.Named, Why: "not observed"}
+			*a = cluster.APIServer{URL: a.URL, Direct: a.Direct, NamedIn: a.NamedIn, Why: "not observed"}
 		}
 	default:
 		return false

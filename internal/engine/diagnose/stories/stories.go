@@ -56,7 +56,7 @@ func ServingMembers(names ...string) *World {
 
 func goodDir(n string) cluster.DataDir {
 	return cluster.DataDir{Path: "/d/" + n, State: cluster.DirData, ClusterID: cluster.Is(ownClusterID), MemberID: cluster.Is(cluster.ID(n[1])),
-		Log: cluster.Is(cluster.Log{Term: 3, Commit: 100, FirstIndex: 1, LastIndex: 101, LastTerm: 3, Whole: true}),
+		Log: cluster.Is(cluster.Log{Term: 3, Commit: 100, FirstIndex: 1, LastIndex: 101, LastTerm: 3, Intact: true}),
 		DB:  cluster.Is(cluster.DB{ConsistentIndex: 90, Term: 3, Revision: 80, Members: memberEntries("m1", "m2", "m3")}), Modified: observedAt()}
 }
 
@@ -121,7 +121,7 @@ func (w *World) Gone(ns ...string) *World {
 // hosts, as `kubeadm reset` does.
 func (w *World) Reset(ns ...string) *World {
 	for _, n := range ns {
-		w.Member(n).Start = cluster.Is(cluster.NextStart{Reset: true, Gone: []string{"/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd/server.crt"}})
+		w.Member(n).Start = cluster.Is(cluster.NextStart{Reset: true, MissingFiles: []string{"/etc/kubernetes/manifests/etcd.yaml", "/etc/kubernetes/pki/etcd/server.crt"}})
 		for i, h := range w.Facts.Hosts {
 			if slices.ContainsFunc(h.Members, func(m cluster.MemberFacts) bool { return m.Name == n }) {
 				w.Facts.Hosts[i].ClientProblem = "read certificate authority: open /etc/kubernetes/pki/etcd/ca.crt: no such file or directory"
@@ -156,7 +156,7 @@ func (w *World) Damaged(n string, k cluster.DamageKind) *World {
 	d.Damage = append(d.Damage, cluster.Damage{Kind: k, File: "/d/" + n + "/f", Offset: 4096, What: "bad"})
 	switch k {
 	case cluster.DamageWAL:
-		d.Log.Value.Whole = false
+		d.Log.Value.Intact = false
 	case cluster.DamageDB:
 		d.DB = cluster.Unknown[cluster.DB]("bad page")
 	}

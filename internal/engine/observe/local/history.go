@@ -49,7 +49,7 @@ func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDi
 		s := &snapshots[indices[n]]
 		switch relation {
 		case datadir.SameHistory:
-			s.OfLogs = append(slices.Clone(s.OfLogs), m.Name)
+			s.SameHistoryAs = append(slices.Clone(s.SameHistoryAs), m.Name)
 		case datadir.Forked:
 			s.ForkedFromLogs = append(slices.Clone(s.ForkedFromLogs), m.Name)
 		case datadir.Undecided:
@@ -64,7 +64,7 @@ func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDi
 func worthComparing(snapshot cluster.DB, disk cluster.DataDir) bool {
 	log := disk.Log.Value
 	further := snapshot.ConsistentIndex > log.LastIndex
-	replacesDB := (!disk.DB.OK || len(disk.Damage) > 0) && !log.FromBirth && snapshot.ConsistentIndex >= log.FirstIndex
+	replacesDB := (!disk.DB.OK || len(disk.Damage) > 0) && !log.FromBootstrap && snapshot.ConsistentIndex >= log.FirstIndex
 	mayHaveForked := log.Restored == 0 && log.TermAt(snapshot.ConsistentIndex) == snapshot.Term && log.TermAt(log.FirstIndex) < snapshot.Term
 	return further || replacesDB || mayHaveForked
 }

@@ -49,7 +49,7 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 		found := here.snapshots().Find(ctx, mayNeedRestore)
 		f.Snapshots, f.Copies = found.Snapshots, found.Copies
 	})
-	wg.Go(func() { f.Built = built() })
+	wg.Go(func() { f.BuiltClusters = built() })
 	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {

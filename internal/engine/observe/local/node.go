@@ -96,7 +96,7 @@ func (h localHost) observeNode(ctx context.Context) cluster.NodeFacts {
 	wg.Go(func() {
 		n.FileSystems = probe.InTime(ctx, []cluster.Known[cluster.FileSystem]{probe.TimedOut[cluster.FileSystem]()}, h.fileSystems)
 	})
-	wg.Go(func() { n.Addresses, n.Quiet = h.addresses() })
+	wg.Go(func() { n.Addresses, n.NoARPAddresses = h.addresses() })
 	wg.Go(func() {
 		n.Kernel = probe.Fact(ctx, func() cluster.Known[[]cluster.LogMatch] { return h.scanKernelLog(ctx) })
 	})

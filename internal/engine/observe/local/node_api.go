@@ -33,16 +33,16 @@ func (h localHost) probeAPIServers(ctx context.Context, k cluster.Known[cluster.
 		u := "https://" + net.JoinHostPort(address, port)
 		if !seen[u] {
 			seen[u], seen["https://"+net.JoinHostPort("127.0.0.1", port)] = true, true
-			out = append(out, cluster.APIServer{URL: u, Direct: true, Named: f.Path})
+			out = append(out, cluster.APIServer{URL: u, Direct: true, NamedIn: f.Path})
 		}
 	}
 	if n, ok := h.cfg.Node(h.host); ok && n.API != "" && len(out) == 0 {
 		seen[n.API] = true
-		out = append(out, cluster.APIServer{URL: n.API, Direct: true, Named: "salvor.yaml"})
+		out = append(out, cluster.APIServer{URL: n.API, Direct: true, NamedIn: "salvor.yaml"})
 	}
 	if u := strings.TrimSuffix(h.cfg.Kubernetes.LoadBalancer, "/"); u != "" && !seen[u] {
 		seen[u] = true
-		out = append(out, cluster.APIServer{URL: u, Named: "salvor.yaml"})
+		out = append(out, cluster.APIServer{URL: u, NamedIn: "salvor.yaml"})
 	}
 	for _, c := range k.Value.Configs {
 		u := strings.TrimSuffix(c.Server.Value, "/")
@@ -50,7 +50,7 @@ func (h localHost) probeAPIServers(ctx context.Context, k cluster.Known[cluster.
 			continue
 		}
 		seen[u] = true
-		out = append(out, cluster.APIServer{URL: u, Named: c.Path})
+		out = append(out, cluster.APIServer{URL: u, NamedIn: c.Path})
 	}
 	var wg sync.WaitGroup
 	for i := range out {

@@ -150,14 +150,16 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 	if isAdmin {
 		wg.Go(func() { o.Nodes = probe.Value(ctx, func() ([]cluster.NodeState, error) { return nodeStates(ctx, c) }) })
 		wg.Go(func() { o.Endpoints = probe.Value(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
-		wg.Go(func() { o.Closed = probe.Value(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) }) })
+		wg.Go(func() {
+			o.FailClosedWebhooks = probe.Value(ctx, func() ([]cluster.Webhook, error) { return closedHooks(ctx, c) })
+		})
 		wg.Go(func() {
 			o.Leases = probe.Value(ctx, func() ([]cluster.LeaseState, error) { return leases(ctx, c) })
 			o.LeasesAt = time.Now().UTC()
 		})
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
 		wg.Go(func() { o.Definitions = probe.Value(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
-		wg.Go(func() { o.Hooks = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
+		wg.Go(func() { o.WebhookNames = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if h.isSetUpByKubeadm() {
 			askForNames(&o.Missing, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
 			wg.Go(func() {
@@ -166,9 +168,9 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 		}
 		askForNames(&o.Quarantine, c.LongQuarantine)
 		askForNames(&o.LostClaims, c.LostClaims)
-		askForNames(&o.Unavailable, c.Unavailable)
+		askForNames(&o.Unavailable, c.UnavailableAPIServices)
 		askForNames(&o.Terminating, func(ctx context.Context) ([]string, error) {
-			return c.Terminating(ctx, time.Now().Add(-terminatingLimit))
+			return c.TerminatingNamespaces(ctx, time.Now().Add(-terminatingLimit))
 		})
 	}
 	wg.Wait()
@@ -244,8 +246,8 @@ func closedHooks(ctx context.Context, c *client.Client) ([]cluster.Webhook, erro
 	all, err := c.ClosedHooks(ctx)
 	out := []cluster.Webhook{}
 	for _, h := range all {
-		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Hits: h.Hits, Backend: h.Ready,
-			Changed: h.Changed, Conditions: h.Conditions})
+		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Intercepts: h.Hits, BackendReady: h.Ready,
+			Changed: h.Changed, Conditions: h.HasMatchConditions})
 	}
 	slices.SortFunc(out, func(a, b cluster.Webhook) int { return strings.Compare(a.Object+a.Name, b.Object+b.Name) })
 	return out, err

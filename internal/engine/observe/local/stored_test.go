@@ -136,11 +136,11 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 		want string
 	}{
 		"policies": {h.Value.Policies, "limits (Limit of rules.example.com)"}, "aggregated": {h.Value.Aggregated, "v1beta1.metrics.example.com (default/nowhere)"},
-		"converters": {h.Value.Converters, "widgets.example.com (kruise/convert)"}, "attachments": {h.Value.Attachments, "va-1 (pv-1 at moved-away)"},
+		"converters": {h.Value.UnconvertibleCRDs, "widgets.example.com (kruise/convert)"}, "attachments": {h.Value.Attachments, "va-1 (pv-1 at moved-away)"},
 		"GitOps": {h.Value.GitOps, "/registry/argoproj.io/applications/default/site"}, "autoscalers": {h.Value.Autoscalers, "/registry/horizontalpodautoscalers/default/grow"},
 		"outside": {h.Value.External, "default/door (pending)"}, "volumes": {h.Value.Volumes, "pv-1"},
 		"jobs": {h.Value.Jobs, "/registry/jobs/default/again"}, "cron jobs": {h.Value.CronJobs, "/registry/cronjobs/default/nightly"},
-		"unreadable": {h.Value.Unreadable, ""}, "dangling": {h.Value.Dangling, "/registry/configmaps/default/orphan"}, "unserved": {h.Value.Unserved, "gadgets.example.com (v1alpha0)"}, "gone": {h.Value.Gone, ""}, "deleting": {h.Value.Deleting, "/registry/namespaces/kruise"},
+		"unreadable": {h.Value.Unreadable, ""}, "dangling": {h.Value.Dangling, "/registry/configmaps/default/orphan"}, "unserved": {h.Value.Unserved, "gadgets.example.com (v1alpha0)"}, "gone": {h.Value.RemovedAPIs, ""}, "deleting": {h.Value.Deleting, "/registry/namespaces/kruise"},
 	} {
 		if got := strings.Join(x.got.First, " "); got != x.want {
 			t.Errorf("%s: %q, want %q", what, got, x.want)
@@ -149,10 +149,10 @@ func TestIntegrationRealStoredHazards(t *testing.T) {
 	if !slices.ContainsFunc(h.Value.Leases.First, func(s string) bool { return strings.HasPrefix(s, "kube-system/kube-scheduler (held by gone-1_") }) {
 		t.Errorf("leases: %v", h.Value.Leases.First)
 	}
-	if w := h.Value.Webhooks; len(w) != 1 || w[0].Name != "all.kb.io" || w[0].Pods != 1 || !w[0].Own || w[0].Backend || !w[0].Conditions || slices.Contains(w[0].Namespaces.First, "kube-system") {
+	if w := h.Value.Webhooks; len(w) != 1 || w[0].Name != "all.kb.io" || w[0].Pods != 1 || !w[0].BlocksOwnBackend || w[0].BackendReady || !w[0].Conditions || slices.Contains(w[0].Namespaces.First, "kube-system") {
 		t.Errorf("webhooks: %+v", w)
 	}
-	if !slices.Equal(h.Value.DataPlane, []string{"daemonsets/kube-system/kube-proxy"}) || len(h.Value.Stores) != 1 || !slices.Contains(h.Value.Admins, "Group/system:masters") ||
+	if !slices.Equal(h.Value.DataPlane, []string{"daemonsets/kube-system/kube-proxy"}) || len(h.Value.OtherStores) != 1 || !slices.Contains(h.Value.Admins, "Group/system:masters") ||
 		len(h.Value.Pods["cp-1"]) != 1 || !slices.Equal(h.Value.Nodes, []string{"cp-1", "ghost"}) {
 		t.Errorf("%+v", h.Value)
 	}
@@ -256,7 +256,7 @@ func (c *controlPlane) checkLiveObjects() {
 		ok  bool
 		why string
 	}{"nodes": {o.Nodes.OK, o.Nodes.Why}, "endpoints": {o.Endpoints.OK, o.Endpoints.Why}, "claims": {o.LostClaims.OK, o.LostClaims.Why}, "namespaces": {o.Terminating.OK, o.Terminating.Why},
-		"aggregated": {o.Unavailable.OK, o.Unavailable.Why}, "webhooks": {o.Closed.OK, o.Closed.Why}, "pods": {o.Pods.OK, o.Pods.Why}} {
+		"aggregated": {o.Unavailable.OK, o.Unavailable.Why}, "webhooks": {o.FailClosedWebhooks.OK, o.FailClosedWebhooks.Why}, "pods": {o.Pods.OK, o.Pods.Why}} {
 		if !k.ok {
 			c.t.Errorf("%s: %s", what, k.why)
 		}
@@ -264,12 +264,12 @@ func (c *controlPlane) checkLiveObjects() {
 	if o.Unavailable.Value.Count != 1 || !strings.HasPrefix(o.Unavailable.Value.First[0], "v1beta1.metrics.example.com: ") {
 		c.t.Errorf("aggregated: %+v", o.Unavailable)
 	}
-	if len(o.Nodes.Value) != 2 || o.Nodes.Value[0].Ready || len(o.Pods.Value) != 1 || len(o.Closed.Value) != 3 || o.Closed.Value[0].Backend {
+	if len(o.Nodes.Value) != 2 || o.Nodes.Value[0].Ready || len(o.Pods.Value) != 1 || len(o.FailClosedWebhooks.Value) != 3 || o.FailClosedWebhooks.Value[0].BackendReady {
 		b, _ := json.Marshal(o)
 		c.t.Errorf("%s", b)
 	}
-	if !slices.Equal(o.Hooks.Value, []string{"all.kb.io", "none.kb.io", "other.kb.io"}) {
-		c.t.Errorf("webhooks: %+v", o.Hooks)
+	if !slices.Equal(o.WebhookNames.Value, []string{"all.kb.io", "none.kb.io", "other.kb.io"}) {
+		c.t.Errorf("webhooks: %+v", o.WebhookNames)
 	}
 	for _, e := range o.Endpoints.Value {
 		if net.ParseIP(e) == nil {
@@ -305,7 +305,7 @@ func (c *controlPlane) checkLiveObjects() {
 	if lost, err := client.LostClaims(ctx); err != nil || !slices.Equal(lost, []string{"default/data"}) {
 		c.t.Errorf("lost claims: %v %v", lost, err)
 	}
-	if ending, err := client.Terminating(ctx, time.Now().Add(time.Hour)); err != nil || !slices.Equal(ending, []string{"kruise"}) {
+	if ending, err := client.TerminatingNamespaces(ctx, time.Now().Add(time.Hour)); err != nil || !slices.Equal(ending, []string{"kruise"}) {
 		c.t.Errorf("terminating: %v %v", ending, err)
 	}
 	c.backdateDeletion("kruise", 10*time.Minute)

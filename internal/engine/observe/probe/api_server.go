@@ -31,7 +31,7 @@ func FillAPIServer(a *cluster.APIServer, p client.ProbeResult) {
 		a.Certificate = cluster.Is(pki.Describe(p.Served, "served:"+a.URL, "apiserver"))
 	}
 	a.Live, a.Ready = apiHealth(p.Live, p.LiveErr), apiHealth(p.Ready, p.ReadyErr)
-	a.Version, a.Refused = p.Version, p.Refused
+	a.Version, a.Refused = p.Version, p.RefusedStatus
 }
 
 func apiHealth(h *client.Health, err error) cluster.Known[cluster.APIHealth] {

@@ -32,7 +32,7 @@ func TestDecodeErrors(t *testing.T) {
 func TestEveryActionHasAMessage(t *testing.T) {
 	seen := map[string]Action{}
 	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
-		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{HeldUp: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
+		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{OnlyIfPodsStuck: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
 		SetAside{LogFiles: true}, StopMember{Enabled: true}, SwitchOff{Reboot: true}, SwitchServer{On: true}) {
 		text := a.Text()
 		if other, ok := seen[text.Key]; ok {
@@ -57,7 +57,7 @@ func TestNodeActionsFailOnOtherHosts(t *testing.T) {
 	m := testHost{t, Env{Host: "stranger", Config: cluster.Config{Members: []cluster.Member{{Name: "m1", Host: "stranger", Run: cluster.Supervisor{StaticPod: "etcd.yaml"}}}}}}
 	for _, a := range []Action{AwaitAPI{}, AwaitBalancer{}, AwaitField{}, AwaitNodes{}, AwaitNotReady{}, AwaitPods{}, AwaitQuarantine{}, Cordon{},
 		DisableComponent{}, EditObjects{}, EnableComponent{}, EndCanary{}, MakeObjects{}, ProveIdle{}, RecordPods{}, ReleaseNode{}, RestartComponent{},
-		RestartKubelet{}, RestartKubelet{HeldUp: true}, RestartPods{}, StartCanary{}, StartKubelet{}, StopKubelet{}, StopMember{Member: "m1"}, TakeObjectsBack{}, WalkCanary{}} {
+		RestartKubelet{}, RestartKubelet{OnlyIfPodsStuck: true}, RestartPods{}, StartCanary{}, StartKubelet{}, StopKubelet{}, StopMember{Member: "m1"}, TakeObjectsBack{}, WalkCanary{}} {
 		m.refuses(a, "host stranger is not a node in salvor.yaml")
 		if state, _, err := Done(t.Context(), m.env, a); state == Yes || (state == Unsure) != (err != nil) {
 			t.Errorf("Done(%s) = %s, %v; want No, or Unsure with an error", a.Kind(), state, err)

@@ -11,7 +11,7 @@ import (
 
 // An action stays on its host as long as that host remains.
 func TestAdapt(t *testing.T) {
-	left := Remaining{Case: "case", Quorum: 2, First: "b", Lost: map[string]bool{"a": true},
+	left := Remaining{Case: "case", Quorum: 2, FirstAPIHost: "b", LostNodes: map[string]bool{"a": true},
 		Members:    []cluster.Member{{Name: "m2", Host: "b"}, {Name: "m3", Host: "c"}},
 		APIServers: []cluster.Node{{Host: "b", API: "B"}, {Host: "c", API: "C"}}}
 	for _, x := range []struct {

@@ -81,7 +81,7 @@ func (a AwaitAPI) Text() i18n.Text {
 
 // adapt moves the test write to the first remaining API server, in case the planned one has failed.
 func (a AwaitAPI) adapt(host string, l Remaining) (Action, string) {
-	if host == l.First {
+	if host == l.FirstAPIHost {
 		a.Canary = l.Case
 	}
 	return a, host

@@ -44,7 +44,7 @@ type BuildMember struct {
 	// Bump is the number added to the image's revision.
 	Bump int64 `json:"bump"`
 	// OwnerFrom is the directory whose owner and mode the new data dir gets.
-	Like string `json:"like,omitempty"`
+	OwnerFrom string `json:"like,omitempty"`
 	// Target is the etcd minor version to write the data for, such as "3.5". If it is absent, the
 	// versions recorded in the image are kept.
 	Target string `json:"target,omitempty"`
@@ -59,7 +59,9 @@ func (BuildMember) Kind() Kind { return KindBuildMember }
 func (BuildMember) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (BuildMember) Traits() Traits { return Traits{Reads: true, Optional: OptionalWithQuorum} }
+func (BuildMember) Traits() Traits {
+	return Traits{ReadsMemberFiles: true, Optional: OptionalWithQuorum}
+}
 
 // Text implements Action.
 func (a BuildMember) Text() i18n.Text { return i18n.New("action.build-member", a.Member, a.Dir) }
@@ -77,8 +79,8 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 		return Unsure, nil, err
 	}
 	dirs := []string{a.Dir}
-	if a.Like != "" {
-		dirs = append(dirs, a.Like)
+	if a.OwnerFrom != "" {
+		dirs = append(dirs, a.OwnerFrom)
 	}
 	foreign := false
 	for i, dir := range dirs {
@@ -153,7 +155,7 @@ type owner struct {
 // ownerOf returns the owner, mode and SELinux context of the member's existing directory. If that is
 // lost, it returns the user that the member runs as.
 func ownerOf(ctx context.Context, m cluster.Member, a BuildMember) (owner, bool) {
-	for _, path := range []string{a.Like, filepath.Join(m.DataDir, "member"), m.WALDir} {
+	for _, path := range []string{a.OwnerFrom, filepath.Join(m.DataDir, "member"), m.WALDir} {
 		if path == "" {
 			continue
 		}

@@ -107,9 +107,9 @@ func (m testHost) checkBuiltOwner(a BuildMember) {
 // read the data.
 func (m testHost) checkBuiltLabel(a BuildMember) {
 	const label = "system_u:object_r:container_file_t:s0\x00"
-	a.Like = m.TempDir()
+	a.OwnerFrom = m.TempDir()
 	m.once(a)
-	if os.Geteuid() != 0 || unix.Lsetxattr(a.Like, labelName, []byte(label), 0) != nil {
+	if os.Geteuid() != 0 || unix.Lsetxattr(a.OwnerFrom, labelName, []byte(label), 0) != nil {
 		m.Skip("only root may give files away, and a context where the file system keeps one")
 	}
 	m.once(a)

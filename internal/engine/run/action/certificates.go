@@ -30,7 +30,7 @@ type RenewCertificates struct {
 	Files []certs.Renewal `json:"files"`
 	// StagingDir is the directory in which the new files are generated. Afterwards it holds only a list
 	// of them, and no keys.
-	Made string `json:"made"`
+	StagingDir string `json:"made"`
 	// Aside is the directory under which the old files are kept, with their full paths.
 	Aside string `json:"aside"`
 	// Issued is a directory with certificates that another host has signed. It is deleted once they
@@ -66,7 +66,7 @@ func (a RenewCertificates) Text() i18n.Text {
 
 // undo restores the old files, and keeps copies of the new ones.
 func (a RenewCertificates) undo() []Action {
-	return []Action{ReturnCertificates{Made: a.Made, Aside: a.Aside}}
+	return []Action{ReturnCertificates{StagingDir: a.StagingDir, Aside: a.Aside}}
 }
 
 // done checks that every file has a new, valid certificate with a matching key.
@@ -90,7 +90,7 @@ func listPath(made string) string { return filepath.Join(made, "files.json") }
 
 // begun reports whether an earlier attempt has generated all new files.
 func (a RenewCertificates) begun() bool {
-	found, err := exists(listPath(a.Made))
+	found, err := exists(listPath(a.StagingDir))
 	return err == nil && found
 }
 
@@ -104,16 +104,16 @@ func (a RenewCertificates) do(ctx context.Context, env Env, progress Progress) (
 			return nil, err
 		}
 	}
-	files, err := readList(a.Made)
+	files, err := readList(a.StagingDir)
 	if err != nil {
 		return nil, err
 	}
-	out, err := install.Put(files, a.Made, a.Aside, func(int) {})
+	out, err := install.Put(files, a.StagingDir, a.Aside, func(int) {})
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files { // leave private keys only where they are used
-		if err := os.Remove(filepath.Join(a.Made, f.SHA256)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Remove(filepath.Join(a.StagingDir, f.SHA256)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -151,7 +151,7 @@ func (a RenewCertificates) generate(progress Progress) error {
 		}
 		progress(int64(i+1), int64(len(a.Files)), "files")
 	}
-	if err := install.Stage(files, a.Made); err != nil {
+	if err := install.Stage(files, a.StagingDir); err != nil {
 		return err
 	}
 	var entries []hostfiles.Entry
@@ -164,12 +164,12 @@ func (a RenewCertificates) generate(progress Progress) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(listPath(a.Made), b, 0o600)
+	return durable.WriteFile(listPath(a.StagingDir), b, 0o600)
 }
 
 // pair issues a new certificate, or reads the one that another host has issued.
 func (a RenewCertificates) pair(r certs.Renewal) (pki.Pair, error) {
-	if a.Issued == "" || r.Own {
+	if a.Issued == "" || r.SelfSigned {
 		return r.Issue(time.Now())
 	}
 	b, err := os.ReadFile(filepath.Join(a.Issued, certs.IssuedName(r.Path)))
@@ -216,8 +216,8 @@ const KindReturnCertificates Kind = "return-certificates"
 // ReturnCertificates undoes a renewal.
 type ReturnCertificates struct {
 	// StagingDir and Aside are the directories of the renewal.
-	Made  string `json:"made"`
-	Aside string `json:"aside"`
+	StagingDir string `json:"made"`
+	Aside      string `json:"aside"`
 }
 
 // Kind implements Action.
@@ -234,7 +234,7 @@ func (a ReturnCertificates) Text() i18n.Text { return i18n.New("action.return-ce
 
 // done checks that no new file is installed, or that none was ever generated.
 func (a ReturnCertificates) done(context.Context, Env) (State, any, error) {
-	files, err := readList(a.Made)
+	files, err := readList(a.StagingDir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return Yes, note{"no new certificate was generated"}, nil
@@ -250,7 +250,7 @@ func (a ReturnCertificates) do(ctx context.Context, env Env, _ Progress) (any, e
 	if state, result, err := a.done(ctx, env); err != nil || state == Yes {
 		return result, err
 	}
-	files, err := readList(a.Made)
+	files, err := readList(a.StagingDir)
 	if err != nil {
 		return nil, err
 	}

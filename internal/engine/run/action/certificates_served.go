@@ -66,7 +66,7 @@ func (env Env) servedCertificates(ctx context.Context) (ServedCertificates, erro
 			return ServedCertificates{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
 		}
 	}
-	if outdated := list.Restart(); len(outdated) > 0 {
+	if outdated := list.ProgramsToRestart(); len(outdated) > 0 {
 		return ServedCertificates{}, i18n.Errorf("still using an old certificate: %s", strings.Join(outdated, ", "))
 	}
 	return ServedCertificates{list.Ports}, nil

@@ -70,7 +70,7 @@ func TestCertificatesAreIssuedOnce(t *testing.T) {
 
 func TestUndoOfUnstartedRenewal(t *testing.T) {
 	x := newExpired(t)
-	m, a, before := testHost{T: t}, ReturnCertificates{Made: x.do.Made, Aside: x.do.Aside}, x.read("pki/server.crt")
+	m, a, before := testHost{T: t}, ReturnCertificates{StagingDir: x.do.StagingDir, Aside: x.do.Aside}, x.read("pki/server.crt")
 	m.is(a, Yes)
 	m.same("result", m.do(a), note{"no new certificate was generated"})
 	wantContent(t, x.at("pki/server.crt"), before)

@@ -106,7 +106,7 @@ func newExpired(t *testing.T) expired {
 	if len(d.Tasks) != 1 || len(d.Tasks[0].Files) != 2 || len(d.Refusals) > 0 {
 		t.Fatalf("got %+v, want one task with two files", d)
 	}
-	x.do = RenewCertificates{Files: d.Tasks[0].Files, Made: x.at("case/made"), Aside: x.at("aside")}
+	x.do = RenewCertificates{Files: d.Tasks[0].Files, StagingDir: x.at("case/made"), Aside: x.at("aside")}
 	return x
 }
 
@@ -218,7 +218,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	if err := x.do.generate(func(int64, int64, transport.Unit) {}); err != nil {
 		t.Fatal(err)
 	}
-	files, err := readList(x.do.Made)
+	files, err := readList(x.do.StagingDir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,7 +230,7 @@ func TestRenewalKilledBetweenAKeyAndItsCertificate(t *testing.T) {
 	}
 	for i, f := range files {
 		if f.Path == x.at("pki/server.key") {
-			if _, err := install.Put(files[i:i+1], x.do.Made, x.do.Aside, func(int) {}); err != nil {
+			if _, err := install.Put(files[i:i+1], x.do.StagingDir, x.do.Aside, func(int) {}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -334,7 +334,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	cfg := cluster.Config{Members: []cluster.Member{{Name: "m", Host: "h", Run: cluster.Supervisor{Process: &cluster.Process{Command: flags}}}}}
 	list := certs.Read(t.Context(), cfg, "h", "")
 	d := certs.Decide([]certs.HostReport{{Host: "h", List: &list}}, 24*time.Hour)
-	if len(d.Tasks) != 1 || len(d.Refusals)+len(d.Left) > 0 || len(d.Tasks[0].Files) != 7 {
+	if len(d.Tasks) != 1 || len(d.Refusals)+len(d.Skipped) > 0 || len(d.Tasks[0].Files) != 7 {
 		t.Fatalf("got %+v, want one task with seven files", d)
 	}
 	admin, err := os.ReadFile(dir + "/admin.conf")
@@ -343,7 +343,7 @@ nodeRegistration: {name: cp-1, criSocket: "unix:///nowhere"}
 	}
 	sum := sha256.Sum256(admin)
 	files := append(d.Tasks[0].Files, certs.Renewal{Path: dir + "/admin.conf", Digest: hex.EncodeToString(sum[:]), Signer: dir + "/pki/ca.crt", SignerKey: dir + "/pki/ca.key"})
-	if _, err := Do(t.Context(), permit.Grant(), Env{}, RenewCertificates{Files: files, Made: dir + "/made", Aside: dir + "/aside"}, nil); err != nil {
+	if _, err := Do(t.Context(), permit.Grant(), Env{}, RenewCertificates{Files: files, StagingDir: dir + "/made", Aside: dir + "/aside"}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if now, err := os.ReadFile(dir + "/admin.conf"); err != nil || len(strings.Split(string(now), "\n")) != len(strings.Split(string(admin), "\n")) {

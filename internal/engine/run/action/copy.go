@@ -25,7 +25,7 @@ func (CopyFiles) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
 func (a CopyFiles) Traits() Traits {
-	return Traits{Reads: true, From: a.FromHost, Optional: OptionalWithQuorum}
+	return Traits{ReadsMemberFiles: true, SourceHost: a.FromHost, Optional: OptionalWithQuorum}
 }
 
 // Text implements Action.

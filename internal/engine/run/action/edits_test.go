@@ -139,8 +139,8 @@ func (r realAPI) testMakeObjectsAndUndo() {
 	for range 2 {
 		bring()
 		r.is(a, No) // not done while the staged contents, which may be secrets, still exist
-		r.same("result", r.counts(a, "1/1 objects"), apiwrite.CreateResult{Made: 1})
-		r.same("result of Done", r.is(a, Yes), apiwrite.CreateResult{Made: 1})
+		r.same("result", r.counts(a, "1/1 objects"), apiwrite.CreateResult{Created: 1})
+		r.same("result of Done", r.is(a, Yes), apiwrite.CreateResult{Created: 1})
 	}
 	r.same("value", r.get(at, "data", "a"), "back")
 	r.is(back, No)

@@ -121,7 +121,7 @@ func (ProveIdle) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, nodehealth.Observe(ctx, cluster.Config{}, n).Idle()
+	return nil, nodehealth.Observe(ctx, cluster.Config{}, n).CheckIdle()
 }
 
 // KindReleaseNode is the Kind of ReleaseNode.

@@ -40,7 +40,7 @@ func (Salvage) Kind() Kind { return KindSalvage }
 func (Salvage) Risk() Risk { return RiskNone }
 
 // Traits implements Action.
-func (Salvage) Traits() Traits { return Traits{Reads: true} }
+func (Salvage) Traits() Traits { return Traits{ReadsMemberFiles: true} }
 
 // Text implements Action.
 func (a Salvage) Text() i18n.Text {
@@ -120,7 +120,7 @@ type Image struct {
 	Content         cluster.Content `json:"content"`
 	// Preverified is true if the snapshot was checked when it was copied to the host, and has not changed
 	// since.
-	Landed bool `json:"landed,omitempty"`
+	Preverified bool `json:"landed,omitempty"`
 }
 
 // KindCheckImage is the Kind of CheckImage.
@@ -170,7 +170,7 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 	}
 	db := s.DB.Value
 	return Image{Image: a.Path, SHA256: s.SHA256, Bytes: s.Size, Revision: db.Revision,
-		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Landed: wasVerified}, nil
+		CompactRevision: db.CompactRevision, Keys: content.Value.Keys, Content: content.Value, Preverified: wasVerified}, nil
 }
 
 // inspectImage checks a snapshot. It reuses the result from when the file was fetched, if the file has not

@@ -71,7 +71,7 @@ func (a AwaitNodes) adapt(host string, l Remaining) (Action, string) {
 		a.URLs, host = l.apiURLs(), l.apiHost(host)
 		a.APIServers = len(a.URLs)
 	}
-	a.Nodes = slices.DeleteFunc(slices.Clone(a.Nodes), func(name string) bool { return l.Lost[name] })
+	a.Nodes = slices.DeleteFunc(slices.Clone(a.Nodes), func(name string) bool { return l.LostNodes[name] })
 	return a, host
 }
 

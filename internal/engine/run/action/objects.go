@@ -47,7 +47,7 @@ func (a MakeObjects) done(ctx context.Context, env Env) (State, any, error) {
 	if err != nil || !allPresent {
 		return No, nil, err
 	}
-	return Yes, apiwrite.CreateResult{Made: len(a.Objects)}, nil
+	return Yes, apiwrite.CreateResult{Created: len(a.Objects)}, nil
 }
 
 func (a MakeObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {

@@ -133,7 +133,7 @@ const KindRestartKubelet Kind = "restart-kubelet"
 type RestartKubelet struct {
 	// OnlyIfPodsStuck restarts the kubelet only if pods on its node stay unready although their containers are
 	// ready.
-	HeldUp bool `json:"heldUp,omitempty"`
+	OnlyIfPodsStuck bool `json:"heldUp,omitempty"`
 }
 
 // Kind implements Action.
@@ -147,7 +147,7 @@ func (RestartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional, 
 
 // Text implements Action.
 func (a RestartKubelet) Text() i18n.Text {
-	if a.HeldUp {
+	if a.OnlyIfPodsStuck {
 		return i18n.New("action.restart-kubelet-held-up")
 	}
 	return i18n.New("action.restart-kubelet")
@@ -159,7 +159,7 @@ func (RestartKubelet) done(context.Context, Env) (State, any, error) { return No
 func (a RestartKubelet) undo() []Action { return []Action{a} }
 
 func (a RestartKubelet) do(ctx context.Context, env Env, progress Progress) (any, error) {
-	if a.HeldUp {
+	if a.OnlyIfPodsStuck {
 		return env.restartIfPodsStuck(ctx, stuckPodsTimeout, progress)
 	}
 	return env.restartKubelet(ctx)

@@ -30,10 +30,10 @@ func (r realAPI) testStuckPods() {
 	r.pod("starts", r.name, "", readiness("False", "False"))
 	r.pod("gated", r.name, `"readinessGates":[{"conditionType":"example.com/lb"}],`, readiness("True", "False"))
 	r.pod("elsewhere", "another", "", readiness("True", "False"))
-	r.same("without stuck pods", r.do(RestartKubelet{HeldUp: true}), note{"no pod is stuck, so the kubelet was not restarted"})
+	r.same("without stuck pods", r.do(RestartKubelet{OnlyIfPodsStuck: true}), note{"no pod is stuck, so the kubelet was not restarted"})
 
 	held := r.pod("held", r.name, "", readiness("True", "False"))
-	r.waitsFor(RestartKubelet{HeldUp: true}, "list the pods on "+r.name+": pods are not ready although their containers are: "+r.name+"/held")
+	r.waitsFor(RestartKubelet{OnlyIfPodsStuck: true}, "list the pods on "+r.name+": pods are not ready although their containers are: "+r.name+"/held")
 	ctx := wait.Context(r)
 	looks := 0
 	got, err := r.env.restartIfPodsStuck(ctx, -time.Second, func(done, total int64, _ transport.Unit) {

@@ -84,7 +84,7 @@ func (a SetPool) do(ctx context.Context, env Env, _ Progress) (any, error) {
 }
 
 func (p Pool) setServers(ctx context.Context, env Env, servers []string) (any, error) {
-	next, err := haproxy.With(p.text, env.Config.Balancer.Backend, servers)
+	next, err := haproxy.ReplacePool(p.text, env.Config.Balancer.Backend, servers)
 	if err != nil {
 		return nil, err
 	}

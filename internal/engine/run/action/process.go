@@ -191,7 +191,7 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		}
 	}
 	var f cluster.ProcessFacts
-	override := operate.Override{InitialCluster: initialCluster, Case: filepath.Base(env.CaseDir), Original: a.Original}
+	override := operate.Override{InitialCluster: initialCluster, Case: filepath.Base(env.CaseDir), RestoreCase: a.Original}
 	pod, isPod, err := env.memberPod(m)
 	switch {
 	case err != nil:

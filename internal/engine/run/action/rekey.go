@@ -21,14 +21,14 @@ const KindReplaceFiles Kind = "replace-files"
 type ReplaceFiles struct {
 	PutFiles
 	// Intermediate is true if a later step overwrites some of the files, so they are not verified.
-	Passing bool `json:"passing,omitempty"`
+	Intermediate bool `json:"passing,omitempty"`
 }
 
 // Kind implements Action.
 func (ReplaceFiles) Kind() Kind { return KindReplaceFiles }
 
 // Traits implements Action.
-func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Passing, NonAtomic: true} }
+func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Intermediate, NonAtomic: true} }
 
 // Text implements Action.
 func (a ReplaceFiles) Text() i18n.Text {

@@ -215,7 +215,7 @@ func TestBuildMemberDoneChecksIdentityAndOwner(t *testing.T) {
 	m.env.Config.Members = []cluster.Member{e}
 	m.must(os.Mkdir(e.DataDir, 0o700))
 	m.must(os.Chmod(e.DataDir, 0o750))
-	b := BuildMember{Member: "m1", Name: "m1", Image: dir + "/image.db", Dir: dir + "/data.new", WALDir: dir + "/wal.new", Like: e.DataDir,
+	b := BuildMember{Member: "m1", Name: "m1", Image: dir + "/image.db", Dir: dir + "/data.new", WALDir: dir + "/wal.new", OwnerFrom: e.DataDir,
 		PeerURLs: e.PeerURLs, InitialCluster: "m1=" + e.PeerURLs[0], Token: "one", Bump: 100}
 	want := m.once(b).(Built)
 	if info, err := os.Stat(b.WALDir); err != nil || info.Mode().Perm() != 0o750 {

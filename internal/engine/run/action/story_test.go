@@ -221,7 +221,7 @@ func (s story) rebuild() {
 	if landed, err := datadir.VerifyReceived(s.ctx, salvage.Out, datadir.Received{}, func(_, _ []byte) {}); err != nil || landed.Save() != nil {
 		s.Fatal(err)
 	}
-	checked.Landed = true // the other fields are unchanged
+	checked.Preverified = true // the other fields are unchanged
 	if again := into[Image](s, s.do("m1", CheckImage{Path: salvage.Out, SHA256: image.SHA256})); again != checked {
 		s.Errorf("got %+v from the file, but %+v from the stored result", checked, again)
 	}
@@ -229,7 +229,7 @@ func (s story) rebuild() {
 	builds := map[string]BuildMember{}
 	for _, m := range s.cfg.Members {
 		b := BuildMember{Member: m.Name, Image: salvage.Out, Dir: m.DataDir + ".new", Name: m.Name, PeerURLs: m.PeerURLs,
-			InitialCluster: initial, Token: "fresh", Bump: 1000, Like: m.DataDir}
+			InitialCluster: initial, Token: "fresh", Bump: 1000, OwnerFrom: m.DataDir}
 		builds[m.Name] = b
 		s.buildAndCheckOwner(m, b)
 		s.twice(m.Name, SetAside{From: m.DataDir, To: m.DataDir + ".old"})

@@ -14,7 +14,7 @@ type Traits struct {
 	Stops, Enables Process
 	Starts         bool
 	// ReadsMemberFiles is true if the action reads the files of a member that was stopped for this purpose.
-	Reads bool
+	ReadsMemberFiles bool
 	// Empties is the path that the action moves a directory away from. Fills is the path that it
 	// moves a directory to.
 	Empties, Fills string
@@ -28,7 +28,7 @@ type Traits struct {
 	// this one is pointless and is skipped too.
 	Completes Kind
 	// SourceHost is another host that the action involves.
-	From string
+	SourceHost string
 	// Optional says when a run may continue without the action. If OnceStopped is set, that process
 	// must also have been stopped.
 	Optional    Optionality
@@ -82,10 +82,10 @@ type Remaining struct {
 	Quorum  int
 	// APIServers are the nodes whose API servers are up or still to be started. FirstAPIHost is the
 	// host of the first of them.
-	APIServers []cluster.Node
-	First      string
+	APIServers   []cluster.Node
+	FirstAPIHost string
 	// LostNodes is the set of the names of missing nodes.
-	Lost map[string]bool
+	LostNodes map[string]bool
 }
 
 // adapter is an action that uses or waits for other hosts. It can be adapted to those that remain, and

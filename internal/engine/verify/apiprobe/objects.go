@@ -23,8 +23,8 @@ type Compared struct {
 	// expired. All other kinds have the same count as in the source.
 	More []string `json:"more,omitempty"`
 	Gone []string `json:"gone,omitempty"`
-	// Strange lists the kinds with objects that predate the recovery but are not in the source.
-	Strange []string `json:"strange,omitempty"`
+	// Unexpected lists the kinds with objects that predate the recovery but are not in the source.
+	Unexpected []string `json:"strange,omitempty"`
 }
 
 const (
@@ -58,7 +58,7 @@ func compareObjects(ctx context.Context, c *client.Client, source map[string][]s
 			continue
 		}
 		if max(got, int64(len(want))) > namesLimit {
-			out.compareCounts(s.Stored, got, int64(len(want)), r.Living)
+			out.compareCounts(s.Stored, got, int64(len(want)), r.KeptServing)
 			continue
 		}
 		inAPI, err := c.Names(ctx, s.Path)
@@ -112,7 +112,7 @@ func (o *Compared) compareNames(kind string, want []string, inAPI []client.Name,
 			*list = append(*list, kind+": "+shortList(names))
 		}
 	}
-	if r.Living {
+	if r.KeptServing {
 		add(&o.Gone, missing)
 	} else {
 		expires := func(name string) bool { return kind == "secrets" && isExpiringSecret(name) }
@@ -120,7 +120,7 @@ func (o *Compared) compareNames(kind string, want []string, inAPI []client.Name,
 		add(&o.Missing, slices.DeleteFunc(missing, expires))
 	}
 	add(&o.More, created)
-	add(&o.Strange, unexpected)
+	add(&o.Unexpected, unexpected)
 }
 
 // isExpiringSecret reports whether the controller manager deletes a secret once it has expired

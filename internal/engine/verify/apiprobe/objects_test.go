@@ -23,14 +23,14 @@ func TestCompareObjectsWithSource(t *testing.T) {
 		want   Compared
 	}{
 		{"secrets", false, Compared{Missing: []string{"secrets: default/b"}, More: []string{"secrets: default/new"},
-			Gone: []string{"secrets: kube-system/bootstrap-token-abcdef"}, Strange: []string{"secrets: default/foreign"}}},
+			Gone: []string{"secrets: kube-system/bootstrap-token-abcdef"}, Unexpected: []string{"secrets: default/foreign"}}},
 		{"configmaps", false, Compared{Missing: []string{"configmaps: default/b, kube-system/bootstrap-token-abcdef"}, More: []string{"configmaps: default/new"},
-			Strange: []string{"configmaps: default/foreign"}}},
+			Unexpected: []string{"configmaps: default/foreign"}}},
 		{"secrets", true, Compared{Gone: []string{"secrets: default/b, kube-system/bootstrap-token-abcdef"}, More: []string{"secrets: default/new"},
-			Strange: []string{"secrets: default/foreign"}}},
+			Unexpected: []string{"secrets: default/foreign"}}},
 	} {
 		var got Compared
-		got.compareNames(c.kind, source, there, Request{Before: begin, Living: c.living})
+		got.compareNames(c.kind, source, there, Request{Before: begin, KeptServing: c.living})
 		if d := cmp.Diff(c.want, got); d != "" {
 			t.Errorf("%s, living %v (-want +got):\n%s", c.kind, c.living, d)
 		}

@@ -28,9 +28,9 @@ type Request struct {
 	Before time.Time `json:"before"`
 	// WatchFrom is a revision from before the recovery. If it is 0, no watch is tested.
 	WatchFrom int64 `json:"watchFrom,omitempty"`
-	// Living is true if the cluster kept serving after the source was taken, so objects in the source
+	// KeptServing is true if the cluster kept serving after the source was taken, so objects in the source
 	// may have been deleted since.
-	Living bool `json:"living,omitempty"`
+	KeptServing bool `json:"living,omitempty"`
 	// Pods also requests the pod check. One API server is enough, because all report the same pods.
 	Pods bool `json:"pods,omitempty"`
 	// Excused lists pods that are treated as not ready before the recovery.

@@ -65,7 +65,7 @@ type newerData struct {
 	ID       string
 	Revision int64
 	// DamagedCopyIndex is the last committed index in the copy. It is set only if the copy's db is damaged.
-	Entry uint64
+	DamagedCopyIndex uint64
 }
 
 // NewerDataThan returns the copied data dir or stray snapshot that is furthest ahead of revision.
@@ -103,8 +103,8 @@ func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerD
 		higherCommit := HasBootstrapWAL(v) && d.Log.Value.Commit > index
 		further := higherRevision || higherCommit
 		lastCommitted := max(d.Log.Value.Commit, d.DB.Value.ConsistentIndex)
-		if !c.Refusal.IsZero() && further && lastCommitted > best.Entry && v.OfThisCluster(d.DB.Value.Members) {
-			best = newerData{ID: c.ID, Entry: lastCommitted}
+		if !c.Refusal.IsZero() && further && lastCommitted > best.DamagedCopyIndex && v.OfThisCluster(d.DB.Value.Members) {
+			best = newerData{ID: c.ID, DamagedCopyIndex: lastCommitted}
 		}
 	}
 	return best
@@ -114,7 +114,7 @@ func newerDamagedCopy(v view.Cluster, revision int64, index uint64) (best newerD
 func HasBootstrapWAL(v view.Cluster) bool {
 	return slices.ContainsFunc(v.Members, func(m view.Member) bool {
 		log := m.Facts.Disk.Value.Log
-		return v.SameLineage(m) && log.OK && log.Value.FromBirth
+		return v.SameLineage(m) && log.OK && log.Value.FromBootstrap
 	})
 }
 

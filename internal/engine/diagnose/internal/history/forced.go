@@ -15,7 +15,7 @@ func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
 			continue
 		}
 		for _, o := range v.Members {
-			if o.Config.Name != m.Config.Name && !v.Foreign(o) && !o.DirGone() && !o.Gone {
+			if o.Config.Name != m.Config.Name && !v.IsForeign(o) && !o.DirGone() && !o.HostGone {
 				others = append(others, o)
 			}
 		}

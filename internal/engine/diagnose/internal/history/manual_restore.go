@@ -10,7 +10,7 @@ import (
 // RestoredByHand reports whether the members' WALs begin with a restore that Salvor did not do.
 func RestoredByHand(v view.Cluster) bool {
 	restored := func(m view.Member) bool { return v.SameLineage(m) && m.Facts.Disk.Value.Log.Value.Restored > 0 }
-	return slices.ContainsFunc(v.Members, restored) && !v.Built(v.Lineage.Value)
+	return slices.ContainsFunc(v.Members, restored) && !v.BuiltBySalvor(v.Lineage.Value)
 }
 
 // RecentlyRestoredByHand reports whether the cluster is serving, and has had little use since

@@ -84,7 +84,7 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 // After a restore by Salvor the operator has accepted what was lost, and revisions start higher.
 func recordedRevision(v view.Cluster) (revision int64, where string) {
 	id := v.Facts.ExpectedIdentity()
-	if v.Built(v.Lineage.Value) && id.RevisionIn == id.Source().String() {
+	if v.BuiltBySalvor(v.Lineage.Value) && id.RevisionIn == id.Source().String() {
 		return 0, ""
 	}
 	return id.Revision, id.RevisionIn

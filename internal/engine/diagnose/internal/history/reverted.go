@@ -20,7 +20,7 @@ import (
 // committedEntry is an entry that is known to be committed, and the member that shows it.
 type committedEntry struct {
 	view.Position
-	By string
+	KnownBy string
 }
 
 // canCompare reports whether the state of other can be compared with m's WAL. Two running members
@@ -97,9 +97,9 @@ func highestTerm(v view.Cluster, against view.Member) (term uint64, by string) {
 
 // revert is a set of members that lack a committed entry, with the evidence that disks were reverted.
 type revert struct {
-	Members  []view.Member
-	Missing  committedEntry
-	Evidence []i18n.Text
+	Members      []view.Member
+	MissingEntry committedEntry
+	Evidence     []i18n.Text
 }
 
 // FindReverted returns the members that lack a committed entry or its term, if that proves that
@@ -156,7 +156,7 @@ func findLacking(v view.Cluster) (members []view.Member, why []i18n.Text) {
 		log := m.Facts.Disk.Value.Log.Value
 		if last := LastCommitted(v, m); !WALHasEntry(m, last.Position) {
 			lacking = append(lacking, m)
-			entryEvidence = append(entryEvidence, i18n.Textf("%s has committed entry %d, but the WAL of %s ends at entry %d, term %d", last.By, last.Index, m.Config.Name, log.LastIndex, log.LastTerm))
+			entryEvidence = append(entryEvidence, i18n.Textf("%s has committed entry %d, but the WAL of %s ends at entry %d, term %d", last.KnownBy, last.Index, m.Config.Name, log.LastIndex, log.LastTerm))
 		}
 		if term, by := highestTerm(v, m); log.Term < term {
 			lackingTerm = append(lackingTerm, m)
@@ -175,8 +175,8 @@ func findLacking(v view.Cluster) (members []view.Member, why []i18n.Text) {
 // isDuplicate reports whether a member runs on a copy of a data dir that its owner still has.
 func isDuplicate(v view.Cluster, m view.Member) bool {
 	id := m.ID()
-	return checkDataDirOwner(v, m).Reason != view.Fit && slices.ContainsFunc(v.Members, func(o view.Member) bool {
-		return o.Config.Name != m.Config.Name && cluster.Equal(o.ID(), id) && checkDataDirOwner(v, o).Reason == view.Fit
+	return checkDataDirOwner(v, m).Reason != view.NotBlocked && slices.ContainsFunc(v.Members, func(o view.Member) bool {
+		return o.Config.Name != m.Config.Name && cluster.Equal(o.ID(), id) && checkDataDirOwner(v, o).Reason == view.NotBlocked
 	})
 }
 

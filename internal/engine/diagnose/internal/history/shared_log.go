@@ -56,7 +56,7 @@ func PartlyRestored(v view.Cluster, members []view.Member) bool {
 		}
 		for _, other := range members {
 			aheadEarlier := v.Facts.AskedLast && !ShareRequest(m, other) && isFarBelowIndex(m, other.CommittedUpTo())
-			if other.Facts.Disk.Value.Log.Value.FromBirth || aheadEarlier {
+			if other.Facts.Disk.Value.Log.Value.FromBootstrap || aheadEarlier {
 				return true
 			}
 		}

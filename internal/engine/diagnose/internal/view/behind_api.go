@@ -22,7 +22,7 @@ func servingBehindAPI(v Cluster) map[string]bool {
 		behind := membersUsedBy(v, a.Host)
 		anyResponded := slices.ContainsFunc(behind, func(m Member) bool { return m.Facts.Live.OK })
 		for _, m := range behind {
-			if !anyResponded && m.Reached && !v.Foreign(m) {
+			if !anyResponded && m.Reached && !v.IsForeign(m) {
 				out[m.Config.Name] = true
 			}
 		}
@@ -71,7 +71,7 @@ func etcdServers(k cluster.KubernetesFacts) string {
 func (m Member) isAt(host string, u *url.URL) bool {
 	for _, raw := range m.Config.ClientURLs {
 		own, err := url.Parse(raw)
-		viaLoopback := m.Config.Host == host && (Loopback(u.Hostname()) || u.Hostname() == "localhost")
+		viaLoopback := m.Config.Host == host && (IsLoopback(u.Hostname()) || u.Hostname() == "localhost")
 		if err == nil && (own.Host == u.Host || viaLoopback && own.Port() == u.Port()) {
 			return true
 		}
@@ -105,7 +105,7 @@ func (v Cluster) APIProbes(direct bool) []APIProbe {
 func Ready(a cluster.APIServer) bool { return a.Ready.OK && a.Ready.Value.OK }
 
 // IsLoopback reports whether s is a loopback IP address.
-func Loopback(s string) bool {
+func IsLoopback(s string) bool {
 	a, err := netip.ParseAddr(s)
 	return err == nil && a.IsLoopback()
 }

@@ -101,7 +101,7 @@ func AffectsDB(d cluster.Damage) bool {
 // WALIntact reports whether a member's WAL has entries and can be read to its end.
 func (m Member) WALIntact() bool {
 	d := m.Facts.Disk
-	return d.OK && d.Value.Log.OK && d.Value.Log.Value.Whole && d.Value.Log.Value.LastIndex > 0
+	return d.OK && d.Value.Log.OK && d.Value.Log.Value.Intact && d.Value.Log.Value.LastIndex > 0
 }
 
 // HasIncompleteWAL reports whether a member, as the leader, may send an incomplete raft log.

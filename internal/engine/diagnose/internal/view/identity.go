@@ -47,7 +47,7 @@ func markReplaced(v *Cluster) {
 	expected := v.Facts.ExpectedIdentity().KubeSystemUID
 	differs := func(m Member) bool {
 		id, _ := m.ClusterID()
-		return !v.Built(id) && contradicted(*v, m)
+		return !v.BuiltBySalvor(id) && contradicted(*v, m)
 	}
 	if !slices.ContainsFunc(v.Members, func(m Member) bool { return v.SameLineage(m) && differs(m) }) {
 		return
@@ -70,8 +70,8 @@ func servesExpected(v Cluster) bool {
 }
 
 // BuiltBySalvor reports whether a Salvor case created the etcd cluster with the given ID.
-func (v Cluster) Built(id cluster.ID) bool {
-	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.Built, id) })
+func (v Cluster) BuiltBySalvor(id cluster.ID) bool {
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.Contains(h.BuiltClusters, id) })
 }
 
 // contradicted reports whether there is evidence that a member's data is another cluster's.
@@ -96,7 +96,7 @@ func quorumIsEmpty(v Cluster, m Member) bool {
 	isEmpty := func(o Member) bool {
 		otherID, _ := o.ClusterID()
 		log, objects := o.Facts.Disk.Value.Log.Value, o.Facts.Hazards
-		return otherID == id && objects.OK && objects.Value.System == "" && log.FromBirth && log.Restored == 0 && o.Revision().Value < cluster.YoungClusterLimit
+		return otherID == id && objects.OK && objects.Value.System == "" && log.FromBootstrap && log.Restored == 0 && o.Revision().Value < cluster.YoungClusterLimit
 	}
 	list, empty := m.Facts.Disk.Value.DB.Value.Members, 0
 	for _, e := range list {
@@ -162,7 +162,7 @@ func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
 // its cluster ID, or the ID was lost with the WAL and the db's member list does not rule it out.
 func (v Cluster) MayBeOurs(m Member) bool {
 	d := m.Facts.Disk
-	if !d.OK || d.Value.State != cluster.DirData || v.Foreign(m) || m.Facts.Live.OK {
+	if !d.OK || d.Value.State != cluster.DirData || v.IsForeign(m) || m.Facts.Live.OK {
 		return false
 	}
 	if _, shown := m.ClusterID(); shown {

@@ -17,21 +17,21 @@ type Member struct {
 	Now     time.Time
 	Reached bool
 	// HostGone is true if the operator has declared the member's host permanently lost.
-	Gone bool
+	HostGone bool
 	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
 	// unusable. A missing response then says nothing about the member.
 	badClientTLS bool
 	// Replaced is true if the data belongs to another Kubernetes cluster, whatever its cluster ID.
-	Replaced bool
-	State    cluster.State
-	Unfit    Unfit
+	Replaced     bool
+	State        cluster.State
+	StartBlocker StartBlocker
 }
 
 func newMember(f cluster.Facts, m cluster.Member) Member {
 	member := Member{Config: m, Now: f.At, Facts: unobservedMember(m.Name)}
 	h, ok := f.Host(m.Host)
 	if !ok || !h.Reached.OK {
-		member.Gone = f.IsGone(m.Host)
+		member.HostGone = f.IsGone(m.Host)
 		return member
 	}
 	member.Reached, member.badClientTLS = true, h.ClientProblem != ""
@@ -153,19 +153,19 @@ func (m Member) WasForced() bool {
 }
 
 // StartBlocker is why a member must not be started on its intact data dir. It is zero if the member may be.
-type Unfit struct {
-	Reason UnfitReason
+type StartBlocker struct {
+	Reason BlockerReason
 	// Detail is the other member's name, or the two versions.
 	Detail   string
 	Evidence i18n.Text
 }
 
 // BlockerReason classifies why a member must not be started on its data dir.
-type UnfitReason int
+type BlockerReason int
 
 // The reasons why a member must not be started on its data dir.
 const (
-	Fit UnfitReason = iota
+	NotBlocked BlockerReason = iota
 	OwnedByOther
 	RestoredBesideOthers
 	BinaryTooNew

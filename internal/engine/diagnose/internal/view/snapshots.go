@@ -35,14 +35,14 @@ func (b Snapshot) InPieces() bool { return b.Packed == cluster.PackedSplit }
 
 // SavedAt returns when a snapshot was taken. Copying it changes the file's time, but not the
 // last lease renewal in its data.
-func (b Snapshot) Saved() time.Time {
+func (b Snapshot) SavedAt() time.Time {
 	return DataTime(b.Modified, b.Hazards.Value.Renewed, MaxCompressTime)
 }
 
 // MayBeIntact reports whether a snapshot exists but was not fully read. A dangling symlink does not
 // count, because it must not suppress the warning that there is nothing to restore.
 func (b Snapshot) MayBeIntact() bool {
-	return UnreadSnapshot(b.SnapshotFacts) && !DeadLink(b.SnapshotFacts) || PartlyRead(b.SnapshotFacts)
+	return IsUnread(b.SnapshotFacts) && !IsDanglingLink(b.SnapshotFacts) || PartlyRead(b.SnapshotFacts)
 }
 
 // SnapshotID returns the candidate ID of a snapshot file.
@@ -60,11 +60,11 @@ func (v Cluster) IsIntactSnapshot(b Snapshot) bool {
 
 // IsUnread reports whether a file was not read at all, for example because time ran out. It
 // is false for a file that was read and is not a snapshot.
-func UnreadSnapshot(s cluster.SnapshotFacts) bool { return !s.DB.OK && s.Trailer == "" }
+func IsUnread(s cluster.SnapshotFacts) bool { return !s.DB.OK && s.Trailer == "" }
 
 // IsDanglingLink reports whether a snapshot path is a dangling symlink. It is reported but does not delay
 // the choice: more time would not make it readable, and it may have been dangling for years.
-func DeadLink(s cluster.SnapshotFacts) bool { return s.DB.Reason == cluster.ReasonDangling }
+func IsDanglingLink(s cluster.SnapshotFacts) bool { return s.DB.Reason == cluster.ReasonDangling }
 
 // PartlyRead reports whether only the start of a snapshot was read, either because time ran out or
 // because enough newer snapshots are intact.
@@ -84,7 +84,7 @@ func newestSnapshot(v Cluster) (newest cluster.SnapshotFacts) {
 
 // NoNeedToRead reports whether an unread snapshot is no newer than the newest intact one, or is
 // another cluster's. The choice of a source does not need to wait for it.
-func (v Cluster) OlderThanRead(s cluster.SnapshotFacts) bool {
+func (v Cluster) NoNeedToRead(s cluster.SnapshotFacts) bool {
 	if !v.newestSnapshot.DB.OK {
 		return false
 	}
@@ -117,7 +117,7 @@ func ClearlyAfter(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(Clo
 func (v Cluster) NewestPacked() (newest Snapshot, found bool) {
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
-			if s.Packed != "" && UnreadSnapshot(s) && !v.OlderThanRead(s) && (!found || s.Modified.After(newest.Modified)) {
+			if s.Packed != "" && IsUnread(s) && !v.NoNeedToRead(s) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = Snapshot{h.Name, s}, true
 			}
 		}
@@ -151,7 +151,7 @@ func (v Cluster) UnreadByKind() (others, links []i18n.Text) {
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
-			if s.Packed == "" && (UnreadSnapshot(s) || PartlyRead(s)) && !v.OlderThanRead(s) {
+			if s.Packed == "" && (IsUnread(s) || PartlyRead(s)) && !v.NoNeedToRead(s) {
 				note(h.Name+":"+s.Path, FailureOf(s.DB))
 			}
 		}
@@ -175,7 +175,7 @@ func (v Cluster) UnreadByKind() (others, links []i18n.Text) {
 }
 
 // VaultUnreadable reports whether the vault was queried and could not be read at all.
-func (v Cluster) VaultSilent() bool { return !v.Facts.Backups.OK && v.Facts.Backups.Why != "" }
+func (v Cluster) VaultUnreadable() bool { return !v.Facts.Backups.OK && v.Facts.Backups.Why != "" }
 
 // ReadFailure is why a fact is unknown, as a message and as a classified reason.
 type ReadFailure struct {

@@ -9,11 +9,11 @@ import (
 // stateOf classifies a member. The first matching case decides, and missing facts lead to StateUnknown.
 func stateOf(v Cluster, m Member) cluster.State {
 	switch {
-	case m.Gone && !v.QuorumServing:
+	case m.HostGone && !v.QuorumServing:
 		return cluster.StateLost // while a quorum serves, no host needs to be given up
 	case !m.Reached:
 		return cluster.StateUnknown
-	case v.Foreign(m):
+	case v.IsForeign(m):
 		return cluster.StateOtherCluster
 	case m.Facts.Live.OK:
 		return liveState(v, m)

@@ -94,7 +94,7 @@ func (v Cluster) SameLineage(m Member) bool {
 }
 
 // IsForeign reports whether a member belongs to a different cluster than the lineage.
-func (v Cluster) Foreign(m Member) bool {
+func (v Cluster) IsForeign(m Member) bool {
 	id, ok := m.ClusterID()
 	differs := ok && v.Lineage.OK && id != v.Lineage.Value
 	return m.Replaced || differs

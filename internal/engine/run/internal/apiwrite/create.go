@@ -19,9 +19,9 @@ import (
 
 // CreateResult is the result of Create.
 type CreateResult struct {
-	Made int `json:"made"`
+	Created int `json:"made"`
 	// CreatedByOthers lists the objects that another client has created in the meantime.
-	There []string `json:"there,omitempty"`
+	CreatedByOthers []string `json:"there,omitempty"`
 }
 
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
@@ -45,7 +45,7 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 				return maker.result, errors.Join(err, log.close())
 			}
 		}
-		left, refused, err = maker.pass(ctx, left, func() { count(maker.result.Made + len(maker.result.There)) })
+		left, refused, err = maker.pass(ctx, left, func() { count(maker.result.Created + len(maker.result.CreatedByOthers)) })
 		// Webhook denials are unlikely to pass later, so they get fewer attempts.
 		onlyDenied := try >= 2 && maker.deniedCount == len(left)
 		if err != nil || len(left) == 0 || onlyDenied {
@@ -123,7 +123,7 @@ func (m *creator) pass(ctx context.Context, all []recreate.Item, progress func()
 // server reports a conflict if it exists.
 func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 	if _, done := m.log.records[i.Ref]; done {
-		m.result.Made++
+		m.result.Created++
 		return nil
 	}
 	if i.Change == recreate.Created {
@@ -142,7 +142,7 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item) error {
 	case i.Change == recreate.Kept:
 		return m.keepVolume(ctx, i, live, found)
 	case found && i.Change == recreate.Created:
-		m.result.There = append(m.result.There, i.String())
+		m.result.CreatedByOthers = append(m.result.CreatedByOthers, i.String())
 		return nil
 	}
 	return m.write(ctx, i, live, found)
@@ -228,8 +228,8 @@ func (m *creator) recordAs(i recreate.Item, written map[string]any, fingerprint 
 	if err != nil {
 		return err
 	}
-	m.result.Made++
-	return m.log.add(Record{Item: i, UID: uid, Mark: fingerprint, Before: wasSaved && i.SHA256 != ""})
+	m.result.Created++
+	return m.log.add(Record{Item: i, UID: uid, Fingerprint: fingerprint, Replaced: wasSaved && i.SHA256 != ""})
 }
 
 // keepVolume retains a volume for its PVC. This is never undone, because the volume would be deleted.

@@ -112,7 +112,7 @@ func TestIntegrationCreateAndUndo(t *testing.T) {
 	c.must(os.Truncate(writeLogPath(c.Aside), 0)) // as after a power failure
 	made, err := Create(ctx, c.Client, c.Work, func(int) {})
 	c.must(err)
-	if made.Made != 6 || len(made.There) > 0 {
+	if made.Created != 6 || len(made.CreatedByOthers) > 0 {
 		t.Errorf("got %+v, want 6 objects written", made)
 	}
 	if _, err := os.Stat(c.From); !errors.Is(err, os.ErrNotExist) {
@@ -195,7 +195,7 @@ func TestIntegrationRefused(t *testing.T) {
 	}
 	_, _, err = c.Create(t.Context(), shop().Collection(), fields{"apiVersion": "v1", "kind": "Namespace", "metadata": fields{"name": "shop"}}, client.WriteOptions{Manager: "people"})
 	c.must(err)
-	if made, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Made != 2 {
+	if made, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Created != 2 {
 		t.Errorf("after the fix: got %+v, %v; want 2 objects written", made, err)
 	}
 }

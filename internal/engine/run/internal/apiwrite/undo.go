@@ -123,7 +123,7 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 
 // isRestored reports whether the object is back in the state from before Create.
 func (b *undoer) isRestored(n Record, live map[string]any) (bool, error) {
-	if !n.Before {
+	if !n.Replaced {
 		return false, nil
 	}
 	former, there, err := b.log.loadSaved(n.Item)
@@ -147,9 +147,9 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 		return i18n.Text{}, err
 	case uid != n.UID:
 		return i18n.Textf("it has since been deleted and created again"), nil
-	case mark != n.Mark:
+	case mark != n.Fingerprint:
 		return i18n.Textf("it has since been modified"), nil
-	case n.Before:
+	case n.Replaced:
 		return i18n.Text{}, nil
 	}
 	held, err := b.api.Contents(ctx, n.Ref, live)
@@ -161,7 +161,7 @@ func (b *undoer) reasonToKeep(ctx context.Context, n Record, live map[string]any
 
 // undo restores the object that a write replaced, or deletes the one that it created.
 func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error {
-	if n.Before {
+	if n.Replaced {
 		former, _, err := b.log.loadSaved(n.Item)
 		if err != nil {
 			return err

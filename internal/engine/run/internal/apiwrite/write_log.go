@@ -20,9 +20,9 @@ type Record struct {
 	UID string `json:"uid"`
 	// Fingerprint is the fingerprint of the object as it was written. It is empty if another client changed
 	// the object before the write was recorded.
-	Mark string `json:"mark"`
+	Fingerprint string `json:"mark"`
 	// Replaced is true if the write replaced an existing object, which was saved.
-	Before bool `json:"before,omitempty"`
+	Replaced bool `json:"before,omitempty"`
 }
 
 // writeLog is the file of Records, in a directory that only its owner can read. A line that is lost

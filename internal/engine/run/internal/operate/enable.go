@@ -102,8 +102,8 @@ func startPod(ctx context.Context, c node.Component, o Override) (cluster.Proces
 // enableManifest moves the manifest into the kubelet's directory, after rewriting it if the override
 // requires that. A manifest that is already enabled is moved out before it is rewritten.
 func enableManifest(m node.Manifest, pod staticpod.Pod, o Override) error {
-	if o.Original != "" {
-		if err := restoreManifest(m, pod, o.Original); err != nil {
+	if o.RestoreCase != "" {
+		if err := restoreManifest(m, pod, o.RestoreCase); err != nil {
 			return err
 		}
 	}

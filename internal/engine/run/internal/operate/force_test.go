@@ -46,7 +46,7 @@ func TestRemoveForceFromUnits(t *testing.T) {
 				t.Fatal(what, err)
 			}
 			s, err := g.Next(m)
-			if err != nil || (len(s.Forced) == 1) != (i == 0) || s.Other != "" {
+			if err != nil || (len(s.Forced) == 1) != (i == 0) || s.UnexpectedDir != "" {
 				t.Fatalf("%s, pass %d: got %+v, %v", what, i, s, err)
 			}
 			changed, err := removeForce(g, m, "/cases/case-1")
@@ -102,7 +102,7 @@ func TestRemoveForceFromManifests(t *testing.T) {
 			if exists(s.Enabled()) == disabled {
 				t.Errorf("%s: the manifest has moved", what)
 			}
-			if err := enableManifest(s, pod, Override{Original: "case-1"}); err != nil {
+			if err := enableManifest(s, pod, Override{RestoreCase: "case-1"}); err != nil {
 				t.Fatal(err)
 			}
 			if b, err := os.ReadFile(s.Enabled()); err != nil || string(b) != with {
@@ -135,7 +135,7 @@ func TestForceInScripts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if s, err := g.Next(m); err != nil || len(s.Forced) == 1 != forced || forced && s.Forced[0] != script || s.Other != "" {
+			if s, err := g.Next(m); err != nil || len(s.Forced) == 1 != forced || forced && s.Forced[0] != script || s.UnexpectedDir != "" {
 				t.Errorf("%q as %q: %+v, %v", text, exec, s, err)
 			}
 			if _, err := removeForce(g, m, "case-1"); err != nil {

@@ -160,7 +160,7 @@ func TestRewrittenManifestIsRestored(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := enableManifest(s, pod, Override{Original: step.of}); err != nil {
+		if err := enableManifest(s, pod, Override{RestoreCase: step.of}); err != nil {
 			t.Fatal(err)
 		}
 		b, err := os.ReadFile(s.Enabled())

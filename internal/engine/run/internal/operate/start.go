@@ -36,7 +36,7 @@ type Override struct {
 	// Case is the case that rewrites a static pod's manifest. The original is saved under its name.
 	Case string
 	// RestoreCase is a case whose changes to a static pod's manifest are undone.
-	Original string
+	RestoreCase string
 }
 
 // Start starts the member, and waits until its process has been running for a second and a client port

@@ -14,9 +14,9 @@ import (
 func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
 	first := l.runs[0]
 	log := cluster.Log{
-		Segments: l.Segments, Whole: l.Intact,
+		Segments: l.Segments, Intact: l.Intact,
 		Term: l.hardState.GetTerm(), Vote: cluster.ID(l.hardState.GetVote()), Commit: l.hardState.GetCommit(),
-		SnapshotIndex: l.Snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBirth: l.StartsAtBootstrap(), Restored: l.RestoredAt(), Forced: l.forced,
+		SnapshotIndex: l.Snapshot(), LastIndex: first.last(), LastTerm: first.baseTerm, FromBootstrap: l.StartsAtBootstrap(), Restored: l.RestoredAt(), Forced: l.forced,
 	}
 	if first.count() > 0 {
 		log.FirstIndex, log.LastTerm = first.base+1, first.at(first.last()).Term
