@@ -69,9 +69,11 @@ func Observe(ctx context.Context, cfg cluster.Config, n cluster.Node) HostFacts 
 			addresses[raw] = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))
 		}
 	}
-	reachesAPI := slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)
-	return HostFacts{Kubelet: cluster.From(node.KubeletUnit(ctx, n)), Pods: cluster.From(runningPods(ctx, n)),
-		Mounted: cluster.From(mountedVolumes("/proc/1/mounts")), ReachesAPI: reachesAPI}
+	facts := HostFacts{Kubelet: cluster.From(node.KubeletUnit(ctx, n)), Pods: cluster.From(runningPods(ctx, n)),
+		Mounted: cluster.From(mountedVolumes("/proc/1/mounts"))}
+	// The probe comes last, because an API server that does not respond uses up its whole timeout.
+	facts.ReachesAPI = slices.Contains(slices.Collect(maps.Values(Probe(ctx, addresses))), true)
+	return facts
 }
 
 // mountedVolumes returns the kubelet's block device mounts. They remain after the kubelet and its pods stop.
