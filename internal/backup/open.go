@@ -86,11 +86,11 @@ func Open(c *cluster.Vault, o Options) (*Vault, error) {
 		}
 		v.Targets = append(v.Targets, one)
 	}
-	cfg.Targets, cfg.Later = v.Targets, map[string]bool{}
+	cfg.Targets, cfg.DeferredTargets = v.Targets, map[string]bool{}
 	for _, t := range c.Targets {
-		cfg.Later[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name) // it does not store the first tier
+		cfg.DeferredTargets[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name) // it does not store the first tier
 	}
-	v.laterTier = cfg.Later
+	v.laterTier = cfg.DeferredTargets
 	for _, text := range c.Trusted {
 		key, err := catalog.ParsePublic(text)
 		if err != nil {

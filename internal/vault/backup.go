@@ -43,7 +43,7 @@ type Result struct {
 	Failed   map[string]error
 }
 
-// Begin starts a backup on every reachable target except those in Config.Later, which get a copy
+// Begin starts a backup on every reachable target except those in Config.DeferredTargets, which get a copy
 // afterwards. It fails if no target is left. Targets with object lock protect the backup until
 // retainUntil, unless that is zero.
 func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil time.Time) (*Backup, error) {
@@ -67,7 +67,7 @@ func (v *Vault) Begin(ctx context.Context, cluster catalog.Cluster, retainUntil 
 	for _, t := range v.cfg.Targets {
 		if err := errs[t.Name()]; err != nil {
 			b.failed[t.Name()] = err
-		} else if !v.cfg.Later[t.Name()] {
+		} else if !v.cfg.DeferredTargets[t.Name()] {
 			b.live = append(b.live, t)
 		}
 	}
@@ -90,7 +90,7 @@ func (b *Backup) lock(ctx context.Context) error {
 	name := lockName(until, v.uniqueSuffix())
 	failed, locks := maps.Clone(b.failed), maps.Clone(b.locks) // a target that responds late must not race with the writes below
 	errs := v.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
-		if failed[t.Name()] != nil || v.cfg.Later[t.Name()] {
+		if failed[t.Name()] != nil || v.cfg.DeferredTargets[t.Name()] {
 			return nil
 		}
 		if err := v.putLock(ctx, t, id, name, until, "upload"); err != nil {

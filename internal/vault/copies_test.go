@@ -33,7 +33,7 @@ func (w *world) complete() []vault.Copied {
 
 func TestDeferredTargetGetsSelectedBackups(t *testing.T) {
 	w := newWorld(t, 2)
-	w.cfg.Later = map[string]bool{"disk2": true}
+	w.cfg.DeferredTargets = map[string]bool{"disk2": true}
 	_, wanted := w.oldAndProven()
 	if early := w.glob("disk2", "backups/*/*"); len(early) > 0 {
 		t.Errorf("the deferred target already has %v", early)
@@ -63,7 +63,7 @@ func TestCopyResumesOnlyFromValidPrefix(t *testing.T) {
 		"too much data": {func(b []byte) []byte { return append(b, 0) }, false},
 	} {
 		w := newWorld(t, 2)
-		w.cfg.Later = map[string]bool{"disk2": true}
+		w.cfg.DeferredTargets = map[string]bool{"disk2": true}
 		m := w.backup(1).Manifest
 		part, err := os.ReadFile(w.object("disk1", m.ID, m.Parts[0].Object))
 		must(t, err)

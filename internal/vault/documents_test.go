@@ -106,7 +106,7 @@ func TestARunbookIsWrittenWhenItChangesAndOnceAMonth(t *testing.T) {
 
 func TestLogSkipsRemovableAndDeferredTargets(t *testing.T) {
 	w := newWorld(t, 3)
-	w.cfg.Targets[0], w.cfg.Later = withProperties{w.cfg.Targets[0], target.Properties{Absent: true}}, map[string]bool{"disk2": true}
+	w.cfg.Targets[0], w.cfg.DeferredTargets = withProperties{w.cfg.Targets[0], target.Properties{Absent: true}}, map[string]bool{"disk2": true}
 	whole := w.cfg
 	for name, x := range map[string]struct {
 		change   func(*vault.Config)

@@ -466,7 +466,7 @@ func TestThrottle(t *testing.T) {
 	var mu sync.Mutex
 	var announced int64
 	w.cfg.Throttle = func(_ context.Context, n int64) { mu.Lock(); defer mu.Unlock(); announced += n }
-	w.cfg.Later = map[string]bool{"disk3": true}
+	w.cfg.DeferredTargets = map[string]bool{"disk3": true}
 	res := w.backup(5)
 	var sealed int64
 	for _, p := range res.Manifest.Parts {

@@ -8,12 +8,12 @@ import (
 )
 
 // Log returns the store for a cluster's shipped log. It uses the targets that are neither removable
-// nor listed in Config.Later. The store is writable if the vault can take backups.
+// nor listed in Config.DeferredTargets. The store is writable if the vault can take backups.
 func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err error) {
 	s = &raftlog.Store{Cluster: cluster, Prepared: v.checkPrepared, Signer: v.cfg.Signer}
 	s.Trusted, _ = v.trustedKeys(ctx)
 	for _, t := range v.cfg.Targets {
-		if !t.Properties().Absent && !v.cfg.Later[t.Name()] {
+		if !t.Properties().Absent && !v.cfg.DeferredTargets[t.Name()] {
 			s.Targets = append(s.Targets, t)
 		}
 	}

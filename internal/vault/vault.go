@@ -39,7 +39,7 @@ import (
 // Config configures a Vault.
 type Config struct {
 	Targets           []target.Target
-	Later             map[string]bool                          // targets that Begin skips; Complete copies to them later
+	DeferredTargets   map[string]bool                          // targets that Begin skips; Complete copies to them later
 	Trusted           []ed25519.PublicKey                      // verification keys; if empty, those in the vault are used (catalog.TrustVault)
 	Signer            ed25519.PrivateKey                       // required for writing
 	Recipients        []crypt.Recipient                        // who can decrypt backups; required for a backup unless Plain is set

@@ -26,7 +26,7 @@ type Request struct {
 	CaseName string
 	// Files are uploaded to the hosts once the plan is approved.
 	Files plan.Rekeying
-	// BeforeRun runs once the plan is approved, and After runs once it has succeeded. Both may be nil.
+	// BeforeRun runs once the plan is approved, and AfterSuccess once it has succeeded. Both may be nil.
 	BeforeRun    func() error
 	AfterSuccess func(casefile.Directory) error
 }

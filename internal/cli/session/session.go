@@ -37,8 +37,8 @@ type Session struct {
 	// NoQuarantine and NoCanary are the flags that skip these steps after a restore.
 	NoQuarantine, NoCanary bool
 
-	// ForcedKey is the only SSH key to use, if set. The hosts restrict it to a forced command.
-	ForcedKey string
+	// ForcedCommandKey is the only SSH key to use, if set. The hosts restrict it to a forced command.
+	ForcedCommandKey string
 	// Timeout is the timeout of an observation. Zero selects the default.
 	Timeout time.Duration
 	// Hashes controls whether an observation compares the members' data by hash.

@@ -31,8 +31,8 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 		sess.ssh.binary = ssh.ThisBinary()
 	}
 	o.Keys, o.Binary, o.Uploaded = sess.ssh.keys, sess.ssh.binary, sess.reportUpload
-	if sess.ForcedKey != "" {
-		o.Forced, o.Identities, o.Keys = true, []string{config.ExpandHome(sess.ForcedKey)}, &ssh.Keys{Language: sess.UI.Language()}
+	if sess.ForcedCommandKey != "" {
+		o.ForcedCommand, o.Identities, o.Keys = true, []string{config.ExpandHome(sess.ForcedCommandKey)}, &ssh.Keys{Language: sess.UI.Language()}
 	}
 	t, err := ssh.New(o)
 	if err != nil {

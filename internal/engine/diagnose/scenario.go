@@ -21,7 +21,7 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 		return Degraded // the cluster may be serving, so no plan may stop it
 	case rules.Has(findings, rules.CertExpired, rules.CertNotYetValid) && certsBlockQuorum(v):
 		return CertsExpired
-	case len(v.BehindAPI) > 0 && len(v.Replaced()) == 0:
+	case len(v.ServesAPIServer) > 0 && len(v.Replaced()) == 0:
 		return Unreachable // a quorum serves the API servers, but could not be queried
 	case unmountedCouldFormQuorum(v), quorumBlocked(v, findings):
 		return Blocked

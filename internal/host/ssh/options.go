@@ -11,9 +11,9 @@ import (
 
 // Options configures the connection to one host.
 type Options struct {
-	// Forced indicates that the key has a forced command, so the host runs its own salvor binary
+	// ForcedCommand indicates that the key has a forced command, so the host runs its own salvor binary
 	// whatever is requested. See ServeLauncher.
-	Forced bool
+	ForcedCommand bool
 	// Name is the host's name in messages and suggested commands. It defaults to the address.
 	Name string
 	sshconfig.Route

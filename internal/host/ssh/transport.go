@@ -134,7 +134,7 @@ func (t *Transport) connectAndUpload(ctx context.Context) (*conn, string, error)
 	usage := cmp.Or(t.conns[c], &connUsage{}) // Close may have dropped the connection
 	path := usage.path
 	t.mu.Unlock()
-	if path != "" || t.opts.Forced {
+	if path != "" || t.opts.ForcedCommand {
 		return c, path, nil
 	}
 	began := time.Now()

@@ -81,7 +81,7 @@ func loadHealConfig(sess *session.Session, requireLocal bool) (cluster.Config, c
 	cfg, err := sess.LoadConfig()
 	me := cfg.ControlPlanes().LocalHost()
 	if me.Name != "" {
-		sess.ForcedKey = cfg.Heal.Identity
+		sess.ForcedCommandKey = cfg.Heal.Identity
 	} else if requireLocal && err == nil {
 		err = notOnAControlPlane()
 	}

@@ -23,7 +23,7 @@ func stateOf(v Cluster, m Member) cluster.State {
 		return cluster.StateLost
 	case wasRemoved(v, m):
 		return cluster.StateRemoved
-	case v.BehindAPI[m.Config.Name]:
+	case v.ServesAPIServer[m.Config.Name]:
 		return cluster.StateUnknown // it serves an API server, although it did not respond to Salvor
 	case m.mayServeUnobserved():
 		return cluster.StateUnknown

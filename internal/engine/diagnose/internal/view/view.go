@@ -32,8 +32,8 @@ type Cluster struct {
 	newestSnapshot cluster.SnapshotFacts
 	// QuorumServing is true if a linearizable read succeeded.
 	QuorumServing bool
-	// BehindAPI holds the members that did not respond to Salvor but serve a ready API server.
-	BehindAPI map[string]bool
+	// ServesAPIServer holds the members that did not respond to Salvor but serve a ready API server.
+	ServesAPIServer map[string]bool
 }
 
 // OfMembers returns a view with only the members and their lineage.
@@ -53,7 +53,7 @@ func New(f cluster.Facts) Cluster {
 	markReplaced(&v)
 	readMembership(&v)
 	v.QuorumServing = slices.ContainsFunc(v.Members, func(m Member) bool { return v.SameLineage(m) && m.Linearizable() })
-	v.BehindAPI = servingBehindAPI(v)
+	v.ServesAPIServer = servingBehindAPI(v)
 	for i := range v.Members {
 		v.Members[i].State = stateOf(v, v.Members[i])
 	}
