@@ -255,7 +255,7 @@ linters:
         text: builders' is too long
       - path: ^internal/kube/api/
         linters: [gochecknoglobals]
-        text: ^(scheme|builtin|published|preferred) is a global variable # Kubernetes types, resources and documents, embedded or built on first use
+        text: ^(scheme|builtinResources|published|preferredVersions) is a global variable # Kubernetes types, resources and documents, embedded or built on first use
       - path: ^internal/workflow/objects/objectstest/
         linters: [gochecknoglobals]
         text: ^definition is a global variable # a CRD as JSON

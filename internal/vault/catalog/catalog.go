@@ -134,7 +134,9 @@ type Digest struct {
 	SHA256 string `json:"sha256"` // hexadecimal
 }
 
-// Note is a message, stored as a code and its arguments. Package i18n renders it.
+// Note is a message, stored as a code and its arguments.
+//
+// Package i18n renders it.
 type Note struct {
 	// Code identifies the message, and does not change between versions.
 	Code string            `json:"code"`

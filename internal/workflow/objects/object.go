@@ -4,8 +4,6 @@ import (
 	"hash/crc32"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime"
-
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -76,18 +74,13 @@ func fromKey(key string) (Object, bool) {
 	return o, true
 }
 
-// decode returns the object as an API server would, or the reason why it is unreadable.
-func (o Object) decode() (runtime.Object, error) {
-	if o.Unreadable != nil {
-		return nil, o.Unreadable
-	}
-	return api.Decode(o.Stored, o.Modified)
-}
-
 // Map returns the object as the API server's JSON decoded into a map, including apiVersion, kind and
 // metadata.resourceVersion. The caller may modify it.
 func (o Object) Map() (map[string]any, error) {
-	obj, err := o.decode()
+	if o.Unreadable != nil {
+		return nil, o.Unreadable
+	}
+	obj, err := api.Decode(o.Stored, o.Modified)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +90,10 @@ func (o Object) Map() (map[string]any, error) {
 // Current is like Map, but converts to the version that a recent API server prefers, if that loses
 // no fields.
 func (o Object) Current() (map[string]any, error) {
-	obj, err := o.decode()
+	if o.Unreadable != nil {
+		return nil, o.Unreadable
+	}
+	obj, err := api.Decode(o.Stored, o.Modified)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +102,10 @@ func (o Object) Current() (map[string]any, error) {
 
 // JSON returns the object as an API server would.
 func (o Object) JSON() ([]byte, error) {
-	obj, err := o.decode()
+	if o.Unreadable != nil {
+		return nil, o.Unreadable
+	}
+	obj, err := api.Decode(o.Stored, o.Modified)
 	if err != nil {
 		return nil, err
 	}

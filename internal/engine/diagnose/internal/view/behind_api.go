@@ -86,7 +86,10 @@ type APIProbe struct {
 }
 
 // Direct and ViaBalancer select the probes of an API server's own address, or those through a load balancer.
-const Direct, ViaBalancer = true, false
+const (
+	Direct      = true
+	ViaBalancer = false
+)
 
 // APIProbes returns the probes that the hosts made, either Direct or ViaBalancer.
 func (v Cluster) APIProbes(direct bool) []APIProbe {

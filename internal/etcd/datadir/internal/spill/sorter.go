@@ -113,6 +113,7 @@ func (s *Sorter) EachWithPrefix(prefix, from string, visit func(key []byte, at b
 // runHeaderSize is the size of the header before each key in a run: key length, page and index.
 const runHeaderSize = 10
 
+// Close releases the sorter's temporary file.
 func (s *Sorter) Close() {
 	if s.spill != nil {
 		_ = s.spill.Close()
