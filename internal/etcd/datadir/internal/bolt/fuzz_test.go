@@ -2,12 +2,12 @@ package bolt
 
 import (
 	"bytes"
-	"compress/gzip"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/corpus"
 )
 
 // FuzzFile walks the input as a db. The walk must end without a panic, and every element that it visits
@@ -53,26 +53,5 @@ func FuzzFile(f *testing.F) {
 // seeds returns the dbs that etcd 3.4.23 and 3.6.16 left when they were killed.
 func seeds(f testing.TB) [][]byte {
 	f.Helper()
-	names, err := filepath.Glob(filepath.Join("testdata", "*.db.gz"))
-	if err != nil || len(names) < 2 {
-		f.Fatalf("seeds %v: %v", names, err)
-	}
-	var all [][]byte
-	for _, name := range names {
-		file, err := os.Open(name)
-		if err != nil {
-			f.Fatal(err)
-		}
-		z, err := gzip.NewReader(file)
-		if err != nil {
-			f.Fatal(err)
-		}
-		b, err := io.ReadAll(z)
-		if err != nil {
-			f.Fatal(err)
-		}
-		file.Close()
-		all = append(all, b)
-	}
-	return all
+	return corpus.Read(f, "testdata/*.db.gz")
 }

@@ -1,12 +1,12 @@
 package wal
 
 import (
-	"compress/gzip"
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/corpus"
 )
 
 // FuzzFrame parses the input as a WAL segment. Parsing must always advance and stay in bounds, and
@@ -73,26 +73,5 @@ func FuzzWAL(f *testing.F) {
 // seeds returns the WALs, without trailing zeros, that etcd 3.4.23 and 3.6.16 left when they were killed.
 func seeds(f testing.TB) [][]byte {
 	f.Helper()
-	names, err := filepath.Glob(filepath.Join("testdata", "*.wal.gz"))
-	if err != nil || len(names) < 2 {
-		f.Fatalf("seeds %v: %v", names, err)
-	}
-	var all [][]byte
-	for _, name := range names {
-		file, err := os.Open(name)
-		if err != nil {
-			f.Fatal(err)
-		}
-		z, err := gzip.NewReader(file)
-		if err != nil {
-			f.Fatal(err)
-		}
-		b, err := io.ReadAll(z)
-		if err != nil {
-			f.Fatal(err)
-		}
-		file.Close()
-		all = append(all, b)
-	}
-	return all
+	return corpus.Read(f, "testdata/*.wal.gz")
 }
