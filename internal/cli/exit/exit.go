@@ -110,7 +110,7 @@ func Print(ui *console.UI, err error, code int) {
 		text = i18n.New("error.cancelled").In(ui.Language())
 	}
 	if advice.IsZero() && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
-		advice = i18n.Textf("free up space, or write to another disk: use --cases FOLDER for cases, or the command's own flag for its output file")
+		advice = i18n.Textf("free up space, or write to another disk: use --cases DIR for cases, or the command's own flag for its output file")
 	}
 	if ui.LogOptions.JSON && code != Usage { // after a usage error, there may be no log
 		ui.Log.With("exitCode", code, "hint", advice.In(ui.Language())).Error("%s", text)

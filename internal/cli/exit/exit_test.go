@@ -14,8 +14,8 @@ import (
 // TestFullDiskHint checks that an error about a full or read-only disk suggests another location.
 func TestFullDiskHint(t *testing.T) {
 	for err, want := range map[error]string{
-		fmt.Errorf("write /var/x: %w", syscall.ENOSPC): "--cases FOLDER",
-		fmt.Errorf("write /var/x: %w", syscall.EROFS):  "--cases FOLDER",
+		fmt.Errorf("write /var/x: %w", syscall.ENOSPC): "--cases DIR",
+		fmt.Errorf("write /var/x: %w", syscall.EROFS):  "--cases DIR",
 		fmt.Errorf("write /var/x: %w", syscall.EIO):    "",
 		context.Canceled: "salvor: cancelled\n",
 	} {

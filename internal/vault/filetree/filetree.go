@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Backend gives access to the file system that holds a root directory.
+// Backend connects to the file system that holds a root directory.
 type Backend interface {
 	// Connect returns the file system, or target.ErrAbsent if root does not exist. It is called for
 	// every operation.

@@ -204,7 +204,7 @@ func hasOwner(ctx context.Context, m cluster.Member, a BuildMember) bool {
 	return same
 }
 
-// setOwner gives the built directories the owner, mode and SELinux context that ownerOf returns.
+// setOwner applies the owner, mode and SELinux context from ownerOf to the built directories.
 func setOwner(ctx context.Context, m cluster.Member, a BuildMember) error {
 	o, ok := ownerOf(ctx, m, a)
 	if !ok {
