@@ -161,10 +161,15 @@ func (v *Vault) removeWrongManifest(ctx context.Context, t target.Target, id str
 // copyPart uploads or repairs a part on a target, and returns how many bytes were already there.
 func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, retainUntil time.Time) (int64, error) {
 	k := key(from.backupID, p.Object)
-	_, err := t.Stat(ctx, k)
+	stored, err := t.Stat(ctx, k)
 	if err == nil {
-		if v.isPartIntact(ctx, t, from.backupID, p) {
+		err := v.readBack(ctx, t, from.backupID, p, func() {})
+		if err == nil {
 			return p.Sealed.Size, nil
+		}
+		// A read error, such as a dropped connection, is no evidence that the part is damaged.
+		if damaged := errors.Is(err, errReadBack) || stored.Size != p.Sealed.Size; !damaged {
+			return 0, err
 		}
 		// The damaged part may hold the only good copy of some chunks. Chunks from several damaged
 		// copies cannot replace it, because those copies are being repaired at the same time.

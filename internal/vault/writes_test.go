@@ -101,6 +101,29 @@ func TestCompleteReplacesOnlyDamagedObjects(t *testing.T) {
 	}
 }
 
+// brokenDownloads is a target whose downloads of backup parts end early, as on a dropped connection.
+type brokenDownloads struct{ target.Target }
+
+func (b brokenDownloads) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+	if strings.HasSuffix(key, ".age") {
+		length = 1
+	}
+	return b.Target.Get(ctx, key, offset, length)
+}
+
+func TestCompleteKeepsAPartThatItCannotRead(t *testing.T) {
+	w := newWorld(t, 2)
+	w.backup(1)
+	w.cfg.Targets[0], w.cfg.VerifyCopies = brokenDownloads{w.cfg.Targets[0]}, true
+	disk := w.record(0)
+	done, err := w.vault().Complete(t.Context(), nil)
+	if err != nil || len(done) != 1 {
+		t.Fatalf("got %+v, %v; want one result", done, err)
+	}
+	assertErrorContains(t, done[0].Err, "read back")
+	disk.assertOps(t, "pass lock")
+}
+
 func TestDamagedProofIsRepairedUnlessPruning(t *testing.T) {
 	w := newWorld(t, 2)
 	id := w.backup(1).Manifest.ID
