@@ -27,6 +27,8 @@ type Config struct {
 	Home string
 	// User and System are the configuration files, in order of precedence. Either may be empty.
 	User, System string
+	// Required makes a missing User file an error, because the user named it.
+	Required bool
 }
 
 // Default returns the configuration that ssh would use, unless Variable is set.
@@ -38,7 +40,7 @@ func Default() Config {
 	case "none":
 		return Config{Home: home}
 	default:
-		return Config{Home: home, User: file}
+		return Config{Home: home, User: file, Required: true}
 	}
 }
 
@@ -94,8 +96,11 @@ func (r Route) WithIgnored(err error) error {
 
 // Resolve returns the route to an address of the form [user@]host[:port]. A user or port in the
 // address, and any jump hosts, take precedence over the files. The user defaults to defaultUser, and
-// then to the local user. Resolve fails only if one of its arguments is not an address.
+// then to the local user. Resolve fails only if an argument is not an address, or a required file is missing.
 func (c Config) Resolve(address string, jump []string, defaultUser string) (Route, error) {
+	if _, err := os.Stat(c.User); err != nil && c.Required {
+		return Route{}, i18n.WithHint(i18n.Errorf("read the SSH configuration: %w", err), "correct or unset %s", Variable)
+	}
 	hops, err := parseAddresses(append(slices.Clone(jump), address))
 	if err != nil {
 		return Route{}, err

@@ -165,14 +165,25 @@ func TestUserFileComesBeforeSystemFile(t *testing.T) {
 func TestDefault(t *testing.T) {
 	t.Setenv("HOME", "/home/ops")
 	for value, want := range map[string]Config{
-		"":     {"/home/ops", "/home/ops/.ssh/config", "/etc/ssh/ssh_config"},
+		"":     {Home: "/home/ops", User: "/home/ops/.ssh/config", System: "/etc/ssh/ssh_config"},
 		"none": {Home: "/home/ops"},
-		"/own": {Home: "/home/ops", User: "/own"},
+		"/own": {Home: "/home/ops", User: "/own", Required: true},
 	} {
 		t.Setenv(Variable, value)
 		if got := Default(); got != want {
 			t.Errorf("%s=%s: got %+v, want %+v", Variable, value, got, want)
 		}
+	}
+}
+
+func TestNamedFileMustExist(t *testing.T) {
+	missing := filepath.Join(t.TempDir(), "config")
+	if _, err := (Config{User: missing}).Resolve("cp", nil, ""); err != nil {
+		t.Errorf("default file: got %v, want no error", err)
+	}
+	t.Setenv(Variable, missing)
+	if _, err := Default().Resolve("cp", nil, ""); err == nil || !strings.Contains(err.Error(), missing) {
+		t.Errorf("named file: got %v, want an error that names %s", err, missing)
 	}
 }
 
