@@ -48,7 +48,7 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-// documents returns all JSON documents that Salvor writes, in the order of docs/JSON.md.
+// documents returns all JSON documents that Salvor writes, in the order of docs/reference/json.md.
 func documents() []jsondoc.Document {
 	return []jsondoc.Document{
 		{Of: reflect.TypeFor[cluster.Known[int64]]()},
@@ -116,7 +116,7 @@ func forms() map[reflect.Type]jsondoc.Form {
 		reflect.TypeFor[cluster.ID]():       {Word: "ID"},
 		reflect.TypeFor[cluster.Duration](): {Word: "duration"},
 		reflect.TypeFor[cluster.Config]():   {Word: "[configuration](#configuration)"},
-		reflect.TypeFor[rules.Code]():       {Word: "[code](FAILURES.md)"},
+		reflect.TypeFor[rules.Code]():       {Word: "[code](failures.md)"},
 		reflect.TypeFor[i18n.Text]():        {As: reflect.TypeFor[textForm]()},
 		reflect.TypeFor[plan.Step]():        {As: reflect.TypeFor[stepForm]()},
 		reflect.TypeFor[action.Action]():    {Kinds: steps},

@@ -18,9 +18,9 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-var update = flag.Bool("update", false, "regenerate docs/JSON.md and help.po")
+var update = flag.Bool("update", false, "regenerate docs/reference/json.md and help.po")
 
-// TestJSONPage checks that docs/JSON.md matches the document types. Its handwritten parts are in
+// TestJSONPage checks that docs/reference/json.md matches the document types. Its handwritten parts are in
 // testdata/json.md.
 func TestJSONPage(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("testdata", "json.md"))
@@ -35,7 +35,7 @@ func TestJSONPage(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
-	path := filepath.Join("..", "..", "docs", "JSON.md")
+	path := filepath.Join("..", "..", "docs", "reference", "json.md")
 	if *update {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -46,7 +46,7 @@ func TestJSONPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Error("docs/JSON.md is out of date: run go test ./internal/cli -run TestJSONPage -update")
+		t.Error("docs/reference/json.md is out of date: run go test ./internal/cli -run TestJSONPage -update")
 	}
 }
 
@@ -135,7 +135,7 @@ func TestJSONPageForms(t *testing.T) {
 // TestJSONPageChecks checks that the page lists the name of every check in package verify. The
 // names are plain strings, so they are found by searching the source.
 func TestJSONPageChecks(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "JSON.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "json.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

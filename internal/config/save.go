@@ -99,7 +99,7 @@ type section struct {
 func Render(cfg cluster.Config, notes []string) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString(`# Salvor's configuration for one control plane: its hosts, etcd members and
-# snapshot locations. Reference: docs/CONFIG.md. Schema for editors:
+# snapshot locations. Reference: docs/reference/configuration.md. Schema for editors:
 # docs/salvor.schema.json. Keep a copy of this file outside the cluster.
 #
 # Next: salvor diagnose

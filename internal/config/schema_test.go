@@ -166,7 +166,7 @@ func TestSchemaPatternsMatchValidate(t *testing.T) {
 }
 
 func TestDocsCoverEveryFieldAndExamplesLoad(t *testing.T) {
-	text := read(t, "../../docs/CONFIG.md")
+	text := read(t, "../../docs/reference/configuration.md")
 	var paths func(typ reflect.Type, at string)
 	paths = func(typ reflect.Type, at string) {
 		switch typ.Kind() {
@@ -180,7 +180,7 @@ func TestDocsCoverEveryFieldAndExamplesLoad(t *testing.T) {
 			fallthrough
 		default:
 			if !strings.Contains(text, "| `"+at+"` |") {
-				t.Errorf("docs/CONFIG.md has no line for %s", at)
+				t.Errorf("docs/reference/configuration.md has no line for %s", at)
 			}
 		case reflect.Struct:
 			for _, f := range yamlFields(typ) {

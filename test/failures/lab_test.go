@@ -1,4 +1,4 @@
-// Package failures reproduces the failures in docs/FAILURES.md on real members of the newest etcd
+// Package failures reproduces the failures in docs/reference/failures.md on real members of the newest etcd
 // version, and checks that Salvor identifies each one.
 package failures
 

@@ -1,5 +1,5 @@
 // Package jsondoc generates a reference page of JSON documents for script authors, from the
-// documents' Go types and their comments. It is used only by the test that compares docs/JSON.md
+// documents' Go types and their comments. It is used only by the test that compares docs/reference/json.md
 // with the types.
 package jsondoc
 

@@ -117,5 +117,5 @@ func (r *Record) Run(ctx context.Context, spec Spec, programs []string) error {
 		r.Phases, r.Objects, r.Version, r.Memory = append(r.Phases, found.Phases...), found.Objects, found.Version, found.Memory
 		return err
 	}
-	return errors.Join(i18n.Errorf("a drill needs its own network namespace: run it as root on Linux (for the agent, see docs/DRILL.md)"), startErr)
+	return errors.Join(i18n.Errorf("a drill needs its own network namespace: run it as root on Linux (for the agent, see docs/guides/drills.md)"), startErr)
 }

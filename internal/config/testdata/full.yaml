@@ -1,5 +1,5 @@
 # Salvor's configuration for one control plane: its hosts, etcd members and
-# snapshot locations. Reference: docs/CONFIG.md. Schema for editors:
+# snapshot locations. Reference: docs/reference/configuration.md. Schema for editors:
 # docs/salvor.schema.json. Keep a copy of this file outside the cluster.
 #
 # Next: salvor diagnose

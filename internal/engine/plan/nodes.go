@@ -89,7 +89,7 @@ func Return(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	switch {
 	case len(cfg.Hooks.Replace) == 0:
-		return Plan{}, i18n.Errorf("hooks.replace is not set in salvor.yaml (see docs/CONFIG.md)")
+		return Plan{}, i18n.Errorf("hooks.replace is not set in salvor.yaml (see docs/reference/configuration.md)")
 	case !n.Released || n.State == nodehealth.Ready:
 		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; run `salvor nodes release %[2]s` first", ErrRefused, n.Name)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// JSON writes a document as described in docs/JSON.md: an indented object whose first field is
+// JSON writes a document as described in docs/reference/json.md: an indented object whose first field is
 // "kind", followed by the fields of doc. doc must encode as a JSON object without a "kind" field.
 func JSON(w io.Writer, kind string, doc any) error {
 	b, err := json.Marshal(doc)

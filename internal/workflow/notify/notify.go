@@ -62,7 +62,7 @@ func (e Event) logLevel() slog.Level {
 // Test sends a test event.
 func (n Notifier) Test(ctx context.Context) error {
 	if n.Post == nil {
-		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/WATCH.md)")
+		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/guides/monitoring.md)")
 	}
 	return n.deliver(ctx, Event{Event: "test"}, i18n.New("watch.test"))
 }

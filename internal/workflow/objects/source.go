@@ -63,7 +63,7 @@ func Parse(name string) cluster.Source {
 	return source
 }
 
-// Open opens a source by name; docs/BROWSE.md lists the forms. It reads the whole source once
+// Open opens a source by name; docs/guides/browse.md lists the forms. It reads the whole source once
 // and keeps the keys in memory, but not the values. The caller must close the source.
 func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	o.Scratch = durable.LargeTempDir(o.Scratch)

@@ -38,7 +38,7 @@ type Standby struct {
 // Open loads the primary's salvor.yaml and prepares the standby's state directory.
 func Open(w *workflow.Workflow, own cluster.Config) (*Standby, error) {
 	if own.Standby.Of == "" {
-		return nil, i18n.Errorf("salvor.yaml has no standby.of: use the standby's configuration (docs/STANDBY.md)")
+		return nil, i18n.Errorf("salvor.yaml has no standby.of: use the standby's configuration (docs/guides/standby.md)")
 	}
 	primary, err := config.Load(backup.Expand(own.Standby.Of))
 	if err != nil {

@@ -55,7 +55,7 @@ its last entry. The restored control plane must accept a production token, sched
 a pod and read every object.
 
 The result is signed and stored in the vault, unless you name a BACKUP. The exit
-code is 3 after a failure or a regression (docs/DRILL.md).`,
+code is 3 after a failure or a regression (docs/guides/drills.md).`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringVar(&o.programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")

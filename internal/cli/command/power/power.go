@@ -27,7 +27,7 @@ func Command(sess *session.Session) *cobra.Command {
 		Use:   "power",
 		Short: "Shut down, start or reboot the cluster safely, or monitor a UPS",
 		Long: `Shut down and start the cluster in the right order. Pods are not rescheduled: they
-stop on their nodes and start there again (docs/POWER.md).`,
+stop on their nodes and start there again (docs/guides/power.md).`,
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(powerOffCommand(sess), rebootCommand(sess), flags.WithLog(sess, upsCommand(sess)), caserun.Task(sess, &cobra.Command{
@@ -114,7 +114,7 @@ salvor.yaml selects the UPS and approves these actions.`,
 		RunE: func(c *cobra.Command, _ []string) error {
 			cfg, err := sess.LoadConfig()
 			if err != nil || cfg.Power.UPS == "" {
-				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/POWER.md)"))
+				return cmp.Or(err, i18n.Errorf("salvor.yaml has no power.ups (docs/guides/power.md)"))
 			}
 			sess.UI.SurviveHangup()
 			return ups.Follow(c.Context(), sess.Workflow(), cfg)

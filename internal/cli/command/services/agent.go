@@ -27,10 +27,10 @@ are caught up. Failures are retried with backoff, and the webhook is notified of
 both the failure and the recovery.
 
 If salvor.yaml sets vault.log.every, the agents also ship etcd's WAL between
-backups, so that a disaster loses about one second of writes (docs/LOG.md).
+backups, so that a disaster loses about one second of writes (docs/guides/point-in-time-recovery.md).
 
 If it sets watch.every, they also diagnose the cluster periodically, and report
-to /metrics and the webhook (docs/WATCH.md).
+to /metrics and the webhook (docs/guides/monitoring.md).
 
 Changes to the vault's keys in salvor.yaml take effect within seconds. Other
 settings need a restart.
@@ -58,7 +58,7 @@ agent is already taking one.`,
 			}
 			return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
 		case cfg.Vault == nil:
-			return i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/CONFIG.md), then run `salvor vault init`")
+			return i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/reference/configuration.md), then run `salvor vault init`")
 		case cfg.Backup.Schedule == "" && !once:
 			return i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
 		}

@@ -45,7 +45,7 @@ func HealCommand(sess *session.Session) *cobra.Command {
 		Long: `Show the status of the healers. A healer runs on each control plane host. It
 performs the repairs listed under heal.may in salvor.yaml, but only while etcd has a
 quorum and no data can be lost. For any other problem it alerts an operator. Without
-heal.may it only observes (docs/HEAL.md).`,
+heal.may it only observes (docs/guides/self-healing.md).`,
 		Args: cobra.NoArgs,
 	}
 	c.Flags().TextVar(&replay, "replay", replay, "on a control plane host, show what would have been repaired in this past `TIME`, such as 30d; without heal.may, assume that all repairs are allowed")

@@ -24,7 +24,7 @@ keepalived and kube-vip have no server pool, so they need no change.`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		if len(r.Fleet.Config.Balancer.Hosts) == 0 {
-			return plan.Plan{}, i18n.Errorf("salvor.yaml has no balancer (docs/STANDBY.md)")
+			return plan.Plan{}, i18n.Errorf("salvor.yaml has no balancer (docs/guides/standby.md)")
 		}
 		if r.Fleet.Config.Standby.Of != "" {
 			return plan.Plan{}, i18n.Errorf("%w: this cluster is a standby, and nodes that connect to it before a takeover would terminate their pods", plan.ErrRefused)

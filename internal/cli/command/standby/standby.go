@@ -29,7 +29,7 @@ func Command(sess *session.Session) *cobra.Command {
 		Short: "Show how far behind the standby is, and whether it can take over",
 		Long: `A standby is a separate control plane that has the primary's keys. In its
 salvor.yaml, standby.of names the primary's salvor.yaml. Run all standby commands on
-the one host that stores the copy of the primary's data (docs/STANDBY.md).`,
+the one host that stores the copy of the primary's data (docs/guides/standby.md).`,
 	}, func(ctx context.Context, s *standby.Standby) error { return showStandby(ctx, sess.UI, s) })
 	var f caserun.TaskFlags
 	unfence := onStandby(sess, &cobra.Command{

@@ -49,7 +49,7 @@ func checkApps(ctx context.Context, ui *console.UI, fleet *rpc.Fleet, names []st
 		}
 	}
 	if len(all) == 0 {
-		return i18n.Errorf("salvor.yaml lists no applications: see docs/CONFIG.md")
+		return i18n.Errorf("salvor.yaml lists no applications: see docs/reference/configuration.md")
 	}
 	selected := slices.DeleteFunc(all, func(x cluster.Application) bool { return len(names) > 0 && !slices.Contains(names, x.Name) })
 	results, err := fleet.Applications(ctx, selected)

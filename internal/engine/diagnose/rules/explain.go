@@ -31,7 +31,7 @@ func Explain(code Code, lang i18n.Language) (string, bool) {
 	return "", false
 }
 
-// Pages returns the Markdown pages of all findings: docs/FAILURES.md or its Chinese version.
+// Pages returns the Markdown pages of all findings: docs/reference/failures.md or its Chinese version.
 func Pages(lang i18n.Language) string {
 	var b strings.Builder
 	all := table()

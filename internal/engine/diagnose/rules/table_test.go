@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/FAILURES*.md")
+var update = flag.Bool("update", false, "rewrite docs/reference/failures*.md")
 
 // Causes come before their effects, codes are unique and in kebab case, and every rule has needs.
 func TestTable(t *testing.T) {
@@ -84,10 +84,10 @@ func han(s string) bool {
 	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
-// TestPages checks that docs/FAILURES*.md match the rule table.
+// TestPages checks that docs/reference/failures*.md match the rule table.
 func TestPages(t *testing.T) {
-	for name, lang := range map[string]i18n.Language{"FAILURES.md": i18n.English, "FAILURES.zh.md": i18n.Chinese} {
-		path := filepath.Join("..", "..", "..", "..", "docs", name)
+	for name, lang := range map[string]i18n.Language{"failures.md": i18n.English, "failures.zh.md": i18n.Chinese} {
+		path := filepath.Join("..", "..", "..", "..", "docs", "reference", name)
 		want := Pages(lang)
 		if *update {
 			if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
@@ -104,10 +104,10 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// The list of hazards in docs/PITFALLS.md matches the rule table: no number is skipped, every code in
+// The list of hazards in docs/reference/pitfalls.md matches the rule table: no number is skipped, every code in
 // it exists, and every hazard rule is listed.
 func TestHazardTable(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "PITFALLS.md"))
+	b, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference", "pitfalls.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
