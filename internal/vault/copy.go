@@ -7,6 +7,7 @@ import (
 	"io"
 	"reflect"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -152,23 +153,35 @@ func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, er
 // removeWrongManifest deletes the target's manifest unless it equals signed.
 func (v *Vault) removeWrongManifest(ctx context.Context, t target.Target, id string, signed []byte) error {
 	b, err := target.ReadAll(ctx, t, key(id, manifestName), maxDocument)
-	if errors.Is(err, target.ErrNotFound) || (err == nil && bytes.Equal(b, signed)) {
+	switch {
+	case errors.Is(err, target.ErrNotFound), err == nil && bytes.Equal(b, signed):
 		return nil
+	case err != nil && !isDamage(ctx, t, key(id, manifestName), int64(len(signed)), err):
+		return err
 	}
 	return t.Delete(ctx, key(id, manifestName))
+}
+
+// isDamage reports whether a failed read shows that an object of the given size is damaged. Other
+// failures, such as a dropped connection, are no reason to delete it.
+func isDamage(ctx context.Context, t target.Target, key string, size int64, readErr error) bool {
+	if errors.Is(readErr, errReadBack) || errors.Is(readErr, syscall.EIO) {
+		return true
+	}
+	stored, err := t.Stat(ctx, key)
+	return err == nil && stored.Size != size
 }
 
 // copyPart uploads or repairs a part on a target, and returns how many bytes were already there.
 func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p catalog.Part, retainUntil time.Time) (int64, error) {
 	k := key(from.backupID, p.Object)
-	stored, err := t.Stat(ctx, k)
+	_, err := t.Stat(ctx, k)
 	if err == nil {
 		err := v.readBack(ctx, t, from.backupID, p, func() {})
 		if err == nil {
 			return p.Sealed.Size, nil
 		}
-		// A read error, such as a dropped connection, is no evidence that the part is damaged.
-		if damaged := errors.Is(err, errReadBack) || stored.Size != p.Sealed.Size; !damaged {
+		if !isDamage(ctx, t, k, p.Sealed.Size, err) {
 			return 0, err
 		}
 		// The damaged part may hold the only good copy of some chunks. Chunks from several damaged

@@ -155,8 +155,8 @@ func hasLostFiles(v view.Cluster, host string, findings []rules.Finding) bool {
 	})
 }
 
-// repairableNode returns a kubeadm control plane node that has lost keys or manifests, if
-// another node has all of its own.
+// repairableNode returns a kubeadm control plane node that has lost keys or manifests. ok is
+// true only if another node has lost none, and so can serve as the source.
 func repairableNode(v view.Cluster, findings []rules.Finding) (host string, ok bool) {
 	hasSource := false
 	for _, m := range v.Members {

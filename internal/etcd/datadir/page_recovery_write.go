@@ -207,7 +207,8 @@ func (sc *pageReader) findLive(ctx context.Context) (bitmap, error) {
 	return live, nil
 }
 
-// trackLatest makes record i the latest of its key in live. keys holds each key's live record number plus one.
+// trackLatest marks record i in live as its key's current value, and unmarks the previous one. A
+// tombstone leaves none marked. keys maps each key to its marked record's number plus one.
 func (sc *pageReader) trackLatest(live *bitmap, keys *spill.Table[uint32], i int, value []byte) {
 	rec, err := parseRecord(value)
 	if err != nil {

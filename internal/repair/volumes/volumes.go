@@ -69,8 +69,8 @@ func List(in *inventory.Inventory) []Volume {
 	return out
 }
 
-// copiesOf returns the copies of volume data, by PVC. A Backup alone does not count, because it may
-// contain only Kubernetes objects.
+// copiesOf returns the copies of volume data, by PVC: ready VolumeSnapshots, and the completed
+// DataUploads and PodVolumeBackups of usable Velero Backups. A Backup alone may hold only objects.
 func copiesOf(in *inventory.Inventory) map[string][]Copy {
 	out, usable := map[string][]Copy{}, map[string]bool{}
 	// Velero recreates its objects from the bucket in random order after a restore, so their

@@ -69,7 +69,7 @@ func resolveHost(sess *session.Session, name string) (cluster.Host, error) {
 	}
 	route, err := sshconfig.Default().Resolve(name, nil, "")
 	isAlias := err == nil && route.Address.Host != name
-	if strings.ContainsAny(name, "@.:") || isAlias || cfgErr != nil {
+	if strings.ContainsAny(name, "@.:") || isAlias || cfgErr != nil || err != nil {
 		return cluster.Host{Name: name, Via: cluster.ViaSSH, Address: name}, err
 	}
 	return cluster.Host{}, i18n.Errorf("host %q is neither in the configuration nor an SSH address", name)

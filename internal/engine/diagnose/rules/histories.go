@@ -165,9 +165,9 @@ func findOtherHistory(v view.Cluster) []occurrence {
 	return out
 }
 
-// referenceMembers returns the members whose WALs represent the serving cluster. One that fails a
-// linearizable read may itself be on another history, so it counts only if no WAL was read from a
-// member that passes. That can hold back an intact member, which is safer than starting a fork.
+// referenceMembers returns the running members whose WALs the others are compared with: those that
+// pass a linearizable read, or all that respond if none of those has a readable WAL. The fallback
+// can keep an intact member stopped, which is safer than starting one with a different history.
 func referenceMembers(v view.Cluster) []view.Member {
 	answering := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool { return !v.SameLineage(m) || !m.Facts.Live.OK })
 	if slices.ContainsFunc(answering, func(m view.Member) bool { return m.Linearizable() && m.Facts.Disk.Value.Log.OK }) {

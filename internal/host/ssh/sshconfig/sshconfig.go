@@ -1,6 +1,6 @@
 // Package sshconfig resolves the SSH settings of a host from OpenSSH's client configuration, as
 // ssh_config(5) defines it. It reads only the settings that say where and how to log in, so no file
-// can turn host key checking off or run a command. What it cannot use is reported, and is not an error.
+// can turn host key checking off or run a command. A setting that it cannot use is only reported.
 package sshconfig
 
 import (
@@ -27,7 +27,7 @@ type Config struct {
 	Home string
 	// User and System are the configuration files, in order of precedence. Either may be empty.
 	User, System string
-	// Required makes a missing User file an error, because the user named it.
+	// Required makes an unusable User file an error, because the user named it.
 	Required bool
 }
 
@@ -96,10 +96,12 @@ func (r Route) WithIgnored(err error) error {
 
 // Resolve returns the route to an address of the form [user@]host[:port]. A user or port in the
 // address, and any jump hosts, take precedence over the files. The user defaults to defaultUser, and
-// then to the local user. Resolve fails only if an argument is not an address, or a required file is missing.
+// then to the local user. Resolve fails only if an argument is not an address, or a required file is unusable.
 func (c Config) Resolve(address string, jump []string, defaultUser string) (Route, error) {
-	if _, err := os.Stat(c.User); err != nil && c.Required {
-		return Route{}, i18n.WithHint(i18n.Errorf("read the SSH configuration: %w", err), "correct or unset %s", Variable)
+	if c.Required {
+		if _, err := parseSettings(c.User); err != nil {
+			return Route{}, i18n.WithHint(i18n.Errorf("read the SSH configuration: %w", err), "correct or unset %s", Variable)
+		}
 	}
 	hops, err := parseAddresses(append(slices.Clone(jump), address))
 	if err != nil {
