@@ -110,7 +110,7 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 			return fail(err)
 		}
 	}
-	if err := v.removeWrongManifest(ctx, t, id, signed); err != nil {
+	if err := removeIfDamaged(ctx, t, key(id, manifestName), signed); err != nil {
 		return fail(err)
 	}
 	r, err := v.commitOn(ctx, func() {}, nil, t, e.Manifest, signed, e.LockedUntil())
@@ -150,16 +150,16 @@ func (v *Vault) signedManifest(ctx context.Context, e catalog.Entry) ([]byte, er
 	return nil, i18n.Errorf("read manifest: %w", errors.Join(append(failed, i18n.Errorf("no target has a valid manifest"))...))
 }
 
-// removeWrongManifest deletes the target's manifest unless it equals signed.
-func (v *Vault) removeWrongManifest(ctx context.Context, t target.Target, id string, signed []byte) error {
-	b, err := target.ReadAll(ctx, t, key(id, manifestName), maxDocument)
+// removeIfDamaged deletes the document at key k if it is known to differ from signed.
+func removeIfDamaged(ctx context.Context, t target.Target, k string, signed []byte) error {
+	b, err := target.ReadAll(ctx, t, k, maxDocument)
 	switch {
 	case errors.Is(err, target.ErrNotFound), err == nil && bytes.Equal(b, signed):
 		return nil
-	case err != nil && !isDamage(ctx, t, key(id, manifestName), int64(len(signed)), err):
+	case err != nil && !isDamage(ctx, t, k, int64(len(signed)), err):
 		return err
 	}
-	return t.Delete(ctx, key(id, manifestName))
+	return t.Delete(ctx, k)
 }
 
 // isDamage reports whether a failed read shows that an object of the given size is damaged. Other
@@ -200,10 +200,11 @@ func (v *Vault) copyPart(ctx context.Context, from *sources, t target.Target, p 
 		offset = 0
 	}
 	err = v.putPart(ctx, from, t, p, offset, retainUntil)
+	badPartial := errors.Is(err, target.ErrOffset) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil {
 		err = v.readBack(ctx, t, from.backupID, p, func() {})
+		badPartial = err != nil && isDamage(ctx, t, k, p.Sealed.Size, err)
 	}
-	badPartial := errors.Is(err, errReadBack) || errors.Is(err, target.ErrOffset) || errors.Is(err, io.ErrUnexpectedEOF)
 	if err == nil || offset == 0 || ctx.Err() != nil || !badPartial {
 		return offset, err
 	}

@@ -95,7 +95,7 @@ func (v *Vault) hasBackup(ctx context.Context, t target.Target, e catalog.Entry)
 
 func (v *Vault) rewriteDocument(ctx context.Context, t target.Target, k string, b []byte, exists bool) error {
 	if exists {
-		if err := t.Delete(ctx, k); err != nil && !errors.Is(err, target.ErrNotFound) {
+		if err := removeIfDamaged(ctx, t, k, b); err != nil && !errors.Is(err, target.ErrNotFound) {
 			return err
 		}
 	}

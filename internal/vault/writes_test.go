@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -122,6 +123,36 @@ func TestCompleteKeepsAPartThatItCannotRead(t *testing.T) {
 	}
 	assertErrorContains(t, done[0].Err, "read back")
 	disk.assertOps(t, "pass lock")
+}
+
+// failingReads is a target on which every read of the objects with a name prefix fails.
+type failingReads struct {
+	target.Target
+	prefix string
+	err    error
+}
+
+func (f failingReads) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+	if strings.HasPrefix(path.Base(key), f.prefix) {
+		return nil, f.err
+	}
+	return f.Target.Get(ctx, key, offset, length)
+}
+
+func TestUnreadableDocumentIsDeletedOnlyAfterAnIOError(t *testing.T) {
+	for _, document := range []string{"proof", "manifest"} {
+		for readErr, want := range map[error]bool{syscall.ECONNRESET: false, syscall.EIO: true} {
+			w := newWorld(t, 2)
+			w.prove(w.backup(1).Manifest.ID)
+			w.cfg.Targets[0] = failingReads{w.cfg.Targets[0], document, readErr}
+			disk := w.record(0)
+			_, err := w.vault().Complete(t.Context(), nil)
+			must(t, err)
+			if got := slices.Contains(disk.done, "delete "+document); got != want {
+				t.Errorf("%s, %v: deleted is %t, want %t", document, readErr, got, want)
+			}
+		}
+	}
 }
 
 func TestDamagedProofIsRepairedUnlessPruning(t *testing.T) {
