@@ -37,7 +37,7 @@ func Default() Config {
 	switch file := os.Getenv(Variable); file {
 	case "":
 		return Config{Home: home, User: filepath.Join(home, ".ssh", "config"), System: "/etc/ssh/ssh_config"}
-	case "none":
+	case "none", os.DevNull:
 		return Config{Home: home}
 	default:
 		return Config{Home: home, User: file, Required: true}

@@ -165,9 +165,10 @@ func TestUserFileComesBeforeSystemFile(t *testing.T) {
 func TestDefault(t *testing.T) {
 	t.Setenv("HOME", "/home/ops")
 	for value, want := range map[string]Config{
-		"":     {Home: "/home/ops", User: "/home/ops/.ssh/config", System: "/etc/ssh/ssh_config"},
-		"none": {Home: "/home/ops"},
-		"/own": {Home: "/home/ops", User: "/own", Required: true},
+		"":          {Home: "/home/ops", User: "/home/ops/.ssh/config", System: "/etc/ssh/ssh_config"},
+		"none":      {Home: "/home/ops"},
+		"/dev/null": {Home: "/home/ops"},
+		"/own":      {Home: "/home/ops", User: "/own", Required: true},
 	} {
 		t.Setenv(Variable, value)
 		if got := Default(); got != want {
