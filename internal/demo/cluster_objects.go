@@ -84,6 +84,7 @@ func (w generator) serviceAccount(i, step int) runtime.Object {
 	return &corev1.ServiceAccount{ObjectMeta: w.objectMeta("serviceaccount", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{}`)}
 }
 
+// role returns the i-th RBAC Role, as it is written at the given step.
 func (w generator) role(i, step int) runtime.Object {
 	return &rbacv1.Role{ObjectMeta: w.objectMeta("role", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:rules":{}}`), Rules: rules()}
 }

@@ -150,7 +150,7 @@ func (e Encryption) Merge(other Encryption) Encryption {
 	return both
 }
 
-func (k encryptionKey) decrypt(key string, body []byte) ([]byte, error) {
+func (k encryptionKey) decrypt(etcdKey string, body []byte) ([]byte, error) {
 	switch k.provider {
 	case "aescbc":
 		return k.decryptCBC(body)
@@ -166,7 +166,7 @@ func (k encryptionKey) decrypt(key string, body []byte) ([]byte, error) {
 		if len(body) < gcm.NonceSize() {
 			return nil, i18n.Errorf("the value is too short")
 		}
-		return gcm.Open(nil, body[:gcm.NonceSize()], body[gcm.NonceSize():], []byte(key))
+		return gcm.Open(nil, body[:gcm.NonceSize()], body[gcm.NonceSize():], []byte(etcdKey))
 	case "secretbox":
 		return k.decryptSecretbox(body)
 	}

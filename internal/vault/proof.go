@@ -140,7 +140,7 @@ func (v *Vault) tryDecrypt(ctx context.Context, e catalog.Entry, p catalog.Part,
 		return err
 	}
 	if len(p.Chunks) == 0 {
-		return i18n.Errorf("open %s: the part is empty", p.Name)
+		return i18n.Errorf("cannot test the key on %s: this part of the backup is empty", p.Name)
 	}
 	head := p // enough chunks for the headers and the first blocks of age and zstd
 	head.Chunks = p.Chunks[:min(int64(len(p.Chunks)), 1+(512<<10)/p.Chunk)]

@@ -297,7 +297,7 @@ type APIServer struct {
 	NamedIn string `json:"named"`
 	// Layer is the highest layer that worked. It is empty if none was tried.
 	Layer string `json:"layer"`
-	// Why explains why the next layer failed.
+	// Why explains why the probe failed at the TCP, TLS or HTTP layer.
 	Why string `json:"why,omitempty"`
 	// WhyText is Why as a translatable message. It can be absent even if Why is set.
 	WhyText i18n.Text `json:"whyText,omitzero"`

@@ -50,6 +50,7 @@ func batchLen(files []bundle.File) int {
 	return n
 }
 
+// stageFiles is the host's side of StageFiles.
 func stageFiles(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
 	p, err := transport.Params[bringParams](raw)
 	if err == nil {

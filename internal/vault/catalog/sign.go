@@ -75,7 +75,7 @@ func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 		return i18n.Errorf("%w: %w", ErrDamaged, err)
 	}
 	if e.Kind != kind {
-		return i18n.Errorf("%w: got kind %s, want %s", ErrForged, e.Kind, kind)
+		return i18n.Errorf("%w: the vault document has type %s, expected %s", ErrForged, e.Kind, kind)
 	}
 	if rest, err := d.Token(); err == nil {
 		return i18n.Errorf("%w: unexpected %v after the document", ErrDamaged, rest)

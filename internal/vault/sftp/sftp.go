@@ -180,6 +180,7 @@ func (c remote) Commit(partial, name string) error {
 	return err
 }
 
+// OpenPartial opens or creates the file of an unfinished upload, without truncating it.
 func (c remote) OpenPartial(name string) (filetree.Partial, error) {
 	if err := c.MkdirAll(path.Dir(name)); err != nil {
 		return nil, err

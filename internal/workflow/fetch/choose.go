@@ -112,7 +112,7 @@ func noteHigherRevision(out progress.Reporter, chosen backup.Candidate, all []ba
 	case best.Proven != nil:
 		out.Remark("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 	default:
-		out.Remark("backup %s has more data (revision %d instead of %d) but is not proven. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
+		out.Remark("backup %s has more data (revision %d instead of %d) but has not passed a test restore. To use it, specify its ID.", best.ID, best.Revision, chosen.Revision)
 	}
 }
 

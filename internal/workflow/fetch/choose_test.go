@@ -28,7 +28,7 @@ func TestNoteHigherRevision(t *testing.T) {
 		want   string
 	}{
 		"none has more data": {[]backup.Candidate{of("old", "e1", 9, true), of("same", "e1", 10, false), failed, of("other", "e2", 50, true)}, ""},
-		"unproven":           {[]backup.Candidate{of("new", "e1", 12, false), of("newer", "e1", 15, false)}, "backup newer has more data (revision 15 instead of 10) but is not proven"},
+		"unproven":           {[]backup.Candidate{of("new", "e1", 12, false), of("newer", "e1", 15, false)}, "backup newer has more data (revision 15 instead of 10) but has not passed a test restore"},
 		"clock":              {[]backup.Candidate{of("late", "e1", 12, true)}, "a clock was set back"},
 	} {
 		said := ""

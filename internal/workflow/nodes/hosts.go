@@ -56,7 +56,8 @@ func Hook(cfg cluster.Config, h cluster.Host, hook []string) ([]string, error) {
 	return nodehealth.NodeStatus{Name: cmp.Or(n.NodeName(), h.Name), Address: at.Host, Zone: h.Zone}.Fill(hook)
 }
 
-// Ports returns the addresses on which a control plane host listens while it is up.
+// Ports returns the addresses on which a control plane host listens while it is up. The SSH address
+// has the key "sshd", and every other address is its own key.
 func Ports(cfg cluster.Config, h cluster.Host) map[string]string {
 	ports := map[string]string{"sshd": SSHAddress(h)}
 	for _, e := range observe.EndpointsOn(cfg, h.Name) {

@@ -34,7 +34,7 @@ Files missing from the bundle are reported, but do not prevent it from running.`
 		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
-	c.Flags().DurationVar(&within, "within", 0, "skip the backup if a proven one is at most this old")
+	c.Flags().DurationVar(&within, "within", 0, "skip the backup if one that passed a test restore is at most this old")
 	o.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		path, err := exec.LookPath(args[0])

@@ -186,6 +186,7 @@ func findNotMounted(v view.Cluster) []occurrence {
 	return out
 }
 
+// findStartsElsewhere finds members whose next start would use other directories than salvor.yaml names.
 func findStartsElsewhere(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {

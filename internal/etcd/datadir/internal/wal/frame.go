@@ -27,7 +27,7 @@ type Frame struct {
 // Errors returned by ParseFrame. ErrEnd is the normal end of a segment: either the end of the file
 // or the zeros of preallocated space.
 var (
-	ErrEnd     = i18n.Errorf("end of the segment")
+	ErrEnd     = i18n.Errorf("end of the WAL file")
 	ErrOverrun = i18n.Errorf("the record is longer than the rest of the file")
 	ErrRecord  = i18n.Errorf("the record cannot be decoded")
 )
