@@ -72,6 +72,8 @@ type Host struct {
 	KnownHosts string `json:"knownHosts,omitempty" yaml:"knownHosts,omitempty"`
 	// Sudo runs everything on the host with "sudo -n", for users other than root.
 	Sudo bool `json:"sudo,omitempty" yaml:"sudo,omitempty"`
+	// Agent is the HOST:PORT at which the host's agent serves the other agents. `salvor protect` sets it.
+	Agent string `json:"agent,omitempty" yaml:"agent,omitempty"`
 	// StateDir is the directory on the host for Salvor's lock, cases and images. It defaults to
 	// /var/lib/salvor.
 	StateDir string `json:"stateDir,omitempty" yaml:"stateDir,omitempty"`
@@ -90,6 +92,9 @@ type Host struct {
 
 // DefaultStateDir is the default for Host.StateDir.
 const DefaultStateDir = "/var/lib/salvor"
+
+// AgentDir is the directory in which `salvor protect` installs an agent's salvor.yaml and keys.
+const AgentDir = "/etc/salvor/agent"
 
 // StatePath returns the host's state directory, with the default applied.
 func (h Host) StatePath() string { return cmp.Or(h.StateDir, DefaultStateDir) }

@@ -47,6 +47,9 @@ type VaultTarget struct {
 	Name string `json:"name" yaml:"name"`
 	// Dir is a local directory, for example on a second disk or NFS.
 	Dir string `json:"dir,omitempty" yaml:"dir,omitempty"`
+	// Hosts lists the hosts that have Dir. Several hosts must mount the same shared storage. Other
+	// machines reach the directory through one of them. By default, Dir is on this machine.
+	Hosts []string `json:"hosts,omitempty" yaml:"hosts,omitempty"`
 	// S3 is a bucket.
 	S3 *VaultS3 `json:"s3,omitempty" yaml:"s3,omitempty"`
 	// SFTP is a directory on another host.
@@ -135,6 +138,9 @@ type Backup struct {
 	Absent []string `json:"absent,omitempty" yaml:"absent,omitempty"`
 	// Listen is the address on which the agent serves /healthz and /metrics.
 	Listen string `json:"listen,omitempty" yaml:"listen,omitempty"`
+	// PeerKey is a file with the secret by which the agents authenticate each other. With it, an agent
+	// reaches the other hosts through their agents instead of SSH.
+	PeerKey string `json:"peerKey,omitempty" yaml:"peerKey,omitempty"`
 	// WebhookFile is a file with the URL to notify of failures and recoveries. The URL is in a separate
 	// file because it is a secret.
 	WebhookFile string `json:"webhookFile,omitempty" yaml:"webhookFile,omitempty"`
