@@ -1,0 +1,27 @@
+package selection
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+func TestDBWithinAWALMustHaveItsTerm(t *testing.T) {
+	var m view.Member
+	m.Facts.Disk.Value.MemberID.Value = 1
+	m.Facts.Disk.Value.Log = cluster.Is(cluster.Log{FirstIndex: 1, LastIndex: 20, Terms: []cluster.TermStart{{Term: 3, From: 10}}})
+	for name, c := range map[string]struct {
+		index, term uint64
+		want        bool
+	}{
+		"same term":          {15, 3, true},
+		"other term":         {15, 2, false},
+		"both terms unknown": {5, 0, false},
+	} {
+		db := cluster.DB{ConsistentIndex: c.index, Term: c.term, Members: []cluster.MemberEntry{{ID: 1}}}
+		if got := dbMatchesWAL(db, m); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
