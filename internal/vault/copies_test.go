@@ -79,6 +79,41 @@ func TestCopyResumesOnlyFromValidPrefix(t *testing.T) {
 	}
 }
 
+// stalePartial is a target that reports an unfinished upload that it no longer has.
+type stalePartial struct{ target.Target }
+
+func (s stalePartial) List(ctx context.Context, prefix string) ([]target.Object, error) {
+	if strings.HasSuffix(prefix, ".age") {
+		return []target.Object{{Key: prefix, Size: 7, Partial: true}}, nil
+	}
+	return s.Target.List(ctx, prefix)
+}
+
+func TestCopyStartsOverIfThePartialIsGone(t *testing.T) {
+	w := newWorld(t, 2)
+	w.cfg.DeferredTargets = map[string]bool{"disk2": true}
+	want := vault.Copied{Backup: w.backup(1).Manifest.ID, Target: "disk2"}
+	w.cfg.Targets[1] = stalePartial{w.cfg.Targets[1]}
+	if done := w.complete(); len(done) != 1 || done[0] != want {
+		t.Errorf("got %+v, want %+v", done, want)
+	}
+}
+
+func TestResumedPartIsKeptIfItCannotBeReadBack(t *testing.T) {
+	w := newWorld(t, 2)
+	w.cfg.DeferredTargets = map[string]bool{"disk2": true}
+	m := w.backup(1).Manifest
+	part, err := os.ReadFile(w.object("disk1", m.ID, m.Parts[0].Object))
+	must(t, err)
+	cut := io.MultiReader(bytes.NewReader(part[:7]), failingReader{errors.New("cut")})
+	assertErrorContains(t, w.cfg.Targets[1].Put(t.Context(), "backups/"+m.ID+"/"+m.Parts[0].Object, cut, target.PutOptions{}), "cut")
+	disk := w.record(1)
+	w.cfg.Targets[1] = brokenDownloads{disk}
+	_, err = w.vault().Complete(t.Context(), nil)
+	must(t, err)
+	disk.assertOps(t, "pass lock, put etcd")
+}
+
 func TestCheckVerifiesEveryReachableCopy(t *testing.T) {
 	w := newWorld(t, 4)
 	m := w.backup(1).Manifest
