@@ -74,6 +74,7 @@ func (v *validator) checkHosts() {
 		path := []any{"hosts", i}
 		v.checkName(subPath(path, "name"), "host", h.Name, names, i)
 		v.checkConnection(path, h)
+		v.checkAgent(subPath(path, "agent"), h.Agent, v.cfg.Hosts[:i])
 		v.checkOptionalPath(subPath(path, "stateDir"), h.StateDir)
 		// All local and child hosts share one file system.
 		state := machineOf(h) + filepath.Clean(h.StatePath())
@@ -135,12 +136,16 @@ func (v *validator) checkHostExists(path []any, host string) {
 		v.add(subPath(path, "host"), "is required: the name of an entry in hosts")
 		return
 	}
+	v.checkHostName(subPath(path, "host"), host)
+}
+
+func (v *validator) checkHostName(path []any, host string) {
 	if _, ok := v.cfg.Host(host); !ok {
 		var names []string
 		for _, h := range v.cfg.Hosts {
 			names = append(names, h.Name)
 		}
-		v.add(subPath(path, "host"), "unknown host %q (defined hosts: %s)", host, strings.Join(names, ", "))
+		v.add(path, "unknown host %q (defined hosts: %s)", host, strings.Join(names, ", "))
 	}
 }
 

@@ -3,7 +3,10 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -47,6 +50,21 @@ func (v *validator) checkSSH(path []any, h cluster.Host) {
 		v.checkCoordinatorPath(subPath(path, "identities", i), f)
 	}
 	v.checkOptionalCoordinatorPath(subPath(path, "knownHosts"), h.KnownHosts)
+}
+
+// checkAgent checks the address of a host's agent, if it has one.
+func (v *validator) checkAgent(path []any, address string, earlier []cluster.Host) {
+	if address == "" {
+		return
+	}
+	host, port, _ := net.SplitHostPort(address) // both are empty after an error
+	number, err := strconv.ParseUint(port, 10, 16)
+	if err != nil || number == 0 || host == "" || strings.ContainsAny(host, "@/ \t\n") || net.ParseIP(host).IsUnspecified() {
+		v.add(path, "%q must be the HOST:PORT at which the other nodes reach this one, such as 10.0.0.11:9380", address)
+	}
+	if i := slices.IndexFunc(earlier, func(h cluster.Host) bool { return h.Agent == address }); i >= 0 {
+		v.add(path, "host %s already has the agent address %q", earlier[i].Name, address)
+	}
 }
 
 func (v *validator) checkSSHAddress(path []any, value string) {

@@ -105,6 +105,15 @@ func (v *validator) checkTarget(path []any, t cluster.VaultTarget) {
 		kinds++
 		v.checkSFTP(subPath(path, "sftp"), *t.SFTP)
 	}
+	if len(t.Hosts) > 0 && t.Dir == "" {
+		v.add(subPath(path, "hosts"), "is only valid with dir")
+	}
+	for i, host := range t.Hosts {
+		v.checkHostName(subPath(path, "hosts", i), host)
+		if slices.Contains(t.Hosts[:i], host) {
+			v.add(subPath(path, "hosts", i), "host %q is listed twice", host)
+		}
+	}
 	if kinds != 1 {
 		v.add(path, "requires exactly one of dir, s3, sftp or removable")
 	}
@@ -156,6 +165,7 @@ func (v *validator) checkBackup() {
 	}
 	v.checkOptionalCoordinatorPath(subPath(path, "scratch"), b.Scratch)
 	v.checkOptionalCoordinatorPath(subPath(path, "webhookFile"), b.WebhookFile)
+	v.checkOptionalCoordinatorPath(subPath(path, "peerKey"), b.PeerKey)
 	v.checkOptionalCoordinatorPath(subPath(path, "stateDir"), b.StateDir)
 	for i, f := range b.Files {
 		v.checkAbsolute(subPath(path, "files", i), f)
