@@ -84,8 +84,9 @@ func TestMostAdvanced(t *testing.T) {
 func TestParseTarget(t *testing.T) {
 	t.Setenv(sshconfig.Variable, "none")
 	for text, want := range map[string]cluster.VaultTarget{
-		"/mnt/backup":     {Name: "target1", Dir: "/mnt/backup"},
-		"nas=/mnt/backup": {Name: "nas", Dir: "/mnt/backup"},
+		"/mnt/backup":        {Name: "target1", Dir: "/mnt/backup"},
+		"host://a,b/mnt/x y": {Name: "target1", Dir: "/mnt/x y", Hosts: []string{"a", "b"}},
+		"nas=/mnt/backup":    {Name: "nas", Dir: "/mnt/backup"},
 		"s3://b/x/y?endpoint=https://h:1&pathStyle=true&credentials=/c": {Name: "target1",
 			S3: &cluster.VaultS3{Endpoint: "https://h:1", Bucket: "b", Prefix: "x/y", PathStyle: true, Credentials: "/c"}},
 		"box=sftp://u@h:2/srv?identity=/i&knownHosts=/k": {Name: "box", SFTP: &cluster.VaultSFTP{Address: "u@h:2", Path: "/srv", Identity: "/i", KnownHosts: "/k"}},
@@ -95,7 +96,7 @@ func TestParseTarget(t *testing.T) {
 			t.Errorf("%s: %v\n%s", text, err, d)
 		}
 	}
-	for _, text := range []string{"s3://b", "s3://?endpoint=https://h", "s3://k:s@b?endpoint=https://h", "sftp://h/p", "gs://b", "s3://b?endpoint=https://h&secret=x",
+	for _, text := range []string{"s3://b?endpoint=", "host://a", "host:///p", "host://a,a/p", "s3://?endpoint=https://h", "s3://k:s@b?endpoint=https://h", "sftp://h/p", "gs://b", "s3://b?endpoint=https://h&secret=x",
 		"sftp://u:p@h/p?identity=/i&knownHosts=/k"} {
 		if got, err := ParseTarget(text, 1); err == nil {
 			t.Errorf("%s: got %+v, want an error", text, got)

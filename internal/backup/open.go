@@ -68,19 +68,23 @@ type Options struct {
 var ErrNoVault = i18n.Errorf("no vault is configured: add a vault section to salvor.yaml, or pass --target to recover and the vault commands")
 
 // Open opens a vault without contacting any target. A missing private key is not an error until it
-// is needed.
+// is needed. It does not know the hosts in salvor.yaml, so use OpenVault if there is one.
 func Open(c *cluster.Vault, o Options) (*Vault, error) {
-	if c == nil || len(c.Targets) == 0 {
-		return nil, ErrNoVault
+	return openWithHosts(cluster.Config{Vault: c}, o)
+}
+
+func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
+	c, err := remainingTargets(whole)
+	if err != nil {
+		return nil, err
 	}
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, listWithin: o.ListWithin}
 	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, VerifyCopies: o.VerifyCopies, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&rateLimiter{rate: o.Bandwidth}).wait
 	}
-	var err error
 	for _, t := range c.Targets {
-		one, err := newTarget(t)
+		one, err := newTarget(whole, t)
 		if err != nil {
 			return nil, err
 		}

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,16 +15,20 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/vault/dir"
 	"github.com/salvor-project/salvor/internal/vault/media"
+	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/sftp"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func newTarget(t cluster.VaultTarget) (target.Target, error) {
+func newTarget(cfg cluster.Config, t cluster.VaultTarget) (target.Target, error) {
 	props := target.Properties{Media: t.Media, Offsite: t.Offsite, Offline: t.Offline}
 	switch {
 	case t.Dir != "":
 		props.Media = cmp.Or(props.Media, "disk")
+		if hosts, isRemote := hostsOf(cfg, t); isRemote {
+			return remote.New(t.Name, t.Dir, hosts, props), nil
+		}
 		return dir.New(t.Name, t.Dir, props)
 	case t.Removable != "":
 		props.Media = cmp.Or(props.Media, "removable")
@@ -50,7 +56,8 @@ func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Targ
 // ParseTarget parses a target given on the command line, for hosts without a salvor.yaml:
 //
 //	/mnt/backup                                  a directory
-//	s3://BUCKET[/PREFIX]?endpoint=URL[&region=…&pathStyle=true&credentials=FILE&profile=…]
+//	host://HOST[,HOST…]/PATH                     a directory on hosts of the cluster
+//	s3://BUCKET[/PREFIX][?endpoint=URL&region=…&pathStyle=true&credentials=FILE&profile=…]
 //	sftp://[USER@]HOST[:PORT]/PATH[?identity=FILE&knownHosts=FILE]
 //
 // Each form may be prefixed with NAME=. Otherwise n numbers the target. Passwords are rejected.
@@ -60,12 +67,18 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		t.Name, text = name, rest
 	}
 	fail := func(why i18n.Text) (cluster.VaultTarget, error) {
-		return t, i18n.Errorf("target %q: %s", text, why)
+		return t, i18n.Errorf("target %q: %s", withoutPassword(text), why)
 	}
 	if !strings.Contains(text, "://") {
 		path, err := filepath.Abs(text)
 		t.Dir = path
 		return t, err
+	}
+	if rest, ok := strings.CutPrefix(text, "host://"); ok {
+		if t.Hosts, t.Dir, ok = parseHostDirectory(rest); !ok {
+			return fail(i18n.Textf("expected host://HOST[,HOST…]/PATH"))
+		}
+		return t, nil
 	}
 	u, err := url.Parse(text)
 	if err != nil {
@@ -85,11 +98,9 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	}
 	switch u.Scheme {
 	case "s3":
-		if u.Host == "" || q.Get("endpoint") == "" {
-			return fail(i18n.Textf("expected s3://BUCKET/PREFIX?endpoint=https://HOST"))
+		if t.S3, err = parseS3(u); err != nil {
+			return fail(i18n.ErrorText(err))
 		}
-		t.S3 = &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
-			PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
 		return t, checkOptions("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
 	case "sftp":
 		address := u.Host
@@ -103,4 +114,61 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		return t, checkOptions("identity", "knownHosts")
 	}
 	return fail(i18n.Textf("expected a path, an s3:// URL or an sftp:// URL"))
+}
+
+// withoutPassword hides the password in a URL. The URL need not be valid, because a secret key often
+// contains a slash.
+func withoutPassword(text string) string {
+	return regexp.MustCompile(`(?is)(://.*?(?::|%3A)).*(@|%40)`).ReplaceAllString(text, "${1}xxxxx${2}")
+}
+
+// parseHostDirectory parses HOST[,HOST…]/PATH.
+func parseHostDirectory(text string) (hosts []string, path string, ok bool) {
+	list, path, _ := strings.Cut(text, "/")
+	hosts = strings.Split(list, ",")
+	for i, h := range hosts {
+		_, afterColon, _ := strings.Cut(h, ":")
+		if hasPassword := strings.Contains(afterColon, "@"); h == "" || hasPassword || slices.Contains(hosts[:i], h) {
+			return nil, "", false
+		}
+	}
+	return hosts, filepath.Clean("/" + path), path != ""
+}
+
+// parseS3 parses an s3:// URL. Without an endpoint, it uses the environment as the AWS CLI does.
+func parseS3(u *url.URL) (*cluster.VaultS3, error) {
+	if u.Host == "" || strings.Contains(u.Host, ":") {
+		return nil, i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")
+	}
+	q := u.Query()
+	s := &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
+		PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
+	// An empty or malformed endpoint option must not send the requests to Amazon instead.
+	if s.Endpoint == "" && strings.Contains(u.RawQuery, "endpoint=") {
+		return nil, i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")
+	}
+	if s.Endpoint == "" {
+		s.Region = cmp.Or(s.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+		s.Endpoint = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), amazonEndpoint(s.Region))
+	}
+	switch {
+	case s.Endpoint == "":
+		return nil, i18n.Errorf("invalid region %q: expected a name such as eu-central-1", s.Region)
+	case strings.Contains(s.Endpoint, "@"):
+		return nil, i18n.Errorf("the endpoint must not contain credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+	}
+	return s, nil
+}
+
+// amazonEndpoint returns the URL of Amazon S3 in a region, or "" if the region's name is invalid.
+func amazonEndpoint(region string) string {
+	switch {
+	case region == "":
+		return "https://s3.amazonaws.com"
+	case strings.Trim(region, "abcdefghijklmnopqrstuvwxyz0123456789-") != "":
+		return ""
+	case strings.HasPrefix(region, "cn-"):
+		return "https://s3." + region + ".amazonaws.com.cn"
+	}
+	return "https://s3." + region + ".amazonaws.com"
 }

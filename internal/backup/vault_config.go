@@ -8,13 +8,14 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
-// OpenVault opens the vault of a configuration.
+// OpenVault opens the vault of a configuration. Targets on other hosts work in a context from
+// remote.WithTransports, and are left out if all of their hosts are gone.
 func OpenVault(cfg cluster.Config, o Options) (*Vault, error) {
 	o.RPO, o.Home = time.Duration(cfg.Objectives.RPO), HomeOf(cfg)
 	if cfg.Backup != nil {
 		o.Bandwidth = int64(cfg.Backup.Bandwidth)
 	}
-	return Open(cfg.Vault, o)
+	return openWithHosts(cfg, o)
 }
 
 // NoteTexts returns the message of each note.

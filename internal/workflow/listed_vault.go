@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
@@ -40,6 +41,12 @@ type listedVault struct {
 // quarter of the timeout, so that it cannot delay the diagnosis of a healthy cluster for long.
 func (w *Workflow) observeWithVault(ctx context.Context, f *rpc.Fleet, hashes observe.Hashes) (cluster.Facts, *listedVault) {
 	listed, cfg, budget := make(chan *listedVault, 1), f.Config, w.ObserveTimeout()
+	if backup.UsesHosts(cfg) {
+		// Observe first, so that the listing waits neither for a host that is down nor for the binary's upload.
+		facts := f.Observe(ctx, time.Now(), budget, hashes)
+		remote.Observed(ctx, facts)
+		return facts, listVault(ctx, w, cfg, budget/4)
+	}
 	go func() { listed <- listVault(ctx, w, cfg, budget/4) }()
 	facts := f.Observe(ctx, time.Now(), budget, hashes)
 	return facts, <-listed

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -22,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
@@ -54,7 +54,8 @@ type Session struct {
 	LogRound time.Duration
 	LogClock func() time.Time
 
-	ssh sshState
+	ssh    sshState
+	routes routes
 }
 
 // Formats returns a PreRunE hook that accepts only the given values of --output.
@@ -76,21 +77,9 @@ func (sess *Session) Fleet() (*rpc.Fleet, error) {
 	return sess.Workflow().Fleet(cfg)
 }
 
-func (sess *Session) transport(h cluster.Host) (transport.Transport, error) {
-	switch h.Via {
-	case cluster.ViaLocal:
-		return transport.Local{Run: sess.HostServer().Run, Name: h.Name}, nil
-	case cluster.ViaChild:
-		return transport.Child{Name: h.Name}, nil
-	case cluster.ViaSSH:
-		return sess.SSHTransport(h)
-	}
-	return nil, i18n.WithHint(i18n.Errorf("unknown transport %s", h.Via), "use ssh, local or child")
-}
-
 // HostServer returns the server that handles the coordinator's requests on a host.
 func (sess *Session) HostServer() transport.Command {
-	return transport.Command{Version: sess.BuildID(), Sources: rpc.Sources(),
+	return transport.Command{Version: sess.BuildID(), Sources: rpc.Sources(), Vault: remote.Serve,
 		Methods: func(string) transport.Methods { return run.Methods(sess.BuildID()) }}
 }
 

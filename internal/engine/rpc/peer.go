@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"path/filepath"
 	"strings"
 	"time"
@@ -49,6 +50,55 @@ func ForPeers(all transport.Methods, runMethod string, cfg cluster.Config, me st
 		}
 	}
 	return allowed
+}
+
+// AgentMethods returns the read-only methods that an agent serves to the other agents. As in ForPeers,
+// they ignore the configuration in the request. They use the one that current returns.
+func AgentMethods(version string, current func() cluster.Config) transport.Methods {
+	all, allowed := Methods(version), transport.Methods{}
+	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity,
+		methodMembers, methodDisks, methodBundle, methodData, methodDescribe} {
+		allowed[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
+			raw, err := agentRequest(raw, current())
+			if err != nil {
+				return nil, err
+			}
+			return all[name](ctx, raw, progress)
+		}
+	}
+	return allowed
+}
+
+// AgentSources returns the streams that an agent serves to the other agents.
+func AgentSources(cfg cluster.Config) transport.Sources {
+	all, allowed := Sources(), transport.Sources{}
+	for _, name := range []string{snapshotSource, salvageSource} {
+		allowed[name] = func(ctx context.Context, raw json.RawMessage, w io.Writer) (any, error) {
+			raw, err := agentRequest(raw, cfg)
+			if err != nil {
+				return nil, err
+			}
+			return all[name](ctx, raw, w)
+		}
+	}
+	return allowed
+}
+
+// agentRequest returns another agent's request with the local configuration. It rejects a WAL dir,
+// which is the only path among the parameters of AgentMethods and AgentSources.
+func agentRequest(raw json.RawMessage, cfg cluster.Config) (json.RawMessage, error) {
+	var p struct{ WAL string }
+	raw, err := withOwnConfig(raw, cfg, cfg.LocalHost().Name)
+	if err == nil {
+		err = json.Unmarshal(raw, &p)
+	}
+	if err == nil && p.WAL != "" {
+		err = i18n.Errorf("this operation needs SSH")
+	}
+	if err != nil {
+		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: err}
+	}
+	return raw, nil
 }
 
 // withOwnConfig replaces the configuration and host name in a request with the local ones.

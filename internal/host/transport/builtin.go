@@ -13,6 +13,9 @@ import (
 )
 
 func (s *server) builtinMethods() Methods {
+	if s.opts.ReadOnly {
+		return Methods{methodHello: typed(s.hello)}
+	}
 	if s.opts.Peer { // discard a peer's case files: root could later resume a plan that it stored here
 		drop := typed(func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil })
 		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop}

@@ -13,7 +13,7 @@ import (
 )
 
 // Command implements "salvor host", which runs on the hosts. Its subcommands are serve, send,
-// receive, pour and digest.
+// receive, pour, vault and digest.
 type Command struct {
 	// Version is this binary's version.
 	Version string
@@ -21,9 +21,11 @@ type Command struct {
 	Methods func(stateDir string) Methods
 	// Sources are the streams that "host pour" can generate. It may be nil.
 	Sources Sources
+	// Vault implements "host vault", which serves a directory as a vault target. It may be nil.
+	Vault func(ctx context.Context, dir string, session io.ReadWriter) error
 }
 
-var errUsage = i18n.Errorf("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host digest")
+var errUsage = i18n.Errorf("usage: salvor host serve --state-dir DIR | salvor host send PATH | salvor host receive PATH | salvor host pour NAME | salvor host vault DIR | salvor host digest")
 
 // Run runs one command line, which starts with "host", on the given streams. It is the RunFunc of
 // Local.
@@ -50,6 +52,8 @@ func (c Command) Run(ctx context.Context, args []string, stdin io.Reader, stdout
 		return receive(ctx, filepath.Clean(flags.Arg(0)), stdin, stdout)
 	case args[1] == "pour" && flags.NArg() == 1:
 		return c.serveDownload(ctx, flags.Arg(0), stdin, stdout)
+	case args[1] == "vault" && flags.NArg() == 1 && c.Vault != nil:
+		return c.Vault(ctx, flags.Arg(0), stdio{stdin, stdout})
 	case args[1] == "digest" && flags.NArg() == 0:
 		return printDigest(stdout)
 	}

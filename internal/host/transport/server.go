@@ -32,6 +32,8 @@ type ServeOptions struct {
 	// Peer restricts the built-in methods: the caller can take the lock, but cannot read or store
 	// files.
 	Peer bool
+	// ReadOnly removes all built-in methods but the handshake, so the caller cannot take the lock either.
+	ReadOnly bool
 }
 
 // appCode is the JSON-RPC code of every error that a method returns. The specific code is in the

@@ -60,20 +60,28 @@ func (local) Remove(name string) error                         { return os.Remov
 func (local) RemoveDirectory(name string) error                { return os.Remove(name) }
 func (local) SyncDirectory(name string) error                  { return durable.SyncDir(name) }
 
-// Commit does not replace an existing file, except on file systems without RENAME_NOREPLACE, such as
-// FAT and some network file systems.
 func (local) Commit(partial, name string) error {
-	err := unix.Renameat2(unix.AT_FDCWD, partial, unix.AT_FDCWD, name, unix.RENAME_NOREPLACE)
+	if err := renameNew(unix.AT_FDCWD, partial, name); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(name))
+}
+
+// renameNew renames a file relative to an open directory. It does not replace an existing file, except
+// on file systems without RENAME_NOREPLACE, such as FAT and some network file systems.
+func renameNew(dirFD int, from, to string) error {
+	err := unix.Renameat2(dirFD, from, dirFD, to, unix.RENAME_NOREPLACE)
 	switch {
 	case errors.Is(err, unix.EEXIST):
 		return target.ErrExists
 	case errors.Is(err, unix.EINVAL), errors.Is(err, unix.ENOSYS), errors.Is(err, unix.EOPNOTSUPP):
-		err = os.Rename(partial, name)
+		for {
+			if err := unix.Renameat(dirFD, from, dirFD, to); !errors.Is(err, unix.EINTR) {
+				return err
+			}
+		}
 	}
-	if err != nil {
-		return err
-	}
-	return durable.SyncDir(filepath.Dir(name))
+	return err
 }
 
 func (local) OpenPartial(name string) (filetree.Partial, error) {
@@ -103,10 +111,15 @@ func (f partialFile) Append(ctx context.Context, r io.Reader, _ int64) error {
 
 func (local) OpenRange(name string, offset, length int64) (filetree.File, error) {
 	f, err := os.Open(name)
+	return readOnce(f, offset, length), err
+}
+
+// readOnce returns a file that evicts a range from the page cache when it is closed.
+func readOnce(f *os.File, offset, length int64) filetree.File {
 	if length == 0 {
-		return f, err // there will be nothing to evict
+		return f // there will be nothing to evict
 	}
-	return evictOnClose{f, offset, max(length, 0)}, err
+	return evictOnClose{f, offset, max(length, 0)}
 }
 
 // evictOnClose is a file that advises the kernel to drop the range that was read from the page

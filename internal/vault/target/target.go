@@ -1,5 +1,5 @@
-// Package target defines the interface of a storage location for backups. It has four
-// implementations (directory, S3, SFTP and removable media), which all pass the conformance suite
+// Package target defines the interface of a storage location for backups. Its implementations
+// (local and remote directory, S3, SFTP and removable media) all pass the conformance suite
 // in targettest.
 //
 // Every object in a vault is written once and never replaced. This makes it safe to use object

@@ -10,13 +10,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // Identity reads the cluster's identity from its data.
 func Identity(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (catalog.Cluster, error) {
-	fleet, err := w.Fleet(cfg)
+	fleet, err := w.Fleet(peer.Covered(cfg))
 	if err != nil {
 		return catalog.Cluster{Name: cfg.Cluster}, err
 	}
@@ -64,11 +65,12 @@ func AgentStateDir(cfg cluster.Config) string {
 
 // Take takes one backup into job.Vault. It sets the job's Fleet, Version and Say.
 func Take(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, job backup.Job) (backup.Done, error) {
-	fleet, err := w.Fleet(cfg)
+	fleet, err := w.Fleet(peer.Covered(cfg))
 	if err != nil {
 		return backup.Done{}, err
 	}
 	defer fleet.Close()
+	fleet.Config = cfg // the bundle and the runbook describe all hosts
 	job.Fleet, job.Version, job.Say = fleet, w.Version, w.Progress.Remark
 	done, err := job.Run(ctx)
 	if err == nil && cfg.Runbook.Keep {

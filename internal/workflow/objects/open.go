@@ -84,7 +84,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 	if err != nil {
 		return err
 	}
-	v, err := backup.Open(cfg.Vault, backup.Options{Home: backup.HomeOf(cfg)})
+	v, err := backup.OpenVault(cfg, backup.Options{})
 	if err != nil {
 		return err
 	}
