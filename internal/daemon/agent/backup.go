@@ -24,6 +24,8 @@ type agentWork struct {
 	w      *workflow.Workflow
 	alerts notify.Notifier
 	cfg    cluster.Config
+	// awaitPeers blocks until the other agents have had time to start.
+	awaitPeers func()
 
 	metrics      *metrics.Exporter
 	publishVault func(metrics.Set)

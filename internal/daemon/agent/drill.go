@@ -34,6 +34,7 @@ func (a *agentWork) runDrills(ctx context.Context) {
 	if err != nil {
 		return // no schedule; an invalid one is rejected with salvor.yaml
 	}
+	a.awaitPeers()
 	for {
 		if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.alerted {
 			d.alerted = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))

@@ -60,6 +60,10 @@ func Serve(ctx context.Context, address string, h http.Handler) error {
 	if err != nil {
 		return i18n.Errorf("serve health and metrics: %w", err)
 	}
+	return serveOn(ctx, l, h)
+}
+
+func serveOn(ctx context.Context, l net.Listener, h http.Handler) error {
 	s := &http.Server{Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second}
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	defer stop()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -28,12 +29,22 @@ type Options struct {
 	// shipped log. LogClock supplies the timestamps of shipped entries. Zero selects the default.
 	LeaseTTL, LogRound time.Duration
 	LogClock           func() time.Time
+	// Configure, if set, is called with each configuration before the agent connects to any host.
+	Configure func(cluster.Config)
 }
 
 // Run takes backups on the configured schedule until ctx is done.
 func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Options) error {
-	state := backups.AgentStateDir(cfg)
-	store, err := OpenDir(state)
+	peers := &peerServer{version: w.Version}
+	defer peers.close()
+	return run(ctx, w, cfg, o, peers)
+}
+
+func run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Options, peers *peerServer) error {
+	if o.Configure != nil {
+		o.Configure(cfg)
+	}
+	store, err := OpenDir(backups.AgentStateDir(cfg))
 	if err != nil {
 		return err
 	}
@@ -68,25 +79,45 @@ func Run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 		w.Progress.Log.Info("another agent is already taking a backup")
 		return nil
 	}
+	if err := peers.configure(ctx, cfg); err != nil {
+		return err
+	}
+	return work.serve(ctx, scheduler, o)
+}
+
+// serve runs the scheduler, WAL shipping, the watcher and the drills until ctx is done.
+func (a *agentWork) serve(ctx context.Context, scheduler *Agent, o Options) (err error) {
+	w, cfg, state := a.w, a.cfg, backups.AgentStateDir(a.cfg)
+	var health net.Listener
+	if cfg.Backup.Listen != "" {
+		// A failure to listen stops the agent, which would be presumed dead without its health endpoint.
+		if health, err = net.Listen("tcp", cfg.Backup.Listen); err != nil {
+			return i18n.Errorf("serve health and metrics: %w", err)
+		}
+		defer health.Close()
+	}
 	var background sync.WaitGroup
 	defer background.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if err := work.startShipping(ctx, &background, scheduler, o); err != nil {
+	a.awaitPeers = sync.OnceFunc(func() { awaitPeers(ctx, w, cfg) })
+	if err := a.startShipping(ctx, &background, scheduler, o); err != nil {
 		return err
 	}
-	if err := work.startWatch(ctx, &background, state); err != nil {
+	if err := a.startWatch(ctx, &background, state); err != nil {
 		return err
 	}
-	background.Go(func() { work.runDrills(ctx) })
+	background.Go(func() { a.runDrills(ctx) })
 	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
-	background.Go(func() { _ = scheduler.Run(ctx) }) // it only returns the error of ctx
-	if cfg.Backup.Listen == "" {
+	background.Go(func() {
+		a.awaitPeers()
+		_ = scheduler.Run(ctx) // it only returns the error of ctx
+	})
+	if health == nil {
 		<-ctx.Done()
 		return nil
 	}
-	// A failure to listen stops the agent, which would be presumed dead without its health endpoint.
-	return Serve(ctx, cfg.Backup.Listen, scheduler.Handler())
+	return serveOn(ctx, health, scheduler.Handler())
 }
 
 func countFailures(post func(context.Context, notify.Event) error, m *metrics.Exporter) func(context.Context, notify.Event) error {

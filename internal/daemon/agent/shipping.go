@@ -30,7 +30,8 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 		}
 		return os.RemoveAll(spool)
 	}
-	v, err := backup.Open(cfg.Vault, backup.Options{Encrypt: true})
+	// backup.bandwidth does not apply to the log.
+	v, err := backup.OpenVault(cluster.Config{Hosts: cfg.Hosts, Vault: cfg.Vault}, backup.Options{Encrypt: true})
 	if err != nil {
 		return err
 	}
@@ -50,6 +51,7 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 	})
 	background.Go(func() {
 		defer v.Close()
+		a.awaitPeers()
 		s.Run(ctx)
 	})
 	return nil

@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
@@ -51,7 +52,7 @@ func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, 
 	if x.every == 0 {
 		return nil
 	}
-	fleet, err := a.w.Fleet(a.cfg)
+	fleet, err := a.w.Fleet(peer.Covered(a.cfg))
 	if err != nil {
 		return err
 	}
@@ -61,6 +62,7 @@ func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, 
 	x.ongoing = maps.Clone(x.alerted)
 	background.Go(func() {
 		defer fleet.Close()
+		a.awaitPeers()
 		x.run(ctx, fleet)
 	})
 	go x.watchVault(ctx) // a target may hang
@@ -92,6 +94,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 }
 
 func (x *watcher) watchVault(ctx context.Context) {
+	x.awaitPeers()
 	for range wait.Every(ctx, slowInterval) {
 		v, err := backup.OpenVault(x.cfg, backup.Options{})
 		if err == nil {

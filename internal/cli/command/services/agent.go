@@ -3,6 +3,7 @@
 package services
 
 import (
+	"context"
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -32,8 +33,8 @@ backups, so that a disaster loses about one second of writes (docs/guides/point-
 If it sets watch.every, they also diagnose the cluster periodically, and report
 to /metrics and the webhook (docs/guides/monitoring.md).
 
-Changes to the vault's keys in salvor.yaml take effect within seconds. Other
-settings need a restart.
+Changes to salvor.yaml take effect within seconds. If the new file cannot be used,
+the agent logs a warning and keeps the old settings.
 
 With --once, the agent takes one backup and exits. It also exits with 0 if another
 agent is already taking one.`,
@@ -44,30 +45,50 @@ agent is already taking one.`,
 	c.Flags().BoolVar(&testWebhook, "test-webhook", false, "send a test notification to the webhook and exit")
 	c.Flags().IntVar(&rank, "rank", -1, "position of this agent, from 0, in the order used without a quorum (default: the local host's position in salvor.yaml)")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		cfg, err := sess.LoadConfig()
+		if testWebhook {
+			return sendTestAlert(c.Context(), sess)
+		}
+		load := func() (cluster.Config, error) { return loadAgentConfig(sess, once) }
+		cfg, err := load()
 		if err != nil {
 			return err
 		}
-		if cfg.Backup == nil {
-			cfg.Backup = &cluster.Backup{}
-		}
-		switch {
-		case testWebhook:
-			if err := notify.New(sess.Workflow(), cfg).Test(c.Context()); err != nil {
-				return err
-			}
-			return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
-		case cfg.Vault == nil:
-			return i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/reference/configuration.md), then run `salvor vault init`")
-		case cfg.Backup.Schedule == "" && !once:
-			return i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
-		}
 		sess.UI.SurviveHangup()
-		o := agent.Options{Rank: rank, Once: once, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock}
+		o := agent.Options{Rank: rank, Once: once, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock, Configure: sess.UseAgents}
 		if once {
 			return agent.Run(c.Context(), sess.Workflow(), cfg, o)
 		}
-		return agent.RunWithKeys(c.Context(), sess.Workflow(), cfg, o, sess.LoadConfig)
+		sess.ConfigPath = sess.ConfigFile() // a reload must not find a different file
+		return agent.RunReloading(c.Context(), sess.Workflow(), cfg, o, load)
 	}
 	return c
+}
+
+func sendTestAlert(ctx context.Context, sess *session.Session) error {
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		return err
+	}
+	if err := notify.New(sess.Workflow(), cfg).Test(ctx); err != nil {
+		return err
+	}
+	return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
+}
+
+// loadAgentConfig reads salvor.yaml, and checks that it has what an agent needs.
+func loadAgentConfig(sess *session.Session, once bool) (cluster.Config, error) {
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		return cfg, err
+	}
+	if cfg.Backup == nil {
+		cfg.Backup = &cluster.Backup{}
+	}
+	switch {
+	case cfg.Vault == nil:
+		return cfg, i18n.WithHint(i18n.Errorf("salvor.yaml has no vault to back up to"), "add a vault section (docs/reference/configuration.md), then run `salvor vault init`")
+	case cfg.Backup.Schedule == "" && !once:
+		return cfg, i18n.WithHint(i18n.Errorf("salvor.yaml has no backup schedule"), "set backup.schedule, for example to \"0 * * * *\", or pass --once to take one backup now")
+	}
+	return cfg, nil
 }
