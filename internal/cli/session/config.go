@@ -4,20 +4,41 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
+// UseDiscovered makes cfg the session's configuration. No salvor.yaml is read or updated afterwards.
+func (sess *Session) UseDiscovered(cfg cluster.Config) { sess.ssh.discovered = &cfg }
+
+// CaseConfig returns the path at which a case keeps a configuration that was discovered for it.
+func (sess *Session) CaseConfig(caseName string) string {
+	return filepath.Join(sess.Cases, caseName, "salvor.yaml")
+}
+
+// explainNoConfig says how to get a configuration.
+func (sess *Session) explainNoConfig(err error) error {
+	if kept, _ := filepath.Glob(sess.CaseConfig("*")); len(kept) > 0 { // case names start with a timestamp
+		return i18n.WithHint(err, "for the cluster of the last recovery, add --config %s; for another, run `salvor init --host NAME`", cmdline.QuoteShell(kept[len(kept)-1]))
+	}
+	return i18n.WithHint(err, "run `salvor init --host NAME` to discover the cluster and write salvor.yaml, or pass --config with the path of an existing file")
+}
+
 // LoadConfig reads the file that --config names, or else the first one in the default locations.
 func (sess *Session) LoadConfig() (cluster.Config, error) {
+	if sess.ssh.discovered != nil {
+		return *sess.ssh.discovered, nil
+	}
 	path := sess.ConfigPath
 	if path == "" {
 		found, err := config.Find()
 		if err != nil {
-			return cluster.Config{}, i18n.WithHint(err, "run `salvor init` to discover the etcd members on this host and write salvor.yaml, or pass --config with the path of an existing file")
+			return cluster.Config{}, sess.explainNoConfig(err)
 		}
 		path = found
 	}
@@ -39,7 +60,7 @@ func (sess *Session) ConfigFile() string {
 
 // SaveMoves writes the new addresses into salvor.yaml.
 func (sess *Session) SaveMoves(moves cluster.Moves) (err error) {
-	if len(moves) == 0 {
+	if len(moves) == 0 || sess.ssh.discovered != nil {
 		return nil
 	}
 	path := sess.ConfigPath

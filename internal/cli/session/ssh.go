@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"os"
-	"time"
+	"strings"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
@@ -17,6 +19,10 @@ type sshState struct {
 	keys       *ssh.Keys
 	binary     *ssh.Binary
 	transports []*ssh.Transport
+	// firstUpload reports one upload for all hosts.
+	firstUpload *sync.Once
+	// discovered is the configuration in use, if it is not from a file.
+	discovered *cluster.Config
 }
 
 // SSHTransport returns the SSH transport for a host. It does not connect yet.
@@ -28,7 +34,10 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	}
 	if sess.ssh.keys == nil {
 		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: config.Home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
-		sess.ssh.binary = ssh.ThisBinary()
+		sess.ssh.binary, sess.ssh.firstUpload = ssh.ThisBinary(), new(sync.Once)
+	}
+	if sess.ssh.discovered != nil || h.Name == h.Address {
+		o.AcceptArgs = strings.Join(append([]string{cmdline.QuoteShell(h.Address)}, SSHFlags(h)...), " ")
 	}
 	o.Keys, o.Binary, o.Uploaded = sess.ssh.keys, sess.ssh.binary, sess.reportUpload
 	if sess.ForcedCommandKey != "" {
@@ -42,19 +51,28 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	return t, nil
 }
 
-// reportUpload reports that the salvor binary was uploaded to a host.
+// SSHFlags returns the flags that give a host's keys, jump hosts and known_hosts file, quoted for a shell.
+func SSHFlags(h cluster.Host) (args []string) {
+	for _, f := range h.Identities {
+		args = append(args, "--ssh-key", cmdline.QuoteShell(f))
+	}
+	for _, j := range h.Jump {
+		args = append(args, "--jump", cmdline.QuoteShell(j))
+	}
+	if h.KnownHosts != "" {
+		args = append(args, "--known-hosts", cmdline.QuoteShell(h.KnownHosts))
+	}
+	return args
+}
+
+// reportUpload reports the first upload of the salvor binary, and any file that an upload replaced.
 func (sess *Session) reportUpload(host string, p ssh.Upload) {
-	if sess.UI.IsJSON() {
-		return
-	}
-	text := i18n.Textf("%s: uploaded salvor: %.1f MB in %s", host, float64(p.Sent)/1e6, p.Took.Round(100*time.Millisecond))
-	if p.Resumed > 0 {
-		text = i18n.Textf("%s, resuming an earlier upload", text)
-	}
+	sess.ssh.firstUpload.Do(func() {
+		sess.UI.Progressf("uploading salvor to the hosts that lack it (%s each)", i18n.Size(p.Sent))
+	})
 	if p.Replaced {
-		text = i18n.Textf("%s; a different file at that path was moved aside", text)
+		sess.UI.Progressf("warning: %s: %s had unexpected content and was moved aside", host, p.Path)
 	}
-	sess.UI.Progressf("%s", text)
 }
 
 // RemoveBinaries removes the uploaded salvor binary from every host that has an SSH transport.

@@ -55,6 +55,10 @@ type Found struct {
 	Layout string
 	// Strangers are the cluster's members on other hosts.
 	Strangers []RemoteMember
+	// Listed reports whether a db or a backup has a member list that can be relied on. Otherwise there
+	// may be more members, and Leads are the hosts on which they may be.
+	Listed bool
+	Leads  []RemoteMember
 }
 
 // Ask adds questions for the operator.
@@ -226,6 +230,9 @@ func (d *discovery) result() Found {
 	host := cluster.Host{Name: d.host, Via: cluster.ViaLocal, StateDir: cmp.Or(d.options.StateDir, cluster.DefaultStateDir)}
 	cfg := cluster.Config{Cluster: cmp.Or(d.options.Name, d.kube.clusterName, d.host), Hosts: []cluster.Host{host}}
 	f := Found{Layout: d.layout(), Strangers: d.remoteMembers}
+	if f.Listed = slices.ContainsFunc(d.members, (*member).listsOthers); !f.Listed {
+		f.Leads = d.leads()
+	}
 	if d.kube.found {
 		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.loadBalancer, Nodes: []cluster.Node{d.kube.node}}
 	}

@@ -142,10 +142,10 @@ func TestMergeGuessesUnreachableHost(t *testing.T) {
 		Hosts: []cluster.Host{{Name: "w", StateDir: cluster.DefaultStateDir}}, Kubernetes: cluster.ControlPlane{Nodes: []cluster.Node{{Host: "w"}}}}}}
 	list := []Surveyed{surveyed("cp-1", "10.0.0.1"), surveyed("cp-2", "10.0.0.2"), worker}
 	next := Unsurveyed(list)
-	if len(next) != 1 || next[0].Address != "ops@10.0.0.3:2222" || !next[0].Sudo {
-		t.Fatalf("got unsurveyed hosts %+v, want ops@10.0.0.3:2222 with sudo", next)
+	if len(next) != 1 || next[0].Address() != "10.0.0.3" || next[0].From.Address != "ops@10.0.0.1:2222" || !next[0].From.Sudo {
+		t.Fatalf("got unsurveyed hosts %+v, want 10.0.0.3 with the settings of cp-1", next)
 	}
-	list = append(list, Surveyed{Host: next[0], Err: errors.New("no route to host")})
+	list = append(list, Surveyed{Host: cluster.Host{Via: cluster.ViaSSH, Address: "ops@10.0.0.3:2222", Sudo: true}, Err: errors.New("no route to host")})
 	if again := Unsurveyed(list); len(again) > 0 {
 		t.Fatalf("got unsurveyed hosts %+v, want none after a failed attempt", again)
 	}

@@ -2,6 +2,7 @@ package discover
 
 import (
 	"cmp"
+	"errors"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ type Surveyed struct {
 	Host  cluster.Host
 	Found Found
 	Err   error
+	// Peer is the host in the peer URL that led here. It is empty if the operator named the host.
+	Peer string
 }
 
 // Merge combines the results from several hosts into one configuration. A member whose host is
@@ -31,7 +34,15 @@ func Merge(list []Surveyed, name string) (Found, error) {
 		}
 	}
 	if answered == 0 {
-		return Found{}, i18n.Errorf("discover: none of the %d hosts could be reached", len(list))
+		var why []error
+		for _, s := range list {
+			if s.Host.Via == cluster.ViaLocal {
+				return Found{}, s.Err
+			}
+			// Not wrapped, because an SSH error has its hint in its message already.
+			why = append(why, i18n.Errorf("cannot inspect %s: %s", s.Host.Address, i18n.ErrorText(s.Err)))
+		}
+		return Found{}, cmp.Or(errors.Join(why...), ErrNoMembers)
 	}
 	if len(m.out.Config.Members) == 0 {
 		return Found{}, i18n.Errorf("discover: %w: none of the hosts that responded runs one; specify the etcd hosts with --host", ErrNoMembers)
@@ -39,6 +50,10 @@ func Merge(list []Surveyed, name string) (Found, error) {
 	m.chooseClientTLS()
 	m.addAbsent(list)
 	m.dropFalseLoadBalancer()
+	if m.out.mayLackMembers() {
+		m.out.Warn(i18n.Textf("found %s, but no data dir lists other members, and kubeadm's manifests omit those that joined later: if there are more control plane nodes, pass each with --host",
+			i18n.Plural(len(m.out.Members), "%d etcd member", "%d etcd members")))
+	}
 	m.out.Config.Cluster = cmp.Or(m.out.Config.Cluster, m.out.Config.Hosts[0].Name)
 	return m.out, nil
 }
@@ -85,6 +100,7 @@ func (m *merger) add(s Surveyed) {
 		cfg.Snapshots = append(cfg.Snapshots, cluster.SnapshotPlace{Host: h.Name, Path: p.Path})
 	}
 	m.out.Layout = cmp.Or(m.out.Layout, s.Found.Layout)
+	m.out.Listed = m.out.Listed || s.Found.Listed
 	m.remote = append(m.remote, s.Found.Strangers...)
 	for _, q := range s.Found.ExplainQuestions() {
 		m.out.Ask(i18n.Textf("%s: %s", h.Name, q))
@@ -130,7 +146,9 @@ func (m *merger) addAbsent(list []Surveyed) {
 			continue
 		}
 		seen = append(seen, s.PeerURLs)
-		at := slices.IndexFunc(list, func(x Surveyed) bool { return x.Err != nil && hostOf(x.Host.Address) == peerHost(s.PeerURLs) })
+		at := slices.IndexFunc(list, func(x Surveyed) bool {
+			return x.Err != nil && cmp.Or(x.Peer, hostOf(x.Host.Address)) == peerHost(s.PeerURLs)
+		})
 		if at < 0 || s.Name == "" {
 			m.out.Ask(i18n.Textf("members: %s (%s) belongs to this cluster, but its host was not given: specify it with --host, even if it is down",
 				orUnnamed(s.Name), strings.Join(s.PeerURLs, ",")))
@@ -219,30 +237,4 @@ func peerHost(urls []string) string {
 		return ""
 	}
 	return u.Hostname()
-}
-
-// Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Each
-// inherits the connection settings of the host that referred to it.
-func Unsurveyed(list []Surveyed) []cluster.Host {
-	asked := map[string]bool{}
-	for _, s := range list {
-		asked[hostOf(s.Host.Address)] = true
-		for _, m := range s.Found.Config.Members {
-			asked[peerHost(m.PeerURLs)] = true
-		}
-	}
-	var out []cluster.Host
-	for _, s := range list {
-		for _, x := range s.Found.Strangers {
-			at := peerHost(x.PeerURLs)
-			if at == "" || asked[at] {
-				continue
-			}
-			asked[at] = true
-			h := s.Host
-			h.Address = strings.Replace(s.Host.Address, hostOf(s.Host.Address), at, 1)
-			out = append(out, h)
-		}
-	}
-	return out
 }

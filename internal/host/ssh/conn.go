@@ -141,7 +141,7 @@ func (o Options) dialHop(ctx context.Context, jumpHost *ssh.Client, to sshconfig
 
 // handshake verifies the host key and authenticates the user.
 func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpoint, banner *transport.Tail) (*ssh.Client, error) {
-	checker, err := newHostKeyChecker(o.Name, to.HostPort(), to.KnownHosts)
+	checker, err := newHostKeyChecker(cmp.Or(o.AcceptArgs, o.Name), to.HostPort(), to.KnownHosts)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,9 @@ type Options struct {
 	ForcedCommand bool
 	// Name is the host's name in messages and suggested commands. It defaults to the address.
 	Name string
+	// AcceptArgs replaces Name in a suggested "salvor known-hosts accept", for a host that salvor.yaml
+	// does not list.
+	AcceptArgs string
 	sshconfig.Route
 	// Identities are private key files. If any are given, they are the only keys that are offered to
 	// the host and its jump hosts.

@@ -1,50 +1,113 @@
 // Package survey finds out what runs on a set of hosts and which cluster they hold, for `salvor
-// init`.
+// init` and the commands that work without salvor.yaml.
 package survey
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/login"
 )
 
-// Hosts discovers what runs on the given hosts, and then on the other hosts that they refer to.
-func Hosts(ctx context.Context, w *workflow.Workflow, next []cluster.Host, o discover.Options) []discover.Surveyed {
-	var all []discover.Surveyed
-	for len(next) > 0 {
-		all = append(all, surveyAll(ctx, w, next, o)...)
-		next = discover.Unsurveyed(all)
-	}
-	return all
+// Request says where a survey starts.
+type Request struct {
+	// Hosts are the hosts that the operator named. The SSH settings of a local host apply to its peers.
+	Hosts   []cluster.Host
+	Options discover.Options
+	// Backups may supply the cluster's name and its members.
+	Backups Backups
+	// Trust is as in login.Dialer.
+	Trust func(*ssh.HostKeyError) (bool, error)
 }
 
-func surveyAll(ctx context.Context, w *workflow.Workflow, hosts []cluster.Host, o discover.Options) []discover.Surveyed {
-	out := make([]discover.Surveyed, len(hosts))
-	var wg sync.WaitGroup
-	for i, h := range hosts {
-		out[i] = discover.Surveyed{Host: h}
-		h.Name = h.Address // until the host reports its name
-		t, err := w.Transport(h)
-		if err != nil {
-			out[i].Err = err
-			continue
-		}
-		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, workflow.SurveyTimeout)
-			defer cancel()
-			machine := rpc.New(h, t, w.Version)
-			defer machine.Close()
-			out[i].Found, out[i].Err = machine.Survey(ctx, o)
-		})
+// Cluster discovers what runs on the given hosts, and then on the other hosts that they refer to.
+func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Found, error) {
+	s := surveyor{&login.Dialer{Transport: w.Transport, Version: w.Version, Timeout: workflow.SurveyTimeout, Trust: r.Trust}, r.Options}
+	s.options.Name, s.options.Survey = "", true
+	all := wait.Parallel(r.Hosts, func(h cluster.Host) discover.Surveyed { return s.inspect(ctx, h) })
+	all = s.followAll(ctx, all, false)
+	r.Backups.addMembers(all)
+	all = s.followAll(ctx, all, true)
+	if err := ctx.Err(); err != nil {
+		return discover.Found{}, err
 	}
-	wg.Wait()
-	return out
+	for i, x := range all {
+		if x.Host.Via == cluster.ViaLocal {
+			all[i].Host = cluster.Host{Via: cluster.ViaLocal} // without the settings for its peers
+		}
+	}
+	return discover.Merge(all, cmp.Or(r.Options.Name, r.Backups.clusterName(peerURLs(all))))
+}
+
+type surveyor struct {
+	dialer  *login.Dialer
+	options discover.Options
+}
+
+// followAll adds the hosts that the results refer to, until there are no more. A lead is added only
+// if its own files say that it belongs to the cluster.
+func (s surveyor) followAll(ctx context.Context, all []discover.Surveyed, withLeads bool) []discover.Surveyed {
+	rejected := map[string]bool{}
+	for {
+		next := slices.DeleteFunc(discover.Unsurveyed(all), func(r discover.Referral) bool { return r.Lead && (!withLeads || rejected[r.Address()]) })
+		if len(next) == 0 {
+			return all
+		}
+		for i, x := range wait.Parallel(next, func(r discover.Referral) discover.Surveyed { return s.follow(ctx, r) }) {
+			if x.Peer = next[i].Address(); next[i].Lead && !x.Found.IsPeerOf(peerURLs(all)) {
+				rejected[x.Peer] = true
+			} else {
+				all = append(all, x)
+			}
+		}
+	}
+}
+
+// follow tries each route to a member, until one leads to it.
+func (s surveyor) follow(ctx context.Context, r discover.Referral) (result discover.Surveyed) {
+	var first error
+	for _, h := range login.Routes(sshconfig.Default(), r.From, r.Address(), r.Name, r.Host) {
+		if result = s.inspect(ctx, h); result.Found.HasMemberAt(r.Address()) {
+			break
+		}
+		first = cmp.Or(first, result.Err)
+	}
+	if result.Err != nil {
+		result.Err = first // that of the route which the operator has configured
+	}
+	return result
+}
+
+func (s surveyor) inspect(ctx context.Context, h cluster.Host) discover.Surveyed {
+	if h.Via == cluster.ViaLocal {
+		found, err := discover.Host(ctx, s.options)
+		return discover.Surveyed{Host: h, Found: found, Err: err}
+	}
+	h.Name = h.Address // until the host reports its name
+	machine, err := s.dialer.Dial(ctx, h)
+	if err != nil {
+		return discover.Surveyed{Host: h, Err: err}
+	}
+	defer machine.Close()
+	ctx, cancel := context.WithTimeout(ctx, workflow.SurveyTimeout)
+	defer cancel()
+	found, err := machine.Survey(ctx, s.options)
+	return discover.Surveyed{Host: machine.Host, Found: found, Err: err}
+}
+
+func peerURLs(all []discover.Surveyed) (urls []string) {
+	for _, s := range all {
+		urls = append(urls, s.Found.Config.PeerURLs()...)
+	}
+	return urls
 }
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,

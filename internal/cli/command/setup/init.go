@@ -9,10 +9,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
-	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
 // InitResult is what `salvor init` discovered.
@@ -33,7 +34,7 @@ type InitResult struct {
 // initOptions holds the flags of `salvor init`.
 type initOptions struct {
 	discovery         discover.Options
-	ssh               sshFlags
+	ssh               flags.Hosts
 	path              string
 	force, newCluster bool
 }
@@ -65,16 +66,13 @@ an empty cluster replaces it.`,
 	c.Flags().Var((*pathList)(&o.discovery.DataDirs), "data-dir", "data dirs of members that are not running and have no systemd unit")
 	c.Flags().Var((*pathList)(&o.discovery.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
 	c.Flags().StringVar(&o.discovery.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
-	c.Flags().StringArrayVar(&o.ssh.hosts, "host", nil, "control plane or worker host, as [user@]host[:port]; may be repeated")
-	c.Flags().StringArrayVar(&o.ssh.identities, "identity", nil, "SSH private key file for --host (default: ssh-agent and the standard key files)")
-	c.Flags().StringArrayVar(&o.ssh.jump, "jump", nil, "SSH jump host, as [user@]host[:port]; repeat for each hop")
-	c.Flags().StringVar(&o.ssh.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
-	c.Flags().BoolVar(&o.ssh.sudo, "sudo", false, "run remote commands with sudo -n, if the SSH user is not root")
+	o.ssh.AddFlags(c)
+	flags.AddOldName(c, "identity", "ssh-key")
 	c.Flags().BoolVar(&o.force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if len(o.ssh.hosts) == 0 && o.ssh.anySet() {
-			return exit.Usagef("--identity, --jump, --known-hosts and --sudo require --host")
+		if err := o.ssh.RequireHost(); err != nil {
+			return err
 		}
 		if o.newCluster && !o.force {
 			existing := o.path
@@ -87,10 +85,10 @@ an empty cluster replaces it.`,
 		}
 		var found discover.Found
 		var err error
-		if len(o.ssh.hosts) == 0 {
+		if len(o.ssh.Addresses) == 0 {
 			found, err = discover.Host(c.Context(), o.discovery)
 		} else {
-			found, err = surveyOverSSH(c.Context(), sess, o.ssh, o.discovery)
+			found, err = o.ssh.Survey(c.Context(), sess, survey.Request{Options: o.discovery})
 		}
 		if err != nil {
 			return err

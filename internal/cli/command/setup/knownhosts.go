@@ -26,7 +26,7 @@ func KnownHostsCommand(sess *session.Session) *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	fingerprint := ""
-	var sshOptions sshFlags
+	var sshOptions flags.Hosts
 	accept := &cobra.Command{
 		Use:   "accept HOST...",
 		Short: "Show the SSH host key of a host and trust it after confirmation",
@@ -40,9 +40,8 @@ HOST is a host name from salvor.yaml, or [user@]host[:port].`,
 		PreRunE: sess.Formats("text"),
 	}
 	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not prompt; accept only keys with this fingerprint (SHA256:…)")
-	accept.Flags().StringVar(&sshOptions.knownHosts, "known-hosts", "", "SSH known_hosts file; overrides salvor.yaml and the standard files")
-	accept.Flags().StringArrayVar(&sshOptions.identities, "identity", nil, "SSH private key file; overrides salvor.yaml and the standard key files")
-	accept.Flags().StringArrayVar(&sshOptions.jump, "jump", nil, "SSH jump host; repeat for each hop; overrides salvor.yaml")
+	sshOptions.AddRoute(accept)
+	flags.AddOldName(accept, "identity", "ssh-key")
 	accept.RunE = func(c *cobra.Command, args []string) error {
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
 			return exit.Usagef("invalid --fingerprint %q: use the SHA256:… form that ssh-keygen -l prints", fingerprint)
@@ -75,27 +74,15 @@ func resolveHost(sess *session.Session, name string) (cluster.Host, error) {
 	return cluster.Host{}, i18n.Errorf("host %q is neither in the configuration nor an SSH address", name)
 }
 
-func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint string, sshOptions sshFlags) error {
+func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint string, sshOptions flags.Hosts) error {
 	h, err := resolveHost(sess, name)
 	if err != nil {
 		return exit.UsageError(err)
 	}
-	if sshOptions.knownHosts != "" {
-		h.KnownHosts = flags.AbsolutePath(sshOptions.knownHosts)
-	}
-	if len(sshOptions.identities) > 0 {
-		h.Identities = nil
-	}
-	for _, f := range sshOptions.identities {
-		h.Identities = append(h.Identities, flags.AbsolutePath(f))
-	}
-	if len(sshOptions.jump) > 0 {
-		h.Jump = sshOptions.jump
-	}
 	if h.Via != cluster.ViaSSH {
 		return exit.Usagef("host %s is not configured to use SSH", name)
 	}
-	t, err := sess.SSHTransport(h)
+	t, err := sess.SSHTransport(sshOptions.Apply(h))
 	if err != nil {
 		return err
 	}
@@ -116,7 +103,7 @@ func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint strin
 
 // acceptKey prompts for confirmation of a host key, unless --fingerprint decides.
 func acceptKey(ctx context.Context, ui *console.UI, k *ssh.HostKeyError, fingerprint string) (bool, error) {
-	fmt.Fprintf(ui.Err, "%s\n  %s %s\n", i18n.New("host-key.shown", k.Address).In(ui.Language()), k.Type, k.Fingerprint)
+	flags.ShowHostKey(ui, k)
 	if fingerprint != "" {
 		if k.Fingerprint != fingerprint {
 			return false, i18n.Errorf("%w: %s presented %s, expected %s", ssh.ErrHostKey, k.Address, k.Fingerprint, fingerprint)

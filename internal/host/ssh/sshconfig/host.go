@@ -44,6 +44,10 @@ type host struct {
 	first      map[string]setting
 	identities []setting
 	tokens     map[string]string // the values of "%h" and so on
+	// hasEntry is set if a Host block other than "Host *" has a setting for the alias.
+	hasEntry bool
+	// otherNames are the patterns of the Host blocks whose HostName is the alias.
+	otherNames []string
 }
 
 // ignoreProxyCommand prepares a direct connection. HostName and Port may only make sense to the

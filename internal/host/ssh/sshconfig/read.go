@@ -21,6 +21,8 @@ import (
 // block says whether the lines after a Host or Match line apply.
 type block struct {
 	skip bool
+	// specific is set if the block is for certain hosts, unlike "Host *".
+	specific bool
 	// undecided is the Match line, if Salvor cannot evaluate it.
 	undecided *setting
 }
@@ -47,10 +49,15 @@ func (h *host) read(file, dir string, outer block, parents []string) {
 		return
 	}
 	current := outer
+	var patterns []string // of the last Host line
 	for _, s := range settings {
+		if s.keyword == hostName && strings.EqualFold(s.value(), h.alias) {
+			h.otherNames = append(h.otherNames, patterns...)
+		}
 		switch {
 		case s.keyword == "host":
-			current = block{skip: !matches(h.alias, s.args), undecided: outer.undecided}
+			current = block{skip: !matches(h.alias, s.args), specific: !slices.Contains(s.args, "*"), undecided: outer.undecided}
+			patterns = s.args
 		case s.keyword == "match":
 			current = h.evaluateMatch(s, outer)
 		case current.skip:
@@ -81,6 +88,7 @@ func (h *host) set(s setting, within block) {
 	default:
 		return
 	}
+	h.hasEntry = h.hasEntry || within.specific
 	if _, taken := h.first[slot]; taken {
 		return
 	}
