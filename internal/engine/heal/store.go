@@ -152,7 +152,18 @@ func (f Store) AppendObservation(s Observation) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewEncoder(file).Encode(s), file.Close(), ignoreNotExist(os.Remove(f.dayFile(s.At.AddDate(0, 0, -91)))))
+	return errors.Join(json.NewEncoder(file).Encode(s), file.Close(), f.removeDaysThrough(s.At.UTC().AddDate(0, 0, -91)))
+}
+
+// removeDaysThrough removes the observations of the day of last, and of all earlier days.
+func (f Store) removeDaysThrough(last time.Time) error {
+	files, err := os.ReadDir(string(f))
+	for _, file := range files {
+		if day, parseErr := time.Parse(time.DateOnly+".jsonl", file.Name()); parseErr == nil && !day.After(last) {
+			err = errors.Join(err, ignoreNotExist(os.Remove(f.path(file.Name()))))
+		}
+	}
+	return err
 }
 
 // Observations returns the observations after since. It skips lines that a power failure truncated.
