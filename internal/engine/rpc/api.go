@@ -22,6 +22,7 @@ const (
 	methodToken           = "api.token"
 	methodApplication     = "api.application"
 	methodQuarantine      = "quarantine"
+	methodOpenQuarantine  = "quarantine.open"
 	methodLocalNodeStatus = "outage.own"
 	methodReachable       = "outage.listen"
 )
@@ -122,6 +123,20 @@ func serveApplication(ctx context.Context, p subjectRequest[cluster.Application]
 	}
 	defer c.Close()
 	return appcheck.Check(ctx, c, p.Subject), nil
+}
+
+// OpenQuarantine asks the host's API server which quarantine waves have not been lifted.
+func (h *Host) OpenQuarantine(ctx context.Context, cfg cluster.Config) ([]string, error) {
+	return ask[[]string](ctx, h, methodOpenQuarantine, h.request(cfg))
+}
+
+func serveOpenQuarantine(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+	c, err := q.api()
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.OpenQuarantine(ctx)
 }
 
 // Quarantine asks the host to propose a quarantine for data that is stored there.

@@ -56,6 +56,7 @@ func Methods(version string) transport.Methods {
 		methodGet:             method(serveGet),
 		methodApplication:     method(serveApplication),
 		methodQuarantine:      method(serveQuarantine),
+		methodOpenQuarantine:  method(serveOpenQuarantine),
 		methodLocalNodeStatus: method(serveLocalNodeStatus),
 		methodReachable:       method(serveReachable),
 		methodAudit:           method(serveAudit),

@@ -23,6 +23,15 @@ func QuarantinedSince(o map[string]any) time.Time {
 
 // LongQuarantine returns the quarantine waves that have been suspended for more than an hour.
 func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
+	return c.quarantineWaves(ctx, func(since time.Time) bool { return time.Since(since) > time.Hour })
+}
+
+// OpenQuarantine returns the quarantine waves that still block a controller or bypass a webhook.
+func (c *Client) OpenQuarantine(ctx context.Context) ([]string, error) {
+	return c.quarantineWaves(ctx, func(time.Time) bool { return true })
+}
+
+func (c *Client) quarantineWaves(ctx context.Context, counts func(since time.Time) bool) ([]string, error) {
 	waves := map[string]bool{}
 	for _, at := range []string{admissionPath + "validatingadmissionpolicybindings", admissionPath + "validatingwebhookconfigurations",
 		admissionPath + "mutatingwebhookconfigurations", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"} {
@@ -32,7 +41,7 @@ func (c *Client) LongQuarantine(ctx context.Context) ([]string, error) {
 		}
 		for _, o := range all {
 			m, _ := o["metadata"].(map[string]any)
-			if labels, _ := m["labels"].(map[string]any); time.Since(QuarantinedSince(o)) > time.Hour {
+			if labels, _ := m["labels"].(map[string]any); counts(QuarantinedSince(o)) {
 				waves[fmt.Sprint(labels["salvor-quarantine"])] = true
 			}
 		}
