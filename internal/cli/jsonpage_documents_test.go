@@ -45,6 +45,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/internal/workflow/putback"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
+	"github.com/salvor-project/salvor/internal/workflow/status"
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
@@ -76,6 +77,7 @@ func documents() []jsondoc.Document {
 		{Kind: "Healers", By: "`heal`", Of: reflect.TypeFor[services.Healers]()},
 		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[services.HealReplay]()},
 		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[standby.Status]()},
+		{Kind: "ClusterStatus", By: "`status`", Of: reflect.TypeFor[status.Report]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[objectscmd.ExportDocument]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[democmd.Result]()},
@@ -177,6 +179,13 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[stepForm]():                "Step",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",
+		reflect.TypeFor[status.State]():            "State of a status check",
+		reflect.TypeFor[status.Health]():           "Health status",
+		reflect.TypeFor[status.Backup]():           "Proven backup status",
+		reflect.TypeFor[status.Log]():              "Shipped log status",
+		reflect.TypeFor[status.Certificates]():     "Certificate status",
+		reflect.TypeFor[status.Drill]():            "Drill status",
+		reflect.TypeFor[status.Quarantine]():       "Quarantine status",
 		reflect.TypeFor[audit.Item]():              "Check of an audit",
 		reflect.TypeFor[appcheck.Result]():         "Application",
 		reflect.TypeFor[volumes.Copy]():            "Copy of a volume",

@@ -127,6 +127,7 @@ func TestIntegrationQuarantine(t *testing.T) {
 	if long, err := s.api.LongQuarantine(t.Context()); len(long) != 7 {
 		t.Errorf("LongQuarantine after two hours = %v, %v, want 7 items", long, err)
 	}
+	s.wantOutput(exit.Findings, "status --budget 2m", "still suspended: autoscaling")
 	s.sharedControllersAreHeld()
 	s.liftsOneByOne()
 }

@@ -1,0 +1,58 @@
+package status
+
+import (
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/workflow/status"
+)
+
+const (
+	// minWidth is the width of the output, unless the terminal is wider.
+	minWidth = 80
+	// textColumn is where a check's text starts, after its mark and label.
+	textColumn   = 18
+	maxNameWidth = 40
+)
+
+// show prints a report in at most ten lines.
+func show(ui *console.UI, r status.Report) {
+	name := fit(r.Cluster, maxNameWidth)
+	switch {
+	case r.Safe:
+		ui.Linef("Cluster %s is safe.", name)
+	case r.State == status.Unknown:
+		ui.Linef("Cluster %s is not known to be safe.", name)
+	default:
+		ui.Linef("Cluster %s is NOT safe.", name)
+	}
+	marks := map[status.State]report.Mark{status.OK: report.MarkGood, status.Remark: report.MarkWarn, status.Unknown: report.MarkOpen, status.Problem: report.MarkBad}
+	lang, width := ui.OutputLanguage(), minWidth
+	if console.SupportsANSI(ui.Out) {
+		width = max(width, ui.Style().Width)
+	}
+	row := func(label i18n.Text, c status.Check) report.Row {
+		return report.Row{Mark: marks[c.State], Cells: []string{label.In(lang), fit(c.Text.In(lang), width-textColumn)}}
+	}
+	ui.Table(report.Table{Head: []string{"", ""}, Rows: []report.Row{
+		row(i18n.Textf("Health"), r.Health.Check),
+		row(i18n.Textf("Backup"), r.Backup.Check),
+		row(i18n.Textf("Shipped log"), r.Log.Check),
+		row(i18n.Textf("Certificates"), r.Certificates.Check),
+		row(i18n.Textf("Drill"), r.Drill.Check),
+		row(i18n.Textf("Quarantine"), r.Quarantine.Check),
+	}})
+	if r.Next != "" {
+		ui.Printf("\n%s\n", i18n.Textf("Next: %s", r.Next))
+	}
+}
+
+// fit escapes a text and cuts it to one line of at most width columns.
+func fit(text string, width int) string {
+	text = cluster.PrintableLine(text)
+	if report.Truncate(text, width) == text {
+		return text
+	}
+	return report.Truncate(text, width-3) + "..."
+}

@@ -1,0 +1,61 @@
+// Package status implements `salvor status`, which shows whether a cluster is safe.
+package status
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/status"
+)
+
+// Command returns `salvor status`.
+func Command(sess *session.Session) *cobra.Command {
+	var budget time.Duration
+	c := &cobra.Command{
+		Use:   "status",
+		Short: "Show whether the cluster is healthy and could be recovered",
+		Long: `Show the cluster's health, the newest proven backup, the lag of the shipped log,
+the next certificate expiry, the last drill and any open quarantine, followed by
+the command to run next. Nothing is changed, and no private key is needed.
+
+The exit code is 0 if the cluster is safe, even with remarks, and 3 if a check
+fails or its result is unknown. Long lines are cut; -o json has the full text.`,
+		Example: `  salvor status
+  salvor status -o json`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if budget <= 0 {
+				return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", budget)
+			}
+			sess.Timeout = budget
+			return run(c.Context(), sess)
+		},
+	}
+	c.Flags().DurationVar(&budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts and targets")
+	return c
+}
+
+func run(ctx context.Context, sess *session.Session) error {
+	cfg, err := sess.LoadConfig()
+	if errors.Is(err, fs.ErrNotExist) {
+		return i18n.WithHint(err, "run `salvor protect` to set up backups, or pass --config with the path of an existing file")
+	}
+	if err != nil {
+		return err
+	}
+	r, err := status.Gather(ctx, sess.Workflow(), cfg)
+	if err != nil {
+		return err
+	}
+	sess.UI.JSON("ClusterStatus", r)
+	show(sess.UI, r)
+	return exit.IfFindings(!r.Safe, sess.UI.WriteError())
+}

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/workflow/status"
+)
+
+// TestStatus follows a cluster from unprotected to protected, and then to the loss of all its data.
+func TestStatus(t *testing.T) {
+	s := newShippingFixture(newVaultFixture(t))
+	shows := func(code int, texts ...string) {
+		t.Helper()
+		e := s.must(code, "status", "--budget", "2m")
+		t.Log(e.out + e.err)
+		for _, text := range texts {
+			if !strings.Contains(e.out, text) {
+				t.Errorf("the output lacks %q", text)
+			}
+		}
+	}
+	s.must(exit.Usage, "status", "--budget", "0s")
+	s.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
+	shows(exit.Findings, "is NOT safe", "Next: salvor protect")
+
+	s.run(0)
+	s.waitCurrent()
+	s.must(exit.OK, "backup", "--prove")
+	check(t, os.Remove(s.path("key.txt")))
+	shows(exit.OK, "is safe", "2 copies", "current", "next expiry in", "none yet")
+
+	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
+	shows(exit.Findings, "not known to be safe", "old; unknown on disk2", "behind; unknown on disk2")
+
+	s.kill(0)
+	check(t, s.cluster.KillAll())
+	for _, m := range s.cluster.Config().Members {
+		check(t, os.RemoveAll(m.DataDir))
+	}
+	var r status.Report
+	s.document(exit.Findings, &r, "status", "--budget", "2m")
+	if r.Safe || r.Health.State != status.Problem || r.Log.State != status.Unknown || r.Quarantine.State != status.Unknown {
+		t.Errorf("want a health problem, and an unknown lag and quarantine: %+v", r)
+	}
+	if !slices.Equal(r.Backup.Copies, []string{"disk1"}) || r.Certificates.Expires.IsZero() {
+		t.Errorf("want the copy on disk1 and the next expiry during the outage: %+v", r)
+	}
+}

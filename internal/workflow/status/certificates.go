@@ -1,0 +1,99 @@
+package status
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+)
+
+// A certificate that expires within these times is a remark, and then a problem.
+const (
+	expiryRemark  = 30 * 24 * time.Hour
+	expiryProblem = 7 * 24 * time.Hour
+)
+
+// readCertificates lists the certificates of the hosts that the observation reached.
+func readCertificates(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts) []certs.HostReport {
+	return wait.Parallel(fleet.Hosts(), func(h *rpc.Host) certs.HostReport {
+		r := certs.HostReport{Host: h.Name, Gone: h.Gone}
+		if seen, _ := facts.Host(h.Name); seen.Reached.OK {
+			if list, _, err := h.Certificates(ctx, fleet.Config); err == nil {
+				r.List = &list
+			}
+		}
+		return r
+	})
+}
+
+func checkCertificates(hosts []certs.HostReport) Certificates {
+	first := Certificates{Check: Check{OK, i18n.Textf("no certificates are in use"), ""}}
+	var invalid []Check
+	var unread []string
+	for _, h := range hosts {
+		if h.Gone {
+			continue
+		}
+		if h.List == nil || len(h.Unread) > 0 {
+			unread = append(unread, h.Host)
+		}
+		for _, c := range certificatesOf(h) {
+			check := checkExpiry(h, c)
+			if first.Expires.IsZero() || c.NotAfter.Before(first.Expires) {
+				first = Certificates{check, c.NotAfter, h.Host, c.Source}
+			}
+			if check.State == Problem {
+				invalid = append(invalid, check)
+			}
+		}
+	}
+	if len(unread) > 0 {
+		text := i18n.Textf("unknown on %s", strings.Join(unread, ", "))
+		if !first.Expires.IsZero() {
+			text = i18n.Join([]i18n.Text{text, first.Text}, "; ")
+		}
+		invalid = append(invalid, Check{Unknown, text, "salvor certs"})
+	}
+	first.Check = worst(append([]Check{first.Check}, invalid...)...)
+	return first
+}
+
+// certificatesOf returns the certificates in a host's files, and those that its ports serve, which
+// may be older.
+func certificatesOf(h certs.HostReport) (all []cluster.Certificate) {
+	if h.List == nil {
+		return nil
+	}
+	for _, c := range h.Certificates {
+		all = append(all, c.Certificate)
+	}
+	for _, p := range h.Ports {
+		all = append(all, p.Certificate)
+	}
+	return all
+}
+
+// checkExpiry judges a certificate by its host's clock.
+func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
+	const renew = "salvor certs renew"
+	name, left := filepath.Base(c.Source), c.NotAfter.Sub(h.At)
+	expires := i18n.Textf("next expiry in %s (%s on %s)", i18n.Ago(left), name, h.Host)
+	switch state := h.State(c, expiryRemark); {
+	case state == pki.Expired:
+		return Check{Problem, i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew}
+	case state == pki.NotYetValid:
+		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor certs"}
+	case left < expiryProblem:
+		return Check{Problem, expires, renew}
+	case state == pki.Expiring:
+		return Check{Remark, expires, renew}
+	}
+	return Check{OK, expires, ""}
+}

@@ -1,0 +1,51 @@
+package status
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// drillInterval expects a drill every quarter with about a week of slack, as the audit does.
+const drillInterval = 100 * 24 * time.Hour
+
+// readDrill returns the last drill, or the zero value if there has been none.
+func readDrill(ctx context.Context, v *backup.Vault, name string) (last drill.Record, err error) {
+	found, unverified, err := v.Drills(ctx, name, 1)
+	switch {
+	case err != nil:
+	case len(unverified) > 0:
+		err = i18n.Errorf("the last record is unreadable or not trusted")
+	case len(found) > 0:
+		err = json.Unmarshal(found[0], &last)
+	}
+	return last, err
+}
+
+func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) Drill {
+	const run, history = "salvor drill", "salvor drill --history"
+	r := last.Value
+	d, ago := Drill{At: r.At}, age(r.At, now)
+	switch {
+	case !last.OK:
+		d.Check = unknown(last.Explain(), history)
+	case r.At.IsZero() && len(down) > 0:
+		d.Check = unknownOn(down)
+	case r.At.IsZero():
+		d.Check = Check{Remark, i18n.Textf("none yet"), run}
+	case !r.Succeeded():
+		d.Check = Check{Problem, i18n.Textf("failed %s ago", ago), history}
+	case len(r.Findings) > 0:
+		d.Check = Check{Remark, i18n.Textf("%s ago: %s", ago, r.Findings[0].Text), history}
+	case now.Sub(r.At) > drillInterval:
+		d.Check = Check{Remark, i18n.Textf("passed %s ago; the next one is due", ago), run}
+	default:
+		d.Check = Check{OK, i18n.Textf("passed %s ago", ago), ""}
+	}
+	return d
+}

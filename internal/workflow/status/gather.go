@@ -1,0 +1,72 @@
+package status
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/progress"
+)
+
+// Gather checks a cluster and its vault within the workflow's timeout. It first finds out which hosts
+// and targets respond, and then queries only those, so that one that is down cannot hide the others.
+// What cannot be read is reported as unknown, not as an error.
+func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Report, error) {
+	fleet, err := w.Fleet(inScope(cfg))
+	if err != nil {
+		return Report{}, err
+	}
+	defer fleet.Close()
+	r, budget := Report{Cluster: cfg.Cluster, At: time.Now().UTC()}, w.ObserveTimeout()
+	timed, cancel := context.WithTimeout(ctx, budget)
+	defer cancel()
+
+	observed := sync.OnceValue(func() workflow.Observation { return diagnoseBriefly(timed, *w, fleet) })
+	var wg sync.WaitGroup
+	wg.Go(func() { r.Health = checkHealth(observed().Diagnosis) })
+	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(timed, fleet, observed().Facts)) })
+	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
+	wg.Go(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
+	wg.Wait()
+	r.conclude()
+	return r, ctx.Err()
+}
+
+// inScope removes the hosts without an agent from an agent's configuration, which cannot reach them.
+func inScope(cfg cluster.Config) cluster.Config {
+	if cfg.Backup == nil || cfg.Backup.PeerKey == "" {
+		return cfg
+	}
+	agents := cfg.Only(func(name string) bool {
+		h, _ := cfg.Host(name)
+		return h.Agent != ""
+	})
+	agents.Vault, agents.Identity = cfg.Vault, cfg.Identity
+	return agents
+}
+
+// diagnoseBriefly diagnoses without hashes, which stall writes, and leaves at least a quarter of the
+// timeout to the other checks.
+func diagnoseBriefly(ctx context.Context, w workflow.Workflow, fleet *rpc.Fleet) workflow.Observation {
+	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()/4*3)
+	defer cancel()
+	w.Timeout, w.Hashes, w.Progress = w.ObserveTimeout()/2, observe.HashNone, progress.Reporter{}
+	return w.Diagnose(ctx, fleet)
+}
+
+// within returns the result of read, or gives up when ctx is done. A read from a hung network file
+// system cannot be interrupted, so it is abandoned.
+func within[T any](ctx context.Context, read func() (T, error)) cluster.Known[T] {
+	done := make(chan cluster.Known[T], 1)
+	go func() { done <- cluster.From(read()) }()
+	select {
+	case result := <-done:
+		return result
+	case <-ctx.Done():
+		return cluster.Unknown[T]("timed out; allow more time with --budget")
+	}
+}

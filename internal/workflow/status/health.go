@@ -1,0 +1,75 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func checkHealth(d diagnose.Diagnosis) Health {
+	h := Health{Level: d.Level, Scenario: d.Scenario}
+	// Backups have their own check.
+	alarms := slices.DeleteFunc(d.Alarms(), func(f rules.Finding) bool { return f.Code.AboutBackups() })
+	critical := slices.IndexFunc(alarms, func(f rules.Finding) bool { return f.Severity == rules.Critical })
+	switch {
+	case d.Scenario == diagnose.Unreachable:
+		h.Check = unknown(d.Summary, nextDiagnose)
+	case d.Scenario != diagnose.Healthy:
+		h.Check = Check{Problem, d.Summary, nextDiagnose}
+		// A command that chooses a source or an address needs the reasons in the full diagnosis.
+		if d.Next == "salvor recover" || d.Next == "salvor resume" {
+			h.Next = d.Next
+		}
+	case critical >= 0:
+		h.Check = Check{Problem, alarms[critical].Text, nextDiagnose}
+	case len(d.Unknown) > 0:
+		h.Check = unknown(d.Unknown[0], nextDiagnose)
+	case len(alarms) > 0:
+		h.Check = Check{Remark, alarms[0].Text, nextDiagnose}
+	case d.Unread() > 0:
+		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), "salvor diagnose --verbose"}
+	default:
+		h.Check = Check{OK, i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"), ""}
+	}
+	return h
+}
+
+// liveMember returns the most advanced member that responded. Members of the etcd cluster that the
+// diagnosis accepts come first.
+func liveMember(o workflow.Observation) cluster.Known[cluster.LiveMember] {
+	var all, own []cluster.LiveMember
+	for _, h := range o.Facts.Hosts {
+		for _, m := range h.Members {
+			if !m.Live.OK {
+				continue
+			}
+			all = append(all, m.Live.Value)
+			if m.Live.Value.ClusterID == o.Diagnosis.ClusterID.Value {
+				own = append(own, m.Live.Value)
+			}
+		}
+	}
+	if len(all) == 0 {
+		return cluster.Unknown[cluster.LiveMember]("no etcd member was seen serving")
+	}
+	if len(own) > 0 {
+		all = own
+	}
+	return cluster.Is(slices.MaxFunc(all, func(a, b cluster.LiveMember) int { return cmp.Compare(a.AppliedIndex, b.AppliedIndex) }))
+}
+
+// identity returns as much as is known of the cluster that the members hold.
+func identity(o workflow.Observation) catalog.Cluster {
+	c := catalog.Cluster{Name: o.Facts.Config.Cluster, KubeSystemUID: selection.FoundIdentity(o.Facts).KubeSystemUID}
+	if live := liveMember(o); live.OK {
+		c.ID, c.KubeSystemUID = live.Value.ClusterID.String(), cmp.Or(live.Value.KubeSystemUID.Value, c.KubeSystemUID)
+	}
+	return c
+}

@@ -1,0 +1,86 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// readLog returns the state of the log on each target. It first goes by the time of the last shipped
+// entry, which needs no waiting. An idle cluster then appears to be behind, so any doubt is settled
+// by a comparison with the live member, which waits up to patience for entries in flight.
+func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Known[cluster.LiveMember], patience time.Duration) cluster.Known[[]raftlog.Status] {
+	byClock := within(ctx, func() ([]raftlog.Status, error) {
+		return v.LogStatus(ctx, name, cluster.UnknownLike[cluster.LiveMember](live))
+	})
+	if !live.OK {
+		return byClock
+	}
+	var behind, misleading bool
+	for i, s := range byClock.Value {
+		behind = behind || s.State != raftlog.UpToDate
+		if s.Last > 0 {
+			byClock.Value[i].Why, byClock.Value[i].WhyText = "", i18n.Text{} // it says that no member responded
+			datedAhead := s.BehindSeconds == 0 && s.Last < live.Value.AppliedIndex
+			misleading = misleading || datedAhead || !s.Timeline.Of(live.Value.ClusterID.String())
+		}
+	}
+	if !behind && !misleading {
+		return byClock
+	}
+	waiting := ctx
+	if !misleading {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, patience)
+		defer cancel()
+	}
+	compared := within(waiting, func() ([]raftlog.Status, error) { return v.LogStatus(waiting, name, live) })
+	if compared.OK || misleading {
+		return compared
+	}
+	return byClock
+}
+
+// checkLog reports the worst target. live is false if no member responded.
+func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string) Log {
+	if !targets.OK {
+		return Log{Check: unknown(targets.Explain(), nextVault)}
+	}
+	byLag := slices.SortedStableFunc(slices.Values(targets.Value), func(a, b raftlog.Status) int { return cmp.Compare(b.BehindSeconds, a.BehindSeconds) })
+	var all []Check
+	for _, s := range byLag {
+		all = append(all, checkTargetLog(s, live))
+	}
+	if len(down) > 0 {
+		c := unknownOn(down)
+		if len(all) > 0 {
+			c.Text = i18n.Join([]i18n.Text{all[0].Text, c.Text}, "; ")
+		}
+		all = append(all, c)
+	}
+	if len(all) == 0 {
+		return Log{Check: Check{Problem, i18n.Textf("no target receives the log"), nextVault}}
+	}
+	return Log{worst(all...), targets.Value}
+}
+
+func checkTargetLog(s raftlog.Status, live bool) Check {
+	lag := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second)))
+	switch {
+	case s.State == raftlog.Gapped || s.State == raftlog.Unreadable:
+		return Check{Problem, i18n.Textf("cannot be replayed from %s", s.Target), nextVault}
+	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
+		return Check{Problem, i18n.Textf("not being shipped to %s", s.Target), nextVault}
+	case !live:
+		return Check{Unknown, i18n.Textf("lag unknown; the last entry on %s is %s old", s.Target, lag), nextVault}
+	case s.State != raftlog.UpToDate:
+		return Check{Problem, i18n.Textf("%s behind on %s", lag, s.Target), nextVault}
+	}
+	return Check{OK, i18n.Textf("current, %s behind", lag), ""}
+}

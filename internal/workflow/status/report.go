@@ -1,0 +1,139 @@
+// Package status summarizes whether a cluster is healthy and could be recovered. It only reads, and
+// leaves the details to the commands that it suggests.
+package status
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+// State is the result of one check.
+type State string
+
+// The states of a check.
+const (
+	// OK means that the check passed, or does not apply to this cluster.
+	OK State = "ok"
+	// Remark means that something deserves attention, but does not make the cluster unsafe.
+	Remark State = "remark"
+	// Unknown means that something could not be read. The cluster does not count as safe.
+	Unknown State = "unknown"
+	// Problem means that the cluster is not safe.
+	Problem State = "problem"
+)
+
+func (s State) severity() int { return slices.Index([]State{OK, Remark, Unknown, Problem}, s) }
+
+// Check is what all checks have in common.
+type Check struct {
+	State State `json:"state"`
+	// Text describes the result. If there are several problems, it names the most serious one.
+	Text i18n.Text `json:"text"`
+	// Next is the command that fixes or explains the result. It is absent if there is nothing to do.
+	Next string `json:"next,omitempty"`
+}
+
+// Report says whether one cluster is healthy and could be recovered.
+type Report struct {
+	// Cluster is the name in salvor.yaml.
+	Cluster string `json:"cluster"`
+	// At is when the checks began.
+	At time.Time `json:"at"`
+	// Safe is true if no check has the state "problem" or "unknown".
+	Safe bool `json:"safe"`
+	// State is the most serious state of any check.
+	State State `json:"state"`
+	// Next is the most urgent command. It is absent if there is nothing to do.
+	Next string `json:"next,omitempty"`
+
+	Health       Health       `json:"health"`
+	Backup       Backup       `json:"backup"`
+	Log          Log          `json:"log"`
+	Certificates Certificates `json:"certificates"`
+	Drill        Drill        `json:"drill"`
+	Quarantine   Quarantine   `json:"quarantine"`
+}
+
+// Health summarizes the diagnosis.
+type Health struct {
+	Check
+	Level    diagnose.Level    `json:"level"`
+	Scenario diagnose.Scenario `json:"scenario"`
+}
+
+// Backup describes the cluster's newest proven backup.
+type Backup struct {
+	Check
+	// ID and Created are absent if no proven backup of this cluster is known.
+	ID      string    `json:"id,omitempty"`
+	Created time.Time `json:"created,omitzero"`
+	// Copies lists the targets that responded and have a complete copy.
+	Copies []string `json:"copies,omitempty"`
+	// Missing lists the targets that responded and should have a copy, but do not.
+	Missing []string `json:"missing,omitempty"`
+	// Down lists the targets that could not be read.
+	Down []string `json:"down,omitempty"`
+}
+
+// Log describes the shipped log.
+type Log struct {
+	Check
+	// Targets has the state and the lag of each target that could be read.
+	Targets []raftlog.Status `json:"targets,omitempty"`
+}
+
+// Certificates describes the certificate that expires first, of those that could be read.
+type Certificates struct {
+	Check
+	// Expires, Host and Source are absent if no certificate was found.
+	Expires time.Time `json:"expires,omitzero"`
+	Host    string    `json:"host,omitempty"`
+	Source  string    `json:"source,omitempty"`
+}
+
+// Drill describes the last drill.
+type Drill struct {
+	Check
+	// At is when it started. It is absent if no drill is known.
+	At time.Time `json:"at,omitzero"`
+}
+
+// Quarantine describes what is still suspended after a restore.
+type Quarantine struct {
+	Check
+	// Waves lists the waves that have not been lifted.
+	Waves []string `json:"waves,omitempty"`
+}
+
+// The commands that several checks suggest.
+const (
+	nextProtect  = "salvor protect"
+	nextDiagnose = "salvor diagnose"
+	nextBackup   = "salvor backup --prove"
+	nextVault    = "salvor vault status"
+)
+
+// conclude derives the overall result from the checks.
+func (r *Report) conclude() {
+	c := worst(r.Health.Check, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
+	r.State, r.Next, r.Safe = c.State, c.Next, c.State == OK || c.State == Remark
+	if r.Health.Level.Availability == diagnose.TUnknown {
+		r.Next = r.Health.Next // the other commands need the hosts too
+	}
+}
+
+// worst returns the first of the most serious checks.
+func worst(all ...Check) Check {
+	return slices.MaxFunc(all, func(a, b Check) int { return a.State.severity() - b.State.severity() })
+}
+
+func unknown(why i18n.Text, next string) Check {
+	return Check{Unknown, i18n.Textf("unknown: %s", why), next}
+}
+
+// age formats the time since t, which another host's clock may have put in the future.
+func age(t, now time.Time) string { return i18n.Ago(max(0, now.Sub(t))) }

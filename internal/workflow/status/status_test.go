@@ -1,0 +1,102 @@
+package status
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup/drill"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/repair/certs"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+)
+
+func want(t *testing.T, got Check, state State, text string) {
+	t.Helper()
+	if got.State != state || !strings.Contains(got.Text.String(), text) || (got.Next == "") != (state == OK) {
+		t.Errorf("got %s %q with next command %q, want %s %q", got.State, got.Text, got.Next, state, text)
+	}
+}
+
+func TestStatusOfHealth(t *testing.T) {
+	facts := stories.HealthyControlPlane().Facts
+	want(t, checkHealth(diagnose.Diagnose(facts)).Check, OK, "all 3")
+	facts.Hosts, facts.Config.Hosts = facts.Hosts[1:], facts.Config.Hosts[1:]
+	broken := map[string]cluster.Facts{"member without an agent": facts}
+	for name, s := range stories.All() {
+		if s.Scenario != diagnose.Healthy {
+			broken[name] = s.World.Facts
+		}
+	}
+	for name, facts := range broken {
+		r := Report{Health: checkHealth(diagnose.Diagnose(facts)), Drill: Drill{Check: Check{State: Remark}}}
+		if r.conclude(); r.Safe || r.Next == "" {
+			t.Errorf("%s: got %+v, want an unsafe cluster and a command", name, r.Health)
+		}
+	}
+}
+
+func TestStatusOfCertificates(t *testing.T) {
+	now := time.Now().UTC()
+	host := func(from, to int) certs.HostReport {
+		c := cluster.Certificate{Source: "/pki/a.crt", NotBefore: now.AddDate(0, 0, from), NotAfter: now.AddDate(0, 0, to)}
+		return certs.HostReport{Host: "h", List: &certs.List{At: now, Certificates: []certs.Certificate{{Certificate: c}}}}
+	}
+	of := func(hosts ...certs.HostReport) Check { return checkCertificates(hosts).Check }
+	want(t, of(host(-9, 300), host(-9, 90), certs.HostReport{Gone: true}), OK, "in 90d (a.crt on h)")
+	want(t, of(host(-9, 20)), Remark, "20d")
+	want(t, of(host(-9, 3)), Problem, "3d")
+	want(t, of(host(-9, 3), host(-9, -3)), Problem, "expired 3d ago")
+	want(t, of(host(-9, 90), host(1, 300)), Problem, "not valid yet")
+	want(t, of(host(-9, 90), certs.HostReport{Host: "down"}), Unknown, "unknown on down; next expiry in 90d")
+}
+
+func TestStatusOfLog(t *testing.T) {
+	with := func(state raftlog.State, lag float64) cluster.Known[[]raftlog.Status] {
+		return cluster.Is([]raftlog.Status{{Target: "a", State: raftlog.UpToDate}, {Target: "b", State: state, BehindSeconds: lag}})
+	}
+	want(t, checkLog(with(raftlog.UpToDate, 2), true, nil).Check, OK, "2s behind")
+	want(t, checkLog(with(raftlog.UpToDate, 2), true, []string{"c"}).Check, Unknown, "2s behind; unknown on c")
+	want(t, checkLog(with(raftlog.UpToDate, 2), false, nil).Check, Unknown, "2s old")
+	want(t, checkLog(with(raftlog.Behind, 40), true, nil).Check, Problem, "40s behind on b")
+	want(t, checkLog(with(raftlog.Gapped, 0), true, nil).Check, Problem, "replayed from b")
+	want(t, checkLog(with(raftlog.Stopped, 0), true, nil).Check, Problem, "shipped to b")
+}
+
+func TestStatusOfDrill(t *testing.T) {
+	now := time.Now()
+	of := func(r drill.Record, down ...string) Check { return checkDrill(cluster.Is(r), down, now).Check }
+	want(t, of(drill.Record{}), Remark, "none yet")
+	want(t, of(drill.Record{}, "a"), Unknown, "on a")
+	want(t, of(drill.Record{At: now}), OK, "passed")
+	want(t, of(drill.Record{At: now.AddDate(-1, 0, 0)}), Remark, "due")
+	want(t, of(drill.Record{At: now, Phases: []drill.Phase{{Error: "x"}}}), Problem, "failed")
+}
+
+func TestStatusOfQuarantine(t *testing.T) {
+	want(t, checkQuarantine(cluster.Is([]string{})).Check, OK, "none")
+	want(t, checkQuarantine(cluster.Is([]string{"jobs"})).Check, Problem, "jobs")
+}
+
+func TestStatusAbandonsHungRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		hung := make(chan []string)
+		defer close(hung)
+		want(t, checkQuarantine(within(ctx, func() ([]string, error) { return <-hung, nil })).Check, Unknown, "timed out")
+	})
+}
+
+func TestStatusScope(t *testing.T) {
+	for key, hosts := range map[string]int{"": 2, "peer.key": 1} {
+		got := inScope(cluster.Config{Hosts: []cluster.Host{{Name: "cp", Agent: "cp:1"}, {Name: "worker"}}, Vault: &cluster.Vault{}, Backup: &cluster.Backup{PeerKey: key}})
+		if len(got.Hosts) != hosts || got.Hosts[0].Name != "cp" || got.Vault == nil {
+			t.Errorf("peer key %q: got hosts %v and vault %v, want %d hosts and the vault", key, got.Hosts, got.Vault, hosts)
+		}
+	}
+}
