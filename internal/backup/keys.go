@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -16,19 +17,41 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/media"
 )
 
 // NewIdentity generates an age identity in a new file with mode 0600, as age-keygen does, and
 // returns its recipient.
 func NewIdentity(file string, now time.Time) (string, error) {
+	key, err := GenerateIdentity(now)
+	if err == nil {
+		err = writeNewSecret(file, key)
+	}
+	if err != nil {
+		return "", err
+	}
+	return Recipient(key)
+}
+
+// GenerateIdentity returns the content of a new age identity file.
+func GenerateIdentity(now time.Time) ([]byte, error) {
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
-		return "", i18n.Errorf("generate identity: %w", err)
+		return nil, i18n.Errorf("generate identity: %w", err)
 	}
-	to := id.Recipient().String()
-	text := fmt.Sprintf("# created: %s\n# public key: %s\n%s\n", now.UTC().Format(time.RFC3339), to, id)
-	return to, writeNewSecret(file, text)
+	return fmt.Appendf(nil, "# created: %s\n# public key: %s\n%s\n", now.UTC().Format(time.RFC3339), id.Recipient(), id), nil
+}
+
+// Recipient returns the public key for the content of an age identity file.
+func Recipient(key []byte) (string, error) {
+	all, err := crypt.ParseIdentities(key)
+	for _, id := range all {
+		if id, ok := id.(*age.X25519Identity); ok {
+			return id.Recipient().String(), nil
+		}
+	}
+	return "", cmp.Or(err, i18n.Errorf("the file has no age identity"))
 }
 
 // SigningKey reads a signing key from a file, generating it if the file does not exist, and returns
@@ -37,7 +60,7 @@ func SigningKey(file string) (public string, made bool, err error) {
 	key, err := readSigningKey(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if key, err = vault.NewKey(); err == nil {
-			made, err = true, writeNewSecret(file, catalog.FormatPrivate(key)+"\n")
+			made, err = true, writeNewSecret(file, []byte(catalog.FormatPrivate(key)+"\n"))
 		}
 	}
 	if err != nil {
@@ -46,8 +69,26 @@ func SigningKey(file string) (public string, made bool, err error) {
 	return catalog.FormatPublic(key.Public().(ed25519.PublicKey)), made, nil
 }
 
+// GenerateSigningKey returns the content of a new signing key file.
+func GenerateSigningKey() ([]byte, error) {
+	key, err := vault.NewKey()
+	if err != nil {
+		return nil, err
+	}
+	return []byte(catalog.FormatPrivate(key) + "\n"), nil
+}
+
+// VerificationKey returns the public key for the content of a signing key file.
+func VerificationKey(text []byte) (string, error) {
+	key, err := catalog.ParsePrivate(string(text))
+	if err != nil {
+		return "", err
+	}
+	return catalog.FormatPublic(key.Public().(ed25519.PublicKey)), nil
+}
+
 // writeNewSecret writes a file with mode 0600. It fails if the file exists.
-func writeNewSecret(file, text string) error {
+func writeNewSecret(file string, text []byte) error {
 	file = Expand(file)
 	if err := durable.MakeDir(filepath.Dir(file)); err != nil {
 		return err
@@ -56,7 +97,7 @@ func writeNewSecret(file, text string) error {
 	if err != nil {
 		return i18n.Errorf("write key: %w", err)
 	}
-	_, err = f.WriteString(text)
+	_, err = f.Write(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return i18n.Errorf("write key: %w", err)
 	}

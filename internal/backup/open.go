@@ -152,8 +152,8 @@ func Expand(p string) string {
 	return filepath.Join(home, rest)
 }
 
-// readSecret reads a file, and fails if other users have access to it.
-func readSecret(p string) ([]byte, error) {
+// ReadSecret reads a file, and fails if other users have access to it.
+func ReadSecret(p string) ([]byte, error) {
 	b, err := os.ReadFile(Expand(p))
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func readSigningKey(file string) (ed25519.PrivateKey, error) {
 	if file == "" {
 		return nil, i18n.Errorf("no signing key: set vault.signingKey to a file path, and run `salvor vault init` to generate the key")
 	}
-	b, err := readSecret(file)
+	b, err := ReadSecret(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, i18n.Errorf("read signing key: %w; run `salvor vault init` to generate it", err)
 	}
@@ -185,7 +185,7 @@ func readSigningKey(file string) (ed25519.PrivateKey, error) {
 
 func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 	if c.PassphraseFile != "" {
-		b, err := readSecret(c.PassphraseFile)
+		b, err := ReadSecret(c.PassphraseFile)
 		if err != nil {
 			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
@@ -208,7 +208,7 @@ func recipients(c cluster.Vault) ([]crypt.Recipient, error) {
 
 func identities(c cluster.Vault) ([]age.Identity, error) {
 	if c.PassphraseFile != "" {
-		b, err := readSecret(c.PassphraseFile)
+		b, err := ReadSecret(c.PassphraseFile)
 		if err != nil {
 			return nil, i18n.Errorf("read passphrase: %w", err)
 		}
@@ -221,7 +221,7 @@ func identities(c cluster.Vault) ([]age.Identity, error) {
 		}
 		return nil, i18n.Errorf("no private key: specify its file with --identity or vault.identity")
 	}
-	b, err := readSecret(c.Identity)
+	b, err := ReadSecret(c.Identity)
 	if err != nil {
 		return nil, i18n.Errorf("read identity: %w", err)
 	}

@@ -11,7 +11,7 @@ func PeerKey(cfg cluster.Config) (key *peer.Key, err error) {
 	if !peer.Enabled(cfg) {
 		return nil, nil
 	}
-	secret, err := readSecret(cfg.Backup.PeerKey)
+	secret, err := ReadSecret(cfg.Backup.PeerKey)
 	if err == nil {
 		key, err = peer.NewKey(string(secret))
 	}

@@ -112,7 +112,7 @@ func joinProblems(path string, root *yaml.Node, list []problem) error {
 }
 
 // Find returns the default configuration file: $SALVOR_CONFIG, or else ./salvor.yaml, or else
-// /etc/salvor/salvor.yaml. The error wraps fs.ErrNotExist if there is none.
+// /etc/salvor/salvor.yaml, or else the installed agent's. The error wraps fs.ErrNotExist if there is none.
 func Find() (string, error) {
 	if path := os.Getenv("SALVOR_CONFIG"); path != "" {
 		if _, err := os.Stat(path); err != nil {
@@ -120,7 +120,7 @@ func Find() (string, error) {
 		}
 		return path, nil
 	}
-	places := []string{"salvor.yaml", "/etc/salvor/salvor.yaml"}
+	places := []string{"salvor.yaml", "/etc/salvor/salvor.yaml", cluster.AgentDir + "/salvor.yaml"}
 	for _, path := range places {
 		_, err := os.Stat(path)
 		if err == nil {

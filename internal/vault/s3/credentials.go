@@ -24,11 +24,27 @@ func loadCredentials(o Options) *credentials.Credentials {
 		}
 		return credentials.New(&credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile})
 	}
-	chain := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
+	chain := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{Profile: o.Profile}}
 	if o.InstanceRole {
 		chain = append(chain, &credentials.IAM{})
 	}
 	return credentials.NewChainCredentials(chain)
+}
+
+// AccessKey returns the access key that a target with these settings uses, so that it can be stored. It
+// refuses one that expires.
+func AccessKey(file, profile string) (id, secret string, err error) {
+	v, err := loadCredentials(Options{CredentialsFile: file, Profile: profile}).GetWithContext(nil)
+	switch {
+	case err != nil:
+		return "", "", i18n.Errorf("read S3 credentials: %w", err)
+	case v.AccessKeyID == "" || v.SecretAccessKey == "":
+		return "", "", i18n.Errorf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file")
+	case v.SessionToken != "":
+		return "", "", i18n.WithHint(i18n.Errorf("the S3 credentials are temporary, and backups would stop when they expire"),
+			"use a permanent access key, or add instanceRole=true to the target")
+	}
+	return v.AccessKeyID, v.SecretAccessKey, nil
 }
 
 // profiles returns the section names of a credentials file, or nil if it cannot be read.
