@@ -245,7 +245,7 @@ linters:
       # These tables are immutable after package initialization.
       - path: ^internal/base/i18n/
         linters: [gochecknoglobals]
-        text: ^(addresses|unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|pageWords|added|chineseFormats|poFiles) is a global variable # the message tables and the translations
+        text: ^(addresses|unknowns|advice|words|scenarios|actions|reports|screens|verdicts|candidates|vaults|certificates|undeletes|logs|quarantines|aftercare|readiness|drills|powers|heals|standbys|protection|pageWords|added|chineseFormats|poFiles) is a global variable # the message tables and the translations
       # A function that returns rules is a list of literals, so its length does not matter.
       - path: ^internal/engine/diagnose/rules/[a-z_]*\.go$
         linters: [funlen]

@@ -27,6 +27,7 @@ func TestLayers(t *testing.T) {
 		}
 		for _, imported := range imports {
 			switch {
+			case imported == "packaging": // only embedded files
 			case isTestSupport(imported):
 				t.Errorf("%s imports %s, which is only for tests", pkg, imported)
 			case rank(imported) < rank(pkg):

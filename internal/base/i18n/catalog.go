@@ -37,7 +37,7 @@ func placeholdersToVerbs(text string, names []string) string {
 // find returns the entry with the given ID from any table.
 func find(key string) (entry, bool) {
 	for _, table := range []map[string]entry{
-		added, unknowns, scenarios, advice, candidates, actions, verdicts, words, screens, reports, vaults, certificates, undeletes, logs, quarantines, aftercare, readiness, drills, powers, heals, standbys, addresses, pageWords,
+		added, unknowns, scenarios, advice, candidates, actions, verdicts, words, screens, reports, vaults, certificates, undeletes, logs, quarantines, aftercare, readiness, drills, powers, heals, standbys, protection, addresses, pageWords,
 	} {
 		if e, ok := table[key]; ok {
 			return e, true

@@ -14,7 +14,7 @@ import (
 func tables() map[string]map[string]entry {
 	return map[string]map[string]entry{"unknowns": unknowns, "scenarios": scenarios, "advice": advice, "candidates": candidates, "actions": actions, "verdicts": verdicts,
 		"words": words, "screens": screens, "reports": reports, "vaults": vaults, "certificates": certificates, "undeletes": undeletes, "quarantines": quarantines, "aftercare": aftercare, "readiness": readiness,
-		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "logs": logs, "pageWords": pageWords, "addresses": addresses}
+		"drills": drills, "powers": powers, "heals": heals, "standbys": standbys, "protection": protection, "logs": logs, "pageWords": pageWords, "addresses": addresses}
 }
 
 // scanFormat returns the number of arguments that a format needs, and any verbs other than %s.

@@ -56,6 +56,10 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.ReplaceFiles:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
+	case action.InstallAgent:
+		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: a.PutFiles})
+	case action.RemoveAgent:
+		discard("", a.Aside)
 	case action.ReaddressFiles:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")

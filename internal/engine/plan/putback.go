@@ -28,7 +28,7 @@ func PutBack(cfg cluster.Config, hosts []HostFiles, caseName string) (Plan, erro
 		h, _ := cfg.Host(r.Host)
 		files := slices.Clone(r.Files)
 		slices.SortStableFunc(files, func(a, b hostfiles.Entry) int { return manifestsLast(a.Path) - manifestsLast(b.Path) })
-		put := action.PutFiles{Files: files, From: FetchedDir(h, caseName), Aside: filepath.Join(h.StatePath(), "replaced", caseName)}
+		put := action.PutFiles{Files: files, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName)}
 		actions := []action.Action{put}
 		if r.HasKubelet {
 			actions = []action.Action{action.StopKubelet{}, put}

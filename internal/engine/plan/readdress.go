@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -49,7 +48,7 @@ func (b *builder) readdressHost(host string, needs []StepID) []StepID {
 		return needs
 	}
 	h, _ := b.facts.Config.Host(host)
-	a := action.ReaddressFiles{Files: files, Aside: filepath.Join(h.StatePath(), "replaced", b.choices.Case)}
+	a := action.ReaddressFiles{Files: files, Aside: replacedDir(h, b.choices.Case)}
 	return []StepID{b.add(host, host, a, needs...)}
 }
 

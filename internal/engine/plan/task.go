@@ -29,6 +29,8 @@ func (t Task) Advice() i18n.Text {
 		return i18n.Textf("run `salvor power on` to start whatever is stopped, or `salvor power off --force` to stop the rest")
 	case TaskFence, TaskUnfence:
 		return i18n.Textf("run `salvor standby unfence` to start the primary, or `salvor standby takeover` to start the standby")
+	case TaskUnprotect:
+		return i18n.Textf("run `salvor protect --remove` to remove the remaining agents, or `salvor protect` to install them again")
 	case TaskHoldBack:
 		return i18n.Textf("fix the problem that the healer reported, then run `salvor recover` to join the host")
 	default:

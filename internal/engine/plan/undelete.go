@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,7 +26,7 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 	}
 	h, _ := cfg.Host(host)
 	a := action.MakeObjects{Work: recreate.Work{Objects: objects, From: FetchedDir(h, caseName),
-		Aside: filepath.Join(h.StatePath(), "replaced", caseName), Manager: FieldManager(caseName)}}
+		Aside: replacedDir(h, caseName), Manager: FieldManager(caseName)}}
 	return Compose(TaskUndelete, cfg, caseName, []Step{step(host, host, a)}, omittedWarnings(omitted)...)
 }
 

@@ -60,6 +60,8 @@ func Methods(version string) transport.Methods {
 		methodLocalNodeStatus: method(serveLocalNodeStatus),
 		methodReachable:       method(serveReachable),
 		methodAudit:           method(serveAudit),
+		methodAgent:           method(serveAgent),
+		methodStorage:         method(serveStorage),
 		methodKeys:            method(serveKeys),
 		methodTrusted:         method(serveTrusted),
 	}

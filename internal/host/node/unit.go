@@ -27,6 +27,8 @@ type Unit struct {
 	// Load, Active, Sub and Result are systemd's LoadState, ActiveState, SubState and Result.
 	Load, Active, Sub, Result string
 	MainPID                   int
+	// Enabled is true if the unit starts at boot.
+	Enabled bool
 	// File and DropIns define the unit. EnvFiles are its environment files.
 	File     string
 	DropIns  []string
@@ -37,7 +39,7 @@ type Unit struct {
 
 // ShowUnit queries systemd for a unit's properties.
 func ShowUnit(ctx context.Context, name string) (Unit, error) {
-	out, err := showProperties(ctx, name, "LoadState,ActiveState,SubState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
+	out, err := showProperties(ctx, name, "LoadState,ActiveState,SubState,UnitFileState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
 	if err != nil {
 		return Unit{}, err
 	}
@@ -70,6 +72,8 @@ func parseUnit(out string) Unit {
 			u.Active = value
 		case "SubState":
 			u.Sub = value
+		case "UnitFileState":
+			u.Enabled = value == "enabled"
 		case "Result":
 			u.Result = value
 		case "MainPID":

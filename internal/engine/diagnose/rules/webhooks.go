@@ -115,7 +115,9 @@ func webhookName(w cluster.Webhook) i18n.Text {
 }
 
 // mayNotMatch returns the note for a webhook with matchConditions, which Salvor does not evaluate.
-func mayNotMatch() i18n.Text { return i18n.Textf("may not apply: its matchConditions were not evaluated") }
+func mayNotMatch() i18n.Text {
+	return i18n.Textf("may not apply: its matchConditions were not evaluated")
+}
 
 // webhookOccurrence returns the occurrence for blocking webhooks, if there are any. It is certain if
 // one of them has no matchConditions.

@@ -32,11 +32,15 @@ func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Intermediate,
 
 // Text implements Action.
 func (a ReplaceFiles) Text() i18n.Text {
+	return i18n.New("action.replace-files", a.fileNames(), a.Aside)
+}
+
+func (a ReplaceFiles) fileNames() string {
 	var names []string
 	for _, f := range a.Files {
 		names = append(names, filepath.Base(f.Path))
 	}
-	return i18n.New("action.replace-files", strings.Join(names, ", "), a.Aside)
+	return strings.Join(names, ", ")
 }
 
 func (a ReplaceFiles) undo() []Action {

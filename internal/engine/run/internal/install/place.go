@@ -127,6 +127,22 @@ func undo(e hostfiles.Entry, aside, undone string) (hostfiles.State, error) {
 	return s, copyOver(old, e.Path, info)
 }
 
+// MoveAside copies files under aside, with their full paths, and then removes them. It is idempotent.
+func MoveAside(paths []string, aside string) error {
+	for _, p := range paths {
+		if _, err := os.Lstat(p); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if _, err := copyAside(p, aside); err != nil {
+			return err
+		}
+		if err := errors.Join(os.Remove(p), durable.SyncDir(filepath.Dir(p))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // missingMarker returns the file that records that a path did not exist before Put.
 func missingMarker(p, aside string) string { return filepath.Join(aside, ".missing", p) }
 

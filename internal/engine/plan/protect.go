@@ -1,0 +1,92 @@
+package plan
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+)
+
+// The tasks of `salvor protect`.
+const (
+	// TaskProtect installs or updates the agents, and checks that they work.
+	TaskProtect Task = "protect"
+	// TaskUnprotect removes the agents.
+	TaskUnprotect Task = "unprotect"
+)
+
+// Agent is the agent on one host, and the files that it lacks.
+type Agent struct {
+	Host cluster.Host
+	agentsetup.Facts
+	Install []hostfiles.Entry
+}
+
+// Protect returns a plan that installs what differs on each host, and then checks all agents. It
+// returns ErrNothingToDo if they are up to date and have passed the checks.
+func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i18n.Text) (Plan, error) {
+	var installs, starts []Step
+	for _, a := range agents {
+		name := a.Host.Name
+		if len(a.Install) > 0 {
+			files := action.PutFiles{Files: a.Install, From: FetchedDir(a.Host, caseName), Aside: replacedDir(a.Host, caseName)}
+			installs = append(installs, step(name, name, action.InstallAgent{ReplaceFiles: action.ReplaceFiles{PutFiles: files}}))
+		}
+		if len(a.Install) > 0 || !a.Started {
+			starts = append(starts, step(name, name, action.StartAgent{WasRunning: a.Running}))
+		}
+	}
+	if len(starts) == 0 && !slices.ContainsFunc(agents, func(a Agent) bool { return !a.Verified }) {
+		return Compose(TaskProtect, cfg, caseName, nil)
+	}
+	var s sequence
+	check := func(c agentsetup.Check, on ...Agent) {
+		var steps []Step
+		for _, a := range on {
+			steps = append(steps, step(a.Host.Name, string(c)+"."+a.Host.Name, action.CheckAgent{Check: c}))
+		}
+		s.together(steps)
+	}
+	s.together(installs)
+	for _, a := range agents { // one at a time, because they write the same objects to a shared target
+		check(agentsetup.CheckTargets, a)
+	}
+	s.together(starts) // agents serve only agents of their own version
+	check(agentsetup.CheckPeers, agents...)
+	if cfg.Vault.Log.Every > 0 {
+		check(agentsetup.CheckLog, agents[0])
+	}
+	check(agentsetup.CheckBackup, agents[0])
+	if cfg.Backup.WebhookFile != "" {
+		check(agentsetup.CheckAlert, agents[0])
+	}
+	check(agentsetup.CheckHealth, agents...)
+	return Compose(TaskProtect, cfg, caseName, s.steps, warnings...)
+}
+
+// Unprotect returns a plan that removes the agents that Protect has installed.
+func Unprotect(cfg cluster.Config, agents []Agent, caseName string) (Plan, error) {
+	var stops, removals []Step
+	for _, a := range agents {
+		name := a.Host.Name
+		if slices.Contains(a.Removable, agentsetup.UnitFile) {
+			stops = append(stops, step(name, name, action.StopAgent{}))
+		}
+		if len(a.Removable) > 0 {
+			removals = append(removals, step(name, name, action.RemoveAgent{Paths: a.Removable, Aside: replacedDir(a.Host, caseName)}))
+		}
+	}
+	var s sequence
+	s.together(stops)
+	s.together(removals)
+	return Compose(TaskUnprotect, cfg, caseName, s.steps, i18n.New("warning.unprotect"))
+}
+
+// replacedDir returns the directory on a host that keeps the files that a case has replaced.
+func replacedDir(h cluster.Host, caseName string) string {
+	return filepath.Join(h.StatePath(), "replaced", caseName)
+}

@@ -1,0 +1,41 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+)
+
+const (
+	methodAgent   = "agent.inspect"
+	methodStorage = "agent.storage"
+)
+
+// InspectAgent describes the agent that is installed on the host. The result contains secrets.
+func (h *Host) InspectAgent(ctx context.Context, cfg cluster.Config) (agentsetup.Facts, error) {
+	return ask[agentsetup.Facts](ctx, h, methodAgent, h.request(cfg))
+}
+
+func serveAgent(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
+	h, err := q.host()
+	if err != nil {
+		return nil, err
+	}
+	return agentsetup.Inspect(ctx, h)
+}
+
+type storageParams struct {
+	request
+	Dir string `json:"dir"`
+}
+
+// InspectStorage describes a directory on the host that is to hold backups.
+func (h *Host) InspectStorage(ctx context.Context, cfg cluster.Config, dir string) (agentsetup.Storage, error) {
+	return ask[agentsetup.Storage](ctx, h, methodStorage, storageParams{h.request(cfg), dir})
+}
+
+func serveStorage(_ context.Context, p storageParams, _ func(transport.Progress)) (any, error) {
+	return agentsetup.InspectStorage(p.Dir, p.members())
+}

@@ -1,0 +1,145 @@
+package action
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+)
+
+// KindStartAgent is the Kind of StartAgent.
+const KindStartAgent Kind = "start-agent"
+
+// StartAgent enables the agent's unit, and restarts it with the files that are installed.
+type StartAgent struct {
+	// WasRunning is true if an agent ran before the plan. A rollback then restarts it instead of stopping it.
+	WasRunning bool `json:"wasRunning,omitempty"`
+}
+
+// Kind implements Action.
+func (StartAgent) Kind() Kind { return KindStartAgent }
+
+// Risk implements Action.
+func (StartAgent) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (StartAgent) Traits() Traits { return Traits{Persists: true, NonAtomic: true} }
+
+// Text implements Action.
+func (StartAgent) Text() i18n.Text { return i18n.New("action.start-agent") }
+
+func (a StartAgent) undo() []Action {
+	if a.WasRunning {
+		return []Action{a}
+	}
+	return []Action{StopAgent{}}
+}
+
+func (StartAgent) done(ctx context.Context, env Env) (State, any, error) {
+	if s, err := env.agentStatus(ctx); err != nil || !s.Started {
+		return No, nil, err
+	}
+	return Yes, nil, nil
+}
+
+func (StartAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	if err := operate.StartService(ctx, agentsetup.Unit); err != nil {
+		return nil, err
+	}
+	return nil, env.stampAgent(agentsetup.Started)
+}
+
+// KindStopAgent is the Kind of StopAgent.
+const KindStopAgent Kind = "stop-agent"
+
+// StopAgent stops and disables the agent's unit.
+type StopAgent struct{}
+
+// Kind implements Action.
+func (StopAgent) Kind() Kind { return KindStopAgent }
+
+// Risk implements Action.
+func (StopAgent) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (StopAgent) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (StopAgent) Text() i18n.Text { return i18n.New("action.stop-agent") }
+
+func (StopAgent) done(ctx context.Context, env Env) (State, any, error) {
+	if s, err := env.agentStatus(ctx); err != nil || s.Running || s.Enabled {
+		return No, nil, err
+	}
+	return Yes, nil, nil
+}
+
+func (StopAgent) do(ctx context.Context, _ Env, _ Progress) (any, error) {
+	return nil, operate.StopService(ctx, agentsetup.Unit)
+}
+
+// KindCheckAgent is the Kind of CheckAgent.
+const KindCheckAgent Kind = "check-agent"
+
+// CheckAgent runs one check with the agent's own binary, configuration and credentials.
+type CheckAgent struct {
+	// Check selects the check.
+	Check agentsetup.Check `json:"check"`
+}
+
+// Kind implements Action.
+func (CheckAgent) Kind() Kind { return KindCheckAgent }
+
+// Risk implements Action.
+func (CheckAgent) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (CheckAgent) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a CheckAgent) Text() i18n.Text {
+	if id := "action.check-agent-" + string(a.Check); i18n.Has(id) {
+		return i18n.New(id)
+	}
+	return i18n.New("action.check-agent")
+}
+
+func (CheckAgent) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a CheckAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	cmd := exec.CommandContext(ctx, agentsetup.Binary, "check-agent", string(a.Check), "--config", agentsetup.ConfigFile, "-o", "json")
+	var stderr strings.Builder
+	cmd.Env, cmd.Stderr, cmd.WaitDelay = agentsetup.Environment(), &stderr, 5*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets it clean up an upload
+	out, err := cmd.Output()
+	var result agentsetup.CheckResult
+	switch {
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case json.NewDecoder(bytes.NewReader(out)).Decode(&result) == nil && !result.Failure.IsZero():
+		return nil, result.Failure.Err()
+	case err != nil:
+		return nil, i18n.Errorf("run %s: %w: %s", agentsetup.Binary, err, strings.TrimSpace(stderr.String()))
+	case a.Check == agentsetup.CheckHealth: // the last check
+		return nil, env.stampAgent(agentsetup.Verified)
+	}
+	return nil, nil
+}
+
+func (env Env) agentStatus(ctx context.Context) (agentsetup.Status, error) {
+	h, _ := env.Config.Host(env.Host)
+	return agentsetup.ReadStatus(ctx, h)
+}
+
+func (env Env) stampAgent(s agentsetup.Stamp) error {
+	h, _ := env.Config.Host(env.Host)
+	return durable.WriteFile(s.Path(h), agentsetup.Fingerprint(), 0o600)
+}

@@ -1,0 +1,56 @@
+package agentsetup
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+)
+
+// Storage describes a directory that is to hold backups. It need not exist yet.
+type Storage struct {
+	// Share identifies the directory on a network file system. It is empty on a local disk.
+	Share string `json:"share,omitempty"`
+	// WithEtcd is true if a member's data dir is on the same file system.
+	WithEtcd bool `json:"withEtcd,omitempty"`
+	// OtherFiles is true if the directory is neither empty nor a vault.
+	OtherFiles bool `json:"otherFiles,omitempty"`
+}
+
+// InspectStorage describes a directory on this host, which has the given members.
+func InspectStorage(dir string, members []cluster.Member) (s Storage, err error) {
+	entries, err := os.ReadDir(dir) // this also triggers an automount
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return s, err
+	}
+	isVault := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "vault-keys" })
+	s.OtherFiles = !isVault && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	mounts, err := proc.Mounts("/proc", "self")
+	dir = node.Resolve(dir)
+	own := mountOf(mounts, dir)
+	if isNetworkFS(own.Type) {
+		s.Share = filepath.Join(own.Source, strings.TrimPrefix(dir, own.Point))
+	}
+	s.WithEtcd = slices.ContainsFunc(members, func(m cluster.Member) bool { return mountOf(mounts, node.Resolve(m.DataDir)).Source == own.Source })
+	return s, err
+}
+
+func mountOf(mounts []proc.Mount, path string) (found proc.Mount) {
+	for _, m := range mounts { // a later mount hides an earlier one at the same point
+		if hostfiles.Covered(path, []string{m.Point}) && len(m.Point) >= len(found.Point) {
+			found = m
+		}
+	}
+	return found
+}
+
+func isNetworkFS(fsType string) bool {
+	return slices.Contains([]string{"nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "gpfs", "fuse.glusterfs", "fuse.juicefs", "fuse.sshfs"}, fsType)
+}
