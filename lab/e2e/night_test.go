@@ -68,13 +68,7 @@ type testVault struct {
 // vault starts an S3 server that all machines can reach, and initializes a vault in it.
 func (b *bench) vault() *testVault {
 	b.Helper()
-	s3 := s3server.StartAt(b, machine.Gateway)
-	if err := os.Mkdir(filepath.Join(s3.Root, "plane"), 0o700); err != nil {
-		b.Fatal(err)
-	}
-	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
-	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
-	endpoint := "http://" + s3.Endpoint
+	endpoint := b.bucket()
 	v := &testVault{bench: b, key: filepath.Join(b.TempDir(), "KEY.txt"),
 		target: "s3://plane/prod?pathStyle=true&endpoint=" + url.QueryEscape(endpoint)}
 	v.yaml = fmt.Sprintf(`vault:
@@ -94,6 +88,19 @@ func (b *bench) vault() *testVault {
 	}
 	b.append(fmt.Sprintf("  recipients: [%s]\n  trusted: [%q]\n", made.Recipient, made.Verify))
 	return v
+}
+
+// bucket starts an S3 server with the bucket "plane", sets its credentials in the environment, and
+// returns its URL.
+func (b *bench) bucket() string {
+	b.Helper()
+	s3 := s3server.StartAt(b, machine.Gateway)
+	if err := os.Mkdir(filepath.Join(s3.Root, "plane"), 0o700); err != nil {
+		b.Fatal(err)
+	}
+	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
+	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
+	return "http://" + s3.Endpoint
 }
 
 // append adds lines to salvor.yaml, as an editor would.

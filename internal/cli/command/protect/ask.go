@@ -1,0 +1,75 @@
+package protect
+
+import (
+	"context"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/vault/s3"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
+)
+
+func (o *options) mayAsk(ui *console.UI) bool { return ui.Interactive() && !o.task.Preapproved() }
+
+// askForSettings asks for what a cluster's first setup lacks.
+func (o *options) askForSettings(ctx context.Context, ui *console.UI, cfg cluster.Config) error {
+	if cfg.Vault != nil {
+		return nil
+	}
+	if len(o.Targets) == 0 && o.mayAsk(ui) {
+		err := o.ask(ctx, ui, i18n.Textf("Where to store backups (s3://BUCKET/PREFIX or a directory on the nodes): "), func(answer string) { o.Targets = strings.Fields(answer) })
+		if err == nil && len(o.Targets) > 0 && o.Webhook == "" {
+			err = o.ask(ctx, ui, i18n.Textf("Webhook URL for alerts (Enter for none): "), func(answer string) { o.Webhook = answer })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(o.Targets) == 0 {
+		return exit.Usagef("no place for the backups: pass --target s3://BUCKET/PREFIX or --target DIRECTORY")
+	}
+	if o.mayAsk(ui) && slices.ContainsFunc(o.Targets, lacksAccessKey) {
+		return askForAccessKey(ctx, ui)
+	}
+	return nil
+}
+
+// ask repeats a question until set has stored a valid answer.
+func (o *options) ask(ctx context.Context, ui *console.UI, question i18n.Text, set func(string)) error {
+	for {
+		answer, err := ui.Ask(ctx, question)
+		if err != nil {
+			return err
+		}
+		set(answer)
+		if err = o.validate(); err == nil {
+			return nil
+		}
+		ui.Progressf("%v", err)
+	}
+}
+
+func lacksAccessKey(target string) bool {
+	t, _ := protect.ParseTarget(target) // it has been validated
+	if t.S3 == nil || t.S3.InstanceRole || t.S3.Credentials != "" {
+		return false
+	}
+	_, _, err := s3.AccessKey("", t.S3.Profile)
+	return err != nil
+}
+
+// askForAccessKey puts the answers into the environment, where S3 targets look for them.
+func askForAccessKey(ctx context.Context, ui *console.UI) error {
+	id, err := ui.Ask(ctx, i18n.Textf("S3 access key ID for the agents: "))
+	if err != nil {
+		return err
+	}
+	secret, err := ui.PassphrasePrompt()(ui.Sprintf("S3 secret access key: "))
+	return errors.Join(err, os.Setenv("AWS_ACCESS_KEY_ID", id), os.Setenv("AWS_SECRET_ACCESS_KEY", strings.TrimSpace(string(secret))), os.Unsetenv("AWS_SESSION_TOKEN"))
+}

@@ -1,0 +1,193 @@
+// Package protect implements `salvor protect`, and the hidden command with which its plan checks an agent.
+package protect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cron"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
+)
+
+// options holds the flags of `salvor protect`.
+type options struct {
+	protect.Request
+	hosts  flags.Hosts
+	task   caserun.TaskFlags
+	remove bool
+}
+
+// Command returns `salvor protect`.
+func Command(sess *session.Session) *cobra.Command {
+	var o options
+	c := &cobra.Command{
+		Use:   "protect",
+		Short: "Set up backups, log shipping and alerts for a cluster",
+		Long: `Discover the cluster, create the keys, and install an agent on every control plane
+node. The agents take and test-restore backups, ship etcd's log every second, and
+watch the cluster. They reach each other on TCP port 9380, and get no SSH access.
+
+The plan is shown first. It ends with a proven backup, a current log and a test
+alert. salvor.yaml, the keys and a recovery sheet are written to the current
+directory, or next to --config. On a terminal, you are asked for what is missing.
+
+Run the command again after you edit salvor.yaml or upgrade Salvor. It changes only
+what differs.
+
+S3 credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from
+~/.aws/credentials, and are copied to the nodes. For a server other than Amazon's,
+add ?endpoint=URL to the target. A directory is on the nodes: each keeps a copy,
+unless they share it over NFS.`,
+		Example: `  # Back up to a bucket and to a disk on each node, and send alerts to a chat
+  salvor protect --host cp-1 --target s3://bucket/prod --target /mnt/backup --webhook https://hooks.slack.com/services/TOKEN
+
+  # Roll out this binary and the current salvor.yaml
+  salvor protect
+
+  # Remove the agents, and keep the backups
+  salvor protect --remove`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), sess) },
+	}
+	o.hosts.AddFlags(c)
+	o.task.AddFlags(c)
+	f := c.Flags()
+	f.StringVar(&o.hosts.Name, "name", "", "name of a cluster that has no salvor.yaml yet (default: discovered)")
+	f.StringArrayVar(&o.Targets, "target", nil, "where to store backups: s3://BUCKET/PREFIX, sftp://HOST/PATH or a directory; may be repeated, and replaces the targets in salvor.yaml")
+	f.StringVar(&o.Webhook, "webhook", "", "`URL` to which alerts are sent")
+	f.StringVar((*string)(&o.WebhookFormat), "webhook-format", "", "alertmanager, slack, dingtalk, feishu or wecom (default: chosen from the URL, or Salvor's JSON)")
+	f.StringVar(&o.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
+	f.StringVar(&o.Identity, "identity", "", "private key file that decrypts backups; created if missing (default: salvor-keys/recovery.key)")
+	f.StringArrayVar(&o.Recipients, "recipient", nil, "encrypt backups for this age or SSH public key, instead of creating a private key; may be repeated")
+	f.StringVar(&o.KeyPlace, "key-place", "", "where you keep the private key, for the recovery sheet")
+	f.BoolVar(&o.remove, "remove", false, "stop and remove the agents")
+	return c
+}
+
+// validate rejects invalid flags before any host is contacted.
+func (o *options) validate() (err error) {
+	if o.remove && !reflect.ValueOf(o.Request).IsZero() {
+		return i18n.Errorf("--remove removes the agents altogether, and takes no settings such as --target")
+	}
+	for _, text := range o.Targets {
+		_, invalid := protect.ParseTarget(text)
+		err = errors.Join(err, invalid)
+	}
+	for _, text := range o.Recipients {
+		_, invalid := crypt.ParseRecipient(text)
+		err = errors.Join(err, invalid)
+	}
+	if o.Webhook != "" {
+		_, invalid := protect.WebhookFormat(o.Webhook)
+		err = errors.Join(err, invalid)
+	}
+	if o.Schedule != "" {
+		_, invalid := cron.Parse(o.Schedule)
+		err = errors.Join(err, invalid)
+	}
+	return err
+}
+
+func (o *options) run(ctx context.Context, sess *session.Session) error {
+	if err := o.validate(); err != nil {
+		return exit.UsageError(err)
+	}
+	o.Identity = flags.AbsolutePath(o.Identity)
+	cfg, path, err := o.load(ctx, sess)
+	if err != nil {
+		return err
+	}
+	var setup *protect.Setup
+	changed := false
+	err = caserun.RunTaskOn(ctx, sess, cfg, o.task, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
+		if setup, err = protect.Inspect(ctx, r.Fleet, path); err != nil {
+			return p, err
+		}
+		if o.remove {
+			return setup.PlanRemoval(r.CaseName)
+		}
+		if err := o.askForSettings(ctx, sess.UI, setup.Config); err != nil {
+			return p, err
+		}
+		r.BeforeRun = func() error {
+			if err := setup.Save(sess.UI.Language()); err != nil {
+				return err
+			}
+			return setup.Upload(ctx, r.CaseName)
+		}
+		if p, err = setup.Plan(ctx, o.Request, r.CaseName); err != nil {
+			return p, err
+		}
+		changed = true
+		return p, showSettings(sess.UI, setup)
+	})
+	switch {
+	case err != nil || o.remove || o.task.DryRun:
+		return err
+	case !changed: // this machine may still lack its files
+		return cmp.Or(setup.Save(sess.UI.Language()), sess.UI.Printf("The agents are up to date. To check the backups, run: salvor status\n"))
+	}
+	return showResult(ctx, sess.UI, setup)
+}
+
+// load returns the cluster's configuration, and the path at which the operator's copy belongs.
+func (o *options) load(ctx context.Context, sess *session.Session) (cfg cluster.Config, path string, err error) {
+	path = cmp.Or(sess.ConfigFile(), os.Getenv("SALVOR_CONFIG"), "salvor.yaml")
+	cfg, err = config.Load(path)
+	exists := !errors.Is(err, fs.ErrNotExist)
+	if exists && err != nil {
+		return cfg, "", err
+	}
+	if path == agentsetup.ConfigFile { // only a plan changes the agent's own file
+		path = "salvor.yaml"
+	}
+	if path, err = filepath.Abs(path); err != nil {
+		return cfg, "", err
+	}
+	if exists && o.hosts.Name != "" && o.hosts.Name != cfg.Cluster {
+		return cfg, "", exit.Usagef("--name: the cluster is already named %s in %s", cfg.Cluster, path)
+	}
+	if exists && len(o.hosts.Addresses) == 0 {
+		return cfg, path, nil
+	}
+	found, err := o.discover(ctx, sess)
+	switch {
+	case err != nil || !exists:
+		return found, path, err
+	case !cluster.SharesURL(cfg.PeerURLs(), found.PeerURLs()):
+		return cfg, "", i18n.WithHint(i18n.Errorf("%s describes a different cluster than --host", path), "name a new file for this cluster with --config")
+	}
+	return protect.WithNewHosts(cfg, found), path, nil
+}
+
+// discover finds the cluster. If it is not on this machine and no host was given, it asks for one.
+func (o *options) discover(ctx context.Context, sess *session.Session) (cluster.Config, error) {
+	cfg, err := o.hosts.Discover(ctx, sess)
+	if len(o.hosts.Addresses) > 0 || !errors.Is(err, discover.ErrNoMembers) || !o.mayAsk(sess.UI) {
+		return cfg, err
+	}
+	host, askErr := sess.UI.Ask(ctx, i18n.Textf("A control plane node, as you would pass it to ssh: "))
+	if askErr != nil || host == "" {
+		return cfg, cmp.Or(askErr, err)
+	}
+	o.hosts.Addresses = []string{host}
+	return o.hosts.Discover(ctx, sess)
+}

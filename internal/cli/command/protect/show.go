@@ -1,0 +1,64 @@
+package protect
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
+)
+
+// showSettings prints what the agents will do, which the plan's steps do not say.
+func showSettings(ui *console.UI, s *protect.Setup) error {
+	cfg := s.Config
+	var locations []string
+	for _, t := range cfg.Vault.Targets {
+		locations = append(locations, protect.Location(t))
+	}
+	ui.Printf("Cluster   %s\nTargets   %s\n", cluster.PrintableLine(cfg.Cluster), cluster.PrintableLine(strings.Join(locations, ", ")))
+	if cfg.Backup.Schedule == protect.DefaultSchedule {
+		ui.Printf("Backups   hourly\n")
+	} else {
+		ui.Printf("Backups   %s (UTC)\n", cfg.Backup.Schedule)
+	}
+	if every := time.Duration(cfg.Vault.Log.Every); every > 0 {
+		ui.Printf("Log       shipped every %s\n", every)
+	}
+	if cfg.Backup.WebhookFile == "" {
+		ui.Printf("Alerts    none; to get them, add --webhook URL\n")
+	}
+	if s.HasNewRecoveryKey() {
+		ui.Printf("New key   %s\n", shortPath(cfg.Vault.Identity))
+	}
+	return ui.WriteError()
+}
+
+// showResult checks the newest backup from this machine, and prints what is left for the operator to do.
+func showResult(ctx context.Context, ui *console.UI, s *protect.Setup) error {
+	newest, err := s.CheckNewest(ctx)
+	if err != nil {
+		return err
+	}
+	ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
+	for _, missing := range newest.Missing {
+		ui.Progressf("warning: %s", missing)
+	}
+	if newest.KeyTested {
+		ui.Printf("  Keep a copy of %s away from the cluster and this machine.\n", shortPath(cmp.Or(s.Config.Vault.Identity, s.Config.Vault.PassphraseFile)))
+	} else if !s.Config.Vault.Plain {
+		ui.Printf("  Test your private key: salvor vault key check --identity KEY\n")
+	}
+	return ui.Printf("  Print the recovery sheet, %s.\nNext: salvor status\n", shortPath(s.SheetPath()))
+}
+
+// shortPath omits the current directory from a path.
+func shortPath(path string) string {
+	if dir, err := os.Getwd(); err == nil {
+		path = strings.TrimPrefix(path, dir+"/")
+	}
+	return cluster.PrintableLine(path)
+}

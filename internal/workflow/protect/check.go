@@ -1,0 +1,176 @@
+package protect
+
+import (
+	"context"
+	"errors"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/raftlog"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
+)
+
+const (
+	// startTimeout is how long an agent that was just started may take to respond.
+	startTimeout = 30 * time.Second
+	// logTimeout allows for the backup that a new timeline needs as its base.
+	logTimeout   = 10 * time.Minute
+	pollInterval = 500 * time.Millisecond
+)
+
+// Check runs one check on an agent's host. cfg is that agent's configuration.
+func Check(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, check agentsetup.Check) error {
+	if cfg.Vault == nil || cfg.Backup == nil {
+		return backup.ErrNoVault
+	}
+	switch check {
+	case agentsetup.CheckTargets:
+		return prepareTargets(ctx, cfg)
+	case agentsetup.CheckPeers:
+		return reachPeers(ctx, w, cfg)
+	case agentsetup.CheckLog:
+		return awaitLog(ctx, w, cfg)
+	case agentsetup.CheckBackup:
+		return takeBackup(ctx, w, cfg)
+	case agentsetup.CheckAlert:
+		return notify.New(w, cfg).Test(ctx)
+	case agentsetup.CheckHealth:
+		return awaitHealthy(ctx, cfg)
+	}
+	return workflow.Usage(i18n.Errorf("unknown check %q", check))
+}
+
+// prepareTargets initializes the targets that this host reaches by itself. The other agents may not run yet.
+func prepareTargets(ctx context.Context, cfg cluster.Config) error {
+	cfg = clone(cfg)
+	cfg.Vault.Targets = slices.DeleteFunc(cfg.Vault.Targets, func(t cluster.VaultTarget) bool { return !isOn(t, cfg.LocalHost().Name) || t.Removable != "" })
+	for _, dir := range writableDirs(cfg) { // the unit can write only to those that exist when it starts
+		if err := durable.MakeDir(dir); err != nil {
+			return err
+		}
+	}
+	if len(cfg.Vault.Targets) == 0 {
+		return nil
+	}
+	v, err := backup.OpenVault(cfg, backup.Options{Encrypt: true})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	return joinByTarget(v.Prepare(ctx))
+}
+
+func joinByTarget(results map[string]error) (all error) {
+	for _, name := range slices.Sorted(maps.Keys(results)) {
+		all = errors.Join(all, results[name])
+	}
+	return all
+}
+
+func reachPeers(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	return errors.Join(wait.Parallel(fleet.Hosts(), func(h *rpc.Host) error {
+		if h.Agent == "" {
+			return nil
+		}
+		return wait.Retry(ctx, startTimeout, pollInterval, func() error { return h.Reach(ctx) })
+	})...)
+}
+
+// awaitLog waits until the log on every target is current and has a backup to start from.
+func awaitLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
+	v, err := backup.OpenVault(cfg, backup.Options{})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	for range wait.UpTo(ctx, logTimeout, pollInterval) {
+		var all []raftlog.Status
+		if all, err = backups.LogStatus(ctx, w, v, cfg); err == nil {
+			i := slices.IndexFunc(all, func(s raftlog.Status) bool { return s.State != raftlog.UpToDate })
+			if i < 0 {
+				return nil
+			}
+			err = i18n.Join(backup.LogText(all[i]), " ").Err()
+		}
+		if err := awaitHealthy(ctx, cfg); err != nil { // a failing agent says why, and is not worth waiting for
+			return err
+		}
+	}
+	return errors.Join(err, ctx.Err())
+}
+
+// takeBackup takes a backup that must reach every target and cover every host, and test-restores it.
+func takeBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
+	v, err := backup.OpenVault(cfg, backup.Options{Encrypt: true})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v})
+	if err != nil {
+		return err
+	}
+	for _, t := range v.Targets {
+		if t.Properties().Absent { // removable media need not be inserted
+			delete(done.Failed, t.Name())
+		}
+	}
+	err = joinByTarget(done.Failed)
+	for _, n := range done.Manifest.Missing { // a missing file, such as the key of an external CA, is reported at the end
+		if n.Code == bundle.MissingHost || n.Code == catalog.OtherCluster {
+			err = errors.Join(err, backup.NoteText(n).Err())
+		}
+	}
+	if err != nil || cfg.Backup.Unproven {
+		return err
+	}
+	e, err := backups.Find(ctx, v, done)
+	if err != nil {
+		return err
+	}
+	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(cfg), Who: w.By})
+	if errors.Is(err, backup.ErrProof) {
+		err = i18n.Errorf("%w: %s", err, i18n.Join(backup.NoteTexts(proof.Notes), " "))
+	}
+	return err
+}
+
+func awaitHealthy(ctx context.Context, cfg cluster.Config) error {
+	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}} // without a proxy
+	err := wait.Retry(ctx, startTimeout, pollInterval, func() error {
+		res, err := client.Get("http://" + cfg.Backup.Listen + "/healthz")
+		if err != nil {
+			return err
+		}
+		defer res.Body.Close()
+		body, err := io.ReadAll(io.LimitReader(res.Body, 4<<10))
+		if res.StatusCode != http.StatusOK {
+			return i18n.Verbatim(strings.TrimSpace(string(body))).Err()
+		}
+		return err
+	})
+	if err != nil {
+		return i18n.Errorf("the agent is not healthy (see `journalctl -u salvor-agent`): %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,215 @@
+package protect
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/ssh"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/internal/vault/s3"
+)
+
+// The names of the key files.
+const (
+	recoveryKey = "recovery.key" // decrypts backups, and is never sent to a host
+	agentKey    = "agent.key"    // decrypts backups for test restores, and is only on the hosts
+	peerKey     = "peer.key"     // authenticates the agents, and is only on the hosts
+	signingKey  = "signing.key"
+	webhookFile = "webhook"
+)
+
+// sharedFiles returns the settings that name a file which both the operator and the agents need, by the
+// name that the file has on the hosts.
+func sharedFiles(cfg *cluster.Config) map[string]*string {
+	all := map[string]*string{signingKey: &cfg.Vault.SigningKey, "passphrase": &cfg.Vault.PassphraseFile, webhookFile: &cfg.Backup.WebhookFile}
+	for _, t := range cfg.Vault.Targets {
+		if t.S3 != nil {
+			all[t.Name+".credentials"], all[t.Name+".ca"] = &t.S3.Credentials, &t.S3.CA
+		}
+		if t.SFTP != nil {
+			all[t.Name+".ssh-key"], all[t.Name+".known_hosts"] = &t.SFTP.Identity, &t.SFTP.KnownHosts
+		}
+	}
+	maps.DeleteFunc(all, func(_ string, path *string) bool { return *path == "" })
+	return all
+}
+
+// gatherKeys finds or generates all keys, and enters the public ones in the configuration.
+func (s *Setup) gatherKeys(r Request) error {
+	if err := cmp.Or(s.gatherSigningKey(), s.gatherEncryptionKeys(r)); err != nil {
+		return err
+	}
+	if s.secrets[peerKey] = s.installedKey(peerKey); s.secrets[peerKey] == nil {
+		s.secrets[peerKey] = []byte(rand.Text() + rand.Text() + "\n")
+	}
+	for _, t := range s.Config.Vault.Targets {
+		if err := cmp.Or(s.gatherS3Key(t), s.checkSFTPKey(t)); err != nil {
+			return i18n.Errorf("target %s: %w", Location(t), err)
+		}
+	}
+	for name, path := range sharedFiles(&s.Config) {
+		if s.secrets[name] != nil {
+			continue
+		}
+		var err error
+		if s.secrets[name], err = s.readKey(name, path); err != nil {
+			return i18n.WithHint(err, "restore the file, or correct its path in salvor.yaml")
+		}
+	}
+	return nil
+}
+
+func (s *Setup) gatherSigningKey() error {
+	v := s.Config.Vault
+	key, err := s.readKey(signingKey, &v.SigningKey)
+	if errors.Is(err, fs.ErrNotExist) {
+		if len(v.Trusted) == 0 && v.SigningKey != "" && len(v.Recipients) > 0 { // nothing else could verify its backups
+			return i18n.WithHint(err, "restore the signing key, or list its verification key in vault.trusted")
+		}
+		key, err = backup.GenerateSigningKey()
+		v.SigningKey = s.addKey(signingKey, key)
+	}
+	if err != nil {
+		return err
+	}
+	public, err := backup.VerificationKey(key)
+	if err != nil {
+		return i18n.Errorf("read signing key %s: %w", v.SigningKey, err)
+	}
+	v.Trusted = appendNew(v.Trusted, public)
+	return nil
+}
+
+func (s *Setup) gatherEncryptionKeys(r Request) (err error) {
+	v := s.Config.Vault
+	v.Recipients = appendNew(v.Recipients, r.Recipients...)
+	if v.Plain || v.PassphraseFile != "" {
+		return nil
+	}
+	key := s.installedKey(agentKey)
+	if key == nil {
+		if key, err = backup.GenerateIdentity(time.Now()); err != nil {
+			return err
+		}
+	}
+	recipient, err := backup.Recipient(key)
+	if err != nil {
+		return i18n.Errorf("%s: %w", onHosts(agentKey), err)
+	}
+	// The agents' key is lost with the hosts, so it must never be the only one.
+	hasOther := slices.ContainsFunc(v.Recipients, func(r string) bool { return r != recipient })
+	if err := s.gatherRecoveryKey(r.Identity, hasOther); err != nil {
+		return err
+	}
+	if s.Config.Backup.Unproven {
+		v.Recipients = slices.DeleteFunc(v.Recipients, func(r string) bool { return r == recipient })
+	} else {
+		s.secrets[agentKey], v.Recipients = key, appendNew(v.Recipients, recipient)
+	}
+	return nil
+}
+
+// gatherRecoveryKey makes the operator's key a recipient. If there already is one, it does so only for
+// a key that was asked for: the key is meant to be moved off this machine, and is then not missing.
+func (s *Setup) gatherRecoveryKey(given string, hasRecipient bool) error {
+	v := s.Config.Vault
+	if filepath.Dir(v.Identity) == cluster.AgentDir {
+		v.Identity = ""
+	}
+	if given == "" && hasRecipient {
+		if _, err := os.Stat(s.keyPath(recoveryKey)); err == nil && v.Identity == "" {
+			v.Identity = s.keyPath(recoveryKey)
+		}
+		return nil
+	}
+	v.Identity = cmp.Or(given, v.Identity, s.keyPath(recoveryKey))
+	key, err := backup.ReadSecret(v.Identity)
+	if errors.Is(err, fs.ErrNotExist) {
+		key, err = backup.GenerateIdentity(time.Now())
+		s.unsaved[backup.Expand(v.Identity)] = key
+	}
+	if err != nil {
+		return err
+	}
+	recipient, err := backup.Recipient(key)
+	if err == nil {
+		v.Recipients = appendNew(v.Recipients, recipient)
+	} else if !hasRecipient {
+		return i18n.WithHint(i18n.Errorf("%s: %w", v.Identity, err), "to use an SSH key, also pass its public key with --recipient")
+	}
+	return nil
+}
+
+// HasNewRecoveryKey reports whether the recovery key was generated by this run.
+func (s *Setup) HasNewRecoveryKey() bool {
+	return s.unsaved[backup.Expand(s.Config.Vault.Identity)] != nil
+}
+
+// gatherS3Key gives the agents only the access key that a target uses, not the operator's other profiles.
+func (s *Setup) gatherS3Key(t cluster.VaultTarget) error {
+	if t.S3 == nil || t.S3.InstanceRole && t.S3.Credentials == "" {
+		return nil
+	}
+	name := t.Name + ".credentials"
+	if t.S3.Credentials != "" {
+		_, err := s.readKey(name, &t.S3.Credentials)
+		if err != nil && filepath.Dir(t.S3.Credentials) == cluster.AgentDir { // the hosts were reinstalled
+			t.S3.Credentials = ""
+		} else if err != nil {
+			return err
+		} else if s.unsaved[t.S3.Credentials] != nil { // it is the agents' file
+			t.S3.Profile = defaultProfile
+			return nil
+		}
+	}
+	id, secret, err := s3.AccessKey(backup.Expand(t.S3.Credentials), t.S3.Profile)
+	if err != nil {
+		return err
+	}
+	s.secrets[name] = fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, id, secret)
+	if t.S3.Credentials == "" { // a recovery may run in a shell without today's environment
+		t.S3.Credentials, t.S3.Profile = s.addKey(name, s.secrets[name]), defaultProfile
+	}
+	return nil
+}
+
+const defaultProfile = "default"
+
+// checkSFTPKey refuses a target whose SSH key would let the hosts log in to each other.
+func (s *Setup) checkSFTPKey(t cluster.VaultTarget) error {
+	if t.SFTP == nil {
+		return nil
+	}
+	config := sshconfig.Default()
+	personal := ssh.DefaultIdentities(config.Home)
+	for _, h := range s.Config.Hosts {
+		if o, err := ssh.OptionsFor(h, config, ""); err == nil {
+			personal = slices.Concat(personal, o.Identities, o.Address.Identities)
+		}
+	}
+	if t.SFTP.Identity == "" || t.SFTP.KnownHosts == "" || slices.Contains(personal, backup.Expand(t.SFTP.Identity)) {
+		return i18n.WithHint(i18n.Errorf("the agents need an SSH key that is only for this target, because it is copied to every node"),
+			"add ?identity=KEY&knownHosts=FILE to the target")
+	}
+	return nil
+}
+
+func appendNew(list []string, items ...string) []string {
+	for _, item := range items {
+		if !slices.Contains(list, item) {
+			list = append(list, item)
+		}
+	}
+	return list
+}

@@ -1,0 +1,182 @@
+// Package protect sets up backups, log shipping and alerts for a cluster. It completes the operator's
+// salvor.yaml, derives each agent's files from it, and plans their installation.
+//
+// salvor.yaml and the files that it names are the source of truth. Whatever is missing on this machine
+// is taken from the installed agents before it is generated, so that a run from another machine keeps
+// the cluster's keys.
+package protect
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+// Request holds the settings to change. An empty field keeps the current setting, or selects a default.
+type Request struct {
+	// Targets replace the vault's targets. A directory is on the control plane hosts.
+	Targets []string
+	// Identity is the absolute path of the recovery key, which is created if it does not exist.
+	// Recipients are additional public keys.
+	Identity   string
+	Recipients []string
+	// KeyPlace says where the recovery key is kept.
+	KeyPlace string
+
+	Schedule      string
+	Webhook       string
+	WebhookFormat cluster.WebhookFormat
+}
+
+// Setup is the state that a cluster's agents should have. Nothing is written before Save.
+type Setup struct {
+	// Config is the operator's configuration, and Path the absolute path of its file.
+	Config cluster.Config
+	Path   string
+
+	fleet  *rpc.Fleet
+	agents []plan.Agent
+	// installed is the configuration of one installed agent, if there is any.
+	installed cluster.Config
+	// unsaved has the key files to write on this machine, by path.
+	unsaved map[string][]byte
+	// secrets has the contents of the agents' key files, by name.
+	secrets map[string][]byte
+	// uploads has the files that each host lacks.
+	uploads  map[string][]bundle.File
+	warnings []i18n.Text
+}
+
+// Inspect reads the agents of all control plane hosts. path is where the configuration is to be saved.
+func Inspect(ctx context.Context, fleet *rpc.Fleet, path string) (*Setup, error) {
+	var agents []plan.Agent
+	for _, h := range fleet.Config.ControlPlanes().Hosts {
+		switch {
+		case h.Gone:
+		case fleet.Config.HasMember(h.Name) && len(agents) > 0 && !fleet.Config.HasMember(agents[0].Host.Name):
+			agents = slices.Insert(agents, 0, plan.Agent{Host: h}) // the first agent runs the checks that need etcd
+		default:
+			agents = append(agents, plan.Agent{Host: h})
+		}
+	}
+	if err := checkOneAgentPerMachine(agents); err != nil {
+		return nil, err
+	}
+	err := onEach(fleet, agents, func(i int, h *rpc.Host) (err error) {
+		agents[i].Facts, err = h.InspectAgent(ctx, fleet.Config)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	s := newSetup(fleet.Config, path, agents)
+	s.fleet = fleet
+	return s, nil
+}
+
+func checkOneAgentPerMachine(agents []plan.Agent) error {
+	local := slices.DeleteFunc(slices.Clone(agents), func(a plan.Agent) bool { return a.Host.Via == cluster.ViaSSH })
+	switch {
+	case len(agents) == 0:
+		return i18n.Errorf("all control plane hosts in salvor.yaml are marked as gone")
+	case len(local) > 1:
+		return i18n.WithHint(i18n.Errorf("hosts %s and %s are both this machine, which can have only one installed agent", local[0].Host.Name, local[1].Host.Name),
+			"run `salvor agent` yourself (docs/guides/backups.md)")
+	}
+	return nil
+}
+
+// onEach calls do for the hosts of all agents in parallel. i is the agent's index.
+func onEach(fleet *rpc.Fleet, agents []plan.Agent, do func(i int, h *rpc.Host) error) error {
+	return errors.Join(wait.Parallel(fleet.Hosts(), func(h *rpc.Host) error {
+		if i := slices.IndexFunc(agents, func(a plan.Agent) bool { return a.Host.Name == h.Name }); i >= 0 {
+			return do(i, h)
+		}
+		return nil
+	})...)
+}
+
+func newSetup(cfg cluster.Config, path string, agents []plan.Agent) *Setup {
+	s := &Setup{Config: clone(cfg), Path: path, agents: agents,
+		unsaved: map[string][]byte{}, secrets: map[string][]byte{}, uploads: map[string][]bundle.File{}}
+	for _, a := range agents {
+		if installed, err := config.Parse(agentsetup.ConfigFile, a.Files[agentsetup.ConfigFile].Data); err == nil && installed.Vault != nil {
+			s.installed = installed
+			break
+		}
+	}
+	if s.Config.Vault == nil && s.installed.Vault != nil {
+		s.adoptInstalled()
+	}
+	return s
+}
+
+// Plan applies a request, and returns the plan that brings the agents up to date.
+func (s *Setup) Plan(ctx context.Context, r Request, caseName string) (plan.Plan, error) {
+	if err := s.setTargets(ctx, r.Targets); err != nil {
+		return plan.Plan{}, err
+	}
+	if err := s.complete(r); err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.Protect(s.Config, s.agents, caseName, s.warnings...)
+}
+
+// complete fills in all settings other than the targets, and works out the files that each agent lacks.
+func (s *Setup) complete(r Request) error {
+	if err := s.applySettings(r); err != nil {
+		return err
+	}
+	if err := s.gatherKeys(r); err != nil {
+		return err
+	}
+	if err := config.Validate(s.Config); err != nil {
+		return err
+	}
+	s.warnAboutReplaced()
+	for i := range s.agents {
+		if err := s.compareFiles(&s.agents[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PlanRemoval returns the plan that removes the agents.
+func (s *Setup) PlanRemoval(caseName string) (plan.Plan, error) {
+	return plan.Unprotect(s.fleet.Config, s.agents, caseName)
+}
+
+// Upload copies the files that the plan installs to the hosts' state directories.
+func (s *Setup) Upload(ctx context.Context, caseName string) error {
+	return onEach(s.fleet, s.agents, func(_ int, h *rpc.Host) error { return run.StageFiles(ctx, h, caseName, s.uploads[h.Name]) })
+}
+
+// Save writes the keys, salvor.yaml and the recovery sheet on this machine. The keys come first, so
+// that no backup is ever encrypted for a key that was not saved.
+func (s *Setup) Save(lang i18n.Language) error {
+	if err := s.saveKeys(); err != nil {
+		return err
+	}
+	if err := config.Update(s.Path, s.Config); err != nil {
+		return err
+	}
+	return s.saveSheet(lang)
+}
+
+// besideConfig returns a path next to the configuration. Its name starts like that file's, so that
+// prod.yaml and test.yaml can share a directory.
+func (s *Setup) besideConfig(suffix string) string {
+	return s.Path[:len(s.Path)-len(filepath.Ext(s.Path))] + suffix
+}

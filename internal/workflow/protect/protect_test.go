@@ -1,0 +1,197 @@
+package protect
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func discovered() cluster.Config {
+	cfg := cluster.Config{Cluster: "prod"}
+	for i := 1; i <= 3; i++ {
+		name, ip := fmt.Sprint("cp-", i), fmt.Sprint("192.0.2.", i)
+		cfg.Hosts = append(cfg.Hosts, cluster.Host{Name: name, Via: cluster.ViaSSH, Address: "root@" + ip, Identities: []string{"/keys/operator"}})
+		cfg.Members = append(cfg.Members, cluster.Member{Name: name, Host: name, DataDir: "/var/lib/etcd", Run: cluster.Supervisor{Systemd: "etcd"},
+			ClientURLs: []string{"http://" + ip + ":2379"}, PeerURLs: []string{"http://" + ip + ":2380"}})
+	}
+	return cfg
+}
+
+// fresh returns the setup of a cluster without agents, with one bucket as its target.
+func fresh(t *testing.T) *Setup {
+	for name, value := range map[string]string{"HOME": t.TempDir(), "SALVOR_SSH_CONFIG": "none", "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "s3cret", "AWS_SESSION_TOKEN": ""} {
+		t.Setenv(name, value)
+	}
+	cfg := discovered()
+	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Name: "s3", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket"}}}}
+	var agents []plan.Agent
+	for _, h := range cfg.Hosts {
+		agents = append(agents, plan.Agent{Host: h, Facts: agentsetup.Facts{Files: map[string]bundle.File{}}})
+	}
+	return newSetup(cfg, filepath.Join(t.TempDir(), "salvor.yaml"), agents)
+}
+
+// apply completes and saves a setup, and gives the agents their files. It returns the names of cp-1's new files.
+func apply(t *testing.T, s *Setup, r Request) (changed []string) {
+	t.Helper()
+	must(t, s.complete(r))
+	must(t, s.Save(i18n.English))
+	for i, a := range s.agents {
+		s.agents[i].Install = nil
+		for _, f := range s.uploads[a.Host.Name] {
+			a.Files[f.Path] = f
+		}
+	}
+	for _, f := range s.uploads["cp-1"] {
+		changed = append(changed, filepath.Base(f.Path))
+	}
+	return changed
+}
+
+// again returns the setup of the next run on the same machine.
+func again(t *testing.T, s *Setup) *Setup {
+	cfg, err := config.Load(s.Path)
+	must(t, err)
+	return newSetup(cfg, s.Path, s.agents)
+}
+
+const hook = "https://hooks.slack.com/services/T0KEN"
+
+func TestSecretsStayWhereTheyBelong(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{Webhook: hook})
+	key, err := backup.ReadSecret(s.Config.Vault.Identity)
+	must(t, err)
+	for path, f := range s.agents[0].Files {
+		if bytes.Equal(f.Data, key) || bytes.Contains(f.Data, []byte("/keys/operator")) {
+			t.Errorf("%s has one of the operator's keys", path)
+		}
+	}
+	recipient, err := backup.Recipient(key)
+	must(t, err)
+	if got := again(t, s).installed; !slices.Contains(got.Vault.Recipients, recipient) || got.Backup.WebhookFormat != cluster.Slack {
+		t.Errorf("the agents have %+v and %+v, want recipient %s and Slack's format", got.Vault, got.Backup, recipient)
+	}
+	for _, path := range []string{s.Path, s.SheetPath()} {
+		text, err := os.ReadFile(path)
+		must(t, err)
+		for _, secret := range []string{"s3cret", "T0KEN", "AGE-SECRET"} {
+			if bytes.Contains(text, []byte(secret)) {
+				t.Errorf("%s contains %s", path, secret)
+			}
+		}
+	}
+}
+
+func TestNextRunChangesOnlyWhatDiffers(t *testing.T) {
+	elsewhere := func(t *testing.T) string { return filepath.Join(t.TempDir(), "salvor.yaml") }
+	for name, c := range map[string]struct {
+		next    func(*testing.T, *Setup) *Setup
+		request Request
+		want    []string
+	}{
+		"same command": {again, Request{Webhook: hook}, nil},
+		"new schedule": {again, Request{Schedule: "*/5 * * * *"}, []string{"salvor.yaml"}},
+		"new webhook":  {again, Request{Webhook: hook + "2"}, []string{"webhook"}},
+		"keys moved to a safe": {next: func(t *testing.T, s *Setup) *Setup {
+			must(t, os.RemoveAll(s.besideConfig("-keys")))
+			return again(t, s)
+		}},
+		"another machine": {next: func(t *testing.T, s *Setup) *Setup { return newSetup(discovered(), elsewhere(t), s.agents) }},
+		"on a node":       {next: func(t *testing.T, s *Setup) *Setup { return newSetup(again(t, s).installed, elsewhere(t), s.agents) }},
+		"no test restores": {want: []string{"agent.key", "salvor.yaml"}, next: func(t *testing.T, s *Setup) *Setup {
+			s = again(t, s)
+			s.Config.Backup.Unproven = true
+			return s
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := fresh(t)
+			apply(t, s, Request{Webhook: hook})
+			t.Setenv("AWS_SECRET_ACCESS_KEY", "personal")
+			next := c.next(t, s)
+			if diff := cmp.Diff(c.want, apply(t, next, c.request)); diff != "" || next.HasNewRecoveryKey() {
+				t.Errorf("new recovery key: %t; changed files (-want +got):\n%s", next.HasNewRecoveryKey(), diff)
+			}
+			if got := apply(t, again(t, next), Request{}); got != nil {
+				t.Errorf("a third run changed %v, want nothing", got)
+			}
+		})
+	}
+}
+
+func TestReinstalledHostsKeepOldBackupsReadable(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{})
+	for _, a := range s.agents {
+		clear(a.Files)
+	}
+	next := again(t, s)
+	apply(t, next, Request{})
+	old, got := s.Config.Vault, again(t, next).installed.Vault
+	if !slices.Equal(got.Trusted, old.Trusted) || got.Recipients[0] != old.Recipients[0] {
+		t.Errorf("got %+v, want the signing key and recovery key of %+v", got, old)
+	}
+}
+
+func TestUnsafeCredentialsAreRefused(t *testing.T) {
+	for want, change := range map[string]func(*Setup){
+		"temporary": func(*Setup) { t.Setenv("AWS_SESSION_TOKEN", "expires") },
+		"only for this target": func(s *Setup) {
+			s.Config.Vault.Targets[0] = cluster.VaultTarget{Name: "nas", SFTP: &cluster.VaultSFTP{Address: "nas", Path: "/b", Identity: "/keys/operator", KnownHosts: "/k"}}
+		},
+	} {
+		s := fresh(t)
+		change(s)
+		if err := s.complete(Request{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestDirectoryTargets(t *testing.T) {
+	nfs := agentsetup.Storage{Share: "nas:/export"}
+	for want, storage := range map[string][]agentsetup.Storage{
+		"cp-1:/b cp-2:/b cp-3:/b": {{}, {}, {}},
+		"/b":                      {nfs, nfs, nfs},
+		"/b cp-2:/b":              {nfs, {}, nfs},
+		"/b/salvor":               {nfs, nfs, {Share: nfs.Share, OtherFiles: true}},
+	} {
+		var got []string
+		for _, target := range fresh(t).directoryTargets(cluster.VaultTarget{Dir: "/b"}, storage, nil) {
+			got = append(got, Location(target))
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%+v: got %v, want %s", storage, got, want)
+		}
+	}
+}
+
+func TestInvalidTargets(t *testing.T) {
+	for _, text := range []string{"", "backup", "s3:/bucket", "nas:/export", "/tmp/backup", "disk=/mnt/../etc", "/mnt/a\nExecStart=x"} {
+		if got, err := ParseTarget(text); err == nil {
+			t.Errorf("%q: got %+v, want an error", text, got)
+		}
+	}
+}

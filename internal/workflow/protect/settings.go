@@ -1,0 +1,170 @@
+package protect
+
+import (
+	"cmp"
+	"encoding/json"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+)
+
+// The defaults of a protected cluster.
+const (
+	DefaultSchedule = "17 * * * *"
+	defaultListen   = "127.0.0.1:9379"
+	agentPort       = "9380"
+)
+
+// clone returns a deep copy of a configuration.
+func clone(cfg cluster.Config) (copied cluster.Config) {
+	b, _ := json.Marshal(cfg) // every plan stores one in this way
+	_ = json.Unmarshal(b, &copied)
+	return copied
+}
+
+// adoptInstalled takes the installed agents' settings. The hosts stay as this machine reaches them.
+func (s *Setup) adoptInstalled() {
+	own, cfg := s.Config, clone(s.installed)
+	cfg.Identity = cmp.Or(cfg.Identity, own.Identity)
+	for i, installed := range cfg.Hosts {
+		if h, ok := own.Host(installed.Name); ok {
+			h.Agent, h.Zone = installed.Agent, cmp.Or(h.Zone, installed.Zone)
+			cfg.Hosts[i] = h
+		} else if installed.Agent != "" {
+			cfg.Hosts[i].Gone = true // it is no longer part of the control plane
+		}
+	}
+	s.Config = WithNewHosts(cfg, own)
+}
+
+// WithNewHosts returns cfg with those hosts of discovered that it lacks, and their members and nodes.
+func WithNewHosts(cfg, discovered cluster.Config) cluster.Config {
+	cfg = clone(cfg)
+	for _, h := range discovered.Hosts {
+		members := slices.DeleteFunc(slices.Clone(discovered.Members), func(m cluster.Member) bool { return m.Host != h.Name })
+		renamed := slices.ContainsFunc(members, func(m cluster.Member) bool { return cluster.SharesURL(m.PeerURLs, cfg.PeerURLs()) })
+		if _, known := cfg.Host(h.Name); known || renamed {
+			continue
+		}
+		cfg.Hosts, cfg.Members = append(cfg.Hosts, h), append(cfg.Members, members...)
+		if n, ok := discovered.Node(h.Name); ok {
+			cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
+		}
+	}
+	return cfg
+}
+
+// applySettings sets the schedule, the webhook and the agents' addresses.
+func (s *Setup) applySettings(r Request) error {
+	cfg := &s.Config
+	// Later runs leave these alone, so that the operator can turn them off.
+	if isFirstRun := !slices.ContainsFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Agent != "" }); isFirstRun {
+		cfg.Vault.Log.Every = cmp.Or(cfg.Vault.Log.Every, cluster.Span(time.Second))
+		cfg.Watch.Every = cmp.Or(cfg.Watch.Every, cluster.Duration(time.Minute))
+	}
+	cfg.Runbook.KeyPlace = cmp.Or(r.KeyPlace, cfg.Runbook.KeyPlace)
+	cfg.Backup = cmp.Or(cfg.Backup, &cluster.Backup{})
+	b := cfg.Backup
+	b.Schedule, b.Listen, b.PeerKey = cmp.Or(r.Schedule, b.Schedule, DefaultSchedule), cmp.Or(b.Listen, defaultListen), ""
+	if r.Webhook != "" {
+		if err := s.setWebhook(r.Webhook); err != nil {
+			return err
+		}
+	}
+	b.WebhookFormat = cmp.Or(r.WebhookFormat, b.WebhookFormat)
+	for i, h := range cfg.Hosts {
+		switch {
+		case h.Gone || !cfg.IsControlPlane(h.Name):
+			cfg.Hosts[i].Agent = ""
+		case h.Agent == "":
+			cfg.Hosts[i].Agent = net.JoinHostPort(clusterAddress(*cfg, h), agentPort)
+		}
+	}
+	return nil
+}
+
+// setWebhook sets the webhook, unless it already has this URL. Its file may then hold a signing secret too.
+func (s *Setup) setWebhook(address string) error {
+	format, err := WebhookFormat(address)
+	if err != nil {
+		return err
+	}
+	b := s.Config.Backup
+	if b.WebhookFile != "" {
+		current, _ := s.readKey(webhookFile, &b.WebhookFile) // an unreadable file is replaced
+		if first, _, _ := strings.Cut(string(current), "\n"); strings.TrimSpace(first) == address {
+			return nil
+		}
+	}
+	b.WebhookFile, b.WebhookFormat = s.addKey(webhookFile, []byte(address+"\n")), format
+	return nil
+}
+
+// WebhookFormat validates a webhook's URL, and returns the format of the service that it belongs to. The
+// error does not include the URL, which is a secret.
+func WebhookFormat(address string) (cluster.WebhookFormat, error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+		return "", i18n.Errorf("invalid webhook: expected an https:// or http:// URL")
+	}
+	if strings.HasSuffix(u.Path, "/api/v2/alerts") {
+		return cluster.Alertmanager, nil
+	}
+	return map[string]cluster.WebhookFormat{"hooks.slack.com": cluster.Slack, "oapi.dingtalk.com": cluster.DingTalk,
+		"open.feishu.cn": cluster.Feishu, "open.larksuite.com": cluster.Feishu, "qyapi.weixin.qq.com": cluster.WeCom}[u.Hostname()], nil
+}
+
+// clusterAddress returns the name or IP address at which the other hosts reach a host.
+func clusterAddress(cfg cluster.Config, h cluster.Host) string {
+	var urls []string
+	for _, m := range cfg.Members {
+		if m.Host == h.Name {
+			urls = append(urls, m.PeerURLs...)
+		}
+	}
+	n, _ := cfg.Node(h.Name)
+	for _, text := range append(urls, n.API) {
+		if u, err := url.Parse(text); err == nil && u.Host != "" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback() {
+			return u.Hostname()
+		}
+	}
+	if route, err := sshconfig.Default().Resolve(h.Address, h.Jump, ""); err == nil {
+		return route.Address.Host
+	}
+	return h.Name
+}
+
+// warnAboutReplaced warns about what the installed agents use and the new ones will not.
+func (s *Setup) warnAboutReplaced() {
+	var manual, targets []string
+	for _, a := range s.agents {
+		if a.Running && !slices.Contains(a.Removable, agentsetup.UnitFile) {
+			manual = append(manual, a.Host.Name)
+		}
+	}
+	old, next := cmp.Or(s.installed.Vault, &cluster.Vault{}), s.Config.Vault
+	for _, t := range old.Targets {
+		if _, kept := findTarget(next.Targets, t); !kept {
+			targets = append(targets, Location(t))
+		}
+	}
+	keys := slices.DeleteFunc(slices.Concat(old.Recipients, old.Trusted), func(key string) bool {
+		return slices.Contains(next.Recipients, key) || slices.Contains(next.Trusted, key)
+	})
+	if len(manual) > 0 {
+		s.warnings = append(s.warnings, i18n.New("warning.other-agent", strings.Join(manual, ", ")))
+	}
+	if len(targets) > 0 {
+		s.warnings = append(s.warnings, i18n.New("warning.target-dropped", strings.Join(targets, ", ")))
+	}
+	if len(keys) > 0 {
+		s.warnings = append(s.warnings, i18n.New("warning.key-dropped", strings.Join(keys, ", ")))
+	}
+}

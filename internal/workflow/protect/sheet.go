@@ -1,0 +1,83 @@
+package protect
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+)
+
+// SheetPath returns the path of the recovery sheet.
+func (s *Setup) SheetPath() string { return s.besideConfig("-recovery.txt") }
+
+func (s *Setup) saveSheet(lang i18n.Language) error {
+	return durable.WriteFile(s.SheetPath(), []byte(Sheet(s.Config, s.Path).In(lang)), 0o644)
+}
+
+// Sheet returns the one page that someone needs to recover a cluster. It contains no secret. path is
+// the operator's configuration file.
+func Sheet(cfg cluster.Config, path string) i18n.Text {
+	const blank = "________________________________________"
+	var hosts, locations []string
+	for _, h := range cfg.Hosts {
+		if h.Agent != "" {
+			hosts = append(hosts, "--host "+cmdline.QuoteShell(sshAddress(cfg, h)))
+		}
+	}
+	for _, t := range cfg.Vault.Targets {
+		locations = append(locations, Location(t))
+	}
+	return i18n.Textf(`RECOVERY SHEET FOR CLUSTER %[1]s
+Print this page. It contains no secret.
+
+THE RECOVERY KEY
+If the nodes are lost, only this key opens the backups. Keep a copy in a safe or
+a password manager that depends on neither the cluster nor its site. Keep
+salvor.yaml and the storage credentials with it.
+
+  Key file:         %[2]s
+  A copy is kept:   %[3]s
+  To test a copy:   salvor vault key check --identity KEY
+
+THE BACKUPS
+  %[4]s
+
+IN AN OUTAGE
+Delete nothing. recover shows its plan and the data loss before it asks you.
+
+  salvor recover --config %[5]s --identity KEY
+
+Without that file, on any Linux machine with SSH access to the nodes (for S3,
+first set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY):
+
+  salvor recover --identity KEY \
+    %[6]s \
+    --target %[7]s
+
+  The nodes were reinstalled:   first salvor vault put-back
+  A node is lost for good:      add --gone NAME
+  The recovery was interrupted: salvor resume
+  After the recovery:           salvor quarantine show
+  No salvor binary at hand:     each node has %[8]s
+`, cluster.PrintableLine(cfg.Cluster), cmp.Or(cfg.Vault.Identity, cfg.Vault.PassphraseFile, blank), cmp.Or(cluster.PrintableLine(cfg.Runbook.KeyPlace), blank),
+		strings.Join(locations, "\n  "), cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
+}
+
+// portableTarget returns a --target argument that refers to no file on this machine. It prefers a
+// target that outlives the nodes.
+func portableTarget(cfg cluster.Config) string {
+	targets := clone(cfg).Vault.Targets
+	t := targets[max(0, slices.IndexFunc(targets, func(t cluster.VaultTarget) bool { return t.S3 != nil || t.SFTP != nil }))]
+	switch {
+	case t.S3 != nil:
+		t.S3.Credentials, t.S3.Profile = "", ""
+	case t.SFTP != nil:
+		t.SFTP.Identity, t.SFTP.KnownHosts = "", ""
+	}
+	return strings.TrimSuffix(t.Argument(), "?")
+}

@@ -1,0 +1,249 @@
+package protect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+)
+
+// ParseTarget parses a target that agents are to use. Its name is empty unless the text has one.
+func ParseTarget(text string) (cluster.VaultTarget, error) {
+	t, err := backup.ParseTarget(text, 0)
+	location, named := strings.CutPrefix(text, t.Name+"=")
+	if !named {
+		t.Name = ""
+	}
+	switch {
+	case err != nil:
+		return t, err
+	case t.Dir != "" && (!path.IsAbs(location) || strings.ContainsFunc(location, unicode.IsControl)):
+		return t, i18n.Errorf("invalid target %q: expected s3://BUCKET/PREFIX, sftp://HOST/PATH, or an absolute path on the control plane nodes", text)
+	case hostfiles.Covered(t.Dir, []string{"/tmp", "/var/tmp", "/run", "/dev", "/proc", "/sys", "/etc", "/usr", "/boot"}):
+		return t, i18n.Errorf("target %s is a temporary or system directory: use one such as /mnt/backup", t.Dir)
+	case t.S3 != nil:
+		t.S3.Credentials, t.S3.CA = absolute(t.S3.Credentials), absolute(t.S3.CA)
+	case t.SFTP != nil:
+		t.SFTP.Identity, t.SFTP.KnownHosts = absolute(t.SFTP.Identity), absolute(t.SFTP.KnownHosts)
+	}
+	return t, nil
+}
+
+// Location says where a target is, without its options.
+func Location(t cluster.VaultTarget) string {
+	if len(t.Hosts) == 1 {
+		return t.Hosts[0] + ":" + t.Dir
+	}
+	if t.S3 == nil && t.SFTP == nil {
+		return t.Dir + t.Removable // only one is set
+	}
+	location, _, _ := strings.Cut(t.Argument(), "?")
+	return location
+}
+
+func findTarget(all []cluster.VaultTarget, t cluster.VaultTarget) (cluster.VaultTarget, bool) {
+	for _, other := range all {
+		if Location(other) == Location(t) && (t.S3 == nil || t.S3.Endpoint == other.S3.Endpoint) {
+			return other, true
+		}
+	}
+	return t, false
+}
+
+// setTargets replaces the vault's targets if any are given, and checks the directories among them.
+func (s *Setup) setTargets(ctx context.Context, given []string) error {
+	isNew := s.Config.Vault == nil
+	s.Config.Vault = cmp.Or(s.Config.Vault, &cluster.Vault{})
+	v := s.Config.Vault
+	old := v.Targets
+	if len(given) > 0 {
+		v.Targets = nil
+	}
+	for _, text := range given {
+		targets, err := s.expandTarget(ctx, text, old)
+		if err != nil {
+			return err
+		}
+		for _, t := range targets {
+			if _, twice := findTarget(v.Targets, t); !twice {
+				t.Name = cmp.Or(t.Name, newName(t, slices.Concat(old, v.Targets)))
+				v.Targets = append(v.Targets, t)
+			}
+		}
+	}
+	if isNew || reflect.DeepEqual(v.Objectives, objectivesFor(old)) { // the operator has not set any
+		v.Objectives = objectivesFor(v.Targets)
+	}
+	return s.checkDirectories(ctx)
+}
+
+// expandTarget returns the targets for one argument. Those among old keep their other settings.
+func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.VaultTarget) ([]cluster.VaultTarget, error) {
+	given, err := ParseTarget(text)
+	if err != nil {
+		return nil, err
+	}
+	if given.Dir != "" {
+		storage, err := s.inspectStorage(ctx, given.Dir)
+		if err != nil {
+			return nil, err
+		}
+		return s.directoryTargets(given, storage, old), nil
+	}
+	if given.S3 != nil && !strings.Contains(text, "?") && os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") == "" {
+		// The same command in a shell without these variables must not move the backups to Amazon.
+		if i := slices.IndexFunc(old, func(t cluster.VaultTarget) bool { return Location(t) == Location(given) }); i >= 0 {
+			*given.S3 = *old[i].S3
+			given.S3.Credentials, given.S3.Profile = "", ""
+		}
+	}
+	t, known := findTarget(old, given)
+	t.Offsite = t.Offsite || !known && t.S3 != nil
+	if known && t.S3 != nil {
+		given.S3.Lock = t.S3.Lock
+		if hasOwn := given.S3.Credentials+given.S3.Profile+os.Getenv("AWS_ACCESS_KEY_ID") != "" || given.S3.InstanceRole; !hasOwn {
+			return []cluster.VaultTarget{t}, nil
+		}
+	}
+	t.S3, t.SFTP = given.S3, given.SFTP
+	if t.S3 != nil && t.S3.InstanceRole { // only the hosts have the role
+		return []cluster.VaultTarget{t}, nil
+	}
+	return []cluster.VaultTarget{t}, checkReachable(ctx, t)
+}
+
+// checkReachable lists a target from this machine, as a recovery will.
+func checkReachable(ctx context.Context, t cluster.VaultTarget) error {
+	t.Name = cmp.Or(t.Name, newName(t, nil))
+	v, err := backup.Open(&cluster.Vault{Targets: []cluster.VaultTarget{t}}, backup.Options{})
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	if _, err := v.Targets[0].List(ctx, "vault-keys/"); err != nil {
+		return i18n.Errorf("cannot use %s: %w", Location(t), err)
+	}
+	return nil
+}
+
+// inspectStorage describes a directory on the host of each agent.
+func (s *Setup) inspectStorage(ctx context.Context, dir string) ([]agentsetup.Storage, error) {
+	all := make([]agentsetup.Storage, len(s.agents))
+	return all, onEach(s.fleet, s.agents, func(i int, h *rpc.Host) (err error) {
+		all[i], err = h.InspectStorage(ctx, s.fleet.Config, dir)
+		return err
+	})
+}
+
+func isShared(storage []agentsetup.Storage) bool {
+	return !slices.ContainsFunc(storage, func(d agentsetup.Storage) bool { return d.Share == "" || d.Share != storage[0].Share })
+}
+
+// directoryTargets returns one target for each separate storage that the hosts have at a directory: one
+// for a share that all of them mount, or one for each local disk.
+func (s *Setup) directoryTargets(given cluster.VaultTarget, storage []agentsetup.Storage, old []cluster.VaultTarget) (all []cluster.VaultTarget) {
+	// Agents can write to each other's directories, which therefore must hold nothing but backups.
+	if slices.ContainsFunc(storage, func(d agentsetup.Storage) bool { return d.OtherFiles }) {
+		given.Dir = path.Join(given.Dir, "salvor")
+	}
+	index := map[string]int{}
+	for i, a := range s.agents {
+		id := cmp.Or(storage[i].Share, a.Host.Name)
+		if _, seen := index[id]; !seen {
+			index[id], all = len(all), append(all, given)
+		}
+		all[index[id]].Hosts = append(all[index[id]].Hosts, a.Host.Name)
+	}
+	for i, t := range all {
+		if t.Name != "" && len(all) > 1 {
+			t.Name += "-" + t.Hosts[0]
+		}
+		all[i], _ = findTarget(old, t)
+		all[i].Hosts = t.Hosts
+	}
+	return all
+}
+
+// checkDirectories checks that each directory target is what salvor.yaml says, and warns about risky ones.
+func (s *Setup) checkDirectories(ctx context.Context) error {
+	withEtcd, outlivesNodes := map[string][]string{}, false
+	for _, t := range s.Config.Vault.Targets {
+		if t.Dir == "" {
+			outlivesNodes = true
+			continue
+		}
+		if slices.ContainsFunc(s.Config.Members, func(m cluster.Member) bool { return hostfiles.Covered(t.Dir, []string{m.DataDir}) }) {
+			return i18n.Errorf("target %s is inside an etcd data dir, and would be lost with it", t.Dir)
+		}
+		all, err := s.inspectStorage(ctx, t.Dir)
+		if err != nil {
+			return err
+		}
+		var used []agentsetup.Storage
+		for i, a := range s.agents {
+			if !isOn(t, a.Host.Name) {
+				continue
+			}
+			used, outlivesNodes = append(used, all[i]), outlivesNodes || all[i].Share != ""
+			if all[i].WithEtcd {
+				withEtcd[t.Dir] = append(withEtcd[t.Dir], a.Host.Name)
+			}
+		}
+		if len(used) > 1 && !isShared(used) {
+			return i18n.WithHint(i18n.Errorf("target %s: %s is not the same network file system on all its hosts", t.Name, t.Dir),
+				"mount it on each of them, or pass it with --target to keep one copy on each node")
+		}
+	}
+	for _, dir := range slices.Sorted(maps.Keys(withEtcd)) {
+		s.warnings = append(s.warnings, i18n.New("warning.target-with-etcd", dir, strings.Join(withEtcd[dir], ", ")))
+	}
+	if !outlivesNodes {
+		s.warnings = append(s.warnings, i18n.New("warning.only-on-nodes"))
+	}
+	return nil
+}
+
+// isOn reports whether a host reaches a target without the help of another host.
+func isOn(t cluster.VaultTarget, host string) bool {
+	return len(t.Hosts) == 0 || slices.Contains(t.Hosts, host)
+}
+
+// newName returns a name for t that none of the others has.
+func newName(t cluster.VaultTarget, others []cluster.VaultTarget) string {
+	base := "share"
+	switch {
+	case t.S3 != nil:
+		base = "s3"
+	case t.SFTP != nil:
+		base = "sftp"
+	case len(t.Hosts) == 1:
+		base = "disk-" + t.Hosts[0]
+	}
+	name := base
+	for n := 2; slices.ContainsFunc(others, func(o cluster.VaultTarget) bool { return o.Name == name }); n++ {
+		name = fmt.Sprintf("%s.%d", base, n)
+	}
+	return name
+}
+
+// objectivesFor requires a copy on each target. With the default objectives, a vault without offline
+// media would always be reported as failing.
+func objectivesFor(targets []cluster.VaultTarget) cluster.VaultObjectives {
+	return cluster.VaultObjectives{Copies: new(len(targets)), Media: new(1), Offsite: new(0), Offline: new(0)}
+}
