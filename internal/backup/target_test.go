@@ -47,3 +47,10 @@ func TestTargetsOfGoneHostsAreLeftOut(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestArgumentKeepsHosts(t *testing.T) {
+	text := cluster.VaultTarget{Dir: "/mnt/a=b", Hosts: []string{"a", "b"}}.Argument()
+	if got, err := ParseTarget(text, 1); err != nil || got.Dir != "/mnt/a=b" || strings.Join(got.Hosts, " ") != "a b" {
+		t.Errorf("%s: got %+v, %v", text, got, err)
+	}
+}

@@ -250,6 +250,8 @@ func (t VaultTarget) Argument() string {
 			"pathStyle", fmt.Sprint(s.PathStyle), "instanceRole", fmt.Sprint(s.InstanceRole)}
 	case f != nil:
 		u, options = "sftp://"+f.Address+f.Path, []string{"identity", f.Identity, "knownHosts", f.KnownHosts}
+	case len(t.Hosts) > 0:
+		return "host://" + strings.Join(t.Hosts, ",") + t.Dir
 	default:
 		return t.Dir + t.Removable // only one is set
 	}
