@@ -115,6 +115,10 @@ func (f *Follower) advance() (bool, error) {
 	}
 	files, err := Files(f.dirs...)
 	if err != nil {
+		// etcd keeps acknowledging writes after its data dir is deleted. The open file is then their only copy.
+		if _, missing := os.Stat(f.current.Path); errors.Is(missing, os.ErrNotExist) {
+			return false, nil
+		}
 		return false, err
 	}
 	i := slices.IndexFunc(files, func(l File) bool { return l.Seq > f.current.Seq })

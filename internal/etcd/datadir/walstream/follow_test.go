@@ -105,6 +105,22 @@ func TestFollowerDetectsAnotherWAL(t *testing.T) {
 	}
 }
 
+func TestFollowerKeepsReadingADeletedWAL(t *testing.T) {
+	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
+	f := Follow(7, 1, g.dir)
+	defer f.Close()
+	g.expectRead(f, Applied{}, "")
+	if err := os.RemoveAll(g.dir); err != nil {
+		t.Fatal(err)
+	}
+	g.save(1, 1, 2, 2, 10)
+	g.expectRead(f, Applied{}, "1/1 1/2")
+	newGrowingWAL(t, g.dir)
+	if _, err := f.Read(Applied{}, 1); !errors.Is(err, ErrReplaced) {
+		t.Errorf("after etcd started empty: got %v, want ErrReplaced", err)
+	}
+}
+
 // TestFollowerWaitsForACompleteRecord grows a file one byte at a time.
 func TestFollowerWaitsForACompleteRecord(t *testing.T) {
 	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
