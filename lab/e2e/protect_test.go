@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -37,7 +38,16 @@ func TestProtect(t *testing.T) {
 
 	b.Setenv("AWS_ACCESS_KEY_ID", "") // the outage comes in another shell
 	b.onControlPlanes("rm -rf /var/lib/etcd/*")
-	b.onControlPlanes("kill -9 $(pidof etcd) || :")
+	if b.layout == "kubeadm" { // etcd serves for a while, crashes and starts empty, and the agents back that up
+		b.until("a backup of the empty cluster", func() error {
+			if out, _, _ := b.try("salvor", "vault", "ls", "-o", "json"); !strings.Contains(out, catalog.OtherCluster) {
+				return errors.New("there is none yet")
+			}
+			return nil
+		})
+	} else {
+		b.onControlPlanes("kill -9 $(pidof etcd) || :")
+	}
 	b.ledger.close()
 	b.recover()
 	b.nodesReady()
@@ -79,6 +89,7 @@ func TestProtectLifecycle(t *testing.T) {
 	b.onControlPlanes(schedule)
 	b.run("salvor", "rollback", b.newestCase(), "--yes")
 	b.onControlPlanes("! " + schedule + " && systemctl is-active salvor-agent")
+	b.wantOutput("up to date", "protect")
 
 	b.must(os.Remove(filepath.Join(b.dir, "salvor.yaml")))
 	b.onControlPlanes("cd /opt/salvor/bin && cp salvor old && echo >>old && mv old salvor")

@@ -121,6 +121,7 @@ func New(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.LastTry = time.Time{} // a restart usually follows a fix, so it ends the backoff
 	a := &Agent{config: c, status: Status{SavedState: r}}
 	c.Metrics.Register(a.gauges)
 	return a, nil

@@ -29,11 +29,15 @@ type Agent struct {
 // Protect returns a plan that installs what differs on each host, and then checks all agents. It
 // returns ErrNothingToDo if they are up to date and have passed the checks.
 func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i18n.Text) (Plan, error) {
+	var s sequence
 	var installs, starts []Step
 	for _, a := range agents {
 		name := a.Host.Name
+		files := action.PutFiles{Files: a.Install, From: FetchedDir(a.Host, caseName), Aside: replacedDir(a.Host, caseName)}
+		// The targets are tested first, so that a running agent never gets settings that fail. The hosts
+		// take turns, because they write the same objects to a shared target.
+		s.then(name, "targets."+name, action.CheckAgent{Check: agentsetup.CheckTargets, Staged: files.Files, From: files.From})
 		if len(a.Install) > 0 {
-			files := action.PutFiles{Files: a.Install, From: FetchedDir(a.Host, caseName), Aside: replacedDir(a.Host, caseName)}
 			installs = append(installs, step(name, name, action.InstallAgent{ReplaceFiles: action.ReplaceFiles{PutFiles: files}}))
 		}
 		if len(a.Install) > 0 || !a.Started {
@@ -43,7 +47,6 @@ func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i1
 	if len(starts) == 0 && !slices.ContainsFunc(agents, func(a Agent) bool { return !a.Verified }) {
 		return Compose(TaskProtect, cfg, caseName, nil)
 	}
-	var s sequence
 	check := func(c agentsetup.Check, on ...Agent) {
 		var steps []Step
 		for _, a := range on {
@@ -52,9 +55,6 @@ func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i1
 		s.together(steps)
 	}
 	s.together(installs)
-	for _, a := range agents { // one at a time, because they write the same objects to a shared target
-		check(agentsetup.CheckTargets, a)
-	}
 	s.together(starts) // agents serve only agents of their own version
 	check(agentsetup.CheckPeers, agents...)
 	if cfg.Vault.Log.Every > 0 {

@@ -27,7 +27,7 @@ func TestProtectTouchesOnlyAgentsThatDiffer(t *testing.T) {
 	if _, restarted := p.Step("start-agent@a"); err != nil || restarted {
 		t.Fatalf("got %+v, %v; want no restart on a", p.Steps, err)
 	}
-	inOrder(t, p, "install-agent@b", "check-agent@targets.a", "check-agent@targets.b", "start-agent@b", "check-agent@peers.a",
+	inOrder(t, p, "check-agent@targets.a", "check-agent@targets.b", "install-agent@b", "start-agent@b", "check-agent@peers.a",
 		"check-agent@log.a", "check-agent@backup.a", "check-agent@alert.a", "check-agent@health.b")
 }
 

@@ -29,7 +29,7 @@ func TestInspectStorage(t *testing.T) {
 	}{
 		{"lost+found", dir + "/missing", Storage{WithEtcd: true}},
 		{"photos", "/proc", Storage{OtherFiles: true}},
-		{"vault-keys", "/proc", Storage{}},
+		{"vault-keys", "/proc", Storage{IsVault: true}},
 	} {
 		if err := os.Mkdir(filepath.Join(dir, step.add), 0o700); err != nil {
 			t.Fatal(err)

@@ -20,6 +20,8 @@ type Storage struct {
 	Share string `json:"share,omitempty"`
 	// WithEtcd is true if a member's data dir is on the same file system.
 	WithEtcd bool `json:"withEtcd,omitempty"`
+	// IsVault is true if the directory has been initialized as a target.
+	IsVault bool `json:"isVault,omitempty"`
 	// OtherFiles is true if the directory is neither empty nor a vault.
 	OtherFiles bool `json:"otherFiles,omitempty"`
 }
@@ -30,8 +32,8 @@ func InspectStorage(dir string, members []cluster.Member) (s Storage, err error)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return s, err
 	}
-	isVault := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "vault-keys" })
-	s.OtherFiles = !isVault && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	s.IsVault = slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "vault-keys" })
+	s.OtherFiles = !s.IsVault && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
 	mounts, err := proc.Mounts("/proc", "self")
 	dir = node.Resolve(dir)
 	own := mountOf(mounts, dir)

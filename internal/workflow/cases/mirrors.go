@@ -121,7 +121,11 @@ func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found
 func onlyInterrupted(lines []Line) (string, error) {
 	var names []string
 	for _, l := range lines {
-		if l.State == stateInterrupted {
+		// A setup is usually completed by running it again, and must not get in the way of a later recovery.
+		superseded := l.Scenario == string(plan.TaskProtect) && slices.ContainsFunc(lines, func(o Line) bool {
+			return o.Name > l.Name && o.Err == nil && o.State != stateSeen && o.State != statePlanned
+		})
+		if l.State == stateInterrupted && !superseded {
 			names = append(names, l.Name)
 		}
 	}

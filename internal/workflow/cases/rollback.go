@@ -257,7 +257,8 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
 	for _, s := range p.Steps {
 		a, ok := s.Action.(action.ReplaceFiles)
-		if !ok || a.Intermediate || casefile.Result(journal, s.ID, new(any)) != nil {
+		replaces := ok || s.Action.Kind() == action.KindInstallAgent
+		if !replaces || a.Intermediate || casefile.Result(journal, s.ID, new(any)) != nil {
 			continue // not a lasting replacement, or it never ran
 		}
 		if state, _, err := checkAction(ctx, fleet, p, s.Host, s.Action); state != action.Yes {

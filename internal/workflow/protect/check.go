@@ -103,6 +103,7 @@ func awaitLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) err
 		return err
 	}
 	defer v.Close()
+	begin := time.Now()
 	for range wait.UpTo(ctx, logTimeout, pollInterval) {
 		var all []raftlog.Status
 		if all, err = backups.LogStatus(ctx, w, v, cfg); err == nil {
@@ -111,6 +112,9 @@ func awaitLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) err
 				return nil
 			}
 			err = i18n.Join(backup.LogText(all[i]), " ").Err()
+			if all[i].State == raftlog.Stopped && time.Since(begin) > 3*startTimeout { // it does not just lack a backup
+				return err
+			}
 		}
 		if err := awaitHealthy(ctx, cfg); err != nil { // a failing agent says why, and is not worth waiting for
 			return err

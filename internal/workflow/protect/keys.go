@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -25,6 +26,7 @@ const (
 	recoveryKey = "recovery.key" // decrypts backups, and is never sent to a host
 	agentKey    = "agent.key"    // decrypts backups for test restores, and is only on the hosts
 	peerKey     = "peer.key"     // authenticates the agents, and is only on the hosts
+	agentPublic = "agent.pub"    // tells a later run which recipient to retire if the hosts have lost agentKey
 	signingKey  = "signing.key"
 	webhookFile = "webhook"
 )
@@ -47,7 +49,7 @@ func sharedFiles(cfg *cluster.Config) map[string]*string {
 
 // gatherKeys finds or generates all keys, and enters the public ones in the configuration.
 func (s *Setup) gatherKeys(r Request) error {
-	if err := cmp.Or(s.gatherSigningKey(), s.gatherEncryptionKeys(r)); err != nil {
+	if err := cmp.Or(s.gatherSigningKey(r.Trusted), s.gatherEncryptionKeys(r)); err != nil {
 		return err
 	}
 	if s.secrets[peerKey] = s.installedKey(peerKey); s.secrets[peerKey] == nil {
@@ -70,8 +72,9 @@ func (s *Setup) gatherKeys(r Request) error {
 	return nil
 }
 
-func (s *Setup) gatherSigningKey() error {
+func (s *Setup) gatherSigningKey(trusted []string) error {
 	v := s.Config.Vault
+	v.Trusted = appendNew(v.Trusted, trusted...)
 	key, err := s.readKey(signingKey, &v.SigningKey)
 	if errors.Is(err, fs.ErrNotExist) {
 		if len(v.Trusted) == 0 && v.SigningKey != "" && len(v.Recipients) > 0 { // nothing else could verify its backups
@@ -88,6 +91,12 @@ func (s *Setup) gatherSigningKey() error {
 		return i18n.Errorf("read signing key %s: %w", v.SigningKey, err)
 	}
 	v.Trusted = appendNew(v.Trusted, public)
+	// A recovery ignores backups with an untrusted signature. Anyone who can write to a target can add a
+	// key, so only the operator may trust one.
+	if unknown := slices.DeleteFunc(s.foundSigners, func(key string) bool { return slices.Contains(v.Trusted, key) }); len(unknown) > 0 {
+		return i18n.WithHint(i18n.Errorf("a target already belongs to another setup"),
+			"use that setup's salvor.yaml, or an empty target; or, if its backups are yours, add --identity KEY --trust %s", strings.Join(unknown, ","))
+	}
 	return nil
 }
 
@@ -107,6 +116,10 @@ func (s *Setup) gatherEncryptionKeys(r Request) (err error) {
 	if err != nil {
 		return i18n.Errorf("%s: %w", onHosts(agentKey), err)
 	}
+	if former, err := os.ReadFile(s.keyPath(agentPublic)); err == nil && string(former) != recipient {
+		v.Recipients = slices.DeleteFunc(v.Recipients, func(r string) bool { return r == string(former) })
+	}
+	s.addKey(agentPublic, []byte(recipient))
 	// The agents' key is lost with the hosts, so it must never be the only one.
 	hasOther := slices.ContainsFunc(v.Recipients, func(r string) bool { return r != recipient })
 	if err := s.gatherRecoveryKey(r.Identity, hasOther); err != nil {

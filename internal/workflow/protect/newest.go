@@ -25,7 +25,7 @@ type Newest struct {
 func (s *Setup) CheckNewest(ctx context.Context) (n Newest, err error) {
 	defer func() {
 		if err != nil {
-			err = i18n.Errorf("the agents work, but this machine cannot open their backup: %w", err)
+			err = i18n.Errorf("the agents are installed, but this machine cannot open their backup: %w", err)
 		}
 	}()
 	v, err := backup.OpenVault(s.Config, backup.Options{})

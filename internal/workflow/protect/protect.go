@@ -31,6 +31,8 @@ type Request struct {
 	// Recipients are additional public keys.
 	Identity   string
 	Recipients []string
+	// Trusted are the verification keys of backups that an earlier setup has made.
+	Trusted []string
 	// KeyPlace says where the recovery key is kept.
 	KeyPlace string
 
@@ -49,6 +51,8 @@ type Setup struct {
 	agents []plan.Agent
 	// installed is the configuration of one installed agent, if there is any.
 	installed cluster.Config
+	// foundSigners are the verification keys that new targets already have.
+	foundSigners []string
 	// unsaved has the key files to write on this machine, by path.
 	unsaved map[string][]byte
 	// secrets has the contents of the agents' key files, by name.
@@ -151,6 +155,21 @@ func (s *Setup) complete(r Request) error {
 		}
 	}
 	return nil
+}
+
+// FollowAgents rewrites this machine's files from the installed agents, if there are any. After a
+// rollback, a recovery would otherwise look for backups where the agents no longer write them.
+func (s *Setup) FollowAgents(lang i18n.Language) error {
+	if s.installed.Vault == nil {
+		return nil
+	}
+	identity := s.Config.Vault.Identity
+	s.adoptInstalled()
+	s.Config.Vault.Identity = identity
+	if err := s.complete(Request{}); err != nil {
+		return err
+	}
+	return s.Save(lang)
 }
 
 // PlanRemoval returns the plan that removes the agents.

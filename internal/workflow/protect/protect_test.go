@@ -150,14 +150,28 @@ func TestReinstalledHostsKeepOldBackupsReadable(t *testing.T) {
 	next := again(t, s)
 	apply(t, next, Request{})
 	old, got := s.Config.Vault, again(t, next).installed.Vault
-	if !slices.Equal(got.Trusted, old.Trusted) || got.Recipients[0] != old.Recipients[0] {
-		t.Errorf("got %+v, want the signing key and recovery key of %+v", got, old)
+	if !slices.Equal(got.Trusted, old.Trusted) || got.Recipients[0] != old.Recipients[0] || slices.Contains(got.Recipients, old.Recipients[1]) {
+		t.Errorf("got %+v, want the signing key and recovery key, but not the agent key, of %+v", got, old)
+	}
+}
+
+func TestFilesFollowARollback(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{Webhook: hook})
+	undone := again(t, s)
+	undone.Config.Vault.Targets[0].S3.Bucket = "other"
+	must(t, undone.complete(Request{Webhook: hook + "2"}))
+	must(t, undone.Save(i18n.English))
+	must(t, again(t, s).FollowAgents(i18n.English))
+	if got := apply(t, again(t, s), Request{}); got != nil {
+		t.Errorf("the next run changes %v, want nothing", got)
 	}
 }
 
 func TestUnsafeCredentialsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Setup){
-		"temporary": func(*Setup) { t.Setenv("AWS_SESSION_TOKEN", "expires") },
+		"another setup": func(s *Setup) { s.foundSigners = []string{"salvor-verify-1:other"} },
+		"temporary":     func(*Setup) { t.Setenv("AWS_SESSION_TOKEN", "expires") },
 		"only for this target": func(s *Setup) {
 			s.Config.Vault.Targets[0] = cluster.VaultTarget{Name: "nas", SFTP: &cluster.VaultSFTP{Address: "nas", Path: "/b", Identity: "/keys/operator", KnownHosts: "/k"}}
 		},

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // ParseTarget parses a target that agents are to use. Its name is empty unless the text has one.
@@ -88,7 +89,7 @@ func (s *Setup) setTargets(ctx context.Context, given []string) error {
 	if isNew || reflect.DeepEqual(v.Objectives, objectivesFor(old)) { // the operator has not set any
 		v.Objectives = objectivesFor(v.Targets)
 	}
-	return s.checkDirectories(ctx)
+	return s.checkDirectories(ctx, len(given) > 0)
 }
 
 // expandTarget returns the targets for one argument. Those among old keep their other settings.
@@ -102,7 +103,11 @@ func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.Vau
 		if err != nil {
 			return nil, err
 		}
-		return s.directoryTargets(given, storage, old), nil
+		all := s.directoryTargets(given, storage, old)
+		for _, t := range all {
+			_ = s.probe(ctx, t, old) // the directory need not exist yet
+		}
+		return all, nil
 	}
 	if given.S3 != nil && !strings.Contains(text, "?") && os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") == "" {
 		// The same command in a shell without these variables must not move the backups to Amazon.
@@ -123,13 +128,14 @@ func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.Vau
 	if t.S3 != nil && t.S3.InstanceRole { // only the hosts have the role
 		return []cluster.VaultTarget{t}, nil
 	}
-	return []cluster.VaultTarget{t}, checkReachable(ctx, t)
+	return []cluster.VaultTarget{t}, s.probe(ctx, t, old)
 }
 
-// checkReachable lists a target from this machine, as a recovery will.
-func checkReachable(ctx context.Context, t cluster.VaultTarget) error {
+// probe lists a target from this machine, as a recovery will. Unless the target is among old, it
+// records who has written backups there.
+func (s *Setup) probe(ctx context.Context, t cluster.VaultTarget, old []cluster.VaultTarget) error {
 	t.Name = cmp.Or(t.Name, newName(t, nil))
-	v, err := backup.Open(&cluster.Vault{Targets: []cluster.VaultTarget{t}}, backup.Options{})
+	v, err := backup.OpenVault(cluster.Config{Hosts: s.fleet.Config.Hosts, Vault: &cluster.Vault{Targets: []cluster.VaultTarget{t}}}, backup.Options{})
 	if err != nil {
 		return err
 	}
@@ -138,6 +144,11 @@ func checkReachable(ctx context.Context, t cluster.VaultTarget) error {
 	defer cancel()
 	if _, err := v.Targets[0].List(ctx, "vault-keys/"); err != nil {
 		return i18n.Errorf("cannot use %s: %w", Location(t), err)
+	}
+	if _, known := findTarget(old, t); !known {
+		for _, key := range v.Keys(ctx) {
+			s.foundSigners = appendNew(s.foundSigners, catalog.FormatPublic(key))
+		}
 	}
 	return nil
 }
@@ -181,7 +192,8 @@ func (s *Setup) directoryTargets(given cluster.VaultTarget, storage []agentsetup
 }
 
 // checkDirectories checks that each directory target is what salvor.yaml says, and warns about risky ones.
-func (s *Setup) checkDirectories(ctx context.Context) error {
+// Unless the targets were named again, one that is in use must still be a vault.
+func (s *Setup) checkDirectories(ctx context.Context, named bool) error {
 	withEtcd, outlivesNodes := map[string][]string{}, false
 	for _, t := range s.Config.Vault.Targets {
 		if t.Dir == "" {
@@ -199,6 +211,10 @@ func (s *Setup) checkDirectories(ctx context.Context) error {
 		for i, a := range s.agents {
 			if !isOn(t, a.Host.Name) {
 				continue
+			}
+			_, inUse := findTarget(cmp.Or(s.installed.Vault, &cluster.Vault{}).Targets, t)
+			if inUse && len(a.Removable) > 0 && !all[i].IsVault && !named {
+				return i18n.WithHint(i18n.Errorf("%s on %s has no backups any more", t.Dir, a.Host.Name), "mount its disk, or pass all targets with --target to initialize it again")
 			}
 			used, outlivesNodes = append(used, all[i]), outlivesNodes || all[i].Share != ""
 			if all[i].WithEtcd {

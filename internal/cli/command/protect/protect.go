@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
@@ -77,6 +78,7 @@ unless they share it over NFS.`,
 	f.StringVar(&o.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
 	f.StringVar(&o.Identity, "identity", "", "private key file that decrypts backups; created if missing (default: salvor-keys/recovery.key)")
 	f.StringArrayVar(&o.Recipients, "recipient", nil, "encrypt backups for this age or SSH public key, instead of creating a private key; may be repeated")
+	f.StringSliceVar(&o.Trusted, "trust", nil, "also trust the backups that an earlier setup has signed with these verification keys")
 	f.StringVar(&o.KeyPlace, "key-place", "", "where you keep the private key, for the recovery sheet")
 	f.BoolVar(&o.remove, "remove", false, "stop and remove the agents")
 	return c
@@ -116,7 +118,7 @@ func (o *options) run(ctx context.Context, sess *session.Session) error {
 		return err
 	}
 	var setup *protect.Setup
-	changed := false
+	saved := false
 	err = caserun.RunTaskOn(ctx, sess, cfg, o.task, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		if setup, err = protect.Inspect(ctx, r.Fleet, path); err != nil {
 			return p, err
@@ -131,21 +133,39 @@ func (o *options) run(ctx context.Context, sess *session.Session) error {
 			if err := setup.Save(sess.UI.Language()); err != nil {
 				return err
 			}
+			saved = true
 			return setup.Upload(ctx, r.CaseName)
 		}
 		if p, err = setup.Plan(ctx, o.Request, r.CaseName); err != nil {
 			return p, err
 		}
-		changed = true
 		return p, showSettings(sess.UI, setup)
 	})
-	switch {
-	case err != nil || o.remove || o.task.DryRun:
-		return err
-	case !changed: // this machine may still lack its files
-		return cmp.Or(setup.Save(sess.UI.Language()), sess.UI.Printf("The agents are up to date. To check the backups, run: salvor status\n"))
+	if err != nil && saved {
+		sess.UI.Noticef("%s has the new settings, but the agents may not. Complete the setup before you rely on it.", shortPath(path))
 	}
-	return showResult(ctx, sess.UI, setup)
+	if err != nil || o.remove || o.task.DryRun {
+		return err
+	}
+	if err := setup.Save(sess.UI.Language()); err != nil { // this machine may lack its files even if no plan ran
+		return err
+	}
+	return showResult(ctx, sess.UI, setup, saved)
+}
+
+// AfterRollback makes salvor.yaml describe the agents again, if p has set them up.
+func AfterRollback(ctx context.Context, sess *session.Session, p plan.Plan) error {
+	cfg, _ := sess.LoadConfig() // the case has its own configuration, so there may be none
+	if p.Task != plan.TaskProtect || !cluster.SharesURL(cfg.PeerURLs(), p.Config.PeerURLs()) || sess.ConfigFile() == agentsetup.ConfigFile {
+		return nil
+	}
+	return sess.WithFleet(func(fleet *rpc.Fleet) error {
+		setup, err := protect.Inspect(ctx, fleet, flags.AbsolutePath(sess.ConfigFile()))
+		if err != nil {
+			return err
+		}
+		return setup.FollowAgents(sess.UI.Language())
+	})
 }
 
 // load returns the cluster's configuration, and the path at which the operator's copy belongs.

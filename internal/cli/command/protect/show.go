@@ -38,12 +38,16 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 }
 
 // showResult checks the newest backup from this machine, and prints what is left for the operator to do.
-func showResult(ctx context.Context, ui *console.UI, s *protect.Setup) error {
+func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan bool) error {
 	newest, err := s.CheckNewest(ctx)
 	if err != nil {
 		return err
 	}
-	ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
+	if planRan {
+		ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
+	} else {
+		ui.Printf("The agents are up to date. The newest backup is %s.\n", newest.ID)
+	}
 	for _, missing := range newest.Missing {
 		ui.Progressf("warning: %s", missing)
 	}

@@ -2,10 +2,12 @@ package action
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 )
 
 // KindStartAgent is the Kind of StartAgent.
@@ -89,10 +92,13 @@ func (StopAgent) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 // KindCheckAgent is the Kind of CheckAgent.
 const KindCheckAgent Kind = "check-agent"
 
-// CheckAgent runs one check with the agent's own binary, configuration and credentials.
+// CheckAgent runs one check with the agent's configuration and credentials.
 type CheckAgent struct {
 	// Check selects the check.
 	Check agentsetup.Check `json:"check"`
+	// Staged lists files that are not installed yet. The check uses their copies in the directory From.
+	Staged []hostfiles.Entry `json:"staged,omitempty"`
+	From   string            `json:"from,omitempty"`
 }
 
 // Kind implements Action.
@@ -115,7 +121,12 @@ func (a CheckAgent) Text() i18n.Text {
 func (CheckAgent) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a CheckAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	cmd := exec.CommandContext(ctx, agentsetup.Binary, "check-agent", string(a.Check), "--config", agentsetup.ConfigFile, "-o", "json")
+	config, err := a.configFile()
+	if err != nil {
+		return nil, err
+	}
+	// The checks need the vault, which is in a higher layer, so they run as a command.
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", "check-agent", string(a.Check), "--config", config, "-o", "json")
 	var stderr strings.Builder
 	cmd.Env, cmd.Stderr, cmd.WaitDelay = agentsetup.Environment(), &stderr, 5*time.Second
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets it clean up an upload
@@ -127,11 +138,33 @@ func (a CheckAgent) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	case json.NewDecoder(bytes.NewReader(out)).Decode(&result) == nil && !result.Failure.IsZero():
 		return nil, result.Failure.Err()
 	case err != nil:
-		return nil, i18n.Errorf("run %s: %w: %s", agentsetup.Binary, err, strings.TrimSpace(stderr.String()))
+		return nil, i18n.Errorf("run %s: %w: %s", "salvor check-agent", err, strings.TrimSpace(stderr.String()))
 	case a.Check == agentsetup.CheckHealth: // the last check
 		return nil, env.stampAgent(agentsetup.Verified)
 	}
 	return nil, nil
+}
+
+// configFile returns the configuration to check. With staged files, it writes one that refers to them.
+func (a CheckAgent) configFile() (string, error) {
+	if len(a.Staged) == 0 {
+		return agentsetup.ConfigFile, nil
+	}
+	source := agentsetup.ConfigFile
+	var replacements []string
+	for _, f := range a.Staged {
+		staged := filepath.Join(a.From, f.SHA256)
+		if f.Path == agentsetup.ConfigFile {
+			source = staged
+		}
+		replacements = append(replacements, f.Path+"\n", staged+"\n")
+	}
+	text, err := os.ReadFile(source)
+	if err = cmp.Or(err, durable.MakeDir(a.From)); err != nil {
+		return "", err
+	}
+	path := filepath.Join(a.From, "salvor.yaml")
+	return path, durable.WriteFile(path, []byte(strings.NewReplacer(replacements...).Replace(string(text))), 0o600)
 }
 
 func (env Env) agentStatus(ctx context.Context) (agentsetup.Status, error) {
