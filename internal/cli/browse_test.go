@@ -54,7 +54,7 @@ func TestIntegrationBrowse(t *testing.T) {
 			t.Errorf("kubectl %s: %s\nwant %s", command, got, want)
 		}
 	}
-	if got := browse(1, "delete", "pod", "-n", "shop", "web-1"); !strings.Contains(got, "salvor undelete KIND/NAME --from "+file) || strings.Contains(got, "salvor: ") {
+	if got := browse(1, "delete", "pod", "-n", "shop", "web-1"); !strings.Contains(got, "salvor undelete KIND/NAME --source "+file) || strings.Contains(got, "salvor: ") {
 		t.Errorf("delete: %s", got)
 	}
 	var config struct{ Clusters []any }

@@ -56,7 +56,7 @@ members:
 // those that imitate etcdutl stay in English.
 func TestErrorsInChinese(t *testing.T) {
 	chdirToBadInputs(t)
-	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "", `time: invalid duration "x"`, "")
+	foreign := strings.NewReplacer("invalid trailing UTF-8 octet", "")
 	for _, line := range invalidCommandLines() {
 		var output bytes.Buffer
 		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &output, Err: &output}, Version: version}

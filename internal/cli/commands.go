@@ -24,8 +24,11 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
-// addCommands adds the top-level commands. The help groups them by when they are needed, starting
-// with the commands for an outage.
+func init() { //nolint:gochecknoinits // cobra has only this global switch, and tests build trees in parallel
+	cobra.EnableCommandSorting = false
+}
+
+// addCommands adds all commands. The help lists them in this order, which is the order of use.
 func addCommands(sess *session.Session, root *cobra.Command) {
 	group := func(id, title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: id, Title: title})
@@ -34,26 +37,56 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 			root.AddCommand(c)
 		}
 	}
+	// under adds each command to parent, and again to root as its short form, which is not listed.
+	under := func(parent *cobra.Command, commands ...constructor) *cobra.Command {
+		for _, build := range commands {
+			full, short := build(sess), build(sess)
+			if full.Name() == "cases" {
+				full.Use = "list"
+			}
+			help.SetShortForm(full, short.Name())
+			parent.AddCommand(full)
+			root.AddCommand(short)
+		}
+		return parent
+	}
+	group("start", "Getting started:",
+		demo.Command(sess))
 	group("disaster", "During an outage:",
-		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), diagnosis.EvidenceCommand(sess),
-		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), recovery.PlanCommand(sess),
-		cases.ListCommand(sess), cases.ApplyCommand(sess), cases.ResumeCommand(sess), cases.RollbackCommand(sess),
-		cases.VerifyCommand(sess), cases.ReportCommand(sess), cases.CleanupCommand(sess),
-		certs.Command(sess), vault.TimelineCommand(sess), objects.UndeleteCommand(sess))
-	group("after", "After the control plane is back:",
-		workloads.QuarantineCommand(sess), workloads.NodesCommand(sess), workloads.VolumesCommand(sess), workloads.AppsCommand(sess),
-		standby.BalancerCommand(sess))
-	group("before", "Setup and preparation:",
-		setup.InitCommand(sess), setup.KnownHostsCommand(sess), vault.BackupCommand(sess), vault.Command(sess), flags.WithLog(sess, vault.GuardCommand(sess)),
-		flags.WithLog(sess, services.AgentCommand(sess)), services.HealCommand(sess), audit.Command(sess), audit.RunbookCommand(sess),
-		drill.Command(sess), power.Command(sess), standby.Command(sess))
-	group("objects", "Kubernetes objects in backups:", objects.BrowseCommand(sess), objects.ExportCommand(sess))
-	group("files", "etcd files and other commands:", snapshot.Command(sess), demo.Command(sess), versionCommand(sess))
-	root.SetHelpCommandGroupID("files")
-	root.SetCompletionCommandGroupID("files")
+		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess),
+		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), objects.UndeleteCommand(sess),
+		under(noun("case", "Plan, resume, roll back or report on a recovery or another operation"),
+			cases.ListCommand, diagnosis.EvidenceCommand, recovery.PlanCommand, cases.ApplyCommand,
+			cases.ResumeCommand, cases.RollbackCommand, cases.ReportCommand, cases.CleanupCommand),
+		under(noun("workloads", "Bring back controllers, nodes, volumes and applications"),
+			workloads.QuarantineCommand, workloads.NodesCommand, workloads.VolumesCommand, workloads.AppsCommand))
+	group("backups", "Backups:",
+		under(vault.BackupCommand(sess),
+			vault.TimelineCommand, objects.BrowseCommand, objects.ExportCommand, drill.Command, withLog(vault.GuardCommand)),
+		vault.Command(sess), snapshot.Command(sess))
+	group("admin", "Administration:",
+		under(noun("cluster", "Verify and audit; manage certificates, power, self-healing and failover"),
+			cases.VerifyCommand, audit.Command, audit.RunbookCommand, certs.Command,
+			power.Command, services.HealCommand, standby.Command, standby.BalancerCommand),
+		under(noun("setup", "Set up salvor.yaml, SSH host keys and the agent step by step"),
+			setup.InitCommand, setup.KnownHostsCommand, withLog(services.AgentCommand), versionCommand))
+	root.SetHelpCommandGroupID("admin")
 
 	// These are hidden. Only Salvor itself and its build run them.
 	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(), drill.InsideCommand(sess), help.ManCommand())
+}
+
+// constructor builds a command. A cobra command has one parent, so each path needs its own.
+type constructor func(*session.Session) *cobra.Command
+
+// noun returns a command that only groups others.
+func noun(name, short string) *cobra.Command {
+	return &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs}
+}
+
+// withLog adds the flags of a command that runs unattended.
+func withLog(build constructor) constructor {
+	return func(sess *session.Session) *cobra.Command { return flags.WithLog(sess, build(sess)) }
 }
 
 // applyDefaults adds to c and its subcommands what all commands have in common.
@@ -61,6 +94,10 @@ func applyDefaults(sess *session.Session, c *cobra.Command) {
 	if c.Long != "" {
 		c.Long += "\n\n" + exit.Help
 	}
+	if c.Example == "" {
+		c.Example = help.Example(c)
+	}
+	flags.AcceptHumanTimes(sess.UI, c)
 	if c.Args != nil {
 		c.Args = help.Args(c.Args)
 	}

@@ -63,7 +63,7 @@ func documents() []jsondoc.Document {
 		{Kind: "Certificates", By: "`certs`", Of: reflect.TypeFor[certscmd.Document]()},
 		{Kind: "Evidence", By: "`evidence`", Of: reflect.TypeFor[diagnosis.EvidenceDocument]()},
 		{Kind: "Explanation", By: "`explain CODE`", Of: reflect.TypeFor[diagnosis.ExplanationDocument]()},
-		{Kind: "Explanations", By: "`explain`", Of: reflect.TypeFor[diagnosis.CodesDocument]()},
+		{Kind: "Explanations", By: "`explain`, `explain MESSAGE`", Of: reflect.TypeFor[diagnosis.CodesDocument]()},
 		{Kind: "Init", By: "`init`", Of: reflect.TypeFor[setup.InitResult]()},
 		{Kind: "Deleted", By: "`undelete` without names", Of: reflect.TypeFor[objectscmd.DeletedDocument]()},
 		{Kind: "Undelete", By: "`undelete … --dry-run`", Of: reflect.TypeFor[objectscmd.UndeletePreview]()},

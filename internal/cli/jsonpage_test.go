@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-var update = flag.Bool("update", false, "regenerate docs/reference/json.md and help.po")
+var update = flag.Bool("update", false, "regenerate json.md, commands.md and help.po")
 
 // TestJSONPage checks that docs/reference/json.md matches the document types. Its handwritten parts are in
 // testdata/json.md.

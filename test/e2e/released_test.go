@@ -94,8 +94,8 @@ func releasedCases(t *testing.T) (finished, interrupted string) {
 	return list[0].Name(), list[1].Name()
 }
 
-// TestReleasedCommands checks that every released command and flag still exists, and that each flag
-// takes the same type of value.
+// TestReleasedCommands checks that every released command and flag is still accepted. For a flag
+// that the help hides or shows differently, TestReleasedFlagTypes in internal/cli compares the type.
 func TestReleasedCommands(t *testing.T) {
 	usageOf := regexp.MustCompile(`(?m)^  salvor(( [a-z][a-z-]*)*)`)
 	flag := regexp.MustCompile(`(?m)^ +(?:(-\w), )?(--[\w-]+)(?: ([a-zA-Z]+))?  `)
@@ -116,7 +116,9 @@ func TestReleasedCommands(t *testing.T) {
 			now := flag.FindAllStringSubmatch(string(help), -1)
 			for _, f := range flag.FindAllStringSubmatch(string(old), -1) {
 				flags++
-				if !slices.ContainsFunc(now, func(n []string) bool { return slices.Equal(n[1:], f[1:]) }) {
+				shown := slices.ContainsFunc(now, func(n []string) bool { return slices.Equal(n[1:], f[1:]) })
+				// 0 is valid for every type of flag. With --help, the flags are parsed and nothing runs.
+				if !shown && exec.CommandContext(wait.Context(t), program, append(command, f[2]+"=0", "--help")...).Run() != nil {
 					t.Errorf("salvor%s: %s, as %s had it, is gone", usage[1], strings.TrimSpace(f[0]), archive)
 				}
 			}

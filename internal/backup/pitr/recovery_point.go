@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
@@ -46,7 +47,7 @@ func Parse(name string, now time.Time) (m RecoveryPoint, err error) {
 	case numberErr == nil && revision > 0:
 		m.Revision = revision
 	default:
-		if m.At, _ = ParseTime(when, now); m.At.IsZero() {
+		if m.At, _ = humantime.Parse(when, now); m.At.IsZero() {
 			err = i18n.Errorf("invalid recovery point %q: expected a time (15:04:05, 2006-01-02T15:04:05Z, 10m), a revision, delete/namespaces/NAME or end", when)
 		}
 	}
@@ -86,48 +87,4 @@ func ResourceName(path string) string {
 	default:
 		return r.Name
 	}
-}
-
-// ParseTime parses a time of day, a date with a time, or a duration before now. A time may
-// end in " UTC" or in the abbreviation of now's location, as Salvor prints it. Without a zone
-// it is in now's location. The empty string returns the zero time.
-func ParseTime(s string, now time.Time) (time.Time, error) {
-	if s == "" {
-		return time.Time{}, nil
-	}
-	if d, err := time.ParseDuration(s); err == nil && d > 0 {
-		return now.Add(-d), nil
-	}
-	if t, ok := parseLocal(s, now); ok {
-		return t, nil
-	}
-	// The layout element MST is avoided: it reads unknown zone abbreviations as UTC.
-	if i := strings.LastIndex(s, " "); i > 0 {
-		for _, in := range []time.Time{now.UTC(), now} {
-			if t, ok := parseLocal(s[:i], in); ok && t.Format("MST") == s[i+1:] {
-				return t, nil
-			}
-		}
-	}
-	return time.Time{}, i18n.Errorf("invalid time %q: expected 15:04, 2006-01-02T15:04:05Z, or a duration before now (10m)", s)
-}
-
-// parseLocal parses a time in now's location. A time of day is its latest occurrence.
-func parseLocal(text string, now time.Time) (time.Time, bool) {
-	for _, form := range []string{time.TimeOnly, "15:04"} {
-		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
-			y, m, d := now.Date()
-			t = time.Date(y, m, d, t.Hour(), t.Minute(), t.Second(), 0, now.Location())
-			if t.After(now) { // shortly after midnight
-				t = t.AddDate(0, 0, -1)
-			}
-			return t, true
-		}
-	}
-	for _, form := range []string{time.RFC3339, "20060102T150405Z0700", time.DateTime, "2006-01-02 15:04", "2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
-			return t, true
-		}
-	}
-	return time.Time{}, false
 }

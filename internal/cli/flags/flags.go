@@ -5,12 +5,9 @@ package flags
 import (
 	"os"
 	"path/filepath"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/backup/pitr"
-	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 )
 
@@ -31,13 +28,4 @@ func AbsolutePath(path string) string {
 func AddPostRestore(sess *session.Session, c *cobra.Command) {
 	c.Flags().BoolVar(&sess.NoQuarantine, "no-quarantine", false, "do not suspend controllers and operators after restoring older data")
 	c.Flags().BoolVar(&sess.NoCanary, "no-canary", false, "skip the canary pods after a restore, and the restarts that they can trigger")
-}
-
-// Time parses the value of a time flag. An empty value returns the zero time.
-func Time(name, value string) (time.Time, error) {
-	t, err := pitr.ParseTime(value, time.Now())
-	if err != nil {
-		return t, exit.Usagef("--%s %w", name, err)
-	}
-	return t, nil
 }

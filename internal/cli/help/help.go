@@ -1,4 +1,5 @@
-// Package help translates the help and the usage errors of cobra, and writes the man pages.
+// Package help adds examples and short forms to cobra's help, translates it and the usage errors,
+// and writes the man pages.
 package help
 
 import (
@@ -18,6 +19,7 @@ import (
 
 // Install makes root and its subcommands print their help in the language of --lang.
 func Install(ui *console.UI, root *cobra.Command) {
+	installUsage(root)
 	english := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
 		lang := ui.Language()

@@ -13,7 +13,7 @@ import (
 // ManCommand returns the hidden command that writes the man pages for a release.
 func ManCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "man FOLDER", Hidden: true, Args: Args(cobra.ExactArgs(1)),
+		Use: "man DIR", Hidden: true, Args: Args(cobra.ExactArgs(1)),
 		Short: "Write a man page for each command",
 		RunE:  func(c *cobra.Command, args []string) error { return writeManPages(c.Root(), args[0]) },
 	}

@@ -3,6 +3,8 @@ package help
 import (
 	"errors"
 	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,10 +16,25 @@ import (
 func Args(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if err := check(c, args); err != nil {
-			return i18n.WithHint(ParseError(err), "run `%s --help` for usage", c.CommandPath())
+			return i18n.WithHint(ParseError(withSuggestions(c, args, err)), "run `%s --help` for usage", c.CommandPath())
 		}
 		return nil
 	}
+}
+
+// withSuggestions adds similar names to the error for an unknown subcommand. cobra does that only
+// at the top level.
+func withSuggestions(c *cobra.Command, args []string, err error) error {
+	if len(args) == 0 || !strings.HasPrefix(err.Error(), "unknown command") {
+		return err
+	}
+	c.SuggestionsMinimumDistance = 2
+	names := c.SuggestionsFor(args[0])
+	if len(names) == 0 {
+		return err
+	}
+	return i18n.Errorf("unknown command %s for %s\n\nDid you mean this?\n%s",
+		strconv.Quote(args[0]), strconv.Quote(c.CommandPath()), "\t"+strings.Join(names, "\n\t")+"\n")
 }
 
 // ParseError turns an error from cobra or pflag into a translatable usage error. cobra's errors

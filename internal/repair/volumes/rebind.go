@@ -29,7 +29,7 @@ func Bound(in *inventory.Inventory, id string, to Disk) (inventory.Claim, invent
 	}
 	i := slices.IndexFunc(in.Volumes, func(v inventory.Volume) bool { return v.Name == c.Volume })
 	if i < 0 {
-		return c, inventory.Volume{}, i18n.Errorf("PVC %s has no volume to copy the driver settings from: restore it with `salvor undelete --from vault:newest pv/NAME`", id)
+		return c, inventory.Volume{}, i18n.Errorf("PVC %s has no volume to copy the driver settings from: restore it with `salvor undelete --source vault:newest pv/NAME`", id)
 	}
 	v := in.Volumes[i]
 	if v.Handle == "" {

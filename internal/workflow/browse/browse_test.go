@@ -160,7 +160,7 @@ func TestWritesAreRejected(t *testing.T) {
 	for method, path := range map[string]string{http.MethodPost: "/api/v1/namespaces", http.MethodPut: "/api/v1/namespaces/shop/pods/web-1", http.MethodPatch: "/apis/apps/v1/namespaces/shop/deployments/web",
 		http.MethodDelete: "/api/v1/namespaces/shop"} {
 		d := c.read(c.send(t.Context(), method, path, "application/json", "{}"))
-		if d.Code != http.StatusMethodNotAllowed || !strings.Contains(d.Message, "salvor undelete KIND/NAME --from "+c.file) {
+		if d.Code != http.StatusMethodNotAllowed || !strings.Contains(d.Message, "salvor undelete KIND/NAME --source "+c.file) {
 			t.Errorf("%s %s: %+v", method, path, d)
 		}
 	}

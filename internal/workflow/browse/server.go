@@ -113,7 +113,7 @@ func (s *Server) serveResource(w http.ResponseWriter, r *http.Request, of schema
 
 func (s *Server) refuse(w http.ResponseWriter) {
 	m := s.source.Info()
-	fail(w, methodNotAllowed(fmt.Sprintf("%s is read-only; to restore one of its objects to a live cluster, run: salvor undelete KIND/NAME --from %s", m.What, m.Source)))
+	fail(w, methodNotAllowed(fmt.Sprintf("%s is read-only; to restore one of its objects to a live cluster, run: salvor undelete KIND/NAME --source %s", m.What, m.Source)))
 }
 
 func methodNotAllowed(why string) *apierrors.StatusError {

@@ -177,7 +177,7 @@ func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.HostF
 	case len(keyless) > 0 && slices.ContainsFunc(fleet.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" }):
 		return nil, i18n.Errorf("the control plane hosts have no keys, and kubeadm cannot generate them for an external etcd; restore the old keys from a Salvor backup with `salvor vault put-back`")
 	case len(keyless) > 0 && !haveSnapshot:
-		return nil, i18n.Errorf("the control plane hosts have no keys: restore them from a Salvor backup with `salvor vault put-back`, or specify a snapshot with --from")
+		return nil, i18n.Errorf("the control plane hosts have no keys: restore them from a Salvor backup with `salvor vault put-back`, or specify a snapshot with --source")
 	}
 	return keyless, nil
 }

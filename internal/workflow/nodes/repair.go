@@ -28,7 +28,7 @@ func PlanRepair(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, nam
 	id, _, ok := kubeadmNode(fleet.Config, name)
 	if !ok {
 		return p, r, i18n.WithHint(i18n.Errorf("%w: %s is not a control plane node with etcd as a static pod", plan.ErrRefused, name),
-			"`salvor vault put-back --host %s` restores its files from a backup", name)
+			"`salvor vault put-back --only-host %s` restores its files from a backup", name)
 	}
 	var why []error
 	for _, source := range fleet.Hosts() {
@@ -49,7 +49,7 @@ func PlanRepair(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, nam
 		return p, r, err
 	}
 	return p, r, i18n.WithHint(errors.Join(i18n.Errorf("%w: no other node can provide the files of %s", plan.ErrRefused, name), errors.Join(why...)),
-		"`salvor vault put-back --host %s` restores its files from a backup", name)
+		"`salvor vault put-back --only-host %s` restores its files from a backup", name)
 }
 
 // kubeadmNode returns the names and the manifests of a host that runs etcd and the API server

@@ -107,13 +107,13 @@ func Lines(fleet *rpc.Fleet, b bundle.Bundle, only []string) ([]*Line, error) {
 		}
 		machine, err := fleet.Host(h.Name)
 		if err != nil {
-			return nil, i18n.WithHint(i18n.Errorf("the backup has files of %s: %w", h.Name, err), "give the host the same name in salvor.yaml as in the backup, or select other hosts with --host")
+			return nil, i18n.WithHint(i18n.Errorf("the backup has files of %s: %w", h.Name, err), "give the host the same name in salvor.yaml as in the backup, or select other hosts with --only-host")
 		}
 		lines = append(lines, &Line{Host: h.Name, Files: []hostfiles.State{}, machine: machine, bundle: h})
 	}
 	for _, name := range only {
 		if !slices.ContainsFunc(lines, func(l *Line) bool { return l.Host == name }) {
-			return nil, workflow.Usage(i18n.Errorf("--host %s: the backup has no files of this host", name))
+			return nil, workflow.Usage(i18n.Errorf("--only-host %s: the backup has no files of this host", name))
 		}
 	}
 	if len(lines) == 0 {
@@ -147,7 +147,7 @@ func (l *Line) evaluate(found hostfiles.Facts, replace []string, otherMachine bo
 	l.Hostname, l.Kubelet, l.Files = found.Hostname, found.Kubelet, found.Files
 	switch {
 	case found.Hostname != l.bundle.Hostname && len(found.Has) == 0 && !otherMachine:
-		l.setFailure(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --at %s=root@ADDRESS",
+		l.setFailure(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --address %s=root@ADDRESS",
 			found.Hostname, found.Expected, l.bundle.Hostname, l.Host, l.Host))
 	case len(found.Running) > 0 && l.Changes(replace):
 		l.setFailure(i18n.Textf("etcd (%s) is running on the host: stop etcd and the kubelet first, or extract individual files with `salvor vault get --bundle DIR`", strings.Join(found.Running, ", ")))
@@ -233,7 +233,7 @@ func (l *Line) readJournal(journal []casefile.Entry) (failed bool) {
 	return failed
 }
 
-// OverrideAddresses applies --at NAME=ADDRESS flags to the hosts of cfg. A host that used to be
+// OverrideAddresses applies --address NAME=ADDRESS flags to the hosts of cfg. A host that used to be
 // local gets sudo if the same user has it on another host.
 func OverrideAddresses(cfg *cluster.Config, at []string) error {
 	cfg.Hosts = slices.Clone(cfg.Hosts)
@@ -241,11 +241,11 @@ func OverrideAddresses(cfg *cluster.Config, at []string) error {
 		name, address, ok := strings.Cut(text, "=")
 		i := slices.IndexFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Name == name })
 		if !ok || i < 0 {
-			return workflow.Usage(i18n.Errorf("--at %q: expected NAME=root@10.0.0.11, where NAME is a host in salvor.yaml", text))
+			return workflow.Usage(i18n.Errorf("--address %q: expected NAME=root@10.0.0.11, where NAME is a host in salvor.yaml", text))
 		}
 		to, err := cluster.ParseSSHAddress(address)
 		if err != nil {
-			return workflow.Usage(i18n.Errorf("--at %s: %w", name, err))
+			return workflow.Usage(i18n.Errorf("--address %s: %w", name, err))
 		}
 		h := &cfg.Hosts[i]
 		if h.Via != cluster.ViaSSH {

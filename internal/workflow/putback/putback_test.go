@@ -19,7 +19,7 @@ func TestPutBackRefuses(t *testing.T) {
 	}{
 		"the same host":                 {hostfiles.Facts{Hostname: "cp-1"}, false, ""},
 		"a new name":                    {hostfiles.Facts{Hostname: "debian", Expected: []string{"10.0.0.11"}, Has: []string{"10.0.0.11"}}, false, ""},
-		"another host":                  {hostfiles.Facts{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--at cp-1=root@ADDRESS"},
+		"another host":                  {hostfiles.Facts{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, false, "--address cp-1=root@ADDRESS"},
 		"another host, accepted":        {hostfiles.Facts{Hostname: "laptop", Expected: []string{"10.0.0.11"}}, true, ""},
 		"it runs etcd":                  {hostfiles.Facts{Hostname: "cp-1", Running: []string{"etcd1"}, Files: missing}, false, "etcd1"},
 		"etcd runs, no file is missing": {hostfiles.Facts{Hostname: "cp-1", Running: []string{"etcd1"}}, false, ""},

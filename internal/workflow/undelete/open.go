@@ -44,7 +44,7 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 	case f.Source == newest:
 		f.Source, f.At = newest.At(f.At.Format(time.RFC3339Nano)), time.Time{}
 	default:
-		return nil, &SelectionError{i18n.Textf("--at works only with etcd's history or --from vault:newest"), i18n.Textf("omit --at: %s has a single point in time", f.Source)}
+		return nil, &SelectionError{i18n.Textf("--at works only with etcd's history or --source vault:newest"), i18n.Textf("omit --at: %s has a single point in time", f.Source)}
 	}
 	if fromHistory || !f.At.IsZero() {
 		r, err := f.recent(ctx)
@@ -61,7 +61,7 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 				return Open(ctx, f)
 			}
 			return nil, &SelectionError{i18n.Textf("etcd's history only goes back to about %s", r.Since.Local().Format(time.DateTime)),
-				i18n.Textf("--from vault:newest searches the newest backup; `salvor vault ls` lists all backups")}
+				i18n.Textf("--source vault:newest searches the newest backup; `salvor vault ls` lists all backups")}
 		}
 		f.Source = cluster.Source{Kind: cluster.SourceLive}
 	}

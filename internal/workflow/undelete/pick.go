@@ -192,7 +192,7 @@ func (p Pool) notFound(what i18n.Text) *SelectionError {
 			i18n.Textf("`salvor browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
 	}
 	return &SelectionError{i18n.Textf("no %s in %s, which goes back to about %s", what, p.What, p.Since.Local().Format("15:04:05")),
-		i18n.Textf("`salvor undelete` lists what was deleted since then; `--from vault:newest` searches the newest backup")}
+		i18n.Textf("`salvor undelete` lists what was deleted since then; `--source vault:newest` searches the newest backup")}
 }
 
 func (p Pool) unknownKindError(kind string) error {

@@ -79,7 +79,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 	}
 	if from.System != "" && from.System != system && !c.Elsewhere {
 		return Preview{}, &SelectionError{i18n.Textf("%s is from another cluster: its kube-system UID is %s, but this cluster's is %s", from.What, from.System, system),
-			i18n.Textf("to restore the objects to a different cluster, specify it with --to KUBECONFIG")}
+			i18n.Textf("to restore the objects to a different cluster, specify it with --kubeconfig FILE")}
 	}
 	q := recreate.Question{Objects: p.Objects, Conflict: c.Conflict, Manager: plan.FieldManager(c.Case)}
 	for _, o := range p.Objects {

@@ -27,7 +27,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
 		PreRunE: sess.Formats("text", "json", "md", "html"),
 	}
 	c.Flags().StringVar(&failOn, "fail-on", "warn", "exit with 3 at this grade or worse: unknown, warn or fail")
-	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `FOLDER`")
+	c.Flags().StringVar(&golden, "golden", "", "also save the images and binaries of a control plane host in this new `DIR`")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if !audit.Grade(failOn).AtLeast(audit.Unknown) { // "pass", or not a grade
 			return exit.Usagef("invalid --fail-on %s: use unknown, warn or fail", failOn)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -26,10 +27,11 @@ are back.
 
 CASE is a case directory or its name. It can be omitted if only one case was
 interrupted. If the directory was lost with its host, the mirror on the cluster's
-hosts is used. That requires salvor.yaml, and --from selects the host.`,
+hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().StringVar(&from, "from", "", "use the mirror of the case on this host")
+	c.Flags().StringVar(&from, "mirror", "", "use the mirror of the case on this host")
+	flags.Alias(c, "mirror", "from")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sess.UI.SurviveHangup() // the case is already approved
 		w, name := sess.Workflow(), ""

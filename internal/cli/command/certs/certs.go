@@ -2,15 +2,14 @@
 package certs
 
 import (
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -35,33 +34,20 @@ actually serves. Components that have not loaded a renewed certificate are
 reported. The cluster does not need to be running, and nothing is changed.
 
 The exit code is 3 if a certificate is invalid, unreadable, not loaded, or expires
-within --fail-on. Use -o prometheus to get metrics.`,
+within --within. Use -o prometheus to get metrics.`,
 		Args: cobra.NoArgs,
 	}
 	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: cobra.NoArgs}
 	for _, each := range []*cobra.Command{c, list} {
-		each.Flags().StringVar(&opts.failOn, "fail-on", "", "also exit with 3 if a certificate expires within this duration, such as 30d or 12h")
+		each.Flags().StringVar(&opts.failOn, "within", "", "also exit with 3 if a certificate expires within this `DURATION`, such as 30d or 12h")
+		flags.Alias(each, "within", "fail-on")
 		each.Flags().DurationVar(&opts.timeout, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
 		each.PreRunE = sess.Formats("text", "json", "prometheus")
 		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, opts) }
 	}
-	c.AddCommand(rekeyCommands(sess)...)
 	c.AddCommand(list, renewCommand(sess))
+	c.AddCommand(rekeyCommands(sess)...)
 	return c
-}
-
-// parseDuration parses a non-negative duration such as 30d, 12h or 1h30m.
-func parseDuration(text string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
-			return time.Duration(n) * 24 * time.Hour, nil
-		}
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d < 0 {
-		return 0, i18n.Errorf("invalid duration %q: use a value such as 30d or 12h", text)
-	}
-	return d, nil
 }
 
 func listCerts(sess *session.Session, c *cobra.Command, opts listOptions) error {
@@ -71,8 +57,8 @@ func listCerts(sess *session.Session, c *cobra.Command, opts listOptions) error 
 	var within time.Duration
 	if opts.failOn != "" {
 		var err error
-		if within, err = parseDuration(opts.failOn); err != nil {
-			return exit.Usagef("--fail-on: %w", err)
+		if within, err = humantime.ParseDuration(opts.failOn); err != nil {
+			return exit.Usagef("--within: %w", err)
 		}
 	}
 	fleet, err := sess.Fleet()
@@ -111,7 +97,7 @@ type Summary struct {
 	Certificates int `json:"certificates"`
 	Expired      int `json:"expired"`
 	NotYetValid  int `json:"notYetValid"`
-	// Ending counts the valid certificates that expire within --fail-on.
+	// Ending counts the valid certificates that expire within --within.
 	Ending int `json:"ending"`
 	// Restart counts the components that need a restart, once per host.
 	Restart int `json:"restart"`

@@ -11,20 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// TestParseDuration checks that days are accepted in addition to Go's units.
-func TestParseDuration(t *testing.T) {
-	for text, want := range map[string]time.Duration{"30d": 720 * time.Hour, "0d": 0, "12h": 12 * time.Hour, "1h30m": 90 * time.Minute} {
-		if got, err := parseDuration(text); err != nil || got != want {
-			t.Errorf("parseDuration(%q) = %s, %v, want %s", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"", "30", "d", "-3d", "-2h", "1.5d", "30 d"} {
-		if got, err := parseDuration(text); err == nil {
-			t.Errorf("parseDuration(%q) = %s, want an error", text, got)
-		}
-	}
-}
-
 // TestCertsExitError checks that success requires valid certificates on all hosts.
 func TestCertsExitError(t *testing.T) {
 	now := time.Now()

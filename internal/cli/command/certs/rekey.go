@@ -48,7 +48,7 @@ func newCACommand(sess *session.Session) *cobra.Command {
 		Use:   "new-ca",
 		Short: "Replace expired or lost CAs while the cluster is down",
 		Long: `Issue new CAs and certificates to all hosts, and restart the components that use
-them. If --from names the cluster's data, also update cluster-info and the
+them. If --source names the cluster's data, also update cluster-info and the
 caBundles of webhooks.
 
 On a reinstalled control plane host, its own kubeadm generates all files from the
@@ -58,7 +58,8 @@ new CA.
 ` + flags.SourceHelp,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().StringVar(&from, "from", "", "read the cluster's data from this `SOURCE`")
+	c.Flags().StringVar(&from, "source", "", "read the cluster's data from this `SOURCE`")
+	flags.Alias(c, "source", "from")
 	source.AddFlags(c)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		var data *objects.Source

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -32,12 +33,12 @@ are restarted. The plan is shown for approval and saved as a case, so
 		Args: cobra.NoArgs,
 	}
 	approval.AddFlags(c)
-	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this duration; 0 renews only expired ones")
+	c.Flags().StringVar(&within, "within", within, "also renew certificates that expire within this `DURATION`; 0 renews only expired ones")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := approval.Begin(sess.UI); err != nil {
 			return err
 		}
-		d, err := parseDuration(within)
+		d, err := humantime.ParseDuration(within)
 		if err != nil {
 			return exit.Usagef("--within: %w", err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -14,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
 
-// expiryWarning is how long before its expiry a certificate is highlighted, unless --fail-on is set.
+// expiryWarning is how long before its expiry a certificate is highlighted, unless --within is set.
 const expiryWarning = 30 * 24 * time.Hour
 
 // certRow is a row of the certificate table. Identical rows of several hosts are merged.
@@ -122,8 +123,8 @@ func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, un
 
 // certRows returns the rows for all hosts, sorted by expiry time.
 func certRows(ui *console.UI, reports []certs.HostReport, failOn string) []certRow {
-	limit, err := parseDuration(failOn)
-	if err != nil { // --fail-on is not set
+	limit, err := humantime.ParseDuration(failOn)
+	if err != nil { // --within is not set
 		limit = expiryWarning
 	}
 	var rows []certRow

@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -15,7 +16,7 @@ type EvidenceDocument struct {
 	Case string `json:"case"`
 	Dir  string `json:"dir"`
 	// Pack is a gzipped tar file with the facts, diagnosis, report, evidence and SHA256SUMS.
-	// `salvor diagnose --from` reads it.
+	// `salvor diagnose --case` reads it.
 	Pack string `json:"pack"`
 }
 
@@ -56,6 +57,7 @@ cluster is not changed. "salvor recover" always collects evidence first.`,
 			return sess.UI.Raw(directory.Dir + "\n" + out + "\n")
 		},
 	}
-	c.Flags().StringVar(&out, "out", "", "write the archive to this file (default: evidence.tgz in the case directory)")
+	c.Flags().StringVar(&out, "to", "", "write the archive to this file (default: evidence.tgz in the case directory)")
+	flags.Alias(c, "to", "out")
 	return c
 }

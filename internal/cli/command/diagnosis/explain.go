@@ -22,7 +22,8 @@ type ExplanationDocument struct {
 	Page string `json:"page"`
 }
 
-// CodesDocument lists the finding codes that have an explanation.
+// CodesDocument lists the finding codes that have an explanation, or those that match a message,
+// best first.
 type CodesDocument struct {
 	Codes []rules.Code `json:"codes"`
 }
@@ -30,10 +31,12 @@ type CodesDocument struct {
 // ExplainCommand returns `salvor explain`.
 func ExplainCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "explain [CODE]",
-		Short:   "Explain a finding: what it means, what fixes it, and what to avoid",
-		Long:    `Explain a finding code that "salvor diagnose" has reported. Without CODE, list all codes.`,
-		Args:    cobra.MaximumNArgs(1),
+		Use:   "explain [CODE | MESSAGE]",
+		Short: "Explain a finding or an error message, and how to fix it",
+		Long: `Explain a finding code that "salvor diagnose" has reported, or look up an error
+message. MESSAGE can be a few words or a whole log line. If several failures match,
+they are listed, best first. Without an argument, list all codes.`,
+		Args:    cobra.ArbitraryArgs,
 		PreRunE: sess.Formats("text", "json", "md"),
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			var out []string
@@ -43,27 +46,57 @@ func ExplainCommand(sess *session.Session) *cobra.Command {
 			return out, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
-			lang := sess.UI.Language()
 			if len(args) == 0 {
-				return explainAll(sess.UI, lang)
+				return explainAll(sess.UI, sess.UI.Language())
 			}
-			if text, ok := explainID(args[0]); ok {
-				return exit.UsageError(text.Err())
-			}
-			code := rules.Code(strings.ToLower(strings.Trim(args[0], "`[] ")))
-			page, ok := rules.Explain(code, lang)
-			if !ok {
-				err := exit.UsageError(i18n.New("page.unknown", args[0]).Err())
-				if near := similarCodes(string(code)); len(near) > 0 {
-					return i18n.WithHint(err, "%s", i18n.New("page.near", strings.Join(near, ", ")))
-				}
-				return err
-			}
-			if sess.UI.IsJSON() {
-				return sess.UI.JSON("Explanation", ExplanationDocument{code, page})
-			}
-			return sess.UI.Raw(page)
+			return explain(sess.UI, strings.Join(args, " "))
 		},
+	}
+}
+
+// explain prints the page of a code, or the failures that match a message.
+func explain(ui *console.UI, query string) error {
+	if text, ok := explainID(query); ok {
+		return exit.UsageError(text.Err())
+	}
+	code := rules.Code(strings.ToLower(strings.Trim(query, "`[] ")))
+	if page, ok := rules.Explain(code, ui.Language()); ok {
+		if ui.IsJSON() {
+			return ui.JSON("Explanation", ExplanationDocument{code, page})
+		}
+		return ui.Raw(page)
+	}
+	if matches := rules.Search(query); len(matches) > 0 {
+		return showMatches(ui, matches)
+	}
+	if near := similarCodes(string(code)); len(near) > 0 {
+		return i18n.WithHint(exit.UsageError(i18n.New("page.unknown", query).Err()), "%s", i18n.New("page.near", strings.Join(near, ", ")))
+	}
+	return i18n.WithHint(exit.Usagef("no known failure matches %q", query), "try fewer words, list the codes with `salvor explain`, or run `salvor diagnose`")
+}
+
+// maxMatches is how many matching failures are listed in text output.
+const maxMatches = 10
+
+// showMatches explains a single match and lists several. JSON output is always a list.
+func showMatches(ui *console.UI, matches []rules.Code) error {
+	switch {
+	case ui.IsJSON():
+		return ui.JSON("Explanations", CodesDocument{matches})
+	case len(matches) == 1:
+		return explain(ui, string(matches[0]))
+	}
+	listCodes(ui, matches[:min(len(matches), maxMatches)])
+	if len(matches) > maxMatches {
+		ui.Linef("… and %d more; add words to narrow the search", len(matches)-maxMatches)
+	}
+	ui.Printf("\n")
+	return ui.Linef("Run `salvor explain CODE` for details, or `salvor diagnose` to find out which one applies.")
+}
+
+func listCodes(ui *console.UI, codes []rules.Code) {
+	for _, c := range codes {
+		ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(ui.Language()))
 	}
 }
 
@@ -116,8 +149,6 @@ func explainAll(ui *console.UI, lang i18n.Language) error {
 	case "md":
 		return ui.Raw(rules.Pages(lang))
 	}
-	for _, c := range rules.Codes() {
-		ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(lang))
-	}
+	listCodes(ui, rules.Codes())
 	return nil
 }

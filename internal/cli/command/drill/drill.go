@@ -58,7 +58,7 @@ The result is signed and stored in the vault, unless you name a BACKUP. The exit
 code is 3 after a failure or a regression (docs/guides/drills.md).`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().StringVar(&o.programs, "programs", "", "`FOLDER` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
+	c.Flags().StringVar(&o.programs, "programs", "", "`DIR` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
 	c.Flags().StringSliceVar(&o.scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
 	c.Flags().BoolVar(&o.history, "history", false, "list the last 100 drills instead of running one")
 	o.vault.AddFlags(c)

@@ -35,11 +35,6 @@ code. Without COMMAND, open a shell; without a terminal, print the KUBECONFIG
 setting and wait. Object ages are relative to the source's point in time.
 
 ` + flags.SourceHelp,
-		Example: `  # List the pods in the newest backup
-  salvor browse vault:newest -- kubectl get pods -A
-
-  # Open a data dir in k9s
-  salvor browse /var/lib/etcd -- k9s`,
 		Args:    cobra.MinimumNArgs(1),
 		PreRunE: sess.Formats("text"),
 	}

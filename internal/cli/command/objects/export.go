@@ -29,7 +29,7 @@ type exportOptions struct {
 func ExportCommand(sess *session.Session) *cobra.Command {
 	var o exportOptions
 	c := &cobra.Command{
-		Use:   "export SOURCE --to FOLDER",
+		Use:   "export SOURCE --to DIR",
 		Short: "Export the objects of a backup as manifests for Git or kubectl apply",
 		Long: `Write one file per object into definitions/, cluster/ and namespaces/, which must
 be applied in that order. Fields and objects that the API server or a controller
@@ -37,11 +37,6 @@ generates are omitted. Secrets are omitted too, unless you pass --recipient: the
 each one is encrypted with age.
 
 ` + flags.SourceHelp,
-		Example: `  # Export the newest backup
-  salvor export vault:newest --to manifests/
-
-  # Apply a Secret that was exported with --recipient
-  age -d -i KEY.txt manifests/namespaces/shop/secrets/password.yaml.age | kubectl apply -f -`,
 		Args: cobra.ExactArgs(1),
 	}
 	o.source.AddFlags(c)
@@ -51,7 +46,7 @@ each one is encrypted with age.
 	f.StringArrayVar(&o.recipients, "recipient", nil, "encrypt Secrets to this age or SSH public key; may be repeated")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if o.to == "" {
-			return exit.Usagef("no output directory specified: pass --to FOLDER")
+			return exit.Usagef("no output directory specified: pass --to DIR")
 		}
 		for _, text := range o.recipients {
 			r, err := crypt.ParseRecipient(text)

@@ -51,26 +51,17 @@ namespace, CRD, Secrets and PVCs. Owner references are relinked, volumes are bou
 again, and objects that controllers create are left to the controllers. The plan comes
 from a server-side dry run. It is shown for approval and saved as a case, so
 "salvor resume" and "salvor rollback" work on it.`,
-		Example: `  # List recently deleted objects
-  salvor undelete
-
-  # Restore a Deployment
-  salvor undelete deploy/web -n shop
-
-  # Restore a namespace with everything in it
-  salvor undelete --all-in shop
-
-  # Restore a ConfigMap from the newest backup
-  salvor undelete --from vault:newest configmap/coredns -n kube-system`,
 	}
 	flagSet := c.Flags()
 	flagSet.StringVarP(&opts.Namespace, "namespace", "n", "", "only objects in this namespace")
 	flagSet.StringVarP(&opts.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
 	flagSet.StringVar(&opts.AllIn, "all-in", "", "restore this namespace with everything in it")
-	flagSet.StringVar(&opts.from, "from", "", "read the objects from this source: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
-	flagSet.StringVar(&opts.at, "at", "", "restore the objects as of this `TIME`: 15:04, 2026-01-02T15:04:05Z, or a duration ago such as 10m; with --from vault:newest, use the newest backup at that time")
-	flagSet.StringVar(&opts.kubeconfig, "to", "", "restore into the cluster of this kubeconfig file")
-	flagSet.StringVar(&opts.context, "context", "", "restore into the cluster of this context, from the --to file, or else from KUBECONFIG or ~/.kube/config")
+	flagSet.StringVar(&opts.from, "source", "", "read the objects from this `SOURCE`: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
+	flags.Alias(c, "source", "from")
+	flagSet.StringVar(&opts.at, "at", "", "restore the objects as of this `TIME`: 15:04, \"yesterday 15:04\", \"2026-01-02 15:04 UTC\", 2h or \"10 minutes ago\"; with --source vault:newest, use the newest backup at that time")
+	flagSet.StringVar(&opts.kubeconfig, "kubeconfig", "", "restore into the cluster of this kubeconfig file")
+	flags.Alias(c, "kubeconfig", "to")
+	flagSet.StringVar(&opts.context, "context", "", "restore into the cluster of this context, from the --kubeconfig file, or else from KUBECONFIG or ~/.kube/config")
 	flagSet.StringVar(&opts.conflict, "conflict", opts.conflict, "what to do if an object exists and differs: skip, merge or replace")
 	flagSet.BoolVar(&opts.WithChildren, "with-children", false, "include objects that controllers create, such as ReplicaSets, Pods and a CronJob's Jobs")
 	flagSet.BoolVar(&opts.dryRun, "dry-run", false, "show what would be restored without changing anything")
@@ -78,8 +69,8 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	opts.approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.Names = args
-		if c.Flags().Changed("context") && opts.context == "" { // an empty shell variable must not select the cluster of salvor.yaml
-			return exit.Usagef("--context needs the name of a context")
+		if err := rejectEmptyTarget(c); err != nil {
+			return err
 		}
 		if err := opts.validate(sess.UI); err != nil {
 			return err
@@ -96,6 +87,20 @@ from a server-side dry run. It is shown for approval and saved as a case, so
 	return c
 }
 
+// rejectEmptyTarget keeps an empty shell variable from selecting the cluster of salvor.yaml.
+func rejectEmptyTarget(c *cobra.Command) error {
+	isEmpty := func(name string) bool { return c.Flag(name).Changed && c.Flag(name).Value.String() == "" }
+	if isEmpty("context") {
+		return exit.Usagef("--context needs the name of a context")
+	}
+	for _, name := range []string{"kubeconfig", "to"} {
+		if isEmpty(name) {
+			return exit.Usagef("--%s needs the path of a kubeconfig file; omit it to restore into the cluster of salvor.yaml", name)
+		}
+	}
+	return nil
+}
+
 func (opts undeleteOptions) validate(ui *console.UI) error {
 	if !slices.Contains([]recreate.Conflict{recreate.Skip, recreate.Merge, recreate.Replace}, recreate.Conflict(opts.conflict)) {
 		return exit.Usagef("invalid --conflict %s: use skip, merge or replace", opts.conflict)
@@ -106,7 +111,7 @@ func (opts undeleteOptions) validate(ui *console.UI) error {
 	source := opts.source
 	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.WALDir != "" || len(source.Vault.Targets) > 0
 	if hasSourceFlags && opts.from == "" {
-		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --from SOURCE")
+		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --source SOURCE")
 	}
 	if opts.at != "" && opts.source.Options.Revision != 0 {
 		return exit.Usagef("--at and --revision are mutually exclusive")
@@ -189,7 +194,7 @@ func openSource(ctx context.Context, sess *session.Session, opts undeleteOptions
 	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(opts.from), At: at, Options: o})
 }
 
-// undeleteTarget returns the hosts of the cluster to restore into. With --to or --context, that is only this
+// undeleteTarget returns the hosts of the cluster to restore into. With --kubeconfig or --context, that is only this
 // host, which reaches the cluster through the kubeconfig.
 func undeleteTarget(sess *session.Session, opts undeleteOptions) (*rpc.Fleet, error) {
 	var cfg cluster.Config

@@ -58,7 +58,7 @@ is a critical finding, a host does not respond, or a certificate expires before 
 planned restart.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().TextVar(&downtime, "for", cluster.Span(7*24*time.Hour), "`TIME` until the planned restart")
+	c.Flags().TextVar(&downtime, "for", cluster.Span(7*24*time.Hour), "`DURATION` until the planned restart")
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
 	addGraceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {

@@ -20,8 +20,8 @@ type recoveryPointFlags struct {
 
 func (m *recoveryPointFlags) addFlags(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&m.source, "source", "", "recover from this candidate instead of the recommended one (see salvor diagnose)")
-	f.StringVar(&m.at, "at", "", "restore the whole cluster to this time: 15:04:05, 2006-01-02T15:04:05Z, or a duration ago such as 10m")
+	f.StringVar(&m.source, "source", "", "recover from this `SOURCE` instead of the recommended one (see salvor diagnose)")
+	f.StringVar(&m.at, "at", "", "restore the whole cluster to this `TIME`: 15:04, \"yesterday 15:04\", \"2026-01-02 15:04 UTC\", 2h or \"10 minutes ago\"")
 	f.Int64Var(&m.revision, "revision", 0, "restore the whole cluster to this revision (see salvor timeline)")
 	f.StringVar(&m.before, "before", "", "restore the whole cluster to just before a deletion: delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME")
 }

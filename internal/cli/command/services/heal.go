@@ -48,7 +48,7 @@ quorum and no data can be lost. For any other problem it alerts an operator. Wit
 heal.may it only observes (docs/guides/self-healing.md).`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().TextVar(&replay, "replay", replay, "on a control plane host, show what would have been repaired in this past `TIME`, such as 30d; without heal.may, assume that all repairs are allowed")
+	c.Flags().TextVar(&replay, "replay", replay, "on a control plane host, show what would have been repaired in this past `DURATION`, such as 30d; without heal.may, assume that all repairs are allowed")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		cfg, me, err := loadHealConfig(sess, replay > 0)
 		switch {

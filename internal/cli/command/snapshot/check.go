@@ -30,8 +30,6 @@ func checkCommand(sess *session.Session) *cobra.Command {
 
 The exit code is 3 if a level fails. L3 also fails for a db from a newer etcd than
 this version of Salvor supports.`,
-		Example: `  # Check a snapshot, including every object in it
-  salvor snapshot check /backup/etcd/snap.db --level L3`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags.AddWALDir(c, &o.WALDir)

@@ -28,7 +28,7 @@ type diffOptions struct {
 func diffCommand(sess *session.Session) *cobra.Command {
 	var o diffOptions
 	c := &cobra.Command{
-		Use:   "diff A B",
+		Use:   "diff SOURCE-A SOURCE-B",
 		Short: "Compare two snapshots, data dirs or backups",
 		Long: `List the objects that were created (+), changed (~) and deleted (-) between A and B,
 by resource, namespace and name, with their revisions, pod images and any timestamps
@@ -42,15 +42,6 @@ copy:HOST:PATH). For these, only Kubernetes objects are compared.
 
 If no etcd data survives, B can be "containers" (the pods running on the hosts now) or
 containers:CASE (those running when the case was opened). Then only pods are compared.`,
-		Example: `  # Compare the pods in the newest backup with the running containers
-  salvor snapshot diff vault:newest containers
-
-  # Show what restoring the newest backup would lose
-  salvor snapshot diff --no-routine vault:newest live
-
-  # Compare a snapshot with a data dir, as text or for a spreadsheet
-  salvor snapshot diff /backup/etcd/snap.db /var/lib/etcd
-  salvor snapshot diff --no-routine -o csv /backup/etcd/snap.db /var/lib/etcd > lost.csv`,
 		Args:    cobra.ExactArgs(2),
 		PreRunE: sess.Formats("text", "json", "csv"),
 	}

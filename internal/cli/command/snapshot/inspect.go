@@ -77,8 +77,6 @@ func inspectCommand(sess *session.Session) *cobra.Command {
 WAL and the db, alarms and sizes. Damage is listed with its file and offset, and the
 exit code is 3 if there is any. For a db larger than 256 MiB, only the metadata is
 read, which takes less than a second. Use --full to verify every page and record.`,
-		Example: `  # Inspect a data dir and count its keys by resource
-  salvor snapshot inspect /var/lib/etcd --content`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags.AddWALDir(c, &o.wal)

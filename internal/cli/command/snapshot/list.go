@@ -88,11 +88,6 @@ func listCommand(sess *session.Session) *cobra.Command {
 A PREFIX that does not start with / is relative to /registry.
 
 ` + flags.SourceHelp,
-		Example: `  # List the Secrets of one namespace in a snapshot
-  salvor snapshot ls /backup/etcd/snap.db secrets/kube-system/
-
-  # List all ConfigMaps in the newest backup
-  salvor snapshot ls vault:newest configmaps/`,
 		Args: cobra.RangeArgs(1, 2),
 	}
 	o.AddLocationFlags(c)
@@ -215,8 +210,6 @@ is relative to /registry. To see an object as YAML, use
 "salvor browse SOURCE -- kubectl get".
 
 ` + flags.SourceHelp,
-		Example: `  # Print the stored bytes of a ConfigMap
-  salvor snapshot get /backup/etcd/snap.db configmaps/kube-system/coredns --raw`,
 		Args: cobra.ExactArgs(2),
 	}
 	o.AddLocationFlags(c)

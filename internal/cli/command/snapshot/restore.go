@@ -61,10 +61,6 @@ or --target. vault:newest selects the newest proven backup. The data dir appears
 after all data is verified. With --compact, the whole snapshot is temporarily stored
 in an unlinked file next to the result. vault:newest@POINT replays the shipped log up
 to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
-		Example: `  # Create the data dirs of all three members in one pass
-  salvor snapshot restore snap.db --all-members /var/lib/restored \
-    --initial-cluster m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380,m3=https://10.0.0.3:2380 \
-    --initial-cluster-token $(uuidgen) --bump-revision 1000000000 --mark-compacted`,
 		Args: cobra.ExactArgs(1),
 	}
 	o.addFlags(c)

@@ -64,8 +64,6 @@ is preferred. You are warned about every input with a higher revision than the r
 With --last-resort, if no db is usable, records are recovered page by page from a db
 whose tree is damaged. The report then says which data is proven, which is only
 probable and which is missing. The exit code is 3 unless all data is proven.`,
-		Example: `  # Salvage a snapshot from the disks of two members
-  salvor snapshot salvage /mnt/m1/etcd /mnt/m2/etcd --to /backup/salvaged.db`,
 		Args: cobra.MinimumNArgs(1),
 	}
 	c.Flags().StringVar(&o.out, "to", "", "snapshot file to write (must not exist)")

@@ -25,8 +25,6 @@ func statusCommand(sess *session.Session) *cobra.Command {
 formats. Like etcdutl, this ignores the sha256 trailer and misses damage that still
 decodes. To find out whether a file is intact, use "salvor snapshot check". For a
 data dir, only the db is read, and the WAL is ignored.`,
-		Example: `  # Print the status as a table
-  salvor snapshot status -w table /backup/etcd/snap.db`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")

@@ -122,7 +122,7 @@ the standby, suspends its controllers, and points the load balancer at it.`,
 		}
 		return takeOver(ctx, sess, s, f)
 	})
-	c.Flags().StringVar(&f.AcceptLoss, "accept-loss", "", "do not prompt; the only accepted value is `unknown`")
+	c.Flags().StringVar(&f.AcceptLoss, "accept-loss", "", "do not prompt; approve this `LOSS`, which must be \"unknown\"")
 	c.Flags().BoolVar(&f.DryRun, "dry-run", false, "check the standby and show the first plan, without changing either cluster")
 	c.Flags().StringSliceVar(&gone, "gone", nil, "confirm that these `HOSTS` of the primary are powered off")
 	f.AddKeepPods(c)

@@ -32,7 +32,7 @@ func BackupCommand(sess *session.Session) *cobra.Command {
 	var o backupOptions
 	c := &cobra.Command{
 		Use:   "backup",
-		Short: "Back up etcd and the control plane's keys and configuration",
+		Short: "Take a backup now; or browse, export or drill an existing one",
 		Long: `Stream a snapshot from the most up-to-date healthy member to all targets of the
 vault in parallel, encrypting it on the way. This also works without a quorum. If
 every member is down, the best data dir is salvaged and the backup is marked as such.

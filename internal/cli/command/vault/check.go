@@ -139,7 +139,8 @@ decrypted too. The exit code is 13 if the backup fails the test, or if no target
 an intact copy of that log.`,
 		Args: cobra.MaximumNArgs(1),
 	}
-	c.Flags().StringArrayVar(&opts.targets, "from", nil, "fetch from this target only; may be repeated")
+	c.Flags().StringArrayVar(&opts.targets, "only-target", nil, "fetch from this target only; may be repeated")
+	flags.Alias(c, "only-target", "from")
 	c.Flags().StringVar(&opts.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
 	c.Flags().BoolVar(&opts.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")
 	c.RunE = func(c *cobra.Command, args []string) error {

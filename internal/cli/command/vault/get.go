@@ -46,8 +46,6 @@ func getCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 fastest copies, and decrypted and verified on the way. A damaged chunk is fetched from
 another copy. Existing files are never overwritten. If the vault has backups of several
 clusters, select one with --of.`,
-		Example: `  # Fetch the etcd snapshot and the control plane's files
-  salvor vault get --snapshot /var/lib/salvor/snap.db --bundle plane/`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()

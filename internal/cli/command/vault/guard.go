@@ -23,18 +23,17 @@ func GuardCommand(sess *session.Session) *cobra.Command {
 	within := time.Duration(0)
 	var o flags.Vault
 	c := &cobra.Command{
-		Use:   "guard [--within 10m] -- COMMAND [ARG...]",
+		Use:   "guard [--max-age 10m] -- COMMAND [ARG...]",
 		Short: "Take and verify a backup, then run a risky command",
 		Long: `Back up the control plane, test-restore the backup, and then run COMMAND and exit
 with its exit code. If the backup or the test restore fails, COMMAND is not run.
 Files missing from the bundle are reported, but do not prevent it from running.`,
-		Example: `  # Upgrade only after a successful backup
-  salvor guard -- kubeadm upgrade apply v1.34.2`,
 		Args:    cobra.MinimumNArgs(1),
 		PreRunE: sess.Formats("text"),
 	}
 	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
-	c.Flags().DurationVar(&within, "within", 0, "skip the backup if one that passed a test restore is at most this old")
+	c.Flags().DurationVar(&within, "max-age", 0, "skip the backup if one that passed a test restore is at most this old")
+	flags.Alias(c, "max-age", "within")
 	o.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		path, err := exec.LookPath(args[0])

@@ -58,15 +58,14 @@ etcd. A host on which etcd is running is skipped. etcd's data is not touched: ru
 "salvor recover" afterwards to restore it and start the kubelet.
 
 If there is no salvor.yaml, the backup's is used and written to the current directory.
-A host that it describes as local may now be remote: pass its address with --at.`,
-		Example: `  # Restore the files, and then etcd's data
-  salvor vault put-back --target "$T" --identity KEY.txt
-  salvor recover        --target "$T" --identity KEY.txt`,
+A host that it describes as local may now be remote: pass its address with --address.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	f := c.Flags()
-	f.StringArrayVar(&opts.hosts, "host", nil, "restore only this host from salvor.yaml; may be repeated")
-	f.StringArrayVar(&opts.addresses, "at", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
+	f.StringArrayVar(&opts.hosts, "only-host", nil, "restore only this host from salvor.yaml; may be repeated")
+	flags.Alias(c, "only-host", "host")
+	f.StringArrayVar(&opts.addresses, "address", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
+	flags.Alias(c, "address", "at")
 	f.StringArrayVar(&opts.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
 	f.BoolVar(&opts.dryRun, "dry-run", false, "show the differences without writing anything")
 	f.BoolVar(&opts.yes, "yes", false, "do not prompt for approval")
@@ -158,7 +157,7 @@ func finishPutBack(ui *console.UI, lines []*putback.Line, id, caseName string, c
 	return exit.ErrFindings
 }
 
-// writeBackupConfig writes the backup's salvor.yaml to path, with the changes from --at. It returns
+// writeBackupConfig writes the backup's salvor.yaml to path, with the changes from --address. It returns
 // fs.ErrExist rather than replace an existing file.
 func writeBackupConfig(path string, cfg cluster.Config, text []byte, changed bool) error {
 	if changed {

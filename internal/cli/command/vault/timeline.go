@@ -48,22 +48,11 @@ func TimelineCommand(sess *session.Session) *cobra.Command {
 		Long: `List deletions, bursts of writes and the busiest writers. The data comes from the WAL
 that the agents ship to the vault (vault.log in salvor.yaml), so this needs the private
 key but no running cluster. Each event shows the revision just before it.`,
-		Example: `  # Find the revision just before the mistake
-  salvor timeline --since 2h
-
-  # Look at the cluster as of that revision
-  salvor browse vault:newest@REVISION -- kubectl get pods -A
-
-  # Restore one namespace from that revision
-  salvor undelete --from vault:newest@REVISION --all-in shop
-
-  # Restore the whole cluster to that revision
-  salvor recover --revision REVISION`,
 		Args: cobra.NoArgs,
 	}
 	o.vault.AddFlags(c)
-	c.Flags().StringVar(&o.since, "since", "", "start time: 15:04, 2006-01-02T15:04:05Z, or a duration ago such as 10m (default: the last hour of the shipped log)")
-	c.Flags().StringVar(&o.until, "until", "", "end time (default: the end of the shipped log)")
+	c.Flags().StringVar(&o.since, "since", "", "start `TIME`: 15:04, \"yesterday 15:04\", \"2026-01-02 15:04 UTC\", 2h or \"10 minutes ago\" (default: the last hour of the shipped log)")
+	c.Flags().StringVar(&o.until, "until", "", "end `TIME` (default: the end of the shipped log)")
 	c.Flags().BoolVar(&o.all, "all", false, "list all events, even if they do not fit on one screen")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		from, errFrom := flags.Time("since", o.since)

@@ -26,14 +26,6 @@ A target is one of:
   s3://BUCKET[/PREFIX]?endpoint=URL   with keys from the environment
                                       (AWS_ACCESS_KEY_ID) or from credentials=FILE
   sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE`,
-		Example: `  # List the backups in an S3 bucket
-  salvor vault ls --target 's3://BUCKET/PREFIX?endpoint=https://HOST' --identity KEY.txt
-
-  # Fetch the etcd snapshot and the control plane's files
-  salvor vault get --target /mnt/tape --identity KEY.txt --snapshot snap.db --bundle plane/
-
-  # Restore keys and manifests to reinstalled hosts
-  salvor vault put-back --target /mnt/tape --identity KEY.txt`,
 		Args: cobra.NoArgs,
 	}
 	f := c.PersistentFlags()

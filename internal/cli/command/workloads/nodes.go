@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -76,12 +77,13 @@ func releaseCommand(sess *session.Session) *cobra.Command {
 		Long: `Set the out-of-service taint on a node, delete its pods, and wait for its volumes
 to detach. This requires evidence that nothing on the node can still write: a
 successful hooks.fence from salvor.yaml, an inspection of the host that finds no
-kubelet and no pods, or your confirmation with --gone.`,
+kubelet and no pods, or your confirmation with --powered-off.`,
 		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.CaseName)
 	})
-	c.Flags().BoolVar(&gone, "gone", false, "confirm that the host is powered off; refused if it responds")
+	c.Flags().BoolVar(&gone, "powered-off", false, "confirm that the host is powered off; refused if it responds")
+	flags.Alias(c, "powered-off", "gone")
 	return c
 }
 

@@ -90,7 +90,7 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 func rebindCommand(sess *session.Session) *cobra.Command {
 	var to volumes.Disk
 	c := caserun.Task(sess, &cobra.Command{
-		Use:   "rebind NAMESPACE/CLAIM --to HANDLE",
+		Use:   "rebind NAMESPACE/CLAIM --handle HANDLE",
 		Short: "Bind a PVC to a disk that was restored elsewhere",
 		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
 the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
@@ -98,11 +98,12 @@ the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, 
 		Args: cobra.ExactArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		if to.Handle == "" {
-			return plan.Plan{}, exit.Usagef("--to HANDLE is required: name the disk in the form that `salvor volumes` shows")
+			return plan.Plan{}, exit.Usagef("--handle HANDLE is required: name the disk in the form that `salvor volumes` shows")
 		}
 		return aftercare.PlanRebind(ctx, r.Workflow, r.Fleet, r.Args[0], to, r.CaseName)
 	})
-	c.Flags().StringVar(&to.Handle, "to", "", "the new disk, as its driver identifies it: a volume handle or a path")
+	c.Flags().StringVar(&to.Handle, "handle", "", "the new disk, as its driver identifies it: a volume handle or a path")
+	flags.Alias(c, "handle", "to")
 	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
 	c.Flags().StringVar(&to.Zone, "zone", "", "zone of the new disk, if it differs")
 	c.Flags().StringVar(&to.Node, "node", "", "node of the new disk, if it differs")

@@ -1,0 +1,210 @@
+package cli
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/help"
+	"github.com/salvor-project/salvor/internal/cli/session"
+)
+
+func commandTree() *cobra.Command {
+	root := newRoot(&session.Session{UI: &console.UI{}, Version: version})
+	root.InitDefaultCompletionCmd()
+	return root
+}
+
+// listedBelow returns the commands that a reader can reach from c's help, in that order.
+func listedBelow(c *cobra.Command) (all []*cobra.Command) {
+	for _, sub := range c.Commands() {
+		if help.Listed(sub) {
+			all = append(append(all, sub), listedBelow(sub)...)
+		}
+	}
+	return all
+}
+
+// visibleFlags returns the flags that c defines and shows.
+func visibleFlags(c *cobra.Command) (all []*pflag.Flag) {
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			all = append(all, f)
+		}
+	})
+	return all
+}
+
+func TestCommandListIsShortAndComplete(t *testing.T) {
+	root := commandTree()
+	usage := root.UsageString()
+	if n := len(regexp.MustCompile(`(?m)^  [a-z-]+ +[A-Z]`).FindAllString(usage, -1)); n < 10 || n > 16 {
+		t.Errorf("got %d commands, want about 15:\n%s", n, usage)
+	}
+	if strings.Index(usage, "\n  diagnose ") > strings.Index(usage, "\n  case ") {
+		t.Errorf("want the commands in order of use, got:\n%s", usage)
+	}
+	for _, c := range root.Commands() {
+		isSame := func(listed *cobra.Command) bool { return help.ShortPath(listed) == c.CommandPath() }
+		if !c.Hidden && c.Name() != "completion" && !slices.ContainsFunc(listedBelow(root), isSame) {
+			t.Errorf("no help lists %s", c.CommandPath())
+		}
+	}
+}
+
+// TestCommandExamples checks that each command has an example of itself, and that all examples parse.
+func TestCommandExamples(t *testing.T) {
+	invocation := regexp.MustCompile(`(?m)^  (?:sudo )?salvor ([^>|\n]*)`)
+	for _, c := range listedBelow(commandTree()) {
+		t.Run(c.CommandPath(), func(t *testing.T) {
+			showsItself := false
+			for _, m := range invocation.FindAllStringSubmatch(strings.ReplaceAll(c.Example, "\\\n", ""), -1) {
+				runs := parseExample(t, m[1])
+				showsItself = showsItself || help.ShortPath(runs) == help.ShortPath(c) || runs.Parent().CommandPath() == c.CommandPath()
+			}
+			if !showsItself {
+				t.Error("no example runs this command: add one to help/examples.txt")
+			}
+		})
+	}
+}
+
+// parseExample checks a command line without running it, and returns its command.
+func parseExample(t *testing.T, line string) *cobra.Command {
+	t.Helper()
+	c, rest, err := commandTree().Find(cmdline.Words(line))
+	check(t, err)
+	check(t, c.ParseFlags(rest))
+	check(t, c.ValidateArgs(c.Flags().Args()))
+	if c.PreRunE != nil { // checks the output format
+		check(t, c.PreRunE(c, c.Flags().Args()))
+	}
+	c.Flags().Visit(func(f *pflag.Flag) {
+		if f.Hidden {
+			t.Errorf("salvor %s uses the hidden flag --%s", line, f.Name)
+		}
+		if placeholder, _ := pflag.UnquoteUsage(f); placeholder == "TIME" {
+			_, err := flags.Time(f.Name, f.Value.String())
+			check(t, err)
+		}
+	})
+	return c
+}
+
+// flagMeanings has a pattern for each flag that commands describe in different words. Every
+// description must match it.
+var flagMeanings = map[string]string{
+	"accept-loss": "`LOSS`",
+	"all":         "^(list|check) all ",
+	"at":          "`TIME`",
+	"budget":      "^timeout ",
+	"data-dir":    "^data dir",
+	"dry-run":     "show .*without",
+	"every":       "^interval ",
+	"fail-on":     "at this (severity|grade) or worse",
+	"for":         "for this long|`DURATION`",
+	"force":       "even if|despite|replace an existing",
+	"gone":        "confirm .*(lost for good|powered off)",
+	"host":        `\[user@\]host\[:port\]`,
+	"identity":    "private key.* backups",
+	"jump":        "^SSH jump host",
+	"known-hosts": "^SSH known_hosts file",
+	"kubeconfig":  "kubeconfig",
+	"name":        "cluster name|name of a cluster|^name of the member$", // snapshot restore has etcdutl's flags
+	"namespace":   "only .*namespace",
+	"new-cluster": "^the cluster was rebuilt",
+	"recipient":   "age or SSH public key",
+	"revision":    "this revision",
+	"scenario":    "scenario",
+	"scratch":     "^directory for .*cop(y|ies)",
+	"source":      "`SOURCE`",
+	"ssh-key":     "^SSH private key",
+	"target":      "target",
+	"to":          "file to write|^write .* file|^output directory",
+	"verbose":     "show ",
+	"wal-dir":     "^WAL directory",
+	"within":      "certificate.* within this `DURATION`",
+	"yes":         "^do not prompt",
+}
+
+func TestCommandFlagsMeanOneThing(t *testing.T) {
+	first := map[string]*pflag.Flag{}
+	for _, c := range listedBelow(commandTree()) {
+		for _, f := range visibleFlags(c) {
+			if first[f.Name] == nil {
+				first[f.Name] = f
+			}
+			meaning, ok := flagMeanings[f.Name]
+			if !ok {
+				meaning = "^" + regexp.QuoteMeta(first[f.Name].Usage) + "$"
+			}
+			if !regexp.MustCompile(meaning).MatchString(f.Usage) {
+				t.Errorf("%s --%s: got %q, want %q: rename the flag, or extend flagMeanings if it means the same", c.CommandPath(), f.Name, f.Usage, meaning)
+			}
+			if f.NoOptDefVal != first[f.Name].NoOptDefVal {
+				t.Errorf("%s --%s: the flag takes a value in one command and none in another", c.CommandPath(), f.Name)
+			}
+		}
+	}
+}
+
+// TestCommandPlaceholders guards against backticks as quotes: pflag shows their content as the
+// name of the flag's value.
+func TestCommandPlaceholders(t *testing.T) {
+	valid := regexp.MustCompile("^[^`]*(`[A-Z][A-Z=:_-]*`[^`]*)?$")
+	root := commandTree()
+	for _, c := range append(listedBelow(root), root) {
+		for _, f := range visibleFlags(c) {
+			if !valid.MatchString(f.Usage) {
+				t.Errorf("%s --%s: got %q, want backticks only around one upper-case placeholder", c.CommandPath(), f.Name, f.Usage)
+			}
+		}
+		if strings.Contains(c.Long+c.UsageString(), "FOLDER") {
+			t.Errorf("%s: got FOLDER, want DIR", c.CommandPath())
+		}
+	}
+}
+
+// TestReleasedFlagTypes checks that each released flag keeps its shorthand and its type, even if
+// the help no longer shows them.
+func TestReleasedFlagTypes(t *testing.T) {
+	archives, err := filepath.Glob("../../test/e2e/released/*.tar.gz")
+	check(t, err)
+	usageOrFlag := regexp.MustCompile(`(?m)^Usage:\n  (salvor(?: [a-z][a-z-]*)*)|^ +(?:-(\w), )?--([\w-]+)(?: ([a-zA-Z]+))?  `)
+	types := map[string]string{"": "bool", "unknown": "string", "strings": "stringSlice"}
+	root, count := commandTree(), 0
+	root.InitDefaultVersionFlag()
+	for _, archive := range archives {
+		pages, err := exec.Command("tar", "-xzOf", archive, "./help").Output()
+		check(t, err)
+		c := root
+		for _, m := range usageOrFlag.FindAllStringSubmatch(string(pages), -1) {
+			path, shorthand, name, kind := m[1], m[2], m[3], m[4]
+			if path != "" {
+				c, _, err = root.Find(strings.Fields(path)[1:])
+				check(t, err)
+				c.InitDefaultHelpFlag()
+				continue
+			}
+			count++
+			f := c.Flag(name)
+			if f == nil || f.Shorthand != shorthand {
+				t.Errorf("%s: %s is gone", c.CommandPath(), strings.TrimSpace(m[0]))
+			} else if placeholder, _ := pflag.UnquoteUsage(f); !slices.Contains([]string{kind, types[kind]}, f.Value.Type()) && placeholder != kind {
+				t.Errorf("%s --%s: got type %s, want %s", c.CommandPath(), name, f.Value.Type(), kind)
+			}
+		}
+	}
+	if count < 200 {
+		t.Errorf("only %d flags were found: the search is broken", count)
+	}
+}
