@@ -36,6 +36,8 @@ type Observation struct {
 
 	// readableLog is the replayed log, if damage made it stop before the listed end.
 	readableLog *pitr.Image
+	// warnings are added to the plan.
+	warnings []i18n.Text
 }
 
 // Observe observes the hosts and diagnoses the result. It does not consult the vault.

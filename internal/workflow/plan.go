@@ -55,10 +55,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 // Plan builds the recovery plan for an observation. source is the candidate that the operator
 // chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
-	c := plan.Choices{Case: caseName, Token: "salvor-" + RandomHex(16), Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary}
-	if source.Kind != "" {
-		c.SourceTime = s.StagedTime
-	}
+	c := w.choices(s, caseName, source)
 	p, err := plan.Build(s.Facts, s.Diagnosis, c)
 	if err != nil || !p.RestoresOldData() {
 		return p, err
@@ -68,6 +65,14 @@ func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, ca
 		return plan.Plan{}, ctx.Err()
 	}
 	return plan.Build(s.Facts, s.Diagnosis, c)
+}
+
+func (w *Workflow) choices(s Observation, caseName string, source cluster.Source) plan.Choices {
+	c := plan.Choices{Case: caseName, Token: "salvor-" + RandomHex(16), Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary, Warnings: s.warnings}
+	if source.Kind != "" {
+		c.SourceTime = s.StagedTime
+	}
+	return c
 }
 
 // RandomHex returns n random bytes in hexadecimal.

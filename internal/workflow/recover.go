@@ -32,14 +32,16 @@ type NoPlanError struct {
 func (e *NoPlanError) Unwrap() error { return e.error }
 
 // Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
-// the plan as a case.
+// the plan as a case. It adds the workers that it discovers to fleet.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
 	var caseDir casefile.Directory
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
-		seen, source, err := stager{w, fleet, name}.stage(ctx, w.Diagnose(ctx, fleet), r)
+		st := stager{w, fleet, name}
+		seen, source, err := st.stage(ctx, w.Diagnose(ctx, fleet), r)
 		if err != nil {
 			return p, err
 		}
+		seen = st.withWorkers(ctx, seen, source)
 		if r.Diagnosed != nil {
 			if err := r.Diagnosed(seen); err != nil {
 				return p, err

@@ -106,7 +106,7 @@ func (st stager) diagnoseWithSnapshot(ctx context.Context, before Observation, s
 		st.fleet.Config.Snapshots = append(slices.Clone(st.fleet.Config.Snapshots), place)
 	}
 	s := st.w.diagnoseAgain(ctx, st.fleet, before)
-	s.Rewind = before.Rewind
+	s.Rewind, s.readableLog = before.Rewind, before.readableLog
 	return withReadableLog(s, before.readableLog)
 }
 

@@ -117,6 +117,8 @@ type Choices struct {
 	Quarantine quarantine.Proposal
 	// NoCanary omits the canary pods after a restore.
 	NoCanary bool
+	// Warnings are added to the plan's own.
+	Warnings []i18n.Text
 }
 
 // DefaultBump is added to the revision of a rebuilt cluster, so that no client has seen a higher one.

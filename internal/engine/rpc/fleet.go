@@ -3,6 +3,8 @@ package rpc
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -34,6 +36,17 @@ func NewFleet(cfg cluster.Config, version string, dial func(cluster.Host) (trans
 		f.byName[h.Name] = r
 	}
 	return f, nil
+}
+
+// With returns a Fleet that also has the given hosts and their nodes. It shares f's connections.
+func (f *Fleet) With(hosts []*Host, nodes []cluster.Node) *Fleet {
+	wider := *f
+	wider.hosts, wider.byName = slices.Concat(f.hosts, hosts), maps.Clone(f.byName)
+	wider.Config.Hosts, wider.Config.Kubernetes.Nodes = slices.Clone(f.Config.Hosts), slices.Concat(f.Config.Kubernetes.Nodes, nodes)
+	for _, h := range hosts {
+		wider.Config.Hosts, wider.byName[h.Name] = append(wider.Config.Hosts, h.Host), h
+	}
+	return &wider
 }
 
 // Host returns the host with the given name.

@@ -36,6 +36,8 @@ func Methods(version string) transport.Methods {
 		methodDone:  method(serveDone),
 
 		methodSurvey:          method(serveSurvey),
+		methodKubelet:         method(serveKubelet),
+		methodStoredNodes:     method(serveStoredNodes),
 		methodCertificates:    method(serveCertificates),
 		methodValidity:        method(serveValidity),
 		methodProbeAPI:        method(serveProbeAPI),

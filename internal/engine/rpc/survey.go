@@ -3,11 +3,16 @@ package rpc
 import (
 	"context"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-const methodSurvey = "survey"
+const (
+	methodSurvey      = "survey"
+	methodKubelet     = "kubelet"
+	methodStoredNodes = "stored-nodes"
+)
 
 // Survey discovers the control plane components on the host. It changes nothing.
 func (h *Host) Survey(ctx context.Context, o discover.Options) (discover.Found, error) {
@@ -16,4 +21,22 @@ func (h *Host) Survey(ctx context.Context, o discover.Options) (discover.Found, 
 
 func serveSurvey(ctx context.Context, o discover.Options, _ func(transport.Progress)) (any, error) {
 	return discover.Host(ctx, o)
+}
+
+// Kubelet asks which node the host is, and which cluster it has joined.
+func (h *Host) Kubelet(ctx context.Context) (discover.Kubelet, error) {
+	return ask[discover.Kubelet](ctx, h, methodKubelet, struct{}{})
+}
+
+func serveKubelet(context.Context, struct{}, func(transport.Progress)) (any, error) {
+	return discover.ReadKubelet("")
+}
+
+// StoredNodes reads the Node objects in a source on the host.
+func (h *Host) StoredNodes(ctx context.Context, cfg cluster.Config, source discover.NodeSource) ([]discover.StoredNode, error) {
+	return callWith[[]discover.StoredNode](ctx, h, cfg, methodStoredNodes, source)
+}
+
+func serveStoredNodes(ctx context.Context, p subjectRequest[discover.NodeSource], _ func(transport.Progress)) (any, error) {
+	return discover.ReadNodes(ctx, p.Config, p.Subject)
 }

@@ -1,0 +1,97 @@
+package discover
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
+)
+
+// NodeSource is where to read Node objects.
+type NodeSource struct {
+	// DB is a db or snapshot file, and Member the member that it belongs to, if any.
+	DB, Member string
+	// Live is set if that member answers requests.
+	Live bool
+}
+
+// StoredNode is a Node object in the cluster's data.
+type StoredNode struct {
+	// Address is the node's internal IP address.
+	Name, Address string
+	// Renewed is when its kubelet last renewed its lease.
+	Renewed time.Time
+}
+
+// ReadNodes returns the nodes in a source on this host, sorted by name.
+func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (nodes []StoredNode, err error) {
+	in := inventory.New()
+	err = source.each(ctx, cfg, func(key, value []byte) error {
+		if bytes.HasPrefix(key, []byte(nodeKeys)) || bytes.HasPrefix(key, []byte(leaseKeys)) {
+			in.Add(string(key), value)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(in.Nodes) == 0 && len(in.Unread) > 0 {
+		return nil, i18n.Errorf("the Node objects are encrypted or damaged")
+	}
+	renewed := map[string]time.Time{}
+	for _, l := range in.Leases {
+		renewed[l.Name] = l.Renewed
+	}
+	for _, n := range in.Nodes {
+		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name]})
+	}
+	slices.SortFunc(nodes, func(a, b StoredNode) int { return strings.Compare(a.Name, b.Name) })
+	return nodes, nil
+}
+
+const nodeKeys, leaseKeys = kube.Root + "minions/", kube.Root + "leases/kube-node-lease/"
+
+// each visits at least the nodes and their leases.
+func (s NodeSource) each(ctx context.Context, cfg cluster.Config, visit func(key, value []byte) error) error {
+	m, isMember := cfg.Member(s.Member)
+	if s.Live {
+		c, err := etcd.Dial(ctx, m.ClientURLs, cfg.ForHost(m.Host).Client)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return cmp.Or(c.Each(ctx, nodeKeys, visit), c.Each(ctx, leaseKeys, visit))
+	}
+	if err := datadir.EachLive(ctx, s.DB, visit); !isMember || !errors.Is(err, datadir.ErrInUse) {
+		return err
+	}
+	// A member that has started without a quorum locks its db, but answers no requests.
+	_, objects, err := datadir.InspectUnlocked(ctx, m.DataDir, m.WALDir)
+	defer objects.Close()
+	if err != nil {
+		return err
+	}
+	return objects.Each(ctx, visit)
+}
+
+// IsConfiguredAs reports whether a control plane node of cfg has the stored node's name and address.
+func (s StoredNode) IsConfiguredAs(cfg cluster.Config, n cluster.Node) bool {
+	h, _ := cfg.Host(n.Host)
+	addresses := []string{peerHost([]string{n.API}), hostOf(h.Address)}
+	for _, m := range cfg.Members {
+		if m.Host == n.Host {
+			addresses = append(addresses, peerHost(m.PeerURLs))
+		}
+	}
+	return s.Name == n.NodeName() && s.Address != "" && slices.Contains(addresses, s.Address)
+}

@@ -1,0 +1,93 @@
+package survey
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+func write(t *testing.T, path, text string) string {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// serve returns an in-process host that answers one method.
+func serve(method string, answer func(context.Context) (any, error)) transport.Transport {
+	return transport.Local{Run: transport.Command{Version: "test", Methods: func(string) transport.Methods {
+		return transport.Methods{method: func(ctx context.Context, _ json.RawMessage, _ func(transport.Progress)) (any, error) {
+			return answer(ctx)
+		}}
+	}}.Run}
+}
+
+func peerURL(n int) string { return fmt.Sprintf("http://cp-%d.invalid:2380", n) }
+
+// wipedNode writes the files of kubeadm's nth node, whose manifest lists the nodes from first to n.
+func wipedNode(t *testing.T, first, n int) string {
+	var members []string
+	for i := first; i <= n; i++ {
+		members = append(members, fmt.Sprintf("cp-%d=%s", i, peerURL(i)))
+	}
+	root := t.TempDir()
+	write(t, root+"/etc/kubernetes/manifests/etcd.yaml", fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: etcd}, spec: {containers: [{command:
+  [etcd, --name=cp-%d, --data-dir=/data, "--initial-advertise-peer-urls=%s", "--initial-cluster=%s"]}]}}`, n, peerURL(n), strings.Join(members, ",")))
+	write(t, root+"/etc/kubernetes/admin.conf", `clusters: [{name: kubernetes, cluster: {server: "https://lb.invalid"}}]`)
+	return root
+}
+
+func TestMembersWithoutDataDirs(t *testing.T) {
+	// The entry for cp-2 leads to a node of another cluster.
+	t.Setenv(sshconfig.Variable, write(t, t.TempDir()+"/config", "Host cp-2\n HostName cp-9.invalid\n"))
+	ours := catalog.Manifest{Cluster: catalog.Cluster{Name: "prod"}}
+	for i := 1; i <= 3; i++ {
+		ours.Members = append(ours.Members, catalog.Member{Name: fmt.Sprint("cp-", i), PeerURLs: []string{peerURL(i)}})
+	}
+	for name, x := range map[string]struct {
+		start, log, down string
+		backups          Backups
+		members          int
+	}{
+		"first node":  {start: "cp-1", members: 1},
+		"second node": {start: "cp-2", members: 2},
+		"last node":   {start: "cp-3", members: 3},
+		"peer down":   {start: "cp-3", down: "cp-2.invalid", members: 3},
+		"log":         {start: "cp-1", log: fmt.Sprintf(`"remote-peer-urls":[%q] "remote-peer-urls":[%q]`, peerURL(3), peerURL(9)), members: 3},
+		"backup":      {start: "cp-1", backups: Backups{{Cluster: catalog.Cluster{Name: "other"}}, ours}, members: 3},
+	} {
+		roots := map[string]string{"cp-1.invalid": wipedNode(t, 1, 1), "cp-2.invalid": wipedNode(t, 1, 2), "cp-3.invalid": wipedNode(t, 1, 3),
+			"cp-9.invalid": wipedNode(t, 9, 9), "cp-2": wipedNode(t, 9, 9)}
+		write(t, roots["cp-1.invalid"]+"/var/log/pods/kube-system_etcd-cp-1_0/etcd/0.log", x.log)
+		noProcesses := filepath.Dir(write(t, t.TempDir()+"/stat", "btime 1\n"))
+		w := &workflow.Workflow{Version: "test", Transport: func(h cluster.Host) (transport.Transport, error) {
+			if roots[h.Address] == "" || h.Address == x.down {
+				return nil, errors.New("down")
+			}
+			return serve("survey", func(ctx context.Context) (any, error) {
+				return discover.Host(ctx, discover.Options{Root: roots[h.Address], Proc: noProcesses, Survey: true})
+			}), nil
+		}}
+		found, err := Cluster(t.Context(), w, Request{Hosts: []cluster.Host{{Via: cluster.ViaSSH, Address: x.start + ".invalid", StateDir: t.TempDir()}}, Backups: x.backups})
+		if _, foreign := found.Config.Member("cp-9"); err != nil || foreign || len(found.Members) != x.members || found.LikelyLacksMembers() != (x.members < 3) {
+			t.Errorf("%s: got %+v, %v, incomplete: %v; want %d members", name, found.Members, err, found.LikelyLacksMembers(), x.members)
+		}
+		warned := strings.Contains(fmt.Sprint(found.Warnings), "pass each with --host")
+		if fromBackup := x.backups != nil; warned == fromBackup || (found.Config.Cluster == "prod") != fromBackup {
+			t.Errorf("%s: got the name %q and warnings %q, want either the backup's name or advice on --host", name, found.Config.Cluster, found.Warnings)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+// Package workers connects to the workers that the cluster's data names and salvor.yaml does not.
+// Data can be a copy of another cluster's, so a node is dialed only if the data shows that it reported
+// to this control plane, and used only if its own files agree.
+package workers
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/workflow/login"
+)
+
+const (
+	// LoginTimeout is the time that a login to one worker should get.
+	LoginTimeout = 5 * time.Second
+	// parallel is the number of workers that are dialed at once. By default, sshd on a jump host starts
+	// to drop connections when more than 10 are logging in (MaxStartups).
+	parallel = 10
+	// maxLeaseLag is how far a worker's lease may be behind the control plane's. Kubelets renew theirs
+	// every 10 seconds. In a restored copy, the leases of the original's workers stop at the backup.
+	maxLeaseLag = time.Minute
+)
+
+// Search finds the workers of one cluster.
+type Search struct {
+	Fleet  *rpc.Fleet
+	Facts  cluster.Facts
+	Dialer *login.Dialer
+	// Case is the case for which the workers are locked. If it is empty, they are not.
+	Case string
+}
+
+// Found is the result of a search. The caller closes the hosts.
+type Found struct {
+	Hosts []*rpc.Host
+	Nodes []cluster.Node
+	// Skipped names the workers that cannot be used, and Why is the reason for the first.
+	Skipped []string
+	Why     error
+}
+
+// Connect connects to the nodes that the fleet lacks, until ctx is done. It finds nothing unless a
+// reachable control plane node is among the nodes, with its name and address.
+func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found Found) {
+	anchor, renewed := s.anchor(nodes)
+	nodes = slices.DeleteFunc(slices.Clone(nodes), s.isListed)
+	if anchor == nil || len(nodes) == 0 {
+		return found
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	c := &connector{Search: s, model: anchor.Host, renewed: renewed, slots: make(chan struct{}, parallel), giveUp: cancel}
+	var err error
+	if c.controlPlane, err = anchor.Kubelet(ctx); err != nil {
+		cancel(err)
+	}
+	for i, w := range wait.Parallel(nodes, func(n discover.StoredNode) worker { return c.connect(ctx, n) }) {
+		if w.err != nil {
+			found.Skipped, found.Why = append(found.Skipped, nodes[i].Name), cmp.Or(found.Why, w.err)
+		} else {
+			found.Hosts, found.Nodes = append(found.Hosts, w.host), append(found.Nodes, w.node)
+		}
+	}
+	return found
+}
+
+// anchor returns a reachable control plane host that is in the data, preferably one with SSH settings,
+// and the newest lease renewal of all that are in the data.
+func (s Search) anchor(nodes []discover.StoredNode) (host *rpc.Host, renewed time.Time) {
+	cfg := s.Fleet.Config
+	for _, n := range cfg.APIServers() {
+		i := slices.IndexFunc(nodes, func(x discover.StoredNode) bool { return x.IsConfiguredAs(cfg, n) && !x.Renewed.IsZero() })
+		if i < 0 {
+			continue
+		}
+		if nodes[i].Renewed.After(renewed) {
+			renewed = nodes[i].Renewed
+		}
+		if seen, _ := s.Facts.Host(n.Host); seen.Reached.OK && (host == nil || !host.IsRemote()) {
+			host, _ = s.Fleet.Host(n.Host)
+		}
+	}
+	return host, renewed
+}
+
+func (s Search) isListed(n discover.StoredNode) bool {
+	_, isHost := s.Fleet.Config.Host(n.Name)
+	return isHost || slices.ContainsFunc(s.Fleet.Config.Kubernetes.Nodes, func(o cluster.Node) bool { return o.NodeName() == n.Name })
+}
+
+// Drop closes all hosts, and counts them as skipped.
+func (f *Found) Drop(why error) {
+	for _, h := range f.Hosts {
+		_ = h.Close()
+		f.Skipped, f.Why = append(f.Skipped, h.Name), cmp.Or(f.Why, why)
+	}
+	f.Hosts, f.Nodes = nil, nil
+}
+
+// Warnings returns one warning for all skipped workers, or none.
+func (f *Found) Warnings() []i18n.Text {
+	const shown = 5
+	if len(f.Skipped) == 0 {
+		return nil
+	}
+	names := strings.Join(f.Skipped[:min(len(f.Skipped), shown)], ", ")
+	if len(f.Skipped) > shown {
+		names += ", …"
+	}
+	return []i18n.Text{i18n.Textf("The plan leaves out %s (%s), whose running pods are not counted. After the recovery, run `systemctl restart kubelet` on each that belongs to this cluster. %s: %s",
+		i18n.Plural(len(f.Skipped), "%d worker", "%d workers"), names, f.Skipped[0], f.Why)}
+}
