@@ -1,6 +1,8 @@
 package flags
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,43 +13,49 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// Observe controls how a command observes the cluster: the timeout, the hosts that are lost
-// for good, changed addresses, and the vault to search for backups.
+// Observe controls how a command observes the cluster: how to find it, the timeout, the hosts that
+// are lost for good, changed addresses, and the vault to search for backups.
 type Observe struct {
 	timeout        time.Duration
 	goneHosts      []string
 	addressChanges []string
 	Hash           bool
 	vault          Vault
+	hosts          Hosts
+	// discovered is set by Load if no salvor.yaml describes the cluster.
+	discovered *discover.Found
 }
 
 // AddFlags adds the flags to c.
 func (s *Observe) AddFlags(c *cobra.Command) {
+	s.hosts.AddFlags(c)
+	c.Flags().StringVar(&s.hosts.Name, "name", "", "cluster name, if there is no salvor.yaml (default: from the backups or the hosts)")
 	c.Flags().DurationVar(&s.timeout, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
 	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
 	c.Flags().StringSliceVar(&s.goneHosts, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
-	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as `OLD=NEW`; recover and restore update the hosts, the cluster and salvor.yaml")
+	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as OLD=NEW; recover and restore update the hosts, the cluster and salvor.yaml")
 	c.Flags().StringArrayVar(&s.vault.Targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
 	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
 }
 
-// Load reads the configuration and applies the flags to it.
-func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
-	cfg, err := sess.LoadConfig()
-	if err != nil {
-		return cfg, err
-	}
+// Load reads or discovers the configuration, and applies the flags to it.
+func (s *Observe) Load(ctx context.Context, sess *session.Session, purpose Purpose) (cluster.Config, error) {
 	if s.timeout <= 0 {
-		return cfg, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.timeout)
+		return cluster.Config{}, exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", s.timeout)
 	}
 	sess.RepeatFlags = s.flagsToRepeat()
 	sess.Timeout = s.timeout
 	if s.Hash {
 		sess.Hashes = observe.HashAll
+	}
+	cfg, err := s.findConfig(ctx, sess, purpose)
+	if err != nil {
+		return cfg, err
 	}
 	if cfg, err = readdressed(cfg, s.addressChanges); err != nil {
 		return cfg, err
@@ -55,6 +63,11 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 	if cfg, err = s.applyVaultFlags(cfg); err != nil {
 		return cfg, err
 	}
+	if s.discovered != nil {
+		s.discovered.Config = cfg
+		sess.UseDiscovered(cfg)
+	}
+	cfg.Hosts = slices.Clone(cfg.Hosts) // --gone is not saved
 	for _, name := range s.goneHosts {
 		if _, ok := cfg.Host(name); !ok {
 			var known []string
@@ -71,7 +84,11 @@ func (s Observe) Load(sess *session.Session) (cluster.Config, error) {
 }
 
 // flagsToRepeat returns the flags that the next command needs in order to see what this one sees.
-func (s Observe) flagsToRepeat() (args []string) {
+func (s Observe) flagsToRepeat() []string {
+	args := s.hosts.Args()
+	if s.hosts.Name != "" {
+		args = append(args, "--name", cmdline.QuoteShell(s.hosts.Name))
+	}
 	for _, name := range s.goneHosts {
 		args = append(args, "--gone", cmdline.QuoteShell(name))
 	}

@@ -3,6 +3,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -34,6 +35,7 @@ type diagnoseOptions struct {
 	failOn      string
 	metricsFile string
 	from        string
+	save        bool
 }
 
 // DiagnoseCommand returns `salvor diagnose`.
@@ -55,35 +57,45 @@ Run "salvor explain CODE" for details on a finding.`,
 	f.DurationVar(&opts.every, "every", 5*time.Second, "interval between diagnoses with --watch")
 	f.StringVar(&opts.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
 	f.StringVar(&opts.metricsFile, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
-	f.StringVar(&opts.from, "from", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
+	f.StringVar(&opts.from, "case", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
+	flags.AddOldName(c, "from", "case")
+	f.BoolVar(&opts.save, "save", false, "save the discovered cluster as ./salvor.yaml")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := opts.validate(sess); err != nil {
 			return err
 		}
-		if opts.from != "" {
-			s, err := cases.LoadObservation(sess.Workflow(), opts.from)
-			if err != nil {
-				return err
-			}
-			return showDiagnosis(sess, s, opts)
+		if opts.from == "" {
+			return diagnoseHosts(c.Context(), sess, opts)
 		}
-		cfg, err := opts.observe.Load(sess)
+		s, err := cases.LoadObservation(sess.Workflow(), opts.from)
 		if err != nil {
 			return err
 		}
-		fleet, err := sess.Workflow().Fleet(cfg)
-		if err != nil {
-			return err
-		}
-		defer fleet.Close()
-		if !opts.watch {
-			return showDiagnosis(sess, sess.Workflow().Diagnose(c.Context(), fleet), opts)
-		}
-		return watchDiagnosis(c.Context(), sess, opts, func() workflow.Observation {
-			return sess.Workflow().ObserveWithIdentity(c.Context(), fleet)
-		})
+		return showDiagnosis(sess, s, opts)
 	}
 	return c
+}
+
+// diagnoseHosts observes the cluster and prints its diagnosis.
+func diagnoseHosts(ctx context.Context, sess *session.Session, opts diagnoseOptions) error {
+	cfg, err := opts.observe.Load(ctx, sess, flags.ForDiagnosis)
+	if err != nil {
+		return err
+	}
+	fleet, err := sess.Workflow().Fleet(cfg)
+	if err != nil {
+		return err
+	}
+	defer fleet.Close()
+	if opts.watch {
+		return watchDiagnosis(ctx, sess, opts, func() workflow.Observation { return sess.Workflow().ObserveWithIdentity(ctx, fleet) })
+	}
+	err = showDiagnosis(sess, sess.Workflow().Diagnose(ctx, fleet), opts)
+	if opts.save {
+		return cmp.Or(opts.observe.Save(ctx, sess), err)
+	}
+	opts.observe.OfferSave(ctx, sess, true, "")
+	return err
 }
 
 func (opts diagnoseOptions) validate(sess *session.Session) error {
@@ -91,9 +103,15 @@ func (opts diagnoseOptions) validate(sess *session.Session) error {
 	case opts.failOn != string(rules.Warning) && opts.failOn != string(rules.Critical):
 		return exit.Usagef("invalid --fail-on %s: use warning or critical", opts.failOn)
 	case opts.observe.Hash && (opts.watch || opts.from != ""):
-		return exit.Usagef("--hash stalls writes and cannot be combined with --watch or --from")
+		return exit.Usagef("--hash stalls writes and cannot be combined with --watch or --case")
 	case opts.watch && opts.from != "":
-		return exit.Usagef("--watch and --from cannot be combined")
+		return exit.Usagef("--watch and --case cannot be combined")
+	case opts.from != "" && opts.observe.Discovers():
+		return exit.Usagef("--case reads saved observations and cannot be combined with --host, --name or SSH flags")
+	case opts.save && (opts.watch || opts.from != ""):
+		return exit.Usagef("--save cannot be combined with --watch or --case")
+	case opts.save && sess.ConfigFile() != "":
+		return exit.Usagef("--save: %s is already the configuration; use `salvor init --to FILE` to write another", sess.ConfigFile())
 	case opts.watch && sess.UI.Format != "text":
 		return exit.Usagef("--watch supports only text output")
 	case opts.every < time.Second:

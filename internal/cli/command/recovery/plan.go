@@ -29,7 +29,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.`,
 		if err != nil {
 			return err
 		}
-		cfg, err := observe.Load(sess)
+		cfg, err := observe.Load(c.Context(), sess, flags.ForRepair)
 		if err != nil {
 			return err
 		}
@@ -45,6 +45,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.`,
 			return explainNoPlan(sess, err, source)
 		}
 		p := r.Plan
+		defer observe.OfferSave(c.Context(), sess, true, observe.KeepWithCase(sess, p.Case))
 		if sess.UI.IsJSON() {
 			return sess.UI.JSON("Plan", p)
 		}

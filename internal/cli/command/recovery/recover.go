@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -61,9 +62,9 @@ until you resume them. See "salvor quarantine --help".`,
 	return c
 }
 
-// recoverCluster runs a recovery on the hosts of salvor.yaml.
+// recoverCluster runs a recovery on the cluster that the flags select.
 func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, approval caserun.Approval, r workflow.Recovery) error {
-	cfg, err := observe.Load(sess)
+	cfg, err := observe.Load(ctx, sess, flags.ForRepair)
 	if err != nil {
 		return err
 	}
@@ -71,9 +72,15 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 	if err != nil {
 		return err
 	}
-	defer fleet.Close()
-	r.Prepare = func(context.Context) error { return sess.SaveMoves(cfg.Moves) }
+	var kept string
+	r.Name = workflow.NewCase(fleet)
+	r.Prepare = func(context.Context) error {
+		kept = observe.KeepWithCase(sess, r.Name)
+		return sess.SaveMoves(cfg.Moves)
+	}
 	err = RecoverWith(ctx, sess, fleet, approval, r)
+	_ = fleet.Close() // the hosts must not stay locked during a prompt
+	observe.OfferSave(ctx, sess, exit.Code(err) == exit.OK && !approval.Preapproved(), kept)
 	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
 		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
 	}
