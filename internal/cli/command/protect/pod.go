@@ -1,0 +1,56 @@
+package protect
+
+import (
+	"context"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
+)
+
+// PodCommand returns the hidden command that the Helm chart runs: as the agent's init container, and with
+// --check as its hook. Secrets come from the environment.
+func PodCommand(sess *session.Session) *cobra.Command {
+	var pod protect.Pod
+	var check bool
+	c := &cobra.Command{
+		Use: "protect-pod", Hidden: true, Args: cobra.NoArgs,
+		Short: "Configure an agent in a pod of the Helm chart",
+		RunE:  func(c *cobra.Command, _ []string) error { return runPod(c.Context(), sess, pod, check) },
+	}
+	f := c.Flags()
+	f.StringVar(&pod.Cluster, "name", "", "name of the cluster in its backups")
+	f.StringArrayVar(&pod.Targets, "target", nil, "s3:// URL at which to store backups; may be repeated")
+	f.StringArrayVar(&pod.Recipients, "recipient", nil, "public key of the recovery key")
+	f.StringArrayVar(&pod.Trusted, "trusted", nil, "verification key of earlier backups; may be repeated")
+	f.StringVar(&pod.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
+	f.StringVar((*string)(&pod.WebhookFormat), "webhook-format", "", "alertmanager, slack, dingtalk, feishu or wecom (default: chosen from the URL, or Salvor's JSON)")
+	f.BoolVar(&check, "check", false, "also check the running agents")
+	return c
+}
+
+func runPod(ctx context.Context, sess *session.Session, pod protect.Pod, check bool) error {
+	pod.Seed, pod.CA, pod.Webhook = os.Getenv("SALVOR_SEED"), os.Getenv("SALVOR_S3_CA"), strings.TrimSpace(os.Getenv("SALVOR_WEBHOOK"))
+	if os.Getpid() != 1 { // on a node, it would overwrite the keys of an installed agent
+		return exit.Usagef("this command runs only in a pod of the Helm chart: use `salvor protect` instead")
+	}
+	if err := (&options{Request: pod.Request}).validate(); err != nil {
+		return exit.UsageError(err)
+	}
+	cfg, err := pod.Configure(ctx)
+	if err != nil {
+		return err
+	}
+	if check {
+		sess.UseAgents(cfg)
+		return protect.CheckPods(ctx, sess.Workflow(), cfg)
+	}
+	if err := protect.PreparePodTargets(ctx, cfg); err != nil { // the agent must start, to send the alert and use the other targets
+		sess.UI.Progressf("warning: %s", err)
+	}
+	return sess.UI.Printf("Verification keys: %s\n", strings.Join(cfg.Vault.Trusted, " "))
+}
