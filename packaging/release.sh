@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # release.sh VERSION ARCH… writes the files of a release into dist/: an archive, a deb and an rpm
-# for each architecture, one container image for all of them, and SHA256SUMS.
+# for each architecture, one container image for all of them, the Helm chart, and SHA256SUMS.
 # `make release` calls it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -74,6 +74,16 @@ image() {
   pack -C "$work/oci" --mode=u=rwX,go=rX oci-layout index.json blobs >"dist/salvor_$version.oci.tar"
 }
 
+# A packaged chart is a tar archive of its directory. Its version must be a semantic version.
+chart() {
+  local semantic=0.0.0-g${version//[^0-9A-Za-z]/-}
+  if [[ $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then semantic=${version#v}; fi
+  mkdir "$work/chart"
+  cp -r packaging/chart "$work/chart/salvor"
+  sed -i "/^#/d; s/^version:.*/version: $semantic/; s/^appVersion:.*/appVersion: \"$version\"/" "$work/chart/salvor/Chart.yaml"
+  pack -C "$work/chart" --mode=u=rwX,go=rX salvor | gzip -n >"dist/salvor_${version}_chart.tgz"
+}
+
 rm -rf dist
 mkdir dist
 go build -C tools/nfpm -o "$work/nfpm" github.com/goreleaser/nfpm/v2/cmd/nfpm
@@ -83,5 +93,6 @@ for arch; do
   packages "$arch"
 done
 image "$@"
+chart
 cd dist
 sha256sum salvor_* | tee SHA256SUMS

@@ -48,6 +48,13 @@ installed() {
   demo "$1" "$2" /usr/bin/salvor
 }
 
+chart=$(echo salvor_*_chart.tgz)
+tar -C "$work" -xzf "$chart"
+diff -r --exclude=Chart.yaml "$packaging/chart" "$work/salvor"
+version=${chart#salvor_} && version=${version%_chart.tgz}
+grep -qxF "appVersion: \"$version\"" "$work/salvor/Chart.yaml" || { echo "$chart is not marked as version $version" && exit 1; }
+echo "ok $chart"
+
 for file in salvor_*; do
   root=$work/$file
   case $file in

@@ -1,0 +1,56 @@
+# Required: Salvor's image, of the same version as this chart.
+image: ""
+# Required: where to store backups, as s3://BUCKET/PREFIX[?endpoint=URL&region=NAME&pathStyle=true].
+# With instanceRole=true, a target needs no access key.
+targets: []
+# Required: the age or SSH public key of your recovery key. The private key stays with you.
+recipient: ""
+
+s3:
+  accessKeyID: ""
+  secretAccessKey: ""
+  # Or a Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # The PEM certificate of the servers' CA, if the nodes do not trust it.
+  ca: ""
+
+webhook:
+  # Where to send alerts.
+  url: ""
+  # Or a Secret with the key "url".
+  existingSecret: ""
+  # alertmanager, slack, dingtalk, feishu or wecom. By default it is chosen from the URL.
+  format: ""
+
+keys:
+  # A Secret whose key "seed" has at least 32 random characters. By default the chart creates one.
+  # Set this if the chart is rendered without access to the cluster, as by `helm template`.
+  existingSecret: ""
+  # The verification keys of backups that were taken with another seed, or by `salvor protect`.
+  trusted: []
+
+# The cluster's name in backups and alerts.
+clusterName: kubernetes
+# When to take backups, as a cron expression in UTC. The default is hourly.
+schedule: ""
+# Where you keep the private key, for the recovery sheet.
+keyPlace: ""
+
+# Further directories of the nodes to mount read-only, such as /etc/haproxy and /etc/keepalived.
+# If etcd's data dir is not in /var/lib, add its parent: a recovery renames the data dir itself.
+extraHostPaths: []
+
+check:
+  # Run the check of `helm test` after each install and upgrade too.
+  automatic: true
+  # The check must run on a control plane node, but not on one that is down.
+  tolerations:
+    - {key: node-role.kubernetes.io/control-plane, operator: Exists}
+    - {key: node-role.kubernetes.io/master, operator: Exists}
+
+# As in a pod.
+env: []
+imagePullSecrets: []
+resources:
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {memory: 1Gi}
