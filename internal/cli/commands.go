@@ -11,11 +11,13 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/command/drill"
 	"github.com/salvor-project/salvor/internal/cli/command/objects"
 	"github.com/salvor-project/salvor/internal/cli/command/power"
+	"github.com/salvor-project/salvor/internal/cli/command/protect"
 	"github.com/salvor-project/salvor/internal/cli/command/recovery"
 	"github.com/salvor-project/salvor/internal/cli/command/services"
 	"github.com/salvor-project/salvor/internal/cli/command/setup"
 	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
 	"github.com/salvor-project/salvor/internal/cli/command/standby"
+	"github.com/salvor-project/salvor/internal/cli/command/status"
 	"github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -51,7 +53,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 		return parent
 	}
 	group("start", "Getting started:",
-		demo.Command(sess))
+		demo.Command(sess), protect.Command(sess), status.Command(sess))
 	group("disaster", "During an outage:",
 		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess),
 		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), objects.UndeleteCommand(sess),
@@ -73,7 +75,8 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 	root.SetHelpCommandGroupID("admin")
 
 	// These are hidden. Only Salvor itself and its build run them.
-	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(), drill.InsideCommand(sess), help.ManCommand())
+	root.AddCommand(services.HostCommand(sess), services.CanaryPodCommand(), demo.MemberCommand(), drill.InsideCommand(sess), help.ManCommand(),
+		protect.CheckCommand(sess), protect.PodCommand(sess))
 }
 
 // constructor builds a command. A cobra command has one parent, so each path needs its own.

@@ -85,6 +85,7 @@ func (o *Vault) WithVault(ctx context.Context, sess *session.Session, options ba
 	if err != nil {
 		return err
 	}
+	sess.PreferAgents(cfg)
 	v, err := backup.OpenVault(cfg, options)
 	if err != nil {
 		return err

@@ -174,7 +174,7 @@ func awaitHealthy(ctx context.Context, cfg cluster.Config) error {
 		return err
 	})
 	if err != nil {
-		return i18n.Errorf("the agent is not healthy (see `journalctl -u salvor-agent`): %w", err)
+		return i18n.Errorf("the agent is not healthy (see the log of salvor-agent): %w", err)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 )
 
@@ -154,6 +155,9 @@ func (s *Setup) gatherRecoveryKey(given string, hasRecipient bool) error {
 	}
 	if err != nil {
 		return err
+	}
+	if _, err := crypt.ParseIdentities(key); err != nil {
+		return i18n.Errorf("%s: %w", v.Identity, err)
 	}
 	recipient, err := backup.Recipient(key)
 	if err == nil {

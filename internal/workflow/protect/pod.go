@@ -20,8 +20,6 @@ type Pod struct {
 	Cluster string
 	// Seed is the secret from which all agents derive the same keys.
 	Seed string
-	// Trusted are the verification keys of earlier setups.
-	Trusted []string
 	// CA holds the PEM certificates that verify the S3 servers, if the node's do not.
 	CA string
 }
@@ -71,7 +69,7 @@ func (p Pod) files(cfg cluster.Config) ([]bundle.File, error) {
 
 // setVault sets the targets without contacting them, so that a pod also starts while one is down.
 func (p Pod) setVault(s *Setup) error {
-	v := &cluster.Vault{Trusted: slices.Clone(p.Trusted)}
+	v := &cluster.Vault{}
 	for _, text := range p.Targets {
 		t, err := ParseTarget(text)
 		if err != nil {

@@ -103,7 +103,7 @@ func (s *Setup) setWebhook(address string) error {
 			return nil
 		}
 	}
-	b.WebhookFile, b.WebhookFormat = s.addKey(webhookFile, []byte(address+"\n")), format
+	b.WebhookFile, b.WebhookFormat = s.addKey(webhookFile, []byte(address+"\n")), cmp.Or(format, b.WebhookFormat)
 	return nil
 }
 

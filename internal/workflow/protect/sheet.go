@@ -68,7 +68,7 @@ first set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY):
 		strings.Join(locations, "\n  "), cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
 }
 
-// portableTarget returns a --target argument that refers to no file on this machine. It prefers a
+// portableTarget returns a --target argument without this machine's credentials. It prefers a
 // target that outlives the nodes.
 func portableTarget(cfg cluster.Config) string {
 	targets := clone(cfg).Vault.Targets

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/peer"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
@@ -16,7 +17,7 @@ import (
 // and targets respond, and then queries only those, so that one that is down cannot hide the others.
 // What cannot be read is reported as unknown, not as an error.
 func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Report, error) {
-	fleet, err := w.Fleet(inScope(cfg))
+	fleet, err := w.Fleet(peer.Covered(cfg))
 	if err != nil {
 		return Report{}, err
 	}
@@ -34,19 +35,6 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Repo
 	wg.Wait()
 	r.conclude()
 	return r, ctx.Err()
-}
-
-// inScope removes the hosts without an agent from an agent's configuration, which cannot reach them.
-func inScope(cfg cluster.Config) cluster.Config {
-	if cfg.Backup == nil || cfg.Backup.PeerKey == "" {
-		return cfg
-	}
-	agents := cfg.Only(func(name string) bool {
-		h, _ := cfg.Host(name)
-		return h.Agent != ""
-	})
-	agents.Vault, agents.Identity = cfg.Vault, cfg.Identity
-	return agents
 }
 
 // diagnoseBriefly diagnoses without hashes, which stall writes, and leaves at least a quarter of the

@@ -91,12 +91,3 @@ func TestStatusAbandonsHungRead(t *testing.T) {
 		want(t, checkQuarantine(within(ctx, func() ([]string, error) { return <-hung, nil })).Check, Unknown, "timed out")
 	})
 }
-
-func TestStatusScope(t *testing.T) {
-	for key, hosts := range map[string]int{"": 2, "peer.key": 1} {
-		got := inScope(cluster.Config{Hosts: []cluster.Host{{Name: "cp", Agent: "cp:1"}, {Name: "worker"}}, Vault: &cluster.Vault{}, Backup: &cluster.Backup{PeerKey: key}})
-		if len(got.Hosts) != hosts || got.Hosts[0].Name != "cp" || got.Vault == nil {
-			t.Errorf("peer key %q: got hosts %v and vault %v, want %d hosts and the vault", key, got.Hosts, got.Vault, hosts)
-		}
-	}
-}

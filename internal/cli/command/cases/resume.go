@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
@@ -63,7 +64,10 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 			return err
 		}
 		r, err := w.Finish(c.Context(), fleet, workflow.Result{Plan: p, CaseDir: directory}, "", sess.UI.ShowProgress)
-		return errors.Join(caserun.ShowResult(sess.UI, r), err)
+		if err = errors.Join(caserun.ShowResult(sess.UI, r), err); err == nil && p.Task == plan.TaskProtect && p.Undoes == "" {
+			return sess.UI.Printf("Next, to test your recovery key: salvor protect\n")
+		}
+		return err
 	}
 	return c
 }

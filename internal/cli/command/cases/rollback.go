@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
+	"github.com/salvor-project/salvor/internal/cli/command/protect"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -39,7 +40,7 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 		if err := followUpCase(c.Context(), sess, args[0], approval, cases.PlanRollback); err != nil {
 			return err
 		}
-		return revertMoves(sess, args[0])
+		return revertConfig(c.Context(), sess, args[0])
 	}
 	return c
 }
@@ -83,11 +84,11 @@ func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, d
 	return cmp.Or(caserun.ShowLeftInPlace(sess.UI, r.CaseDir), sess.UI.Printf("Done. The journal is in %s\n", r.CaseDir.Dir))
 }
 
-// revertMoves restores the old addresses in salvor.yaml after the rollback of a case.
-func revertMoves(sess *session.Session, caseName string) error {
+// revertConfig restores the old addresses or agent settings in salvor.yaml after the rollback of a case.
+func revertConfig(ctx context.Context, sess *session.Session, caseName string) error {
 	_, p, err := cases.OpenPlan(sess.Workflow(), caseName)
 	if err != nil {
 		return err
 	}
-	return sess.SaveCaseMoves(p, p.Config.Moves.Reverse())
+	return cmp.Or(sess.SaveCaseMoves(p, p.Config.Moves.Reverse()), protect.AfterRollback(ctx, sess, p))
 }

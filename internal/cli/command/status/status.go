@@ -51,6 +51,7 @@ func run(ctx context.Context, sess *session.Session) error {
 	if err != nil {
 		return err
 	}
+	sess.PreferAgents(cfg)
 	r, err := status.Gather(ctx, sess.Workflow(), cfg)
 	if err != nil {
 		return err

@@ -66,6 +66,7 @@ from vault.trusted are listed, along with the line to add.`,
 		if err != nil {
 			return err
 		}
+		sess.PreferAgents(cfg)
 		return runInit(c.Context(), sess.UI, cfg, opts)
 	}
 	return c
@@ -98,7 +99,7 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, opts initO
 		keyFile = i18n.Textf("%s, newly created", keyFile)
 	}
 	ui.Printf("signing key   %s\nverify with   %s (for vault.trusted, on every host)\n", keyFile, public)
-	v, err := backup.Open(cfg.Vault, backup.Options{Write: true})
+	v, err := backup.OpenVault(cfg, backup.Options{Write: true})
 	if err != nil {
 		return err
 	}

@@ -103,6 +103,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 		return err
 	}
 	sess.UI.Printf("backup  %s of cluster %s, taken %s (%s ago)\n", chosen.ID, console.NameOrNone(chosen.Cluster.Name), chosen.Created.Format(time.RFC3339), i18n.Ago(chosen.Age))
+	sess.UseSSH() // agents change nothing
 	fleet, err := sess.Workflow().Fleet(cfg)
 	if err != nil {
 		return err

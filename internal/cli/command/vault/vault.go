@@ -23,7 +23,8 @@ pass the targets with --target and the private key with --identity.
 
 A target is one of:
   DIRECTORY
-  s3://BUCKET[/PREFIX]?endpoint=URL   with keys from the environment
+  host://HOST/PATH                    a directory on a host of the cluster
+  s3://BUCKET[/PREFIX][?endpoint=URL] with keys from the environment
                                       (AWS_ACCESS_KEY_ID) or from credentials=FILE
   sftp://USER@HOST/PATH?identity=FILE&knownHosts=FILE`,
 		Args: cobra.NoArgs,
