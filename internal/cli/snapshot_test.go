@@ -128,7 +128,7 @@ func TestSnapshotReaders(t *testing.T) {
 		want []string
 	}{
 		{"inspect snap.db", 0, []string{"revision           12, compacted at 4", "cluster 3.6.0, storage 3.6.0", "etcd 3.6, or", "none found"}},
-		{"inspect etcd --content", 0, []string{"member ID          2e1259d415f2a040", "up to 1 revisions beyond the db", "/registry/configmaps/default/"}},
+		{"inspect etcd --content", 0, []string{"member ID          2e1259d415f2a040", "up to 1 revision beyond the db", "/registry/configmaps/default/"}},
 		{"inspect cut.db", 3, []string{"db-truncated"}},
 		{"inspect readme.txt", 3, []string{"it is a text file"}},
 		{"inspect absent", 1, nil},
@@ -155,7 +155,7 @@ func TestSnapshotReaders(t *testing.T) {
 		{"get snap.db after --raw", 0, []string{"compaction"}},
 		{"get snap.db configmaps/default/c2", 0, []string{"kind             ConfigMap v1", `"name":"c2"`}},
 		{"diff snap.db bare.db", 0, []string{"9 unchanged"}},
-		{"diff snap.db etcd", 3, []string{"+ last", "1 keys created"}},
+		{"diff snap.db etcd", 3, []string{"+ last", "1 key created"}},
 		{"diff snap.db flipped.db", 3, []string{"~ after"}},
 		{"diff snap.db etcd --summary", 3, []string{"(other)"}},
 	} {

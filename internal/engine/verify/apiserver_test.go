@@ -46,5 +46,5 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "matches app=shop")
 	cfg.Kubernetes.Nodes = cfg.Kubernetes.Nodes[:1]
 	v.Fleet = fleetOf(t, cfg)
-	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API servers")
+	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API server")
 }

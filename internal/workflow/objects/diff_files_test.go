@@ -204,7 +204,7 @@ func TestDiffWriters(t *testing.T) {
 	}
 	for _, want := range []string{
 		"  + default/new ", "  - default/gone ", "  ~ default/edited ", "revision 3 -> 10, created 2026-02-03T04:05:06Z",
-		"From A to B: 1 keys created, 1 deleted, 5 changed, 2 unchanged (1 of them",
+		"From A to B: 1 key created, 1 deleted, 5 changed, 2 unchanged (1 of them",
 		"recreated", "encrypted (aescbc)", "unreadable",
 	} {
 		if !strings.Contains(text.String(), want) {
