@@ -108,6 +108,30 @@ func (w generator) roleBinding(i, step int) runtime.Object {
 	}
 }
 
+// apiService returns the Service through which pods reach the API servers.
+func (w generator) apiService(i, step int) runtime.Object {
+	return &corev1.Service{
+		ObjectMeta: w.objectMeta("api-service", "default", "kubernetes", i, step, "kube-apiserver", `{}`),
+		Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeClusterIP, ClusterIP: "10.96.0.1", Ports: []corev1.ServicePort{{Name: "https", Port: 443}}},
+	}
+}
+
+func (w generator) adminRole(i, step int) runtime.Object {
+	all := []string{"*"}
+	return &rbacv1.ClusterRole{
+		ObjectMeta: w.objectMeta("admin-role", "", "cluster-admin", i, step, "kube-apiserver", `{}`),
+		Rules:      []rbacv1.PolicyRule{{APIGroups: all, Resources: all, Verbs: all}},
+	}
+}
+
+func (w generator) adminBinding(i, step int) runtime.Object {
+	return &rbacv1.ClusterRoleBinding{
+		ObjectMeta: w.objectMeta("admin-binding", "", "cluster-admin", i, step, "kube-apiserver", `{}`),
+		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: "Group", Name: "system:masters"}},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
+	}
+}
+
 // masterLeases returns the API servers' endpoint records. They are attached to a lease and have no
 // name (see kube.MasterLeaseKey).
 func (w generator) masterLeases() []storedObject {

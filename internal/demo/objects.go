@@ -92,6 +92,9 @@ func population(codec *kube.Codec, n int) ([]storedObject, error) {
 	// The first argument is the number of objects, and the second their churn.
 	err := errors.Join(
 		add(len(w.namespaces), 0, noLease, generator.namespace),
+		add(1, 0, noLease, generator.apiService),
+		add(1, 0, noLease, generator.adminRole),
+		add(1, 0, noLease, generator.adminBinding),
 		add(w.nodes, 2, noLease, generator.node),
 		add(w.nodes, 60, noLease, generator.nodeLease),
 		add(len(electionNames()), 120, noLease, generator.electionLease))

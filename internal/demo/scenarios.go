@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -95,7 +96,7 @@ func (a *Aftermath) destroy(c *Cluster, names ...string) error {
 		}
 		a.Gone = append(a.Gone, name)
 	}
-	a.note("killed %v and deleted their data dirs", names)
+	a.note("killed etcd and deleted its data dir on %s", strings.Join(names, ", "))
 	return nil
 }
 

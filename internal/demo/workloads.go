@@ -107,7 +107,7 @@ func (w generator) endpointSlice(i, step int) runtime.Object {
 }
 
 func (w generator) service(i, step int) runtime.Object {
-	ip := fmt.Sprintf("10.96.%d.%d", i/250, i%250+1)
+	ip := fmt.Sprintf("10.96.%d.%d", i/250, i%250+2)
 	return &corev1.Service{
 		ObjectMeta: w.objectMeta("service", w.teamNamespace(i), fmt.Sprintf("app-%d", i), i, step, "kubectl", `{"f:spec":{"f:internalTrafficPolicy":{},"f:ports":{},"f:selector":{},"f:type":{}}}`),
 		Spec: corev1.ServiceSpec{ClusterIP: ip, ClusterIPs: []string{ip}, Type: corev1.ServiceTypeClusterIP, SessionAffinity: corev1.ServiceAffinityNone,

@@ -142,6 +142,9 @@ func runDemo(ctx context.Context, sess *session.Session, o options) (err error) 
 			return i18n.Errorf("demo %s: %w", name, err)
 		}
 		result.Scenarios = append(result.Scenarios, r)
+		if !runner.quiet {
+			continue // the recovery was shown, and the result follows
+		}
 		runner.progressf("%-14s %-6s %-14s %s acknowledged %d, lost %d, recovered in %.1f s, longest pause %.1f s\n",
 			r.Name, r.Level, r.Scenario, report.Pad(r.outcomeText.In(sess.UI.OutputLanguage()), 8), r.Acknowledged, r.Lost, r.RTOSeconds, r.OutageSeconds)
 	}
@@ -158,7 +161,7 @@ func showDemoResult(ui *console.UI, result Result) error {
 	}
 	ui.JSON("DemoResult", result)
 	for _, r := range result.Scenarios {
-		ui.Printf("\n%s: %s. Diagnosed %s %s. %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
+		ui.Printf("\n%s: %s. Diagnosed %s %s.\n  %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
 			r.Name, r.outcomeText, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case)
 	}
 	if len(failed) > 0 {

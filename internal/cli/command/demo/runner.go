@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/command/recovery"
-	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
@@ -185,11 +184,13 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 		return err
 	}
 	defer fleet.Close()
-	err = recovery.RecoverWith(ctx, &operator, fleet, caserun.Approval{Yes: true}, workflow.Recovery{})
-	if errors.Is(err, console.ErrDeclined) {
-		// The plan loses data, so --yes is not enough. Accept exactly the loss that the ledger shows.
-		err = recovery.RecoverWith(ctx, &operator, fleet, caserun.Approval{AcceptLoss: fmt.Sprint(p.aftermath.Newer)}, workflow.Recovery{})
+	approval, flag := caserun.Approval{Yes: true}, "--yes"
+	if p.aftermath.Newer > 0 { // accept exactly the loss that the ledger shows
+		approval = caserun.Approval{AcceptLoss: fmt.Sprint(p.aftermath.Newer)}
+		flag = "--accept-loss " + approval.AcceptLoss
 	}
+	fmt.Fprintln(operator.UI.Err, "\n$ salvor recover", flag)
+	err = recovery.RecoverWith(ctx, &operator, fleet, approval, workflow.Recovery{})
 	p.recordCase(operator.Cases)
 	return err
 }
