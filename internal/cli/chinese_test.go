@@ -118,6 +118,8 @@ func TestRecoveryInChinese(t *testing.T) {
 	inChinese("vault", "get", "--snapshot", k.path("got.db"))
 	inChinese("snapshot", "inspect", k.path("got.db"))
 	inChinese("plan")
+	k.brief = true
+	inChinese("plan")
 	inChinese("apply", k.newestCase().Name(), "--accept-loss", "unknown")
 	inChinese("cases")
 }

@@ -33,6 +33,8 @@ type fixture struct {
 	id uint64
 	// lock is a host's lock that the test itself holds.
 	lock *os.File
+	// brief selects the default output. Most tests check details, so they run with --verbose.
+	brief bool
 }
 
 // newFixture copies a template cluster, starts a writer, and applies a failure scenario. It retries
@@ -142,6 +144,9 @@ func (s *fixture) start(o faults, args ...string) (*os.Process, func() processRe
 	check(s.t, err)
 	text, err := json.Marshal(o)
 	check(s.t, err)
+	if !s.brief {
+		args = append([]string{"--verbose"}, args...)
+	}
 	args = append(args, "--config", s.path("salvor.yaml"), "--cases", s.path("cases"))
 	cmd, out, stderr := child.Command(s.t, self, args...)
 	cmd.Env = append(os.Environ(), faultsEnv+"="+string(text))

@@ -86,7 +86,7 @@ func (r etcdFixture) salvor(code int, args ...string) string {
 	r.Helper()
 	var out, stderr strings.Builder
 	sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "dev"}
-	if got := execute(r.Context(), sess, append(args, "-c", r.at("salvor.yaml"), "--cases", r.at("cases"))); got != code {
+	if got := execute(r.Context(), sess, append(args, "--verbose", "-c", r.at("salvor.yaml"), "--cases", r.at("cases"))); got != code {
 		r.Errorf("%q: exit code %d, want %d: %s%s", args, got, code, out.String(), stderr.String())
 	}
 	return out.String() + stderr.String()

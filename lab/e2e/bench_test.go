@@ -110,6 +110,9 @@ func (b *bench) run(name string, args ...string) string {
 func (b *bench) command(name string, args ...string) (*exec.Cmd, *bytes.Buffer, *bytes.Buffer) {
 	b.Helper()
 	var out, said bytes.Buffer
+	if name == "salvor" { // the tests check details; a later --verbose=false selects the default output
+		args = append([]string{"--verbose"}, args...)
+	}
 	cmd := exec.Command(b.program(name), args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.dir, &out, &said
 	cmd.Env = os.Environ()

@@ -56,7 +56,7 @@ func TestIntegrationMovedMemberExitsDuringRecovery(t *testing.T) {
 // whenDone runs salvor and calls do as soon as the journal shows that the step is done.
 func (l *lab) whenDone(step string, do func(salvor *os.Process), args ...string) result {
 	l.t.Helper()
-	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
+	cmd, out, errs := child.Command(l.t, program, append([]string{"--verbose", "--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	must(l.t, cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()

@@ -28,8 +28,14 @@ type result struct {
 	out, err string
 }
 
-// salvor runs the binary with the lab's configuration.
+// salvor runs the binary with the lab's configuration and --verbose.
 func (l *lab) salvor(args ...string) result {
+	l.t.Helper()
+	return l.brief(append([]string{"--verbose"}, args...)...)
+}
+
+// brief is like salvor, with the default output.
+func (l *lab) brief(args ...string) result {
 	l.t.Helper()
 	cmd, out, errs := child.Command(l.t, program, append([]string{"--config", l.salvorYAML(), "--cases", l.cases()}, args...)...)
 	err := cmd.Run()

@@ -39,11 +39,11 @@ var advice = map[string]entry{
 		"First restore access to the whole vault: check the network, credentials and media. `salvor vault ls` shows which targets do not respond.",
 		"先让整个备份库可以访问：网络、凭据、介质。`salvor vault ls` 会列出没有响应的部分。"},
 	"allow.join-pieces": {
-		"On %[1]s, concatenate the parts that start with %[2]s (the parts are kept), then diagnose again: %[3]s",
-		"在 %[1]s 上合并从 %[2]s 开始的各分片（原文件保留），然后重新诊断：%[3]s"},
+		"On %[1]s, concatenate the parts that start with %[2]s (the parts are kept), then diagnose again: `%[3]s`",
+		"在 %[1]s 上合并从 %[2]s 开始的各分片（原文件保留），然后重新诊断：`%[3]s`"},
 	"allow.unpack-snapshot": {
-		"Extract %[2]s on %[1]s (the archive is kept; move it away if it is unusable), then diagnose again: %[3]s",
-		"在 %[1]s 上解压 %[2]s（原文件保留；如果它不可用，请把它移走），然后重新诊断：%[3]s"},
+		"Extract %[2]s on %[1]s (the archive is kept; move it away if it is unusable), then diagnose again: `%[3]s`",
+		"在 %[1]s 上解压 %[2]s（原文件保留；如果它不可用，请把它移走），然后重新诊断：`%[3]s`"},
 	"allow.unpack-snapshot-somehow": {
 		"Extract %[2]s on %[1]s (format: %[3]s) into a new directory next to it, then diagnose again. If it is unusable, move it away.",
 		"在 %[1]s 上把 %[2]s（格式：%[3]s）解压到旁边的单独目录，然后重新诊断。如果它不可用，请把它移走。"},
@@ -51,8 +51,8 @@ var advice = map[string]entry{
 		"A symlink that may lead to snapshots cannot be followed (%[1]s). Fix it, then diagnose again.",
 		"有链接无法访问，其后可能还有快照（%[1]s）。处理后请重新诊断。"},
 	"allow.read-the-rest": {
-		"Find out why %[1]s could not be read completely (see UNKNOWN). Then diagnose again as root, with a longer timeout (--budget), or with a client certificate that etcd accepts.",
-		"弄清 %[1]s 为何未能完整读取（见“未知”），然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},
+		"Find out why %[1]s could not be read completely. Then diagnose again as root, with a longer timeout (--budget), or with a client certificate that etcd accepts.",
+		"弄清 %[1]s 为何未能完整读取，然后重新诊断：以 root 运行、给更多时间（--budget），或换用 etcd 接受的客户端证书。"},
 	"allow.choose-source.tie": {
 		"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
 		"无法确定哪个成员已损坏。请先用 `salvor snapshot diff %[2]s %[3]s` 对比它们的 Kubernetes 对象，再用以下命令之一重建集群：%[1]s。其他数据目录只改名，不删除。"},

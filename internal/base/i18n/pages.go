@@ -65,7 +65,7 @@ var pageWords = map[string]entry{
 	"need.neighbours":        {"the MAC addresses of the hosts and their neighbours", "各主机及其邻居的 MAC 地址"},
 	"need.outside":           {"the load balancer and the API servers, queried from this host", "从本机访问的负载均衡和 API server"},
 
-	"screen.unjudged":     {"%[1]s facts could not be read, so some failures could not be checked (--verbose lists them).", "有 %[1]s 项信息读不到，因此部分故障未能检查：--verbose 可列出。"},
+	"screen.unjudged":     {"%[1]s facts could not be read, so some failures could not be checked.", "有 %[1]s 项信息读不到，因此部分故障未能检查：--verbose 可列出。"},
 	"screen.unjudged-one": {"%[1]s: could not read %[2]s (%[3]s); not checked: %[4]s", "%[1]s：读不到%[2]s（%[3]s）；未检查：%[4]s"},
 
 	"screen.unjudged-skipped": {"%[1]s: %[2]s: %[3]s; not checked: %[4]s", "%[1]s：%[2]s：%[3]s；未检查：%[4]s"},

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -32,7 +33,11 @@ func Approver(ui *console.UI, out io.Writer, approval Approval) workflow.Approve
 				return "", err
 			}
 		}
-		return approve(ctx, ui, p, approval)
+		accepted, err := approve(ctx, ui, p, approval)
+		if err == nil && out != nil {
+			fmt.Fprintln(out) // separates the plan from its progress
+		}
+		return accepted, err
 	}
 }
 
@@ -78,7 +83,9 @@ func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdic
 	if ui.IsJSON() {
 		return ui.JSON("Report", doc)
 	}
-	ui.Printf("\n")
+	if ui.Verbose {
+		ui.Printf("\n")
+	}
 	return cmp.Or(report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
 }
 

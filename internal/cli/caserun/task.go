@@ -97,7 +97,10 @@ func runTaskWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, f
 	case sess.UI.IsJSON():
 		return sess.UI.JSON("Plan", result.Plan)
 	}
-	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style()) // a dry run
+	if !sess.UI.Verbose {
+		result.Plan.Case = "" // a dry run saves no case that a rollback could name
+	}
+	return report.Plan(sess.UI.Out, result.Plan, sess.UI.Style())
 }
 
 // prepare uploads the planner's files and calls its hook, after approval and before the run.

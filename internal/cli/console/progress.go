@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -21,15 +22,15 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// progress displays a running plan on standard error. It prints a line for each finished step.
-// On a terminal, it also shows a line for each running step, which it updates in place.
+// progress displays a running plan on standard error. It prints a line for each finished phase, or
+// with --verbose for each step. On a terminal, it also shows what is running, updated in place.
 type progress struct {
-	mu    sync.Mutex
-	out   io.Writer
-	async *asyncWriter
-	live  bool // running steps are redrawn in place
-	width int
-	lang  i18n.Language
+	mu     sync.Mutex
+	out    io.Writer
+	live   bool // running steps are redrawn in place
+	width  int
+	style  report.Options
+	phases phaseTracker
 	// stepNumbers maps each step to its position in the plan, starting at 1.
 	stepNumbers map[plan.StepID]int
 	paths       report.Paths
@@ -48,10 +49,7 @@ type activeStep struct {
 func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
 	ui.SurviveHangup()
 	async := newAsyncWriter(ui.Err)
-	s := &progress{out: async, async: async, lang: ui.Language(), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
-	for i, step := range p.Steps {
-		s.stepNumbers[step.ID] = i + 1
-	}
+	s := newProgress(async, p, ui.Style())
 	if f, ok := fileOf(ui.Err); ok && ui.redraws() {
 		s.live = true
 		if w, _, err := term.GetSize(int(f.Fd())); err == nil && w > 20 {
@@ -60,7 +58,18 @@ func (ui *UI) ShowProgress(p plan.Plan) (update func(run.Update), done func()) {
 		s.quit = make(chan struct{})
 		go s.tick()
 	}
-	return s.update, s.end
+	return s.update, func() {
+		s.end()
+		async.close()
+	}
+}
+
+func newProgress(out io.Writer, p plan.Plan, style report.Options) *progress {
+	s := &progress{out: out, style: style, phases: newPhaseTracker(p, style), stepNumbers: map[plan.StepID]int{}, paths: report.PathsOf(p), width: 100}
+	for i, step := range p.Steps {
+		s.stepNumbers[step.ID] = i + 1
+	}
+	return s
 }
 
 // redraws reports whether progress is updated in place. That would overwrite the lines of a log.
@@ -88,26 +97,14 @@ func (s *progress) update(u run.Update) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.erase()
-	switch u.Event {
-	case casefile.EventStarted:
+	phase := s.phases.record(u)
+	if u.Event == casefile.EventStarted {
 		s.markRunning(u)
-	case casefile.EventDone:
+	} else {
 		s.markFinished(u.Step.ID)
-		status := i18n.Textf("done")
-		if u.AlreadyDone {
-			status = i18n.Textf("found")
-		}
-		s.printFinished(u.Step, status, "  "+i18n.Took(u.Elapsed))
-	case casefile.EventSkipped:
-		s.printFinished(u.Step, i18n.Textf("skipped"), sprintfIn(s.lang, ": %v", u.Err))
-	case casefile.EventFailed:
-		s.markFinished(u.Step.ID)
-		if errors.Is(u.Err, context.Canceled) {
-			s.printFinished(u.Step, i18n.Textf("interrupted"), "")
-			break
-		}
-		s.printFinished(u.Step, i18n.Textf("FAILED"), sprintfIn(s.lang, ": %v", u.Err))
+		s.printStep(u, phase)
 	}
+	s.printPhases(false)
 	s.draw()
 }
 
@@ -126,13 +123,30 @@ func (s *progress) markFinished(id plan.StepID) {
 	s.active = slices.DeleteFunc(s.active, func(x *activeStep) bool { return x.step.ID == id })
 }
 
-// describe returns the line for a step: its number, status, host and action, followed by suffix.
-func (s *progress) describe(step plan.Step, status, suffix string) string {
-	return fmt.Sprintf("[%2d/%d] %s %-10s %s%s", s.stepNumbers[step.ID], len(s.stepNumbers), report.Pad(status, 6), step.Host, s.paths.Short(step.Action.Text().In(s.lang)), suffix)
+// printStep prints a step that is over. Without --verbose, it prints only a phase's first problems.
+func (s *progress) printStep(u run.Update, phase *phaseProgress) {
+	status, suffix := i18n.Textf("done"), "  "+i18n.Took(u.Elapsed)
+	switch {
+	case u.AlreadyDone:
+		status = i18n.Textf("found")
+	case u.Event == casefile.EventSkipped:
+		status, suffix = i18n.Textf("skipped"), sprintfIn(s.style.Lang, ": %v", u.Err)
+	case errors.Is(u.Err, context.Canceled):
+		status, suffix = i18n.Textf("interrupted"), ""
+	case u.Event == casefile.EventFailed:
+		status, suffix = i18n.Textf("FAILED"), sprintfIn(s.style.Lang, ": %v", u.Err)
+	}
+	word, host, text := status.In(s.style.Lang), cluster.PrintableLine(u.Step.Host), cluster.Printable(s.stepText(u.Step)+suffix)
+	switch {
+	case s.style.Verbose:
+		fmt.Fprintf(s.out, "[%2d/%d] %s %-10s %s\n", s.stepNumbers[u.Step.ID], len(s.stepNumbers), report.Pad(word, 6), host, text)
+	case u.Event != casefile.EventDone && phase.problems <= maxProblemsPerPhase:
+		fmt.Fprintf(s.out, "  ✗ %s %s: %s\n", word, host, text)
+	}
 }
 
-func (s *progress) printFinished(step plan.Step, status i18n.Text, suffix string) {
-	fmt.Fprintln(s.out, s.describe(step, status.In(s.lang), suffix))
+func (s *progress) stepText(step plan.Step) string {
+	return s.paths.Short(step.Action.Text().In(s.style.Lang))
 }
 
 // erase removes the lines of the running steps. draw prints them again, below any new output.
@@ -143,27 +157,46 @@ func (s *progress) erase() {
 	}
 }
 
+// maxLiveSteps is how many running steps are shown.
+const maxLiveSteps = 4
+
+// draw shows the steps that have run longest, below the phase of the first.
 func (s *progress) draw() {
-	if !s.live {
+	if !s.live || len(s.active) == 0 {
 		return
 	}
-	for _, x := range s.active {
-		line := s.describe(x.step, "...", "  "+stepProgress(x).In(s.lang))
-		fmt.Fprintln(s.out, report.Truncate(strings.ReplaceAll(line, "\n", " "), s.width-1))
-		s.drawnLines++
+	phase := s.phases.of[s.active[0].step.ID]
+	lines := []string{s.describePhase(phase, "…", fmt.Sprintf("%d/%d", phase.settled, len(phase.Steps)))}
+	for _, x := range s.active[:min(len(s.active), maxLiveSteps)] {
+		state := stepProgress(x).In(s.style.Lang)
+		if p := x.lastProgress; p != nil && p.Total > 0 {
+			state = bar(p.Done, p.Total) + " " + state
+		}
+		lines = append(lines, fmt.Sprintf("      %s  %s  %s", x.step.Host, report.Pad(state, 6), s.stepText(x.step)))
 	}
+	for _, line := range lines {
+		fmt.Fprintln(s.out, report.Truncate(cluster.PrintableLine(line), s.width-1))
+	}
+	s.drawnLines = len(lines)
 }
 
-// end erases the running steps and flushes the output.
+// bar draws the share of total that is done.
+func bar(done, total int64) string {
+	const width = 20
+	filled := min(width, max(0, done*width/max(1, total)))
+	return "[" + report.Pad(strings.Repeat("=", int(filled)), width) + "]"
+}
+
+// end erases the running steps and prints the unfinished phases.
 func (s *progress) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.erase()
+	s.printPhases(true)
 	s.active = nil
 	if s.live {
 		close(s.quit)
 	}
-	s.async.close()
 	s.out = io.Discard
 }
 
@@ -205,7 +238,7 @@ func (ui *UI) BytesProgress(what i18n.Text) func(done, total int64) {
 			d := time.Duration(float64(now.Sub(began)) * float64(total-done) / float64(done))
 			line = ui.Sprintf("%s, %s left", line, d.Round(time.Second))
 		}
-		fmt.Fprint(ui.Err, "\r\x1b[K"+line)
+		fmt.Fprint(ui.Err, "\r\x1b[K"+bar(done, total)+" "+line)
 		if done >= total {
 			fmt.Fprint(ui.Err, "\r\x1b[K")
 		}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -16,12 +17,11 @@ import (
 // "y", repeats the prompt, up to five times in all.
 func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) error {
 	for range 5 {
-		fmt.Fprint(ui.Err, question.In(ui.Language()))
-		line, err := ui.readLine(ctx)
+		line, err := ui.Ask(ctx, question)
 		if err != nil {
 			return err
 		}
-		switch answer := strings.ToLower(strings.TrimSpace(line)); answer {
+		switch answer := strings.ToLower(line); answer {
 		case want:
 			return nil
 		case "", "n", "no", "q", "quit", "exit", "stop":
@@ -30,6 +30,14 @@ func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) erro
 		question = i18n.New("ask.again", want)
 	}
 	return ErrDeclined
+}
+
+// Ask writes a question to standard error, and returns the next line of input without surrounding
+// white space. At the end of the input it returns ErrDeclined.
+func (ui *UI) Ask(ctx context.Context, question i18n.Text) (string, error) {
+	fmt.Fprint(ui.Err, cluster.Printable(question.In(ui.Language())))
+	line, err := ui.readLine(ctx)
+	return strings.TrimSpace(line), err
 }
 
 // Interactive reports whether standard input is a terminal.
@@ -45,9 +53,12 @@ func (ui *UI) readLine(ctx context.Context) (string, error) {
 		line string
 		err  error
 	}
+	if ui.input == nil {
+		ui.input = bufio.NewReader(ui.In)
+	}
 	got := make(chan answer, 1)
 	go func() {
-		line, err := bufio.NewReader(ui.In).ReadString('\n')
+		line, err := ui.input.ReadString('\n')
 		got <- answer{line, err}
 	}()
 	select {

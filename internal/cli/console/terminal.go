@@ -1,6 +1,7 @@
 package console
 
 import (
+	"bufio"
 	"io"
 	"os"
 
@@ -18,7 +19,10 @@ type UI struct {
 	// Lang, Format and NoColor are the values of --lang, --output and --no-color.
 	Lang, Format string
 	NoColor      bool
+	// Verbose is the value of --verbose.
+	Verbose bool
 
+	input    *bufio.Reader // reads In, from the first prompt on
 	writeErr error
 	// LogOptions are the values of --debug, --log-level and --log-format. Log writes to Err with them.
 	LogOptions logging.Options
@@ -43,5 +47,5 @@ func (ui *UI) Style() report.Options {
 			width = w
 		}
 	}
-	return report.Options{Lang: i18n.Language(ui.Lang), Colour: colour, Width: width}
+	return report.Options{Lang: i18n.Language(ui.Lang), Colour: colour, Width: width, Verbose: ui.Verbose}
 }

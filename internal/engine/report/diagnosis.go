@@ -4,18 +4,32 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // Diagnosis writes a diagnosis for a terminal: the severity, the cause, the available data, what to
 // do and what not to do, and the next command. f holds the facts that the diagnosis is based on.
+// Without Verbose it is condensed to one screen.
 func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	s := &screen{w: w, o: o}
+	if o.Verbose {
+		s.fullDiagnosis(d, f)
+	} else {
+		s.briefDiagnosis(d, f)
+	}
+	if s.err != nil {
+		return i18n.Errorf("write diagnosis: %w", s.err)
+	}
+	return nil
+}
+
+func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
+	o := s.o
 	s.title(d, f)
 	if len(d.Members) > 0 {
 		s.heading("screen.members")
@@ -31,10 +45,6 @@ func Diagnosis(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) er
 		s.heading("screen.next")
 		s.line("    " + s.paint(bold, d.Next))
 	}
-	if s.err != nil {
-		return i18n.Errorf("write diagnosis: %w", s.err)
-	}
-	return nil
 }
 
 func levelMark(d diagnose.Diagnosis) Mark {
@@ -66,46 +76,32 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 		return
 	}
 	s.heading("screen.candidates")
-	shown, more := d.Candidates, 0
-	if !s.o.Verbose {
-		shown, more = limitCandidates(shown, maxOnScreen)
-	}
-	for _, c := range shown {
+	for _, c := range d.Candidates {
 		s.item(candidateMark(c), c.ID)
-		cells := s.o.candidateCells(c, d.At) // revision, age, integrity, loss
-		if cells[0] != "" {
-			cells[0] = s.o.say("screen.revision", cells[0])
-		}
-		if cells[1] != "" && c.Kind != selection.FromQuorum {
-			cells[1] = s.o.say("screen.age", cells[1])
-		}
-		s.detail(joinCells(cells))
+		s.detail(s.o.candidateSummary(c, d.At))
 		s.detail(s.o.text(c.Why))
-		if c.Loss.Doubt != nil && !c.Loss.Proven && (c.Chosen || s.o.Verbose) {
+		if c.Loss.Doubt != nil && !c.Loss.Proven {
 			s.detail(s.o.text(*c.Loss.Doubt))
 		}
-		s.hazards(d, c)
-	}
-	if more > 0 {
-		s.item(MarkNone, s.o.say("screen.more", more))
-	}
-}
-
-// hazards writes the risks of restoring a candidate. They are shown in full for the chosen candidate,
-// unless the findings already cover them, and otherwise only as codes.
-func (s *screen) hazards(d diagnose.Diagnosis, c selection.Candidate) {
-	inFindings := slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Subject == c.ID })
-	switch {
-	case s.o.Verbose, c.Chosen && !inFindings:
 		for _, h := range c.Hazards {
 			s.detail("! " + s.o.text(h))
 		}
-	case len(c.Hazards) > 0:
-		s.detail("! " + s.o.say("screen.hazards", joinCodes(rules.HazardCodes(c))))
+		if c.HazardsUnknown != nil {
+			s.detail("? " + s.o.text(*c.HazardsUnknown))
+		}
 	}
-	if c.HazardsUnknown != nil {
-		s.detail("? " + s.o.text(*c.HazardsUnknown))
+}
+
+// candidateSummary describes a candidate's revision, age, integrity and loss.
+func (o Options) candidateSummary(c selection.Candidate, at time.Time) string {
+	cells := o.candidateCells(c, at)
+	if cells[0] != "" {
+		cells[0] = o.say("screen.revision", cells[0])
 	}
+	if cells[1] != "" && c.Kind != selection.FromQuorum {
+		cells[1] = o.say("screen.age", cells[1])
+	}
+	return joinCells(cells)
 }
 
 // joinCells joins the non-empty cells with a separator.
@@ -119,23 +115,15 @@ func (s *screen) textList(head string, m Mark, texts []string) {
 		return
 	}
 	s.heading(head)
-	for _, t := range texts {
+	for _, t := range distinct(texts) {
 		s.item(m, t)
 	}
 }
 
-// unjudged writes how many facts could not be read, so that some failures could not be checked. With
-// Verbose it lists them.
+// unjudged lists the facts that could not be read, with the failures that could not be checked.
 func (s *screen) unjudged(d diagnose.Diagnosis) {
-	hasContent := d.Unread() > 0 || s.o.Verbose && len(d.Unjudged) > 0
-	if hasContent && len(d.Unknown) == 0 { // otherwise the heading is already there
+	if len(d.Unjudged) > 0 && len(d.Unknown) == 0 { // otherwise the heading is already there
 		s.heading("screen.unknown")
-	}
-	if !s.o.Verbose {
-		if n := d.Unread(); n > 0 {
-			s.detail(s.o.say("screen.unjudged", n))
-		}
-		return
 	}
 	for _, u := range d.Unjudged {
 		key := "screen.unjudged-one"

@@ -10,8 +10,8 @@ import (
 // editsOnScreen is the maximum number of objects listed per reason.
 const editsOnScreen = 12
 
-// edits writes a plan's object edits with their diffs, grouped by reason.
-func (s *screen) edits(p plan.Plan) {
+// edits writes a plan's object edits with their diffs, up to limit for each reason.
+func (s *screen) edits(p plan.Plan, limit int) {
 	var reasons []string
 	byReason := map[string][]edit.Edit{}
 	for _, e := range p.Edits() {
@@ -26,10 +26,10 @@ func (s *screen) edits(p plan.Plan) {
 	}
 	for _, why := range reasons {
 		s.item(MarkNone, why)
-		for _, e := range byReason[why][:min(len(byReason[why]), editsOnScreen)] {
+		for _, e := range byReason[why][:min(len(byReason[why]), limit)] {
 			s.detail(diffOf(e))
 		}
-		if more := len(byReason[why]) - editsOnScreen; more > 0 {
+		if more := len(byReason[why]) - limit; more > 0 {
 			s.detail(s.o.say("screen.edits-more", more))
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/test/captured"
 )
 
-// With facts captured from a cluster whose kubelet is down, critical findings come first. A less
-// severe finding takes one line, however many hosts have it.
+// With facts captured from a cluster whose kubelet is down, critical findings come first. Notices
+// are shown only with Verbose.
 func TestFindingsSortedBySeverity(t *testing.T) {
 	all, err := captured.Read("../diagnose/testdata/captured")
 	if err != nil {
@@ -24,15 +24,14 @@ func TestFindingsSortedBySeverity(t *testing.T) {
 	if err := Diagnosis(&out, d, f, Options{Width: 400}); err != nil {
 		t.Fatal(err)
 	}
-	_, found, _ := strings.Cut(out.String(), "FINDINGS\n")
-	if !strings.HasPrefix(strings.TrimSpace(found), "✗ critical") {
-		t.Errorf("critical is not first:\n%s", found)
-	}
-	if n := strings.Count(found, "clock is not synchronized"); n != 1 || !strings.Contains(found, "same on cp-2, cp-3, worker-1") {
-		t.Errorf("the clock finding appears %d times, want once with the other hosts:\n%s", n, found)
+	if strings.Contains(out.String(), "clock is not synchronized") {
+		t.Errorf("a notice is shown without --verbose:\n%s", &out)
 	}
 	if err := Diagnosis(&verbose, d, f, Options{Width: 400, Verbose: true}); err != nil {
 		t.Fatal(err)
+	}
+	if !strings.Contains(verbose.String(), "FINDINGS\n  ✗ critical") {
+		t.Errorf("critical is not first:\n%s", &verbose)
 	}
 	if n := strings.Count(verbose.String(), "clock is not synchronized. It may drift"); n != 4 {
 		t.Errorf("with --verbose the clock finding appears %d times, want 4", n)
@@ -51,7 +50,7 @@ func TestThousandsOfBackupsOnOneScreen(t *testing.T) {
 	if err := Diagnosis(&out, diagnose.Diagnose(w.Facts), w.Facts, Options{Width: 120}); err != nil {
 		t.Fatal(err)
 	}
-	if got := out.String(); strings.Count(got, "\n") > 60 || !strings.Contains(got, "/b/4999.db") || !strings.Contains(got, "salvor plan") {
+	if got := out.String(); strings.Count(got, "\n") > 30 || !strings.Contains(got, "/b/4999.db") || !strings.Contains(got, "salvor plan") {
 		t.Errorf("%d lines:\n%.6000s", strings.Count(got, "\n"), got)
 	}
 }

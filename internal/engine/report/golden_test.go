@@ -85,6 +85,7 @@ func TestGoldenScreens(t *testing.T) {
 	c := majorityPassed()
 	o := Options{Verbose: true, Colour: true, Width: 100}
 	golden(t, "verbose-colour.diagnosis.txt", render(t, func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, o) }))
+	golden(t, "verbose.plan.txt", render(t, func(w io.Writer) error { return Plan(w, *c.Plan, Options{Verbose: true}) }))
 	golden(t, "nothing-seen.diagnosis.txt", render(t, func(w io.Writer) error {
 		d := diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.TUnknown, Data: diagnose.DUnknown}, Scenario: diagnose.Unreachable,
 			Summary: i18n.New("scenario.unreachable", "cp-1, cp-2, cp-3"), Unknown: []i18n.Text{i18n.New("unknown.host", "cp-1", "no route to host")},

@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
-// Every restorable candidate shows its hazards in text, Markdown and JSON, or why they are unknown.
+// Every restorable candidate shows its hazards in verbose text, Markdown and JSON, or why they are unknown.
 func TestHazardsOfEveryCandidate(t *testing.T) {
 	w := stories.HealthyControlPlane()
 	w.Restore().GitOps = cluster.Names{Count: 1, First: []string{"argo"}}
@@ -23,27 +23,23 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 	}
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Revision: 10, OnlineTargets: []string{"disk"}}})
 	d := diagnose.Diagnose(w.Facts)
-	wanted := map[string]string{"snapshot:hm1:/b/s.db": "hazard-gitops-acts", "snapshot:hm1:/b/older.db": "hazard-gitops-acts", "snapshot:hm1:/b/unread.db": "no time was left",
+	const gitOps = "They may overwrite what was restored"
+	wanted := map[string]string{"snapshot:hm1:/b/s.db": gitOps, "snapshot:hm1:/b/older.db": gitOps, "snapshot:hm1:/b/unread.db": "no time was left",
 		"snapshot:hm1:/b/unasked.db": "were not checked", "vault:b1": "when it is fetched"}
-	for _, verbose := range []bool{false, true} {
-		var text, md bytes.Buffer
-		if err := Diagnosis(&text, d, w.Facts, Options{Verbose: verbose, Width: 400}); err != nil {
-			t.Fatal(err)
+	var text, md bytes.Buffer
+	if err := Diagnosis(&text, d, w.Facts, Options{Verbose: true, Width: 400}); err != nil {
+		t.Fatal(err)
+	}
+	if err := DiagnosisMarkdown(&md, d, w.Facts, Options{Width: 400}); err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range wanted {
+		if got := textBelow(text.String(), "\n  ✓ "+id+"\n", "\n  · "+id+"\n"); !strings.Contains(got, want) {
+			t.Errorf("%s lacks %q:\n%s", id, want, got)
 		}
-		if err := DiagnosisMarkdown(&md, d, w.Facts, Options{Width: 400}); err != nil {
-			t.Fatal(err)
-		}
-		for id, want := range wanted {
-			if verbose && strings.HasPrefix(want, "hazard-") {
-				want = "They may overwrite what was restored"
-			}
-			if got := textBelow(text.String(), "\n  ✓ "+id+"\n", "\n  · "+id+"\n"); !strings.Contains(got, want) {
-				t.Errorf("verbose %v: %s lacks %q:\n%s", verbose, id, want, got)
-			}
-		}
-		if n := strings.Count(md.String(), "They may overwrite what was restored"); n < 3 || !strings.Contains(md.String(), "no time was left") {
-			t.Errorf("Markdown shows the hazard %d times, want at least 3 and the unknown reason", n)
-		}
+	}
+	if n := strings.Count(md.String(), "They may overwrite what was restored"); n < 3 || !strings.Contains(md.String(), "no time was left") {
+		t.Errorf("Markdown shows the hazard %d times, want at least 3 and the unknown reason", n)
 	}
 	for _, c := range d.Candidates {
 		b, err := json.Marshal(c)

@@ -2,13 +2,10 @@ package report
 
 import "github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 
-// Display limits: stored candidates on a screen and on a page, names in one line, and separately
-// listed findings with the same code.
+// Display limits: stored candidates on a page, and names in one line.
 const (
-	maxOnScreen = 4
-	maxOnPage   = 20
-	maxInLine   = 6
-	maxPerCode  = 4
+	maxOnPage = 20
+	maxInLine = 6
 )
 
 // limitCandidates returns the candidates to display, in their original order, and the number
@@ -43,9 +40,12 @@ func limitCandidates(all []selection.Candidate, limit int) (shown []selection.Ca
 }
 
 // shortList joins names, truncating a long list.
-func (o Options) shortList(names []string) string {
-	if more := len(names) - maxInLine; more > 1 {
-		return o.say("screen.more-names", o.joinWithCommas(names[:maxInLine]), more)
+func (o Options) shortList(names []string) string { return o.firstNames(names, maxInLine) }
+
+// firstNames joins the first n names, and counts the rest if there are several.
+func (o Options) firstNames(names []string, n int) string {
+	if more := len(names) - n; more > 1 {
+		return o.say("screen.more-names", o.joinWithCommas(names[:n]), more)
 	}
 	return o.joinWithCommas(names)
 }

@@ -17,7 +17,7 @@ type Options struct {
 	Colour bool
 	// Width is the terminal's width in columns; 80 when it is 0 or less.
 	Width int
-	// Verbose also shows evidence, and findings that are caused by other findings.
+	// Verbose shows every finding, source, step and check, instead of what fits one screen.
 	Verbose bool
 }
 

@@ -13,10 +13,23 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Plan writes a plan for the operator to approve: the data loss first, then the warnings, the
-// steps, and the questions that will be asked.
+// Plan writes a plan for the operator to approve: its phases, the data loss and the warnings. With
+// Verbose it lists every step and edit, and the questions that will be asked.
 func Plan(w io.Writer, p plan.Plan, o Options) error {
 	s := &screen{w: w, o: o}
+	if o.Verbose {
+		s.fullPlan(p)
+	} else {
+		s.briefPlan(p)
+	}
+	if s.err != nil {
+		return i18n.Errorf("write plan: %w", s.err)
+	}
+	return nil
+}
+
+func (s *screen) fullPlan(p plan.Plan) {
+	o := s.o
 	s.line(s.paint(bold, o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
 	if !p.MayLoseIndirectly() {
@@ -27,6 +40,21 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	if p.Source.ID != "" {
 		s.item(MarkNone, o.say("screen.source", p.Source.ID))
 	}
+	s.undoes(p)
+	s.textList("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
+	s.edits(p, editsOnScreen)
+	s.heading("screen.steps")
+	paths := PathsOf(p)
+	if paths.Below != "" {
+		s.item(MarkNone, o.say("screen.below", paths.Below))
+	}
+	s.steps(p, paths)
+	s.textList("screen.asked", MarkNone, o.renderAll(ApprovalQuestions(p)))
+}
+
+// undoes writes what a rollback or cleanup does to the earlier case.
+func (s *screen) undoes(p plan.Plan) {
+	o := s.o
 	switch {
 	case p.Undoes != "" && p.Basis == "": // a plan from plan.Forget
 		s.item(MarkNone, o.say("screen.forgets", p.Undoes))
@@ -37,19 +65,6 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 	case p.Undoes != "":
 		s.item(MarkWarn, o.say("screen.undoes", p.Undoes))
 	}
-	s.textList("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
-	s.edits(p)
-	s.heading("screen.steps")
-	paths := PathsOf(p)
-	if paths.Below != "" {
-		s.item(MarkNone, o.say("screen.below", paths.Below))
-	}
-	s.steps(p, paths)
-	s.textList("screen.asked", MarkNone, o.renderAll(ApprovalQuestions(p)))
-	if s.err != nil {
-		return i18n.Errorf("write plan: %w", s.err)
-	}
-	return nil
 }
 
 // nameOf returns the key of a plan's display name. A takeover is not named after its scenario,
@@ -67,7 +82,7 @@ func (s *screen) lostItems(heading string, lines []string) {
 		s.item(MarkBad, heading)
 	}
 	for _, l := range lines {
-		s.line("      " + l)
+		s.line("      " + oneLine(l))
 	}
 }
 

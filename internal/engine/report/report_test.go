@@ -153,6 +153,8 @@ func TestHostileNames(t *testing.T) {
 	var screens bytes.Buffer
 	for _, write := range []func(io.Writer) error{
 		func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, Options{Verbose: true}) },
+		func(w io.Writer) error { return Diagnosis(w, *c.Diagnosis, *c.Facts, Options{}) },
+		func(w io.Writer) error { return Plan(w, *c.Plan, Options{Verbose: true}) },
 		func(w io.Writer) error { return Plan(w, *c.Plan, Options{}) },
 	} {
 		screens.Write(render(t, write))
@@ -354,6 +356,8 @@ func TestWrap(t *testing.T) {
 		{"/a/path/that/is/long x", 8, []string{"/a/path/that/is/long", "x"}},
 		{"数据完好。无需恢复", 8, []string{"数据完", "好。无需", "恢复"}},
 		{"停止 cp-1，再启动", 9, []string{"停止", "cp-1，再", "启动"}},
+		{"run `salvor plan -v` now", 9, []string{"run", "`salvor plan -v`", "now"}},
+		{"a `stray tick", 8, []string{"a `stray", "tick"}},
 		{"a\nb\tc", 10, []string{"a b c"}},
 	} {
 		if d := cmp.Diff(c.want, wrap(c.text, c.width)); d != "" {

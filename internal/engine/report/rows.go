@@ -180,14 +180,16 @@ func joinCodes(cs []rules.Code) string {
 func (o Options) unknowns(d diagnose.Diagnosis) []string {
 	var out []string
 	for _, u := range d.Unknown {
-		tell := i18n.Text{Key: "tell." + u.Key, Args: u.Args}
-		if i18n.Has(tell.Key) {
-			out = append(out, o.say("screen.tells", o.text(u), o.text(tell)))
-			continue
-		}
-		out = append(out, o.text(u))
+		out = append(out, o.unknown(u))
 	}
 	return out
+}
+
+func (o Options) unknown(u i18n.Text) string {
+	if tell := (i18n.Text{Key: "tell." + u.Key, Args: u.Args}); i18n.Has(tell.Key) {
+		return o.say("screen.tells", o.text(u), o.text(tell))
+	}
+	return o.text(u)
 }
 
 func (o Options) advice(as []diagnose.Advice) []string {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"io"
 	"strings"
 )
@@ -51,13 +52,22 @@ type screen struct {
 	w   io.Writer
 	o   Options
 	err error // the first error returned by w
+	// dense omits the empty lines between sections. gapDue means that one precedes the next line.
+	dense, gapDue bool
 }
 
 func (s *screen) line(text string) {
+	if s.gapDue && text != "" {
+		text = "\n" + text
+	}
+	s.gapDue = false
 	if s.err == nil {
 		_, s.err = io.WriteString(s.w, strings.TrimRight(text, " ")+"\n")
 	}
 }
+
+// gap ends a section. Several gaps in a row make one empty line.
+func (s *screen) gap() { s.gapDue = !s.dense }
 
 // The ANSI codes for text styles.
 const bold, dim = "1", "2"
@@ -76,10 +86,12 @@ func (s *screen) heading(key string) {
 }
 
 // item writes a mark and a wrapped text with a hanging indent.
-func (s *screen) item(m Mark, text string) {
+func (s *screen) item(m Mark, text string) { s.hanging(s.paint(m.ansi(), m.sign()), text) }
+
+func (s *screen) hanging(sign, text string) {
 	for i, l := range wrap(text, s.o.width()-4) {
 		if i == 0 {
-			s.line("  " + s.paint(m.ansi(), m.sign()) + " " + l)
+			s.line("  " + sign + " " + l)
 			continue
 		}
 		s.line("    " + l)
@@ -87,9 +99,13 @@ func (s *screen) item(m Mark, text string) {
 }
 
 // detail writes indented, dimmed text below an item.
-func (s *screen) detail(text string) {
-	for _, l := range wrap(text, s.o.width()-4) {
-		s.line("    " + s.paint(dim, l))
+func (s *screen) detail(text string) { s.paragraph("    ", dim, text) }
+
+// paragraph writes wrapped text in the style of an ANSI code. Continued lines are always indented.
+func (s *screen) paragraph(indent, code, text string) {
+	for _, l := range wrap(text, s.o.width()-max(2, len(indent))) {
+		s.line(indent + s.paint(code, l))
+		indent = cmp.Or(indent, "  ")
 	}
 }
 

@@ -23,7 +23,7 @@ func (s *Section) addText(m Mark, text string) {
 
 func (s *Section) addItems(items []string) {
 	if len(items) > 0 {
-		s.Blocks = append(s.Blocks, Block{Items: items})
+		s.Blocks = append(s.Blocks, Block{Items: distinct(items)})
 	}
 }
 

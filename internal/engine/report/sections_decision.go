@@ -163,7 +163,7 @@ func (t builder) verificationSection() Section {
 		s.addText(MarkBad, o.say("proven.failed", timestamp(v.At)))
 	}
 	tab := Table{Head: o.columnHeads("check", "result", "found")}
-	for _, c := range v.Checks {
+	for _, c := range distinctChecks(*v) {
 		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.word("check", c.Name), o.word("result", string(c.Result)), o.text(c.Text)}})
 	}
 	s.addTable(tab)

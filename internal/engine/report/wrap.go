@@ -41,7 +41,7 @@ const closing = "，。；：、！？）》」』”’…"
 const opening = "（《「『“‘"
 
 // wrap breaks a text into lines of at most width columns, at spaces and between Chinese characters.
-// A word that is longer than a line is not broken, so that paths can be copied.
+// Words and commands in backticks are never broken, so that they can be copied.
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
@@ -69,12 +69,17 @@ func wrap(text string, width int) []string {
 func unbreakableParts(text string) []string {
 	var out []string
 	var piece []rune
-	for _, r := range oneLine(text) {
-		if len(piece) > 0 && mayBreak(piece[len(piece)-1], r) {
+	text = oneLine(text)
+	inCommand := false
+	for i, r := range text {
+		if len(piece) > 0 && !inCommand && mayBreak(piece[len(piece)-1], r) {
 			out = append(out, string(piece))
 			piece = piece[:0]
 		}
 		piece = append(piece, r)
+		if r == '`' {
+			inCommand = !inCommand && strings.Contains(text[i+1:], "`")
+		}
 	}
 	if len(piece) > 0 {
 		out = append(out, string(piece))

@@ -1,0 +1,225 @@
+package report
+
+import (
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// Situation writes the part of a diagnosis that precedes a plan: the cause, the members, and whatever
+// could speak against the plan. It has no next command, so use [Diagnosis] if there is no plan. With
+// Verbose it is the full diagnosis.
+func Situation(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
+	s := &screen{w: w, o: o}
+	if o.Verbose {
+		s.fullDiagnosis(d, f)
+	} else {
+		b := &briefDiagnosis{d: d, f: f, findings: 2, sources: 2, unknowns: 1}
+		s.fit(situationLines, b.drawSituation, func() { b.findings = 1 })
+	}
+	s.line("")
+	if s.err != nil {
+		return i18n.Errorf("write diagnosis: %w", s.err)
+	}
+	return nil
+}
+
+// briefDiagnosis draws a diagnosis for one screen.
+type briefDiagnosis struct {
+	d diagnose.Diagnosis
+	f cluster.Facts
+	// How many findings, sources and unknown facts of one kind are written in full.
+	findings, sources, unknowns int
+	// reasons adds why an action is forbidden, and hints how to find out what is unknown.
+	reasons, hints bool
+}
+
+func (s *screen) briefDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
+	b := &briefDiagnosis{d: d, f: f, findings: 4, sources: 4, unknowns: 3, reasons: true, hints: true}
+	s.fit(diagnosisLines, b.draw,
+		func() { b.reasons = false },
+		func() { b.findings, b.sources, b.unknowns = 2, 3, 1 },
+		func() { s.dense = true },
+		func() { b.findings = 1 },
+		func() { b.sources, b.hints = 2, false },
+		func() { b.findings = 0 })
+}
+
+func (b *briefDiagnosis) draw(s *screen) {
+	b.drawHead(s)
+	b.drawFindings(s, b.d.Alarms())
+	b.drawUnknown(s)
+	if b.d.Level.Data != diagnose.D0 || b.hasChoice() {
+		b.drawSources(s)
+	}
+	s.gap()
+	b.drawAllowed(s, b.d.Allowed)
+	if b.d.Scenario != diagnose.Healthy {
+		b.drawForbidden(s)
+	}
+	s.gap()
+	s.detailsHint(s.o.count("brief.findings", len(b.d.Findings)))
+	if b.d.Next != "" {
+		s.line(s.o.labelled(s.o.say("brief.next"), s.paint(bold, oneLine(b.d.Next))))
+	}
+}
+
+func (b *briefDiagnosis) drawSituation(s *screen) {
+	b.drawHead(s)
+	b.drawFindings(s, slices.DeleteFunc(b.d.Alarms(), func(f rules.Finding) bool {
+		return f.Code == rules.DataDirLost // the summary and the members' states say so
+	}))
+	b.drawUnknown(s)
+	chosen, _ := b.d.Chosen()
+	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices {
+		b.drawSources(s)
+	}
+	if len(b.d.Allowed) > 1 { // there are alternatives to the plan
+		s.gap()
+		b.drawAllowed(s, b.d.Allowed)
+	}
+}
+
+// drawHead writes the severity, the cause and the members.
+func (b *briefDiagnosis) drawHead(s *screen) {
+	m := levelMark(b.d)
+	title := s.o.word("name", string(b.d.Scenario)) + s.o.bracketSuffix(b.d.Level.String())
+	if name := b.f.Config.Cluster; name != "" {
+		title = s.o.labelled(name, title)
+	}
+	s.paragraph("", bold+";"+m.ansi(), m.sign()+" "+title+" · "+timestamp(b.d.At))
+	summary := s.o.abridged(b.d.Summary)
+	if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 {
+		summary += s.o.confidence(b.d.Findings[i])
+	}
+	s.paragraph("  ", "", summary)
+	s.gap()
+	if len(b.d.Members) == 0 {
+		return
+	}
+	const hostColumn, positionColumn = 1, 4
+	t := s.o.memberTable(b.d, b.f)
+	namesDiffer := slices.ContainsFunc(b.d.Members, func(m diagnose.MemberState) bool { return m.Host != m.Name })
+	for _, r := range t.Rows {
+		r.Cells[positionColumn] = ""
+		if !namesDiffer {
+			r.Cells[hostColumn] = ""
+		}
+	}
+	s.grid(t)
+	s.gap()
+}
+
+func (b *briefDiagnosis) isSummary(f rules.Finding) bool {
+	return f.Text.Key == b.d.Summary.Key && slices.Equal(f.Text.Args, b.d.Summary.Args)
+}
+
+// drawFindings writes one finding of each code: the root cause, then the most severe. Of those
+// beyond the limit it writes only the titles.
+func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
+	all = slices.DeleteFunc(SortedBySeverity(all), b.isSummary)
+	if i := slices.IndexFunc(all, func(f rules.Finding) bool { return b.d.Cause != nil && f.Code == b.d.Cause.Code }); i > 0 {
+		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	}
+	groups := groupBy(all, func(f rules.Finding) rules.Code { return f.Code })
+	var titles []string
+	for i, group := range groups {
+		first := group[0]
+		if i >= b.findings {
+			titles = append(titles, s.o.word("title", string(first.Code)))
+			continue
+		}
+		var subjects []string
+		for _, f := range group {
+			subjects = append(subjects, f.Subject)
+		}
+		s.item(severityMark(first.Severity), s.o.withSimilar(s.o.abridged(first.Text)+s.o.confidence(first), distinct(subjects)[1:]))
+	}
+	if len(titles) > 0 {
+		s.item(severityMark(groups[b.findings][0].Severity), s.o.say("brief.also", s.o.joinWithSemicolons(titles)))
+	}
+}
+
+func (b *briefDiagnosis) drawUnknown(s *screen) {
+	render := s.o.abridged
+	if b.hints {
+		render = s.o.unknown
+	}
+	for _, text := range s.o.condensed(b.d.Unknown, b.unknowns, render) {
+		s.item(MarkOpen, s.o.say("brief.unknown", text))
+	}
+	if n := b.d.Unread(); n > 0 {
+		s.item(MarkOpen, s.o.say("screen.unjudged", n))
+	}
+}
+
+// hasChoice reports whether there are several sources, and none is known to keep all the data.
+func (b *briefDiagnosis) hasChoice() bool {
+	c, chosen := b.d.Chosen()
+	if !chosen && b.d.Level.Data == diagnose.D0 && b.d.Scenario != diagnose.Rewound {
+		return false // no data has to be recovered
+	}
+	return len(b.d.Candidates) > 1 && !c.Loss.None()
+}
+
+// drawSources writes the recommended source, and the best of the others.
+func (b *briefDiagnosis) drawSources(s *screen) {
+	all := b.d.Candidates
+	if len(all) == 0 {
+		return
+	}
+	if i := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Chosen }); i > 0 {
+		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
+	}
+	shown := all
+	if len(all) > b.sources+1 {
+		shown = all[:b.sources]
+	}
+	s.gap()
+	s.line(s.paint(bold, s.o.say("brief.sources")))
+	for _, c := range shown {
+		text := c.ID + " · " + s.o.candidateSummary(c, b.d.At)
+		if c.Integrity == selection.Unusable && b.hints {
+			text = c.ID + " · " + s.o.text(c.Why)
+		}
+		s.item(candidateMark(c), text)
+		if c.Chosen && c.HazardsUnknown != nil && b.hints {
+			s.detail("? " + s.o.text(*c.HazardsUnknown))
+		}
+	}
+	if more := len(all) - len(shown); more > 0 {
+		s.detail(s.o.say("brief.more-sources", more))
+	}
+}
+
+func (b *briefDiagnosis) drawAllowed(s *screen, allowed []diagnose.Advice) {
+	for _, a := range allowed {
+		s.hanging(s.paint(MarkGood.ansi(), "→"), s.o.abridged(a.Text))
+	}
+}
+
+// drawForbidden writes what not to do. A text is either a rule's description of a mistake, or has the
+// form "prohibition: reason".
+func (b *briefDiagnosis) drawForbidden(s *screen) {
+	var texts []string
+	for _, a := range b.d.Forbidden {
+		text := s.o.text(a.Text)
+		prohibition, _, hasReason := strings.Cut(text, s.o.punctuation(": ", "："))
+		switch {
+		case strings.HasPrefix(a.Text.Key, "wrong."):
+			text = s.o.say("brief.avoid", text)
+		case hasReason && !b.reasons:
+			text = prohibition + s.o.punctuation(".", "。")
+		}
+		texts = append(texts, text)
+	}
+	for _, text := range distinct(texts) {
+		s.item(MarkBad, text)
+	}
+}

@@ -1,0 +1,141 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// Phase is a group of a plan's steps with one purpose. Phases exist only for display.
+type Phase struct {
+	Title string
+	// Hosts are where the phase acts. They omit hosts that only wait for its result.
+	Hosts []string
+	Steps []plan.Step
+	// Irreversible is true if Salvor cannot undo one of the steps.
+	Irreversible bool
+}
+
+// maxSimilarPhases is how many phases may differ only in the arguments of their titles.
+const maxSimilarPhases = 2
+
+// Phases groups the steps of a plan, in the order in which the phases begin. Every step is in
+// exactly one phase. Actions that have no phase of their own are grouped by their text.
+func Phases(p plan.Plan, o Options) []Phase {
+	var phases []Phase
+	current := -1
+	for i, title := range o.phaseTitles(p) {
+		step := p.Steps[i]
+		if current < 0 || !concludesPhase(step.Action) {
+			current = slices.IndexFunc(phases, func(x Phase) bool { return x.Title == title })
+			if current < 0 {
+				current, phases = len(phases), append(phases, Phase{Title: title})
+			}
+			phases[current].Hosts = append(phases[current].Hosts, step.Host)
+		}
+		x := &phases[current]
+		x.Steps = append(x.Steps, step)
+		x.Irreversible = x.Irreversible || step.Action.Risk() == action.RiskHigh
+	}
+	for i := range phases {
+		phases[i].Hosts = distinct(phases[i].Hosts)
+	}
+	return phases
+}
+
+// concludesPhase reports whether an action only checks or records the result of the steps before it.
+func concludesPhase(a action.Action) bool {
+	return slices.Contains([]action.Kind{action.KindAwaitQuorum, action.KindCanary, action.KindAwaitAPI,
+		action.KindAwaitQuarantine, action.KindAwaitBalancer, action.KindAwaitCertificates, action.KindAwaitField,
+		action.KindAwaitNodes, action.KindAwaitPods, action.KindRecordPods}, a.Kind())
+}
+
+// phaseTitles returns the title of each step's phase.
+func (o Options) phaseTitles(p plan.Plan) []string {
+	paths, names := PathsOf(p), phaseNames(p)
+	paths.Below = "" // there is no line that explains the abbreviation
+	titles := make([]string, len(p.Steps))
+	var unnamed []int
+	for i := range p.Steps {
+		if name := phaseName(p, i, names); name != "" {
+			titles[i] = o.word("phase", name)
+			continue
+		}
+		titles[i], unnamed = oneLine(paths.Short(o.abridged(p.Steps[i].Action.Text()))), append(unnamed, i)
+	}
+	for _, group := range groupBy(unnamed, func(i int) string { return p.Steps[i].Action.Text().Key }) {
+		if n := len(groupBy(group, func(i int) string { return titles[i] })); n > maxSimilarPhases {
+			title := o.say("phase.similar", titles[group[0]], n-1)
+			for _, i := range group {
+				titles[i] = title
+			}
+		}
+	}
+	return titles
+}
+
+// phaseName returns the name of the phase of step i, or "" if its action has none.
+func phaseName(p plan.Plan, i int, names map[action.Kind]string) string {
+	switch a := p.Steps[i].Action.(type) {
+	case action.StopMember:
+		if a.Enabled { // it only enables a unit again
+			return ""
+		}
+	case action.RestartKubelet:
+		if a.OnlyIfPodsStuck {
+			return "verify"
+		}
+		if later := (plan.Plan{Steps: p.Steps[i:]}); p.Task == "" && later.HasStep(action.KindStartMember) {
+			return "start-etcd"
+		}
+	default:
+	}
+	return names[p.Steps[i].Action.Kind()]
+}
+
+// phaseNames returns the phase of each kind of action. Its title is the message "phase.NAME".
+func phaseNames(p plan.Plan) map[action.Kind]string {
+	names := map[action.Kind]string{}
+	add := func(name string, kinds ...action.Kind) {
+		for _, k := range kinds {
+			names[k] = name
+		}
+	}
+	add("check", action.KindCheckImage)
+	add("stop-etcd", action.KindStopMember)
+	add("copy", action.KindCopyFiles)
+	add("swap", action.KindSetAside, action.KindPutInPlace)
+	add("start-etcd", action.KindStartMember)
+	add("start", action.KindEnableComponent)
+	add("restart", action.KindRestartComponent)
+	add("verify", action.KindStartCanary, action.KindWalkCanary, action.KindEndCanary)
+	add("defragment", action.KindDefragment)
+	add("certificates", action.KindRenewCertificates, action.KindIssueCertificates)
+	add("files", action.KindPutFiles, action.KindReplaceFiles)
+	add("files-back", action.KindTakeFilesBack, action.KindReturnCertificates, action.KindRestoreAddresses)
+	add("addresses", action.KindReaddressFiles)
+	add("edit", action.KindEditObjects, action.KindReaddressObjects)
+	add("restart-pods", action.KindRestartPods)
+	add("stop-pods", action.KindHaltPods)
+	add("discard", action.KindDiscard)
+	if p.HasStep(action.KindDisableComponent) {
+		add("stop", action.KindDisableComponent, action.KindStopMember)
+	}
+	if p.HasStep(action.KindBuildMember) {
+		add("build", action.KindSalvage, action.KindCopyFiles, action.KindBuildMember)
+	}
+	return names
+}
+
+// hostsWidth is the room for a phase's hosts, in columns.
+const hostsWidth = 26
+
+// Where names the phase's hosts, or counts them if there are many and the list is too long.
+func (x Phase) Where(o Options) string {
+	list := oneLine(o.joinWithCommas(x.Hosts))
+	if len(x.Hosts) > 2 && columns(list) > hostsWidth {
+		return o.say("brief.hosts", len(x.Hosts))
+	}
+	return list
+}

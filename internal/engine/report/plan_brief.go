@@ -1,0 +1,196 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// briefPlan draws a plan for one screen.
+type briefPlan struct {
+	p      plan.Plan
+	phases []Phase
+	// How many lost objects or pods, edits with one reason, and warnings of one kind are listed.
+	examples, edits, warnings int
+	// runIn writes the phases as one paragraph.
+	runIn bool
+}
+
+func (s *screen) briefPlan(p plan.Plan) {
+	b := &briefPlan{p: p, phases: Phases(p, s.o), examples: 3, warnings: planLines}
+	if p.Task != "" { // a recovery's edits are its quarantine, which a warning describes
+		b.edits = editsOnScreen
+	}
+	s.fit(planLines, b.draw,
+		func() { b.edits = min(b.edits, 2) },
+		func() { b.examples, b.warnings = 0, 3 },
+		func() { s.dense = true },
+		func() { b.edits, b.warnings = 0, 1 },
+		func() { b.runIn = true })
+}
+
+func (b *briefPlan) draw(s *screen) {
+	o, p := s.o, b.p
+	s.paragraph("", bold, o.labelled(o.say("screen.plan")+" "+p.ID, o.goal(p)))
+	b.drawPhases(s)
+	if b.edits > 0 {
+		s.edits(p, b.edits)
+	}
+	s.gap()
+	b.drawLoss(s)
+	b.drawIrreversible(s)
+	s.undoes(p)
+	b.drawHazards(s)
+	important := slices.DeleteFunc(warnings(p), isNotice)
+	for _, text := range o.condensed(important, b.warnings, o.abridged) {
+		s.item(MarkWarn, text)
+	}
+	s.gap()
+	s.detailsHint(o.count("brief.steps", len(p.Steps)), o.count("brief.edits", len(p.Edits())),
+		o.count("brief.notices", len(warnings(p))-len(important)))
+	if canRollBack(p) {
+		s.line(o.labelled(o.say("brief.undo"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
+	}
+}
+
+// goal says in a few words what a plan is for.
+func (o Options) goal(p plan.Plan) string {
+	name := o.word("name", nameOf(p))
+	switch {
+	case isCleanup(p):
+		return o.say("brief.cleanup")
+	case p.Undoes != "":
+		return o.say("brief.rollback")
+	case p.HasStep(action.KindBuildMember) && !p.TakesOver():
+		return o.say("brief.rebuild", p.Source.ID)
+	case p.Source.ID != "":
+		return name + " · " + o.say("screen.source", p.Source.ID)
+	}
+	return name
+}
+
+// isNotice reports whether a warning only describes a routine effect of the phases. All other
+// warnings are always shown.
+func isNotice(t i18n.Text) bool {
+	return slices.Contains([]string{"warning.watchers-relist", "warning.api-down"}, t.Key)
+}
+
+// canRollBack reports whether `salvor rollback` accepts the case once all its steps have run.
+func canRollBack(p plan.Plan) bool {
+	if p.Undoes != "" || p.TakesOver() || !p.Task.Advice().IsZero() {
+		return false
+	}
+	effects := map[plan.StepID]plan.Effect{}
+	for _, step := range p.Steps {
+		effects[step.ID] = plan.EffectApplied
+	}
+	// Other errors depend on the state of the hosts at that time.
+	_, err := plan.Rollback(p, cluster.Facts{}, effects, plan.Choices{Case: p.Case})
+	return !errors.Is(err, plan.ErrIrreversible)
+}
+
+// drawLoss writes the lost data and the pods that will be terminated.
+func (b *briefPlan) drawLoss(s *screen) {
+	o, loss := s.o, b.p.Loss
+	if misleading := b.p.MayLoseIndirectly() || isCleanup(b.p); !misleading || !loss.None() {
+		s.item(lossMark(loss), o.lossText(loss))
+	}
+	loss.Sample = loss.Sample[:min(len(loss.Sample), b.examples)]
+	if heading, lines := o.lossSample(loss); heading != "" {
+		s.item(MarkBad, heading)
+		for _, l := range lines {
+			s.detail(l)
+		}
+	}
+	if len(loss.UnknownPods) == 0 {
+		return
+	}
+	s.item(MarkBad, o.say("brief.pods", len(loss.UnknownPods)))
+	_, lines := o.lossRunning(loss, b.examples)
+	if len(loss.UnknownPods) > b.examples {
+		var names []string
+		for _, pod := range loss.UnknownPods {
+			names = append(names, pod.Namespace+"/"+pod.Name)
+		}
+		lines = []string{o.firstNames(names, max(1, b.examples))}
+	}
+	for _, l := range lines {
+		s.detail(l)
+	}
+}
+
+func (b *briefPlan) drawIrreversible(s *screen) {
+	var numbers []int
+	for i, x := range b.phases {
+		if x.Irreversible {
+			numbers = append(numbers, i+1)
+		}
+	}
+	switch {
+	case len(numbers) == 1:
+		s.item(MarkBad, s.o.say("brief.irreversible", numbers[0]))
+	case len(numbers) > 1:
+		s.item(MarkBad, s.o.say("brief.irreversibles", formatRanges(numbers)))
+	}
+}
+
+// drawHazards names the risks of a source that the operator selected. The findings of a diagnosis
+// cover only the recommended one.
+func (b *briefPlan) drawHazards(s *screen) {
+	var titles []string
+	for _, code := range distinct(rules.HazardCodes(b.p.Source)) {
+		titles = append(titles, s.o.word("title", string(code)))
+	}
+	if len(titles) > 0 && !b.p.Source.Chosen {
+		s.item(MarkWarn, s.o.say("brief.hazards", s.o.joinWithSemicolons(titles)))
+	}
+}
+
+// drawPhaseTable writes the numbered phases, with their hosts in a column.
+func (b *briefPlan) drawPhaseTable(s *screen) {
+	digits, widestTitle, widestHosts := len(strconv.Itoa(len(b.phases))), 0, 0
+	for _, x := range b.phases {
+		widestTitle, widestHosts = max(widestTitle, columns(x.Title)), max(widestHosts, columns(x.Where(s.o)))
+	}
+	for i, x := range b.phases {
+		lead, where := fmt.Sprintf("  %*d. ", digits, i+1), s.paint(dim, x.Where(s.o))
+		room := min(widestTitle, max(s.o.width()/2, s.o.width()-len(lead)-widestHosts-2))
+		for _, l := range wrap(x.Title, room) {
+			s.line(lead + padRight(l, room) + "  " + where)
+			lead, where = strings.Repeat(" ", len(lead)), ""
+		}
+	}
+}
+
+func (b *briefPlan) drawPhases(s *screen) {
+	if b.runIn {
+		var all []string
+		for i, x := range b.phases {
+			all = append(all, fmt.Sprintf("%d. %s%s", i+1, x.Title, s.o.bracketSuffix(x.Where(s.o))))
+		}
+		s.paragraph("  ", "", strings.Join(all, " "))
+	} else {
+		b.drawPhaseTable(s)
+	}
+	if b.alternates() {
+		s.paragraph("  ", dim, s.o.say("brief.alternate"))
+	}
+}
+
+// alternates reports whether the plan returns to an earlier phase, as a rolling restart does.
+func (b *briefPlan) alternates() bool {
+	var inPhases []plan.Step
+	for _, x := range b.phases {
+		inPhases = append(inPhases, x.Steps...)
+	}
+	return !slices.EqualFunc(inPhases, b.p.Steps, func(x, y plan.Step) bool { return x.ID == y.ID })
+}
