@@ -2,7 +2,6 @@ package demo
 
 import (
 	"fmt"
-	"time"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -56,7 +55,7 @@ func (w generator) electionLease(i, step int) runtime.Object {
 }
 
 func (w generator) lease(namespace, name, holder string, seconds int32, i, step int) runtime.Object {
-	renewed := metav1.NewMicroTime(w.created.Add(time.Duration(step) * 10 * time.Second))
+	renewed := metav1.NowMicro() // a snapshot is dated by its newest lease renewal
 	acquired := metav1.NewMicroTime(w.created)
 	return &coordinationv1.Lease{
 		ObjectMeta: w.objectMeta("lease", namespace, name, i, step, "kubelet", `{"f:spec":{"f:holderIdentity":{},"f:leaseDurationSeconds":{},"f:renewTime":{}}}`),

@@ -73,7 +73,8 @@ func (b *briefDiagnosis) draw(s *screen) {
 func (b *briefDiagnosis) drawSituation(s *screen) {
 	b.drawHead(s)
 	b.drawFindings(s, slices.DeleteFunc(b.d.Alarms(), func(f rules.Finding) bool {
-		return f.Code == rules.DataDirLost // the summary and the members' states say so
+		// The members' states show the first, and every rebuild raises the revision.
+		return f.Code == rules.DataDirLost || f.Code == rules.HazardRevision
 	}))
 	b.drawUnknown(s)
 	chosen, _ := b.d.Chosen()
