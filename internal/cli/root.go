@@ -34,7 +34,7 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	root.SetIn(sess.UI.In)
 	root.SetOut(sess.UI.Out)
 	root.SetErr(sess.UI.Err)
-	err := root.ExecuteContext(ctx)
+	err := root.ExecuteContext(sess.Context(ctx))
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
 	}

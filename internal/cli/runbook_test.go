@@ -40,8 +40,8 @@ func TestCommandsOfTheRunbook(t *testing.T) {
 	const from = " --target /mnt/a b --identity KEY.txt"
 	for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
 		got := commandsOf(t, cfg, lang)
-		for _, want := range []string{"init --name Li's `prod` $x --host ops@10.0.0.1 ", "--state-dir /srv/b", "--at a=ops@10.0.0.1 ", "--at c=ops@10.0.0.3:2222",
-			"new-ca --from vault:newest" + from, "timeline" + from, "heal off", "standby takeover", "drill" + from} {
+		for _, want := range []string{"init --name Li's `prod` $x --host ops@10.0.0.1 ", "--state-dir /srv/b", "--address a=ops@10.0.0.1 ", "--address c=ops@10.0.0.3:2222",
+			"new-ca --source vault:newest" + from, "timeline" + from, "heal off", "standby takeover", "drill" + from} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%s: no %q among\n%s", lang, want, got)
 			}

@@ -70,8 +70,8 @@ var advice = map[string]entry{
 		"先恢复对 %[1]s 的访问：电源、网络、SSH。然后重新诊断。"},
 
 	"allow.extract-objects": {
-		"If %[1]s were deleted by mistake, `salvor undelete --from FILE` restores them while the cluster runs. Copy the file first (%[2]s), because later backups will not contain them. See `salvor explain namespace-deleted` and `crd-deleted`.",
-		"如果 %[1]s 是误删：集群照常运行，用 `salvor undelete --from 文件` 恢复。先另存该文件（%[2]s）：以后的备份里不会再有它们。做法见 `salvor explain namespace-deleted` 和 `crd-deleted`。"},
+		"If %[1]s were deleted by mistake, `salvor undelete --source FILE` restores them while the cluster runs. Copy the file first (%[2]s), because later backups will not contain them. See `salvor explain namespace-deleted` and `crd-deleted`.",
+		"如果 %[1]s 是误删：集群照常运行，用 `salvor undelete --source 文件` 恢复。先另存该文件（%[2]s）：以后的备份里不会再有它们。做法见 `salvor explain namespace-deleted` 和 `crd-deleted`。"},
 	"allow.wait-for-reconnect": {
 		"Wait, then diagnose again: etcd has just started, and the API server on %s can take about two minutes to reconnect.",
 		"稍等后重新诊断：etcd 刚刚启动，%s 上的 API server 最多需要约两分钟才能重新连接。"},

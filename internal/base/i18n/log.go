@@ -73,6 +73,6 @@ var logs = map[string]entry{
 	"timeline.hidden": {"Smaller events hidden: %[1]s. Use --all to show them.", "另有 %[1]s 个较小的事件，加 --all 可查看。"},
 	"timeline.none":   {"No deletions or write bursts were found. Use --since to search further back.", "没有删除，也没有突发写入。用 --since 可查看更早的时段。"},
 	"timeline.next": {
-		"Restore objects:     salvor undelete --from vault:newest@REVISION --all-in NAMESPACE\nRewind the cluster:  salvor recover --revision REVISION",
-		"找回对象：salvor undelete --from vault:newest@REVISION --all-in NAMESPACE\n回退整个集群：salvor recover --revision REVISION"},
+		"Restore objects:     salvor undelete --source vault:newest@REVISION --all-in NAMESPACE\nRewind the cluster:  salvor recover --revision REVISION",
+		"找回对象：salvor undelete --source vault:newest@REVISION --all-in NAMESPACE\n回退整个集群：salvor recover --revision REVISION"},
 }

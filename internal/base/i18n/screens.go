@@ -135,11 +135,10 @@ var screens = map[string]entry{
 	"ask.type-host-key": {
 		"Does this match the fingerprint shown on the host itself? Type yes to accept it: ",
 		"与该主机上显示的指纹一致吗？若接受，请输入 yes："},
-	"host-key.shown":      {"%s presents the host key", "%s 出示的主机密钥"},
-	"host-key.accepted":   {"%s: accepted %s %s", "%s：已接受 %s %s"},
-	"host-key.known":      {"%s: its host key is already known", "%s：主机密钥已知，无需再接受"},
-	"host-key.known-but":  {"%s: its host key is known, but %s", "%s：主机密钥已知；但%s"},
-	"host-key.same-flags": {"to accept an unknown host key, run `salvor known-hosts accept` with the same%s", "若主机密钥未知：请执行 `salvor known-hosts accept`，并带上相同的参数%s"},
+	"host-key.shown":     {"%s presents the host key", "%s 出示的主机密钥"},
+	"host-key.accepted":  {"%s: accepted %s %s", "%s：已接受 %s %s"},
+	"host-key.known":     {"%s: its host key is already known", "%s：主机密钥已知，无需再接受"},
+	"host-key.known-but": {"%s: its host key is known, but %s", "%s：主机密钥已知；但%s"},
 	"ask.again": {
 		"Not confirmed yet. Type %[1]s in full to continue, or no to cancel: ",
 		"尚未执行。若同意，请完整输入 %[1]s；输入 no 则停止："},

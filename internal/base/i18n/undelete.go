@@ -9,7 +9,7 @@ var undeletes = map[string]entry{
 
 	"undelete.about":    {"about %[1]s", "约 %[1]s"},
 	"undelete.before":   {"before %[1]s", "%[1]s 之前"},
-	"undelete.none":     {"No user-created objects were deleted since about %[1]s. For earlier deletions, use a backup: salvor undelete --from vault:newest KIND/NAME", "自约 %[1]s 以来，没有人工创建的对象被删除。更早的对象可从备份中找回：salvor undelete --from vault:newest KIND/NAME"},
+	"undelete.none":     {"No user-created objects were deleted since about %[1]s. For earlier deletions, use a backup: salvor undelete --source vault:newest KIND/NAME", "自约 %[1]s 以来，没有人工创建的对象被删除。更早的对象可从备份中找回：salvor undelete --source vault:newest KIND/NAME"},
 	"undelete.reach":    {"etcd's own history goes back to about %[1]s. It is compacted every few minutes, so restore what you need soon.", "etcd 自身的历史可追溯到约 %[1]s，每隔几分钟就会被 compact：需要的对象请尽快恢复。"},
 	"undelete.times":    {"Times marked \"about\" are estimates, because etcd stores no timestamps.", "带“约”的时间为估计值：etcd 不保存时间。"},
 	"undelete.children": {"%[1]s more are not shown: controllers recreate them, or they are obsolete. --with-children shows them.", "另有 %[1]s 个未显示：它们由控制器自动重建，或已失效。加 --with-children 可显示。"},

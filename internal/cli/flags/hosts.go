@@ -47,12 +47,6 @@ func (o *Hosts) AddRoute(c *cobra.Command) {
 	c.Flags().StringVar(&o.knownHosts, "known-hosts", "", "SSH known_hosts file (default: the standard files)")
 }
 
-// AddOldName adds a hidden flag that sets the same value as an existing one.
-func AddOldName(c *cobra.Command, old, current string) {
-	f := c.Flags().Lookup(current)
-	c.Flags().VarPF(f.Value, old, "", f.Usage).Hidden = true
-}
-
 // Apply returns h with the SSH settings that the flags override.
 func (o *Hosts) Apply(h cluster.Host) cluster.Host {
 	if len(o.keys) > 0 {

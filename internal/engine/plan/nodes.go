@@ -60,7 +60,7 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 		s.then(n.Host, n.Name, action.ProveIdle{})
 		release.Silent = nil
 	case unresponsive:
-		return Plan{}, i18n.Errorf("%w: node %s does not respond, but may still be running; set hooks.fence in salvor.yaml, or power it off and pass --gone", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s does not respond, but may still be running; set hooks.fence in salvor.yaml, or power it off and pass --powered-off", ErrRefused, n.Name)
 	default:
 		return Plan{}, i18n.Errorf("%w: node %s is still running, and its pods may be writing data; power it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
 	}

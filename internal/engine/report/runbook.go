@@ -64,7 +64,7 @@ func quoteArg(word string) string {
 }
 
 // hostFlags returns the flags with which `salvor init` (hosts) and `salvor vault put-back` (at)
-// reach the hosts from elsewhere. Every control plane host needs --at, because any of them may have
+// reach the hosts from elsewhere. Every control plane host needs --address, because any of them may have
 // taken the newest backup, whose salvor.yaml lists that host as local.
 func (h Runbook) hostFlags() (hosts, at string) {
 	var jump, sudo, state string
@@ -75,7 +75,7 @@ func (h Runbook) hostFlags() (hosts, at string) {
 		}
 		hosts += " --host " + quoteArg(address)
 		if m.Address == "" || h.Config.IsControlPlane(m.Name) {
-			at += " --at " + quoteArg(m.Name+"="+address)
+			at += " --address " + quoteArg(m.Name+"="+address)
 		}
 		if m.Sudo {
 			sudo = " --sudo"
@@ -132,9 +132,9 @@ func (h Runbook) disasters(s *Section, o Options) {
 	addRow(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
 	addRow(true, "certificates", "salvor certs", "salvor certs renew")
 	addRow(!vault || !k8s, "ca", "salvor certs new-ca")
-	addRow(vault && k8s, "ca", "salvor certs new-ca --from vault:newest"+vaultArgs, "salvor verify --canary")
+	addRow(vault && k8s, "ca", "salvor certs new-ca --source vault:newest"+vaultArgs, "salvor verify --canary")
 	addRow(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
-	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --from vault:newest --at TIME"+vaultArgs)
+	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --source vault:newest --at TIME"+vaultArgs)
 	addRow(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+vaultArgs, "salvor recover --at TIME"+vaultArgs)
 	addRow(k8s, "node", "salvor nodes", "salvor nodes release NAME")
 	addRow(k8s, "volume", "salvor volumes", "salvor volumes restore NAMESPACE")

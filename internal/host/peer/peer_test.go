@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
 func newKey(t *testing.T, secret string) *Key {
@@ -92,5 +94,15 @@ func TestListenOnAllAddresses(t *testing.T) {
 	defer l.Close()
 	if !l.Addr().(*net.TCPAddr).IP.IsUnspecified() {
 		t.Errorf("listening on %s", l.Addr())
+	}
+}
+
+func TestAnAgentCoversOnlyHostsWithAgents(t *testing.T) {
+	hosts := []cluster.Host{{Name: "cp", Via: cluster.ViaLocal, Agent: "cp:1"}, {Name: "worker", Via: cluster.ViaSSH}}
+	for key, want := range map[string]int{"": 2, "peer.key": 1} {
+		got := Covered(cluster.Config{Hosts: hosts, Vault: &cluster.Vault{}, Backup: &cluster.Backup{PeerKey: key}})
+		if len(got.Hosts) != want || got.Hosts[0].Name != "cp" || got.Vault == nil {
+			t.Errorf("peer key %q: got hosts %v and vault %v, want %d hosts and the vault", key, got.Hosts, got.Vault, want)
+		}
 	}
 }

@@ -29,7 +29,6 @@ import (
 // diagnoseOptions holds the flags of `salvor diagnose`.
 type diagnoseOptions struct {
 	observe     flags.Observe
-	verbose     bool
 	watch       bool
 	every       time.Duration
 	failOn      string
@@ -52,13 +51,12 @@ Run "salvor explain CODE" for details on a finding.`,
 	}
 	opts.observe.AddFlags(c)
 	f := c.Flags()
-	f.BoolVarP(&opts.verbose, "verbose", "v", false, "show all evidence, and the findings that follow from each cause")
 	f.BoolVarP(&opts.watch, "watch", "w", false, "repeat the diagnosis until interrupted")
 	f.DurationVar(&opts.every, "every", 5*time.Second, "interval between diagnoses with --watch")
 	f.StringVar(&opts.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
 	f.StringVar(&opts.metricsFile, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
 	f.StringVar(&opts.from, "case", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
-	flags.AddOldName(c, "from", "case")
+	flags.Alias(c, "case", "from")
 	f.BoolVar(&opts.save, "save", false, "save the discovered cluster as ./salvor.yaml")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := opts.validate(sess); err != nil {
@@ -82,6 +80,7 @@ func diagnoseHosts(ctx context.Context, sess *session.Session, opts diagnoseOpti
 	if err != nil {
 		return err
 	}
+	sess.PreferAgents(cfg)
 	fleet, err := sess.Workflow().Fleet(cfg)
 	if err != nil {
 		return err
@@ -131,7 +130,6 @@ func showDiagnosis(sess *session.Session, observation workflow.Observation, opts
 	}
 	var err error
 	o := sess.UI.Style()
-	o.Verbose = opts.verbose
 	switch sess.UI.Format {
 	case "json":
 		err = sess.UI.JSON("Diagnosis", observation.Diagnosis)

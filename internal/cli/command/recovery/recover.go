@@ -5,9 +5,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -90,12 +92,27 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 // RecoverWith runs a recovery on a fleet and prints it. The demo calls it too.
 func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval, r workflow.Recovery) error {
 	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval), sess.UI.ShowProgress
-	if sess.UI.Format == "text" {
-		r.Diagnosed = func(s workflow.Observation) error {
-			return report.Diagnosis(sess.UI.Out, sess.RepeatFlagsIn(s.Diagnosis), s.Facts, sess.UI.Style())
+	// The diagnosis is printed once it is known whether a plan follows it.
+	var pending *workflow.Observation
+	show := func(write func(io.Writer, diagnose.Diagnosis, cluster.Facts, report.Options) error) error {
+		seen := pending
+		if pending = nil; seen == nil || sess.UI.Format != "text" {
+			return nil
 		}
+		return write(sess.UI.Out, sess.RepeatFlagsIn(seen.Diagnosis), seen.Facts, sess.UI.Style())
+	}
+	r.Diagnosed = func(seen workflow.Observation) error { pending = &seen; return nil }
+	approve := r.Approve
+	r.Approve = func(ctx context.Context, p plan.Plan) (string, error) {
+		if err := show(report.Situation); err != nil {
+			return "", err
+		}
+		return approve(ctx, p)
 	}
 	result, err := sess.Workflow().Recover(ctx, fleet, r)
+	if writeErr := show(report.Diagnosis); writeErr != nil {
+		return errors.Join(err, writeErr)
+	}
 	var refused *workflow.NoPlanError
 	if !errors.As(err, &refused) {
 		return errors.Join(caserun.ShowResult(sess.UI, result), err)

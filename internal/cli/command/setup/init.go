@@ -67,7 +67,7 @@ an empty cluster replaces it.`,
 	c.Flags().Var((*pathList)(&o.discovery.Snapshots), "snapshots", "directories and files that may contain etcd snapshots")
 	c.Flags().StringVar(&o.discovery.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
 	o.ssh.AddFlags(c)
-	flags.AddOldName(c, "identity", "ssh-key")
+	flags.Alias(c, "ssh-key", "identity")
 	c.Flags().BoolVar(&o.force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.RunE = func(c *cobra.Command, _ []string) error {

@@ -60,7 +60,9 @@ func checkApps(ctx context.Context, ui *console.UI, fleet *rpc.Fleet, names []st
 	if ui.IsJSON() {
 		err = ui.JSON("Applications", AppsDocument{results})
 	} else {
-		err = report.Verdict(ui.Out, v, ui.Style())
+		style := ui.Style()
+		style.Verbose = true // each application's result is what was asked for
+		err = report.Verdict(ui.Out, v, style)
 	}
 	if err == nil && !v.Passed {
 		return workflow.ErrVerdict

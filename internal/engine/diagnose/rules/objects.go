@@ -71,8 +71,8 @@ func objectRules() []rule {
 				"缺少 {count} 个 kubeadm 创建的对象：{names}。它们不会自动重建；没有它们，节点加入、升级和域名解析会失败。",
 			},
 			repair: text{
-				"Bring them back from a backup (`salvor undelete cm/NAME -n kube-system --from vault:newest`, or `--from FILE`), or create them again with `kubeadm init phase upload-config all`, `addon coredns` and `bootstrap-token`.",
-				"从备份中恢复（`salvor undelete cm/名称 -n kube-system --from vault:newest`，或 `--from 文件`），或用 `kubeadm init phase upload-config all`、`addon coredns`、`bootstrap-token` 重新创建。",
+				"Bring them back from a backup (`salvor undelete cm/NAME -n kube-system --source vault:newest`, or `--source FILE`), or create them again with `kubeadm init phase upload-config all`, `addon coredns` and `bootstrap-token`.",
+				"从备份中恢复（`salvor undelete cm/名称 -n kube-system --source vault:newest`，或 `--source 文件`），或用 `kubeadm init phase upload-config all`、`addon coredns`、`bootstrap-token` 重新创建。",
 			},
 			wrong: text{
 				"Restoring the whole cluster for a few objects.",
