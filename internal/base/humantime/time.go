@@ -54,12 +54,13 @@ func parseWithZone(text string, now time.Time) (time.Time, bool) {
 }
 
 // cutZone removes a final Z, UTC, GMT or offset. A negative offset must be set apart or follow a
-// date and a time, because 10:00-11:00 is a range and 2026-01-02-10 is a date with an hour.
+// timestamp, because "2026-01-02 10:00-11:00" is a range and 2026-01-02-10 is a date with an hour.
+// Only an offset with minutes may be followed by an abbreviation, because "-5 min" is not a zone.
 func cutZone(text string) (rest string, zone *time.Location, ok bool) {
-	if m := regexp.MustCompile(`^(.+?)( ?(?:UTC|GMT)?)([+-])(\d\d?)(?::?([0-5]\d))?(?: [A-Z]{3,5})?$`).FindStringSubmatch(text); m != nil {
+	if m := regexp.MustCompile(`^(.+?)( ?(?:UTC|GMT)?)([+-])(\d\d?)(?::?([0-5]\d)(?: [A-Z]{2,4}T| UTC)?)?$`).FindStringSubmatch(text); m != nil {
 		rest, separator, sign := m[1], m[2], m[3]
-		hasDateAndTime := strings.Contains(rest, "-") && strings.Contains(rest, ":")
-		if sign == "+" || separator != "" || hasDateAndTime {
+		isTimestamp := regexp.MustCompile(`-\d+(T| \d+:\d+:)`).MatchString(rest)
+		if sign == "+" || separator != "" || isTimestamp {
 			offset, err := time.ParseDuration(sign + m[4] + "h0" + m[5] + "m")
 			return rest, time.FixedZone("", int(offset.Seconds())), err == nil && offset.Abs() <= 14*time.Hour
 		}
