@@ -217,7 +217,7 @@ func whyEmpty(l backup.Listing) error {
 	if len(others) == 0 {
 		return nil
 	}
-	return i18n.Errorf("the vault has no backup of cluster %s, only of %s: check the cluster name in salvor.yaml", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
+	return i18n.Errorf("the vault has no backup of cluster %s, only of %s: check the cluster name in salvor.yaml or --name", l.Name, strings.Join(slices.Sorted(maps.Keys(others)), ", "))
 }
 
 // rejectedBackups returns an error that lists the backups with a damaged, forged, misplaced or

@@ -3,13 +3,16 @@ package flags
 import (
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
@@ -41,5 +44,28 @@ func TestCaseKeepsTheDiscoveredConfiguration(t *testing.T) {
 	o.OfferSave(t.Context(), sess, true, kept)
 	if got, err := config.Load(kept); err != nil || len(got.Vault.Targets) != 2 || !strings.Contains(said.String(), "--config "+kept) {
 		t.Errorf("got %v and %q, want a valid file with the targets, and a line that names it", err, said.String())
+	}
+}
+
+func TestSSHFlagsOverrideTheFile(t *testing.T) {
+	sess := &session.Session{ConfigPath: t.TempDir() + "/salvor.yaml"}
+	if err := os.WriteFile(sess.ConfigPath, []byte(`{cluster: t, hosts: [{name: h, via: ssh, address: h.invalid}],
+  members: [{name: m, host: h, dataDir: /x, clientURLs: ['http://h:1'], peerURLs: ['http://h:2'], run: {systemd: etcd}}]}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o := Observe{hosts: Hosts{keys: []string{"/key"}}}
+	if cfg, err := o.findConfig(t.Context(), sess, ForRepair); err != nil || fmt.Sprint(cfg.Hosts[0].Identities) != "[/key]" {
+		t.Errorf("got %+v, %v, want the key /key", cfg.Hosts, err)
+	}
+}
+
+func TestMixesRoutes(t *testing.T) {
+	via := func(a, b string) cluster.Config {
+		return cluster.Config{Hosts: []cluster.Host{{Address: "root@cp", Jump: []string{"root@" + a}}, {Address: "root@worker", Jump: []string{"root@" + b}}}}
+	}
+	for _, x := range [][2]string{{"prod", "prod"}, {"copy", "prod"}, {"copy", "copy"}} {
+		if got := mixesRoutes(sshconfig.Config{}, via("prod", "prod"), via(x[0], x[1])); got != (x[0] != x[1]) {
+			t.Errorf("jump hosts %v: got %v", x, got)
+		}
 	}
 }

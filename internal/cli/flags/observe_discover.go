@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -13,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
@@ -30,7 +32,12 @@ func (s *Observe) findConfig(ctx context.Context, sess *session.Session, purpose
 	file, err := sess.LoadConfig()
 	noFile := errors.Is(err, fs.ErrNotExist) && sess.ConfigPath == "" && os.Getenv("SALVOR_CONFIG") == ""
 	if !noFile && (err != nil || len(s.hosts.Addresses) == 0) {
-		return file, cmp.Or(err, s.hosts.RequireHost(), s.checkName(file))
+		for i, h := range file.Hosts {
+			if h.Via == cluster.ViaSSH { // an agent's configuration lacks the operator's keys
+				file.Hosts[i] = s.hosts.Apply(h)
+			}
+		}
+		return file, cmp.Or(err, s.checkName(file))
 	}
 	var r survey.Request
 	if len(s.vault.Targets) > 0 {
@@ -50,6 +57,9 @@ func (s *Observe) findConfig(ctx context.Context, sess *session.Session, purpose
 	if !noFile {
 		moves, _ := cluster.ParseMoves(s.addressChanges) // Load reports the error
 		if merged, same := discover.Reconnect(file, moves, found.Config); same {
+			if mixesRoutes(sshconfig.Default(), file, merged) {
+				return file, exit.Usagef("--host uses other jump hosts than %s, so it may lead to a copy of that cluster: omit --host, or run salvor without that file", sess.ConfigFile())
+			}
 			sess.UI.Noticef("using %s, which describes the same cluster", sess.ConfigFile())
 			return merged, s.checkName(file)
 		}
@@ -62,6 +72,25 @@ func (s *Observe) findConfig(ctx context.Context, sess *session.Session, purpose
 			"pass each control plane node with --host, or the backups with --target; if there are no more members, first run `%s`", s.saveCommand())
 	}
 	return found.Config, err
+}
+
+// mixesRoutes reports whether only some of the file's hosts got other jump hosts. Private addresses
+// repeat between networks, so the two groups may be different clusters.
+func mixesRoutes(c sshconfig.Config, file, merged cluster.Config) bool {
+	jumps := func(h cluster.Host) (servers []string) {
+		route, _ := c.Resolve(h.Address, h.Jump, "") // connecting reports the error
+		for _, hop := range route.Jump {
+			servers = append(servers, hop.HostPort())
+		}
+		return servers
+	}
+	changed := 0
+	for i, h := range file.Hosts {
+		if !slices.Equal(jumps(h), jumps(merged.Hosts[i])) {
+			changed++
+		}
+	}
+	return changed > 0 && changed < len(file.Hosts)
 }
 
 func (s *Observe) checkName(file cluster.Config) error {

@@ -31,9 +31,9 @@ func Reconnect(file cluster.Config, moves cluster.Moves, found cluster.Config) (
 	return file, same
 }
 
-// isSameMember compares peer URLs. Those on a loopback address are unique only within one host.
+// isSameMember compares names and peer URLs. URLs on a loopback address are unique only within one host.
 func isSameMember(a, b cluster.Member) bool {
-	return cluster.SharesURL(a.PeerURLs, b.PeerURLs) && (a.Host == b.Host || !isLoopback(peerHost(a.PeerURLs)))
+	return a.Name == b.Name && cluster.SharesURL(a.PeerURLs, b.PeerURLs) && (a.Host == b.Host || !isLoopback(peerHost(a.PeerURLs)))
 }
 
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -31,37 +32,45 @@ func ListBackups(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) 
 	return all
 }
 
-// newestOf returns the newest backup with a member that has one of the peer URLs.
-func (b Backups) newestOf(urls []string) (catalog.Manifest, bool) {
+// of returns the backups with a member that has one of the peer URLs, and the name of their cluster.
+// name may be empty, unless several clusters have used those URLs.
+func (b Backups) of(urls []string, name string) (own Backups, _ string, _ error) {
 	for _, m := range b {
-		if slices.ContainsFunc(m.Members, func(x catalog.Member) bool { return cluster.SharesURL(x.PeerURLs, urls) }) {
-			return m, true
+		hasMember := slices.ContainsFunc(m.Members, func(x catalog.Member) bool { return cluster.SharesURL(x.PeerURLs, urls) })
+		if hasMember && (name == "" || name == m.Cluster.Name) {
+			own = append(own, m)
 		}
 	}
-	return catalog.Manifest{}, false
+	for _, m := range own {
+		if name != "" && name != m.Cluster.Name {
+			return nil, "", i18n.Errorf("the backups of clusters %q and %q both have these hosts' addresses: choose one with --name", name, m.Cluster.Name)
+		}
+		name = m.Cluster.Name
+	}
+	return own, name, nil
 }
 
-// clusterName returns the name under which the members were backed up, or else the only name in the
-// vault, or else "".
-func (b Backups) clusterName(urls []string) string {
-	if m, ok := b.newestOf(urls); ok {
-		return m.Cluster.Name
-	}
-	if len(b) == 0 || slices.ContainsFunc(b, func(m catalog.Manifest) bool { return m.Cluster.Name != b[0].Cluster.Name }) {
-		return ""
-	}
-	return b[0].Cluster.Name
-}
-
-// addMembers adds the members of the cluster's newest backup to the results, unless a db lists them.
+// addMembers adds the members of the newest backup to the results, unless a db lists them.
 func (b Backups) addMembers(all []discover.Surveyed) {
-	m, ok := b.newestOf(peerURLs(all))
-	if !ok || slices.ContainsFunc(all, func(s discover.Surveyed) bool { return s.Found.Listed }) {
+	if len(b) == 0 || slices.ContainsFunc(all, func(s discover.Surveyed) bool { return s.Found.Listed }) {
 		return
 	}
 	found := &all[slices.IndexFunc(all, func(s discover.Surveyed) bool { return s.Err == nil })].Found
-	found.Listed = true
-	for _, x := range m.Members {
-		found.Strangers = append(found.Strangers, discover.RemoteMember{Name: x.Name, PeerURLs: x.PeerURLs})
+	if len(b[0].Members) > 1 {
+		found.Listed, found.Strangers = true, append(found.Strangers, membersOf(b[0])...)
+		return
 	}
+	// This may be the empty cluster that kubeadm's first member starts without its data dir, so it
+	// counts only if nothing points to another host.
+	if i := slices.IndexFunc(b, func(m catalog.Manifest) bool { return len(m.Members) > 1 }); i >= 0 {
+		found.Leads = append(found.Leads, membersOf(b[i])...)
+	}
+	found.Listed = len(all) == 1 && len(discover.Unsurveyed(all)) == 0
+}
+
+func membersOf(m catalog.Manifest) (members []discover.RemoteMember) {
+	for _, x := range m.Members {
+		members = append(members, discover.RemoteMember{Name: x.Name, PeerURLs: x.PeerURLs})
+	}
+	return members
 }

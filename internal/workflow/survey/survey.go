@@ -34,7 +34,11 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 	s.options.Name, s.options.Survey = "", true
 	all := wait.Parallel(r.Hosts, func(h cluster.Host) discover.Surveyed { return s.inspect(ctx, h) })
 	all = s.followAll(ctx, all, false)
-	r.Backups.addMembers(all)
+	backups, name, err := r.Backups.of(peerURLs(all), r.Options.Name)
+	if err != nil {
+		return discover.Found{}, err
+	}
+	backups.addMembers(all)
 	all = s.followAll(ctx, all, true)
 	if err := ctx.Err(); err != nil {
 		return discover.Found{}, err
@@ -44,7 +48,7 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 			all[i].Host = cluster.Host{Via: cluster.ViaLocal} // without the settings for its peers
 		}
 	}
-	return discover.Merge(all, cmp.Or(r.Options.Name, r.Backups.clusterName(peerURLs(all))))
+	return discover.Merge(all, name)
 }
 
 type surveyor struct {
@@ -57,18 +61,33 @@ type surveyor struct {
 func (s surveyor) followAll(ctx context.Context, all []discover.Surveyed, withLeads bool) []discover.Surveyed {
 	rejected := map[string]bool{}
 	for {
-		next := slices.DeleteFunc(discover.Unsurveyed(all), func(r discover.Referral) bool { return r.Lead && (!withLeads || rejected[r.Address()]) })
+		next := slices.DeleteFunc(discover.Unsurveyed(all), func(r discover.Referral) bool { return r.Lead && !withLeads || rejected[r.Address()] })
 		if len(next) == 0 {
 			return all
 		}
 		for i, x := range wait.Parallel(next, func(r discover.Referral) discover.Surveyed { return s.follow(ctx, r) }) {
-			if x.Peer = next[i].Address(); next[i].Lead && !x.Found.IsPeerOf(peerURLs(all)) {
+			if x.Peer = next[i].Address(); next[i].Lead && !x.Found.IsPeerOf(peerURLs(all)) || inOtherCluster(x.Found, all) {
 				rejected[x.Peer] = true
 			} else {
 				all = append(all, x)
 			}
 		}
 	}
+}
+
+// inOtherCluster reports whether a host's db lists only peers that no result knows of. A member's
+// address may have been given to a node of another cluster.
+func inOtherCluster(host discover.Found, all []discover.Surveyed) bool {
+	known := peerURLs(all)
+	if !host.Listed || len(known) == 0 {
+		return false
+	}
+	for _, s := range all {
+		for _, m := range s.Found.Strangers {
+			known = append(known, m.PeerURLs...)
+		}
+	}
+	return !slices.ContainsFunc(host.Strangers, func(m discover.RemoteMember) bool { return cluster.SharesURL(m.PeerURLs, known) })
 }
 
 // follow tries each route to a member, until one leads to it.
