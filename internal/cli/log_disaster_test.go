@@ -33,6 +33,28 @@ func (k *vaultFixture) withBucket(endpoint string) func(*cluster.Config) {
 // key: once from the bucket and once from the directory.
 func TestIntegrationTotalLoss(t *testing.T) { runTotalLosses(t, 2) }
 
+// The members keep serving after their WALs are deleted, and the agent with the lease is the first to die.
+func TestIntegrationWritesToDeletedWALs(t *testing.T) {
+	s := newShippingFixture(newVaultFixture(t))
+	s.run(0, 1, 2)
+	s.waitCurrent()
+	first := s.shipper()
+	for _, m := range s.cluster.Config().Members {
+		files, _ := filepath.Glob(m.WAL() + "/*.wal")
+		for _, file := range files {
+			check(t, os.Remove(file))
+		}
+	}
+	s.kill(first)
+	s.put("/late", "acknowledged")
+	s.caughtUp()
+	s.kill((first+1)%3, (first+2)%3)
+	s.lose(allMembers...)
+	s.recoverFromLog()
+	s.connect(allMembers...)
+	s.wantValue("/late", "acknowledged")
+}
+
 // BenchmarkWorstDay reports the age of the oldest write that such a disaster loses.
 func BenchmarkWorstDay(b *testing.B) {
 	losses := runTotalLosses(b, b.N)

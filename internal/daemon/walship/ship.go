@@ -55,6 +55,7 @@ type Shipper struct {
 	Config
 	lanes []*lane
 	marks marks
+	pin   walstream.Pin
 
 	mu   sync.Mutex
 	view view
@@ -127,7 +128,9 @@ func (s session) ships() bool { return !s.shippingSince.IsZero() && s.Timeline !
 
 // follow reads the member's WAL, including the files in the spool.
 func (s *Shipper) follow(v view, from uint64) *walstream.Follower {
-	return walstream.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
+	f := walstream.Follow(v.cluster, from, s.Member.WAL(), s.spoolDir(v))
+	f.Pin = &s.pin
+	return f
 }
 
 // errorLog logs an error when it first occurs and when it clears, rather than on every attempt.

@@ -40,23 +40,27 @@ type watcher struct {
 	// yieldUntil is the time until which this agent leaves the lease to others.
 	yieldUntil   time.Time
 	holderReadAt time.Time
+	// walDeleted is true while the member runs on a deleted WAL.
+	walDeleted bool
 }
 
 func (w *watcher) run(ctx context.Context) {
 	tick := time.NewTicker(min(w.Every, time.Second))
 	defer tick.Stop()
 	defer w.disconnect(ctx)
+	defer w.pin.Release()
 	var trouble errorLog
 	for {
 		err := w.pollMember(ctx)
+		w.checkWAL()
 		w.publish()
-		if err == nil {
+		if err == nil && !w.walDeleted {
 			err = w.syncLeaseAndTimeline(ctx)
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		if w.overtaken() {
+		if !w.walDeleted && w.overtaken() {
 			w.Log.Info("log: another agent has taken over")
 			w.releaseLease(ctx)
 			w.latest.shippingSince = time.Time{}
@@ -68,6 +72,20 @@ func (w *watcher) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// checkWAL starts shipping without the lease if the member's WAL has been deleted. If the others' have
+// too, the members crash one after another, faster than the lease can follow.
+func (w *watcher) checkWAL() {
+	if w.latest.silentFor(leaseTTL) {
+		w.pin.Release() // an open file keeps the disk of a stopped member from being unmounted
+		w.walDeleted = false
+		return
+	}
+	if w.walDeleted = w.pin.Refresh(w.Member.WAL()); w.walDeleted && w.latest.shippingSince.IsZero() {
+		w.Log.Warn("log: the WAL of member %s was deleted; shipping its remaining writes", w.Member.Name)
+		w.latest.shippingSince = time.Now()
 	}
 }
 

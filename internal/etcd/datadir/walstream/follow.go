@@ -40,6 +40,9 @@ const followChunk = 128 << 10
 // Follower reads the committed entries of a WAL while etcd is writing it. It takes no file locks,
 // because etcd stops purging at a locked file and would eventually fill its disk.
 type Follower struct {
+	// Pin, if not nil, supplies the file to read if the WAL was deleted before the first Read.
+	Pin *Pin
+
 	clusterID cluster.ID
 	dirs      []string
 
@@ -115,8 +118,7 @@ func (f *Follower) advance() (bool, error) {
 	}
 	files, err := Files(f.dirs...)
 	if err != nil {
-		// etcd keeps acknowledging writes after its data dir is deleted. The open file is then their only copy.
-		if _, missing := os.Stat(f.current.Path); errors.Is(missing, os.ErrNotExist) {
+		if isMissing(f.current) { // etcd may still be writing to it; see Pin
 			return false, nil
 		}
 		return false, err
@@ -139,6 +141,11 @@ func (f *Follower) advance() (bool, error) {
 // openFirst opens the file that contains index f.from, or else the oldest file.
 func (f *Follower) openFirst() error {
 	files, err := Files(f.dirs...)
+	if err != nil && f.Pin != nil {
+		if f.file, f.current = f.Pin.reopen(); f.file != nil {
+			return nil
+		}
+	}
 	if err != nil {
 		return err
 	}
