@@ -1,6 +1,8 @@
 package collect
 
 import (
+	"cmp"
+	"os"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -12,6 +14,17 @@ import (
 // The result contains secrets. Single files are passed as settings, which makes them required.
 func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 	o := bundle.Options{Host: hostName}
+	// An agent takes a backup as soon as etcd is back, while the recovery still has manifests disabled.
+	ownPaths := map[string]string{}
+	locate := func(manifest string) string {
+		if m, err := node.FindManifest(manifest); manifest != "" && err == nil && m.Path() == m.Disabled() {
+			if _, err := os.Stat(m.Disabled()); err == nil {
+				ownPaths[m.Disabled()] = m.Enabled()
+				return m.Disabled()
+			}
+		}
+		return manifest
+	}
 	n, ok := cfg.Node(hostName)
 	o.Files = node.ReadKubelet("/", hostName, n.Kubelet).Files
 	if cfg.Backup != nil {
@@ -21,7 +34,7 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 		if m.Host != hostName {
 			continue
 		}
-		o.Add(m.Run.StaticPod, m.Run.Systemd)
+		o.Add(locate(m.Run.StaticPod), m.Run.Systemd)
 		if p := m.Run.Process; p != nil {
 			o.Commands = append(o.Commands, flags(p.Command), strings.Join(p.Env, "\n"))
 		}
@@ -34,7 +47,7 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 	}
 	if ok {
 		for _, r := range cluster.Roles() {
-			o.Add(n.Component(r).StaticPod, n.Component(r).Systemd)
+			o.Add(locate(n.Component(r).StaticPod), n.Component(r).Systemd)
 		}
 		o.Add("", n.Unit())
 		if n.Kubeconfig != "" {
@@ -47,7 +60,11 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 			o.Commands = append(o.Commands, word+"="+f)
 		}
 	}
-	return bundle.Collect(o)
+	h := bundle.Collect(o)
+	for i, f := range h.Files {
+		h.Files[i].Path = cmp.Or(ownPaths[f.Path], f.Path)
+	}
+	return h
 }
 
 // flags formats a command line with one flag=value per line, so that "--flag value" and
