@@ -10,9 +10,9 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/http/httputil"
 	"net/url"
 	"sync"
-	"sync/atomic"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -47,25 +47,22 @@ func (t *Target) Properties() target.Properties { return t.props }
 func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutOptions) error {
 	q := request{op: "put", key: key, offset: o.Offset}
 	in, out := io.Pipe()
-	var complete atomic.Bool
-	trailer := http.Header{completeTrailer: nil}
-	body := atEOF{in, func() error {
-		if complete.Load() {
-			trailer.Set(completeTrailer, "true")
-		}
-		return io.EOF
-	}}
 	stored := make(chan error, 1)
 	go func() {
 		defer in.Close()
-		data, err := t.send(ctx, q, body, trailer)
+		data, err := t.send(ctx, q, in)
 		if err == nil {
 			_ = data.Close() // the status is the whole result
 		}
 		stored <- err
 	}()
-	_, copyErr := io.Copy(out, r) // in this goroutine, so that r is not read after Put returns
-	complete.Store(copyErr == nil)
+	// The final chunk marks the upload as complete. A trailer cannot: if it arrives after the server has
+	// refused the upload, the server closes the whole connection.
+	chunks := httputil.NewChunkedWriter(out)
+	_, copyErr := io.Copy(chunks, r) // in this goroutine, so that r is not read after Put returns
+	if copyErr == nil {
+		copyErr = chunks.Close()
+	}
 	_ = out.Close()
 	err := <-stored
 	if copyErr != nil && !errors.Is(copyErr, io.ErrClosedPipe) {
@@ -77,7 +74,7 @@ func (t *Target) Put(ctx context.Context, key string, r io.Reader, o target.PutO
 // Get reads a range; see target.Target.
 func (t *Target) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
 	q := request{"get", key, offset, length}
-	data, err := t.send(ctx, q, nil, nil)
+	data, err := t.send(ctx, q, nil)
 	return data, t.wrap(q, err)
 }
 
@@ -100,7 +97,7 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 
 // call sends a request without a body, and decodes the response into result.
 func (t *Target) call(ctx context.Context, q request, result any) error {
-	data, err := t.send(ctx, q, nil, nil)
+	data, err := t.send(ctx, q, nil)
 	if err != nil {
 		return t.wrap(q, err)
 	}
@@ -109,7 +106,7 @@ func (t *Target) call(ctx context.Context, q request, result any) error {
 }
 
 // send sends a request, and returns the body of a successful response.
-func (t *Target) send(ctx context.Context, q request, body io.Reader, trailer http.Header) (_ io.ReadCloser, err error) {
+func (t *Target) send(ctx context.Context, q request, body io.Reader) (_ io.ReadCloser, err error) {
 	defer logging.Trace(ctx, "vault request", "target", t.name, "op", q.op, "key", q.key)(&err)
 	c, err := t.connect(ctx)
 	if err != nil {
@@ -119,7 +116,6 @@ func (t *Target) send(ctx context.Context, q request, body io.Reader, trailer ht
 	if err != nil {
 		return nil, err
 	}
-	req.Trailer = trailer
 	res, err := c.client.RoundTrip(req)
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), i18n.Errorf("host %s: %w", c.host, err))
@@ -146,4 +142,18 @@ func (t *Target) wrap(q request, err error) error {
 		wrapped.Hint = f.Hint
 	}
 	return wrapped
+}
+
+// atEOF is a body that ends with the result of end. Only then may its trailers be accessed.
+type atEOF struct {
+	io.ReadCloser
+	end func() error
+}
+
+func (b atEOF) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if errors.Is(err, io.EOF) {
+		err = b.end()
+	}
+	return n, err
 }

@@ -55,6 +55,15 @@ func TestTarget(t *testing.T) {
 	})
 }
 
+func TestRefusedUploadKeepsTheConnection(t *testing.T) {
+	one := connected(t, t.TempDir())
+	for i := range 500 {
+		if err := one.Put(t.Context(), "key", strings.NewReader("same"), target.PutOptions{}); errors.Is(err, target.ErrExists) != (i > 0) {
+			t.Fatalf("upload %d: got %v, want ErrExists after the first", i, err)
+		}
+	}
+}
+
 func TestErrorsArrive(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "not-mounted")
 	one := connected(t, root)

@@ -8,6 +8,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/http/httputil"
 	"net/url"
 
 	"github.com/salvor-project/salvor/internal/vault/dir"
@@ -80,12 +81,7 @@ func (h handler) run(r *http.Request) (any, error) {
 	}
 	switch ctx := r.Context(); q.op {
 	case "put":
-		return nil, h.files.Put(ctx, q.key, atEOF{r.Body, func() error {
-			if r.Trailer.Get(completeTrailer) == "" {
-				return io.ErrUnexpectedEOF
-			}
-			return io.EOF
-		}}, target.PutOptions{Offset: q.offset})
+		return nil, h.files.Put(ctx, q.key, httputil.NewChunkedReader(r.Body), target.PutOptions{Offset: q.offset})
 	case "get":
 		return h.files.Get(ctx, q.key, q.offset, q.length)
 	case "stat":
@@ -96,18 +92,4 @@ func (h handler) run(r *http.Request) (any, error) {
 		return nil, h.files.Delete(ctx, q.key)
 	}
 	return nil, errors.ErrUnsupported
-}
-
-// atEOF is a body that ends with the result of end. Only then may its trailers be accessed.
-type atEOF struct {
-	io.ReadCloser
-	end func() error
-}
-
-func (b atEOF) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if errors.Is(err, io.EOF) {
-		err = b.end()
-	}
-	return n, err
 }

@@ -20,9 +20,6 @@ const (
 	// greeting is the server's first output. It names the version of the protocol rather than that
 	// of the binary, so that WAL shipping continues during an upgrade.
 	greeting = "salvor-vault 1\n"
-	// completeTrailer follows an upload whose source was read to the end. Without it, the data stays
-	// a partial upload.
-	completeTrailer = "Salvor-Complete"
 	// errorTrailer follows a download that failed midway, and has the URL-encoded cause.
 	errorTrailer = "Salvor-Error"
 )
