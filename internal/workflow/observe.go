@@ -58,7 +58,9 @@ func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
 func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Observation) Observation {
 	budget := w.ObserveTimeout()
 	notice := time.AfterFunc(progressDelay, func() {
-		w.Progress.Print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
+		if isFirst := before.Facts.At.IsZero(); isFirst {
+			w.Progress.Print("observing %s for up to %s …", i18n.Plural(len(f.Hosts()), "%d host", "%d hosts"), budget)
+		}
 	})
 	defer notice.Stop()
 	facts, listed := w.observeWithVault(ctx, f, w.Hashes)

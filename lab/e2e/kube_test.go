@@ -117,6 +117,9 @@ type ledger struct {
 	acked map[string]time.Duration
 	stop  context.CancelFunc
 	done  chan struct{}
+	// revision is the highest one acknowledged. strays got a lower one, from an etcd that had started empty.
+	revision int64
+	strays   []string
 	// outage is the longest time between two acknowledged writes.
 	outage, lastAck time.Duration
 	begin           time.Time
@@ -136,13 +139,18 @@ func newLedger(b *bench) *ledger {
 		}
 		defer c.Close()
 		for i := 0; ctx.Err() == nil; i++ {
+			var created struct {
+				Metadata struct {
+					ResourceVersion int64 `json:",string"`
+				}
+			}
 			name := fmt.Sprintf("ledger-%05d", i)
 			one, cancel := context.WithTimeout(ctx, 3*time.Second)
 			_, err := c.Do(one, http.MethodPost, configMaps, map[string]any{"apiVersion": "v1", "kind": "ConfigMap",
-				"metadata": map[string]any{"name": name}, "data": map[string]string{"n": name}}, nil)
+				"metadata": map[string]any{"name": name}, "data": map[string]string{"n": name}}, &created)
 			cancel()
 			if err == nil {
-				l.ack(name)
+				l.ack(name, created.Metadata.ResourceVersion)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -159,7 +167,7 @@ func newLedger(b *bench) *ledger {
 	return l
 }
 
-func (l *ledger) ack(name string) {
+func (l *ledger) ack(name string, revision int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Since(l.begin)
@@ -168,6 +176,9 @@ func (l *ledger) ack(name string) {
 	}
 	l.lastAck, l.acked[name] = now, now
 	l.names = append(l.names, name)
+	if l.revision = max(l.revision, revision); revision < l.revision {
+		l.strays = append(l.strays, name)
+	}
 }
 
 // close stops the writer, so that no write between the failure and the recovery counts as lost.

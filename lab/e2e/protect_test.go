@@ -8,12 +8,12 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -38,26 +38,19 @@ func TestProtect(t *testing.T) {
 
 	b.Setenv("AWS_ACCESS_KEY_ID", "") // the outage comes in another shell
 	b.onControlPlanes("rm -rf /var/lib/etcd/*")
-	if b.layout == "kubeadm" { // etcd serves for a while, crashes and starts empty, and the agents back that up
-		b.until("a backup of the empty cluster", func() error {
-			if out, _, _ := b.try("salvor", "vault", "ls", "-o", "json"); !strings.Contains(out, catalog.OtherCluster) {
-				return errors.New("there is none yet")
-			}
-			return nil
-		})
-	} else {
-		b.onControlPlanes("kill -9 $(pidof etcd) || :")
-	}
+	// etcd serves for up to half a minute, crashes, and is started again without data.
+	b.onControlPlanes("while ls -l /proc/$(pidof -s etcd)/fd | grep -q 'wal (deleted)'; do sleep 1; done")
 	b.ledger.close()
 	b.recover()
 	b.nodesReady()
 	lost, err := b.ledger.lost()
 	b.must(err)
+	lost = slices.DeleteFunc(lost, func(name string) bool { return slices.Contains(b.ledger.strays, name) })
 	var span time.Duration
 	if len(lost) > 0 {
 		span = b.ledger.span(lost)
 	}
-	b.logMeasurement("lost %d of %d writes, which span %s", len(lost), len(b.ledger.acknowledged()), span)
+	b.logMeasurement("lost %d of %d writes, which span %s; the empty cluster accepted %d more", len(lost), len(b.ledger.acknowledged()), span, len(b.ledger.strays))
 	if span > 5*time.Second { // the backup alone would lose far more
 		t.Errorf("the lost writes span %s, want about a second", span)
 	}

@@ -31,7 +31,7 @@ func (a *Approval) AddKeepPods(c *cobra.Command) {
 // AddFlags adds --yes and --accept-loss.
 func (a *Approval) AddFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&a.Yes, "yes", false, "do not prompt; approves only a plan that loses no data")
-	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan that loses up to this many revisions, or any amount with the word unknown")
+	c.Flags().StringVar(&a.AcceptLoss, "accept-loss", "", "do not prompt; approve a plan up to this `LOSS`: a number of revisions, or \"unknown\" for any amount")
 }
 
 // Begin rejects invalid flags before any host is contacted. If the flags approve in advance, the

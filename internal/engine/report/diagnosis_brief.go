@@ -78,7 +78,11 @@ func (b *briefDiagnosis) drawSituation(s *screen) {
 	}))
 	b.drawUnknown(s)
 	chosen, _ := b.d.Chosen()
-	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices {
+	// The vault's other backups are no alternative to the one that was just fetched as the best.
+	onlyTheVault := isFetched(chosen, b.f.Config) && !slices.ContainsFunc(b.d.Candidates, func(c selection.Candidate) bool {
+		return !c.Chosen && c.Kind != selection.FromVault && c.Integrity != selection.Unusable
+	})
+	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices && !onlyTheVault {
 		b.drawSources(s)
 	}
 	if len(b.d.Allowed) > 1 { // there are alternatives to the plan

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -70,12 +72,20 @@ func (o Options) goal(p plan.Plan) string {
 		return o.say("brief.cleanup")
 	case p.Undoes != "":
 		return o.say("brief.rollback")
+	case p.HasStep(action.KindBuildMember) && !p.TakesOver() && isFetched(p.Source, p.Config):
+		return o.say("brief.rebuild", path.Base(p.Source.Path))
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver():
 		return o.say("brief.rebuild", p.Source.ID)
 	case p.Source.ID != "":
 		return name + " · " + o.say("screen.source", p.Source.ID)
 	}
 	return name
+}
+
+// isFetched reports whether a source is a copy that Salvor has put on a host, such as a backup.
+func isFetched(c selection.Candidate, cfg cluster.Config) bool {
+	h, _ := cfg.Host(c.Host)
+	return path.Dir(path.Dir(c.Path)) == h.FetchedPath()
 }
 
 // isNotice reports whether a warning only describes a routine effect of the phases. All other
@@ -101,7 +111,7 @@ func canRollBack(p plan.Plan) bool {
 // drawLoss writes the lost data and the pods that will be terminated.
 func (b *briefPlan) drawLoss(s *screen) {
 	o, loss := s.o, b.p.Loss
-	if misleading := b.p.MayLoseIndirectly() || isCleanup(b.p); !misleading || !loss.None() {
+	if misleading := b.p.MayLoseIndirectly() || isCleanup(b.p) || b.p.Task == plan.TaskProtect || b.p.Task == plan.TaskUnprotect; !misleading || !loss.None() {
 		s.item(lossMark(loss), o.lossText(loss))
 	}
 	loss.Sample = loss.Sample[:min(len(loss.Sample), b.examples)]

@@ -34,7 +34,7 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	case len(alarms) > 0:
 		h.Check = Check{Remark, alarms[0].Text, nextDiagnose}
 	case d.Unread() > 0:
-		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), "salvor diagnose --verbose"}
+		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), ""}
 	default:
 		h.Check = Check{OK, i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"), ""}
 	}

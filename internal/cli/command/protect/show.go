@@ -34,7 +34,7 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 	if s.HasNewRecoveryKey() {
 		ui.Printf("New key   %s\n", shortPath(cfg.Vault.Identity))
 	}
-	return ui.WriteError()
+	return ui.Printf("\n")
 }
 
 // showResult checks the newest backup from this machine, and prints what is left for the operator to do.

@@ -23,7 +23,13 @@ type InstallAgent struct{ ReplaceFiles }
 func (InstallAgent) Kind() Kind { return KindInstallAgent }
 
 // Text implements Action.
-func (a InstallAgent) Text() i18n.Text { return i18n.New("action.install-agent", a.fileNames()) }
+func (a InstallAgent) Text() i18n.Text {
+	what := i18n.Verbatim(a.fileNames())
+	if len(a.Files) > 4 {
+		what = i18n.Textf("the agent and its keys (%d files)", len(a.Files))
+	}
+	return i18n.New("action.install-agent", what)
+}
 
 func (a InstallAgent) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	if i := slices.IndexFunc(a.Files, func(e hostfiles.Entry) bool { return e.Path == agentsetup.Binary }); i >= 0 {
