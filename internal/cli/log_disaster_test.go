@@ -51,7 +51,6 @@ func TestIntegrationWritesToDeletedWALs(t *testing.T) {
 	s.kill((first+1)%3, (first+2)%3)
 	s.lose(allMembers...)
 	s.recoverFromLog()
-	s.connect(allMembers...)
 	s.wantValue("/late", "acknowledged")
 }
 
