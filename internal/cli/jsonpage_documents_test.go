@@ -32,6 +32,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
@@ -179,6 +180,7 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[stepForm]():                "Step",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",
+		reflect.TypeFor[agentsetup.Check]():        "Agent check",
 		reflect.TypeFor[status.State]():            "State of a status check",
 		reflect.TypeFor[status.Health]():           "Health status",
 		reflect.TypeFor[status.Backup]():           "Proven backup status",
