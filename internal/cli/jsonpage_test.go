@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/test/jsondoc"
 )
 
-var update = flag.Bool("update", false, "regenerate json.md, commands.md and help.po")
+var update = flag.Bool("update", false, "regenerate json.md, commands.md, help.po and the output in the guides")
 
 // TestJSONPage checks that docs/reference/json.md matches the document types. Its handwritten parts are in
 // testdata/json.md.
