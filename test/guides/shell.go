@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/test/child"
 )
 
@@ -85,7 +86,7 @@ func (s Shell) check(p *Page, b block, r result) (err error) {
 	}
 	for _, part := range fields[2:] {
 		part, isFirst := strings.CutPrefix(part, "^")
-		if before, _, found := strings.Cut(r.output, part); found && isFirst {
+		if before, _, found := strings.Cut(r.output, part); found && isFirst && strings.Contains(before, "\n") {
 			r.output = "…\n" + r.output[strings.LastIndex(before, "\n")+1:]
 		}
 		if !strings.Contains(unwrap(r.output), part) {
@@ -98,5 +99,5 @@ func (s Shell) check(p *Page, b block, r result) (err error) {
 		return err
 	}
 	p.Text = strings.Replace(p.Text, b.source, b.withOutput(r.output), 1)
-	return errors.Join(err, os.WriteFile(p.Path, []byte(p.Text), 0o644))
+	return errors.Join(err, durable.WriteFile(p.Path, []byte(p.Text), 0o644))
 }
