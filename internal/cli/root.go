@@ -85,7 +85,7 @@ During an outage, run "salvor diagnose" and then "salvor recover".`,
 	f.StringVar(&sess.UI.Lang, "lang", string(i18n.FromLocale(os.Getenv)), "language of output and help: en or zh; the default comes from LC_ALL, LC_MESSAGES or LANG")
 	f.StringVarP(&sess.UI.Format, "output", "o", "text", "output format: text or json (some commands support more)")
 	f.BoolVar(&sess.UI.NoColor, "no-color", false, "disable colors (same as NO_COLOR=1 or TERM=dumb)")
-	f.BoolVarP(&sess.UI.Verbose, "verbose", "v", false, "show all findings, evidence, steps and checks, instead of one screen")
+	f.BoolVar(&sess.UI.Verbose, "verbose", false, "show all findings, evidence, steps and checks, instead of one screen")
 	debug := f.Bool("debug", false, "log connections, requests and steps to standard error, for troubleshooting")
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return help.ParseError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {

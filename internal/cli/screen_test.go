@@ -24,7 +24,7 @@ func TestDefaultOutputOfARecovery(t *testing.T) {
 	}
 	want(s.must(exit.Findings, "diagnose").out, 30, "T2 D1", "data lost", "Next: salvor ")
 	want(s.must(exit.OK, "plan").out, 30, "rebuild etcd from survivor:m1", "add --verbose", "salvor apply ")
-	details := s.must(exit.Stopped, "recover", "-v").out
+	details := s.must(exit.Stopped, "recover", "--verbose").out
 	want(details, 300, "FINDINGS", "STEPS")
 	if strings.Contains(details, "warning · survivor:") {
 		t.Errorf("the demo's data raises a warning:\n%s", details)

@@ -276,7 +276,7 @@ func TestSnapshotRestoreWarns(t *testing.T) {
 	}{
 		{append([]string{"snap.db", "--initial-cluster-token", "etcd-cluster"}, same...), "same IDs as old members"},
 		{append([]string{"snap.db", "--new-token"}, same...), ""},
-		{[]string{"etcd/member/snap/db", "--skip-hash-check", "--new-token"}, "entries that are in the WAL next to it"},
+		{[]string{"etcd/member/snap/db", "--skip-hash-check", "--new-token"}, " in the WAL next to it, which can include acknowledged writes"},
 		{[]string{"bare.db", "--skip-hash-check", "--new-token"}, ""},
 	} {
 		code, out, stderr := r.run(append([]string{"restore", "--data-dir", filepath.Join(t.TempDir(), "d")}, c.args...)...)

@@ -73,14 +73,21 @@ func (b *briefDiagnosis) draw(s *screen) {
 func (b *briefDiagnosis) drawSituation(s *screen) {
 	b.drawHead(s)
 	b.drawFindings(s, slices.DeleteFunc(b.d.Alarms(), func(f rules.Finding) bool {
-		// The members' states show the first, and every rebuild raises the revision.
-		return f.Code == rules.DataDirLost || f.Code == rules.HazardRevision
+		if f.Code == rules.EssentialsMissing && b.d.Replaced() { // it describes the empty cluster
+			return true
+		}
+		// A lost data dir may only be unmounted, which matters before a restore. Otherwise the members'
+		// states say enough. Every rebuild raises the revision.
+		return f.Code == rules.DataDirLost && b.d.Level.Data != diagnose.D2 || f.Code == rules.HazardRevision
 	}))
 	b.drawUnknown(s)
 	chosen, _ := b.d.Chosen()
 	// The vault's other backups are no alternative to the one that was just fetched as the best.
 	onlyTheVault := isFetched(chosen, b.f.Config) && !slices.ContainsFunc(b.d.Candidates, func(c selection.Candidate) bool {
-		return !c.Chosen && c.Kind != selection.FromVault && c.Integrity != selection.Unusable
+		if c.Kind == selection.FromVault {
+			return c.Revision.Value > chosen.Revision.Value
+		}
+		return !c.Chosen && c.Integrity != selection.Unusable
 	})
 	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices && !onlyTheVault {
 		b.drawSources(s)

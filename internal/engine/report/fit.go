@@ -76,7 +76,7 @@ func (o Options) abridged(t i18n.Text) string {
 // the subjects of the others. A message's subject is its first argument.
 func (o Options) condensed(all []i18n.Text, limit int, render func(i18n.Text) string) (out []string) {
 	kind := func(t i18n.Text) string {
-		if len(t.Args) == 0 || !t.IsTranslatable() {
+		if len(t.Args) == 0 || !t.IsTranslatable() || strings.Trim(t.Args[0], "0123456789") == "" { // a count is no subject
 			return t.String()
 		}
 		return t.Key

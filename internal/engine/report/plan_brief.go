@@ -160,6 +160,9 @@ func (b *briefPlan) drawHazards(s *screen) {
 	for _, code := range distinct(rules.HazardCodes(b.p.Source)) {
 		titles = append(titles, s.o.word("title", string(code)))
 	}
+	if why := b.p.Source.HazardsUnknown; why != nil && b.p.RestoresOldData() {
+		s.item(MarkOpen, s.o.text(*why))
+	}
 	if len(titles) > 0 && !b.p.Source.Chosen {
 		s.item(MarkWarn, s.o.say("brief.hazards", s.o.joinWithSemicolons(titles)))
 	}

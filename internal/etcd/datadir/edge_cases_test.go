@@ -295,7 +295,7 @@ func (c crashed) inconsistent(t *testing.T) {
 	}
 	user := must(proto.Marshal(&authpb.User{Name: []byte("u"), Roles: []string{"nowhere"}}))(t)
 	for says, change := range map[string]map[string]map[string][]byte{
-		"live keys are attached to leases that do not exist": {"lease": gone},
+		"1 live key is attached to leases that do not exist": {"lease": gone},
 		"which does not exist":                               {"authUsers": {"u": user}},
 		"cannot be administered":                             {"auth": {"authEnabled": {1}}},
 	} {

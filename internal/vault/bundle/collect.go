@@ -282,7 +282,7 @@ func looksRelevant(p string) bool {
 func (c *collector) recordImages() {
 	image := regexp.MustCompile(`(?m)^\s*-?\s*image:\s*["']?([^\s"'#]+)`)
 	for _, f := range c.host.Files {
-		if path.Ext(f.Path) != ".yaml" || !strings.Contains(f.Path, "/manifests/") {
+		if path.Ext(f.Path) != ".yaml" || !strings.Contains(strings.Replace(f.Path, ".salvor/", "/", 1), "/manifests/") { // enabled or disabled
 			continue
 		}
 		for _, m := range image.FindAllSubmatch(f.Data, -1) {

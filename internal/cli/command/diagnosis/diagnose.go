@@ -58,6 +58,8 @@ Run "salvor explain CODE" for details on a finding.`,
 	f.StringVar(&opts.from, "case", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
 	flags.Alias(c, "case", "from")
 	f.BoolVar(&opts.save, "save", false, "save the discovered cluster as ./salvor.yaml")
+	// The global flag cannot have this shorthand, because `salvor -v` prints the version.
+	c.Flags().BoolVarP(&sess.UI.Verbose, "verbose", "v", false, "show all findings, evidence, steps and checks, instead of one screen")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := opts.validate(sess); err != nil {
 			return err

@@ -31,6 +31,9 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 	if cfg.Backup.WebhookFile == "" {
 		ui.Printf("Alerts    none; to get them, add --webhook URL\n")
 	}
+	if !cfg.Backup.Unproven {
+		ui.Printf("Nodes     get the storage credentials, and their own key to test the backups\n")
+	}
 	if s.HasNewRecoveryKey() {
 		ui.Printf("New key   %s\n", shortPath(cfg.Vault.Identity))
 	}

@@ -104,7 +104,11 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, a
 	r.Diagnosed = func(seen workflow.Observation) error { pending = &seen; return nil }
 	approve := r.Approve
 	r.Approve = func(ctx context.Context, p plan.Plan) (string, error) {
-		if err := show(report.Situation); err != nil {
+		write := report.Situation
+		if p.Source.ID != "" && !p.Source.Chosen { // the operator must see what Salvor recommends instead
+			write = report.Diagnosis
+		}
+		if err := show(write); err != nil {
 			return "", err
 		}
 		return approve(ctx, p)

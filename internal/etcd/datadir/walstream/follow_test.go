@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
@@ -119,6 +120,27 @@ func TestFollowerKeepsReadingADeletedWAL(t *testing.T) {
 	if _, err := f.Read(Applied{}, 1); !errors.Is(err, ErrReplaced) {
 		t.Errorf("after etcd started empty: got %v, want ErrReplaced", err)
 	}
+}
+
+func TestPinOutlivesADeletionInAnyOrder(t *testing.T) {
+	g := newGrowingWAL(t, filepath.Join(t.TempDir(), "wal"))
+	var pin Pin
+	defer pin.Release()
+	if pin.Refresh(g.dir) {
+		t.Error("an intact WAL counts as deleted")
+	}
+	older := filepath.Join(g.dir, "0000000000000000-0000000000000001.wal")
+	if err := errors.Join(os.Remove(pin.pinned.Path), os.WriteFile(older, nil, 0o600), os.Chtimes(older, time.Time{}, time.Unix(1, 0))); err != nil {
+		t.Fatal(err)
+	}
+	if !pin.Refresh(g.dir) || os.RemoveAll(g.dir) != nil || !pin.Refresh(g.dir) {
+		t.Error("the deletion was not noticed")
+	}
+	g.save(1, 1, 2, 2, 10)
+	f := Follow(7, 1, g.dir)
+	defer f.Close()
+	f.Pin = &pin
+	g.expectRead(f, Applied{}, "1/1 1/2")
 }
 
 // TestFollowerWaitsForACompleteRecord grows a file one byte at a time.

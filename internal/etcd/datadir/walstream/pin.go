@@ -25,11 +25,20 @@ func (p *Pin) Refresh(dir string) (deleted bool) {
 		return p.file != nil && isMissing(p.pinned)
 	}
 	newest := files[len(files)-1]
+	if p.file != nil && isMissing(p.pinned) && p.writtenAfter(newest) { // the older files are about to go too
+		return true
+	}
 	if file, err := os.Open(newest.Path); err == nil {
 		_ = p.file.Close() // read-only, or nil
 		p.file, p.pinned = file, newest
 	}
 	return false
+}
+
+func (p *Pin) writtenAfter(other File) bool {
+	own, ownErr := p.file.Stat()
+	theirs, err := os.Stat(other.Path)
+	return ownErr == nil && (err != nil || own.ModTime().After(theirs.ModTime()))
 }
 
 // Release closes the file.
