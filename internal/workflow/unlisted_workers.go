@@ -4,11 +4,14 @@ import (
 	"context"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow/login"
 	"github.com/salvor-project/salvor/internal/workflow/workers"
 )
@@ -41,6 +44,16 @@ func (st stager) withWorkers(ctx context.Context, s Observation, source cluster.
 	}
 	s.warnings = found.Warnings()
 	return s
+}
+
+// FindWorkers connects to the workers that a running member's data names and the fleet lacks.
+func (w *Workflow) FindWorkers(ctx context.Context, fleet *rpc.Fleet) (workers.Found, error) {
+	facts := fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
+	_, member, _, err := backup.BestLiveMember(ctx, fleet)
+	if err != nil {
+		return workers.Found{}, err
+	}
+	return stager{w: w, fleet: fleet}.findWorkers(ctx, facts, selection.Candidate{Kind: selection.FromSurvivor, DB: member})
 }
 
 // findWorkers reads the nodes in a source and connects to them. It gets three times as long as an

@@ -82,7 +82,9 @@ func TestProtectLifecycle(t *testing.T) {
 	b.onControlPlanes(schedule)
 	b.run("salvor", "rollback", b.newestCase(), "--yes")
 	b.onControlPlanes("! " + schedule + " && systemctl is-active salvor-agent")
-	b.wantOutput("up to date", "protect")
+	if out := b.run("salvor", "protect", "--dry-run"); strings.Contains(out, "Install") {
+		t.Errorf("salvor.yaml did not follow the rollback:\n%s", out)
+	}
 
 	b.must(os.Remove(filepath.Join(b.dir, "salvor.yaml")))
 	b.onControlPlanes("cd /opt/salvor/bin && cp salvor old && echo >>old && mv old salvor")

@@ -14,8 +14,8 @@ import (
 
 // readLog returns the state of the log on each target. It first goes by the time of the last shipped
 // entry, which needs no waiting. An idle cluster then appears to be behind, so any doubt is settled
-// by a comparison with the live member, which waits up to patience for entries in flight.
-func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Known[cluster.LiveMember], patience time.Duration) cluster.Known[[]raftlog.Status] {
+// by a comparison with the live member, which waits up to timeout for entries in flight.
+func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Known[cluster.LiveMember], timeout time.Duration) cluster.Known[[]raftlog.Status] {
 	byClock := within(ctx, func() ([]raftlog.Status, error) {
 		return v.LogStatus(ctx, name, cluster.UnknownLike[cluster.LiveMember](live))
 	})
@@ -37,7 +37,7 @@ func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Kno
 	waiting := ctx
 	if !misleading {
 		var cancel context.CancelFunc
-		waiting, cancel = context.WithTimeout(ctx, patience)
+		waiting, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
 	compared := within(waiting, func() ([]raftlog.Status, error) { return v.LogStatus(waiting, name, live) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
@@ -33,10 +34,10 @@ type InitResult struct {
 
 // initOptions holds the flags of `salvor init`.
 type initOptions struct {
-	discovery         discover.Options
-	ssh               flags.Hosts
-	path              string
-	force, newCluster bool
+	discovery                     discover.Options
+	ssh                           flags.Hosts
+	path                          string
+	force, newCluster, addWorkers bool
 }
 
 // InitCommand returns `salvor init`.
@@ -70,9 +71,16 @@ an empty cluster replaces it.`,
 	flags.Alias(c, "ssh-key", "identity")
 	c.Flags().BoolVar(&o.force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
+	c.Flags().BoolVar(&o.addWorkers, "add-workers", false, "add the cluster's workers to the existing salvor.yaml, for the commands certs, nodes and power")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := o.ssh.RequireHost(); err != nil {
 			return err
+		}
+		if o.addWorkers {
+			if slices.ContainsFunc([]string{"host", "to", "force", "new-cluster"}, c.Flags().Changed) {
+				return exit.Usagef("--add-workers uses the existing salvor.yaml, and cannot be combined with --host, --to, --force or --new-cluster")
+			}
+			return addWorkers(c.Context(), sess)
 		}
 		if o.newCluster && !o.force {
 			existing := o.path
