@@ -10,10 +10,10 @@ import (
 )
 
 // Identity returns the cluster that the backups belong to, as seen from home. Only manifests
-// with a trusted signature count.
-func (l Listing) Identity(home retention.Home) cluster.Identity {
+// with a trusted signature count, unless anySigner is set.
+func (l Listing) Identity(home retention.Home, anySigner bool) cluster.Identity {
 	origins := l.origins(home)
-	trusted := slices.DeleteFunc(l.ownEntries(origins), func(e catalog.Entry) bool { return e.Trust != catalog.TrustConfigured })
+	trusted := slices.DeleteFunc(l.ownEntries(origins), func(e catalog.Entry) bool { return !anySigner && e.Trust != catalog.TrustConfigured })
 	m, _ := acceptedBackup(trusted, l.Name, l.listedAt)
 	return cluster.Identity{KubeSystemUID: m.Cluster.KubeSystemUID, Backup: m.ID, Partial: len(l.Down) > 0 || origins[m.ID] == retention.Contested}
 }

@@ -69,6 +69,24 @@ func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
 	}
 }
 
+func TestIntegrationReplacementIsFoundWithOnlyATarget(t *testing.T) {
+	k := newVaultFixture(t)
+	k.must(exit.OK, "vault", "init")
+	k.startEmpty("real")
+	k.marker("real")
+	k.backUp(exit.OK)
+	k.startEmpty("accident")
+	k.backUp(exit.Findings)
+	var key string
+	k.configure(func(c *cluster.Config) {
+		key, c.Vault, c.Backup, c.Witnesses, c.Identity = c.Vault.Identity, nil, nil, nil, cluster.RecordedIdentity{}
+	})
+	k.must(exit.OK, "recover", "--accept-loss", "unknown", "--target", k.path("disk1"), "--identity", key)
+	if got := k.marker(""); got != "real" {
+		t.Errorf("the marker is %q after the recovery", got)
+	}
+}
+
 func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup, c.Witnesses = nil, nil, nil })

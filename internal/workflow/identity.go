@@ -36,13 +36,18 @@ func (w *Workflow) ExpectedIdentity(ctx context.Context, cfg cluster.Config) clu
 // salvor.yaml records one, it is taken from an earlier case.
 func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
 	if l.cfg.Vault != nil {
-		id = cluster.From(l.Identity(backup.HomeOf(l.cfg)), l.err)
+		id = cluster.From(l.Identity(backup.HomeOf(l.cfg), false), l.err)
 	}
 	if id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
 		return id
 	}
 	if uid, name := identityInCases(l.w.Cases, l.cfg); uid != "" {
 		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial || l.err != nil})
+	}
+	// With only --target, no key is trusted, and the backups are the last evidence that a healthy etcd
+	// has started empty. A plan that restores one still warns about its signature.
+	if v := l.cfg.Vault; v != nil && v.SigningKey == "" && l.err == nil {
+		return cluster.Is(l.Identity(backup.HomeOf(l.cfg), true))
 	}
 	return id
 }

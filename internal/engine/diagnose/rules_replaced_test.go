@@ -84,6 +84,27 @@ func TestPodsOlderThanTheClusterRevealAReplacement(t *testing.T) {
 	}
 }
 
+func TestPodsRevealAReplacementThatHasNoNamespaceYet(t *testing.T) {
+	for name, tc := range map[string]struct {
+		podAge   time.Duration
+		revision int64
+		want     bool
+	}{
+		"pods from before etcd started": {61 * time.Second, 999, true},
+		"pods from after":               {59 * time.Second, 999, false},
+		"another etcd prefix":           {time.Hour, 1000, false},
+	} {
+		w := holding(stories.HealthyControlPlane(), "", tc.revision)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.Member(n).Process.Value.Since = ago(w, time.Minute)
+			w.Node(n).Pods = cluster.Is([]cluster.RunningPod{{UID: "11111111-" + n, Created: ago(w, tc.podAge)}})
+		}
+		if got := diagnose.Diagnose(w.Facts).Replaced(); got != tc.want {
+			t.Errorf("%s: replaced is %t, want %t", name, got, tc.want)
+		}
+	}
+}
+
 func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
 	w := withSnapshot(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != selection.Unusable || !c.OnlyByName {

@@ -115,6 +115,12 @@ func podsOlderThan(v Cluster, m Member) (n int) {
 	if created.After(v.Facts.At.Add(clockSkew)) {
 		return 0 // the creation time comes from a wrong clock
 	}
+	// An API server that was running takes minutes to create the namespace again. One with another etcd
+	// prefix never does, so its absence counts only for the first revisions.
+	const firstRevisions = 1000
+	if uid, known := DataUID(m); known && uid == "" && m.Revision().Value < firstRevisions {
+		created = m.Facts.Process.Value.Since.Add(clockSkew)
+	}
 	for _, h := range v.Facts.Hosts {
 		for _, p := range h.Node.Pods.Value {
 			if p.Created.IsZero() || !p.Created.Add(clockSkew).Before(created) {
