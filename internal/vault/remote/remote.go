@@ -116,7 +116,7 @@ func (t *Target) send(ctx context.Context, q request, body io.Reader) (_ io.Read
 	if err != nil {
 		return nil, err
 	}
-	res, err := c.client.RoundTrip(req)
+	res, err := c.client.RoundTrip(req) //nolint:bodyclose // the caller closes it
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), i18n.Errorf("host %s: %w", c.host, err))
 	}

@@ -167,9 +167,8 @@ func (p *scenarioRun) recover(ctx context.Context) error {
 	if _, err := config.Save(path, p.cluster.Config(), config.SaveOptions{}); err != nil {
 		return err
 	}
-	operator, ui := *p.sess, *p.sess.UI
-	operator.UI = &ui
-	operator.ConfigPath = path
+	ui := *p.sess.UI
+	operator := session.Session{UI: &ui, Version: p.sess.Version, ConfigPath: path, StepHook: p.sess.StepHook}
 	operator.Cases = cmp.Or(p.cases, filepath.Join(p.dir, "cases", p.result.Name))
 	if p.quiet {
 		operator.UI.Out, operator.UI.Err, operator.UI.Format = io.Discard, io.Discard, "text" // the case directory has the same information

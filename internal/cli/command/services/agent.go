@@ -4,6 +4,7 @@ package services
 
 import (
 	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
