@@ -17,6 +17,10 @@ import (
 func TestUnprepared(t *testing.T) {
 	b := newBench(t)
 	t.Setenv(sshconfig.Variable, state.Site().SSHConfig())
+	// This machine sees the lab's etcd processes, as a workstation sees those of its containers.
+	if out, said, err := b.try("salvor", "diagnose"); err == nil || out != "" || !strings.Contains(said, "--host") {
+		t.Fatalf("without --host: got %v, want no diagnosis and a hint:\n%s%s", err, out, said)
+	}
 	b.wipeDataDirs(b.controlPlanes()[1:]...)
 	b.ledger.close()
 	b.until("a diagnosis that repeats --host", func() error {

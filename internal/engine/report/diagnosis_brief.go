@@ -87,7 +87,8 @@ func (b *briefDiagnosis) drawSituation(s *screen) {
 		if c.Kind == selection.FromVault {
 			return c.Revision.Value > chosen.Revision.Value
 		}
-		return !c.Chosen && c.Integrity != selection.Unusable
+		emptyDB := c.Kind == selection.FromPages && c.Revision.Value <= 1 && b.d.Replaced() // left by a failed start
+		return !c.Chosen && c.Integrity != selection.Unusable && !emptyDB
 	})
 	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices && !onlyTheVault {
 		b.drawSources(s)

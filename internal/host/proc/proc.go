@@ -220,7 +220,8 @@ func (p Process) Cgroups() ([]procfs.Cgroup, error) {
 type Group struct {
 	// Unit is its systemd service, or "".
 	Unit string
-	// Container is true if it is in a container's cgroup and in another mount namespace.
+	// Container is true if it is in another mount namespace, and in a container's cgroup or another
+	// network namespace.
 	Container bool
 	// Pod is true if it belongs to a Kubernetes pod.
 	Pod bool
@@ -229,6 +230,7 @@ type Group struct {
 // Group returns what runs the process, or the zero Group if that is unknown.
 func (p Process) Group() (g Group) {
 	groups, _ := p.Cgroups()
+	g.Container = p.inOtherNamespaceThan("self", "ns/mnt") && p.inOtherNamespaceThan("self", "ns/net")
 	runtime := regexp.MustCompile(`kubepods|docker|libpod|containerd|crio|nerdctl|/lxc`)
 	for _, c := range groups {
 		g.Pod = g.Pod || strings.Contains(c.Path, "kubepods")

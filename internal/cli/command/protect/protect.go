@@ -201,8 +201,11 @@ func (o *options) load(ctx context.Context, sess *session.Session) (cfg cluster.
 // discover finds the cluster. If it is not on this machine and no host was given, it asks for one.
 func (o *options) discover(ctx context.Context, sess *session.Session) (cluster.Config, error) {
 	cfg, err := o.hosts.Discover(ctx, sess)
-	if len(o.hosts.Addresses) > 0 || !errors.Is(err, discover.ErrNoMembers) || !o.mayAsk(sess.UI) {
+	if len(o.hosts.Addresses) > 0 || err == nil || ctx.Err() != nil || !o.mayAsk(sess.UI) {
 		return cfg, err
+	}
+	if !errors.Is(err, discover.ErrNoMembers) {
+		sess.UI.Progressf("%v", err)
 	}
 	host, askErr := sess.UI.Ask(ctx, i18n.Textf("A control plane node, as you would pass it to ssh: "))
 	if askErr != nil || host == "" {
