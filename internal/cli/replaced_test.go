@@ -81,7 +81,12 @@ func TestIntegrationReplacementIsFoundWithOnlyATarget(t *testing.T) {
 	k.configure(func(c *cluster.Config) {
 		key, c.Vault, c.Backup, c.Witnesses, c.Identity = c.Vault.Identity, nil, nil, nil, cluster.RecordedIdentity{}
 	})
-	k.must(exit.OK, "recover", "--accept-loss", "unknown", "--target", k.path("disk1"), "--identity", key)
+	var d diagnose.Diagnosis
+	k.document(exit.Findings, &d, "diagnose", "--target", k.path("disk1"), "--identity", key)
+	if !strings.HasPrefix(d.Next, "salvor restore vault:") { // an untrusted backup must be named
+		t.Fatalf("next is %q, want a restore: %s", d.Next, d.Summary)
+	}
+	k.must(exit.OK, append(strings.Fields(d.Next)[1:], "--accept-loss", "unknown")...)
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)
 	}

@@ -47,7 +47,8 @@ func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
 	// With only --target, no key is trusted, and the backups are the last evidence that a healthy etcd
 	// has started empty. A plan that restores one still warns about its signature.
 	if v := l.cfg.Vault; v != nil && v.SigningKey == "" && l.err == nil {
-		return cluster.Is(l.Identity(backup.HomeOf(l.cfg), true))
+		id.Value = l.Identity(backup.HomeOf(l.cfg), true)
+		id.Value.Untrusted = id.Value.Backup != ""
 	}
 	return id
 }

@@ -23,6 +23,8 @@ type Identity struct {
 	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
 	// Backup is the newest backup of that cluster, if the UID is from the vault.
 	Backup string `json:"backup,omitempty"`
+	// Untrusted is true if no configured key has verified that backup's signature.
+	Untrusted bool `json:"untrusted,omitempty"`
 	// Case is the earlier case that the UID is from, if neither the vault nor salvor.yaml has one.
 	Case string `json:"case,omitempty"`
 	// Member is the member that the UID is from, if nothing records one. Only a diagnosis sets it.

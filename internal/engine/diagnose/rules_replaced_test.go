@@ -105,6 +105,16 @@ func TestPodsRevealAReplacementThatHasNoNamespaceYet(t *testing.T) {
 	}
 }
 
+func TestUntrustedBackupCountsOnlyAgainstAYoungCluster(t *testing.T) {
+	for revision, want := range map[int64]bool{500: true, cluster.YoungClusterLimit: false} {
+		w := holding(stories.HealthyControlPlane(), "new", revision)
+		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b", Untrusted: true})
+		if got := diagnose.Diagnose(w.Facts).Replaced(); got != want {
+			t.Errorf("revision %d: replaced is %t, want %t", revision, got, want)
+		}
+	}
+}
+
 func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
 	w := withSnapshot(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != selection.Unusable || !c.OnlyByName {

@@ -42,11 +42,15 @@ func QuorumReliesOnOtherData(v view.Cluster) bool {
 
 // ReplacementMayBeWanted reports whether only the operator can decide to discard the cluster that has
 // replaced the expected one: it has so many writes that people may depend on it, it was installed with a
-// new CA, or it may have been accepted on a vault target that does not respond.
+// new CA, it may have been accepted on a vault target that does not respond, or only an untrusted backup
+// speaks against it.
 func ReplacementMayBeWanted(v view.Cluster) bool {
 	return slices.ContainsFunc(v.Replaced(), func(m view.Member) bool {
 		if uid, known := view.DataUID(m); known && uid == "" && v.QuorumServing {
 			return false // it is an incomplete copy of the cluster that serves
+		}
+		if uid, _ := view.DataUID(m); uid != "" && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
+			return true // the backup may be of an earlier installation
 		}
 		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial
 	})

@@ -80,11 +80,12 @@ func contradicted(v Cluster, m Member) bool {
 	expected := v.Facts.ExpectedIdentity()
 	startedEmpty := m.Revision().Value < cluster.YoungClusterLimit && m.Facts.Disk.Value.Log.Value.Restored == 0
 	if expected.KubeSystemUID == "" {
-		return startedEmpty && podsOlderThan(v, m) > 0
+		return startedEmpty && v.PodsPredate(m)
 	}
 	uid, known := DataUID(m)
 	known = known || quorumIsEmpty(v, m)
-	mayBeOutdated := expected.Backup == "" && (expected.Case != "" || expected.Partial) && !servesExpected(v)
+	isWeak := expected.Untrusted || expected.Backup == "" && (expected.Case != "" || expected.Partial)
+	mayBeOutdated := isWeak && !servesExpected(v)
 	evidenceCounts := startedEmpty || !mayBeOutdated
 	return known && uid != expected.KubeSystemUID && evidenceCounts
 }
@@ -107,6 +108,21 @@ func quorumIsEmpty(v Cluster, m Member) bool {
 	return isEmpty(m) && empty > len(list)/2
 }
 
+// PodsPredate reports whether the running pods come from an earlier cluster than a member's data.
+func (v Cluster) PodsPredate(m Member) bool {
+	// An API server that was running takes minutes to create kube-system again. One with another etcd
+	// prefix never does, so its absence counts only for the first revisions.
+	const firstRevisions = 1000
+	if uid, known := DataUID(m); !known || uid != "" || m.Revision().Value >= firstRevisions {
+		return podsOlderThan(v, m) > 0
+	}
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
+		return slices.ContainsFunc(h.Node.Pods.Value, func(p cluster.RunningPod) bool {
+			return !p.Created.IsZero() && p.Created.Before(m.Facts.Process.Value.Since)
+		})
+	})
+}
+
 // podsOlderThan returns the number of running pods if all of them started before a member's
 // kube-system namespace was created, and 0 otherwise. Such pods cannot be in its data.
 func podsOlderThan(v Cluster, m Member) (n int) {
@@ -114,12 +130,6 @@ func podsOlderThan(v Cluster, m Member) (n int) {
 	created := m.Facts.Live.Value.KubeSystemCreated
 	if created.After(v.Facts.At.Add(clockSkew)) {
 		return 0 // the creation time comes from a wrong clock
-	}
-	// An API server that was running takes minutes to create the namespace again. One with another etcd
-	// prefix never does, so its absence counts only for the first revisions.
-	const firstRevisions = 1000
-	if uid, known := DataUID(m); known && uid == "" && m.Revision().Value < firstRevisions {
-		created = m.Facts.Process.Value.Since.Add(clockSkew)
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, p := range h.Node.Pods.Value {
