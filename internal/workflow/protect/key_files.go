@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -66,6 +67,7 @@ func (s *Setup) readKey(name string, setting *string) ([]byte, error) {
 	return nil, i18n.Errorf("%s: %w", *setting, fs.ErrNotExist)
 }
 
+// saveKeys writes the unsaved files. It keeps one that it replaces as PATH.old-TIME.
 func (s *Setup) saveKeys() error {
 	if len(s.unsaved) > 0 {
 		s.addKey(".gitignore", []byte("*\n")) // salvor.yaml is often kept in Git
@@ -79,6 +81,9 @@ func (s *Setup) saveKeys() error {
 			write = durable.NewFile // a recovery key is never overwritten
 		}
 		if err := durable.MakeDir(filepath.Dir(path)); err != nil {
+			return err
+		}
+		if err := os.Link(path, path+".old-"+time.Now().UTC().Format("20060102T150405.000000Z")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		if err := write(path, data, 0o600); err != nil {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -157,15 +158,19 @@ func (s *Setup) complete(r Request) error {
 	return nil
 }
 
-// FollowAgents rewrites this machine's files from the installed agents, if there are any. After a
+// FollowAgents takes the vault and backup settings from the installed agents, if any. After a
 // rollback, a recovery would otherwise look for backups where the agents no longer write them.
 func (s *Setup) FollowAgents(lang i18n.Language) error {
 	if s.installed.Vault == nil {
 		return nil
 	}
-	identity := s.Config.Vault.Identity
-	s.adoptInstalled()
-	s.Config.Vault.Identity = identity
+	undone, agents := s.Config.Vault, clone(s.installed)
+	s.Config.Vault, s.Config.Backup = agents.Vault, agents.Backup
+	agents.Vault.Trusted = appendNew(agents.Vault.Trusted, undone.Trusted...) // they may have signed backups by now
+	key, _ := backup.ReadSecret(undone.Identity)                              // it may be kept elsewhere
+	if recipient, err := backup.Recipient(key); err != nil || slices.Contains(agents.Vault.Recipients, recipient) {
+		agents.Vault.Identity = undone.Identity
+	}
 	if err := s.complete(Request{}); err != nil {
 		return err
 	}

@@ -168,6 +168,22 @@ func TestFilesFollowARollback(t *testing.T) {
 	}
 }
 
+func TestRollbackKeepsANewSigningKey(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{})
+	key, err := backup.GenerateSigningKey()
+	must(t, err)
+	must(t, os.WriteFile(s.Config.Vault.SigningKey, key, 0o600))
+	undone := again(t, s)
+	must(t, undone.complete(Request{KeyPlace: "safe"}))
+	must(t, undone.Save(i18n.English))
+	must(t, again(t, s).FollowAgents(i18n.English))
+	kept, _ := filepath.Glob(s.Config.Vault.SigningKey + ".old-*")
+	if got := again(t, s).Config; len(kept) != 1 || len(got.Vault.Trusted) != 2 || got.Runbook.KeyPlace != "safe" {
+		t.Errorf("kept %v, trusted %v, runbook %+v; want both keys and the other settings", kept, got.Vault.Trusted, got.Runbook)
+	}
+}
+
 func TestUnsafeCredentialsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Setup){
 		"another setup": func(s *Setup) { s.foundSigners = []string{"salvor-verify-1:other"} },
