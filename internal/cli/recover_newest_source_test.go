@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -29,8 +31,11 @@ func (s *shippingFixture) putSome(prefix string) {
 	}
 }
 
-// renewLease writes what a scheduler would have written some time ago.
+// renewLease writes what a scheduler would have written some time ago. It deletes the demo's other
+// leases, because the newest lease dates the data.
 func (s *shippingFixture) renewLease(ago time.Duration) {
+	_, err := s.client.Delete(s.t.Context(), "/registry/leases/", clientv3.WithPrefix())
+	check(s.t, err)
 	s.put("/registry/leases/kube-system/kube-scheduler", fmt.Sprintf(`{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"kube-scheduler"},"spec":{"renewTime":%q}}`,
 		time.Now().Add(-ago).UTC().Format("2006-01-02T15:04:05.000000Z")))
 }
