@@ -16,7 +16,7 @@ import (
 func servingBehindAPI(v Cluster) map[string]bool {
 	out := map[string]bool{}
 	for _, a := range v.APIProbes(Direct) {
-		if !Ready(a.API) {
+		if !Ready(a.API) || usesOnlyLostMembers(v, a.Host) {
 			continue
 		}
 		behind := membersUsedBy(v, a.Host)
@@ -28,6 +28,22 @@ func servingBehindAPI(v Cluster) map[string]bool {
 		}
 	}
 	return out
+}
+
+// usesOnlyLostMembers reports whether every etcd server of a host's API server is a member with
+// neither a process nor data. An API server can report ready for a moment after they have crashed.
+func usesOnlyLostMembers(v Cluster, host string) bool {
+	h, _ := v.Facts.Host(host)
+	for server := range strings.SplitSeq(etcdServers(h.Node.Kubernetes.Value), ",") {
+		u, err := url.Parse(strings.TrimSpace(server))
+		isLost := func(m Member) bool {
+			return m.isAt(host, u) && m.DirGone() && m.Facts.Process.OK && !m.Facts.Process.Value.Running
+		}
+		if err != nil || u.Host == "" || !slices.ContainsFunc(v.Members, isLost) {
+			return false
+		}
+	}
+	return true
 }
 
 // membersUsedBy returns the members that a host's API server may use: those in its --etcd-servers
