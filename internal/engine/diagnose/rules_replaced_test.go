@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
@@ -111,6 +112,17 @@ func TestUntrustedBackupCountsOnlyAgainstAYoungCluster(t *testing.T) {
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b", Untrusted: true})
 		if got := diagnose.Diagnose(w.Facts).Replaced(); got != want {
 			t.Errorf("revision %d: replaced is %t, want %t", revision, got, want)
+		}
+	}
+}
+
+// A cluster with another etcd prefix has no kube-system namespace where Salvor looks for it.
+func TestUntrustedBackupMustBeNamedUnlessTheClusterIsEmpty(t *testing.T) {
+	for revision, want := range map[int64]bool{view.FirstRevisions - 1: false, view.FirstRevisions: true} {
+		w := holding(stories.HealthyControlPlane(), "", revision)
+		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b", Untrusted: true})
+		if got := selection.ReplacementMayBeWanted(view.New(w.Facts)); got != want {
+			t.Errorf("revision %d: the operator must choose is %t, want %t", revision, got, want)
 		}
 	}
 }

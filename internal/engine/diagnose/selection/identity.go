@@ -46,10 +46,12 @@ func QuorumReliesOnOtherData(v view.Cluster) bool {
 // speaks against it.
 func ReplacementMayBeWanted(v view.Cluster) bool {
 	return slices.ContainsFunc(v.Replaced(), func(m view.Member) bool {
-		if uid, known := view.DataUID(m); known && uid == "" && v.QuorumServing {
+		uid, known := view.DataUID(m)
+		if known && uid == "" && v.QuorumServing {
 			return false // it is an incomplete copy of the cluster that serves
 		}
-		if uid, _ := view.DataUID(m); uid != "" && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
+		mayHaveObjects := uid != "" || m.Revision().Value >= view.FirstRevisions
+		if mayHaveObjects && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
 			return true // the backup may be of an earlier installation
 		}
 		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial

@@ -108,12 +108,13 @@ func quorumIsEmpty(v Cluster, m Member) bool {
 	return isEmpty(m) && empty > len(list)/2
 }
 
+// FirstRevisions is the revision below which a missing kube-system namespace means an empty cluster.
+// A running API server takes minutes to create it again, but one with another etcd prefix never does.
+const FirstRevisions = 1000
+
 // PodsPredate reports whether the running pods come from an earlier cluster than a member's data.
 func (v Cluster) PodsPredate(m Member) bool {
-	// An API server that was running takes minutes to create kube-system again. One with another etcd
-	// prefix never does, so its absence counts only for the first revisions.
-	const firstRevisions = 1000
-	if uid, known := DataUID(m); !known || uid != "" || m.Revision().Value >= firstRevisions {
+	if uid, known := DataUID(m); !known || uid != "" || m.Revision().Value >= FirstRevisions {
 		return podsOlderThan(v, m) > 0
 	}
 	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
