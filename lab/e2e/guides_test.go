@@ -57,7 +57,7 @@ func (b *bench) guideShell() guides.Shell {
 		Names: map[string]string{"s3://bucket/": "s3://plane/", "https://alerts.example/hook": webhook}}
 }
 
-// settle gives the findings from the lab's boot time to clear. If the command keeps failing, so does the
+// settle waits for the findings from the lab's boot to clear. If the command keeps failing, so does the
 // example after it, and the others still run.
 func (b *bench) settle(args ...string) {
 	for range 8 {

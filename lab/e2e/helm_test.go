@@ -119,7 +119,7 @@ func (h *helmBench) helm(args ...string) string {
 	return out
 }
 
-// importImage gives the control plane nodes an image with only the binary, and returns its name.
+// importImage loads an image with only the binary on the control plane nodes, and returns its name.
 func (h *helmBench) importImage() string {
 	file := filepath.Join(h.TempDir(), "image.tar")
 	name, err := build.SaveSalvor(h.program("salvor"), file)

@@ -55,7 +55,7 @@ func describesOtherCluster(c sshconfig.Config, model cluster.Host) bool {
 
 func sameServer(a, b sshconfig.Endpoint) bool { return a.HostPort() == b.HostPort() }
 
-// inherit gives h the settings that the SSH configuration has for model but not for h.
+// inherit returns h with the settings that the SSH configuration has for model but not for h.
 func inherit(c sshconfig.Config, model, h cluster.Host) cluster.Host {
 	want, wantErr := c.Resolve(model.Address, model.Jump, "")
 	got, gotErr := c.Resolve(h.Address, h.Jump, "")

@@ -60,7 +60,7 @@ func (p Pod) files(cfg cluster.Config) ([]bundle.File, error) {
 	if err := s.complete(p.Request); err != nil {
 		return nil, err
 	}
-	if s.HasNewRecoveryKey() { // nobody would ever get it
+	if s.HasNewRecoveryKey() { // a key generated in a pod would never reach the operator
 		return nil, i18n.Errorf("set the chart's recipient to the public key of your recovery key")
 	}
 	files, err := s.agentFiles(agent)
