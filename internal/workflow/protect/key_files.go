@@ -67,28 +67,37 @@ func (s *Setup) readKey(name string, setting *string) ([]byte, error) {
 	return nil, i18n.Errorf("%s: %w", *setting, fs.ErrNotExist)
 }
 
-// saveKeys writes the unsaved files. It keeps one that it replaces as PATH.old-TIME.
+// saveKeys writes the unsaved files.
 func (s *Setup) saveKeys() error {
 	if len(s.unsaved) > 0 {
 		s.addKey(".gitignore", []byte("*\n")) // salvor.yaml is often kept in Git
 	}
 	for path, data := range s.unsaved {
-		if current, err := os.ReadFile(path); err == nil && bytes.Equal(current, data) {
-			continue
-		}
-		write := durable.WriteFile
-		if path == backup.Expand(s.Config.Vault.Identity) {
-			write = durable.NewFile // a recovery key is never overwritten
-		}
-		if err := durable.MakeDir(filepath.Dir(path)); err != nil {
-			return err
-		}
-		if err := os.Link(path, path+".old-"+time.Now().UTC().Format("20060102T150405.000000Z")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		if err := write(path, data, 0o600); err != nil {
+		if err := s.saveKey(path, data); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// saveKey writes a key file. It first copies one that it replaces to PATH.old-TIME, since not every
+// file system has hard links.
+func (s *Setup) saveKey(path string, data []byte) error {
+	if err := durable.MakeDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	current, err := os.ReadFile(path)
+	switch {
+	case err == nil && bytes.Equal(current, data):
+		return nil
+	case path == backup.Expand(s.Config.Vault.Identity):
+		return durable.NewFile(path, data, 0o600) // a recovery key is never overwritten
+	case err == nil:
+		if err := durable.WriteFile(path+".old-"+time.Now().UTC().Format("20060102T150405.000000Z"), current, 0o600); err != nil {
+			return err
+		}
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	return durable.WriteFile(path, data, 0o600)
 }

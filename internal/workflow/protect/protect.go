@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -156,25 +155,6 @@ func (s *Setup) complete(r Request) error {
 		}
 	}
 	return nil
-}
-
-// FollowAgents takes the vault and backup settings from the installed agents, if any. After a
-// rollback, a recovery would otherwise look for backups where the agents no longer write them.
-func (s *Setup) FollowAgents(lang i18n.Language) error {
-	if s.installed.Vault == nil {
-		return nil
-	}
-	undone, agents := s.Config.Vault, clone(s.installed)
-	s.Config.Vault, s.Config.Backup = agents.Vault, agents.Backup
-	agents.Vault.Trusted = appendNew(agents.Vault.Trusted, undone.Trusted...) // they may have signed backups by now
-	key, _ := backup.ReadSecret(undone.Identity)                              // it may be kept elsewhere
-	if recipient, err := backup.Recipient(key); err != nil || slices.Contains(agents.Vault.Recipients, recipient) {
-		agents.Vault.Identity = undone.Identity
-	}
-	if err := s.complete(Request{}); err != nil {
-		return err
-	}
-	return s.Save(lang)
 }
 
 // PlanRemoval returns the plan that removes the agents.

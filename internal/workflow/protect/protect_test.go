@@ -184,6 +184,63 @@ func TestRollbackKeepsANewSigningKey(t *testing.T) {
 	}
 }
 
+// rollBack saves a request on this machine only, and returns the setup with which its rollback ends.
+func rollBack(t *testing.T, s *Setup, r Request) *Setup {
+	t.Helper()
+	undone := again(t, s)
+	must(t, undone.complete(r))
+	must(t, undone.Save(i18n.English))
+	return again(t, s)
+}
+
+func TestRollbackWithdrawsTrust(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{})
+	wrong, _, err := backup.SigningKey(filepath.Join(t.TempDir(), "wrong.key"))
+	must(t, err)
+	must(t, rollBack(t, s, Request{Trusted: []string{wrong}}).FollowAgents(i18n.English))
+	if got, want := again(t, s).Config.Vault.Trusted, s.Config.Vault.Trusted; !slices.Equal(got, want) {
+		t.Errorf("trusted %v, want %v", got, want)
+	}
+}
+
+func TestRollbackRestoresTheRecoveryKeyPath(t *testing.T) {
+	for _, inSafe := range [][]string{nil, {"old"}, {"new"}, {"old", "new"}} {
+		s, dir := fresh(t), t.TempDir()
+		want := filepath.Join(dir, "old")
+		apply(t, s, Request{Identity: filepath.Join(dir, "oldest")})
+		apply(t, again(t, s), Request{Identity: want})
+		next := rollBack(t, s, Request{Identity: filepath.Join(dir, "new")})
+		for _, name := range inSafe {
+			must(t, os.Remove(filepath.Join(dir, name)))
+		}
+		must(t, next.FollowAgents(i18n.English))
+		if got := again(t, s).Config.Vault.Identity; got != want {
+			t.Errorf("with %v in a safe: identity %q, want %q", inSafe, got, want)
+		}
+	}
+}
+
+func TestReplacedKeyIsCopiedNotLinked(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{Webhook: hook})
+	path := s.Config.Backup.WebhookFile
+	original, err := os.Stat(path)
+	must(t, err)
+	apply(t, again(t, s), Request{Webhook: hook + "2"})
+	kept, _ := filepath.Glob(path + ".old-*")
+	if len(kept) != 1 {
+		t.Fatalf("kept %v, want one file", kept)
+	}
+	info, err := os.Stat(kept[0])
+	must(t, err)
+	data, err := backup.ReadSecret(kept[0])
+	must(t, err)
+	if linked := os.SameFile(original, info); linked || string(data) != hook+"\n" {
+		t.Errorf("kept %q, as a hard link: %t; want a copy of %q", data, linked, hook)
+	}
+}
+
 func TestUnsafeCredentialsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Setup){
 		"another setup": func(s *Setup) { s.foundSigners = []string{"salvor-verify-1:other"} },
