@@ -127,6 +127,27 @@ func TestUntrustedBackupMustBeNamedUnlessTheClusterIsEmpty(t *testing.T) {
 	}
 }
 
+func TestYoungClusterWithACustomPrefixIsNotEmpty(t *testing.T) {
+	for prefix, custom := range map[string]bool{"/prod": true, "/registry/prod": true, "": true, "/registry": false, "registry/": false} {
+		w := holding(stories.HealthyControlPlane(), "", view.FirstRevisions-1)
+		for _, n := range []string{"m1", "m2", "m3"} {
+			w.Member(n).Process.Value.Since = ago(w, time.Minute)
+			w.Node(n).Pods = cluster.Is([]cluster.RunningPod{{UID: "11111111-" + n, Created: ago(w, time.Hour)}})
+		}
+		running := w.Node("m2").Kubernetes.Value.Running.Value
+		server := running["kube-apiserver"]
+		server.Command = append(server.Command, "--etcd-prefix="+prefix)
+		running["kube-apiserver"] = server
+		if got := diagnose.Diagnose(w.Facts).Replaced(); got == custom {
+			t.Errorf("prefix %q: replaced is %t, want %t", prefix, got, !custom)
+		}
+		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "uid", Backup: "b", Untrusted: true})
+		if got := selection.ReplacementMayBeWanted(view.New(w.Facts)); got != custom {
+			t.Errorf("prefix %q: an untrusted backup must be named is %t, want %t", prefix, got, custom)
+		}
+	}
+}
+
 func TestSnapshotOfAReplacementIsNotChosen(t *testing.T) {
 	w := withSnapshot(replacement(500), "cron", 400, func(s *cluster.SnapshotFacts) { s.Hazards = cluster.Is(cluster.Hazards{System: "new"}) })
 	if c := candidate(w, "snapshot:hm1:cron"); c.Integrity != selection.Unusable || !c.OnlyByName {

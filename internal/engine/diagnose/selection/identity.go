@@ -50,8 +50,7 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 		if known && uid == "" && v.QuorumServing {
 			return false // it is an incomplete copy of the cluster that serves
 		}
-		mayHaveObjects := uid != "" || m.Revision().Value >= view.FirstRevisions
-		if mayHaveObjects && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
+		if v.MayHaveObjects(m) && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
 			return true // the backup may be of an earlier installation
 		}
 		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial

@@ -68,18 +68,24 @@ func membersUsedBy(v Cluster, host string) []Member {
 	return out
 }
 
-// etcdServers returns the --etcd-servers flag of the running API server, or else of its manifest.
+// etcdServers returns the API server's --etcd-servers flag, or "" if it is unknown.
 func etcdServers(k cluster.KubernetesFacts) string {
+	list, _ := apiServerFlag(k, "etcd-servers")
+	return list
+}
+
+// apiServerFlag returns a flag of the running API server, or else of its manifest.
+func apiServerFlag(k cluster.KubernetesFacts, name string) (string, bool) {
 	const component = string(cluster.RoleAPIServer)
-	if list, ok := (cluster.StaticPod{Command: k.Running.Value[component].Command}).Flag("etcd-servers"); ok {
-		return list
+	if value, ok := (cluster.StaticPod{Command: k.Running.Value[component].Command}).Flag(name); ok {
+		return value, true
 	}
 	for _, f := range k.Manifests.Value {
-		if list, ok := f.Pod.Value.Flag("etcd-servers"); ok && f.Pod.Value.Name == component {
-			return list
+		if value, ok := f.Pod.Value.Flag(name); ok && f.Pod.Value.Name == component {
+			return value, true
 		}
 	}
-	return ""
+	return "", false
 }
 
 // isAt reports whether the URL u, when used on host, leads to the member. On the member's own host,

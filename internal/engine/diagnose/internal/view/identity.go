@@ -1,6 +1,7 @@
 package view
 
 import (
+	"path"
 	"slices"
 	"time"
 
@@ -112,9 +113,24 @@ func quorumIsEmpty(v Cluster, m Member) bool {
 // A running API server takes minutes to create it again, but one with another etcd prefix never does.
 const FirstRevisions = 1000
 
+// MayHaveObjects reports whether a member may hold a Kubernetes cluster, possibly under an etcd prefix
+// where Salvor does not look for kube-system. The revision counts too, since the flag may be unknown.
+func (v Cluster) MayHaveObjects(m Member) bool {
+	uid, _ := DataUID(m)
+	return uid != "" || m.Revision().Value >= FirstRevisions || hasCustomPrefix(v)
+}
+
+// hasCustomPrefix reports whether an API server is known to store its objects outside /registry.
+func hasCustomPrefix(v Cluster) bool {
+	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
+		prefix, ok := apiServerFlag(h.Node.Kubernetes.Value, "etcd-prefix")
+		return ok && path.Join("/", prefix) != "/registry" // the API server normalizes it in the same way
+	})
+}
+
 // PodsPredate reports whether the running pods come from an earlier cluster than a member's data.
 func (v Cluster) PodsPredate(m Member) bool {
-	if uid, known := DataUID(m); !known || uid != "" || m.Revision().Value >= FirstRevisions {
+	if _, known := DataUID(m); !known || v.MayHaveObjects(m) {
 		return podsOlderThan(v, m) > 0
 	}
 	return slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool {
