@@ -76,9 +76,6 @@ func (s *Setup) agentConfig(host string) cluster.Config {
 		if t.S3 != nil {
 			t.S3.Profile = "" // the file has only one
 		}
-		if t.SFTP != nil {
-			t.SFTP.Address = sshAddress(s.Config, cluster.Host{Address: t.SFTP.Address})
-		}
 	}
 	cfg.Backup.PeerKey, cfg.Vault.Identity = onHosts(peerKey), ""
 	if s.secrets[agentKey] != nil {

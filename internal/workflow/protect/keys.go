@@ -215,9 +215,13 @@ func (s *Setup) checkSFTPKey(t cluster.VaultTarget) error {
 			personal = slices.Concat(personal, o.Identities, o.Address.Identities)
 		}
 	}
-	if t.SFTP.Identity == "" || t.SFTP.KnownHosts == "" || slices.Contains(personal, backup.Expand(t.SFTP.Identity)) {
+	if t.SFTP.Identity == "" || slices.Contains(personal, backup.Expand(t.SFTP.Identity)) {
 		return i18n.WithHint(i18n.Errorf("the agents need an SSH key that is only for this target, because it is copied to every node"),
 			"add ?identity=KEY&knownHosts=FILE to the target")
+	}
+	if t.SFTP.KnownHosts == "" {
+		return i18n.WithHint(i18n.Errorf("the agents need the server's host key"),
+			"add &knownHosts=FILE to the target, and name the server as the nodes reach it, not by an SSH alias")
 	}
 	return nil
 }
