@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -25,33 +24,39 @@ const (
 	// podsSettle is how long pods may take once every other check passes. Pods that crashed while
 	// the API was down restart only after a growing backoff.
 	podsSettle = 3 * time.Minute
-	// podsPause is the longest pause between checks of the pods. Most are ready within seconds.
-	podsPause = 5 * time.Second
+	// podsWatch is how long the pods are watched before all checks are repeated.
+	podsWatch = 30 * time.Second
 )
 
 // VerifyUntilPassed repeats the verification until it passes or the timeout expires.
 func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan, timeout time.Duration) (casefile.Verdict, error) {
-	var before, v casefile.Verdict
 	entries, err := casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
 	if err != nil {
-		return v, err
+		return casefile.Verdict{}, err
 	}
-	_ = caseDir.Read(casefile.VerdictFile, &before) // stays empty when there is none
+	s := verify.Subject{Fleet: fleet, Plan: p, Journal: entries}
+	_ = caseDir.Read(casefile.VerdictFile, &s.EarlierVerdict) // stays empty when there is none
 	begin := time.Now()
 	for timeoutStart := begin; ; { // the timeout restarts for as long as only the pods check fails
-		var facts cluster.Facts
+		// An attempt can outlast the timeout, and its first results are old by then.
+		isLast := time.Since(timeoutStart) >= timeout
+		s.AwaitPods = 0
+		if timeout == SettleTimeout && !isLast && time.Since(begin) < podsSettle {
+			s.AwaitPods = podsWatch
+		}
 		if p.Task == "" { // a task is verified by its own steps
-			facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
+			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
 		}
-		v = verify.Verify(ctx, verify.Subject{Fleet: fleet, Plan: p, Journal: entries, Facts: facts, EarlierVerdict: before}, time.Now())
-		pause := verifyRetryPause
+		v := verify.Verify(ctx, s, time.Now())
+		v.At = time.Now() // the wait for the pods is part of the recovery time
 		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
-			timeoutStart, pause = time.Now(), min(verifyRetryPause+time.Since(begin)/8, podsPause)
+			timeoutStart, isLast = time.Now(), false
 		}
-		if v.Passed || time.Since(timeoutStart) > timeout || ctx.Err() != nil {
+		if v.Passed || isLast || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		_ = wait.Sleep(ctx, pause) // the next round reports that ctx has ended
+		s.LastAttempt = v
+		_ = wait.Sleep(ctx, verifyRetryPause) // the next attempt reports that ctx has ended
 	}
 }
 

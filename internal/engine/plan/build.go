@@ -212,6 +212,10 @@ type builder struct {
 	// beforeAPIServers are steps that must finish before any API server is enabled again, such as
 	// disabling the controller managers and schedulers.
 	beforeAPIServers []StepID
+	// earlyAPIStart, if set, is the step after which the first API server starts and waits for etcd.
+	earlyAPIStart StepID
+	// restartedEarly are the nodes whose kubelets are restarted while the API servers are down.
+	restartedEarly []string
 	// reset is the set of hosts that have lost a member's keys and manifests, as after kubeadm reset.
 	reset map[string]bool
 	// onlyHosts, if not nil, limits the hosts whose control plane the plan touches.

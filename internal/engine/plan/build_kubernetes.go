@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -62,14 +63,15 @@ func (b *builder) startPriority(n cluster.Node) int {
 	return worst
 }
 
-// disableControlPlane disables the control plane components on all reachable hosts, API servers
-// first. An API server without etcd makes kubelets hang, and one that keeps running during a
-// rebuild serves stale data from its cache. It returns the steps that must precede stopping etcd.
+// disableControlPlane disables the control plane components on all reachable hosts. An API server
+// without etcd makes kubelets hang, and one that keeps running during a rebuild serves stale data from
+// its cache. The API servers are killed, because their open watches would outlast the grace period.
+// It returns the steps after which no client writes to etcd.
 func (b *builder) disableControlPlane(needs ...StepID) []StepID {
 	var apis, otherComponents []StepID
 	var disabledHosts []string
 	for _, n := range b.apiServerNodes() {
-		apis = append(apis, b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...))
+		apis = append(apis, b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer, Kill: true}, needs...))
 		disabledHosts = append(disabledHosts, n.Host)
 	}
 	for _, n := range b.reachableNodes() {
@@ -111,18 +113,19 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 
 // enableControlPlane starts the control plane again once etcd is verified. The order is: one API
 // server, which must accept a write; the other API servers and components; the kubelets; and then
-// the checks of the nodes and the load balancer.
+// the checks of the nodes and the load balancer. Only the first API server may start before etcd is
+// verified (see startMembers).
 //
 // Every step is optional, so that one unhealthy host does not keep the others down; verification
 // reports what did not come back. If the first API server fails, the next one takes its role.
 func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
-	needs := append([]StepID{verified}, b.beforeAPIServers...)
 	apis := b.apiServerNodes()
 	if len(apis) == 0 {
 		return
 	}
+	needs := append([]StepID{cmp.Or(b.earlyAPIStart, verified)}, b.beforeAPIServers...)
 	up := b.addOptional(apis[0].Host, apiServerSubject(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
-	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up)
+	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up, verified)
 	quarantined := b.awaitQuarantine(apis[0].Host, first)
 	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
 	for _, n := range apis[1:] {
@@ -163,6 +166,7 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 		id := stepID(action.KindRestartKubelet, n.Host)
 		if _, planned := b.plan.Step(id); !planned {
 			b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...)
+			b.restartedEarly = append(b.restartedEarly, n.NodeName())
 		}
 		out = append(out, id)
 	}
@@ -207,7 +211,7 @@ func (b *builder) awaitNodesAndBalancer(apis []cluster.Node, needs []StepID) Ste
 		urls = append(urls, n.API)
 	}
 	through := apis[0]
-	nodesReady := b.addOptional(through.Host, through.Host, action.AwaitNodes{Nodes: nodes, APIServers: len(apis), URLs: urls}, needs...)
+	nodesReady := b.addOptional(through.Host, through.Host, action.AwaitNodes{Nodes: nodes, APIServers: len(apis), URLs: urls, RestartedEarly: b.restartedEarly}, needs...)
 	if lb := b.facts.Config.Kubernetes.LoadBalancer; lb != "" {
 		b.addOptional(through.Host, "load-balancer", action.AwaitBalancer{URL: lb, APIServers: urls}, needs...)
 	}

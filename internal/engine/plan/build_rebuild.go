@@ -25,9 +25,9 @@ func (b rebuilder) rebuild() {
 	var image StepID
 	if src.Kind == selection.FromSnapshot {
 		image = b.add(src.Host, src.Host, action.CheckImage{Path: src.Path, SHA256: src.SHA256})
-		stops = b.stopAll(members, b.disableControlPlane(image)...)
+		stops = b.stopControlPlane(members, image)
 	} else {
-		stops = b.stopAll(members, b.disableControlPlane()...)
+		stops = b.stopControlPlane(members)
 		image = b.salvage(stops)
 	}
 	corrected = append(corrected, b.removeForceFlag(members, staticPods, stops...)...)
@@ -39,7 +39,7 @@ func (b rebuilder) rebuild() {
 		placed = append(placed, b.swap(m, builds)...)
 	}
 	kubelets := b.restartMemberKubelets(members, slices.Concat(stops, readdressed))
-	started := b.startSequentially(members, slices.Concat(placed, readdressed, kubelets), cluster.InitialCluster(members))
+	started := b.startMembers(members, slices.Concat(placed, readdressed, kubelets))
 	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.BuiltBy = builds[0]
@@ -51,6 +51,38 @@ func (b rebuilder) rebuild() {
 	if src.Loss.Doubt != nil && !src.Loss.Proven {
 		b.plan.Warnings = append(b.plan.Warnings, *src.Loss.Doubt)
 	}
+}
+
+// stopControlPlane stops the components and the members, and returns the steps after which the members'
+// files no longer change. While etcd could have a quorum, the API servers stop first: the other members
+// would otherwise acknowledge writes after the source has stopped.
+func (b rebuilder) stopControlPlane(members []cluster.Member, needs ...StepID) []StepID {
+	apisDown := b.disableControlPlane(needs...)
+	if b.plan.quorumIsLost() {
+		return append(b.stopAll(members, needs...), apisDown[len(needs):]...)
+	}
+	return b.stopAll(members, apisDown...)
+}
+
+// quorumIsLost reports whether too few members have their data to acknowledge another write.
+func (p Plan) quorumIsLost() bool {
+	return p.Scenario == diagnose.MajorityLost || p.Scenario == diagnose.AllLost
+}
+
+// startMembers starts the rebuilt members. The first API server starts together with the member that
+// completes the quorum, and its own host's member comes first. That requires a static pod, which is
+// restarted if it gives up on etcd. A standby's API server must wait until the traffic is redirected.
+func (b rebuilder) startMembers(members []cluster.Member, needs []StepID) []StepID {
+	initialCluster, apis := cluster.InitialCluster(members), b.apiServerNodes()
+	if len(apis) == 0 || apis[0].APIServer.StaticPod == "" || b.choices.Takeover != nil {
+		return b.startSequentially(members, needs, initialCluster)
+	}
+	if i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Host == apis[0].Host }); i > 0 {
+		members = slices.Concat(members[i:], members[:i])
+	}
+	started := b.startSequentially(members, needs, initialCluster)
+	b.earlyAPIStart = started[max(0, quorumOf(len(members))-2)]
+	return started
 }
 
 func (b *builder) stopAll(members []cluster.Member, needs ...StepID) []StepID {

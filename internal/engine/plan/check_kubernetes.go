@@ -10,6 +10,7 @@ import (
 
 // checkDisabled applies to a plan that replaces all of etcd. Every API server on the plan's hosts
 // must be disabled before etcd is touched, and the other components before an API server is enabled.
+// Members that have lost their quorum may stop at any time.
 func (p Plan) checkDisabled(before ancestors) error {
 	if !p.HasStep(action.KindPutInPlace) { // no data dir is replaced
 		return nil
@@ -32,7 +33,8 @@ func (p Plan) checkDisabled(before ancestors) error {
 			}
 			for _, s := range p.Steps {
 				enable, ok := s.Action.(action.EnableComponent)
-				mustWait := ok && enable.Role == cluster.RoleAPIServer || r == cluster.RoleAPIServer && affectsMember(s.Action)
+				harmless := s.Action.Kind() == action.KindStopMember && p.quorumIsLost() && p.Undoes == ""
+				mustWait := ok && enable.Role == cluster.RoleAPIServer || r == cluster.RoleAPIServer && affectsMember(s.Action) && !harmless
 				if mustWait && !before[s.ID][disable] {
 					return i18n.Errorf("check plan: %s does not wait for %s", s.ID, disable)
 				}
@@ -48,7 +50,8 @@ func affectsMember(a action.Action) bool {
 }
 
 // checkEnabled requires every disabled component to be enabled again: API servers only after etcd is
-// verified, and the other components only after an API server is ready.
+// verified or starting on rebuilt data, and the other components only after etcd is verified and an API
+// server is ready.
 func (p Plan) checkEnabled(before ancestors) error {
 	if p.Task == TaskFence || p.Task == TaskUnfence || p.Task == TaskHoldBack {
 		return nil // these tasks only disable or only enable
@@ -60,18 +63,29 @@ func (p Plan) checkEnabled(before ancestors) error {
 				return i18n.Errorf("check plan: the component disabled by %s is never enabled again", s.ID)
 			}
 		case action.EnableComponent:
-			want := action.KindCanary
-			if a.Role != cluster.RoleAPIServer {
-				want = action.KindAwaitAPI
-			}
-			// A rollback or a node repair installs no new data that must be verified first.
-			if p.Undoes == "" && p.Task != TaskRepairNode && !p.containsKind(before[s.ID], want) {
-				return i18n.Errorf("check plan: %s does not wait for any %s step", s.ID, want)
+			for _, want := range p.prerequisites(a.Role, before[s.ID]) {
+				if !p.containsKind(before[s.ID], want) {
+					return i18n.Errorf("check plan: %s does not wait for any %s step", s.ID, want)
+				}
 			}
 		default:
 		}
 	}
 	return nil
+}
+
+// prerequisites returns the kinds of steps that must be among the earlier ones when a component is enabled.
+func (p Plan) prerequisites(r cluster.Role, earlier map[StepID]bool) []action.Kind {
+	notYetPlaced := func(s Step) bool { return s.Action.Kind() == action.KindPutInPlace && !earlier[s.ID] }
+	switch {
+	case p.Undoes != "" || p.Task == TaskRepairNode: // no new data must be verified
+		return nil
+	case r != cluster.RoleAPIServer:
+		return []action.Kind{action.KindAwaitAPI, action.KindCanary}
+	case p.Expect.BuiltBy != "" && !slices.ContainsFunc(p.Steps, notYetPlaced):
+		return []action.Kind{action.KindStartMember}
+	}
+	return []action.Kind{action.KindCanary}
 }
 
 func (p Plan) enables(host string, r cluster.Role) bool {

@@ -76,12 +76,14 @@ func TestControlPlaneRebuildOrder(t *testing.T) {
 			}
 		}
 	}
-	order("fence-component@kube-apiserver", "stop-member")
+	order("fence-component@kube-apiserver", "salvage")
+	order("fence-component@kube-apiserver", "restart-kubelet")
 	order("stop-member", "salvage")
 	order("build-member", "set-aside")
 	order("put-in-place", "start-member")
 	order("start-member", "canary")
-	order("canary", "release-component")
+	order("start-member@m1", "release-component")
+	order("canary", "await-api")
 	order("fence-component", "release-component")
 	order("await-api@hm1", "release-component@kube-apiserver.hm2")
 	order("await-api@hm1", "release-component@kube-controller-manager")

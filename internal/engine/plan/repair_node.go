@@ -61,7 +61,7 @@ func (t Task) undo(a action.Action) []action.Action {
 	if t == TaskRepairNode {
 		switch a := a.(type) {
 		case action.DisableComponent:
-			return []action.Action{action.EnableComponent(a)}
+			return []action.Action{action.EnableComponent{Role: a.Role}}
 		case action.StopMember:
 			return []action.Action{action.StartMember{Member: a.Member}}
 		}

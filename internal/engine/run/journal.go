@@ -38,7 +38,7 @@ type mirror struct {
 }
 
 // openJournal opens the journal, and returns the steps that it shows as done and as begun. Unreachable
-// hosts get no mirror.
+// hosts get no mirror. Neither do the workers of a recovery, of which there can be hundreds.
 func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]bool, err error) {
 	caseDir, p := r.Case, r.plan
 	j, entries, err := casefile.OpenJournal(caseDir.Path(casefile.JournalFile))
@@ -47,7 +47,8 @@ func (r *Runner) openJournal() (l *mirroredJournal, done, begun map[plan.StepID]
 	}
 	l = &mirroredJournal{caseDir: caseDir, journal: j}
 	for _, name := range p.Hosts() {
-		if _, away := r.unreachable[name]; away || r.boots(name) || p.ToleratesFullDisks() {
+		isWorker := p.Task == "" && r.hasOnlyMinorSteps(name)
+		if _, away := r.unreachable[name]; away || isWorker || r.boots(name) || p.ToleratesFullDisks() {
 			continue
 		}
 		h, err := r.Fleet.Host(name)

@@ -266,6 +266,11 @@ func (w *world) checkCompacted() {
 	defer func() { w.Subject = old }()
 	w.setResult("build-member@m1", map[string]any{"clusterID": cluster.ID(7), "revision": 3})
 	w.wantFailure("content", casefile.NotKnown, "compacted")
+	w.LastAttempt.Checks = []casefile.Check{{Name: "members", Result: casefile.Passed}, {Name: "content", Result: casefile.Passed}}
+	if v := Verify(w.Context(), w.Subject, time.Now()); !v.Passed {
+		w.Errorf("a retry read the content again: %+v", v.Checks)
+	}
+	w.LastAttempt.Checks[0].Result = casefile.Failed // not every member was read
 	earlier := casefile.Check{Name: "content", Result: casefile.Failed}
 	w.EarlierVerdict = casefile.Verdict{Checks: []casefile.Check{{Name: "alarms", Result: casefile.Passed}, earlier}}
 	w.wantFailure("content", casefile.NotKnown, "compacted")

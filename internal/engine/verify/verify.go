@@ -27,6 +27,10 @@ type Subject struct {
 	Facts cluster.Facts
 	// EarlierVerdict is the verdict of an earlier verification. It is empty if there was none.
 	EarlierVerdict casefile.Verdict
+	// LastAttempt is the verdict from a moment ago, if the verification is being retried.
+	LastAttempt casefile.Verdict
+	// AwaitPods is how long to watch for the pods to become ready, once etcd has passed its checks.
+	AwaitPods time.Duration
 }
 
 // liveMember is a member that responded.
@@ -68,7 +72,7 @@ func checkFuncs() map[plan.Check]checkFunc {
 		plan.CheckHooks:        single(verifier.hooks),
 		plan.CheckApplications: verifier.applications,
 		plan.CheckVelero:       verifier.velero,
-		plan.CheckAPI:          func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
+		plan.CheckAPI:          verifier.api,
 		plan.CheckNextStart:    func(v verifier, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
 		plan.CheckLasting: func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check {
 			return v.lastingEffects(ctx)
@@ -279,6 +283,11 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 	if from == "" {
 		return skipped("content", "content-living")
 	}
+	// The check reads all data, at a revision that cannot change, so once on every member is enough.
+	_, allResponded := passedIn(v.LastAttempt, "members")
+	if last, ok := passedIn(v.LastAttempt, "content"); ok && allResponded {
+		return last
+	}
 	var image struct {
 		Content cluster.Content `json:"content"`
 	}
@@ -295,7 +304,8 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 		return unknown("content", noMemberResponds)
 	}
 	for i, a := range v.probe(ctx, rpc.ProbeRequest{ContentAt: built.Revision}) {
-		if earlier, ok := v.contentBefore(); ok && a.ContentCompacted {
+		// kube-apiserver compacts every five minutes. After that, the check cannot be repeated.
+		if earlier, ok := passedIn(v.EarlierVerdict, "content"); ok && a.ContentCompacted {
 			return earlier
 		}
 		switch {
@@ -327,11 +337,10 @@ func (v verifier) source() []casefile.Check {
 		Text: i18n.New("verify.source", image.Proven, image.Probable, image.Missing, image.Image+".json")}}
 }
 
-// contentBefore returns the content check of an earlier verdict, if it passed. The check cannot be
-// repeated once the revision has been compacted, which kube-apiserver does every five minutes.
-func (v verifier) contentBefore() (casefile.Check, bool) {
-	for _, c := range v.EarlierVerdict.Checks {
-		if c.Name == "content" && c.Result == casefile.Passed {
+// passedIn returns a verdict's check with the given name, if it passed.
+func passedIn(v casefile.Verdict, name string) (casefile.Check, bool) {
+	for _, c := range v.Checks {
+		if c.Name == name && c.Result == casefile.Passed {
 			return c, true
 		}
 	}

@@ -76,6 +76,8 @@ const KindDisableComponent Kind = "fence-component"
 // component is not running.
 type DisableComponent struct {
 	Role cluster.Role `json:"role"`
+	// Kill gives the component no time to finish its requests.
+	Kill bool `json:"kill,omitempty"`
 }
 
 // Kind implements Action.
@@ -105,7 +107,11 @@ func (a DisableComponent) do(ctx context.Context, env Env, _ Progress) (any, err
 	if err != nil {
 		return nil, err
 	}
-	if err := operate.Disable(ctx, c); err != nil {
+	disable := operate.Disable
+	if a.Kill {
+		disable = operate.DisableNow
+	}
+	if err := disable(ctx, c); err != nil {
 		return nil, err
 	}
 	return note{"disabled"}, nil

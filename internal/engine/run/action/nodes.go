@@ -48,6 +48,9 @@ type AwaitNodes struct {
 	URLs []string `json:"urls,omitempty"`
 	// All waits for every node, including those that were down before.
 	All bool `json:"all,omitempty"`
+	// RestartedEarly are the nodes whose kubelets were restarted before the API server. Any lease
+	// that they have renewed since its start shows that they work, so the next one is not awaited.
+	RestartedEarly []string `json:"restartedEarly,omitempty"`
 }
 
 // Kind implements Action.
@@ -85,7 +88,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 	defer c.Close()
 	var out NodesReady
 	var begin time.Time // on the API server's clock
-	local := time.Now()
+	local, apiStart := time.Now(), env.apiServerStart()
 	err = retry(ctx, nodesTimeout, func(ctx context.Context) error {
 		list, now, err := c.Nodes(ctx)
 		if err != nil {
@@ -94,8 +97,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		if begin.IsZero() {
 			begin = now
 		}
-		// Allow an extra second, because the API server's time has a resolution of one second.
-		readiness := classifyNodes(list, a.Nodes, begin.Add(-time.Second), begin.Add(-longDownAge))
+		readiness := classifyNodes(list, a.Nodes, a.renewedSince(begin, apiStart), begin.Add(-longDownAge))
 		out.Nodes, out.Unready = readiness.Ready, readiness.Before
 		// Nodes that were down before get a short time to come back, unless all are required.
 		waitForOld := len(readiness.Before) > 0 && (a.All || time.Since(local) < longDownTimeout)
@@ -119,6 +121,26 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 	return out, nil
 }
 
+// renewedSince returns a function that says how recent a node's lease must be.
+func (a AwaitNodes) renewedSince(begin, apiStart time.Time) func(node string) time.Time {
+	return func(node string) time.Time {
+		if slices.Contains(a.RestartedEarly, node) && begin.Sub(apiStart) < leaseDuration {
+			return apiStart
+		}
+		return begin.Add(-time.Second) // the API server's time has a resolution of one second
+	}
+}
+
+// apiServerStart returns when this host's API server was started, or the zero time if that is unknown.
+func (env Env) apiServerStart() time.Time {
+	c, err := env.component(cluster.RoleAPIServer)
+	if err != nil {
+		return time.Time{}
+	}
+	p, _ := c.Process() // p is empty after an error
+	return p.Since
+}
+
 // NodeReadiness groups nodes by their status in the API.
 type NodeReadiness struct {
 	Ready []string `json:"ready,omitempty"`
@@ -134,7 +156,7 @@ type NodeReadiness struct {
 // classifyNodes sorts the wanted nodes by status. A node is ready if it is Ready and has renewed
 // its lease after renewedSince. One that is unknown to the cluster, or became NotReady earlier than
 // downBefore, is not blamed on the recovery, unless no node is ready at all.
-func classifyNodes(list []client.Node, want []string, renewedSince, downBefore time.Time) NodeReadiness {
+func classifyNodes(list []client.Node, want []string, renewedSince func(node string) time.Time, downBefore time.Time) NodeReadiness {
 	byName := map[string]client.Node{}
 	for _, n := range list {
 		byName[n.Name] = n
@@ -149,7 +171,7 @@ func classifyNodes(list []client.Node, want []string, renewedSince, downBefore t
 			readiness.BeforeText = append(readiness.BeforeText, i18n.Textf("%s has not been Ready since %s (%s)", name, n.Changed.UTC().Format(time.RFC3339), n.Why))
 		case !n.Ready:
 			readiness.MissingText = append(readiness.MissingText, i18n.Textf("%s is not Ready (%s)", name, n.Why))
-		case n.Renewed.Before(renewedSince):
+		case n.Renewed.Before(renewedSince(name)):
 			readiness.MissingText = append(readiness.MissingText, i18n.Textf("%s has not renewed its lease since %s", name, n.Renewed.UTC().Format(time.RFC3339)))
 		default:
 			readiness.Ready = append(readiness.Ready, name)

@@ -37,7 +37,7 @@ func CheckService(ctx context.Context, env Env, w ServiceWanted) (Service, error
 	defer c.Close()
 	var s Service
 	list, now, err := c.Nodes(ctx)
-	s.Nodes = cluster.From(classifyNodes(list, w.Nodes, now.Add(-leaseDuration), w.Before), err)
+	s.Nodes = cluster.From(classifyNodes(list, w.Nodes, func(string) time.Time { return now.Add(-leaseDuration) }, w.Before), err)
 	s.Endpoints = cluster.From(checkEndpoints(ctx, c, w.APIServers))
 	if w.Balancer == "" {
 		s.Balancer = cluster.Unknown[BalancerStatus]("no load balancer is configured")

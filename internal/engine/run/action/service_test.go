@@ -32,7 +32,7 @@ func TestClassifyNodes(t *testing.T) {
 		"ready,silent,mute":            {nil, {"silent has not renewed", "mute is not Ready"}},
 		"broken-before":                {nil, {"broken-before has not been Ready since"}}, // without any Ready node, none is excused
 	} {
-		j := classifyNodes(list, strings.Split(want, ","), now.Add(-40*time.Second), begin)
+		j := classifyNodes(list, strings.Split(want, ","), func(string) time.Time { return now.Add(-40 * time.Second) }, begin)
 		for i, got := range [][]string{j.Before, j.Missing} {
 			if !slices.EqualFunc(got, by[i], strings.HasPrefix) {
 				t.Errorf("%s: got %q, want %q", want, got, by[i])
@@ -132,4 +132,26 @@ func (r realAPI) testBrokenEndpoints() {
 	r.same("missing endpoints", r.service(ServiceWanted{APIServers: []string{live, dead, "https://" + stale[0]}}).Endpoints.Value,
 		EndpointStatus{Addresses: []string{lostAddress}, Missing: []string{live, dead}, Stale: stale})
 	r.waitsFor(AwaitNodes{Nodes: []string{"cp-1"}, URLs: []string{live}}, "but none for "+live)
+}
+
+func TestOnlyKubeletsRestartedEarlyNeedNoNewLease(t *testing.T) {
+	begin := time.Now()
+	a := AwaitNodes{RestartedEarly: []string{"cp"}}
+	for _, tc := range []struct {
+		node                string
+		apiUptime, leaseAge time.Duration
+		ready               bool
+	}{
+		{"cp", 10 * time.Second, 5 * time.Second, true},
+		{"cp", 10 * time.Second, 15 * time.Second, false}, // the lease is from the restored data
+		{"cp", time.Hour, time.Minute, false},             // a late resume
+		{"worker", 10 * time.Second, 5 * time.Second, false},
+		{"worker", 10 * time.Second, 0, true},
+	} {
+		list := []client.Node{{Name: tc.node, Ready: true, Renewed: begin.Add(-tc.leaseAge)}}
+		got := classifyNodes(list, []string{tc.node}, a.renewedSince(begin, begin.Add(-tc.apiUptime)), begin)
+		if (len(got.Ready) == 1) != tc.ready {
+			t.Errorf("%+v: got %+v", tc, got)
+		}
+	}
 }

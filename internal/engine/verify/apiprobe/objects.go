@@ -39,6 +39,8 @@ const (
 // counts differ. Objects created since the recovery began are allowed, and so are objects deleted
 // from a cluster that never stopped serving.
 func compareObjects(ctx context.Context, c *client.Client, source map[string][]string, r Request) Compared {
+	ctx, cancel := context.WithTimeout(ctx, requestsTimeout)
+	defer cancel()
 	var sum int64
 	var out Compared
 	for _, s := range kube.StableResources() {

@@ -25,12 +25,10 @@ type Pods struct {
 // checkPods compares the pods on Ready nodes; pods on other nodes are covered by the node check.
 // wasReady is the set of pods that are ready in the source. If it is nil, a pod counts as having been
 // ready if its Ready condition changed after the recovery began.
-func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, began time.Time) (Pods, error) {
+func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, r Request) (Pods, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.AwaitPods+requestsTimeout)
+	defer cancel()
 	nodes, _, err := c.Nodes(ctx)
-	if err != nil {
-		return Pods{}, err
-	}
-	list, err := c.Pods(ctx, "")
 	if err != nil {
 		return Pods{}, err
 	}
@@ -38,20 +36,33 @@ func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, 
 	for _, n := range nodes {
 		up[n.Name] = n.Ready
 	}
-	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), wasReady, began), nil
+	if r.AwaitPods > 0 {
+		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)
+		defer cancel()
+		// However the watch ends, the list below decides.
+		_ = c.AwaitPods(watching, func(p kube.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) })
+	}
+	list, err := c.Pods(ctx, "")
+	if err != nil {
+		return Pods{}, err
+	}
+	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), wasReady, r.Before), nil
+}
+
+func readyBefore(p kube.Pod, wasReady map[string]bool, began time.Time) bool {
+	if wasReady == nil {
+		return !began.IsZero() && !p.Changed.Before(began)
+	}
+	return wasReady[p.ID()]
 }
 
 func comparePods(list []kube.Pod, wasReady map[string]bool, began time.Time) Pods {
 	var out Pods
 	for _, p := range list {
-		readyBefore := wasReady[p.ID()]
-		if wasReady == nil {
-			readyBefore = !began.IsZero() && !p.Changed.Before(began)
-		}
 		switch {
 		case p.Ready:
 			out.Ready++
-		case !readyBefore:
+		case !readyBefore(p, wasReady, began):
 			out.Before = append(out.Before, p.ID())
 		case p.ContainersReady:
 			out.HeldUp = append(out.HeldUp, fmt.Sprintf("%s on %s", p.ID(), p.Node))

@@ -33,6 +33,8 @@ type Request struct {
 	KeptServing bool `json:"living,omitempty"`
 	// Pods also requests the pod check. One API server is enough, because all report the same pods.
 	Pods bool `json:"pods,omitempty"`
+	// AwaitPods is how long the pod check waits for the pods to become ready.
+	AwaitPods time.Duration `json:"awaitPods,omitempty"`
 	// Excused lists pods that are treated as not ready before the recovery.
 	Excused []string `json:"excused,omitempty"`
 }
@@ -60,12 +62,35 @@ func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 		return Answer{}, err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	a := probeServer(ctx, c, r)
+	if !a.Ready.Value {
+		return a, nil
+	}
+	uid, names, ready, err := readSource(ctx, r.Source) // no time limit, because it grows with the data
+	if a.SourceUID = cluster.From(uid, err); err != nil {
+		a.Objects = cluster.UnknownLike[int64](a.SourceUID)
+	} else {
+		a.Compared = compareObjects(ctx, c, names, r)
+	}
+	if r.Pods {
+		for _, id := range r.Excused {
+			delete(ready, id)
+		}
+		a.Pods = cluster.From(checkPods(ctx, c, ready, r))
+	}
+	return a, nil
+}
+
+// requestsTimeout limits the API requests of one group of checks.
+const requestsTimeout = 30 * time.Second
+
+// probeServer runs the checks that need no source.
+func probeServer(ctx context.Context, c *client.Client, r Request) (a Answer) {
+	ctx, cancel := context.WithTimeout(ctx, requestsTimeout)
 	defer cancel()
-	var a Answer
 	if err := c.Ready(ctx); err != nil {
 		a.Ready = cluster.Known[bool]{OK: true, Why: err.Error(), WhyText: i18n.ErrorText(err)}
-		return a, nil
+		return a
 	}
 	a.Ready = cluster.Is(true)
 	a.UID = cluster.From(c.SystemUID(ctx))
@@ -73,33 +98,15 @@ func Probe(ctx context.Context, n cluster.Node, r Request) (Answer, error) {
 	if r.WatchFrom > 0 {
 		a.TooOld = cluster.From(c.WatchTooOld(ctx, r.WatchFrom))
 	}
-	if r.Source == "" {
-		a.SourceUID = cluster.Unknown[string]("there is no source to compare with")
-		a.Objects = cluster.UnknownLike[int64](a.SourceUID)
-		if r.Pods {
-			a.Pods = cluster.From(checkPods(ctx, c, nil, r.Before))
-		}
-		return a, nil
-	}
-	uid, names, ready, err := readSource(ctx, r.Source)
-	for _, id := range r.Excused {
-		delete(ready, id)
-	}
-	if r.Pods {
-		a.Pods = cluster.From(checkPods(ctx, c, ready, r.Before))
-	}
-	a.SourceUID = cluster.From(uid, err)
-	if err != nil {
-		a.Objects = cluster.Unknown[int64]("%v", err)
-		return a, nil
-	}
-	a.Compared = compareObjects(ctx, c, names, r)
-	return a, nil
+	return a
 }
 
 // readSource returns a snapshot's kube-system UID, the names of its rarely changing objects by
 // resource, and the set of ready pods. That set is nil if any pod cannot be decoded.
 func readSource(ctx context.Context, path string) (uid string, names map[string][]string, ready map[string]bool, err error) {
+	if path == "" {
+		return "", nil, nil, i18n.Errorf("there is no source to compare with")
+	}
 	names, ready = map[string][]string{}, map[string]bool{}
 	steady := kube.StableResources()
 	err = datadir.Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {

@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"math"
 	"time"
 
 	runtime "k8s.io/cri-api/pkg/apis/runtime/v1"
@@ -25,7 +26,7 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 		if !container.Running {
 			continue
 		}
-		seconds := int64(max(1, grace/time.Second))
+		seconds := int64(math.Ceil(grace.Seconds()))
 		if _, err := service.StopContainer(stopCtx, &runtime.StopContainerRequest{ContainerId: container.ID, Timeout: seconds}); err != nil {
 			return i18n.Errorf("stop container %s of %s: %w", container.Name, p.Name, err)
 		}

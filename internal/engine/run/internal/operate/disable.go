@@ -29,17 +29,22 @@ const (
 // start fail. It then stops the containers through the runtime, or signals the process if the
 // runtime does not respond. It returns once the process, port and sandbox have been gone for a
 // second. It is idempotent.
-func Disable(ctx context.Context, c node.Component) error {
+func Disable(ctx context.Context, c node.Component) error { return disable(ctx, c, gracePeriod(c)) }
+
+// DisableNow is like Disable, but gives the component no time to finish its requests.
+func DisableNow(ctx context.Context, c node.Component) error { return disable(ctx, c, 0) }
+
+func disable(ctx context.Context, c node.Component, grace time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, disableTimeout)
 	defer cancel()
-	stop := func() error { return stopUnit(ctx, node.UnitName(c.Run.Systemd), grace(c)) }
+	stop := func() error { return stopUnit(ctx, node.UnitName(c.Run.Systemd), grace) }
 	var err error
 	if c.Run.StaticPod == "" {
 		err = disableUnit(ctx, c.Run.Systemd)
 	} else {
 		var pod cri.Pod
 		pod, err = disableManifest(c)
-		stop = func() error { return stopStaticPod(ctx, c, pod) }
+		stop = func() error { return stopStaticPod(ctx, c, pod, grace) }
 	}
 	if err != nil {
 		return i18n.Errorf("disable %s: %w", c.Name, err)
@@ -57,7 +62,7 @@ func disableManifest(c node.Component) (cri.Pod, error) {
 	return c.InRuntime(pod), moveOut(m, pod)
 }
 
-func grace(c node.Component) time.Duration {
+func gracePeriod(c node.Component) time.Duration {
 	if c.Member != nil {
 		return etcdGrace
 	}
@@ -65,24 +70,24 @@ func grace(c node.Component) time.Duration {
 }
 
 // stopStaticPod stops a static pod whose manifest has already been moved out.
-func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod) error {
+func stopStaticPod(ctx context.Context, c node.Component, pod cri.Pod, grace time.Duration) error {
 	runtime, err := cri.Dial(ctx, c.Node.Socket())
 	if err != nil {
-		return kill(ctx, c, err)
+		return kill(ctx, c, grace, err)
 	}
 	defer runtime.Close()
-	if err := StopPod(ctx, runtime, pod, grace(c)); err != nil {
-		return kill(ctx, c, err)
+	if err := StopPod(ctx, runtime, pod, grace); err != nil {
+		return kill(ctx, c, grace, err)
 	}
 	if c.Member == nil {
 		return nil
 	}
 	// A member that was started outside this runtime must stop too, because it has the data dir open.
-	return kill(ctx, c, i18n.Errorf("the container runtime at %s does not manage this process", c.Node.Socket()))
+	return kill(ctx, c, grace, i18n.Errorf("the container runtime at %s does not manage this process", c.Node.Socket()))
 }
 
 // kill stops the process with a signal, when the runtime cannot stop it. why is the runtime's error.
-func kill(ctx context.Context, c node.Component, why error) error {
+func kill(ctx context.Context, c node.Component, grace time.Duration, why error) error {
 	p, err := c.Process()
 	if err != nil || !p.Running {
 		return err
@@ -93,7 +98,7 @@ func kill(ctx context.Context, c node.Component, why error) error {
 	if c.Member != nil && !isMember(*c.Member, p.Command) {
 		return i18n.Errorf("process %d has the member's files open but is not etcd, so Salvor will not kill it; stop it manually (%w)", p.PID, why)
 	}
-	if err := terminate(ctx, p, grace(c)); err != nil {
+	if err := terminate(ctx, p, grace); err != nil {
 		return i18n.Errorf("%w (%w)", err, why)
 	}
 	return nil

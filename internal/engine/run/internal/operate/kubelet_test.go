@@ -135,7 +135,7 @@ func TestOnlyTheProcessOfTheManifestIsKilled(t *testing.T) {
 		dir := nodetest.Manifests(t, map[string]string{"pod.yaml": "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, image: i, command: [" +
 			strings.Join(command, ", ") + more + "]}]}}"})
 		c := node.Component{Program: name, Run: cluster.Component{StaticPod: filepath.Join(dir, "pod.yaml")}, Node: cluster.Node{CRI: dir + ".sock"}}
-		err := stopStaticPod(t.Context(), c, cri.Pod{})
+		err := stopStaticPod(t.Context(), c, cri.Pod{}, gracePeriod(c))
 		if p, _ := c.Process(); p.Running != (more != "") || p.Running != (err != nil) {
 			t.Fatalf("with %q added to the manifest: running: %v, %v", more, p.Running, err)
 		}
@@ -143,7 +143,7 @@ func TestOnlyTheProcessOfTheManifestIsKilled(t *testing.T) {
 }
 
 func TestMemberHasLongerGracePeriod(t *testing.T) {
-	if member, other := grace(node.Component{Member: &cluster.Member{}}), grace(node.Component{}); member <= other {
+	if member, other := gracePeriod(node.Component{Member: &cluster.Member{}}), gracePeriod(node.Component{}); member <= other {
 		t.Errorf("got a grace period of %s for a member and %s for others, want the first longer", member, other)
 	}
 }

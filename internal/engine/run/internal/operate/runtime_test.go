@@ -116,7 +116,7 @@ func about(seconds int64) time.Duration {
 }
 
 func TestAPodIsStoppedContainersFirst(t *testing.T) {
-	for grace, want := range map[time.Duration]string{time.Minute: "1m0s", 0: "1s"} {
+	for grace, want := range map[time.Duration]string{time.Minute: "1m0s", time.Millisecond: "1s", 0: "0s"} {
 		r, c := serveRuntime(t, exited("init", "a"), running("etcd", "a"))
 		must(t, StopPod(t.Context(), c, cri.Pod{}, grace))
 		if diff := cmp.Diff([]string{"stop etcd within " + want, "stop sandbox ready"}, r.requests); diff != "" {
@@ -178,10 +178,10 @@ func TestMemberOutsideRuntimeIsKilled(t *testing.T) {
 	p, err := Start(t.Context(), m, Override{})
 	must(t, err)
 	n := cluster.Node{CRI: r.socket}
-	if must(t, stopStaticPod(t.Context(), node.Component{Program: name, Node: n}, cri.Pod{})); !node.Alive(p) {
+	if must(t, stopStaticPod(t.Context(), node.Component{Program: name, Node: n}, cri.Pod{}, etcdGrace)); !node.Alive(p) {
 		t.Fatal("a process was killed only because of its name")
 	}
-	if must(t, stopStaticPod(t.Context(), node.OfMember(m, n), cri.Pod{})); node.Alive(p) {
+	if must(t, stopStaticPod(t.Context(), node.OfMember(m, n), cri.Pod{}, etcdGrace)); node.Alive(p) {
 		t.Error("the member is still running")
 	}
 }

@@ -87,5 +87,5 @@ func TestDisableWatchesForRestart(t *testing.T) {
 		t.Errorf("Disable watched for only %s", time.Since(begin))
 	}
 	c.Member = &cluster.Member{DataDir: t.TempDir()}
-	must(t, kill(t.Context(), c, nil))
+	must(t, kill(t.Context(), c, otherGrace, nil))
 }
