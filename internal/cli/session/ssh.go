@@ -67,9 +67,11 @@ func SSHFlags(h cluster.Host) (args []string) {
 
 // reportUpload reports the first upload of the salvor binary, and any file that an upload replaced.
 func (sess *Session) reportUpload(host string, p ssh.Upload) {
-	sess.ssh.firstUpload.Do(func() {
-		sess.UI.Progressf("uploading salvor to the hosts that lack it (%s each)", i18n.Size(p.Sent))
-	})
+	if p.Sent > 0 {
+		sess.ssh.firstUpload.Do(func() {
+			sess.UI.Progressf("uploading salvor to the hosts that lack it (%s each)", i18n.Size(p.Sent))
+		})
+	}
 	if p.Replaced {
 		sess.UI.Progressf("warning: %s: %s had unexpected content and was moved aside", host, p.Path)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"math"
 	"os"
@@ -21,19 +22,34 @@ import (
 type Binary struct {
 	path string
 	// compressed counts the bytes that pack has read, so that compressing counts as progress.
-	compressed byteCounter
+	compressed atomic.Int64
 
-	mu     sync.Mutex
-	sha    string
-	size   int64
-	packed map[string][]byte // the whole binary, compressed, by codec
+	mu   sync.Mutex
+	sha  string
+	size int64
+
+	packMu  sync.Mutex
+	packers map[string]*packer // by codec
 }
+
+// packer compresses the binary with one codec.
+type packer struct {
+	encoder encoder
+	chunks  map[int64][]byte // compressed, by offset in the binary
+}
+
+// chunkSize is how much of the binary is compressed at a time. Each chunk is a complete gzip member
+// or zstd frame, so hosts decompress one while the next is compressed.
+const chunkSize = 2 << 20
+
+// chunkEnd returns the end of the chunk that contains offset.
+func chunkEnd(offset int64) int64 { return (offset/chunkSize + 1) * chunkSize }
 
 // ThisBinary returns the running executable, even if its file has been replaced since it started.
 func ThisBinary() *Binary { return NewBinary("/proc/self/exe") }
 
 // NewBinary returns the executable at path.
-func NewBinary(path string) *Binary { return &Binary{path: path} }
+func NewBinary(path string) *Binary { return &Binary{path: path, packers: map[string]*packer{}} }
 
 // digest returns the hexadecimal SHA-256 and the size in bytes.
 func (b *Binary) digest() (sha string, size int64, err error) {
@@ -60,39 +76,55 @@ func (b *Binary) prefixDigest(limit int64) (sha string, size int64, err error) {
 	return hex.EncodeToString(h.Sum(nil)), size, nil
 }
 
-// pack returns the binary from the given offset, compressed with codec.
+// pack returns the binary from offset to chunkEnd(offset), compressed with codec.
 func (b *Binary) pack(codec string, offset int64) ([]byte, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if p := b.packed[codec]; p != nil && offset == 0 {
-		return p, nil
+	if codec == codecPlain {
+		return b.readChunk(offset)
 	}
+	b.packMu.Lock()
+	defer b.packMu.Unlock()
+	p := b.packers[codec]
+	if p == nil {
+		e, err := newEncoder(codec)
+		if err != nil {
+			return nil, i18n.Errorf("compress the salvor binary: %w", err)
+		}
+		p = &packer{encoder: e, chunks: map[int64][]byte{}}
+		b.packers[codec] = p
+	}
+	if packed := p.chunks[offset]; packed != nil {
+		return packed, nil
+	}
+	plain, err := b.readChunk(offset)
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	p.encoder.Reset(&out)
+	_, err = p.encoder.Write(plain)
+	if err := errors.Join(err, p.encoder.Close()); err != nil {
+		return nil, i18n.Errorf("compress the salvor binary: %w", err)
+	}
+	if offset%chunkSize == 0 { // only a resumed upload starts elsewhere
+		p.chunks[offset] = out.Bytes()
+	}
+	return out.Bytes(), nil
+}
+
+// readChunk returns the binary from offset to chunkEnd(offset).
+func (b *Binary) readChunk(offset int64) ([]byte, error) {
 	f, err := os.Open(b.path)
 	if err != nil {
 		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
 	defer f.Close()
-	if _, err := f.Seek(offset, io.SeekStart); err != nil {
+	chunk := make([]byte, chunkEnd(offset)-offset)
+	n, err := f.ReadAt(chunk, offset)
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, i18n.Errorf("read the salvor binary: %w", err)
 	}
-	var out bytes.Buffer
-	if err := compress(&out, io.TeeReader(f, &b.compressed), codec); err != nil {
-		return nil, i18n.Errorf("compress the salvor binary: %w", err)
-	}
-	if offset == 0 {
-		if b.packed == nil {
-			b.packed = map[string][]byte{}
-		}
-		b.packed[codec] = out.Bytes()
-	}
-	return out.Bytes(), nil
-}
-
-type byteCounter struct{ atomic.Int64 }
-
-func (c *byteCounter) Write(p []byte) (int, error) {
-	c.Add(int64(len(p)))
-	return len(p), nil
+	b.compressed.Add(int64(n))
+	return chunk[:n], nil
 }
 
 // The codecs that a host may support.
@@ -102,25 +134,19 @@ const (
 	codecPlain = "cat"
 )
 
-func compress(out io.Writer, in io.Reader, codec string) error {
-	var w io.WriteCloser
-	var err error
+// encoder is a compressor that can be reused.
+type encoder interface {
+	io.WriteCloser
+	Reset(w io.Writer)
+}
+
+// newEncoder uses the fastest level, because the first host waits for the compression.
+func newEncoder(codec string) (encoder, error) {
 	switch codec {
 	case codecZstd:
-		w, err = zstd.NewWriter(out, zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
+		return zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
 	case codecGzip:
-		w = gzip.NewWriter(out)
-	case codecPlain:
-		_, err = io.Copy(out, in)
-		return err
-	default:
-		err = i18n.Errorf("unknown codec %q", codec)
+		return gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	}
-	if err != nil {
-		return err
-	}
-	if _, err := io.Copy(w, in); err != nil {
-		return err
-	}
-	return w.Close()
+	return nil, i18n.Errorf("unknown codec %q", codec)
 }

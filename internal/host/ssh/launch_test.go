@@ -68,7 +68,7 @@ func TestEncodeArgsRejectsInvalidArguments(t *testing.T) {
 
 // The scripts must remain valid when they are joined into a single argument.
 func TestScriptsAreOneLine(t *testing.T) {
-	for _, script := range []string{uploadScript, removeScript} {
+	for _, script := range []string{runScript, removeScript} {
 		if _, err := encodeArgs([]string{oneLine(script)}); err != nil {
 			t.Error(err)
 		}

@@ -35,7 +35,7 @@ type Options struct {
 	StateDir string
 	// Binary is the binary to run on the host.
 	Binary *Binary
-	// Uploaded, if not nil, is called after the binary has been uploaded. It may be called
+	// Uploaded, if not nil, is called after the binary has been uploaded or replaced. It may be called
 	// concurrently for different hosts.
 	Uploaded func(host string, p Upload)
 	Limits   Limits
@@ -117,7 +117,7 @@ type Upload struct {
 	Path   string
 	SHA256 string
 	// Size is the binary's size in bytes. Sent is how many bytes were transferred, after compression
-	// with Codec. Resumed is how many bytes of Size an earlier attempt had already uploaded.
+	// with Codec. Resumed is how many bytes of Size the host already had.
 	Size, Sent, Resumed int64
 	Codec               string
 	// Replaced indicates that a different file had the binary's name. That file was moved aside.

@@ -7,14 +7,14 @@ import (
 )
 
 // These scripts run before the binary is installed. They need only POSIX tools and sha256sum, and use
-// gzip or zstd if available. They are constants, and all variable data arrives as arguments or on
+// faster tools if available. They are constants, and all variable data arrives as arguments or on
 // standard input. SFTP is not used because it needs another protocol parser on both sides, is
 // disabled or chrooted on some hosts, and cannot write where only root can.
 
 // scriptFunctions defines the functions that all scripts use.
 //
 //	say, die   send one line to the coordinator; die also exits
-//	digest     prints the SHA-256 of a file
+//	digest     prints the SHA-256 of a file; openssl is up to four times as fast
 //	safe       fails if anyone but root and this user can replace files in
 //	           the working directory or in any of its parents
 const scriptFunctions = `
@@ -23,30 +23,75 @@ trap "" PIPE;
 me=$(id -u);
 say() { printf "%s\n" "$*"; };
 die() { say "fail $*"; exit 1; };
-digest() { sha256sum <"$1" | cut -c1-64; };
+digest() {
+  h=$(openssl dgst -sha256 -r 2>/dev/null <"$1");
+  h=${h%% *};
+  if [ ${#h} != 64 ]; then h=$(sha256sum <"$1"); fi;
+  say "${h%% *}";
+};
 safe() {
   p=$(pwd -P);
-  while :; do
-    if [ -n "$(find "$p" -prune \( ! -user 0 ! -user "$me" -o \( -perm -0002 -o -perm -0020 ! -group 0 \) ! -perm -1000 \) -print)" ]; then
-      die "$p is writable by other users";
-    fi;
-    if [ "$p" = / ]; then return; fi;
-    p=$(dirname "$p");
-  done;
+  set --;
+  while [ -n "$p" ]; do set -- "$@" "$p"; p=${p%/*}; done;
+  p=$(find "$@" / -prune \( ! -user 0 ! -user "$me" -o \( -perm -0002 -o -perm -0020 ! -group 0 \) ! -perm -1000 \) -print);
+  if [ -n "$p" ]; then
+    p=$(say "$p" | head -n 1);
+    die "$p is writable by other users";
+  fi;
 };
 `
 
+// verifyFunctions verifies the binary $n in the working directory against the SHA-256 $sum.
+//
+//	crc      prints the CRC and size of a file. It prints nothing before coreutils 9,
+//	         which added -a, because an older cksum is no faster than SHA-256.
+//	inode    prints the binary's device, inode number and ctime
+//	record   saves the output of both for a binary whose SHA-256 is right
+//	intact   compares the binary with the record, and hashes it if they differ
+//
+// Every write changes the ctime. The CRC detects bit rot and data lost in a crash, which do not.
+// The record is only a cache, so it may be missing, damaged or impossible to write.
+const verifyFunctions = `
+crc() { cksum -a crc 2>/dev/null <"$1"; };
+inode() { stat -c "%d %i %.9Z" "./$n" 2>/dev/null; };
+record() {
+  if [ -n "$1" ] && [ -n "$2" ]; then (set -C; rm -f "./.$n" && say "$sum $1 $2" >"./.$n") 2>/dev/null; fi;
+  return 0;
+};
+intact() {
+  if [ -z "$(find "./$n" -prune -type f -user "$me" -perm 0700 -print)" ]; then return 1; fi;
+  set -- "$(crc "./$n")" "$(inode)";
+  if [ -f "./.$n" ] && [ -O "./.$n" ] && read -r saved <"./.$n" && [ "$saved" = "$sum $1 $2" ]; then return 0; fi;
+  [ "$(digest "./$n")" = "$sum" ] && record "$@";
+};
+`
+
+// runScript runs uploadScript. If the binary was already intact, it then executes it with the
+// arguments after $5, which saves a session. The subshell keeps the script's umask, working
+// directory and signal handling from the binary.
+const runScript = `(` + uploadScript + `);
+status=$?;
+if [ "$status" != ` + statusIntact + ` ]; then exit "$status"; fi;
+binary=$1/$2;
+shift 5;
+exec "$binary" "$@";
+`
+
+// statusIntact is the exit status of uploadScript after "have good".
+const statusIntact = "100"
+
 // uploadScript installs the binary.
 //
-//	$1 directory   $2 name   $3 SHA-256   $4 a random suffix
+//	$1 directory   $2 name   $3 SHA-256   $4 a random suffix   $5 size in bytes
 //
-// It changes nothing until it receives "go". Lines marked ← come from the coordinator:
+// It changes only the record until it receives "go". Lines marked ← come from the coordinator:
 //
 //	system OS MACHINE
 //	have good | have bad | have none
 //	← go
 //	free LINE                   the last line of df, in KiB
-//	part SIZE SHA256            the partial file from an earlier attempt
+//	part SIZE SHA256            the partial file from an earlier attempt, or an identical
+//	                            binary: the agent's, or the one in PATH
 //	codec zstd | gzip | cat
 //	← keep | anew
 //	← the remaining bytes, compressed, until the end of standard input
@@ -55,16 +100,16 @@ safe() {
 // An attempt claims the partial file by renaming it, so that two coordinators never write to the
 // same file, and renames it back on failure. Nothing is fsynced, because the binary is always
 // verified before it is run. That also catches damage from a power failure.
-const uploadScript = scriptFunctions + `
-d=$1 n=$2 sum=$3 mine=$2.part.$4 have=none;
+const uploadScript = scriptFunctions + verifyFunctions + `
+d=$1 n=$2 sum=$3 mine=$2.part.$4 size=$5 have=none same=;
 if ! command -v sha256sum >/dev/null; then die "sha256sum is not installed"; fi;
 say "system $(uname -s) $(uname -m)";
 if [ -d "$d" ]; then
   cd "$d" || die "cannot enter $d";
   safe;
   if [ -e "./$n" ] || [ -L "./$n" ]; then
+    if intact; then say "have good"; exit ` + statusIntact + `; fi;
     have=bad;
-    if [ -f "./$n" ] && [ -n "$(find "./$n" -prune -type f -user "$me" -perm 0700 -print)" ] && [ "$(digest "./$n")" = "$sum" ]; then have=good; fi;
   fi;
 fi;
 say "have $have";
@@ -78,14 +123,22 @@ say "free $(df -P -k . | tail -n 1)";
 find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
 mv -f "./$n.part" "./$mine" 2>/dev/null || : >"./$mine" || die "cannot write to $d";
 back() { mv -f "./$mine" "./$n.part"; };
-say "part $(($(wc -c <"./$mine"))) $(digest "./$mine")";
+for f in /opt/salvor/bin/salvor "$(command -v salvor)"; do
+  if [ -f "$f" ] && [ -O "$f" ] && [ $(($(wc -c <"$f"))) = "$size" ] && [ "$(digest "$f")" = "$sum" ]; then same=$f; break; fi;
+done;
+if [ -n "$same" ]; then say "part $size $sum"; else say "part $(($(wc -c <"./$mine"))) $(digest "./$mine")"; fi;
 c=cat;
 if command -v gzip >/dev/null; then c=gzip; fi;
 if command -v zstd >/dev/null; then c=zstd; fi;
 say "codec $c";
 if ! read -r from; then back; exit 1; fi;
 if [ "$from" = anew ]; then : >"./$mine"; fi;
-case $c in cat) cat;; *) "$c" -d -q -c;; esac >>"./$mine";
+if [ -n "$same" ]; then
+  head -c "$size" <"$same" >"./$mine";
+else
+  case $c in cat) cat;; *) "$c" -d -q -c;; esac >>"./$mine";
+fi;
+checksum=$(crc "./$mine");
 got=$(digest "./$mine");
 if [ "$got" != "$sum" ]; then
   back;
@@ -94,16 +147,17 @@ fi;
 chmod 0700 "./$mine" || die "cannot make the binary executable";
 if [ "$have" = bad ]; then mv -f "./$n" "./$n.bad.$4" || die "cannot move the existing file aside"; fi;
 mv -f "./$mine" "./$n" || die "cannot rename the uploaded file";
+record "$checksum" "$(inode)";
 say "placed $got";
 `
 
-// removeScript removes all complete and partial salvor binaries from the directory $1, and the
-// directory itself if it is then empty.
+// removeScript removes all complete and partial salvor binaries and their records from the
+// directory $1, and the directory itself if it is then empty.
 const removeScript = scriptFunctions + `
 if [ ! -d "$1" ]; then say removed; exit 0; fi;
 cd "$1" || die "cannot enter $1";
 safe;
-find . -type f -name "salvor-*" -exec rm -f {} + || die "cannot remove salvor from $1";
+find . -type f \( -name "salvor-*" -o -name ".salvor-*" \) -exec rm -f {} + || die "cannot remove salvor from $1";
 cd / && rmdir "$1" 2>/dev/null;
 say removed;
 `

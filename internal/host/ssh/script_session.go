@@ -26,10 +26,11 @@ type scriptSession struct {
 }
 
 // startScript runs a shell script on the host. It is canceled if it makes no progress for Limits.Step.
-func (o Options) startScript(ctx context.Context, c *conn, script string, args ...string) (*scriptSession, error) {
+// release is as in conn.start.
+func (o Options) startScript(ctx context.Context, c *conn, release func(), script string, args ...string) (*scriptSession, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	command := append([]string{"/bin/sh", "-c", oneLine(script), "salvor"}, args...)
-	s, err := c.start(ctx, o, o.asRoot(command...), func() {})
+	s, err := c.start(ctx, o, o.asRoot(command...), release)
 	if err != nil {
 		cancel(nil)
 		return nil, i18n.Errorf("%w: %w", ErrUpload, err)
@@ -37,6 +38,27 @@ func (o Options) startScript(ctx context.Context, c *conn, script string, args .
 	session := &scriptSession{ctx: ctx, opts: o, stream: s, output: bufio.NewReader(s), idleLimit: cmp.Or(o.Limits.Step, time.Minute), cancel: cancel}
 	session.idleTimer = time.AfterFunc(session.idleLimit, func() { cancel(i18n.Errorf("no progress for %s", session.idleLimit)) })
 	return session, nil
+}
+
+// commandStream is the session of a script that has replaced itself with a command.
+type commandStream struct {
+	*stream
+	output *bufio.Reader // may already hold the command's first bytes
+	cancel context.CancelCauseFunc
+}
+
+func (s *commandStream) Read(p []byte) (int, error) { return s.output.Read(p) }
+
+func (s *commandStream) Close() error {
+	defer s.cancel(nil)
+	return s.stream.Close()
+}
+
+// handOver is called instead of finish when the script executes a command. The session continues
+// without the idle limit.
+func (s *scriptSession) handOver() *commandStream {
+	s.idleTimer.Stop()
+	return &commandStream{stream: s.stream, output: s.output, cancel: s.cancel}
 }
 
 // finish ends the session. If err is not nil, it adds the host's own error output.

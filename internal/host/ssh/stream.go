@@ -36,7 +36,7 @@ type stream struct {
 	release func()
 	// killer kills the session's process group from another session. It is nil for commands that
 	// never need to be killed.
-	killer func(pid int64) error
+	killer atomic.Pointer[func(pid int64) error]
 
 	once     sync.Once
 	closeErr error
@@ -227,8 +227,8 @@ func (s *stream) Close() error {
 func (s *stream) kill(grace time.Duration) error {
 	pid := s.pid.Load()
 	err := i18n.Errorf("its process ID is unknown")
-	if pid > 0 && s.killer != nil {
-		err = s.killer(pid)
+	if killer := s.killer.Load(); pid > 0 && killer != nil {
+		err = (*killer)(pid)
 	}
 	_ = s.session.Close()
 	if err == nil {

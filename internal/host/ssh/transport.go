@@ -53,10 +53,23 @@ func (t *Transport) String() string { return t.opts.Name }
 // Start runs salvor on the host. It first connects and uploads the binary if necessary. ctx also
 // applies to those steps.
 func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
+	if b := t.opts.Binary; b != nil && !t.opts.ForcedCommand {
+		go func() { _, _, _ = b.digest() }() // during the SSH handshake; runOrUpload reports any error
+	}
 	for first := true; ; first = false {
-		c, path, err := t.connectAndUpload(ctx)
+		c, err := t.connect(ctx)
 		if err != nil {
 			return nil, i18n.Errorf("%s: %w", t, err)
+		}
+		path, running, err := t.ensureBinary(ctx, c, args)
+		<-t.setupLock
+		if err != nil {
+			t.release(c)
+			return nil, i18n.Errorf("%s: %w", t, err)
+		}
+		if running != nil {
+			t.release(c)
+			return running, nil
 		}
 		s, err := t.startSession(ctx, c, append([]string{path}, args...))
 		if first && isSessionLimit(err) { // retry once on a new connection
@@ -78,9 +91,14 @@ func (t *Transport) startSession(ctx context.Context, c *conn, args []string) (*
 		release()
 		return nil, err
 	}
-	uncanceled := context.WithoutCancel(ctx)
-	s.killer = func(pid int64) error { return t.kill(uncanceled, pid) }
+	t.makeKillable(ctx, s)
 	return s, nil
+}
+
+// makeKillable lets s.Close kill a command that does not stop, even after ctx has ended.
+func (t *Transport) makeKillable(ctx context.Context, s *stream) {
+	killer := func(pid int64) error { return t.kill(context.WithoutCancel(ctx), pid) }
+	s.killer.Store(&killer)
 }
 
 // retire makes the next session use a new connection.
@@ -122,37 +140,31 @@ func (t *Transport) runCommand(ctx context.Context, args []string) error {
 	}
 }
 
-// connectAndUpload acquires a connection on which the binary has been verified, and returns the binary's path.
-// The caller must call release.
-func (t *Transport) connectAndUpload(ctx context.Context) (*conn, string, error) {
-	c, err := t.connect(ctx)
-	if err != nil {
-		return nil, "", err
-	}
-	defer func() { <-t.setupLock }()
+// ensureBinary verifies or installs the binary once per connection, and returns its path. If the
+// session that verified it is now running args, it also returns that session. t.setupLock must be held.
+func (t *Transport) ensureBinary(ctx context.Context, c *conn, args []string) (string, *commandStream, error) {
 	t.mu.Lock()
 	usage := cmp.Or(t.conns[c], &connUsage{}) // Close may have dropped the connection
 	path := usage.path
 	t.mu.Unlock()
 	if path != "" || t.opts.ForcedCommand {
-		return c, path, nil
+		return path, nil, nil
 	}
 	began := time.Now()
 	t.uploading.Store(true)
 	defer t.uploading.Store(false)
-	uploaded, err := t.opts.upload(ctx, c)
+	running, uploaded, err := t.runOrUpload(ctx, c, args)
 	if err != nil {
-		t.release(c)
-		return nil, "", err
+		return "", nil, err
 	}
 	uploaded.Took = time.Since(began)
 	t.mu.Lock()
 	t.stats.Upload, usage.path = uploaded, uploaded.Path
 	t.mu.Unlock()
-	if uploaded.Sent > 0 && t.opts.Uploaded != nil {
+	if (uploaded.Sent > 0 || uploaded.Replaced) && t.opts.Uploaded != nil {
 		t.opts.Uploaded(t.opts.Name, uploaded)
 	}
-	return c, uploaded.Path, nil
+	return uploaded.Path, running, nil
 }
 
 // connect acquires the current connection, or dials a new one. On success, the caller holds
@@ -197,6 +209,17 @@ func (t *Transport) acquire() *conn {
 	}
 	u.sessions++
 	return c
+}
+
+// hold counts one more session on a connection that the caller has acquired. The returned function
+// ends that session, and may be called more than once.
+func (t *Transport) hold(c *conn) (release func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if u := t.conns[c]; u != nil {
+		u.sessions++
+	}
+	return sync.OnceFunc(func() { t.release(c) })
 }
 
 // release ends one session. After the last one, the connection stays open for Limits.Linger.

@@ -14,26 +14,35 @@ import (
 
 func (o Options) binDir() string { return path.Join(o.StateDir, "bin") }
 
-// upload ensures that the host has an intact copy of the binary.
-func (o Options) upload(ctx context.Context, c *conn) (Upload, error) {
+// runOrUpload starts the binary with args if the host has an intact copy. Otherwise it installs the
+// binary and returns no stream. The caller keeps its own hold on the connection in both cases.
+func (t *Transport) runOrUpload(ctx context.Context, c *conn, args []string) (*commandStream, Upload, error) {
+	o := t.opts
 	if o.Binary == nil || !path.IsAbs(o.StateDir) {
-		return Upload{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrUpload)
+		return nil, Upload{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrUpload)
 	}
 	sha, size, err := o.Binary.digest()
 	if err != nil {
-		return Upload{}, err
+		return nil, Upload{}, err
 	}
 	name := "salvor-" + sha[:12]
 	result := Upload{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
-	session, err := o.startScript(ctx, c, uploadScript, o.binDir(), name, sha, rand.Text()[:8])
+	args = append([]string{o.binDir(), name, sha, rand.Text()[:8], strconv.FormatInt(size, 10)}, args...)
+	release := t.hold(c)
+	session, err := o.startScript(ctx, c, release, runScript, args...)
 	if err != nil {
-		return result, err
+		release()
+		return nil, result, err
 	}
-	err = session.finish(session.upload(o, &result))
-	if err == nil && result.Codec != "" { // without a codec, the host already had the binary
-		err = o.verify(ctx, c, result)
+	err = session.upload(o, &result)
+	if err == nil && result.Codec == "" { // without a codec, the host already had the binary
+		t.makeKillable(ctx, session.stream)
+		return session.handOver(), result, nil
 	}
-	return result, err
+	if err := session.finish(err); err != nil {
+		return nil, result, err
+	}
+	return nil, result, o.verify(ctx, c, result)
 }
 
 // verify runs the uploaded binary to print its own digest. This also proves that the host can
@@ -72,7 +81,7 @@ func (t *Transport) remove(ctx context.Context) error {
 	}
 	defer func() { <-t.setupLock }()
 	defer t.release(c)
-	session, err := t.opts.startScript(ctx, c, removeScript, t.opts.binDir())
+	session, err := t.opts.startScript(ctx, c, func() {}, removeScript, t.opts.binDir())
 	if isSessionLimit(err) {
 		t.retire(c)
 	}
@@ -114,13 +123,16 @@ func (s *scriptSession) upload(o Options, result *Upload) error {
 	if err := s.negotiateResume(o.Binary, result); err != nil {
 		return err
 	}
-	packed, err := o.Binary.pack(result.Codec, result.Resumed)
-	if err != nil {
-		return err
+	for offset := result.Resumed; offset < result.Size; offset = chunkEnd(offset) {
+		packed, err := o.Binary.pack(result.Codec, offset)
+		if err != nil {
+			return err
+		}
+		if err := s.send(packed, result); err != nil {
+			return err
+		}
 	}
-	if err := s.send(packed, result); err != nil {
-		return err
-	}
+	s.stream.closeStdin()
 	placed, err := s.expect("placed")
 	if err == nil && strings.Join(placed, " ") != result.SHA256 {
 		err = i18n.Errorf("the host reported the wrong digest %q", placed)
@@ -143,7 +155,10 @@ func (s *scriptSession) negotiateResume(b *Binary, result *Upload) error {
 	if len(part) == 2 { // the size and SHA-256 of the partial file
 		n, err := strconv.ParseInt(part[0], 10, 64)
 		if err == nil && n > 0 && n <= result.Size {
-			sha, _, err := b.prefixDigest(n)
+			sha := result.SHA256
+			if n < result.Size {
+				sha, _, err = b.prefixDigest(n)
+			}
 			if err != nil {
 				return err
 			}
@@ -156,7 +171,7 @@ func (s *scriptSession) negotiateResume(b *Binary, result *Upload) error {
 	return s.writeLine("anew")
 }
 
-// send sends the compressed bytes and closes standard input.
+// send sends one compressed chunk.
 func (s *scriptSession) send(packed []byte, result *Upload) error {
 	for len(packed) > 0 {
 		n, err := s.stream.Write(packed[:min(len(packed), 64<<10)])
@@ -171,6 +186,5 @@ func (s *scriptSession) send(packed []byte, result *Upload) error {
 			return io.ErrUnexpectedEOF
 		}
 	}
-	s.stream.closeStdin()
 	return nil
 }

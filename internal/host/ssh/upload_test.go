@@ -137,7 +137,7 @@ func TestUploadResumes(t *testing.T) {
 	if p.Resumed != st.Size() || p.Resumed < 1<<20 || p.Sent > size-p.Resumed {
 		t.Errorf("%+v, the part held %d", p, st.Size())
 	}
-	if n := fileNames(t, o.binDir()); n != "salvor-"+sha[:12] {
+	if n := fileNames(t, o.binDir()); strings.TrimPrefix(n, ".salvor-"+sha[:12]+" ") != "salvor-"+sha[:12] {
 		t.Errorf("the directory contains %s", n)
 	}
 }
@@ -211,7 +211,7 @@ func TestUploadErrors(t *testing.T) {
 	checkError(t, "a wrong digest", start(t, newTransport(t, o)), ErrUpload, `"1234"`)
 
 	tools := t.TempDir()
-	for _, name := range []string{"sh", "id", "find", "dirname", "cut", "mkdir", "chmod", "mv", "df", "tail", "wc", "rm", "sha256sum", "cat"} {
+	for _, name := range []string{"sh", "id", "find", "mkdir", "chmod", "mv", "df", "tail", "wc", "rm", "sha256sum", "cat"} {
 		if err := os.Symlink("/usr/bin/"+name, tools+"/"+name); err != nil {
 			t.Fatal(err)
 		}
@@ -225,12 +225,19 @@ func TestUploadErrors(t *testing.T) {
 			t.Errorf("%s: the state directory was created anyway", what)
 		}
 	}
-	// A host with neither gzip nor zstd, and then with a full disk.
+	// A host with neither gzip nor zstd, then with gzip, and then with a full disk.
 	fakeProgram(t, tools+"/uname", `exec /usr/bin/uname "$@"`)
 	bare := sshtest.Start(t, "SetEnv PATH="+tools)
 	m := newTransport(t, optionsFor(bare, t.TempDir()))
 	if err := start(t, m); err != nil || m.Stats().Upload.Codec != codecPlain {
 		t.Errorf("without gzip: %v, %+v", err, m.Stats().Upload)
+	}
+	if err := os.Symlink("/bin/gzip", tools+"/gzip"); err != nil {
+		t.Fatal(err)
+	}
+	m = newTransport(t, optionsFor(bare, t.TempDir()))
+	if err := start(t, m); err != nil || m.Stats().Upload.Codec != codecGzip {
+		t.Errorf("with gzip: %v, %+v", err, m.Stats().Upload)
 	}
 	if err := os.Remove(tools + "/df"); err != nil {
 		t.Fatal(err)
