@@ -10,7 +10,7 @@ import (
 func redactNamed(s string) string {
 	var out strings.Builder
 	copied := 0
-	maybeSecret := map[string]bool{} // a cache, because logs repeat their words and classifying one is slow
+	maybeSecret := memoize(mayNameSecret) // logs repeat their words and classifying one is slow
 	for i := 0; i < len(s); {
 		if !isWordByte(s[i]) {
 			i++
@@ -20,11 +20,8 @@ func redactNamed(s string) string {
 		for end < len(s) && isWordByte(s[end]) {
 			end++
 		}
-		if _, judged := maybeSecret[s[i:end]]; !judged {
-			maybeSecret[s[i:end]] = mayNameSecret(s[i:end])
-		}
 		var from, to int
-		if maybeSecret[s[i:end]] {
+		if word := s[i:end]; !isNumberOrID(word) && maybeSecret(word) {
 			from, to = secretAfter(s, span{i, end})
 		}
 		if to <= from {

@@ -72,7 +72,7 @@ func isSecretWord(w string) bool {
 		}
 	}
 	for _, s := range []string{"pass", "pwd", "token", "secret", "credential", "passkey", "apikey", "authkey", "accesskey", "secretkey", "privatekey", "sharedkey", "accountkey", "encryptionkey", "signingkey"} {
-		if strings.HasSuffix(w, s) || strings.HasSuffix(w, s+"s") {
+		if strings.HasSuffix(w, s) || strings.HasSuffix(strings.TrimSuffix(w, "s"), s) {
 			return true
 		}
 	}
@@ -83,7 +83,7 @@ func isSecretWord(w string) bool {
 // location, lifetime or identity, rather than the secret itself.
 func isMetadataWord(w string) bool {
 	for _, s := range []string{"file", "path", "dir", "directory", "folder"} {
-		if strings.HasSuffix(w, s) || strings.HasSuffix(w, s+"s") {
+		if strings.HasSuffix(w, s) || strings.HasSuffix(strings.TrimSuffix(w, "s"), s) {
 			return true
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/salvor-project/salvor/internal/base/substring"
 )
 
 // redacted replaces a secret.
@@ -30,9 +32,9 @@ func Secrets(b []byte) []byte {
 }
 
 func redactText(s string) string {
-	lower := strings.ToLower(s)
+	lower := substring.NewIndex(strings.ToLower(s))
 	for _, f := range secretPatterns() {
-		if f.hasHintIn(lower) {
+		if f.hasHintIn(lower) && mayMatch(f.find, s) {
 			s = f.redact(s)
 		}
 	}
@@ -106,7 +108,7 @@ const takesInput = `(?:passwd|--password-stdin|\buser add\b|\bsudo -S|\b(?:vault
 func secretPatterns() []secretPattern {
 	return []secretPattern{
 		// Must run before redactNamed, which would mistake the word "token" for the value.
-		{"authorization", tokenHead, nil},
+		{`authorization:|authorization":|authorization':`, tokenHead, nil},
 		{"private key", pemKey, nil}, {"private key", pemBegin, nil}, {"private key", pemEnd, nil},
 		{"ls0tls1crudjti", pem64, holdsKey},
 		{"eyj", jwtForm, nil}, {"eyj", json64, holdsLogin},
@@ -115,20 +117,20 @@ func secretPatterns() []secretPattern {
 		{"hooks.slack.com", slackHook, nil}, {"sig=|signature=|credential=|security-token=", signedURL, nil},
 		{"bearer", bearerForm, notAWord}, {"basic", basicForm, isBase64UserPassword},
 		{"://", urlPair, isNotPort}, {"://", urlToken, nil}, {"@", dsnPair, isNotPort},
-		{"$", hashForm, nil}, {"{", ldapHash, nil},
+		{"$", hashForm, nil}, {"{s|{md5|{crypt", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
 		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip|sqlcmd", upperP, nil}, {"ldap", ldapW, nil}, {"openssl|ossutil|obsutil", opensslK, nil},
 		{"curl|lftp", gluedUser, nil}, {"passwd|password-stdin|user add|sudo -s|vault login|bao login", pipedIn, nil}, {"mc ", mcAlias, nil}, {"identified|password", sqlForm, nil},
 		{"<<<", hereString, nil}, {"vault|bao", vaultLogin, isToken},
 		{"mysqladmin|redis-cli|configure set", afterWord, nil}, {"rediscli_auth", redisEnv, nil},
-		{"hook|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
+		{"/webhook/send?|/bot/v2/hook/|/api/webhooks/|telegram", chatHook, nil}, {"密码|口令|密钥|令牌", chinese, nil},
 		{"</", xmlForm, nil}, {":", pgpass, isNotIPv6Suffix},
 	}
 }
 
-func (f secretPattern) hasHintIn(lower string) bool {
+func (f secretPattern) hasHintIn(lower substring.Index) bool {
 	for hint := range strings.SplitSeq(f.hints, "|") {
-		if strings.Contains(lower, hint) {
+		if lower.Contains(hint) {
 			return true
 		}
 	}

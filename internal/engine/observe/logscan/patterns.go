@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/substring"
 )
 
 // pattern describes a log line that proves a cause. The line must contain every string in required, and
@@ -186,6 +187,14 @@ func nodePatterns() []pattern {
 		{cluster.CauseTooManyFiles, []string{"too many open files"}, nil, nil},
 		{cluster.CauseTooManyFiles, []string{"file descriptor limit of etcd process is too low"}, nil, on("etcd")},
 	}
+}
+
+// patternsIn returns the patterns whose required strings all occur in a log. No other pattern can
+// match one of its lines.
+func patternsIn(log substring.Index) []pattern {
+	return slices.DeleteFunc(patterns(), func(p pattern) bool {
+		return slices.ContainsFunc(p.required, func(s string) bool { return !log.Contains(s) })
+	})
 }
 
 // causesOf returns the causes that a line of a component's log proves, without duplicates.

@@ -10,17 +10,19 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/base/substring"
 )
 
 const sampleLength = 300
 
 // Scan counts the known causes in the last run of a log, and stores them in f.
 func Scan(f *cluster.LogFacts, b []byte) {
-	lines := lastRun(f.Component, strings.Split(strings.ToValidUTF8(string(b), "?"), "\n"), time.Now())
+	text := strings.ToValidUTF8(string(b), "?")
+	lines := lastRun(f.Component, strings.Split(text, "\n"), time.Now())
 	matches := map[cluster.Cause]*cluster.LogMatch{}
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
-	table, lastFatal := patterns(), ""
+	table, lastFatal := patternsIn(substring.NewIndex(text)), ""
 	for _, line := range lines {
 		if line == "" {
 			continue

@@ -2,10 +2,12 @@ package logscan
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/substring"
 )
 
 // TestSigns checks the patterns against real messages from etcd, kube-apiserver, the kubelet, containerd
@@ -101,6 +103,10 @@ func TestSigns(t *testing.T) {
 		{"kube-apiserver", `stats.go:119] "Error getting keys" err="Timeout: Too large resource version: 4499, current: 4398"`, ""},
 	} {
 		got := causesOf(patterns(), c.component, c.line)
+		log := substring.NewIndex(strings.Repeat("a line\n", 500) + c.line)
+		if filtered := causesOf(patternsIn(log), c.component, c.line); !slices.Equal(filtered, got) {
+			t.Errorf("%s: %q matches %v with the prefilter, %v without", c.component, c.line, filtered, got)
+		}
 		switch {
 		case c.want == "" && len(got) > 0:
 			t.Errorf("%s: %q matches %v, want nothing", c.component, c.line, got)
