@@ -127,20 +127,18 @@ func (w *Workflow) savePlan(p plan.Plan) (casefile.Directory, error) {
 	return caseDir, caseDir.Write(casefile.PlanFile, p)
 }
 
-// BeginCase creates the case directory and collects the evidence, before anything is changed.
+// BeginCase creates the case directory and collects all the evidence before it returns.
 func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string, s Observation) (casefile.Directory, error) {
 	caseDir, err := w.SaveObservation(name, s)
 	if err != nil {
 		return caseDir, err
 	}
-	if err := evidence.Collect(ctx, fleet, caseDir); err != nil {
+	collection := evidence.Start(ctx, fleet)
+	defer collection.Close()
+	if err := collection.Preserve(ctx, fleet, s.Facts, caseDir); err != nil {
 		return caseDir, err
 	}
-	if err := evidence.Pack(caseDir, caseDir.Path(evidence.PackFile)); err != nil {
-		// The files exist, so failing to archive them must not delay the recovery.
-		return caseDir, caseDir.WriteBytes("evidence/pack-missing.txt", []byte(err.Error()+"\n"))
-	}
-	return caseDir, nil
+	return caseDir, collection.Complete(ctx)
 }
 
 // SaveObservation writes the facts and the diagnosis to a case directory, creating it if needed.

@@ -2,12 +2,15 @@ package workflow
 
 import (
 	"context"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run"
+	"github.com/salvor-project/salvor/internal/workflow/evidence"
 )
 
 // Recovery holds the options of Recover.
@@ -33,9 +36,16 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 
 // Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
 // the plan as a case. It adds the workers that it discovers to fleet.
+//
+// Evidence that the repair could destroy is on disk before there is a plan. The rest is collected
+// during the approval and the repair, and is complete before verification or any return.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
 	var caseDir casefile.Directory
+	var completing sync.WaitGroup
+	var evidenceErr error
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
+		collection := evidence.Start(ctx, fleet)
+		defer collection.Close()
 		st := stager{w, fleet, name}
 		seen, source, err := st.stage(ctx, w.Diagnose(ctx, fleet), r)
 		if err != nil {
@@ -47,16 +57,37 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 				return p, err
 			}
 		}
-		if caseDir, err = w.BeginCase(ctx, fleet, name, seen); err != nil {
+		if caseDir, err = w.SaveObservation(name, seen); err != nil {
 			return p, err
 		}
+		if err := collection.Preserve(ctx, fleet, seen.Facts, caseDir); err != nil {
+			return p, err
+		}
+		// Deferred so that it does not compete with planning.
+		defer completing.Go(func() { evidenceErr = collection.Complete(ctx) })
 		if p, err = w.Plan(ctx, fleet, seen, name, source); err != nil {
 			return p, &NoPlanError{err, seen.Diagnosis, caseDir}
 		}
 		return p, caseDir.Write(casefile.PlanFile, p) // `salvor apply` can run it later
 	}
 	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
+	r.Progress = afterRun(r.Progress, completing.Wait)
 	result, err := w.RunCase(ctx, fleet, r.Case)
+	completing.Wait()
+	if evidenceErr != nil { // the result of the recovery does not depend on it
+		w.Progress.Print("the evidence in %s is incomplete: %s", caseDir.Dir, evidenceErr)
+	}
 	result.CaseDir = caseDir
 	return result, err
+}
+
+// afterRun returns a Case.Progress that also calls f when the run ends. progress may be nil.
+func afterRun(progress func(plan.Plan) (func(run.Update), func()), f func()) func(plan.Plan) (func(run.Update), func()) {
+	return func(p plan.Plan) (func(run.Update), func()) {
+		if progress == nil {
+			return nil, f
+		}
+		update, done := progress(p)
+		return update, func() { done(); f() }
+	}
 }

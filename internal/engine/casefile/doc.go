@@ -10,4 +10,5 @@
 //	verdict.json    Verdict of the verification
 //	report.{md,html,json}
 //	evidence/       other preserved files
+//	evidence-initial.tar  the evidence from before the repair, until evidence.tgz is written
 package casefile

@@ -195,6 +195,29 @@ func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]local.Eviden
 	return ask[[]local.EvidenceFile](ctx, h, methodEvidence, h.request(cfg))
 }
 
+// Journals collects the host's systemd journals, which Evidence leaves out.
+func (h *Host) Journals(ctx context.Context, cfg cluster.Config) ([]local.EvidenceFile, error) {
+	return ask[[]local.EvidenceFile](ctx, h, methodJournals, h.request(cfg))
+}
+
+// Connected reports whether the host has a working connection. It never waits, and returns false
+// while another call is obtaining the connection.
+func (h *Host) Connected() bool {
+	if !h.mu.TryLock() {
+		return false
+	}
+	defer h.mu.Unlock()
+	if h.client == nil {
+		return false
+	}
+	select {
+	case <-h.client.Broken():
+		return false
+	default:
+		return true
+	}
+}
+
 // Probe runs the requested checks on a member on the host.
 func (h *Host) Probe(ctx context.Context, cfg cluster.Config, r ProbeRequest) (ProbeAnswer, error) {
 	return ask[ProbeAnswer](ctx, h, methodProbe, probeParams{h.request(cfg), r})

@@ -19,6 +19,7 @@ const (
 	methodDone    = "done"
 
 	methodEvidence = "evidence"
+	methodJournals = "journals"
 )
 
 // request is the common part of all parameters: the configuration, and the name of the called host

@@ -15,7 +15,7 @@ import (
 func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
 	caseDir := casefile.Directory{Dir: t.TempDir()}
 	files := []local.EvidenceFile{{Name: "../../plan.json", Data: []byte("{}")}, {Name: "/abs", Data: []byte("x")}, {Name: "files/etc/fstab", Data: []byte("ok")}}
-	if err := saveEvidence(caseDir, "cp-1", files, nil); err != nil {
+	if err := writeFiles(caseDir, response{files: files}.caseFiles("cp-1", "-missing.txt")); err != nil {
 		t.Fatal(err)
 	}
 	var found []string
@@ -28,7 +28,7 @@ func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
 	if err != nil || len(found) != 1 || found[0] != caseDir.Path("evidence/cp-1/files/etc/fstab") {
 		t.Errorf("got %v and files %v, want only fstab", err, found)
 	}
-	if err := saveEvidence(caseDir, "cp-2", nil, errors.New("no route to host")); err != nil {
+	if err := writeFiles(caseDir, response{err: errors.New("no route to host")}.caseFiles("cp-2", "-missing.txt")); err != nil {
 		t.Fatal(err)
 	}
 	if b, err := os.ReadFile(caseDir.Path("evidence/cp-2-missing.txt")); err != nil || string(b) != "no route to host\n" {

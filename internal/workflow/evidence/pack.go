@@ -57,15 +57,9 @@ func archive(caseDir casefile.Directory) ([]byte, error) {
 	}
 	slices.Sort(names)
 	var out bytes.Buffer
-	z := gzip.NewWriter(&out)
+	z, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // fails only for an invalid level
 	t := tar.NewWriter(z)
-	put := func(name string, b []byte) error {
-		if err := t.WriteHeader(&tar.Header{Name: caseDir.Name() + "/" + name, Mode: 0o600, Size: int64(len(b)), Format: tar.FormatPAX}); err != nil {
-			return err
-		}
-		_, err := t.Write(b)
-		return err
-	}
+	put := func(name string, b []byte) error { return addFile(t, caseDir.Name()+"/"+name, b) }
 	var sums strings.Builder
 	for _, n := range names {
 		b, err := os.ReadFile(caseDir.Path(n))

@@ -20,6 +20,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/redact"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -38,8 +39,8 @@ type EvidenceFile struct {
 	Data []byte `json:"data"`
 }
 
-// Evidence collects what could later be lost or overwritten: the ends of logs, data dir listings with
-// digests, manifests, unit files, certificates and kernel messages. It reads no etcd values. Keys,
+// Evidence collects what a repair could destroy: the ends of log files, data dir listings with
+// digests, manifests, unit files, certificates and container state. It reads no etcd values. Keys,
 // tokens and passwords are redacted before it returns.
 func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
 	ctx, cancel := probe.WithEarlierDeadline(ctx)
@@ -61,6 +62,45 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 		out[i].Data = redact.Secrets(out[i].Data)
 	}
 	return out
+}
+
+// Journals collects the evidence that outlasts a repair: the redacted ends of the journals of the
+// services and the kernel. It reads them concurrently, so that all end at about the time of the call.
+func Journals(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
+	h, isRealHost := localHostOf(cfg, host)
+	if !isRealHost {
+		return nil
+	}
+	_, runtime := h.runtimeSocket()
+	units := []string{"kubelet", runtime}
+	if runtime == "cri-docker" {
+		units = append(units, "docker")
+	}
+	for _, m := range h.members() {
+		if m.Run.Systemd != "" {
+			units = append(units, m.Run.Systemd)
+		}
+	}
+	type journal struct{ file, match string }
+	journals := []journal{{"kernel.txt", kernelLines}}
+	for _, u := range units {
+		journals = append(journals, journal{"journal-" + u + ".txt", "--unit=" + u})
+	}
+	return wait.Parallel(journals, func(j journal) EvidenceFile {
+		f := textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, j.match) })
+		return EvidenceFile{f.Name, redact.Secrets(f.Data)}
+	})
+}
+
+// textFileInTime is textFile for a read that may hang.
+func textFileInTime(ctx context.Context, name string, read func() ([]byte, error)) EvidenceFile {
+	unfinished := EvidenceFile{name, []byte(probe.NotFinished + "\n")}
+	if ctx.Err() != nil {
+		return unfinished
+	}
+	ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
+	defer cancel()
+	return probe.InTime(ctx, unfinished, func() EvidenceFile { return textFile(name, read) })
 }
 
 // textFile returns what read returns as an evidence file. An error is appended to the text.
@@ -85,30 +125,8 @@ func fileTimeout(ctx context.Context) time.Duration {
 // evidence collects the evidence that belongs to the host rather than to a member.
 func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
-	add := func(name string, read func() ([]byte, error)) {
-		if ctx.Err() != nil {
-			out = append(out, EvidenceFile{name, []byte(probe.NotFinished + "\n")})
-			return
-		}
-		ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
-		defer cancel()
-		out = append(out, probe.InTime(ctx, EvidenceFile{name, []byte(probe.NotFinished + "\n")}, func() EvidenceFile { return textFile(name, read) }))
-	}
+	add := func(name string, read func() ([]byte, error)) { out = append(out, textFileInTime(ctx, name, read)) }
 	if h.isLive() {
-		units := []string{"kubelet"}
-		_, runtime := h.runtimeSocket()
-		units = append(units, runtime)
-		if runtime == "cri-docker" {
-			units = append(units, "docker")
-		}
-		for _, c := range h.members() {
-			if c.Run.Systemd != "" {
-				units = append(units, c.Run.Systemd)
-			}
-		}
-		for _, u := range units {
-			add("journal-"+u+".txt", func() ([]byte, error) { return journalctl(ctx, "--unit="+u) })
-		}
 		add("units.txt", func() ([]byte, error) {
 			out, err := showUnits(ctx, h.serviceUnits())
 			return []byte(out), err
@@ -117,7 +135,6 @@ func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 			runs, images := h.containers(ctx), h.images(ctx, cluster.From(h.manifests()))
 			return json.MarshalIndent(map[string]any{"containers": runs, "images": images}, "", " ")
 		})
-		add("kernel.txt", func() ([]byte, error) { return journalctl(ctx, kernelLines) })
 	}
 	add("mounts.txt", func() ([]byte, error) { return os.ReadFile(h.underRoot("/proc/self/mountinfo")) })
 	add("fstab.txt", func() ([]byte, error) { return os.ReadFile(h.underRoot("/etc/fstab")) })
@@ -175,9 +192,11 @@ func onlyCertificates(b []byte) []byte {
 // podLogFiles returns the last two log files of each control plane container.
 func (h localHost) podLogFiles() []string {
 	var out []string
-	for _, l := range h.scanPodLogs() {
-		if strings.HasSuffix(l.Source, ".log") {
-			out = append(out, l.Source)
+	dirs, _ := h.containerLogDirs() // the facts report unreadable directories
+	for _, dir := range dirs {
+		if _, ok := componentOf(filepath.Base(dir)); ok {
+			paths, _ := h.newestLogs(dir)
+			out = append(out, paths...)
 		}
 	}
 	return out
@@ -205,7 +224,7 @@ func listDataDir(ctx context.Context, m cluster.Member) EvidenceFile {
 			}
 			if info, err := d.Info(); err == nil {
 				l := listingEntry{Path: path, Size: info.Size(), Mode: info.Mode().String(), Modified: info.ModTime()}
-				if info.Mode().IsRegular() && info.Size() <= digestLimit {
+				if info.Mode().IsRegular() && info.Size() <= digestLimit && !isSpareWAL(d.Name()) {
 					l.SHA256 = digestOf(ctx, path)
 				}
 				all = append(all, l)
@@ -222,6 +241,10 @@ func listDataDir(ctx context.Context, m cluster.Member) EvidenceFile {
 	}
 	return EvidenceFile{m.Name + "-files.json", b}
 }
+
+// isSpareWAL reports whether a file is the 64 MB that etcd preallocates for its next WAL segment
+// (server/storage/wal/file_pipeline.go). It holds no entries, so it is not worth hashing.
+func isSpareWAL(name string) bool { return name == "0.tmp" || name == "1.tmp" }
 
 // digestOf returns a file's SHA-256, or "" if it is unreadable or ctx is done.
 func digestOf(ctx context.Context, path string) string {

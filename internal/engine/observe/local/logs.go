@@ -146,11 +146,11 @@ func componentOf(container string) (string, bool) {
 	return "", false
 }
 
-// scanContainerLogs scans the two newest logs in dir: those of the current and the previous run.
-func (h localHost) scanContainerLogs(component, dir string) []cluster.LogFacts {
+// newestLogs returns the two newest logs in dir: those of the current and the previous run.
+func (h localHost) newestLogs(dir string) ([]string, error) {
 	entries, err := os.ReadDir(h.underRoot(dir))
 	if err != nil {
-		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
+		return nil, err
 	}
 	type log struct {
 		path string
@@ -163,15 +163,28 @@ func (h localHost) scanContainerLogs(component, dir string) []cluster.LogFacts {
 		}
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i].at.After(all[j].at) })
+	var paths []string
+	for _, l := range all[:min(2, len(all))] {
+		paths = append(paths, l.path)
+	}
+	return paths, nil
+}
+
+// scanContainerLogs scans the newest logs in dir.
+func (h localHost) scanContainerLogs(component, dir string) []cluster.LogFacts {
+	paths, err := h.newestLogs(dir)
+	if err != nil {
+		return []cluster.LogFacts{{Component: component, Source: dir, Signs: cluster.Unknown[[]cluster.LogMatch]("%v", err)}}
+	}
 	var out []cluster.LogFacts
-	for i, l := range all[:min(2, len(all))] {
-		f := cluster.LogFacts{Component: component, Source: l.path, Previous: i > 0}
+	for i, path := range paths {
+		f := cluster.LogFacts{Component: component, Source: path, Previous: i > 0}
 		for _, c := range h.members() {
 			if component == "etcd" {
 				f.Member = c.Name
 			}
 		}
-		b, err := node.Tail(h.underRoot(l.path), 0, scanTail)
+		b, err := node.Tail(h.underRoot(path), 0, scanTail)
 		out = append(out, withScanResult(f, cri.NormalizeLog(b), err))
 	}
 	return out
