@@ -166,8 +166,8 @@ func TestUnsafeControlPlanePlansAreRefused(t *testing.T) {
 				p.Steps[i].Needs = slices.DeleteFunc(p.Steps[i].Needs, func(n plan.StepID) bool { return n == "fence-component@kube-apiserver.hm2" })
 			}
 		},
-		"a member is stopped first":       func(p *plan.Plan) { setNeeds(p, "stop-member@m1", "fence-component@kube-apiserver.hm1") },
-		"enabled before etcd is verified": func(p *plan.Plan) { setNeeds(p, "release-component@kube-apiserver.hm1", "start-member@m3") },
+		"a member of a quorum is stopped first": func(p *plan.Plan) { p.Scenario = diagnose.Healthy },
+		"enabled before the controllers stop":   func(p *plan.Plan) { setNeeds(p, "release-component@kube-apiserver.hm1", "start-member@m3") },
 		"never enabled": func(p *plan.Plan) {
 			p.Steps = slices.DeleteFunc(p.Steps, func(s plan.Step) bool { return s.ID == "release-component@kube-scheduler.hm3" })
 			for i := range p.Steps {

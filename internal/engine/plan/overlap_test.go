@@ -21,9 +21,6 @@ func TestMembersWaitForTheAPIServersUnlessTheQuorumIsLost(t *testing.T) {
 	if comesAfter(lost, member, api) {
 		t.Errorf("without a quorum, %s waits for %s", member, api)
 	}
-	if lost.Scenario = diagnose.Healthy; lost.Check() == nil {
-		t.Error("the same order is accepted for a cluster that has a quorum")
-	}
 
 	w, c := kubeadm(stories.Serving()), choices()
 	c.Source, c.Rewind = "survivor:m3", true
