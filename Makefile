@@ -173,6 +173,11 @@ fuzz: ## Fuzz every target, each for FUZZTIME (20s)
 bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (run make bench first; SALVOR_BENCH=DIR)
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
+.PHONY: bench-recovery
+bench-recovery: build ## Compare Salvor's speed in the lab with its goals (ROWS='diagnose small large s3 nodes agent'; root, Linux)
+	SALVOR_LAB=1 SALVOR_LAB_LAYOUT=kubeadm SALVOR_BENCH_BINARY='$(abspath $(BIN))' SALVOR_BENCH_ROWS='$(ROWS)' \
+	  $(GO) test -vet=off -v -timeout 0 -run '^$$' -bench '^BenchmarkRecovery$$' -benchtime 1x ./lab/e2e
+
 .PHONY: bench
 bench: setup-integration ## Run the Go benchmarks and test/bench/datadir (others: docs/BENCHMARKS.md)
 	SALVOR_INTEGRATION=1 $(GO) test -p 1 -run '^$$' -bench . -benchmem $(PKGS)

@@ -20,11 +20,12 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/lab/tell"
+	"github.com/salvor-project/salvor/test/s3server"
 )
 
 // bench is a lab under test, together with the salvor binary that recovers it.
 type bench struct {
-	*testing.T
+	testing.TB
 	ctx context.Context
 	// dir is the operator's directory. It holds the configuration, the cases and salvor's output.
 	dir    string
@@ -33,6 +34,10 @@ type bench struct {
 	ledger *ledger
 	// runs counts the salvor invocations, to number their log files.
 	runs int
+	// s3 is the server that bucket has started.
+	s3 *s3server.Server
+	// installed, if set, is the salvor binary to run. It gets no flags but the caller's.
+	installed string
 }
 
 // programs builds salvor and the lab command, and returns their directory. It is in
@@ -51,6 +56,9 @@ var programs = sync.OnceValues(func() (string, error) {
 // program returns the path of salvor or lab.
 func (b *bench) program(name string) string {
 	b.Helper()
+	if name == "salvor" && b.installed != "" {
+		return b.installed
+	}
 	dir, err := programs()
 	b.must(err)
 	return filepath.Join(dir, name)
@@ -70,22 +78,35 @@ func newBench(t *testing.T) *bench {
 // anything on the machines, and the lab stays as the test left it.
 func cleanLab(t *testing.T) *bench {
 	t.Helper()
+	b := emptyBench(t)
+	b.resetLab()
+	return b
+}
+
+// emptyBench returns a bench with a new operator's directory and no lab yet.
+func emptyBench(t testing.TB) *bench {
+	t.Helper()
 	layout := labtest.Layout(t)
 	// The test's own context ends before its cleanups, which still read logs from the machines.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	t.Cleanup(cancel)
-	b := &bench{T: t, ctx: ctx, dir: t.TempDir(), layout: layout}
-	_, progress, err := b.try("lab", "up", "--layout", layout)
-	t.Logf("lab up:\n%s", progress)
-	b.must(err)
-	b.lab, err = state.Load()
-	b.must(err)
+	b := &bench{TB: t, ctx: ctx, dir: t.TempDir(), layout: layout}
 	t.Cleanup(func() {
 		if t.Failed() {
 			b.saveArtifacts()
 		}
 	})
 	return b
+}
+
+// resetLab boots the lab from its saved clean state.
+func (b *bench) resetLab() {
+	b.Helper()
+	_, progress, err := b.try("lab", "up", "--layout", b.layout)
+	b.Logf("lab up:\n%s", progress)
+	b.must(err)
+	b.lab, err = state.Load()
+	b.must(err)
 }
 
 // saveArtifacts copies the operator's directory to a place where it outlives the test.
@@ -110,7 +131,7 @@ func (b *bench) run(name string, args ...string) string {
 func (b *bench) command(name string, args ...string) (*exec.Cmd, *bytes.Buffer, *bytes.Buffer) {
 	b.Helper()
 	var out, said bytes.Buffer
-	if name == "salvor" { // the tests check details; a later --verbose=false selects the default output
+	if name == "salvor" && b.installed == "" { // the tests check details; a later --verbose=false selects the default output
 		args = append([]string{"--verbose"}, args...)
 	}
 	cmd := exec.Command(b.program(name), args...)
@@ -179,7 +200,7 @@ func (b *bench) members() []string {
 // until waits for a condition for as long as its error keeps changing.
 func (b *bench) until(what string, check func() error) {
 	b.Helper()
-	labtest.Until(b.T, what, check)
+	labtest.Until(b.TB, what, check)
 }
 
 // init runs `salvor init` against all machines, as an operator would during an outage. Each

@@ -184,11 +184,11 @@ func (b *bench) runFaults(faults []fault) {
 	b.init()
 	b.awaitDiagnosis(healthy(nil))
 	b.capture(fault{})
-	t := b.T
+	t := b.TB.(*testing.T)
 	for _, f := range faults {
 		if !t.Run(f.name, func(t *testing.T) {
 			sub := *b
-			sub.T = t
+			sub.TB = t
 			sub.runFault(f)
 		}) {
 			b.run("lab", "reset") // the fault may not have been healed
@@ -249,7 +249,7 @@ func (b *bench) capture(f fault) {
 		b.Logf("no fixture: the root cause has changed to %+v", d.Cause)
 		return
 	}
-	captured.Keep(b.T, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Options{Variant: b.layout,
+	captured.Keep(b.TB, captured.Fixture{Code: code, Cause: cause, Also: f.also, Facts: facts.Facts}, captured.Options{Variant: b.layout,
 		Names: map[string]string{b.dir: "/home/operator", state.Dir(): "/var/lib/salvor-lab"}})
 }
 

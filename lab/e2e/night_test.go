@@ -94,13 +94,13 @@ func (b *bench) vault() *testVault {
 // returns its URL.
 func (b *bench) bucket() string {
 	b.Helper()
-	s3 := s3server.StartAt(b, machine.Gateway)
-	if err := os.Mkdir(filepath.Join(s3.Root, "plane"), 0o700); err != nil {
+	b.s3 = s3server.StartAt(b, machine.Gateway)
+	if err := os.Mkdir(filepath.Join(b.s3.Root, "plane"), 0o700); err != nil {
 		b.Fatal(err)
 	}
 	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
 	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
-	return "http://" + s3.Endpoint
+	return "http://" + b.s3.Endpoint
 }
 
 // append adds lines to salvor.yaml, as an editor would.

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
 
@@ -161,31 +162,30 @@ func (b *bench) snapshot(host, dir string) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	local, to := filepath.Join(b.dir, "snapshot"), state.Site().Root(m)+dir
+	b.saveSnapshot(m, filepath.Join(local, "s.db"))
+	b.must(errors.Join(os.RemoveAll(to), os.MkdirAll(to, 0o700)))
+	b.must(os.CopyFS(to, os.DirFS(local)))
+}
+
+// saveSnapshot saves a snapshot of a running member to a file on the operator's host.
+func (b *bench) saveSnapshot(m machine.Machine, file string) {
+	b.Helper()
 	root := state.Site().Root(m)
 	pki := root + "/etc/kubernetes/pki/etcd/"
 	files := cluster.TLS{CA: pki + "ca.crt", Cert: pki + "healthcheck-client.crt", Key: pki + "healthcheck-client.key"}
 	if b.layout == "external" {
 		pki = root + "/etc/ssl/etcd/ssl/"
-		files = cluster.TLS{CA: pki + "ca.pem", Cert: pki + "admin-" + host + ".pem", Key: pki + "admin-" + host + "-key.pem"}
+		files = cluster.TLS{CA: pki + "ca.pem", Cert: pki + "admin-" + m.Name + ".pem", Key: pki + "admin-" + m.Name + "-key.pem"}
 	}
 	c, err := etcd.Dial(b.ctx, []string{"https://" + m.Addr + ":2379"}, files)
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer c.Close()
-	local := filepath.Join(b.dir, "snapshot", "s.db")
-	if err := os.MkdirAll(filepath.Dir(local), 0o700); err != nil {
-		b.Fatal(err)
-	}
-	if _, err := c.SaveSnapshot(b.ctx, local, nil); err != nil {
-		b.Fatal(err)
-	}
-	if err := errors.Join(os.RemoveAll(root+dir), os.MkdirAll(root+dir, 0o700)); err != nil {
-		b.Fatal(err)
-	}
-	if err := os.CopyFS(root+dir, os.DirFS(filepath.Dir(local))); err != nil {
-		b.Fatal(err)
-	}
+	b.must(os.MkdirAll(filepath.Dir(file), 0o700))
+	_, err = c.SaveSnapshot(b.ctx, file, nil)
+	b.must(err)
 }
 
 // TestMachineDead wipes two data dirs, and one of those machines stays off. The cluster must

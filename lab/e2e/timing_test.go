@@ -39,28 +39,4 @@ func timeline(steps []span, begin time.Time) string {
 	return out.String()
 }
 
-// startupFloor compares the time until the first write with the sum of the components' own startup
-// times in this run: the fastest kubelet until it was healthy, the fastest etcd until it responded
-// to its peers, and the API server until it accepted the write. It returns "" if no API server
-// was started.
-func startupFloor(steps []span, begin, serving time.Time) string {
-	fastest := func(prefix string) (best span) {
-		for _, s := range steps {
-			if strings.HasPrefix(s.step, prefix) && s.end.Before(serving) && (best.step == "" || s.seconds() < best.seconds()) {
-				best = s
-			}
-		}
-		return best
-	}
-	api := fastest("release-component@kube-apiserver")
-	if api.step == "" {
-		return ""
-	}
-	api.end = serving
-	kubelet, etcd := fastest("restart-kubelet@").seconds(), fastest("start-member@").seconds()
-	sum := kubelet + etcd + api.seconds()
-	return fmt.Sprintf("; floor %.1f s (kubelet %.1f, etcd %.1f, API server %.1f), serving takes %.1f times that",
-		sum, kubelet, etcd, api.seconds(), serving.Sub(begin).Seconds()/sum)
-}
-
 func (s span) seconds() float64 { return s.end.Sub(s.begin).Seconds() }

@@ -69,8 +69,6 @@ func (b *bench) checkVerdict(begin time.Time) {
 			line += fmt.Sprintf(" %s %.1f s", what, t.Sub(begin).Seconds())
 		}
 	}
-	steps := spans(entries)
-	line += startupFloor(steps, begin, at["serving"])
-	b.Log(timeline(steps, begin))
+	b.Log(timeline(spans(entries), begin))
 	b.logMeasurement("%s", line)
 }
