@@ -30,8 +30,12 @@ func TestAPIServerStillReadyAfterAllDataIsLost(t *testing.T) {
 		node.Kubernetes.Value.Running = cluster.Is(map[string]cluster.ProcessInfo{
 			"kube-apiserver": {Command: []string{"kube-apiserver", "--etcd-servers=" + c.servers}},
 		})
-		if d := diagnose.Diagnose(w.Facts); d.Scenario != c.want {
+		d := diagnose.Diagnose(w.Facts)
+		if d.Scenario != c.want {
 			t.Errorf("%s: got %s, want %s: %s", name, d.Scenario, c.want, d.Summary)
+		}
+		if want := "m1, m2, m3"; d.Scenario == diagnose.Unreachable && d.Summary.Args[0] != want {
+			t.Errorf("%s: got the summary %q, want it to name %s", name, d.Summary, want)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 		if away := unreachableMembers(v); len(away) > 0 && v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing {
 			return i18n.New("scenario.quorum-needs", strings.Join(away, ", "))
 		}
-		return i18n.New("scenario.unreachable", strings.Join(slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...), unreadableMembers(v)), ", "))
+		return i18n.New("scenario.unreachable", strings.Join(possibleQuorum(v), ", "))
 	}
 	if f, ok := rules.RootCause(d.Findings); ok && (scenario == Degraded || scenario == Blocked) && (f.Severity == rules.Critical || explainsCritical(d.Findings, f) || onlyLearners(v)) {
 		return f.Text
@@ -77,6 +77,18 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 		return i18n.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return i18n.New("scenario." + string(scenario))
+}
+
+// possibleQuorum names the members that may have a quorum which Salvor cannot see. If none is
+// unreachable or unreadable, the evidence is indirect, such as a ready API server, and it names them all.
+func possibleQuorum(v view.Cluster) []string {
+	names := slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...), unreadableMembers(v))
+	if len(names) == 0 {
+		for _, m := range v.Members {
+			names = append(names, m.Config.Name)
+		}
+	}
+	return names
 }
 
 // summaryOfUnreadBackups says which backups could not be read, when no member has data.
