@@ -16,7 +16,8 @@ import (
 
 // addWorkers implements `salvor init --add-workers`.
 func addWorkers(ctx context.Context, sess *session.Session) error {
-	sess.Timeout = 5 * time.Minute // there is no outage, and the binary may go to hundreds of hosts
+	ctx, cancel := limitWorkerSearch(ctx, sess)
+	defer cancel()
 	return sess.WithFleet(func(fleet *rpc.Fleet) error {
 		found, err := sess.Workflow().FindWorkers(ctx, fleet)
 		if err != nil {
@@ -36,4 +37,12 @@ func addWorkers(ctx context.Context, sess *session.Session) error {
 		sess.UI.JSON("Init", r)
 		return exit.IfFindings(len(found.Skipped) > 0, sess.UI.Printf("Added %s to %s.\n", i18n.Plural(len(found.Hosts), "%d worker", "%d workers"), r.Path))
 	})
+}
+
+// limitWorkerSearch sets a deadline that precedes the workflow's own, whose error suggests --budget.
+// init has no such flag.
+func limitWorkerSearch(ctx context.Context, sess *session.Session) (context.Context, context.CancelFunc) {
+	const limit = 15 * time.Minute // there is no outage, and the binary may go to hundreds of hosts
+	sess.Timeout = limit / 3       // a search may take as long as three observations
+	return context.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; run `salvor init --add-workers` again to add the rest", limit))
 }
