@@ -38,17 +38,29 @@ type briefDiagnosis struct {
 	findings, sources, unknowns int
 	// reasons adds why an action is forbidden, and hints how to find out what is unknown.
 	reasons, hints bool
+	// refusal is the error message that follows the diagnosis, if any. What it says is not repeated.
+	refusal string
 }
 
 func (s *screen) briefDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
-	b := &briefDiagnosis{d: d, f: f, findings: 4, sources: 4, unknowns: 3, reasons: true, hints: true}
-	s.fit(diagnosisLines, b.draw,
+	b := newBriefDiagnosis(d, f)
+	s.fit(diagnosisLines, b.draw, b.cuts(s)...)
+}
+
+func newBriefDiagnosis(d diagnose.Diagnosis, f cluster.Facts) *briefDiagnosis {
+	return &briefDiagnosis{d: d, f: f, findings: 4, sources: 4, unknowns: 3, reasons: true, hints: true}
+}
+
+// cuts returns the ways to shorten the diagnosis, least important content first.
+func (b *briefDiagnosis) cuts(s *screen) []func() {
+	return []func(){
 		func() { b.reasons = false },
 		func() { b.findings, b.sources, b.unknowns = 2, 3, 1 },
 		func() { s.dense = true },
 		func() { b.findings = 1 },
 		func() { b.sources, b.hints = 2, false },
-		func() { b.findings = 0 })
+		func() { b.findings = 0 },
+	}
 }
 
 func (b *briefDiagnosis) draw(s *screen) {
@@ -111,7 +123,9 @@ func (b *briefDiagnosis) drawHead(s *screen) {
 	if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 {
 		summary += s.o.confidence(b.d.Findings[i])
 	}
-	s.paragraph("  ", "", summary)
+	if !strings.Contains(b.refusal, summary) {
+		s.paragraph("  ", "", summary)
+	}
 	s.gap()
 	if len(b.d.Members) == 0 {
 		return
@@ -160,6 +174,10 @@ func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
 }
 
 func (b *briefDiagnosis) drawUnknown(s *screen) {
+	if n := len(b.d.Unknown) + b.d.Unread(); b.unknowns == 0 && n > 0 {
+		s.item(MarkOpen, s.o.say("screen.unjudged", n))
+		return
+	}
 	render := s.o.abridged
 	if b.hints {
 		render = s.o.unknown
@@ -213,7 +231,9 @@ func (b *briefDiagnosis) drawSources(s *screen) {
 
 func (b *briefDiagnosis) drawAllowed(s *screen, allowed []diagnose.Advice) {
 	for _, a := range allowed {
-		s.hanging(s.paint(MarkGood.ansi(), "→"), s.o.abridged(a.Text))
+		if text := s.o.abridged(a.Text); !strings.Contains(b.refusal, text) {
+			s.hanging(s.paint(MarkGood.ansi(), "→"), text)
+		}
 	}
 }
 

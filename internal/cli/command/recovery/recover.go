@@ -5,11 +5,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -94,7 +92,7 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, a
 	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval), sess.UI.ShowProgress
 	// The diagnosis is printed once it is known whether a plan follows it.
 	var pending *workflow.Observation
-	show := func(write func(io.Writer, diagnose.Diagnosis, cluster.Facts, report.Options) error) error {
+	show := func(write diagnosisWriter) error {
 		seen := pending
 		if pending = nil; seen == nil || sess.UI.Format != "text" {
 			return nil
@@ -114,17 +112,18 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, a
 		return approve(ctx, p)
 	}
 	result, err := sess.Workflow().Recover(ctx, fleet, r)
-	if writeErr := show(report.Diagnosis); writeErr != nil {
-		return errors.Join(err, writeErr)
-	}
 	var refused *workflow.NoPlanError
 	if !errors.As(err, &refused) {
-		return errors.Join(caserun.ShowResult(sess.UI, result), err)
+		return errors.Join(show(report.Diagnosis), caserun.ShowResult(sess.UI, result), err)
 	}
 	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
 	interactive := sess.UI.Interactive() && !approval.Preapproved() && sess.UI.Format == "text"
 	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
+		if writeErr := show(report.Diagnosis); writeErr != nil {
+			return errors.Join(err, writeErr)
+		}
 		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, approval)
 	}
-	return explainNoPlan(sess, err, r.Source)
+	err = explainNoPlan(sess, err, r.Source)
+	return errors.Join(err, show(diagnosisAbove(err)))
 }

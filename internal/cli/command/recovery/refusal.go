@@ -2,14 +2,19 @@ package recovery
 
 import (
 	"errors"
+	"io"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -25,8 +30,8 @@ func explainNoPlan(sess *session.Session, err error, source cluster.Source) erro
 	return explainRefusal(sess, err, refused.Diagnosis, refused.CaseDir)
 }
 
-// explainRefusal adds the reason and the next steps to the error of a refused recovery. They repeat the
-// diagnosis, which is long and may have scrolled off the screen.
+// explainRefusal adds the reason and the next steps to the error of a refused recovery. They come from
+// the diagnosis, so that standard error is complete by itself.
 func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, directory casefile.Directory) error {
 	savedIn := i18n.Textf("the diagnosis is saved in %s", directory.Dir)
 	if errors.Is(err, plan.ErrHealthy) {
@@ -46,5 +51,33 @@ func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, dire
 	default:
 		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
 	}
-	return i18n.WithHint(plan.WithSummary(err, d), "%s", i18n.Join(append(lines, savedIn), "\n"))
+	err = plan.WithSummary(err, d)
+	hint := i18n.Join(append(lines, savedIn), "\n")
+	if o := sess.UI.Style(); !o.Verbose && !sess.UI.IsJSON() {
+		err = abridgedError{err, report.Abridge(i18n.ErrorText(err), d, o)}
+		hint = i18n.Verbatim(report.Abridge(hint, d, o))
+	}
+	return i18n.WithHint(err, "%s", hint)
+}
+
+// abridgedError is an error with a shorter message, which is already translated.
+type abridgedError struct {
+	err     error
+	message string
+}
+
+func (e abridgedError) Text() i18n.Text { return i18n.Verbatim(e.message) }
+func (e abridgedError) Error() string   { return e.Text().String() }
+func (e abridgedError) Unwrap() error   { return e.err }
+
+// diagnosisWriter writes a diagnosis in one of the forms of package report.
+type diagnosisWriter func(io.Writer, diagnose.Diagnosis, cluster.Facts, report.Options) error
+
+// diagnosisAbove returns a writer that leaves room on the screen for the error of a refusal.
+func diagnosisAbove(refusal error) diagnosisWriter {
+	return func(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o report.Options) error {
+		var message strings.Builder
+		exit.Print(&console.UI{Err: &message, Lang: string(o.Lang)}, refusal, exit.Code(refusal))
+		return report.Refusal(w, d, f, message.String(), o)
+	}
 }

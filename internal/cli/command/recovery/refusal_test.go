@@ -3,10 +3,12 @@ package recovery
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -15,6 +17,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/test/captured"
 )
 
 // TestRefusalSuggestsNextStep checks that a refusal gives its reason and the next command, in
@@ -47,6 +51,96 @@ func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
 		err := explainRefusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
 			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
+		}
+	}
+}
+
+func everyIncident(t *testing.T) map[string]cluster.Facts {
+	t.Helper()
+	recorded, err := captured.Read("../../../engine/diagnose/testdata/captured")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]cluster.Facts{}
+	for name, c := range recorded {
+		all["captured-"+name] = c.Facts
+	}
+	for name, s := range stories.All() {
+		all["story-"+name] = s.World.Facts
+	}
+	for i, fixture := range stories.Fixtures() {
+		w := stories.HealthyControlPlane()
+		fixture.Break(w)
+		all[fmt.Sprintf("fixture-%d-%s", i, fixture.Code)] = w.Facts
+	}
+	return all
+}
+
+// refusalScreen returns the output of a refusal, and its height on a terminal with 80 columns.
+func refusalScreen(t *testing.T, ui *console.UI, refusal error, d diagnose.Diagnosis, f cluster.Facts) (text string, rows int) {
+	t.Helper()
+	var out strings.Builder
+	ui.Out, ui.Err = &out, &out
+	refusal = explainRefusal(&session.Session{UI: ui}, refusal, d, casefile.Directory{Dir: "/root/.local/state/salvor/cases/20261121-031500-prod-6030"})
+	if err := diagnosisAbove(refusal)(&out, d, f, report.Options{Lang: ui.Language(), Verbose: ui.Verbose}); err != nil {
+		t.Fatal(err)
+	}
+	exit.Print(ui, errors.Join(refusal), exit.Code(refusal))
+	for line := range strings.Lines(out.String()) {
+		columns := 0
+		for _, r := range strings.TrimSuffix(line, "\n") {
+			if columns++; r >= '、' { // Chinese characters take two
+				columns++
+			}
+		}
+		rows += 1 + max(0, columns-1)/80
+	}
+	return out.String(), rows
+}
+
+func TestEveryRefusalFitsOneScreen(t *testing.T) {
+	squeeze := func(s string) string { return strings.Join(strings.Fields(s), "") }
+	for name, f := range everyIncident(t) {
+		d := diagnose.Diagnose(f)
+		_, err := plan.Build(f, d, plan.Choices{Case: "c", Token: "t"})
+		if err == nil {
+			continue
+		}
+		for _, lang := range []string{"en", "zh"} {
+			ui := &console.UI{Lang: lang}
+			text, rows := refusalScreen(t, ui, err, d, f)
+			if rows > 30 {
+				t.Errorf("%s: got %d rows, want at most 30:\n%s", name, rows, text)
+			}
+			needed := []string{"--verbose", d.Next, report.Abridge(d.Summary, d, ui.Style())}
+			if d.NextKind() == diagnose.NextPlain {
+				needed[1] = "salvor diagnose"
+			}
+			for _, a := range d.Allowed {
+				needed = append(needed, report.Abridge(a.Text, d, ui.Style()))
+			}
+			for _, phrase := range needed {
+				if !strings.Contains(squeeze(text), squeeze(phrase)) {
+					t.Errorf("%s: the output lacks %q:\n%s", name, phrase, text)
+				}
+			}
+		}
+	}
+}
+
+func TestRefusalListsHundredsOfHostsOnlyIfVerbose(t *testing.T) {
+	f := stories.Named("all-unreached").World.Facts
+	d := diagnose.Diagnose(f)
+	var hosts []string
+	for i := range 500 {
+		hosts = append(hosts, fmt.Sprint("worker-", i))
+		d.Unknown = append(d.Unknown, i18n.New("unknown.host", hosts[i], "no route to host"))
+	}
+	d.Summary = i18n.New("scenario.hidden", strings.Join(hosts, ", "))
+	for _, verbose := range []bool{false, true} {
+		text, rows := refusalScreen(t, &console.UI{Lang: "en", Verbose: verbose}, plan.ErrInsufficientFacts, d, f)
+		if (rows > 30) != verbose || strings.Contains(text, "worker-499") != verbose {
+			t.Errorf("verbose %t: got %d rows, want all hosts if verbose, and otherwise at most 30:\n%s", verbose, rows, text)
 		}
 	}
 }
