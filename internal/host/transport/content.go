@@ -74,7 +74,7 @@ func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 		return err
 	}
 	if !o.Complete { // if the file exists, the receiver compares it and reports any difference
-		if err := c.sendData(ctx, w, compress); err != nil {
+		if err := c.sendData(ctx, w, o, compress); err != nil {
 			return err
 		}
 	}
@@ -84,11 +84,12 @@ func (c Content) send(ctx context.Context, r *frameReader, w *frameWriter, compr
 	return w.write(frameEnd, nil)
 }
 
-func (c Content) sendData(ctx context.Context, w *frameWriter, compress bool) error {
+func (c Content) sendData(ctx context.Context, w *frameWriter, o offer, compress bool) error {
 	to, err := newDataWriter(w, compress)
 	if err != nil {
 		return err
 	}
+	to.allowFast = o.Fast
 	defer w.keepAlive(ctx, c.keepalive)() // a slow or stalled source must not count as an idle connection
 	in, err := c.Open(ctx)
 	if err != nil {

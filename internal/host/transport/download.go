@@ -81,37 +81,6 @@ func (c Command) runSource(ctx context.Context, name string, r *frameReader, std
 	return w.writeJSON(frameResult, result)
 }
 
-// dataWriter splits what is written to it into data frames.
-type dataWriter struct {
-	w          *frameWriter
-	compressor *compressor // nil if the stream is not compressed
-}
-
-func newDataWriter(w *frameWriter, compress bool) (dataWriter, error) {
-	if !compress {
-		return dataWriter{w: w}, nil
-	}
-	z, err := newCompressor()
-	return dataWriter{w: w, compressor: z}, err
-}
-
-// Write sends b without buffering.
-func (d dataWriter) Write(b []byte) (int, error) {
-	done := 0
-	for done < len(b) {
-		part := b[done:min(len(b), done+chunkSize)]
-		kind, payload := frameRaw, part
-		if d.compressor != nil {
-			kind, payload = frameData, d.compressor.compress(part)
-		}
-		if err := d.w.write(kind, payload); err != nil {
-			return done, err
-		}
-		done += len(part)
-	}
-	return done, nil
-}
-
 // keepAlive sends keepalive frames until the returned function is called.
 func (f *frameWriter) keepAlive(ctx context.Context, every time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)

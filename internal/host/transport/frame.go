@@ -8,8 +8,6 @@ import (
 	"io"
 	"sync"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -18,7 +16,7 @@ import (
 // A frame has one byte of type, four bytes of payload length (big endian), and the payload.
 //
 //	receiver → sender   alive* offer
-//	sender → receiver   alive* start (header (data | raw)* trailer)* end
+//	sender → receiver   alive* start (header (data | fast | raw)* trailer)* end
 //	receiver → sender   alive* stored
 //
 // Either side may send an error frame instead of any other frame, and then stops. A download uses
@@ -30,6 +28,7 @@ const (
 	frameStart   frameType = 'S' // JSON start
 	frameHeader  frameType = 'H' // JSON header
 	frameData    frameType = 'D' // four bytes of uncompressed length, then one zstd frame
+	frameFast    frameType = 'F' // like frameData, but with one S2 block
 	frameTrailer frameType = 'T' // JSON fileDigest
 	frameEnd     frameType = 'E' // empty
 	frameStored  frameType = 'R' // JSON stored
@@ -62,6 +61,8 @@ type offer struct {
 	// Complete indicates that the destination itself exists. It is compared and never written.
 	Complete bool         `json:"complete"`
 	Files    []fileDigest `json:"files"`
+	// Fast indicates that the receiver can decode frameFast.
+	Fast bool `json:"fast,omitempty"`
 }
 
 // start announces what the sender is about to send.
@@ -113,7 +114,7 @@ func (f *frameReader) next() (frame, error) {
 	}
 	size := binary.BigEndian.Uint32(head[1:])
 	switch frameType(head[0]) {
-	case frameOffer, frameStart, frameHeader, frameData, frameTrailer, frameEnd, frameStored, frameError, frameAlive, frameRequest, frameRaw, frameResult:
+	case frameOffer, frameStart, frameHeader, frameData, frameFast, frameTrailer, frameEnd, frameStored, frameError, frameAlive, frameRequest, frameRaw, frameResult:
 	default:
 		rest, _ := f.r.Peek(min(f.r.Buffered(), 60))
 		return frame{}, i18n.Errorf("unexpected output %q: another program is writing to the remote side's standard output", append(head[:], rest...))
@@ -215,46 +216,3 @@ func (f *frameWriter) writeJSON(kind frameType, v any) error {
 func (f *frameWriter) writeError(err error) { _ = f.writeJSON(frameError, faultOf(err)) }
 
 func (f *frameWriter) writeKeepalive() error { return f.write(frameAlive, nil) }
-
-// compressor builds the payloads of data frames. Each frame is compressed independently.
-type compressor struct {
-	z   *zstd.Encoder
-	buf []byte
-}
-
-func newCompressor() (*compressor, error) {
-	z, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
-	return &compressor{z: z}, err
-}
-
-func (c *compressor) compress(plain []byte) []byte {
-	c.buf = binary.BigEndian.AppendUint32(c.buf[:0], uint32(len(plain)))
-	c.buf = c.z.EncodeAll(plain, c.buf)
-	return c.buf
-}
-
-// decompressor decodes data frames. It rejects a frame that expands to more than chunkSize.
-type decompressor struct {
-	z   *zstd.Decoder
-	buf []byte
-}
-
-func newDecompressor() (*decompressor, error) {
-	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(chunkSize))
-	return &decompressor{z: z}, err
-}
-
-func (d *decompressor) decompress(f frame) ([]byte, error) {
-	want, err := f.uncompressedSize()
-	if err != nil {
-		return nil, err
-	}
-	d.buf, err = d.z.DecodeAll(f.payload[4:], d.buf[:0])
-	if err != nil {
-		return nil, i18n.Errorf("decompress data frame: %w", err)
-	}
-	if int64(len(d.buf)) != want {
-		return nil, i18n.Errorf("decompress data frame: got %d bytes, want %d", len(d.buf), want)
-	}
-	return d.buf, nil
-}

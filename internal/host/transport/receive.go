@@ -107,7 +107,7 @@ func (r *receiver) run(ctx context.Context) error {
 
 // offer lists what the receiver already has, for the sender.
 func (r *receiver) offer() offer {
-	o := offer{Protocol: bulkProtocol, Complete: r.destinationExists}
+	o := offer{Protocol: bulkProtocol, Complete: r.destinationExists, Fast: true}
 	for name, p := range r.existing {
 		o.Files = append(o.Files, fileDigest{Name: name, Size: p.size, SHA256: hexSum(p.sum)})
 	}
@@ -206,12 +206,12 @@ func (r *receiver) receiveData(ctx context.Context, f *os.File, h header, sum ha
 		case frameTrailer:
 			r.hasTrailingHash = hashCheck.matches()
 			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: offset, SHA256: hexSum(sum)}, h.Size)
-		case frameData, frameRaw:
+		case frameData, frameFast, frameRaw:
 		default:
 			return i18n.Errorf("unexpected frame %q, want data", fr.kind)
 		}
 		plain := fr.payload
-		if fr.kind == frameData {
+		if fr.kind != frameRaw {
 			if plain, err = r.decompressor.decompress(fr); err != nil {
 				return err
 			}

@@ -242,7 +242,7 @@ func (t *transfer) track(f frame) (ended bool, err error) {
 		var h header
 		err = f.decode(&h)
 		t.currentFile, t.doneBytes = h.Name, t.doneBytes+h.From
-	case frameData:
+	case frameData, frameFast:
 		var n int64
 		n, err = f.uncompressedSize()
 		t.doneBytes += n

@@ -53,6 +53,7 @@ func sendAll(ctx context.Context, path string, r *frameReader, w *frameWriter) e
 	if err != nil {
 		return err
 	}
+	data.allowFast = o.Fast
 	for _, f := range files {
 		if err := sendFile(ctx, f, offered[f.name], w, data); err != nil {
 			return err
