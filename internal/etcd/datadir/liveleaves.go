@@ -16,7 +16,8 @@ const (
 	liveBytes = 2 << 20
 )
 
-// maxReusedBuffer is the size in bytes of the largest buffer that is reused for another leaf.
+// maxReusedBuffer is the size in bytes of the largest buffer that is always reused for another leaf.
+// Larger ones are reused up to a total of liveBytes.
 const maxReusedBuffer = 16 << 10
 
 // liveLeaves reads the leaves that contain live records, one batch ahead of the consumer. It has its
@@ -93,11 +94,7 @@ func (r *liveLeaves) close() {
 // fill reads leaves until the batch is full. last reports that there are no more.
 func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 	b.leaves = b.leaves[:0]
-	for i := range b.bufs {
-		if cap(b.bufs[i]) > maxReusedBuffer {
-			b.bufs[i] = nil
-		}
-	}
+	b.releaseLargeBuffers()
 	for bytes := 0; r.leaf < len(r.index.leaves) && len(b.leaves) < liveBatch && bytes < liveBytes; {
 		leaf, first := r.index.leaves[r.leaf], r.ordinal
 		r.leaf++
@@ -113,6 +110,19 @@ func (r *liveLeaves) fill(b *leafBatch) (last bool, err error) {
 		b.leaves = append(b.leaves, liveLeaf{pg, first, int(leaf.count)})
 	}
 	return r.leaf == len(r.index.leaves), nil
+}
+
+// releaseLargeBuffers drops the large buffers beyond a total of liveBytes.
+func (b *leafBatch) releaseLargeBuffers() {
+	held := 0
+	for i, buf := range b.bufs {
+		if cap(buf) <= maxReusedBuffer {
+			continue
+		}
+		if held += cap(buf); held > liveBytes {
+			b.bufs[i] = nil
+		}
+	}
 }
 
 func (r *liveLeaves) visit(ctx context.Context, b *leafBatch, visit bolt.Visitor) error {

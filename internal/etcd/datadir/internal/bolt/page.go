@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"math/bits"
+	"slices"
 )
 
 // Page is a bbolt page including its overflow pages, or the inline page of a small bucket. For an
@@ -26,6 +27,21 @@ func pageHeader(b []byte) (id uint64, flags uint16, count int, overflow uint32) 
 
 // Page reads page n into the buffer for the given tree depth and validates its header.
 func (p *File) Page(n uint64, depth int) (Page, error) {
+	pg, err := p.firstPage(n, depth)
+	if err == nil && pg.Overflow > 0 {
+		pg.Data, err = p.read(p.Offset(Location{Page: n}), p.sizeOf(pg), depth)
+	}
+	if err != nil {
+		return Page{}, err
+	}
+	return pg, p.markUsed(pg)
+}
+
+// sizeOf returns the size of a page with its overflow pages.
+func (p *File) sizeOf(pg Page) int { return p.Meta.PageSize * (1 + int(pg.Overflow)) }
+
+// firstPage is like Page, but does not read the overflow pages or mark any as used.
+func (p *File) firstPage(n uint64, depth int) (Page, error) {
 	size := p.Meta.PageSize
 	off := int64(n) * int64(size)
 	if n < 2 || n >= p.Meta.End {
@@ -45,16 +61,32 @@ func (p *File) Page(n uint64, depth int) (Page, error) {
 	if n+uint64(overflow) >= p.Meta.End {
 		return Page{}, NewDefect(off, "page %d has %d overflow pages, which extend past the end of the db", n, overflow)
 	}
-	if overflow > 0 {
-		if buf, err = p.read(off, size*(1+int(overflow)), depth); err != nil {
-			return Page{}, err
-		}
-	}
 	pg := Page{n, flags, count, overflow, buf}
-	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > len(buf) {
+	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > p.sizeOf(pg) {
 		return Page{}, NewDefect(off, "page %d is not a valid branch or leaf (flags %#x, count %d)", n, flags, count)
 	}
-	return pg, p.markUsed(pg)
+	return pg, nil
+}
+
+// element reads one element of a leaf, without the other elements in its overflow pages. If ok is
+// false, the caller must read the whole leaf, which also explains any damage.
+func (p *File) element(at Location) (key, value []byte, ok bool) {
+	pg, err := p.firstPage(at.Page, 0)
+	if err != nil || !pg.IsLeaf() {
+		return nil, nil, false
+	}
+	from, mid, to, ok := pg.leafBounds(at.Index)
+	if !ok || to > uint64(p.sizeOf(pg)) {
+		return nil, nil, false
+	}
+	if to <= uint64(len(pg.Data)) {
+		return pg.Data[from:mid:mid], pg.Data[mid:to:to], true
+	}
+	b, err := p.read(p.Offset(at)+int64(from), int(to-from), 0)
+	if err != nil {
+		return nil, nil, false
+	}
+	return slices.Clip(b[:mid-from]), slices.Clip(b[mid-from:]), true
 }
 
 // read returns size bytes at off. They are valid until the next read at the same tree depth.
@@ -122,19 +154,25 @@ func (pg Page) IsLeaf() bool { return pg.flags == leafPage }
 
 // Leaf returns element i of a leaf page. ok is false if the element extends past the page.
 func (pg Page) Leaf(i int) (flags uint32, key, value []byte, ok bool) {
+	from, mid, to, ok := pg.leafBounds(i)
+	if !ok || to > uint64(len(pg.Data)) {
+		return 0, nil, nil, false
+	}
+	return binary.NativeEndian.Uint32(pg.Data[pageHeaderSize+i*elementSize:]), pg.Data[from:mid:mid], pg.Data[mid:to:to], true
+}
+
+// leafBounds returns the unchecked offsets in a leaf at which element i's key starts, its value starts
+// and its value ends. ok is false if the element's header is not in pg.Data.
+func (pg Page) leafBounds(i int) (from, mid, to uint64, ok bool) {
 	ne := binary.NativeEndian
 	at := pageHeaderSize + i*elementSize
 	if i < 0 || at+elementSize > len(pg.Data) {
-		return 0, nil, nil, false
+		return 0, 0, 0, false
 	}
 	e := pg.Data[at:]
-	from := uint64(at) + uint64(ne.Uint32(e[4:]))
-	mid := from + uint64(ne.Uint32(e[8:]))
-	to := mid + uint64(ne.Uint32(e[12:]))
-	if to > uint64(len(pg.Data)) {
-		return 0, nil, nil, false
-	}
-	return ne.Uint32(e), pg.Data[from:mid:mid], pg.Data[mid:to:to], true
+	from = uint64(at) + uint64(ne.Uint32(e[4:]))
+	mid = from + uint64(ne.Uint32(e[8:]))
+	return from, mid, mid + uint64(ne.Uint32(e[12:])), true
 }
 
 // HasZeroSector reports whether the first n bytes of a valid leaf element, key then value,

@@ -14,12 +14,16 @@ import (
 // in the file, as they mostly are in revision order.
 const windowSize = 256 << 10
 
+// largeRead is the size in bytes from which a read of its own costs less than a copy from the window.
+const largeRead = 16 << 10
+
 // readWindow buffers the part of a file that a tree walk is about to read. While the walk consumes
 // one window, a goroutine prefetches the next; with a warm page cache, reading is half the work.
 type readWindow struct {
 	buf        []byte
 	from       int64
 	lastOffset int64 // offset of the previous read
+	lastSize   int   // size of the previous read
 	advisedEnd int64 // end of the range that the kernel was asked to read ahead
 	// spare is the buffer that the walk is not using. next is the offset being prefetched into it,
 	// or 0 if there is none. The filled buffer arrives on ready.
@@ -54,18 +58,17 @@ func readAhead(f *os.File, off, hint int64) int64 {
 // read fills buf from the window, first moving the window if the walk is moving forward. It
 // returns false if the caller must read from the file instead.
 func (w *readWindow) read(f *os.File, buf []byte, off int64) bool {
-	if len(buf) > windowSize/2 {
-		return false
-	}
+	// A large leaf is read in two steps, its header first, and is mostly followed by another.
+	amongLargeLeaves := max(len(buf), w.lastSize) >= largeRead
 	forward := off >= w.lastOffset && off-w.lastOffset < windowSize
-	w.lastOffset = off
+	w.lastOffset, w.lastSize = off, len(buf)
 	if w.copyOut(buf, off) {
 		return true
 	}
 	end := w.from + int64(len(w.buf))
 	inNextWindow := w.buf != nil && off >= end && off < end+windowSize/4
 	switch {
-	case !forward, w.next > 0 && off < end: // a read that spans two windows goes to the file
+	case amongLargeLeaves, !forward, w.next > 0 && off < end: // a read that spans two windows goes to the file
 		return false
 	case w.next > 0 && off < end+windowSize:
 		w.advance()

@@ -85,6 +85,11 @@ func (p *File) Offset(at Location) int64 { return int64(at.Page) * int64(p.Meta.
 
 // At reads the element at a known location.
 func (p *File) At(b Bucket, at Location) (key, value []byte, err error) {
+	if b.Root != 0 {
+		if key, value, ok := p.element(at); ok {
+			return key, value, nil
+		}
+	}
 	pg, err := p.bucketPage(b, at.Page, 0)
 	if err != nil {
 		return nil, nil, err

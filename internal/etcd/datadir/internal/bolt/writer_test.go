@@ -1,6 +1,7 @@
 package bolt
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -35,9 +36,11 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	w := NewWriter(context.Background(), f, pageSize, nil)
 	tree := w.NewTree("key")
 	random, sum := rand.New(rand.NewPCG(1, uint64(n))), 0
+	noise := rand.NewChaCha8([32]byte{})
 	key := func(i int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(i)) }
 	for i := range n {
 		value := make([]byte, random.IntN(size+1))
+		_, _ = noise.Read(value)
 		sum += len(value)
 		if err := tree.Add(key(i), value); err != nil {
 			t.Fatal(err)
@@ -50,6 +53,7 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	checkAt(t, path)
 	db, err := bbolt.Open(path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -83,5 +87,31 @@ func oneTree(t *testing.T, pageSize, n, size int) {
 	}
 	if want := n - (n+2)/3 + 1; err != nil || count != want {
 		t.Errorf("after a change %d records, want %d: %v", count, want, err)
+	}
+}
+
+// checkAt checks that reading single elements gives the same bytes as a walk with the read window.
+func checkAt(t *testing.T, path string) {
+	t.Helper()
+	p, err := Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	buckets, err := p.Buckets(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	single := p.Clone()
+	p.ReadAhead = true
+	err = p.Each(t.Context(), buckets["key"], func(at Location, key, value []byte) error {
+		k, v, err := single.At(buckets["key"], at)
+		if !bytes.Equal(k, key) || !bytes.Equal(v, value) {
+			t.Fatalf("at %v: got key %x with %d bytes, %v; want %x with %d", at, k, len(v), err, key, len(value))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
