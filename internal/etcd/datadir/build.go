@@ -130,11 +130,12 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 			return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
 		}
 	}
-	if built.Revision, err = verifyBuild(ctx, staged, built); err != nil {
+	edited := newEditedRecords(b.Edits)
+	if built.Revision, err = verifyBuild(ctx, staged, built, edited); err != nil {
 		return Built{}, err
 	}
 	if len(b.Edits) > 0 {
-		if err := applyEdits(ctx, filepath.Join(staged.dir, "member", "snap", "db"), built.Revision, b.Edits); err != nil {
+		if err := applyEdits(staged.db(), built.Revision, b.Edits, edited); err != nil {
 			return Built{}, err
 		}
 	}
@@ -186,9 +187,9 @@ func sameBuild(a, b Built) bool {
 		x.BumpRevision == y.BumpRevision && x.Target == y.Target
 }
 
-// verifyBuild inspects the staged data dir in full and returns its revision.
-func verifyBuild(ctx context.Context, s staging, want Built) (int64, error) {
-	d, err := Inspect(ctx, s.dir, s.wal)
+// verifyBuild inspects the staged data dir in full and returns its revision. The same read fills edited.
+func verifyBuild(ctx context.Context, s staging, want Built, edited editedRecords) (int64, error) {
+	d, _, err := inspectDir(ctx, s.dir, s.wal, checkOptions{onRecord: edited.visit})
 	if err != nil {
 		return 0, err
 	}

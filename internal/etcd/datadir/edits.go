@@ -3,7 +3,6 @@ package datadir
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"encoding/binary"
 	"errors"
 	"time"
@@ -11,6 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // Edit changes one key of a data dir while it is built.
@@ -23,11 +24,7 @@ type Edit struct {
 
 // applyEdits writes each edit that changes a value as a new revision after the given one
 // (server/storage/mvcc/kvstore_txn.go). The db must not be open elsewhere.
-func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) error {
-	live, err := liveRecordsFor(ctx, path, edits)
-	if err != nil {
-		return err
-	}
+func applyEdits(path string, revision int64, edits []Edit, live editedRecords) error {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second, NoFreelistSync: true})
 	if err != nil {
 		return err
@@ -59,16 +56,32 @@ func applyEdits(ctx context.Context, path string, revision int64, edits []Edit) 
 	}), db.Close())
 }
 
-// liveRecordsFor returns the current record of each edited key, or nil for a key that does not exist.
-func liveRecordsFor(ctx context.Context, path string, edits []Edit) (map[string]*mvccpb.KeyValue, error) {
-	live := map[string]*mvccpb.KeyValue{}
+// editedRecords holds the current record of each edited key, or nil for a key that does not exist.
+type editedRecords map[string]*mvccpb.KeyValue
+
+func newEditedRecords(edits []Edit) editedRecords {
+	live := editedRecords{}
 	for _, e := range edits {
 		live[e.Key] = nil
 	}
-	return live, Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {
-		if _, wanted := live[string(kv.Key)]; wanted {
-			live[string(kv.Key)] = proto.CloneOf(kv)
-		}
+	return live
+}
+
+// visit must see every record of the db, in revision order.
+func (live editedRecords) visit(_ bolt.Location, key, value []byte) error {
+	r, keyErr := parseRevision(key)
+	rec, valueErr := parseRecord(value)
+	if keyErr != nil || valueErr != nil {
+		return nil //nolint:nilerr // the check reports this record as damage
+	}
+	if _, wanted := live[string(rec.key)]; !wanted {
 		return nil
-	})
+	}
+	if r.tombstone {
+		live[string(rec.key)] = nil
+		return nil
+	}
+	kv := &mvccpb.KeyValue{}
+	live[string(rec.key)] = kv
+	return proto.Unmarshal(value, kv)
 }
