@@ -44,6 +44,12 @@ func InspectCopy(ctx context.Context, dir, walDir string, quick bool) (cluster.D
 	return d, err
 }
 
+// PeekClusterID returns the cluster ID that [Inspect] would report, but reads only the start of the WAL.
+// If ok is false, an inspection may still find the ID.
+func PeekClusterID(dataDir, walDir string) (id cluster.ID, ok bool) {
+	return wal.PeekClusterID(cmp.Or(walDir, filepath.Join(dataDir, "member", "wal")))
+}
+
 // MemberDir returns the directory that contains snap and wal: dir/member, or dir itself if it is a
 // renamed "member" directory.
 func MemberDir(dir string) string {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -85,7 +86,10 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 	foreign := false
 	for i, dir := range dirs {
 		isInPlace := i > 0 // dir is the member's data dir, not the directory of the build
-		for _, wal := range []string{a.WALDir, m.WALDir} {
+		for _, wal := range slices.Compact([]string{a.WALDir, m.WALDir}) {
+			if id, ok := datadir.PeekClusterID(dir, wal); isInPlace && ok && id != want.ClusterID {
+				continue // the old data dir, which would take long to inspect
+			}
 			d, err := datadir.Inspect(ctx, dir, wal)
 			if err != nil {
 				return Unsure, nil, err

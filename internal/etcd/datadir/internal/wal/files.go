@@ -65,29 +65,45 @@ func WithMissingHint(problem i18n.Text, dir string) i18n.Text {
 	return i18n.Textf("%s; found a WAL in %s", problem, strings.Join(found, ", "))
 }
 
-func readInto(path string, buf *[]byte) ([]byte, error) {
+// readInto reads a segment into *buf, which it grows if necessary, and returns its data and its size.
+// The data omits most of the zeros at the end of the file, where etcd preallocates 64 MB.
+func readInto(path string, buf *[]byte) (data []byte, size int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	fresh := false
-	if info.Size() > int64(cap(*buf)) {
-		*buf, fresh = make([]byte, info.Size()), true
+	length := trimZeros(f, writtenLength(f, info.Size()))
+	if length > int64(cap(*buf)) {
+		*buf = make([]byte, length+length/16) // full segments differ a little in size
 	}
-	written := writtenLength(f, info.Size())
-	n, err := f.ReadAt((*buf)[:written], 0)
+	n, err := f.ReadAt((*buf)[:length], 0)
 	if errors.Is(err, io.EOF) {
-		return (*buf)[:n], nil // the file shrank in the meantime
+		return (*buf)[:n], int64(n), nil // the file shrank in the meantime
 	}
-	if !fresh {
-		clear((*buf)[written:info.Size()])
+	return (*buf)[:n], info.Size(), err
+}
+
+// trimZeros shortens length by the blocks at its end that contain only zeros. A file system reports
+// preallocated space as written once it is in the page cache. Read errors are left to the caller's read.
+func trimZeros(f *os.File, length int64) int64 {
+	const blockSize = 128 << 10
+	block := make([]byte, blockSize)
+	for ; length >= blockSize; length -= blockSize {
+		if _, err := f.ReadAt(block, length-blockSize); err != nil || !allZero(block) {
+			break
+		}
 	}
-	return (*buf)[:info.Size()], err
+	return length
+}
+
+// padded restores the zeros that readInto omitted.
+func padded(data []byte, size int64) []byte {
+	return append(data, make([]byte, size-int64(len(data)))...)
 }
 
 // writtenLength returns where the preallocated space at the end of a file begins, or its

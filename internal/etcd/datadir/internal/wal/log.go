@@ -121,19 +121,23 @@ func (l *Log) dropUncertainEntries() {
 // the checksum from file to file. isLast marks the newest file, and live means that etcd is writing it.
 func (l *Log) readSegment(segment SegmentName, isLast, live bool, chain *Chain) {
 	path := filepath.Join(l.Dir, segment.Name)
-	buf, err := readInto(path, &l.buf)
+	buf, size, err := readInto(path, &l.buf)
 	if err != nil {
 		l.startRun()
 		l.addDamage(cluster.DamageWAL, path, 0, i18n.Textf("cannot read: %v", err))
 		*chain = Chain{}
 		return
 	}
-	l.Segments = append(l.Segments, cluster.Segment{Name: segment.Name, Size: int64(len(buf))})
+	l.Segments = append(l.Segments, cluster.Segment{Name: segment.Name, Size: size})
 	if info, err := os.Stat(path); err == nil && info.ModTime().After(l.Modified) {
 		l.Modified = info.ModTime()
 	}
 	for off, isSecond := int64(0), false; ; {
 		f, err := ParseFrame(buf, off)
+		if errors.Is(err, ErrOverrun) { // the record may end in the omitted zeros
+			buf = padded(buf, size)
+			f, err = ParseFrame(buf, off)
+		}
 		if err == nil {
 			next := *chain
 			if !hasValidType(f, isSecond) {
@@ -147,6 +151,10 @@ func (l *Log) readSegment(segment SegmentName, isLast, live bool, chain *Chain) 
 				err = i18n.Errorf("%w: the record's stored checksum is %x", etcdwal.ErrCRCMismatch, f.crc)
 			}
 		}
+		if errors.Is(err, ErrEnd) && allZero(buf[off:]) {
+			return
+		}
+		buf = padded(buf, size)
 		resumeAt, ok := l.handleBadFrame(path, buf, f, err, isLast, live, chain)
 		if !ok {
 			return
@@ -156,14 +164,15 @@ func (l *Log) readSegment(segment SegmentName, isLast, live bool, chain *Chain) 
 }
 
 // handleBadFrame decides whether an unreadable frame is the normal end of a segment, a torn write or
-// damage. If valid records resume later in the segment, it returns their offset and true.
+// damage. It is not called if only zeros remain. If valid records resume later in the segment,
+// it returns their offset and true.
 func (l *Log) handleBadFrame(path string, buf []byte, f Frame, err error, isLast, live bool, chain *Chain) (int64, bool) {
 	var resumeAt int64
 	var next Chain
 	found := false
 	// Zeros normally end a segment. But in the last segment of a stopped member, data after the zeros
 	// means that records were wiped.
-	mayResume := !errors.Is(err, ErrEnd) || (isLast && !live && !allZero(buf[min(f.off, int64(len(buf))):]))
+	mayResume := !errors.Is(err, ErrEnd) || (isLast && !live)
 	if mayResume {
 		resumeAt, next, found = resync(buf, f)
 	}
