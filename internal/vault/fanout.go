@@ -60,15 +60,15 @@ func (v *Vault) newFanout(ctx context.Context, object string, targets []target.T
 
 // Write splits p into chunks and queues them for each target. It fails if no target remains.
 func (f *fanout) Write(p []byte) (int, error) {
-	total := len(p)
+	total, chunk := len(p), int(f.v.cfg.Chunk)
 	for len(p) > 0 {
-		if f.buffer == nil {
-			f.buffer = make([]byte, 0, f.v.cfg.Chunk)
+		if f.buffer == nil && len(f.chunkDigests) > 0 { // the first chunk grows as needed, since many parts are small
+			f.buffer = make([]byte, 0, chunk)
 		}
-		n := min(len(p), cap(f.buffer)-len(f.buffer))
+		n := min(len(p), chunk-len(f.buffer))
 		f.buffer = append(f.buffer, p[:n]...)
 		p = p[n:]
-		if len(f.buffer) == cap(f.buffer) {
+		if len(f.buffer) == chunk {
 			if err := f.flush(); err != nil {
 				return 0, err
 			}

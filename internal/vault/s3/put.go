@@ -187,8 +187,12 @@ type partSender struct {
 
 // sendAll splits r into parts and sends them. After a read error, it does not send the short part.
 func (s *partSender) sendAll(next int, r io.Reader) error {
+	size := s.target.partSize
+	if len(s.upload.parts) > 0 { // some servers require equal parts, so a resumed upload keeps its size
+		size = s.upload.parts[0].Size
+	}
 	for ; ; next++ {
-		b, err := readPart(r, s.target.partSize)
+		b, err := readPart(r, size)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -253,7 +257,7 @@ func readPart(r io.Reader, size int64) ([]byte, error) {
 			return b[:n], err
 		}
 		if n == len(b) {
-			grown := make([]byte, size)
+			grown := make([]byte, min(size, 8*int64(n)))
 			copy(grown, b)
 			b = grown
 		}

@@ -36,7 +36,7 @@ type Options struct {
 	CredentialsFile, Profile           string // in the format of ~/.aws/credentials; if set, the environment is not searched
 	InstanceRole                       bool   // get credentials from the cloud's instance metadata service
 	Lock                               string // "", "governance" or "compliance"; requires a bucket with object lock
-	PartSize                           int64  // bytes per upload part, at least 5 MiB; the default is 16 MiB
+	PartSize                           int64  // bytes per upload part, at least 5 MiB; the default is 8 MiB
 }
 
 // Target stores backups in a bucket.
@@ -68,8 +68,8 @@ var (
 
 const (
 	minPart     = 5 << 20 // the minimum part size in S3
-	defaultPart = 16 << 20
-	inFlight    = 3 // concurrent parts per upload
+	defaultPart = 8 << 20 // S3 allows 10,000 parts, so an object can have 78 GiB
+	inFlight    = 3       // concurrent parts per upload
 )
 
 // New returns a target. It makes no network requests.
