@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"runtime/debug"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -64,6 +65,7 @@ func (a *agentWork) identity(ctx context.Context) catalog.Cluster {
 // but never test-restored, for example because the agent was killed, Backup test-restores that one
 // instead of taking another.
 func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Outcome, error) {
+	defer debug.FreeOSMemory() // an idle process would keep the buffers for minutes
 	v, err := backup.OpenVault(a.cfg, backup.Options{Encrypt: true, Write: true, CacheFor: 24 * time.Hour})
 	if err != nil {
 		return Outcome{}, err

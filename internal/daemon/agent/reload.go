@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"os"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -23,7 +25,7 @@ const reloadInterval = time.Second
 func RunReloading(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Options, load func() (cluster.Config, error)) error {
 	peers := &peerServer{version: w.Version}
 	defer peers.close()
-	r := reloader{load: load, log: w.Progress.Log, tried: settingsOf(cfg)}
+	r := reloader{load: load, file: o.ConfigFile, log: w.Progress.Log, tried: settingsOf(cfg)}
 	var previous *cluster.Config
 	for {
 		running, stop := context.WithCancel(ctx)
@@ -72,6 +74,7 @@ func settingsOf(cfg cluster.Config) settings {
 // reloader watches the configuration.
 type reloader struct {
 	load func() (cluster.Config, error)
+	file string // the file that load parses; may be empty
 	log  logging.Logger
 	// tried are the newest settings that the agent was started with, whether or not that worked.
 	tried  settings
@@ -81,7 +84,13 @@ type reloader struct {
 // awaitChange stores new settings in r.tried once they seem usable. It returns false if ctx ends first.
 func (r *reloader) awaitChange(ctx context.Context, current cluster.Config) bool {
 	var seen settings
+	var settled []byte // the file's text, while it is known to result in r.tried
 	for wait.Sleep(ctx, reloadInterval) == nil {
+		text, _ := os.ReadFile(r.file) // load reports the error
+		if len(text) > 0 && bytes.Equal(text, settled) && slices.Equal(settingsOf(r.tried.cfg).keys, r.tried.keys) {
+			continue
+		}
+		settled = nil
 		before := seen
 		cfg, err := r.load()
 		if err != nil {
@@ -90,7 +99,7 @@ func (r *reloader) awaitChange(ctx context.Context, current cluster.Config) bool
 			seen = settingsOf(cfg)
 		}
 		if reflect.DeepEqual(seen, r.tried) {
-			r.warned = ""
+			settled, r.warned = text, ""
 			continue
 		}
 		if !reflect.DeepEqual(seen, before) {

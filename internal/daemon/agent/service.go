@@ -29,6 +29,8 @@ type Options struct {
 	// shipped log. LogClock supplies the timestamps of shipped entries. Zero selects the default.
 	LeaseTTL, LogRound time.Duration
 	LogClock           func() time.Time
+	// ConfigFile is the path of salvor.yaml. If it is set, RunReloading parses the file only after a change.
+	ConfigFile string
 	// Configure, if set, is called with each configuration before the agent connects to any host.
 	Configure func(cluster.Config)
 }

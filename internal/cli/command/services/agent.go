@@ -4,6 +4,8 @@ package services
 
 import (
 	"context"
+	"os"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +15,10 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/agent"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
+
+// agentGCPercent limits garbage to half of the live heap. During a backup, that is mostly buffers,
+// which are cheap to collect. A fixed memory limit would slow down the test restore of a large db.
+const agentGCPercent = 50
 
 // AgentCommand returns `salvor agent`.
 func AgentCommand(sess *session.Session) *cobra.Command {
@@ -55,11 +61,15 @@ agent is already taking one.`,
 			return err
 		}
 		sess.UI.SurviveHangup()
+		if os.Getenv("GOGC") == "" {
+			defer debug.SetGCPercent(debug.SetGCPercent(agentGCPercent))
+		}
 		o := agent.Options{Rank: rank, Once: once, LeaseTTL: sess.LeaseTTL, LogRound: sess.LogRound, LogClock: sess.LogClock, Configure: sess.UseAgents}
 		if once {
 			return agent.Run(c.Context(), sess.Workflow(), cfg, o)
 		}
 		sess.ConfigPath = sess.ConfigFile() // a reload must not find a different file
+		o.ConfigFile = sess.ConfigPath
 		return agent.RunReloading(c.Context(), sess.Workflow(), cfg, o, load)
 	}
 	return c
