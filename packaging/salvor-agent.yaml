@@ -65,7 +65,8 @@ spec:
             seccompProfile:
               type: RuntimeDefault
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
+            # Covers the agent between backups. A test restore briefly adds about the size of the db.
+            requests: {cpu: 50m, memory: 128Mi}
             limits: {memory: 1Gi}
           # The files to back up, mounted at the same paths as on the node. A backup reports
           # files that are not mounted as missing. Add the paths that you use, such as

@@ -52,5 +52,6 @@ check:
 env: []
 imagePullSecrets: []
 resources:
-  requests: {cpu: 50m, memory: 64Mi}
+  # Covers the agent between backups. A test restore briefly adds about the size of the db.
+  requests: {cpu: 50m, memory: 128Mi}
   limits: {memory: 1Gi}
