@@ -69,9 +69,9 @@ func servedByKubernetes(group string) bool {
 	return !strings.Contains(group, ".") || isBuiltinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
 }
 
-// window is the zstd window size. The documents have so much in common that, with a large window, they
-// compress to a hundredth of their size.
-const window = 32 << 20
+// window is the zstd window size. The documents have much in common, so it spans several of them.
+// The encoder needs twice as much memory.
+const window = 2 << 20
 
 // maxWindow is the window size that the embedded documents were compressed with.
 const maxWindow = 128 << 20

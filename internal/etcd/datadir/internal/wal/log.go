@@ -51,6 +51,16 @@ type Log struct {
 // Read reads every segment of a WAL. live means that etcd is writing it, so an incomplete last
 // record is not damage.
 func Read(ctx context.Context, dir string, live bool) (*Log, error) {
+	if live { // agents read a running member's WAL at every check
+		if l, ok := readIntact(ctx, dir); ok {
+			return l, nil
+		}
+	}
+	return readWhole(ctx, dir, live)
+}
+
+// readWhole holds one whole segment in memory at a time, so that it can search for records after damage.
+func readWhole(ctx context.Context, dir string, live bool) (*Log, error) {
 	names, err := SegmentNames(dir)
 	if err != nil {
 		return nil, err
