@@ -65,7 +65,7 @@ func queryLive(ctx context.Context, m cluster.Member, files cluster.TLS, peers [
 	var quorum cluster.Known[bool]
 	var members cluster.Known[[]cluster.MemberEntry]
 	var wait sync.WaitGroup
-	wait.Go(func() { quorum = c.Linearizable(ctx) })
+	wait.Go(func() { quorum = c.hasQuorum(ctx) })
 	wait.Go(func() { members = cluster.From(c.Members(ctx)) })
 	wait.Wait()
 	if quorum.Value {
