@@ -22,7 +22,12 @@ import (
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
-const stealWindow = 400 * time.Millisecond
+// Steal time is sampled for stealWindow, unless it stays below lowSteal percent during shortStealWindow.
+const (
+	stealWindow      = 400 * time.Millisecond
+	shortStealWindow = 100 * time.Millisecond
+	lowSteal         = 5
+)
 
 // pressure reads the host's pressure stall information, steal time and CPU throttling. Steal time is
 // unknown if only the host's files are available, as in tests.
@@ -53,7 +58,7 @@ func (h localHost) psi(what string) cluster.Known[cluster.Pressure] {
 	return cluster.Is(cluster.Pressure{Some: stats.Some.Avg60, Full: cmp.Or(stats.Full, &procfs.PSILine{}).Avg60})
 }
 
-// steal returns the percentage of CPU time that the hypervisor took during stealWindow.
+// steal returns the percentage of CPU time that the hypervisor takes.
 func (h localHost) steal(ctx context.Context) (float64, error) {
 	if !h.isLive() {
 		return 0, errOffline
@@ -62,7 +67,15 @@ func (h localHost) steal(ctx context.Context) (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := wait.Sleep(ctx, stealWindow); err != nil {
+	if percent, err := stealAfter(ctx, shortStealWindow, totalBefore, stolenBefore); err == nil && percent < lowSteal {
+		return percent, nil
+	}
+	return stealAfter(ctx, stealWindow-shortStealWindow, totalBefore, stolenBefore)
+}
+
+// stealAfter pauses, and returns the percentage of CPU time that was stolen since an earlier cpuTimes.
+func stealAfter(ctx context.Context, pause time.Duration, totalBefore, stolenBefore float64) (float64, error) {
+	if err := wait.Sleep(ctx, pause); err != nil {
 		return 0, err
 	}
 	totalAfter, stolenAfter, err := cpuTimes()
