@@ -41,10 +41,10 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Ti
 	defer cancel()
 	ctx = observation
 	f := cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: cfg, Hosts: make([]cluster.HostFacts, len(hosts))}
-	tracker := newConnectTracker(len(hosts))
+	tracker, outage := newConnectTracker(len(hosts)), newOutageWatch(cfg)
 	var wg sync.WaitGroup
 	for i, h := range hosts {
-		wg.Go(func() { f.Hosts[i] = observeHost(ctx, cfg, h, tracker) })
+		wg.Go(func() { f.Hosts[i] = observeHost(ctx, cfg, h, tracker, outage) })
 	}
 	wg.Wait()
 	settle(ctx, cfg, hosts, &f)
@@ -58,7 +58,7 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Ti
 }
 
 // observeHost connects to a host and returns its facts. On failure, Reached is unknown and gives the reason.
-func observeHost(ctx context.Context, cfg cluster.Config, h Target, tracker *connectTracker) cluster.HostFacts {
+func observeHost(ctx context.Context, cfg cluster.Config, h Target, tracker *connectTracker, outage *outageWatch) cluster.HostFacts {
 	err := h.Err
 	if err == nil {
 		err = tracker.reach(ctx, h.Asker)
@@ -69,7 +69,7 @@ func observeHost(ctx context.Context, cfg cluster.Config, h Target, tracker *con
 		defer tracker.answered()
 		var f cluster.HostFacts
 		asked := time.Now()
-		if f, err = h.Asker.Observe(ctx, cfg); err == nil {
+		if f, err = outage.observe(ctx, cfg, h.Asker); err == nil {
 			f.Asked, f.Answered = asked.UTC(), time.Now().UTC()
 			return f
 		}

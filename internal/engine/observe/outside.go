@@ -18,8 +18,8 @@ const maxTries = 5
 
 // Outside probes the load balancer and every configured API server from the coordinator, concurrently
 // and one protocol layer at a time. It uses no credentials. A probe that has not finished when ctx is
-// done is reported as timed out.
-func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
+// done is reported as timed out. Once etcdDown is closed, it stops waiting for servers that hang.
+func Outside(ctx context.Context, cfg cluster.Config, etcdDown <-chan struct{}) []cluster.APIServer {
 	var targets []cluster.APIServer
 	for _, n := range cfg.Kubernetes.Nodes {
 		remoteLoopback := cfg.IsRemote(n.Host) && isLoopbackURL(n.API)
@@ -32,7 +32,7 @@ func Outside(ctx context.Context, cfg cluster.Config) []cluster.APIServer {
 			targets = append(targets, cluster.APIServer{URL: u, NamedIn: "salvor.yaml"})
 		}
 	}
-	return probeOutside(ctx, targets)
+	return probeOutside(ctx, targets, etcdDown)
 }
 
 // isLoopbackURL reports whether a URL leads to the host that uses it. The coordinator cannot probe such
@@ -65,11 +65,15 @@ func OutsideNamed(ctx context.Context, f cluster.Facts) []cluster.APIServer {
 			}
 		}
 	}
-	return probeOutside(ctx, targets)
+	etcdDown := make(chan struct{})
+	if EtcdDown(f) {
+		close(etcdDown)
+	}
+	return probeOutside(ctx, targets, etcdDown)
 }
 
 // probeOutside probes all addresses concurrently, and drops duplicate results.
-func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.APIServer {
+func probeOutside(ctx context.Context, targets []cluster.APIServer, etcdDown <-chan struct{}) []cluster.APIServer {
 	ctx, cancel := context.WithTimeout(ctx, probe.APITimeout)
 	defer cancel()
 	var wg sync.WaitGroup
@@ -78,7 +82,13 @@ func probeOutside(ctx context.Context, targets []cluster.APIServer) []cluster.AP
 			timedOut := a
 			timedOut.Why, timedOut.WhyText, timedOut.At = probe.NotFinished, i18n.Textf(probe.NotFinished), time.Now().UTC()
 			targets[i] = probe.InTime(ctx, timedOut, func() cluster.APIServer {
-				probe.FillAPIServer(&a, client.Probe(ctx, a.URL))
+				pending := client.StartProbe(ctx, a.URL)
+				select {
+				case <-pending.Done():
+					probe.FillAPIServer(&a, pending.Result())
+				case <-etcdDown:
+					probe.FillAPIServer(&a, pending.Provisional(ctx))
+				}
 				a.At = time.Now().UTC()
 				return a
 			})

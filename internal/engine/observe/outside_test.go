@@ -50,7 +50,7 @@ func TestOutside(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 	defer cancel()
-	f := cluster.Facts{Config: cfg, Outside: Outside(ctx, cfg)}
+	f := cluster.Facts{Config: cfg, Outside: Outside(ctx, cfg, nil)}
 	seen := map[string][]cluster.APIServer{}
 	for _, a := range f.Outside {
 		seen[a.URL] = append(seen[a.URL], a)
@@ -80,7 +80,7 @@ func TestOutside(t *testing.T) {
 	// A probe that had no time reports why it has no result.
 	gone, end := context.WithCancel(t.Context())
 	end()
-	for _, a := range Outside(gone, cfg) {
+	for _, a := range Outside(gone, cfg, nil) {
 		if a.Layer == cluster.LayerHTTP || a.Why == "" {
 			t.Errorf("without time: %+v", a)
 		}

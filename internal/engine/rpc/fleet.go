@@ -80,8 +80,12 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 	defer cancel()
 	var outside []cluster.APIServer
 	var wg sync.WaitGroup
-	wg.Go(func() { outside = observe.Outside(timed, f.Config) })
+	etcdDown := make(chan struct{})
+	wg.Go(func() { outside = observe.Outside(timed, f.Config, etcdDown) })
 	facts := observe.Gather(ctx, f.Config, targets, now, timeout, hashes)
+	if observe.EtcdDown(facts) {
+		close(etcdDown)
+	}
 	wg.Wait()
 	facts.Outside = outside
 	facts.Outside = append(facts.Outside, observe.OutsideNamed(timed, facts)...)

@@ -143,18 +143,6 @@ func (h *Host) Travels() (moved int64, travels bool) {
 	return t.Travels()
 }
 
-// Observe gathers the host's facts.
-func (h *Host) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostFacts, error) {
-	if _, err := h.Client(ctx); err != nil { // connecting counts against the deadline too
-		return cluster.HostFacts{}, err
-	}
-	q := h.request(cfg)
-	if end, ok := ctx.Deadline(); ok {
-		q.Within = max(time.Until(end), time.Millisecond)
-	}
-	return ask[cluster.HostFacts](ctx, h, methodObserve, q)
-}
-
 // Changes counts the changes that each member on the host has after each of the revisions.
 func (h *Host) Changes(ctx context.Context, cfg cluster.Config, since []int64) (map[string][]cluster.Changes, error) {
 	return ask[map[string][]cluster.Changes](ctx, h, methodChanges, changesParams{h.request(cfg), since})

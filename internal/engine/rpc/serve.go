@@ -18,14 +18,7 @@ import (
 // Methods returns the read-only methods that a host serves.
 func Methods(version string) transport.Methods {
 	return transport.Methods{
-		methodObserve: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-			if q.Within > 0 {
-				var cancel context.CancelFunc
-				ctx, cancel = context.WithTimeout(ctx, q.Within)
-				defer cancel()
-			}
-			return local.Observe(ctx, q.Config, q.Host, version), nil
-		}),
+		methodObserve: serveObserve(version),
 		methodChanges: method(func(ctx context.Context, p changesParams, _ func(transport.Progress)) (any, error) {
 			return local.Changes(ctx, p.Config, p.Host, p.Since), nil
 		}),

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -31,6 +32,8 @@ type ProbeResult struct {
 	RefusedStatus int
 	// Version is the server's gitVersion, if it reported one.
 	Version string
+	// Provisional is set if the probe had not finished. See PendingProbe.Provisional.
+	Provisional bool
 }
 
 // Health is the response from a health endpoint.
@@ -41,35 +44,40 @@ type Health struct {
 }
 
 // OK reports whether all checks passed.
-func (h Health) OK() bool { return h.Status == http.StatusOK }
+func (h Health) OK() bool { return h.Status == http.StatusOK && len(h.Failed) == 0 }
 
 // Probe checks an API server's health. It sends no credentials and does not verify the server's
 // certificate, so it also works when certificates have expired. ctx limits the total time.
-func Probe(ctx context.Context, raw string) ProbeResult {
+func Probe(ctx context.Context, raw string) ProbeResult { return StartProbe(ctx, raw).Result() }
+
+// probe connects to the server at raw, and calls query with the connection. It calls progress after
+// each layer that works.
+func probe(ctx context.Context, raw string, progress func(ProbeResult), query func(*ProbeResult, context.Context, *tls.Conn, endpoint.Endpoint)) ProbeResult {
 	e, err := endpoint.Parse(raw)
 	if err != nil || e.Network != "tcp" || !e.TLS {
 		return ProbeResult{Err: i18n.Errorf("probe %q: not an https URL", raw)}
 	}
 	var p ProbeResult
-	client, err := p.connect(ctx, e.Address, e.Host)
+	client, err := p.connect(ctx, e, progress)
 	if err != nil {
 		p.Err = err
 		return p
 	}
 	defer client.Close()
-	p.queryHealth(ctx, client, e.Address, e.Host)
+	query(&p, ctx, client, e)
 	return p
 }
 
 // connect opens a TCP connection, performs the TLS handshake, and records which steps succeeded.
-func (p *ProbeResult) connect(ctx context.Context, address, name string) (*tls.Conn, error) {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+func (p *ProbeResult) connect(ctx context.Context, e endpoint.Endpoint, progress func(ProbeResult)) (*tls.Conn, error) {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", e.Address)
 	if err != nil {
 		return nil, err
 	}
 	p.TCP = true
+	progress(*p)
 	client := tls.Client(conn, &tls.Config{
-		ServerName:         name,
+		ServerName:         e.Host,
 		InsecureSkipVerify: true, // safe because the probe sends no credentials and trusts nothing it receives
 		MinVersion:         tls.VersionTLS12,
 		NextProtos:         []string{"http/1.1"},
@@ -79,6 +87,7 @@ func (p *ProbeResult) connect(ctx context.Context, address, name string) (*tls.C
 		return nil, i18n.Errorf("TLS handshake: %w", err)
 	}
 	p.TLS = true
+	progress(*p)
 	if certs := client.ConnectionState().PeerCertificates; len(certs) > 0 {
 		p.Served = certs[0]
 	}
@@ -90,23 +99,23 @@ func (p *ProbeResult) connect(ctx context.Context, address, name string) (*tls.C
 
 // queryHealth requests /livez and /readyz concurrently on separate connections, because each takes
 // two seconds or more when etcd is down. It then requests /version.
-func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, name string) {
+func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, e endpoint.Endpoint) {
 	var second ProbeResult // discarded: p already records the connection's layers
 	var ready *Health
 	var readyErr error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		other, err := second.connect(ctx, address, name)
+		other, err := second.connect(ctx, e, func(ProbeResult) {})
 		if err != nil {
 			readyErr = err
 			return
 		}
 		defer other.Close()
-		ready, readyErr = parseHealth(getOnConn(ctx, other, bufio.NewReader(other), address, "/readyz?verbose"))
+		ready, readyErr = parseHealth(getOnConn(ctx, other, bufio.NewReader(other), e.Address, "/readyz?verbose"))
 	}()
 	in := bufio.NewReader(conn)
-	p.Live, p.LiveErr = parseHealth(getOnConn(ctx, conn, in, address, "/livez?verbose"))
+	p.Live, p.LiveErr = parseHealth(getOnConn(ctx, conn, in, e.Address, "/livez?verbose"))
 	<-done
 	p.Ready, p.ReadyErr = ready, readyErr
 	var refused *noHealthError
@@ -121,6 +130,11 @@ func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, address, 
 	if p.LiveErr != nil && !errors.As(p.LiveErr, &refused) {
 		return // the connection is no longer usable
 	}
+	p.queryVersion(ctx, conn, in, e.Address)
+}
+
+// queryVersion records the server's version, if it reports one.
+func (p *ProbeResult) queryVersion(ctx context.Context, conn *tls.Conn, in *bufio.Reader, address string) {
 	if status, body, err := getOnConn(ctx, conn, in, address, "/version"); err == nil && status == http.StatusOK {
 		var v struct {
 			GitVersion string `json:"gitVersion"`
@@ -136,6 +150,7 @@ func getOnConn(ctx context.Context, conn net.Conn, in *bufio.Reader, host, path 
 	if err != nil {
 		return 0, "", err
 	}
+	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })()
 	req.Header.Set("User-Agent", "salvor")
 	if err := req.Write(conn); err != nil {
 		return 0, "", err

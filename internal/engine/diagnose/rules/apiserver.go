@@ -125,7 +125,9 @@ func findAPIEtcdUnreachable(v view.Cluster) []occurrence {
 }
 
 // isEtcdCheck reports whether an API server health check queries etcd.
-func isEtcdCheck(check string) bool { return check == "etcd" || check == "etcd-readiness" }
+func isEtcdCheck(check string) bool {
+	return check == "etcd" || check == "etcd-readiness" || check == "etcd (no answer)"
+}
 
 // failedEtcdCheck describes an API server's failed etcd health check, if there is one.
 func failedEtcdCheck(a view.APIProbe) (i18n.Text, bool) {

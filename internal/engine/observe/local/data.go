@@ -43,6 +43,12 @@ func (r *memberState) serves() bool {
 	return probe.Serving(r.live)
 }
 
+// lacksQuorum waits for the state, and reports whether the member has failed a linearizable read.
+func (r *memberState) lacksQuorum() bool {
+	<-r.known
+	return r.live.Value.Linearizable.OK && !r.live.Value.Linearizable.Value
+}
+
 // isYoungCluster waits for the member's status, and reports whether its cluster has recently started
 // empty or was restored by hand. A restore keeps the revision, but restarts the raft index.
 // built lists the clusters that Salvor restored.

@@ -23,10 +23,13 @@ import (
 // etcd's own read check takes longer than this to fail.
 const healthTimeout = 2 * time.Second
 
+// healthGrace is how much longer a member gets once it is known to have no quorum.
+const healthGrace = 100 * time.Millisecond
+
 // etcdHealth queries the health endpoints that monitoring and the kubelet use: on the member's metrics
 // URLs, which require no client certificate, and on its client URLs. It skips a member that is not
-// running.
-func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.ProcessFacts], files cluster.TLS) []cluster.EtcdHealth {
+// running. lacksQuorum may block; if it returns true, the checks that need a quorum are not awaited.
+func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.ProcessFacts], files cluster.TLS, lacksQuorum func() bool) []cluster.EtcdHealth {
 	if !p.OK || !p.Value.Running {
 		return nil
 	}
@@ -42,7 +45,7 @@ func etcdHealth(ctx context.Context, m cluster.Member, p cluster.Known[cluster.P
 	out := make([]cluster.EtcdHealth, len(urls))
 	var wg sync.WaitGroup
 	for i, u := range urls {
-		wg.Go(func() { out[i] = healthAt(ctx, u, files) })
+		wg.Go(func() { out[i] = healthAt(ctx, u, files, lacksQuorum) })
 	}
 	wg.Wait()
 	return out
@@ -71,7 +74,9 @@ func metricsURLs(p cluster.ProcessFacts) []string {
 // of etcd, and on client URLs with --enable-v2 (etcd server/etcdserver/api/etcdhttp/health.go,
 // HandleHealth and HandleHealthForV2). Those servers would handle /health with a v2 request that goes
 // through raft. An observation must not add to the raft log, so they are not asked for /health.
-func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdHealth {
+func healthAt(ctx context.Context, base string, files cluster.TLS, lacksQuorum func() bool) cluster.EtcdHealth {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	h := cluster.EtcdHealth{URL: base}
 	transport, err := transportWith(files)
 	if err != nil {
@@ -109,6 +114,9 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 		withoutQuorumCheck = probe.Value(ctx, func() (cluster.APIHealth, error) {
 			return parseHealthChecks(get("/readyz?verbose&exclude=" + quorumCheck))
 		})
+		if withoutQuorumCheck.OK && lacksQuorum() {
+			time.AfterFunc(healthGrace, cancel)
+		}
 	})
 	wg.Wait()
 	if !h.Ready.OK && withoutQuorumCheck.OK { // only the quorum check did not answer
@@ -122,7 +130,7 @@ func healthAt(ctx context.Context, base string, files cluster.TLS) cluster.EtcdH
 // and delays the whole response, so the other checks are also requested without it.
 const quorumCheck = "linearizable_read"
 
-// noAnswer is appended to the name of a check that did not finish within healthTimeout.
+// noAnswer is appended to the name of a check that did not finish in time.
 const noAnswer = " (no answer)"
 
 // parseHealthAnswer parses a response such as {"health":"false","reason":"ALARM NOSPACE"}. Before etcd

@@ -148,7 +148,7 @@ func (e oneEtcd) alarm(t *testing.T, kind pb.AlarmType) {
 // observe queries the health endpoints as an observation does, and checks that both URLs were used.
 func (e oneEtcd) observe(t *testing.T) []cluster.EtcdHealth {
 	t.Helper()
-	out := etcdHealth(t.Context(), e.member, observeProcess(t.Context(), e.member), cluster.TLS{})
+	out := etcdHealth(t.Context(), e.member, observeProcess(t.Context(), e.member), cluster.TLS{}, func() bool { return false })
 	if len(out) != 2 || out[0].URL != e.metrics || out[1].URL != e.member.ClientURLs[0] {
 		t.Fatalf("queried %+v, want %s and %s", out, e.metrics, e.member.ClientURLs[0])
 	}
@@ -174,7 +174,7 @@ func TestHealthOfNonEtcdServerIsUnknown(t *testing.T) {
 	defer close(hang)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	if h := healthAt(ctx, s.URL, cluster.TLS{}); h.Health.OK || h.Live.OK || h.Ready.OK || h.Health.Why == "" || h.Live.Why == "" || h.Ready.Why == "" {
+	if h := healthAt(ctx, s.URL, cluster.TLS{}, func() bool { return false }); h.Health.OK || h.Live.OK || h.Ready.OK || h.Health.Why == "" || h.Live.Why == "" || h.Ready.Why == "" {
 		t.Errorf("got %+v, want all three unknown, with reasons", h)
 	}
 }

@@ -25,6 +25,16 @@ import (
 // Observe observes the local host, which the configuration calls host. It returns before ctx is done,
 // even if a probe hangs. Only the facts whose probes did not finish are then unknown.
 func Observe(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
+	return observe(ctx, cfg, host, version, false)
+}
+
+// ObserveQuickly is like Observe, but may cut the probes of API servers short (probe.IsProvisional).
+// Unless etcd proves to be down, the caller must replace their results with those of ObserveAPI.
+func ObserveQuickly(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
+	return observe(ctx, cfg, host, version, true)
+}
+
+func observe(ctx context.Context, cfg cluster.Config, host, version string, quickly bool) cluster.HostFacts {
 	ctx, cancel := probe.WithEarlierDeadline(ctx)
 	defer cancel()
 	cfg = cfg.ForHost(host)
@@ -32,6 +42,7 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 	f := cluster.HostFacts{Name: host, Reached: cluster.Is(cluster.HostInfo{
 		Hostname: cmp.Or(name, host), OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
 	here, isRealHost := localHostOf(cfg, host)
+	here = here.readingOnce()
 	var wg sync.WaitGroup
 	members := here.members()
 	for _, m := range members {
@@ -57,8 +68,9 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 			f.ClientReason = cluster.ReasonOf(err)
 		}
 	})
+	awaitAPI := func() APIFacts { return APIFacts{} }
 	if isRealHost {
-		wg.Go(func() { f.Node = here.observeNode(ctx) })
+		f.Node, awaitAPI = here.startNode(ctx, states, quickly)
 	}
 	wg.Wait()
 	for _, m := range members {
@@ -67,6 +79,7 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 		}
 	}
 	compareAllHistories(ctx, cfg, f)
+	awaitAPI().StoreIn(&f.Node)
 	return f
 }
 
@@ -78,7 +91,7 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return observeProcess(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
-			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls) })
+			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls, state.lacksQuorum) })
 		})
 	})
 	wg.Go(func() { f.Disk, f.Hazards = h.inspectData(ctx, m, state) })

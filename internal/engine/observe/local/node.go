@@ -29,6 +29,8 @@ type localHost struct {
 	// container is set if Salvor is PID 1, as in the agent's pod. The host's processes and
 	// mounts are then hidden, so that their absence proves nothing.
 	container bool
+	// once holds what several probes of one observation need. If it is nil, every call reads the host.
+	once *sharedReads
 }
 
 // errContainer is the reason for facts that a container hides.
@@ -85,11 +87,32 @@ func (h localHost) members() []cluster.Member {
 	return slices.DeleteFunc(slices.Clone(h.cfg.Members), func(c cluster.Member) bool { return c.Host != h.host })
 }
 
-// observeNode observes everything about the host other than its members. It changes nothing, and reports
-// whatever it cannot read as unknown.
-func (h localHost) observeNode(ctx context.Context) cluster.NodeFacts {
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
-	defer cancel()
+// startNode returns the node's facts without the APIFacts, and a function that waits for those and
+// must be called once. If quickly is set, they may be provisional.
+func (h localHost) startNode(ctx context.Context, members []*memberState, quickly bool) (cluster.NodeFacts, func() APIFacts) {
+	limited, cancel := context.WithTimeout(ctx, nodeTimeout)
+	rest, api := make(chan struct{}), make(chan APIFacts, 1)
+	n := h.observeNodeWith(limited, func(k cluster.Known[cluster.KubernetesFacts]) {
+		o := h.startAPIObservation(limited, k)
+		go func() {
+			if quickly {
+				api <- o.earliest(ctx, members, rest)
+			} else {
+				api <- o.full()
+			}
+		}()
+	})
+	return n, func() APIFacts {
+		defer cancel()
+		close(rest)
+		return <-api
+	}
+}
+
+// observeNodeWith observes everything about the host other than its members. It changes nothing, and
+// reports whatever it cannot read as unknown. It leaves the APIFacts to observeAPI, which it calls as
+// soon as the addresses are known.
+func (h localHost) observeNodeWith(ctx context.Context, observeAPI func(cluster.Known[cluster.KubernetesFacts])) cluster.NodeFacts {
 	var n cluster.NodeFacts
 	var wg sync.WaitGroup
 	wg.Go(func() { n.Clock = probe.Value(ctx, h.clock) })
@@ -127,19 +150,8 @@ func (h localHost) observeNode(ctx context.Context) cluster.NodeFacts {
 	})
 	wg.Go(func() {
 		n.Kubernetes = h.observeKubernetes(ctx)
-		var more sync.WaitGroup
-		more.Go(func() {
-			n.APIServers = probe.InTime(ctx, []cluster.APIServer{{Why: probe.NotFinished}}, func() []cluster.APIServer { return h.probeAPIServers(ctx, n.Kubernetes) })
-			// The probes have just contacted these addresses, so the kernel's neighbor entries are current.
-			if h.isLive() {
-				n.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return h.neighbours(n.Kubernetes.Value) })
-			}
-			n.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return h.objects(ctx, n.Kubernetes, n.APIServers) })
-		})
-		more.Go(func() {
-			n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return h.scanLogs(ctx, n.Kubernetes) })
-		})
-		more.Wait()
+		observeAPI(n.Kubernetes)
+		n.Logs = probe.AtLowPriority(ctx, []cluster.LogFacts{timedOutLog("other", "", podLogDir)}, func() []cluster.LogFacts { return h.scanLogs(ctx, n.Kubernetes) })
 	})
 	wg.Wait()
 	return n

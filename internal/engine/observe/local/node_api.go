@@ -1,24 +1,21 @@
 package local
 
 import (
-	"context"
 	"crypto/x509"
 	"encoding/pem"
 	"net"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
-// probeAPIServers probes the host's own API server, as its manifest describes it, the load balancer, and
+// apiTargets returns the host's own API server, as its manifest describes it, the load balancer, and
 // every address in the host's kubeconfigs.
-func (h localHost) probeAPIServers(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
+func (h localHost) apiTargets(k cluster.Known[cluster.KubernetesFacts]) []cluster.APIServer {
 	var out []cluster.APIServer
 	seen := map[string]bool{}
 	for _, f := range apiServerManifests(k.Value.Manifests.Value) {
@@ -52,27 +49,15 @@ func (h localHost) probeAPIServers(ctx context.Context, k cluster.Known[cluster.
 		seen[u] = true
 		out = append(out, cluster.APIServer{URL: u, NamedIn: c.Path})
 	}
-	var wg sync.WaitGroup
-	for i := range out {
-		wg.Go(func() { h.probeAPIServer(ctx, &out[i]) })
-	}
-	wg.Wait()
 	return out
 }
 
-// probeAPIServer probes a.URL, and stores the result in a.
-func (h localHost) probeAPIServer(ctx context.Context, a *cluster.APIServer) {
-	if !h.isLive() && !h.probeAPI {
-		a.Layer = ""
-		a.Why, a.WhyText = i18n.Record(i18n.ErrorText(errOffline))
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, probe.APITimeout)
-	defer cancel()
-	p := client.Probe(ctx, a.URL)
-	probe.FillAPIServer(a, p)
+// withProbeResult returns a with the result of its probe.
+func (h localHost) withProbeResult(a cluster.APIServer, p client.ProbeResult) cluster.APIServer {
+	probe.FillAPIServer(&a, p)
 	a.Certificate.Value.Stranger = p.Served != nil && h.notIssuedByClusterCA(p.Served)
 	a.At = time.Now().UTC()
+	return a
 }
 
 // notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.

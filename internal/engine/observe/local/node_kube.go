@@ -92,8 +92,8 @@ func (h localHost) credentials() credentials {
 	return credentials{certs, configs}
 }
 
-// manifests reads every file that the kubelet would load.
-func (h localHost) manifests() ([]cluster.Manifest, error) {
+// readManifests reads every file that the kubelet would load.
+func (h localHost) readManifests() ([]cluster.Manifest, error) {
 	dir := h.staticPodPath()
 	entries, err := os.ReadDir(h.underRoot(dir))
 	out := []cluster.Manifest{}
@@ -134,7 +134,7 @@ func (h localHost) staticPodPath() string {
 	return node.DefaultManifestDir
 }
 
-func (h localHost) kubeletSettings() node.KubeletSettings {
+func (h localHost) readKubeletSettings() node.KubeletSettings {
 	n, _ := h.cfg.Node(h.host)
 	return node.ReadKubelet(h.underRoot("/"), h.host, n.Kubelet)
 }

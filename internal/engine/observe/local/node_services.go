@@ -148,8 +148,8 @@ func isControlPlaneProcess(name string) bool {
 	return false
 }
 
-// runningProcesses finds the control plane's processes in /proc.
-func (h localHost) runningProcesses() (map[string]cluster.ProcessInfo, error) {
+// readProcesses finds the control plane's processes in /proc.
+func (h localHost) readProcesses() (map[string]cluster.ProcessInfo, error) {
 	if !h.isLive() {
 		return nil, errOffline
 	}

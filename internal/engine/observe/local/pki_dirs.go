@@ -7,10 +7,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 )
 
-// pkiDirs returns the directories that may hold the control plane's certificates. Those that the host's
+// findPKIDirs returns the directories that may hold the control plane's certificates. Those that the host's
 // own configuration refers to come first, because kubeadm's certificatesDir can be anywhere. The
 // defaults of kubeadm and kubespray follow.
-func (h localHost) pkiDirs() []string {
+func (h localHost) findPKIDirs() []string {
 	var dirs []string
 	add := func(file string) {
 		if dir := filepath.Dir(file); filepath.IsAbs(file) && !slices.Contains(dirs, dir) {
