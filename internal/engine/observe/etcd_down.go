@@ -57,7 +57,7 @@ func (w *outageWatch) observe(ctx context.Context, cfg cluster.Config, asker Ask
 		return f, err
 	}
 	w.add(f)
-	if !slices.ContainsFunc(f.Node.APIServers, probe.IsProvisional) {
+	if !local.HasProvisionalFacts(f.Node) {
 		return f, nil
 	}
 	var down <-chan struct{}
@@ -99,10 +99,13 @@ func EtcdDown(f cluster.Facts) bool {
 	return stopped > len(f.Config.Members)/2
 }
 
-// usesOnlyMembers reports whether a host's own API server, if its probe was cut short, is known to use
+// usesOnlyMembers reports whether a host's own API server, if it may be listening, is known to use
 // no etcd other than the configured members.
 func usesOnlyMembers(cfg cluster.Config, h cluster.HostFacts) bool {
-	if !slices.ContainsFunc(h.Node.APIServers, func(a cluster.APIServer) bool { return a.Direct && probe.IsProvisional(a) }) {
+	mayListen := func(a cluster.APIServer) bool {
+		return a.Direct && (a.Layer != cluster.LayerNone || probe.IsProvisional(a))
+	}
+	if !slices.ContainsFunc(h.Node.APIServers, mayListen) {
 		return true
 	}
 	process := h.Node.Kubernetes.Value.Running.Value[string(cluster.RoleAPIServer)]

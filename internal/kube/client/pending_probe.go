@@ -70,7 +70,7 @@ func (p *PendingProbe) Provisional(ctx context.Context) ProbeResult {
 		return p.result
 	}
 	if !isClosed(p.handshake) {
-		return ProbeResult{TCP: p.tcp.Load(), Err: errNotAwaited, Provisional: true}
+		return ProbeResult{TCP: p.tcp.Load(), Err: ErrNotAwaited, Provisional: true}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -84,7 +84,8 @@ func (p *PendingProbe) Provisional(ctx context.Context) ProbeResult {
 	return p.Result()
 }
 
-var errNotAwaited = i18n.Errorf("no immediate answer, and etcd is down")
+// ErrNotAwaited explains what a provisional result lacks.
+var ErrNotAwaited = i18n.Errorf("no immediate answer, and etcd is down")
 
 // queryWithoutEtcd requests the readiness checks that do not need etcd. If the server reports them,
 // the result is provisional, and lists the etcd check as unanswered.
@@ -95,7 +96,7 @@ func (p *ProbeResult) queryWithoutEtcd(ctx context.Context, conn *tls.Conn, e en
 		return
 	}
 	ready.Failed = append(ready.Failed, EtcdUnanswered)
-	p.HTTP, p.Provisional, p.Ready, p.LiveErr = true, true, ready, errNotAwaited
+	p.HTTP, p.Provisional, p.Ready, p.LiveErr = true, true, ready, ErrNotAwaited
 	p.queryVersion(ctx, conn, in, e.Address)
 }
 

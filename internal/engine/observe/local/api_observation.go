@@ -25,6 +25,11 @@ func (f APIFacts) StoreIn(n *cluster.NodeFacts) {
 	n.APIServers, n.Neighbours, n.Objects = f.Servers, f.Neighbours, f.Objects
 }
 
+// HasProvisionalFacts reports whether a probe or the object requests were cut short.
+func HasProvisionalFacts(n cluster.NodeFacts) bool {
+	return slices.ContainsFunc(n.APIServers, probe.IsProvisional) || n.Objects.Reason == cluster.ReasonCutOff
+}
+
 // ObserveAPI probes the API servers from the local host, with the full timeouts.
 func ObserveAPI(ctx context.Context, cfg cluster.Config, host string) APIFacts {
 	ctx, cancel := probe.WithEarlierDeadline(ctx)
@@ -77,10 +82,17 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 	go full()
 	early := sync.OnceValue(func() APIFacts {
 		servers := collect(func(p *client.PendingProbe) client.ProbeResult { return p.Provisional(probing) })
-		if !slices.ContainsFunc(servers, probe.IsProvisional) {
+		if slices.ContainsFunc(servers, probe.IsProvisional) {
+			return h.apiFacts(ctx, k, servers)
+		}
+		if objectsLimit(servers, bestServer(servers)) == cachedTimeout {
 			return full()
 		}
-		return h.apiFacts(ctx, k, servers)
+		// For a few seconds after etcd has gone, a server still reports ready while its reads hang.
+		if wait.Sleep(probing, cachedTimeout) != nil { // full ends probing
+			return full()
+		}
+		return APIFacts{servers, h.probedNeighbours(ctx, k), cluster.From(cluster.APIObjects{}, client.ErrNotAwaited).WithReason(cluster.ReasonCutOff)}
 	})
 	return apiObservation{full: full, provisional: func() APIFacts {
 		if f := early(); probing.Err() == nil {
@@ -92,13 +104,16 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 
 // apiFacts reads the facts that follow the probes.
 func (h localHost) apiFacts(ctx context.Context, k cluster.Known[cluster.KubernetesFacts], servers []cluster.APIServer) APIFacts {
-	f := APIFacts{Servers: servers}
-	// The probes have just contacted these addresses, so the kernel's neighbor entries are current.
-	if h.isLive() {
-		f.Neighbours = probe.Value(ctx, func() ([]cluster.Neighbour, error) { return h.neighbours(k.Value) })
+	neighbours := h.probedNeighbours(ctx, k)
+	return APIFacts{servers, neighbours, probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return h.objects(ctx, k, servers) })}
+}
+
+// probedNeighbours reads the kernel's neighbor entries, which are current after the probes.
+func (h localHost) probedNeighbours(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) cluster.Known[[]cluster.Neighbour] {
+	if !h.isLive() {
+		return cluster.Known[[]cluster.Neighbour]{}
 	}
-	f.Objects = probe.Fact(ctx, func() cluster.Known[cluster.APIObjects] { return h.objects(ctx, k, servers) })
-	return f
+	return probe.Value(ctx, func() ([]cluster.Neighbour, error) { return h.neighbours(k.Value) })
 }
 
 // earliest returns provisional facts if they are ready first. The probes keep running until rest is

@@ -2,8 +2,12 @@ package local
 
 import (
 	"context"
+	"crypto/tls"
+	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +46,33 @@ func TestProbeIsCutShortOnlyIfItCanBeRepeated(t *testing.T) {
 		if a := observeAPIQuickly(t, h, budget); probe.IsProvisional(a) != want || want && a.Layer != cluster.LayerTCP {
 			t.Errorf("budget %s: got %+v, want provisional = %t", budget, a, want)
 		}
+	}
+}
+
+func TestObjectsOfStaleReadyServerAreNotAwaited(t *testing.T) {
+	t.Parallel()
+	h := newFakeHost(t, newCA(t))
+	h.probeAPI = true
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, "/api") {
+			<-r.Context().Done()
+		}
+	}))
+	files := filepath.Join(h.root, "etc/kubernetes/pki/apiserver")
+	pair, err := tls.LoadX509KeyPair(files+".crt", files+".key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+	s.StartTLS()
+	defer s.Close()
+	h.kubeconfig("admin", s.URL, h.issue("admin", time.Now().Add(-time.Hour), time.Now().Add(year)))
+	k := cluster.Is(cluster.KubernetesFacts{Configs: []cluster.KubeConfig{{Path: kubeDir + "/admin.conf", Server: cluster.Is(s.URL)}}})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var n cluster.NodeFacts
+	if h.startAPIObservation(ctx, k).provisional().StoreIn(&n); !HasProvisionalFacts(n) {
+		t.Errorf("got %+v, want provisional facts", n.Objects)
 	}
 }
 

@@ -28,7 +28,7 @@ func Observe(ctx context.Context, cfg cluster.Config, host, version string) clus
 	return observe(ctx, cfg, host, version, false)
 }
 
-// ObserveQuickly is like Observe, but may cut the probes of API servers short (probe.IsProvisional).
+// ObserveQuickly is like Observe, but may cut the probes of API servers short (HasProvisionalFacts).
 // Unless etcd proves to be down, the caller must replace their results with those of ObserveAPI.
 func ObserveQuickly(ctx context.Context, cfg cluster.Config, host, version string) cluster.HostFacts {
 	return observe(ctx, cfg, host, version, true)
