@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"maps"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -10,27 +11,34 @@ import (
 )
 
 // ancestors maps each step to all the steps that it depends on, directly or indirectly.
+// Steps may share a set, so it must not be modified.
 type ancestors map[StepID]map[StepID]bool
 
 // Check returns an error if the plan is unsafe: for example, if a step depends on a later step, a
 // directory is moved before its replacement is built, or a live cluster gets two changes at once.
 func (p Plan) Check() error {
 	before := ancestors{}
-	for _, s := range p.Steps {
+	for i, s := range p.Steps {
 		if _, twice := before[s.ID]; twice {
 			return i18n.Errorf("check plan: duplicate step ID %s", s.ID)
 		}
 		if _, ok := p.Config.Host(s.Host); !ok {
 			return i18n.Errorf("check plan: step %s runs on host %q, which is not in salvor.yaml", s.ID, s.Host)
 		}
+		if i > 0 && slices.Equal(s.Needs, p.Steps[i-1].Needs) { // a batch of nodes shares one set
+			before[s.ID] = before[p.Steps[i-1].ID]
+			continue
+		}
 		all := map[StepID]bool{}
-		for _, n := range s.Needs {
+		for _, n := range slices.Backward(s.Needs) { // later steps tend to include the earlier ones
 			indirect, ok := before[n]
 			if !ok {
 				return i18n.Errorf("check plan: step %s depends on %s, which is not an earlier step", s.ID, n)
 			}
-			all[n] = true
-			maps.Copy(all, indirect)
+			if !all[n] {
+				all[n] = true
+				maps.Copy(all, indirect)
+			}
 		}
 		before[s.ID] = all
 	}

@@ -82,8 +82,9 @@ func addressRules() []rule {
 // IP with two owners. An unreachable host counts if its MAC address answers for the address.
 func findDuplicateAddresses(v view.Cluster) []occurrence {
 	var addresses []string
+	isEndpoint := endpointAddresses(v)
 	consider := func(a string) {
-		if !slices.Contains(addresses, a) && isEndpoint(v, a) {
+		if isEndpoint[a] && !slices.Contains(addresses, a) {
 			addresses = append(addresses, a)
 		}
 	}
@@ -184,13 +185,21 @@ func findOutdatedAddresses(v view.Cluster) []occurrence {
 	return out
 }
 
-// isEndpoint reports whether clients use an address to reach an API server or a member.
-func isEndpoint(v view.Cluster, address string) bool {
-	hasAddress := func(url string) bool { return urlHost(url) == address }
-	probed := func(a cluster.APIServer) bool { return hasAddress(a.URL) }
-	return slices.ContainsFunc(v.Facts.Outside, probed) ||
-		slices.ContainsFunc(v.Facts.Hosts, func(h cluster.HostFacts) bool { return slices.ContainsFunc(h.Node.APIServers, probed) }) ||
-		slices.ContainsFunc(v.Members, func(m view.Member) bool {
-			return slices.ContainsFunc(slices.Concat(m.Config.PeerURLs, m.Config.ClientURLs), hasAddress)
-		})
+// endpointAddresses returns the addresses that clients use to reach an API server or a member.
+func endpointAddresses(v view.Cluster) map[string]bool {
+	out := map[string]bool{}
+	for _, a := range v.Facts.Outside {
+		out[urlHost(a.URL)] = true
+	}
+	for _, h := range v.Facts.Hosts {
+		for _, a := range h.Node.APIServers {
+			out[urlHost(a.URL)] = true
+		}
+	}
+	for _, m := range v.Members {
+		for _, u := range slices.Concat(m.Config.PeerURLs, m.Config.ClientURLs) {
+			out[urlHost(u)] = true
+		}
+	}
+	return out
 }

@@ -12,7 +12,7 @@ import (
 
 // apiReady reports whether a host's own API server is ready.
 func apiReady(v view.Cluster, host string) bool {
-	return slices.ContainsFunc(v.APIProbes(view.Direct), func(a view.APIProbe) bool { return a.Host == host && view.Ready(a.API) })
+	return slices.ContainsFunc(onlyHost(v, host).APIProbes(view.Direct), func(a view.APIProbe) bool { return view.Ready(a.API) })
 }
 
 // apiResponds reports whether a host's own API server responds to HTTP, ready or not.
@@ -120,32 +120,45 @@ func notAnAPIServer(v view.Cluster, a cluster.APIServer) bool {
 	return a.Layer == cluster.LayerHTTP && !view.Ready(a) && checks == 0 && hasForeignIssuer(v, a)
 }
 
-// kubeHost is the Kubernetes installation on one host.
+// kubeHost is the Kubernetes installation on one host. It points into the facts, which are large.
 type kubeHost struct {
 	host  string
 	now   time.Time
-	node  cluster.NodeFacts
-	facts cluster.KubernetesFacts
+	node  *cluster.NodeFacts
+	facts *cluster.KubernetesFacts
 }
 
 // kubeHosts returns the reachable hosts that have Kubernetes installed.
 func kubeHosts(v view.Cluster) []kubeHost {
 	var out []kubeHost
-	for _, h := range v.Facts.Hosts {
-		if k := h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {
-			out = append(out, kubeHost{h.Name, clockOf(v, h), h.Node, k.Value})
+	for i := range v.Facts.Hosts {
+		h := &v.Facts.Hosts[i]
+		if k := &h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {
+			out = append(out, kubeHost{h.Name, clockOf(v, *h), &h.Node, &k.Value})
 		}
 	}
 	return out
 }
 
 func kubeHostNamed(v view.Cluster, host string) (kubeHost, bool) {
-	for _, k := range kubeHosts(v) {
-		if k.host == host {
-			return k, true
+	if found := kubeHosts(onlyHost(v, host)); len(found) > 0 {
+		return found[0], true
+	}
+	return kubeHost{node: &cluster.NodeFacts{}, facts: &cluster.KubernetesFacts{}}, false
+}
+
+// onlyHost returns the view without the facts of the other hosts, so that a query that is made for
+// each host does not read all of them.
+func onlyHost(v view.Cluster, host string) view.Cluster {
+	all := v.Facts.Hosts
+	v.Facts.Hosts = nil
+	for i := range all {
+		if all[i].Name == host {
+			v.Facts.Hosts = all[i : i+1]
+			break
 		}
 	}
-	return kubeHost{}, false
+	return v
 }
 
 // urlHost returns the host name in a URL, or "" if there is none.

@@ -204,8 +204,8 @@ const minSlowWarnings = 5
 // latencyWarnings returns the log lines in which a host's etcd reports that it is slow.
 func latencyWarnings(v view.Cluster, host string) []i18n.Text {
 	var out []i18n.Text
-	for _, s := range fromComponents(logMatches(v, cluster.CauseLateHeartbeat, cluster.CauseSlowApply, cluster.CauseLinearizableSlow), "etcd") {
-		if s.host == host && s.logged.Count >= minSlowWarnings {
+	for _, s := range fromComponents(logMatches(onlyHost(v, host), cluster.CauseLateHeartbeat, cluster.CauseSlowApply, cluster.CauseLinearizableSlow), "etcd") {
+		if s.logged.Count >= minSlowWarnings {
 			out = append(out, s.evidence())
 		}
 	}

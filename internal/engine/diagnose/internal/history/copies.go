@@ -21,7 +21,8 @@ type DirCopy struct {
 
 // DirCopies returns the copied data dirs on all hosts, usable or not.
 func DirCopies(v view.Cluster) (out []DirCopy) {
-	for _, h := range v.Facts.Hosts {
+	for i := range v.Facts.Hosts { // by index, because the facts are too large to copy
+		h := &v.Facts.Hosts[i]
 		for _, f := range h.Copies {
 			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
 			c := DirCopy{CopyFacts: f, ID: cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), Host: h.Name,

@@ -116,10 +116,11 @@ const (
 // APIProbes returns the probes that the hosts made, either Direct or ViaBalancer.
 func (v Cluster) APIProbes(direct bool) []APIProbe {
 	var out []APIProbe
-	for _, h := range v.Facts.Hosts {
-		for _, a := range h.Node.APIServers {
-			if h.Reached.OK && a.Direct == direct && a.Layer != "" {
-				out = append(out, APIProbe{h.Name, a})
+	for i := range v.Facts.Hosts { // by index, because the facts are too large to copy
+		h := &v.Facts.Hosts[i]
+		for j := range h.Node.APIServers {
+			if a := &h.Node.APIServers[j]; h.Reached.OK && a.Direct == direct && a.Layer != "" {
+				out = append(out, APIProbe{h.Name, *a})
 			}
 		}
 	}
