@@ -110,13 +110,9 @@ func (f *Fleet) Lock(ctx context.Context, owner transport.Owner) error {
 // Locked reports whether Lock has locked all reachable hosts.
 func (f *Fleet) Locked() bool { return f.locked }
 
-// Close closes all connections.
+// Close closes all connections in parallel, because each waits for its server to exit.
 func (f *Fleet) Close() error {
-	var err error
-	for _, h := range f.hosts {
-		err = errors.Join(err, h.Close())
-	}
-	return err
+	return errors.Join(wait.Parallel(f.hosts, (*Host).Close)...)
 }
 
 // askEach calls a method on hosts in parallel, and returns the answers by host name.

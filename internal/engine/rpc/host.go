@@ -119,7 +119,7 @@ func ask[A any](ctx context.Context, h *Host, method string, params any) (answer
 	err = h.call(ctx, method, params, &answer, nil)
 	return answer, err
 }
-func (h *Host) request(cfg cluster.Config) request { return request{Config: cfg, Host: h.Name} }
+func (h *Host) request(cfg cluster.Config) request { return newRequest(cfg, h.Name) }
 
 // Reach connects to the host.
 func (h *Host) Reach(ctx context.Context) error {
@@ -230,5 +230,5 @@ func NewActionParams(cfg cluster.Config, hostName, caseName string, a action.Act
 	if err != nil {
 		return ActionParams{}, i18n.Errorf("encode action %s: %w", a.Kind(), err)
 	}
-	return ActionParams{request{Config: cfg, Host: hostName}, caseName, a.Kind(), b}, nil
+	return ActionParams{newRequest(cfg, hostName), caseName, a.Kind(), b}, nil
 }
