@@ -2,12 +2,14 @@ package workflow
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -35,7 +37,7 @@ func (st stager) withWorkers(ctx context.Context, s Observation, source cluster.
 	}
 	if len(found.Hosts) > 0 {
 		wider := st.fleet.With(found.Hosts, found.Nodes)
-		again := withReadableLog(st.w.diagnoseAgain(ctx, wider, s), s.readableLog)
+		again := st.w.diagnoseWithAdded(ctx, wider, s)
 		if _, err := plan.Build(again.Facts, again.Diagnosis, choices); err != nil {
 			found.Drop(err) // a worker's problem must not prevent the recovery
 		} else {
@@ -44,6 +46,17 @@ func (st stager) withWorkers(ctx context.Context, s Observation, source cluster.
 	}
 	s.warnings = found.Warnings()
 	return s
+}
+
+// diagnoseWithAdded extends an observation to the workers that were added to its fleet. It observes the
+// other hosts again only if a worker has etcd data, which the members must be compared with.
+func (w *Workflow) diagnoseWithAdded(ctx context.Context, wider *rpc.Fleet, s Observation) Observation {
+	facts := wider.ObserveAdded(ctx, s.Facts, w.ObserveTimeout())
+	hasData := func(h cluster.HostFacts) bool { return len(h.Snapshots)+len(h.Copies) > 0 }
+	if slices.ContainsFunc(facts.Hosts[len(s.Facts.Hosts):], hasData) {
+		return withReadableLog(w.diagnoseAgain(ctx, wider, s), s.readableLog)
+	}
+	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
 // FindWorkers connects to the workers that a running member's data names and the fleet lacks.
