@@ -21,8 +21,7 @@ type DirCopy struct {
 
 // DirCopies returns the copied data dirs on all hosts, usable or not.
 func DirCopies(v view.Cluster) (out []DirCopy) {
-	for i := range v.Facts.Hosts { // by index, because the facts are too large to copy
-		h := &v.Facts.Hosts[i]
+	for _, h := range v.Facts.Hosts {
 		for _, f := range h.Copies {
 			db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
 			c := DirCopy{CopyFacts: f, ID: cluster.Source{Kind: cluster.SourceCopy, Host: h.Name, Name: f.Path}.String(), Host: h.Name,
@@ -72,9 +71,9 @@ type newerData struct {
 // NewerDataThan returns the copied data dir or stray snapshot that is furthest ahead of revision.
 // index is the members' last raft index.
 func NewerDataThan(v view.Cluster, revision int64, index uint64) (newerData, bool) {
-	best := newerData{Revision: revision}
+	best, copies := newerData{Revision: revision}, DirCopies(v)
 	for _, h := range v.Facts.Hosts {
-		for _, c := range DirCopies(v) {
+		for _, c := range copies {
 			d := c.Disk.Value
 			// Uncommitted entries at the end of the copy's WAL may never have been acknowledged.
 			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
