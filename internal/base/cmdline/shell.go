@@ -7,9 +7,16 @@ import (
 	"strings"
 )
 
+var (
+	etcdName     = regexp.MustCompile(`^etcd([-_.]?(v?[0-9][0-9A-Za-z._-]*|server|events))?$`)
+	numericValue = regexp.MustCompile(`^(|[0-9][0-9,-]*|0x[0-9a-fA-F]+)$`)
+	bareVariable = regexp.MustCompile(`\$([A-Za-z_]\w*)`)
+	loneVariable = regexp.MustCompile(`^\$(\w+|\{[^}]*\})$`)
+)
+
 // IsEtcd reports whether program is a name for the etcd server, such as etcd, etcd-3.5.21 or etcd3.6.
 func IsEtcd(program string) bool {
-	return regexp.MustCompile(`^etcd([-_.]?(v?[0-9][0-9A-Za-z._-]*|server|events))?$`).MatchString(filepath.Base(program))
+	return etcdName.MatchString(filepath.Base(program))
 }
 
 // IsShell reports whether program is a shell.
@@ -68,7 +75,7 @@ func mayPrecedeProgram(word string) bool {
 	if IsAssignment(word) {
 		return true
 	}
-	if regexp.MustCompile(`^(|[0-9][0-9,-]*|0x[0-9a-fA-F]+)$`).MatchString(word) {
+	if numericValue.MatchString(word) {
 		return true // the value of an option, as in "nice -n 5" or "taskset -c 0-3"
 	}
 	return slices.Contains([]string{"exec", "command", "env", "nice", "ionice", "nohup", "setsid", "chrt", "taskset", "numactl", "time", "sudo", "su-exec", "gosu",
@@ -77,7 +84,7 @@ func mayPrecedeProgram(word string) bool {
 
 // addBraces rewrites every $NAME as ${NAME}.
 func addBraces(word string) string {
-	return regexp.MustCompile(`\$([A-Za-z_]\w*)`).ReplaceAllString(word, "$${$1}")
+	return bareVariable.ReplaceAllString(word, "$${$1}")
 }
 
 // splitCommands splits a script into simple commands. It understands only command separators and quoting,
@@ -186,7 +193,7 @@ func InsideShell(argv, env []string) []string {
 			}
 		case i == 0:
 			out = append(out, expandBraces(addBraces(w), env))
-		case regexp.MustCompile(`^\$(\w+|\{[^}]*\})$`).MatchString(w): // a lone variable may hold several words
+		case loneVariable.MatchString(w): // a lone variable may hold several words
 			out = append(out, strings.Fields(expandBraces(addBraces(w), env))...)
 		default:
 			out = append(out, expandBraces(addBraces(w), env))

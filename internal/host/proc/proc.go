@@ -227,14 +227,15 @@ type Group struct {
 	Pod bool
 }
 
+var containerCgroup = regexp.MustCompile(`kubepods|docker|libpod|containerd|crio|nerdctl|/lxc`)
+
 // Group returns what runs the process, or the zero Group if that is unknown.
 func (p Process) Group() (g Group) {
 	groups, _ := p.Cgroups()
 	g.Container = p.inOtherNamespaceThan("self", "ns/mnt") && p.inOtherNamespaceThan("self", "ns/net")
-	runtime := regexp.MustCompile(`kubepods|docker|libpod|containerd|crio|nerdctl|/lxc`)
 	for _, c := range groups {
 		g.Pod = g.Pod || strings.Contains(c.Path, "kubepods")
-		g.Container = g.Container || runtime.MatchString(c.Path) && p.inOtherNamespaceThan("self", "ns/mnt")
+		g.Container = g.Container || containerCgroup.MatchString(c.Path) && p.inOtherNamespaceThan("self", "ns/mnt")
 		ofSystemd := len(c.Controllers) == 0 || slices.Equal(c.Controllers, []string{"name=systemd"})
 		for part := range strings.SplitSeq(c.Path, "/") {
 			if ofSystemd && strings.HasSuffix(part, ".service") {

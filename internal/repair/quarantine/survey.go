@@ -76,6 +76,9 @@ func unreachableNodes(ctx context.Context, in *inventory.Inventory, present Pres
 // dropFailingEdits drops the edits that cannot be applied and adds a warning for each, so that they do not
 // fail the restore.
 func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
+	if len(p.Edits) == 0 {
+		return nil
+	}
 	edits, failed := map[string]edit.Edit{}, map[edit.Ref]bool{}
 	for _, e := range p.Edits {
 		edits[e.Object.Key()] = e

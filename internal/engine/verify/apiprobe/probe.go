@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -109,20 +107,20 @@ func readSource(ctx context.Context, path string) (uid string, names map[string]
 	}
 	names, ready = map[string][]string{}, map[string]bool{}
 	steady := kube.StableResources()
-	err = datadir.Each(ctx, path, 0, func(kv *mvccpb.KeyValue) error {
-		rest, ok := strings.CutPrefix(string(kv.Key), kube.Root)
+	err = datadir.EachLive(ctx, path, func(key, value []byte) error {
+		rest, ok := strings.CutPrefix(string(key), kube.Root)
 		if !ok {
 			return nil
 		}
 		if rest == "namespaces/kube-system" {
-			o, err := kube.Decode(string(kv.Key), kv.Value)
+			o, err := kube.Decode(string(key), value)
 			if err != nil {
 				return err
 			}
 			uid = o.UID
 		}
 		if strings.HasPrefix(rest, "pods/") && ready != nil {
-			p, _, err := kube.StoredPod(kv.Value)
+			p, _, err := kube.StoredPod(value)
 			if err != nil {
 				ready = nil
 			} else if p.Ready {
