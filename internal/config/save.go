@@ -52,8 +52,7 @@ func Save(path string, cfg cluster.Config, o SaveOptions) (kept string, err erro
 		}
 		err = os.Rename(temp, path)
 	} else {
-		// Unlike a rename, a link never overwrites a file.
-		err = os.Link(temp, path)
+		err = durable.Rename(temp, path) // never overwrites a file
 	}
 	if errors.Is(err, fs.ErrExist) {
 		return "", i18n.Errorf("write configuration: %s: %w; pass --force to replace it and keep a copy of the old one", path, ErrExists)
@@ -79,13 +78,17 @@ func writeTemp(dir string, b []byte) (string, error) {
 	return f.Name(), nil
 }
 
-// keepOld hard-links the old file to a second name, so that the original path never goes missing.
+// keepOld copies the old file to a second name, so that the original path never goes missing.
 func keepOld(path string) (string, error) {
-	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+	old, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
+	if err != nil {
+		return "", err
+	}
 	kept := path + ".old-" + time.Now().UTC().Format("20060102T150405.000Z")
-	return kept, os.Link(path, kept)
+	return kept, durable.NewFile(kept, old, 0o600)
 }
 
 // section is one top-level field and the comment above it.

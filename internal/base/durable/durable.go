@@ -18,11 +18,13 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 }
 
 // NewFile is like WriteFile, but fails with fs.ErrExist if path exists and leaves that file
-// unchanged. It needs a file system with hard links.
+// unchanged.
 func NewFile(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, func(from, to string) error {
-		if err := os.Link(from, to); err != nil {
+		if err := os.Link(from, to); errors.Is(err, fs.ErrExist) {
 			return err
+		} else if err != nil { // some file systems, such as exFAT, have no hard links
+			return rename(from, to)
 		}
 		return os.Remove(from)
 	})
