@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -62,6 +61,6 @@ const maxFactsAge = 15 * time.Second
 
 // factsAreFresh reports whether a case's facts are recent and the hosts are still locked.
 func factsAreFresh(fleet *rpc.Fleet, caseDir casefile.Directory) bool {
-	var f cluster.Facts
+	var f struct{ At time.Time }
 	return fleet.Locked() && caseDir.Read(casefile.FactsFile, &f) == nil && time.Since(f.At) < maxFactsAge
 }

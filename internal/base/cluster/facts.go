@@ -348,9 +348,9 @@ type ChangedObject struct {
 
 // Host returns the facts of the host with the given name.
 func (f Facts) Host(name string) (HostFacts, bool) {
-	for _, h := range f.Hosts {
-		if h.Name == name {
-			return h, true
+	for i := range f.Hosts { // by index, because HostFacts is large
+		if f.Hosts[i].Name == name {
+			return f.Hosts[i], true
 		}
 	}
 	return HostFacts{}, false

@@ -72,8 +72,7 @@ type Hazards struct {
 	Admins []string `json:"admins,omitempty"`
 	// DataPlane lists the node components that cache API state and may need a restart, in restart order.
 	DataPlane []string `json:"dataPlane,omitempty"`
-	// Pods maps each node to the first eight characters of the UIDs of its pods in the data. Nodes that
-	// are not in the configuration are omitted.
+	// Pods maps each node to the first eight characters of the UIDs of its pods in the data.
 	Pods map[string][]string `json:"pods,omitempty"`
 	// Missing lists objects that every Kubernetes cluster needs and the data lacks.
 	Missing []string `json:"missing,omitempty"`

@@ -35,13 +35,16 @@ type Target struct {
 
 // Gather observes all hosts concurrently. A host that does not respond within budget is reported as
 // unreachable. Time spent uploading the binary to a new host does not count. wanted selects when the
-// members are asked for hashes.
-func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Time, budget time.Duration, wanted Hashes) cluster.Facts {
+// members are asked for hashes. earlier has the facts of other hosts, which may show that etcd is down.
+func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Time, budget time.Duration, wanted Hashes, earlier ...cluster.HostFacts) cluster.Facts {
 	observation, cancel := withObservationTimeout(ctx, budget, hosts)
 	defer cancel()
 	ctx = observation
 	f := cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: cfg, Hosts: make([]cluster.HostFacts, len(hosts))}
 	tracker, outage := newConnectTracker(len(hosts)), newOutageWatch(cfg)
+	for _, h := range earlier {
+		outage.add(h)
+	}
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() { f.Hosts[i] = observeHost(ctx, cfg, h, tracker, outage) })

@@ -18,7 +18,7 @@ func (f *Fleet) ObserveAdded(ctx context.Context, facts cluster.Facts, timeout t
 	}
 	timed, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	added := observe.Gather(ctx, f.Config, targets, facts.At, timeout, observe.HashNone)
+	added := observe.Gather(ctx, f.Config, targets, facts.At, timeout, observe.HashNone, facts.Hosts...)
 	facts.Config, facts.Hosts = f.Config, slices.Concat(facts.Hosts, added.Hosts)
 	facts.Outside = slices.Concat(facts.Outside, observe.OutsideNamed(timed, facts))
 	return facts

@@ -10,7 +10,8 @@ import (
 // one node.
 const uidPrefixLen = 8
 
-// recordPod records a Pod's labels and, if it should be running on a configured node, its UID.
+// recordPod records a Pod's labels and, if it should be running on a node, its UID. That includes
+// nodes that are not configured, because workers may be discovered after the scan.
 func (s *Scan) recordPod(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
 	if len(s.configuredNodes) == 0 {
@@ -20,7 +21,7 @@ func (s *Scan) recordPod(p kube.ObjectKey, value []byte, o kube.Metadata) error 
 	if err != nil {
 		return err
 	}
-	if runs && s.configuredNodes[node] {
+	if runs && node != "" {
 		if s.out.Pods == nil {
 			s.out.Pods = map[string][]string{}
 		}

@@ -3,10 +3,10 @@
 package evidence
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +21,8 @@ const (
 	evidenceTimeout = 20 * time.Second
 	// interruptGrace is how long the hosts still get to send their journals after an interrupt.
 	interruptGrace = 2 * time.Second
+	// maxWorkerJournals is how many workers' journals are in memory at once. Each can take megabytes.
+	maxWorkerJournals = 32
 )
 
 // Collection gathers the evidence of one case. Call Start before the observation, Preserve before
@@ -97,7 +99,11 @@ func (c *Collection) fetch(ctx context.Context, h *rpc.Host, facts cluster.Facts
 // Complete fetches the journals, and writes the evidence directory and PackFile, even if ctx is
 // canceled. If it fails, the case still has what Preserve stored.
 func (c *Collection) Complete(ctx context.Context) error {
-	if err := writeFiles(c.caseDir, slices.Concat(c.files, c.journals(ctx))); err != nil {
+	if err := writeFiles(c.caseDir, c.files); err != nil {
+		return err
+	}
+	c.files = nil // release the memory
+	if err := c.saveJournals(ctx); err != nil {
 		return err
 	}
 	if err := Pack(c.caseDir, c.caseDir.Path(PackFile)); err != nil {
@@ -106,13 +112,20 @@ func (c *Collection) Complete(ctx context.Context) error {
 	return os.Remove(c.caseDir.Path(initialFile))
 }
 
-func (c *Collection) journals(ctx context.Context) []local.EvidenceFile {
+// saveJournals writes each host's journals as they arrive. The control plane does not queue behind the
+// workers, of which there may be too many for the timeout.
+func (c *Collection) saveJournals(ctx context.Context) error {
 	detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, cancel) })
 	defer stop()
-	return slices.Concat(wait.Parallel(c.responded, func(h *rpc.Host) []local.EvidenceFile {
+	slots := make(chan struct{}, maxWorkerJournals)
+	return cmp.Or(wait.Parallel(c.responded, func(h *rpc.Host) error {
+		if !c.cfg.IsControlPlane(h.Name) {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+		}
 		files, err := h.Journals(detached, c.cfg)
-		return response{files, err}.caseFiles(h.Name, "/journals-missing.txt")
+		return writeFiles(c.caseDir, response{files, err}.caseFiles(h.Name, "/journals-missing.txt"))
 	})...)
 }

@@ -23,8 +23,7 @@ type Hosts struct {
 	caLines map[string]bool // "FILE:LINE" of each @cert-authority line
 }
 
-// Read reads known_hosts files, which must exist.
-func Read(files ...string) (*Hosts, error) {
+func parse(files []string) (*Hosts, error) {
 	check, err := knownhosts.New(files...)
 	if err != nil {
 		if lenient, lenientErr := readLeniently(files); lenientErr == nil {
