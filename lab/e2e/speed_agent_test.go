@@ -35,8 +35,14 @@ func (s *speedRun) measureAgent() {
 	for _, host := range hosts {
 		before[host] = s.sampleAgent(host)
 	}
-	time.Sleep(time.Minute)
 	var rss, anonymous, peak, cpu float64
+	for range 24 { // two rounds of the watch
+		time.Sleep(5 * time.Second)
+		for _, host := range hosts {
+			now := s.sampleAgent(host)
+			rss, anonymous = max(rss, now.rss), max(anonymous, now.anonymous)
+		}
+	}
 	for _, host := range hosts {
 		was, now := before[host], s.sampleAgent(host)
 		if now.pid != was.pid {
@@ -47,9 +53,9 @@ func (s *speedRun) measureAgent() {
 		rss, anonymous, peak, cpu = max(rss, now.rss), max(anonymous, now.anonymous), max(peak, now.peak), max(cpu, percent)
 	}
 	const work = "The busiest agent, with log and watch"
-	s.report.add(work+": RSS after 60 s", "under 100 MB", "",
+	s.report.add(work+": highest RSS between backups", "under 100 MB", "",
 		fmt.Sprintf("%.0f MB (anonymous %.0f MB, peak since its start %.0f MB)", rss, anonymous, peak), rss < 100)
-	s.report.add(work+": CPU over 60 s", "under 3% of a core", "", fmt.Sprintf("%.1f%%", cpu), cpu < 3)
+	s.report.add(work+": CPU between backups", "under 3% of a core", "", fmt.Sprintf("%.1f%%", cpu), cpu < 3)
 	s.run("salvor", "protect", "--remove", "--yes")
 }
 

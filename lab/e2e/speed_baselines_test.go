@@ -68,6 +68,9 @@ func (b *bench) restoreFromSurvivor(next string) error {
 	defer os.Remove(path)
 	began := time.Now()
 	return inParallel(planes, func(m machine.Machine) error {
+		if m.Name == planes[0].Name { // restoreCommand renames the data dir, but the link stays valid
+			return b.ssh(m, "ln "+memberDB+" /root/db; "+b.restoreCommand(m, began)+"; "+next, nil, nil)
+		}
 		db, err := os.Open(path)
 		if err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/lab/proc"
 )
@@ -14,7 +15,7 @@ func (s *speedRun) measureDiagnose() {
 	s.awaitScenario("healthy")
 	diagnose := func() {
 		out, said, err := s.try("salvor", "diagnose")
-		if exitCode(err) == 3 { // a busy lab causes warnings, such as a slow disk
+		if exitCode(err) == 3 && strings.Contains(out, "(T0 D0)") { // a busy lab causes warnings, such as a slow disk
 			s.Logf("diagnose has findings:\n%s", out)
 		} else if err != nil {
 			s.Fatalf("diagnose: %v\n%s%s", err, out, said)
@@ -53,7 +54,7 @@ func (s *speedRun) measureNodes() {
 		return results[i]
 	}
 	describe := func(r nodesResult) string {
-		return fmt.Sprintf("%.2f s (CPU %.2f s), %.0f MB", r.Seconds, r.CPUSeconds, r.PeakBytes/1e6)
+		return fmt.Sprintf("%.2f s (CPU %.2f s), %.0f MB anonymous", r.Seconds, r.CPUSeconds, r.PeakBytes/1e6)
 	}
 	for _, command := range []string{"diagnose", "plan"} {
 		few, many := find(command, 125), find(command, 500)
