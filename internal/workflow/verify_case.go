@@ -38,24 +38,23 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 	_ = caseDir.Read(casefile.VerdictFile, &s.EarlierVerdict) // stays empty when there is none
 	begin := time.Now()
 	for timeoutStart := begin; ; { // the timeout restarts for as long as only the pods check fails
-		// An attempt can outlast the timeout, and its first results are old by then.
-		isLast := time.Since(timeoutStart) >= timeout
-		s.AwaitPods = 0
-		if timeout == SettleTimeout && !isLast && time.Since(begin) < podsSettle {
-			s.AwaitPods = podsWatch
-		}
-		if p.Task == "" { // a task is verified by its own steps
-			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // verify asks for its own hashes
+		isLast := time.Since(timeoutStart) >= timeout // with a large db, one attempt outlasts the timeout
+		if p.Task == "" {
+			// A task is verified by its own steps, and verify asks for its own hashes.
+			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
 		}
 		v := verify.Verify(ctx, s, time.Now())
-		v.At = time.Now() // the wait for the pods is part of the recovery time
+		watched := s.AwaitPods > 0
+		s.LastAttempt, s.AwaitPods = v, 0
 		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
+			s.AwaitPods = podsWatch
+		}
+		if watched || s.AwaitPods > 0 {
 			timeoutStart, isLast = time.Now(), false
 		}
 		if v.Passed || isLast || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		s.LastAttempt = v
 		_ = wait.Sleep(ctx, verifyRetryPause) // the next attempt reports that ctx has ended
 	}
 }

@@ -23,7 +23,7 @@ type apiResult struct {
 }
 
 // api runs the Kubernetes checks. It returns nothing if the plan expects no API servers.
-func (v verifier) api(ctx context.Context, found []casefile.Check) []casefile.Check {
+func (v verifier) api(ctx context.Context) []casefile.Check {
 	if len(v.Plan.Expect.APIServers) == 0 {
 		return nil
 	}
@@ -37,9 +37,7 @@ func (v verifier) api(ctx context.Context, found []casefile.Check) []casefile.Ch
 			if err == nil {
 				r := v.apiRequest(n.Host)
 				r.Pods = i == 0 // all API servers report the same pods
-				if !slices.ContainsFunc(found, blocksVerdict) {
-					r.AwaitPods = v.AwaitPods
-				}
+				r.AwaitPods = v.AwaitPods
 				all[i].Answer, err = h.ProbeAPI(ctx, v.Plan.Config, r)
 			}
 			all[i].err = err

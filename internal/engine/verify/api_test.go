@@ -138,7 +138,7 @@ func TestServiceChecksWithoutReadyAPIServer(t *testing.T) {
 	if got := v.service(t.Context(), nil); got != nil {
 		t.Errorf("without API servers: got %+v, want no checks", got)
 	}
-	if got := (verifier{}).api(t.Context(), nil); got != nil {
+	if got := (verifier{}).api(t.Context()); got != nil {
 		t.Errorf("without API servers: got %+v, want no checks", got)
 	}
 }

@@ -29,7 +29,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 		return casefile.Check{Name: name}
 	}
 
-	got := v.api(t.Context(), nil) // the plan excludes host a
+	got := v.api(t.Context()) // the plan excludes host a
 	wantCheck(t, named(got, "api-ready"), casefile.Passed, "b")
 	wantCheck(t, named(got, "pods"), casefile.Passed, "0")
 	wantCheck(t, named(got, "endpoints"), casefile.Failed, s.URL) // nothing reconciles the endpoints in this test
@@ -38,7 +38,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	}
 
 	v.Plan.Expect.APIServers, v.Plan.Config.Kubernetes.LoadBalancer = []string{dead, s.URL}, s.URL
-	got = v.api(t.Context(), nil)
+	got = v.api(t.Context())
 	wantCheck(t, named(got, "api-ready"), casefile.Failed, dead)
 	wantCheck(t, named(got, "load-balancer"), casefile.Passed, s.URL)
 

@@ -29,7 +29,8 @@ type Subject struct {
 	EarlierVerdict casefile.Verdict
 	// LastAttempt is the verdict from a moment ago, if the verification is being retried.
 	LastAttempt casefile.Verdict
-	// AwaitPods is how long to watch for the pods to become ready, once etcd has passed its checks.
+	// AwaitPods is how long a failed pod check watches for the pods to become ready. It fails all the
+	// same, because the results of the other checks are outdated by then.
 	AwaitPods time.Duration
 }
 
@@ -72,7 +73,7 @@ func checkFuncs() map[plan.Check]checkFunc {
 		plan.CheckHooks:        single(verifier.hooks),
 		plan.CheckApplications: verifier.applications,
 		plan.CheckVelero:       verifier.velero,
-		plan.CheckAPI:          verifier.api,
+		plan.CheckAPI:          func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
 		plan.CheckNextStart:    func(v verifier, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },
 		plan.CheckLasting: func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check {
 			return v.lastingEffects(ctx)

@@ -36,15 +36,15 @@ func checkPods(ctx context.Context, c *client.Client, wasReady map[string]bool, 
 	for _, n := range nodes {
 		up[n.Name] = n.Ready
 	}
-	if r.AwaitPods > 0 {
-		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)
-		defer cancel()
-		// However the watch ends, the list below decides.
-		_ = c.AwaitPods(watching, func(p kube.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) })
-	}
 	list, err := c.Pods(ctx, "")
 	if err != nil {
 		return Pods{}, err
+	}
+	isPending := func(p kube.Pod) bool { return up[p.Node] && !p.Ready && readyBefore(p, wasReady, r.Before) }
+	if r.AwaitPods > 0 && slices.ContainsFunc(list, isPending) {
+		watching, cancel := context.WithTimeout(ctx, r.AwaitPods)
+		defer cancel()
+		_ = c.AwaitPods(watching, isPending) // however the watch ends, the next check decides
 	}
 	return comparePods(slices.DeleteFunc(list, func(p kube.Pod) bool { return !up[p.Node] }), wasReady, r.Before), nil
 }

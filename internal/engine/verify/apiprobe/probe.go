@@ -31,7 +31,7 @@ type Request struct {
 	KeptServing bool `json:"living,omitempty"`
 	// Pods also requests the pod check. One API server is enough, because all report the same pods.
 	Pods bool `json:"pods,omitempty"`
-	// AwaitPods is how long the pod check waits for the pods to become ready.
+	// AwaitPods delays the answer to a failed pod check until the pods are ready, for at most this long.
 	AwaitPods time.Duration `json:"awaitPods,omitempty"`
 	// Excused lists pods that are treated as not ready before the recovery.
 	Excused []string `json:"excused,omitempty"`
