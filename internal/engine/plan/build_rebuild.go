@@ -34,6 +34,7 @@ func (b rebuilder) rebuild() {
 	b.recordPods()
 	readdressed := b.readdressAll(stops)
 	builds := b.buildAll(members, image, stops)
+	b.plan.Expect.BuiltBy = builds[0]
 	placed := corrected
 	for _, m := range members {
 		placed = append(placed, b.swap(m, builds)...)
@@ -42,7 +43,6 @@ func (b rebuilder) rebuild() {
 	started := b.startMembers(members, slices.Concat(placed, readdressed, kubelets))
 	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
-	b.plan.Expect.BuiltBy = builds[0]
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
 	b.warn("watchers-relist")
 	b.warnOfOtherIdentity()
@@ -69,12 +69,22 @@ func (p Plan) quorumIsLost() bool {
 	return p.Scenario == diagnose.MajorityLost || p.Scenario == diagnose.AllLost
 }
 
-// startMembers starts the rebuilt members. The first API server starts together with the member that
-// completes the quorum, and its own host's member comes first. That requires a static pod, which is
-// restarted if it gives up on etcd. A standby's API server must wait until the traffic is redirected.
+// maxEarlyStartSize is the size of a db that etcd loads well within the 20s that an API server waits.
+const maxEarlyStartSize = 512 << 20
+
+// mayStartEarly reports whether an API server may start before etcd is verified. It serves clients as
+// soon as there is a quorum, so it must have the data that they last saw: kubelets would end the pods
+// that old data lacks. It must be a static pod, which is restarted if it gives up on etcd.
+func (p Plan) mayStartEarly(host string) bool {
+	n, _ := p.Config.Node(host)
+	return p.Expect.BuiltBy != "" && !p.RestoresOldData() && n.APIServer.StaticPod != ""
+}
+
+// startMembers starts the rebuilt members. If it may, the first API server starts together with the
+// member that completes the quorum, and its own host's member comes first.
 func (b rebuilder) startMembers(members []cluster.Member, needs []StepID) []StepID {
 	initialCluster, apis := cluster.InitialCluster(members), b.apiServerNodes()
-	if len(apis) == 0 || apis[0].APIServer.StaticPod == "" || b.choices.Takeover != nil {
+	if len(apis) == 0 || !b.plan.mayStartEarly(apis[0].Host) || b.choices.Takeover != nil || b.sourceBytes() > maxEarlyStartSize {
 		return b.startSequentially(members, needs, initialCluster)
 	}
 	if i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Host == apis[0].Host }); i > 0 {

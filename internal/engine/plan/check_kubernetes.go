@@ -63,7 +63,7 @@ func (p Plan) checkEnabled(before ancestors) error {
 				return i18n.Errorf("check plan: the component disabled by %s is never enabled again", s.ID)
 			}
 		case action.EnableComponent:
-			for _, want := range p.prerequisites(a.Role, before[s.ID]) {
+			for _, want := range p.prerequisites(s.Host, a.Role, before[s.ID]) {
 				if !p.containsKind(before[s.ID], want) {
 					return i18n.Errorf("check plan: %s does not wait for any %s step", s.ID, want)
 				}
@@ -75,14 +75,14 @@ func (p Plan) checkEnabled(before ancestors) error {
 }
 
 // prerequisites returns the kinds of steps that must be among the earlier ones when a component is enabled.
-func (p Plan) prerequisites(r cluster.Role, earlier map[StepID]bool) []action.Kind {
+func (p Plan) prerequisites(host string, r cluster.Role, earlier map[StepID]bool) []action.Kind {
 	notYetPlaced := func(s Step) bool { return s.Action.Kind() == action.KindPutInPlace && !earlier[s.ID] }
 	switch {
 	case p.Undoes != "" || p.Task == TaskRepairNode: // no new data must be verified
 		return nil
 	case r != cluster.RoleAPIServer:
 		return []action.Kind{action.KindAwaitAPI, action.KindCanary}
-	case p.Expect.BuiltBy != "" && !slices.ContainsFunc(p.Steps, notYetPlaced):
+	case p.mayStartEarly(host) && !slices.ContainsFunc(p.Steps, notYetPlaced):
 		return []action.Kind{action.KindStartMember}
 	}
 	return []action.Kind{action.KindCanary}

@@ -41,6 +41,9 @@ func TestFirstAPIServerStartsWithTheQuorum(t *testing.T) {
 	if a, _ := s.Action.(action.AwaitNodes); !slices.Equal(a.RestartedEarly, []string{"hm1", "hm2", "hm3"}) {
 		t.Errorf("got %q as restarted early, want the control plane nodes", a.RestartedEarly)
 	}
+	if p.Loss.Revisions = cluster.Is[int64](5); p.Check() == nil {
+		t.Error("the early start is accepted for old data")
+	}
 	w.Facts.Config.Kubernetes.Nodes[2].APIServer = cluster.Component{Systemd: "kube-apiserver"}
 	if !comesAfter(kubePlan(t, w), api, "canary@m1") {
 		t.Error("a unit, which may not be restarted, starts before etcd is verified")
