@@ -101,6 +101,7 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	}
 	err := w.execute(ctx, fleet, r.CaseDir, r.Plan, approval, update)
 	done()
+	w.warnOfEvidence(r.CaseDir, evidence.Complete(r.CaseDir))
 	if err != nil || r.Plan.Undoes != "" { // a rollback or a cleanup is not verified
 		return r, err
 	}
@@ -138,7 +139,16 @@ func (w *Workflow) BeginCase(ctx context.Context, fleet *rpc.Fleet, name string,
 	if err := collection.Preserve(ctx, fleet, s.Facts, caseDir); err != nil {
 		return caseDir, err
 	}
-	return caseDir, collection.Complete(ctx)
+	w.warnOfEvidence(caseDir, errors.Join(collection.SaveJournals(ctx), evidence.Complete(caseDir)))
+	return caseDir, nil
+}
+
+// warnOfEvidence reports a failure to complete the evidence, if any. What a repair could destroy is
+// already saved, so no command fails because of it.
+func (w *Workflow) warnOfEvidence(caseDir casefile.Directory, err error) {
+	if err != nil {
+		w.Progress.Print("the evidence in %s is incomplete: %s", caseDir.Dir, err)
+	}
 }
 
 // SaveObservation writes the facts and the diagnosis to a case directory, creating it if needed.

@@ -41,8 +41,8 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 // during the approval and the repair, and is complete before verification or any return.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
 	var caseDir casefile.Directory
-	var completing sync.WaitGroup
-	var evidenceErr error
+	var saving sync.WaitGroup
+	var journalsErr error
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		collection := evidence.Start(ctx, fleet)
 		defer collection.Close()
@@ -64,18 +64,19 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 			return p, err
 		}
 		// Deferred so that it does not compete with planning.
-		defer completing.Go(func() { evidenceErr = collection.Complete(ctx) })
+		defer saving.Go(func() { journalsErr = collection.SaveJournals(ctx) })
 		if p, err = w.Plan(ctx, fleet, seen, name, source); err != nil {
 			return p, &NoPlanError{err, seen.Diagnosis, caseDir}
 		}
 		return p, caseDir.Write(casefile.PlanFile, p) // `salvor apply` can run it later
 	}
 	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
-	r.Progress = afterRun(r.Progress, completing.Wait)
+	r.Progress = afterRun(r.Progress, saving.Wait)
 	result, err := w.RunCase(ctx, fleet, r.Case)
-	completing.Wait()
-	if evidenceErr != nil { // the result of the recovery does not depend on it
-		w.Progress.Print("the evidence in %s is incomplete: %s", caseDir.Dir, evidenceErr)
+	saving.Wait()
+	w.warnOfEvidence(caseDir, journalsErr)
+	if neverRan := result.CaseDir.Dir == ""; neverRan && caseDir.Dir != "" {
+		w.warnOfEvidence(caseDir, evidence.Complete(caseDir))
 	}
 	result.CaseDir = caseDir
 	return result, err

@@ -184,8 +184,13 @@ func (h *Host) Evidence(ctx context.Context, cfg cluster.Config) ([]local.Eviden
 }
 
 // Journals collects the host's systemd journals, which Evidence leaves out.
-func (h *Host) Journals(ctx context.Context, cfg cluster.Config) ([]local.EvidenceFile, error) {
-	return ask[[]local.EvidenceFile](ctx, h, methodJournals, h.request(cfg))
+func (h *Host) Journals(ctx context.Context, cfg cluster.Config, lines int) ([]local.EvidenceFile, error) {
+	return ask[[]local.EvidenceFile](ctx, h, methodJournals, journalsParams{h.request(cfg), lines})
+}
+
+type journalsParams struct {
+	request
+	Lines int `json:"lines"`
 }
 
 // Connected reports whether the host has a working connection. It never waits, and returns false

@@ -25,8 +25,8 @@ func Methods(version string) transport.Methods {
 		methodEvidence: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
 			return local.Evidence(ctx, q.Config, q.Host), nil
 		}),
-		methodJournals: method(func(ctx context.Context, q request, _ func(transport.Progress)) (any, error) {
-			return local.Journals(ctx, q.Config, q.Host), nil
+		methodJournals: method(func(ctx context.Context, q journalsParams, _ func(transport.Progress)) (any, error) {
+			return local.Journals(ctx, q.Config, q.Host, q.Lines), nil
 		}),
 		methodProbe: method(serveProbe),
 		methodDone:  method(serveDone),

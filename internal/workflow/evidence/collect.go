@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -23,10 +24,12 @@ const (
 	interruptGrace = 2 * time.Second
 	// maxWorkerJournals is how many workers' journals are in memory at once. Each can take megabytes.
 	maxWorkerJournals = 32
+	// workerJournalLines is how many lines of each journal are saved from all workers together.
+	workerJournalLines = 100_000
 )
 
 // Collection gathers the evidence of one case. Call Start before the observation, Preserve before
-// any change, and then Complete, which may run concurrently with the repair.
+// any change, SaveJournals during the repair, and Complete after it.
 type Collection struct {
 	cancel   context.CancelFunc
 	fetching sync.WaitGroup
@@ -36,7 +39,6 @@ type Collection struct {
 	caseDir   casefile.Directory
 	cfg       cluster.Config
 	responded []*rpc.Host
-	files     []local.EvidenceFile
 }
 
 type response struct {
@@ -72,13 +74,15 @@ func (c *Collection) Preserve(ctx context.Context, fleet *rpc.Fleet, facts clust
 	c.fetching.Wait()
 	c.caseDir, c.cfg = caseDir, fleet.Config
 	hosts := fleet.Hosts()
+	var files []local.EvidenceFile
 	for i, r := range wait.Parallel(hosts, func(h *rpc.Host) response { return c.fetch(ctx, h, facts) }) {
 		if r.err == nil {
 			c.responded = append(c.responded, hosts[i])
 		}
-		c.files = append(c.files, r.caseFiles(hosts[i].Name, "-missing.txt")...)
+		files = append(files, r.caseFiles(hosts[i].Name, "-missing.txt")...)
 	}
-	return writeInitial(caseDir, c.files)
+	clear(c.early)
+	return writeInitial(caseDir, files)
 }
 
 // fetch returns a host's response to Start, or else asks it now. It does not wait a second time for
@@ -96,36 +100,27 @@ func (c *Collection) fetch(ctx context.Context, h *rpc.Host, facts cluster.Facts
 	return response{files, err}
 }
 
-// Complete fetches the journals, and writes the evidence directory and PackFile, even if ctx is
-// canceled. If it fails, the case still has what Preserve stored.
-func (c *Collection) Complete(ctx context.Context) error {
-	if err := writeFiles(c.caseDir, c.files); err != nil {
-		return err
-	}
-	c.files = nil // release the memory
-	if err := c.saveJournals(ctx); err != nil {
-		return err
-	}
-	if err := Pack(c.caseDir, c.caseDir.Path(PackFile)); err != nil {
-		return errors.Join(err, c.caseDir.WriteBytes("evidence/pack-missing.txt", []byte(err.Error()+"\n")))
-	}
-	return os.Remove(c.caseDir.Path(initialFile))
-}
-
-// saveJournals writes each host's journals as they arrive. The control plane does not queue behind the
-// workers, of which there may be too many for the timeout.
-func (c *Collection) saveJournals(ctx context.Context) error {
+// SaveJournals writes each host's journals as they arrive, even if ctx is canceled. The control plane
+// does not queue behind the workers. If the disk is full, it removes them again: the hosts still have
+// them, and the case's own journal needs the space.
+func (c *Collection) SaveJournals(ctx context.Context) error {
 	detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, cancel) })
 	defer stop()
 	slots := make(chan struct{}, maxWorkerJournals)
-	return cmp.Or(wait.Parallel(c.responded, func(h *rpc.Host) error {
+	err := cmp.Or(wait.Parallel(c.responded, func(h *rpc.Host) error {
+		lines := local.JournalLines
 		if !c.cfg.IsControlPlane(h.Name) {
+			lines = min(lines, workerJournalLines/len(c.responded))
 			slots <- struct{}{}
 			defer func() { <-slots }()
 		}
-		files, err := h.Journals(detached, c.cfg)
+		files, err := h.Journals(detached, c.cfg, lines)
 		return writeFiles(c.caseDir, response{files, err}.caseFiles(h.Name, "/journals-missing.txt"))
 	})...)
+	if errors.Is(err, syscall.ENOSPC) {
+		return errors.Join(err, os.RemoveAll(c.caseDir.Path("evidence")))
+	}
+	return err
 }

@@ -57,7 +57,9 @@ func TestEvidenceSurvivesInterruptedRepair(t *testing.T) {
 
 	must(os.Remove(log))
 	interrupt()
-	must(c.Complete(ctx))
+	must(c.SaveJournals(ctx))
+	must(Complete(caseDir)) // it needs only the case directory, as in a resume
+	must(Complete(caseDir))
 	contains("evidence/early/early-log.txt", "at the start")
 	contains("evidence/late/late-log.txt", "after the observation")
 	contains("evidence/down-missing.txt", "no route to host")

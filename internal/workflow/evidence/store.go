@@ -2,9 +2,14 @@ package evidence
 
 import (
 	"archive/tar"
+	"bufio"
 	"bytes"
+	"errors"
+	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -43,6 +48,45 @@ func writeInitial(caseDir casefile.Directory, files []local.EvidenceFile) error 
 		return i18n.Errorf("pack evidence: %w", err)
 	}
 	return caseDir.WriteBytes(initialFile, out.Bytes())
+}
+
+// Complete writes the evidence directory and PackFile from what Preserve has stored. It does nothing if
+// that is already done, and can be repeated after a failure or a crash.
+func Complete(caseDir casefile.Directory) error {
+	f, err := os.Open(caseDir.Path(initialFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		err = errors.Join(extract(caseDir, tar.NewReader(bufio.NewReader(f))), f.Close())
+	}
+	if err == nil {
+		err = Pack(caseDir, caseDir.Path(PackFile))
+	}
+	if err != nil {
+		return err
+	}
+	return os.Remove(f.Name())
+}
+
+// extract writes the archive's files, but none outside the evidence directory.
+func extract(caseDir casefile.Directory, t *tar.Reader) error {
+	for {
+		h, err := t.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		var data []byte
+		if err == nil {
+			data, err = io.ReadAll(t)
+		}
+		if err == nil && strings.HasPrefix(filepath.Clean(h.Name), "evidence/") {
+			err = writeFiles(caseDir, []local.EvidenceFile{{Name: h.Name, Data: data}})
+		}
+		if err != nil {
+			return err
+		}
+	}
 }
 
 func addFile(t *tar.Writer, name string, b []byte) error {

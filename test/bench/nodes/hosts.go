@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/crypto/ssh/knownhosts"
@@ -32,7 +33,7 @@ func (b bench) startCluster(ctx context.Context, dir string, nodes int) error {
 	if err != nil {
 		return err
 	}
-	cfg, files, port := f.Config, evidence(b.logLines), 0
+	cfg, files, port := f.Config, evidence(local.JournalLines), 0
 	cfg.Hosts = nil
 	var known []byte
 	for i, h := range f.Hosts {
@@ -66,7 +67,15 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			return h
 		}),
 		"evidence": answer(func() any { return files[2:] }),
-		"journals": answer(func() any { return files[:2] }),
+		"journals": func(_ context.Context, raw json.RawMessage, _ func(transport.Progress)) (any, error) {
+			var q struct{ Lines int }
+			err := json.Unmarshal(raw, &q)
+			journals := slices.Clone(files[:2])
+			for j, f := range journals {
+				journals[j].Data = f.Data[:len(f.Data)*q.Lines/local.JournalLines]
+			}
+			return journals, err
+		},
 		"kubelet": answer(func() any {
 			return discover.Kubelet{Node: f.Config.Kubernetes.Nodes[i], Addresses: []string{address(i)}, Server: f.Config.Kubernetes.LoadBalancer, CAs: [][]byte{{1}}}
 		}),

@@ -4,7 +4,7 @@
 //
 // Run it on Linux, in the root of the repository:
 //
-//	go run ./test/bench/nodes [-log-lines N] [-unlisted] SALVOR
+//	go run ./test/bench/nodes [-unlisted] SALVOR
 package main
 
 import (
@@ -34,17 +34,15 @@ type row struct {
 
 type bench struct {
 	salvor, version string
-	logLines        int
 	unlisted        bool
 }
 
 func main() {
 	var b bench
-	flag.IntVar(&b.logLines, "log-lines", 200, "lines in each journal of a host's evidence; a host sends at most 4000")
 	flag.BoolVar(&b.unlisted, "unlisted", false, "leave the workers out of salvor.yaml, so that plan has to discover them")
 	flag.Parse()
-	if flag.NArg() != 1 || b.logLines < 0 {
-		log.Fatal("usage: go run ./test/bench/nodes [-log-lines N] [-unlisted] SALVOR")
+	if flag.NArg() != 1 {
+		log.Fatal("usage: go run ./test/bench/nodes [-unlisted] SALVOR")
 	}
 	b.salvor = flag.Arg(0)
 	if err := b.run(); err != nil {

@@ -29,7 +29,7 @@ func EvidenceCommand(sess *session.Session) *cobra.Command {
 		Long: `Save the facts, diagnosis, logs, manifests, unit files, certificates, file listings
 with checksums, and kernel messages in a case directory, and pack them into one
 archive. Keys, tokens and passwords are redacted before they leave their host. The
-cluster is not changed. "salvor recover" always collects evidence first.`,
+cluster is not changed. "salvor recover" collects the same evidence itself.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			fleet, err := sess.Fleet()

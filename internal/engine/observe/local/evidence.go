@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 	"time"
 
@@ -66,7 +67,7 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 
 // Journals collects the evidence that outlasts a repair: the redacted ends of the journals of the
 // services and the kernel. It reads them concurrently, so that all end at about the time of the call.
-func Journals(ctx context.Context, cfg cluster.Config, host string) []EvidenceFile {
+func Journals(ctx context.Context, cfg cluster.Config, host string, lines int) []EvidenceFile {
 	h, isRealHost := localHostOf(cfg, host)
 	if !isRealHost {
 		return nil
@@ -87,7 +88,7 @@ func Journals(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 		journals = append(journals, journal{"journal-" + u + ".txt", "--unit=" + u})
 	}
 	return wait.Parallel(journals, func(j journal) EvidenceFile {
-		f := textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, j.match) })
+		f := textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, "--lines="+strconv.Itoa(lines), j.match) })
 		return EvidenceFile{f.Name, redact.Secrets(f.Data)}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sort"
+	"strconv"
 	"strings"
 	"time"
 
@@ -67,6 +68,9 @@ func scanJournal(ctx context.Context, component, member, unit string) cluster.Lo
 	return withScanResult(cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}, b, err)
 }
 
+// JournalLines is how many lines from the end of a journal are read by default.
+const JournalLines = 4000
+
 // journalTail limits how many bytes of a journal are kept, because its lines can be long.
 const journalTail = 4 << 20
 
@@ -75,7 +79,7 @@ const journalTail = 4 << 20
 func journalctl(ctx context.Context, args ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
-	all := append([]string{"--no-pager", "--quiet", "--output=short-iso", "--lines=4000"}, args...)
+	all := append([]string{"--no-pager", "--quiet", "--output=short-iso", "--lines=" + strconv.Itoa(JournalLines)}, args...)
 	cmd := exec.CommandContext(ctx, "journalctl", all...)
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
