@@ -330,7 +330,7 @@ type APIHealth struct {
 	OK bool `json:"ok"`
 	// Status is the HTTP status code.
 	Status int `json:"status"`
-	// Failed lists the names of the failed checks. A check that did not respond within two seconds has
+	// Failed lists the names of the failed checks. A check that did not respond in time has
 	// the suffix "(no answer)".
 	Failed []string `json:"failed,omitempty"`
 	// Passed is the number of checks that passed.

@@ -25,6 +25,8 @@ const (
 	ReasonSilent Reason = "silent"
 	// ReasonCutOff means that the observation as a whole timed out. It says nothing about the target.
 	ReasonCutOff Reason = "cut-off"
+	// ReasonNotAwaited means that an API server was not given its full time to respond, because etcd is down.
+	ReasonNotAwaited Reason = "not-awaited"
 	// ReasonRejected means that a server is listening, but the TLS handshake failed or the connection
 	// was closed.
 	ReasonRejected Reason = "rejected"

@@ -70,7 +70,9 @@ func (w *outageWatch) observe(ctx context.Context, cfg cluster.Config, asker Ask
 	answered := make(chan error, 1)
 	go func() {
 		var err error
-		full, err = quick.ObserveAPI(ctx, cfg)
+		if full, err = quick.ObserveAPI(ctx, cfg); err != nil { // a second call reconnects
+			full, err = quick.ObserveAPI(ctx, cfg)
+		}
 		answered <- err
 	}()
 	select {

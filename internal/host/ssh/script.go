@@ -124,7 +124,7 @@ find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
 mv -f "./$n.part" "./$mine" 2>/dev/null || : >"./$mine" || die "cannot write to $d";
 back() { mv -f "./$mine" "./$n.part"; };
 for f in /opt/salvor/bin/salvor "$(command -v salvor)"; do
-  if [ -f "$f" ] && [ -O "$f" ] && [ $(($(wc -c <"$f"))) = "$size" ] && [ "$(digest "$f")" = "$sum" ]; then same=$f; break; fi;
+  if [ -f "$f" ] && [ -O "$f" ] && [ "$(wc -c 2>/dev/null <"$f")" -eq "$size" ] 2>/dev/null && [ "$(digest "$f")" = "$sum" ]; then same=$f; break; fi;
 done;
 if [ -n "$same" ]; then say "part $size $sum"; else say "part $(($(wc -c <"./$mine"))) $(digest "./$mine")"; fi;
 c=cat;
@@ -134,7 +134,7 @@ say "codec $c";
 if ! read -r from; then back; exit 1; fi;
 if [ "$from" = anew ]; then : >"./$mine"; fi;
 if [ -n "$same" ]; then
-  head -c "$size" <"$same" >"./$mine";
+  cat <"$same" >"./$mine";
 else
   case $c in cat) cat;; *) "$c" -d -q -c;; esac >>"./$mine";
 fi;

@@ -90,7 +90,7 @@ func connect(config *rest.Config) (*Client, error) {
 		return nil, err
 	}
 	transport := &http.Transport{TLSClientConfig: tlsConfig, Proxy: config.Proxy,
-		TLSHandshakeTimeout: 5 * time.Second, MaxIdleConns: 2, IdleConnTimeout: 20 * time.Second}
+		TLSHandshakeTimeout: 5 * time.Second, MaxIdleConnsPerHost: 16, IdleConnTimeout: 20 * time.Second}
 	return newClient(config, transport)
 }
 

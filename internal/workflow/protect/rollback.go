@@ -20,9 +20,12 @@ func (s *Setup) FollowAgents(lang i18n.Language) error {
 	}
 	undone, agents := s.Config.Vault, clone(s.installed)
 	s.Config.Vault, s.Config.Backup = agents.Vault, agents.Backup
-	key, _ := os.ReadFile(backup.Expand(undone.SigningKey)) // it may be kept elsewhere
-	if public, err := backup.VerificationKey(key); err == nil && slices.Contains(undone.Trusted, public) {
-		agents.Vault.Trusted = appendNew(agents.Vault.Trusted, public) // it may have signed backups by now
+	// The undone signing key may have signed backups by now. If it is kept elsewhere, it can be any trusted key.
+	key, _ := os.ReadFile(backup.Expand(undone.SigningKey))
+	if public, err := backup.VerificationKey(key); err != nil {
+		agents.Vault.Trusted = appendNew(agents.Vault.Trusted, undone.Trusted...)
+	} else if slices.Contains(undone.Trusted, public) {
+		agents.Vault.Trusted = appendNew(agents.Vault.Trusted, public)
 	}
 	agents.Vault.Identity = identityFor(agents.Vault.Recipients, append([]*cluster.Vault{undone}, s.earlierVaults()...))
 	if err := s.complete(Request{}); err != nil {

@@ -27,7 +27,7 @@ func (f APIFacts) StoreIn(n *cluster.NodeFacts) {
 
 // HasProvisionalFacts reports whether a probe or the object requests were cut short.
 func HasProvisionalFacts(n cluster.NodeFacts) bool {
-	return slices.ContainsFunc(n.APIServers, probe.IsProvisional) || n.Objects.Reason == cluster.ReasonCutOff
+	return slices.ContainsFunc(n.APIServers, probe.IsProvisional) || n.Objects.Reason == cluster.ReasonNotAwaited
 }
 
 // ObserveAPI probes the API servers from the local host, with the full timeouts.
@@ -92,7 +92,7 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 		if wait.Sleep(probing, cachedTimeout) != nil { // full ends probing
 			return full()
 		}
-		return APIFacts{servers, h.probedNeighbours(ctx, k), cluster.From(cluster.APIObjects{}, client.ErrNotAwaited).WithReason(cluster.ReasonCutOff)}
+		return APIFacts{servers, h.probedNeighbours(ctx, k), cluster.From(cluster.APIObjects{}, client.ErrNotAwaited).WithReason(cluster.ReasonNotAwaited)}
 	})
 	return apiObservation{full: full, provisional: func() APIFacts {
 		if f := early(); probing.Err() == nil {

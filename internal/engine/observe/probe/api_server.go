@@ -33,12 +33,12 @@ func FillAPIServer(a *cluster.APIServer, p client.ProbeResult) {
 	a.Live, a.Ready = apiHealth(p.Live, p.LiveErr), apiHealth(p.Ready, p.ReadyErr)
 	a.Version, a.Refused = p.Version, p.RefusedStatus
 	if p.Provisional {
-		a.Ready.Reason = cluster.ReasonCutOff
+		a.Ready.Reason = cluster.ReasonNotAwaited
 	}
 }
 
 // IsProvisional reports whether the probe of an API server was cut short.
-func IsProvisional(a cluster.APIServer) bool { return a.Ready.Reason == cluster.ReasonCutOff }
+func IsProvisional(a cluster.APIServer) bool { return a.Ready.Reason == cluster.ReasonNotAwaited }
 
 func apiHealth(h *client.Health, err error) cluster.Known[cluster.APIHealth] {
 	switch {

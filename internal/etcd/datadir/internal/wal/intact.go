@@ -13,6 +13,9 @@ import (
 // windowSize is how many bytes readIntact reads at once, unless a single record is larger.
 const windowSize = 256 << 10
 
+// maxWindowSize keeps a damaged length field from growing the window to the size of the file.
+const maxWindowSize = 8 << 20
+
 // readIntact reads the WAL of a running member through a small buffer. It makes the same checks as
 // readWhole, but gives up at the first problem, which it leaves to readWhole to describe.
 func readIntact(ctx context.Context, dir string) (*Log, bool) {
@@ -80,6 +83,9 @@ func (w *window) frameAt(off int64) (Frame, error) {
 			return f, err
 		}
 		if off == w.start && len(w.buf) > 0 { // the record is larger than the window
+			if len(w.buf) >= maxWindowSize {
+				return Frame{}, ErrOverrun
+			}
 			w.buf = make([]byte, 2*len(w.buf))
 		}
 		n, err := w.file.ReadAt(w.buf[:cap(w.buf)], off)

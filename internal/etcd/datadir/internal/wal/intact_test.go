@@ -66,3 +66,14 @@ func TestWindowReadsFramesAcrossItsEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestReadIntactRejectsMissingSegment(t *testing.T) {
+	dir := t.TempDir()
+	writeOnlySegment(t, dir, slices.Concat(seeds(t)[0], make([]byte, 64)))
+	if err := os.WriteFile(filepath.Join(dir, "0000000000000002-0000000000000009.wal"), make([]byte, 64), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, ok := readIntact(t.Context(), dir); ok {
+		t.Error("a WAL with the segments 0 and 2 is intact")
+	}
+}
