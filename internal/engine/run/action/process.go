@@ -203,7 +203,7 @@ func (a StartMember) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	operate.AwaitPeers(ctx, m, peerTimeout)
+	operate.AwaitPeers(ctx, m, env.Config.Client, peerTimeout)
 	out := Started{PID: f.PID, Unit: f.Unit, InitialCluster: initialCluster}
 	if out.Files, err = operate.PersistInitialCluster(ctx, m, override); err != nil {
 		// The member is running. Its environment file matters only if it loses its data later.

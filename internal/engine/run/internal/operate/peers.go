@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"os"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,13 +17,17 @@ import (
 // AwaitPeers waits until the member responds on a peer port, its process exits, or limit has
 // passed. It reports whether the port responds. etcd opens the port long before it responds there,
 // which it does only after it has loaded its data and, with --initial-corrupt-check, asked every
-// peer for its hash.
-func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool {
+// peer for its hash. The client certificate usually has the same CA as those of the peers.
+func AwaitPeers(ctx context.Context, m cluster.Member, client cluster.TLS, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+	config := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // no secrets are sent, and the response is not trusted
+	if pair, err := tls.LoadX509KeyPair(client.Cert, client.Key); err == nil {
+		config.Certificates = []tls.Certificate{pair}
+	}
 	for range wait.Every(ctx, 2*pollInterval) {
 		for _, raw := range m.PeerURLs {
-			if e, err := endpoint.Parse(raw); err == nil && answersPeers(ctx, e) {
+			if e, err := endpoint.Parse(raw); err == nil && answersPeers(ctx, e, config) {
 				return true
 			}
 		}
@@ -33,9 +38,10 @@ func AwaitPeers(ctx context.Context, m cluster.Member, limit time.Duration) bool
 	return false
 }
 
-// answersPeers reports whether a peer port responds. Any response counts, including a TLS alert
-// about the missing client certificate.
-func answersPeers(ctx context.Context, e endpoint.Endpoint) bool {
+// answersPeers reports whether a peer port responds to a request. A handshake is not enough, because
+// etcd's listener completes it before anything serves the port (client/pkg/transport, listener_tls.go).
+// If the certificate is rejected, nothing more can be learned, so that counts as a response.
+func answersPeers(ctx context.Context, e endpoint.Endpoint, config *tls.Config) bool {
 	dialer := net.Dialer{Timeout: time.Second}
 	conn, err := dialer.DialContext(ctx, e.Network, e.Address)
 	if err != nil {
@@ -44,15 +50,10 @@ func answersPeers(ctx context.Context, e endpoint.Endpoint) bool {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Second))
 	if e.TLS {
-		// No secrets are sent, and the response is not trusted.
-		err := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}).HandshakeContext(ctx) //nolint:gosec // see above
-		var refused tls.AlertError
-		var remote *net.OpError
-		return err == nil || errors.As(err, &refused) || errors.As(err, &remote) && remote.Op == "remote error"
+		conn = tls.Client(conn, config)
 	}
-	if _, err := conn.Write([]byte("GET /version HTTP/1.0\r\n\r\n")); err != nil {
-		return false
+	if _, err = conn.Write([]byte("GET /version HTTP/1.0\r\n\r\n")); err == nil {
+		_, err = conn.Read(make([]byte, 1))
 	}
-	n, _ := conn.Read(make([]byte, 1))
-	return n == 1
+	return err == nil || e.TLS && !errors.Is(err, os.ErrDeadlineExceeded)
 }

@@ -29,17 +29,17 @@ func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 	strict.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}
 	strict.StartTLS()
 	for _, s := range []*httptest.Server{httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler()), strict} {
-		if m.PeerURLs = []string{s.URL}; !AwaitPeers(t.Context(), m, 20*time.Second) {
+		if m.PeerURLs = []string{s.URL}; !AwaitPeers(t.Context(), m, cluster.TLS{}, 20*time.Second) {
 			t.Errorf("the answer of %s does not count", s.URL)
 		}
 		s.Close()
 	}
 	begin := time.Now()
-	if AwaitPeers(t.Context(), m, 500*time.Millisecond) || time.Since(begin) < 500*time.Millisecond {
+	if AwaitPeers(t.Context(), m, cluster.TLS{}, 500*time.Millisecond) || time.Since(begin) < 500*time.Millisecond {
 		t.Error("a running member whose port is closed is not waited for")
 	}
 	silent := cluster.Member{DataDir: t.TempDir(), PeerURLs: []string{m.ClientURLs[0], strings.Replace(m.ClientURLs[0], "http", "https", 1)}}
-	if ctx := wait.Context(t); AwaitPeers(ctx, silent, time.Hour) || ctx.Err() != nil {
+	if ctx := wait.Context(t); AwaitPeers(ctx, silent, cluster.TLS{}, time.Hour) || ctx.Err() != nil {
 		t.Error("a port that never responds counts, or a member without a process is waited for")
 	}
 }
