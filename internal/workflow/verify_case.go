@@ -38,16 +38,17 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 	_ = caseDir.Read(casefile.VerdictFile, &s.EarlierVerdict) // stays empty when there is none
 	begin := time.Now()
 	for timeoutStart := begin; ; { // the timeout restarts for as long as only the pods check fails
-		isLast := time.Since(timeoutStart) >= timeout // with a large db, one attempt outlasts the timeout
-		if p.Task == "" {
-			// A task is verified by its own steps, and verify asks for its own hashes.
-			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone)
+		// Decided before the attempt, so that a first attempt that outlasts the timeout is still retried.
+		isLast := time.Since(timeoutStart) >= timeout
+		if p.Task == "" { // a task is verified by its own steps
+			s.Facts = fleet.Observe(ctx, time.Now(), DefaultTimeout, observe.HashNone) // Verify requests the hashes itself
 		}
 		v := verify.Verify(ctx, s, time.Now())
+		v.At = time.Now() // the checks count towards the recovery time
 		watched := s.AwaitPods > 0
 		s.LastAttempt, s.AwaitPods = v, 0
 		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
-			s.AwaitPods = podsWatch
+			s.AwaitPods, s.EarlierVerdict = podsWatch, v // the content may be compacted during the wait
 		}
 		if watched || s.AwaitPods > 0 {
 			timeoutStart, isLast = time.Now(), false

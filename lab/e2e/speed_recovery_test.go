@@ -80,7 +80,6 @@ func (s *speedRun) timeSalvor(work string, lost []machine.Machine, writes *ledge
 	if s.Failed() {
 		s.FailNow()
 	}
-	// The time in the verdict is when its checks began.
 	verdict, err := os.Stat(filepath.Join(s.caseDir(), casefile.VerdictFile))
 	s.must(err)
 	r := recoveryTimes{before.seconds(), outage.seconds(), verdict.ModTime().Sub(outage.begin).Seconds()}

@@ -73,8 +73,8 @@ func (p Plan) quorumIsLost() bool {
 const maxEarlyStartSize = 512 << 20
 
 // mayStartEarly reports whether an API server may start before etcd is verified. It serves clients as
-// soon as there is a quorum, so it must have the data that they last saw: kubelets would end the pods
-// that old data lacks. It must be a static pod, which is restarted if it gives up on etcd.
+// soon as there is a quorum, so the plan must not restore old data: kubelets would terminate the pods
+// missing from it. It must be a static pod, which is restarted if it gives up on etcd.
 func (p Plan) mayStartEarly(host string) bool {
 	n, _ := p.Config.Node(host)
 	return p.Expect.BuiltBy != "" && !p.RestoresOldData() && n.APIServer.StaticPod != ""

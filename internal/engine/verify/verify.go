@@ -29,8 +29,8 @@ type Subject struct {
 	EarlierVerdict casefile.Verdict
 	// LastAttempt is the verdict from a moment ago, if the verification is being retried.
 	LastAttempt casefile.Verdict
-	// AwaitPods is how long a failed pod check watches for the pods to become ready. It fails all the
-	// same, because the results of the other checks are outdated by then.
+	// AwaitPods is how long a failed pod check watches for the pods to become ready. The check still
+	// fails afterwards, so that the caller repeats all checks.
 	AwaitPods time.Duration
 }
 

@@ -193,7 +193,7 @@ func verifyBuild(ctx context.Context, s staging, want Built, edited editedRecord
 	if err != nil {
 		return 0, err
 	}
-	wasRead := d.DB.OK && d.DB.Value.InUse > 0 // of a locked db, only the header is read
+	wasRead := d.DB.OK && d.DB.Value.InUse > 0 // InUse is 0 if the db was locked and its pages were not verified
 	if len(d.Damage) > 0 || !wasRead || !d.Log.OK || d.ClusterID.Value != want.ClusterID || d.MemberID.Value != want.MemberID {
 		return 0, i18n.Errorf("the new data dir failed verification: %s", describeDamage(d.Damage))
 	}

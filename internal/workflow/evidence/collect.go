@@ -6,9 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"os"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -100,9 +98,8 @@ func (c *Collection) fetch(ctx context.Context, h *rpc.Host, facts cluster.Facts
 	return response{files, err}
 }
 
-// SaveJournals writes each host's journals as they arrive, even if ctx is canceled. The control plane
-// does not queue behind the workers. If the disk is full, it removes them again: the hosts still have
-// them, and the case's own journal needs the space.
+// SaveJournals writes each host's systemd journals as they arrive, and continues for interruptGrace
+// after ctx is canceled. Control plane hosts do not wait for workers.
 func (c *Collection) SaveJournals(ctx context.Context) error {
 	detached, cancel := context.WithTimeout(context.WithoutCancel(ctx), evidenceTimeout)
 	defer cancel()
@@ -119,8 +116,5 @@ func (c *Collection) SaveJournals(ctx context.Context) error {
 		files, err := h.Journals(detached, c.cfg, lines)
 		return writeFiles(c.caseDir, response{files, err}.caseFiles(h.Name, "/journals-missing.txt"))
 	})...)
-	if errors.Is(err, syscall.ENOSPC) {
-		return errors.Join(err, os.RemoveAll(c.caseDir.Path("evidence")))
-	}
-	return err
+	return freeSpaceAfter(err, c.caseDir)
 }

@@ -35,3 +35,22 @@ func TestSaveEvidenceStaysInItsDirectory(t *testing.T) {
 		t.Errorf("got %q, %v; want the reason why the evidence is missing", b, err)
 	}
 }
+
+func TestFullDiskKeepsOnlyTheInitialArchive(t *testing.T) {
+	caseDir := casefile.Directory{Dir: t.TempDir()}
+	files := []local.EvidenceFile{{Name: "evidence/log.txt", Data: []byte("text")}}
+	err := errors.Join(writeInitial(caseDir, files), os.MkdirAll(caseDir.Path("evidence"), 0o700), os.Symlink("/dev/full", caseDir.Path(files[0].Name)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := Complete(caseDir); err == nil {
+		t.Fatal("no error on a full disk")
+	}
+	err = Complete(caseDir) // works only if the link is gone
+	if err != nil {
+		t.Fatal(err)
+	}
+	if b, err := os.ReadFile(caseDir.Path(files[0].Name)); string(b) != "text" {
+		t.Errorf("got %q, %v after the second attempt, want the text", b, err)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -64,9 +65,18 @@ func Complete(caseDir casefile.Directory) error {
 		err = Pack(caseDir, caseDir.Path(PackFile))
 	}
 	if err != nil {
-		return err
+		return freeSpaceAfter(err, caseDir)
 	}
 	return os.Remove(f.Name())
+}
+
+// freeSpaceAfter removes the evidence directory if err means that the disk is full, to leave room for
+// the step journal and the verdict. Its files are also in initialFile, or still on the hosts.
+func freeSpaceAfter(err error, caseDir casefile.Directory) error {
+	if errors.Is(err, syscall.ENOSPC) {
+		return errors.Join(err, os.RemoveAll(caseDir.Path("evidence")))
+	}
+	return err
 }
 
 // extract writes the archive's files, but none outside the evidence directory.

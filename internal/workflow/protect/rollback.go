@@ -20,7 +20,8 @@ func (s *Setup) FollowAgents(lang i18n.Language) error {
 	}
 	undone, agents := s.Config.Vault, clone(s.installed)
 	s.Config.Vault, s.Config.Backup = agents.Vault, agents.Backup
-	// The undone signing key may have signed backups by now. If it is kept elsewhere, it can be any trusted key.
+	// The signing key of the undone setup may have signed backups, so it stays trusted. If its file is
+	// unreadable, its public key is unknown, and all trusted keys are kept.
 	key, _ := os.ReadFile(backup.Expand(undone.SigningKey))
 	if public, err := backup.VerificationKey(key); err != nil {
 		agents.Vault.Trusted = appendNew(agents.Vault.Trusted, undone.Trusted...)

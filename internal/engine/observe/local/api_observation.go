@@ -89,7 +89,7 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 			return full()
 		}
 		// For a few seconds after etcd has gone, a server still reports ready while its reads hang.
-		if wait.Sleep(probing, cachedTimeout) != nil { // full ends probing
+		if wait.Sleep(probing, cachedTimeout) != nil { // full has canceled probing, so the probes are done
 			return full()
 		}
 		return APIFacts{servers, h.probedNeighbours(ctx, k), cluster.From(cluster.APIObjects{}, client.ErrNotAwaited).WithReason(cluster.ReasonNotAwaited)}
@@ -116,9 +116,8 @@ func (h localHost) probedNeighbours(ctx context.Context, k cluster.Known[cluster
 	return probe.Value(ctx, func() ([]cluster.Neighbour, error) { return h.neighbours(k.Value) })
 }
 
-// earliest returns provisional facts if they are ready first. The probes keep running until rest is
-// closed, when the host's other facts are complete. It waits for them if the host's members serve,
-// or if there would be no time to repeat them.
+// earliest returns the API facts once rest is closed. They are provisional if a probe is still running.
+// It waits for the full facts if all local members are serving, or if there is no time to probe again.
 func (o apiObservation) earliest(ctx context.Context, members []*memberState, rest <-chan struct{}) APIFacts {
 	if allServe(ctx, members) {
 		return o.full()

@@ -83,7 +83,7 @@ func (h localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 
 // objectsLimit returns the timeout for the object requests to an API server. One that has just
 // reported a failed etcd check responds from its caches, either immediately or not at all.
-// Provisional probes assume that this holds for all of them.
+// The short timeout also applies if any probe is provisional.
 func objectsLimit(apis []cluster.APIServer, server string) time.Duration {
 	for _, a := range apis {
 		if probe.IsProvisional(a) || a.URL == server && slices.Contains(a.Ready.Value.Failed, "etcd") {

@@ -1,11 +1,11 @@
 package operate
 
 import (
-	"os"
 	"context"
 	"crypto/tls"
 	"errors"
 	"net"
+	"os"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -17,7 +17,7 @@ import (
 // AwaitPeers waits until the member responds on a peer port, its process exits, or limit has
 // passed. It reports whether the port responds. etcd opens the port long before it responds there,
 // which it does only after it has loaded its data and, with --initial-corrupt-check, asked every
-// peer for its hash. The client certificate usually has the same CA as those of the peers.
+// peer for its hash. It presents the client certificate, which the port accepts if both use the same CA.
 func AwaitPeers(ctx context.Context, m cluster.Member, client cluster.TLS, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
