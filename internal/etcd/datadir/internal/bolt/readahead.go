@@ -14,7 +14,7 @@ import (
 // in the file, as they mostly are in revision order.
 const windowSize = 256 << 10
 
-// largeRead is the size in bytes from which a read of its own costs less than a copy from the window.
+// largeRead is the size in bytes at which reading from the file is cheaper than copying from the window.
 const largeRead = 16 << 10
 
 // readWindow buffers the part of a file that a tree walk is about to read. While the walk consumes
