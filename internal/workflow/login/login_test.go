@@ -4,30 +4,22 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-func write(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func TestRoutes(t *testing.T) {
 	home := t.TempDir()
-	write(t, home+"/key", "")
-	c := sshconfig.Config{Home: home, User: write(t, home+"/config", `
+	nodetest.Write(t, home+"/key", "")
+	c := sshconfig.Config{Home: home, User: nodetest.Write(t, home+"/config", `
 Host cp-1
  HostName 10.0.0.1
  User ops
@@ -84,7 +76,7 @@ func TestDialAsksForTheHostKeyAndDetectsSudo(t *testing.T) {
 		want     bool
 	}{{"echo 0", "true", false}, {"echo 1000", "true", true}, {"echo 1000", "false", false}} {
 		for name, script := range map[string]string{"id": x.id, "sudo": x.sudo} {
-			if err := os.Chmod(write(t, bin+"/"+name, "#!/bin/sh\n"+script), 0o700); err != nil {
+			if err := os.Chmod(nodetest.Write(t, bin+"/"+name, "#!/bin/sh\n"+script), 0o700); err != nil {
 				t.Fatal(err)
 			}
 		}

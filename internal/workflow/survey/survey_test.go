@@ -2,38 +2,21 @@ package survey
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
-
-func write(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// serve returns an in-process host that answers one method.
-func serve(method string, answer func(context.Context) (any, error)) transport.Transport {
-	return transport.Local{Run: transport.Command{Version: "test", Methods: func(string) transport.Methods {
-		return transport.Methods{method: func(ctx context.Context, _ json.RawMessage, _ func(transport.Progress)) (any, error) {
-			return answer(ctx)
-		}}
-	}}.Run}
-}
 
 func peerURL(n int) string { return fmt.Sprintf("http://cp-%d.invalid:2380", n) }
 
@@ -44,15 +27,15 @@ func wipedNode(t *testing.T, first, n int) string {
 		members = append(members, fmt.Sprintf("cp-%d=%s", i, peerURL(i)))
 	}
 	root := t.TempDir()
-	write(t, root+"/etc/kubernetes/manifests/etcd.yaml", fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: etcd}, spec: {containers: [{command:
+	nodetest.Write(t, root+"/etc/kubernetes/manifests/etcd.yaml", fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: etcd}, spec: {containers: [{command:
   [etcd, --name=cp-%d, --data-dir=/data, "--initial-advertise-peer-urls=%s", "--initial-cluster=%s"]}]}}`, n, peerURL(n), strings.Join(members, ",")))
-	write(t, root+"/etc/kubernetes/admin.conf", `clusters: [{name: kubernetes, cluster: {server: "https://lb.invalid"}}]`)
+	nodetest.Write(t, root+"/etc/kubernetes/admin.conf", `clusters: [{name: kubernetes, cluster: {server: "https://lb.invalid"}}]`)
 	return root
 }
 
 func TestMembersWithoutDataDirs(t *testing.T) {
 	// The entry for cp-2 leads to a node of another cluster.
-	t.Setenv(sshconfig.Variable, write(t, t.TempDir()+"/config", "Host cp-2\n HostName cp-9.invalid\n"))
+	t.Setenv(sshconfig.Variable, nodetest.Write(t, t.TempDir()+"/config", "Host cp-2\n HostName cp-9.invalid\n"))
 	ours := catalog.Manifest{Cluster: catalog.Cluster{Name: "prod"}}
 	for i := 1; i <= 3; i++ {
 		ours.Members = append(ours.Members, catalog.Member{Name: fmt.Sprint("cp-", i), PeerURLs: []string{peerURL(i)}})
@@ -73,13 +56,13 @@ func TestMembersWithoutDataDirs(t *testing.T) {
 	} {
 		roots := map[string]string{"cp-1.invalid": wipedNode(t, 1, 1), "cp-2.invalid": wipedNode(t, 1, 2), "cp-3.invalid": wipedNode(t, 1, 3),
 			"cp-9.invalid": wipedNode(t, 9, 9), "cp-2": wipedNode(t, 9, 9)}
-		write(t, roots["cp-1.invalid"]+"/var/log/pods/kube-system_etcd-cp-1_0/etcd/0.log", x.log)
-		noProcesses := filepath.Dir(write(t, t.TempDir()+"/stat", "btime 1\n"))
+		nodetest.Write(t, roots["cp-1.invalid"]+"/var/log/pods/kube-system_etcd-cp-1_0/etcd/0.log", x.log)
+		noProcesses := filepath.Dir(nodetest.Write(t, t.TempDir()+"/stat", "btime 1\n"))
 		w := &workflow.Workflow{Version: "test", Transport: func(h cluster.Host) (transport.Transport, error) {
 			if roots[h.Address] == "" || h.Address == x.down {
 				return nil, errors.New("down")
 			}
-			return serve("survey", func(ctx context.Context) (any, error) {
+			return transporttest.OneMethod("survey", func(ctx context.Context) (any, error) {
 				return discover.Host(ctx, discover.Options{Root: roots[h.Address], Proc: noProcesses, Survey: true})
 			}), nil
 		}}
@@ -111,14 +94,14 @@ func TestNameFromBackups(t *testing.T) {
 }
 
 func TestAddressReusedByOtherCluster(t *testing.T) {
-	t.Setenv(sshconfig.Variable, write(t, t.TempDir()+"/config", ""))
+	t.Setenv(sshconfig.Variable, nodetest.Write(t, t.TempDir()+"/config", ""))
 	w := &workflow.Workflow{Version: "test", Transport: func(h cluster.Host) (transport.Transport, error) {
 		peer := peerURL(9)
 		if h.Address == "cp-1.invalid" {
 			peer = peerURL(2)
 		}
 		cfg := cluster.Config{Hosts: []cluster.Host{h}, Members: []cluster.Member{{PeerURLs: []string{"http://" + h.Address + ":2380"}}}}
-		return serve("survey", func(context.Context) (any, error) {
+		return transporttest.OneMethod("survey", func(context.Context) (any, error) {
 			return discover.Found{Config: cfg, Members: []discover.FoundMember{{}}, Listed: true, Strangers: []discover.RemoteMember{{PeerURLs: []string{peer}}}}, nil
 		}), nil
 	}}

@@ -2,11 +2,8 @@ package workers
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -16,28 +13,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/host/transport/transporttest"
 	"github.com/salvor-project/salvor/internal/workflow/login"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
-
-func write(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// serve returns an in-process host that answers one method.
-func serve(method string, answer func(context.Context) (any, error)) transport.Transport {
-	return transport.Local{Run: transport.Command{Version: "test", Methods: func(string) transport.Methods {
-		return transport.Methods{method: func(ctx context.Context, _ json.RawMessage, _ func(transport.Progress)) (any, error) {
-			return answer(ctx)
-		}}
-	}}.Run}
-}
 
 const api = "https://127.0.0.1:6443"
 
@@ -46,18 +28,18 @@ func newCA(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return write(t, t.TempDir()+"/ca.crt", string(ca.Certificate()))
+	return nodetest.Write(t, t.TempDir()+"/ca.crt", string(ca.Certificate()))
 }
 
 // machine returns an in-process host with a kubelet's files.
 func machine(t *testing.T, name, server, ca string) transport.Transport {
 	root := t.TempDir()
-	write(t, root+"/var/lib/kubelet/kubeadm-flags.env", `KUBELET_KUBEADM_ARGS="--hostname-override=`+name+`"`)
-	write(t, root+"/etc/kubernetes/kubelet.conf", fmt.Sprintf(`current-context: c
+	nodetest.Write(t, root+"/var/lib/kubelet/kubeadm-flags.env", `KUBELET_KUBEADM_ARGS="--hostname-override=`+name+`"`)
+	nodetest.Write(t, root+"/etc/kubernetes/kubelet.conf", fmt.Sprintf(`current-context: c
 contexts: [{name: c, context: {cluster: c, user: u}}]
 users: [{name: u, user: {}}]
 clusters: [{name: c, cluster: {server: %q, certificate-authority: %q}}]`, server, ca))
-	return serve("kubelet", func(context.Context) (any, error) { return discover.ReadKubelet(root) })
+	return transporttest.OneMethod("kubelet", func(context.Context) (any, error) { return discover.ReadKubelet(root) })
 }
 
 // newSearch returns a search in a cluster with the control plane node cp.
