@@ -35,10 +35,13 @@ func killCommand(programs string) string {
 
 // floor returns the time from starting the kubelets to the first write, with intact data and only
 // etcd and one API server enabled. It starts twice, because the election takes a random time.
+// etcd's initial corruption check is off: members that start together wait up to 14s for each other.
 func (b *bench) floor() float64 {
 	planes := b.lab.ControlPlanes()
 	b.must(b.sshAll(planes, "systemctl stop kubelet; mkdir /root/disabled; mv /etc/kubernetes/manifests/kube-*.yaml /root/disabled"))
 	b.must(b.sshAll(planes[:1], "mv /root/disabled/kube-apiserver.yaml /etc/kubernetes/manifests"))
+	const etcd = "/etc/kubernetes/manifests/etcd.yaml"
+	b.must(b.sshAll(planes, "cp -p "+etcd+" /root/disabled; sed -i s/InitialCorruptCheck=true/InitialCorruptCheck=false/ "+etcd+"; grep -q InitialCorruptCheck=false "+etcd))
 	start := func() float64 {
 		b.must(b.sshAll(planes, killCommand(controlPlane)+"; sync"))
 		outage, err := b.timeOutage("floor", func() error { return b.sshAll(planes, startKubelet) })
@@ -46,7 +49,7 @@ func (b *bench) floor() float64 {
 		return outage.seconds()
 	}
 	best := min(start(), start())
-	b.must(b.sshAll(planes, "mv /root/disabled/* /etc/kubernetes/manifests; rmdir /root/disabled"))
+	b.must(b.sshAll(planes, killCommand(controlPlane)+"; mv /root/disabled/* /etc/kubernetes/manifests; rmdir /root/disabled; "+startKubelet))
 	return best
 }
 
