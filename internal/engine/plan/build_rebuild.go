@@ -69,8 +69,8 @@ func (p Plan) quorumIsLost() bool {
 	return p.Scenario == diagnose.MajorityLost || p.Scenario == diagnose.AllLost
 }
 
-// maxEarlyStartSize is the size of a db that etcd loads well within the 20s that an API server waits.
-const maxEarlyStartSize = 512 << 20
+// quickLoadSize is the size of a db that etcd loads well within the 20s that an API server waits.
+const quickLoadSize = 512 << 20
 
 // mayStartEarly reports whether an API server may start before etcd is verified. It serves clients as
 // soon as there is a quorum, so the plan must not restore old data: kubelets would terminate the pods
@@ -81,17 +81,21 @@ func (p Plan) mayStartEarly(host string) bool {
 }
 
 // startMembers starts the rebuilt members. If it may, the first API server starts together with the
-// member that completes the quorum, and its own host's member comes first.
+// member that completes the quorum, or after it if the db is large. Its own host's member comes first.
 func (b rebuilder) startMembers(members []cluster.Member, needs []StepID) []StepID {
 	initialCluster, apis := cluster.InitialCluster(members), b.apiServerNodes()
-	if len(apis) == 0 || !b.plan.mayStartEarly(apis[0].Host) || b.choices.Takeover != nil || b.sourceBytes() > maxEarlyStartSize {
+	if len(apis) == 0 || !b.plan.mayStartEarly(apis[0].Host) || b.choices.Takeover != nil {
 		return b.startSequentially(members, needs, initialCluster)
 	}
 	if i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Host == apis[0].Host }); i > 0 {
 		members = slices.Concat(members[i:], members[:i])
 	}
 	started := b.startSequentially(members, needs, initialCluster)
-	b.earlyAPIStart = started[max(0, quorumOf(len(members))-2)]
+	completesQuorum := quorumOf(len(members)) - 1
+	b.earlyAPIStart = started[max(0, completesQuorum-1)]
+	if b.sourceBytes() > quickLoadSize {
+		b.earlyAPIStart = started[completesQuorum]
+	}
 	return started
 }
 

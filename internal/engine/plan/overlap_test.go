@@ -50,6 +50,19 @@ func TestFirstAPIServerStartsWithTheQuorum(t *testing.T) {
 	}
 }
 
+func TestFirstAPIServerWaitsForAQuorumToLoadALargeDB(t *testing.T) {
+	const api = "release-component@kube-apiserver.hm3"
+	for size, waits := range map[int64]bool{512 << 20: false, 512<<20 + 1: true} {
+		w := onlyM3Survives()
+		h, _ := w.Facts.Host("hm3")
+		h.Members[0].Disk.Value.DB.Value.InUse = size
+		p := kubePlan(t, w)
+		if got := comesAfter(p, api, "start-member@m1"); got != waits || comesAfter(p, api, "start-member@m2") {
+			t.Errorf("%d bytes: waits for the second member = %v, want %v, and never for the third", size, got, waits)
+		}
+	}
+}
+
 func TestCheckLimitsWhatStartsBeforeEtcdIsVerified(t *testing.T) {
 	for step, dropped := range map[plan.StepID]plan.StepID{
 		"release-component@kube-apiserver.hm3": "start-member@m3",
