@@ -9,8 +9,12 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 )
 
-// HazardTimeout limits the time to scan the objects of one candidate.
-const HazardTimeout = 8 * time.Second
+// HazardTimeout returns how long the objects of one candidate may be scanned: eight seconds, or half
+// of the time that ctx has left if that is more.
+func HazardTimeout(ctx context.Context) time.Duration {
+	end, _ := ctx.Deadline()
+	return max(8*time.Second, time.Until(end)/2)
+}
 
 const minHazardTime = 500 * time.Millisecond
 
@@ -27,7 +31,7 @@ func Hazards(ctx context.Context, objects *datadir.Objects, inputs func() hazard
 		objects.Close()
 		return HazardScan{Hazards: cluster.Unknown[cluster.Hazards]("no time left to scan its objects: retry with a larger --budget")}
 	}
-	ctx, cancel := context.WithTimeout(ctx, HazardTimeout)
+	ctx, cancel := context.WithTimeout(ctx, HazardTimeout(ctx))
 	defer cancel()
 	return AtLowPriority(ctx, HazardScan{Hazards: TimedOut[cluster.Hazards]()}, func() HazardScan {
 		defer objects.Close()

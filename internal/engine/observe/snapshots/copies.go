@@ -48,9 +48,9 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 }
 
 // scanCopies reads the objects of the copies. Only they show how old a copy is, because copying
-// changes the times of its files. All copies share the time that one scan may take.
+// changes the times of its files. All copies share one time limit.
 func (h Host) scanCopies(ctx context.Context, copies []cluster.CopyFacts) {
-	ctx, cancel := context.WithTimeout(ctx, probe.HazardTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probe.HazardTimeout(ctx))
 	defer cancel()
 	for i, c := range copies {
 		if c.Disk.Value.DB.OK && len(c.Disk.Value.Damage) == 0 {
