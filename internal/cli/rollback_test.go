@@ -152,7 +152,8 @@ func (s *fixture) checkCleanup(f casefile.Directory) {
 	tag := "etcd.salvor-" + f.Name()
 	want = append(want, "m1/"+tag, "m1/state/cases/"+f.Name()+"/image.db.json")
 	for _, name := range demo.Names() {
-		want = append(want, name+"/state/cases/"+f.Name()+"/image.db", name+"/"+tag+".new.salvor.json")
+		image := name + "/state/cases/" + f.Name() + "/image.db"
+		want = append(want, image, image+".checksum.json", name+"/"+tag+".new.salvor.json")
 	}
 	slices.Sort(want)
 	if diff := cmp.Diff(want, gone); diff != "" {

@@ -235,14 +235,13 @@ func (w *Workflow) UploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to stri
 	if err != nil {
 		return err
 	}
-	stored, err := client.PutContent(ctx, c, path, nil)
-	if err != nil {
+	if err := client.PutContent(ctx, c, path, nil); err != nil {
 		return err
 	}
 	arrived()
 	notice := time.AfterFunc(progressDelay, func() { w.Progress.Print("checking the snapshot on %s …", to) })
 	defer notice.Stop()
-	if err := h.InspectFetched(ctx, fleet.Config, path, stored); err != nil {
+	if err := h.InspectFetched(ctx, fleet.Config, path); err != nil {
 		if ctx.Err() != nil {
 			return err
 		}

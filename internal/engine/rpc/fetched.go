@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
@@ -34,14 +33,13 @@ func serveFetched(_ context.Context, q request, _ func(transport.Progress)) (any
 
 type inspectFetchedParams struct {
 	request
-	Path    string           `json:"path"`
-	Arrived datadir.Received `json:"arrived"`
+	Path string `json:"path"`
 }
 
 // InspectFetched makes the host check a snapshot that was just copied there, and store the result next
 // to it. It also returns an error if the snapshot is damaged; later observations report that again.
-func (h *Host) InspectFetched(ctx context.Context, cfg cluster.Config, path string, s transport.Stored) error {
-	return h.call(ctx, methodInspectFetched, inspectFetchedParams{h.request(cfg), path, datadir.Received(s)}, nil, nil)
+func (h *Host) InspectFetched(ctx context.Context, cfg cluster.Config, path string) error {
+	return h.call(ctx, methodInspectFetched, inspectFetchedParams{h.request(cfg), path}, nil, nil)
 }
 
 func serveInspectFetched(ctx context.Context, p inspectFetchedParams, _ func(transport.Progress)) (any, error) {
@@ -52,5 +50,5 @@ func serveInspectFetched(ctx context.Context, p inspectFetchedParams, _ func(tra
 	if in, err := filepath.Rel(h.FetchedPath(), p.Path); err != nil || !filepath.IsLocal(in) {
 		return nil, &transport.Failure{Code: transport.CodeBadRequest, Err: i18n.Errorf("%s is outside the directory for fetched backups on host %q", p.Path, p.Host)}
 	}
-	return nil, local.Snapshots(p.Config, p.Host).CheckReceived(ctx, p.Path, p.Arrived)
+	return nil, local.Snapshots(p.Config, p.Host).CheckReceived(ctx, p.Path)
 }

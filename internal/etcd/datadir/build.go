@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
@@ -82,9 +83,8 @@ func ComputeIDs(name, initialCluster, token string) (clusterID, memberID cluster
 // be, it stages in Dir/.salvor.part instead. The build is recorded in Dir.salvor.json.
 //
 // Repeating a finished build changes nothing, and the leftovers of an interrupted one are
-// overwritten. The image's alarms and any pending downgrade are dropped. An image that was verified
-// on receipt and is unchanged since is not hashed again. progress counts bytes. The files are owned
-// by the calling user.
+// overwritten. The image's alarms and any pending downgrade are dropped. An image with cached checksums
+// is verified by its CRC. progress counts bytes. The files are owned by the calling user.
 func BuildMember(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
 	return runOperation(i18n.Textf("build %s", b.Dir), progress, func(progress func(done, total int64)) (Built, error) {
 		return build(ctx, b, progress)
@@ -92,9 +92,8 @@ func BuildMember(ctx context.Context, b Build, progress func(done, total int64))
 }
 
 func build(ctx context.Context, b Build, progress func(done, total int64)) (Built, error) {
-	verified, isVerified := LoadVerified(b.Image)
 	restorer, err := newRestorer(RestoreOptions{
-		Source: b.Image, SkipHashCheck: isVerified, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
+		Source: b.Image, Members: []RestoreMember{{Name: b.Name, Dir: b.Dir, WALDir: b.WALDir, PeerURLs: b.PeerURLs}},
 		InitialCluster: b.InitialCluster, Token: b.Token,
 		BumpRevision: b.BumpRevision, MarkCompacted: b.MarkCompacted, Compact: b.MarkCompacted,
 		Target: b.Target,
@@ -103,7 +102,7 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 		return Built{}, err
 	}
 	staged := stagingOf(b.Dir, b.WALDir)
-	restorer.stages = []staging{staged}
+	restorer.stages, restorer.useCache = []staging{staged}, true
 	built := Built{Dir: b.Dir, ClusterID: restorer.result.ClusterID, MemberID: restorer.result.Members[0].MemberID, Build: b}
 	if _, err := os.Lstat(staged.note); err == nil { // resumeBuild compares the image's checksum with the earlier build's
 		var trailer cluster.Trailer
@@ -120,15 +119,16 @@ func build(ctx context.Context, b Build, progress func(done, total int64)) (Buil
 	if err := staged.clear(); err != nil {
 		return Built{}, err
 	}
+	image, err := durable.Identify(b.Image)
+	if err != nil {
+		return Built{}, err
+	}
 	if err := restorer.write(ctx, progress); err != nil {
 		return Built{}, err
 	}
 	built.ImageSHA256 = restorer.result.SourceSHA256
-	if isVerified {
-		built.ImageSHA256 = verified.Snapshot.SHA256
-		if again, ok := LoadVerified(b.Image); !ok || again.File != verified.File {
-			return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
-		}
+	if again, err := durable.Identify(b.Image); err != nil || again != image {
+		return Built{}, i18n.Errorf("image %s changed while it was being read", b.Image)
 	}
 	edited := newEditedRecords(b.Edits)
 	if built.Revision, err = verifyBuild(ctx, staged, built, edited); err != nil {

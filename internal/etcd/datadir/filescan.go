@@ -11,6 +11,7 @@ import (
 	"os"
 	"sync"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
@@ -29,8 +30,10 @@ type fileScan struct {
 	path string
 	// bodySize is the size of the db. Any bytes after it may be a trailer.
 	bodySize int64
-	// hash enables the checksums.
+	// hash enables the SHA-256. The CRC is always computed.
 	hash bool
+	// useCache takes the SHA-256 from the file's cached checksums, provided that their CRC matches.
+	useCache bool
 	// copyTo, if not nil, receives the first copyBytes bytes.
 	copyTo     io.Writer
 	copyBytes  int64
@@ -39,6 +42,7 @@ type fileScan struct {
 	addsTrailer bool
 
 	sum           string // SHA-256 of the whole file, in hex
+	crc           uint32 // CRC of the whole file
 	bodySum       []byte // SHA-256 of the body, once it is complete
 	storedTrailer []byte // the file's trailer, if it has one
 	trailer       cluster.Trailer
@@ -59,6 +63,30 @@ func splitTrailer(size int64) (body int64, trailer bool) {
 
 // run reads the file, and hashes and copies every chunk.
 func (f *fileScan) run(ctx context.Context) error {
+	if f.useCache {
+		if cached, ok := checksum.Load(f.path); ok {
+			return f.readWithCache(ctx, cached)
+		}
+	}
+	return f.read(ctx)
+}
+
+// readWithCache is like read, but verifies the data by its CRC. The cached checksums belong to the
+// file's trailer, so data with another CRC does not match that trailer.
+func (f *fileScan) readWithCache(ctx context.Context, cached checksum.Sums) error {
+	unhashed := *f
+	unhashed.hash = false
+	if err := unhashed.read(ctx); err != nil {
+		return err
+	}
+	f.trailer = cluster.TrailerWrong
+	if unhashed.crc == cached.CRC {
+		f.sum, f.crc, f.trailer = cached.SHA256, cached.CRC, cluster.TrailerGood
+	}
+	return nil
+}
+
+func (f *fileScan) read(ctx context.Context) error {
 	file, err := os.Open(f.path)
 	if err != nil {
 		return err
@@ -66,7 +94,7 @@ func (f *fileScan) run(ctx context.Context) error {
 	defer file.Close()
 	r := newChunkReader(file)
 	defer r.close()
-	state := scanState{fileScan: f, hasher: sha256.New()}
+	state := newScanState(f)
 	for {
 		b, err := r.nextChunk(ctx)
 		if err != nil {
@@ -155,8 +183,13 @@ func (r *chunkReader) close() {
 type scanState struct {
 	*fileScan
 	hasher    hash.Hash
+	crcHasher hash.Hash32
 	offset    int64  // file offset of the next chunk
 	afterBody []byte // the bytes after the body
+}
+
+func newScanState(f *fileScan) scanState {
+	return scanState{fileScan: f, hasher: sha256.New(), crcHasher: checksum.NewCRC()}
 }
 
 // copy writes the part of a chunk that is within copyBytes.
@@ -170,6 +203,7 @@ func (d *scanState) copy(b []byte) error {
 
 // digest hashes the part of a chunk that belongs to the body, and keeps the rest.
 func (d *scanState) digest(b []byte) {
+	d.crcHasher.Write(b)
 	if !d.hash {
 		return
 	}
@@ -193,11 +227,13 @@ func (d *scanState) advance(b []byte) {
 
 // finish verifies the trailer and computes the checksum of the whole file.
 func (d *scanState) finish() {
-	if !d.hash {
-		return
-	}
 	if d.addsTrailer {
 		d.afterBody = d.bodySum
+		d.crcHasher.Write(d.bodySum)
+	}
+	d.crc = d.crcHasher.Sum32()
+	if !d.hash {
+		return
 	}
 	d.trailer = cluster.TrailerMissing
 	if body, has := splitTrailer(d.offset); has && body == d.bodySize {

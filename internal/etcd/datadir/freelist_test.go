@@ -126,7 +126,7 @@ func expectRejected(t *testing.T, path, want string) {
 		what += d.What
 	}
 	holds("inspect", what)
-	_, err = VerifyReceived(t.Context(), path, Received{}, func(_, _ []byte) {})
+	_, err = VerifyReceived(t.Context(), path, func(_, _ []byte) {})
 	holds("a received backup", text(err))
 }
 

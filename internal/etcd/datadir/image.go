@@ -91,9 +91,14 @@ func finalizeImage(ctx context.Context, part string, report *Report, meter *prog
 	defer index.close()
 	scanErr, err := walkDuringScan(ctx, dbFile, &scan, func(ctx context.Context) (err error) {
 		db, damage, err = examine(ctx, dbFile, part, checkOptions{onRecord: index.visitor(false), spillDir: dir})
-		if err == nil {
-			err = index.finish(ctx)
+		if err != nil || len(damage) > 0 {
+			return err
 		}
+		if err := index.finish(ctx); err != nil {
+			return err
+		}
+		index.buckets = db.checked.buckets
+		report.Content, err = index.content(ctx, facts.Revision, nil)
 		return err
 	})
 	if ctx.Err() != nil {
@@ -105,10 +110,7 @@ func finalizeImage(ctx context.Context, part string, report *Report, meter *prog
 	if len(damage) > 0 {
 		return i18n.Errorf("the new snapshot failed verification with %s, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
-	index.buckets = db.checked.buckets
-	if report.Content, err = index.content(ctx, facts.Revision, nil); err != nil {
-		return err
-	}
+	report.CRC = scan.crc
 	report.SHA256, report.Bytes, report.Revision, report.Keys = scan.sum, dbFile.Size+trailerSize, facts.Revision, db.keys
 	meter.add(meter.total)
 	return addTrailer(part, dbFile.Size, scan.bodySum)

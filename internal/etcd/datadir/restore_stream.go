@@ -2,7 +2,6 @@ package datadir
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"io"
 	"os"
@@ -118,7 +117,7 @@ func (w *restorer) copyStream(ctx context.Context, scan *fileScan) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	writer := &streamWriter{ctx: ctx, scanState: scanState{fileScan: scan, hasher: sha256.New()}, size: stream.Size}
+	writer := &streamWriter{ctx: ctx, scanState: newScanState(scan), size: stream.Size}
 	_, err = io.CopyBuffer(writer, r, make([]byte, scanChunk))
 	if writer.err != nil {
 		err = writer.err // the reader may have replaced the error with its own

@@ -32,6 +32,8 @@ type restorer struct {
 	trailer cluster.Trailer
 	// stream is the source if it is not a file.
 	stream *SnapshotStream
+	// useCache verifies the source by its cached checksums, if it has any.
+	useCache bool
 }
 
 func newRestorer(o RestoreOptions) (*restorer, error) {
@@ -246,7 +248,7 @@ func (w *restorer) readFile(ctx context.Context, meter *progressMeter) (_ *liveI
 		return nil, nil, errTrailer(w.opts.Source, cluster.TrailerMissing)
 	}
 	meter.total = dbFile.Size + int64(len(w.stages))*dbFile.Size
-	f := &fileScan{path: w.opts.Source, bodySize: body, hash: !w.opts.SkipHashCheck, onProgress: meter.addInt}
+	f := &fileScan{path: w.opts.Source, bodySize: body, hash: !w.opts.SkipHashCheck, useCache: w.useCache, onProgress: meter.addInt}
 	if db, err = w.createStaging(); err != nil {
 		return nil, nil, err
 	}

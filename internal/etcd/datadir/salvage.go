@@ -39,6 +39,8 @@ type Report struct {
 	Image  string `json:"image"`
 	SHA256 string `json:"sha256"`
 	Bytes  int64  `json:"bytes"`
+	// CRC is the CRC-32C of the whole file.
+	CRC uint32 `json:"crc32c,omitempty"`
 	// Revision is the snapshot's latest revision, and Content its fingerprint at that revision.
 	Revision int64           `json:"revision"`
 	Keys     int64           `json:"keys"`

@@ -227,7 +227,7 @@ func TestNonUTF8Paths(t *testing.T) {
 			t.Fatalf("%+v %v", r, err)
 		}
 	}
-	l, err := VerifyReceived(t.Context(), image, Received{}, func(_, _ []byte) {})
+	l, err := VerifyReceived(t.Context(), image, func(_, _ []byte) {})
 	if err != nil {
 		t.Fatal(err)
 	}

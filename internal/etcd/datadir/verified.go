@@ -32,28 +32,19 @@ type Verified struct {
 	Inputs string `json:"inputs,omitempty"`
 }
 
-// Received is what the receiver of a file learned about it while writing it.
-type Received struct {
-	// File identifies the state of the file when the write finished.
-	File   durable.FileID `json:"file,omitzero"`
-	SHA256 string         `json:"sha256"`
-	// Sealed is true if the file ends with the SHA-256 of its preceding bytes.
-	Sealed bool `json:"sealed"`
-}
-
 // VerifyReceived verifies a snapshot file that has just been received, as [InspectSnapshot] does, and
 // computes the fingerprint of its live keys. It calls visit for every live key in key order; key and
-// value are valid only during the call. The checksum in received is reused if the file has not changed since.
+// value are valid only during the call. A file with cached checksums is verified by its CRC.
 // It fails if the snapshot is invalid or changes during the check.
-func VerifyReceived(ctx context.Context, path string, received Received, visit func(key, value []byte)) (Verified, error) {
-	l, err := verifyReceived(ctx, path, received, visit)
+func VerifyReceived(ctx context.Context, path string, visit func(key, value []byte)) (Verified, error) {
+	l, err := verifyReceived(ctx, path, visit)
 	if err != nil {
 		return Verified{}, i18n.Errorf("verify the received snapshot: %w", err)
 	}
 	return l, nil
 }
 
-func verifyReceived(ctx context.Context, path string, received Received, visit func(key, value []byte)) (Verified, error) {
+func verifyReceived(ctx context.Context, path string, visit func(key, value []byte)) (Verified, error) {
 	result := Verified{Format: verifiedFormat, Path: filepath.Clean(path)}
 	var err error
 	if result.File, err = settledFileID(ctx, path); err != nil {
@@ -63,16 +54,15 @@ func verifyReceived(ctx context.Context, path string, received Received, visit f
 	if err != nil {
 		return result, err
 	}
-	s := &result.Snapshot
-	*s = cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), SHA256: received.SHA256, Trailer: cluster.TrailerGood}
-	if received.File != result.File || !received.Sealed {
-		if s.SHA256, s.Trailer, err = hashFile(ctx, path); err != nil {
-			return result, err
-		}
+	scan := newHashScan(path, info.Size())
+	scan.useCache = true
+	if err := scan.run(ctx); err != nil {
+		return result, err
 	}
-	if s.Trailer != cluster.TrailerGood {
-		return result, errTrailer(path, s.Trailer)
+	if scan.trailer != cluster.TrailerGood {
+		return result, scan.trailerError(path)
 	}
+	result.Snapshot = cluster.SnapshotFacts{Path: path, Size: info.Size(), Modified: info.ModTime(), SHA256: scan.sum, Trailer: scan.trailer}
 	if err := result.read(ctx, visit); err != nil {
 		return result, err
 	}

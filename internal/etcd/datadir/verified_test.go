@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -22,6 +23,12 @@ func writeBytes(t *testing.T, path string, b []byte) {
 	if err := os.WriteFile(path, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func crcOf(b []byte) uint32 {
+	crc := checksum.NewCRC()
+	crc.Write(b)
+	return crc.Sum32()
 }
 
 // verifyReceived checks that verifying a received snapshot gives the same facts as an inspection,
@@ -36,13 +43,12 @@ func (c crashed) verifyReceived(t *testing.T) {
 	}
 	keys := map[string]int{}
 	want := datadir.Verified{Path: path, Snapshot: facts, Content: content.Value}
-	for name, a := range map[string]datadir.Received{
-		"hashed on receipt":   {File: must(durable.Identify(path))(t), SHA256: facts.SHA256, Sealed: true},
-		"was there before":    {SHA256: "another", Sealed: true},
-		"touched since":       {File: durable.FileID{Inode: 1}, SHA256: "another", Sealed: true},
-		"trailer not checked": {File: must(durable.Identify(path))(t), SHA256: "another"},
+	for name, prepare := range map[string]func(){
+		"cached checksums": func() { checksum.Save(path, checksum.Sums{SHA256: facts.SHA256, CRC: crcOf(b)}) },
+		"no checksums":     func() { _ = os.Remove(checksum.Path(path)) },
 	} {
-		got := must(datadir.VerifyReceived(t.Context(), path, a, func(key, value []byte) { keys[string(key)] = len(value) }))(t)
+		prepare()
+		got := must(datadir.VerifyReceived(t.Context(), path, func(key, value []byte) { keys[string(key)] = len(value) }))(t)
 		want.Format, want.File = got.Format, must(durable.Identify(path))(t)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s: %s", name, diff)
@@ -54,7 +60,7 @@ func (c crashed) verifyReceived(t *testing.T) {
 			t.Errorf("%s: got a cached result although none was saved", name)
 		}
 	}
-	l := must(datadir.VerifyReceived(t.Context(), path, datadir.Received{}, func(_, _ []byte) {}))(t)
+	l := must(datadir.VerifyReceived(t.Context(), path, func(_, _ []byte) {}))(t)
 	c.cacheInvalidation(t, l, b)
 }
 
@@ -63,7 +69,7 @@ func (c crashed) verifyReceived(t *testing.T) {
 func (c crashed) cacheInvalidation(t *testing.T, l datadir.Verified, b []byte) {
 	keep := func() datadir.Verified {
 		t.Helper()
-		l = must(datadir.VerifyReceived(t.Context(), l.Path, datadir.Received{}, func(_, _ []byte) {}))(t)
+		l = must(datadir.VerifyReceived(t.Context(), l.Path, func(_, _ []byte) {}))(t)
 		if err := l.Save(); err != nil {
 			t.Fatal(err)
 		}
@@ -128,20 +134,16 @@ func (c crashed) buildFromVerified(t *testing.T, l datadir.Verified, flip func()
 	root := t.TempDir()
 	b := datadir.Build{Image: l.Path, Dir: filepath.Join(root, "etcd"), Name: "n", PeerURLs: []string{"http://127.0.0.1:1"},
 		InitialCluster: "n=http://127.0.0.1:1", Token: "t1", BumpRevision: 1000, MarkCompacted: true}
-	noted := l
-	noted.Snapshot.SHA256 = "as it was noted"
-	if err := noted.Save(); err != nil {
-		t.Fatal(err)
-	}
+	cached := checksum.Sums{SHA256: "from the cache", CRC: crcOf(must(os.ReadFile(l.Path))(t))}
+	checksum.Save(l.Path, cached)
 	built := must(datadir.BuildMember(t.Context(), b, nil))(t)
-	if built.ImageSHA256 != noted.Snapshot.SHA256 || built.Revision != c.live.Revision+1000 {
+	if built.ImageSHA256 != cached.SHA256 || built.Revision != c.live.Revision+1000 {
 		t.Errorf("got %+v, want the cached checksum and the bumped revision", built)
 	}
 	content := must(datadir.ContentOf(t.Context(), dbOf(b.Dir), 0))(t)
 	if content.Keys != l.Content.Keys || content.SHA256 != l.Content.SHA256 {
 		t.Errorf("got content %+v, want %+v", content, l.Content)
 	}
-	time.Sleep(30 * time.Millisecond)
 	if err := flip(); err != nil {
 		t.Fatal(err)
 	}
@@ -149,10 +151,10 @@ func (c crashed) buildFromVerified(t *testing.T, l datadir.Verified, flip func()
 	if _, err := datadir.BuildMember(t.Context(), b, nil); err == nil || !strings.Contains(err.Error(), string(cluster.TrailerWrong)) {
 		t.Errorf("image modified after verification: got %v, want a trailer error", err)
 	}
-	if _, err := datadir.VerifyReceived(t.Context(), l.Path, datadir.Received{}, func(_, _ []byte) {}); err == nil {
+	if _, err := datadir.VerifyReceived(t.Context(), l.Path, func(_, _ []byte) {}); err == nil {
 		t.Error("a snapshot with a flipped byte passed verification")
 	}
-	if _, err := datadir.VerifyReceived(t.Context(), l.Path+".none", datadir.Received{}, func(_, _ []byte) {}); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := datadir.VerifyReceived(t.Context(), l.Path+".none", func(_, _ []byte) {}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("missing file: got %v, want ErrNotExist", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -26,7 +25,7 @@ type Content struct {
 // durably under its final name. If it already exists, PutContent succeeds if the content is the same
 // and returns ErrExists otherwise. An interrupted transfer restarts from the beginning, because a
 // stream cannot seek. Progress is reported as in Relay.
-func (c *Client) PutContent(ctx context.Context, from Content, remotePath string, progress func(Progress)) (Stored, error) {
+func (c *Client) PutContent(ctx context.Context, from Content, remotePath string, progress func(Progress)) error {
 	from.keepalive = min(keepaliveInterval, c.idleTimeout()/4)
 	_, isLocal := c.transport.(Local)
 	send := func(ctx context.Context, _ []string, stdin io.Reader, stdout, _ io.Writer) error {
@@ -37,23 +36,8 @@ func (c *Client) PutContent(ctx context.Context, from Content, remotePath string
 		}
 		return nil
 	}
-	t, err := relay(ctx, location{"coordinator", Local{Run: send}, remotePath}, c.location(remotePath), c.idleTimeout(), progress)
-	if err != nil {
-		return Stored{}, err
-	}
-	sum, _ := t.sum()
-	return Stored{File: t.stored.File, SHA256: sum, Sealed: t.stored.Sealed}, nil
-}
-
-// Stored is what the receiver learned about a file while writing it.
-type Stored struct {
-	// File identifies the file as it was written. It is zero if the file already existed, and
-	// nothing else is known about the file in that case.
-	File   durable.FileID `json:"file,omitzero"`
-	SHA256 string         `json:"sha256"`
-	// Sealed reports whether the file ends in the SHA-256 of everything before it, as an etcd
-	// snapshot does.
-	Sealed bool `json:"sealed"`
+	_, err := relay(ctx, location{"coordinator", Local{Run: send}, remotePath}, c.location(remotePath), c.idleTimeout(), progress)
+	return err
 }
 
 // send plays the sender's part in a transfer of one file. See frameType for the protocol.

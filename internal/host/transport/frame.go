@@ -8,7 +8,6 @@ import (
 	"io"
 	"sync"
 
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -84,10 +83,6 @@ type header struct {
 // stored lists what the receiver has durably stored.
 type stored struct {
 	Files []fileDigest `json:"files"`
-	// File identifies the written file if the transfer is a single file. Sealed reports whether that
-	// file ends in the SHA-256 of everything before it.
-	File   durable.FileID `json:"file,omitzero"`
-	Sealed bool           `json:"sealed,omitempty"`
 }
 
 // frame is a frame that was read. Its payload is valid until the next read.

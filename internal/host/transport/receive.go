@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -17,6 +18,7 @@ import (
 // receiver implements "host receive PATH". It writes to PATH.part, which is a file or a directory
 // of files, and keeps it after a failure so that the next attempt can resume. PATH itself appears
 // atomically. If PATH already exists, it is compared with the data sent and is never written.
+// If the file is an etcd snapshot, its checksums are cached next to it.
 type receiver struct {
 	path         string
 	in           *frameReader
@@ -29,7 +31,7 @@ type receiver struct {
 	partFile          *os.File           // the open and locked path.part
 	existing          map[string]*prefix // by file name
 	received          []fileDigest
-	hasTrailingHash   bool // the last file written ends in its own SHA-256
+	snapshot          *checksum.Sums // set if the transfer is one snapshot, received in one attempt
 }
 
 // prefix is the part of one file that the receiver already has.
@@ -48,22 +50,13 @@ func receive(ctx context.Context, path string, stdin io.Reader, stdout io.Writer
 		err = errors.Join(err, r.partFile.Close())
 	}
 	if err == nil {
-		err = r.out.writeJSON(frameStored, r.stored())
+		err = r.out.writeJSON(frameStored, stored{Files: r.received})
 	}
 	if err != nil {
 		r.out.writeError(err)
 		return i18n.Errorf("receive %s: %w", path, err)
 	}
 	return nil
-}
-
-func (r *receiver) stored() stored {
-	s := stored{Files: r.received}
-	if !r.isDir && !r.destinationExists {
-		s.File, _ = durable.Identify(r.path) // on failure the ID is zero, and callers do not trust the other fields
-		s.Sealed = r.hasTrailingHash
-	}
-	return s
 }
 
 func (r *receiver) partPath() string { return r.path + ".part" }
@@ -193,7 +186,7 @@ func (r *receiver) receiveData(ctx context.Context, f *os.File, h header, sum ha
 	offset, unsynced := h.From, int64(0)
 	background := syncer{f: f}
 	defer func() { err = errors.Join(err, background.wait()) }()
-	hashCheck := trailingHashCheck{sum: sum, hashOffset: h.Size - sha256.Size}
+	hashCheck := trailingHashCheck{sum: sum, crc: checksum.NewCRC(), hashOffset: h.Size - sha256.Size}
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -204,7 +197,9 @@ func (r *receiver) receiveData(ctx context.Context, f *os.File, h header, sum ha
 		}
 		switch fr.kind {
 		case frameTrailer:
-			r.hasTrailingHash = hashCheck.matches()
+			if !r.isDir && h.From == 0 && hashCheck.matches() {
+				r.snapshot = &checksum.Sums{SHA256: hexSum(sum), CRC: hashCheck.crc.Sum32()}
+			}
 			return r.verifyTrailer(fr, fileDigest{Name: h.Name, Size: offset, SHA256: hexSum(sum)}, h.Size)
 		case frameData, frameFast, frameRaw:
 		default:
@@ -247,7 +242,7 @@ func (r *receiver) verifyTrailer(fr frame, received fileDigest, size int64) erro
 		return err
 	}
 	if received.Size != size || sent != received {
-		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", received.Size, received.SHA256, sent.Size, sent.SHA256)}
+		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer; if it fails again, the source file is damaged"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", received.Size, received.SHA256, sent.Size, sent.SHA256)}
 	}
 	r.received = append(r.received, received)
 	return nil

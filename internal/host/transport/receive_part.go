@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -166,6 +167,9 @@ func (r *receiver) finish() error {
 	}
 	if err := os.Rename(r.partPath(), r.path); err != nil {
 		return err
+	}
+	if r.snapshot != nil {
+		checksum.Save(r.path, *r.snapshot)
 	}
 	return durable.SyncDir(filepath.Dir(r.path))
 }

@@ -10,6 +10,7 @@ import (
 // before them, as in an etcd snapshot.
 type trailingHashCheck struct {
 	sum        hash.Hash
+	crc        hash.Hash32
 	hashOffset int64 // the offset at which a trailing hash would start
 	computed   []byte
 	trailer    []byte
@@ -17,6 +18,7 @@ type trailingHashCheck struct {
 
 // add hashes b, which starts at offset at in the file.
 func (c *trailingHashCheck) add(b []byte, at int64) {
+	c.crc.Write(b)
 	head := b[:min(max(c.hashOffset-at, 0), int64(len(b)))] // the bytes before the trailing hash
 	c.sum.Write(head)
 	if at <= c.hashOffset && at+int64(len(head)) == c.hashOffset {

@@ -173,7 +173,6 @@ type transfer struct {
 	isDir       bool
 	currentFile string
 	sent        []fileDigest
-	stored      stored
 }
 
 type receiveResult struct {
@@ -224,9 +223,8 @@ func (t *transfer) run() error {
 	if v.err != nil {
 		return v.err
 	}
-	t.stored = v.stored
-	if !slices.Equal(t.stored.Files, t.sent) {
-		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", t.stored.Files, t.sent))
+	if !slices.Equal(v.stored.Files, t.sent) {
+		return t.dst.broken(i18n.Errorf("the receiver stored %v, but %v was sent", v.stored.Files, t.sent))
 	}
 	return nil
 }

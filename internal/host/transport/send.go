@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -137,10 +139,14 @@ func sendFile(ctx context.Context, src sourceFile, offered fileDigest, w *frameW
 	if err := w.writeJSON(frameHeader, h); err != nil {
 		return err
 	}
-	if err := sendData(ctx, f, h.Size-h.From, io.MultiWriter(sum, data)); err != nil {
+	cached, isCached := checksum.Load(src.path) // the receiver compares it with the data
+	if !isCached {
+		data = io.MultiWriter(sum, data)
+	}
+	if err := sendData(ctx, f, h.Size-h.From, data); err != nil {
 		return i18n.Errorf("%s: %w", src.path, err)
 	}
-	return w.writeJSON(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: hexSum(sum)})
+	return w.writeJSON(frameTrailer, fileDigest{Name: h.Name, Size: h.Size, SHA256: cmp.Or(cached.SHA256, hexSum(sum))})
 }
 
 // sendData sends exactly n bytes of f. Data appended in the meantime is not sent, and a file that

@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 )
@@ -167,7 +166,7 @@ func TestIntegrationRealHazards(t *testing.T) {
 // checkCachedFacts checks that a received snapshot yields the same facts, and that its cached hazards are
 // dropped once the host has a different encryption key.
 func (c *controlPlane) checkCachedFacts(want cluster.SnapshotFacts) {
-	if err := c.snapshots().CheckReceived(context.Background(), want.Path, datadir.Received{}); err != nil {
+	if err := c.snapshots().CheckReceived(context.Background(), want.Path); err != nil {
 		c.t.Fatal(err)
 	}
 	got, ok := c.snapshots().Cached(want.Path)

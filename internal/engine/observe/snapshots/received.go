@@ -17,10 +17,10 @@ import (
 // host. It caches the result next to the file, so that later observations do not read it again unless
 // it changes. Only ctx limits its time. A problem with the snapshot is returned as an error, and later
 // observations report it.
-func (h Host) CheckReceived(ctx context.Context, path string, received datadir.Received) error {
+func (h Host) CheckReceived(ctx context.Context, path string) error {
 	in := h.HazardInputs()
 	scan := hazard.New(in)
-	verified, err := datadir.VerifyReceived(ctx, path, received, func(key, value []byte) { scan.Add(string(key), value) })
+	verified, err := datadir.VerifyReceived(ctx, path, func(key, value []byte) { scan.Add(string(key), value) })
 	if err != nil {
 		return err
 	}

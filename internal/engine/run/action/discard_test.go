@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 )
 
 // Discard refuses every path that does not contain the case name.
@@ -38,7 +40,7 @@ func TestDiscardRequiresCaseNameInPath(t *testing.T) {
 			}
 		}
 	}
-	mine := Discard{Path: aside, Case: "case-1"}
+	mine, cache := Discard{Path: aside, Case: "case-1"}, nodetest.Write(t, checksum.Path(aside), "{}")
 	for _, before := range []State{No, Yes} {
 		if got, _, err := Done(t.Context(), Env{}, mine); got != before || err != nil {
 			t.Errorf("done is %s (%v), want %s", got, err, before)
@@ -46,6 +48,9 @@ func TestDiscardRequiresCaseNameInPath(t *testing.T) {
 		if _, err := Do(t.Context(), permit.Grant(), Env{}, mine, nil); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if _, err := os.Stat(cache); err == nil {
+		t.Errorf("%s was left behind", cache)
 	}
 	if _, err := os.Stat(live); err != nil {
 		t.Error(err)

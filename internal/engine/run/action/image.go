@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -106,7 +107,12 @@ func (a Salvage) do(ctx context.Context, _ Env, progress Progress) (any, error) 
 	if a.Scattered {
 		return datadir.RecoverPages(ctx, source, a.Out, progress.bytes)
 	}
-	return datadir.Salvage(ctx, source, a.Out, progress.bytes)
+	report, err := datadir.Salvage(ctx, source, a.Out, progress.bytes)
+	if err != nil {
+		return nil, err
+	}
+	checksum.Save(a.Out, checksum.Sums{SHA256: report.SHA256, CRC: report.CRC})
+	return report, nil
 }
 
 // Image is the result of CheckImage. The result of Salvage has the same fields, and more.

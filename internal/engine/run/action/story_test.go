@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
@@ -201,6 +202,17 @@ func (s story) refuses(a CheckImage) {
 	}
 }
 
+// checkCachedSums checks that a salvage has cached the true checksums of its image.
+func (s story) checkCachedSums(image datadir.Report) {
+	b, err := os.ReadFile(image.Image)
+	crc := checksum.NewCRC()
+	crc.Write(b)
+	want := checksum.Sums{SHA256: image.SHA256, CRC: crc.Sum32()}
+	if got, _ := checksum.Load(image.Image); err != nil || got != want {
+		s.Errorf("cached checksums = %+v (%v), want %+v", got, err, want)
+	}
+}
+
 // rebuild builds a new cluster from m1's files.
 func (s story) rebuild() {
 	before := s.content("m1")
@@ -213,12 +225,13 @@ func (s story) rebuild() {
 	if image.Content != before {
 		s.Errorf("salvaged %+v, want %+v", image.Content, before)
 	}
+	s.checkCachedSums(image)
 	checked := into[Image](s, s.do("m1", CheckImage{Path: salvage.Out, SHA256: image.SHA256}))
 	if checked.Content != before || checked.Revision != image.Revision {
 		s.Errorf("CheckImage returned %+v, want the salvaged content and revision", checked)
 	}
 	s.refuses(CheckImage{Path: salvage.Out, SHA256: "00"})
-	if landed, err := datadir.VerifyReceived(s.ctx, salvage.Out, datadir.Received{}, func(_, _ []byte) {}); err != nil || landed.Save() != nil {
+	if landed, err := datadir.VerifyReceived(s.ctx, salvage.Out, func(_, _ []byte) {}); err != nil || landed.Save() != nil {
 		s.Fatal(err)
 	}
 	checked.Preverified = true // the other fields are unchanged

@@ -139,7 +139,7 @@ func methods(string) transport.Methods {
 func nestedFailure() *transport.Failure {
 	return &transport.Failure{
 		Code: transport.CodeLocked,
-		Hint: i18n.Textf("retry the transfer"),
+		Hint: i18n.Textf("retry the transfer; if it fails again, the source file is damaged"),
 		Err:  i18n.Errorf("lock %s: %w", "/some/file", transport.ErrLocked),
 	}
 }
