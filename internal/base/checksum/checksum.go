@@ -1,5 +1,5 @@
-// Package checksum caches the SHA-256 of an etcd snapshot next to it, so that a recovery hashes the
-// data once on each host. A later reader detects damage with a CRC, which takes a fraction of the time.
+// Package checksum caches the SHA-256 of an etcd snapshot next to it, so that sending or restoring it
+// does not hash it again. A later reader detects damage with a CRC, which takes a fraction of the time.
 //
 // A snapshot ends in a trailer, the SHA-256 of all preceding bytes. The cache is keyed by that
 // trailer, so it never applies to another snapshot at the same path. It can be deleted at any time.

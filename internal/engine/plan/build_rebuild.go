@@ -81,7 +81,8 @@ func (p Plan) mayStartEarly(host string) bool {
 }
 
 // startMembers starts the rebuilt members. If it may, the first API server starts together with the
-// member that completes the quorum, or after it if the db is large. Its own host's member comes first.
+// member that completes the quorum, or after it if the db is large. The member on that API server's
+// host then starts first.
 func (b rebuilder) startMembers(members []cluster.Member, needs []StepID) []StepID {
 	initialCluster, apis := cluster.InitialCluster(members), b.apiServerNodes()
 	if len(apis) == 0 || !b.plan.mayStartEarly(apis[0].Host) || b.choices.Takeover != nil {
