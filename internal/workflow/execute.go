@@ -31,8 +31,8 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	if ctx.Err() == nil {
 		return err
 	}
-	if advice := p.Task.Advice(); !advice.IsZero() {
-		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", advice)
+	if !p.Task.Resumable() {
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", p.Task.Advice(caseDir.Dir))
 	}
 	if entries, rerr := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {

@@ -83,8 +83,8 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:
 		return nil
-	case !p.Task.Advice().IsZero():
-		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice())
+	case !p.Task.Resumable():
+		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(caseDir.Dir))
 	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
 	case skippedOptionalSteps(v), p.Task != "":

@@ -67,7 +67,7 @@ func (p Plan) extraChecks() (out []Check) {
 	if p.HasStep(action.KindRunHook) {
 		out = append(out, CheckHooks)
 	}
-	if !p.Task.Advice().IsZero() || p.Task == TaskPool || p.Task == TaskProtect { // only tasks that cannot be resumed have advice
+	if !p.Task.Resumable() || p.Task == TaskPool || p.Task == TaskProtect {
 		out = append(out, CheckFinished)
 	}
 	if p.HasStep(action.KindWalkCanary) {

@@ -21,9 +21,14 @@ const (
 	TaskPutBack Task = "put-back"
 )
 
-// Advice returns what to run instead of a resume or rollback, for tasks that support neither because
-// they need a fresh observation each time. It returns the zero Text for all other tasks.
-func (t Task) Advice() i18n.Text {
+// Resumable is false for the tasks that support neither a resume nor a rollback, because they need a
+// fresh observation each time. Their Advice says what to run instead.
+func (t Task) Resumable() bool {
+	return !slices.Contains([]Task{TaskPowerOff, TaskPowerOn, TaskReboot, TaskFence, TaskUnfence, TaskUnprotect, TaskHoldBack}, t)
+}
+
+// Advice returns what to run when a case of this task has stopped, or the zero Text if that is just a resume.
+func (t Task) Advice(caseDir string) i18n.Text {
 	switch t {
 	case TaskPowerOff, TaskPowerOn, TaskReboot:
 		return i18n.Textf("run `salvor power on` to start whatever is stopped, or `salvor power off --force` to stop the rest")
@@ -33,6 +38,8 @@ func (t Task) Advice() i18n.Text {
 		return i18n.Textf("run `salvor protect --remove` to remove the remaining agents, or `salvor protect` to install them again")
 	case TaskHoldBack:
 		return i18n.Textf("fix the problem that the healer reported, then run `salvor recover` to join the host")
+	case TaskVelero: // Velero never retries a Restore
+		return i18n.Textf("if the Restore has failed, see why with `velero restore describe`, then run `salvor volumes restore` again; otherwise run `salvor resume %s`", caseDir)
 	default:
 		return i18n.Text{}
 	}

@@ -96,7 +96,7 @@ func isNotice(t i18n.Text) bool {
 
 // canRollBack reports whether `salvor rollback` accepts the case once all its steps have run.
 func canRollBack(p plan.Plan) bool {
-	if p.Undoes != "" || p.TakesOver() || !p.Task.Advice().IsZero() {
+	if p.Undoes != "" || p.TakesOver() || !p.Task.Resumable() {
 		return false
 	}
 	effects := map[plan.StepID]plan.Effect{}

@@ -232,11 +232,11 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	if errors.As(err, &away) {
 		host = away.host
 	}
-	advice := r.plan.Task.Advice()
-	if r.plan.Task == plan.TaskVelero && r.plan.Undoes == "" { // Velero never retries a Restore
-		advice = i18n.Textf("if the Restore has failed, see why with `velero restore describe`, then run `salvor volumes restore` again; otherwise run `salvor resume %s`", r.Case.Dir)
+	stopped := &Stopped{Case: r.Case.Dir, IsUndo: r.plan.Undoes != "", Step: s.ID, Host: host, Err: err}
+	if !stopped.IsUndo {
+		stopped.advice = r.plan.Task.Advice(r.Case.Dir)
 	}
-	return &Stopped{Case: r.Case.Dir, IsUndo: r.plan.Undoes != "", Step: s.ID, Host: host, Err: err, advice: advice}
+	return stopped
 }
 
 // checkUndoComplete returns an error if a rollback or cleanup finished without some of its steps,

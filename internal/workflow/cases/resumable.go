@@ -106,8 +106,8 @@ func rolledBackOn(ctx context.Context, h *rpc.Host, name string) string {
 // CheckDeferred refuses a plan that is not safe to run later than it was made: a task that depends
 // on a fresh observation, or a takeover whose fence has been lifted.
 func CheckDeferred(p plan.Plan) error {
-	if advice := p.Task.Advice(); !advice.IsZero() {
-		return i18n.WithHint(ErrClosed, "%s", advice)
+	if !p.Task.Resumable() {
+		return i18n.WithHint(ErrClosed, "%s", p.Task.Advice(p.Case))
 	}
 	if !p.TakesOver() {
 		return nil

@@ -222,8 +222,8 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 	refuse := func(hint i18n.Text) error {
 		return i18n.WithHint(i18n.Errorf("case %s %w", p.Case, plan.ErrIrreversible), "%s", hint)
 	}
-	if advice := p.Task.Advice(); !advice.IsZero() {
-		return refuse(advice)
+	if !p.Task.Resumable() {
+		return refuse(p.Task.Advice(p.Case))
 	}
 	if !p.TakesOver() {
 		return nil

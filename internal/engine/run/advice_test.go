@@ -1,0 +1,33 @@
+package run
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+func TestStoppedTaskHasItsAdvice(t *testing.T) {
+	for _, c := range []struct {
+		task         plan.Task
+		undoes, want string
+	}{
+		{plan.TaskVelero, "", "velero restore describe"},
+		{plan.TaskVelero, "earlier", "nothing is lost"},
+		{plan.TaskRebind, "", "salvor resume"},
+		{plan.TaskPowerOff, "", "salvor power on"},
+		{plan.TaskFence, "", "salvor standby unfence"},
+		{plan.TaskUnprotect, "", "salvor protect --remove"},
+		{plan.TaskHoldBack, "", "salvor recover"},
+	} {
+		r := &Runner{Case: casefile.Directory{Dir: "/cases/a"}}
+		r.plan = plan.Plan{Task: c.task, Undoes: c.undoes}
+		hint := i18n.Hint(r.stopped(plan.Step{}, io.EOF)).String()
+		if !strings.Contains(hint, c.want) || strings.Contains(hint, "salvor resume /cases/a") != c.task.Resumable() {
+			t.Errorf("%s: got %q, want %q and a resume: %t", c.task, hint, c.want, c.task.Resumable())
+		}
+	}
+}
