@@ -75,8 +75,8 @@ func TestIntegrationManagedDiagnose(t *testing.T) {
 	}
 
 	var token struct{ Status struct{ Token string } }
-	post("/api/v1/namespaces/kube-system/serviceaccounts", `{"metadata": {"name": "nobody"}}`, nil)
-	post("/api/v1/namespaces/kube-system/serviceaccounts/nobody/token", `{}`, &token)
+	post("/api/v1/namespaces/kube-system/serviceaccounts", `{"metadata": {"name": "unprivileged"}}`, nil)
+	post("/api/v1/namespaces/kube-system/serviceaccounts/unprivileged/token", `{}`, &token)
 	if want(withToken(token.Status.Token), diagnose.Unreachable, "", "nodes is forbidden").Judged(rules.NodesDown) {
 		t.Error("the nodes count as checked although they are forbidden")
 	}

@@ -59,7 +59,7 @@ var aftercare = map[string]entry{
 	"warning.hold":         {"Pods will not be evicted from lost nodes until you run `salvor quarantine lift evictions`.", "执行 `salvor quarantine lift evictions` 之前，故障节点上的 Pod 不会被自动驱逐。"},
 	"edit.in-service":      {"Allows pods on the node again.", "允许 Pod 重新调度到该节点。"},
 
-	"volumes.nobody":        {"none", "无"},
+	"volumes.no-copy":       {"none", "无"},
 	"volumes.sum":           {"Volumes: %[1]s. Without a backup known to the cluster: %[2]s. About to be deleted (✗): %[3]s. Unreadable: %[4]s.", "卷：%[1]s 个。集群中查不到备份的：%[2]s 个。即将被删除的（✗）：%[3]s 个。无法读取的：%[4]s 个。"},
 	"edit.old-disk":         {"Keeps the old disk, reserved for this PVC.", "旧磁盘保留，并为该 PVC 预留。"},
 	"edit.new-disk":         {"Creates a PV for the new disk.", "为新磁盘创建 PV。"},

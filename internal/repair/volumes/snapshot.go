@@ -49,7 +49,7 @@ func CreateCommand(hook []string, to Disk, caseName string) (command []string) {
 	return command
 }
 
-// pinToZone gives a volume without node affinity one, so that its pod is scheduled where the disk is.
+// pinToZone adds node affinity to a volume that has none, so that its pod is scheduled where the disk is.
 func pinToZone(volume edit.Object, zone string) {
 	term := edit.Object{"matchExpressions": []any{edit.Object{"key": "topology.kubernetes.io/zone", "operator": "In", "values": []string{zone}}}}
 	edit.Edit{Fields: []edit.Field{edit.Set(nil, []any{term}, "spec", "nodeAffinity", "required", "nodeSelectorTerms")}}.Apply(volume)

@@ -42,7 +42,7 @@ const WhySecret recreate.Why = "secret"
 
 // Result summarizes an export.
 type Result struct {
-	Folder string `json:"folder"`
+	Dir string `json:"folder"`
 	// Parts are the subdirectories, in the order in which they must be applied.
 	Parts   []string `json:"parts"`
 	Written int      `json:"written"`
@@ -80,7 +80,7 @@ func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, 
 	if err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	w := writer{Options: o, source: s, dir: staging, Result: Result{Folder: dir, Parts: []string{}, Left: []Left{}, steps: map[string]bool{}}}
+	w := writer{Options: o, source: s, dir: staging, Result: Result{Dir: dir, Parts: []string{}, Left: []Left{}, steps: map[string]bool{}}}
 	err = s.Each(ctx, "", func(o objects.Object) error { return w.exportObject(ctx, o) })
 	if err == nil {
 		err = w.publish(dir)

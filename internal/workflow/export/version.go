@@ -30,8 +30,8 @@ func (w *writer) served(group, version string) (found bool) {
 	return found
 }
 
-// followDefinition gives a custom resource a version that its CRD serves, and omits a status that
-// cannot be applied.
+// followDefinition sets a custom resource's version to one that its CRD serves, and omits a status
+// that cannot be applied.
 func (w *writer) followDefinition(ctx context.Context, o recreate.Object) error {
 	if !o.Custom() {
 		return nil

@@ -78,7 +78,7 @@ func showExport(ui *console.UI, info objects.Info, r export.Result) error {
 	if ui.IsJSON() {
 		return ui.JSON("Export", ExportDocument{info, r})
 	}
-	ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Folder, describeSource(info))
+	ui.Linef("%s written to %s from %s", i18n.Plural(r.Written, "%d object", "%d objects"), r.Dir, describeSource(info))
 	omitted := map[recreate.Why]int{}
 	for _, l := range r.Left {
 		omitted[l.Why]++

@@ -98,7 +98,7 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 	t := ui.NewTable("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
 	withoutCopy, endangered := 0, 0
 	for _, v := range d.Volumes {
-		mark, copied := report.MarkWarn, ui.Message("volumes.nobody")
+		mark, copied := report.MarkWarn, ui.Message("volumes.no-copy")
 		if len(v.Copies) > 0 {
 			c := v.Copies[0]
 			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
