@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
@@ -153,7 +154,7 @@ func write(t testing.TB, path string, b []byte) {
 	}
 }
 
-// run starts a process that is killed when the test ends or stop is called.
+// run starts a process that is killed when the test ends, the test binary dies or stop is called.
 func run(t testing.TB, log, program string, args ...string) (stop func()) {
 	t.Helper()
 	f, err := os.Create(log)
@@ -162,7 +163,7 @@ func run(t testing.TB, log, program string, args ...string) (stop func()) {
 	}
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = f, f
-	if err := cmd.Start(); err != nil {
+	if err := child.Start(t, cmd); err != nil {
 		t.Fatalf("%s: %v", strings.Join(cmd.Args[:1], " "), err)
 	}
 	stop = sync.OnceFunc(func() {
