@@ -97,10 +97,13 @@ func ApplicationChecks(all []appcheck.Result) (out []casefile.Check) {
 	return out
 }
 
-// velero lists Velero's newest backups for information only. It ignores errors, because the API
-// checks already fail if the API does not respond.
+// velero lists Velero's newest backups for information only. If that fails, it says so without
+// blocking the verdict, because the recovery does not depend on Velero.
 func (v verifier) velero(ctx context.Context, _ []casefile.Check) (out []casefile.Check) {
-	all, _ := v.Fleet.Velero(ctx)
+	all, err := v.Fleet.Velero(ctx)
+	if err != nil && len(v.Plan.Expect.APIServers) > 0 {
+		return []casefile.Check{notApplicable(string(plan.CheckVelero), i18n.Textf("cannot list Velero's backups: %v", err))}
+	}
 	for _, b := range all {
 		out = append(out, casefile.Check{Name: string(plan.CheckVelero), Result: casefile.NotApplicable, Text: b.Text(time.Now())})
 	}

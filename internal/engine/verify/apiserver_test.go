@@ -44,7 +44,15 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 
 	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "matches app=shop")
+	if got := v.velero(t.Context(), nil); len(got) > 0 {
+		t.Errorf("got %+v without Velero, want no check", got)
+	}
 	cfg.Kubernetes.Nodes = cfg.Kubernetes.Nodes[:1]
 	v.Fleet = fleetOf(t, cfg)
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.NotKnown, "none of the 1 API server")
+	wantCheck(t, named(v.velero(t.Context(), nil), "velero"), casefile.NotApplicable, "cannot list Velero's backups: none of the 1 API server")
+	v.Plan.Expect.APIServers = nil
+	if got := v.velero(t.Context(), nil); len(got) > 0 {
+		t.Errorf("got %+v without Kubernetes, want no check", got)
+	}
 }
