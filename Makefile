@@ -96,7 +96,7 @@ mutants: setup-integration ## Run the mutation tests (PKGS=./internal/engine/pla
 check: review test test-integration test-tools ## Run everything that a change must pass
 
 .PHONY: review
-review: format vet lint tidy ## Run the static checks
+review: format vet lint tidy shellcheck ## Run the static checks
 
 .PHONY: format
 format: ## Fail if a file is not formatted
@@ -116,6 +116,13 @@ tidy: ## Fail if a go.mod is not tidy
 	$(GO) -C tools/mutants mod tidy -diff
 	$(GO) -C tools/image mod tidy -diff
 	$(GO) -C tools/nfpm mod tidy -diff
+
+# The application checks have no #! line, because Salvor passes them to sh -c.
+.PHONY: shellcheck
+shellcheck: ## Check the shell scripts that are shipped (shellcheck)
+	@command -v shellcheck >/dev/null || { echo "shellcheck is not installed: apt-get install shellcheck"; exit 1; }
+	shellcheck $$(find packaging -name '*.sh')
+	shellcheck --shell=sh internal/repair/appcheck/*.sh
 
 .PHONY: lint
 lint: linter ## Run the linters

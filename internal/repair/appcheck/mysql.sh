@@ -15,6 +15,7 @@ sql() { "$client" -uroot --batch --raw --skip-column-names "$@"; }
 if check=$(command -v mariadb-check || command -v mysqlcheck); then
   said=$("$check" -uroot --all-databases --check --silent)
 else
+  # shellcheck disable=SC2016 # the backticks quote SQL identifiers
   all=$(sql -e 'select concat("check table `", replace(table_schema, "`", "``"), "`.`", replace(table_name, "`", "``"), "`;")
     from information_schema.tables where table_type = "BASE TABLE" and table_schema <> "performance_schema"')
   said=$(printf '%s\n' "$all" | sql)
