@@ -19,7 +19,11 @@ import (
 
 // PlanLift plans lifting the named parts of a quarantine.
 func PlanLift(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, names []string, caseName string) (plan.Plan, error) {
-	objects, h, err := w.LiveInventory(ctx, fleet)
+	h, err := fleet.API(ctx)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	objects, err := QuarantineInventory(ctx, w, fleet.Config)
 	if err != nil {
 		return plan.Plan{}, err
 	}
@@ -31,6 +35,25 @@ func PlanLift(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, names
 		return plan.Plan{}, i18n.Errorf("%w: %s", plan.ErrRefused, notes[0])
 	}
 	return plan.Lift(fleet.Config, h.Name, edits, controllerLeaderHosts(fleet.Config, objects), caseName, workflow.LimitNotes(notes))
+}
+
+// QuarantineInventory reads the objects that describe a quarantine. If a managed cluster's storage
+// resources cannot be listed, it does without them, but only if nothing except evictions is suspended:
+// lifting another wave can delete volumes, which the plan has to name.
+func QuarantineInventory(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (*inventory.Inventory, error) {
+	in, incomplete := w.Inventory(ctx, cfg)
+	if incomplete == nil || cfg.Managed == nil {
+		return in, incomplete
+	}
+	in, err := w.NodeInventory(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(quarantine.StatusOf(in, time.Now()).Waves, func(h quarantine.Held) bool { return h.Wave != quarantine.Evictions }) {
+		return nil, incomplete
+	}
+	w.Progress.Print("volumes were not checked, because some storage or Velero resources cannot be listed; see `salvor volumes`")
+	return in, nil
 }
 
 // controllerLeaderHosts returns the host of the leading controller manager, whose lease identity is

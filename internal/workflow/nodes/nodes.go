@@ -199,7 +199,11 @@ func (n Observation) Cause() i18n.Text {
 
 // PlanHold plans the suspension of evictions.
 func PlanHold(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, caseName string) (plan.Plan, error) {
-	in, h, err := w.LiveInventory(ctx, fleet)
+	h, err := fleet.API(ctx)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	in, err := w.NodeInventory(ctx, fleet.Config)
 	switch {
 	case err != nil:
 		return plan.Plan{}, err

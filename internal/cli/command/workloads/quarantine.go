@@ -54,7 +54,7 @@ An OBJECT, named as in "salvor quarantine show", is reverted without these check
 }
 
 func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet) error {
-	inventory, err := sess.Workflow().Inventory(ctx, fleet.Config)
+	inventory, err := aftercare.QuarantineInventory(ctx, sess.Workflow(), fleet.Config)
 	if err != nil {
 		return err
 	}
