@@ -18,9 +18,6 @@ import (
 // ObserveWithIdentity observes the hosts and, at the same time, finds out which cluster they
 // should hold.
 func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observation {
-	if f.Config.Managed != nil {
-		return w.Diagnose(ctx, f)
-	}
 	facts, listed := w.observeWithVault(ctx, f, observe.HashNone)
 	defer listed.close()
 	facts.Identity = listed.identity()

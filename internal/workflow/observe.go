@@ -51,7 +51,7 @@ func Observe(ctx context.Context, f *rpc.Fleet, budget time.Duration, hashes obs
 // lists the vault's backups if the members may lack data.
 func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet) Observation {
 	if f.Config.Managed != nil { // it has no hosts to survey and no data to compare with the vault
-		return Observe(ctx, f, w.ObserveTimeout(), observe.HashNone)
+		return w.ObserveWithIdentity(ctx, f)
 	}
 	return w.diagnoseAgain(ctx, f, Observation{})
 }

@@ -23,6 +23,7 @@ func diagnoseManaged(f cluster.Facts) Diagnosis {
 		Scenario: Unreachable, Level: Level{TUnknown, DUnknown}, Next: "salvor diagnose --verbose"}
 	objects := h.Node.Objects.Value
 	cause, hasCause := rules.RootCause(d.Findings)
+	unread := slices.IndexFunc(d.Unjudged, func(u rules.Unjudged) bool { return u.Fact != rules.NeedVault }) // the vault is not part of the cluster
 	switch {
 	case rules.Has(d.Findings, rules.ManagedUnreachable, rules.ManagedCredentials):
 		d.Summary = cause.Text // the cluster itself may be healthy
@@ -31,14 +32,14 @@ func diagnoseManaged(f cluster.Facts) Diagnosis {
 	case !h.Reached.OK:
 		d.Summary = i18n.Textf("the API server was not reached")
 		d.Unknown = []i18n.Text{d.Summary}
-	case len(d.Unjudged) > 0:
-		d.Summary = i18n.Textf("Part of the cluster could not be read: %s", d.Unjudged[0].Explain())
+	case unread >= 0:
+		d.Summary = i18n.Textf("Part of the cluster could not be read: %s", d.Unjudged[unread].Explain())
 	default:
 		d.Scenario, d.Level.Availability, d.Next = Healthy, T0, ""
 		ready := slices.DeleteFunc(slices.Clone(objects.Nodes.Value), func(n cluster.NodeState) bool { return !n.Ready })
 		d.Summary = i18n.Textf("The API is ready. Ready nodes: %d of %d.", len(ready), len(objects.Nodes.Value))
 	}
-	if objects.System.OK && !rules.Has(d.Findings, rules.ManagedNotReady) {
+	if objects.System.OK && !rules.Has(d.Findings, rules.ManagedNotReady, rules.ManagedReplaced) {
 		d.Level.Data = D0
 	}
 	if hasCause {

@@ -219,7 +219,9 @@ func (d Diagnosis) Decisive() (out []rules.Finding) {
 }
 
 // Replaced reports whether members hold a different cluster than the expected one.
-func (d Diagnosis) Replaced() bool { return rules.Has(d.Findings, rules.ClusterReplaced) }
+func (d Diagnosis) Replaced() bool {
+	return rules.Has(d.Findings, rules.ClusterReplaced, rules.ManagedReplaced)
+}
 
 // FailedJoin reports whether the member list has an entry that was added and never started.
 func (d Diagnosis) FailedJoin() bool {

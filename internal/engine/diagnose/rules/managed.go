@@ -14,6 +14,7 @@ const (
 	ManagedUnreachable Code = "managed-api-unreachable"
 	ManagedCredentials Code = "managed-credentials-unusable"
 	ManagedNotReady    Code = "managed-api-not-ready"
+	ManagedReplaced    Code = "managed-cluster-replaced"
 )
 
 // rulesFor returns the rules that apply to a cluster. On a managed cluster, those are the rules that
@@ -22,7 +23,7 @@ func rulesFor(v view.Cluster) []rule {
 	managed := v.Facts.Config.Managed != nil
 	return slices.DeleteFunc(table(), func(r rule) bool {
 		switch r.code {
-		case ManagedUnreachable, ManagedCredentials, ManagedNotReady:
+		case ManagedUnreachable, ManagedCredentials, ManagedNotReady, ManagedReplaced:
 			return !managed
 		case APIOverloaded, HookBackendDown, AggregatedAPIDown, NodesDown, NodesNotReady, PVCsLost, QuarantineLong, NamespaceStuck:
 			return false

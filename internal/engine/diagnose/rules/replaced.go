@@ -27,7 +27,39 @@ func replacedRules() []rule {
 			"Joining the other members to it because it is healthy.",
 			"因为它是健康的，就让其他成员加入它。",
 		},
+	}, {
+		code: ManagedReplaced, severity: Critical, needs: []Need{NeedObjects, NeedVault},
+		find: findManagedReplaced, params: []string{"uid", "expected", "source", "accept"},
+		title: text{"A managed cluster was replaced by a different one", "托管集群被另一个集群取代"},
+		finding: text{
+			"The API of {subject} serves a different cluster: its kube-system UID is {uid}, but {source} shows {expected}. If you recreated it, restore its objects, then run `{accept}`.",
+			"{subject} 的 API 提供的是另一个集群：其 kube-system UID 为 {uid}，而 {source} 显示的是 {expected}。若是重建了集群，请先恢复其对象，再运行 `{accept}`。",
+		},
+		repair: text{
+			"Check that the kubeconfig and any tunnel lead to the right cluster. If it was recreated, restore each namespace with `salvor undelete --source vault:ID --all-in NAMESPACE --kubeconfig FILE`, using the backup that the finding names. Then run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
+			"确认 kubeconfig 和隧道指向正确的集群。若集群已重建，请用诊断中给出的备份，通过 `salvor undelete --source vault:ID --all-in NAMESPACE --kubeconfig FILE` 逐个恢复命名空间。然后运行 `salvor backup --new-cluster`；没有备份库时运行 `salvor init --new-cluster`。",
+		},
+		wrong: text{
+			"Accepting the new cluster before its objects are restored: backups of the empty cluster then count as good.",
+			"在恢复对象之前接受新集群：空集群的备份会被视为有效备份。",
+		},
 	}}
+}
+
+func findManagedReplaced(v view.Cluster) (out []occurrence) {
+	expected := v.Facts.ExpectedIdentity()
+	// A target that is down may record that the new cluster was accepted after salvor.yaml was written.
+	mayBeOutdated := expected.Partial && expected.Backup == ""
+	if expected.KubeSystemUID == "" || mayBeOutdated {
+		return nil
+	}
+	for _, h := range v.Facts.Hosts {
+		if uid := h.Node.Objects.Value.System.Value; uid != "" && uid != expected.KubeSystemUID {
+			out = append(out, occurrenceOf(h.Name, []any{uid, expected.KubeSystemUID, expected.Source(), v.Facts.Config.AcceptCommand()},
+				i18n.Textf("%s has the kube-system UID %s", expected.Source(), expected.KubeSystemUID)))
+		}
+	}
+	return out
 }
 
 func findReplaced(v view.Cluster) []occurrence {

@@ -16,7 +16,13 @@ func managedFixtures() []Fixture {
 				}}}}
 		}}
 	}
+	healthy := fixture("", cluster.LayerHTTP, cluster.Is(cluster.APIHealth{OK: true, Status: 200, Passed: 31}))
 	return []Fixture{
+		{Code: rules.ManagedReplaced, Uncaptured: "has no hosts to capture; TestIntegrationManagedClusterReplaced reproduces it", Break: func(w *World) {
+			healthy.Break(w)
+			w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: "old", Backup: "20260101T000000Z-0a0a0a0a"})
+			w.Facts.Hosts[0].Node.Objects = cluster.Is(cluster.APIObjects{System: cluster.Is("new")})
+		}},
 		fixture(rules.ManagedUnreachable, cluster.LayerNone, cluster.Known[cluster.APIHealth]{Why: "connection refused", Reason: cluster.ReasonRefused}),
 		fixture(rules.ManagedCredentials, cluster.LayerHTTP, cluster.Known[cluster.APIHealth]{Why: "Unauthorized", Reason: cluster.ReasonLogin}),
 		fixture(rules.ManagedNotReady, cluster.LayerHTTP, cluster.Is(cluster.APIHealth{Status: 500, Failed: []string{"etcd"}, Passed: 30})),
