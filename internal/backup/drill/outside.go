@@ -56,6 +56,9 @@ func Binaries(dir string, here cluster.Node, spec Spec) (paths []string, err err
 			name = exe
 		}
 		path, err := exec.LookPath(name)
+		if err != nil && spec.FromObjects { // a managed cluster has no control plane host
+			return nil, i18n.Errorf("find %s: %w; download your cluster's version from https://kubernetes.io/releases/download/, and pass its directory with --programs", role, err)
+		}
 		if err != nil {
 			return nil, i18n.Errorf("find %s: %w; pass --programs with a directory that has your version of the binary, or run the drill on a control plane host", role, err)
 		}

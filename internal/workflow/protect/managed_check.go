@@ -32,11 +32,22 @@ func awaitReady(ctx context.Context, cfg cluster.Config) error {
 	return nil
 }
 
+// AgentReadiness asks a managed cluster's agent on this machine whether its backups succeed. It returns
+// the HTTP status, or 0 if there is no response. Unless the status is 200, the error has the reason.
+func AgentReadiness(cfg cluster.Config) (status int, err error) {
+	return queryAgent(cfg, "/readyz?cluster="+url.QueryEscape(cfg.Cluster))
+}
+
+// AgentConfigOf returns the path of the agent's salvor.yaml, given the operator's and its path.
+func AgentConfigOf(cfg cluster.Config, path string) string {
+	return newSetup(cfg, absolute(path), nil).AgentConfigPath()
+}
+
 func awaitUnit(ctx context.Context, cfg cluster.Config) (err error) {
 	responded := time.Now()
 	for range wait.UpTo(ctx, readyTimeout, pollInterval) {
 		var status int
-		switch status, err = queryAgent(cfg, "/readyz?cluster="+url.QueryEscape(cfg.Cluster)); {
+		switch status, err = AgentReadiness(cfg); {
 		case status == http.StatusServiceUnavailable: // the backup is in progress
 			responded = time.Now()
 		case status != 0 || time.Since(responded) > startTimeout:

@@ -28,7 +28,7 @@ func readDrill(ctx context.Context, v *backup.Vault, name string) (last drill.Re
 }
 
 func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) Drill {
-	const run, history = "salvor drill", "salvor drill --history"
+	const history = "salvor drill --history"
 	r := last.Value
 	d, ago := Drill{At: r.At}, age(r.At, now)
 	switch {
@@ -37,15 +37,24 @@ func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) 
 	case r.At.IsZero() && len(down) > 0:
 		d.Check = unknownOn(down)
 	case r.At.IsZero():
-		d.Check = Check{Remark, i18n.Textf("none yet"), run}
+		d.Check = Check{Remark, i18n.Textf("none yet"), nextDrill}
 	case !r.Succeeded():
 		d.Check = Check{Problem, i18n.Textf("failed %s ago", ago), history}
 	case len(r.Findings) > 0:
 		d.Check = Check{Remark, i18n.Textf("%s ago: %s", ago, r.Findings[0].Text), history}
 	case now.Sub(r.At) > drillInterval:
-		d.Check = Check{Remark, i18n.Textf("passed %s ago; the next one is due", ago), run}
+		d.Check = Check{Remark, i18n.Textf("passed %s ago; the next one is due", ago), nextDrill}
 	default:
 		d.Check = Check{OK, i18n.Textf("passed %s ago", ago), ""}
 	}
 	return d
+}
+
+// withDrillPrograms completes the suggestion of a drill for a managed cluster, if this machine has no
+// API server to run it with.
+func withDrillPrograms(c Check, cfg cluster.Config) Check {
+	if _, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), cluster.Node{}, drill.Spec{FromObjects: true}); err != nil && c.Next == nextDrill {
+		c.Text, c.Next = i18n.Textf("%s; needs a directory with kube-apiserver", c.Text), nextDrill+" --programs DIR"
+	}
+	return c
 }

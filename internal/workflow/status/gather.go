@@ -17,7 +17,7 @@ import (
 // Gather checks a cluster and its vault within the workflow's timeout. It first finds out which hosts
 // and targets respond, and then queries only those, so that one that is down cannot hide the others.
 // What cannot be read is reported as unknown, not as an error.
-func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Report, error) {
+func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, configPath string) (Report, error) {
 	fleet, err := w.Fleet(peer.Covered(cfg))
 	if err != nil {
 		return Report{}, err
@@ -30,6 +30,7 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Repo
 	observed := sync.OnceValue(func() workflow.Observation { return diagnoseBriefly(timed, *w, fleet) })
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Health = checkHealth(observed().Diagnosis) })
+	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath) })
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(timed, fleet, observed().Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
 	wg.Go(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
@@ -37,6 +38,8 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (Repo
 	if r.Managed = cfg.Managed != nil; r.Managed {
 		r.Log.Check = Check{OK, i18n.Textf("not applicable: the provider owns the control plane"), ""}
 		r.Certificates.Check = r.Log.Check
+		r.Health.Check = worst(r.Health.Check, checkManagedNodes(observed().Facts))
+		r.Drill.Check = withDrillPrograms(r.Drill.Check, cfg)
 	}
 	r.conclude()
 	return r, ctx.Err()

@@ -43,6 +43,17 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	return h
 }
 
+// checkManagedNodes reports a managed cluster without a ready node. Its API stays healthy, and the
+// provider deletes the Node objects of lost instances, so the diagnosis may have no finding.
+func checkManagedNodes(f cluster.Facts) Check {
+	h, _ := f.Host(cluster.ManagedHost)
+	nodes := h.Node.Objects.Value.Nodes
+	if nodes.OK && !slices.ContainsFunc(nodes.Value, func(n cluster.NodeState) bool { return n.Ready }) {
+		return Check{Problem, i18n.Textf("no node is ready: check the provider's node groups"), diagnose.NextNodes}
+	}
+	return Check{State: OK}
+}
+
 // liveMember returns the most advanced member that responded. Members of the etcd cluster that the
 // diagnosis accepts come first.
 func liveMember(o workflow.Observation) cluster.Known[cluster.LiveMember] {

@@ -3,6 +3,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -58,6 +59,8 @@ type Report struct {
 	Certificates Certificates `json:"certificates"`
 	Drill        Drill        `json:"drill"`
 	Quarantine   Quarantine   `json:"quarantine"`
+	// Agent is present only for a managed cluster that `salvor protect` has set up.
+	Agent *Check `json:"agent,omitempty"`
 }
 
 // Health summarizes the diagnosis.
@@ -116,12 +119,14 @@ const (
 	nextProtect  = "salvor protect"
 	nextDiagnose = "salvor diagnose"
 	nextBackup   = "salvor backup --prove"
+	nextDrill    = "salvor drill"
 	nextVault    = "salvor vault status"
 )
 
 // conclude derives the overall result from the checks.
 func (r *Report) conclude() {
-	c := worst(r.Health.Check, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
+	agent := cmp.Or(r.Agent, &Check{State: OK})
+	c := worst(r.Health.Check, *agent, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
 	r.State, r.Next, r.Safe = c.State, c.Next, c.State == OK || c.State == Remark
 	if r.Health.Level.Availability == diagnose.TUnknown {
 		r.Next = r.Health.Next // the other commands need the hosts too

@@ -36,6 +36,9 @@ func show(ui *console.UI, r status.Report) {
 		return report.Row{Mark: marks[c.State], Cells: []string{label.In(lang), fit(c.Text.In(lang), width-textColumn)}}
 	}
 	rows := []report.Row{row(i18n.Textf("Health"), r.Health.Check), row(i18n.Textf("Backup"), r.Backup.Check)}
+	if r.Agent != nil {
+		rows = append(rows, row(i18n.Textf("Agent"), *r.Agent))
+	}
 	if !r.Managed {
 		rows = append(rows, row(i18n.Textf("Shipped log"), r.Log.Check), row(i18n.Textf("Certificates"), r.Certificates.Check))
 	}

@@ -52,7 +52,7 @@ func run(ctx context.Context, sess *session.Session) error {
 		return err
 	}
 	sess.PreferAgents(cfg)
-	r, err := status.Gather(ctx, sess.Workflow(), cfg)
+	r, err := status.Gather(ctx, sess.Workflow(), cfg, sess.ConfigFile())
 	if err != nil {
 		return err
 	}
