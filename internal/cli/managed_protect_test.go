@@ -97,6 +97,7 @@ func TestIntegrationProtectManaged(t *testing.T) {
 	}
 	server, podCA := startWithServiceName(t)
 	server.Controllers(t, "deployment,replicaset")
+	managedFixture{apiFixture: apiFixture{etcdFixture{TB: t}, server.Client(t), server.Etcd, server}}.cloudNode("a", "True", "us-west-2a", "i-0")
 	store := s3server.Start(t)
 	self, err := os.Executable()
 	check(t, err)
@@ -104,20 +105,25 @@ func TestIntegrationProtectManaged(t *testing.T) {
 mount -t overlay none -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /etc
 for dir in /etc/systemd/system /opt /mnt /home /var/lib; do mount -t tmpfs none $dir; done
 mkdir /var/lib/salvor; cat <&3 >/mnt/salvor; chmod 755 /mnt/salvor`, self, store.Root)
-	flagsFor := func(t *testing.T, prefix string) string {
+	endpoint := "endpoint=http://" + store.Endpoint + "&pathStyle=true"
+	webhook := func(t *testing.T) string {
 		hook, alerts := recordAlerts(t)
 		t.Cleanup(func() {
 			if !strings.Contains(alerts.String(), `"test`) {
 				t.Errorf("got the alerts %s, want a test alert", alerts)
 			}
 		})
-		return fmt.Sprintf(" --yes --kubeconfig kubeconfig --target s3://bucket/%s?endpoint=http://%s&pathStyle=true --webhook %s", prefix, store.Endpoint, hook)
+		return hook
 	}
+	flagsFor := func(t *testing.T, prefix string) string {
+		return fmt.Sprintf(" --yes --kubeconfig kubeconfig --target s3://bucket/%s?%s --webhook %s", prefix, endpoint, webhook(t))
+	}
+	t.Run("guide", func(t *testing.T) { newOperator(t, server, "kim", 1004).followsManualGuide() })
 	t.Run("invalid", func(t *testing.T) { newOperator(t, server, "ann", 1000).rejectsInvalidSetups() })
 	t.Run("manual", func(t *testing.T) { newOperator(t, server, "bob", 1001).protectsManually(flagsFor(t, "manual")) })
 	t.Run("systemd", func(t *testing.T) { newOperator(t, server, "root", 0).protectsWithUnit(flagsFor(t, "unit")) })
 	t.Run("deployment", func(t *testing.T) {
-		newOperator(t, server, "eva", 1002).protectsWithDeployment(flagsFor(t, "prod"), podCA)
+		newOperator(t, server, "eva", 1002).protectsWithDeployment(endpoint, webhook(t), podCA)
 	})
 }
 
@@ -165,6 +171,7 @@ func (o operator) protectsWithUnit(options string) {
 	// The plugin works for the operator, but not in the unit, until agent.env has its variable.
 	runScript(o.TB, `sed -i '1i test "$AWS_ACCESS_KEY_ID" || exit' "$1"`, o.at("plugin"))
 	o.run(exit.Stopped, "protect"+options, "a systemd unit", "getting credentials", "/etc/salvor/agent.env")
+	o.run(exit.Findings, "status", "✗ Agent")
 	runScript(o.TB, `echo AWS_ACCESS_KEY_ID=dummy >/etc/salvor/agent.env; systemctl restart salvor-agent`)
 	o.run(exit.OK, "resume "+o.lastCase())
 	o.run(exit.OK, "protect --yes", "up to date", "Keep a copy")
@@ -176,17 +183,17 @@ func (o operator) protectsWithUnit(options string) {
 
 	o.run(exit.OK, "protect --remove --yes")
 	runScript(o.TB, `test ! -e /etc/salvor/agent/agent.key; ! systemctl is-active salvor-agent`)
+	o.run(exit.Findings, "status", "Agent unknown: not found on this machine")
 }
 
-func (o operator) protectsWithDeployment(options string, podCA []byte) {
+func (o operator) protectsWithDeployment(endpoint, webhook string, podCA []byte) {
 	o.post("[{/api/v1/namespaces: {metadata: {name: salvor, labels: {pod-security.kubernetes.io/enforce: restricted}}}}, {/api/v1/namespaces/salvor/secrets: {metadata: {name: salvor-agent}}}]")
 	const image = "registry.example/salvor:v1"
-	o.run(exit.Error, "protect --image "+image+options, "was not created by")
+	o.run(exit.Error, "protect --yes --kubeconfig kubeconfig --image "+image+" --target s3://bucket/prod?"+endpoint, "was not created by")
 	o.send(http.MethodDelete, "/api/v1/namespaces/salvor/secrets/salvor-agent", nil)
 
-	finish := o.start("protect --image " + image + options)
-	o.runPod(o.awaitPod(image), podCA)
-	finish(exit.OK, "Cluster prod is protected", "Keep a copy")
+	o.followsDeploymentGuide(endpoint, webhook, func() { o.runPod(o.awaitPod(image), podCA) })
+	o.run(exit.OK, "status", "Agent its pod is ready")
 	waitForMatch(o.TB, pageAt(agentAddress+"/metrics"), "salvor_agent_healthy 1")
 	o.wantReadOnlyAgent()
 	runScript(o.TB, `cd "$1"; test -d .local/state/salvor/cases; ! grep -rE "T0KEN|AGE-SECRET|$2|$(base64 salvor-keys/webhook | cut -c-40 | tr + .)" .local/state/salvor/cases salvor.yaml salvor-recovery.txt`, o.dir, s3server.SecretKey)
@@ -199,6 +206,7 @@ func (o operator) protectsWithDeployment(options string, podCA []byte) {
 	o.wantField(agentObject, "spec", before)
 
 	o.deployMissingImage()
+	o.run(exit.Findings, "status", "Agent its pod is not ready")
 	o.run(exit.OK, "rollback --yes "+o.lastCase())
 	o.awaitPod(image)
 	runScript(o.TB, `grep "$1" "$2"`, image, o.at("salvor.yaml"))
@@ -208,6 +216,7 @@ func (o operator) protectsWithDeployment(options string, podCA []byte) {
 		o.wantField(object.Path, "metadata name", absent)
 	}
 	o.run(exit.OK, "protect --remove --yes", "nothing to do")
+	o.run(exit.Findings, "status", "Agent its Deployment does not exist")
 	o.keepsExistingAccount()
 }
 
