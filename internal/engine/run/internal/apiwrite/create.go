@@ -72,9 +72,6 @@ type creator struct {
 	// mu guards result.
 	mu     sync.Mutex
 	result CreateResult
-	// unfinished has the UIDs of the objects that were written but could not be completed. The API server
-	// records no field manager for an object that does not match its schema.
-	unfinished sync.Map
 	// refused is the set of objects that the current pass could not create.
 	refused map[recreate.Need]bool
 	// deniedCount counts those that failed as bad requests, which is how a webhook denies an object.
@@ -196,9 +193,7 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) 
 }
 
 func (m *creator) wrote(live map[string]any) bool {
-	uid, _ := recreate.Identity(live)
-	_, unfinished := m.unfinished.Load(uid)
-	return unfinished || recreate.Wrote(live, m.Manager)
+	return recreate.Wrote(live, m.Manager) || m.log.isUnfinished(live)
 }
 
 // staged is an object with the content to send, and the field managers to set afterwards.
@@ -259,9 +254,7 @@ func (m *creator) write(ctx context.Context, o staged, live map[string]any, foun
 		return err
 	}
 	if err := m.complete(ctx, o, after); err != nil {
-		uid, _ := recreate.Identity(after)
-		m.unfinished.Store(uid, true)
-		return err
+		return cmp.Or(m.log.markUnfinished(after), err)
 	}
 	return m.record(i, after)
 }

@@ -317,9 +317,11 @@ func TestIntegrationRejectedStatusIsNotDone(t *testing.T) {
 	c.add(recreate.Created, crd, body)
 	c.add(recreate.Created, widget, fields{"metadata": fields{"labels": fields{"app": "shop"}}, "status": fields{"phase": "Ready"}})
 	c.add(recreate.Created, ref("example.com", "v1", "widgets", "Widget", "default", "mistyped"), fields{"status": "text"})
-	_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
-	if _, there := c.there(widget); err == nil || !strings.Contains(err.Error(), "2 of 3") || !there {
-		t.Fatalf("Create = %v, and the object exists: %t; want two failures and the object", err, there)
+	for _, run := range []string{"first run", "resume"} {
+		_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
+		if _, there := c.there(widget); err == nil || !strings.Contains(err.Error(), "2 of 3") || !there {
+			t.Fatalf("%s: Create = %v, and the object exists: %t; want two failures and the object", run, err, there)
+		}
 	}
 	if all, err := AllPresent(t.Context(), c.Client, c.Work); err != nil || all {
 		t.Errorf("AllPresent = %v, %v; want false", all, err)

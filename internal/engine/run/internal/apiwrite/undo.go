@@ -90,14 +90,14 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 		record, recorded := b.log.records[i.Ref]
-		if !recorded && recreate.Wrote(live, b.Manager) && !b.dryRun { // Create was interrupted before it recorded the object
+		if !recorded && b.wrote(live) && !b.dryRun { // Create was interrupted before it recorded the object
 			if err := b.adopt(i, live); err != nil {
 				return err
 			}
 			record, recorded = b.log.records[i.Ref], true
 		}
 		if !recorded {
-			b.foundWork = b.foundWork || recreate.Wrote(live, b.Manager)
+			b.foundWork = b.foundWork || b.wrote(live)
 			return nil
 		}
 		if restored, err := b.isRestored(record, live); err != nil || restored {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
 	"sync"
@@ -108,6 +109,22 @@ func (n *writeLog) close() error {
 	err := errors.Join(n.file.Sync(), n.file.Close())
 	n.file = nil
 	return errors.Join(err, durable.SyncDir(n.dir))
+}
+
+func (n *writeLog) unfinishedPath(live map[string]any) string {
+	uid, _ := recreate.Identity(live)
+	return filepath.Join(n.dir, "unfinished-"+url.PathEscape(uid))
+}
+
+// markUnfinished remembers an object that was written but could not be completed. The API server records
+// no field manager for an object that does not match its schema, so nothing else shows who wrote it.
+func (n *writeLog) markUnfinished(live map[string]any) error {
+	return durable.WriteFile(n.unfinishedPath(live), nil, 0o600)
+}
+
+func (n *writeLog) isUnfinished(live map[string]any) bool {
+	_, err := os.Stat(n.unfinishedPath(live))
+	return err == nil
 }
 
 func (n *writeLog) savedPath(i recreate.Item) string {
