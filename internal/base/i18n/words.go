@@ -77,7 +77,8 @@ var words = map[string]entry{
 	"check.renew-certificates": {"new certificates", "新证书"},
 	"check.await-certificates": {"served certificates", "各端口使用的证书"},
 
-	"check.make-objects": {"objects restored", "对象已存在"},
+	"check.make-listed-objects": {"objects restored", "对象已存在"},
+	"check.make-objects":        {"objects restored", "对象已存在"},
 
 	"check.api-ready":    {"API servers", "各 API server"},
 	"check.api-identity": {"kube-system", "kube-system 身份"},

@@ -70,6 +70,9 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.MakeObjects:
 		discard("", a.Aside)
 		discard("-brought", a.From)
+	case action.MakeListedObjects:
+		discard("", a.Aside)
+		discard("-brought", a.From)
 	case action.RenewCertificates:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")

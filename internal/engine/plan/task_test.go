@@ -94,6 +94,10 @@ func TestUndeleteRollbackWarnsOfOperators(t *testing.T) {
 		if said := fullRollback(t, p).Warnings; len(said) > 0 != c.named || c.named && !strings.Contains(said[0].String(), "Database.example.com") {
 			t.Errorf("%+v: got warnings %v, want the kind named: %t", c.object, said, c.named)
 		}
+		list, _ := recreate.NewList([]recreate.Item{c.object}, func([]byte) error { return nil })
+		if p, err = plan.UndeleteList(cfg, "hm1", list, "c"); err != nil || len(fullRollback(t, p).Warnings) > 0 != c.named {
+			t.Errorf("%+v in a list: got %v, want a warning: %t", c.object, err, c.named)
+		}
 	}
 }
 

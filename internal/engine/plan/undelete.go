@@ -30,6 +30,13 @@ func Undelete(cfg cluster.Config, host string, objects []recreate.Item, caseName
 	return Compose(TaskUndelete, cfg, caseName, []Step{step(host, host, a)}, omittedWarnings(omitted)...)
 }
 
+// UndeleteList is like Undelete, for objects whose list is copied to the host with their contents.
+func UndeleteList(cfg cluster.Config, host string, list recreate.List, caseName string, omitted ...string) (Plan, error) {
+	h, _ := cfg.Host(host)
+	work := recreate.ListedWork{List: list, From: FetchedDir(h, caseName), Aside: replacedDir(h, caseName), Manager: FieldManager(caseName)}
+	return Compose(TaskUndelete, cfg, caseName, []Step{step(host, host, action.MakeListedObjects{ListedWork: work})}, omittedWarnings(omitted)...)
+}
+
 func omittedWarnings(omitted []string) []i18n.Text {
 	const shown = 20
 	if len(omitted) == 0 {
@@ -47,11 +54,11 @@ func omittedWarnings(omitted []string) []i18n.Text {
 func operatorWarnings(steps []Step) []i18n.Text {
 	var kinds []string
 	for _, s := range steps {
-		back, _ := s.Action.(action.TakeObjectsBack)
-		for _, o := range back.Objects {
-			if o.Change == recreate.Created && o.Custom() {
-				kinds = append(kinds, o.Kind+"."+o.Group)
-			}
+		switch a := s.Action.(type) {
+		case action.TakeObjectsBack:
+			kinds = append(kinds, recreate.CustomKinds(a.Objects)...)
+		case action.RemoveListedObjects:
+			kinds = append(kinds, a.List.CustomKinds...)
 		}
 	}
 	if len(kinds) == 0 {

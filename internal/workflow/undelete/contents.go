@@ -40,10 +40,14 @@ func (c Contents) add(body map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return recreate.Digest(b), c.addLine(b)
+}
+
+func (c Contents) addLine(b []byte) error {
 	if _, err := c.file.Write(append(b, '\n')); err != nil {
-		return "", i18n.Errorf("write to a temporary file: %w", err)
+		return i18n.Errorf("write to a temporary file: %w", err)
 	}
-	return recreate.Digest(b), nil
+	return nil
 }
 
 // packSize is the approximate size of a staged file. It holds many objects, because each file is synced.

@@ -145,12 +145,23 @@ func makesIncomplete(why recreate.Why, named bool) bool {
 	}
 }
 
+// maxNamed is the number of objects that a plan names itself. A plan is copied several times in memory, and
+// is sent to its host as one message.
+const maxNamed = 20000
+
 // Plan builds the plan for a preview. It has only the hashes of the objects, because they may be secrets.
 // Contents.Stage must copy them to the host before the plan runs.
-func Plan(cfg cluster.Config, p Preview, caseName string) (plan.Plan, error) {
+func Plan(cfg cluster.Config, p Preview, contents Contents, caseName string) (plan.Plan, error) {
 	items := make([]recreate.Item, len(p.Changes))
 	for i, t := range p.Changes {
 		items[i] = recreate.Item{Ref: t.Ref, Change: t.Change, SHA256: p.digests[i]}
 	}
-	return plan.Undelete(cfg, p.Host, items, caseName, p.omitted...)
+	if len(items) <= maxNamed {
+		return plan.Undelete(cfg, p.Host, items, caseName, p.omitted...)
+	}
+	list, err := recreate.NewList(items, contents.addLine)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	return plan.UndeleteList(cfg, p.Host, list, caseName, p.omitted...)
 }

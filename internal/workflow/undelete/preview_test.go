@@ -1,6 +1,7 @@
 package undelete
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -32,12 +33,25 @@ func TestPlanListsWhatCannotBeRestored(t *testing.T) {
 		if err := preview.add(picked, []recreate.Tried{{Ref: one, Change: recreate.Created}, {Ref: two, Why: c.why}}, Contents{}); err != nil {
 			t.Fatal(err)
 		}
-		p, err := Plan(cfg, preview, "case")
+		p, err := Plan(cfg, preview, Contents{}, "case")
 		if err != nil {
 			t.Fatal(err)
 		}
 		if warning, found := p.Omitted(); found != c.omitted || found && !strings.Contains(warning.String(), "ConfigMap shop/two") {
 			t.Errorf("%+v: got %v", c, p.Warnings)
 		}
+	}
+}
+
+func TestLargePlanStaysSmall(t *testing.T) {
+	contents, err := NewContents(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer contents.Close()
+	preview := Preview{Host: "cp-1", Changes: make([]recreate.Tried, maxNamed+1), digests: make([]string, maxNamed+1)}
+	p, err := Plan(cluster.Config{Hosts: []cluster.Host{{Name: "cp-1"}}}, preview, contents, "case")
+	if b, _ := json.Marshal(p); err != nil || len(b) > 10000 || !strings.Contains(string(b), `"count":20001`) {
+		t.Errorf("got a plan of %d bytes and %v, want a short one that counts 20001 objects", len(b), err)
 	}
 }

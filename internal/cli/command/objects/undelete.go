@@ -206,7 +206,7 @@ func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOption
 			if err := from.Close(); err != nil {
 				return p, err
 			}
-			return undelete.Plan(fleet.Config, preview, name)
+			return undelete.Plan(fleet.Config, preview, contents, name)
 		},
 		DryRun:  opts.dryRun,
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, opts.approval),

@@ -40,7 +40,7 @@ func Each() []Action {
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},
 		RenewCertificates{}, IssueCertificates{}, ReturnCertificates{}, AwaitCertificates{}, RestartComponent{},
 		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, AwaitNodes{}, AwaitBalancer{},
-		MakeObjects{}, TakeObjectsBack{}, EditObjects{}, AwaitField{}, CreateVolume{},
+		MakeObjects{}, TakeObjectsBack{}, MakeListedObjects{}, RemoveListedObjects{}, EditObjects{}, AwaitField{}, CreateVolume{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},
 		ReplaceFiles{}, RestartPods{},
 		UpdateMember{}, ReaddressFiles{}, RestoreAddresses{}, ReaddressObjects{},

@@ -30,6 +30,7 @@ func TestIntegrationWithAPIServer(t *testing.T) {
 		"rebind":       realAPI.testRefusedRebindUndo,
 		"field":        realAPI.testAwaitField,
 		"objects":      realAPI.testMakeObjectsAndUndo,
+		"listed":       realAPI.testListedObjects,
 		"cordon":       realAPI.testCordon,
 		"alive":        realAPI.testLiveNodeNotFenced,
 		"release":      realAPI.testReleaseDeadNode,

@@ -1,0 +1,86 @@
+package action
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/apiwrite"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+// The Kinds of MakeListedObjects and RemoveListedObjects.
+const (
+	KindMakeListedObjects   Kind = "make-listed-objects"
+	KindRemoveListedObjects Kind = "remove-listed-objects"
+)
+
+// MakeListedObjects recreates more objects than a plan can name. Their list is on the step's host.
+type MakeListedObjects struct{ recreate.ListedWork }
+
+// Kind implements Action.
+func (MakeListedObjects) Kind() Kind { return KindMakeListedObjects }
+
+// Risk implements Action.
+func (MakeListedObjects) Risk() Risk { return MakeObjects{}.Risk() }
+
+// Traits implements Action.
+func (MakeListedObjects) Traits() Traits { return MakeObjects{}.Traits() }
+
+// Text implements Action.
+func (a MakeListedObjects) Text() i18n.Text {
+	return i18n.New("action.make-listed-objects", a.List.Count, a.Aside)
+}
+
+func (a MakeListedObjects) undo() []Action { return []Action{RemoveListedObjects(a)} }
+
+func (a MakeListedObjects) done(ctx context.Context, env Env) (State, any, error) {
+	work, err := apiwrite.ReadList(a.ListedWork)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	return MakeObjects{work}.done(ctx, env)
+}
+
+func (a MakeListedObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	if err := apiwrite.KeepList(a.ListedWork); err != nil {
+		return nil, err
+	}
+	work, err := apiwrite.ReadList(a.ListedWork)
+	if err != nil {
+		return nil, err
+	}
+	return MakeObjects{work}.do(ctx, env, progress)
+}
+
+// RemoveListedObjects deletes the recreated objects of a list, and restores those that they replaced.
+type RemoveListedObjects struct{ recreate.ListedWork }
+
+// Kind implements Action.
+func (RemoveListedObjects) Kind() Kind { return KindRemoveListedObjects }
+
+// Risk implements Action.
+func (RemoveListedObjects) Risk() Risk { return TakeObjectsBack{}.Risk() }
+
+// Traits implements Action.
+func (RemoveListedObjects) Traits() Traits { return TakeObjectsBack{}.Traits() }
+
+// Text implements Action.
+func (a RemoveListedObjects) Text() i18n.Text {
+	return i18n.New("action.remove-listed-objects", a.List.Count, a.Aside)
+}
+
+func (a RemoveListedObjects) done(ctx context.Context, env Env) (State, any, error) {
+	work, err := apiwrite.ReadList(a.ListedWork)
+	if err != nil {
+		return Unsure, nil, err
+	}
+	return TakeObjectsBack{work}.done(ctx, env)
+}
+
+func (a RemoveListedObjects) do(ctx context.Context, env Env, progress Progress) (any, error) {
+	work, err := apiwrite.ReadList(a.ListedWork)
+	if err != nil {
+		return nil, err
+	}
+	return TakeObjectsBack{work}.do(ctx, env, progress)
+}

@@ -1,0 +1,41 @@
+package action
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/host/node/nodetest"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+)
+
+func (r realAPI) testListedObjects() {
+	a := MakeListedObjects{recreate.ListedWork{From: r.TempDir(), Aside: r.TempDir(), Manager: "salvor-case"}}
+	var pack, lastPage string
+	for _, name := range []string{"second", "first"} { // a page each
+		content := `{"metadata":{"name":"` + name + `"},"data":{"a":"back"}}`
+		item := recreate.Item{Ref: recreate.Ref{Version: "v1", Resource: "configmaps", Kind: "ConfigMap", Namespace: r.name, Name: name},
+			Change: recreate.Created, SHA256: recreate.Digest([]byte(content))}
+		list, err := recreate.NewList([]recreate.Item{item}, func(page []byte) error { lastPage = string(page); return nil })
+		r.must(err)
+		pack, a.List.Pages = pack+content+"\n"+lastPage+"\n", append(list.Pages, a.List.Pages...)
+	}
+	nodetest.Write(r.T, filepath.Join(a.From, "pack"), lastPage)
+	r.refuses(a, "missing or damaged") // and leaves a partial copy, as an interruption does
+	r.gone(configMap(r.name, "first"))
+
+	nodetest.Write(r.T, filepath.Join(a.From, "pack"), pack)
+	back := Undo(a)[0]
+	r.is(back, Yes)
+	r.once(a)
+	r.same("value", r.get(configMap(r.name, "second"), "data", "a"), "back")
+	r.once(back)
+	r.gone(configMap(r.name, "first"))
+	r.gone(configMap(r.name, "second"))
+
+	r.must(os.WriteFile(filepath.Join(a.Aside, "list", a.List.Pages[1]), []byte("[]"), 0o600))
+	r.refuses(back, "missing or damaged")
+	for _, step := range []Action{a, back} {
+		state, _, _ := Done(r.Context(), r.env, step)
+		r.same("state with a damaged list", state, Unsure)
+	}
+}

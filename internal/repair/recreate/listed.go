@@ -1,0 +1,59 @@
+package recreate
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// List stands for more Items than a plan can hold. They are stored in pages, like the objects' contents.
+type List struct {
+	// Count is the number of objects.
+	Count int `json:"count"`
+	// Pages has the SHA-256 of each page, which is a JSON array of objects to write.
+	Pages []string `json:"pages"`
+	// CustomKinds are the kinds of the custom resources to create, as KIND.GROUP.
+	CustomKinds []string `json:"customKinds,omitempty"`
+}
+
+// ListedWork is Work whose objects are in a List.
+type ListedWork struct {
+	List List `json:"list"`
+	// From is the directory with the list's pages and the objects' contents.
+	From string `json:"from"`
+	// Aside is the directory for a copy of the pages, the replaced objects and the record of what was written.
+	Aside string `json:"aside"`
+	// Manager is the field manager name to write with.
+	Manager string `json:"manager"`
+}
+
+// pageItems keeps a page below about 1 MB.
+const pageItems = 2000
+
+// NewList passes each page of items to store, and returns the List that refers to them.
+func NewList(items []Item, store func(page []byte) error) (List, error) {
+	list := List{Count: len(items), CustomKinds: CustomKinds(items)}
+	for chunk := range slices.Chunk(items, pageItems) {
+		page, err := json.Marshal(chunk)
+		if err != nil {
+			return List{}, i18n.Errorf("encode object: %w", err)
+		}
+		if err := store(page); err != nil {
+			return List{}, err
+		}
+		list.Pages = append(list.Pages, Digest(page))
+	}
+	return list, nil
+}
+
+// CustomKinds returns the sorted kinds of the custom resources that items create, as KIND.GROUP.
+func CustomKinds(items []Item) (kinds []string) {
+	for _, i := range items {
+		if i.Change == Created && i.Custom() {
+			kinds = append(kinds, i.Kind+"."+i.Group)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
