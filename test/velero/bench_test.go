@@ -10,7 +10,9 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 	"golang.org/x/sync/errgroup"
@@ -44,20 +46,46 @@ func compare(b *testing.B, count int) {
 	b.Run("salvor-backup", func(b *testing.B) { salvor(b, "backup") })
 	b.Run("velero-backup", func(b *testing.B) {
 		v := Start(b, source, store, flags...)
-		v.measure(b, func() string { return v.Backup(b, "all") })
+		b.ResetTimer()
+		if phase := v.Backup(b, "all"); phase != "Completed" {
+			b.Fatalf("the phase is %s, want Completed", phase)
+		}
 	})
+	var limit time.Duration
 	b.Run("salvor-restore", func(b *testing.B) {
 		target := apiserver.Start(b)
 		salvor(b, "undelete", "--source=vault:newest", "--all-in="+namespaces, "--kubeconfig="+target.Kubeconfig, "--yes")
-		wantObjects(b, target, count)
+		limit = b.Elapsed() * goalRatio
+		if got := countObjects(b, target); got != count {
+			b.Fatalf("%d objects were restored, want %d", got, count)
+		}
 	})
 	b.Run("velero-restore", func(b *testing.B) {
 		target := apiserver.Start(b)
 		v := Start(b, target, store, append(flags, "--backup-sync-period=5s")...)
 		v.awaitPhase(b, "backups/all", "Completed")
-		v.measure(b, func() string { return v.Restore(b, "all", "all", "--include-namespaces="+namespaces) })
-		wantObjects(b, target, count)
+		v.restoreWithin(b, limit, namespaces)
+		b.ReportMetric(float64(countObjects(b, target)), "restored")
 	})
+}
+
+// goalRatio is how many times as fast as Velero Salvor should be. Velero's restore can take hours, so it is
+// stopped once that is decided.
+const goalRatio = 3
+
+// restoreWithin times a restore of the backup "all", and ends the server when it completes or at the limit.
+func (s *Server) restoreWithin(b *testing.B, limit time.Duration, namespaces string) {
+	b.ResetTimer()
+	s.Run(b, "restore", "create", "all", "--from-backup=all", "--include-namespaces="+namespaces)
+	for phase := ""; phase != "Completed" && b.Elapsed() < limit; time.Sleep(250 * time.Millisecond) {
+		o, _, err := s.api.Object(b.Context(), apiPath+"restores/all")
+		must(b, err)
+		if phase = edit.Text(o, "status", "phase"); strings.Contains(phase, "Failed") {
+			b.Fatalf("the phase is %s, want Completed", phase)
+		}
+	}
+	b.StopTimer()
+	must(b, syscall.Kill(-s.PID, syscall.SIGKILL))
 }
 
 // fill creates ConfigMaps and Secrets with 1 KB of data, and every tenth object as a Deployment.
@@ -97,16 +125,13 @@ func benchObject(namespace string, i int) (path string, o edit.Object) {
 	return "/api/v1/namespaces/" + namespace + []string{"/secrets", "/configmaps"}[i%2], o
 }
 
-func wantObjects(b *testing.B, s apiserver.Server, want int) {
-	got := 0
+func countObjects(b *testing.B, s apiserver.Server) (got int) {
 	for _, path := range []string{"/api/v1/configmaps", "/api/v1/secrets", "/apis/apps/v1/deployments"} {
 		names, err := s.Client(b).Names(b.Context(), path+"?labelSelector=bench")
 		must(b, err)
 		got += len(names)
 	}
-	if got != want {
-		b.Fatalf("%d objects were restored, want %d", got, want)
-	}
+	return got
 }
 
 // configureSalvor prepares an encrypted vault, and returns a function that measures one command.
@@ -143,14 +168,4 @@ vault:
 	}
 	run(b, "vault", "init")
 	return run
-}
-
-// measure times an operation that returns its final phase.
-func (s *Server) measure(b *testing.B, operation func() string) {
-	b.ResetTimer()
-	phase := operation()
-	b.StopTimer()
-	if phase != "Completed" {
-		b.Fatalf("the phase is %s, want Completed", phase)
-	}
 }
