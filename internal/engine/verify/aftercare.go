@@ -16,7 +16,7 @@ import (
 // dataPlane checks the results of the canary pods.
 func (v verifier) dataPlane(context.Context) casefile.Check {
 	const name = string(plan.CheckDataPlane)
-	var nodes, restarted []string
+	var nodes, restarted, withoutIngress []string
 	var untried []i18n.Text
 	route := "Deployment → pod → Service"
 	for _, s := range v.Plan.Steps {
@@ -36,7 +36,13 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		if len(nodes) == 0 && r.Ingress != "" {
 			route += " → Ingress"
 		}
+		if r.IngressUntested() {
+			withoutIngress = append(withoutIngress, s.Host)
+		}
 		nodes, restarted = append(nodes, s.Host), append(restarted, r.Restarted...)
+	}
+	if len(withoutIngress) > 0 {
+		untried = append(untried, i18n.Textf("the ingress, which rejects plain HTTP requests from %s", shortList(withoutIngress)))
 	}
 	switch {
 	case len(nodes) > 0:

@@ -45,6 +45,7 @@ func TestDataPlaneCheck(t *testing.T) {
 		want     casefile.Outcome
 		says     string
 	}{
+		{"", []string{whole, `{"ingressNamespace":"edge"}`}, casefile.Passed, "Not tested: the ingress, which rejects plain HTTP requests from b."},
 		{"", []string{whole, whole}, casefile.Passed, "Service → DNS → Ingress works from a, b."},
 		{"", []string{`{"dns":"10.96.0.10"}`}, casefile.Passed, "Service → DNS works from a."},
 		{"", []string{`{"restarted":["kube-proxy"]}`, untried}, casefile.Passed, "Service works from a. Restarted: kube-proxy. Not tested: b: it has no image."},

@@ -39,6 +39,9 @@ type Way struct {
 	IngressNamespace string `json:"ingressNamespace,omitempty"`
 }
 
+// IngressUntested reports whether there is an ingress controller, but it rejects the canary's plain HTTP requests.
+func (w Way) IngressUntested() bool { return w.IngressNamespace != "" && w.Ingress == "" }
+
 // Result is the outcome of a canary pod's tests.
 type Result struct {
 	Way
@@ -74,21 +77,39 @@ func (w Way) testAll(ctx context.Context) Result {
 		layer   kube.Layer
 		address string
 	}{{kube.LayerProxy, w.Service}, {kube.LayerDNS, w.DNS}, {kube.LayerIngress, w.Ingress}} {
-		errs := make([]error, tries)
-		var wg sync.WaitGroup
-		for i := 0; i < tries && leg.address != ""; i++ {
-			wg.Go(func() { errs[i] = w.try(ctx, leg.address) })
+		if leg.address == "" {
+			continue
 		}
-		wg.Wait()
-		switch err := cmp.Or(errs...); {
-		case leg.layer == kube.LayerIngress && errors.Is(err, errPlainHTTPRejected):
-			w.Ingress = ""
-		case err != nil:
+		errs := w.tryAll(ctx, leg.address)
+		if leg.layer == kube.LayerIngress && rejected(errs) {
+			// A controller that is being killed also resets its connections, but only once.
+			if errs = w.tryAll(ctx, leg.address); rejected(errs) {
+				w.Ingress = ""
+				continue
+			}
+		}
+		if err := cmp.Or(errs...); err != nil {
+			if leg.layer == kube.LayerIngress {
+				err = i18n.Errorf("check that the ingress controller in namespace %s is running and watches %s: %w", w.IngressNamespace, Namespace, err)
+			}
 			return Result{Way: w, Broken: leg.layer, Why: err.Error(), WhyText: i18n.ErrorText(err), Partly: slices.Contains(errs, nil)}
 		}
 	}
 	return Result{Way: w}
 }
+
+// tryAll sends concurrent requests through address, and returns the result of each.
+func (w Way) tryAll(ctx context.Context, address string) []error {
+	errs := make([]error, tries)
+	var wg sync.WaitGroup
+	for i := range errs {
+		wg.Go(func() { errs[i] = w.try(ctx, address) })
+	}
+	wg.Wait()
+	return errs
+}
+
+func rejected(errs []error) bool { return errors.Is(cmp.Or(errs...), errPlainHTTPRejected) }
 
 // errPlainHTTPRejected means that a server requires HTTPS, a login, the PROXY protocol or another source address.
 var errPlainHTTPRejected = i18n.Errorf("plain HTTP requests are rejected")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/kube"
@@ -18,6 +19,13 @@ func TestReportsTheFailingLayer(t *testing.T) {
 	status := func(code int) string {
 		return serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }))
 	}
+	var requests atomic.Int32
+	killed := serve(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) <= tries {
+			panic(http.ErrAbortHandler) // closes the connection
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
 	routes := http.NewServeMux()
 	routes.Handle("c.invalid/", Handler(Way{Name: "c"}))
 	own, other, ingress := serve(Handler(Way{Name: "c"})), serve(Handler(Way{Name: "older"})), serve(routes)
@@ -27,6 +35,7 @@ func TestReportsTheFailingLayer(t *testing.T) {
 		{Service: own, DNS: other}:                 "dns false",
 		{Service: own, Ingress: status(404)}:       "ingress true",
 		{Service: own, Ingress: status(503)}:       "ingress true",
+		{Service: own, Ingress: killed}:            "ingress true",
 		{Service: own, Ingress: status(401)}:       " false",
 	} {
 		way.Name = "c"
