@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -97,7 +98,8 @@ func (d Deployment) configures(pod fields) bool {
 // StartFailure returns the reason why the agent's pod cannot start, or nil if none is known.
 func (d Deployed) StartFailure(ctx context.Context, c *client.Client) error {
 	failure := func(state any) error {
-		return i18n.Errorf("the agent's pod cannot start: %s: %s", edit.Text(state, "reason"), edit.Text(state, "message"))
+		lines := strings.Split(strings.TrimSpace(edit.Text(state, "message")), "\n") // after a crash, the container's log
+		return i18n.Errorf("the agent's pod cannot start: %s: %s", edit.Text(state, "reason"), strings.Join(lines[max(0, len(lines)-3):], " "))
 	}
 	for _, condition := range edit.List(d.status, "conditions") {
 		if edit.Text(condition, "type") == "ReplicaFailure" && edit.Text(condition, "status") == "True" {
@@ -105,13 +107,28 @@ func (d Deployed) StartFailure(ctx context.Context, c *client.Client) error {
 		}
 	}
 	pods, _ := c.List(ctx, namespacePath+"/pods") // without them, no reason is known
-	stuck := []string{"ImagePullBackOff", "InvalidImageName", "CreateContainerConfigError", "CrashLoopBackOff"}
 	for _, pod := range pods {
 		for _, container := range slices.Concat(edit.List(pod, "status", "initContainerStatuses"), edit.List(pod, "status", "containerStatuses")) {
-			if waiting := edit.Get(container, "state", "waiting"); slices.Contains(stuck, edit.Text(waiting, "reason")) && d.configures(pod) {
-				return failure(waiting)
+			if state := failedState(container); state != nil && d.configures(pod) {
+				return failure(state)
 			}
 		}
+	}
+	return nil
+}
+
+// failedState returns the state that explains why a container is stuck, or nil if it may still start. A
+// kubelet can report a crash loop as a terminated container for minutes, instead of as CrashLoopBackOff.
+func failedState(status any) fields {
+	crashed := func(state fields) bool { return state != nil && state["reason"] != "Completed" }
+	waiting, current, last := edit.Map(status, "state", "waiting"), edit.Map(status, "state", "terminated"), edit.Map(status, "lastState", "terminated")
+	switch reason := edit.Text(waiting, "reason"); {
+	case crashed(current) && crashed(last):
+		return current
+	case reason == "CrashLoopBackOff" && crashed(last):
+		return last
+	case slices.Contains([]string{"ImagePullBackOff", "InvalidImageName", "CreateContainerConfigError", "CrashLoopBackOff"}, reason):
+		return waiting
 	}
 	return nil
 }
