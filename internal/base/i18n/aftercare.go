@@ -71,5 +71,8 @@ var aftercare = map[string]entry{
 	"velero.unknown":        {"Cannot tell whether Velero has backups: no API server responded in time.", "无法得知 Velero 是否有备份：API server 未及时响应。"},
 	"velero.brings":         {"PVC %[1]s and its data will be restored from %[2]s.", "PVC %[1]s 及其数据将从 %[2]s 恢复。"},
 	"velero.skips":          {"PVC %[1]s is in %[2]s, but still exists. Velero will NOT restore its data while the PVC and its pods exist.", "%[2]s 中有 PVC %[1]s，但它仍然存在：只要它及其 Pod 还在，Velero 就不会恢复其数据。"},
+	"velero.pod-exists":     {"Velero will NOT restore the files of PVC %[1]s while pod %[2]s exists. Delete the pod and its workload first.", "只要 Pod %[2]s 还在，Velero 就不会恢复 PVC %[1]s 的文件。请先删除该 Pod 及其工作负载。"},
+	"velero.overwrites":     {"Velero will OVERWRITE files in the existing PVC %[1]s with those in %[2]s, even if a pod is using them.", "Velero 将用 %[2]s 中的文件覆盖现有 PVC %[1]s 中的文件，即使有 Pod 正在使用它们。"},
+	"velero.released":       {"PVC %[1]s will not reuse its released volume %[2]s. It needs a free volume or a provisioner.", "PVC %[1]s 不会复用已释放的卷 %[2]s。它需要一个空闲卷或制备器。"},
 	"velero.lacks":          {"The data of PVC %[1]s is not in %[2]s.", "%[2]s 中没有 PVC %[1]s 的数据。"},
 }

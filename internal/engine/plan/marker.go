@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
 // marker is a property of a plan that is stored only as the ID of a message, usually a warning. A
@@ -22,6 +23,7 @@ const (
 	releasesNode      marker = "warning.release"
 	replacesNode      marker = "warning.replace"
 	restoresDisk      marker = "warning.from-snapshot"
+	overwritesFiles   marker = volumes.OverwritesKey
 	precedesTakeover  marker = "warning.takeover"
 	omitsObjects      marker = "undelete.warning.omitted"
 	upsetsOperators   marker = "undelete.warning.operators"
@@ -56,7 +58,7 @@ func (p Plan) Quarantines() bool { return p.has(quarantined, partlyQuarantined) 
 // MayLoseIndirectly reports whether the plan must not promise that nothing is lost, although it loses
 // nothing itself. Kubernetes operators, or the plan that follows it, may lose data as a result of it.
 func (p Plan) MayLoseIndirectly() bool {
-	return p.has(upsetsOperators, liftsQuarantine, releasesNode, replacesNode, restoresDisk, precedesTakeover)
+	return p.has(upsetsOperators, liftsQuarantine, releasesNode, replacesNode, restoresDisk, overwritesFiles, precedesTakeover)
 }
 
 // TakesOver reports whether the plan is a takeover by a standby.

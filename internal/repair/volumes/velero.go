@@ -79,14 +79,7 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 			strings.Join(namespaces, ", "))
 	}
 	for _, claim := range slices.Sorted(maps.Keys(copies)) {
-		switch _, there := in.Claims[claim]; {
-		case !slices.ContainsFunc(copies[claim], func(c Copy) bool { return c.By == "velero" && c.Name == source.Name }):
-			notes = append(notes, i18n.New("velero.lacks", claim, source.Name))
-		case there:
-			notes = append(notes, i18n.New("velero.skips", claim, source.Name))
-		default:
-			notes = append(notes, i18n.New("velero.brings", claim, source.Name))
-		}
+		notes = append(notes, predictRestore(in, claim, copies[claim], source.Name)...)
 	}
 	hooks := []string{"validatingwebhookconfigurations.admissionregistration.k8s.io", "mutatingwebhookconfigurations.admissionregistration.k8s.io"}
 	edits = append(edits, restoreEdit(source, edit.NameOf(caseName), edit.Object{"includedNamespaces": namespaces, "excludedResources": hooks, "restorePVs": true}))
@@ -94,6 +87,36 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 		edits = append(edits, restoreEdit(source, edit.NameOf(caseName)+"-webhooks", edit.Object{"includedResources": hooks, "includeClusterResources": true}))
 	}
 	return edits, notes, nil
+}
+
+// OverwritesKey is the ID of the warning that a Restore writes into an existing PVC.
+const OverwritesKey = "velero.overwrites"
+
+// predictRestore returns the notes on what restoring a backup does to a PVC. Velero restores a snapshot
+// only into a PVC that it creates. It restores a file system backup whenever it creates the pod that was
+// backed up, whether or not the PVC exists.
+func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup string) []i18n.Text {
+	i := slices.IndexFunc(copies, func(c Copy) bool { return c.By == "velero" && c.Name == backup })
+	if i < 0 {
+		return []i18n.Text{i18n.New("velero.lacks", claim, backup)}
+	}
+	pod := copies[i].pod
+	_, claimExists := in.Claims[claim]
+	switch {
+	case pod != "" && slices.ContainsFunc(in.All, func(m inventory.Meta) bool { return m.Resource == "pods" && m.ID() == pod }):
+		return []i18n.Text{i18n.New("velero.pod-exists", claim, pod)}
+	case pod != "" && claimExists:
+		return []i18n.Text{i18n.New(OverwritesKey, claim, backup)}
+	case claimExists:
+		return []i18n.Text{i18n.New("velero.skips", claim, backup)}
+	}
+	notes := []i18n.Text{i18n.New("velero.brings", claim, backup)}
+	for _, v := range in.Volumes {
+		if v.Claim == claim && v.Phase == "Released" {
+			notes = append(notes, i18n.New("velero.released", claim, v.Name))
+		}
+	}
+	return notes
 }
 
 func restoreEdit(from Copy, name string, spec edit.Object) edit.Edit {

@@ -2,6 +2,7 @@ package volumes
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,5 +33,32 @@ func TestRestoresPicksTheBackupThatStartedLast(t *testing.T) {
 	}
 	if got, want := copiesOf(in)["shop/data"][0].At, time.Date(2025, 12, 25, 0, 0, 0, 0, time.UTC); !got.Equal(want) {
 		t.Errorf("the newest copy is dated %s, want %s", got, want)
+	}
+}
+
+func TestPredictRestore(t *testing.T) {
+	for _, c := range []struct {
+		name, backedUpPod, livePod, volumePhase, want string
+	}{
+		{"same pod", "shop/db-1", "db-1", "Bound", "velero.pod-exists"},
+		{"same pod without its PVC", "shop/db-1", "db-1", "", "velero.pod-exists"},
+		{"replaced pod", "shop/db-1", "db-2", "Bound", OverwritesKey},
+		{"snapshot", "", "db-2", "Bound", "velero.skips"},
+		{"nothing left", "shop/db-1", "other", "", "velero.brings"},
+		{"retained volume", "shop/db-1", "other", "Released", "velero.brings velero.released"},
+	} {
+		in := inventory.New()
+		in.All = []inventory.Meta{{Ref: edit.Ref{Resource: "pods", Namespace: "shop", Name: c.livePod}}}
+		in.Volumes = []inventory.Volume{{Claim: "shop/data", Phase: c.volumePhase}}
+		if c.volumePhase == "Bound" {
+			in.Claims["shop/data"] = inventory.Claim{}
+		}
+		var keys []string
+		for _, note := range predictRestore(in, "shop/data", []Copy{{By: "velero", Name: "b", pod: c.backedUpPod}}, "b") {
+			keys = append(keys, note.Key)
+		}
+		if got := strings.Join(keys, " "); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
 	}
 }

@@ -40,6 +40,9 @@ type Copy struct {
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	At        time.Time `json:"at"`
+
+	// pod is the ID of the pod through which a file system backup read the volume.
+	pod string
 }
 
 // List returns all PVCs and volumes, sorted by PVC.
@@ -83,7 +86,7 @@ func copiesOf(in *inventory.Inventory) map[string][]Copy {
 	}
 	for _, b := range in.Backups {
 		text := func(path ...string) string { return edit.Text(b.Object, path...) }
-		claim, c := "", Copy{"velero", b.Namespace, cmp.Or(text("metadata", "ownerReferences", "kind=Backup", "name"), text("metadata", "labels", "velero.io/backup-name")), b.Created.UTC()}
+		claim, c := "", Copy{"velero", b.Namespace, cmp.Or(text("metadata", "ownerReferences", "kind=Backup", "name"), text("metadata", "labels", "velero.io/backup-name")), b.Created.UTC(), ""}
 		switch {
 		case b.Resource == "volumesnapshots" && edit.Get(b.Object, "status", "readyToUse") == true:
 			claim, c.By, c.Name = b.Namespace+"/"+text("spec", "source", "persistentVolumeClaimName"), "snapshot", b.Name
@@ -92,6 +95,9 @@ func copiesOf(in *inventory.Inventory) map[string][]Copy {
 			claim = text("spec", "sourceNamespace") + "/" + text("spec", "sourcePVC")
 		case b.Resource == "podvolumebackups":
 			claim = text("spec", "pod", "namespace") + "/" + text("metadata", "annotations", "velero.io/pvc-name")
+			if name := text("spec", "pod", "name"); name != "" {
+				c.pod = text("spec", "pod", "namespace") + "/" + name
+			}
 		}
 		if at := started[c.Namespace+"/"+c.Name]; c.By == "velero" && !at.IsZero() {
 			c.At = at.UTC()

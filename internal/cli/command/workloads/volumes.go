@@ -164,7 +164,8 @@ func veleroCommand(sess *session.Session) *cobra.Command {
 		Use:   "restore NAMESPACE …",
 		Short: "Print or run a Velero Restore for PVCs and their data",
 		Long: `Print a Velero Restore for the newest Velero backup that has data for these namespaces,
-or create it with --run. Velero skips objects that already exist, including PVCs.`,
+or create it with --run. Velero skips objects that already exist. If it recreates a pod
+from a file system backup, it overwrites the files in that pod's PVCs.`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			f.DryRun = !run
