@@ -55,7 +55,7 @@ func programs() map[string]program {
 			ldflags: "-s -w -X " + ctrd + "version.Version=v" + Containerd, tags: "no_btrfs,no_devmapper,no_zfs"}
 	}
 	const tanzu = "github.com/vmware-tanzu/"
-	for name, pkg := range map[string]string{"velero": "velero/cmd/", "velero-plugin-for-aws": "velero-plugin-for-aws/"} {
+	for name, pkg := range map[string]string{"velero": "velero/cmd/", "velero-restore-helper": "velero/cmd/", "velero-plugin-for-aws": "velero-plugin-for-aws/"} {
 		// Velero has no flag for its second metrics server, which would listen on port 8080 of all addresses.
 		all[name] = program{cache: "velero-" + Velero + "-aws-" + veleroAWS, dir: "lab/modules/velero", pkg: tanzu + pkg + name,
 			ldflags: "-s -w -X " + tanzu + "velero/pkg/buildinfo.Version=v" + Velero +

@@ -32,7 +32,7 @@ func TestHelm(t *testing.T) {
 	labtest.Only(t, "kubeadm")
 	h := newHelmBench(t)
 	webhook, events := h.webhook()
-	install := []string{"install", "salvor", chartDir, "--wait", "--set", "image=" + h.importImage(), "--set", "targets={" + h.target + "}",
+	install := []string{"install", "salvor", chartDir, "--wait", "--set", "image=" + h.importSalvor(h.controlPlanes()...), "--set", "targets={" + h.target + "}",
 		"--set", "recipient=" + h.recipient, "--set", "webhook.url=" + webhook,
 		"--set-string", "s3.accessKeyID=" + s3server.AccessKey, "--set-string", "s3.secretAccessKey=" + s3server.SecretKey}
 	h.refusesBadValues(install)
@@ -117,20 +117,6 @@ func (h *helmBench) helm(args ...string) string {
 	}
 	h.Logf("helm %s:\n%s", args[0], out)
 	return out
-}
-
-// importImage loads an image with only the binary on the control plane nodes, and returns its name.
-func (h *helmBench) importImage() string {
-	file := filepath.Join(h.TempDir(), "image.tar")
-	name, err := build.SaveSalvor(h.program("salvor"), file)
-	h.must(err)
-	data, err := os.ReadFile(file)
-	h.must(err)
-	for _, m := range h.lab.ControlPlanes() {
-		h.must(state.Site().Write(m, "/opt/image.tar", string(data), 0o600))
-	}
-	h.onControlPlanes("ctr -n k8s.io images import /opt/image.tar && rm /opt/image.tar")
-	return name
 }
 
 func (h *helmBench) refusesBadValues(install []string) {

@@ -9,10 +9,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"text/template"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
@@ -56,9 +54,7 @@ func (b *bench) shop(each int) *shop {
 
 func (s *shop) make(part string, with any) {
 	s.Helper()
-	var text strings.Builder
-	s.must(template.Must(template.ParseFiles("testdata/shop.yaml")).ExecuteTemplate(&text, part, with))
-	s.create(text.String())
+	s.createFrom("shop.yaml", part, with)
 }
 
 // startOperator runs a minimal operator that removes the finalizers of deleted widgets.

@@ -61,10 +61,12 @@ func TestLinksResolve(t *testing.T) {
 }
 
 func TestEveryExampleIsRun(t *testing.T) {
-	tests := read(t, root+"/lab/e2e/guides_test.go")
-	files, _ := filepath.Glob(root + "/internal/cli/*_test.go")
-	for _, file := range files {
-		tests += read(t, file)
+	var tests string
+	for _, dir := range []string{"internal/cli", "lab/e2e", "test/velero"} {
+		files, _ := filepath.Glob(filepath.Join(root, dir, "*_test.go"))
+		for _, file := range files {
+			tests += read(t, file)
+		}
 	}
 	for _, p := range Pages(t, root) {
 		isGuide := strings.Contains(p.Path, "/guides/") || strings.Contains(p.Path, "/zh/")

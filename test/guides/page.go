@@ -1,5 +1,5 @@
 // Package guides reads the manual and runs its examples. The tests that prepare the clusters for them
-// are in internal/cli and in lab/e2e.
+// are in internal/cli, lab/e2e and test/velero.
 //
 // An example is a code block that follows a comment:
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/guides"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/s3server"
 )
@@ -53,7 +54,10 @@ func TestVelero(t *testing.T) {
 	labtest.Only(t, "kubeadm") // it uses no machines, so one layout is enough
 	api, dir, kubectlPath := apiserver.Start(t), t.TempDir(), integration.Program(t, "kubectl")
 	v := Start(t, api, s3server.Start(t))
-	kubectl, salvor := commandIn(t, ".", kubectlPath, "--kubeconfig", api.Kubeconfig), commandIn(t, dir, salvorProgram(t))
+	shell := guides.Shell{Root: "../..", Dir: dir, Salvor: salvorProgram(t), Update: os.Getenv("SALVOR_UPDATE_GUIDES") == "1",
+		Env:   []string{"AWS_EC2_METADATA_DISABLED=true"},
+		Names: map[string]string{"s3://backups/prod": "'" + v.Location + "'", "web-1.tar.gz": v.Tarball("web-1"), "admin.conf": api.Kubeconfig, "kubectl": kubectlPath}}
+	kubectl, salvor := commandIn(t, ".", kubectlPath, "--kubeconfig", api.Kubeconfig), commandIn(t, dir, shell.Salvor)
 	kubectl(0, "create -f testdata/cluster.yaml")
 	kubectl(0, `-n shop patch pvc data --subresource=status --type=merge -p {"status":{"phase":"Bound"}}`)
 	backUp := func(namespace, want string) {
@@ -68,15 +72,13 @@ func TestVelero(t *testing.T) {
 	salvor(0, status, "web-1: Completed")
 	backUp("shop", "Completed")
 	backUp("billing", "PartiallyFailed")
-	salvor(3, status, "PVC shop/data has no data", "PVC shop/uploads is used by a pod", "Error executing hook: pod db does not have a host")
+	shell.Run(t, "velero-backed-up")
 	if os.Getenv("SALVOR_UPDATE_VELERO") == "1" {
 		capture(t, v)
 	}
 
-	source := "velero:" + v.Tarball("web-1")
-	salvor(0, "browse "+source+" -- "+kubectlPath+" -n web get deploy,svc,cm", "deployment.apps/web", "service/web", "configmap/settings")
 	kubectl(0, "-n web delete deploy/web svc/web cm/settings")
-	salvor(0, "undelete --all-in web --yes --source "+source+" --kubeconfig "+api.Kubeconfig)
+	shell.Run(t, "velero-objects-deleted")
 	kubectl(0, "-n web get deploy/web svc/web cm/settings -o yaml", "color: green")
 
 	kubectl(0, "-n web delete cm/settings")
