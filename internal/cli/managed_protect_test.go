@@ -183,7 +183,7 @@ func (o operator) protectsWithUnit(options string) {
 
 	o.run(exit.OK, "protect --remove --yes")
 	runScript(o.TB, `test ! -e /etc/salvor/agent/agent.key; ! systemctl is-active salvor-agent`)
-	o.run(exit.Findings, "status", "Agent unknown: not found on this machine")
+	o.run(exit.OK, "status", "Agent unknown: not found on this machine")
 }
 
 func (o operator) protectsWithDeployment(endpoint, webhook string, podCA []byte) {

@@ -4,17 +4,19 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
 )
 
 // checkAgent checks the agent that `salvor protect` has set up for a managed cluster, and returns nil
 // if there is none. On other clusters, the shipped log shows whether the agents run.
-func checkAgent(ctx context.Context, cfg cluster.Config, configPath string) *Check {
+func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, lastBackup func() time.Time) *Check {
 	if cfg.Managed == nil || cfg.Managed.Agent == "" || cfg.Backup == nil {
 		return nil
 	}
@@ -22,10 +24,10 @@ func checkAgent(ctx context.Context, cfg cluster.Config, configPath string) *Che
 		if cfg.Managed.Agent == cluster.AgentDeployment {
 			return checkDeployment(ctx, cfg.Managed.Node())
 		}
-		return checkLocalAgent(cfg, protect.AgentConfigOf(cfg, configPath)), nil
+		return checkLocalAgent(cfg, protect.AgentConfigOf(cfg, configPath), lastBackup), nil
 	})
 	if !c.OK {
-		c.Value = unknown(c.Explain(), nextDiagnose)
+		c.Value = unknownAgent(c.Explain())
 	}
 	return &c.Value
 }
@@ -42,21 +44,42 @@ func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {
 	return Check{OK, i18n.Textf("its pod is ready"), ""}, nil
 }
 
-func checkLocalAgent(cfg cluster.Config, agentConfig string) Check {
-	switch code, err := protect.AgentReadiness(cfg); {
+func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() time.Time) Check {
+	code, err := protect.AgentReadiness(cfg)
+	installed := installedAt(agentConfig, cfg.Cluster)
+	stopped := i18n.Textf("not responding: scheduled backups and alerts need it")
+	switch {
 	case code == http.StatusOK:
 		return Check{OK, i18n.Textf("running on this machine"), ""}
 	case code == http.StatusServiceUnavailable:
 		return Check{Remark, i18n.Textf("the first backup is not complete yet"), "salvor status"}
-	case code != 0:
+	case code == http.StatusInternalServerError:
 		return Check{Problem, i18n.ErrorText(err), nextProtect}
+	// A manual agent may run elsewhere from a copy of its files, if backups continued after the setup.
+	case installed.IsZero(), cfg.Managed.Agent == cluster.AgentManual && lastBackup().Sub(installed) > backupGrace:
+		return unknownAgent(i18n.Textf("not found on this machine"))
+	case code != 0: // another process has its address
+		return Check{Problem, i18n.ErrorText(err), nextProtect}
+	case cfg.Managed.Agent == cluster.AgentManual:
+		return Check{Problem, stopped, "salvor agent --config " + cmdline.QuoteShell(agentConfig)}
 	}
-	if _, err := os.Stat(agentConfig); err != nil {
-		return unknown(i18n.Textf("not found on this machine"), nextVault)
+	return Check{Problem, stopped, "systemctl restart salvor-agent"}
+}
+
+// installedAt returns when an agent's salvor.yaml was written. It returns the zero time if the file
+// cannot be read or belongs to another cluster.
+func installedAt(agentConfig, clusterName string) time.Time {
+	info, err := os.Stat(agentConfig)
+	if err != nil {
+		return time.Time{}
 	}
-	start := "systemctl restart salvor-agent"
-	if cfg.Managed.Agent == cluster.AgentManual {
-		start = "salvor agent --config " + cmdline.QuoteShell(agentConfig)
+	if cfg, err := config.Load(agentConfig); err != nil || cfg.Cluster != clusterName {
+		return time.Time{}
 	}
-	return Check{Problem, i18n.Textf("not responding: scheduled backups and alerts need it"), start}
+	return info.ModTime()
+}
+
+// unknownAgent is only a remark, because the backup check fails once a stopped agent misses a backup.
+func unknownAgent(why i18n.Text) Check {
+	return Check{Remark, i18n.Textf("unknown: %s", why), nextVault}
 }

@@ -28,12 +28,14 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	defer cancel()
 
 	observed := sync.OnceValue(func() workflow.Observation { return diagnoseBriefly(timed, *w, fleet) })
+	readVault := sync.OnceFunc(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
+	lastBackup := func() time.Time { readVault(); return r.Backup.Created }
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Health = checkHealth(observed().Diagnosis) })
-	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath) })
+	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath, lastBackup) })
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(timed, fleet, observed().Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
-	wg.Go(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
+	wg.Go(readVault)
 	wg.Wait()
 	if r.Managed = cfg.Managed != nil; r.Managed {
 		r.Log.Check = Check{OK, i18n.Textf("not applicable: the provider owns the control plane"), ""}
