@@ -1,11 +1,11 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -48,6 +48,14 @@ func (q request) api() (*client.Client, error) {
 	return client.ForNode(n)
 }
 
+// WithHost prefixes an error with the name of its host, unless the transport has already done so.
+func WithHost(name string, err error) error {
+	if strings.HasPrefix(err.Error(), name+": ") {
+		return err
+	}
+	return i18n.Errorf("%s: %w", name, err)
+}
+
 // API returns the first host whose API server responds, skipping the nodes named in except.
 func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
@@ -61,7 +69,7 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 				_, err = h.Get(ctx, f.Config, "/api/v1/namespaces/kube-system")
 			}
 			if err != nil {
-				failed <- i18n.Errorf("%s: %w", n.Host, err)
+				failed <- WithHost(n.Host, err)
 				return
 			}
 			found <- h
@@ -74,7 +82,7 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 			return h, nil
 		case why := <-failed:
 			if m := f.Config.Managed; m != nil {
-				return nil, i18n.WithHint(i18n.Errorf("cannot use the API at %s: %w", m.Server, cmp.Or(errors.Unwrap(why), why)), "run `salvor diagnose` to find out what is wrong")
+				return nil, i18n.WithHint(i18n.Errorf("cannot use the API at %s: %w", m.Server, why), "run `salvor diagnose` to find out what is wrong")
 			}
 			err = errors.Join(err, why)
 		}

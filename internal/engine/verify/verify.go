@@ -113,7 +113,12 @@ var (
 )
 
 // about prefixes an explanation or error with the host or member that it concerns.
-func about(subject string, why any) i18n.Text { return i18n.Textf("%s: %v", subject, why) }
+func about(subject string, why any) i18n.Text {
+	if err, isError := why.(error); isError {
+		return i18n.ErrorText(rpc.WithHost(subject, err))
+	}
+	return i18n.Textf("%s: %v", subject, why)
+}
 
 // blocksVerdict reports whether a check failed or has an unknown result.
 func blocksVerdict(c casefile.Check) bool {

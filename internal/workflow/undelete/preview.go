@@ -60,7 +60,7 @@ func findAPIServer(ctx context.Context, fleet *rpc.Fleet) (*rpc.Host, string, er
 		if err == nil {
 			return h, a.System, nil
 		}
-		errs = append(errs, i18n.Errorf("%s: %w", n.Host, err))
+		errs = append(errs, rpc.WithHost(n.Host, err))
 	}
 	if len(errs) == 1 {
 		errs = append(errs, i18n.Errorf("salvor.yaml lists no API server with a kubeconfig"))
