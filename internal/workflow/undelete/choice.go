@@ -124,8 +124,9 @@ func (c *choice) skipReason(o recreate.Object) recreate.Why {
 // addDependencies adds what the selected objects need, if the pool has it. The dry run later skips the
 // objects that still exist.
 func (c *choice) addDependencies(ctx context.Context) error {
+	inScope := c.wanted.Scope()
 	for i, e := range c.pool.entries {
-		if c.definitions[e.Definition().Name] && c.wanted.InScope(e.Ref) { // deleting a CRD deletes its objects
+		if c.definitions[e.Definition().Name] && inScope(e.Ref) { // deleting a CRD deletes its objects
 			c.queue = append(c.queue, i)
 		}
 	}

@@ -112,10 +112,12 @@ type hit struct {
 
 // find returns the entries that w selects by name, kind or namespace. It ignores the labels.
 func (p Pool) find(w Wanted) (out []hit, err error) {
-	namespaces := w.namespaces()
+	namespaces, inScope, known := w.namespaces(), w.Scope(), map[string]bool{}
+	for _, e := range p.entries {
+		known[namespaceOf(e.Ref)] = true
+	}
 	for _, name := range namespaces {
-		isKnown := slices.ContainsFunc(p.entries, func(e entry) bool { return namespaceOf(e.Ref) == name })
-		if !isKnown && (len(w.Names) == 0 || len(namespaces) > 1) { // otherwise findNamed has better suggestions
+		if !known[name] && (len(w.Names) == 0 || len(namespaces) > 1) { // otherwise findNamed has better suggestions
 			return nil, p.unknownNamespaceError(name)
 		}
 	}
@@ -123,7 +125,7 @@ func (p Pool) find(w Wanted) (out []hit, err error) {
 		return p.findAllNamed(w)
 	}
 	for i, e := range p.entries {
-		if w.InScope(e.Ref) && (w.Namespace == "" || e.Namespace != "") { // -n does not select the Namespace itself
+		if inScope(e.Ref) && (w.Namespace == "" || e.Namespace != "") { // -n does not select the Namespace itself
 			out = append(out, hit{i, false})
 		}
 	}
@@ -182,10 +184,13 @@ func (w Wanted) namespaces() []string {
 	return nil
 }
 
-// InScope reports whether an object is one of the selected namespaces or is in one.
-func (w Wanted) InScope(r recreate.Ref) bool {
-	all := w.namespaces()
-	return len(all) == 0 || slices.Contains(all, namespaceOf(r))
+// Scope returns a function that reports whether an object is one of the selected namespaces or is in one.
+func (w Wanted) Scope() func(recreate.Ref) bool {
+	selected := map[string]bool{}
+	for _, name := range w.namespaces() {
+		selected[name] = true
+	}
+	return func(r recreate.Ref) bool { return len(selected) == 0 || selected[namespaceOf(r)] }
 }
 
 func namespaceOf(r recreate.Ref) string {

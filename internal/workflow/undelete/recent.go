@@ -130,7 +130,7 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				r.AuditErrors = append(r.AuditErrors, i18n.Textf("%s: %s", n.Host, err))
+				r.AuditErrors = append(r.AuditErrors, i18n.ErrorText(rpc.WithHost(n.Host, err)))
 			}
 			r.Audited = r.Audited || audit.Log != "" && err == nil
 			requests = append(requests, audit.List...)
@@ -138,23 +138,29 @@ func (r *Recent) readAuditLogs(ctx context.Context, fleet *rpc.Fleet) {
 	}
 	wg.Wait()
 	slices.SortFunc(r.AuditErrors, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
-	slices.SortFunc(requests, func(a, b deletions.Request) int { return a.At.Compare(b.At) })
-	for i := range r.Deleted {
-		r.Deleted[i].By = requestFor(requests, r.Deleted[i])
-	}
+	r.attribute(requests)
 }
 
-// requestFor returns the request that deleted an object: the last one for its name or its whole
+// attribute finds the request that deleted each object: the last one for its name or its whole
 // collection before it disappeared.
-func requestFor(requests []deletions.Request, d Deleted) *deletions.Request {
-	for i := range slices.Backward(requests) {
-		q := requests[i]
-		late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))
-		if !late && q.Group == d.Group && q.Resource == d.Resource && q.Namespace == d.Namespace && (q.Name == d.Name || q.Name == "") {
-			return &q
+func (r *Recent) attribute(requests []deletions.Request) {
+	type target struct{ group, resource, namespace, name string }
+	byTarget := map[target][]*deletions.Request{}
+	for i, q := range requests {
+		t := target{q.Group, q.Resource, q.Namespace, q.Name}
+		byTarget[t] = append(byTarget[t], &requests[i])
+	}
+	for i := range r.Deleted {
+		d := &r.Deleted[i]
+		for _, name := range []string{d.Name, ""} {
+			for _, q := range byTarget[target{d.Group, d.Resource, d.Namespace, name}] {
+				late := !d.When.Before.IsZero() && q.At.After(d.When.Before.Add(time.Second))
+				if !late && (d.By == nil || q.At.After(d.By.At)) {
+					d.By = q
+				}
+			}
 		}
 	}
-	return nil
 }
 
 // SkippedByDefault reports whether undelete leaves the object alone by default, mostly because a

@@ -68,10 +68,11 @@ func listDeleted(ctx context.Context, sess *session.Session, opts undeleteOption
 		return err
 	}
 	lines, hiddenChildren := []deletedLine{}, 0
+	inScope := opts.Scope()
 	for _, d := range r.Deleted {
 		l := deletedLine{d.Ref, d.Revision, d.When.Middle(), d.When, d.By, d.Bytes, d.SkippedByDefault(), d.Unreadable.String()}
 		switch {
-		case !opts.InScope(d.Ref):
+		case !inScope(d.Ref):
 		case l.Child && !opts.WithChildren:
 			hiddenChildren++
 		default:

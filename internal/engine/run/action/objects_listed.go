@@ -34,6 +34,9 @@ func (a MakeListedObjects) Text() i18n.Text {
 func (a MakeListedObjects) undo() []Action { return []Action{RemoveListedObjects(a)} }
 
 func (a MakeListedObjects) done(ctx context.Context, env Env) (State, any, error) {
+	if staged, err := exists(a.From); err != nil || staged { // finding the list would read all contents
+		return No, nil, err
+	}
 	work, err := apiwrite.ReadList(a.ListedWork)
 	if err != nil {
 		return Unsure, nil, err
