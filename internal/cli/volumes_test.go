@@ -71,7 +71,9 @@ func (s apiFixture) restoresByVelero() {
 	s.wantField(restores, "items", "[]")
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	wg.Go(func() { s.wantOutput(exit.OK, "volumes restore shop --run --yes --webhooks") })
+	wg.Go(func() {
+		s.wantOutput(exit.Findings, "volumes restore shop --run --yes --webhooks", "Only partly done", "NOT restored (1): PVC shop/data", "!Done and verified", "!undelete")
+	})
 	for i, holds := range []string{"includedNamespaces:[shop]", "includedResources:[validating"} {
 		s.waitForField(restores, "items", holds)
 		all, err := s.api.List(s.Context(), restores)

@@ -79,6 +79,8 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	report := caseDir.Path("report.md")
 	_, omits := p.Omitted()
 	switch {
+	case v.Passed && omits && p.Task == plan.TaskVelero:
+		return i18n.WithHint(ErrIncomplete, "see the plan's warning about each PVC; if you need its data, fix the cause and run `salvor volumes restore` again")
 	case v.Passed && omits:
 		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:

@@ -28,6 +28,6 @@ func TestIngress(t *testing.T) {
 
 	b.kubectl("-n traefik set env deployment/traefik WATCH=default")
 	b.kubectl(awaitTraefik)
-	b.expect(13, verify+" --verbose=false", "stuck at ingress", "ingress controller in namespace traefik", "status 404")
+	b.expect(13, verify+" --verbose=false", "stuck at ingress", "ingress controller in namespace traefik", "status 404", "same as on")
 	b.awaitKubectl("-n kube-system get all,ingresses,networkpolicies -l salvor-canary", "No resources")
 }

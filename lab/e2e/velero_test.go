@@ -46,11 +46,11 @@ func TestVeleroVolumes(t *testing.T) {
 
 	const restore = "volumes restore shop --run --yes --verbose=false"
 	b.inLocalVolume("old", "rm -r images && echo 43 >orders && touch newer")
-	b.expect(0, restore, "will NOT restore the files of PVC shop/data while pod shop/db-")
+	b.expect(3, restore, "will NOT restore the files of PVC shop/data while pod shop/db-", "Only partly done")
 	b.inLocalVolume("old", "grep -x 43 orders && ! test -e images")
 
 	b.kubectl("-n shop delete deployment db --cascade=foreground --timeout=6m")
-	b.expect(0, restore, "will OVERWRITE files in the existing PVC shop/data")
+	b.expect(0, restore, "will OVERWRITE files in the existing PVC shop/data", "since the backup are lost")
 	wantOriginal("old")
 	b.inLocalVolume("old", "test -e newer")
 

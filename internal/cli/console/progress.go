@@ -141,7 +141,7 @@ func (s *progress) printStep(u run.Update, phase *phaseProgress) {
 	case s.style.Verbose:
 		fmt.Fprintf(s.out, "[%2d/%d] %s %-10s %s\n", s.stepNumbers[u.Step.ID], len(s.stepNumbers), report.Pad(word, 6), host, text)
 	case u.Event != casefile.EventDone && phase.problems <= maxProblemsPerPhase:
-		fmt.Fprintf(s.out, "  ✗ %s %s: %s\n", word, host, text)
+		fmt.Fprintf(s.out, "  ✗ %s %s: %s\n", word, host, phase.shortenRepeat(host, text, s.style.Lang))
 	}
 }
 

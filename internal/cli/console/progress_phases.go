@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -23,6 +24,18 @@ type phaseProgress struct {
 	// count those that succeeded, and that failed or were skipped, in this run.
 	settled, done, problems int
 	printed                 bool
+	// firstHost maps each problem that was printed to the first host that had it.
+	firstHost map[string]string
+}
+
+// shortenRepeat returns the text of a host's problem, or a reference to an earlier host with the same one.
+func (x *phaseProgress) shortenRepeat(host, text string, lang i18n.Language) string {
+	problem := strings.Replace(text, host+": ", "", 1) // a remote error starts with its host
+	if first, seen := x.firstHost[problem]; seen && first != host {
+		return i18n.Textf("same as on %s", first).In(lang)
+	}
+	x.firstHost[problem] = host
+	return text
 }
 
 // phaseTracker follows the phases of a plan through the updates of its steps.
@@ -35,7 +48,7 @@ type phaseTracker struct {
 func newPhaseTracker(p plan.Plan, o report.Options) phaseTracker {
 	t := phaseTracker{of: map[plan.StepID]*phaseProgress{}, pending: map[plan.StepID]plan.Step{}}
 	for i, phase := range report.Phases(p, o) {
-		x := &phaseProgress{Phase: phase, number: i + 1}
+		x := &phaseProgress{Phase: phase, number: i + 1, firstHost: map[string]string{}}
 		t.all = append(t.all, x)
 		for _, step := range phase.Steps {
 			t.of[step.ID], t.pending[step.ID] = x, step

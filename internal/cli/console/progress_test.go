@@ -38,7 +38,8 @@ func TestPlainProgress(t *testing.T) {
 		"passed":  {"dddd", false, []string{"✓ [1/2] Stop etcd", "✓ [2/2] Start etcd"}},
 		"resumed": {"---d", false, []string{"✓ [2/2] Start etcd"}},
 		"stopped": {"d---", false, []string{"1 of 2 steps done"}},
-		"failed":  {"dddf", false, []string{"✓ [1/2]", `FAILED cp-1: Start m: broken\x1b`, "! [2/2]"}},
+		"failed":  {"dddf", false, []string{"✓ [1/2]", `FAILED cp-1: Start m: cp-1: broken\x1b`, "! [2/2]"}},
+		"repeat":  {"ddff", false, []string{"✓ [1/2]", "FAILED cp-0: Start m: cp-0: broken", "FAILED cp-1: same as on cp-0\n", "! [2/2]"}},
 		"verbose": {"ddf-", true, []string{"[ 1/4] done", "[ 2/4] done", "[ 3/4] FAILED"}},
 	} {
 		var out strings.Builder
@@ -46,7 +47,7 @@ func TestPlainProgress(t *testing.T) {
 		s := newProgress(&out, p, report.Options{Verbose: c.verbose})
 		for i, e := range c.events {
 			if event, ok := map[rune]casefile.Event{'d': casefile.EventDone, 'f': casefile.EventFailed}[e]; ok {
-				s.update(run.Update{Step: p.Steps[i], Event: event, Err: errors.New("broken\x1b")})
+				s.update(run.Update{Step: p.Steps[i], Event: event, Err: errors.New(p.Steps[i].Host + ": broken\x1b")})
 			}
 		}
 		s.end()

@@ -61,6 +61,9 @@ func (p Plan) MayLoseIndirectly() bool {
 	return p.has(upsetsOperators, liftsQuarantine, releasesNode, replacesNode, restoresDisk, overwritesFiles, precedesTakeover)
 }
 
+// OverwritesFiles reports whether the plan overwrites files in a volume. Loss does not cover them.
+func (p Plan) OverwritesFiles() bool { return p.has(overwritesFiles) }
+
 // TakesOver reports whether the plan is a takeover by a standby.
 func (p Plan) TakesOver() bool {
 	return markerOf(p.Source.Why) == standbyCopy && p.Expect.BuiltBy != "" && p.Undoes == ""

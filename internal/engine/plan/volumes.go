@@ -55,5 +55,6 @@ func VeleroRestore(cfg cluster.Config, through string, restores []edit.Edit, cas
 		s.then(through, e.Object.Name, action.AwaitField{Object: e.Object, Path: []string{"status", "phase"}, Value: "Completed",
 			Final: []string{"PartiallyFailed", "Failed", "FailedValidation"}})
 	}
+	notes = slices.Concat(notes, omittedWarnings(volumes.NotRestored(notes)))
 	return Compose(TaskVelero, cfg, caseName, s.steps, append(notes, i18n.New("warning.velero"))...)
 }

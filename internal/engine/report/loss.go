@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 func lossMark(l selection.Loss) Mark {
@@ -18,6 +19,14 @@ func lossMark(l selection.Loss) Mark {
 		return MarkWarn
 	}
 	return MarkGood
+}
+
+// planLoss describes what a plan loses, in etcd or in volumes.
+func (o Options) planLoss(p plan.Plan) (Mark, string) {
+	if p.OverwritesFiles() {
+		return MarkBad, o.text(i18n.Textf("Files in existing PVCs are overwritten. Changes to them since the backup are lost."))
+	}
+	return lossMark(p.Loss), o.lossText(p.Loss)
 }
 
 // lossText describes a loss in full sentences, including any uncertainty about it.

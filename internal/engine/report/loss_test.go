@@ -1,6 +1,7 @@
 package report
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -83,6 +84,26 @@ func TestLossEvidenceFromPodsAndBackups(t *testing.T) {
 	for _, want := range []string{pod, "(1 of 1)", c.Plan.Source.Path + " containers:" + c.Name, c.Plan.Source.Path + " vault:later"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in\n%s", want, text)
+		}
+	}
+}
+
+func TestOverwrittenFilesAreReportedAsLost(t *testing.T) {
+	c := majorityPassed()
+	c.Plan.Loss, c.Plan.Warnings = noLoss(), []i18n.Text{i18n.New("velero.overwrites", "shop/data", "monday")}
+	for name, write := range map[string]func(io.Writer) error{
+		"plan":         func(w io.Writer) error { return Plan(w, *c.Plan, Options{}) },
+		"verbose plan": func(w io.Writer) error { return Plan(w, *c.Plan, Options{Verbose: true}) },
+		"report":       Report(c, Options{}).Markdown,
+	} {
+		got := string(render(t, write))
+		if !strings.Contains(got, "PVCs are overwritten") {
+			t.Errorf("the %s does not mention the overwritten files:\n%s", name, got)
+		}
+		for _, promise := range []string{"Nothing is lost", "no data is lost", "RPO achieved: 0", "To undo it"} {
+			if strings.Contains(got, promise) {
+				t.Errorf("the %s says %q:\n%s", name, promise, got)
+			}
 		}
 	}
 }

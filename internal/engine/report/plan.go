@@ -32,8 +32,8 @@ func (s *screen) fullPlan(p plan.Plan) {
 	o := s.o
 	s.line(s.paint(bold, o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
 	s.item(MarkNone, o.say("screen.case", p.Case))
-	if !p.MayLoseIndirectly() {
-		s.item(lossMark(p.Loss), o.lossText(p.Loss))
+	if !p.MayLoseIndirectly() || p.OverwritesFiles() {
+		s.item(o.planLoss(p))
 	}
 	s.lostItems(o.lossSample(p.Loss))
 	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))

@@ -59,7 +59,7 @@ func (b *briefPlan) draw(s *screen) {
 	s.gap()
 	s.detailsHint(o.count("brief.steps", len(p.Steps)), o.count("brief.edits", len(p.Edits())),
 		o.count("brief.notices", len(warnings(p))-len(important)))
-	if canRollBack(p) {
+	if canRollBack(p) && !p.OverwritesFiles() { // a rollback cannot restore the files
 		s.line(o.labelled(o.say("brief.undo"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
 	}
 }
@@ -111,8 +111,9 @@ func canRollBack(p plan.Plan) bool {
 // drawLoss writes the lost data and the pods that will be terminated.
 func (b *briefPlan) drawLoss(s *screen) {
 	o, loss := s.o, b.p.Loss
-	if misleading := b.p.MayLoseIndirectly() || isCleanup(b.p) || b.p.Task == plan.TaskProtect || b.p.Task == plan.TaskUnprotect; !misleading || !loss.None() {
-		s.item(lossMark(loss), o.lossText(loss))
+	misleading := b.p.MayLoseIndirectly() || isCleanup(b.p) || b.p.Task == plan.TaskProtect || b.p.Task == plan.TaskUnprotect
+	if !misleading || !loss.None() || b.p.OverwritesFiles() {
+		s.item(o.planLoss(b.p))
 	}
 	loss.Sample = loss.Sample[:min(len(loss.Sample), b.examples)]
 	if heading, lines := o.lossSample(loss); heading != "" {

@@ -73,7 +73,8 @@ func (t builder) addApprovals(s *Section) {
 		return
 	}
 	o := t.o
-	s.addText(lossMark(t.c.Plan.Loss), o.say("decided.announced", o.lossText(t.c.Plan.Loss)))
+	mark, loss := o.planLoss(*t.c.Plan)
+	s.addText(mark, o.say("decided.announced", loss))
 	for _, a := range t.doc.Accepted {
 		by, note := cmp.Or(a.By, o.say("decided.anonymous")), ""
 		if a.Note != "" {
@@ -115,9 +116,10 @@ func (t builder) lossLine() (Mark, string) {
 	case t.c.Plan == nil:
 		return MarkNone, o.say("lost.untouched")
 	case !t.outcome.begun():
-		return lossMark(t.c.Plan.Loss), o.say("lost.announced", o.lossText(t.c.Plan.Loss))
+		mark, loss := o.planLoss(*t.c.Plan)
+		return mark, o.say("lost.announced", loss)
 	}
-	return lossMark(t.c.Plan.Loss), o.lossText(t.c.Plan.Loss)
+	return o.planLoss(*t.c.Plan)
 }
 
 func (t builder) lossSection() Section {
@@ -216,6 +218,8 @@ func (t builder) rpoAchieved() (Mark, string) {
 	switch {
 	case !t.outcome.completed():
 		return MarkNone, o.say("times.rpo-untested")
+	case t.c.Plan.OverwritesFiles():
+		return MarkOpen, o.say("times.rpo-unknown")
 	case t.c.Plan.Loss.NoneKnown() && t.c.Plan.Loss.Proven:
 		return MarkGood, o.say("times.rpo-zero")
 	case t.c.Plan.Loss.NoneKnown():

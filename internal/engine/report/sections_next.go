@@ -1,6 +1,7 @@
 package report
 
 import (
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -47,11 +48,18 @@ func (t builder) nextSection() Section {
 	case OutcomeNotProven:
 		s.addItems(t.stepsAfterFailure())
 	case OutcomeIncomplete:
-		s.addItems([]string{o.say("next.omitted")})
+		s.addItems([]string{t.stepAfterOmission()})
 	case OutcomeRecovered:
 		s.addItems(t.stepsAfterRecovery())
 	}
 	return s
+}
+
+func (t builder) stepAfterOmission() string {
+	if t.c.Plan.Task == plan.TaskVelero {
+		return t.o.text(i18n.Textf("If you need the data of these PVCs, fix the cause and run `salvor volumes restore` again."))
+	}
+	return t.o.say("next.omitted")
 }
 
 func (t builder) stepsAfterFailure() []string {

@@ -73,9 +73,11 @@ func (t *Times) setObjectives(c casefile.Case) {
 
 // setRPOBound computes an upper bound on the period of lost writes. The time of the last write is unknown,
 // so the period extends to the observation. There is no bound if the loss is unproven, the source's
-// time is unreliable, or the histories forked.
+// time is unreliable, the histories forked, or files in a volume are overwritten.
 func (t *Times) setRPOBound(p plan.Plan) {
 	switch {
+	case p.OverwritesFiles():
+		return
 	case p.Loss.NoneKnown() && p.Loss.Proven:
 		t.RPOAtMost = seconds(0)
 	case p.Loss.NoneKnown() || p.Loss.Since.IsZero() || p.Loss.SinceIsFileTime || p.Loss.Forked:

@@ -92,23 +92,43 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 // OverwritesKey is the ID of the warning that a Restore writes into an existing PVC.
 const OverwritesKey = "velero.overwrites"
 
+// The IDs of the notes that a PVC's data is not restored. Their first argument is the PVC.
+const (
+	lacksKey     = "velero.lacks"
+	podExistsKey = "velero.pod-exists"
+	skipsKey     = "velero.skips"
+)
+
+// NotRestored returns the PVCs whose data is not restored, according to the notes from Restores.
+func NotRestored(notes []i18n.Text) (claims []string) {
+	for _, note := range notes {
+		if slices.Contains([]string{lacksKey, podExistsKey, skipsKey}, note.Key) {
+			claims = append(claims, "PVC "+note.Args[0])
+		}
+	}
+	return claims
+}
+
 // predictRestore returns the notes on what restoring a backup does to a PVC. Velero restores a snapshot
 // only into a PVC that it creates. It restores a file system backup whenever it creates the pod that was
 // backed up, whether or not the PVC exists.
 func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup string) []i18n.Text {
 	i := slices.IndexFunc(copies, func(c Copy) bool { return c.By == "velero" && c.Name == backup })
 	if i < 0 {
-		return []i18n.Text{i18n.New("velero.lacks", claim, backup)}
+		return []i18n.Text{i18n.New(lacksKey, claim, backup)}
 	}
 	pod := copies[i].pod
 	_, claimExists := in.Claims[claim]
+	live := slices.IndexFunc(in.All, func(m inventory.Meta) bool { return m.Resource == "pods" && m.ID() == pod })
 	switch {
-	case pod != "" && slices.ContainsFunc(in.All, func(m inventory.Meta) bool { return m.Resource == "pods" && m.ID() == pod }):
-		return []i18n.Text{i18n.New("velero.pod-exists", claim, pod)}
+	case live >= 0 && claimExists && in.All[live].Deleting: // the pod may be gone before Velero reaches it
+		return []i18n.Text{i18n.New(podExistsKey, claim, pod), i18n.New(OverwritesKey, claim, backup)}
+	case live >= 0:
+		return []i18n.Text{i18n.New(podExistsKey, claim, pod)}
 	case pod != "" && claimExists:
 		return []i18n.Text{i18n.New(OverwritesKey, claim, backup)}
 	case claimExists:
-		return []i18n.Text{i18n.New("velero.skips", claim, backup)}
+		return []i18n.Text{i18n.New(skipsKey, claim, backup)}
 	}
 	notes := []i18n.Text{i18n.New("velero.brings", claim, backup)}
 	for _, v := range in.Volumes {

@@ -42,6 +42,7 @@ func TestPredictRestore(t *testing.T) {
 	}{
 		{"same pod", "shop/db-1", "db-1", "Bound", "velero.pod-exists"},
 		{"same pod without its PVC", "shop/db-1", "db-1", "", "velero.pod-exists"},
+		{"terminating pod", "shop/db-1", "db-1", "Bound", "velero.pod-exists velero.overwrites"},
 		{"replaced pod", "shop/db-1", "db-2", "Bound", OverwritesKey},
 		{"snapshot", "", "db-2", "Bound", "velero.skips"},
 		{"nothing left", "shop/db-1", "other", "", "velero.brings"},
@@ -49,6 +50,9 @@ func TestPredictRestore(t *testing.T) {
 	} {
 		in := inventory.New()
 		in.All = []inventory.Meta{{Ref: edit.Ref{Resource: "pods", Namespace: "shop", Name: c.livePod}}}
+		if c.name == "terminating pod" {
+			in.All[0].Deleting = true
+		}
 		in.Volumes = []inventory.Volume{{Claim: "shop/data", Phase: c.volumePhase}}
 		if c.volumePhase == "Bound" {
 			in.Claims["shop/data"] = inventory.Claim{}
