@@ -137,17 +137,24 @@ exhaustive: ## Run test and test-integration with all seeds and crash points ins
 lab-test: ## Run or resume the lab tests (LAYOUT=kubeadm PART=1/3 TESTS='heal ups'; root, Linux)
 	$(GO) run ./lab test $(LAB_SELECTION)
 
+.PHONY: lab-versions
+lab-versions: ## Run or resume the main recoveries on Kubernetes 1.23 and 1.31 (root, Linux, micromamba)
+	@failed=; for v in $(or $(LAB_KUBERNETES),1.23 1.31); do echo "== Kubernetes $$v"; \
+	  $(GO) run ./lab test --layout kubeadm --kubernetes $$v majority-lost member-lost all-lost || failed="$$failed $$v"; \
+	done; [ -z "$$failed" ] || { echo "failed on:$$failed"; exit 1; }
+
 .PHONY: lab-results
 lab-results: ## Show which lab tests have passed at which commit
 	@$(GO) run ./lab results $(LAB_SELECTION)
 
-LAB_SELECTION = $(if $(LAYOUT),--layout $(LAYOUT)) $(if $(PART),--part $(PART)) $(TESTS)
+LAB_VERSION   = $(if $(LAB_KUBERNETES),--kubernetes $(LAB_KUBERNETES))
+LAB_SELECTION = $(LAB_VERSION) $(if $(LAYOUT),--layout $(LAYOUT)) $(if $(PART),--part $(PART)) $(TESTS)
 
 # One test, whether or not it has passed before: make lab-kubeadm-majority-lost.
 lab-kubeadm-%:
-	$(GO) run ./lab test --again --layout kubeadm $*
+	$(GO) run ./lab test --again $(LAB_VERSION) --layout kubeadm $*
 lab-external-%:
-	$(GO) run ./lab test --again --layout external $*
+	$(GO) run ./lab test --again $(LAB_VERSION) --layout external $*
 
 # Facts captured from real failures are the fixtures of the diagnosis rules. The "by" field
 # of a fixture names the test that regenerates it.

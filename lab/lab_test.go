@@ -30,7 +30,7 @@ func newBench(t *testing.T, layout string, args ...string) bench {
 	t.Helper()
 	labtest.Only(t, layout)
 	b := bench{t, t.Context()}
-	b.lab(append([]string{"up", "--layout", layout}, args...)...)
+	b.lab(append([]string{"up", "--layout", layout, "--kubernetes", labtest.Kubernetes()}, args...)...)
 	return b
 }
 

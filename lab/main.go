@@ -16,14 +16,16 @@ import (
 
 const usage = `usage: go run ./lab COMMAND
 
-  up --layout kubeadm|external [--control-planes 3] [--workers 1] [--etcd VERSION] [--disk GIB] [--reuse]
+  up --layout kubeadm|external [--control-planes 3] [--workers 1] [--disk GIB] [--reuse]
+     [--kubernetes VERSION] [--etcd VERSION]
                               boot a clean lab in place of the existing one; --reuse keeps
                               a running lab of that kind that has no faults
   reset                       return the lab to its saved clean state
-  test [--layout L] [--part I/N] [--again] [NAME…]
+  test [--layout L] [--kubernetes VERSION] [--part I/N] [--again] [NAME…]
                               run the lab tests that have not passed at this commit
-  results [--layout L]        show which lab tests have passed at which commit
-  build [--layout …] [--etcd VERSION]
+  results [--layout L] [--kubernetes VERSION]
+                              show which lab tests have passed at which commit
+  build [--layout L] [--kubernetes VERSION] [--etcd VERSION]
                               build what up needs, without booting a lab
   down                        remove the lab, even after a crash
   status                      show the machines, load balancer, nodes and faults

@@ -28,6 +28,7 @@ type selection struct {
 func selectTests(ctx context.Context, flags *flag.FlagSet, args []string) (s selection, err error) {
 	flags.SetOutput(io.Discard)
 	layout, part := flags.String("layout", "", ""), flags.String("part", "1/1", "")
+	kubernetes := flags.String("kubernetes", "", "")
 	if err := flags.Parse(args); err != nil {
 		return s, fmt.Errorf("%w: %s: %w", errUsage, flags.Name(), err)
 	}
@@ -39,11 +40,18 @@ func selectTests(ctx context.Context, flags *flag.FlagSet, args []string) (s sel
 	default:
 		return s, fmt.Errorf("%w: unknown layout %q: use kubeadm or external", errUsage, *layout)
 	}
+	release, err := findRelease(*kubernetes)
+	if err != nil {
+		return s, err
+	}
 	b, err := build.New(tell.New(io.Discard))
 	if err != nil {
 		return s, err
 	}
 	s.suite = suite.Suite{Tree: b.Tree, Packages: []string{"lab", "lab/e2e", "test/velero"}, Dir: filepath.Join(b.Cache, "lab", "tests")}
+	if release.Kubernetes != build.Kubernetes {
+		s.suite.Kubernetes = release.Kubernetes
+	}
 	if s.tests, err = s.suite.Tests(layouts); err != nil {
 		return s, err
 	}
@@ -86,7 +94,7 @@ func runTests(ctx context.Context, args []string, stdout, stderr io.Writer) erro
 	failed, built := 0, map[string]bool{}
 	for i, test := range pending {
 		if !built[test.Layout] { // here, so that a first build shows its progress
-			if err := buildOnly(ctx, []string{"--layout", test.Layout}, stdout, stderr); err != nil {
+			if err := buildOnly(ctx, []string{"--layout", test.Layout, "--kubernetes", s.suite.Kubernetes}, stdout, stderr); err != nil {
 				return err
 			}
 			built[test.Layout] = true

@@ -27,15 +27,21 @@ func parsePlan(args []string, versions []string) (layout.Plan, error) {
 	flags.StringVar(&plan.Layout, "layout", "kubeadm", "")
 	flags.IntVar(&plan.ControlPlanes, "control-planes", 3, "")
 	flags.IntVar(&plan.Workers, "workers", 1, "")
+	kubernetes := flags.String("kubernetes", "", "")
 	flags.StringVar(&plan.Etcd, "etcd", "", "")
 	flags.IntVar(&plan.DiskGiB, "disk", 10, "")
 	flags.BoolVar(&plan.Reuse, "reuse", false, "")
 	if err := flags.Parse(args); err != nil || flags.NArg() > 0 {
 		return plan, fmt.Errorf("%w: up: %w", errUsage, errors.Join(err, unexpectedArg(flags.Args())))
 	}
+	release, err := findRelease(*kubernetes)
+	if err != nil {
+		return plan, err
+	}
+	plan.Kubernetes = release.Kubernetes
 	switch plan.Layout {
 	case "kubeadm":
-		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, build.Etcd), "v")
+		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, release.Etcd), "v")
 	case "external":
 		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, build.EtcdOld), "v")
 	default:
@@ -48,6 +54,19 @@ func parsePlan(args []string, versions []string) (layout.Plan, error) {
 		return plan, fmt.Errorf("%w: unsupported etcd version %s: use one of %s", errUsage, plan.Etcd, strings.Join(versions, ", "))
 	}
 	return plan, nil
+}
+
+// findRelease returns the release for a version such as "1.23" or "v1.23.6", or the newest for "".
+func findRelease(version string) (build.Release, error) {
+	want := strings.TrimPrefix(orElse(version, build.Kubernetes), "v")
+	var known []string
+	for _, r := range build.Releases() {
+		if minor := r.Kubernetes[:strings.LastIndex(r.Kubernetes, ".")]; want == r.Kubernetes || want == minor {
+			return r, nil
+		}
+		known = append(known, r.Kubernetes)
+	}
+	return build.Release{}, fmt.Errorf("%w: unsupported Kubernetes version %s: use one of %s", errUsage, version, strings.Join(known, ", "))
 }
 
 func unexpectedArg(args []string) error {
@@ -119,7 +138,7 @@ func bringUp(ctx context.Context, b *build.Builder, plan layout.Plan, stdout io.
 	if err := c.Finish(); err != nil {
 		return err
 	}
-	b.Tell.Say("the lab is up: %s, Kubernetes %s, etcd %s", plan.Layout, build.Kubernetes, plan.Etcd)
+	b.Tell.Say("the lab is up: %s, Kubernetes %s, etcd %s", plan.Layout, plan.Kubernetes, plan.Etcd)
 	return printAccess(stdout)
 }
 

@@ -20,15 +20,15 @@ const pause = "3.10.2"
 func Image(name, tag string) string { return Repository + "/" + name + ":" + tag }
 
 // images returns the container images of a machine. It omits etcd if the etcd version is empty.
-func (b *Builder) images(ctx context.Context, etcd string) ([]image, error) {
-	kube := "v" + Kubernetes
+func (b *Builder) images(ctx context.Context, kubernetes, etcd string) ([]image, error) {
+	kube := "v" + kubernetes
 	want := []struct{ name, tag string }{
 		{"pause", pause}, {"web", ownVersion}, {"coredns", "v" + CoreDNS},
 		{"kube-apiserver", kube}, {"kube-controller-manager", kube}, {"kube-scheduler", kube}, {"kube-proxy", kube},
 	}
 	var all []image
 	for _, w := range want {
-		path, err := b.Program(ctx, w.name)
+		path, err := b.nodeProgram(ctx, kubernetes, w.name)
 		if err != nil {
 			return nil, err
 		}

@@ -33,14 +33,14 @@ func (b *Builder) system(ctx context.Context) (string, error) {
 
 // Root returns the path of the read-only root file system that all machines share below their own
 // files. It holds Debian, containerd, the kubelet, kubeadm, and the units that start them.
-func (b *Builder) Root(ctx context.Context) (string, error) {
+func (b *Builder) Root(ctx context.Context, kubernetes string) (string, error) {
 	system, err := b.system(ctx)
 	if err != nil {
 		return "", err
 	}
 	var from []string
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2", "ctr", "kubelet", "kubeadm", "kubectl"} {
-		path, err := b.Program(ctx, name)
+		path, err := b.nodeProgram(ctx, kubernetes, name)
 		if err != nil {
 			return "", err
 		}

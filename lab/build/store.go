@@ -16,8 +16,8 @@ import (
 
 // Store returns the path of a containerd store with the lab's images imported and unpacked. Machines
 // get hard links to its files; only containerd's databases are copied.
-func (b *Builder) Store(ctx context.Context, etcd string) (string, error) {
-	images, err := b.images(ctx, etcd)
+func (b *Builder) Store(ctx context.Context, kubernetes, etcd string) (string, error) {
+	images, err := b.images(ctx, kubernetes, etcd)
 	if err != nil {
 		return "", err
 	}

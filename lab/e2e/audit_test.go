@@ -14,7 +14,7 @@ func TestAudit(t *testing.T) {
 	b.makeBackup()
 	b.expect(3, "audit --golden golden", "✓ Control plane hosts can start without a registry", "✓ The newest backup has all keys", "Some members have no zone")
 	b.expect(0, "runbook", "root@10.77.0.12", "/etc/kubernetes/pki/ca.key", "worker-1 → cp-1 + cp-2 + cp-3")
-	image := build.Image("kube-scheduler", "v"+build.Kubernetes)
+	image := build.Image("kube-scheduler", "v"+b.lab.Kubernetes)
 	_, err := b.on("cp-1", "ctr -n k8s.io images rm "+image)
 	b.must(err)
 	b.expect(3, "audit", "cp-1 is missing "+image)

@@ -102,7 +102,7 @@ func emptyBench(t testing.TB) *bench {
 // resetLab boots the lab from its saved clean state.
 func (b *bench) resetLab() {
 	b.Helper()
-	_, progress, err := b.try("lab", "up", "--layout", b.layout)
+	_, progress, err := b.try("lab", "up", "--layout", b.layout, "--kubernetes", labtest.Kubernetes())
 	b.Logf("lab up:\n%s", progress)
 	b.must(err)
 	b.lab, err = state.Load()

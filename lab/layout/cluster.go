@@ -24,6 +24,7 @@ type Plan struct {
 	Layout        string
 	ControlPlanes int
 	Workers       int
+	Kubernetes    string // version
 	Etcd          string // version
 	DiskGiB       int    // size of each machine's sparse disk
 	Reuse         bool   // keep a running lab with the same plan if it has no faults
@@ -32,12 +33,12 @@ type Plan struct {
 // PlanOf returns the plan from which a lab was made.
 func PlanOf(lab *state.Lab) Plan {
 	planes := len(lab.ControlPlanes())
-	return Plan{Layout: lab.Layout, ControlPlanes: planes, Workers: len(lab.Machines) - planes, Etcd: lab.Etcd, DiskGiB: lab.DiskGiB}
+	return Plan{Layout: lab.Layout, ControlPlanes: planes, Workers: len(lab.Machines) - planes, Kubernetes: lab.Kubernetes, Etcd: lab.Etcd, DiskGiB: lab.DiskGiB}
 }
 
 // Name identifies a plan in file names.
 func (p Plan) Name() string {
-	return fmt.Sprintf("%s-etcd%s-%d+%d-%dGiB", p.Layout, p.Etcd, p.ControlPlanes, p.Workers, p.DiskGiB)
+	return fmt.Sprintf("%s-%s-etcd%s-%d+%d-%dGiB", p.Layout, p.Kubernetes, p.Etcd, p.ControlPlanes, p.Workers, p.DiskGiB)
 }
 
 // EtcdImage returns the version of the etcd image on the machines, or "" if etcd
@@ -63,7 +64,7 @@ type Cluster struct {
 // New defines the machines and saves the lab's state before anything is created, so that a lab
 // whose installation fails is still fully recorded.
 func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
-	lab := &state.Lab{Layout: plan.Layout, Kubernetes: build.Kubernetes, Etcd: plan.Etcd, DiskGiB: plan.DiskGiB, Made: time.Now().UTC()}
+	lab := &state.Lab{Layout: plan.Layout, Kubernetes: plan.Kubernetes, Etcd: plan.Etcd, DiskGiB: plan.DiskGiB, Made: time.Now().UTC()}
 	for i := 1; i <= plan.ControlPlanes; i++ {
 		lab.Machines = append(lab.Machines, machine.New(fmt.Sprintf("cp-%d", i), machine.ControlPlane, i))
 	}
@@ -79,7 +80,7 @@ func New(b *build.Builder, t *tell.Teller, plan Plan) (*Cluster, error) {
 // IsUp reports whether a complete lab with this plan is running and has no faults.
 func IsUp(ctx context.Context, plan Plan) bool {
 	lab, err := state.Load()
-	if err != nil || !lab.Complete || len(lab.Faults) > 0 || PlanOf(lab).Name() != plan.Name() || lab.Kubernetes != build.Kubernetes {
+	if err != nil || !lab.Complete || len(lab.Faults) > 0 || PlanOf(lab).Name() != plan.Name() {
 		return false
 	}
 	for _, m := range lab.Machines {
@@ -108,10 +109,10 @@ func random(bytes int) string {
 // Filesystems builds the machines' shared root file system and containerd's store,
 // and returns their paths.
 func (c *Cluster) Filesystems(ctx context.Context) (root, store string, err error) {
-	if root, err = c.Build.Root(ctx); err != nil {
+	if root, err = c.Build.Root(ctx, c.Plan.Kubernetes); err != nil {
 		return "", "", err
 	}
-	store, err = c.Build.Store(ctx, c.Plan.EtcdImage())
+	store, err = c.Build.Store(ctx, c.Plan.Kubernetes, c.Plan.EtcdImage())
 	return root, store, err
 }
 

@@ -11,7 +11,7 @@ import (
 
 // clusterConfiguration is the template of kubeadm's configuration. The layout supplies the etcd section.
 const clusterConfiguration = `---
-apiVersion: kubeadm.k8s.io/v1beta4
+apiVersion: kubeadm.k8s.io/%s
 kind: ClusterConfiguration
 kubernetesVersion: v%s
 clusterName: lab
@@ -52,23 +52,43 @@ const nodeRegistration = `nodeRegistration:
   name: %s
   criSocket: unix:///run/containerd/containerd.sock
   imagePullPolicy: Never
-  kubeletExtraArgs:
-  - {name: node-ip, value: %s}
+  kubeletExtraArgs: %s
 `
+
+// dialect holds what differs between versions of kubeadm.
+type dialect struct {
+	apiVersion  string
+	kubeletArgs string // the format of kubeletExtraArgs, which takes the node's address
+	taint       string // the key of the control plane's taint
+}
+
+func (p Plan) dialect() dialect {
+	if p.Kubernetes == build.Kubernetes123 {
+		// Without cgroupsPerQOS, this kubelet rejects enforceNodeAllocatable: [none]. The flag empties the list.
+		return dialect{"v1beta3", `{node-ip: %s, enforce-node-allocatable: ""}`, "node-role.kubernetes.io/master"}
+	}
+	return dialect{"v1beta4", "[{name: node-ip, value: %s}]", "node-role.kubernetes.io/control-plane"}
+}
+
+// registration returns a machine's nodeRegistration. kubeadm 1.23 derives the kubelet's
+// --container-runtime=remote from its criSocket.
+func (d dialect) registration(m machine.Machine) string {
+	return fmt.Sprintf(nodeRegistration, m.Name, fmt.Sprintf(d.kubeletArgs, m.Addr))
+}
 
 // Init runs `kubeadm init` on the first machine. etcd is the value of the etcd key in kubeadm's
 // configuration, indented by two spaces.
 func (c *Cluster) Init(ctx context.Context, etcd string) error {
-	m := c.Lab.Machines[0]
-	conf := fmt.Sprintf(`apiVersion: kubeadm.k8s.io/v1beta4
+	m, d := c.Lab.Machines[0], c.Plan.dialect()
+	conf := fmt.Sprintf(`apiVersion: kubeadm.k8s.io/%s
 kind: InitConfiguration
 bootstrapTokens:
 - {token: %s, ttl: 24h0m0s}
 certificateKey: %s
 localAPIEndpoint: {advertiseAddress: %s, bindPort: 6443}
-`, c.token, c.certificateKey, m.Addr)
-	conf += fmt.Sprintf(nodeRegistration, m.Name, m.Addr)
-	conf += fmt.Sprintf(clusterConfiguration, build.Kubernetes, machine.Virtual, build.Repository, build.CoreDNS, etcd)
+`, d.apiVersion, c.token, c.certificateKey, m.Addr)
+	conf += d.registration(m)
+	conf += fmt.Sprintf(clusterConfiguration, d.apiVersion, c.Plan.Kubernetes, machine.Virtual, build.Repository, build.CoreDNS, etcd)
 	done := c.Tell.Step("kubeadm init on %s", m.Name)
 	if err := c.kubeadm(ctx, m, conf, "init", "--upload-certs", "--skip-phases=preflight"); err != nil {
 		return err
@@ -101,12 +121,13 @@ func (c *Cluster) Join(ctx context.Context) error {
 }
 
 func (c *Cluster) join(ctx context.Context, m machine.Machine, plane string) error {
-	conf := fmt.Sprintf(`apiVersion: kubeadm.k8s.io/v1beta4
+	d := c.Plan.dialect()
+	conf := fmt.Sprintf(`apiVersion: kubeadm.k8s.io/%s
 kind: JoinConfiguration
 discovery:
   bootstrapToken: {apiServerEndpoint: "%s:6443", token: %s, unsafeSkipCAVerification: true}
-`, machine.Virtual, c.token)
-	conf += plane + fmt.Sprintf(nodeRegistration, m.Name, m.Addr)
+`, d.apiVersion, machine.Virtual, c.token)
+	conf += plane + d.registration(m)
 	done := c.Tell.Step("kubeadm join on %s", m.Name)
 	if err := c.kubeadm(ctx, m, conf, "join", "--skip-phases=preflight"); err != nil {
 		return err

@@ -22,6 +22,6 @@ func (c *Cluster) UntaintIfNoWorkers(ctx context.Context) error {
 	if c.Plan.Workers > 0 {
 		return nil
 	}
-	_, err := c.Kubectl(ctx, "taint", "nodes", "--all", "node-role.kubernetes.io/control-plane-")
+	_, err := c.Kubectl(ctx, "taint", "nodes", "--all", c.Plan.dialect().taint+"-")
 	return err
 }

@@ -38,7 +38,7 @@ type Result struct {
 // Results are all recorded runs, oldest first.
 type Results []Result
 
-func (s Suite) resultsFile() string { return filepath.Join(s.Dir, "results.jsonl") }
+func (s Suite) resultsFile() string { return filepath.Join(s.Dir, s.Kubernetes, "results.jsonl") }
 
 // Results reads the recorded runs. A line that a crash has cut short is ignored, so
 // that its test runs again.

@@ -38,6 +38,8 @@ type Suite struct {
 	Packages []string
 	// Dir holds the results and the logs. It is shared by all checkouts.
 	Dir string
+	// Kubernetes is the version to test, or "" for the newest. Each has its own results and logs.
+	Kubernetes string
 }
 
 var (
@@ -153,7 +155,7 @@ func (s Suite) Run(ctx context.Context, test Test) (Result, error) {
 		return Result{}, err
 	}
 	r := Result{Layout: test.Layout, Name: test.Name, Commit: commit, Started: time.Now().UTC(),
-		Log: filepath.Join(s.Dir, "logs", commit, test.Layout+"-"+test.Name+".log")}
+		Log: filepath.Join(s.Dir, s.Kubernetes, "logs", commit, test.Layout+"-"+test.Name+".log")}
 	// A killed test cannot run its cleanups, so its temporary files are removed from here.
 	scratch, err := os.MkdirTemp("", "lab")
 	if err != nil {
@@ -191,7 +193,8 @@ func (s Suite) execute(ctx context.Context, test Test, logFile, scratch string) 
 	defer log.Close()
 	cmd := exec.CommandContext(ctx, "go", "test", "-trimpath", "-vet=off", "-count=1", "-v", "-timeout", hangLimit, "-run", "^"+test.function+"$", ".")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(s.Tree, test.pkg), log, log
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout, "SALVOR_LAB_SEED="+test.seed)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOTMPDIR="+scratch, "SALVOR_LAB=1", "SALVOR_LAB_LAYOUT="+test.Layout, "SALVOR_LAB_SEED="+test.seed,
+		"SALVOR_LAB_KUBERNETES="+s.Kubernetes)
 	// An interrupt has to end the test binary and its children too, not only the go command.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }

@@ -33,7 +33,7 @@ func TestFlaky(t *testing.T) {
 		t.Log("hanging in", t.TempDir())
 		time.Sleep(time.Hour)
 	}
-	if os.Getenv("FLAKY") != "" {
+	if os.Getenv("FLAKY") != "" || os.Getenv("SALVOR_LAB_KUBERNETES") != "" {
 		t.Fatal("broken")
 	}
 }
@@ -127,6 +127,18 @@ func TestResume(t *testing.T) {
 	resume(t, s, tests[:1], "flaky")
 	commitAll(t, s)
 	resume(t, s, tests[:1], "flaky")
+}
+
+func TestVersionsHaveSeparateResults(t *testing.T) {
+	newest, tests := checkout(t)
+	commitAll(t, newest)
+	old := newest
+	old.Kubernetes = "1.23.6"
+	resume(t, newest, tests[:1], "flaky")
+	if got := resume(t, old, tests[:1], "flaky"); !strings.Contains(got, "0 passed, 1 failed") {
+		t.Errorf("got this summary, want the test to fail on an old version:\n%s", got)
+	}
+	resume(t, newest, tests[:1], "")
 }
 
 func TestInterruptedTestRunsAgain(t *testing.T) {

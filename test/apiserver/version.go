@@ -47,7 +47,7 @@ func Each(t *testing.T, test func(*testing.T, Version), versions ...Version) {
 
 // Release returns the full version number, such as "1.23.6".
 func (v Version) Release() string {
-	return cmp.Or(map[Version]string{V1_23: "1.23.6", V1_31: "1.31.4"}[v], build.Kubernetes)
+	return cmp.Or(map[Version]string{V1_23: build.Kubernetes123, V1_31: build.Kubernetes131}[v], build.Kubernetes)
 }
 
 // Minor returns the minor version, such as 23.
