@@ -23,10 +23,12 @@
     - {kind: ServiceAccount, namespace: shop, name: operator}
     - {kind: ServiceAccount, namespace: shop, name: external-dns}
     - {kind: ServiceAccount, namespace: shop, name: csi}
-    - {kind: User, name: "system:serviceaccount:shop:argocd-manager"}
     - {kind: ServiceAccount, namespace: shop, name: pipeline}
     - {kind: ServiceAccount, namespace: shop, name: patroni}
     - {kind: ServiceAccount, namespace: kube-system, name: calico-node}
+- /apis/rbac.authorization.k8s.io/v1/clusterroles: {metadata: {name: deploy}, rules: [{apiGroups: ["", batch], resources: [configmaps, jobs], verbs: ["*"]}]}
+- /apis/rbac.authorization.k8s.io/v1/clusterrolebindings:
+    {metadata: {name: deploy}, roleRef: {kind: ClusterRole, name: deploy}, subjects: [{kind: User, name: "system:serviceaccount:shop:argocd-manager"}]}
 - /apis/apps/v1/namespaces/shop/deployments:
     {metadata: {name: web}, spec: {selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: *c}}}}
 - /apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers:

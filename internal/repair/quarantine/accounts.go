@@ -52,13 +52,19 @@ func isStorageDriver(p inventory.Pod) bool {
 	return mentions(strings.Join(p.Images, " "), "csi-provisioner", "csi-attacher", "csi-resizer", "node-driver-registrar")
 }
 
-// impersonatingControllers returns the accounts of pods that may act as another identity, which is all
-// that an admission policy sees. Outside GitOps, an account that may impersonate users does not count:
-// it may be the proxy through which the administrators reach the cluster.
+// impersonatingControllers returns the accounts of controllers that may act as another identity, which is
+// all that an admission policy sees. A GitOps account needs no pod, because its controller may run in
+// another cluster. Outside GitOps, an account that may impersonate users does not count: it may be the
+// proxy through which the administrators reach the cluster.
 func impersonatingControllers(in *inventory.Inventory) map[string]bool {
 	levels, out := in.Impersonators(), map[string]bool{}
+	for account, level := range levels {
+		if level != inventory.ImpersonatesNobody && waveOf(account) == GitOps {
+			out[account] = true
+		}
+	}
 	for _, p := range in.Pods {
-		if level := levels[p.Account]; level == inventory.ImpersonatesAccounts || level == inventory.ImpersonatesUsers && waveOf(p.Account) == GitOps {
+		if levels[p.Account] == inventory.ImpersonatesAccounts {
 			out[p.Account] = true
 		}
 	}

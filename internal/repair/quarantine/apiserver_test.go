@@ -120,6 +120,7 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		held    bool
 	}{
 		{"Flux as a tenant", c.login("default/kustomize-controller", tenant), settings, true},
+		{"another cluster's Argo CD as a tenant", c.login("kube-system/argocd-manager", tenant), settings, true},
 		{"an operator as a tenant", c.login("default/installer", tenant), settings, true},
 		{"kapp-controller's token request", c.login("default/kapp-controller", ""), token, true},
 		{"an operator's token request", c.login("default/token-operator", ""), token, true},

@@ -29,7 +29,7 @@ func TestProposeSuspendsEachHazard(t *testing.T) {
 		s.expect(t, gated, pod, "spec", "schedulingGates")
 		s.expect(t, unset, pod, "spec", "nodeName")
 	}
-	// The admission policy is enough to stop an account that cannot impersonate, so Argo CD keeps its role.
+	// The admission policy is enough to stop an account that cannot impersonate, so it keeps its role.
 	for _, key := range []string{usedVolume, webPod, argoBinding} {
 		if want := restored(36)[key]; string(s[key]) != string(want) {
 			t.Errorf("%s was changed to %s, want %s", key, s[key], want)

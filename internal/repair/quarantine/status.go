@@ -122,6 +122,9 @@ func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.
 		add("would.operate")
 	case GitOps:
 		add("would.sync")
+		if mentions(strings.Join(slices.Concat(h.Who, h.Objects), " "), "argocd", "argo-cd") {
+			out = append(out, i18n.Textf("Argo CD does not repeat a sync that ran out of retries during the quarantine. After the lift, run argocd app sync for each application whose last sync failed."))
+		}
 	case Webhooks:
 		add("would.refuse")
 	case Cleanup:

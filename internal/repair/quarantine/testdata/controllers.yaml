@@ -30,6 +30,7 @@
     subjects:
     - {kind: ServiceAccount, namespace: default, name: kustomize-controller}
     - {kind: ServiceAccount, namespace: default, name: tenant}
+    - {kind: ServiceAccount, namespace: kube-system, name: argocd-manager}
     - {kind: ServiceAccount, namespace: default, name: app}
     - {kind: ServiceAccount, namespace: default, name: disks}
     - {kind: ServiceAccount, namespace: default, name: spiderpool-agent}
