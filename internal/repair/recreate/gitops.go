@@ -7,6 +7,8 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
+const argoTrackingID = "argocd.argoproj.io/tracking-id"
+
 // GitOpsNote returns a note if a GitOps tool manages the object. Such a tool deletes the object again
 // unless it is also in the tool's source repository.
 func GitOpsNote(body map[string]any) (i18n.Text, bool) {
@@ -14,7 +16,7 @@ func GitOpsNote(body map[string]any) (i18n.Text, bool) {
 		return cmp.Or(edit.Text(body, "metadata", "annotations", name), edit.Text(body, "metadata", "labels", name))
 	}
 	for _, t := range []struct{ tool, mark string }{
-		{"Argo CD", "argocd.argoproj.io/tracking-id"},
+		{"Argo CD", argoTrackingID},
 		{"Argo CD", "argocd.argoproj.io/instance"},
 		{"Flux", "kustomize.toolkit.fluxcd.io/name"},
 		{"Flux", "helm.toolkit.fluxcd.io/name"},
@@ -24,5 +26,17 @@ func GitOpsNote(body map[string]any) (i18n.Text, bool) {
 			return i18n.New("undelete.note.managed", t.tool, by), true
 		}
 	}
+	if app := argoAppByLabel(body); app != "" {
+		return i18n.New("undelete.note.managed", "Argo CD", app), true
+	}
 	return i18n.Text{}, false
+}
+
+// argoAppByLabel returns the Application of an object that Argo CD tracks only by a label, which is its
+// default before 3.0. Most Helm charts set the same label, so Argo CD must also be a field manager.
+func argoAppByLabel(body map[string]any) string {
+	if !Wrote(body, "argocd-controller") || edit.Text(body, "metadata", "annotations", argoTrackingID) != "" {
+		return ""
+	}
+	return edit.Text(body, "metadata", "labels", "app.kubernetes.io/instance")
 }

@@ -40,7 +40,7 @@ func managersToRestore(body map[string]any) (kept []any) {
 			isApplied = isApplied || edit.Text(e, "operation") == "Apply" || edit.Text(e, "manager") == "helm"
 		}
 	}
-	if !isApplied {
+	if !isApplied && argoAppByLabel(body) == "" { // GitOpsNote needs the managers to recognize such an object
 		return nil
 	}
 	return kept
