@@ -48,7 +48,7 @@ func selectTests(ctx context.Context, flags *flag.FlagSet, args []string) (s sel
 	if err != nil {
 		return s, err
 	}
-	s.suite = suite.Suite{Tree: b.Tree, Packages: []string{"lab", "lab/e2e", "test/velero"}, Dir: filepath.Join(b.Cache, "lab", "tests")}
+	s.suite = suite.Suite{Tree: b.Tree, Packages: []string{"lab", "lab/e2e", "test/argocd", "test/velero"}, Dir: filepath.Join(b.Cache, "lab", "tests")}
 	if release.Kubernetes != build.Kubernetes {
 		s.suite.Kubernetes = release.Kubernetes
 	}

@@ -22,6 +22,7 @@ const (
 	EtcdDebian = "3.4.23"
 	Velero     = "1.18.3"
 	veleroAWS  = "1.14.3"
+	argoCD     = "3.2.11"
 	versitygw  = "1.8.0"
 	ownVersion = "1" // version of the lab's pause and web binaries; increment it to rebuild them
 )
@@ -31,6 +32,7 @@ type program struct {
 	cache   string // the directory in the cache, without the Go version
 	dir     string // the module's directory in the checkout
 	pkg     string
+	gcflags string
 	ldflags string
 	tags    string
 }
@@ -61,6 +63,9 @@ func programs() map[string]program {
 			ldflags: "-s -w -X " + tanzu + "velero/pkg/buildinfo.Version=v" + Velero +
 				" -X sigs.k8s.io/controller-runtime/pkg/metrics/server.DefaultBindAddress=127.0.0.1:0"}
 	}
+	// Argo CD is very large, and compiles faster without optimization.
+	all["argocd"] = program{cache: "argocd-" + argoCD, dir: "lab/modules/argocd", pkg: "github.com/argoproj/argo-cd/v3/cmd",
+		gcflags: "all=-N -l -dwarf=false", ldflags: "-s -w"}
 	return all
 }
 
@@ -121,7 +126,7 @@ func (b *Builder) compile(ctx context.Context, p program, what, path string) err
 	return b.once(ctx, path, "build "+what, func(ctx context.Context, part string) error {
 		_, err := proc.Cmd{
 			Args: []string{"nice", "-n", "10", "go", "build", "-trimpath", "-buildvcs=false",
-				"-tags", p.tags, "-ldflags", p.ldflags, "-o", part, p.pkg},
+				"-tags", p.tags, "-gcflags", p.gcflags, "-ldflags", p.ldflags, "-o", part, p.pkg},
 			Dir: filepath.Join(b.Tree, p.dir),
 			Env: []string{"CGO_ENABLED=0", "GOWORK=off", "GOFLAGS="},
 		}.Output(ctx)

@@ -13,6 +13,7 @@ func TestVersionsMatchTheModules(t *testing.T) {
 	for _, pin := range []struct{ program, module, version string }{
 		{"kubelet", "k8s.io/kubernetes", Kubernetes},
 		{"containerd", "github.com/containerd/containerd/v2", Containerd},
+		{"argocd", "github.com/argoproj/argo-cd/v3", argoCD},
 		{"coredns", "github.com/coredns/coredns", CoreDNS},
 		{"velero", "github.com/vmware-tanzu/velero", Velero},
 		{"velero-plugin-for-aws", "github.com/vmware-tanzu/velero-plugin-for-aws", veleroAWS},

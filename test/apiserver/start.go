@@ -31,6 +31,8 @@ type Server struct {
 	// Flags are the API server's command-line flags.
 	Flags   []string
 	Version Version
+	// Stop kills the API server, but not its etcd.
+	Stop func()
 }
 
 // Start runs an API server of the selected version, with optional extra flags, until the test ends.
@@ -77,13 +79,13 @@ users: [{name: admin, user: {token: secret-of-the-test}}]
 		// Without a controller manager, namespaces have no default ServiceAccount.
 		"--disable-admission-plugins=ServiceAccount"}, flags...)
 	log := at("apiserver.log")
-	stop := run(t, log, program, s.Flags...)
+	s.Stop = run(t, log, program, s.Flags...)
 	s.await(t, log)
 	fill(s)
 	if first != v {
-		stop()
+		s.Stop()
 		s.Version = v
-		run(t, log, v.Program(t, "kube-apiserver"), s.Flags...)
+		s.Stop = run(t, log, v.Program(t, "kube-apiserver"), s.Flags...)
 		s.await(t, log)
 	}
 	return s

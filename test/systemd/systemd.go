@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 const (
@@ -37,6 +38,13 @@ echo booted
 // process that has one, and the caller must return. It skips the test if systemd cannot start.
 func Inside(t *testing.T) bool {
 	t.Helper()
+	return InsideFor(t, 5*time.Minute, func() []string { return nil })
+}
+
+// InsideFor is Inside with another timeout. It first calls prepare in the outer process, which still
+// has a network, and passes the environment variables that it returns to the inner one.
+func InsideFor(t *testing.T, timeout time.Duration, prepare func() []string) bool {
+	t.Helper()
 	if os.Getenv(inside) != "" {
 		return true
 	}
@@ -45,12 +53,12 @@ func Inside(t *testing.T) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command("sh", "-c", enter, newCgroup(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout=5m")
+	cmd := exec.Command("sh", "-c", enter, newCgroup(t), "sh", "-c", boot, self, "-test.run=^"+t.Name()+"$", "-test.timeout="+timeout.String())
 	cmd.Args = append(cmd.Args, coverageFlags()...)
 	if testing.Verbose() {
 		cmd.Args = append(cmd.Args, "-test.v")
 	}
-	cmd.Env = append(os.Environ(), inside+"=1")
+	cmd.Env = slices.Concat(os.Environ(), prepare(), []string{inside + "=1"})
 	out, err := cmd.CombinedOutput()
 	if !bytes.Contains(out, []byte("booted\n")) {
 		t.Skipf("no systemd can be started here: %v: %q", err, out)

@@ -3,13 +3,13 @@ package velero
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/lab/labtest"
 	"github.com/salvor-project/salvor/test/apiserver"
+	"github.com/salvor-project/salvor/test/command"
 	"github.com/salvor-project/salvor/test/guides"
 	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/s3server"
@@ -18,46 +18,14 @@ import (
 // captured is a copy of the bucket, for the tests that run without Velero. SALVOR_UPDATE_VELERO=1 rewrites it.
 const captured = "testdata/bucket"
 
-// salvorProgram builds salvor, unless SALVOR_BINARY names one.
-func salvorProgram(t *testing.T) string {
-	if path := os.Getenv("SALVOR_BINARY"); path != "" {
-		return path
-	}
-	path := filepath.Join(t.TempDir(), "salvor")
-	if out, err := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", path, "../../cmd/salvor").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return path
-}
-
-// commandIn returns a function that runs a program, and checks its exit code and output.
-func commandIn(t *testing.T, dir, program string, fixed ...string) func(code int, line string, want ...string) {
-	home := t.TempDir()
-	return func(code int, line string, want ...string) {
-		t.Helper()
-		cmd := exec.Command(program, append(fixed, strings.Fields(line)...)...)
-		cmd.Dir, cmd.Env = dir, []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "AWS_EC2_METADATA_DISABLED=true"}
-		out, err := cmd.CombinedOutput()
-		t.Logf("%s %s\n%s", filepath.Base(program), line, out)
-		if cmd.ProcessState.ExitCode() != code {
-			t.Errorf("got %v, want exit code %d", err, code)
-		}
-		for _, w := range want {
-			if !strings.Contains(strings.Join(strings.Fields(string(out)), " "), w) {
-				t.Errorf("want %q in the output", w)
-			}
-		}
-	}
-}
-
 func TestVelero(t *testing.T) {
 	labtest.Only(t, "kubeadm") // it uses no machines, so one layout is enough
 	api, dir, kubectlPath := apiserver.Start(t), t.TempDir(), integration.Program(t, "kubectl")
 	v := Start(t, api, s3server.Start(t))
-	shell := guides.Shell{Root: "../..", Dir: dir, Salvor: salvorProgram(t), Update: os.Getenv("SALVOR_UPDATE_GUIDES") == "1",
+	shell := guides.Shell{Root: "../..", Dir: dir, Salvor: command.Salvor(t), Update: os.Getenv("SALVOR_UPDATE_GUIDES") == "1",
 		Env:   []string{"AWS_EC2_METADATA_DISABLED=true"},
 		Names: map[string]string{"s3://backups/prod": "'" + v.Location + "'", "web-1.tar.gz": v.Tarball("web-1"), "admin.conf": api.Kubeconfig, "kubectl": kubectlPath}}
-	kubectl, salvor := commandIn(t, ".", kubectlPath, "--kubeconfig", api.Kubeconfig), commandIn(t, dir, shell.Salvor)
+	kubectl, salvor := command.In(t, ".", kubectlPath, "--kubeconfig", api.Kubeconfig), command.In(t, dir, shell.Salvor)
 	kubectl(0, "create -f testdata/cluster.yaml")
 	kubectl(0, `-n shop patch pvc data --subresource=status --type=merge -p {"status":{"phase":"Bound"}}`)
 	backUp := func(namespace, want string) {
