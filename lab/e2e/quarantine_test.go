@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/state"
@@ -86,7 +87,8 @@ func (b *bench) retryRequest(token, method, path string, body any) {
 // enableAuditLog makes the API servers log all changes from their next start.
 func (b *bench) enableAuditLog() {
 	b.onControlPlanes(`cd /etc/kubernetes && echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [
-{"level": "None", "resources": [{"group": "coordination.k8s.io"}]}, {"level": "Metadata", "verbs": ["create", "update", "patch", "delete", "deletecollection"]}]}' >pki/audit.json &&
+{"level": "None", "resources": [{"group": "coordination.k8s.io"}]}, {"level": "Metadata", "verbs": ["create", "update", "patch", "delete", "deletecollection"]},
+{"level": "Metadata", "verbs": ["get"], "resources": [{"group": "apps", "resources": ["deployments/scale"]}]}]}' >pki/audit.json &&
 sed -i '/--audit-/d; s|^\( *- \)kube-apiserver$|&\n\1--audit-policy-file=/etc/kubernetes/pki/audit.json\n\1--audit-log-path=-|' manifests/kube-apiserver.yaml &&
 rm -f /var/log/pods/kube-system_kube-apiserver*/*/*`)
 }
@@ -110,7 +112,9 @@ func (b *bench) auditedChanges() (done []string, refused map[string]bool) {
 			switch mirror := o.Resource == "pods" && strings.HasSuffix(o.Name, "-"+who); {
 			case e.ResponseStatus.Code >= 300:
 				refused[who] = refused[who] || e.ResponseStatus.Code == http.StatusForbidden
+			case e.Verb == "get": // logged because an autoscaler without its role never gets as far as a write
 			case o.Subresource == "status", o.Subresource == "token", o.Resource == "events", strings.HasPrefix(o.Name, "salvor-"), mirror:
+			case !b.hasFullQuarantine() && who == "node-controller" && o.Name == "stranded": // the plan warns of evictions
 			case o.Resource == "ipaddresses": // of the canary's Service
 			case strings.HasPrefix(e.User.Username, "system:node:") && (o.Resource == "resourceslices" || o.Resource == "csinodes"): // as at each start of a kubelet
 			case strings.HasPrefix(e.Verb, "delete"), o.Namespace == "traps", o.Resource == "persistentvolumes":
@@ -166,7 +170,15 @@ func TestQuarantine(t *testing.T) {
 	b.retryRequest(gitops, http.MethodDelete, "/api/v1/namespaces/traps/configmaps/unknown-to-gitops", nil)
 	b.retryRequest("", http.MethodPost, deployment, first)
 	b.init(snapshots)
-	b.expect(20, "recover --accept-loss unknown --keep-pods", "The newer pod db", "has written to PVC traps/data", "Node worker-1 is not in this data", "~ nodes/gone", "terminates running pods (1)")
+	warnings := []string{"The newer pod db", "has written to PVC traps/data", "Node worker-1 is not in this data", "~ nodes/gone", "terminates running pods (1)"}
+	suspended := []string{"operator", "gitops", "cronjob-controller", "horizontal-pod-autoscaler"}
+	effects := []string{"CronJob traps/due is due", "configmaps/traps/orphan would be deleted", "Volume lost-9"}
+	if b.hasFullQuarantine() {
+		suspended, effects = append(suspended, "node-controller"), append(effects, "Pod traps/payroll would start")
+	} else {
+		warnings = append(warnings, "evictions from failed nodes are NOT suspended", "Pod traps/db WILL start again", "Pod traps/payroll WILL start again")
+	}
+	b.expect(20, "recover --accept-loss unknown --keep-pods", warnings...)
 	b.recover()
 	b.awaitKubectl("get deployment first", "1/1")
 	if out, err := b.on("cp-2", "grep -l /tmp/data /var/lib/salvor/cases/*/ended-pods.json"); err != nil {
@@ -177,7 +189,7 @@ func TestQuarantine(t *testing.T) {
 		if len(done) > 0 {
 			t.Fatalf("changes were made before any wave was lifted:\n%s", strings.Join(done, "\n"))
 		}
-		for _, who := range []string{"operator", "gitops", "cronjob-controller", "horizontal-pod-autoscaler", "node-controller"} {
+		for _, who := range suspended {
 			if !refused[who] {
 				time.Sleep(3 * time.Second)
 				return fmt.Errorf("%s has not been refused", who)
@@ -185,13 +197,21 @@ func TestQuarantine(t *testing.T) {
 		}
 		return nil
 	})
-	b.expect(0, "quarantine show", "CronJob traps/due is due", "configmaps/traps/orphan would be deleted", "Pod traps/payroll would start", "Volume lost-9")
+	b.expect(0, "quarantine show", effects...)
 	b.liftWaves()
 }
 
+// hasFullQuarantine reports whether the lab's Kubernetes has admission policies and scheduling gates.
+func (b *bench) hasFullQuarantine() bool { return kube.Minor("v"+b.lab.Kubernetes) >= 30 }
+
 func (b *bench) liftWaves() {
-	for _, w := range []struct{ wave, get, before, after string }{
-		{"storage", "pod db", "SchedulingGated", "Running"},
+	type effect struct{ wave, get, before, after string }
+	storage := effect{"storage", "pod db", "SchedulingGated", "Running"}
+	if !b.hasFullQuarantine() {
+		storage = effect{"storage", "pv lost-0", "Pending", "Released"}
+	}
+	for _, w := range []effect{
+		storage,
 		{"operators", "configmap unknown-to-operator", "AGE", "NotFound"},
 		{"autoscaling", "deployment scaled", "1/1", "2/2"},
 		{"jobs", "jobs", "No resources", "due-"},
