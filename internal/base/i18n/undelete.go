@@ -59,7 +59,7 @@ var undeletes = map[string]entry{
 	"undelete.note.waits":        {"waits for the PVC %[1]s, whose volume is gone", "将等待 PVC %[1]s，其卷已不存在"},
 	"undelete.note.empty-volume": {"gets a new, EMPTY volume: the old one (%[1]s) is gone", "将得到新的空卷：原来的卷（%[1]s）已不存在"},
 	"undelete.note.kept":         {"waits for its PVC again, and will no longer be deleted with it (Retain)", "重新等待原来的 PVC，且不再随之删除（Retain）"},
-	"undelete.note.managed":      {"is managed by %[1]s (%[2]s), which deletes it again unless it is defined there", "由 %[1]s 管理（%[2]s）：若其来源中没有该对象，会再次被删除"},
+	"undelete.note.managed":      {"is managed by %[1]s (%[2]s), which may delete or revert it unless Git has the same content", "由 %[1]s 管理（%[2]s）：除非 Git 中的内容与之相同，否则可能被删除或改回"},
 	"undelete.note.owner-gone":   {"is restored without its owner %[1]s, which is gone", "独立存在：其 owner %[1]s 已不存在"},
 	"undelete.note.rights":       {"is also restored, because it grants the cluster-wide role %[1]s to service accounts of the namespace", "一并恢复：它在整个集群范围内向该命名空间的 ServiceAccount 授予角色 %[1]s"},
 	"undelete.note.taken":        {"gets a new %[1]s, because the old one is now in use", "将分配新的 %[1]s：原值已被占用"},

@@ -9,8 +9,8 @@ import (
 
 const argoTrackingID = "argocd.argoproj.io/tracking-id"
 
-// GitOpsNote returns a note if a GitOps tool manages the object. Such a tool deletes the object again
-// unless it is also in the tool's source repository.
+// GitOpsNote returns a note if a GitOps tool manages the object. Such a tool may delete or revert the
+// object unless its source repository has the same content.
 func GitOpsNote(body map[string]any) (i18n.Text, bool) {
 	mark := func(name string) string {
 		return cmp.Or(edit.Text(body, "metadata", "annotations", name), edit.Text(body, "metadata", "labels", name))
