@@ -39,6 +39,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -180,6 +181,8 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
+		reflect.TypeFor[status.Check]():            "Status check",
+		reflect.TypeFor[recreate.List]():           "Object list",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",
 		reflect.TypeFor[agentsetup.Check]():        "Agent check",

@@ -13,7 +13,7 @@ type List struct {
 	Count int `json:"count"`
 	// Pages has the SHA-256 of each page, which is a JSON array of objects to write.
 	Pages []string `json:"pages"`
-	// CustomKinds are the kinds of the custom resources to create, as KIND.GROUP.
+	// CustomKinds are the kinds of the custom resources to create, each with its API group.
 	CustomKinds []string `json:"customKinds,omitempty"`
 }
 
