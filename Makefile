@@ -67,7 +67,7 @@ INTEGRATION_PKGS = $(SLOW_PKGS) $(sort $(dir $(shell grep -rl --include='*_test.
 test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or older etcd versions
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
-KUBERNETES    ?= 1.23 1.31 upgraded newest
+KUBERNETES    ?= 1.23 1.31 1.36 1.37 upgraded
 VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/recreate repair/rotate engine/run/action engine/run/internal/apiwrite)
 VERSION_TESTS ?= Undelete|Export|RoundTrip|Managed|Quarantine|Drill|Browse|BackupIncludesDiscovery|Try|CreateAndUndo|Refused|Adopted|Undo|Unchanged|Rejected|LargeIntegers|Clone|ReplaceAndRotateKeys|KubeadmAgrees
 

@@ -43,14 +43,23 @@ func newAPIFixture(t testing.TB) apiFixture {
 
 func newAPIFixtureOn(t testing.TB, data string, flags ...string) apiFixture {
 	t.Helper()
+	return newFilledAPIFixture(t, data, func(apiFixture) {}, flags...)
+}
+
+// newFilledAPIFixture calls fill to create objects. On an upgraded cluster, that is before the upgrade.
+func newFilledAPIFixture(t testing.TB, data string, fill func(apiFixture), flags ...string) apiFixture {
+	t.Helper()
 	dir := t.TempDir()
 	keys := filepath.Join(dir, "encryption.yaml") // Secrets are encrypted, so Salvor needs the host's keys
 	check(t, os.WriteFile(keys, []byte(`kind: EncryptionConfiguration
 apiVersion: apiserver.config.k8s.io/v1
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: key1, secret: MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=}]}}, {identity: {}}]}]
 `), 0o600))
-	s := apiserver.StartOn(t, data, append(flags, "--encryption-provider-config="+keys)...)
-	r := apiFixture{etcdFixture{TB: t, dir: dir}, s.Client(t), s.Etcd, s}
+	on := func(s apiserver.Server) apiFixture {
+		return apiFixture{etcdFixture{TB: t, dir: dir}, s.Client(t), s.Etcd, s}
+	}
+	s := apiserver.Selected(t).Start(t, data, func(s apiserver.Server) { fill(on(s)) }, append(flags, "--encryption-provider-config="+keys)...)
+	r := on(s)
 	check(t, os.WriteFile(r.at("salvor.yaml"), fmt.Appendf(nil, `cluster: test
 hosts: [{name: here, via: local, stateDir: %[1]s}]
 members:

@@ -33,11 +33,15 @@ type roundTrip struct {
 // TestIntegrationRoundTrip compares objects of every kind with their exported and their undeleted copies.
 func TestIntegrationRoundTrip(t *testing.T) {
 	t.Parallel()
-	start := func() apiFixture { // with this flag, a Service without endpoints is never dialed
-		return newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"), "--enable-aggregator-routing")
+	start := func(fill func(apiFixture)) apiFixture { // with this flag, a Service without endpoints is never dialed
+		return newFilledAPIFixture(t, filepath.Join(t.TempDir(), "etcd"), fill, "--enable-aggregator-routing")
 	}
-	s := roundTrip{apiFixture: start(), original: map[recreate.Ref]fields{}}
-	s.createEveryKind()
+	s := roundTrip{original: map[recreate.Ref]fields{}}
+	s.apiFixture = start(func(first apiFixture) {
+		s.apiFixture = first
+		s.createEveryKind()
+	})
+	s.readOriginals()
 	snapshot := s.snapshot()
 
 	key, err := age.GenerateX25519Identity()
@@ -48,7 +52,7 @@ func TestIntegrationRoundTrip(t *testing.T) {
 		t.Errorf("the export has the directories:\n%s", parts)
 	}
 	integration.Installed(t, "age")
-	empty := start()
+	empty := start(func(apiFixture) {})
 	empty.shell("KEY=" + s.at("key") + "; " + strings.TrimPrefix(regexp.MustCompile(`Next: .*`).FindString(out), "Next: "))
 	s.compare(empty, true)
 
@@ -127,17 +131,30 @@ func (s *roundTrip) createEveryKind() {
 			s.send(http.MethodPatch, r.Path()+"/"+subresource, patch)
 		}
 		s.order = append(s.order, r)
-		s.original[r], _ = s.get(r)
 		if r.IsDefinition() {
 			s.waitForField("/apis/example.org/v1", "resources", edit.Text(body, "spec", "names", "plural"))
 			s.waitForField("/apis", "groups", "example.org")
 			kinds = s.storedKinds()
 		}
 	}
+	delete(kinds, "PodSecurityPolicy") // a documented limit
 	for kind, r := range kinds {
 		if !slices.ContainsFunc(s.order, func(r recreate.Ref) bool { return r.Kind == kind }) && recreate.SkipReason(recreate.Object{Ref: r}, false) == "" {
 			s.Errorf("testdata/roundtrip.yaml has no %s", kind)
 		}
+	}
+}
+
+// readOriginals reads the objects in the versions that are served now, which an upgrade may have changed.
+func (s *roundTrip) readOriginals() {
+	s.waitForField("/apis", "groups", "example.org")
+	kinds := s.storedKinds()
+	for i, r := range s.order {
+		if !r.Custom() {
+			r.Version = kinds[r.Kind].Version
+		}
+		s.order[i] = r
+		s.original[r], _ = s.get(r)
 	}
 }
 

@@ -25,6 +25,8 @@ const (
 	argoCD     = "3.2.11"
 	versitygw  = "1.8.0"
 	ownVersion = "1" // version of the lab's pause and web binaries; increment it to rebuild them
+
+	Kubernetes137 = "1.37.2" // only its control plane, for make test-versions
 )
 
 // program describes how to build a binary.
@@ -37,11 +39,16 @@ type program struct {
 	tags    string
 }
 
+// unoptimized are the compiler flags for a very large program that few tests run. They shorten its build.
+const unoptimized = "all=-N -l -dwarf=false"
+
+func kubernetesLDFlags(version string) string {
+	return fmt.Sprintf("-s -w -X %[1]s.gitVersion=v%[2]s -X %[1]s.gitMajor=1 -X %[1]s.gitMinor=%[3]s -X %[1]s.gitTreeState=clean",
+		"k8s.io/component-base/version", version, strings.Split(version, ".")[1])
+}
+
 // programs returns all binaries that are built from Go modules, except those of etcd.
 func programs() map[string]program {
-	const meta = "k8s.io/component-base/version"
-	minor := strings.Split(Kubernetes, ".")[1]
-	kube := fmt.Sprintf("-s -w -X %[1]s.gitVersion=v%[2]s -X %[1]s.gitMajor=1 -X %[1]s.gitMinor=%[3]s -X %[1]s.gitTreeState=clean", meta, Kubernetes, minor)
 	all := map[string]program{
 		"coredns":   {cache: "coredns-" + CoreDNS, dir: "lab/modules/coredns", pkg: "github.com/coredns/coredns", ldflags: "-s -w"},
 		"versitygw": {cache: "versitygw-" + versitygw, dir: "test/s3server/versitygw", pkg: "github.com/versity/versitygw/cmd/versitygw", ldflags: "-s -w"},
@@ -49,7 +56,11 @@ func programs() map[string]program {
 		"web":       {cache: "own-" + ownVersion, dir: ".", pkg: "./lab/build/web", ldflags: "-s -w"},
 	}
 	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-proxy", "kube-scheduler", "kubeadm", "kubectl", "kubelet"} {
-		all[name] = program{cache: "kubernetes-" + Kubernetes, dir: "lab/modules/kubernetes", pkg: "k8s.io/kubernetes/cmd/" + name, ldflags: kube}
+		all[name] = program{cache: "kubernetes-" + Kubernetes, dir: "lab/modules/kubernetes", pkg: "k8s.io/kubernetes/cmd/" + name, ldflags: kubernetesLDFlags(Kubernetes)}
+	}
+	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubeadm"} {
+		all["1.37/"+name] = program{cache: "kubernetes-" + Kubernetes137, dir: "lab/modules/kubernetes-1.37", pkg: "k8s.io/kubernetes/cmd/" + name,
+			gcflags: unoptimized, ldflags: kubernetesLDFlags(Kubernetes137)}
 	}
 	const ctrd = "github.com/containerd/containerd/v2/"
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2", "ctr"} {
@@ -63,9 +74,8 @@ func programs() map[string]program {
 			ldflags: "-s -w -X " + tanzu + "velero/pkg/buildinfo.Version=v" + Velero +
 				" -X sigs.k8s.io/controller-runtime/pkg/metrics/server.DefaultBindAddress=127.0.0.1:0"}
 	}
-	// Argo CD is very large, and compiles faster without optimization.
 	all["argocd"] = program{cache: "argocd-" + argoCD, dir: "lab/modules/argocd", pkg: "github.com/argoproj/argo-cd/v3/cmd",
-		gcflags: "all=-N -l -dwarf=false", ldflags: "-s -w"}
+		gcflags: unoptimized, ldflags: "-s -w"}
 	return all
 }
 
@@ -75,7 +85,7 @@ func (b *Builder) Program(ctx context.Context, name string) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("unknown lab binary %q", name)
 	}
-	path := filepath.Join(b.Cache, "lab", "bin", p.cache, runtime.Version(), name)
+	path := filepath.Join(b.Cache, "lab", "bin", p.cache, runtime.Version(), filepath.Base(name))
 	return path, b.compile(ctx, p, name, path)
 }
 

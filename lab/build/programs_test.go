@@ -12,6 +12,7 @@ import (
 func TestVersionsMatchTheModules(t *testing.T) {
 	for _, pin := range []struct{ program, module, version string }{
 		{"kubelet", "k8s.io/kubernetes", Kubernetes},
+		{"1.37/kubeadm", "k8s.io/kubernetes", Kubernetes137},
 		{"containerd", "github.com/containerd/containerd/v2", Containerd},
 		{"argocd", "github.com/argoproj/argo-cd/v3", argoCD},
 		{"coredns", "github.com/coredns/coredns", CoreDNS},
@@ -24,7 +25,7 @@ func TestVersionsMatchTheModules(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(string(goMod), "\t"+pin.module+" v"+pin.version+" ") {
+		if !strings.Contains(strings.Join(strings.Fields(string(goMod)), " "), " "+pin.module+" v"+pin.version+" ") {
 			t.Errorf("%s does not require %s v%s: update the constant in programs.go", path, pin.module, pin.version)
 		}
 	}

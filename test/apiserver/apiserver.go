@@ -7,5 +7,9 @@ import "testing"
 // kubeadm are in the same directory.
 func Program(t testing.TB) string {
 	t.Helper()
-	return Selected(t).Program(t, "kube-apiserver")
+	v := Selected(t)
+	for _, name := range []string{"kube-controller-manager", "kube-scheduler", "kubeadm"} {
+		v.Program(t, name) // builds it
+	}
+	return v.Program(t, "kube-apiserver")
 }

@@ -16,20 +16,21 @@ import (
 // Version is a Kubernetes version that tests can start.
 type Version string
 
-// The versions. The newest is built from the lab's modules, and the others come from conda-forge.
+// The versions. 1.23 and 1.31 come from conda-forge, and the others are built from the lab's modules.
 const (
-	V1_23  Version = "1.23"
-	V1_31  Version = "1.31"
-	Newest Version = "newest"
-	// Upgraded is the newest version on data that 1.23 wrote.
+	V1_23 Version = "1.23"
+	V1_31 Version = "1.31"
+	V1_36 Version = "1.36"
+	V1_37 Version = "1.37"
+	// Upgraded is 1.36 on data that 1.23 wrote.
 	Upgraded Version = "upgraded"
 )
 
-// Selected returns the version that SALVOR_KUBERNETES names, or Newest if it is not set.
+// Selected returns the version that SALVOR_KUBERNETES names, or 1.36 if it is not set.
 func Selected(t testing.TB) Version {
 	t.Helper()
-	v := cmp.Or(Version(os.Getenv("SALVOR_KUBERNETES")), Newest)
-	if all := []Version{V1_23, V1_31, Newest, Upgraded}; !slices.Contains(all, v) {
+	v := cmp.Or(Version(os.Getenv("SALVOR_KUBERNETES")), V1_36)
+	if all := []Version{V1_23, V1_31, V1_36, V1_37, Upgraded}; !slices.Contains(all, v) {
 		t.Fatalf("SALVOR_KUBERNETES is %q, want one of %v", v, all)
 	}
 	return v
@@ -47,7 +48,7 @@ func Each(t *testing.T, test func(*testing.T, Version), versions ...Version) {
 
 // Release returns the full version number, such as "1.23.6".
 func (v Version) Release() string {
-	return cmp.Or(map[Version]string{V1_23: build.Kubernetes123, V1_31: build.Kubernetes131}[v], build.Kubernetes)
+	return cmp.Or(map[Version]string{V1_23: build.Kubernetes123, V1_31: build.Kubernetes131, V1_37: build.Kubernetes137}[v], build.Kubernetes)
 }
 
 // Minor returns the minor version, such as 23.
@@ -56,13 +57,16 @@ func (v Version) Minor() int { return kube.Minor("v" + v.Release()) }
 // Program returns the path of a control plane binary or of kubeadm.
 func (v Version) Program(t testing.TB, name string) string {
 	t.Helper()
-	if v.Release() == build.Kubernetes {
+	switch v.Release() {
+	case build.Kubernetes:
 		return integration.Program(t, name)
+	case build.Kubernetes137:
+		return integration.Program(t, "1.37/"+name)
 	}
 	return filepath.Join(integration.Conda(t, "kubernetes-server", v.Release()), name)
 }
 
 // etcd returns an etcd version that is common with v.
 func (v Version) etcd() string {
-	return map[Version]string{V1_23: etcds.V3_5_4, V1_31: etcds.V3_5_21, Upgraded: etcds.V3_5, Newest: etcds.V3_7}[v]
+	return map[Version]string{V1_23: etcds.V3_5_4, V1_31: etcds.V3_5_21, Upgraded: etcds.V3_5, V1_36: etcds.V3_7, V1_37: etcds.V3_7}[v]
 }

@@ -137,6 +137,20 @@
   metadata: {name: labels}
   spec: {matchConstraints: *match, reinvocationPolicy: Never, mutations: [{patchType: ApplyConfiguration, applyConfiguration: {expression: "Object{}"}}]}
 - {kind: MutatingAdmissionPolicyBinding, metadata: {name: labels}, spec: {policyName: labels}}
+- {kind: DeviceTaintRule, metadata: {name: broken}, spec: {deviceSelector: {driver: gpu.example.org}, taint: {key: example.org/broken, effect: NoSchedule}}}
+- kind: ClusterTrustBundle
+  metadata: {name: roots}
+  spec:
+    trustBundle: |
+      -----BEGIN CERTIFICATE-----
+      MIIBOjCB7aADAgECAhQ9ku98d5492wRlD9wtPzuwuJgZmjAFBgMrZXAwEjEQMA4G
+      A1UEAwwHZXhhbXBsZTAgFw0yNjEyMzEyMDQyNDRaGA8yMTI2MTIwNzIwNDI0NFow
+      EjEQMA4GA1UEAwwHZXhhbXBsZTAqMAUGAytlcAMhAGcbOwf+KcQZfyfkwfgdk0Pq
+      ZWyu8bZWIKxPYzCXWJjKo1MwUTAdBgNVHQ4EFgQUkoNCvA6HumN/dHA7WyBhdcUa
+      9qQwHwYDVR0jBBgwFoAUkoNCvA6HumN/dHA7WyBhdcUa9qQwDwYDVR0TAQH/BAUw
+      AwEB/zAFBgMrZXADQQB//MQGLxX7n+HKtBwMIXqgs985UCL+K+c+3sTxgFg/KCqJ
+      GhK4jpK1WAKDiox6DKh4uFsuwk9+ixOquCrfoocL
+      -----END CERTIFICATE-----
 # These webhooks fail closed, and guard their own backend.
 - kind: ValidatingWebhookConfiguration
   metadata: {name: guard}

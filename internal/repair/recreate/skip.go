@@ -57,6 +57,7 @@ func SkipReason(o Object, withChildren bool) Why {
 	switch {
 	case o.is("/Event", "events.k8s.io/Event", "coordination.k8s.io/Lease", "coordination.k8s.io/LeaseCandidate"),
 		o.is("certificates.k8s.io/CertificateSigningRequest", "certificates.k8s.io/PodCertificateRequest") && !o.Named,
+		o.is("storagemigration.k8s.io/StorageVersionMigration") && !o.Named, // it would rewrite a whole resource again
 		o.is("/Endpoints") && !isManualEndpoints(o.Body),
 		o.is("discovery.k8s.io/EndpointSlice") && len(owners(o.Body, o.Namespace)) > 0:
 		return WhyEphemeral

@@ -14,7 +14,7 @@ import (
 )
 
 func TestIntegrationClone(t *testing.T) {
-	apiserver.Each(t, testClone, apiserver.V1_23, apiserver.Newest)
+	apiserver.Each(t, testClone, apiserver.V1_23, apiserver.V1_36)
 }
 
 func testClone(t *testing.T, v apiserver.Version) {
