@@ -181,7 +181,7 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
-		reflect.TypeFor[status.Check]():            "Status check",
+		reflect.TypeFor[status.Agent]():            "Agent status",
 		reflect.TypeFor[recreate.List]():           "Object list",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",

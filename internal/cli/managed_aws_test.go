@@ -130,7 +130,9 @@ func TestIntegrationManagedMassNodeFailure(t *testing.T) {
 	for i := range failed { // as the cloud controller manager would
 		s.send(http.MethodDelete, fmt.Sprint("/api/v1/nodes/worker-", i+1), nil)
 	}
-	s.wantScreen(exit.Findings, "status", "still suspended: evictions")
+	if s.server.Version.Minor() >= 30 { // older versions cannot suspend evictions
+		s.wantScreen(exit.Findings, "status", "still suspended: evictions")
+	}
 	s.wantScreen(exit.OK, "quarantine lift evictions --yes")
 	s.wantScreen(exit.Findings, "status", "Quarantine none", "✓ Health")
 }

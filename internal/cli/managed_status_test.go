@@ -39,7 +39,11 @@ func TestIntegrationManagedStatus(t *testing.T) {
 	want(exit.Error, "drill", "--programs", "!control plane host")
 	s.appendConfig("drill: {programs: " + filepath.Dir(apiserver.Program(t)) + "}")
 	want(exit.OK, "status", "none yet", "!kube-apiserver")
-	want(exit.OK, "audit --fail-on fail", "✓ Current health", "✓ The newest backup has all resources", "✓ Every PVC", "✓ No API")
+	deprecated := "✓ No API"
+	if s.server.Version.Minor() < 25 { // the backup has listed them
+		deprecated = "podsecuritypolicies is in use"
+	}
+	want(exit.OK, "audit --fail-on fail", "✓ Current health", "✓ The newest backup has all resources", "✓ Every PVC", deprecated)
 	want(exit.OK, "runbook", s.server.URL, "salvor nodes release", "!salvor recover", "!salvor power")
 	want(exit.OK, "nodes", "a ready", "!local")
 	want(exit.Verdict, "apps", "app=web")

@@ -14,9 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/protect"
 )
 
+// Agent describes the agent of a managed cluster.
+type Agent struct{ Check }
+
 // checkAgent checks the agent that `salvor protect` has set up for a managed cluster, and returns nil
 // if there is none. On other clusters, the shipped log shows whether the agents run.
-func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, lastBackup func() time.Time) *Check {
+func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, lastBackup func() time.Time) *Agent {
 	if cfg.Managed == nil || cfg.Managed.Agent == "" || cfg.Backup == nil {
 		return nil
 	}
@@ -29,7 +32,7 @@ func checkAgent(ctx context.Context, cfg cluster.Config, configPath string, last
 	if !c.OK {
 		c.Value = unknownAgent(c.Explain())
 	}
-	return &c.Value
+	return &Agent{c.Value}
 }
 
 func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {

@@ -60,7 +60,7 @@ type Report struct {
 	Drill        Drill        `json:"drill"`
 	Quarantine   Quarantine   `json:"quarantine"`
 	// Agent is present only for a managed cluster that `salvor protect` has set up.
-	Agent *Check `json:"agent,omitempty"`
+	Agent *Agent `json:"agent,omitempty"`
 }
 
 // Health summarizes the diagnosis.
@@ -125,8 +125,8 @@ const (
 
 // conclude derives the overall result from the checks.
 func (r *Report) conclude() {
-	agent := cmp.Or(r.Agent, &Check{State: OK})
-	c := worst(r.Health.Check, *agent, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
+	agent := cmp.Or(r.Agent, &Agent{Check{State: OK}})
+	c := worst(r.Health.Check, agent.Check, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
 	r.State, r.Next, r.Safe = c.State, c.Next, c.State == OK || c.State == Remark
 	if r.Health.Level.Availability == diagnose.TUnknown {
 		r.Next = r.Health.Next // the other commands need the hosts too

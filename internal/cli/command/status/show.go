@@ -37,7 +37,7 @@ func show(ui *console.UI, r status.Report) {
 	}
 	rows := []report.Row{row(i18n.Textf("Health"), r.Health.Check), row(i18n.Textf("Backup"), r.Backup.Check)}
 	if r.Agent != nil {
-		rows = append(rows, row(i18n.Textf("Agent"), *r.Agent))
+		rows = append(rows, row(i18n.Textf("Agent"), r.Agent.Check))
 	}
 	if !r.Managed {
 		rows = append(rows, row(i18n.Textf("Shipped log"), r.Log.Check), row(i18n.Textf("Certificates"), r.Certificates.Check))
