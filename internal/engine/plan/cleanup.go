@@ -71,8 +71,7 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("", a.Aside)
 		discard("-brought", a.From)
 	case action.MakeListedObjects:
-		discard("", a.Aside)
-		discard("-brought", a.From)
+		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: action.MakeObjects{Work: a.With(nil)}})
 	case action.RenewCertificates:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")

@@ -28,6 +28,11 @@ type ListedWork struct {
 	Manager string `json:"manager"`
 }
 
+// With returns the Work that has the given objects instead of the list.
+func (w ListedWork) With(objects []Item) Work {
+	return Work{Objects: objects, From: w.From, Aside: w.Aside, Manager: w.Manager}
+}
+
 // pageItems keeps a page below about 1 MB.
 const pageItems = 2000
 

@@ -13,7 +13,7 @@ func listDir(w recreate.ListedWork) string { return filepath.Join(w.Aside, "list
 
 // ReadList returns the work with all the objects of its list.
 func ReadList(w recreate.ListedWork) (recreate.Work, error) {
-	out := recreate.Work{Objects: make([]recreate.Item, 0, w.List.Count), From: w.From, Aside: w.Aside, Manager: w.Manager}
+	out := w.With(make([]recreate.Item, 0, w.List.Count))
 	err := eachPage(w, func(_ string, page []byte) error {
 		var items []recreate.Item
 		err := json.Unmarshal(page, &items)
