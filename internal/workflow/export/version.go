@@ -4,18 +4,23 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // decode returns an object in the version that a recent API server prefers, unless the source's own
-// release is too old to serve that one.
+// release is too old or too new to serve that one.
 func (w *writer) decode(o objects.Object) (map[string]any, error) {
 	body, err := o.Current()
 	_, preferred := kube.SplitAPIVersion(edit.Text(body, "apiVersion"))
-	if err == nil && preferred != o.Version && w.served(o.Group, o.Version) && !w.served(o.Group, preferred) {
+	switch {
+	case err != nil || w.served(o.Group, preferred):
+	case w.served(o.Group, o.Version):
 		return o.Map()
+	case w.served(o.Group, "v1"): // the release that promotes a kind still stores it as a beta
+		body, _ = api.ConvertMap(body, "v1")
 	}
 	return body, err
 }
