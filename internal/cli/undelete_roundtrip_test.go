@@ -93,6 +93,9 @@ func (s *roundTrip) storedKinds() map[string]recreate.Ref {
 	check(s.TB, err)
 	kinds := map[string]recreate.Ref{}
 	for _, root := range roots {
+		if strings.Contains(root, "metrics.example.org") { // the APIService has no backend
+			continue
+		}
 		resources, err := s.api.Served(s.Context(), root)
 		check(s.TB, err)
 		group, version := kube.SplitAPIVersion(strings.SplitN(root, "/", 3)[2])
@@ -164,6 +167,9 @@ func (s *roundTrip) compare(in apiFixture, exported bool) {
 	essence := func(r recreate.Ref, o fields) fields {
 		b, err := json.Marshal(o)
 		check(s.TB, err)
+		if r.Kind == "Job" { // newer releases also generate its labels with this prefix
+			b = []byte(strings.ReplaceAll(string(b), "batch.kubernetes.io/", ""))
+		}
 		o, err = recreate.Decode(regexp.MustCompile(`uid":"[0-9a-f-]{36}"`).ReplaceAll(b, []byte(`uid":""`)))
 		check(s.TB, err)
 		for _, name := range []string{"resourceVersion", "generation", "creationTimestamp", "managedFields"} {

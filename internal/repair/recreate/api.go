@@ -119,9 +119,8 @@ func ForReplace(r Ref, body, live map[string]any) map[string]any {
 	if f := edit.Get(live, "metadata", "finalizers"); f != nil {
 		m["finalizers"] = f
 	}
-	if r.is("batch/Job") { // up to Kubernetes 1.26, this is set on creation and cannot be added later
-		tracking := []string{"metadata", "annotations", "batch.kubernetes.io/job-tracking"}
-		edit.Edit{Fields: []edit.Field{edit.Force(edit.Get(live, tracking...), tracking...)}}.Apply(out)
+	if r.is("batch/Job") {
+		keepJobFields(out, live)
 	}
 	if isAccountToken(Object{Ref: r, Body: live}) {
 		keepToken(out, live)
@@ -201,4 +200,20 @@ func (a *API) sample(ctx context.Context, r Ref) ([]string, error) {
 		}
 	}
 	return out[:min(len(out), 3)], nil
+}
+
+// keepJobFields copies the fields that the API server set when it created a Job, which cannot be changed.
+func keepJobFields(job, live map[string]any) {
+	keep := func(path ...string) {
+		edit.Edit{Fields: []edit.Field{edit.Force(edit.Get(live, path...), path...)}}.Apply(job)
+	}
+	keep("metadata", "annotations", "batch.kubernetes.io/job-tracking") // up to Kubernetes 1.26
+	if edit.Get(live, "spec", "manualSelector") == true {
+		return
+	}
+	keep("spec", "selector")
+	for _, label := range []string{"controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"} {
+		keep("metadata", "labels", label)
+		keep("spec", "template", "metadata", "labels", label)
+	}
 }
