@@ -2,6 +2,7 @@ package recreate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
@@ -13,7 +14,7 @@ func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (
 	case len(out.Differences) == 0:
 		out.Why = WhySame
 		return out, nil
-	case t.Conflict == Skip && !o.Dependency && t.differsOnlyInDefaults(ctx, o, live):
+	case t.Conflict == Skip && !o.Dependency && t.differsOnlyInDefaults(ctx, o, live, out.Differences):
 		return Tried{Why: WhySame}, nil
 	case t.Conflict == Skip, o.Dependency:
 		out.Why = WhyExists
@@ -49,7 +50,10 @@ func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (
 
 // differsOnlyInDefaults reports whether replacing the live object would change nothing. An object that an
 // older release stored lacks the defaults that have been added since.
-func (t *dryRun) differsOnlyInDefaults(ctx context.Context, o Object, live map[string]any) bool {
+func (t *dryRun) differsOnlyInDefaults(ctx context.Context, o Object, live map[string]any, all []Difference) bool {
+	if slices.ContainsFunc(all, func(d Difference) bool { return d.Before != "" && d.After != "" }) {
+		return false // a default never changes a value, and a replace would keep an allocated one
+	}
 	after, _, err := t.Replace(ctx, o.Path(), ForReplace(o.Ref, o.Body, live), client.WriteOptions{Manager: t.Manager, Dry: true})
 	return err == nil && len(Differences(o.Ref, live, after)) == 0
 }
