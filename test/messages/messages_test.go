@@ -3,6 +3,7 @@ package messages
 import (
 	"flag"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,21 +21,13 @@ func TestEveryMessageIsTranslated(t *testing.T) {
 	files, seen := map[string][]string{}, map[string]bool{}
 	for _, pkg := range productPackages(t) {
 		name := strings.Split(strings.TrimPrefix(pkg.PkgPath, module), "/")[1] + ".po"
-		for _, file := range pkg.Syntax {
-			formats, problems := Extract(file, pkg.TypesInfo)
-			for _, p := range problems {
-				if pkg.Name != "i18n" {
-					t.Errorf("%s: %s", pkg.Fset.Position(p.Pos), p.Text)
-				}
+		for _, format := range append(goFormats(t, pkg), templateFormats(t, pkg)...) {
+			if i18n.Has(format) || strings.Contains(format, "%*") || strings.Contains(format, "%-*") {
+				t.Errorf("%s: %q is a message ID or has a variable width", pkg.PkgPath, format)
 			}
-			for _, f := range formats {
-				if i18n.Has(f.Text) || strings.Contains(f.Text, "%*") || strings.Contains(f.Text, "%-*") {
-					t.Errorf("%s: %q is a message ID or has a variable width", pkg.Fset.Position(f.Pos), f.Text)
-				}
-				if !seen[f.Text] {
-					seen[f.Text] = true
-					files[name] = append(files[name], f.Text)
-				}
+			if !seen[format] {
+				seen[format] = true
+				files[name] = append(files[name], format)
 			}
 		}
 	}
@@ -43,6 +36,49 @@ func TestEveryMessageIsTranslated(t *testing.T) {
 	}
 	if err := Sync("../../internal/base/i18n/zh", files, *update); err != nil {
 		t.Error(err)
+	}
+}
+
+func goFormats(t *testing.T, pkg *packages.Package) (all []string) {
+	for _, file := range pkg.Syntax {
+		formats, problems := Extract(file, pkg.TypesInfo)
+		for _, p := range problems {
+			if pkg.Name != "i18n" {
+				t.Errorf("%s: %s", pkg.Fset.Position(p.Pos), p.Text)
+			}
+		}
+		for _, f := range formats {
+			all = append(all, f.Text)
+		}
+	}
+	return all
+}
+
+func templateFormats(t *testing.T, pkg *packages.Package) (all []string) {
+	paths, _ := filepath.Glob(filepath.Join(pkg.Dir, "*.html"))
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		formats, err := ExtractTemplate(path, string(text))
+		if err != nil {
+			t.Error(err)
+		}
+		all = append(all, formats...)
+	}
+	return all
+}
+
+func TestExtractTemplate(t *testing.T) {
+	got, err := ExtractTemplate("a", `{{if .X}}{{t "one"}}{{else}}{{range .Y}}{{template "b" (t "two %s" (t "three"))}}{{end}}{{end}}{{define "b"}}{{with t "four"}}{{end}}{{end}}`)
+	if want := []string{"one", "two %s", "three", "four"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+	for _, text := range []string{`{{t .X}}`, `{{.X | t}}`, `{{t "%s and %s" .X}}`} {
+		if _, err := ExtractTemplate("a", text); err == nil {
+			t.Errorf("%s was accepted", text)
+		}
 	}
 }
 
