@@ -96,7 +96,7 @@ mutants: setup-integration ## Run the mutation tests (PKGS=./internal/engine/pla
 check: review test test-integration test-tools ## Run everything that a change must pass
 
 .PHONY: review
-review: format vet lint tidy shellcheck ## Run the static checks
+review: format vet lint tidy shellcheck lint-web ## Run the static checks
 
 .PHONY: format
 format: ## Fail if a file is not formatted
@@ -123,6 +123,13 @@ shellcheck: ## Check the shell scripts that are shipped (shellcheck)
 	@command -v shellcheck >/dev/null || { echo "shellcheck is not installed: apt-get install shellcheck"; exit 1; }
 	shellcheck $$(find packaging -name '*.sh')
 	shellcheck --shell=sh internal/repair/appcheck/*.sh
+
+.PHONY: lint-web
+lint-web: ## Lint the scripts and styles of the web pages, and check the scripts' types (npm)
+	@command -v npm >/dev/null || { echo "npm is not installed: apt-get install npm"; exit 1; }
+	npm ci --prefix tools/web --ignore-scripts --no-audit --no-fund
+	tools/web/node_modules/.bin/biome lint --error-on-warnings --skip=style/noDescendingSpecificity $$(find internal test -name '*.js' -o -name '*.css')
+	tools/web/node_modules/.bin/tsc --project tools/web
 
 .PHONY: lint
 lint: linter ## Run the linters
