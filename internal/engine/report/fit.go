@@ -1,6 +1,7 @@
 package report
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -61,15 +62,21 @@ func groupBy[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 }
 
 // abridged renders a message, and truncates the arguments that are long lists of names.
-func (o Options) abridged(t i18n.Text) string {
-	t.Args = slices.Clone(t.Args)
+func (o Options) abridged(t i18n.Text) string { return o.text(o.abridge(t)) }
+
+// abridge returns a copy of a message in which long lists of names are truncated.
+func (o Options) abridge(t i18n.Text) i18n.Text {
+	nested := map[int]i18n.Text{}
+	maps.Copy(nested, t.Nested)
+	t.Args, t.Nested = slices.Clone(t.Args), nested
 	for i, arg := range t.Args {
 		names := strings.Split(arg, ", ")
 		if onlyNames := strings.Count(arg, " ") == len(names)-1; onlyNames && len(names) > 2*maxInLine {
-			t.Args[i] = o.shortList(names)
+			nested[i] = i18n.New("screen.more-names", o.joinWithCommas(names[:maxInLine]), len(names)-maxInLine)
+			t.Args[i] = nested[i].String()
 		}
 	}
-	return o.text(t)
+	return t
 }
 
 // condensed renders messages. Of more than limit with the same key, it renders the first and names

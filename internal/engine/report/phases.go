@@ -3,6 +3,7 @@ package report
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -15,6 +16,8 @@ type Phase struct {
 	Steps []plan.Step
 	// Irreversible is true if Salvor cannot undo one of the steps.
 	Irreversible bool
+	// message is Title before it is rendered.
+	message i18n.Text
 }
 
 // maxSimilarPhases is how many phases may differ only in the arguments of their titles.
@@ -25,12 +28,12 @@ const maxSimilarPhases = 2
 func Phases(p plan.Plan, o Options) []Phase {
 	var phases []Phase
 	current := -1
-	for i, title := range o.phaseTitles(p) {
-		step := p.Steps[i]
+	for i, message := range o.phaseTitles(p) {
+		step, title := p.Steps[i], oneLine(o.text(message))
 		if current < 0 || !concludesPhase(step.Action) {
 			current = slices.IndexFunc(phases, func(x Phase) bool { return x.Title == title })
 			if current < 0 {
-				current, phases = len(phases), append(phases, Phase{Title: title})
+				current, phases = len(phases), append(phases, Phase{Title: title, message: message})
 			}
 			phases[current].Hosts = append(phases[current].Hosts, step.Host)
 		}
@@ -52,21 +55,24 @@ func concludesPhase(a action.Action) bool {
 }
 
 // phaseTitles returns the title of each step's phase.
-func (o Options) phaseTitles(p plan.Plan) []string {
+func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	paths, names := PathsOf(p), phaseNames(p)
 	paths.Below = "" // there is no line that explains the abbreviation
-	titles := make([]string, len(p.Steps))
+	titles := make([]i18n.Text, len(p.Steps))
 	var unnamed []int
 	for i := range p.Steps {
 		if name := phaseName(p, i, names); name != "" {
-			titles[i] = o.word("phase", name)
+			titles[i] = i18n.New("phase." + name)
 			continue
 		}
-		titles[i], unnamed = oneLine(paths.Short(o.abridged(p.Steps[i].Action.Text()))), append(unnamed, i)
+		titles[i], unnamed = o.abridge(p.Steps[i].Action.Text()), append(unnamed, i)
+		for n, arg := range titles[i].Args {
+			titles[i].Args[n] = paths.Short(arg)
+		}
 	}
 	for _, group := range groupBy(unnamed, func(i int) string { return p.Steps[i].Action.Text().Key }) {
-		if n := len(groupBy(group, func(i int) string { return titles[i] })); n > maxSimilarPhases {
-			title := o.say("phase.similar", titles[group[0]], n-1)
+		if n := len(groupBy(group, func(i int) string { return titles[i].String() })); n > maxSimilarPhases {
+			title := i18n.New("phase.similar", titles[group[0]], n-1)
 			for _, i := range group {
 				titles[i] = title
 			}
