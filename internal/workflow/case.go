@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/inuse"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -94,6 +95,7 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 // Finish runs and verifies a plan that is approved and stored. On a resume approval is
 // empty, because the journal has it. progress may be nil.
 func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, approval string, progress func(plan.Plan) (func(run.Update), func())) (Result, error) {
+	defer inuse.Mark(r.CaseDir.Dir)() // tells a running case from an interrupted one
 	var update func(run.Update)
 	done := func() {}
 	if progress != nil {

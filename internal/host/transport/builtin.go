@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -30,7 +31,16 @@ func (s *server) builtinMethods() Methods {
 		methodCaseAppend: typed(func(_ context.Context, p caseAppend) (any, error) {
 			return nil, mirror.Append(p.Case, p.Name, p.Line, p.Seq)
 		}),
-		methodCaseList: typed(func(context.Context, struct{}) (any, error) { return mirror.List() }),
+		methodCaseList: typed(func(context.Context, struct{}) (any, error) {
+			owner := lockOwner(s.opts.StateDir)
+			all, err := mirror.List()
+			for i := range all {
+				if strings.HasPrefix(all[i].Case, owner.Case) {
+					all[i].LockedSince = owner.Since
+				}
+			}
+			return all, err
+		}),
 		methodCaseGet: typed(func(_ context.Context, p caseGet) (any, error) {
 			data, err := mirror.Get(p.Case, p.Name)
 			return casePut{Case: p.Case, Name: p.Name, Data: data}, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/inuse"
 )
 
 // Owner identifies the holder of a host's lock: the coordinator process, not the server.
@@ -69,6 +70,8 @@ func (e *LockedError) Unwrap() error { return ErrLocked }
 type hostLock struct {
 	mu   sync.Mutex
 	file *os.File
+	// unmark removes the mark by which lockOwner sees the lock.
+	unmark func()
 }
 
 // acquire locks the state directory, or fails with CodeLocked and the Owner as the detail.
@@ -82,7 +85,7 @@ func (l *hostLock) acquire(stateDir string, owner Owner) error {
 	if err := durable.MakeDir(stateDir); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(filepath.Join(stateDir, "lock"), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	f, err := os.OpenFile(lockPath(stateDir), os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return i18n.Errorf("open the host's lock file: %w", err)
 	}
@@ -98,7 +101,7 @@ func (l *hostLock) acquire(stateDir string, owner Owner) error {
 		_ = f.Close()
 		return i18n.Errorf("lock %s: %w", f.Name(), err)
 	}
-	l.file = f
+	l.file, l.unmark = f, inuse.Mark(f.Name())
 	return nil
 }
 
@@ -108,9 +111,20 @@ func (l *hostLock) release() {
 	if l.file == nil {
 		return
 	}
+	l.unmark()
 	_ = l.file.Truncate(0) // best effort: only the flock matters
 	_ = l.file.Close()
 	l.file = nil
+}
+
+func lockPath(stateDir string) string { return filepath.Join(stateDir, "lock") }
+
+// lockOwner returns the holder of the host's lock, or the zero Owner. It does not take the lock.
+func lockOwner(stateDir string) (owner Owner) {
+	if b, err := os.ReadFile(lockPath(stateDir)); err == nil && inuse.Marked(lockPath(stateDir)) {
+		_ = json.Unmarshal(b, &owner) // the owner may not be recorded yet
+	}
+	return owner
 }
 
 func writeOwner(f *os.File, owner Owner) error {

@@ -36,6 +36,9 @@ type CaseFile struct {
 type CaseInfo struct {
 	Case  string     `json:"case"`
 	Files []CaseFile `json:"files"`
+	// LockedSince is set by Client.ListCases while the host is locked for this case, or for the case
+	// that this one rolls back or cleans up. Like the journal's times, it is by the coordinator's clock.
+	LockedSince time.Time `json:"lockedSince,omitzero"`
 }
 
 // CasesDir returns the directory that holds all cases in a state directory.
