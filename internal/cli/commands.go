@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/command/standby"
 	"github.com/salvor-project/salvor/internal/cli/command/status"
 	"github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
 	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -55,7 +56,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 	group("start", "Getting started:",
 		demo.Command(sess), protect.Command(sess), status.Command(sess))
 	group("disaster", "During an outage:",
-		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess),
+		diagnosis.DiagnoseCommand(sess), diagnosis.ExplainCommand(sess), webconsole.Command(sess),
 		recovery.RecoverCommand(sess), recovery.RestoreCommand(sess), objects.UndeleteCommand(sess),
 		under(noun("case", "Plan, resume, roll back or report on a recovery or another operation"),
 			cases.ListCommand, diagnosis.EvidenceCommand, recovery.PlanCommand, cases.ApplyCommand,

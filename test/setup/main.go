@@ -40,6 +40,7 @@ func setUp(ctx context.Context, integration bool) error {
 	}
 	err = b.Install(ctx, []build.Package{
 		{Name: "age", Program: "age"},
+		{Name: "chromium", Program: "chromium"},
 		{Name: "haproxy", Program: "/usr/sbin/haproxy"},
 		{Name: "mariadb-server", Program: "/usr/sbin/mariadbd"},
 		{Name: "nut-server", Program: "/lib/nut/upsd"},

@@ -19,6 +19,8 @@ type sshState struct {
 	keys       *ssh.Keys
 	binary     *ssh.Binary
 	transports []*ssh.Transport
+	// background is set in a server, where transports would grow without limit.
+	background bool
 	// firstUpload reports one upload for all hosts.
 	firstUpload *sync.Once
 	// discovered is the configuration in use, if it is not from a file.
@@ -32,10 +34,7 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sess.ssh.keys == nil {
-		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: config.Home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
-		sess.ssh.binary, sess.ssh.firstUpload = ssh.ThisBinary(), new(sync.Once)
-	}
+	sess.initSSH()
 	if sess.ssh.discovered != nil || h.Name == h.Address {
 		o.AcceptArgs = strings.Join(append([]string{cmdline.QuoteShell(h.Address)}, SSHFlags(h)...), " ")
 	}
@@ -47,8 +46,17 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	sess.ssh.transports = append(sess.ssh.transports, t)
+	if !sess.ssh.background {
+		sess.ssh.transports = append(sess.ssh.transports, t)
+	}
 	return t, nil
+}
+
+func (sess *Session) initSSH() {
+	if sess.ssh.keys == nil {
+		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: sshconfig.Default().Home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
+		sess.ssh.binary, sess.ssh.firstUpload = ssh.ThisBinary(), new(sync.Once)
+	}
 }
 
 // SSHFlags returns the flags that give a host's keys, jump hosts and known_hosts file, quoted for a shell.

@@ -1,0 +1,92 @@
+package webconsole
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/fleet"
+)
+
+// clusters finds the clusters that a console shows.
+type clusters struct {
+	Options
+	background func(configPath string) *session.Session
+	// home is the only cluster, unless there is a fleet directory.
+	home page.Cluster
+}
+
+func openClusters(sess *session.Session, o Options) (*clusters, error) {
+	c := &clusters{Options: o, background: sess.Background()}
+	if o.fleetDir != "" {
+		_, err := fleet.List(o.fleetDir)
+		return c, err
+	}
+	cfg, err := sess.LoadConfig()
+	if err != nil {
+		return nil, err
+	}
+	c.home = c.describe(cfg.Cluster, cfg.Cluster, flags.AbsolutePath(sess.ConfigFile()))
+	return c, nil
+}
+
+func (c *clusters) find(id string) (page.Cluster, error) {
+	if id == c.home.ID {
+		return c.home, nil
+	}
+	if c.fleetDir != "" {
+		entries, err := fleet.List(c.fleetDir) // files come and go while the console runs
+		if err != nil {
+			return page.Cluster{}, err
+		}
+		for _, e := range entries {
+			if e.ID == id {
+				cfg, err := c.background(e.Path).LoadConfig()
+				return c.describe(id, cmp.Or(cfg.Cluster, id), e.Path), err
+			}
+		}
+	}
+	return page.Cluster{}, i18n.Errorf("configuration of cluster %q: %w", id, fs.ErrNotExist)
+}
+
+func (c *clusters) describe(id, name, path string) page.Cluster {
+	selectors := []string{"--config", path}
+	if c.RepeatCases {
+		selectors = append(selectors, "--cases", flags.AbsolutePath(c.background(path).Cases))
+	}
+	return page.Cluster{ID: id, Name: name, ConfigPath: path, Flags: selectors, Workflow: func() *workflow.Workflow {
+		sess := c.session(path)
+		w := sess.Workflow()
+		w.Config = func() (cluster.Config, error) {
+			cfg, err := sess.LoadConfig()
+			if err != nil || cfg.Vault == nil {
+				return cfg, err
+			}
+			return c.vault.Apply(cfg)
+		}
+		return w
+	}}
+}
+
+// session returns a session that reaches the hosts in the same way as "salvor diagnose".
+func (c *clusters) session(path string) *session.Session {
+	sess := c.background(path)
+	if cfg, err := sess.LoadConfig(); err == nil { // the page reports an error when it loads the file
+		sess.PreferAgents(cfg)
+	}
+	return sess
+}
+
+// context lets vault targets reach their hosts. A fleet uses SSH, because a peer key belongs to one cluster.
+func (c *clusters) context(ctx context.Context) context.Context {
+	if c.fleetDir != "" {
+		return c.background("").Context(ctx)
+	}
+	return c.session(c.home.ConfigPath).Context(ctx)
+}

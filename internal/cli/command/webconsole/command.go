@@ -1,0 +1,105 @@
+// Package webconsole implements `salvor console`.
+package webconsole
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
+	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/web"
+	"github.com/salvor-project/salvor/internal/web/access"
+)
+
+// Options are the settings of a console.
+type Options struct {
+	Endpoint     access.Endpoint
+	AllowActions bool
+	// RepeatCases adds --cases to the commands that the console shows and runs.
+	RepeatCases bool
+	// Env is added to the environment of the commands that the console runs.
+	Env []string
+
+	fleetDir string
+	vault    flags.Vault
+}
+
+// Command returns `salvor console`.
+func Command(sess *session.Session) *cobra.Command {
+	var o Options
+	c := &cobra.Command{
+		Use:   "console [DIR]",
+		Short: "Show the cluster, its backups and its recoveries in a browser",
+		Long: `Serve a web console for the cluster in salvor.yaml, or for all clusters whose
+configurations are in DIR. It works while the cluster is down, and is read-only
+without --allow-actions. Stopping it does not stop a running recovery.
+
+The console prints a link that signs in one browser. For more links, press Enter
+or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
+		Args: cobra.MaximumNArgs(1),
+	}
+	f := c.Flags()
+	f.BoolVar(&o.AllowActions, "allow-actions", false, "allow making and approving plans in the browser")
+	f.StringVar(&o.Endpoint.Address, "listen", access.DefaultAddress, "`ADDRESS` to listen on: HOST:PORT or unix:PATH; port 0 selects a free port")
+	f.StringArrayVar(&o.Endpoint.AllowHosts, "allow-host", nil, "also accept requests for this host `NAME`; may be repeated")
+	f.StringVar(&o.Endpoint.CertFile, "tls-cert", "", "PEM `FILE` with the TLS certificate; required except on loopback or a Unix socket")
+	f.StringVar(&o.Endpoint.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")
+	o.vault.AddIdentity(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := o.Endpoint.Validate(); err != nil {
+			return exit.UsageError(err)
+		}
+		if len(args) > 0 {
+			o.fleetDir = flags.AbsolutePath(args[0])
+		}
+		o.RepeatCases = c.Flags().Changed("cases")
+		return Serve(c.Context(), sess, o)
+	}
+	return c
+}
+
+// Serve runs a console until ctx ends.
+func Serve(ctx context.Context, sess *session.Session, o Options) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	defer stop()
+	executable, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	clusters, err := openClusters(sess, o)
+	if err != nil {
+		return err
+	}
+	listener, err := o.Endpoint.Listen(ctx)
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	options := web.Options{Version: sess.Version, FleetDir: o.fleetDir, Home: clusters.home.ID, Cluster: clusters.find,
+		Executable: executable, Env: append(os.Environ(), o.Env...), Errors: sess.UI.Err}
+	if lang := sess.UI.Language(); lang != i18n.English { // English is also the locale of most servers
+		options.Lang = lang
+	}
+	server := web.NewServer(listener, options)
+	requests := linkRequests(ctx, sess.UI)
+	if err := printLinks(sess.UI, server, o.AllowActions); err != nil {
+		return err
+	}
+	printInstructions(sess.UI, listener)
+	ended := make(chan error, 1)
+	go func() { ended <- server.Serve(clusters.context(ctx)) }()
+	for {
+		select {
+		case err := <-ended:
+			return err
+		case <-requests:
+			_ = printLinks(sess.UI, server, o.AllowActions) // the sessions continue, and the UI remembers the error
+		}
+	}
+}
