@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 )
 
 // Run executes a command line and returns its exit code. version identifies the build.
@@ -34,6 +35,7 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	root.SetIn(sess.UI.In)
 	root.SetOut(sess.UI.Out)
 	root.SetErr(sess.UI.Err)
+	ctx, finishJob := jobs.Attach(ctx)
 	err := root.ExecuteContext(sess.Context(ctx))
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
@@ -48,6 +50,7 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	if err != nil {
 		exit.Print(sess.UI, err, code)
 	}
+	finishJob(err, code != exit.OK)
 	return code
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -88,19 +89,34 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	if approval.acceptsLoss(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}
+	if prompt := jobs.PromptOf(ctx); prompt != nil {
+		return "accepted in the web console: " + accepted, confirmInBrowser(ctx, prompt, p)
+	}
 	if !ui.Interactive() || approval.Preapproved() {
 		return "", i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))
 	}
-	want, question := lossPrompt(p.Loss)
-	if err := ui.Confirm(ctx, want, question); err != nil {
-		return "", err
-	}
-	if pods > 0 {
-		if err := ui.Confirm(ctx, "end", i18n.New("ask.type-pods", pods)); err != nil {
+	for _, c := range confirmations(p.Loss) {
+		if err := ui.Confirm(ctx, c.want, c.question); err != nil {
 			return "", err
 		}
 	}
 	return "accepted at the terminal: " + accepted, nil
+}
+
+// confirmation is a question, and the word that the operator must type.
+type confirmation struct {
+	want     string
+	question i18n.Text
+}
+
+// confirmations returns what the operator must confirm to accept a loss.
+func confirmations(l selection.Loss) []confirmation {
+	want, question := lossPrompt(l)
+	all := []confirmation{{want, question}}
+	if pods := len(l.UnknownPods); pods > 0 {
+		all = append(all, confirmation{"end", i18n.New("ask.type-pods", pods)})
+	}
+	return all
 }
 
 // lossPrompt returns the answer that accepts a loss, and the prompt that asks for it.

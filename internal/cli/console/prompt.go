@@ -21,9 +21,10 @@ func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) erro
 		if err != nil {
 			return err
 		}
-		switch answer := strings.ToLower(line); answer {
-		case want:
+		if Confirms(line, want) {
 			return nil
+		}
+		switch strings.ToLower(line) {
 		case "", "n", "no", "q", "quit", "exit", "stop":
 			return ErrDeclined
 		}
@@ -31,6 +32,9 @@ func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) erro
 	}
 	return ErrDeclined
 }
+
+// Confirms reports whether an answer is the word want, in any case.
+func Confirms(answer, want string) bool { return strings.ToLower(strings.TrimSpace(answer)) == want }
 
 // Ask writes a question to standard error, and returns the next line of input without surrounding
 // white space. At the end of the input it returns ErrDeclined.

@@ -3,13 +3,11 @@ package cases
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -62,18 +60,11 @@ func mirrorsOn(ctx context.Context, h *rpc.Host) (out []Line) {
 		return []Line{{Name: "?", Where: h.Name, State: err.Error(), Err: err}}
 	}
 	for _, info := range all {
-		l := Line{Name: info.Case}
-		c := casefile.Case{Name: info.Case}
-		if b, err := client.GetCase(ctx, info.Case, casefile.PlanFile); err == nil {
-			var p plan.Plan
-			if json.Unmarshal(b, &p) == nil {
-				c.Plan, l.Scenario = &p, cmp.Or(string(p.Task), string(p.Scenario))
-			}
+		c, _ := readMirror(ctx, client, info.Case) // an unreadable journal counts as not started
+		l := Line{Name: info.Case, State: stateOf(c)}
+		if c.Plan != nil {
+			l.Scenario = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario))
 		}
-		if b, err := client.GetCase(ctx, info.Case, casefile.JournalFile); err == nil {
-			c.Journal, _ = casefile.ParseJournal(b) // an unreadable journal counts as not started
-		}
-		l.State = stateOf(c)
 		out = append(out, l)
 	}
 	return out

@@ -1,0 +1,123 @@
+package cases
+
+import (
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+)
+
+// maxItems limits each list on a page. The report is complete.
+const maxItems = 30
+
+// details describes a plan and its progress. It uses only the texts of package report, and never the
+// parameters or results of actions, which can hold the contents of objects.
+type details struct {
+	summary
+	Report   report.Document
+	Timeline report.Timeline
+}
+
+func detailsOf(r *page.Request, s cases.Status) details {
+	d := details{summary: summary{s}, Report: report.Report(s.Case, report.Options{Lang: r.Lang})}
+	var now time.Time
+	if s.Running {
+		now = r.Now
+	}
+	if s.Plan != nil {
+		d.Timeline = report.TimelineOf(*s.Plan, s.Journal, now)
+	}
+	return d
+}
+
+// shortList holds the first items of a list, and counts the others.
+type shortList[T any] struct {
+	Items []T
+	More  int
+}
+
+func shorten[T any](all []T) shortList[T] {
+	n := min(len(all), maxItems)
+	return shortList[T]{all[:n], len(all) - n}
+}
+
+func (d details) blocks(sectionID string) []report.Block {
+	for _, s := range d.Report.Sections {
+		if s.ID == sectionID {
+			return s.Blocks
+		}
+	}
+	return nil
+}
+
+// note is a statement with a state, and optionally a name or further lines.
+type note struct {
+	State      page.State
+	Name, Text string
+	Lines      shortList[string]
+}
+
+func markState(m report.Mark) page.State {
+	return map[report.Mark]page.State{report.MarkGood: page.OK, report.MarkWarn: page.Warning, report.MarkBad: page.Problem, report.MarkOpen: page.Unknown}[m]
+}
+
+// Loss returns what the plan loses, or nil if "nothing" would mislead.
+func (d details) Loss() *note {
+	blocks, p := d.blocks("lost"), d.Plan
+	losesOtherData := p.MayLoseIndirectly() || p.Undoes != ""
+	if len(blocks) == 0 || losesOtherData && p.Loss.None() && !p.OverwritesFiles() {
+		return nil
+	}
+	var lines []string
+	for _, b := range blocks[1:] {
+		if lines = append(lines, b.Items...); b.Text != "" {
+			lines = append(lines, b.Text)
+		}
+	}
+	return &note{State: markState(blocks[0].Mark), Text: blocks[0].Text, Lines: shorten(lines)}
+}
+
+// Warnings returns the plan's warnings.
+func (d details) Warnings() shortList[i18n.Text] { return shorten(d.Plan.Warnings) }
+
+// Checks returns the checks of the verdict. Those that did not pass come first.
+func (d details) Checks() shortList[note] {
+	var open, passed []note
+	for _, b := range d.blocks("proven") {
+		if b.Table == nil {
+			continue
+		}
+		for _, row := range b.Table.Rows {
+			n := note{State: markState(row.Mark), Name: row.Cells[0], Text: row.Cells[len(row.Cells)-1]}
+			if n.State == page.OK {
+				passed = append(passed, n)
+			} else if row.Mark != report.MarkNone { // which means that there was nothing to check
+				open = append(open, n)
+			}
+		}
+	}
+	return shorten(append(open, passed...))
+}
+
+// Failures returns the steps whose newest attempt failed or was skipped.
+func (d details) Failures() shortList[report.StepProgress] {
+	var failed []report.StepProgress
+	for _, phase := range d.Timeline.Phases {
+		for _, step := range phase.Steps {
+			if !step.Error.IsZero() {
+				failed = append(failed, step)
+			}
+		}
+	}
+	return shorten(failed)
+}
+
+// PlanText returns the plan as the terminal shows it.
+func (d details) PlanText() (string, error) {
+	var b strings.Builder
+	err := report.Plan(&b, *d.Plan, report.Options{Lang: d.Report.Lang})
+	return b.String(), err
+}

@@ -1,0 +1,92 @@
+package cases
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/web/jobs"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+)
+
+// jobPage is the data of job.html.
+type jobPage struct {
+	jobs.State
+	Job       *jobs.Job
+	Command   string
+	IdleLimit time.Duration
+	// Details is set while the job is waiting.
+	Details details
+}
+
+func (s *section) startJob(r *page.Request) (page.Response, error) {
+	args, err := requestedCommand(r)
+	if err != nil {
+		return page.Response{}, err
+	}
+	j, err := s.jobs.Start(r.Cluster.ID, args, slices.Concat(r.Cluster.Flags, []string{"--lang=" + string(r.Lang)}))
+	if err != nil {
+		return page.Response{}, err
+	}
+	if !slices.Equal(j.Args, args) {
+		return page.Response{Title: i18n.Textf("Cases"), Template: "busy.html", Data: j, Status: http.StatusConflict}, nil
+	}
+	return redirectTo(r, j), nil
+}
+
+func requestedCommand(r *page.Request) ([]string, error) {
+	if err := r.ParseForm(); err != nil {
+		return nil, workflow.Usage(err)
+	}
+	if r.PostForm.Get("operation") != "apply" {
+		return commandOf(r.PostForm)
+	}
+	c, err := localCase(r, r.PostForm.Get("case"))
+	return []string{"apply", c.Dir}, err
+}
+
+func redirectTo(r *page.Request, j *jobs.Job) page.Response {
+	return page.Response{Redirect: r.Link("plans", j.ID)}
+}
+
+// withJob returns a handler for the job that the path names.
+func (s *section) withJob(handle func(*page.Request, *jobs.Job) page.Response) page.Handler {
+	return func(r *page.Request) (page.Response, error) {
+		if j := s.jobs.Find(r.Cluster.ID, func(j *jobs.Job) bool { return j.ID == r.PathValue("job") }); j != nil {
+			return handle(r, j), nil
+		}
+		return page.Response{Title: i18n.Textf("Error"), Template: "error.html", Status: http.StatusNotFound,
+			Data: i18n.Errorf("this plan is no longer open: if it was approved, it is in the list of cases")}, nil
+	}
+}
+
+func showJob(r *page.Request, j *jobs.Job) page.Response {
+	if r.MayAct {
+		j.Visit()
+	}
+	p := jobPage{State: j.State(), Job: j, Command: r.Cluster.Command(j.Args...), IdleLimit: jobs.IdleLimit}
+	switch {
+	case p.Approved: // until the run begins, the job can still fail, for example because its plan is stale
+		if c, _ := localCase(r, p.Proposal.Plan.Case); casefile.Begun(c.Journal) {
+			return page.Response{Redirect: r.Link("cases", c.Name)}
+		}
+	case p.Waiting():
+		p.Details = detailsOf(r, cases.Status{Case: casefile.Case{Name: p.Proposal.Plan.Case, Plan: &p.Proposal.Plan}})
+	}
+	return page.Response{Title: i18n.Textf("Review the plan"), Template: "job.html", Data: p, Busy: p.Alive() && !p.Waiting()}
+}
+
+func approveJob(r *page.Request, j *jobs.Job) page.Response {
+	id := r.PostFormValue("plan") // parses the form
+	j.Answer(jobs.Answer{Plan: id, Words: r.PostForm["confirm"]})
+	return redirectTo(r, j)
+}
+
+func cancelJob(r *page.Request, j *jobs.Job) page.Response {
+	j.Cancel()
+	return redirectTo(r, j)
+}

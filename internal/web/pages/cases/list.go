@@ -1,0 +1,108 @@
+package cases
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/web/jobs"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/cases"
+)
+
+// listPage is the data of list.html.
+type listPage struct {
+	Local   page.Reading[[]cases.Status]
+	Mirrors page.Reading[cases.Mirrors]
+	// Job has not been approved yet. It may be nil.
+	Job       *jobs.Job
+	Rows      []summary
+	Truncated bool
+}
+
+func (s *section) showList(r *page.Request) (page.Response, error) {
+	c := r.Cluster
+	p := listPage{
+		Mirrors: s.mirrors(c, ""),
+		Local:   s.local.Get(c.ID, func(context.Context) ([]cases.Status, error) { return cases.Local(c.Workflow(), "") }),
+		Job:     s.jobs.Find(c.ID, func(j *jobs.Job) bool { return j.State().Alive() && !j.State().Approved }),
+	}
+	for _, status := range cases.Merge(p.Local.Value, p.Mirrors.Value.Cases) {
+		p.Rows = append(p.Rows, summary{status})
+	}
+	p.Truncated = len(p.Rows) >= cases.MaxWatched
+	return page.Response{Title: i18n.Textf("Cases"), Template: "list.html", Data: p, Busy: p.Local.At.IsZero() || p.Mirrors.At.IsZero()}, nil
+}
+
+// summary describes a case in a few words.
+type summary struct{ cases.Status }
+
+// Title says what the case is about.
+func (s summary) Title() i18n.Text {
+	p := s.Plan
+	switch {
+	case s.Err != nil:
+		return i18n.Textf("Unknown")
+	case p == nil:
+		return i18n.Textf("Diagnosis")
+	case p.Undoes != "" && p.HasStep(action.KindDiscard):
+		return i18n.Textf("Cleanup")
+	case p.Undoes != "":
+		return i18n.Textf("Rollback")
+	case p.TakesOver():
+		return i18n.New("name.takeover")
+	case p.Rewinds():
+		return i18n.Textf("Restore to an earlier state")
+	}
+	name := cmp.Or(string(p.Task), string(p.Scenario))
+	if !i18n.Has("name." + name) {
+		return i18n.Verbatim(name)
+	}
+	return i18n.New("name." + name)
+}
+
+// Label names the state of the case.
+func (s summary) Label() i18n.Text {
+	if s.Running {
+		return page.Running.Label()
+	}
+	return s.Summary().StateText()
+}
+
+// State returns the color of the case.
+func (s summary) State() page.State {
+	switch {
+	case s.Running:
+		return page.Running
+	case s.Err != nil || s.RolledBackBy != "":
+		return page.Unknown
+	}
+	switch report.OutcomeOf(s.Case) {
+	case report.OutcomeRecovered, report.OutcomeRolledBack, report.OutcomeCleanedUp:
+		return page.OK
+	case report.OutcomeUnfinished, report.OutcomeStopped, report.OutcomeNotProven, report.OutcomeIncomplete:
+		return page.Problem
+	}
+	return page.Unknown
+}
+
+// Updated returns the time of the last journal entry, or else the time in the case's name.
+func (s summary) Updated() time.Time {
+	const layout = "20060102-150405"
+	created, _ := time.Parse(layout, s.Name[:min(len(s.Name), len(layout))]) // the zero time is shown as a dash
+	return cmp.Or(s.LastEntry().At, created)
+}
+
+// By returns who started the newest run.
+func (s summary) By() (by string) {
+	for _, e := range s.Journal {
+		if e.Event == casefile.EventBegan {
+			by = e.By
+		}
+	}
+	return by
+}

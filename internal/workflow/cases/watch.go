@@ -1,0 +1,165 @@
+package cases
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/inuse"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+// MaxWatched is how many cases Local and Mirrored return, apart from older ones that are running.
+const MaxWatched = 50
+
+// Status is a case as an onlooker sees it. Reading it changes nothing and takes no lock.
+type Status struct {
+	// Case has no facts or diagnosis, unless it is local and was requested by name.
+	casefile.Case
+	// Running is true while a process runs the plan or verifies the result.
+	Running bool
+	// Dir is the directory of a local case. Otherwise Mirror is the host that it was read from.
+	// A mirror has no verdict.
+	Dir, Mirror string
+	// RolledBackBy names the case that has undone this one. Merge sets it.
+	RolledBackBy string
+	// Err is why the case cannot be read.
+	Err error
+}
+
+// Summary returns the state that `salvor cases` shows, which does not consider Running.
+func (s Status) Summary() Line {
+	switch {
+	case s.Err != nil:
+		return Line{Name: s.Name, State: unreadable}
+	case s.RolledBackBy != "":
+		return Line{Name: s.Name, State: stateRolledBack}
+	}
+	return Line{Name: s.Name, State: stateOf(s.Case)}
+}
+
+// Applicable reports whether the case has a saved plan that `salvor apply` would consider.
+func (s Status) Applicable() bool {
+	return s.Summary().State == statePlanned && s.Dir != "" && !s.Running && s.Plan.Undoes == ""
+}
+
+// LastEntry returns the newest entry of the journal, or the zero Entry.
+func (s Status) LastEntry() casefile.Entry {
+	if len(s.Journal) == 0 {
+		return casefile.Entry{}
+	}
+	return s.Journal[len(s.Journal)-1]
+}
+
+// Local returns the cluster's newest cases in the cases directory. If name is not empty, it returns
+// that case with its rollbacks and cleanups. The name is only compared, and never used as a path.
+func Local(w *workflow.Workflow, name string) ([]Status, error) {
+	cfg, err := w.Config()
+	if err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(w.Cases)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var all []Status
+	for _, e := range slices.Backward(entries) {
+		if !isSelected(e.Name(), name, cfg) {
+			continue
+		}
+		// The mark is read first. Otherwise a run that ends in between would seem interrupted.
+		dir := absolute(filepath.Join(w.Cases, e.Name()))
+		running := inuse.Marked(dir)
+		if len(all) >= MaxWatched && !running {
+			continue
+		}
+		caseDir, err := casefile.Open(dir)
+		if err != nil && !errors.Is(err, casefile.ErrFormat) {
+			continue // not a case
+		}
+		s := Status{Case: casefile.Case{Name: e.Name()}, Dir: dir, Err: err}
+		if err == nil {
+			s.Err = s.load(caseDir, e.Name() == name)
+		}
+		s.Running = running || inuse.Marked(dir) // a run may also begin in between
+		if s.belongsTo(cfg) {
+			all = append(all, s)
+		}
+	}
+	return all, nil
+}
+
+// isSelected reports whether a case is named after the cluster, and its name starts with prefix.
+func isSelected(name, prefix string, cfg cluster.Config) bool {
+	afterTime := func(name string) string { return name[min(len(name), len("20060102-150405")):] }
+	return strings.HasPrefix(name, prefix) && strings.HasPrefix(afterTime(name), afterTime(casefile.NewName(time.Time{}, cfg.Cluster, "")))
+}
+
+// load reads a case. Unless whole is set, it skips the facts of a case with a plan, which are large.
+func (s *Status) load(caseDir casefile.Directory, whole bool) (err error) {
+	if whole || caseDir.Read(casefile.PlanFile, &s.Plan) != nil {
+		s.Case, err = caseDir.Load()
+	} else if err = caseDir.Read(casefile.VerdictFile, &s.Verdict); err == nil || errors.Is(err, fs.ErrNotExist) {
+		s.Journal, err = casefile.ReadJournal(caseDir.Path(casefile.JournalFile))
+	}
+	if !casefile.Ended(s.Journal) {
+		s.Verdict = nil // it would be that of an earlier run
+	}
+	return err
+}
+
+func (s Status) belongsTo(cfg cluster.Config) bool {
+	switch {
+	case s.Plan != nil:
+		return sameCluster(s.Plan.Config, cfg)
+	case s.Facts != nil:
+		return sameCluster(s.Facts.Config, cfg)
+	}
+	return true // only its name can be read
+}
+
+// sameCluster reports whether two configurations describe one cluster. The name is not enough,
+// because many clusters keep their installer's default.
+func sameCluster(a, b cluster.Config) bool {
+	switch {
+	case a.Cluster != b.Cluster:
+		return false
+	case a.Managed != nil && b.Managed != nil:
+		return a.Managed.Server == b.Managed.Server
+	case a.Identity.KubeSystemUID != "" && a.Identity.KubeSystemUID == b.Identity.KubeSystemUID:
+		return true
+	}
+	return slices.ContainsFunc(a.Hosts, func(h cluster.Host) bool {
+		other, ok := b.Host(h.Name)
+		return ok && h.Address == other.Address
+	})
+}
+
+// Merge combines the results of Local and Mirrored: running cases first, and then the newest. Of the
+// copies of a case it keeps the one with the longest journal, or else the local one.
+func Merge(local, mirrored []Status) []Status {
+	all := slices.Concat(local, mirrored)
+	slices.SortStableFunc(all, func(a, b Status) int {
+		return cmp.Or(cmp.Compare(b.Name, a.Name), cmp.Compare(lastSeq(b.Journal), lastSeq(a.Journal)))
+	})
+	all = slices.CompactFunc(all, func(a, b Status) bool { return a.Name == b.Name })
+	var running, others []Status
+	for _, s := range all {
+		if i := slices.IndexFunc(all, func(o Status) bool { return rollsBack(o.Name, s.Name) && casefile.Ended(o.Journal) }); i >= 0 {
+			s.RolledBackBy = all[i].Name
+		}
+		if s.Running {
+			running = append(running, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	return append(running, others[:min(len(others), MaxWatched)]...)
+}
