@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/inuse"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// pauseBeforeSwap pauses a recovery when the members are stopped and their data is still in place.
+func (s *fixture) pauseBeforeSwap() faults {
+	return faults{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
+}
+
+// submitForm posts a form from the current page, and checks the response.
+func (c *webConsole) submitForm(url, form string, status int, text string) {
+	c.t.Helper()
+	got := fmt.Sprint(c.Eval(fmt.Sprintf(`fetch(%q, {method: "POST", body: new URLSearchParams(%q)}).then(async r => r.status + await r.text())`, url, form)))
+	if !strings.HasPrefix(got, fmt.Sprint(status)) || !strings.Contains(got, text) {
+		c.t.Fatalf("POST %s: want status %d and %q, got %s", form, status, text, got)
+	}
+}
+
+func (c *webConsole) answerPlan(word string) {
+	c.t.Helper()
+	c.Type("#approve [name=confirm]", word)
+	c.Click("#approve button")
+}
+
+func TestIntegrationConsoleRecovery(t *testing.T) {
+	s := newFixture(t, "majority-lost")
+	pause := s.pauseBeforeSwap()
+	c := s.console(pause, "--allow-actions")
+
+	c.Click("#plan-recovery")
+	c.WaitFor("#approve")
+	canceled := s.load().Name
+	c.Click("#cancel button")
+	c.WaitForText("plan was canceled")
+	s.checkLocksReleased()
+
+	c.visit("cluster")
+	c.Click("#plan-recovery")
+	id, job := c.Text("#plan-id"), c.URL()
+	approval := "confirm=yes&plan=" + id
+	c.Capture("cases-plan")
+	c.submitForm(c.base+"/cases/plan", "operation=recover", http.StatusOK, id)
+	c.submitForm(c.base+"/cases/plan", "operation=restore&source=vault:newest", http.StatusConflict, "Nothing was started")
+	c.submitForm(job+"/approve", "confirm=yes&plan=0123", http.StatusOK, "")
+	c.WaitForText("for another plan")
+	c.answerPlan("y")
+	c.WaitForText("type yes in full")
+
+	links := c.newLinks()
+	c.signIn(links.ReadOnly)
+	c.visit("cases")
+	c.Click("#open-plan a")
+	if c.Text("#plan-id") != id || strings.Contains(c.HTML(), "<form") {
+		t.Errorf("a read-only session must see plan %s without a form:\n%s", id, c.HTML())
+	}
+	for _, url := range []string{job + "/approve", job + "/cancel", c.base + "/cases/plan"} {
+		c.submitForm(url, approval+"&operation=recover", http.StatusForbidden, "read-only")
+	}
+	if journal := s.load().Journal; len(journal) > 0 {
+		t.Fatalf("the plan began without approval: %+v", journal)
+	}
+
+	c.signIn(links.Actions)
+	c.Open(job)
+	c.answerPlan("yes")
+	c.WaitFor("#lanes rect")
+	wait.For(t, "the run to pause", func() bool { return exists(pause.Waiting) })
+	was := s.originals(s.load())
+	c.submitForm(job+"/approve", approval, http.StatusOK, `id="progress"`)
+	c.submitForm(job+"/cancel", "", http.StatusOK, `id="progress"`)
+	check(t, os.Remove(pause.Waiting))
+	c.WaitFor("#verdict.ok")
+	c.WaitForText("salvor cleanup")
+	c.Capture("cases-verdict")
+	s.checkRecovered(was)
+	if doc := report.Report(s.load(), report.Options{}); doc.Plan != id || len(doc.Runs) != 1 || len(doc.Accepted) != 1 || doc.Accepted[0].Note != "accepted in the web console: loss 0" {
+		t.Errorf("plan %s has %d runs and the approvals %+v, want one run of %s, approved in the console", doc.Plan, len(doc.Runs), doc.Accepted, id)
+	}
+
+	c.visit("cases/" + canceled)
+	c.Click("#apply button")
+	if text := c.Text("#refused"); !strings.Contains(text, "the plan is stale") || !strings.Contains(text, "to make a new plan") {
+		t.Errorf("got the refusal %q, want a stale plan with its hint", text)
+	}
+	c.visit("cases")
+	c.WaitFor("#cases .badge.ok")
+	c.Capture("cases-list")
+}
+
+// TestIntegrationConsoleKilled kills the console before and after the approval of a saved plan that
+// loses data.
+func TestIntegrationConsoleKilled(t *testing.T) {
+	s := newFixture(t, "all-lost")
+	s.must(exit.OK, "plan")
+	saved, pause := s.load(), s.pauseBeforeSwap()
+	review := func() *webConsole {
+		c := s.console(pause, "--allow-actions")
+		c.visit("cases/" + saved.Name)
+		c.Click("#apply button")
+		c.WaitFor("#approve")
+		return c
+	}
+	_ = review().stop(os.Kill)
+	s.checkLocksReleased()
+
+	c, lost := review(), fmt.Sprint(saved.Plan.Loss.Revisions.Value)
+	c.answerPlan("yes")
+	c.WaitForText("type " + lost + " in full")
+	c.Capture("cases-loss")
+	c.answerPlan(lost)
+	wait.For(t, "the run to pause", func() bool { return exists(pause.Waiting) })
+	was := s.originals(s.load())
+	_ = c.stop(os.Kill)
+	check(t, os.Remove(pause.Waiting))
+	wait.For(t, "the run to end", func() bool { return !inuse.Marked(s.newestCase().Dir) })
+	s.checkRecovered(was)
+}
+
+// TestIntegrationConsoleFollowsTerminal watches a run from its own machine, and from one that has
+// only the mirrors on the hosts.
+func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
+	s := newFixture(t, "majority-lost")
+	here, elsewhere := s.console(faults{}), startConsole(t, faults{}, "--config", s.path("salvor.yaml"))
+	here.visit("cases")
+	here.WaitForText("No cases yet")
+	process, finish := s.startPaused(s.pauseBeforeSwap(), s.recoverArgs()...)
+	name, was := s.load().Name, s.originals(s.load())
+	elsewhere.visit("cases")
+	for _, c := range []*webConsole{here, elsewhere} {
+		c.Click("#cases tr:has(.badge.running) a")
+		c.WaitFor("#progress.running")
+		c.WaitFor("#lanes svg:nth-of-type(3) rect")
+	}
+	elsewhere.WaitForText("mirror on")
+	here.Capture("cases-running")
+
+	check(t, process.Kill())
+	finish()
+	for _, c := range []*webConsole{here, elsewhere} {
+		c.WaitForText("the run was interrupted")
+		c.WaitForText("salvor resume " + name)
+	}
+	here.Capture("cases-interrupted")
+
+	s.must(exit.OK, "resume", name)
+	here.WaitFor("#verdict.ok")
+	elsewhere.WaitForText("All steps are done")
+	s.checkRecovered(was)
+}

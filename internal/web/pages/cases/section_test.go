@@ -1,0 +1,112 @@
+package cases
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+)
+
+const releasedCase = "20261218-054439-released-a032"
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// unpackReleased returns a case that the first release wrote.
+func unpackReleased(t *testing.T) (dir casefile.Directory, p plan.Plan) {
+	root := t.TempDir()
+	check(t, exec.Command("tar", "xzf", "../../../../test/e2e/released/75c34fa.tar.gz", "-C", root, "./cases").Run())
+	dir.Dir = filepath.Join(root, "cases", releasedCase)
+	check(t, dir.Read(casefile.PlanFile, &p))
+	return dir, p
+}
+
+// wantPage requests a page of a cluster whose hosts cannot be reached, and returns it.
+func wantPage(t *testing.T, dir casefile.Directory, cfg cluster.Config, path string, status int, texts ...string) string {
+	t.Helper()
+	w := &workflow.Workflow{Cases: filepath.Dir(dir.Dir), Config: func() (cluster.Config, error) { return cfg, nil },
+		Transport: func(cluster.Host) (transport.Transport, error) { return nil, io.ErrClosedPipe }}
+	loader := page.NewLoader(t.Context())
+	defer loader.Close()
+	handler, err := page.Site{Sections: []page.Section{Section(loader)}, MayAct: func(*http.Request) bool { return false },
+		Cluster: func(id string) (page.Cluster, error) {
+			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return w }}, nil
+		}}.Handler()
+	check(t, err)
+	var got *httptest.ResponseRecorder
+	for got == nil || strings.Contains(got.Body.String(), "Loading…") {
+		got = httptest.NewRecorder()
+		handler.ServeHTTP(got, httptest.NewRequest(http.MethodGet, "/c/x/"+path, nil))
+	}
+	for _, text := range texts {
+		if got.Code != status || !strings.Contains(got.Body.String(), text) {
+			t.Fatalf("%s: want status %d and %q, got %d:\n%s", path, status, text, got.Code, got.Body)
+		}
+	}
+	return got.Body.String()
+}
+
+func TestReleasedCaseOpens(t *testing.T) {
+	dir, p := unpackReleased(t)
+	wantPage(t, dir, p.Config, "cases", http.StatusOK, releasedCase, "could not be queried")
+	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, p.ID, `id="lanes"`, `id="checks"`)
+	wantPage(t, dir, p.Config, "cases/"+releasedCase+"/report", http.StatusOK, p.ID)
+	wantPage(t, dir, p.Config, "cases/..%2Fcases%2F"+releasedCase+"/report", http.StatusNotFound, "does not exist")
+}
+
+func TestCasesOfAnotherClusterWithTheSameNameAreHidden(t *testing.T) {
+	dir, p := unpackReleased(t)
+	other := cluster.Config{Cluster: p.Config.Cluster, Hosts: []cluster.Host{{Name: p.Config.Hosts[0].Name, Address: "127.0.0.9"}}}
+	wantPage(t, dir, other, "cases", http.StatusOK, "No cases yet")
+	wantPage(t, dir, other, "cases/"+releasedCase+"/report", http.StatusNotFound, "does not exist")
+}
+
+func TestFailedStepShowsItsErrorButNoResults(t *testing.T) {
+	dir, p := unpackReleased(t)
+	check(t, dir.WriteBytes(casefile.JournalFile, nil))
+	journal, _, err := casefile.OpenJournal(dir.Path(casefile.JournalFile))
+	check(t, err)
+	for _, e := range []casefile.Entry{
+		{Event: casefile.EventBegan},
+		{Event: casefile.EventDone, Step: p.Steps[0].ID, Result: []byte(`{"data":"hunter2"}`)},
+		{Event: casefile.EventFailed, Step: p.Steps[1].ID, Error: "<b>disk full</b> password=hunter2"},
+		{Event: casefile.EventEnded, Error: "stopped"},
+	} {
+		e.At = time.Now()
+		_, _, appendErr := journal.Append(e)
+		err = errors.Join(err, appendErr)
+	}
+	check(t, errors.Join(err, journal.Close()))
+	html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "banner problem", "&lt;b&gt;disk full", "salvor resume", "salvor rollback")
+	if strings.Contains(html, "hunter2") || strings.Contains(html, `id="checks"`) {
+		t.Errorf("the page shows a secret, or the verdict of an earlier run:\n%s", html)
+	}
+}
+
+func TestCasesWithoutAPlan(t *testing.T) {
+	dir, p := unpackReleased(t)
+	check(t, dir.WriteBytes(casefile.PlanFile, []byte("{")))
+	wantPage(t, dir, p.Config, "cases", http.StatusOK, "unreadable")
+	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusInternalServerError, casefile.PlanFile)
+	for _, name := range []string{casefile.PlanFile, casefile.JournalFile, casefile.VerdictFile} {
+		check(t, os.Remove(dir.Path(name)))
+	}
+	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "There is no plan yet")
+}
