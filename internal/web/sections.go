@@ -2,6 +2,7 @@ package web
 
 import (
 	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/web/pages/cases"
 )
 
 // sections returns the sections in the order of the navigation.
@@ -16,7 +17,7 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 
 		// deleted
 
-		// cases
+		cases.Section(loader),
 
 		// readiness
 	}...)
