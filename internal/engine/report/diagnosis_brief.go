@@ -67,7 +67,7 @@ func (b *briefDiagnosis) draw(s *screen) {
 	b.drawHead(s)
 	b.drawFindings(s, b.d.Alarms())
 	b.drawUnknown(s)
-	if b.d.Level.Data != diagnose.D0 || b.hasChoice() {
+	if b.sourcesMatter() {
 		b.drawSources(s)
 	}
 	s.gap()
@@ -119,11 +119,7 @@ func (b *briefDiagnosis) drawHead(s *screen) {
 		title = s.o.labelled(name, title)
 	}
 	s.paragraph("", bold+";"+m.ansi(), m.sign()+" "+title+" · "+timestamp(b.d.At))
-	summary := s.o.abridged(b.d.Summary)
-	if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 {
-		summary += s.o.confidence(b.d.Findings[i])
-	}
-	if !strings.Contains(b.refusal, summary) {
+	if summary := b.summary(s.o); !strings.Contains(b.refusal, summary) {
 		s.paragraph("  ", "", summary)
 	}
 	s.gap()
@@ -141,6 +137,14 @@ func (b *briefDiagnosis) drawHead(s *screen) {
 	}
 	s.grid(t)
 	s.gap()
+}
+
+func (b *briefDiagnosis) summary(o Options) string {
+	summary := o.abridged(b.d.Summary)
+	if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 {
+		summary += o.confidence(b.d.Findings[i])
+	}
+	return summary
 }
 
 func (b *briefDiagnosis) isSummary(f rules.Finding) bool {
@@ -199,18 +203,24 @@ func (b *briefDiagnosis) hasChoice() bool {
 	return len(b.d.Candidates) > 1 && !c.Loss.None()
 }
 
-// drawSources writes the recommended source, and the best of the others.
-func (b *briefDiagnosis) drawSources(s *screen) {
+func (b *briefDiagnosis) sourcesMatter() bool { return b.d.Level.Data != diagnose.D0 || b.hasChoice() }
+
+// bestSources returns the recommended source, and the best of the others.
+func (b *briefDiagnosis) bestSources() []selection.Candidate {
 	all := b.d.Candidates
-	if len(all) == 0 {
-		return
-	}
 	if i := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Chosen }); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
-	shown := all
 	if len(all) > b.sources+1 {
-		shown = all[:b.sources]
+		return all[:b.sources]
+	}
+	return all
+}
+
+func (b *briefDiagnosis) drawSources(s *screen) {
+	all, shown := b.d.Candidates, b.bestSources()
+	if len(all) == 0 {
+		return
 	}
 	s.gap()
 	s.line(s.paint(bold, s.o.say("brief.sources")))
@@ -237,22 +247,26 @@ func (b *briefDiagnosis) drawAllowed(s *screen, allowed []diagnose.Advice) {
 	}
 }
 
-// drawForbidden writes what not to do. A text is either a rule's description of a mistake, or has the
-// form "prohibition: reason".
 func (b *briefDiagnosis) drawForbidden(s *screen) {
+	for _, text := range b.forbidden(s.o) {
+		s.item(MarkBad, text)
+	}
+}
+
+// forbidden returns what not to do. A text is either a rule's description of a mistake, or has the
+// form "prohibition: reason".
+func (b *briefDiagnosis) forbidden(o Options) []string {
 	var texts []string
 	for _, a := range b.d.Forbidden {
-		text := s.o.text(a.Text)
-		prohibition, _, hasReason := strings.Cut(text, s.o.punctuation(": ", "："))
+		text := o.text(a.Text)
+		prohibition, _, hasReason := strings.Cut(text, o.punctuation(": ", "："))
 		switch {
 		case strings.HasPrefix(a.Text.Key, "wrong."):
-			text = s.o.say("brief.avoid", text)
+			text = o.say("brief.avoid", text)
 		case hasReason && !b.reasons:
-			text = prohibition + s.o.punctuation(".", "。")
+			text = prohibition + o.punctuation(".", "。")
 		}
 		texts = append(texts, text)
 	}
-	for _, text := range distinct(texts) {
-		s.item(MarkBad, text)
-	}
+	return distinct(texts)
 }
