@@ -3,6 +3,7 @@ package web
 import (
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/web/pages/cases"
+	"github.com/salvor-project/salvor/internal/web/pages/overview"
 )
 
 // sections returns the sections in the order of the navigation.
@@ -11,7 +12,7 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 		// fleet
 	}
 	return append(all, []page.Section{
-		// cluster
+		overview.Section(loader),
 
 		// points
 

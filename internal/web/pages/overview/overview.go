@@ -1,0 +1,54 @@
+// Package overview is the console's cluster page: the diagnosis, with a diagram of the control plane.
+package overview
+
+import (
+	"context"
+	"embed"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
+)
+
+//go:embed *.html *.css
+var files embed.FS
+
+// Section returns the cluster page.
+func Section(loader *page.Loader) page.Section {
+	cache := page.NewCache[monitor.Status](loader, page.CacheLimits{Interval: time.Second, Entries: 16, Loads: 4})
+	all := &statuses{last: map[string]monitor.Status{}}
+	return sectionOf(func(c page.Cluster) page.Reading[monitor.Status] {
+		return cache.Get(c.ID, func(ctx context.Context) (monitor.Status, error) { return all.update(ctx, c) })
+	})
+}
+
+func sectionOf(read func(page.Cluster) page.Reading[monitor.Status]) page.Section {
+	title := i18n.Textf("Cluster")
+	return page.Section{Name: "cluster", Title: title, Files: files, Routes: map[string]page.Handler{
+		"GET /cluster": func(r *page.Request) (page.Response, error) {
+			v := newView(r, read(r.Cluster))
+			return page.Response{Title: title, Template: "overview.html", Data: v, Busy: v.Reading.At.IsZero() || v.Outdated}, nil
+		},
+	}}
+}
+
+// statuses holds the last status of each recently observed cluster, on which the next one depends.
+type statuses struct {
+	mu   sync.Mutex
+	last map[string]monitor.Status
+}
+
+func (all *statuses) update(ctx context.Context, c page.Cluster) (monitor.Status, error) {
+	all.mu.Lock()
+	maps.DeleteFunc(all.last, func(id string, s monitor.Status) bool { return id != c.ID && time.Since(s.Facts.At) > 15*time.Minute })
+	last := all.last[c.ID]
+	all.mu.Unlock()
+	s, err := monitor.Update(ctx, c.Workflow(), last)
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.last[c.ID] = s
+	return s, err
+}

@@ -1,0 +1,74 @@
+package overview
+
+import (
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
+)
+
+// view is the data of overview.html.
+type view struct {
+	monitor.Status
+	Reading page.Reading[monitor.Status]
+	// Outdated is true if the status is left over from an earlier visit.
+	Outdated      bool
+	Outline       report.DiagnosisOutline
+	State         page.State
+	Diagram       diagram
+	Cause         *finding
+	Others, Notes []finding
+	// Next is the next command. Plannable is true if the console can make the same plan.
+	Next      string
+	Plannable bool
+}
+
+type finding struct {
+	report.FindingGroup
+	ID       string
+	State    page.State // empty for an informational finding
+	Symptoms []finding
+}
+
+func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
+	v := view{Status: reading.Value, Reading: reading}
+	if !reading.Ready() || v.Facts.At.IsZero() {
+		return v
+	}
+	d := v.Diagnosis
+	v.Outdated = reading.Loading && r.Now.Sub(reading.At) > time.Minute
+	v.Outline = report.OutlineDiagnosis(d, v.Facts, report.Options{Lang: r.Lang})
+	v.Diagram = newDiagram(v.Observation, v.Outline.Members)
+	switch v.State = stateOf(v.Outline.Mark); {
+	case v.State != page.OK:
+	case len(d.Alarms()) > 0 || d.Scenario != diagnose.Healthy:
+		v.State = page.Warning
+	case len(d.Unknown) > 0:
+		v.State = page.Unknown
+	}
+	if c := v.Outline.Cause; c != nil {
+		v.Cause = &findings("finding", *c)[0]
+	}
+	v.Others, v.Notes = findings("finding", v.Outline.Others...), findings("finding", v.Outline.Notes...)
+	v.Next = r.Cluster.WithFlags(d.Next)
+	if command, ok := strings.CutPrefix(d.Next, "sudo "); ok {
+		v.Next = "sudo " + r.Cluster.WithFlags(command)
+	}
+	v.Plannable = d.Next == "salvor recover" || d.Next == "salvor plan" && d.Level.Data == diagnose.D2
+	return v
+}
+
+func findings(parentID string, groups ...report.FindingGroup) (out []finding) {
+	for _, g := range groups {
+		id := parentID + "_" + string(g.Code)
+		out = append(out, finding{g, id, stateOf(g.Mark), findings(id, g.Symptoms...)})
+	}
+	return out
+}
+
+func stateOf(m report.Mark) page.State {
+	return map[report.Mark]page.State{report.MarkGood: page.OK, report.MarkWarn: page.Warning, report.MarkBad: page.Problem, report.MarkOpen: page.Unknown}[m]
+}
