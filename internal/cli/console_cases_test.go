@@ -1,22 +1,39 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/inuse"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
 // pauseBeforeSwap pauses a recovery when the members are stopped and their data is still in place.
 func (s *fixture) pauseBeforeSwap() faults {
 	return faults{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}
+}
+
+// checkLockOwnerLeadsSession checks that the terminal's Ctrl-C and hangup cannot reach the coordinator.
+func (s *fixture) checkLockOwnerLeadsSession() {
+	s.t.Helper()
+	b, err := os.ReadFile(filepath.Join(s.cluster.Config().Hosts[0].StatePath(), "lock"))
+	check(s.t, err)
+	var owner transport.Owner
+	check(s.t, json.Unmarshal(b, &owner))
+	if session, err := unix.Getsid(owner.PID); session != owner.PID {
+		s.t.Errorf("process %d is in session %d (%v), want its own", owner.PID, session, err)
+	}
 }
 
 // submitForm posts a form from the current page, and checks the response.
@@ -116,6 +133,10 @@ func TestIntegrationConsoleKilled(t *testing.T) {
 	s.checkLocksReleased()
 
 	c, lost := review(), fmt.Sprint(saved.Plan.Loss.Revisions.Value)
+	if text := c.Text("#loss"); !strings.HasPrefix(text, "LOSS: "+lost) {
+		t.Errorf("got %q, want a statement that begins with the loss", text)
+	}
+	s.checkLockOwnerLeadsSession()
 	c.answerPlan("yes")
 	c.WaitForText("type " + lost + " in full")
 	c.Capture("cases-loss")

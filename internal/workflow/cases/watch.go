@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/inuse"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -98,6 +99,9 @@ func Local(w *workflow.Workflow, name string) ([]Status, error) {
 
 // isSelected reports whether a case is named after the cluster, and its name starts with prefix.
 func isSelected(name, prefix string, cfg cluster.Config) bool {
+	if cmdline.QuoteShell(name) != name {
+		return false // Salvor did not choose this name, and it must not get into a suggested command
+	}
 	afterTime := func(name string) string { return name[min(len(name), len("20060102-150405")):] }
 	return strings.HasPrefix(name, prefix) && strings.HasPrefix(afterTime(name), afterTime(casefile.NewName(time.Time{}, cfg.Cluster, "")))
 }

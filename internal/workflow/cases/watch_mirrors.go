@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -35,7 +36,7 @@ type mirrorCopy struct {
 // Mirrored is like Local for the cases that were run or resumed on another machine. It downloads
 // only the mirrors whose journal is longer than the local one.
 func Mirrored(ctx context.Context, w *workflow.Workflow, name string) (Mirrors, error) {
-	fleet, err := configuredFleet(w)
+	fleet, err := mirrorFleet(w)
 	if err != nil {
 		return Mirrors{}, err
 	}
@@ -71,7 +72,7 @@ func longestMirrors(ctx context.Context, fleet *rpc.Fleet) (copies map[string]mi
 		err    error
 	}
 	copies = map[string]mirrorCopy{}
-	for _, l := range wait.Parallel(mirrorHosts(fleet), func(h *rpc.Host) listing {
+	for _, l := range wait.Parallel(fleet.Hosts(), func(h *rpc.Host) listing {
 		client, all, err := listMirrors(ctx, h)
 		return listing{h.Name, client, all, err}
 	}) {
@@ -94,25 +95,27 @@ func longestMirrors(ctx context.Context, fleet *rpc.Fleet) (copies map[string]mi
 	return copies, unreachable
 }
 
-// mirrorHosts returns the hosts to watch: those of the members first, and only a few of a large
-// cluster's others, because a recovery keeps no mirrors on workers.
-func mirrorHosts(fleet *rpc.Fleet) (hosts []*rpc.Host) {
+// mirrorFleet returns the hosts to watch: those of the members, and only a few of a large cluster's
+// others, because a recovery keeps no mirrors on workers.
+func mirrorFleet(w *workflow.Workflow) (*rpc.Fleet, error) {
 	const maxOthers = 5
-	hasMember := map[string]bool{}
-	for _, m := range fleet.Config.Members {
-		hasMember[m.Host] = true
+	cfg, err := w.Config()
+	if err != nil {
+		return nil, err
 	}
-	var others []*rpc.Host
-	for _, h := range fleet.Hosts() {
+	var ofMembers, others []cluster.Host
+	for _, h := range cfg.Hosts {
+		h.Agent = "" // agents do not serve mirrors, so this needs SSH
 		switch {
 		case h.Gone:
-		case hasMember[h.Name]:
-			hosts = append(hosts, h)
+		case slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == h.Name }):
+			ofMembers = append(ofMembers, h)
 		case len(others) < maxOthers:
 			others = append(others, h)
 		}
 	}
-	return append(hosts, others...)
+	cfg.Hosts = append(ofMembers, others...)
+	return w.Fleet(cfg)
 }
 
 func (c mirrorCopy) read(ctx context.Context, name string, timeout time.Duration) Status {

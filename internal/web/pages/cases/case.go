@@ -91,7 +91,7 @@ type advice struct {
 // Next returns what to do next.
 func (p casePage) Next() (all []advice) {
 	for _, text := range p.nextSteps() {
-		a := advice{Text: text}
+		a := advice{Text: strings.ReplaceAll(text, " "+p.Name+"`", "`")} // the commands below it have the name
 		for i, code := range strings.Split(text, "`") {
 			if i%2 == 1 && strings.HasPrefix(code, "salvor ") {
 				a.Commands = append(a.Commands, code)

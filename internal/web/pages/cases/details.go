@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -77,11 +78,18 @@ func (d details) Loss() *note {
 			lines = append(lines, b.Text)
 		}
 	}
-	return &note{State: markState(blocks[0].Mark), Text: blocks[0].Text, Lines: shorten(lines)}
+	// Before a run, the report begins with "no data loss" so far, which an approver could misread.
+	text := strings.TrimPrefix(blocks[0].Text, i18n.New("lost.announced", "").In(d.Report.Lang))
+	return &note{State: markState(blocks[0].Mark), Text: text, Lines: shorten(lines)}
 }
 
-// Warnings returns the plan's warnings.
-func (d details) Warnings() shortList[i18n.Text] { return shorten(d.Plan.Warnings) }
+// Warnings returns the plan's warnings, except one that Loss includes.
+func (d details) Warnings() shortList[i18n.Text] {
+	loss := d.Loss()
+	return shorten(slices.DeleteFunc(slices.Clone(d.Plan.Warnings), func(w i18n.Text) bool {
+		return loss != nil && strings.Contains(loss.Text, w.In(d.Report.Lang))
+	}))
+}
 
 // Checks returns the checks of the verdict. Those that did not pass come first.
 func (d details) Checks() shortList[note] {
