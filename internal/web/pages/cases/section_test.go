@@ -32,7 +32,12 @@ func check(t *testing.T, err error) {
 // unpackReleased returns a case that the first release wrote.
 func unpackReleased(t *testing.T) (dir casefile.Directory, p plan.Plan) {
 	root := t.TempDir()
-	check(t, exec.Command("tar", "xzf", "../../../../test/e2e/released/75c34fa.tar.gz", "-C", root, "./cases").Run())
+	// With --occurrence, tar stops before the large data dirs.
+	args := []string{"xzf", "../../../../test/e2e/released/75c34fa.tar.gz", "--occurrence", "-C", root}
+	for _, name := range []string{casefile.FactsFile, casefile.DiagnosisFile, casefile.PlanFile, casefile.JournalFile, casefile.VerdictFile} {
+		args = append(args, "./cases/"+releasedCase+"/"+name)
+	}
+	check(t, exec.Command("tar", args...).Run())
 	dir.Dir = filepath.Join(root, "cases", releasedCase)
 	check(t, dir.Read(casefile.PlanFile, &p))
 	return dir, p
