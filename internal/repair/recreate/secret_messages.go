@@ -1,0 +1,69 @@
+package recreate
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/kube/client"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+// Create is the client's Create, without a Secret's values in the warnings and the error. An admission
+// policy can quote them, and its message ends up in journals and reports.
+func (a *API) Create(ctx context.Context, collection string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
+	return secretTextsOf(body).cutFrom(a.Client.Create(ctx, collection, body, w))
+}
+
+// Replace is the client's Replace, with messages as for Create.
+func (a *API) Replace(ctx context.Context, path string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
+	return secretTextsOf(body).cutFrom(a.Client.Replace(ctx, path, body, w))
+}
+
+// Merge is the client's Merge, with messages as for Create.
+func (a *API) Merge(ctx context.Context, path string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
+	return secretTextsOf(body).cutFrom(a.Client.Merge(ctx, path, body, w))
+}
+
+// secretTexts are the forms in which a message may quote a Secret, the longest first.
+type secretTexts []string
+
+// minSecretText excludes values such as "1", which occur in a message by chance.
+const minSecretText = 4
+
+func secretTextsOf(body map[string]any) (texts secretTexts) {
+	if body["kind"] != "Secret" {
+		return nil
+	}
+	for _, value := range edit.Map(body, "data") {
+		encoded, _ := value.(string)
+		plain, _ := base64.StdEncoding.DecodeString(encoded) // the API server has validated it
+		texts = append(texts, encoded)
+		for line := range strings.Lines(string(plain)) {
+			line = strings.TrimSpace(line)
+			quoted := strconv.Quote(line)
+			texts = append(texts, line, quoted[1:len(quoted)-1])
+		}
+	}
+	texts = slices.DeleteFunc(texts, func(text string) bool { return len(text) < minSecretText })
+	slices.SortFunc(texts, func(a, b string) int { return len(b) - len(a) })
+	return texts
+}
+
+func (s secretTexts) cutFrom(object map[string]any, warnings []string, err error) (map[string]any, []string, error) {
+	var status *client.StatusError
+	isRejected := errors.As(err, &status)
+	for _, text := range s {
+		for i := range warnings {
+			warnings[i] = strings.ReplaceAll(warnings[i], text, "«cut out»")
+		}
+		if isRejected && strings.Contains(status.Message, text) {
+			status.Message = strings.ReplaceAll(status.Message, text, "«cut out»")
+			err = status // the errors that wrap it have copied the message
+		}
+	}
+	return object, warnings, err
+}
