@@ -31,9 +31,9 @@ func NewContents(scratch string) (Contents, error) {
 // Close frees the file's space.
 func (c Contents) Close() error { return c.file.Close() }
 
-// add stores an object and returns its digest, which is empty for nil.
+// add stores an object and returns its digest, which is empty for nil. The zero Contents discards it.
 func (c Contents) add(body map[string]any) (string, error) {
-	if body == nil {
+	if body == nil || c.file == nil {
 		return "", nil
 	}
 	b, err := recreate.Encode(body)

@@ -145,6 +145,11 @@ func makesIncomplete(why recreate.Why, named bool) bool {
 	}
 }
 
+// IsBlocked reports whether an object is skipped because it cannot be restored as it was.
+func IsBlocked(why recreate.Why) bool {
+	return why == recreate.WhyVolumeGone || makesIncomplete(why, false)
+}
+
 // maxNamed is the number of objects that a plan names itself. A plan is copied several times in memory, and
 // is sent to its host as one message.
 const maxNamed = 20000

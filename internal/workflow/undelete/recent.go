@@ -50,6 +50,15 @@ type Recent struct {
 // ReadRecent asks the live etcd what was deleted since its last compaction. That covers only a few
 // minutes, because the API server compacts every five.
 func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
+	r, err := readHistory(ctx, fleet)
+	if err == nil && !r.Managed {
+		r.readAuditLogs(ctx, fleet)
+	}
+	return r, err
+}
+
+// readHistory is ReadRecent without the audit logs, which can be large.
+func readHistory(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	if m := fleet.Config.Managed; m != nil {
 		return readRecentThroughAPI(ctx, *m)
 	}
@@ -84,7 +93,6 @@ func ReadRecent(ctx context.Context, fleet *rpc.Fleet) (Recent, error) {
 	for i := range r.Deleted {
 		r.Deleted[i].When = r.clock.When(r.Deleted[i].Revision)
 	}
-	r.readAuditLogs(ctx, fleet)
 	return r, nil
 }
 
