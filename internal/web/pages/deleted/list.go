@@ -1,0 +1,105 @@
+package deleted
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+// listPage is the data of list.html.
+type listPage struct {
+	filter
+	// Backup is the ID of the chosen backup, or empty for etcd's history.
+	Backup  string
+	Backups page.Reading[[]backup.Candidate]
+	Listing page.Reading[undelete.Listing]
+	// Total counts the objects that are not routine, whatever the filter. Gone counts those of them
+	// that the cluster is known to lack.
+	Total, Gone   int
+	Kinds         []string
+	Rows, Routine limited[row]
+}
+
+// row is an object with the source that it is in.
+type row struct {
+	undelete.Listed
+	Backup string
+}
+
+// filter is what the reader searches for.
+type filter struct{ Query, Kind, Namespace string }
+
+// Active reports whether the reader searches for anything.
+func (f filter) Active() bool { return f != filter{} }
+
+func (f filter) matches(o undelete.Listed) bool {
+	if f.Kind != "" && f.Kind != o.Kind {
+		return false
+	}
+	if isItself := o.IsNamespace() && o.Name == f.Namespace; f.Namespace != "" && f.Namespace != o.Namespace && !isItself {
+		return false
+	}
+	text := strings.ToLower(o.String() + " " + o.Resource)
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(f.Query)), func(word string) bool { return !strings.Contains(text, word) })
+}
+
+func (s section) list(r *page.Request) (page.Response, error) {
+	q := r.URL.Query()
+	p := listPage{filter: filter{strings.TrimSpace(q.Get("q")), q.Get("kind"), strings.TrimSpace(q.Get("namespace"))}, Backup: q.Get("backup")}
+	source, err := s.source(r.Cluster, p.Backup)
+	if err != nil {
+		return page.Response{}, err
+	}
+	p.Listing, p.Backups = source, read(s.backups, r.Cluster, undelete.Backups)
+	if p.Backup != "" && source.Ready() {
+		p.Listing = read(s.missing, r.Cluster, func(ctx context.Context, w *workflow.Workflow) (undelete.Listing, error) {
+			return source.Value.Missing(ctx, w), nil
+		}, p.Backup)
+	}
+	p.addRows(p.Listing.Value.Objects)
+	return page.Response{Title: i18n.Textf("Deleted objects"), Template: "list.html", Data: p, Busy: p.Listing.Loading || p.Backups.At.IsZero()}, nil
+}
+
+// addRows applies the filter. The contents of a deleted namespace have their own rows only in a search.
+func (p *listPage) addRows(all []undelete.Listed) {
+	kinds := map[string]bool{p.Kind: true}
+	for _, o := range all {
+		kinds[o.Kind] = true
+		if !o.Routine {
+			p.Total++
+			if o.Now == undelete.Gone {
+				p.Gone++
+			}
+		}
+		switch {
+		case !p.matches(o):
+		case o.Routine:
+			p.Routine.add(row{o, p.Backup})
+		case !o.Grouped || p.Active():
+			p.Rows.add(row{o, p.Backup})
+		}
+	}
+	delete(kinds, "")
+	p.Kinds = slices.Sorted(maps.Keys(kinds))
+}
+
+// Choices returns the backups to offer: the newest ones, the chosen one, and one for each earlier day.
+func (p listPage) Choices() (out []backup.Candidate) {
+	lastDay := ""
+	for i, b := range p.Backups.Value {
+		day := b.Created.UTC().Format(time.DateOnly)
+		if i < maxShown || b.ID == p.Backup || day != lastDay {
+			out = append(out, b)
+		}
+		lastDay = day
+	}
+	return out
+}

@@ -1,0 +1,33 @@
+package deleted
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+func TestSearch(t *testing.T) {
+	all := []undelete.Listed{
+		{Ref: recreate.Ref{Kind: "Namespace", Name: "shop"}},
+		{Ref: recreate.Ref{Kind: "Service", Namespace: "shopping", Name: "web"}},
+		{Ref: recreate.Ref{Kind: "Pod", Namespace: "shop", Name: "web-1"}, Routine: true},
+	}
+	for i := range 5000 {
+		all = append(all, undelete.Listed{Ref: recreate.Ref{Kind: "Secret", Namespace: "shop", Name: fmt.Sprint("key-", i)}, Grouped: true})
+	}
+	for f, want := range map[filter][3]int{
+		{}:                         {2, 0, 1},
+		{Query: "WEB"}:             {1, 0, 1},
+		{Query: "key-4999 secret"}: {1, 0, 0},
+		{Kind: "Service"}:          {1, 0, 0},
+		{Namespace: "shop"}:        {100, 4901, 1},
+	} {
+		p := listPage{filter: f}
+		p.addRows(all)
+		if got := [3]int{len(p.Rows.Shown), p.Rows.More, p.Routine.Len()}; got != want || p.Total != 5002 {
+			t.Errorf("%+v: got %v shown, omitted and routine rows of %d, want %v of 5002", f, got, p.Total, want)
+		}
+	}
+}

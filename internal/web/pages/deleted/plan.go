@@ -1,0 +1,53 @@
+package deleted
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+// plan is a dry run, sorted for display.
+type plan struct {
+	Changes limited[planItem]
+	// Conflicts exist with different content. Blocked cannot be restored. Skipped need not be.
+	Conflicts, Blocked, Skipped limited[planItem]
+	Warnings                    limited[planItem]
+}
+
+// planItem is an object of a dry run.
+type planItem struct {
+	recreate.Tried
+	Backup string
+	// Remark is a warning, or the reason why the object is not restored.
+	Remark i18n.Text
+}
+
+// InSource reports whether the object has a page. A kept volume was found in the cluster.
+func (i planItem) InSource() bool {
+	return i.Why != recreate.WhyMissing && i.Why != recreate.WhyEphemeral && i.Change != recreate.Kept
+}
+
+func newPlan(preview undelete.Preview, backup string) (p plan) {
+	for _, t := range slices.Concat(preview.Changes, preview.Skipped) {
+		for _, note := range t.Notes {
+			p.Warnings.add(planItem{recreate.Tried{Ref: t.Ref}, backup, note})
+		}
+		item := planItem{Tried: t, Backup: backup}
+		switch t.Why {
+		case "":
+			p.Changes.add(item)
+		case recreate.WhyExists:
+			p.Conflicts.add(item)
+		default:
+			item.Remark = i18n.New("undelete.why."+string(t.Why), t.ExplainDetail())
+			if undelete.IsBlocked(t.Why) {
+				p.Blocked.add(item)
+			} else {
+				p.Skipped.add(item)
+			}
+		}
+	}
+	return p
+}

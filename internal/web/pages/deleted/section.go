@@ -1,0 +1,94 @@
+// Package deleted is the console's section for deleted objects: a list of those in etcd's history or in
+// a backup, and for each a comparison with the cluster and the dry run of restoring it.
+package deleted
+
+import (
+	"context"
+	"embed"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/undelete"
+)
+
+//go:embed *.html *.css
+var files embed.FS
+
+type section struct {
+	backups *page.Cache[[]backup.Candidate]
+	// contents has all objects of a backup, and missing those that the cluster lacks.
+	history, contents, missing *page.Cache[undelete.Listing]
+	excerpts                   *page.Cache[undelete.Excerpt]
+	// A namespace is inspected less often, because its dry run has a request for each object in it.
+	objects, namespaces *page.Cache[undelete.Inspection]
+}
+
+// Section returns the pages.
+func Section(loader *page.Loader) page.Section {
+	s := section{
+		backups:    page.NewCache[[]backup.Candidate](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4}),
+		history:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 30 * time.Second, Entries: 8, Loads: 4}),
+		contents:   page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: time.Hour, Entries: 4, Loads: 1}),
+		missing:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 5 * time.Minute, Entries: 4, Loads: 1}),
+		excerpts:   page.NewCache[undelete.Excerpt](loader, page.CacheLimits{Interval: time.Hour, Entries: 8, Loads: 1}),
+		objects:    page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: 15 * time.Second, Entries: 32, Loads: 4}),
+		namespaces: page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: time.Minute, Entries: 8, Loads: 2}),
+	}
+	return page.Section{Name: "deleted", Title: i18n.Textf("Deleted objects"), Files: files, Routes: map[string]page.Handler{
+		"GET /deleted":        s.list,
+		"GET /deleted/object": s.object,
+	}}
+}
+
+// read returns a cluster's value from a cache.
+func read[T any](cache *page.Cache[T], c page.Cluster, load func(context.Context, *workflow.Workflow) (T, error), key ...any) page.Reading[T] {
+	return cache.Get(fmt.Sprintf("%q %q", c.ID, key), func(ctx context.Context) (T, error) { return load(ctx, c.Workflow()) })
+}
+
+// waitingFor returns the reading of a value that depends on one that is not ready.
+func waitingFor[T, U any](r page.Reading[U]) page.Reading[T] {
+	return page.Reading[T]{Err: r.Err, At: r.At, Loading: r.Loading}
+}
+
+// source lists the backup with an ID, or etcd's history if id is empty.
+func (s section) source(c page.Cluster, id string) (l page.Reading[undelete.Listing], _ error) {
+	if id == "" {
+		return read(s.history, c, undelete.ListHistory), nil
+	}
+	backups := read(s.backups, c, undelete.Backups)
+	if !backups.Ready() {
+		return waitingFor[undelete.Listing](backups), nil
+	}
+	if !slices.ContainsFunc(backups.Value, func(b backup.Candidate) bool { return b.ID == id }) {
+		return l, i18n.WithHint(i18n.Errorf("open backup %q: %w", id, fs.ErrNotExist), "`salvor vault ls` lists the backups")
+	}
+	return read(s.contents, c, func(ctx context.Context, w *workflow.Workflow) (undelete.Listing, error) {
+		return undelete.ListBackup(ctx, w, id)
+	}, id), nil
+}
+
+// maxShown is the length of the longest list on a page.
+const maxShown = 100
+
+// limited holds the start of a list, and counts the rest.
+type limited[T any] struct {
+	Shown []T
+	More  int
+}
+
+func (l *limited[T]) add(item T) {
+	if len(l.Shown) < maxShown {
+		l.Shown = append(l.Shown, item)
+	} else {
+		l.More++
+	}
+}
+
+// Len returns the length of the whole list.
+func (l limited[T]) Len() int { return len(l.Shown) + l.More }
