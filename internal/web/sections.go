@@ -3,6 +3,7 @@ package web
 import (
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/web/pages/cases"
+	"github.com/salvor-project/salvor/internal/web/pages/deleted"
 	"github.com/salvor-project/salvor/internal/web/pages/overview"
 )
 
@@ -16,7 +17,7 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 
 		// points
 
-		// deleted
+		deleted.Section(loader),
 
 		cases.Section(loader),
 
