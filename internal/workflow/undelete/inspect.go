@@ -72,15 +72,19 @@ func (e Excerpt) dryRun(ctx context.Context, fleet *rpc.Fleet) (Preview, error) 
 		return Preview{}, err
 	}
 	p, err := DryRun(ctx, fleet, e.pool, picked, Choices{Conflict: recreate.Skip, Case: "preview"})
-	withholdValues(p.Changes)
-	withholdValues(p.Skipped)
+	p.WithholdValues()
 	return p, err
 }
 
-// withholdValues removes the differences, which are not redacted, and all that the API server said
+// WithholdValues removes the differences, which are not redacted, and all that the API server said
 // about a Secret. An admission webhook can quote its values in any encoding.
+func (p *Preview) WithholdValues() {
+	withholdValues(p.Changes)
+	withholdValues(p.Skipped)
+}
+
 func withholdValues(all []recreate.Tried) {
-	withheld := i18n.Textf("a message that may quote the Secret; the dry run in a terminal prints it")
+	withheld := i18n.Textf("(hidden, because it may quote the Secret; use --dry-run in a terminal)")
 	for i := range all {
 		t := &all[i]
 		t.Body, t.Differences = nil, nil

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/undelete"
 )
@@ -194,6 +195,9 @@ func runUndelete(ctx context.Context, sess *session.Session, opts undeleteOption
 			preview, err := undelete.DryRun(ctx, fleet, from.Pool, picked, undelete.Choices{Conflict: recreate.Conflict(opts.conflict), Case: name, Elsewhere: opts.targetsOtherCluster(), Contents: contents})
 			if err != nil {
 				return p, err
+			}
+			if jobs.PromptOf(ctx) != nil { // the web console shows this command's output
+				preview.WithholdValues()
 			}
 			if err := previewUndelete(sess.UI, from.Pool, preview, opts.dryRun); err != nil || opts.dryRun {
 				return p, err
