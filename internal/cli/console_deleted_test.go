@@ -5,8 +5,11 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -24,7 +27,7 @@ type deletedPages struct {
 
 func TestIntegrationConsoleDeleted(t *testing.T) {
 	t.Parallel()
-	s := newAPIFixture(t)
+	s := newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"), "--etcd-compaction-interval=0")
 	manifests, err := os.ReadFile("testdata/console-deleted.yaml")
 	check(t, err)
 	s.post(string(manifests))
@@ -32,10 +35,13 @@ func TestIntegrationConsoleDeleted(t *testing.T) {
 	s.salvor(exit.Findings, "backup") // there are no manifests
 	managed := s
 	managed.dir = t.TempDir()
+	key, err := age.GenerateX25519Identity()
+	check(t, err)
+	check(t, os.WriteFile(managed.at("identity"), []byte(key.String()), 0o600))
 	check(t, os.WriteFile(managed.at("salvor.yaml"), fmt.Appendf(nil, `cluster: prod
 managed: {server: %q, kubeconfig: %s, stateDir: %s}
-vault: {plain: true, signingKey: %s, targets: [{name: disk, dir: %s}]}
-`, s.server.URL, s.server.Kubeconfig, managed.at("state"), managed.at("sign"), t.TempDir()), 0o600))
+vault: {recipients: [%s], identity: %s, signingKey: %s, targets: [{name: disk, dir: %s}]}
+`, s.server.URL, s.server.Kubeconfig, managed.at("state"), key.Recipient(), managed.at("identity"), managed.at("sign"), t.TempDir()), 0o600))
 	managed.salvor(exit.OK, "vault", "init")
 	managed.salvor(exit.OK, "backup")
 
@@ -64,8 +70,8 @@ vault: {plain: true, signingKey: %s, targets: [{name: disk, dir: %s}]}
 	t.Run("undelete", func(t *testing.T) {
 		p := open(t, s, "--allow-actions")
 		p.compare()
-		p.undeleteFromBackup()
 		p.undeleteFromHistory()
+		p.undeleteFromBackup()
 	})
 	s.send(http.MethodDelete, "/api/v1/namespaces/shop/configmaps", nil)
 	s.server.Stop()
@@ -130,7 +136,7 @@ func (p deletedPages) approve(name, verdict string) {
 	p.t.Helper()
 	p.Click("#undelete button")
 	p.WaitFor("form#approve")
-	p.want("#main", name)
+	p.want("#main", name, "!data.url", "!too weak")
 	p.Type("#approve [name=confirm]", "yes")
 	p.Click("#approve button")
 	p.WaitFor("#verdict.ok, #verdict.problem")
@@ -153,6 +159,9 @@ func (p deletedPages) readOnly() {
 	p.want("#diff", "fruit: «cut out»")
 	p.want("#undelete-plan", "Restores 1 object", "--source vault:")
 	p.cluster.wantField("/api/v1/namespaces/shop/secrets/database", "kind", absent)
+	check(p.t, os.Remove(p.cluster.at("identity")))
+	p.Open(strings.Replace(p.URL(), "name=database", "name=rotated", 1))
+	p.want("#main [role=alert]", "identity")
 	for path, text := range map[string]string{
 		"deleted?backup=" + url.QueryEscape(p.cluster.at("salvor.yaml")): "lists the backups",
 		"deleted/object":                        "no kind or no name",
@@ -192,9 +201,10 @@ func (p deletedPages) undeleteFromHistory() {
 	// The policy rejects the Secret only once its namespace exists, so its message reaches the journal.
 	p.visit("deleted")
 	p.find("Namespace billing")
-	p.want("#undelete-plan", "Restores 3 objects", "may quote the Secret", "--all-in billing")
+	p.want("#undelete-plan", "Restores 3 objects", "Secret bank could not be tested", "may quote the Secret", "--all-in billing")
 	p.Capture("deleted-namespace")
 	p.approve("billing", "problem")
+	p.want("#main", "too weak is «cut out»")
 	p.cluster.wantField("/api/v1/namespaces/billing/configmaps/rates", "data vat", "19")
 	p.visit("deleted")
 	p.find("bank")
@@ -208,10 +218,16 @@ func (p deletedPages) undeleteFromBackup() {
 	p.Click("#newest-backup")
 	p.WaitForText("in this backup but not in the cluster")
 	p.want("#results", "database", "!settings")
+	list := p.URL()
 	p.find("Deployment checkout")
 	p.want("#diff", "replicas: 3")
 	p.want("#changes", "Secret database Dependency Create", "Deployment checkout Create")
 	p.Capture("deleted-object")
+
+	// The namespace still exists. The plan's page must not show the values of its conflicts.
+	p.Open(list + "&q=shop&kind=Namespace")
+	p.Click("#present .deleted-name")
+	p.want("#conflicts", "settings", "rotated")
 	p.approve("checkout", "ok")
 	p.cluster.wantField("/api/v1/namespaces/shop/secrets/database", "data fruit", "dGFuZ2VyaW5l")
 	p.cluster.wantField("/apis/apps/v1/namespaces/shop/deployments/checkout", "spec replicas", "3")

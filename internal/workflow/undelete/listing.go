@@ -49,6 +49,8 @@ type Listing struct {
 	// Since is when the history begins, or when the backup was taken.
 	Since   time.Time
 	Objects []Listed
+	// Present are the objects that Missing has left out.
+	Present []Listed
 	// Notes explain what the listing does not cover.
 	Notes []i18n.Text
 	// NowErr is why the objects could not be compared with the cluster.

@@ -58,8 +58,8 @@ func (l *Listing) open(ctx context.Context, w *workflow.Workflow, source cluster
 	return objects.Open(ctx, source.String(), objects.Options{Config: w.Config, Fleet: w.Fleet, Remark: note})
 }
 
-// Missing returns a backup's listing without the objects that the cluster is known to have. It reads
-// all objects of the cluster.
+// Missing returns a backup's listing without the objects that the cluster is known to have, and with
+// the namespaces first. It reads all objects of the cluster.
 func (l Listing) Missing(ctx context.Context, w *workflow.Workflow) Listing {
 	live, err := l.open(ctx, w, cluster.Source{Kind: cluster.SourceLive})
 	present := map[string]bool{}
@@ -70,17 +70,23 @@ func (l Listing) Missing(ctx context.Context, w *workflow.Workflow) Listing {
 			return true
 		})
 	}
-	var missing []Listed
+	var namespaces, others []Listed
 	for _, o := range l.Objects {
 		if present[o.key] {
+			o.Now = Exists
+			l.Present = append(l.Present, o)
 			continue
 		}
 		if err == nil && !live.Lacks(o.key) {
 			o.Now = Gone
 		}
-		missing = append(missing, o)
+		if o.IsNamespace() {
+			namespaces = append(namespaces, o)
+		} else {
+			others = append(others, o)
+		}
 	}
-	groupByNamespace(missing)
-	l.Objects, l.NowErr = missing, err
+	l.Objects, l.NowErr = slices.Concat(namespaces, others), err
+	groupByNamespace(l.Objects)
 	return l
 }

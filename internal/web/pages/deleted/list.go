@@ -26,6 +26,8 @@ type listPage struct {
 	Total, Gone   int
 	Kinds         []string
 	Rows, Routine limited[row]
+	// Present are the results of a search in a backup that the cluster has too, possibly recreated.
+	Present limited[row]
 }
 
 // row is an object with the source that it is in.
@@ -65,6 +67,11 @@ func (s section) list(r *page.Request) (page.Response, error) {
 		}, p.Backup)
 	}
 	p.addRows(p.Listing.Value.Objects)
+	for _, o := range p.Listing.Value.Present {
+		if p.Active() && !o.Routine && p.matches(o) {
+			p.Present.add(row{o, p.Backup})
+		}
+	}
 	return page.Response{Title: i18n.Textf("Deleted objects"), Template: "list.html", Data: p, Busy: p.Listing.Loading || p.Backups.At.IsZero()}, nil
 }
 

@@ -35,7 +35,7 @@ func (s section) object(r *page.Request) (_ page.Response, err error) {
 	if p.Listing, err = s.source(r.Cluster, p.Backup); err != nil {
 		return page.Response{}, err
 	}
-	response := page.Response{Title: i18n.Verbatim(p.String()), Template: "object.html", Data: &p, Busy: p.Listing.Loading}
+	response := page.Response{Title: i18n.Verbatim(p.Name), Template: "object.html", Data: &p, Busy: p.Listing.Loading}
 	if !p.Listing.Ready() {
 		return response, nil
 	}
@@ -106,7 +106,7 @@ func (p *objectPage) Banner() banner {
 		return banner{page.Problem, i18n.Textf("This object is gone from the cluster")}
 	case in.Terminating:
 		return banner{page.Warning, i18n.Textf("This object is being deleted")}
-	case in.Same && len(in.Preview.Changes) > 0:
+	case in.Same && p.Plan.Changes.Len()+p.Plan.Blocked.Len() > 0:
 		return banner{page.Warning, i18n.Textf("This object exists, but others that belong with it are gone")}
 	case in.Same:
 		return banner{page.OK, i18n.Textf("This object exists with the same content")}
