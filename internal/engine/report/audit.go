@@ -39,5 +39,6 @@ func AuditPage(a audit.Audit, o Options) Page {
 		t.Rows = append(t.Rows, Row{gradeMark(i.Grade), []string{o.word("audited", i.Check), o.joinSentences(o.renderAll(i.Notes)...)}})
 	}
 	s.addTable(t)
-	return Page{o.Lang, o.say("audit.title", a.Cluster), timestamp(a.At), o.auditSummary(a), o.say("runbook.foot", "salvor audit", timestamp(a.At)), gradeMark(a.Grade), []Section{s}, false}
+	return Page{Lang: o.Lang, Title: o.say("audit.title", a.Cluster), Subtitle: timestamp(a.At), Headline: o.auditSummary(a),
+		Foot: o.say("runbook.foot", "salvor audit", timestamp(a.At)), Mark: gradeMark(a.Grade), Sections: []Section{s}}
 }

@@ -57,21 +57,38 @@ type Acceptance struct {
 
 // Section is one section of a report.
 type Section struct {
-	// ID is stable: "short", "found", "decided", "edited", "did", "lost", "proven",
-	// "times", "next".
+	// ID is stable: "short", "impact", "timeline", "cause", "lost", "phases", "next", "found",
+	// "decided", "edited", "did", "proven", "times".
 	ID     string  `json:"id"`
 	Title  string  `json:"title"`
 	Blocks []Block `json:"blocks"`
+	// Detail is true for a section that belongs to the details at the end.
+	Detail bool `json:"-"`
+	// Chart precedes the blocks in HTML.
+	Chart *chart `json:"-"`
 }
 
 // Block is a paragraph, a list or a table; exactly one of Text, Items and
 // Table is set. Text in backticks is a literal command or name.
 type Block struct {
-	Mark  Mark     `json:"mark,omitempty"`
-	Text  string   `json:"text,omitempty"`
-	Items []string `json:"items,omitempty"`
-	Table *Table   `json:"table,omitempty"`
+	Mark   Mark     `json:"mark,omitempty"`
+	Text   string   `json:"text,omitempty"`
+	Items  []string `json:"items,omitempty"`
+	Table  *Table   `json:"table,omitempty"`
+	Layout layout   `json:"-"`
 }
+
+// layout selects a special presentation of a block. page.tmpl and page.css use the values.
+type layout string
+
+const (
+	layoutHeading    layout = "heading"    // a text that names the next block
+	layoutStatement  layout = "statement"  // a text that is the point of its section
+	layoutChecklist  layout = "checklist"  // items to tick off
+	layoutFindings   layout = "findings"   // rows of severity, text and evidence
+	layoutFigures    layout = "figures"    // rows of name, value and remark
+	layoutMilestones layout = "milestones" // rows of label, time, event and interval
+)
 
 // Report builds the report on a case. For an incomplete case, the report says what is missing. Only
 // Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
@@ -87,15 +104,17 @@ func Report(c casefile.Case, o Options) Document {
 	}
 	if c.Plan != nil {
 		d.addPlan(*c.Plan, c.Journal)
+		t.line = TimelineOf(*c.Plan, c.Journal, time.Time{})
 	}
 	if c.Verdict != nil {
 		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
 	}
-	d.Title, d.Headline = o.say("report.title", cmp.Or(d.Cluster, c.Name)), t.headline()
 	t.doc = &d
-	for _, chapter := range []func() Section{t.summarySection, t.findingsSection, t.decisionSection, t.editsSection, t.runsSection, t.lossSection, t.verificationSection, t.timesSection, t.nextSection} {
-		if s := chapter(); len(s.Blocks) > 0 {
-			s.Title = o.say("section." + s.ID)
+	d.Title, d.Headline = t.title(), t.headline()
+	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
+	for i, s := range append(main, t.findingsSection(), t.decisionSection(), t.editsSection(), t.runsSection(), t.verificationSection(), t.timesSection()) {
+		if len(s.Blocks) > 0 {
+			s.Title, s.Detail = cmp.Or(s.Title, o.word("section", s.ID)), i >= len(main)
 			d.Sections = append(d.Sections, s)
 		}
 	}

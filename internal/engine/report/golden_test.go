@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -63,7 +64,7 @@ func TestGoldenReports(t *testing.T) {
 // The HTML and JSON renderings are compared for one case only.
 func TestGoldenHTMLAndJSON(t *testing.T) {
 	d := Report(majorityPassed(), Options{Lang: i18n.English})
-	golden(t, "majority-lost.en.html", render(t, d.HTML))
+	golden(t, "majority-lost.en.html", regexp.MustCompile(`(?s)<style>.*</style>`).ReplaceAll(render(t, d.HTML), nil))
 	golden(t, "majority-lost.en.json", render(t, func(w io.Writer) error { return JSON(w, "Report", d) }))
 }
 

@@ -1,7 +1,7 @@
 package report
 
 import (
-	_ "embed"
+	"embed"
 	"html/template"
 	"io"
 	"regexp"
@@ -10,21 +10,22 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// page is the template of the HTML report. The result is a single file with inline styles, and is
+// page holds the templates of the HTML report. The result is a single file with inline styles, and is
 // well-formed XML.
 //
-//go:embed page.tmpl
-var page string
+//go:embed page.tmpl chart.tmpl page.css
+var page embed.FS
 
 // HTML writes the page as self-contained, printable HTML without scripts or external resources.
 func (d Page) HTML(w io.Writer) error {
-	t, err := template.New("page").Funcs(template.FuncMap{
+	t, err := template.New("page.tmpl").Funcs(template.FuncMap{
 		"rich": d.inlineHTML,
 		"line": oneLine,
 		"sign": func(m Mark) string { return strings.TrimSpace(markPrefix(m)) },
 		"bare": func(h []string) bool { return strings.Join(h, "") == "" },
+		"size": cellSize,
 		"tag":  d.Lang.Tag,
-	}).Parse(page)
+	}).ParseFS(page, "*")
 	if err == nil {
 		err = t.Execute(w, d)
 	}
@@ -32,6 +33,17 @@ func (d Page) HTML(w io.Writer) error {
 		return i18n.Errorf("write report: %w", err)
 	}
 	return nil
+}
+
+// cellSize returns the CSS class that keeps a table cell from being squeezed by a longer one.
+func cellSize(text string) string {
+	switch n := columns(text); {
+	case n <= 16:
+		return "short"
+	case n <= 60:
+		return "medium"
+	}
+	return "long"
 }
 
 // inlineHTML escapes text for HTML and formats the parts in backticks as code.

@@ -15,11 +15,10 @@ func (d Page) Markdown(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", escapeMarkdown(d.Title))
 	fmt.Fprintf(&b, "**%s %s**\n\n", d.Mark.sign(), escapeMarkdown(d.Headline))
-	for _, s := range d.Sections {
-		fmt.Fprintf(&b, "## %s\n\n", escapeMarkdown(s.Title))
-		for _, bl := range s.Blocks {
-			bl.markdown(&b)
-		}
+	writeSections(&b, "##", d.Sections)
+	if len(d.Details) > 0 {
+		fmt.Fprintf(&b, "## %s\n\n", escapeMarkdown(d.DetailsTitle))
+		writeSections(&b, "###", d.Details)
 	}
 	fmt.Fprintf(&b, "---\n\n%s\n", escapeMarkdown(d.Foot))
 	if _, err := io.WriteString(w, b.String()); err != nil {
@@ -28,13 +27,28 @@ func (d Page) Markdown(w io.Writer) error {
 	return nil
 }
 
+func writeSections(b *strings.Builder, level string, sections []Section) {
+	for _, s := range sections {
+		fmt.Fprintf(b, "%s %s\n\n", level, escapeMarkdown(s.Title))
+		for _, bl := range s.Blocks {
+			bl.markdown(b)
+		}
+	}
+}
+
 func (bl Block) markdown(b *strings.Builder) {
 	switch {
 	case bl.Table != nil:
 		bl.Table.markdown(b)
+	case bl.Layout == layoutHeading:
+		fmt.Fprintf(b, "### %s\n", escapeMarkdown(bl.Text))
 	case len(bl.Items) > 0:
+		bullet := "-"
+		if bl.Layout == layoutChecklist {
+			bullet = "- [ ]"
+		}
 		for _, i := range bl.Items {
-			fmt.Fprintf(b, "- %s\n", escapeMarkdown(i))
+			fmt.Fprintf(b, "%s %s\n", bullet, escapeMarkdown(i))
 		}
 	default:
 		fmt.Fprintf(b, "%s%s\n", markPrefix(bl.Mark), escapeMarkdown(bl.Text))

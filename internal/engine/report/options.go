@@ -44,6 +44,9 @@ func (o Options) text(t i18n.Text) string { return t.In(cmp.Or(o.Lang, i18n.Engl
 // say renders the message with the given ID.
 func (o Options) say(key string, args ...any) string { return o.text(i18n.New(key, args...)) }
 
+// sayf renders the message with the given English format.
+func (o Options) sayf(format string, args ...any) string { return o.text(i18n.Textf(format, args...)) }
+
 // word returns the display name of an enum value, such as ("state", "lost"). A value that is not in
 // the catalog is returned unchanged.
 func (o Options) word(table, word string) string {

@@ -92,7 +92,10 @@ func (o Outcome) completed() bool {
 	return o == OutcomeUnverified || o == OutcomeNotProven || o == OutcomeIncomplete || o == OutcomeRecovered
 }
 
+// partial reports whether a plan has started, and has steps left.
+func (o Outcome) partial() bool { return o == OutcomeUnfinished || o == OutcomeStopped }
+
 // begun reports whether any step may have run.
 func (o Outcome) begun() bool {
-	return o.completed() || o == OutcomeUnfinished || o == OutcomeStopped || o == OutcomeRolledBack || o == OutcomeCleanedUp
+	return o.completed() || o.partial() || o == OutcomeRolledBack || o == OutcomeCleanedUp
 }

@@ -116,7 +116,7 @@ func wellFormed(t *testing.T, page []byte) {
 			continue
 		}
 		switch e.Name.Local {
-		case "script", "link", "img", "iframe", "object", "embed", "base", "a", "form", "svg":
+		case "script", "link", "img", "iframe", "object", "embed", "base", "a", "form", "image", "use", "foreignObject":
 			t.Errorf("<%s> in the page", e.Name.Local)
 		}
 		for _, a := range e.Attr {

@@ -14,6 +14,7 @@ type builder struct {
 	o       Options
 	outcome Outcome
 	runs    []Run
+	line    Timeline
 	doc     *Document
 }
 
@@ -27,10 +28,32 @@ func (s *Section) addItems(items []string) {
 	}
 }
 
+// addList adds items under a heading, if there are any.
+func (s *Section) addList(heading string, items []string) {
+	if len(items) > 0 {
+		s.Blocks = append(s.Blocks, Block{Text: heading, Layout: layoutHeading})
+		s.addItems(items)
+	}
+}
+
+func (s *Section) addChecklist(items []string) {
+	if len(items) > 0 {
+		s.Blocks = append(s.Blocks, Block{Items: distinct(items), Layout: layoutChecklist})
+	}
+}
+
 func (s *Section) addTable(t Table) {
 	if t = t.withoutEmptyColumns(); len(t.Rows) > 0 {
 		s.Blocks = append(s.Blocks, Block{Table: &t})
 	}
+}
+
+func (t builder) title() string {
+	name := cmp.Or(t.doc.Cluster, t.c.Name)
+	if t.isIncident() && t.outcome != OutcomeHealthy {
+		return t.o.sayf("Incident report: %s", name)
+	}
+	return t.o.sayf("Operation report: %s", name)
 }
 
 // headline describes the outcome, including any data loss, omitted objects or resumed runs.
@@ -43,6 +66,10 @@ func (t builder) headline() string {
 		text += " " + o.text(omitted)
 	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
 		text = o.say("outcome.done")
+	case t.outcome == OutcomeRolledBack && t.c.Plan.Task != "":
+		text = o.sayf("Rolled back.")
+	case t.outcome.partial() && !t.c.Plan.Task.Resumable():
+		text = o.sayf("Stopped before all steps were done.")
 	case !t.outcome.completed() || t.c.Plan.Loss.NoneKnown():
 	case t.c.Plan.Loss.Revisions.OK:
 		text = o.say("outcome.with-loss", text)
@@ -53,35 +80,6 @@ func (t builder) headline() string {
 		text = o.say("outcome.with-resumes", text, n)
 	}
 	return text
-}
-
-// summarySection returns the summary table at the top of the report.
-func (t builder) summarySection() Section {
-	s := Section{ID: "short"}
-	o, d := t.o, t.doc
-	tab := Table{Head: []string{"", ""}}
-	row := func(m Mark, key, value string) {
-		if value != "" {
-			tab.Rows = append(tab.Rows, Row{m, []string{o.say("short." + key), value}})
-		}
-	}
-	row(d.mark(), "outcome", d.Headline)
-	if t.c.Diagnosis != nil {
-		row(levelMark(*t.c.Diagnosis), "level", d.Level.String()+" — "+o.levelWords(d.Level))
-		row(MarkNone, "kind", o.word("name", string(d.Scenario)))
-		row(MarkNone, "cause", d.RootCause)
-	}
-	m, loss := t.lossLine()
-	row(m, "loss", loss)
-	if d.Times.ToVerdict != nil {
-		row(MarkNone, "rto", o.formatDuration(fromSeconds(*d.Times.ToVerdict)))
-	}
-	if t.outcome.completed() {
-		m, text := t.rpoAchieved()
-		row(m, "rpo", text)
-	}
-	s.addTable(tab)
-	return s
 }
 
 // findingsSection describes what the observation found.
@@ -131,7 +129,7 @@ func (t builder) addFindings(s *Section) {
 		}
 		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), o.text(i18n.Join(f.ExplainEvidence(), "; "))}})
 	}
-	s.addTable(tab)
+	s.Blocks = append(s.Blocks, Block{Table: &tab, Layout: layoutFindings})
 }
 
 // clusterName returns the cluster's name, or "etcd" if it has none.
@@ -139,14 +137,14 @@ func (t builder) clusterName() string { return cmp.Or(t.doc.Cluster, "etcd") }
 
 // runsSection lists every run and attempt, with their errors.
 func (t builder) runsSection() Section {
-	s := Section{ID: "did"}
+	s := Section{ID: "did", Title: t.o.sayf("All steps")}
 	o := t.o
 	if len(t.runs) == 0 {
 		s.addText(MarkNone, o.say("did.nothing"))
 		return s
 	}
 	for i, r := range t.runs {
-		by := cmp.Or(r.By, o.say("decided.anonymous"))
+		by := o.operator(r.By)
 		if i == 0 {
 			s.addText(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
 		} else {

@@ -1,11 +1,11 @@
 package report
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // decisionSection describes which source was chosen and why, what was ruled out, what loss was
@@ -24,7 +24,11 @@ func (t builder) decisionSection() Section {
 			s.addText(MarkNone, t.o.say("decided.more", more))
 		}
 	}
-	t.addApprovals(&s)
+	if t.c.Plan != nil {
+		mark, loss := t.o.planLoss(*t.c.Plan)
+		s.addText(mark, t.o.say("decided.announced", loss))
+		t.addApprovals(&s)
+	}
 	if d := t.c.Diagnosis; d != nil {
 		t.addAdvice(&s, *d)
 	}
@@ -67,16 +71,11 @@ func (t builder) addOverride(s *Section, id string) {
 	}
 }
 
-// addApprovals adds the announced loss and who approved it.
+// addApprovals adds who approved the plan.
 func (t builder) addApprovals(s *Section) {
-	if t.c.Plan == nil {
-		return
-	}
 	o := t.o
-	mark, loss := o.planLoss(*t.c.Plan)
-	s.addText(mark, o.say("decided.announced", loss))
 	for _, a := range t.doc.Accepted {
-		by, note := cmp.Or(a.By, o.say("decided.anonymous")), ""
+		by, note := o.operator(a.By), ""
 		if a.Note != "" {
 			note = o.say("decided.note", a.Note)
 		}
@@ -114,18 +113,38 @@ func (t builder) lossLine() (Mark, string) {
 	case t.c.Plan == nil && t.outcome == OutcomeEmpty:
 		return MarkNone, ""
 	case t.c.Plan == nil:
-		return MarkNone, o.say("lost.untouched")
+		return MarkNone, o.joinSentences(o.sayf("At the diagnosis: %s.", o.word("data", string(t.doc.Level.Data))), o.say("lost.untouched"))
 	case !t.outcome.begun():
-		mark, loss := o.planLoss(*t.c.Plan)
+		mark, loss := t.plannedLoss()
 		return mark, o.say("lost.announced", loss)
+	case t.outcome.partial():
+		_, loss := t.plannedLoss()
+		return MarkOpen, o.sayf("The plan is not complete. If it completes: %s", loss)
+	case t.outcome == OutcomeUnverified || t.outcome == OutcomeNotProven:
+		_, loss := t.plannedLoss()
+		return MarkOpen, o.sayf("The result is not verified. According to the plan: %s", loss)
 	}
-	return o.planLoss(*t.c.Plan)
+	return t.plannedLoss()
+}
+
+// plannedLoss is like planLoss, but does not promise that a task or a cleanup loses nothing. Their
+// Loss covers neither volumes and files, nor changes that the source of an undelete lacks.
+func (t builder) plannedLoss() (Mark, string) {
+	p := *t.c.Plan
+	if (p.Task != "" || isCleanup(p)) && p.Loss.None() && !p.OverwritesFiles() {
+		return MarkOpen, t.o.sayf("This operation does not replace etcd's current data. Salvor does not measure other losses.")
+	}
+	return t.o.planLoss(p)
 }
 
 func (t builder) lossSection() Section {
-	s := Section{ID: "lost"}
+	s := Section{ID: "lost", Title: t.o.say("short.loss")}
 	if m, text := t.lossLine(); text != "" {
 		s.addText(m, text)
+	}
+	if times := t.doc.Times; t.outcome == OutcomeRecovered && t.c.Plan.Task == "" && !t.c.Plan.Loss.NoneKnown() {
+		achieved := t.rpoAchieved()
+		s.addText(MarkNone, t.o.joinSentences(achieved, t.o.describeObjective("rpo", times.RPO, times.RPOMet)))
 	}
 	if t.c.Plan != nil {
 		if heading, lines := t.o.lossSample(t.c.Plan.Loss); heading != "" {
@@ -134,7 +153,7 @@ func (t builder) lossSection() Section {
 		}
 		t.addLossEvidence(&s)
 	}
-	if t.c.Plan != nil && t.outcome.begun() && keepsOldFiles(*t.c.Plan) && t.c.Plan.Undoes == "" {
+	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" {
 		s.addText(MarkNone, t.o.say("lost.aside"))
 	}
 	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() {
@@ -179,6 +198,10 @@ func (t builder) timesSection() Section {
 		return s
 	}
 	o, times := t.o, t.doc.Times
+	if t.c.Plan.Task != "" {
+		s.addText(MarkNone, o.sayf("The objectives apply only to a recovery of etcd."))
+		return s
+	}
 	if !times.From.IsZero() {
 		s.addText(MarkNone, o.say("times.basis", timestamp(times.From)))
 	}
@@ -189,12 +212,12 @@ func (t builder) timesSection() Section {
 		return o.formatDuration(fromSeconds(*v))
 	}
 	var lines []string
-	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace {
+	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace && !t.stopsServingCluster() {
 		lines = append(lines, o.say("times.serving"))
 	}
 	lines = append(lines, o.say("times.quorum", reached(times.ToQuorum)), o.say("times.canary", reached(times.ToCanary)),
 		o.say("times.verdict", reached(times.ToVerdict)), o.describeObjective("rto", times.RTO, times.RTOMet))
-	_, achieved := t.rpoAchieved()
+	achieved := t.rpoAchieved()
 	s.addItems(append(lines, achieved, o.describeObjective("rpo", times.RPO, times.RPOMet)))
 	return s
 }
@@ -213,19 +236,19 @@ func (o Options) describeObjective(name string, want *float64, met *bool) string
 }
 
 // rpoAchieved describes the period whose writes were lost.
-func (t builder) rpoAchieved() (Mark, string) {
+func (t builder) rpoAchieved() string {
 	o, times := t.o, t.doc.Times
 	switch {
 	case !t.outcome.completed():
-		return MarkNone, o.say("times.rpo-untested")
+		return o.say("times.rpo-untested")
 	case t.c.Plan.OverwritesFiles():
-		return MarkOpen, o.say("times.rpo-unknown")
+		return o.say("times.rpo-unknown")
 	case t.c.Plan.Loss.NoneKnown() && t.c.Plan.Loss.Proven:
-		return MarkGood, o.say("times.rpo-zero")
+		return o.say("times.rpo-zero")
 	case t.c.Plan.Loss.NoneKnown():
-		return MarkWarn, o.say("times.rpo-known")
+		return o.say("times.rpo-known")
 	case times.RPOAtMost == nil:
-		return MarkOpen, o.say("times.rpo-unknown")
+		return o.say("times.rpo-unknown")
 	}
-	return MarkWarn, o.say("times.rpo-most", o.formatDuration(fromSeconds(*times.RPOAtMost)))
+	return o.say("times.rpo-most", o.formatDuration(fromSeconds(*times.RPOAtMost)))
 }

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"cmp"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -28,31 +30,62 @@ func keepsOldFiles(p plan.Plan) bool {
 	return p.HasStep(action.KindSetAside, action.KindPutFiles, action.KindReplaceFiles, action.KindRenewCertificates)
 }
 
-// nextSection lists the next steps, most urgent first.
+// nextSection lists the follow-up actions, most urgent first.
 func (t builder) nextSection() Section {
-	s := Section{ID: "next"}
-	o := t.o
-	switch t.outcome {
-	case OutcomeEmpty, OutcomeRolledBack, OutcomeCleanedUp:
-		s.addItems([]string{o.say("next.command", "salvor diagnose")})
-	case OutcomeHealthy, OutcomeDiagnosed:
-		s.addItems([]string{o.say("next.command", t.c.Diagnosis.Next)})
-	case OutcomeRefused, OutcomeUndecided:
-		s.addItems(append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", "salvor diagnose")))
-	case OutcomePlanned:
-		s.addItems([]string{o.say("next.apply", t.c.Name)})
-	case OutcomeStopped, OutcomeUnfinished:
-		s.addItems([]string{o.say("next.resume", t.c.Name)})
-	case OutcomeUnverified:
-		s.addItems([]string{o.say("next.verify", t.c.Name)})
-	case OutcomeNotProven:
-		s.addItems(t.stepsAfterFailure())
-	case OutcomeIncomplete:
-		s.addItems([]string{t.stepAfterOmission()})
-	case OutcomeRecovered:
-		s.addItems(t.stepsAfterRecovery())
+	s := Section{ID: "next", Title: t.o.sayf("Follow-up actions")}
+	s.addChecklist(t.nextSteps())
+	if items := t.prevention(); len(items) > 0 {
+		s.Blocks = append(s.Blocks, Block{Text: t.o.sayf("Prevention"), Layout: layoutHeading})
+		s.addChecklist(items)
 	}
 	return s
+}
+
+func (t builder) nextSteps() []string {
+	o := t.o
+	switch t.outcome {
+	case OutcomeHealthy, OutcomeDiagnosed:
+		return []string{o.say("next.command", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
+	case OutcomeRefused, OutcomeUndecided:
+		return append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", cmp.Or(t.c.Diagnosis.Next, "salvor diagnose")))
+	case OutcomePlanned:
+		return []string{o.say("next.apply", t.c.Name)}
+	case OutcomeStopped, OutcomeUnfinished:
+		return []string{t.stepAfterStop()}
+	case OutcomeUnverified:
+		return []string{o.say("next.verify", t.c.Name)}
+	case OutcomeNotProven:
+		return t.stepsAfterFailure()
+	case OutcomeIncomplete:
+		return []string{t.stepAfterOmission()}
+	case OutcomeRecovered:
+		return t.stepsAfterRecovery()
+	}
+	return []string{o.say("next.command", "salvor diagnose")}
+}
+
+func (t builder) stepAfterStop() string {
+	p := *t.c.Plan
+	if advice := p.Task.Advice(t.c.Name); !advice.IsZero() && p.Undoes == "" {
+		return t.o.sayf("To continue, %s.", advice)
+	}
+	if !canRollBack(p) {
+		return t.o.sayf("Fix the cause, then run `salvor resume %s`.", t.c.Name)
+	}
+	return t.o.say("next.resume", t.c.Name)
+}
+
+// firstStepAfterSuccess asks for a backup if the existing ones lack the new data or keys.
+func (t builder) firstStepAfterSuccess() string {
+	switch p := *t.c.Plan; {
+	case p.Task == plan.TaskPowerOff:
+		return t.o.sayf("To start the cluster again, run `salvor power on`.")
+	case p.Task != "" && (!keepsOldFiles(p) || p.Task == plan.TaskProtect || p.Task == plan.TaskUnprotect):
+		return t.o.sayf("Check the state of the cluster: `salvor status`.")
+	case p.Config.Vault == nil:
+		return t.o.sayf("No vault is configured. Set up backups and alerts now: `salvor protect`.")
+	}
+	return t.o.sayf("Take a new backup now: `salvor backup`.")
 }
 
 func (t builder) stepAfterOmission() string {
@@ -67,7 +100,7 @@ func (t builder) stepsAfterFailure() []string {
 	if t.c.Verdict.DataDiffers() {
 		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
 	}
-	if keepsOldFiles(*t.c.Plan) {
+	if t.c.Plan.HasStep(action.KindSetAside) {
 		out = append(out, t.o.say("next.failed", t.c.Name))
 	}
 	return out
@@ -75,7 +108,7 @@ func (t builder) stepsAfterFailure() []string {
 
 func (t builder) stepsAfterRecovery() []string {
 	o, p := t.o, *t.c.Plan
-	out := []string{o.say("next.backup")}
+	out := []string{t.firstStepAfterSuccess()}
 	if p.Quarantines() {
 		out = append(out, o.say("next.quarantine"))
 	}
@@ -95,8 +128,10 @@ func (t builder) stepsAfterRecovery() []string {
 			out = append(out, o.say("next.left-out", m.Member))
 		}
 	}
-	if keepsOldFiles(p) {
+	if p.HasStep(action.KindSetAside) {
 		out = append(out, o.say("next.cleanup", t.c.Name))
+	} else if keepsOldFiles(p) {
+		out = append(out, o.sayf("When you no longer need the replaced files, run `salvor cleanup %s`.", t.c.Name))
 	}
 	return out
 }

@@ -30,6 +30,13 @@ type Period struct{ Start, End time.Time }
 // Duration returns the length of the period.
 func (p Period) Duration() time.Duration { return p.End.Sub(p.Start) }
 
+func totalDuration(periods []Period) (sum time.Duration) {
+	for _, p := range periods {
+		sum += p.Duration()
+	}
+	return sum
+}
+
 // include extends the period to cover another.
 func (p *Period) include(other Period) {
 	if other.Start.IsZero() {

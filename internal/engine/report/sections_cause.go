@@ -1,0 +1,136 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+)
+
+// maxEvidence is how many lines of evidence the root cause has. The details have all of them.
+const maxEvidence = 6
+
+func isHazard(f rules.Finding) bool { return strings.HasPrefix(string(f.Code), "hazard-") }
+
+// failures returns the findings without those that only concern backups and restoring them.
+func (t builder) failures() []rules.Finding {
+	if !t.isIncident() || t.doc.Scenario == diagnose.Healthy {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(t.c.Diagnosis.Findings), func(f rules.Finding) bool {
+		return isHazard(f) || strings.HasPrefix(string(f.Code), "backup-")
+	})
+}
+
+func (t builder) rootCause() (rules.Finding, bool) { return rules.RootCause(t.failures()) }
+
+func (t builder) findingsWith(code rules.Code) []rules.Finding {
+	return slices.DeleteFunc(t.failures(), func(f rules.Finding) bool { return f.Code != code })
+}
+
+func byCode(all []rules.Finding) [][]rules.Finding {
+	return groupBy(all, func(f rules.Finding) rules.Code { return f.Code })
+}
+
+// findingTitle names findings that have the same code, and what they affect.
+func (o Options) findingTitle(same []rules.Finding) string {
+	var subjects []string
+	for _, f := range same {
+		subjects = append(subjects, f.Subject)
+	}
+	title := o.word("title", string(same[0].Code))
+	if list := o.shortList(distinct(subjects)); list != "etcd" { // that subject is the whole cluster
+		title += o.bracketSuffix(list)
+	}
+	return title + o.confidence(same[0])
+}
+
+// causeSection states what failed. It uses the findings' titles and evidence, because their texts
+// and the diagnosis's summary also tell the operator what to do.
+func (t builder) causeSection() Section {
+	o := t.o
+	s := Section{ID: "cause", Title: o.say("short.cause")}
+	cause, ok := t.rootCause()
+	switch {
+	case ok:
+		same := t.findingsWith(cause.Code)
+		s.Blocks = []Block{{Mark: severityMark(cause.Severity), Text: o.findingTitle(same), Layout: layoutStatement}}
+		s.addList(o.sayf("Evidence"), o.evidenceLines(same, rules.Finding.ExplainEvidence))
+		s.addList(o.sayf("Reasons for doubt"), o.evidenceLines(same, rules.Finding.ExplainAgainst))
+		t.addSymptoms(&s, cause.Code)
+	case !t.isIncident():
+	case t.doc.Scenario != diagnose.Healthy:
+		s.addText(MarkOpen, o.sayf("The diagnosis did not identify a root cause."))
+	case t.c.Plan != nil:
+		s.addText(MarkNone, o.sayf("The diagnosis found no failure. The case does not record why the operator requested this plan."))
+	}
+	return s
+}
+
+// evidenceLines lists what explain returns for the findings. If there are several, each line names
+// the subjects that it applies to.
+func (o Options) evidenceLines(same []rules.Finding, explain func(rules.Finding) []i18n.Text) (lines []string) {
+	subjects := map[string][]string{}
+	for _, f := range same {
+		for _, evidence := range explain(f) {
+			line := o.withoutHint(evidence)
+			lines, subjects[line] = append(lines, line), append(subjects[line], f.Subject)
+		}
+	}
+	lines = distinct(lines)
+	for i, line := range lines {
+		if list := o.shortList(distinct(subjects[line])); len(same) > 1 && !strings.HasPrefix(line, list) {
+			lines[i] = o.labelled(list, line)
+		}
+	}
+	return o.firstLines(lines, maxEvidence)
+}
+
+// withoutHint renders evidence. A few messages, also in stored diagnoses, end in a clause that says
+// what to check or run, which it omits.
+func (o Options) withoutHint(evidence i18n.Text) string {
+	text := o.text(evidence)
+	for _, hint := range []struct{ english, chineseSeparator string }{{"; check ", "；"}, {", and `kill ", "，"}} {
+		i := strings.LastIndex(text, hint.english)
+		if i < 0 && strings.Contains(evidence.Key, hint.english) {
+			i = strings.LastIndex(text, hint.chineseSeparator)
+		}
+		if i >= 0 {
+			return text[:i]
+		}
+	}
+	return text
+}
+
+// firstLines returns the first n lines, and counts the rest if there are several.
+func (o Options) firstLines(lines []string, n int) []string {
+	if more := len(lines) - n; more > 1 {
+		return append(lines[:n:n], o.sayf("and %d more", more))
+	}
+	return lines
+}
+
+// addSymptoms lists what the root cause led to, directly or not, and the other critical findings.
+func (t builder) addSymptoms(s *Section, cause rules.Code) {
+	explained := map[rules.Code]bool{cause: true}
+	var symptoms, others []rules.Finding
+	for _, f := range t.failures() { // causes come before their effects
+		switch {
+		case f.Code == cause:
+		case slices.ContainsFunc(f.CausedBy, func(c rules.Code) bool { return explained[c] }):
+			symptoms, explained[f.Code] = append(symptoms, f), true
+		case f.Severity == rules.Critical:
+			others = append(others, f)
+		}
+	}
+	titles := func(all []rules.Finding) (out []string) {
+		for _, same := range byCode(all) {
+			out = append(out, t.o.findingTitle(same))
+		}
+		return out
+	}
+	s.addList(t.o.sayf("Symptoms"), titles(symptoms))
+	s.addList(t.o.sayf("Other critical findings"), titles(others))
+}

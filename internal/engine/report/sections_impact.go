@@ -1,0 +1,130 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// isIncident reports whether the case is about a diagnosis of the cluster. Tasks, rollbacks and
+// cleanups are not, and the diagnosis of a takeover describes only the standby.
+func (t builder) isIncident() bool {
+	p := t.c.Plan
+	return t.c.Diagnosis != nil && (p == nil || p.Task == "" && p.Undoes == "" && !p.TakesOver())
+}
+
+func (t builder) hadNoQuorum() bool {
+	return t.isIncident() && (t.doc.Level.Availability == diagnose.T2 || t.doc.Level.Availability == diagnose.T3)
+}
+
+// wasDown reports whether the diagnosis found that etcd accepted no writes.
+func (t builder) wasDown() bool {
+	return t.hadNoQuorum() || t.isIncident() && t.doc.Scenario == diagnose.NoSpace
+}
+
+// stopsServingCluster reports whether the downtime is due to the plan, as in a restore of a healthy cluster.
+func (t builder) stopsServingCluster() bool {
+	return t.isIncident() && !t.wasDown() && t.outcome.begun() && t.c.Plan.HasStep(action.KindBuildMember)
+}
+
+// knownOutage returns the period in which the case shows that the cluster accepted no writes, and
+// whether there is one.
+func (t builder) knownOutage() (Period, bool) {
+	var p Period
+	switch {
+	case t.wasDown() && t.outcome.begun():
+		p.Start = t.c.Diagnosis.At
+	case t.stopsServingCluster():
+		p.Start = firstDone(*t.c.Plan, t.c.Journal, action.KindStopMember)
+	default:
+		return p, false
+	}
+	for _, r := range t.runs {
+		p.End = r.Last
+		if slices.ContainsFunc(r.Attempts, mayRestoreService) {
+			break // the cluster may have served while no run was watching
+		}
+	}
+	kind, _ := t.serviceCheck()
+	if restored := firstDone(*t.c.Plan, t.c.Journal, kind); !restored.IsZero() && restored.Before(p.End) {
+		p.End = restored
+	}
+	return p, !p.Start.IsZero() && p.Duration() > 0
+}
+
+func mayRestoreService(a Attempt) bool {
+	return a.Step.Kind() == action.KindStartMember || a.Step.Kind() == action.KindDisarmAlarm
+}
+
+// impactSection says what did not work, and for how long.
+func (t builder) impactSection() Section {
+	o := t.o
+	s := Section{ID: "impact", Title: o.sayf("Impact and duration")}
+	if !t.isIncident() {
+		return s
+	}
+	s.addText(levelMark(*t.c.Diagnosis), t.impact())
+	var lines, states []string
+	for _, same := range groupBy(t.c.Diagnosis.Members, func(m diagnose.MemberState) string { return string(m.State) }) {
+		var names []string
+		for _, m := range same {
+			names = append(names, m.Name)
+		}
+		states = append(states, o.shortList(names)+o.bracketSuffix(o.word("state", string(same[0].State))))
+	}
+	if len(states) > 0 {
+		lines = append(lines, o.sayf("etcd members: %s.", o.joinWithSemicolons(states)))
+	}
+	for _, code := range []rules.Code{rules.CorruptAlarm, rules.APIDown, rules.APIHangs, rules.APINotReady, rules.ManagedNotReady, rules.BalancerDown, rules.NodesNotReady} {
+		if same := t.findingsWith(code); len(same) > 0 {
+			lines = append(lines, o.findingTitle(same)+o.punctuation(".", "。"))
+		}
+	}
+	s.addItems(append(lines, t.durations()...))
+	return s
+}
+
+func (t builder) impact() string {
+	o := t.o
+	switch {
+	case t.hadNoQuorum():
+		return o.sayf("etcd had no quorum, so the Kubernetes API could not create, change or schedule anything.")
+	case t.wasDown():
+		return o.sayf("etcd served reads but rejected writes, so the Kubernetes API could not create, change or schedule anything.")
+	case t.c.Diagnosis.Replaced():
+		return o.sayf("An empty or different cluster had taken the place of this one.")
+	case t.doc.Level.Availability == diagnose.T0:
+		return o.sayf("The cluster was serving at the time of the diagnosis.")
+	case t.doc.Level.Availability != diagnose.T1:
+		return o.sayf("Too little could be observed to tell whether the cluster was serving.")
+	case len(t.c.Diagnosis.Members) == 0:
+		return o.sayf("The cluster was degraded.")
+	}
+	return o.sayf("The cluster was degraded, but etcd had quorum.")
+}
+
+func (t builder) durations() (lines []string) {
+	o, times := t.o, t.doc.Times
+	if p, ok := t.knownOutage(); ok {
+		lines = append(lines, o.sayf("The outage lasted at least %s, from %s to %s.", o.formatDuration(p.Duration()), timestamp(p.Start), timestamp(p.End)))
+		if t.stopsServingCluster() {
+			lines = append(lines, o.sayf("The plan stopped etcd to replace its data."))
+		}
+	}
+	if early := t.earlyEvidence(); len(early) > 0 {
+		lines = append(lines, o.sayf("The exact start of the failure is unknown. The first evidence is from %s, %s before the diagnosis.",
+			timestamp(early[0].at), o.formatDuration(t.c.Diagnosis.At.Sub(early[0].at))))
+	} else if t.wasDown() {
+		lines = append(lines, o.sayf("The outage began at an unknown time before the diagnosis."))
+	}
+	if (t.wasDown() || t.stopsServingCluster()) && t.outcome != OutcomeRecovered {
+		lines = append(lines, o.sayf("This case does not record a verified recovery."))
+	}
+	if times.ToVerdict != nil {
+		lines = append(lines, o.joinSentences(o.sayf("From the diagnosis to a verified recovery: %s.", o.formatDuration(fromSeconds(*times.ToVerdict))),
+			o.describeObjective("rto", times.RTO, times.RTOMet)))
+	}
+	return lines
+}

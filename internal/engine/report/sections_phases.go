@@ -1,0 +1,105 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// maxObjects is how many recreated objects are listed. The plan has all of them.
+const maxObjects = 20
+
+func (o Options) operator(by string) string { return cmp.Or(by, o.say("decided.anonymous")) }
+
+// phasesSection says who approved the plan, and how far each phase got.
+func (t builder) phasesSection() Section {
+	o := t.o
+	s := Section{ID: "phases", Title: o.say("section.did")}
+	if len(t.runs) == 0 {
+		s.addText(MarkNone, o.say("did.nothing"))
+	}
+	if t.c.Plan == nil {
+		return s
+	}
+	t.addApprovals(&s)
+	tab := Table{Head: append([]string{o.sayf("phase")}, o.columnHeads("host", "took", "result")...)}
+	for i, x := range t.line.Phases {
+		mark, result := o.phaseResult(x)
+		took := ""
+		if x.State != StatePending {
+			took = o.formatDuration(t.line.phaseTime(i))
+		}
+		tab.Rows = append(tab.Rows, Row{mark, []string{fmt.Sprintf("%d. %s", i+1, o.text(x.Title)), o.shortList(x.Hosts), took, result}})
+	}
+	s.addTable(tab)
+	s.addList(o.sayf("Objects in the plan"), o.firstLines(t.recreatedObjects(), maxObjects))
+	s.addList(o.sayf("Problems"), o.firstLines(distinct(t.problems()), maxEvidence))
+	return s
+}
+
+// phaseTime adds up, for each run, the time from the first to the last work on a phase.
+func (t Timeline) phaseTime(phase int) time.Duration {
+	runs := make([]Period, len(t.Runs))
+	for _, h := range t.Hosts {
+		for _, s := range h.Spans {
+			if s.Phase == phase {
+				runs[s.Run].include(s.Period)
+			}
+		}
+	}
+	return totalDuration(runs)
+}
+
+func (o Options) phaseResult(x PhaseProgress) (Mark, string) {
+	word := o.word("step", string(x.State))
+	switch x.State {
+	case StatePending:
+		return MarkNone, o.sayf("not started")
+	case StateDone:
+		return MarkGood, word
+	}
+	return Result(x.State).mark(), word + o.bracketSuffix(o.sayf("steps done: %d of %d", x.Done, len(x.Steps)))
+}
+
+func (t builder) recreatedObjects() (names []string) {
+	for _, s := range t.c.Plan.Steps {
+		if a, ok := s.Action.(action.MakeObjects); ok {
+			for _, item := range a.Objects {
+				names = append(names, codeSpan(item.Ref.String()))
+			}
+		}
+	}
+	return names
+}
+
+// problems lists the checks that did not pass, and the errors of all runs.
+func (t builder) problems() (lines []string) {
+	o := t.o
+	if v := t.c.Verdict; v != nil {
+		for _, c := range v.Checks {
+			if m := checkMark(c.Result); m == MarkBad || m == MarkOpen {
+				lines = append(lines, o.labelled(o.word("check", c.Name), o.text(c.Text)))
+			}
+		}
+	}
+	for i, r := range t.runs {
+		var failures []string
+		for _, a := range r.Attempts {
+			if a.Error != "" {
+				failures = append(failures, o.labelled(codeSpan(string(a.Step)), o.text(i18n.Recorded(a.Error, a.ErrorText))))
+			}
+		}
+		if r.Ended.IsZero() {
+			failures = append(failures, o.say("did.cut", timestamp(r.Last)))
+		} else if r.Error != "" && len(failures) == 0 {
+			failures = append(failures, o.text(i18n.Recorded(r.Error, r.ErrorText)))
+		}
+		for _, text := range failures {
+			lines = append(lines, o.sayf("Run %d: %s", i+1, text))
+		}
+	}
+	return lines
+}

@@ -1,0 +1,65 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// prevention lists what makes the same incident less likely, or less costly.
+func (t builder) prevention() (out []string) {
+	o, p := t.o, t.c.Plan
+	if p != nil && p.Undoes == "" {
+		switch p.Task {
+		case plan.TaskUndelete:
+			return []string{o.sayf("Find who deleted the objects in the API server's audit log, and review their permissions: `kubectl auth can-i --list --as USER`.")}
+		case plan.TaskCertificates, plan.TaskNewCA:
+			return []string{o.preventExpiry()}
+		}
+	}
+	if !t.isIncident() {
+		return nil
+	}
+	cause, ok := t.rootCause()
+	if ok {
+		out = append(out, o.preventCause(cause.Code))
+	}
+	warnings := slices.DeleteFunc(t.c.Diagnosis.Alarms(), func(f rules.Finding) bool {
+		return f.Severity != rules.Warning || f.Code == cause.Code || isHazard(f)
+	})
+	for _, same := range byCode(warnings) {
+		out = append(out, o.sayf("Resolve this warning if it persists: %s. See `salvor explain %s`.", o.findingTitle(same), same[0].Code))
+	}
+	if t.doc.Level.Data == diagnose.D2 && t.outcome.completed() && !p.Loss.NoneKnown() {
+		out = append(out, o.sayf("To lose less data next time, check with `salvor status` that etcd's log is shipped to the vault. `salvor protect` sets that up."))
+	}
+	if ok {
+		out = append(out, o.sayf("Check how well the cluster is prepared with `salvor audit`, and rehearse a restore with `salvor drill`."))
+	}
+	return out
+}
+
+func (o Options) preventExpiry() string {
+	return o.sayf("Schedule the next certificate renewal. `salvor certs` lists the expiry dates.")
+}
+
+func (o Options) preventCause(code rules.Code) string {
+	if isExpiry(code) {
+		return o.preventExpiry()
+	}
+	switch code {
+	case rules.DataDirLost, rules.AllMembersLost, rules.WALMissing, rules.SnapDBMissing, rules.NodeReset:
+		return o.sayf("Find out what removed the files (`journalctl`, `last`), and make sure that no single disk, script or person can remove them on several hosts.")
+	case rules.DBDamaged, rules.DBTruncated, rules.WALDamaged, rules.DiskIOError, rules.DiskReadOnly:
+		return o.sayf("Check the disks for errors (`journalctl -k`), and that their write caches survive a power cut.")
+	case rules.NoSpaceAlarm, rules.QuotaFullOfData:
+		return o.sayf("Alert when `etcd_mvcc_db_total_size_in_bytes` approaches `etcd_server_quota_backend_bytes`.")
+	case rules.DiskFull, rules.NodeDiskFull:
+		return o.sayf("Alert on low disk space, and give etcd a file system of its own.")
+	case rules.ClockSkew, rules.HardwareClock:
+		return o.sayf("Enable time synchronization on every host: `timedatectl set-ntp true`.")
+	}
+	return o.sayf("Find out what led to the root cause, and add an alert for it. See `salvor explain %s`.", code)
+}
