@@ -28,11 +28,36 @@ func (c Change) Deletes() bool {
 	return err == nil && o.Deleting
 }
 
+// after reports whether a change is later than until. The zero time is no bound.
+func (c Change) after(until time.Time) bool { return !until.IsZero() && c.At.After(until) }
+
+// LastHour returns the start of the log's last hour before until, which may be zero. It returns the
+// zero time if there is no log.
+func (l *Log) LastHour(until time.Time) time.Time {
+	reaches := l.Reaches()
+	if len(reaches) == 0 {
+		return time.Time{}
+	}
+	end := reaches[len(reaches)-1].To
+	if !until.IsZero() && until.Before(end) {
+		end = until
+	}
+	return end.Add(-time.Hour)
+}
+
+// Cursor holds the last entry that was read of each timeline.
+type Cursor map[raftlog.Timeline]uint64
+
 // Changes visits the writes between two times, in order. A zero time means no bound. The log records
 // requests rather than results, so Changes omits the writes that it can tell lost a conflict.
 // Damaged parts of the log are skipped with a warning.
 func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Change)) error {
-	visited := map[raftlog.Timeline]uint64{}
+	return l.NewChanges(ctx, Cursor{}, since, until, visit)
+}
+
+// NewChanges is Changes for a caller that follows the log. It downloads only what comes after the
+// cursor, and advances the cursor, even if it fails later.
+func (l *Log) NewChanges(ctx context.Context, visited Cursor, since, until time.Time, visit func(Change)) error {
 	for {
 		all := l.ranges()
 		if len(all) == 0 {
@@ -40,13 +65,18 @@ func (l *Log) Changes(ctx context.Context, since, until time.Time, visit func(Ch
 		}
 		var err error
 		for i := len(all) - 1; i >= 0 && err == nil; i-- { // oldest first
-			s, lastVisited := all[i], visited[all[i].Timeline] // a retry after damage must not visit a change twice
-			err = l.visitSpan(ctx, s, s.between(since, until), func(c Change) {
-				if c.Index > lastVisited && !c.At.Before(since) && (until.IsZero() || !c.At.After(until)) {
-					visited[s.Timeline] = c.Index
+			s := all[i]
+			span := s.between(since, until)
+			span.First = max(span.First, visited[s.Timeline]+1) // nor may a retry after damage visit a change twice
+			err = l.visitSpan(ctx, s, span, func(c Change) {
+				visited[s.Timeline] = c.Index
+				if !c.At.Before(since) && !c.after(until) {
 					visit(c)
 				}
 			})
+			if err == nil {
+				visited[s.Timeline] = max(visited[s.Timeline], span.Last)
+			}
 		}
 		if !l.skipDamage(err) {
 			return err

@@ -18,13 +18,17 @@ import (
 // beforeDeletion builds the image just before the last deletion of an object began. That is earlier
 // than the removal of its key: a namespace, for example, is first marked, then emptied, and removed
 // last. The log is searched backwards in growing windows, and an image is accepted only if it has
-// the object and the object is not being deleted.
-func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error) {
+// the object and the object is not being deleted. The search starts at until, if that is set.
+func (l *Log) beforeDeletion(ctx context.Context, key string, until time.Time, dir string) (Image, error) {
 	for _, s := range l.ranges() {
 		tried, end := s.Last+1, s.segments().Furthest().Latest
+		if !until.IsZero() && until.Before(end) {
+			end = until
+		}
 		for window, span := time.Hour, (raftlog.Span{}); span.First != s.First; window *= 6 { // until the window covers the range
 			span = s.between(end.Add(-window), time.Time{})
-			starts, err := l.deletionStarts(ctx, s, span, key)
+			span.Last = min(span.Last, s.between(time.Time{}, until).Last)
+			starts, err := l.deletionStarts(ctx, s, span, key, until)
 			if err != nil {
 				return Image{}, err
 			}
@@ -50,10 +54,10 @@ func (l *Log) beforeDeletion(ctx context.Context, key, dir string) (Image, error
 }
 
 // deletionStarts returns the entries at which a deletion of key appears to begin.
-func (l *Log) deletionStarts(ctx context.Context, s logRange, span raftlog.Span, key string) (starts []uint64, err error) {
+func (l *Log) deletionStarts(ctx context.Context, s logRange, span raftlog.Span, key string, until time.Time) (starts []uint64, err error) {
 	deleting := false
 	err = l.visitSpan(ctx, s, span, func(c Change) {
-		if !c.Covers(key) {
+		if !c.Covers(key) || c.after(until) {
 			return
 		}
 		was := deleting
@@ -62,7 +66,7 @@ func (l *Log) deletionStarts(ctx context.Context, s logRange, span raftlog.Span,
 			starts = append(starts, c.Index)
 		}
 	})
-	if len(starts) > 0 && !deleting {
+	if len(starts) > 0 && !deleting && until.IsZero() {
 		l.remark("warning: %s was recreated after its last deletion in the log; if it was deleted again since, that deletion was not shipped", key)
 	}
 	return starts, err

@@ -37,6 +37,15 @@ func (i Image) Text() i18n.Text {
 	return i18n.Textf("backup %s and %d log entries: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, formatTime(i.At))
 }
 
+// Source names the image's data by backup and revision. Unlike a time or a deletion, that selects the
+// same data however the log continues.
+func (i Image) Source() cluster.Source {
+	if i.Applied == 0 {
+		return cluster.VaultSource(i.Base.ID)
+	}
+	return cluster.VaultSource(i.Base.ID).At(strconv.FormatInt(i.Revision, 10))
+}
+
 // Image builds a snapshot file for a recovery point in the scratch directory dir. It needs free space
 // for three times the backup's snapshot, plus four times the log after it.
 func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
@@ -57,7 +66,7 @@ func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, er
 func (l *Log) buildImage(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {
 	switch {
 	case m.Deleted != "":
-		return l.beforeDeletion(ctx, m.Deleted, dir)
+		return l.beforeDeletion(ctx, m.Deleted, m.DeletedBy, dir)
 	case m.Revision > 0:
 		return l.atRevision(ctx, m.Revision, dir)
 	case !m.At.IsZero():

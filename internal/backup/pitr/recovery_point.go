@@ -24,6 +24,8 @@ type RecoveryPoint struct {
 	Revision int64
 	// Deleted is the key of an object. It selects the point just before its last deletion began.
 	Deleted string
+	// DeletedBy, if set, ignores the deletions that began after that time.
+	DeletedBy time.Time
 }
 
 // IsEnd reports whether m is the end of the log.

@@ -145,12 +145,20 @@ func (b *Builder) trackDeletion(c pitr.Change, namespace, subject string) {
 // Routine reports whether the event is a deletion of pods only, which is normal in every cluster.
 func (e Event) Routine() bool { return e.Kind == Deleted && strings.HasPrefix(e.Subject, "pods/") }
 
+// Minor reports whether the event is a deletion of just a few pods.
+func (e Event) Minor() bool { return e.Routine() && e.Count < 20 }
+
+// Deletions returns the events so far, except for bursts. More changes can be added afterwards.
+func (b *Builder) Deletions() (all []Event) {
+	for _, e := range b.events {
+		all = append(all, *e)
+	}
+	return all
+}
+
 // Summary returns the summary of the changes added so far.
 func (b *Builder) Summary() Summary {
-	s := Summary{Writes: b.writes, Events: b.bursts(), Writers: b.writers.top(10)}
-	for _, e := range b.events {
-		s.Events = append(s.Events, *e)
-	}
+	s := Summary{Writes: b.writes, Events: append(b.bursts(), b.Deletions()...), Writers: b.writers.top(10)}
 	slices.SortStableFunc(s.Events, func(x, y Event) int { return cmp.Compare(x.order, y.order) })
 	return s
 }

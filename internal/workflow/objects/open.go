@@ -84,7 +84,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 	if err != nil {
 		return err
 	}
-	v, err := backup.OpenVault(cfg, backup.Options{})
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: o.ListWithin})
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 		o.remark("backup %s: cannot read its encryption keys and API discovery data: %v", img.Base.ID, err)
 	}
 	s.keys.useSourceKeys(b.Encryption())
-	s.description = b.API
+	s.description, s.pinned = b.API, img.Source()
 	s.info.describe(backupName(img.Base))
 	s.info.At = img.At.UTC()
 	if img.Applied > 0 {
@@ -131,6 +131,7 @@ func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Op
 	if err != nil {
 		return img, err
 	}
+	m.DeletedBy = o.DeletedBy
 	log, err := pitr.Open(ctx, v, cluster)
 	if err != nil {
 		return img, err

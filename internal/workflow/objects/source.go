@@ -20,6 +20,10 @@ import (
 type Options struct {
 	// Revision selects the revision to read. Zero means the newest.
 	Revision int64
+	// DeletedBy makes a source of the form vault:…@delete/… ignore the deletions after that time.
+	DeletedBy time.Time
+	// ListWithin is the timeout for listing a vault target. Zero selects the default.
+	ListWithin time.Duration
 	// Resources lists the only resources that are needed, as RESOURCE.GROUP or *.GROUP. It saves requests
 	// to a managed cluster; other sources ignore it.
 	Resources []string
@@ -55,6 +59,7 @@ type Source struct {
 	description []byte
 	served      bool
 	excluded    []string
+	pinned      cluster.Source
 }
 
 // Parse is cluster.ParseSource, except that an existing path takes precedence over a name
@@ -130,6 +135,10 @@ func (m *Info) describe(what i18n.Text) { m.What, m.WhatText = what.String(), wh
 
 // Info describes the source.
 func (s *Source) Info() Info { return s.info }
+
+// Pinned returns a name that always selects the data of this source, even if it was opened by a name
+// such as vault:newest@10m. It is zero unless the source is in the vault.
+func (s *Source) Pinned() cluster.Source { return s.pinned }
 
 // Served reports whether the source has objects as an API server returns them, not as etcd stores them.
 func (s *Source) Served() bool { return s.served }

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // isContainers reports whether name refers to the hosts' containers. An existing file takes precedence.
@@ -41,7 +42,7 @@ func diffContainers(sess *session.Session, c *cobra.Command, nameA, nameB string
 	if len(nodes) == 0 {
 		return objectdiff.Summary{}, i18n.WithHint(i18n.Errorf("no container runtime responded"), "check the hosts listed under kubernetes.nodes in salvor.yaml")
 	}
-	sum, err := objectdiff.CompareRunning(c.Context(), objectStream(source, objectdiff.PodPrefix, false), nodes, visit)
+	sum, err := objectdiff.CompareRunning(c.Context(), objects.Stream(source, objectdiff.PodPrefix, false), nodes, visit)
 	sum.A.Revision = source.Info().Revision
 	return sum, err
 }

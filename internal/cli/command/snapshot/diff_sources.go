@@ -1,8 +1,6 @@
 package snapshot
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -42,51 +40,5 @@ func diffSources(sess *session.Session, c *cobra.Command, nameA, nameB string, o
 		return objectdiff.Summary{}, err
 	}
 	defer right.Close()
-	served := left.Served() || right.Served()
-	// What one side could not read must not appear as created or deleted.
-	inBoth := func(s *objects.Source) objectdiff.Stream {
-		return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
-			return objectStream(s, "", served)(ctx, func(e objectdiff.Entry) error {
-				if key := string(e.Key); left.Lacks(key) || right.Lacks(key) {
-					return nil
-				}
-				return visit(e)
-			})
-		}
-	}
-	sum, err := objectdiff.Compare(c.Context(), inBoth(left), inBoth(right), visit)
-	sum.A.Revision, sum.B.Revision = left.Info().Revision, right.Info().Revision
-	return sum, err
-}
-
-// objectStream returns the objects of a source for comparison. If served is set, they are converted to
-// the JSON that an API server returns, which is the form that a Velero backup has.
-func objectStream(s *objects.Source, prefix string, served bool) objectdiff.Stream {
-	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
-		return s.Each(ctx, prefix, func(o objects.Object) error {
-			value := o.Stored
-			if served {
-				o.Checksum = 0 // a tarball does not contain the bytes that etcd stores
-			}
-			if served && o.Unreadable == nil {
-				var err error
-				if value, err = asServed(o); err != nil {
-					return err
-				}
-			}
-			return visit(objectdiff.Entry{Key: []byte(o.Key), Value: value, CreateRevision: o.Created, ModRevision: o.Modified, Unreadable: o.Unreadable, Checksum: o.Checksum})
-		})
-	}
-}
-
-// asServed returns an object as JSON, without the resourceVersion that comes from etcd.
-func asServed(o objects.Object) ([]byte, error) {
-	m, err := o.Map()
-	if err != nil {
-		return nil, err
-	}
-	if meta, ok := m["metadata"].(map[string]any); ok {
-		delete(meta, "resourceVersion")
-	}
-	return json.Marshal(m)
+	return objects.Diff(c.Context(), left, right, visit)
 }

@@ -21,7 +21,7 @@ func TestSourcesOfTheSameObjects(t *testing.T) {
 	compared := func(name string, served bool) (objectdiff.Summary, map[string]objectdiff.Kind) {
 		t.Helper()
 		changes := map[string]objectdiff.Kind{}
-		sum, err := objectdiff.Compare(t.Context(), objectStream(file, "", served), objectStream(w.Open(t.Context(), name, w.Options()), "", served), func(c objectdiff.Change) error {
+		sum, err := objectdiff.Compare(t.Context(), objects.Stream(file, "", served), objects.Stream(w.Open(t.Context(), name, w.Options()), "", served), func(c objectdiff.Change) error {
 			changes[c.Key] = c.Kind
 			return nil
 		})

@@ -86,12 +86,8 @@ func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name str
 		ui.Noticef("target %s does not respond: it may have more of the shipped log", t)
 	}
 	d.Reaches, d.Since = log.Reaches(), since
-	if since.IsZero() && len(d.Reaches) > 0 { // default to the last hour
-		end := d.Reaches[len(d.Reaches)-1].To
-		if !until.IsZero() && until.Before(end) {
-			end = until
-		}
-		d.Since = end.Add(-time.Hour)
+	if since.IsZero() {
+		d.Since = log.LastHour(until)
 	}
 	b := timeline.New()
 	err = log.Changes(ctx, d.Since, until, b.Add)
@@ -141,11 +137,10 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 // key ranges always stay.
 func notableEvents(all []timeline.Event) []timeline.Event {
 	all = slices.Clone(all)
-	isSmallRoutine := func(e timeline.Event) bool { return e.Routine() && e.Count < 20 }
 	isBurstOrSmall := func(e timeline.Event) bool {
 		return e.Kind == timeline.Burst || e.Kind == timeline.Deleted && e.Count < 20
 	}
-	for _, minor := range []func(timeline.Event) bool{isSmallRoutine, isBurstOrSmall} {
+	for _, minor := range []func(timeline.Event) bool{timeline.Event.Minor, isBurstOrSmall} {
 		excess := len(all) - timelineRows
 		all = slices.DeleteFunc(all, func(e timeline.Event) bool {
 			if !minor(e) {
