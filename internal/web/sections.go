@@ -5,6 +5,7 @@ import (
 	"github.com/salvor-project/salvor/internal/web/pages/cases"
 	"github.com/salvor-project/salvor/internal/web/pages/deleted"
 	"github.com/salvor-project/salvor/internal/web/pages/overview"
+	"github.com/salvor-project/salvor/internal/web/pages/points"
 )
 
 // sections returns the sections in the order of the navigation.
@@ -15,7 +16,7 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 	return append(all, []page.Section{
 		overview.Section(loader),
 
-		// points
+		points.Section(loader),
 
 		deleted.Section(loader),
 

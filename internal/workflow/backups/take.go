@@ -1,4 +1,5 @@
 // Package backups takes backups, guards a risky change with a proven one, and stores the runbook.
+// It also lists the recovery points, and previews what a restore to one would lose.
 // The schedule is in daemon/agent.
 package backups
 

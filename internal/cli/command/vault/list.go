@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 // BackupLine is one backup in a list.
@@ -170,19 +171,6 @@ func severalClusters(lines []BackupLine) bool {
 	return slices.ContainsFunc(lines, func(l BackupLine) bool { return l.Cluster.Key() != lines[0].Cluster.Key() })
 }
 
-// copyStateText returns the state of an unusable copy as a translatable message.
-func copyStateText(s catalog.CopyState) i18n.Text {
-	switch s {
-	case catalog.Damaged:
-		return i18n.Textf("damaged")
-	case catalog.Incomplete:
-		return i18n.Textf("incomplete")
-	case catalog.Unavailable:
-		return i18n.Textf("unavailable")
-	}
-	return i18n.Verbatim(string(s))
-}
-
 // describeCopies lists the targets that store a backup, and whether it is held or salvaged.
 func describeCopies(ui *console.UI, l BackupLine) string {
 	var all []string
@@ -192,7 +180,7 @@ func describeCopies(ui *console.UI, l BackupLine) string {
 			text += "/" + c.Medium
 		}
 		if c.State != catalog.Complete {
-			text += fmt.Sprintf(" (%s)", copyStateText(c.State).In(ui.OutputLanguage()))
+			text += fmt.Sprintf(" (%s)", backups.CopyStateText(c.State).In(ui.OutputLanguage()))
 		}
 		all = append(all, text)
 	}

@@ -1,0 +1,188 @@
+package cli
+
+import (
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+)
+
+// TestIntegrationConsolePoints picks recovery points in every way and restores one. It then looks at
+// the page without the cluster, a target and the private key.
+func TestIntegrationConsolePoints(t *testing.T) {
+	const markup, password = "<img src=x id=injected>", "correct-horse-battery"
+	encoded := base64.StdEncoding.EncodeToString([]byte(password))
+	s := newShippingFixture(newVaultFixture(t))
+	s.run(0)
+	s.waitIdle()
+	s.put(shopObject("ConfigMap", "settings", "old"))
+	s.put(shopObject("ConfigMap", "prices", "old"))
+	id := s.backUp(exit.OK)
+	s.must(exit.OK, "vault", "prove")
+	revision, at := s.deleteNamespace()
+	s.put(shopObject("ConfigMap", "settings", "new"))
+	s.put(shopObject("ConfigMap", markup, "new"))
+	s.put(shopObject("Secret", "login", encoded))
+	s.put(shopObject("Event", "noise", ""))
+	s.deleteNamespace() // the first deletion is not the last of that name
+	s.waitCurrent()
+	const (
+		created = "configmaps shop/" + markup + ", secrets shop/login"
+		changed = "configmaps shop/settings"
+		deleted = "configmaps till/c0, configmaps till/c1, configmaps till/c2, namespaces till"
+	)
+
+	c := s.console(faults{}, "--allow-actions")
+	c.visit("points")
+	c.WaitFor("#deletions tr")
+	c.wantIn("#backup-"+id, "disk1 disk2 Proven")
+	c.Click("#backup-" + id + " a")
+	c.wantLoss(created, changed, "")
+	c.wantIn("#restore", "salvor restore vault:"+id+" --config")
+
+	c.Type("#at", "soon")
+	c.Press("\r")
+	c.WaitForText(`invalid time "soon"`)
+	c.Type("#at", at.UTC().Format(time.DateTime+".000"))
+	c.Press("\r")
+	c.wantLoss(created, changed, deleted)
+
+	c.visit("points?range=10m")
+	c.Click(".points-slots a rect")
+	c.wantIn("#gap", "no usable backup from before that time")
+
+	c.visit("points")
+	c.Click("#deletions tr:last-child a")
+	c.wantLoss(created, changed, deleted)
+	c.wantIn("#sides", "live etcd member")
+	c.wantIn("#routine", "not listed above: 1")
+	c.wantIn("#restore", fmt.Sprintf("salvor restore vault:%s@%d ", id, revision))
+	for _, forbidden := range []string{password, encoded, `id="injected"`, "was recreated"} {
+		if strings.Contains(c.HTML(), forbidden) {
+			t.Errorf("the page contains %s", forbidden)
+		}
+	}
+	c.Capture("points-preview")
+
+	// Only the reader starts another comparison.
+	s.put(shopObject("ConfigMap", "prices", "new"))
+	c.Open(strings.TrimSuffix(c.URL(), "#point"))
+	c.wantLoss(created, changed, deleted)
+	c.Click("#again")
+	c.WaitForText("shop/prices")
+
+	c.Click("#plan-restore button")
+	question := strings.Fields(c.Text("#approve label"))
+	c.Type("#approve [name=confirm]", strings.TrimSuffix(question[len(question)-1], ":"))
+	c.Click("#approve button")
+	c.WaitFor("#verdict")
+	c.WaitFor("#verdict.ok")
+	s.connect()
+	s.wantValue(shopObject("ConfigMap", "settings", "old"))
+	s.wantValue("/registry/secrets/shop/login", "")
+	c.visit("points")
+	c.Click("#deletions tr:last-child a")
+	c.wantLoss("", "", "")
+
+	s.waitIdle()
+	s.put(shopObject("ConfigMap", "shipped", ""))
+	s.waitCurrent()
+	s.kill(0)
+	s.put(shopObject("ConfigMap", "unshipped", ""))
+	s.checkPointsInOutage(at)
+}
+
+// checkPointsInOutage expects a cluster that was restored to a time, which has left a gap in its log.
+func (s *shippingFixture) checkPointsInOutage(restoredTo time.Time) {
+	t := s.t
+	s.lose()
+	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
+	w := &workflow.Workflow{Config: func() (cluster.Config, error) { return config.Load(s.path("salvor.yaml")) }}
+	points, err := backups.ListPoints(t.Context(), w)
+	if err != nil || len(points.Covered) != 2 {
+		t.Fatalf("the log covers %v (%v), want two periods", points.Covered, err)
+	}
+	s.configure(func(c *cluster.Config) { c.Vault.Identity = "" })
+	c := s.console(faults{}, "--identity", s.path("key.txt"))
+	c.visit("points?at=" + points.Covered[1].From.Add(-time.Millisecond).UTC().Format(time.RFC3339Nano))
+	c.wantIn("#gap", "in a gap")
+	c.wantIn("#problems", "disk2")
+	c.Capture("points-gap")
+	c.Click("#earlier")
+	c.wantIn("#loss-deleted", "shop/login")
+
+	pick := "points?at=" + restoredTo.UTC().Format(time.RFC3339Nano)
+	c.visit(pick)
+	c.wantLoss("configmaps shop/shipped, configmaps shop/unshipped", "", "")
+	c.wantIn("#sides", "survivor:")
+	s.lose(allMembers...)
+	c.visit(pick)
+	c.wantLoss("configmaps shop/shipped", "", "")
+	c.wantIn("#restore", "--identity "+s.path("key.txt"))
+	c.wantIn("#not-live", "later writes are not listed")
+	if strings.Contains(c.HTML(), "plan-restore") {
+		t.Error("a read-only console offers the restore form")
+	}
+	c.Capture("points-outage")
+
+	c = s.console(faults{})
+	c.visit(pick)
+	c.wantIn("#no-key", "salvor console --identity KEY.txt")
+	c.wantIn("#backups", "disk1 disk2 (unavailable)")
+	c.WaitFor(".points-covered rect")
+	c.Capture("points-no-key")
+
+	// A search that read the log a second time would notice that its files are now empty.
+	s.configure(func(*cluster.Config) {})
+	var search backups.DeletionSearch
+	for range 2 {
+		found, err := search.Update(t.Context(), w, points, backups.Period{})
+		if err != nil || len(found.Events) != 2 || !found.Warning.IsZero() {
+			t.Errorf("got %+v, %v; want two deletions and no warning", found, err)
+		}
+		check(t, filepath.WalkDir(s.path("disk1", "log"), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() {
+				return err
+			}
+			check(t, os.Remove(path))
+			return os.WriteFile(path, nil, 0o600)
+		}))
+	}
+}
+
+// shopObject returns the key and the stored form of an object in the namespace shop.
+func shopObject(kind, name, data string) (key, value string) {
+	return "/registry/" + strings.ToLower(kind) + "s/shop/" + name,
+		fmt.Sprintf(`{"apiVersion":"v1","kind":%q,"metadata":{"namespace":"shop","name":%q},"data":{"value":%q}}`, kind, name, data)
+}
+
+// wantIn waits for an element, and checks that its text contains want.
+func (c *webConsole) wantIn(selector, want string) {
+	c.t.Helper()
+	if got := strings.Join(strings.Fields(c.Text(selector)), " "); !strings.Contains(got, want) {
+		c.t.Errorf("%s shows %q, want %q in it", selector, got, want)
+	}
+}
+
+// wantLoss waits for a comparison, and checks that it lists exactly these objects.
+func (c *webConsole) wantLoss(created, changed, deleted string) {
+	c.t.Helper()
+	c.WaitFor("#again, #gap")
+	c.wantIn("#point", "Compared with")
+	for group, want := range map[string]string{"created": created, "changed": changed, "deleted": deleted} {
+		got := c.Eval(`[...document.querySelectorAll("#loss-` + group + ` li")].map(e => e.textContent).join(", ")`)
+		if got != want {
+			c.t.Errorf("%s since the point: got %q, want %q", group, got, want)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package points
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+func workflowOf(cfg cluster.Config) *workflow.Workflow {
+	host := transport.Command{Version: "test", Sources: rpc.Sources(), Methods: func(string) transport.Methods { return rpc.Methods("test") }}
+	return &workflow.Workflow{Version: "test", Config: func() (cluster.Config, error) { return cfg, nil },
+		Transport: func(h cluster.Host) (transport.Transport, error) {
+			return transport.Local{Run: host.Run, Name: h.Name}, nil
+		}}
+}
+
+// wantPage requests the page of a new console until it has loaded, and checks that it has each text.
+func wantPage(t *testing.T, cfg cluster.Config, query string, want ...string) (html string) {
+	t.Helper()
+	loader := page.NewLoader(t.Context())
+	defer loader.Close()
+	handler, err := page.Site{Sections: []page.Section{Section(loader)}, MayAct: func(*http.Request) bool { return true },
+		Cluster: func(id string) (page.Cluster, error) {
+			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return workflowOf(cfg) }}, nil
+		}}.Handler()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for last := range wait.Attempts() {
+		response := httptest.NewRecorder()
+		handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/c/demo/points?picked=1&"+query, nil))
+		if html = response.Body.String(); last || !strings.Contains(html, "Loading…") {
+			break
+		}
+	}
+	for _, text := range want {
+		if !strings.Contains(html, text) {
+			t.Errorf("?%s lacks %q:\n%s", query, text, html)
+		}
+	}
+	return html
+}
+
+func TestPageWithoutShippedLog(t *testing.T) {
+	w := objectstest.New(t)
+	wantPage(t, w.Config, "", "has no vault")
+	w.Backup()
+	points, err := backups.ListPoints(t.Context(), workflowOf(w.Config))
+	if err != nil {
+		t.Fatal(err)
+	}
+	id := points.Newest().Backup
+	for i := range 1000 {
+		w.Put(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("bulk-", i)}})
+	}
+	html := wantPage(t, w.Config, "backup="+id, "<strong>1000</strong>", "and 800 more", "salvor restore vault:"+id, "vault.log.every")
+	if n := strings.Count(html, "shop/bulk-"); n != 200 {
+		t.Errorf("the page names %d objects, want 200", n)
+	}
+	wantPage(t, w.Config, "backup=other", "there is no backup")
+	wantPage(t, w.Config, "at=1h&deleted=x", "invalid deletion")
+	wantPage(t, w.Config, "at=2200-01-01T00:00:00Z", "later than the newest data", `id="earlier" href="/c/demo/points?backup=`+id)
+
+	renamed := w.Config
+	renamed.Cluster = "other"
+	wantPage(t, renamed, "", "No backup of this cluster")
+
+	managed := w.Config
+	managed.Managed = &cluster.Managed{Server: "https://127.0.0.1:1", Kubeconfig: t.TempDir() + "/missing"}
+	if html := wantPage(t, managed, "backup="+id, "only objects can be restored", "could not be read"); strings.Contains(html, "salvor restore") {
+		t.Error("the page offers to restore the etcd of a managed cluster")
+	}
+
+	if err := os.RemoveAll(w.Config.Vault.Targets[0].Dir); err != nil {
+		t.Fatal(err)
+	}
+	wantPage(t, w.Config, "", "no target responded")
+}

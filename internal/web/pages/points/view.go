@@ -1,0 +1,102 @@
+package points
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
+)
+
+// view is the data of the templates.
+type view struct {
+	backups.Points
+	Listing   page.Reading[backups.Points]
+	NoVault   bool
+	Window    window
+	Deletions page.Reading[backups.Deletions]
+	Picked    backups.Point
+	PickErr   error
+	Preview   page.Reading[preview]
+
+	request *page.Request
+}
+
+// Ranges returns the ranges to choose from.
+func (*view) Ranges() []timeRange { return timeRanges() }
+
+// HasPick reports whether the reader has picked a moment.
+func (v *view) HasPick() bool { return !v.Picked.At.IsZero() }
+
+// Typed returns the content of the time field. It omits the time of a deletion, which would select the
+// data after that deletion.
+func (v *view) Typed() string {
+	if v.Picked.Deleted != "" {
+		return ""
+	}
+	if v.HasPick() {
+		return v.Picked.At.UTC().Format(time.DateTime + ".999")
+	}
+	return v.request.URL.Query().Get("at")
+}
+
+// CanSearch reports whether there is a log that can be decrypted.
+func (v *view) CanSearch() bool { return len(v.Covered) > 0 && v.KeyErr == nil }
+
+// CanSearchMore reports whether the window shows a part of the log that was not searched.
+func (v *view) CanSearchMore() bool {
+	since := v.Deletions.Value.Since
+	return since.After(v.Window.From) && since.After(v.Covered[0].From)
+}
+
+// LastCovered returns the newest period that the log covers. There must be one.
+func (v *view) LastCovered() backups.Period { return v.Covered[len(v.Covered)-1] }
+
+// FirstProblems returns the vault's problems.
+func (v *view) FirstProblems() list[i18n.Text] { return shorten(v.Problems, 3) }
+
+// KeyCommand returns a command line that needs the private key. It repeats the console's --identity.
+func (v *view) KeyCommand(args ...string) string {
+	c := v.request.Cluster
+	if stored, err := config.Load(c.ConfigPath); err == nil && stored.Vault != nil && stored.Vault.Identity != v.KeyFile {
+		args = append(args, "--identity", v.KeyFile)
+	}
+	return c.Command(args...)
+}
+
+// gap explains why a moment cannot be restored, and offers the nearest ones that can.
+type gap struct {
+	Why           i18n.Text
+	Before, After backups.Point
+}
+
+// Gap returns nil if the picked moment can be restored.
+func (v *view) Gap() *gap {
+	if p := v.Picked; p.Backup != "" || p.Deleted != "" || v.Covers(p.At) {
+		return nil
+	}
+	g := new(gap)
+	switch g.Before, g.After = v.Nearest(v.Picked.At); {
+	case g.Before.At.IsZero():
+		g.Why = i18n.Textf("The vault has no usable backup from before that time.")
+	case g.After.At.IsZero():
+		g.Why = i18n.Textf("That is later than the newest data that was in the vault at the last observation.")
+	case len(v.Covered) == 0 || v.Picked.At.Before(v.Covered[0].From):
+		g.Why = i18n.Textf("There is no shipped log for that time, so only the backups can be restored.")
+	default:
+		g.Why = i18n.Textf("That time is in a gap of the shipped log.")
+	}
+	return g
+}
+
+// list is the start of a list, and the number of items that were left out.
+type list[T any] struct {
+	Items   []T
+	Omitted int
+}
+
+func shorten[T any](all []T, limit int) list[T] {
+	n := min(limit, len(all))
+	return list[T]{all[:n], len(all) - n}
+}
