@@ -2,6 +2,9 @@ package s3
 
 import (
 	"context"
+	"errors"
+	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -25,7 +28,9 @@ func (t *Target) hasDefaultRetention(ctx context.Context) bool {
 		return *known
 	}
 	_, mode, _, _, err := t.core.GetObjectLockConfig(ctx, t.bucket)
-	if ctx.Err() != nil {
+	code := minio.ToErrorResponse(err).StatusCode
+	serverFailed := code >= http.StatusInternalServerError && code != http.StatusNotImplemented
+	if ctx.Err() != nil || serverFailed || errors.As(err, new(*url.Error)) { // ask again next time
 		return false
 	}
 	locks := err == nil && mode != nil && mode.IsValid()
