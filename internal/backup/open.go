@@ -95,7 +95,7 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 	}
 	cfg.Targets, cfg.DeferredTargets = v.Targets, map[string]bool{}
 	for _, t := range c.Targets {
-		cfg.DeferredTargets[t.Name] = len(t.Tiers) > 0 && len(v.Policy.Tiers) > 0 && !slices.Contains(t.Tiers, v.Policy.Tiers[0].Name) // it does not store the first tier
+		cfg.DeferredTargets[t.Name] = skipsFirstTier(*c, t)
 	}
 	v.laterTier = cfg.DeferredTargets
 	for _, text := range c.Trusted {
@@ -126,6 +126,11 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 	v.keys, v.keysError = identities(*c)
 	v.Vault, err = vault.New(cfg)
 	return v, err
+}
+
+// skipsFirstTier reports whether a target receives backups only when they reach a later tier.
+func skipsFirstTier(v cluster.Vault, t cluster.VaultTarget) bool {
+	return len(t.Tiers) > 0 && !slices.Contains(t.Tiers, Policy(v).Tiers[0].Name)
 }
 
 // Close closes the connections to the targets.

@@ -35,7 +35,7 @@ func newTarget(cfg cluster.Config, t cluster.VaultTarget) (target.Target, error)
 		return media.New(t.Name, t.Removable, props)
 	case t.S3 != nil:
 		props.Media = cmp.Or(props.Media, "object")
-		return newS3(t.Name, *t.S3, props)
+		return newS3(t.Name, *t.S3, props, nil)
 	case t.SFTP != nil:
 		props.Media = cmp.Or(props.Media, "disk")
 		return sftp.New(t.Name, *t.SFTP, sshconfig.Default(), props)
@@ -43,13 +43,13 @@ func newTarget(cfg cluster.Config, t cluster.VaultTarget) (target.Target, error)
 	return nil, i18n.Errorf("target %s: one of dir, s3, sftp or removable must be set", t.Name)
 }
 
-func newS3(name string, c cluster.VaultS3, props target.Properties) (target.Target, error) {
+func newS3(name string, c cluster.VaultS3, props target.Properties, pool *s3.Pool) (*s3.Target, error) {
 	u, err := url.Parse(c.Endpoint)
 	if err != nil || u.Host == "" {
 		return nil, i18n.Errorf("target %s: invalid endpoint %q: expected https://HOST[:PORT]", name, c.Endpoint)
 	}
 	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle,
-		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: Expand(c.CA)}
+		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: Expand(c.CA), Pool: pool}
 	return s3.New(name, o, props)
 }
 

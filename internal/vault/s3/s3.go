@@ -37,18 +37,18 @@ type Options struct {
 	InstanceRole                       bool   // get credentials from the cloud's instance metadata service
 	Lock                               string // "", "governance" or "compliance"; requires a bucket with object lock
 	PartSize                           int64  // bytes per upload part, at least 5 MiB; the default is 8 MiB
+	Pool                               *Pool  // optional; shares connections with other targets
 }
 
 // Target stores backups in a bucket.
 type Target struct {
+	client
 	name     string
 	props    target.Properties
-	core     minio.Core
 	bucket   string
 	prefix   string // empty, or ends with a slash
 	lockMode minio.RetentionMode
 	partSize int64
-	server   *serverTransport
 	// keyFile is the credentials file, if one is used.
 	keyFile string
 	// foreign is set by ReadCurrentVersions.
@@ -92,27 +92,37 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 	if t.partSize < minPart {
 		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d bytes", name, t.partSize, minPart)
 	}
-	transport, err := transport(o)
-	if err != nil {
+	var err error
+	if t.client, err = o.Pool.client(o); err != nil {
 		return nil, i18n.Errorf("target %s: %w", name, err)
 	}
 	if o.AccessKey == "" {
 		t.keyFile = o.CredentialsFile
 	}
-	t.server = &serverTransport{RoundTripper: transport}
+	return t, nil
+}
+
+// client sends requests to one server with one access key.
+type client struct {
+	core   minio.Core
+	server *serverTransport
+}
+
+func newClient(o Options, transportFor func(Options) (*http.Transport, error)) (client, error) {
+	tr, err := transportFor(o)
+	if err != nil {
+		return client{}, err
+	}
+	server := &serverTransport{RoundTripper: tr}
 	lookup := minio.BucketLookupAuto
 	if o.PathStyle {
 		lookup = minio.BucketLookupPath
 	}
-	client, err := minio.New(o.Endpoint, &minio.Options{
+	c, err := minio.New(o.Endpoint, &minio.Options{
 		Creds: loadCredentials(o), Secure: !o.Plain, Region: o.Region, BucketLookup: lookup,
-		Transport: t.server, MaxRetries: 3,
+		Transport: server, MaxRetries: 3,
 	})
-	if err != nil {
-		return nil, i18n.Errorf("target %s: %w", name, err)
-	}
-	t.core = minio.Core{Client: client}
-	return t, nil
+	return client{minio.Core{Client: c}, server}, err
 }
 
 func transport(o Options) (*http.Transport, error) {

@@ -1,0 +1,54 @@
+package backup
+
+import (
+	"os"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/vault/s3"
+	"github.com/salvor-project/salvor/internal/vault/target"
+)
+
+// StatusTargets returns the targets from which this machine can read the agents' status, without
+// connecting to the cluster. The configuration may have been copied here without the files that it
+// names: S3 then uses this machine's credentials and CAs. A directory is expected at the same path.
+// SFTP needs a key, so it is used only if there is no bucket.
+func StatusTargets(v cluster.Vault) (all []cluster.VaultTarget) {
+	hasBucket := false
+	for _, t := range v.Targets {
+		if t.Removable != "" || skipsFirstTier(v, t) {
+			continue
+		}
+		if t.S3 != nil {
+			t.S3, hasBucket = new(*t.S3), true
+			if isMissing(t.S3.Credentials) {
+				t.S3.Credentials, t.S3.Profile = "", ""
+			}
+			if isMissing(t.S3.CA) {
+				t.S3.CA = ""
+			}
+		}
+		all = append(all, t)
+	}
+	return slices.DeleteFunc(all, func(t cluster.VaultTarget) bool { return hasBucket && t.SFTP != nil })
+}
+
+func isMissing(file string) bool {
+	_, err := os.Stat(Expand(file))
+	return file != "" && err != nil
+}
+
+// OpenStatusTarget opens one of StatusTargets for reading. In a bucket, that needs only the
+// permissions ListBucket and GetObject.
+func OpenStatusTarget(t cluster.VaultTarget, pool *s3.Pool) (target.Target, error) {
+	if t.S3 == nil {
+		t.Hosts = nil
+		return newTarget(cluster.Config{}, t)
+	}
+	bucket, err := newS3(t.Name, *t.S3, target.Properties{}, pool)
+	if err != nil {
+		return nil, err
+	}
+	bucket.ReadCurrentVersions()
+	return bucket, nil
+}
