@@ -16,7 +16,7 @@ const AnyCode = -1
 type Func func(code int, line string, want ...string)
 
 // Salvor builds salvor, unless SALVOR_BINARY names one.
-func Salvor(t *testing.T) string {
+func Salvor(t testing.TB) string {
 	if path := os.Getenv("SALVOR_BINARY"); path != "" {
 		return path
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/daemon/walship"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -27,6 +28,8 @@ type agentWork struct {
 	cfg    cluster.Config
 	// awaitPeers blocks until the other agents have had time to start.
 	awaitPeers func()
+	// shipper is nil if this agent does not ship the WAL.
+	shipper *walship.Shipper
 
 	metrics      *metrics.Exporter
 	publishVault func(metrics.Set)

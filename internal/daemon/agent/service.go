@@ -109,7 +109,7 @@ func (a *agentWork) serve(ctx context.Context, scheduler *Agent, o Options) (err
 	if err := a.startShipping(ctx, &background, scheduler, o); err != nil {
 		return err
 	}
-	if err := a.startWatch(ctx, &background, state); err != nil {
+	if err := a.startWatch(ctx, &background, scheduler, state); err != nil {
 		return err
 	}
 	background.Go(func() { a.runDrills(ctx) })

@@ -46,6 +46,7 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 		Every: time.Duration(cfg.Vault.Log.Every), Spool: spool, SpoolBytes: cfg.Vault.Log.SpoolBytes(),
 		Keys: v.LogKeys(), FindBase: (&backup.BaseFinder{Vault: v}).Find, Backup: scheduler.BackUpUnscheduled,
 		Notify: scheduler.logNotifier(), Log: w.Progress.Log, Round: o.LogRound, Now: o.LogClock})
+	a.shipper = s
 	a.metrics.Register(func() metrics.Set {
 		return append(metrics.Log(s.Statuses()), metrics.Shipper(s.Shipping(), s.Spooled())...)
 	})

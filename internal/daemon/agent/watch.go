@@ -52,7 +52,7 @@ type watcher struct {
 // slowInterval is how often certificates and the vault are checked.
 const slowInterval = 10 * time.Minute
 
-func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, stateDir string) error {
+func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, scheduler *Agent, stateDir string) error {
 	x := &watcher{agentWork: a, every: time.Duration(a.cfg.Watch.Every), file: filepath.Join(stateDir, "findings.json"), alerted: map[string]rules.Finding{}}
 	if x.every == 0 {
 		return nil
@@ -65,7 +65,7 @@ func (a *agentWork) startWatch(ctx context.Context, background *sync.WaitGroup, 
 	background.Go(func() {
 		defer fleet.Close()
 		a.awaitPeers()
-		x.run(ctx, fleet)
+		x.run(ctx, fleet, a.startPublishing(ctx, fleet, scheduler))
 	})
 	go x.watchVault(ctx) // a target may hang
 	return nil
@@ -79,8 +79,8 @@ func (x *watcher) loadAlerts() {
 	x.ongoing, x.unconfirmed = maps.Clone(x.alerted), maps.Clone(x.alerted)
 }
 
-// run diagnoses the cluster at every interval, publishes the metrics and sends alerts.
-func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
+// run diagnoses the cluster at every interval, publishes the metrics and the status, and sends alerts.
+func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet, publishStatus func(workflow.Observation)) {
 	publish := x.metrics.Publisher()
 	var certificates metrics.Set
 	var lastSlowCheck time.Time
@@ -98,6 +98,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet) {
 		}
 		if ctx.Err() == nil {
 			publish(slices.Concat(metrics.Diagnosis(seen.Diagnosis), metrics.Alarms(x.cfg.Cluster, seen.Diagnosis), metrics.Margins(seen.Facts), certificates))
+			publishStatus(seen)
 			x.updateAlerts(ctx, seen.Diagnosis)
 		}
 	}

@@ -37,14 +37,18 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
 	wg.Go(readVault)
 	wg.Wait()
+	r.adaptToManaged(cfg, observed().Facts)
+	r.conclude()
+	return r, ctx.Err()
+}
+
+func (r *Report) adaptToManaged(cfg cluster.Config, facts cluster.Facts) {
 	if r.Managed = cfg.Managed != nil; r.Managed {
 		r.Log.Check = Check{OK, i18n.Textf("not applicable: the provider owns the control plane"), ""}
 		r.Certificates.Check = r.Log.Check
-		r.Health.Check = worst(r.Health.Check, checkManagedNodes(observed().Facts))
+		r.Health.Check = worst(r.Health.Check, checkManagedNodes(facts))
 		r.Drill.Check = withDrillPrograms(r.Drill.Check, cfg)
 	}
-	r.conclude()
-	return r, ctx.Err()
 }
 
 // diagnoseBriefly diagnoses without hashes, which stall writes, and leaves at least a quarter of the

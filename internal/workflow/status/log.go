@@ -70,6 +70,17 @@ func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string)
 	return Log{worst(all...), targets.Value}
 }
 
+// Lag returns the lag of the slowest target. It is not known if nothing is being shipped.
+func (l Log) Lag() (lag time.Duration, known bool) {
+	for _, s := range l.Targets {
+		if s.State == raftlog.Stopped && s.BehindSeconds == 0 {
+			return 0, false
+		}
+		lag = max(lag, time.Duration(s.BehindSeconds*float64(time.Second)))
+	}
+	return lag, len(l.Targets) > 0 && l.State != Unknown
+}
+
 func checkTargetLog(s raftlog.Status, live bool) Check {
 	lag := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second)))
 	switch {

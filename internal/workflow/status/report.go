@@ -3,7 +3,6 @@
 package status
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -27,7 +26,11 @@ const (
 	Problem State = "problem"
 )
 
-func (s State) severity() int { return slices.Index([]State{OK, Remark, Unknown, Problem}, s) }
+// Safe reports whether a cluster in this state counts as safe.
+func (s State) Safe() bool { return s == OK || s == Remark }
+
+// Severity ranks the states from 0 (OK) to 3 (Problem). It is -1 for an invalid state.
+func (s State) Severity() int { return slices.Index([]State{OK, Remark, Unknown, Problem}, s) }
 
 // Check is what all checks have in common.
 type Check struct {
@@ -123,11 +126,39 @@ const (
 	nextVault    = "salvor vault status"
 )
 
+// NamedCheck refers to one check of a report.
+type NamedCheck struct {
+	*Check
+	// Name is the check's JSON field, and Label its name for people.
+	Name  string
+	Label i18n.Text
+}
+
+// Checks returns the report's checks, in order of urgency.
+func (r *Report) Checks() []NamedCheck {
+	all := []NamedCheck{
+		{&r.Health.Check, "health", i18n.Textf("Health")},
+		{&r.Backup.Check, "backup", i18n.Textf("Backup")},
+		{&r.Certificates.Check, "certificates", i18n.Textf("Certificates")},
+		{&r.Quarantine.Check, "quarantine", i18n.Textf("Quarantine")},
+		{&r.Log.Check, "log", i18n.Textf("Shipped log")},
+		{&r.Drill.Check, "drill", i18n.Textf("Drill")},
+	}
+	if r.Agent != nil {
+		all = slices.Insert(all, 1, NamedCheck{&r.Agent.Check, "agent", i18n.Textf("Agent")})
+	}
+	return all
+}
+
+// Worst returns the most urgent of the most serious checks.
+func (r *Report) Worst() NamedCheck {
+	return slices.MaxFunc(r.Checks(), func(a, b NamedCheck) int { return a.State.Severity() - b.State.Severity() })
+}
+
 // conclude derives the overall result from the checks.
 func (r *Report) conclude() {
-	agent := cmp.Or(r.Agent, &Agent{Check{State: OK}})
-	c := worst(r.Health.Check, agent.Check, r.Backup.Check, r.Certificates.Check, r.Quarantine.Check, r.Log.Check, r.Drill.Check)
-	r.State, r.Next, r.Safe = c.State, c.Next, c.State == OK || c.State == Remark
+	c := r.Worst()
+	r.State, r.Next, r.Safe = c.State, c.Next, c.State.Safe()
 	if r.Health.Level.Availability == diagnose.TUnknown {
 		r.Next = r.Health.Next // the other commands need the hosts too
 	}
@@ -135,7 +166,7 @@ func (r *Report) conclude() {
 
 // worst returns the first of the most serious checks.
 func worst(all ...Check) Check {
-	return slices.MaxFunc(all, func(a, b Check) int { return a.State.severity() - b.State.severity() })
+	return slices.MaxFunc(all, func(a, b Check) int { return a.State.Severity() - b.State.Severity() })
 }
 
 func unknown(why i18n.Text, next string) Check {
