@@ -37,7 +37,7 @@ shared() {
   "$work/salvor" completion bash >"$share/bash-completion/completions/salvor"
   "$work/salvor" completion zsh >"$share/zsh/vendor-completions/_salvor"
   "$work/salvor" completion fish >"$share/fish/vendor_completions.d/salvor.fish"
-  install -m 644 packaging/salvor-{alerts.yaml,dashboard.json,agent.yaml} "$share/salvor"
+  install -m 644 packaging/salvor-{alerts.yaml,fleet-alerts.yaml,dashboard.json,agent.yaml} "$share/salvor"
   install -D -m 755 -t "$share/salvor/hooks" packaging/hooks/*.sh
 }
 

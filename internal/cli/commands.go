@@ -68,6 +68,7 @@ func addCommands(sess *session.Session, root *cobra.Command) {
 			vault.TimelineCommand, objects.BrowseCommand, objects.ExportCommand, drill.Command, withLog(vault.GuardCommand)),
 		vault.Command(sess), snapshot.Command(sess))
 	group("admin", "Administration:",
+		status.FleetCommand(sess),
 		under(noun("cluster", "Verify and audit; manage certificates, power, self-healing and failover"),
 			cases.VerifyCommand, audit.Command, audit.RunbookCommand, certs.Command,
 			power.Command, services.HealCommand, standby.Command, standby.BalancerCommand),

@@ -47,7 +47,7 @@ func visibleFlags(c *cobra.Command) (all []*pflag.Flag) {
 func TestCommandListIsShortAndComplete(t *testing.T) {
 	root := commandTree()
 	usage := root.UsageString()
-	if n := len(regexp.MustCompile(`(?m)^  [a-z-]+ +[A-Z]`).FindAllString(usage, -1)); n < 10 || n > 16 {
+	if n := len(regexp.MustCompile(`(?m)^  [a-z-]+ +[A-Z]`).FindAllString(usage, -1)); n < 10 || n > 17 {
 		t.Errorf("got %d commands, want about 15:\n%s", n, usage)
 	}
 	if strings.Index(usage, "\n  diagnose ") > strings.Index(usage, "\n  case ") {

@@ -45,6 +45,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
+	"github.com/salvor-project/salvor/internal/workflow/fleet"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 	"github.com/salvor-project/salvor/internal/workflow/putback"
 	"github.com/salvor-project/salvor/internal/workflow/standby"
@@ -81,6 +82,7 @@ func documents() []jsondoc.Document {
 		{Kind: "HealReplay", By: "`heal --replay`", Of: reflect.TypeFor[services.HealReplay]()},
 		{Kind: "Standby", By: "`standby`", Of: reflect.TypeFor[standby.Status]()},
 		{Kind: "ClusterStatus", By: "`status`", Of: reflect.TypeFor[status.Report]()},
+		{Kind: "Fleet", By: "`fleet`", Of: reflect.TypeFor[fleet.Overview]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[objectscmd.ExportDocument]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[democmd.Result]()},
@@ -182,6 +184,9 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
 		reflect.TypeFor[status.Agent]():            "Agent status",
+		reflect.TypeFor[fleet.Finding]():           "Fleet finding",
+		reflect.TypeFor[fleet.Code]():              "Fleet finding code",
+		reflect.TypeFor[fleet.Row]():               "Fleet row",
 		reflect.TypeFor[recreate.List]():           "Object list",
 		reflect.TypeFor[nodehealth.NodeStatus]():   "Node",
 		reflect.TypeFor[nodehealth.State]():        "State of a node",

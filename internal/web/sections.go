@@ -4,6 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/web/pages/cases"
 	"github.com/salvor-project/salvor/internal/web/pages/deleted"
+	"github.com/salvor-project/salvor/internal/web/pages/fleet"
 	"github.com/salvor-project/salvor/internal/web/pages/overview"
 	"github.com/salvor-project/salvor/internal/web/pages/points"
 )
@@ -11,7 +12,7 @@ import (
 // sections returns the sections in the order of the navigation.
 func sections(loader *page.Loader, o Options) (all []page.Section) {
 	if o.FleetDir != "" {
-		// fleet
+		all = append(all, fleet.Section(loader, o.FleetDir))
 	}
 	return append(all, []page.Section{
 		overview.Section(loader),

@@ -43,6 +43,11 @@ func promtool(t *testing.T, verb string, file object) {
 }
 
 func TestIntegrationAlertsFireAndStayQuiet(t *testing.T) {
+	checkAlerts(t, "salvor-alerts.yaml")
+	checkAlerts(t, "salvor-fleet-alerts.yaml")
+}
+
+func checkAlerts(t *testing.T, file string) {
 	var shipped struct {
 		Groups []struct {
 			Rules []struct {
@@ -52,7 +57,7 @@ func TestIntegrationAlertsFireAndStayQuiet(t *testing.T) {
 		}
 	}
 	var cases map[string]map[string]map[string]string
-	path, _ := filepath.Abs("../../packaging/salvor-alerts.yaml")
+	path, _ := filepath.Abs("../../packaging/" + file)
 	read(t, path, &shipped)
 	read(t, "testdata/alerts.yaml", &cases)
 	var tests []object

@@ -53,3 +53,18 @@ SalvorDrillHasFindings:
 SalvorDrillOverdue:
   fires: {'salvor_drill_overdue_seconds': '9000x120'}
   quiet: {'salvor_drill_overdue_seconds': '7200x120'}
+SalvorFleetNotRead:
+  fires: {'salvor_fleet_timestamp_seconds': '60x120'}
+  quiet: {'salvor_fleet_timestamp_seconds': '0+60x120'}
+SalvorFleetClusterUnhealthy:
+  fires: {'salvor_fleet_check_state{check="health"}': '0x114 3x5'}
+  quiet: {'salvor_fleet_check_state{check="health"}': '1x120', 'salvor_fleet_check_state{check="drill"}': '3x120'}
+SalvorFleetCheckFails:
+  fires: {'salvor_fleet_check_state{check="backup"}': '2x120'}
+  quiet: {'salvor_fleet_check_state{check="backup"}': '1x114 3x5'}
+SalvorFleetStatusRejected:
+  fires: {'salvor_fleet_finding{code="silent",state="problem"}': '_x115 1x5'}
+  quiet: {'salvor_fleet_finding{code="silent",state="remark"}': '1x120'}
+SalvorFleetStatusUnavailable:
+  fires: {'salvor_fleet_finding{code="unreachable",state="unknown"}': '1x120'}
+  quiet: {'salvor_fleet_finding{code="unreachable",state="unknown"}': '_x115 1x5'}

@@ -27,13 +27,12 @@ func show(ui *console.UI, r status.Report) {
 	default:
 		ui.Linef("Cluster %s is NOT safe.", name)
 	}
-	marks := map[status.State]report.Mark{status.OK: report.MarkGood, status.Remark: report.MarkWarn, status.Unknown: report.MarkOpen, status.Problem: report.MarkBad}
 	lang, width := ui.OutputLanguage(), minWidth
 	if console.SupportsANSI(ui.Out) {
 		width = max(width, ui.Style().Width)
 	}
 	row := func(label i18n.Text, c status.Check) report.Row {
-		return report.Row{Mark: marks[c.State], Cells: []string{label.In(lang), fit(c.Text.In(lang), width-textColumn)}}
+		return report.Row{Mark: markOf(c.State), Cells: []string{label.In(lang), fit(c.Text.In(lang), width-textColumn)}}
 	}
 	rows := []report.Row{row(i18n.Textf("Health"), r.Health.Check), row(i18n.Textf("Backup"), r.Backup.Check)}
 	if r.Agent != nil {
@@ -47,6 +46,10 @@ func show(ui *console.UI, r status.Report) {
 	if r.Next != "" {
 		ui.Printf("\n%s\n", i18n.Textf("Next: %s", r.Next))
 	}
+}
+
+func markOf(s status.State) report.Mark {
+	return map[status.State]report.Mark{status.OK: report.MarkGood, status.Remark: report.MarkWarn, status.Unknown: report.MarkOpen, status.Problem: report.MarkBad}[s]
 }
 
 // fit escapes a text and cuts it to one line of at most width columns.

@@ -1,4 +1,4 @@
-// Package status implements `salvor status`, which shows whether a cluster is safe.
+// Package status implements `salvor status` and `salvor fleet`, which show whether clusters are safe.
 package status
 
 import (
@@ -32,8 +32,8 @@ fails or its result is unknown. Long lines are cut; -o json has the full text.`,
   salvor status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if budget <= 0 {
-				return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", budget)
+			if err := checkBudget(budget); err != nil {
+				return err
 			}
 			sess.Timeout = budget
 			return run(c.Context(), sess)
@@ -41,6 +41,13 @@ fails or its result is unknown. Long lines are cut; -o json has the full text.`,
 	}
 	c.Flags().DurationVar(&budget, "budget", workflow.DefaultTimeout, "timeout for querying all hosts and targets")
 	return c
+}
+
+func checkBudget(budget time.Duration) error {
+	if budget <= 0 {
+		return exit.Usagef("invalid --budget %s: pass a positive duration such as 30s", budget)
+	}
+	return nil
 }
 
 func run(ctx context.Context, sess *session.Session) error {
