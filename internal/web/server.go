@@ -24,9 +24,6 @@ type Options struct {
 	FleetDir, Home string
 	// Cluster returns the cluster with the given ID, or an error that wraps fs.ErrNotExist.
 	Cluster func(id string) (page.Cluster, error)
-	// Executable and Env start salvor as a child process. Env is its whole environment.
-	Executable string
-	Env        []string
 	// Errors receives the errors of the HTTP server.
 	Errors io.Writer
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -22,16 +23,22 @@ type clusters struct {
 	home page.Cluster
 }
 
+// openClusters checks the configuration. It is the last moment at which the console may prompt.
 func openClusters(sess *session.Session, o Options) (*clusters, error) {
-	c := &clusters{Options: o, background: sess.Background()}
-	if o.fleetDir != "" {
+	if o.fleetDir != "" { // the fleet page needs no SSH, so no key is unlocked for it
 		_, err := fleet.List(o.fleetDir)
-		return c, err
+		return &clusters{Options: o, background: sess.Background()}, err
 	}
 	cfg, err := sess.LoadConfig()
 	if err != nil {
 		return nil, err
 	}
+	for _, key := range sess.UnlockSSHKeys(cfg.Hosts) {
+		if o.AllowActions {
+			sess.UI.Noticef("warning: plans run in separate processes, which can use this key only after `ssh-add %s`", cmdline.QuoteShell(key))
+		}
+	}
+	c := &clusters{Options: o, background: sess.Background()}
 	c.home = c.describe(cfg.Cluster, cfg.Cluster, flags.AbsolutePath(sess.ConfigFile()))
 	return c, nil
 }

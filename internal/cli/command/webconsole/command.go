@@ -3,7 +3,6 @@ package webconsole
 
 import (
 	"context"
-	"os"
 	"os/signal"
 	"syscall"
 
@@ -23,8 +22,6 @@ type Options struct {
 	AllowActions bool
 	// RepeatCases adds --cases to the commands that the console shows and runs.
 	RepeatCases bool
-	// Env is added to the environment of the commands that the console runs.
-	Env []string
 
 	fleetDir string
 	vault    flags.Vault
@@ -56,6 +53,9 @@ or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
 			return exit.UsageError(err)
 		}
 		if len(args) > 0 {
+			if c.Flags().Changed("config") {
+				return exit.Usagef("pass either DIR or --config, not both")
+			}
 			o.fleetDir = flags.AbsolutePath(args[0])
 		}
 		o.RepeatCases = c.Flags().Changed("cases")
@@ -68,10 +68,6 @@ or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
 func Serve(ctx context.Context, sess *session.Session, o Options) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
 	defer stop()
-	executable, err := os.Executable()
-	if err != nil {
-		return err
-	}
 	clusters, err := openClusters(sess, o)
 	if err != nil {
 		return err
@@ -81,8 +77,7 @@ func Serve(ctx context.Context, sess *session.Session, o Options) error {
 		return err
 	}
 	defer listener.Close()
-	options := web.Options{Version: sess.Version, FleetDir: o.fleetDir, Home: clusters.home.ID, Cluster: clusters.find,
-		Executable: executable, Env: append(os.Environ(), o.Env...), Errors: sess.UI.Err}
+	options := web.Options{Version: sess.Version, FleetDir: o.fleetDir, Home: clusters.home.ID, Cluster: clusters.find, Errors: sess.UI.Err}
 	if lang := sess.UI.Language(); lang != i18n.English { // English is also the locale of most servers
 		options.Lang = lang
 	}
