@@ -48,6 +48,16 @@ type generator struct {
 	created    time.Time
 }
 
+// newGenerator returns the generator for a cluster of n objects.
+func newGenerator(codec *kube.Codec, n int) generator {
+	w := generator{codec: codec, nodes: max(3, n/80), created: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
+	w.namespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease", demoNamespace}
+	for i := len(w.namespaces); i < max(8, n/200); i++ {
+		w.namespaces = append(w.namespaces, fmt.Sprintf("team-%02d", i))
+	}
+	return w
+}
+
 // demoNamespace is the namespace that the Writer writes to. Fill creates it.
 const demoNamespace = "salvor-demo"
 
@@ -73,11 +83,7 @@ func shares() []kindShare {
 // population returns n objects: first those that every cluster has, then the mix from shares, and
 // then custom resources until there are n.
 func population(codec *kube.Codec, n int) ([]storedObject, error) {
-	w := generator{codec: codec, nodes: max(3, n/80), created: time.Date(2025, 6, 1, 8, 0, 0, 0, time.UTC)}
-	w.namespaces = []string{"default", "kube-system", "kube-public", "kube-node-lease", demoNamespace}
-	for i := len(w.namespaces); i < max(8, n/200); i++ {
-		w.namespaces = append(w.namespaces, fmt.Sprintf("team-%02d", i))
-	}
+	w := newGenerator(codec, n)
 	var all []storedObject
 	add := func(count, churn int, lease leaseClass, make func(w generator, i, step int) runtime.Object) error {
 		for i := range count {

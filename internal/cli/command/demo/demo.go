@@ -27,6 +27,7 @@ type options struct {
 	dir      string
 	cases    string
 	keep     bool
+	console  bool
 }
 
 // Command returns `salvor demo`.
@@ -47,6 +48,7 @@ Scenarios: ` + strings.Join(allScenarios(), ", ") + `, all.`,
 	c.Flags().IntVar(&o.objects, "objects", demo.DefaultObjects, "number of objects to store in etcd; each has about four revisions")
 	c.Flags().StringVar(&o.dir, "dir", "", "empty directory to work in (default: a new temporary directory)")
 	c.Flags().BoolVar(&o.keep, "keep", false, "keep the members' data after a successful run")
+	c.Flags().BoolVar(&o.console, "console", false, "leave the cluster broken, and serve a web console in which you recover it")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if c.Flags().Changed("cases") {
 			o.cases = sess.Cases
@@ -126,9 +128,15 @@ func runDemo(ctx context.Context, sess *session.Session, o options) (err error) 
 	if o.objects < 100 {
 		return exit.Usagef("invalid --objects %d: must be at least 100", o.objects)
 	}
+	if o.console && len(names) > 1 {
+		return exit.Usagef("--console shows one scenario: pass its name with --scenario")
+	}
 	dir, err := demoDir(o.dir)
 	if err != nil {
 		return err
+	}
+	if o.console {
+		return runConsole(ctx, sess, dir, o)
 	}
 	runner, err := newRunner(ctx, sess, dir, o)
 	if err != nil {

@@ -89,19 +89,11 @@ func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResu
 	if err != nil {
 		return result, err
 	}
-	c, err := s.template.Copy(filepath.Join(s.dir, name))
+	c, err := s.startCluster(ctx, name, failure)
 	if err != nil {
 		return result, err
 	}
-	defer func() { _ = errors.Join(c.KillAll(), c.Close()) }()
-	if failure.Tune != nil {
-		if err := failure.Tune(c); err != nil {
-			return result, err
-		}
-	}
-	if err := c.Start(ctx); err != nil {
-		return result, err
-	}
+	defer stopCluster(c)
 	writer, err := c.StartWriter(ctx)
 	if err != nil {
 		return result, err
@@ -118,6 +110,27 @@ func (s *demoRunner) runScenario(ctx context.Context, name string) (ScenarioResu
 	run := scenarioRun{demoRunner: s, cluster: c, writer: writer, watcher: watcher, result: &result}
 	return result, run.run(ctx, failure)
 }
+
+// startCluster starts a copy of the template in the named subdirectory, configured for a failure.
+func (s *demoRunner) startCluster(ctx context.Context, name string, failure demo.Scenario) (*demo.Cluster, error) {
+	c, err := s.template.Copy(filepath.Join(s.dir, name))
+	if err != nil {
+		return nil, err
+	}
+	if failure.Tune != nil {
+		err = failure.Tune(c)
+	}
+	if err == nil {
+		err = c.Start(ctx)
+	}
+	if err != nil {
+		stopCluster(c)
+		return nil, err
+	}
+	return c, nil
+}
+
+func stopCluster(c *demo.Cluster) { _ = errors.Join(c.KillAll(), c.Close()) }
 
 type scenarioRun struct {
 	*demoRunner
