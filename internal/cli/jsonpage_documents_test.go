@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/command/setup"
 	"github.com/salvor-project/salvor/internal/cli/command/snapshot"
 	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
+	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
 	"github.com/salvor-project/salvor/internal/cli/command/workloads"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/demo"
@@ -85,6 +86,7 @@ func documents() []jsondoc.Document {
 		{Kind: "Fleet", By: "`fleet`", Of: reflect.TypeFor[fleet.Overview]()},
 		{Kind: "Audit", By: "`audit`", Of: reflect.TypeFor[audit.Audit]()},
 		{Kind: "Export", By: "`export`", Of: reflect.TypeFor[objectscmd.ExportDocument]()},
+		{Kind: "ConsoleLinks", By: "`console`, `demo --console`", Of: reflect.TypeFor[webconsole.Links]()},
 		{Kind: "DemoResult", By: "`demo`", Of: reflect.TypeFor[democmd.Result]()},
 		{Kind: "SnapshotInspection", By: "`snapshot inspect`", Of: reflect.TypeFor[snapshot.Inspection]()},
 		{Kind: "SnapshotCheck", By: "`snapshot check`", Of: reflect.TypeFor[datadir.CheckReport]()},

@@ -20,7 +20,7 @@ const (
 )
 
 // DeleteTeamNamespace deletes TeamNamespace as Kubernetes does: it marks it as terminating, deletes
-// its objects one by one, and then removes it. It returns the number of those objects.
+// its objects one by one, and then removes it. It returns their number, without events and leases.
 func (c *Cluster) DeleteTeamNamespace(ctx context.Context) (objects int, err error) {
 	codec, err := kube.NewCodec()
 	if err != nil {
@@ -47,7 +47,9 @@ func (c *Cluster) DeleteTeamNamespace(ctx context.Context) (objects int, err err
 			if _, err := client.Delete(ctx, key); err != nil {
 				return objects, err
 			}
-			objects++
+			if !kube.IsRoutine(key) {
+				objects++
+			}
 		}
 	}
 	if _, err := client.Delete(ctx, kube.Root+"namespaces/"+TeamNamespace); err != nil {
