@@ -61,6 +61,10 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	titles := make([]i18n.Text, len(p.Steps))
 	var unnamed []int
 	for i := range p.Steps {
+		if p.Task == plan.TaskVelero { // its edits only create the Restores
+			titles[i] = o.text(i18n.Textf("Restore with Velero"))
+			continue
+		}
 		if name := phaseName(p, i, names); name != "" {
 			titles[i] = i18n.New("phase." + name)
 			continue

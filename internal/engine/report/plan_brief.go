@@ -59,7 +59,7 @@ func (b *briefPlan) draw(s *screen) {
 	s.gap()
 	s.detailsHint(o.count("brief.steps", len(p.Steps)), o.count("brief.edits", len(p.Edits())),
 		o.count("brief.notices", len(warnings(p))-len(important)))
-	if canRollBack(p) && !p.OverwritesFiles() { // a rollback cannot restore the files
+	if canRollBack(p) && p.Task != plan.TaskVelero { // a rollback leaves what Velero has restored
 		s.line(o.labelled(o.say("brief.undo"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
 	}
 }

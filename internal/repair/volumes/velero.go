@@ -79,7 +79,11 @@ func Restores(in *inventory.Inventory, namespaces []string, from, caseName strin
 			strings.Join(namespaces, ", "))
 	}
 	for _, claim := range slices.Sorted(maps.Keys(copies)) {
-		notes = append(notes, predictRestore(in, claim, copies[claim], source.Name)...)
+		predicted, err := predictRestore(in, claim, copies[claim], source.Name)
+		if err != nil {
+			return nil, nil, err
+		}
+		notes = append(notes, predicted...)
 	}
 	hooks := []string{"validatingwebhookconfigurations.admissionregistration.k8s.io", "mutatingwebhookconfigurations.admissionregistration.k8s.io"}
 	edits = append(edits, restoreEdit(source, edit.NameOf(caseName), edit.Object{"includedNamespaces": namespaces, "excludedResources": hooks, "restorePVs": true}))
@@ -111,24 +115,25 @@ func NotRestored(notes []i18n.Text) (claims []string) {
 
 // predictRestore returns the notes on what restoring a backup does to a PVC. Velero restores a snapshot
 // only into a PVC that it creates. It restores a file system backup whenever it creates the pod that was
-// backed up, whether or not the PVC exists.
-func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup string) []i18n.Text {
+// backed up, whether or not the PVC exists. It is an error if that pod is terminating, because the result
+// then depends on whether it is gone before Velero reaches it.
+func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup string) ([]i18n.Text, error) {
 	i := slices.IndexFunc(copies, func(c Copy) bool { return c.By == "velero" && c.Name == backup })
 	if i < 0 {
-		return []i18n.Text{i18n.New(lacksKey, claim, backup)}
+		return []i18n.Text{i18n.New(lacksKey, claim, backup)}, nil
 	}
 	pod := copies[i].pod
 	_, claimExists := in.Claims[claim]
 	live := slices.IndexFunc(in.All, func(m inventory.Meta) bool { return m.Resource == "pods" && m.ID() == pod })
 	switch {
-	case live >= 0 && claimExists && in.All[live].Deleting: // the pod may be gone before Velero reaches it
-		return []i18n.Text{i18n.New(podExistsKey, claim, pod), i18n.New(OverwritesKey, claim, backup)}
+	case live >= 0 && in.All[live].Deleting:
+		return nil, i18n.Errorf("cannot tell whether Velero would restore the files of PVC %s, because pod %s is still terminating: run the command again when the pod is gone", claim, pod)
 	case live >= 0:
-		return []i18n.Text{i18n.New(podExistsKey, claim, pod)}
+		return []i18n.Text{i18n.New(podExistsKey, claim, pod)}, nil
 	case pod != "" && claimExists:
-		return []i18n.Text{i18n.New(OverwritesKey, claim, backup)}
+		return []i18n.Text{i18n.New(OverwritesKey, claim, backup)}, nil
 	case claimExists:
-		return []i18n.Text{i18n.New(skipsKey, claim, backup)}
+		return []i18n.Text{i18n.New(skipsKey, claim, backup)}, nil
 	}
 	notes := []i18n.Text{i18n.New("velero.brings", claim, backup)}
 	for _, v := range in.Volumes {
@@ -136,7 +141,7 @@ func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup
 			notes = append(notes, i18n.New("velero.released", claim, v.Name))
 		}
 	}
-	return notes
+	return notes, nil
 }
 
 func restoreEdit(from Copy, name string, spec edit.Object) edit.Edit {

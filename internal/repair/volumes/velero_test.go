@@ -42,7 +42,9 @@ func TestPredictRestore(t *testing.T) {
 	}{
 		{"same pod", "shop/db-1", "db-1", "Bound", "velero.pod-exists"},
 		{"same pod without its PVC", "shop/db-1", "db-1", "", "velero.pod-exists"},
-		{"terminating pod", "shop/db-1", "db-1", "Bound", "velero.pod-exists velero.overwrites"},
+		{"terminating pod", "shop/db-1", "db-1", "Bound", "refused"},
+		{"terminating pod without its PVC", "shop/db-1", "db-1", "", "refused"},
+		{"terminating pod of another name", "shop/db-1", "db-2", "Bound", OverwritesKey},
 		{"replaced pod", "shop/db-1", "db-2", "Bound", OverwritesKey},
 		{"snapshot", "", "db-2", "Bound", "velero.skips"},
 		{"nothing left", "shop/db-1", "other", "", "velero.brings"},
@@ -50,15 +52,17 @@ func TestPredictRestore(t *testing.T) {
 	} {
 		in := inventory.New()
 		in.All = []inventory.Meta{{Ref: edit.Ref{Resource: "pods", Namespace: "shop", Name: c.livePod}}}
-		if c.name == "terminating pod" {
-			in.All[0].Deleting = true
-		}
+		in.All[0].Deleting = strings.HasPrefix(c.name, "terminating")
 		in.Volumes = []inventory.Volume{{Claim: "shop/data", Phase: c.volumePhase}}
 		if c.volumePhase == "Bound" {
 			in.Claims["shop/data"] = inventory.Claim{}
 		}
 		var keys []string
-		for _, note := range predictRestore(in, "shop/data", []Copy{{By: "velero", Name: "b", pod: c.backedUpPod}}, "b") {
+		notes, err := predictRestore(in, "shop/data", []Copy{{By: "velero", Name: "b", pod: c.backedUpPod}}, "b")
+		if err != nil {
+			keys = append(keys, "refused")
+		}
+		for _, note := range notes {
 			keys = append(keys, note.Key)
 		}
 		if got := strings.Join(keys, " "); got != c.want {
