@@ -36,15 +36,26 @@ func (m *creator) patch(ctx context.Context, path string, fields edit.Object) er
 	return err
 }
 
+// needsStatus reports whether a new object has a status to restore that the live one lacks.
+func (o staged) needsStatus(live map[string]any) bool {
+	status := o.body["status"]
+	return status != nil && o.Change == recreate.Created && !reflect.DeepEqual(status, live["status"])
+}
+
+// mayBeUnfinished reports whether an earlier run may have been killed between creating an object and
+// markUnfinished. Without field managers it could also be another client's, so it is not changed.
+func (m *creator) mayBeUnfinished(o staged, live map[string]any) bool {
+	return m.resumed && o.needsStatus(live) && len(edit.List(live, "metadata", "managedFields")) == 0
+}
+
 // restoreStatus writes the status subresource of a new custom resource, unless its operator was faster.
 func (m *creator) restoreStatus(ctx context.Context, o staged, live map[string]any) error {
-	status := o.body["status"]
-	if status == nil || o.Change != recreate.Created || reflect.DeepEqual(status, live["status"]) {
+	if !o.needsStatus(live) {
 		return nil
 	}
 	for try := 1; live != nil && edit.Get(live, "metadata", "managedFields", "subresource=status") == nil; try++ {
 		_, version := recreate.Identity(live)
-		err := m.patch(ctx, o.Path()+"/status", edit.Object{"metadata": edit.Object{"resourceVersion": version}, "status": status})
+		err := m.patch(ctx, o.Path()+"/status", edit.Object{"metadata": edit.Object{"resourceVersion": version}, "status": o.body["status"]})
 		if client.HasStatus(err, http.StatusNotFound) {
 			return nil // the kind has no such subresource, so the status was created with the object
 		}

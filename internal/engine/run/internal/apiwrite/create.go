@@ -29,13 +29,13 @@ type CreateResult struct {
 // others, because they may depend on them. It returns an error for those that are still rejected.
 func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (CreateResult, error) {
 	log, err := readWriteLog(w.Aside)
-	if err == nil {
-		err = log.begin()
-	}
 	if err != nil {
 		return CreateResult{}, err
 	}
-	maker := creator{Work: w, api: recreate.NewAPI(c), log: log}
+	maker := creator{Work: w, api: recreate.NewAPI(c), log: log, resumed: log.begun}
+	if err := log.begin(); err != nil {
+		return CreateResult{}, err
+	}
 	if maker.contents, err = indexContents(w.From); err != nil {
 		return CreateResult{}, errors.Join(err, log.close())
 	}
@@ -69,6 +69,8 @@ type creator struct {
 	api      *recreate.API
 	log      *writeLog
 	contents contents
+	// resumed is true if an earlier run may have written objects.
+	resumed bool
 	// mu guards result.
 	mu     sync.Mutex
 	result CreateResult
@@ -186,6 +188,8 @@ func (m *creator) createOne(ctx context.Context, i recreate.Item, inOrder bool) 
 		return m.adopt(i, live)
 	case i.Change == recreate.Kept:
 		return m.keepVolume(ctx, i, live, found)
+	case found && m.mayBeUnfinished(o, live):
+		return rejectf(statusIncomplete, "it exists without its former status, and the API server has not recorded whether Salvor created it: check the object and set its status yourself")
 	case found && i.Change == recreate.Created:
 		return errCreatedByOthers
 	}

@@ -316,8 +316,13 @@ func TestIntegrationRejectedStatusIsNotDone(t *testing.T) {
 	widget := ref("example.com", "v1", "widgets", "Widget", "default", "main")
 	c.add(recreate.Created, crd, body)
 	c.add(recreate.Created, widget, fields{"metadata": fields{"labels": fields{"app": "shop"}}, "status": fields{"phase": "Ready"}})
-	c.add(recreate.Created, ref("example.com", "v1", "widgets", "Widget", "default", "mistyped"), fields{"status": "text"})
-	for _, run := range []string{"first run", "resume"} {
+	mistyped := ref("example.com", "v1", "widgets", "Widget", "default", "mistyped")
+	c.add(recreate.Created, mistyped, fields{"status": "text"})
+	for _, run := range []string{"first run", "resume", "resume after a kill"} {
+		if run == "resume after a kill" { // right after the create request
+			live, _ := c.there(mistyped)
+			c.must(os.Remove((&writeLog{dir: c.Aside}).unfinishedPath(live)))
+		}
 		_, err := Create(t.Context(), c.Client, c.Work, func(int) {})
 		if _, there := c.there(widget); err == nil || !strings.Contains(err.Error(), "2 of 3") || !there {
 			t.Fatalf("%s: Create = %v, and the object exists: %t; want two failures and the object", run, err, there)
@@ -325,5 +330,11 @@ func TestIntegrationRejectedStatusIsNotDone(t *testing.T) {
 	}
 	if all, err := AllPresent(t.Context(), c.Client, c.Work); err != nil || all {
 		t.Errorf("AllPresent = %v, %v; want false", all, err)
+	}
+
+	// For another case, both objects are another client's.
+	c.Aside, c.Manager = t.TempDir(), "salvor-other"
+	if made, err := Create(t.Context(), c.Client, c.Work, func(int) {}); err != nil || made.Created != 0 {
+		t.Errorf("another case: Create = %+v, %v; want nothing created and no error", made, err)
 	}
 }
