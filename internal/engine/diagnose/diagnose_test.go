@@ -105,6 +105,25 @@ func TestLossOfASnapshotIsCountedFromTheWitness(t *testing.T) {
 	}
 }
 
+func TestRevisionBumpIsNotCountedAsLoss(t *testing.T) {
+	const bump = cluster.RevisionBump
+	for name, x := range map[string]struct {
+		snapshot, seen int64
+		counted        bool
+	}{
+		"restored from this snapshot": {70, bump + 99, false},
+		"restored from an older one":  {70, bump + 50, false},
+		"restored twice":              {70, 2*bump + 99, false},
+		"saved after the restore":     {bump + 70, bump + 99, true},
+		"many writes":                 {70, 70 + bump/2, true},
+	} {
+		_, c := chosen(stories.Serving().Gone("m1", "m2", "m3").Snapshot(x.snapshot).Witness(x.seen))
+		if got := c.Loss.Revisions; c.Kind != selection.FromSnapshot || got.OK != x.counted || got.OK && got.Value != x.seen-x.snapshot {
+			t.Errorf("%s: %q loses %+v, want the snapshot with counted = %t", name, c.ID, got, x.counted)
+		}
+	}
+}
+
 func TestSurvivorsArePairedAcrossMembers(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2", "m3").Gone("m1").Damaged("m2", cluster.DamageDB).Damaged("m3", cluster.DamageWAL)
 	w.Member("m2").Disk.Value.Log.Value.LastIndex = 150

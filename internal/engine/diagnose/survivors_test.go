@@ -119,8 +119,8 @@ func TestImplausibleWitnessIsIgnored(t *testing.T) {
 		want bool
 	}{{70 + 10_000_000_000, true}, {71 + 10_000_000_000, false}, {1e15, false}} {
 		d, c := chosen(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70).Witness(x.seen))
-		if c.Loss.Revisions.OK != x.want || (d.HighestRevision.Value == x.seen) != x.want {
-			t.Errorf("a witness at %d: got highest %d and loss %+v, want trusted = %t", x.seen, d.HighestRevision.Value, c.Loss.Revisions, x.want)
+		if c.Loss.Revisions.OK || (d.HighestRevision.Value == x.seen) != x.want {
+			t.Errorf("a witness at %d: got highest %d and loss %+v, want an unknown loss and trusted = %t", x.seen, d.HighestRevision.Value, c.Loss.Revisions, x.want)
 		}
 	}
 }

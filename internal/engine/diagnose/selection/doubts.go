@@ -171,6 +171,17 @@ func markReplacementLoss(v view.Cluster, candidates []Candidate) {
 	}
 }
 
+// markBumpedLossUnknown marks the loss of a stored source as unknown if its count includes a revision
+// bump. Subtracting the bump could understate the loss: its size is not known, and the earlier restore
+// may have started from older data than this source.
+func markBumpedLossUnknown(candidates []Candidate) {
+	for i, c := range candidates {
+		if lost := c.Loss.Revisions; c.Stored() && lost.OK && cluster.OneBumpBehind(c.Revision.Value+lost.Value, c.Revision.Value) {
+			candidates[i].Loss.Revisions = cluster.Unknown[int64]("a restore appears to have bumped the revision since this data was saved")
+		}
+	}
+}
+
 // markForked records that the time of a source does not limit its loss, because the histories may
 // have split before that time. An empty replacement cluster does not count: it started later.
 func markForked(v view.Cluster, candidates []Candidate, conflicts Conflicts) {

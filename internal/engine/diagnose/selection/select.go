@@ -38,6 +38,7 @@ func Select(v view.Cluster, conflicts Conflicts) []Candidate {
 		}
 	}
 	markForked(v, candidates, conflicts)
+	markBumpedLossUnknown(candidates)
 	return candidates
 }
 
