@@ -62,7 +62,7 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	var unnamed []int
 	for i := range p.Steps {
 		if p.Task == plan.TaskVelero { // its edits only create the Restores
-			titles[i] = o.text(i18n.Textf("Restore with Velero"))
+			titles[i] = i18n.Textf("Restore with Velero")
 			continue
 		}
 		if name := phaseName(p, i, names); name != "" {

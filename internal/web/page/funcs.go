@@ -33,16 +33,17 @@ func (r *Request) funcs() template.FuncMap {
 	}
 }
 
-// text renders a message, an error or any other value. It removes credentials, and makes control
-// characters visible.
+// text renders a message, an error or any other value, and makes control characters visible. Only
+// errors are redacted here, because redaction would also hide names in a plan, as in "Secret shop/db".
+// Log lines and objects are redacted where they are read.
 func (r *Request) text(v any) string {
 	switch message := v.(type) {
 	case i18n.Text:
 		v = message.In(r.Lang)
 	case error:
-		v = i18n.ErrorText(message).In(r.Lang)
+		v = string(redact.Secrets([]byte(i18n.ErrorText(message).In(r.Lang))))
 	}
-	return cluster.Printable(string(redact.Secrets(fmt.Append(nil, v))))
+	return cluster.Printable(fmt.Sprint(v))
 }
 
 type span struct {
