@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -48,7 +49,8 @@ func newDiagram(o workflow.Observation, members []report.MemberOutline) diagram 
 		above = []box{{}}
 	}
 	servers, etcd := apiServerBoxes(o), memberBoxes(o, members)
-	stacked := alignByHost(servers, etcd)
+	// With stacked etcd, each API server uses only its own member. External etcd can share their hosts.
+	stacked := alignByHost(servers, etcd) && !slices.ContainsFunc(o.Facts.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" })
 	for _, t := range []tier{
 		{ID: "balancer", Kind: i18n.Textf("Load balancer"), Boxes: balancerBoxes(o)},
 		{ID: "api", Kind: i18n.Textf("API server"), Boxes: servers},
@@ -75,7 +77,8 @@ func alignByHost(servers, members []box) bool {
 func connect(above, below []box, byColumn bool) (out []connector) {
 	center := func(i int, row []box) float64 { return (float64(i) + 0.5) * 100 / float64(len(row)) }
 	add := func(b box, x1, y1, x2, y2 float64) {
-		out = append(out, connector{b.State, fmt.Sprintf("M%.1f %.0fC%.1[1]f %.0[5]f %.1[3]f %.0[5]f %.1[3]f %.0[4]f", x1, y1, x2, y2, (y1+y2)/2)})
+		middle := (y1 + y2) / 2
+		out = append(out, connector{b.State, fmt.Sprintf("M%.1f %gC%.1f %g %.1f %g %.1f %g", x1, y1, x1, middle, x2, middle, x2, y2)})
 	}
 	junction := 50.0
 	switch {

@@ -139,6 +139,11 @@ func testDiagramStates(t *testing.T, all map[string]cluster.Facts) {
 			t.Errorf("%s: got %q, want %q", name, got, states)
 		}
 	}
+	for name, want := range map[string]int{"etcd-bad-flag.kubeadm": 3, "etcd-bad-flag.external": 6} {
+		if got := diagramOf(all[name]).Tiers[2].Links; len(got) != want {
+			t.Errorf("%s: got the connectors %v between API servers and etcd, want %d", name, got, want)
+		}
+	}
 }
 
 func statesOf(d diagram) string {
