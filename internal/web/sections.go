@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/web/pages/fleet"
 	"github.com/salvor-project/salvor/internal/web/pages/overview"
 	"github.com/salvor-project/salvor/internal/web/pages/points"
+	"github.com/salvor-project/salvor/internal/web/pages/readiness"
 )
 
 // sections returns the sections in the order of the navigation.
@@ -23,6 +24,6 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 
 		cases.Section(loader),
 
-		// readiness
+		readiness.Section(loader),
 	}...)
 }

@@ -157,13 +157,21 @@ func Save(ctx context.Context, out progress.Reporter, v *backup.Vault, cfg clust
 
 // History returns the most recent drill records, oldest first.
 func History(ctx context.Context, out progress.Reporter, v *backup.Vault, name string, limit int) ([]drill.Record, error) {
+	all, skipped, err := readRecords(ctx, v, name, limit)
+	for _, text := range skipped {
+		out.Print("%s", text)
+	}
+	return all, err
+}
+
+func readRecords(ctx context.Context, v *backup.Vault, name string, limit int) (_ []drill.Record, skipped []i18n.Text, _ error) {
 	found, doubtful, err := v.Drills(ctx, name, limit)
 	for _, key := range doubtful {
-		out.Print("%s", i18n.New("drill.doubtful", cluster.PrintableLine(key)))
+		skipped = append(skipped, i18n.New("drill.doubtful", cluster.PrintableLine(key)))
 	}
 	all := make([]drill.Record, len(found))
 	for i, raw := range found {
 		err = errors.Join(err, json.Unmarshal(raw, &all[i]))
 	}
-	return all, err
+	return all, skipped, err
 }

@@ -1,0 +1,54 @@
+package readiness
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/audit"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/readiness"
+)
+
+type auditView struct {
+	page.Reading[audit.Audit]
+	Postponed bool
+	State     page.State
+	Summary   i18n.Text
+	// Open is the checks that did not pass, worst first.
+	Open, Passed []check
+}
+
+type check struct {
+	Name     string
+	Title    i18n.Text
+	State    page.State
+	Notes    excerpt[i18n.Text]
+	Commands []string
+}
+
+func newAuditView(r page.Reading[audit.Audit]) auditView {
+	states := map[audit.Grade]page.State{audit.Pass: page.OK, audit.Unknown: page.Unknown, audit.Warn: page.Warning, audit.Fail: page.Problem}
+	by := map[audit.Grade][]check{}
+	for _, i := range r.Value.Items {
+		by[i.Grade] = append(by[i.Grade], check{i.Check, i18n.New("audited." + i.Check), states[i.Grade], first(5, i.Notes), commandsOf(i)})
+	}
+	return auditView{Reading: r, Postponed: errors.Is(r.Err, readiness.ErrCaseRunning), State: states[r.Value.Grade],
+		Summary: i18n.New("audit.sum", len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
+		Open:    slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
+}
+
+// commandsOf returns the commands that fix or explain a check. They are not copied from the notes,
+// which can quote names and log lines from the cluster.
+func commandsOf(item audit.Item) (out []string) {
+	if item.Check == "health" {
+		return []string{"salvor diagnose"}
+	}
+	for _, command := range []string{"salvor vault init --help", "salvor backup --prove", "salvor drill", "salvor certs renew", "salvor certs", "salvor volumes"} {
+		if slices.ContainsFunc(item.Notes, func(t i18n.Text) bool { return strings.Contains(t.String(), "`"+command+"`") }) {
+			out = append(out, command)
+		}
+	}
+	return out
+}
