@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/inuse"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -32,7 +33,7 @@ type Case struct {
 
 // LatestCase returns the cluster's most recently active case, on this machine or another.
 func LatestCase(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) Case {
-	return latest(localCase(w.Cases, fleet.Config.Cluster), mirroredCase(ctx, fleet))
+	return latest(localCase(w.Cases, fleet.Config), mirroredCase(ctx, fleet))
 }
 
 // latest returns a running case, or else the most recently active one.
@@ -72,7 +73,7 @@ func newestCase(files []journalFile, read func(caseName string) Case) Case {
 
 // localCase returns a cluster's latest case in parent. It skips what it cannot read, because a
 // damaged case must not hide the diagnosis.
-func localCase(parent, clusterName string) Case {
+func localCase(parent string, cfg cluster.Config) Case {
 	var files []journalFile
 	entries, _ := os.ReadDir(parent)
 	for _, e := range entries {
@@ -81,15 +82,23 @@ func localCase(parent, clusterName string) Case {
 		}
 	}
 	return newestCase(files, func(name string) Case {
-		var plan struct{ Config struct{ Cluster string } }
+		var plan struct{ Config cluster.Config }
 		dir, err := casefile.Open(filepath.Join(parent, name))
-		if err != nil || dir.Read(casefile.PlanFile, &plan) != nil || plan.Config.Cluster != clusterName {
+		if err != nil || dir.Read(casefile.PlanFile, &plan) != nil || !plannedFor(plan.Config, cfg) {
 			return Case{}
 		}
 		running := inuse.Marked(dir.Dir) // read first, or a run that ends in between would seem interrupted
 		journal, _ := casefile.ReadJournal(dir.Path(casefile.JournalFile))
 		return caseOf(name, journal, running)
 	})
+}
+
+// plannedFor reports whether a plan's configuration is that of the cluster. Names are not unique.
+func plannedFor(planned, cfg cluster.Config) bool {
+	if planned.Managed != nil && cfg.Managed != nil {
+		return planned.Managed.Server == cfg.Managed.Server
+	}
+	return planned.Cluster == cfg.Cluster && cluster.SharesURL(planned.KnownPeerURLs(), cfg.KnownPeerURLs())
 }
 
 // mirroredCase returns the latest case that is mirrored on the etcd hosts that respond.

@@ -33,7 +33,7 @@ func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, err
 	if err != nil {
 		return Status{}, err
 	}
-	local := localCase(w.Cases, cfg.Cluster)
+	local := localCase(w.Cases, cfg)
 	if local.Running {
 		return Status{Observation: last.Observation, Case: local}, nil
 	}
@@ -69,11 +69,11 @@ func diagnoseUntilCase(ctx context.Context, w workflow.Workflow, fleet *rpc.Flee
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w.Hashes = observe.HashNone
-	name := fleet.Config.Cluster
+	cfg := fleet.Config // Diagnose may replace it
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		for range wait.Every(ctx, time.Second/2) {
-			if started = localCase(w.Cases, name); started.Running {
+			if started = localCase(w.Cases, cfg); started.Running {
 				cancel()
 				return
 			}
