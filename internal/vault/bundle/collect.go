@@ -25,6 +25,8 @@ type Options struct {
 	Commands []string
 	// Units are systemd units to collect in addition to the well-known ones.
 	Units []string
+	// NoDefaults omits the well-known paths and all units.
+	NoDefaults bool
 }
 
 // Add includes a component's static pod manifest or systemd unit. Either may be empty.
@@ -88,7 +90,11 @@ type collector struct {
 func Collect(o Options) Host {
 	name, _ := os.Hostname() // the name is optional
 	c := &collector{opts: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
-	for _, p := range append(defaultPaths(o.Units), o.Files...) {
+	paths := o.Files
+	if !o.NoDefaults {
+		paths = append(defaultPaths(o.Units), paths...)
+	}
+	for _, p := range paths {
 		matches, err := filepath.Glob(c.fullPath(p))
 		if err != nil || (len(matches) == 0 && slices.Contains(o.Files, p)) {
 			c.recordMissing(p, "file does not exist")

@@ -3,6 +3,7 @@ package collect
 import (
 	"cmp"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -13,7 +14,7 @@ import (
 // Bundle collects the control plane files on this host, whose name in the configuration is hostName.
 // The result contains secrets. Single files are passed as settings, which makes them required.
 func Bundle(cfg cluster.Config, hostName string) bundle.Host {
-	o := bundle.Options{Host: hostName}
+	o := bundle.Options{Host: hostName, NoDefaults: isSimulated(cfg, hostName)}
 	// An agent takes a backup as soon as etcd is back, while the recovery still has manifests disabled.
 	ownPaths := map[string]string{}
 	locate := func(manifest string) string {
@@ -26,7 +27,9 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 		return manifest
 	}
 	n, ok := cfg.Node(hostName)
-	o.Files = node.ReadKubelet("/", hostName, n.Kubelet).Files
+	if !o.NoDefaults {
+		o.Files = node.ReadKubelet("/", hostName, n.Kubelet).Files
+	}
 	if cfg.Backup != nil {
 		o.Files = append(o.Files, cfg.Backup.Files...)
 	}
@@ -65,6 +68,16 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 		h.Files[i].Path = cmp.Or(ownPaths[f.Path], f.Path)
 	}
 	return h
+}
+
+// isSimulated reports whether a host is a child process that runs only plain etcd processes, as in
+// the demo. Any Kubernetes files on its machine belong to another cluster.
+func isSimulated(cfg cluster.Config, hostName string) bool {
+	host, _ := cfg.Host(hostName)
+	_, isNode := cfg.Node(hostName)
+	onlyEtcd := !isNode && cfg.Backup != nil && slices.Contains(cfg.Backup.Absent, "/etc/kubernetes")
+	supervised := slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Process == nil })
+	return host.Via == cluster.ViaChild && onlyEtcd && !supervised
 }
 
 // flags formats a command line with one flag=value per line, so that "--flag value" and

@@ -22,3 +22,12 @@ func TestBundleHasADisabledManifestAtItsOwnPath(t *testing.T) {
 		t.Errorf("want %s in the bundle; missing: %v", path, got.Missing)
 	}
 }
+
+func TestSimulatedHostOmitsTheMachinesFiles(t *testing.T) {
+	for via, want := range map[cluster.Transport]bool{cluster.ViaChild: false, cluster.ViaLocal: true} {
+		cfg := cluster.Config{Hosts: []cluster.Host{{Name: "h", Via: via}}, Backup: &cluster.Backup{Absent: []string{"/etc/kubernetes"}}}
+		if got := len(Bundle(cfg, "h").Files) > 0; got != want { // every machine has /etc/hosts
+			t.Errorf("via %s: collected the machine's files: %t, want %t", via, got, want)
+		}
+	}
+}
