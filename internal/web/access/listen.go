@@ -14,6 +14,8 @@ import (
 	"strings"
 	"syscall"
 
+	"golang.org/x/net/netutil"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -22,6 +24,10 @@ const DefaultAddress = "127.0.0.1:0"
 
 // socketPort is the local port to which links assume that a Unix socket is forwarded.
 const socketPort = 7258
+
+// maxConnections keeps file descriptors free for reaching the cluster. Further connections wait.
+// A browser opens up to six.
+const maxConnections = 256
 
 var hostPattern = regexp.MustCompile(`^[\w.-]+$`)
 
@@ -88,6 +94,7 @@ func (e Endpoint) Listen(ctx context.Context) (*Listener, error) {
 	if err != nil {
 		return nil, i18n.WithHint(i18n.Errorf("start the console: %w", err), "choose another address with --listen")
 	}
+	listener = netutil.LimitListener(listener, maxConnections)
 	l := &Listener{Listener: listener, URL: url.URL{Scheme: "http"}}
 	for _, name := range e.AllowHosts {
 		l.Hosts = append(l.Hosts, strings.ToLower(name))

@@ -41,7 +41,7 @@ func TestValidate(t *testing.T) {
 func TestUnixSocket(t *testing.T) {
 	t.Chdir(t.TempDir())
 	e := Endpoint{Address: "unix:socket"}
-	first, err := e.Listen(t.Context())
+	first, err := listenUnix(t.Context(), "socket")
 	check(t, err)
 	info, err := os.Stat("socket")
 	check(t, err)
@@ -51,7 +51,7 @@ func TestUnixSocket(t *testing.T) {
 	if _, err := e.Listen(t.Context()); err == nil {
 		t.Error("a socket in use was replaced")
 	}
-	first.Listener.(*net.UnixListener).SetUnlinkOnClose(false) // as after a crash
+	first.(*net.UnixListener).SetUnlinkOnClose(false) // as after a crash
 	check(t, first.Close())
 	second, err := e.Listen(t.Context())
 	check(t, err)
@@ -87,5 +87,29 @@ func TestTLS(t *testing.T) {
 	check(t, err)
 	if cookies := response.Cookies(); len(cookies) != 1 || !cookies[0].Secure {
 		t.Errorf("got %s with cookies %v, want one Secure cookie", response.Status, cookies)
+	}
+}
+
+func TestConnectionLimit(t *testing.T) {
+	l, err := Endpoint{Address: DefaultAddress}.Listen(t.Context())
+	check(t, err)
+	defer l.Close()
+	connect := func() (net.Conn, error) {
+		client, err := net.Dial("tcp", l.Addr().String())
+		check(t, err)
+		defer client.Close()
+		return l.Accept()
+	}
+	for range maxConnections {
+		c, err := connect()
+		check(t, err)
+		t.Cleanup(func() { _ = c.Close() })
+	}
+	waiting, err := net.Dial("tcp", l.Addr().String())
+	check(t, err)
+	defer waiting.Close()
+	time.AfterFunc(100*time.Millisecond, func() { _ = l.Close() })
+	if _, err := l.Accept(); err == nil {
+		t.Errorf("accepted more than %d connections", maxConnections)
 	}
 }
