@@ -10,8 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/test/browser"
@@ -32,6 +34,21 @@ func TestIntegrationConsoleShell(t *testing.T) {
 	c.checkSharedLink()
 	c.checkKeyboardAndPreferences()
 	c.checkUpdates()
+}
+
+func TestConsoleUsage(t *testing.T) {
+	dir := t.TempDir()
+	for want, args := range map[string][]string{
+		"DIR cannot be combined": {dir, "--name", "prod"},
+		"read --identity":        {dir, "--identity", filepath.Join(dir, "missing")},
+		"must be a regular file": {dir, "--identity", dir},
+	} {
+		var out strings.Builder
+		code := Run(wait.Context(t), version, append([]string{"console"}, args...), strings.NewReader(""), &out, &out)
+		if code != exit.Usage || !strings.Contains(out.String(), want) {
+			t.Errorf("%v: got exit code %d and %q, want a usage error with %q", args, code, &out, want)
+		}
+	}
 }
 
 // otherSite serves a page on another port of the console's host.
@@ -135,7 +152,7 @@ func TestIntegrationConsoleDemo(t *testing.T) {
 	c.approveDemoRecovery()
 	c.WaitFor("#verdict.ok")
 	c.Capture("demo-verdict")
-	c.stopDemo(dir)
+	c.stopDemo(dir, os.Interrupt)
 }
 
 func TestIntegrationConsoleDemoEndsItsRuns(t *testing.T) {
@@ -145,7 +162,7 @@ func TestIntegrationConsoleDemoEndsItsRuns(t *testing.T) {
 	c := startWebCommand(t, o, "demo", "--console", "--objects", "100", "--dir", dir)
 	c.approveDemoRecovery()
 	wait.For(t, "the run to pause", func() bool { return exists(o.Waiting) })
-	c.stopDemo(dir)
+	c.stopDemo(dir, syscall.SIGTERM)
 }
 
 func (c *webConsole) approveDemoRecovery() {
@@ -154,9 +171,9 @@ func (c *webConsole) approveDemoRecovery() {
 	c.Type("#approve [name=confirm]", "yes"+browser.Enter)
 }
 
-// stopDemo interrupts the demo, and checks that it leaves no process and no file.
-func (c *webConsole) stopDemo(dir string) {
-	check(c.t, c.stop(os.Interrupt))
+// stopDemo ends the demo, and checks that it leaves no process and no file.
+func (c *webConsole) stopDemo(dir string, signal os.Signal) {
+	check(c.t, c.stop(signal))
 	wait.Until(c.t, "the demo's processes to end", func() error {
 		all, err := filepath.Glob("/proc/[0-9]*/cmdline")
 		for _, path := range all {

@@ -35,12 +35,17 @@ type Observe struct {
 
 // AddFlags adds the flags to c.
 func (s *Observe) AddFlags(c *cobra.Command) {
-	s.hosts.AddFlags(c)
-	c.Flags().StringVar(&s.hosts.Name, "name", "", "cluster name, if there is no salvor.yaml (default: from the backups or the hosts)")
+	s.AddClusterFlags(c)
 	c.Flags().DurationVar(&s.timeout, "budget", workflow.DefaultTimeout, "timeout for observing all hosts; increase it for very large data dirs")
 	c.Flags().BoolVar(&s.Hash, "hash", false, "compare the members' data by hash at any size (default: only up to 256 MiB, or if a member failed etcd's corruption check); WARNING: blocks writes on each member in turn, for seconds if it has gigabytes")
 	c.Flags().StringSliceVar(&s.goneHosts, "gone", nil, "hosts that you confirm are lost for good, including their disks; their data counts as lost instead of unknown")
 	c.Flags().StringSliceVar(&s.addressChanges, "readdress", nil, "IP addresses or DNS names that have changed, as OLD=NEW; recover and restore update the hosts, the cluster and salvor.yaml")
+}
+
+// AddClusterFlags adds only the flags that find the cluster and its vault.
+func (s *Observe) AddClusterFlags(c *cobra.Command) {
+	s.hosts.AddFlags(c)
+	c.Flags().StringVar(&s.hosts.Name, "name", "", "cluster name, if there is no salvor.yaml (default: from the backups or the hosts)")
 	c.Flags().StringArrayVar(&s.vault.Targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
 	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
 }

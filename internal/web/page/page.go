@@ -26,6 +26,8 @@ type Cluster struct {
 	ConfigPath string
 	// Flags select the cluster and its cases on a command line.
 	Flags []string
+	// Identity is the console's --identity, if it has one and the cluster has a vault.
+	Identity string
 	// Workflow returns a new Workflow that never prompts. It is safe for concurrent use.
 	Workflow func() *workflow.Workflow
 }
@@ -38,6 +40,17 @@ func (c Cluster) Command(args ...string) string {
 	}
 	return strings.Join(words, " ")
 }
+
+// WithIdentity adds the console's --identity to the arguments of a command that decrypts backups.
+func (c Cluster) WithIdentity(args ...string) []string {
+	if c.Identity == "" {
+		return args
+	}
+	return slices.Concat(args, []string{"--identity", c.Identity})
+}
+
+// KeyCommand is Command for a command that decrypts backups.
+func (c Cluster) KeyCommand(args ...string) string { return c.Command(c.WithIdentity(args...)...) }
 
 // WithFlags adds the cluster's flags to a suggested command line, if it runs salvor.
 func (c Cluster) WithFlags(line string) string {

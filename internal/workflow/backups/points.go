@@ -25,8 +25,6 @@ type Points struct {
 	ShipEvery time.Duration
 	// Problems include the targets that did not respond.
 	Problems []i18n.Text
-	// KeyFile is the path of the private key, if one is set.
-	KeyFile string
 	// KeyErr is why the data cannot be decrypted, or nil if there is a private key.
 	KeyErr error
 	// Managed is true if the cluster's etcd cannot be restored, but only its objects.
@@ -47,7 +45,7 @@ func ListPoints(ctx context.Context, w *workflow.Workflow) (Points, error) {
 		return Points{}, err
 	}
 	defer v.Close()
-	p := Points{ListedAt: time.Now(), ShipEvery: time.Duration(v.Config.Log.Every), KeyFile: v.Config.Identity, Managed: cfg.Managed != nil}
+	p := Points{ListedAt: time.Now(), ShipEvery: time.Duration(v.Config.Log.Every), Managed: cfg.Managed != nil}
 	listing, err := v.ListCluster(ctx, cfg.Cluster)
 	if err != nil {
 		return Points{}, err

@@ -39,7 +39,7 @@ func openClusters(sess *session.Session, o Options) (*clusters, error) {
 		}
 	}
 	c := &clusters{Options: o, background: sess.Background()}
-	c.home = c.describe(cfg.Cluster, cfg.Cluster, flags.AbsolutePath(sess.ConfigFile()))
+	c.home = c.describe(cfg.Cluster, cfg, flags.AbsolutePath(sess.ConfigFile()))
 	return c, nil
 }
 
@@ -55,30 +55,35 @@ func (c *clusters) find(id string) (page.Cluster, error) {
 		for _, e := range entries {
 			if e.ID == id {
 				cfg, err := c.background(e.Path).LoadConfig()
-				return c.describe(id, cmp.Or(cfg.Cluster, id), e.Path), err
+				return c.describe(id, cfg, e.Path), err
 			}
 		}
 	}
 	return page.Cluster{}, i18n.Errorf("configuration of cluster %q: %w", id, fs.ErrNotExist)
 }
 
-func (c *clusters) describe(id, name, path string) page.Cluster {
+func (c *clusters) describe(id string, cfg cluster.Config, path string) page.Cluster {
 	selectors := []string{"--config", path}
 	if c.RepeatCases {
 		selectors = append(selectors, "--cases", flags.AbsolutePath(c.background(path).Cases))
 	}
-	return page.Cluster{ID: id, Name: name, ConfigPath: path, Flags: selectors, Workflow: func() *workflow.Workflow {
+	described := page.Cluster{ID: id, Name: cmp.Or(cfg.Cluster, id), ConfigPath: path, Flags: selectors}
+	if cfg.Vault != nil { // otherwise the commands refuse --identity
+		described.Identity = c.identity
+	}
+	described.Workflow = func() *workflow.Workflow {
 		sess := c.session(path)
 		w := sess.Workflow()
 		w.Config = func() (cluster.Config, error) {
 			cfg, err := sess.LoadConfig()
-			if err != nil || cfg.Vault == nil {
-				return cfg, err
+			if cfg.Vault != nil && c.identity != "" {
+				cfg.Vault.Identity, cfg.Vault.PassphraseFile = c.identity, ""
 			}
-			return c.vault.Apply(cfg)
+			return cfg, err
 		}
 		return w
-	}}
+	}
+	return described
 }
 
 // session returns a session that reaches the hosts in the same way as "salvor diagnose".

@@ -3,11 +3,13 @@ package webconsole
 
 import (
 	"context"
+	"os"
 	"os/signal"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -24,12 +26,13 @@ type Options struct {
 	RepeatCases bool
 
 	fleetDir string
-	vault    flags.Vault
+	identity string
 }
 
 // Command returns `salvor console`.
 func Command(sess *session.Session) *cobra.Command {
 	var o Options
+	var find flags.Observe
 	c := &cobra.Command{
 		Use:   "console [DIR]",
 		Short: "Show the cluster, its backups and its recoveries in a browser",
@@ -47,15 +50,23 @@ or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
 	f.StringArrayVar(&o.Endpoint.AllowHosts, "allow-host", nil, "also accept requests for this host `NAME`; may be repeated")
 	f.StringVar(&o.Endpoint.CertFile, "tls-cert", "", "PEM `FILE` with the TLS certificate; required except on loopback or a Unix socket")
 	f.StringVar(&o.Endpoint.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")
-	o.vault.AddIdentity(c)
+	find.AddClusterFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := o.Endpoint.Validate(); err != nil {
 			return exit.UsageError(err)
 		}
-		if len(args) > 0 {
-			if c.Flags().Changed("config") {
-				return exit.Usagef("pass either DIR or --config, not both")
+		o.identity = find.Identity()
+		if err := checkIdentity(o.identity); err != nil {
+			return exit.UsageError(err)
+		}
+		switch {
+		case len(args) == 0:
+			if err := find.UseFile(c.Context(), sess); err != nil {
+				return err
 			}
+		case c.Flags().Changed("config") || find.SelectsCluster():
+			return exit.Usagef("DIR cannot be combined with the flags for one cluster, such as --config or --host")
+		default:
 			o.fleetDir = flags.AbsolutePath(args[0])
 		}
 		o.RepeatCases = c.Flags().Changed("cases")
@@ -64,9 +75,31 @@ or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
 	return c
 }
 
+// checkIdentity reports a wrong --identity now, rather than on the first page that needs the key.
+func checkIdentity(path string) error {
+	if path == "" {
+		return nil
+	}
+	if info, err := os.Stat(backup.Expand(path)); err == nil && !info.Mode().IsRegular() {
+		return i18n.Errorf("--identity %s must be a regular file, because the console reads it repeatedly", path)
+	}
+	if _, err := backup.ReadSecret(path); err != nil {
+		return i18n.Errorf("read --identity: %w", err)
+	}
+	return nil
+}
+
+// UntilHangup returns a context that ends when the terminal closes, except under nohup.
+func UntilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return context.WithCancel(ctx)
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}
+
 // Serve runs a console until ctx ends.
 func Serve(ctx context.Context, sess *session.Session, o Options) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGHUP)
+	ctx, stop := UntilHangup(ctx)
 	defer stop()
 	clusters, err := openClusters(sess, o)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
@@ -45,20 +44,10 @@ func requestedCommand(r *page.Request) ([]string, error) {
 	}
 	if r.PostForm.Get("operation") != "apply" {
 		args, err := commandOf(r.PostForm)
-		return append(args, identityFlag(r.Cluster)...), err
+		return r.Cluster.WithIdentity(args...), err
 	}
 	c, err := localCase(r, r.PostForm.Get("case"))
 	return []string{"apply", c.Dir}, err
-}
-
-// identityFlag repeats the console's --identity, so that a job can read the same backups.
-func identityFlag(c page.Cluster) []string {
-	stored, _ := config.Load(c.ConfigPath) // the job reports an invalid file
-	used, _ := c.Workflow().Config()
-	if stored.Vault == nil || used.Vault == nil || stored.Vault.Identity == used.Vault.Identity {
-		return nil
-	}
-	return []string{"--identity=" + used.Vault.Identity}
 }
 
 func redirectTo(r *page.Request, j *jobs.Job) page.Response {

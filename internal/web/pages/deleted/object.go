@@ -90,7 +90,7 @@ func (p *objectPage) Command(flags ...string) string {
 		}
 	}
 	// A control character in a name must not be pasted into a terminal.
-	return cluster.PrintableLine(p.cluster.Command(append(args, flags...)...))
+	return cluster.PrintableLine(p.cluster.KeyCommand(append(args, flags...)...))
 }
 
 // banner is the headline of an object's page.

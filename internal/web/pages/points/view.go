@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
@@ -58,11 +57,7 @@ func (v *view) FirstProblems() list[i18n.Text] { return shorten(v.Problems, 3) }
 
 // KeyCommand returns a command line that needs the private key. It repeats the console's --identity.
 func (v *view) KeyCommand(args ...string) string {
-	c := v.request.Cluster
-	if stored, err := config.Load(c.ConfigPath); err == nil && stored.Vault != nil && stored.Vault.Identity != v.KeyFile {
-		args = append(args, "--identity", v.KeyFile)
-	}
-	return c.Command(args...)
+	return v.request.Cluster.KeyCommand(args...)
 }
 
 // gap explains why a moment cannot be restored, and offers the nearest ones that can.
