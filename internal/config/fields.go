@@ -201,8 +201,8 @@ func fieldNames(t reflect.Type) []string {
 }
 
 func fieldByName(t reflect.Type, name string) (reflect.StructField, bool) {
-	for _, f := range yamlFields(t) {
-		if yamlName(f) == name {
+	for f := range t.Fields() {
+		if yamlName(f) == name && name != "-" {
 			return f, true
 		}
 	}

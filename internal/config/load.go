@@ -1,7 +1,9 @@
 package config
 
 import (
+	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"reflect"
@@ -46,23 +48,22 @@ func Parse(path string, b []byte) (cluster.Config, error) {
 
 func parse(path string, b []byte) (cluster.Config, error) {
 	var cfg cluster.Config
-	var doc yaml.Node
-	if err := yaml.Unmarshal(b, &doc); err != nil {
+	var doc, second yaml.Node
+	decoder := yaml.NewDecoder(bytes.NewReader(b))
+	if err := decoder.Decode(&doc); err != nil && !errors.Is(err, io.EOF) {
 		return cfg, withLocation(path, err)
 	}
 	if len(doc.Content) == 0 || doc.Content[0].Tag == "!!null" {
 		return cfg, i18n.Errorf("%s:1: the file is empty: generate one with `salvor init`", path)
 	}
 	root := doc.Content[0]
-	if err := checkOneDocument(path, b); err != nil {
-		return cfg, err
+	if decoder.Decode(&second) == nil { // it would be silently ignored
+		return cfg, i18n.Errorf("%s:%d: unexpected second YAML document: a file describes only one cluster", path, second.Line)
 	}
 	if bad := checkFields(root); len(bad) > 0 {
 		return cfg, joinProblems(path, root, bad)
 	}
-	decoder := yaml.NewDecoder(strings.NewReader(string(b)))
-	decoder.KnownFields(true)
-	if err := decoder.Decode(&cfg); err != nil {
+	if err := doc.Decode(&cfg); err != nil {
 		return cluster.Config{}, withLocation(path, err)
 	}
 	cleanPaths(reflect.ValueOf(&cfg))
@@ -71,19 +72,6 @@ func parse(path string, b []byte) (cluster.Config, error) {
 		cfg = Managed(cfg, *cfg.Managed)
 	}
 	return cfg, joinProblems(path, root, problems)
-}
-
-// checkOneDocument rejects a second YAML document, which would otherwise be silently ignored.
-func checkOneDocument(path string, b []byte) error {
-	decoder := yaml.NewDecoder(strings.NewReader(string(b)))
-	var first, second yaml.Node
-	if err := decoder.Decode(&first); err != nil {
-		return withLocation(path, err)
-	}
-	if decoder.Decode(&second) == nil {
-		return i18n.Errorf("%s:%d: unexpected second YAML document: a file describes only one cluster", path, second.Line)
-	}
-	return nil
 }
 
 // withLocation rewrites YAML errors ("yaml: line 3: …") to start with file:line.
