@@ -15,6 +15,9 @@ import (
 // earlier Writers do not count, because they may stay locked long after the cause was fixed.
 const maxUndeletable = 2
 
+// maxSlowClock is how far a waiting Writer's clock may be behind. S3 refuses requests beyond that.
+const maxSlowClock = 15 * time.Minute
+
 // Writer replaces a cluster's document on one target. Several Writers may do so at once.
 type Writer struct {
 	target      target.Target
@@ -29,7 +32,12 @@ func NewWriter(t target.Target, cluster string) *Writer {
 // OtherIsActive reports whether the newest document is another Writer's, and younger than maxAge.
 func (w *Writer) OtherIsActive(ctx context.Context, maxAge time.Duration) (bool, error) {
 	all, err := list(ctx, w.target, w.cluster)
-	i := current(all)
+	i := slices.IndexFunc(all, func(v version) bool {
+		// If the target's clock agrees with a future date, this host's clock is slow. Taking over would
+		// replace a good document with one that looks old.
+		ownClockIsSlow := v.at.Sub(v.Modified) < MaxSkew && time.Until(v.at) < maxSlowClock
+		return !v.Partial && (time.Until(v.at) < MaxSkew || ownClockIsSlow)
+	})
 	return i >= 0 && all[i].writer != w.id && time.Since(all[i].at) < maxAge, err
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -60,6 +62,20 @@ func TestWritersTakeTurns(t *testing.T) {
 		t.Errorf("got %v, want %v", err, ErrTooLarge)
 	}
 	wantContent(t, disk, "b")
+}
+
+func TestTargetDecidesWhoseClockIsWrong(t *testing.T) {
+	root, ahead := t.TempDir(), time.Now().Add(10*time.Minute)
+	disk, err := dir.New("disk", root, target.Properties{})
+	must(t, err)
+	key := Key("prod", "other", ahead)
+	must(t, disk.Put(t.Context(), key, strings.NewReader("status"), target.PutOptions{}))
+	for want, stored := range map[bool]time.Time{true: ahead, false: time.Now()} {
+		must(t, os.Chtimes(filepath.Join(root, key), stored, stored))
+		if got, err := NewWriter(disk, "prod").OtherIsActive(t.Context(), time.Minute); got != want || err != nil {
+			t.Errorf("stored at %s: got %v, %v, want %v", stored, got, err, want)
+		}
+	}
 }
 
 func TestNoVersionsPileUpUnderDefaultRetention(t *testing.T) {
