@@ -73,7 +73,7 @@ func (p *Reporter) Report(ctx context.Context, v AgentView) (r Report, checked t
 
 func (p *Reporter) isDue(v AgentView) bool {
 	rounds := time.Duration(slowRounds)
-	if s := p.slow; !worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check).State.Safe() {
+	if s := p.slow; !worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check, s.Log.Check).State.Safe() || s.Drill.State == Unknown {
 		rounds = retryRounds
 	}
 	expired := time.Since(p.slow.At) > min(rounds*time.Duration(p.Config.Watch.Every), maxReuse)
