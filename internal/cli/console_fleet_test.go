@@ -45,7 +45,9 @@ func TestIntegrationConsoleFleet(t *testing.T) {
 	c := startConsole(t, faults{}, f.Dir)
 	c.WaitFor("#cluster-prod-eu:first-child .badge.problem")
 	close(respond)
-	c.WaitForText("never-published")
+	c.WaitForText("no status yet")
+	c.WaitForText("majority of disks lost")
+	c.WaitForText("6 days ago")
 	c.WaitForText("Clusters that need attention: 3 of 60")
 	if got := c.Text("#cluster-edge-osaka"); !strings.Contains(got, "silent") || strings.Contains(got, "healthy") {
 		t.Errorf("got the row %q for an old status, want it silent and not healthy", got)

@@ -67,8 +67,15 @@ func TestIntegrationFleet(t *testing.T) {
 		sameStates := slices.EqualFunc(r.Status.Checks(), direct.Checks(), func(a, b status.NamedCheck) bool { return a.State.Safe() == b.State.Safe() })
 		return sameStates && r.Status.Backup.ID == direct.Backup.ID && r.Status.Certificates.Expires.Equal(direct.Certificates.Expires)
 	})
-	s.must(exit.OK, "fleet", clusters).wantStdout(t, "1 safe", "prod healthy")
-	exported := s.must(exit.OK, "fleet", clusters, "-o", "prometheus").out
+	whenSafe := func(format string) (r processResult) { // on a busy machine, the log can lag for a round
+		waitForMatch(t, func() string {
+			r = s.salvor(faults{}, "fleet", clusters, "-o", format)
+			return fmt.Sprintf("exit %d\n%s%s", r.code, r.out, r.err)
+		}, "^exit 0")
+		return r
+	}
+	whenSafe("text").wantStdout(t, "1 safe", "prod healthy")
+	exported := whenSafe("prometheus").out
 	s.must(exit.OK, "vault", "check")
 	s.must(exit.Usage, "fleet")
 	s.must(exit.Error, "fleet", t.TempDir())

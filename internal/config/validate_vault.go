@@ -11,6 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cron"
 )
 
+// ValidateVault returns the first problem in the vault section, and ignores the other sections.
+func ValidateVault(cfg cluster.Config) error {
+	v := &validator{cfg: cfg}
+	if v.checkVault(); len(v.problems) > 0 {
+		return v.problems[0]
+	}
+	return nil
+}
+
 // checkVault checks the vault section. It checks only the format of keys, which are parsed when the
 // vault is opened.
 func (v *validator) checkVault() {

@@ -15,6 +15,8 @@ import (
 type Cell struct {
 	State status.State
 	Text  i18n.Text
+	// Value is what Text abbreviates: a time.Time, time.Duration, diagnose.Scenario or Code, or else nil.
+	Value any
 }
 
 // Columns returns the headings of a row's cells.
@@ -24,39 +26,41 @@ func Columns() []i18n.Text {
 
 // Cells returns one cell for each of Columns. Of an outdated status, it shows only the dates.
 func (r Row) Cells(now time.Time) []Cell {
-	blank := Cell{status.Unknown, i18n.Verbatim("-")}
+	blank := dateCell(time.Time{}, now)
 	health, proven, log, expiry, drill := blank, blank, blank, blank, blank
 	if s := cmp.Or(r.Status, r.Outdated); s != nil {
-		proven.Text, expiry.Text, drill.Text = Relative(s.Backup.Created, now), Relative(s.Certificates.Expires, now), Relative(s.Drill.At, now)
+		proven, expiry, drill = dateCell(s.Backup.Created, now), dateCell(s.Certificates.Expires, now), dateCell(s.Drill.At, now)
 	}
 	if s := r.Status; s != nil {
-		health = Cell{s.Health.State, healthText(s.Health)}
+		health = healthCell(s.Health)
 		proven.State, log.State, expiry.State, drill.State = s.Backup.State, s.Log.State, s.Certificates.State, s.Drill.State
 		if s.Drill.At.IsZero() && drill.State == status.Remark {
-			drill.Text = i18n.Textf("none")
+			drill.Text, drill.Value = i18n.Textf("none"), nil
 		}
 		if s.Backup.ID == "" && proven.State == status.Problem {
-			proven.Text = i18n.Textf("none")
+			proven.Text, proven.Value = i18n.Textf("none"), nil
 		}
 		if lag, known := s.Log.Lag(); known {
-			log.Text = i18n.Verbatim(i18n.Ago(lag))
+			log.Text, log.Value = i18n.Verbatim(i18n.Ago(lag)), lag
 		}
 	} else if len(r.Findings) > 0 {
-		health = Cell{r.State, i18n.Verbatim(string(r.Findings[0].Code))}
+		health = Cell{r.State, i18n.Verbatim(string(r.Findings[0].Code)), r.Findings[0].Code}
 	}
 	return []Cell{health, proven, log, expiry, drill}
 }
 
-func healthText(h status.Health) i18n.Text {
+func dateCell(t, now time.Time) Cell { return Cell{status.Unknown, Relative(t, now), t} }
+
+func healthCell(h status.Health) Cell {
 	switch {
 	case h.State.Safe():
-		return i18n.Textf("healthy")
+		return Cell{State: h.State, Text: i18n.Textf("healthy")}
 	case h.State == status.Unknown:
-		return i18n.Textf("unknown")
+		return Cell{State: h.State, Text: i18n.Textf("unknown")}
 	case h.Scenario == diagnose.Healthy: // etcd is healthy, but something else is not
-		return i18n.Textf("degraded")
+		return Cell{State: h.State, Text: i18n.Textf("degraded")}
 	}
-	return i18n.Verbatim(fmt.Sprintf("%.24s", h.Scenario))
+	return Cell{h.State, i18n.Verbatim(fmt.Sprintf("%.24s", h.Scenario)), h.Scenario}
 }
 
 // Relative says briefly how long before or after now t is. The zero time is a dash.

@@ -25,7 +25,7 @@ func TestFormat1(t *testing.T) {
 	o := newFetcher(time.Minute, new(sync.Map)).fetch(t.Context(), cluster.VaultTarget{Name: "disk", Dir: root}, s.cluster)
 	d, err := decode(o.content, s.trusted)
 	must(t, errors.Join(o.err, err))
-	r := newRow(Entry{}, s.cluster, s.judge(o, time.Time{}, d.Published))
+	r := newRow(Entry{}, s, s.judge(o, time.Time{}, d.Published))
 	if !r.State.Safe() || r.Status.Backup.Created.IsZero() || r.Status.Certificates.Expires.IsZero() || len(r.Status.Log.Targets) == 0 || r.Checked.IsZero() {
 		t.Errorf("got %+v, want a safe cluster with a backup, certificates and a log", r)
 	}
@@ -45,7 +45,7 @@ func FuzzStatus(f *testing.F) {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	s := source{cluster: seed.Report.Cluster, trusted: []ed25519.PublicKey{key.Public().(ed25519.PublicKey)}}
 	read := func(b []byte) Row {
-		return newRow(Entry{}, s.cluster, s.judge(stored{Object: target.Object{Key: seed.Object}, content: b}, time.Time{}, seed.Published))
+		return newRow(Entry{}, s, s.judge(stored{Object: target.Object{Key: seed.Object}, content: b}, time.Time{}, seed.Published))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if r := read(b); r.Status != nil || r.State.Safe() {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/heartbeat"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -64,6 +65,15 @@ func rejected(code Code, state status.State, text i18n.Text) reading {
 	return reading{Finding: Finding{Code: code, State: state, Text: text}}
 }
 
+// errorText returns the message of an error without credentials. It can quote a configuration file.
+func errorText(err error) i18n.Text {
+	text := i18n.ErrorText(err)
+	if redacted := string(redact.Secrets([]byte(text.String()))); redacted != text.String() {
+		return i18n.Verbatim(redacted)
+	}
+	return text
+}
+
 // judge checks a stored status. seen is the time of the newest one that was read there before.
 func (s source) judge(o stored, seen, now time.Time) reading {
 	switch {
@@ -72,11 +82,11 @@ func (s source) judge(o stored, seen, now time.Time) reading {
 	case errors.Is(o.err, target.ErrNotFound):
 		return rejected(NeverPublished, status.Unknown, i18n.Textf("no agent has published a status: set watch.every and run `salvor protect`"))
 	case errors.Is(o.err, heartbeat.ErrTooLarge):
-		return rejected(Oversized, status.Problem, i18n.ErrorText(o.err))
+		return rejected(Oversized, status.Problem, errorText(o.err))
 	case errors.Is(o.err, target.ErrAbsent):
 		return rejected(Unreachable, status.Unknown, i18n.Textf("the vault's directory was not found: mount it on this machine, or add an S3 target"))
 	case o.err != nil:
-		return rejected(Unreachable, status.Unknown, i18n.ErrorText(o.err))
+		return rejected(Unreachable, status.Unknown, errorText(o.err))
 	}
 	d, err := decode(o.content, s.trusted)
 	otherUID := d.KubeSystemUID != "" && s.kubeSystemUID != "" && d.KubeSystemUID != s.kubeSystemUID
@@ -85,7 +95,7 @@ func (s source) judge(o stored, seen, now time.Time) reading {
 	case errors.Is(err, catalog.ErrKey), errors.Is(err, catalog.ErrForged):
 		return rejected(Untrusted, status.Problem, i18n.Textf("the status has no valid signature by a key in vault.trusted"))
 	case err != nil:
-		return rejected(Unreadable, status.Unknown, i18n.ErrorText(err))
+		return rejected(Unreadable, status.Unknown, errorText(err))
 	case d.Report.Cluster != s.cluster || otherUID:
 		return rejected(OtherCluster, status.Problem, i18n.Textf("the status is of another cluster: %q with kube-system UID %q", d.Report.Cluster, d.KubeSystemUID))
 	case ahead > heartbeat.MaxSkew:

@@ -57,12 +57,12 @@ func (r *Reader) Read(ctx context.Context) (Overview, error) {
 		}
 		s, err := sources[i]()
 		if err != nil {
-			r.set(newRow(e, s.cluster, rejected(InvalidConfig, status.Unknown, i18n.ErrorText(err))))
+			r.set(newRow(e, s, rejected(InvalidConfig, status.Unknown, errorText(err))))
 		} else if id := s.identify(s.targets[0]); firstFile[id] != "" {
-			r.set(newRow(e, s.cluster, rejected(Duplicate, status.Unknown, i18n.Textf("%s describes the same cluster: remove or correct one of the files", firstFile[id]))))
+			r.set(newRow(e, s, rejected(Duplicate, status.Unknown, i18n.Textf("%s describes the same cluster: remove or correct one of the files", firstFile[id]))))
 		} else {
 			firstFile[id] = e.Path
-			reads.Go(func() { r.set(newRow(e, s.cluster, r.readTargets(ctx, f, s)...)) })
+			reads.Go(func() { r.set(newRow(e, s, r.readTargets(ctx, f, s)...)) })
 		}
 	}
 	reads.Wait()
@@ -117,7 +117,7 @@ func (r *Reader) Overview(now time.Time) Overview {
 	for _, e := range r.entries {
 		row := r.rows[e]
 		if expired := row.Status != nil && now.After(row.expires); expired || row.Pending() {
-			row = Row{Entry: e, Cluster: row.Cluster, State: status.Unknown}
+			row = Row{Entry: e, Cluster: row.Cluster, State: status.Unknown, onlyVault: row.onlyVault}
 		}
 		o.Clusters, o.Safe = append(o.Clusters, row), o.Safe && row.State.Safe()
 	}

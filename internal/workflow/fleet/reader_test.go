@@ -165,6 +165,28 @@ func TestCopiedConfigurationAndRedaction(t *testing.T) {
 	f.want(f.reader(), map[string]string{"prod": "ok current"})
 }
 
+func TestFileWithOnlyAVault(t *testing.T) {
+	f := fixture{fleets.New(t), t}
+	bucket := f.Bucket("vault", "")
+	f.Add(fleets.Healthy("prod", 0), bucket)
+	configure := func(uid, endpoint string) {
+		const format = "{cluster: prod, identity: {kubeSystemUID: %s}, vault: {trusted: [%q], targets: [{name: s3, s3: {endpoint: %q, bucket: vault, credentials: %q}}]}}"
+		key := catalog.FormatPublic(f.Key.Public().(ed25519.PublicKey))
+		f.Check(os.WriteFile(filepath.Join(f.Dir, "prod.yaml"), fmt.Appendf(nil, format, uid, key, endpoint, bucket.S3.Credentials), 0o600))
+	}
+	configure("uid", bucket.S3.Endpoint)
+	if o := f.want(f.reader(), map[string]string{"prod": "ok current"}); !o.Clusters[0].OnlyVault() {
+		t.Error("the row would suggest commands that need hosts")
+	}
+	configure("other", bucket.S3.Endpoint)
+	f.want(f.reader(), map[string]string{"prod": "problem other-cluster"})
+	configure("uid", "http://admin:hunter2secret@"+f.Server.Endpoint+"/vault")
+	text := f.want(f.reader(), map[string]string{"prod": "unknown invalid-config"}).Clusters[0].Text.String()
+	if !strings.Contains(text, "vault.targets[0].s3.endpoint") || strings.Contains(text, "hunter2") {
+		t.Errorf("got %q, want the invalid field without the password", text)
+	}
+}
+
 func TestSFTPAndMountedDirectory(t *testing.T) {
 	t.Setenv(sshconfig.Variable, "none")
 	t.Setenv("SSH_AUTH_SOCK", "")

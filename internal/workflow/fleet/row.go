@@ -46,8 +46,12 @@ type Row struct {
 	// Checked is when that agent checked the vault, the certificates and the quarantine.
 	Checked time.Time `json:"checked,omitzero"`
 
-	expires time.Time
+	expires   time.Time
+	onlyVault bool
 }
+
+// OnlyVault reports whether the cluster's file names no hosts, so that other commands cannot use it.
+func (r Row) OnlyVault() bool { return r.onlyVault }
 
 // Pending reports whether the cluster has yet to be read.
 func (r Row) Pending() bool { return r.Status == nil && len(r.Findings) == 0 }
@@ -61,8 +65,8 @@ func (r Row) Observed() time.Time {
 }
 
 // newRow combines the readings of a cluster's targets. The newest authentic status counts.
-func newRow(e Entry, name string, readings ...reading) Row {
-	r := Row{Entry: e, Cluster: name}
+func newRow(e Entry, s source, readings ...reading) Row {
+	r := Row{Entry: e, Cluster: s.cluster, onlyVault: s.onlyVault}
 	var newest reading
 	for _, one := range readings {
 		if one.document != nil && (newest.document == nil || one.document.Published.After(newest.document.Published)) {

@@ -20,10 +20,12 @@ type source struct {
 	cluster, kubeSystemUID string
 	trusted                []ed25519.PublicKey
 	targets                []cluster.VaultTarget
+	// onlyVault is true for a file without hosts. The Helm chart leaves the operator no other.
+	onlyVault bool
 }
 
 // loadAhead returns a function for each entry that waits for its source. The files are parsed on all
-// cores, because that takes longer than reading the status.
+// cores.
 func loadAhead(ctx context.Context, entries []Entry) []func() (source, error) {
 	var sources []func() (source, error)
 	for _, e := range entries {
@@ -43,10 +45,12 @@ func loadAhead(ctx context.Context, entries []Entry) []func() (source, error) {
 func loadSource(path string) (source, error) {
 	cfg, err := config.Load(path)
 	s := source{cluster: cfg.Cluster, kubeSystemUID: cfg.Identity.KubeSystemUID}
-	// The Helm chart leaves the operator no salvor.yaml, so a file without hosts is enough here.
-	onlyVault := cfg.Cluster != "" && cfg.Vault != nil && len(cfg.Hosts)+len(cfg.Members) == 0
+	s.onlyVault = cfg.Cluster != "" && cfg.Vault != nil && len(cfg.Hosts)+len(cfg.Members) == 0
+	if s.onlyVault {
+		err = config.ValidateVault(cfg)
+	}
 	switch {
-	case err != nil && !onlyVault:
+	case err != nil:
 		return s, err
 	case cfg.Vault == nil:
 		return s, i18n.Errorf("%s has no vault: run `salvor protect`", path)

@@ -42,7 +42,7 @@ status is missing, old or not trusted is not safe. Use -o prometheus to get metr
 			if err := checkBudget(budget); err != nil {
 				return err
 			}
-			o, err := fleet.NewReader(args[0], budget).Read(c.Context())
+			o, err := readFleet(c.Context(), sess.UI, fleet.NewReader(args[0], budget))
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ func showFleet(ui *console.UI, o fleet.Overview) {
 		}
 		ui.Linef("%s", reason)
 	}
-	if worst := rows[0]; !o.Safe && !worst.Observed().IsZero() {
+	if worst := rows[0]; !o.Safe && !worst.Observed().IsZero() && !worst.OnlyVault() {
 		ui.Printf("\n%s\n", i18n.Textf("Next: %s", "salvor status --config "+cmdline.QuoteShell(worst.Path)))
 	}
 }

@@ -61,7 +61,7 @@ type figure struct {
 
 type row struct {
 	fleet.Row
-	Summary []fleet.Cell
+	Summary []cell
 }
 
 // Class returns the console's equivalent of a state.
@@ -96,7 +96,7 @@ func (v *view) fill(o fleet.Overview, query url.Values) {
 		v.Next = v.Page + 1
 	}
 	for _, r := range matches[v.Previous*pageSize : min(len(matches), v.Page*pageSize)] {
-		v.Rows = append(v.Rows, row{r, r.Cells(o.At)})
+		v.Rows = append(v.Rows, row{r, cellsOf(r, o.At)})
 	}
 }
 

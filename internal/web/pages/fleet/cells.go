@@ -1,0 +1,55 @@
+package fleet
+
+import (
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/workflow/fleet"
+	"github.com/salvor-project/salvor/internal/workflow/status"
+)
+
+// cell is a table cell. It shows its text, or else the age of At.
+type cell struct {
+	State status.State
+	Text  i18n.Text
+	At    time.Time
+}
+
+// cellsOf returns a row's cells, with words in place of the terminal's codes and abbreviations.
+func cellsOf(r fleet.Row, now time.Time) (cells []cell) {
+	for _, short := range r.Cells(now) {
+		c := cell{State: short.State, Text: short.Text}
+		switch value := short.Value.(type) {
+		case time.Time:
+			c.Text, c.At = i18n.Text{}, value
+		case time.Duration:
+			c.Text = page.Duration(value)
+		case fleet.Code:
+			c.Text = findingName(value)
+		case diagnose.Scenario:
+			if id := "name." + string(value); i18n.Has(id) { // a newer agent may know more scenarios
+				c.Text = i18n.New(id)
+			}
+		}
+		cells = append(cells, c)
+	}
+	return cells
+}
+
+func findingName(code fleet.Code) i18n.Text {
+	return map[fleet.Code]i18n.Text{
+		fleet.InvalidConfig:  i18n.Textf("invalid configuration"),
+		fleet.Duplicate:      i18n.Textf("duplicate file"),
+		fleet.Unreachable:    i18n.Textf("vault unreachable"),
+		fleet.NeverPublished: i18n.Textf("no status yet"),
+		fleet.Silent:         i18n.Textf("agents silent"),
+		fleet.Replayed:       i18n.Textf("replayed status"),
+		fleet.FutureTime:     i18n.Textf("clock mismatch"),
+		fleet.Untrusted:      i18n.Textf("untrusted status"),
+		fleet.OtherCluster:   i18n.Textf("status of another cluster"),
+		fleet.Oversized:      i18n.Textf("status too large"),
+		fleet.Unreadable:     i18n.Textf("unreadable status"),
+	}[code]
+}
