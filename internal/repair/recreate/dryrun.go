@@ -342,6 +342,9 @@ func (t *dryRun) post(ctx context.Context, o Object, namespace string, out Tried
 	}
 }
 
+// noDryRun is how the API server refuses to call a webhook that has side effects.
+const noDryRun = "does not support dry run"
+
 // interpret evaluates the response to a dry run. inOwnNamespace is false for the stand-in namespace.
 // A rejection there proves nothing, and a name conflict means success, because it is checked last.
 func interpret(out Tried, err error, inOwnNamespace bool) (Tried, error) {
@@ -351,7 +354,7 @@ func interpret(out Tried, err error, inOwnNamespace bool) (Tried, error) {
 		return out, nil
 	case !errors.As(err, &status):
 		return out, err
-	case strings.Contains(status.Message, "does not support dry run"), !inOwnNamespace:
+	case strings.Contains(status.Message, noDryRun), !inOwnNamespace:
 		out.Notes = append(out.Notes, i18n.New("undelete.note.untried", status.Message))
 		return out, nil
 	}

@@ -15,29 +15,27 @@ import (
 // Create is the client's Create, without a Secret's values in the warnings and the error. An admission
 // policy can quote them, and its message ends up in journals and reports.
 func (a *API) Create(ctx context.Context, collection string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
-	return secretTextsOf(body).cutFrom(a.Client.Create(ctx, collection, body, w))
+	return writtenObject(body).cutFrom(a.Client.Create(ctx, collection, body, w))
 }
 
 // Replace is the client's Replace, with messages as for Create.
 func (a *API) Replace(ctx context.Context, path string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
-	return secretTextsOf(body).cutFrom(a.Client.Replace(ctx, path, body, w))
+	return writtenObject(body).cutFrom(a.Client.Replace(ctx, path, body, w))
 }
 
 // Merge is the client's Merge, with messages as for Create.
 func (a *API) Merge(ctx context.Context, path string, body map[string]any, w client.WriteOptions) (map[string]any, []string, error) {
-	return secretTextsOf(body).cutFrom(a.Client.Merge(ctx, path, body, w))
+	return writtenObject(body).cutFrom(a.Client.Merge(ctx, path, body, w))
 }
 
-// secretTexts are the forms in which a message may quote a Secret, the longest first.
-type secretTexts []string
+// writtenObject is the body of a request.
+type writtenObject map[string]any
 
 // minSecretText excludes values such as "1", which occur in a message by chance.
 const minSecretText = 4
 
-func secretTextsOf(body map[string]any) (texts secretTexts) {
-	if body["kind"] != "Secret" {
-		return nil
-	}
+// secretTexts returns the forms in which a message may quote a Secret, the longest first.
+func secretTexts(body map[string]any) (texts []string) {
 	for _, value := range edit.Map(body, "data") {
 		encoded, _ := value.(string)
 		plain, _ := base64.StdEncoding.DecodeString(encoded) // the API server has validated it
@@ -53,17 +51,32 @@ func secretTextsOf(body map[string]any) (texts secretTexts) {
 	return texts
 }
 
-func (s secretTexts) cutFrom(object map[string]any, warnings []string, err error) (map[string]any, []string, error) {
+// secretCutter replaces a Secret's values. It keeps the parts of a message that Salvor looks for, or
+// that a reader knows: a gap in the Secret's own name would reveal the value.
+func secretCutter(body map[string]any) *strings.Replacer {
+	var pairs []string
+	for _, known := range []string{strconv.Quote(edit.Text(body, "metadata", "name")), strconv.Quote(edit.Text(body, "metadata", "namespace")), noDryRun} {
+		pairs = append(pairs, known, known)
+	}
+	for _, text := range secretTexts(body) {
+		pairs = append(pairs, text, "«cut out»")
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+func (o writtenObject) cutFrom(object map[string]any, warnings []string, err error) (map[string]any, []string, error) {
 	var status *client.StatusError
-	isRejected := errors.As(err, &status)
-	for _, text := range s {
-		for i := range warnings {
-			warnings[i] = strings.ReplaceAll(warnings[i], text, "«cut out»")
-		}
-		if isRejected && strings.Contains(status.Message, text) {
-			status.Message = strings.ReplaceAll(status.Message, text, "«cut out»")
-			err = status // the errors that wrap it have copied the message
-		}
+	hasMessage := errors.As(err, &status) || len(warnings) > 0
+	if !hasMessage || o["kind"] != "Secret" {
+		return object, warnings, err
+	}
+	cut := secretCutter(o).Replace
+	for i := range warnings {
+		warnings[i] = cut(warnings[i])
+	}
+	if status != nil && cut(status.Message) != status.Message {
+		status.Message = cut(status.Message)
+		err = status // the errors that wrap it have copied the message
 	}
 	return object, warnings, err
 }

@@ -3,8 +3,10 @@ package undelete
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -77,27 +79,32 @@ func (e Excerpt) dryRun(ctx context.Context, fleet *rpc.Fleet) (Preview, error) 
 }
 
 // WithholdValues removes the differences, which are not redacted, and all that the API server said
-// about a Secret. An admission webhook can quote its values in any encoding.
+// about a Secret. An admission webhook can quote its values in any encoding. Messages about other
+// objects are redacted.
 func (p *Preview) WithholdValues() {
 	withholdValues(p.Changes)
 	withholdValues(p.Skipped)
 }
 
 func withholdValues(all []recreate.Tried) {
-	withheld := i18n.Textf("(hidden, because it may quote the Secret; use --dry-run in a terminal)")
 	for i := range all {
 		t := &all[i]
 		t.Body, t.Differences = nil, nil
-		if t.Kind != "Secret" {
-			continue
-		}
 		if t.Why == recreate.WhyRefused && t.DetailText.IsZero() {
-			t.Detail, t.DetailText = withheld.String(), withheld
+			t.DetailText = safeMessage(t.Kind, t.Detail)
+			t.Detail = t.DetailText.String()
 		}
 		for j, note := range t.Notes {
 			if note.Key == "undelete.note.warning" || note.Key == "undelete.note.untried" {
-				t.Notes[j] = i18n.New(note.Key, withheld)
+				t.Notes[j] = i18n.New(note.Key, safeMessage(t.Kind, strings.Join(note.Args, " ")))
 			}
 		}
 	}
+}
+
+func safeMessage(kind, message string) i18n.Text {
+	if kind == "Secret" {
+		return i18n.Textf("(hidden, because it may quote the Secret; use --dry-run in a terminal)")
+	}
+	return i18n.Verbatim(string(redact.Secrets([]byte(message))))
 }

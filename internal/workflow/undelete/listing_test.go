@@ -2,9 +2,13 @@ package undelete
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 )
 
 // listingOf lists deletions, given as for pool, the newest first.
@@ -50,5 +54,17 @@ func TestExcerptIsLimited(t *testing.T) {
 	l := listingOf(t, texts...)
 	if e, err := l.Excerpt(t.Context(), nil, l.Objects[0]); err != nil || e.pickErr == nil || e.object.Name != "shop" {
 		t.Errorf("got %s, %v, %v, want the Namespace without a preview", e.object.Ref, e.pickErr, err)
+	}
+}
+
+func TestWithholdValuesRedactsMessagesAboutAnyKind(t *testing.T) {
+	const message = "bad URL postgres://app:tangerine@db/shop"
+	p := Preview{Skipped: []recreate.Tried{{Ref: recreate.Ref{Kind: "ConfigMap"}, Why: recreate.WhyRefused, Detail: message,
+		Notes: []i18n.Text{i18n.New("undelete.note.warning", message)}}}}
+	p.WithholdValues()
+	for _, got := range []string{p.Skipped[0].Detail, p.Skipped[0].DetailText.String(), p.Skipped[0].Notes[0].String()} {
+		if !strings.Contains(got, "bad URL") || strings.Contains(got, "tangerine") {
+			t.Errorf("got %q, want the message without the password", got)
+		}
 	}
 }
