@@ -45,6 +45,13 @@ func (c *webConsole) submitForm(url, form string, status int, text string) {
 	}
 }
 
+// pressCtrlC interrupts the console's whole process group, as a terminal does, and waits for its exit.
+func (c *webConsole) pressCtrlC() {
+	c.t.Helper()
+	check(c.t, unix.Kill(-c.process.Pid, unix.SIGINT))
+	check(c.t, c.stop(unix.Signal(0)))
+}
+
 func (c *webConsole) answerPlan(word string) {
 	c.t.Helper()
 	c.Type("#approve [name=confirm]", word)
@@ -71,7 +78,7 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 	c.submitForm(c.base+"/cases/plan", "operation=recover", http.StatusOK, id)
 	c.submitForm(c.base+"/cases/plan", "operation=restore&source=vault:newest", http.StatusConflict, "Nothing was started")
 	c.submitForm(job+"/approve", "confirm=yes&plan=0123", http.StatusOK, "")
-	c.WaitForText("for another plan")
+	c.WaitForText("is not for plan")
 	c.answerPlan("y")
 	c.WaitForText("type yes in full")
 
@@ -97,15 +104,21 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 	was := s.originals(s.load())
 	c.submitForm(job+"/approve", approval, http.StatusOK, `id="progress"`)
 	c.submitForm(job+"/cancel", "", http.StatusOK, `id="progress"`)
+	c.pressCtrlC()
+	c = s.console(faults{}, "--allow-actions")
+	c.visit("cases/" + s.load().Name)
+	c.WaitFor("#progress.running")
 	check(t, os.Remove(pause.Waiting))
 	c.WaitFor("#verdict.ok")
 	c.WaitForText("salvor cleanup")
+	c.submitForm(c.base+"/cases/plan", "operation=apply&case="+s.load().Name, http.StatusBadRequest, "has already begun")
 	c.Capture("cases-verdict")
 	s.checkRecovered(was)
 	if doc := report.Report(s.load(), report.Options{}); doc.Plan != id || len(doc.Runs) != 1 || len(doc.Accepted) != 1 || doc.Accepted[0].Note != "accepted in the web console: loss 0" {
 		t.Errorf("plan %s has %d runs and the approvals %+v, want one run of %s, approved in the console", doc.Plan, len(doc.Runs), doc.Accepted, id)
 	}
 
+	s.checkLocksReleased()
 	c.visit("cases/" + canceled)
 	c.Click("#apply button")
 	if text := c.Text("#refused"); !strings.Contains(text, "the plan is stale") || !strings.Contains(text, "to make a new plan") {
@@ -130,6 +143,8 @@ func TestIntegrationConsoleKilled(t *testing.T) {
 		return c
 	}
 	_ = review().stop(os.Kill)
+	s.checkLocksReleased()
+	review().pressCtrlC()
 	s.checkLocksReleased()
 
 	c, lost := review(), fmt.Sprint(saved.Plan.Loss.Revisions.Value)
@@ -179,4 +194,9 @@ func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
 	here.WaitFor("#verdict.ok")
 	elsewhere.WaitForText("All steps are done")
 	s.checkRecovered(was)
+
+	s.must(exit.OK, "rollback", name, "--accept-loss", "unknown")
+	here.WaitForText("This case was rolled back")
+	here.Click("#rollback")
+	here.WaitForText("the old directories were restored")
 }

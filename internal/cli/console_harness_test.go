@@ -51,6 +51,7 @@ func startWebCommand(t testing.TB, o faults, args ...string) *webConsole {
 	cmd := exec.Command(self, append(args, "-o", "json")...)
 	cmd.Env = append(os.Environ(), faultsEnv+"="+string(orders), "SALVOR_CASES="+t.TempDir())
 	cmd.Stderr, cmd.WaitDelay = t.Output(), time.Second
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // like a shell's job
 	out, err := cmd.StdoutPipe()
 	check(t, err)
 	check(t, child.Start(t, cmd))

@@ -118,7 +118,7 @@ func (p *Prompt) awaitApproval() error {
 		if r.Answer == nil {
 			continue
 		}
-		err := i18n.Errorf("not approved: the answer is for another plan than %s", q.plan)
+		err := i18n.Errorf("not approved: the answer is not for plan %s", q.plan)
 		if r.Answer.Plan == q.plan {
 			err = q.check(r.Answer.Words)
 		}

@@ -29,10 +29,15 @@ type Status struct {
 	// Dir is the directory of a local case. Otherwise Mirror is the host that it was read from.
 	// A mirror has no verdict.
 	Dir, Mirror string
-	// RolledBackBy names the case that has undone this one. Merge sets it.
-	RolledBackBy string
+	// Rollback names the case that has begun to undo this one, and RolledBack is true once that has
+	// finished. Merge sets both.
+	Rollback   string
+	RolledBack bool
 	// Err is why the case cannot be read.
 	Err error
+
+	// forTheseHosts is false for the plan of a clone, which has the same name and UID.
+	forTheseHosts bool
 }
 
 // Summary returns the state that `salvor cases` shows, which does not consider Running.
@@ -40,15 +45,16 @@ func (s Status) Summary() Line {
 	switch {
 	case s.Err != nil:
 		return Line{Name: s.Name, State: unreadable}
-	case s.RolledBackBy != "":
+	case s.RolledBack:
 		return Line{Name: s.Name, State: stateRolledBack}
 	}
 	return Line{Name: s.Name, State: stateOf(s.Case)}
 }
 
-// Applicable reports whether the case has a saved plan that `salvor apply` would consider.
+// Applicable reports whether the case has a saved plan that `salvor apply` would run on this cluster.
+// That command takes the hosts from the plan, and not from salvor.yaml.
 func (s Status) Applicable() bool {
-	return s.Summary().State == statePlanned && s.Dir != "" && !s.Running && s.Plan.Undoes == ""
+	return s.Summary().State == statePlanned && s.forTheseHosts && !s.Running && s.Plan.Undoes == ""
 }
 
 // LastEntry returns the newest entry of the journal, or the zero Entry.
@@ -90,6 +96,7 @@ func Local(w *workflow.Workflow, name string) ([]Status, error) {
 			s.Err = s.load(caseDir, e.Name() == name)
 		}
 		s.Running = running || inuse.Marked(dir) // a run may also begin in between
+		s.forTheseHosts = s.Plan != nil && shareHost(s.Plan.Config, cfg)
 		if s.belongsTo(cfg) {
 			all = append(all, s)
 		}
@@ -140,9 +147,15 @@ func sameCluster(a, b cluster.Config) bool {
 	case a.Identity.KubeSystemUID != "" && a.Identity.KubeSystemUID == b.Identity.KubeSystemUID:
 		return true
 	}
+	return shareHost(a, b)
+}
+
+// shareHost reports whether two configurations have a host in common. Sites behind different jump
+// hosts can use the same addresses.
+func shareHost(a, b cluster.Config) bool {
 	return slices.ContainsFunc(a.Hosts, func(h cluster.Host) bool {
 		other, ok := b.Host(h.Name)
-		return ok && h.Address == other.Address
+		return ok && h.Address == other.Address && slices.Equal(h.Jump, other.Jump)
 	})
 }
 
@@ -156,8 +169,10 @@ func Merge(local, mirrored []Status) []Status {
 	all = slices.CompactFunc(all, func(a, b Status) bool { return a.Name == b.Name })
 	var running, others []Status
 	for _, s := range all {
-		if i := slices.IndexFunc(all, func(o Status) bool { return rollsBack(o.Name, s.Name) && casefile.Ended(o.Journal) }); i >= 0 {
-			s.RolledBackBy = all[i].Name
+		for _, o := range slices.Backward(all) {
+			if !s.RolledBack && o.undoes(s) {
+				s.Rollback, s.RolledBack = o.Name, casefile.Ended(o.Journal)
+			}
 		}
 		if s.Running {
 			running = append(running, s)
@@ -166,4 +181,10 @@ func Merge(local, mirrored []Status) []Status {
 		}
 	}
 	return append(running, others[:min(len(others), MaxWatched)]...)
+}
+
+// undoes reports whether s is a rollback of original that has begun. An unfinished one does not count
+// if the original was resumed after it.
+func (s Status) undoes(original Status) bool {
+	return rollsBack(s.Name, original.Name) && (casefile.Ended(s.Journal) || s.LastEntry().At.After(original.LastEntry().At))
 }

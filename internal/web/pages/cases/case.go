@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/web/jobs"
@@ -44,7 +45,7 @@ func (s *section) showCase(r *page.Request) (page.Response, error) {
 	}
 	status.Running = status.Running || job.Approved && job.Alive()
 	p.details = detailsOf(r, status)
-	if p.State() == page.Problem && job.Ended.After(status.LastEntry().At) {
+	if job.Failed && p.State() != page.OK && job.Ended.After(status.LastEntry().At) {
 		p.JobErr = job.Err
 	}
 	return page.Response{Title: p.Title(), Template: "case.html", Data: p, Busy: status.Running}, nil
@@ -74,8 +75,10 @@ func (p casePage) Headline() i18n.Text {
 			}
 		}
 		return page.Running.Label()
-	case p.RolledBackBy != "":
+	case p.RolledBack:
 		return i18n.Textf("This case was rolled back.")
+	case p.Rollback != "":
+		return i18n.Textf("A rollback of this case has begun, but has not finished.")
 	case p.Mirror != "" && p.Report.Outcome == report.OutcomeUnverified:
 		return i18n.Textf("All steps are done. The verdict is on the machine that ran them.")
 	}
@@ -102,28 +105,29 @@ func (p casePage) Next() (all []advice) {
 	return all
 }
 
-func (p casePage) nextSteps() (texts []string) {
+func (p casePage) nextSteps() []string {
 	stopped := p.Report.Outcome == report.OutcomeUnfinished || p.Report.Outcome == report.OutcomeStopped
+	blocks := p.blocks("next")
 	switch {
-	case p.Running || p.RolledBackBy != "":
+	case p.Running || p.Rollback != "" || len(blocks) == 0:
 		return nil
-	case stopped && !p.Plan.Task.Advice(p.Name).IsZero():
-		return []string{p.Plan.Task.Advice(p.Name).In(p.Report.Lang)}
-	case stopped && (p.Mirror != "" || p.Plan.Undoes != ""): // neither can be rolled back from here
+	case p.Mirror != "" && !stopped:
+		return nil
+	case p.Mirror != "" && p.Plan.Task.Advice(p.Name).IsZero(): // a mirror cannot be rolled back from here
 		return []string{i18n.New("next.command", "salvor resume "+p.Name).In(p.Report.Lang)}
-	case p.Mirror != "":
-		return nil
 	}
-	for _, b := range p.blocks("next") {
-		texts = append(texts, b.Items...)
-	}
-	return texts
+	return blocks[0].Items // the other blocks are about prevention
 }
 
 func downloadReport(r *page.Request) (page.Response, error) {
 	c, err := localCase(r, r.PathValue("case"))
 	if err != nil {
 		return page.Response{}, err
+	}
+	for i := range c.Journal { // the pages redact the errors of steps too
+		e := &c.Journal[i]
+		e.Error, e.ErrorText = redacted(e.Error, e.ErrorText)
+		e.Note, e.NoteText = redacted(e.Note, e.NoteText)
 	}
 	var html bytes.Buffer
 	err = report.Report(c.Case, report.Options{Lang: r.Lang}).HTML(&html)
@@ -132,4 +136,12 @@ func downloadReport(r *page.Request) (page.Response, error) {
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": c.Name + ".html"}))
 		_, _ = html.WriteTo(w) // the browser may have gone
 	}}, err
+}
+
+// redacted removes credentials from a recorded message. If it has any, it can no longer be translated.
+func redacted(english string, text i18n.Text) (string, i18n.Text) {
+	if safe := string(redact.Secrets([]byte(english))); safe != english {
+		return safe, i18n.Text{}
+	}
+	return english, text
 }

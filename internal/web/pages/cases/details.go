@@ -83,6 +83,18 @@ func (d details) Loss() *note {
 	return &note{State: markState(blocks[0].Mark), Text: text, Lines: shorten(lines)}
 }
 
+// Pods returns the running pods that the plan terminates, or nil.
+func (d details) Pods() *note {
+	var names []string
+	for _, pod := range d.Plan.Loss.UnknownPods {
+		names = append(names, pod.Namespace+"/"+pod.Name)
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return &note{State: page.Problem, Text: i18n.New("brief.pods", len(names)).In(d.Report.Lang), Lines: shorten(names)}
+}
+
 // Warnings returns the plan's warnings, except one that Loss includes.
 func (d details) Warnings() shortList[i18n.Text] {
 	loss := d.Loss()

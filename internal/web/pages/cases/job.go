@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
@@ -21,6 +22,16 @@ type jobPage struct {
 	IdleLimit time.Duration
 	// Details is set while the job is waiting.
 	Details details
+}
+
+// Output returns what the command has printed. A plan that waits is not redacted, because that would
+// hide the names of its Secrets. At any other time, the output can have errors that quote credentials.
+func (p jobPage) Output() string {
+	text := p.Job.Output()
+	if p.Job.State().Waiting() {
+		return text
+	}
+	return string(redact.Secrets([]byte(text)))
 }
 
 func (s *section) startJob(r *page.Request) (page.Response, error) {
@@ -47,6 +58,9 @@ func requestedCommand(r *page.Request) ([]string, error) {
 		return r.Cluster.WithIdentity(args...), err
 	}
 	c, err := localCase(r, r.PostForm.Get("case"))
+	if err == nil && !c.Applicable() {
+		err = workflow.Usage(i18n.Errorf("case %s has already begun, or has no plan for this cluster's hosts", c.Name))
+	}
 	return []string{"apply", c.Dir}, err
 }
 

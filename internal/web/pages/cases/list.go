@@ -70,6 +70,9 @@ func (s summary) Label() i18n.Text {
 	if s.Running {
 		return page.Running.Label()
 	}
+	if s.Rollback != "" && !s.RolledBack {
+		return i18n.Textf("Rollback not finished")
+	}
 	return s.Summary().StateText()
 }
 
@@ -78,8 +81,10 @@ func (s summary) State() page.State {
 	switch {
 	case s.Running:
 		return page.Running
-	case s.Err != nil || s.RolledBackBy != "":
+	case s.Err != nil || s.RolledBack:
 		return page.Unknown
+	case s.Rollback != "":
+		return page.Warning
 	}
 	switch report.OutcomeOf(s.Case) {
 	case report.OutcomeRecovered, report.OutcomeRolledBack, report.OutcomeCleanedUp:

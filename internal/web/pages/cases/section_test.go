@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/web/page"
@@ -50,7 +51,7 @@ func wantPage(t *testing.T, dir casefile.Directory, cfg cluster.Config, path str
 		Transport: func(cluster.Host) (transport.Transport, error) { return nil, io.ErrClosedPipe }}
 	loader := page.NewLoader(t.Context())
 	defer loader.Close()
-	handler, err := page.Site{Sections: []page.Section{Section(loader)}, MayAct: func(*http.Request) bool { return false },
+	handler, err := page.Site{Sections: []page.Section{Section(loader)}, MayAct: func(*http.Request) bool { return true },
 		Cluster: func(id string) (page.Cluster, error) {
 			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return w }}, nil
 		}}.Handler()
@@ -66,6 +67,19 @@ func wantPage(t *testing.T, dir casefile.Directory, cfg cluster.Config, path str
 		}
 	}
 	return got.Body.String()
+}
+
+func writeJournal(t *testing.T, dir casefile.Directory, entries []casefile.Entry) {
+	t.Helper()
+	check(t, dir.WriteBytes(casefile.JournalFile, nil))
+	journal, _, err := casefile.OpenJournal(dir.Path(casefile.JournalFile))
+	check(t, err)
+	for _, e := range entries {
+		e.At = time.Now()
+		_, _, appendErr := journal.Append(e)
+		err = errors.Join(err, appendErr)
+	}
+	check(t, errors.Join(err, journal.Close()))
 }
 
 func TestReleasedCaseOpens(t *testing.T) {
@@ -85,21 +99,14 @@ func TestCasesOfAnotherClusterWithTheSameNameAreHidden(t *testing.T) {
 
 func TestFailedStepShowsItsErrorButNoResults(t *testing.T) {
 	dir, p := unpackReleased(t)
-	check(t, dir.WriteBytes(casefile.JournalFile, nil))
-	journal, _, err := casefile.OpenJournal(dir.Path(casefile.JournalFile))
-	check(t, err)
-	for _, e := range []casefile.Entry{
+	writeJournal(t, dir, []casefile.Entry{
 		{Event: casefile.EventBegan},
 		{Event: casefile.EventDone, Step: p.Steps[0].ID, Result: []byte(`{"data":"hunter2"}`)},
 		{Event: casefile.EventFailed, Step: p.Steps[1].ID, Error: "<b>disk full</b> password=hunter2"},
 		{Event: casefile.EventEnded, Error: "stopped"},
-	} {
-		e.At = time.Now()
-		_, _, appendErr := journal.Append(e)
-		err = errors.Join(err, appendErr)
-	}
-	check(t, errors.Join(err, journal.Close()))
+	})
 	html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "banner problem", "&lt;b&gt;disk full", "salvor resume", "salvor rollback")
+	html += wantPage(t, dir, p.Config, "cases/"+releasedCase+"/report", http.StatusOK, "disk full")
 	if strings.Contains(html, "hunter2") || strings.Contains(html, `id="checks"`) {
 		t.Errorf("the page shows a secret, or the verdict of an earlier run:\n%s", html)
 	}
@@ -114,4 +121,37 @@ func TestCasesWithoutAPlan(t *testing.T) {
 		check(t, os.Remove(dir.Path(name)))
 	}
 	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "There is no plan yet")
+}
+
+func TestRollbackReplacesTheVerdict(t *testing.T) {
+	dir, p := unpackReleased(t)
+	writeJournal(t, dir, []casefile.Entry{{Event: casefile.EventBegan}, {Event: casefile.EventEnded}})
+	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, `id="checks"`, `id="next"`)
+	rollback := casefile.Directory{Dir: dir.Dir + "-rollback-1"}
+	check(t, os.CopyFS(rollback.Dir, os.DirFS(dir.Dir)))
+	for headline, journal := range map[string][]casefile.Entry{
+		"has begun, but has not finished": {{Event: casefile.EventBegan}},
+		"This case was rolled back":       {{Event: casefile.EventBegan}, {Event: casefile.EventEnded}},
+	} {
+		writeJournal(t, rollback, journal)
+		html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, headline, rollback.Name())
+		if strings.Contains(html, `id="checks"`) || strings.Contains(html, `id="next"`) {
+			t.Errorf("the page still shows the verdict or its advice:\n%s", html)
+		}
+	}
+}
+
+func TestSavedPlanIsOfferedOnlyForItsHosts(t *testing.T) {
+	dir, p := unpackReleased(t)
+	p.Config.Identity.KubeSystemUID = "shared-with-a-clone"
+	p.Loss.UnknownPods = []selection.UnknownPod{{RunningPod: cluster.RunningPod{Namespace: "shop", Name: "web-1"}}}
+	check(t, dir.Write(casefile.PlanFile, p))
+	writeJournal(t, dir, nil)
+	wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, `id="apply"`, "<code>shop/web-1</code>")
+	for i := range p.Config.Hosts {
+		p.Config.Hosts[i].Jump = []string{"127.0.0.9"}
+	}
+	if html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, p.ID); strings.Contains(html, `id="apply"`) {
+		t.Error("a clone's page offers to run a plan on the original's hosts")
+	}
 }
