@@ -23,6 +23,8 @@ type Document struct {
 	Outcome  Outcome `json:"outcome"`
 	Title    string  `json:"title"`
 	Headline string  `json:"headline"`
+	// RolledBackBy names the case that later rolled back this one. Outcome stays what it was before.
+	RolledBackBy string `json:"rolledBackBy,omitempty"`
 	// Level and Scenario are empty while there is no diagnosis.
 	Level    diagnose.Level    `json:"level"`
 	Scenario diagnose.Scenario `json:"scenario,omitempty"`
@@ -92,8 +94,8 @@ const (
 
 // Report builds the report on a case. For an incomplete case, the report says what is missing. Only
 // Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
-// the JSON report.
-func Report(c casefile.Case, o Options) Document {
+// the JSON report. With the case's FollowUps, it also says whether the case was rolled back.
+func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
 	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: groupRuns(c.Journal)}
 	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: acceptances(c.Journal), Times: timesOf(c)}
 	if c.Facts != nil {
@@ -109,6 +111,7 @@ func Report(c casefile.Case, o Options) Document {
 	if c.Verdict != nil {
 		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
 	}
+	d.RolledBackBy, t.rolledBackAt = finishedRollback(c, followUps)
 	t.doc = &d
 	d.Title, d.Headline = t.title(), t.headline()
 	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
@@ -123,6 +126,9 @@ func Report(c casefile.Case, o Options) Document {
 
 // mark returns the headline's mark. A recovery that lost data gets a warning rather than a success.
 func (d Document) mark() Mark {
+	if d.RolledBackBy != "" {
+		return MarkWarn
+	}
 	m := d.Outcome.mark()
 	if m == MarkGood && d.Outcome.completed() && d.Loss != nil && !d.Loss.NoneKnown() {
 		return MarkWarn

@@ -38,7 +38,7 @@ func (t builder) milestones() []milestone {
 	} else if v != nil {
 		all = append(all, milestone{v.At, MarkBad, o.sayf("Verification did not pass")})
 	}
-	return inOrder(all)
+	return inOrder(append(all, milestone{t.rolledBackAt, MarkWarn, o.sayf("The rollback ended")}))
 }
 
 // runMilestones returns the events of the first and the last run.

@@ -61,7 +61,7 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	titles := make([]i18n.Text, len(p.Steps))
 	var unnamed []int
 	for i := range p.Steps {
-		if p.Task == plan.TaskVelero { // its edits only create the Restores
+		if p.Task == plan.TaskVelero && p.Undoes == "" { // its edits only create the Restores
 			titles[i] = i18n.Textf("Restore with Velero")
 			continue
 		}

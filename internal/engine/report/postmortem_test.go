@@ -65,11 +65,21 @@ func wordingCases() map[string]wordingCase {
 	shutdown := taskCase(plan.TaskPowerOff, action.StopMember{Member: "cp-1"})
 	shutdown.Journal, shutdown.Verdict = shutdown.Journal[:3], nil
 	undelete := action.MakeObjects{Work: recreate.Work{Objects: []recreate.Item{{Ref: recreate.Ref{Name: "settings"}}}}}
+	replaced, unreachable := allLost(), certsExpired()
+	replaced.Diagnosis.Findings = append(replaced.Diagnosis.Findings, rules.Finding{Code: rules.ClusterReplaced})
+	unreachable.Diagnosis.Scenario, unreachable.Diagnosis.Level.Availability = diagnose.Unreachable, diagnose.T3
+	velero, veleroRollback := taskCase(plan.TaskVelero, action.EditObjects{}), taskCase(plan.TaskVelero, action.EditObjects{})
+	velero.Journal[3].Event, velero.Verdict = casefile.EventFailed, nil
+	veleroRollback.Plan.Undoes = "earlier"
 	return map[string]wordingCase{
-		"long":         {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2"}},
-		"skewed":       {skewed, []string{"began at an unknown time", "!Last exit"}},
+		"replaced":     {replaced, []string{"taken the place of", "!could not create", "!()"}},
+		"unreachable":  {unreachable, []string{"Too little could be observed", "!could not create"}},
+		"velero":       {velero, []string{"velero restore describe", "!salvor rollback", "!can be resumed"}},
+		"undo velero":  {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
+		"long":         {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
+		"skewed":       {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
 		"healthy":      {healthy, []string{"found no failure", "at least 7.6 s", "The plan stopped etcd", "!unknown time"}},
-		"unwatched":    {unwatched, []string{"at least 47 s", "The result is not verified"}},
+		"unwatched":    {unwatched, []string{"at least 46 s", "The result is not verified"}},
 		"failed":       {failedCase(), []string{"does not record a verified recovery", "If it completes", "!were renamed"}},
 		"diagnosis":    {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor certs`", "!lasted"}},
 		"rollback":     {rollback, []string{"case `earlier`", "!utage", "!Root cause", "!Prevention"}},

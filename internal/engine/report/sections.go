@@ -3,9 +3,11 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // builder builds the sections of one report.
@@ -16,6 +18,8 @@ type builder struct {
 	runs    []Run
 	line    Timeline
 	doc     *Document
+	// rolledBackAt is zero unless another case has rolled back this one.
+	rolledBackAt time.Time
 }
 
 func (s *Section) addText(m Mark, text string) {
@@ -61,6 +65,8 @@ func (t builder) headline() string {
 	o := t.o
 	text := o.say("outcome." + string(t.outcome))
 	switch {
+	case t.wasRolledBack():
+		return o.sayf("This case was rolled back.")
 	case t.outcome == OutcomeIncomplete:
 		omitted, _ := t.c.Plan.Omitted()
 		text += " " + o.text(omitted)
@@ -68,7 +74,8 @@ func (t builder) headline() string {
 		text = o.say("outcome.done")
 	case t.outcome == OutcomeRolledBack && t.c.Plan.Task != "":
 		text = o.sayf("Rolled back.")
-	case t.outcome.partial() && !t.c.Plan.Task.Resumable():
+	case t.outcome.partial() && !t.c.Plan.Task.Resumable(),
+		t.outcome == OutcomeStopped && t.c.Plan.Task == plan.TaskVelero: // Velero never retries a failed Restore
 		text = o.sayf("Stopped before all steps were done.")
 	case !t.outcome.completed() || t.c.Plan.Loss.NoneKnown():
 	case t.c.Plan.Loss.Revisions.OK:

@@ -41,7 +41,7 @@ func (o Options) findingTitle(same []rules.Finding) string {
 		subjects = append(subjects, f.Subject)
 	}
 	title := o.word("title", string(same[0].Code))
-	if list := o.shortList(distinct(subjects)); list != "etcd" { // that subject is the whole cluster
+	if list := o.shortList(distinct(subjects)); list != "" && list != "etcd" { // that subject is the whole cluster
 		title += o.bracketSuffix(list)
 	}
 	return title + o.confidence(same[0])

@@ -153,10 +153,10 @@ func (t builder) lossSection() Section {
 		}
 		t.addLossEvidence(&s)
 	}
-	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" {
+	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" && !t.wasRolledBack() {
 		s.addText(MarkNone, t.o.say("lost.aside"))
 	}
-	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() {
+	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() {
 		s.addText(MarkNone, t.o.say("lost.list", host, command))
 	}
 	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {

@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -16,7 +18,9 @@ func (t builder) isIncident() bool {
 }
 
 func (t builder) hadNoQuorum() bool {
-	return t.isIncident() && (t.doc.Level.Availability == diagnose.T2 || t.doc.Level.Availability == diagnose.T3)
+	// Members that do not respond to Salvor may still serve the API servers.
+	allDown := t.doc.Level.Availability == diagnose.T3 && t.doc.Scenario != diagnose.Unreachable
+	return t.isIncident() && (t.doc.Level.Availability == diagnose.T2 || allDown)
 }
 
 // wasDown reports whether the diagnosis found that etcd accepted no writes.
@@ -41,17 +45,25 @@ func (t builder) knownOutage() (Period, bool) {
 	default:
 		return p, false
 	}
-	for _, r := range t.runs {
-		p.End = r.Last
-		if slices.ContainsFunc(r.Attempts, mayRestoreService) {
-			break // the cluster may have served while no run was watching
-		}
-	}
-	kind, _ := t.serviceCheck()
-	if restored := firstDone(*t.c.Plan, t.c.Journal, kind); !restored.IsZero() && restored.Before(p.End) {
-		p.End = restored
-	}
+	p.End = t.outageEnd()
 	return p, !p.Start.IsZero() && p.Duration() > 0
+}
+
+// outageEnd returns when a run saw service return. If the run that may have restored it stopped before
+// checking, the outage is known to have lasted only until that run's first attempt to do so.
+func (t builder) outageEnd() (end time.Time) {
+	kind, _ := t.serviceCheck()
+	restored := firstDone(*t.c.Plan, t.c.Journal, kind)
+	for _, r := range t.runs {
+		if !restored.IsZero() && !restored.After(r.Last) {
+			return restored
+		}
+		if i := slices.IndexFunc(r.Attempts, mayRestoreService); i >= 0 {
+			return cmp.Or(r.Attempts[i].Started, r.Attempts[i].Ended)
+		}
+		end = r.Last
+	}
+	return end
 }
 
 func mayRestoreService(a Attempt) bool {
@@ -89,12 +101,12 @@ func (t builder) impactSection() Section {
 func (t builder) impact() string {
 	o := t.o
 	switch {
+	case t.c.Diagnosis.Replaced(): // the replacement may have had quorum
+		return o.sayf("An empty or different cluster had taken the place of this one.")
 	case t.hadNoQuorum():
 		return o.sayf("etcd had no quorum, so the Kubernetes API could not create, change or schedule anything.")
 	case t.wasDown():
 		return o.sayf("etcd served reads but rejected writes, so the Kubernetes API could not create, change or schedule anything.")
-	case t.c.Diagnosis.Replaced():
-		return o.sayf("An empty or different cluster had taken the place of this one.")
 	case t.doc.Level.Availability == diagnose.T0:
 		return o.sayf("The cluster was serving at the time of the diagnosis.")
 	case t.doc.Level.Availability != diagnose.T1:
@@ -124,7 +136,21 @@ func (t builder) durations() (lines []string) {
 	}
 	if times.ToVerdict != nil {
 		lines = append(lines, o.joinSentences(o.sayf("From the diagnosis to a verified recovery: %s.", o.formatDuration(fromSeconds(*times.ToVerdict))),
-			o.describeObjective("rto", times.RTO, times.RTOMet)))
+			t.rtoResult()))
 	}
 	return lines
+}
+
+// rtoResult says whether the RTO was met. It is measured from the diagnosis, so an outage that began
+// earlier may still have exceeded it.
+func (t builder) rtoResult() string {
+	o, times := t.o, t.doc.Times
+	if times.RTOMet == nil || !*times.RTOMet || !t.wasDown() {
+		return o.describeObjective("rto", times.RTO, times.RTOMet)
+	}
+	rto := fromSeconds(*times.RTO)
+	if early := t.earlyEvidence(); len(early) > 0 && t.c.Verdict.At.Sub(early[0].at) > rto {
+		return o.sayf("RTO objective %s: met if counted from the diagnosis, but MISSED if counted from the first evidence.", o.formatDuration(rto))
+	}
+	return o.sayf("RTO objective %s: met if counted from the diagnosis.", o.formatDuration(rto))
 }

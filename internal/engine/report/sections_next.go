@@ -43,6 +43,9 @@ func (t builder) nextSection() Section {
 
 func (t builder) nextSteps() []string {
 	o := t.o
+	if t.wasRolledBack() {
+		return []string{o.say("next.command", "salvor diagnose")}
+	}
 	switch t.outcome {
 	case OutcomeHealthy, OutcomeDiagnosed:
 		return []string{o.say("next.command", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
@@ -67,7 +70,7 @@ func (t builder) nextSteps() []string {
 func (t builder) stepAfterStop() string {
 	p := *t.c.Plan
 	if advice := p.Task.Advice(t.c.Name); !advice.IsZero() && p.Undoes == "" {
-		return t.o.sayf("To continue, %s.", advice)
+		return t.o.sayf("To continue: %s.", advice)
 	}
 	if !canRollBack(p) {
 		return t.o.sayf("Fix the cause, then run `salvor resume %s`.", t.c.Name)
@@ -82,8 +85,8 @@ func (t builder) firstStepAfterSuccess() string {
 		return t.o.sayf("To start the cluster again, run `salvor power on`.")
 	case p.Task != "" && (!keepsOldFiles(p) || p.Task == plan.TaskProtect || p.Task == plan.TaskUnprotect):
 		return t.o.sayf("Check the state of the cluster: `salvor status`.")
-	case p.Config.Vault == nil:
-		return t.o.sayf("No vault is configured. Set up backups and alerts now: `salvor protect`.")
+	case p.Config.Vault == nil: // also in the plans of a healer, whose configuration omits the vault
+		return t.o.sayf("Take a new backup now: `salvor backup`. If you have no vault yet, set one up with `salvor protect`.")
 	}
 	return t.o.sayf("Take a new backup now: `salvor backup`.")
 }

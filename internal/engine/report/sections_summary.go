@@ -23,6 +23,7 @@ func (t builder) summarySection() Section {
 		if p.Undoes != "" {
 			sentences = append(sentences, o.sayf("It applies to case %s.", codeSpan(p.Undoes)))
 		}
+		sentences = append(sentences, t.rollbackNotes()...)
 	}
 	if len(sentences) == 0 {
 		sentences = []string{t.doc.Headline}
@@ -92,7 +93,7 @@ func (t builder) lossFigure() Row {
 	case l.Proven && t.outcome == OutcomeRecovered:
 		value = o.sayf("none")
 	default:
-		mark, value, remark = MarkWarn, o.sayf("none"), o.sayf("as far as is known")
+		mark, value, remark = MarkWarn, o.sayf("none found"), o.sayf("loss cannot be ruled out")
 	}
 	return Row{mark, []string{o.say("short.loss"), value, remark}}
 }
