@@ -171,7 +171,7 @@ func (w *Workflow) WriteReports(caseDir casefile.Directory) error {
 	if err != nil {
 		return err
 	}
-	doc := report.Report(c, w.Progress.Style)
+	doc := report.Report(c, w.Progress.Style, report.FollowUps(caseDir.Dir)...)
 	for name, render := range map[string]func(io.Writer) error{"report.md": doc.Markdown, "report.html": doc.HTML} {
 		var b bytes.Buffer
 		if err := render(&b); err != nil {

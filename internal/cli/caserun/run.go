@@ -79,7 +79,7 @@ func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdic
 	if err != nil {
 		return err
 	}
-	doc := report.Report(c, ui.Style())
+	doc := report.Report(c, ui.Style(), report.FollowUps(directory.Dir)...)
 	if ui.IsJSON() {
 		return ui.JSON("Report", doc)
 	}

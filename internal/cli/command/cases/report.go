@@ -24,7 +24,7 @@ func ReportCommand(sess *session.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			doc := report.Report(c, sess.UI.Style())
+			doc := report.Report(c, sess.UI.Style(), report.FollowUps(directory.Dir)...)
 			switch sess.UI.Format {
 			case "json":
 				return sess.UI.JSON("Report", doc)
