@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -113,7 +114,7 @@ func (p *controlPlane) start(ctx context.Context, file uintptr, name string, fla
 		if cmd.ProcessState != nil {
 			p.peakMemory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
 		}
-		p.abort(i18n.Errorf("the %s exited: %w: %s", name, err, node.FatalLogLine(log.Name(), 0)))
+		p.abort(i18n.Errorf("the %s exited: %w: %s", name, err, string(redact.Secrets([]byte(node.FatalLogLine(log.Name(), 0))))))
 	})
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
@@ -122,7 +123,7 @@ func (r *Record) Run(ctx context.Context, spec Spec, programs []string) error {
 			continue
 		}
 		if err := errors.Join(json.NewEncoder(in).Encode(spec), cmd.Wait()); err != nil {
-			r.Phases = append(r.Phases, Phase{Name: "etcd", Error: fmt.Sprintf("the drill process exited: %v: %.1000s%.1000s", err, &stderr, &out)})
+			r.Phases = append(r.Phases, Phase{Name: "etcd", Error: fmt.Sprintf("the drill process exited: %v: %.1000s%.1000s", err, redact.Secrets(stderr.Bytes()), redact.Secrets(out.Bytes()))})
 			return ctx.Err()
 		}
 		var found Record
