@@ -9,10 +9,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/inuse"
-	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
-	"github.com/salvor-project/salvor/internal/workflow"
+	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
 const (
@@ -29,11 +27,6 @@ type Case struct {
 	Active time.Time
 	// Stopped is true if it is neither running nor finished.
 	Running, Stopped bool
-}
-
-// LatestCase returns the cluster's most recently active case, on this machine or another.
-func LatestCase(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) Case {
-	return latest(localCase(w.Cases, fleet.Config), mirroredCase(ctx, fleet))
 }
 
 // latest returns a running case, or else the most recently active one.
@@ -101,23 +94,8 @@ func plannedFor(planned, cfg cluster.Config) bool {
 	return planned.Cluster == cfg.Cluster && cluster.SharesURL(planned.KnownPeerURLs(), cfg.KnownPeerURLs())
 }
 
-// mirroredCase returns the latest case that is mirrored on the etcd hosts that respond.
-func mirroredCase(ctx context.Context, fleet *rpc.Fleet) Case {
-	ctx, cancel := context.WithTimeout(ctx, mirrorTimeout)
-	defer cancel()
-	return latest(wait.Parallel(fleet.Hosts(), func(h *rpc.Host) Case {
-		if h.Gone || !fleet.Config.HasMember(h.Name) {
-			return Case{}
-		}
-		return caseOnHost(ctx, h)
-	})...)
-}
-
-func caseOnHost(ctx context.Context, h *rpc.Host) Case {
-	client, err := h.Client(ctx)
-	if err != nil {
-		return Case{} // the diagnosis reports the host
-	}
+// mirroredCase returns the latest case that is mirrored on a host.
+func mirroredCase(ctx context.Context, client *transport.Client) Case {
 	var files []journalFile
 	mirrors, _ := client.ListCases(ctx)
 	locked := map[string]bool{}

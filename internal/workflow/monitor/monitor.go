@@ -1,4 +1,4 @@
-// Package monitor keeps a diagnosis up to date without disturbing the cluster.
+// Package monitor reads a cluster in the background without disturbing it.
 //
 // An observation reads the whole db of a stopped member under a shared lock, for which a starting
 // etcd has to wait. So nothing is observed while a case runs, and slow observations are repeated
@@ -7,12 +7,8 @@ package monitor
 
 import (
 	"context"
-	"sync"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/engine/observe"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
@@ -45,14 +41,14 @@ func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, err
 		return Status{}, err
 	}
 	defer fleet.Close()
-	s := Status{Observation: last.Observation, Case: latest(local, mirroredCase(ctx, fleet))}
+	var s Status
 	began := time.Now()
-	if !s.Case.Running {
-		observation, started := diagnoseUntilCase(ctx, *w, fleet)
-		if started.Running {
-			return Status{Observation: last.Observation, Case: started}, nil
-		}
-		s.Observation = observation
+	s.Case = yieldToCase(ctx, w.Cases, fleet, func(ctx context.Context) {
+		began = time.Now() // waiting for the mirrors puts no load on the cluster
+		s.Observation = withoutHashes(*w).Diagnose(ctx, fleet)
+	})
+	if s.Case.Running {
+		s.Observation = last.Observation
 	}
 	s.due = time.Now().Add(pause(time.Since(began), len(cfg.Hosts)))
 	return s, ctx.Err()
@@ -61,26 +57,4 @@ func Update(ctx context.Context, w *workflow.Workflow, last Status) (Status, err
 // pause returns the time between two observations. On average, it allows five logins a second.
 func pause(took time.Duration, hosts int) time.Duration {
 	return max(10*time.Second, min(4*took, time.Minute), time.Duration(hosts)*time.Second/5)
-}
-
-// diagnoseUntilCase diagnoses without hashes, which stall writes. If a case starts on this machine,
-// it gives up and returns that case.
-func diagnoseUntilCase(ctx context.Context, w workflow.Workflow, fleet *rpc.Fleet) (o workflow.Observation, started Case) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	w.Hashes = observe.HashNone
-	cfg := fleet.Config // Diagnose may replace it
-	var watcher sync.WaitGroup
-	watcher.Go(func() {
-		for range wait.Every(ctx, time.Second/2) {
-			if started = localCase(w.Cases, cfg); started.Running {
-				cancel()
-				return
-			}
-		}
-	})
-	o = w.Diagnose(ctx, fleet)
-	cancel()
-	watcher.Wait()
-	return o, started
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -39,11 +38,16 @@ type ExpiryGroup struct {
 
 // ReadExpiries lists the certificates of all hosts.
 func ReadExpiries(ctx context.Context, w *workflow.Workflow) (Expiries, error) {
-	return withFleet(w, func(fleet *rpc.Fleet) (Expiries, error) {
-		e := GroupExpiries(fleet.Certificates(ctx, w.ObserveTimeout()))
-		e.Managed = fleet.Config.Managed != nil
-		return e, ctx.Err()
-	})
+	cfg, err := w.Config()
+	if err != nil || cfg.Managed != nil {
+		return Expiries{Managed: cfg.Managed != nil}, err
+	}
+	fleet, err := w.Fleet(cfg)
+	if err != nil {
+		return Expiries{}, err
+	}
+	defer fleet.Close()
+	return GroupExpiries(fleet.Certificates(ctx, w.ObserveTimeout())), ctx.Err()
 }
 
 // GroupExpiries groups the certificates in the hosts' files, and those that are only served.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -93,7 +92,7 @@ func testAgreesWithDiagnose(t *testing.T, all map[string]cluster.Facts) {
 			for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
 				body := render(t, s, lang, true)
 				text := html.UnescapeString(markup.ReplaceAllString(body, ""))
-				want(t, text, "!%!", i18n.New("name."+string(d.Scenario)).In(lang), d.Level.String(), d.Next, strings.ReplaceAll(string(redact.Secrets([]byte(d.Summary.In(lang)))), "`", ""))
+				want(t, text, "!%!", i18n.New("name."+string(d.Scenario)).In(lang), d.Level.String(), d.Next, strings.ReplaceAll(d.Summary.In(lang), "`", ""))
 				for _, f := range d.Findings {
 					want(t, text, i18n.New("title."+string(f.Code)).In(lang))
 				}

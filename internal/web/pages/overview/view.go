@@ -46,7 +46,7 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 	case v.State != page.OK:
 	case len(d.Alarms()) > 0 || d.Scenario != diagnose.Healthy:
 		v.State = page.Warning
-	case len(d.Unknown) > 0:
+	case len(d.Unknown) > 0 || v.Outdated:
 		v.State = page.Unknown
 	}
 	if c := v.Outline.Cause; c != nil {

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/web/page"
-	"github.com/salvor-project/salvor/internal/workflow/readiness"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
 )
 
 type auditView struct {
@@ -34,10 +35,13 @@ func newAuditView(r page.Reading[audit.Audit]) auditView {
 	for _, i := range r.Value.Items {
 		by[i.Grade] = append(by[i.Grade], check{i.Check, i18n.New("audited." + i.Check), states[i.Grade], first(5, i.Notes), commandsOf(i)})
 	}
-	return auditView{Reading: r, Postponed: errors.Is(r.Err, readiness.ErrCaseRunning), State: states[r.Value.Grade],
+	return auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning), State: states[r.Value.Grade],
 		Summary: i18n.New("audit.sum", len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
 		Open:    slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
 }
+
+// Outdated reports whether the audit is left over from an earlier visit.
+func (v auditView) Outdated(now time.Time) bool { return v.Loading && now.Sub(v.At) > 2*auditInterval }
 
 // commandsOf returns the commands that fix or explain a check. They are not copied from the notes,
 // which can quote names and log lines from the cluster.

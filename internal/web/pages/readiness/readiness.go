@@ -18,6 +18,9 @@ import (
 //go:embed *.html *.css
 var files embed.FS
 
+// auditInterval is long, because an audit reads the cluster's objects.
+const auditInterval = 10 * time.Minute
+
 // source returns the last reading of one part of the page.
 type source[T any] func(page.Cluster) page.Reading[T]
 
@@ -31,7 +34,7 @@ type view struct {
 // Section returns the readiness page.
 func Section(loader *page.Loader) page.Section {
 	return sectionOf(
-		cached(loader, 10*time.Minute, readiness.AuditInBackground), // it reads the cluster's objects
+		cached(loader, auditInterval, readiness.AuditInBackground),
 		cached(loader, 5*time.Minute, readiness.ReadExpiries),
 		cached(loader, time.Minute, drills.ReadTrend))
 }

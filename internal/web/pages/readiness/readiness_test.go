@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
 	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
@@ -94,7 +95,7 @@ func TestWorstAndSoonestComeFirst(t *testing.T) {
 func TestPartsAreIndependent(t *testing.T) {
 	unreachable := readiness.GroupExpiries([]certs.HostReport{{Host: "cp-1", Why: "no route"}})
 	wantInOrder(t, sectionOf(loading, loaded(unreachable, nil), loaded(weeklyDrills(5), nil)), "Loading", "cp-1: no route", "!No certificates", `cx="50.0%"`, `!id="headline"`)
-	wantInOrder(t, sectionOf(loaded(audit.Audit{}, readiness.ErrCaseRunning), loaded(readiness.Expiries{Managed: true}, nil), loaded(drills.Trend{}, nil)),
+	wantInOrder(t, sectionOf(loaded(audit.Audit{}, monitor.ErrCaseRunning), loaded(readiness.Expiries{Managed: true}, nil), loaded(drills.Trend{}, nil)),
 		"The audit waits", "The provider manages", "!salvor certs", "has no vault")
 	wantInOrder(t, sectionOf(loaded(audit.Audit{Grade: audit.Pass}, nil), loading, loaded(drills.Trend{}, http.ErrHandlerTimeout)), "Every check", "Loading", "timeout", "!has no vault")
 	wantInOrder(t, sectionOf(loading, loaded(readiness.Expiries{}, nil), loaded(weeklyDrills(), nil)), "No certificates", "No drill was found")
@@ -116,4 +117,11 @@ func TestFailedDrillIsNoMeasurement(t *testing.T) {
 	if len(c.Lines) != 1 || !c.Points[2].Failed {
 		t.Errorf("the line is not interrupted at the failed drill: %+v", c)
 	}
+}
+
+func TestOldAuditHasNoVerdict(t *testing.T) {
+	old := func(page.Cluster) page.Reading[audit.Audit] {
+		return page.Reading[audit.Audit]{Value: audit.Audit{Grade: audit.Pass}, At: time.Now().Add(-time.Hour), Loading: true}
+	}
+	wantInOrder(t, sectionOf(old, loading, loading), "out of date", "!Every check")
 }
