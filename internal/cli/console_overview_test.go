@@ -1,17 +1,19 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
+	"github.com/salvor-project/salvor/test/wait"
 )
 
 // TestIntegrationConsoleClusterPage keeps the page open during a recovery in a terminal.
@@ -29,7 +31,11 @@ func TestIntegrationConsoleClusterPage(t *testing.T) {
 	c.Capture("overview-outage")
 
 	o := faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
+	read := s.startLongRead()
 	process, finish := s.startPaused(o, s.recoverArgs()...)
+	if err := wait.Receive(t, "the read to be canceled", read); !errors.Is(err, monitor.ErrCaseRunning) {
+		t.Errorf("the read ended with %v, want it to yield to the case", err)
+	}
 	link := fmt.Sprintf(` a[href$="/cases/%s"]`, s.newestCase().Name())
 	c.WaitFor("main:not(:has(#next)) #open-case" + link)
 	c.Capture("overview-running")
@@ -50,10 +56,25 @@ func TestIntegrationConsoleClusterPage(t *testing.T) {
 	c.WaitForText("Leader")
 	c.Capture("overview-recovered")
 
-	w := (&session.Session{UI: &console.UI{Out: io.Discard, Err: io.Discard}, Version: "dev", ConfigPath: s.path("salvor.yaml"), Cases: s.path("cases")}).Workflow()
-	status, err := monitor.Update(t.Context(), w, monitor.Status{})
+	status, err := monitor.Update(t.Context(), s.quietWorkflow("cases"), monitor.Status{})
 	check(t, err)
 	if m, _ := status.Facts.Member("m1"); m.Live.Value.HashSkipped == "" {
 		t.Errorf("the hash of m1 was not skipped: %+v", status.Facts.Hosts)
 	}
+}
+
+// startLongRead starts a background read that lasts until it is canceled. Like a console on another
+// machine, it can find a case only on the hosts.
+func (s *fixture) startLongRead() <-chan error {
+	began, ended := make(chan bool, 1), make(chan error, 1)
+	go func() {
+		_, err := monitor.Read(s.t.Context(), s.quietWorkflow("elsewhere"), func(ctx context.Context, _ *workflow.Workflow, _ *rpc.Fleet) (bool, error) {
+			began <- true
+			<-ctx.Done()
+			return false, ctx.Err()
+		})
+		ended <- err
+	}()
+	wait.Receive(s.t, "the read to begin", began)
+	return ended
 }

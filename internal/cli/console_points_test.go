@@ -2,7 +2,9 @@ package cli
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,8 +13,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
@@ -96,21 +99,59 @@ func TestIntegrationConsolePoints(t *testing.T) {
 
 	s.waitIdle()
 	s.put(shopObject("ConfigMap", "shipped", ""))
-	s.waitCurrent()
+	s.checkEncryptedDeletion()
+	s.eventually(func() error {
+		if p := s.points(); !p.Covers(p.ListedAt) {
+			time.Sleep(time.Second)
+			return fmt.Errorf("the log of an idle cluster covers only %v", p.Covered)
+		}
+		return nil
+	})
 	s.kill(0)
 	s.put(shopObject("ConfigMap", "unshipped", ""))
+	if p := s.points(); p.Covers(p.ListedAt) {
+		t.Error("a write that was not shipped is covered")
+	}
 	s.checkPointsInOutage(at)
+}
+
+// quietWorkflow returns a workflow for the fixture's cluster that keeps its cases in a directory.
+func (s *fixture) quietWorkflow(cases string) *workflow.Workflow {
+	return (&session.Session{UI: &console.UI{Out: io.Discard, Err: io.Discard}, Version: "dev", ConfigPath: s.path("salvor.yaml"), Cases: s.path(cases)}).Workflow()
+}
+
+func (s *shippingFixture) points() backups.Points {
+	p, err := backups.ListPoints(s.t.Context(), s.quietWorkflow("cases"))
+	check(s.t, err)
+	return p
+}
+
+// checkEncryptedDeletion expects a preview with a warning, although the log hides when the deletion began.
+func (s *shippingFixture) checkEncryptedDeletion() {
+	t := s.t
+	revision := s.put("/registry/pods/shop/web", "k8s:enc:kms:v2:provider:ciphertext")
+	_, err := s.client.Delete(t.Context(), "/registry/pods/shop/web")
+	check(t, err)
+	s.waitCurrent()
+	loss, err := backups.PreviewLoss(t.Context(), s.quietWorkflow("cases"), s.points(), backups.Point{At: time.Now(), Deleted: "pods/shop/web"})
+	if err != nil || loss.Point.Revision < revision || loss.Deleted.Count != 1 || !strings.Contains(fmt.Sprint(loss.Remarks), "just before its removal") {
+		t.Errorf("got %+v, %v; want the pod back, with a warning", loss, err)
+	}
 }
 
 // checkPointsInOutage expects a cluster that was restored to a time, which has left a gap in its log.
 func (s *shippingFixture) checkPointsInOutage(restoredTo time.Time) {
 	t := s.t
+	check(t, errors.Join(s.cluster.Kill("m2"), s.cluster.Kill("m3")))
+	loss, err := backups.PreviewLoss(t.Context(), s.quietWorkflow("cases"), s.points(), backups.Point{At: restoredTo})
+	if err != nil || loss.NotLive == nil || loss.Created.Count != 2 {
+		t.Errorf("without quorum: got %+v, %v; want two created objects, and a warning that the data is not live", loss, err)
+	}
 	s.lose()
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
-	w := &workflow.Workflow{Config: func() (cluster.Config, error) { return config.Load(s.path("salvor.yaml")) }}
-	points, err := backups.ListPoints(t.Context(), w)
-	if err != nil || len(points.Covered) != 2 {
-		t.Fatalf("the log covers %v (%v), want two periods", points.Covered, err)
+	w, points := s.quietWorkflow("cases"), s.points()
+	if len(points.Covered) != 2 {
+		t.Fatalf("the log covers %v, want two periods", points.Covered)
 	}
 	s.configure(func(c *cluster.Config) { c.Vault.Identity = "" })
 	c := s.console(faults{}, "--identity", s.path("key.txt"))

@@ -41,7 +41,7 @@ func (l *Log) beforeDeletion(ctx context.Context, key string, until time.Time, d
 				if err != nil {
 					return img, err
 				}
-				if ok, err := hasLiveObject(ctx, img.Image, key); ok || err != nil {
+				if ok, err := l.hasLiveObject(ctx, img.Image, key, !until.IsZero()); ok || err != nil {
 					return img, err
 				}
 			}
@@ -72,15 +72,19 @@ func (l *Log) deletionStarts(ctx context.Context, s logRange, span raftlog.Span,
 	return starts, err
 }
 
-// hasLiveObject reports whether an image has the object and the object is not being deleted.
-func hasLiveObject(ctx context.Context, image, key string) (ok bool, err error) {
+// hasLiveObject reports whether an image has the object and the object is not being deleted. If
+// encryption hides that, it fails, or only warns if lenient is set.
+func (l *Log) hasLiveObject(ctx context.Context, image, key string, lenient bool) (ok bool, err error) {
 	err = datadir.Each(ctx, image, 0, func(kv *mvccpb.KeyValue) error {
 		if string(kv.Key) != key {
 			return nil
 		}
 		deletedAtOnce := strings.HasPrefix(key, kube.Root+"secrets/") || strings.HasPrefix(key, kube.Root+"configmaps/") // normally deleted in one step
 		if kube.IsEncrypted(kv.Value) && !deletedAtOnce {
-			return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
+			if !lenient {
+				return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
+			}
+			l.remark("%s is encrypted at rest, so this point is just before its removal. If it had finalizers, its deletion began earlier, and its contents or dependents may already be gone.", key)
 		}
 		ok = !Change{Write: walstream.Write{Key: kv.Key, Value: kv.Value}}.Deletes()
 		return nil

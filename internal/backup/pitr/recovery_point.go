@@ -24,7 +24,8 @@ type RecoveryPoint struct {
 	Revision int64
 	// Deleted is the key of an object. It selects the point just before its last deletion began.
 	Deleted string
-	// DeletedBy, if set, ignores the deletions that began after that time.
+	// DeletedBy, if set, ignores the deletions that began after that time. It is meant for a preview,
+	// so an object that is encrypted at rest causes a warning instead of an error.
 	DeletedBy time.Time
 }
 

@@ -13,6 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
+// maxFollow is how long a search follows the log before it starts over, which bounds its memory.
+const maxFollow = 7 * 24 * time.Hour
+
 // Deletions is the result of a DeletionSearch.
 type Deletions struct {
 	// Since is the time from which the log was read.
@@ -55,7 +58,8 @@ func (s *DeletionSearch) Update(ctx context.Context, w *workflow.Workflow, p Poi
 	if in.From.IsZero() {
 		in.From = log.LastHour(in.To)
 	}
-	if s.builder == nil || in.From.After(s.listedAt) { // after a long pause, do not catch up
+	paused := in.From.After(s.listedAt) // catching up would download log that nobody asked for
+	if s.builder == nil || paused || in.From.Sub(s.found.Since) > maxFollow {
 		s.builder, s.cursor, s.found = timeline.New(), pitr.Cursor{}, Deletions{Since: in.From}
 	}
 	s.listedAt = p.ListedAt

@@ -15,11 +15,15 @@ func LogStatus(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg c
 	if v.Config.Log.Every == 0 {
 		return nil, nil
 	}
-	var live cluster.LiveMember
+	return v.LogStatus(ctx, cfg.Cluster, cluster.From(liveMember(ctx, w, cfg)))
+}
+
+func liveMember(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (live cluster.LiveMember, err error) {
 	fleet, err := w.Fleet(cfg)
-	if err == nil {
-		defer fleet.Close()
-		_, _, live, err = backup.BestLiveMember(ctx, fleet)
+	if err != nil {
+		return live, err
 	}
-	return v.LogStatus(ctx, cfg.Cluster, cluster.From(live, err))
+	defer fleet.Close()
+	_, _, live, err = backup.BestLiveMember(ctx, fleet)
+	return live, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -45,14 +46,16 @@ type Names struct {
 
 // PreviewLoss compares a recovery point with the running cluster, or else with the newest data that can
 // be read. It downloads a backup and reads all objects. If the point itself could be built, Source and
-// Point are set even with an error.
-func PreviewLoss(ctx context.Context, w *workflow.Workflow, p Points, point Point) (loss Loss, err error) {
-	cfg, err := w.Config()
-	if err != nil {
-		return loss, err
-	}
+// Point are set even with an error. While a case runs, it fails with [monitor.ErrCaseRunning].
+func PreviewLoss(ctx context.Context, w *workflow.Workflow, p Points, point Point) (Loss, error) {
+	return monitor.Read(ctx, w, func(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Loss, error) {
+		return p.compare(ctx, w, fleet, point)
+	})
+}
+
+func (p Points) compare(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, point Point) (loss Loss, err error) {
 	o := objects.Options{Config: w.Config, Fleet: w.Fleet, ListWithin: w.ObserveTimeout(), Remark: loss.remark}
-	if cfg.Backup != nil {
+	if cfg := fleet.Config; cfg.Backup != nil {
 		o.Scratch = backup.Expand(cfg.Backup.Scratch)
 	}
 	if point.Deleted != "" {
@@ -66,9 +69,9 @@ func PreviewLoss(ctx context.Context, w *workflow.Workflow, p Points, point Poin
 	loss.Source, loss.Point, loss.Routine = then.Pinned(), then.Info(), map[string]int{}
 
 	var written time.Time
-	current, err := objects.Open(ctx, string(cluster.SourceLive), o)
+	current, err := openLive(ctx, fleet, o)
 	if loss.NotLive = err; err != nil {
-		if current, written, err = openNewest(ctx, w, p, o); err != nil {
+		if current, written, err = p.openNewest(ctx, w, fleet, o); err != nil {
 			return loss, err
 		}
 	}
@@ -84,16 +87,26 @@ func PreviewLoss(ctx context.Context, w *workflow.Workflow, p Points, point Poin
 	return loss, err
 }
 
+// openLive opens the running cluster. It refuses a member without quorum, which can be behind a
+// stopped member or the vault.
+func openLive(ctx context.Context, fleet *rpc.Fleet, o objects.Options) (*objects.Source, error) {
+	if fleet.Config.Managed == nil {
+		_, member, live, err := backup.BestLiveMember(ctx, fleet)
+		if err != nil {
+			return nil, err
+		}
+		if !live.Linearizable.Value {
+			return nil, i18n.Errorf("member %s has no quorum, so it may lack the latest writes", member)
+		}
+	}
+	return objects.Open(ctx, string(cluster.SourceLive), o)
+}
+
 // openNewest opens the newest data of a cluster that is down. For data on a host, it also returns when
 // that was last written.
-func openNewest(ctx context.Context, w *workflow.Workflow, p Points, o objects.Options) (*objects.Source, time.Time, error) {
+func (p Points) openNewest(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o objects.Options) (*objects.Source, time.Time, error) {
 	if !p.Managed {
-		// While a case runs there are no candidates, so no db that it needs is locked.
-		status, err := monitor.Update(ctx, w, monitor.Status{})
-		if err != nil {
-			return nil, time.Time{}, err
-		}
-		for _, c := range newestOnHosts(status.Diagnosis) {
+		for _, c := range newestOnHosts(w.Diagnose(ctx, fleet).Diagnosis) {
 			quiet := o
 			quiet.Remark = nil // it would only repeat that the member is down
 			s, err := objects.Open(ctx, c.ID, quiet)
@@ -135,10 +148,16 @@ func (l *Loss) remark(t i18n.Text) {
 	}
 }
 
+// holdsData reports whether a resource has content that its owner may be unable to create again, such
+// as a generated password.
+func holdsData(resource string) bool {
+	return resource == "secrets" || resource == "configmaps" || resource == "persistentvolumeclaims"
+}
+
 func (l *Loss) add(c objectdiff.Change) error {
 	resource, names := pitr.ResourceName(c.Resource), &l.Changed
 	switch {
-	case c.Routine:
+	case c.Routine && !holdsData(resource):
 		l.Routine[resource]++
 		return nil
 	case c.Kind == objectdiff.Created:

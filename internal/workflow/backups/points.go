@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -51,10 +52,29 @@ func ListPoints(ctx context.Context, w *workflow.Workflow) (Points, error) {
 		return Points{}, err
 	}
 	p.catalogue, p.Problems = listing.Catalogue, problemsOf(listing)
-	p.Backups, p.Covered = listing.Candidates(v.Home), mergeReaches(pitr.Of(v, listing).Reaches())
+	log := pitr.Of(v, listing)
+	p.Backups, p.Covered = listing.Candidates(v.Home), mergeReaches(log.Reaches())
+	if n := len(p.Covered); n > 0 && p.LogBehind() && hasEveryWrite(ctx, w, cfg, log) {
+		p.Covered[n-1].To = p.ListedAt
+	}
 	slices.SortStableFunc(p.Backups, func(a, b backup.Candidate) int { return b.Created.Compare(a.Created) })
 	_, p.KeyErr = v.Identities()
 	return p, nil
+}
+
+// idleCheckTimeout limits how long unreachable hosts delay the listing.
+const idleCheckTimeout = 5 * time.Second
+
+// hasEveryWrite reports whether the live cluster confirms that it has been idle since the end of the log.
+func hasEveryWrite(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, log *pitr.Log) bool {
+	ctx, cancel := context.WithTimeout(ctx, idleCheckTimeout)
+	defer cancel()
+	end, err := log.End(ctx)
+	if err != nil || end.Superseded {
+		return false
+	}
+	live, err := liveMember(ctx, w, cfg)
+	return err == nil && live.Linearizable.Value && end.Base.Timeline().Of(live.ClusterID.String()) && live.AppliedIndex == end.Index
 }
 
 // problemsOf leaves out what is normal: interrupted uploads, and removable media that are not inserted.
@@ -76,8 +96,7 @@ func problemsOf(l backup.Listing) (all []i18n.Text) {
 	return all
 }
 
-// LogBehind reports whether WAL shipping is on, but nothing recent is covered. An idle cluster also
-// appears to be behind.
+// LogBehind reports whether WAL shipping is on, but nothing recent is covered.
 func (p Points) LogBehind() bool {
 	return p.ShipEvery > 0 && (len(p.Covered) == 0 || p.ListedAt.Sub(p.Covered[len(p.Covered)-1].To) > p.ShipEvery+raftlog.Slack)
 }

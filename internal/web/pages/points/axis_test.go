@@ -76,6 +76,9 @@ func TestThousandsOfBackupsHideNoFailure(t *testing.T) {
 	if !slices.ContainsFunc(marks, func(m mark) bool { return m.State == page.Problem && m.Point.Backup == "1234" }) {
 		t.Error("the failed backup has no mark")
 	}
+	if v.Picked.Backup = "1234"; len(v.PickedNotes()) != 1 {
+		t.Errorf("the preview of the failed backup has the warnings %v, want one", v.PickedNotes())
+	}
 }
 
 func TestSlotPicksTheTimeAtItsCenter(t *testing.T) {

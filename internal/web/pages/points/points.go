@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
+	"github.com/salvor-project/salvor/internal/workflow/monitor"
 )
 
 //go:embed *.html *.css
@@ -97,6 +98,9 @@ func (s section) compare(c page.Cluster, p backups.Points, point backups.Point, 
 	key := fmt.Sprintln(c.ID, pointQuery(point).Encode(), pickedAt)
 	return s.previews.Get(key, func(ctx context.Context) (preview, error) {
 		loss, err := backups.PreviewLoss(ctx, c.Workflow(), p, point)
+		if errors.Is(err, monitor.ErrCaseRunning) {
+			return preview{}, err
+		}
 		return preview{loss, err}, nil // the cache would retry an error, and download the backup each time
 	})
 }

@@ -68,7 +68,10 @@ func TestPageWithoutShippedLog(t *testing.T) {
 	for i := range 1000 {
 		w.Put(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: fmt.Sprint("bulk-", i)}})
 	}
-	html := wantPage(t, w.Config, "backup="+id, "<strong>1000</strong>", "and 800 more", "salvor restore vault:"+id, "vault.log.every")
+	owned := metav1.ObjectMeta{Namespace: "shop", Name: "db", OwnerReferences: []metav1.OwnerReference{{Kind: "Database", Name: "db", UID: "1", Controller: new(true)}}}
+	w.Put(&corev1.Secret{ObjectMeta: owned})
+	w.Put(&corev1.Pod{ObjectMeta: owned})
+	html := wantPage(t, w.Config, "backup="+id, "<strong>1001</strong>", "and 801 more", "not listed above: 1<", "salvor restore vault:"+id, "vault.log.every")
 	if n := strings.Count(html, "shop/bulk-"); n != 200 {
 		t.Errorf("the page names %d objects, want 200", n)
 	}

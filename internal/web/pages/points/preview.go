@@ -21,6 +21,18 @@ type preview struct {
 // Outdated reports whether the cluster is likely to have changed since the comparison.
 func (v *view) Outdated() bool { return v.request.Now.Sub(v.Preview.At) > outdatedAfter }
 
+// PickedNotes returns the warnings about the picked backup.
+func (v *view) PickedNotes() (all []i18n.Text) {
+	for _, b := range v.Backups {
+		if row := (backupRow{b}); b.ID == v.Picked.Backup {
+			if all = row.Notes(); row.State() == page.Problem {
+				all = append(all, i18n.Textf("Backup %s failed a test restore", b.ID))
+			}
+		}
+	}
+	return all
+}
+
 // group is the objects with one kind of change.
 type group struct {
 	ID             string
