@@ -14,6 +14,8 @@ const (
 	// retryAfter is the longest time for which an error is kept.
 	retryAfter  = 10 * time.Second
 	loadTimeout = 15 * time.Minute
+	// idleLimit is how long a value that nobody asks for is kept. It may hold decrypted objects.
+	idleLimit = 20 * time.Minute
 )
 
 // Loader runs loads in the background.
@@ -84,7 +86,9 @@ type Cache[T any] struct {
 
 type cacheEntry[T any] struct {
 	Reading[T]
-	used, expires time.Time
+	used, expires, loadBegan time.Time
+	// idle removes the entry.
+	idle *time.Timer
 	// done is closed when the current load ends.
 	done chan struct{}
 }
@@ -102,15 +106,15 @@ func (c *Cache[T]) Get(key string, load func(context.Context) (T, error)) Readin
 	e := c.entry(key)
 	overdue := time.Since(e.expires)
 	if overdue >= 0 && !e.Loading && c.loading < c.limits.Loads {
-		e.Loading, e.done = true, make(chan struct{})
+		e.Loading, e.loadBegan, e.done = true, time.Now(), make(chan struct{})
 		c.loading++
 		c.loader.start(func(ctx context.Context) { c.fill(ctx, e, load) })
 	}
-	if done := e.done; e.Loading && overdue > retryAfter {
+	if done, deadline := e.done, e.loadBegan.Add(firstLoadWait); e.Loading && overdue > retryAfter {
 		c.mu.Unlock()
 		select {
 		case <-done:
-		case <-time.After(firstLoadWait):
+		case <-time.After(time.Until(deadline)):
 		}
 		c.mu.Lock()
 	}
@@ -125,10 +129,16 @@ func (c *Cache[T]) entry(key string) *cacheEntry[T] {
 		if len(c.entries) >= c.limits.Entries {
 			c.evict()
 		}
-		c.entries[key] = new(cacheEntry[T])
+		c.entries[key] = &cacheEntry[T]{idle: time.AfterFunc(idleLimit, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			delete(c.entries, key)
+		})}
 	}
-	c.entries[key].used = time.Now()
-	return c.entries[key]
+	e := c.entries[key]
+	e.used = time.Now()
+	e.idle.Reset(idleLimit)
+	return e
 }
 
 func (c *Cache[T]) evict() {
@@ -140,6 +150,7 @@ func (c *Cache[T]) evict() {
 		}
 	}
 	if oldest != nil {
+		oldest.idle.Stop()
 		delete(c.entries, oldestKey)
 	}
 }

@@ -49,13 +49,17 @@ func TestOldValueKeepsItsAgeDuringALoad(t *testing.T) {
 		if r := c.Get("a", load); r.Ready() || !r.Loading {
 			t.Errorf("during the first load: %+v", r)
 		}
-		time.Sleep(time.Hour)
+		time.Sleep(idleLimit / 2)
 		if r := c.Get("a", load); r.Value != 1 || !r.At.Equal(began) || !r.Loading {
 			t.Errorf("during the second load: %+v, want value 1 of %v", r, began)
 		}
 		time.Sleep(30 * time.Second)
 		if r := c.Get("a", load); r.Value != 2 {
 			t.Errorf("after the second load: %+v", r)
+		}
+		time.Sleep(2 * idleLimit)
+		if r := c.Get("a", load); r.Ready() {
+			t.Errorf("got %+v, want the idle value dropped", r)
 		}
 	})
 }

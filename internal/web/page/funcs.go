@@ -17,7 +17,12 @@ func (r *Request) funcs() template.FuncMap {
 		"request": func() *Request { return r },
 		// t translates a constant format, like i18n.Textf.
 		"t": func(format string, args ...any) string {
-			return cluster.Printable(i18n.Textf(format, args...).In(r.Lang))
+			for i, arg := range args {
+				if err, ok := arg.(error); ok {
+					args[i] = r.text(err)
+				}
+			}
+			return r.text(i18n.Textf(format, args...))
 		},
 		"text":      r.text,
 		"spans":     r.spans,
