@@ -130,7 +130,7 @@ func downloadReport(r *page.Request) (page.Response, error) {
 		e.Note, e.NoteText = redacted(e.Note, e.NoteText)
 	}
 	var html bytes.Buffer
-	err = report.Report(c.Case, report.Options{Lang: r.Lang}).HTML(&html)
+	err = report.Report(c.Case, report.Options{Lang: r.Lang}, report.FollowUps(c.Dir)...).HTML(&html)
 	return page.Response{Serve: func(w http.ResponseWriter) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": c.Name + ".html"}))

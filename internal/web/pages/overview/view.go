@@ -58,6 +58,9 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 		v.Next = "sudo " + r.Cluster.WithFlags(command)
 	}
 	v.Plannable = d.Next == "salvor recover" || d.Next == "salvor plan" && d.Level.Data == diagnose.D2
+	if v.Plannable {
+		v.Next = r.Cluster.KeyCommand(strings.TrimPrefix(d.Next, "salvor "))
+	}
 	return v
 }
 
