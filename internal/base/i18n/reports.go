@@ -2,8 +2,7 @@ package i18n
 
 // reports holds the text of a case report.
 var reports = map[string]entry{
-	"report.title": {"Recovery report: %[1]s", "恢复报告：%[1]s"},
-	"report.case":  {"Case", "Case"},
+	"report.case": {"Case", "Case"},
 
 	"outcome.empty":        {"The case directory has no diagnosis yet.", "case 目录中还没有诊断结果。"},
 	"outcome.healthy":      {"Healthy: no recovery was needed.", "健康：无需恢复。"},
@@ -32,13 +31,8 @@ var reports = map[string]entry{
 	"section.times":   {"Recovery objectives (RTO, RPO)", "恢复目标（RTO、RPO）"},
 	"section.next":    {"What to do next", "后续步骤"},
 
-	"short.outcome": {"Outcome", "结果"},
-	"short.level":   {"Level at diagnosis", "发现时级别"},
-	"short.kind":    {"Incident", "故障类型"},
-	"short.cause":   {"Root cause", "根因"},
-	"short.loss":    {"Data lost", "数据丢失"},
-	"short.rto":     {"Time to verified recovery", "到验证通过用时"},
-	"short.rpo":     {"Recovery point (RPO)", "恢复点（RPO）"},
+	"short.cause": {"Root cause", "根因"},
+	"short.loss":  {"Data lost", "数据丢失"},
 
 	"found.began":        {"Salvor began a read-only inspection of %[2]s at %[1]s.", "%[1]s，Salvor 开始检查 %[2]s，全程只读。"},
 	"found.judged":       {"Result: %[1]s (%[2]s; %[3]s).", "结论：%[1]s（%[2]s；%[3]s）。"},
@@ -111,7 +105,6 @@ var reports = map[string]entry{
 	"next.failed":       {"Investigate the failing checks before you let clients reconnect. Roll back only if they show that the new data is wrong: `salvor rollback %[1]s` restores the old data dirs.", "在放行客户端之前，先处理仍未通过的检查项。只有它们表明新数据有误时才回滚：旧数据目录仍在，`salvor rollback %[1]s` 会放回原位。"},
 	"next.verify-again": {"Some checks only need more time. Verify again: `salvor verify %[1]s`.", "有些检查项只是需要时间，请重新验证：`salvor verify %[1]s`。"},
 	"next.watch":        {"The failed check may mean that there are two histories. Keep clients disconnected until you know the cause.", "未通过的检查可能意味着存在两份历史：查明之前不要放行客户端。"},
-	"next.backup":       {"Save a snapshot to another host now, and check it.", "立即把快照保存到另一台主机，并检查它。"},
 	"next.cleanup":      {"When you no longer need the old data dirs, run `salvor cleanup %[1]s`.", "确认不再需要旧数据目录后：`salvor cleanup %[1]s`。"},
 	"next.left-out":     {"Keep %[1]s stopped until it has rejoined.", "在 %[1]s 重新加入之前，不要让它启动。"},
 	"next.reset":        {"Rejoin %[1]s as a control plane node (`kubeadm join`), or restore its files (`salvor vault put-back`) and run `salvor recover`.", "让 %[1]s 作为控制平面节点重新加入（`kubeadm join`），或放回它的文件（`salvor vault put-back`）后执行 `salvor recover`。"},
