@@ -82,7 +82,8 @@ func newChange(kind Kind, a, b *Entry) Change {
 	}
 	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
 	owned := len(c.newest().meta.Owners) > 0
-	statusOnly := c.SameSpec && c.sameLabelsAndAnnotations()
+	sameNode := kind == Changed && strings.HasPrefix(c.Key, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
+	statusOnly := (c.SameSpec || sameNode) && c.sameLabelsAndAnnotations()
 	c.Routine = kube.IsRoutine(c.Key) || owned || statusOnly
 	return c
 }
