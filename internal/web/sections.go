@@ -15,15 +15,11 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 	if o.FleetDir != "" {
 		all = append(all, fleet.Section(loader, o.FleetDir))
 	}
-	return append(all, []page.Section{
+	return append(all,
 		overview.Section(loader),
-
 		points.Section(loader),
-
 		deleted.Section(loader),
-
 		cases.Section(loader),
-
 		readiness.Section(loader),
-	}...)
+	)
 }

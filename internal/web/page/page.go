@@ -55,7 +55,7 @@ func (c Cluster) KeyCommand(args ...string) string { return c.Command(c.WithIden
 // WithFlags adds the cluster's flags to a suggested command line, if it runs salvor.
 func (c Cluster) WithFlags(line string) string {
 	flags := strings.TrimPrefix(c.Command(), "salvor")
-	if !strings.HasPrefix(line, "salvor ") || strings.Contains(line, flags) {
+	if !strings.HasPrefix(line, "salvor ") || strings.HasSuffix(line, " --help") || strings.Contains(line, flags) {
 		return line
 	}
 	return line + flags
