@@ -18,10 +18,11 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
+// documentKind is part of the signed data, so no other vault document can pass as a status.
+const documentKind catalog.Kind = "status"
+
 const (
-	// documentKind is part of the signed data, so no other vault document can pass as a status.
-	documentKind  catalog.Kind = "status"
-	formatVersion              = 1
+	formatVersion = 1
 	// maxMessage limits the JSON of a published message. A longer one is cut to shortMessage characters.
 	maxMessage, shortMessage = 3000, 400
 )
