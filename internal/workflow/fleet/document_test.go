@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// TestFormat1 reads a status that a real agent published. Do not regenerate it.
+// TestFormat1 reads a status that a real agent published, signed again with neutral names. Do not regenerate it.
 func TestFormat1(t *testing.T) {
 	s, err := loadSource("testdata/format1/salvor.yaml")
 	must(t, err)

@@ -1,4 +1,4 @@
 cluster: demo
 vault:
   targets: [{name: disk, dir: /mnt/backup}]
-  trusted: ["salvor-verify-1:3Sos+tcG8/NlkN3e30e8o6zpNs+VuugwFSuhkaymGJw="]
+  trusted: ["salvor-verify-1:Sej+fdh0VQQ2spx8U0ph/rb1EKTJNGYCxE6e/cnQixQ="]
