@@ -65,7 +65,7 @@ func TestIntegrationConsoleFleet(t *testing.T) {
 	c.Click("#fleet-filter button")
 	c.WaitFor(`#cluster-prod-eu:only-child a[href$="/c/prod-eu/cluster"]`)
 
-	cmd := exec.Command("/proc/self/exe", "fleet", f.Dir, "--verbose=false")
+	cmd := exec.Command("/proc/self/exe", "fleet", f.Dir, "--verbose=false", "--budget", "2m")
 	cmd.Env = append(os.Environ(), faultsEnv+"={}")
 	out, _ := cmd.Output()
 	t.Logf("salvor fleet:\n%s", out)

@@ -61,11 +61,29 @@ func (b *Browser) HTML() string {
 // Click waits for a visible element and clicks it with the mouse. It does not wait for the next page.
 func (b *Browser) Click(selector string) {
 	b.t.Helper()
-	at := query[[2]float64](b, selector, `e.scrollIntoView({block: "center"});
-		const box = e.getClientRects()[0];
-		if (box && e.checkVisibility()) return [box.x + box.width / 2, box.y + box.height / 2]`)
-	must(b, chromedp.MouseClickXY(at[0], at[1]))
+	for last := range wait.Attempts() {
+		at := query[[2]float64](b, selector, aimClick)
+		must(b, chromedp.MouseClickXY(at[0], at[1]))
+		if !query[bool](b, "html", "return window.clickMissed === true") {
+			return
+		}
+		if last {
+			b.t.Fatalf("%s moved before every click", selector)
+		}
+	}
 }
+
+// aimClick returns the center of an element. If an update of the page then moves the element away, the
+// click is canceled and recorded as missed.
+const aimClick = `e.scrollIntoView({block: "center"});
+	const box = e.getClientRects()[0];
+	if (!box || !e.checkVisibility()) return;
+	addEventListener("click", (click) => {
+		const now = e.getClientRects()[0];
+		window.clickMissed = !e.contains(click.target) && (now?.x !== box.x || now?.y !== box.y);
+		if (window.clickMissed) click.preventDefault();
+	}, {capture: true, once: true});
+	return [box.x + box.width / 2, box.y + box.height / 2]`
 
 // Type waits for a field and types text over its content.
 func (b *Browser) Type(selector, text string) {
