@@ -11,7 +11,7 @@ import (
 const (
 	// firstLoadWait is how long a request waits for a value that has never been loaded.
 	firstLoadWait = time.Second
-	// retryAfter is the longest time for which an error is kept.
+	// retryAfter is the pause after a load has failed.
 	retryAfter  = 10 * time.Second
 	loadTimeout = 15 * time.Minute
 	// idleLimit is how long a value that nobody asks for is kept. It may hold decrypted objects.
@@ -72,6 +72,8 @@ type CacheLimits struct {
 	Interval time.Duration
 	// Entries is how many values are kept, and Loads how many may be loading at once.
 	Entries, Loads int
+	// Backoff doubles the pause after each failure, up to Interval. It suits loads that download much.
+	Backoff bool
 }
 
 // Cache shares slow observations between requests. However many people have a page open, they see
@@ -87,6 +89,8 @@ type Cache[T any] struct {
 type cacheEntry[T any] struct {
 	Reading[T]
 	used, expires, loadBegan time.Time
+	// backoff is the pause after the next failure, if that is longer than retryAfter.
+	backoff time.Duration
 	// idle removes the entry.
 	idle *time.Timer
 	// done is closed when the current load ends.
@@ -161,12 +165,15 @@ func (c *Cache[T]) fill(ctx context.Context, e *cacheEntry[T], load func(context
 		if p := recover(); p != nil { // one page must not end the console during an outage
 			result.Err = i18n.Errorf("internal error: %v", p)
 		}
-		keep := c.limits.Interval
-		if result.Err != nil {
-			keep = min(keep, retryAfter)
-		}
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		keep := c.limits.Interval
+		if result.Err != nil {
+			keep = min(keep, max(retryAfter, e.backoff))
+		}
+		if e.backoff = 0; result.Err != nil && c.limits.Backoff {
+			e.backoff = 2 * keep
+		}
 		e.Reading, e.expires = result, time.Now().Add(keep)
 		c.loading--
 		close(e.done)

@@ -81,6 +81,20 @@ func TestFailedLoadIsShownAndRetried(t *testing.T) {
 	}
 }
 
+func TestBackoff(t *testing.T) {
+	withCache(t, func(t *testing.T, c *Cache[int32]) {
+		c.limits.Backoff = true
+		var calls atomic.Int32
+		for range 100 {
+			c.Get("a", func(context.Context) (int32, error) { return calls.Add(1), io.EOF })
+			time.Sleep(time.Second)
+		}
+		if got := calls.Load(); got != 4 {
+			t.Errorf("got %d loads, want 4: at 0, 10, 30 and 70 s", got)
+		}
+	})
+}
+
 func TestCacheLimits(t *testing.T) {
 	withCache(t, func(t *testing.T, c *Cache[int32]) {
 		c.Get("slow", counter(5*time.Second))

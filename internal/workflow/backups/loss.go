@@ -3,6 +3,7 @@ package backups
 import (
 	"cmp"
 	"context"
+	"os"
 	"slices"
 	"time"
 
@@ -56,7 +57,10 @@ func PreviewLoss(ctx context.Context, w *workflow.Workflow, p Points, point Poin
 func (p Points) compare(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, point Point) (loss Loss, err error) {
 	o := objects.Options{Config: w.Config, Fleet: w.Fleet, ListWithin: w.ObserveTimeout(), Remark: loss.remark}
 	if cfg := fleet.Config; cfg.Backup != nil {
-		o.Scratch = backup.Expand(cfg.Backup.Scratch)
+		dir := backup.Expand(cfg.Backup.Scratch)
+		if _, err := os.Stat(dir); err == nil { // it may exist only on the agents' hosts
+			o.Scratch = dir
+		}
 	}
 	if point.Deleted != "" {
 		o.DeletedBy = point.At

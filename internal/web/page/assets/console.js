@@ -40,6 +40,7 @@ function patchAttributes(current, next) {
  */
 function patchChildren(current, next) {
   const wanted = [...next.childNodes];
+  const wantedIDs = new Set(wanted.map(idOf).filter(Boolean));
   wanted.forEach((node, i) => {
     const id = idOf(node);
     const match = id ? [...current.children].find((child) => idOf(child) === id) : current.childNodes[i];
@@ -47,7 +48,10 @@ function patchChildren(current, next) {
       current.insertBefore(node, current.childNodes[i] ?? null);
       return;
     }
-    while (current.childNodes[i] && current.childNodes[i] !== match) current.childNodes[i].remove();
+    for (let other = current.childNodes[i]; other && other !== match; other = current.childNodes[i]) {
+      if (wantedIDs.has(idOf(other))) current.insertBefore(match, other);
+      else other.remove();
+    }
     patch(match, node);
   });
   while (current.childNodes.length > wanted.length) current.lastChild?.remove();

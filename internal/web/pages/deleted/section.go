@@ -34,9 +34,9 @@ func Section(loader *page.Loader) page.Section {
 	s := section{
 		backups:    page.NewCache[[]backup.Candidate](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4}),
 		history:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 30 * time.Second, Entries: 8, Loads: 4}),
-		contents:   page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: time.Hour, Entries: 4, Loads: 1}),
+		contents:   page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: time.Hour, Entries: 4, Loads: 1, Backoff: true}),
 		missing:    page.NewCache[undelete.Listing](loader, page.CacheLimits{Interval: 5 * time.Minute, Entries: 4, Loads: 1}),
-		excerpts:   page.NewCache[undelete.Excerpt](loader, page.CacheLimits{Interval: time.Hour, Entries: 8, Loads: 1}),
+		excerpts:   page.NewCache[undelete.Excerpt](loader, page.CacheLimits{Interval: time.Hour, Entries: 8, Loads: 1, Backoff: true}),
 		objects:    page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: 15 * time.Second, Entries: 32, Loads: 4}),
 		namespaces: page.NewCache[undelete.Inspection](loader, page.CacheLimits{Interval: time.Minute, Entries: 8, Loads: 2}),
 	}
