@@ -13,7 +13,7 @@ import (
 )
 
 // worksWithoutHosts lists the commands that need only the API, the vault, a case or a file.
-const worksWithoutHosts = `demo, protect, status, diagnose, explain, undelete, case, cases, apply, resume, rollback, report, cleanup,
+const worksWithoutHosts = `demo, protect, status, fleet, console, diagnose, explain, undelete, case, cases, apply, resume, rollback, report, cleanup,
 workloads, quarantine, quarantine show, quarantine lift, nodes, nodes release, nodes return, nodes hold, nodes replace,
 volumes, volumes rebind, volumes restore, apps, backup, browse, export, drill, guard,
 vault, vault init, vault ls, vault status, vault get, vault check, vault prove, vault prune, vault hold, vault release, vault complete, vault key, vault key check,

@@ -6,15 +6,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
-	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/cli/command/webconsole"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/demo"
-	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/web/access"
 )
 
@@ -61,7 +58,7 @@ func (s *demoRunner) serveFailure(ctx context.Context, scenario string) error {
 	}
 	s.progressf("\nDiagnose and recover the cluster in the browser, or in another terminal:\n  salvor recover --config %s --cases %s\n\n",
 		cmdline.QuoteShell(s.sess.ConfigPath), cmdline.QuoteShell(s.sess.Cases))
-	defer killRuns(s.sess.ConfigPath)
+	defer demo.KillRuns(s.sess.ConfigPath)
 	return webconsole.Serve(ctx, s.sess, webconsole.Options{Endpoint: access.Endpoint{Address: access.DefaultAddress}, AllowActions: true, RepeatCases: true})
 }
 
@@ -95,26 +92,4 @@ func (s *demoRunner) causeIncident(ctx context.Context, c *demo.Cluster, agent *
 		s.progressf("  %s\n", n)
 	}
 	return nil
-}
-
-// killRuns kills the commands that the console started, with their descendants. They are meant to
-// outlive a console, but here their cluster is about to be removed.
-func killRuns(configPath string) {
-	all, _ := proc.List("/proc") // without it, the runs fail on their own
-	children := map[int][]proc.Process{}
-	for _, p := range all {
-		children[p.Parent] = append(children[p.Parent], p)
-	}
-	var kill func(proc.Process)
-	kill = func(p proc.Process) {
-		_ = syscall.Kill(p.PID, syscall.SIGKILL) // it may have exited
-		for _, child := range children[p.PID] {
-			kill(child)
-		}
-	}
-	for _, p := range children[os.Getpid()] {
-		if slices.Contains(p.Command, configPath) {
-			kill(p)
-		}
-	}
 }
