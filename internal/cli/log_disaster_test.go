@@ -14,6 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/test/s3server"
 	"github.com/salvor-project/salvor/test/sample"
@@ -68,6 +69,7 @@ func runTotalLosses(t testing.TB, rounds int) (losses []time.Duration) {
 	server := s3server.Start(t)
 	check(t, os.Mkdir(filepath.Join(server.Root, "plane"), 0o700))
 	s := newShippingFixture(k, k.withBucket(server.Endpoint))
+	s.keepWholeWAL()
 	targets := []string{"s3://plane?pathStyle=true&endpoint=" + url.QueryEscape("http://"+server.Endpoint) + "&credentials=" + s.path("credentials"), s.path("disk1")}
 	troubles := []func(){
 		s.takeover,
@@ -88,6 +90,7 @@ func TestLongOutages(t *testing.T) {
 		t.Skip("takes ten minutes: run it with make exhaustive")
 	}
 	s := newShippingFixture(newVaultFixture(t))
+	s.keepWholeWAL()
 	s.faults.LogRound = 0
 	s.disaster(func() {
 		check(t, os.Rename(s.path("disk2"), s.path("away")))
@@ -103,6 +106,19 @@ func TestLongOutages(t *testing.T) {
 		}
 		s.waitForEvent("log-stopped disk2")
 	}, s.path("disk2"))
+}
+
+// keepWholeWAL prevents raft snapshots, after which etcd would purge WAL files that compareWithRealEtcd needs.
+func (s *shippingFixture) keepWholeWAL() {
+	s.restartWith(demo.Tuning{SnapshotCount: 1 << 30, NoFsync: true})
+}
+
+func (s *shippingFixture) restartWith(tuning demo.Tuning) {
+	check(s.t, s.cluster.KillAll())
+	for _, m := range allMembers {
+		check(s.t, s.cluster.Tune(m, tuning))
+	}
+	check(s.t, s.cluster.Start(s.t.Context()))
 }
 
 func (s *shippingFixture) follower() string {

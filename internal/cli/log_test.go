@@ -147,11 +147,7 @@ func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 // no agent ran. Another agent then fills the gap.
 func TestIntegrationGapIsReportedAndFilled(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
-	check(t, s.cluster.KillAll())
-	for _, m := range allMembers {
-		check(t, s.cluster.Tune(m, demo.Tuning{SnapshotCount: 500}))
-	}
-	check(t, s.cluster.Start(t.Context()))
+	s.restartWith(demo.Tuning{SnapshotCount: 500})
 	s.run(0)
 	s.waitIdle()
 	s.kill(0)
