@@ -168,9 +168,12 @@ func TestIntegrationGapIsReportedAndFilled(t *testing.T) {
 	s.connect()
 	s.run(2)
 	s.waitForEvent("log-gap disk1")
-	if g := s.waitCurrent()[0].Gap; g == nil || g.To-g.From < 1000 || !strings.Contains(g.Why, "member m3") {
-		t.Fatalf("the gap is %+v", g)
-	}
+	s.eventually(func() error { // the reason is in a segment, which a merge can replace while it is read
+		if g := s.waitCurrent()[0].Gap; g == nil || g.To-g.From < 1000 || !strings.Contains(g.Why, "member m3") {
+			return fmt.Errorf("the gap is %+v", g)
+		}
+		return nil
+	})
 	s.must(exit.NoCandidate, "plan", "--revision", fmt.Sprint(inGap)).wantStderr(t, "the nearest revision")
 	s.run(1)
 	s.eventually(func() error {
