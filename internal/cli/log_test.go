@@ -164,7 +164,7 @@ func TestIntegrationGapIsReportedAndFilled(t *testing.T) {
 	}
 	wg.Wait()
 	check(t, s.cluster.KillAll())
-	check(t, s.cluster.Start(t.Context()))
+	s.eventually(func() error { return s.cluster.Start(t.Context()) }) // m3 may need longer than Start waits
 	s.connect()
 	s.run(2)
 	s.waitForEvent("log-gap disk1")
