@@ -34,7 +34,7 @@ func (s *fixture) console(o faults, args ...string) *webConsole {
 	return startConsole(s.t, o, append([]string{"--config", s.path("salvor.yaml"), "--cases", s.path("cases")}, args...)...)
 }
 
-// startConsole runs "salvor console" with args, and signs in with all the rights that they allow.
+// startConsole runs "salvor console" with args, and signs in with all the permissions that they allow.
 func startConsole(t testing.TB, o faults, args ...string) *webConsole {
 	t.Helper()
 	return startWebCommand(t, o, append([]string{"console"}, args...)...)

@@ -2,7 +2,7 @@
 // the mark when the process exits, for any reason.
 //
 // An flock(2) can only be tested by taking it, which would make another process fail to. A mark is
-// a shared open file description lock, which excludes nobody and can be queried.
+// a shared open file description lock, which blocks no other process and can be queried.
 package inuse
 
 import (

@@ -145,7 +145,7 @@ func (j *Job) State() State {
 	return j.state
 }
 
-// Visit tells a waiting job that somebody who could approve its plan is looking at it.
+// Visit tells a waiting job that an operator who could approve its plan is looking at it.
 func (j *Job) Visit() { j.sendIfWaiting(request{}) }
 
 // Answer passes an answer to a waiting job. The result appears in its State.

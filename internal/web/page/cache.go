@@ -14,7 +14,7 @@ const (
 	// retryAfter is the pause after a load has failed.
 	retryAfter  = 10 * time.Second
 	loadTimeout = 15 * time.Minute
-	// idleLimit is how long a value that nobody asks for is kept. It may hold decrypted objects.
+	// idleLimit is how long a value that no page requests is kept. It may hold decrypted objects.
 	idleLimit = 20 * time.Minute
 )
 
@@ -77,7 +77,7 @@ type CacheLimits struct {
 }
 
 // Cache shares slow observations between requests. However many people have a page open, they see
-// the same result, and the cluster is queried once. Nothing is loaded while nobody asks for it.
+// the same result, and the cluster is queried once. Nothing is loaded while no page is open.
 type Cache[T any] struct {
 	loader  *Loader
 	limits  CacheLimits

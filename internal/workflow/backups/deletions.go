@@ -58,7 +58,7 @@ func (s *DeletionSearch) Update(ctx context.Context, w *workflow.Workflow, p Poi
 	if in.From.IsZero() {
 		in.From = log.LastHour(in.To)
 	}
-	paused := in.From.After(s.listedAt) // catching up would download log that nobody asked for
+	paused := in.From.After(s.listedAt) // catching up would download log outside the requested range
 	if s.builder == nil || paused || in.From.Sub(s.found.Since) > maxFollow {
 		s.builder, s.cursor, s.found = timeline.New(), pitr.Cursor{}, Deletions{Since: in.From}
 	}

@@ -78,7 +78,7 @@ func showFleet(ui *console.UI, o fleet.Overview) {
 		if i == 0 {
 			ui.Printf("\n")
 		}
-		reason := cluster.PrintableLine(r.ID + ": " + r.Text.In(ui.OutputLanguage()))
+		reason := cluster.PrintableLine(r.ID + ": " + strings.ReplaceAll(r.Text.In(ui.OutputLanguage()), "\n", "; "))
 		if !ui.Verbose {
 			reason = fit(reason, 2*minWidth)
 		}
