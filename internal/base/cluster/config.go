@@ -126,7 +126,7 @@ type Member struct {
 	WALDir     string   `json:"walDir,omitempty" yaml:"walDir,omitempty"`
 	ClientURLs []string `json:"clientURLs" yaml:"clientURLs"`
 	PeerURLs   []string `json:"peerURLs" yaml:"peerURLs"`
-	// Run specifies what starts and stops the member. Exactly one field is set.
+	// Run specifies what starts and stops the member.
 	Run Supervisor `json:"run" yaml:"run"`
 	// Certificates are the member's certificate files (never its keys).
 	Certificates MemberCertificates `json:"certificates,omitzero" yaml:"certificates,omitempty"`
@@ -138,12 +138,14 @@ func (m Member) WAL() string { return cmp.Or(m.WALDir, filepath.Join(m.DataDir, 
 // DB returns the path of the member's db file.
 func (m Member) DB() string { return filepath.Join(m.DataDir, "member", "snap", "db") }
 
-// Supervisor is what starts and stops a member; exactly one field is set.
+// Supervisor is what starts and stops a member. Exactly one of Systemd, StaticPod and Process is set.
 type Supervisor struct {
 	Systemd string `json:"systemd,omitempty" yaml:"systemd,omitempty"`
 	// StaticPod is the path of the static pod manifest. The member's host must be a Kubernetes node.
 	StaticPod string   `json:"staticPod,omitempty" yaml:"staticPod,omitempty"`
 	Process   *Process `json:"process,omitempty" yaml:"process,omitempty"`
+	// Distribution is set, with Systemd, if that unit runs a server that has etcd built in.
+	Distribution Distribution `json:"distribution,omitempty" yaml:"distribution,omitempty"`
 }
 
 // Process describes a member that runs as a plain process, which Salvor starts with this command.

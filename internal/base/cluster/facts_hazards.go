@@ -5,6 +5,8 @@ import "time"
 // Hazards lists what could cause harm if a candidate's data were restored. It is read from the stored
 // objects before the restore. Lists have at most the first 20 names, but counts are complete.
 type Hazards struct {
+	// TokenIDs identifies the server tokens for which the data has bootstrap data; see ServerToken.
+	TokenIDs []string `json:"tokenIDs,omitempty"`
 	// Objects is the number of stored objects that were read.
 	Objects int64 `json:"objects"`
 	// System is the UID of the namespace kube-system, which identifies the Kubernetes cluster. It is

@@ -44,6 +44,8 @@ type NextStart struct {
 	Refuses string `json:"refuses,omitempty"`
 	// RefusesText is Refuses as a translatable message. It can be absent even if Refuses is set.
 	RefusesText i18n.Text `json:"refusesText,omitzero"`
+	// Server is set for an embedded member.
+	Server ServerStart `json:"server,omitzero"`
 }
 
 // ExplainRefuses returns Refuses, for printing.

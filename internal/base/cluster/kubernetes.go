@@ -22,6 +22,8 @@ type Node struct {
 	Host string `json:"host" yaml:"host"`
 	// Name is the node's name in Kubernetes. It defaults to the host's name.
 	Name string `json:"name,omitempty" yaml:"name,omitempty"`
+	// Distribution is set if the kubelet is built into a distribution's server or agent.
+	Distribution Distribution `json:"distribution,omitempty" yaml:"distribution,omitempty"`
 	// Kubelet is the kubelet's systemd unit. It defaults to kubelet.service.
 	Kubelet string `json:"kubelet,omitempty" yaml:"kubelet,omitempty"`
 	// CRI is the path of the container runtime's socket. It defaults to /run/containerd/containerd.sock.

@@ -20,7 +20,7 @@ func FindEntry(list []MemberEntry, m Member, id Known[ID], configured []Member) 
 		}
 	}
 	for _, e := range list {
-		if e.Name == m.Name && !usedByOtherMember(e, m, configured) {
+		if m.IsNamed(e.Name) && !usedByOtherMember(e, m, configured) {
 			return e, true
 		}
 	}
@@ -42,7 +42,7 @@ func SharesURL(a, b []string) bool {
 // another member has that member's ID, so the ID alone does not identify m.
 func OtherOwner(e MemberEntry, m Member, configured []Member) string {
 	for _, o := range configured {
-		if o.Name != m.Name && o.Name == e.Name && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {
+		if o.Name != m.Name && o.IsNamed(e.Name) && SharesURL(e.PeerURLs, o.PeerURLs) && !SharesURL(e.PeerURLs, m.PeerURLs) {
 			return o.Name
 		}
 	}

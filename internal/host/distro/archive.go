@@ -1,0 +1,4 @@
+package distro
+
+// Archiver lists the files to back up.
+type Archiver interface{}

@@ -1,0 +1,4 @@
+package distro
+
+// Certifier describes the certificates and how they are renewed.
+type Certifier interface{}

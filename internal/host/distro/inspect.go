@@ -1,0 +1,4 @@
+package distro
+
+// Inspector describes an installation for a diagnosis.
+type Inspector interface{}
