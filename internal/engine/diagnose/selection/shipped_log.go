@@ -10,7 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// shippedLogEnd returns the vault entry for the end of the shipped log.
+// shippedLogEnd returns the vault entry for the end of the shipped log. It scans all backups, so
+// do not call it for every candidate.
 func shippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
 	for _, b := range v.Facts.Backups.Value {
 		if b.LastIndex > 0 {
@@ -20,7 +21,7 @@ func shippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
 	return cluster.BackupFacts{}, false
 }
 
-// ownShippedLogEnd is like shipped, but reports false unless the log is from the members' history.
+// ownShippedLogEnd is like shippedLogEnd, but reports false unless the log is from the members' history.
 func ownShippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
 	b, ok := shippedLogEnd(v)
 	return b, ok && !b.Superseded && v.Lineage.OK && b.ClusterID == v.Lineage.Value.String()
@@ -42,8 +43,11 @@ func behindShipped(v view.Cluster, c Candidate) bool {
 // index that the survivor has committed. Both entries were committed, so there are two histories:
 // members on old disks have elected each other and continued to ship their log.
 func forkedFromShipped(v view.Cluster, c Candidate) bool {
+	if c.Kind != FromSurvivor {
+		return false
+	}
 	b, ok := ownShippedLogEnd(v)
-	if !ok || b.Untrusted || c.Kind != FromSurvivor {
+	if !ok || b.Untrusted {
 		return false
 	}
 	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
@@ -69,9 +73,11 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 	if replayed {
 		c.setTime(at)
 	}
+	if !replayed && !c.isShippedLog() {
+		return
+	}
 	b, ok := shippedLogEnd(v)
-	fromShippedLog := replayed || c.isShippedLog()
-	if !ok || !fromShippedLog {
+	if !ok {
 		return
 	}
 	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {
