@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 )
 
 // Inputs is the state of the host that the data is compared with.
@@ -52,6 +53,7 @@ type Scan struct {
 	foundEssentials map[string]bool     // the essential keys that were found
 	namesByResource map[string][]string // resource → names of the objects that are not being deleted
 	tokensChecked   int
+	bootstrap       bootstrap.Entries
 	pending
 }
 
@@ -69,6 +71,7 @@ type volume struct {
 func New(in Inputs) *Scan {
 	s := &Scan{in: in, uids: map[string]bool{}, claims: map[string]bool{}, volumeNames: map[string]bool{}, services: map[string]bool{}, readyServices: map[string]bool{},
 		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, removedVersions: map[string]bool{}, foundEssentials: map[string]bool{}, namesByResource: map[string][]string{}, pending: newPending(in)}
+	s.bootstrap = bootstrap.Entries{}
 	s.out.Authority = cluster.Unknown[string]("the data has no ConfigMap kube-system/kube-root-ca.crt")
 	s.out.TokensSigned = cluster.Unknown[bool]("no stored token was found")
 	return s
@@ -78,6 +81,7 @@ func New(in Inputs) *Scan {
 func (s *Scan) Add(key string, value []byte) {
 	place, ok := kube.Split(key)
 	if !ok {
+		s.bootstrap.Add(key, value)
 		return
 	}
 	o, err := kube.DecodeBrief(key, value, place.Resource == "pods" || place.Resource == "namespaces")
@@ -144,6 +148,7 @@ func (s *Scan) Done() cluster.Hazards {
 			s.out.Webhooks = append(s.out.Webhooks, w)
 		}
 	}
+	s.out.TokenIDs = s.bootstrap.TokenIDs()
 	sort.Strings(s.out.Nodes)
 	s.out.Namespaces, s.out.Definitions = s.listNames(namespaces), s.listNames(crds)
 	sort.Strings(s.out.MasterLeases)
