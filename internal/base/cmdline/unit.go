@@ -11,7 +11,7 @@ import (
 func Service(text string) [][2]string {
 	var out [][2]string
 	section, pending := "", ""
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(text + "\n\n") { // the end of the file also ends a continued line
 		line = strings.TrimRight(line, "\r\n")
 		trimmed := strings.TrimSpace(line)
 		if strings.HasPrefix(trimmed, "#") || strings.HasPrefix(trimmed, ";") {
