@@ -155,13 +155,15 @@ lab-results: ## Show which lab tests have passed at which commit
 	@$(GO) run ./lab results $(LAB_SELECTION)
 
 LAB_VERSION   = $(if $(LAB_KUBERNETES),--kubernetes $(LAB_KUBERNETES))
-LAB_SELECTION = $(LAB_VERSION) $(if $(LAYOUT),--layout $(LAYOUT)) $(if $(PART),--part $(PART)) $(TESTS)
+LAB_SELECTION = $(LAB_VERSION) --layout $(or $(LAYOUT),all) $(if $(PART),--part $(PART)) $(TESTS)
 
 # One test, whether or not it has passed before: make lab-kubeadm-majority-lost.
 lab-kubeadm-%:
 	$(GO) run ./lab test --again $(LAB_VERSION) --layout kubeadm $*
 lab-external-%:
 	$(GO) run ./lab test --again $(LAB_VERSION) --layout external $*
+lab-k3s-%:
+	$(GO) run ./lab test --again --layout k3s $*
 
 # Facts captured from real failures are the fixtures of the diagnosis rules. The "by" field
 # of a fixture names the test that regenerates it.
@@ -206,7 +208,7 @@ bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench-recovery
-bench-recovery: build ## Compare Salvor's speed in the lab with its goals (ROWS='diagnose small large s3 nodes agent'; root, Linux)
+bench-recovery: build ## Compare Salvor's speed in the lab with its goals (ROWS='diagnose small large s3 nodes agent k3s'; root, Linux)
 	SALVOR_LAB=1 SALVOR_LAB_LAYOUT=kubeadm SALVOR_BENCH_BINARY='$(abspath $(BIN))' SALVOR_BENCH_ROWS='$(ROWS)' \
 	  $(GO) test -vet=off -v -timeout 0 -run '^$$' -bench '^BenchmarkRecovery$$' -benchtime 1x ./lab/e2e
 

@@ -37,8 +37,16 @@ func selectTests(ctx context.Context, flags *flag.FlagSet, args []string) (s sel
 	case "":
 	case "kubeadm", "external":
 		layouts = []string{*layout}
+	case state.K3s:
+		if layouts = []string{state.K3s}; *kubernetes != "" {
+			return s, errK3sVersion
+		}
+	case "all":
+		if *kubernetes == "" {
+			layouts = append(layouts, state.K3s)
+		}
 	default:
-		return s, fmt.Errorf("%w: unknown layout %q: use kubeadm or external", errUsage, *layout)
+		return s, fmt.Errorf("%w: unknown layout %q: use kubeadm, external, k3s or all", errUsage, *layout)
 	}
 	release, err := findRelease(*kubernetes)
 	if err != nil {

@@ -13,11 +13,14 @@ import (
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/layout"
 	"github.com/salvor-project/salvor/lab/layout/external"
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/layout/kubeadm"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/lab/tell"
 )
+
+var errK3sVersion = fmt.Errorf("%w: the k3s layout runs only k3s %s: omit --kubernetes and --etcd", errUsage, build.K3s)
 
 // parsePlan reads the flags of up and build.
 func parsePlan(args []string, versions []string) (layout.Plan, error) {
@@ -44,8 +47,13 @@ func parsePlan(args []string, versions []string) (layout.Plan, error) {
 		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, release.Etcd), "v")
 	case "external":
 		plan.Etcd = strings.TrimPrefix(orElse(plan.Etcd, build.EtcdOld), "v")
+	case state.K3s:
+		if *kubernetes != "" || plan.Etcd != "" {
+			return plan, errK3sVersion
+		}
+		plan.Kubernetes, plan.Etcd, versions = build.K3s, build.K3sEtcd, []string{build.K3sEtcd}
 	default:
-		return plan, fmt.Errorf("%w: unknown layout %q: use kubeadm or external", errUsage, plan.Layout)
+		return plan, fmt.Errorf("%w: unknown layout %q: use kubeadm, external or k3s", errUsage, plan.Layout)
 	}
 	if plan.ControlPlanes < 1 || plan.ControlPlanes > 9 || plan.Workers < 0 || plan.Workers > 20 || plan.DiskGiB < 2 {
 		return plan, fmt.Errorf("%w: use 1 to 9 control planes, 0 to 20 workers, and disks of 2 GiB or more", errUsage)
@@ -143,15 +151,18 @@ func bringUp(ctx context.Context, b *build.Builder, plan layout.Plan, stdout io.
 }
 
 // savedState returns the directory with a plan's clean state. The first call installs
-// a cluster with kubeadm and saves it.
+// a cluster and saves it.
 func savedState(ctx context.Context, b *build.Builder, plan layout.Plan) (string, error) {
 	root, store, err := (&layout.Cluster{Build: b, Plan: plan}).Filesystems(ctx)
 	if err != nil {
 		return "", err
 	}
 	install := kubeadm.Up
-	if plan.Layout == "external" {
+	switch plan.Layout {
+	case "external":
 		install = external.Up
+	case state.K3s:
+		install = k3s.Up
 	}
 	// The saved SSH configuration holds paths below the lab's directory.
 	return b.SavedLab(ctx, plan.Name(), []string{root, store, state.Dir()}, func(ctx context.Context, dir string) error {
@@ -201,6 +212,9 @@ func buildOnly(ctx context.Context, args []string, _, stderr io.Writer) error {
 		return err
 	}
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		if plan.Layout == state.K3s {
+			break // its etcd is built in
+		}
 		if _, err := b.EtcdProgram(ctx, plan.Etcd, name); err != nil {
 			return err
 		}

@@ -22,9 +22,12 @@ func Image(name, tag string) string { return Repository + "/" + name + ":" + tag
 // images returns the container images of a machine. It omits etcd if the etcd version is empty.
 func (b *Builder) images(ctx context.Context, kubernetes, etcd string) ([]image, error) {
 	kube := "v" + kubernetes
-	want := []struct{ name, tag string }{
+	type tagged struct{ name, tag string }
+	want := []tagged{
 		{"pause", pause}, {"web", ownVersion}, {"coredns", "v" + CoreDNS},
-		{"kube-apiserver", kube}, {"kube-controller-manager", kube}, {"kube-scheduler", kube}, {"kube-proxy", kube},
+	}
+	if kubernetes != K3s {
+		want = append(want, []tagged{{"kube-apiserver", kube}, {"kube-controller-manager", kube}, {"kube-scheduler", kube}, {"kube-proxy", kube}}...)
 	}
 	var all []image
 	for _, w := range want {

@@ -37,6 +37,7 @@ type program struct {
 	gcflags string
 	ldflags string
 	tags    string
+	cgo     bool
 }
 
 // unoptimized are the compiler flags for a very large program that few tests run. They shorten its build.
@@ -74,6 +75,7 @@ func programs() map[string]program {
 			ldflags: "-s -w -X " + tanzu + "velero/pkg/buildinfo.Version=v" + Velero +
 				" -X sigs.k8s.io/controller-runtime/pkg/metrics/server.DefaultBindAddress=127.0.0.1:0"}
 	}
+	all["k3s"] = k3sProgram()
 	all["argocd"] = program{cache: "argocd-" + argoCD, dir: "lab/modules/argocd", pkg: "github.com/argoproj/argo-cd/v3/cmd",
 		gcflags: unoptimized, ldflags: "-s -w"}
 	return all
@@ -130,15 +132,22 @@ func older(a, b string) bool {
 	return false
 }
 
-// compile builds a static binary. It uses all CPUs, but at low priority so that other work is not
-// starved.
+// compile builds a binary, which is static unless it needs cgo. It uses all CPUs, but at low priority
+// so that other work is not starved.
 func (b *Builder) compile(ctx context.Context, p program, what, path string) error {
 	return b.once(ctx, path, "build "+what, func(ctx context.Context, part string) error {
+		cgo := "CGO_ENABLED=0"
+		if p.cgo {
+			cgo = "CGO_ENABLED=1"
+			if err := b.Install(ctx, []Package{{"build-essential", "gcc"}}); err != nil {
+				return err
+			}
+		}
 		_, err := proc.Cmd{
 			Args: []string{"nice", "-n", "10", "go", "build", "-trimpath", "-buildvcs=false",
 				"-tags", p.tags, "-gcflags", p.gcflags, "-ldflags", p.ldflags, "-o", part, p.pkg},
 			Dir: filepath.Join(b.Tree, p.dir),
-			Env: []string{"CGO_ENABLED=0", "GOWORK=off", "GOFLAGS="},
+			Env: []string{cgo, "GOWORK=off", "GOFLAGS="},
 		}.Output(ctx)
 		return err
 	})

@@ -15,6 +15,7 @@ func TestVersionsMatchTheModules(t *testing.T) {
 		{"1.37/kubeadm", "k8s.io/kubernetes", Kubernetes137},
 		{"containerd", "github.com/containerd/containerd/v2", Containerd},
 		{"argocd", "github.com/argoproj/argo-cd/v3", argoCD},
+		{"k3s", "github.com/k3s-io/k3s", k3sModule},
 		{"coredns", "github.com/coredns/coredns", CoreDNS},
 		{"velero", "github.com/vmware-tanzu/velero", Velero},
 		{"velero-plugin-for-aws", "github.com/vmware-tanzu/velero-plugin-for-aws", veleroAWS},

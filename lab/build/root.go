@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/lab/proc"
@@ -32,21 +33,28 @@ func (b *Builder) system(ctx context.Context) (string, error) {
 }
 
 // Root returns the path of the read-only root file system that all machines share below their own
-// files. It holds Debian, containerd, the kubelet, kubeadm, and the units that start them.
+// files. It holds Debian, containerd, and either k3s or the kubelet and kubeadm.
 func (b *Builder) Root(ctx context.Context, kubernetes string) (string, error) {
 	system, err := b.system(ctx)
 	if err != nil {
 		return "", err
 	}
+	binaries, content := []string{"bin/containerd", "bin/containerd-shim-runc-v2", "bin/ctr"}, files()
+	units := []string{"ssh.service", "lab-machine.service", "containerd.service"}
+	if kubernetes == K3s {
+		binaries = append(binaries, "local/bin/k3s")
+		content = slices.DeleteFunc(content, func(f file) bool { return strings.Contains(f.path, "kubelet.service") })
+	} else {
+		binaries, units = append(binaries, "bin/kubelet", "bin/kubeadm", "bin/kubectl"), append(units, "kubelet.service")
+	}
 	var from []string
-	for _, name := range []string{"containerd", "containerd-shim-runc-v2", "ctr", "kubelet", "kubeadm", "kubectl"} {
-		path, err := b.nodeProgram(ctx, kubernetes, name)
+	for _, name := range binaries {
+		path, err := b.nodeProgram(ctx, kubernetes, filepath.Base(name))
 		if err != nil {
 			return "", err
 		}
 		from = append(from, path)
 	}
-	content := files()
 	parts := append([]string{system}, from...)
 	for _, f := range content {
 		parts = append(parts, f.path, f.text)
@@ -56,8 +64,8 @@ func (b *Builder) Root(ctx context.Context, kubernetes string) (string, error) {
 		if err := proc.Run(ctx, "cp", "-a", system, part); err != nil {
 			return err
 		}
-		for _, program := range from {
-			if err := copyFile(program, filepath.Join(part, "usr", "bin", filepath.Base(program)), 0o755); err != nil {
+		for i, program := range from {
+			if err := copyFile(program, filepath.Join(part, "usr", binaries[i]), 0o755); err != nil {
 				return err
 			}
 		}
@@ -66,14 +74,14 @@ func (b *Builder) Root(ctx context.Context, kubernetes string) (string, error) {
 				return err
 			}
 		}
-		return prepareRoot(ctx, part)
+		return prepareRoot(ctx, part, units)
 	})
 	return path, err
 }
 
 // prepareRoot prepares a root file system to be shared by many machines. It removes the SSH host
-// keys, adds the user ops, and enables the lab's units.
-func prepareRoot(ctx context.Context, root string) error {
+// keys, adds the user ops, and enables the units.
+func prepareRoot(ctx context.Context, root string, units []string) error {
 	keys, err := filepath.Glob(filepath.Join(root, "etc", "ssh", "ssh_host_*"))
 	if err != nil {
 		return err
@@ -85,7 +93,7 @@ func prepareRoot(ctx context.Context, root string) error {
 	}
 	for _, args := range [][]string{
 		{"useradd", "--create-home", "--shell", "/bin/bash", "ops"},
-		{"systemctl", "enable", "ssh.service", "lab-machine.service", "containerd.service", "kubelet.service"},
+		append([]string{"systemctl", "enable"}, units...),
 		{"systemctl", "mask", "systemd-resolved.service", "systemd-timesyncd.service", "apt-daily.timer", "apt-daily-upgrade.timer",
 			"console-getty.service", "getty@tty1.service"},
 	} {

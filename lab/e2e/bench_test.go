@@ -41,8 +41,12 @@ type bench struct {
 }
 
 // programs builds salvor and the lab command, and returns their directory. It is in
-// the cache so that the next test does not link them again.
+// the cache so that the next test does not link them again. SALVOR_LAB_PROGRAMS names a
+// directory that already has both.
 var programs = sync.OnceValues(func() (string, error) {
+	if dir := os.Getenv("SALVOR_LAB_PROGRAMS"); dir != "" {
+		return dir, nil
+	}
 	builder, err := build.New(tell.New(io.Discard))
 	if err != nil {
 		return "", err
@@ -111,6 +115,9 @@ func (b *bench) resetLab() {
 
 // saveArtifacts copies the operator's directory to a place where it outlives the test.
 func (b *bench) saveArtifacts() {
+	if b.layout == state.K3s && b.lab != nil {
+		b.saveK3sJournals()
+	}
 	to := filepath.Join(os.TempDir(), "salvor-e2e-failed-"+strings.ReplaceAll(b.Name(), "/", "-"))
 	_ = os.RemoveAll(to)
 	if err := os.CopyFS(to, os.DirFS(b.dir)); err == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -241,4 +242,24 @@ func (l *ledger) check() {
 		return nil
 	})
 	l.b.Logf("ledger: %d objects acknowledged, longest gap %.1f s", len(l.names), l.gap().Seconds())
+}
+
+// checkKept fails the test if one of the writes that a backup contains is lost.
+func (l *ledger) checkKept(kept []string) {
+	l.b.Helper()
+	lost, err := l.lost()
+	l.b.must(err)
+	if i := slices.IndexFunc(lost, func(name string) bool { return slices.Contains(kept, name) }); i >= 0 {
+		l.b.Errorf("%s is lost, although it was in the backup", lost[i])
+	}
+	l.b.Logf("ledger: %d objects acknowledged, %d before the backup, %d lost", len(l.acknowledged()), len(kept), len(lost))
+}
+
+// checkBumped fails the test unless the revision is far above those that a closed ledger has seen.
+func (l *ledger) checkBumped() {
+	l.b.Helper()
+	got, err := strconv.ParseInt(l.b.kubectl("create configmap bumped -o jsonpath={.metadata.resourceVersion}"), 10, 64)
+	if err != nil || got < l.revision+1e6 {
+		l.b.Errorf("got revision %d (%v), want a bump from %d", got, err, l.revision)
+	}
 }

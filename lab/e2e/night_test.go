@@ -98,6 +98,7 @@ func (b *bench) bucket() string {
 	if err := os.Mkdir(filepath.Join(b.s3.Root, "plane"), 0o700); err != nil {
 		b.Fatal(err)
 	}
+	b.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
 	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
 	return "http://" + b.s3.Endpoint
@@ -226,9 +227,10 @@ func exitCode(err error) int {
 // and removes the cluster's files, but keeps the installed packages.
 func (v *testVault) reinstallMachines() {
 	v.Helper()
-	const line = `systemctl stop kubelet
+	const line = `systemctl stop kubelet k3s
 for t in $(ctr -n k8s.io tasks ls -q); do ctr -n k8s.io tasks kill -s SIGKILL $t; done
-systemctl disable -q etcd 2>/dev/null; rm -f /etc/systemd/system/etcd.service; systemctl daemon-reload
+for u in etcd k3s; do systemctl disable -q $u 2>/dev/null; rm -f /etc/systemd/system/$u.service{,.env}; done; systemctl daemon-reload
+rm -rf /etc/rancher /var/lib/rancher
 rm -rf /var/lib/salvor /etc/kubernetes /etc/etcd.env /etc/ssl/etcd /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env /var/lib/kubelet/pki
 ! pidof etcd`
 	for _, m := range v.controlPlanes() {

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -60,8 +59,9 @@ func TestReaddressAll(t *testing.T) {
 
 // TestNewMachines: the control planes are replaced by blank machines with other names and
 // addresses. A bucket and its key are all that is left.
-func TestNewMachines(t *testing.T) {
-	b := newBench(t)
+func TestNewMachines(t *testing.T) { newBench(t).recoverOnNewMachines() }
+
+func (b *bench) recoverOnNewMachines() {
 	v := b.vault()
 	v.backUp()
 	b.wipeDataDirs(b.controlPlanes()...)
@@ -78,16 +78,12 @@ func TestNewMachines(t *testing.T) {
 	}
 	b.run("salvor", putBack...)
 	if _, said, err := b.try("salvor", append([]string{"recover", "--accept-loss", "unknown"}, flags...)...); err == nil || !strings.Contains(said, "--readdress "+moves.String()) {
-		t.Fatalf("recover: %v, want a refusal that names the new addresses:\n%s", err, said)
+		b.Fatalf("recover: %v, want a refusal that names the new addresses:\n%s", err, said)
 	}
 	b.recover(append(flags, "--readdress", moves.String())...)
 	b.nodesReady()
 	b.checkAddresses(moves)
-	lost, err := b.ledger.lost()
-	b.must(err)
-	if i := slices.IndexFunc(lost, func(name string) bool { return slices.Contains(v.kept, name) }); i >= 0 {
-		t.Errorf("%s is lost, although it was in the backup", lost[i])
-	}
+	b.ledger.checkKept(v.kept)
 	b.scaleUp()
 }
 
@@ -160,8 +156,12 @@ func (b *bench) changeAddresses(moves cluster.Moves) {
 // a plain diagnosis finds the cluster healthy.
 func (b *bench) checkAddresses(moves cluster.Moves) {
 	b.Helper()
-	for _, path := range []string{"nodes", "namespaces/kube-system/configmaps/kubeadm-config", "namespaces/kube-system/configmaps/kube-proxy",
-		"namespaces/kube-public/configmaps/cluster-info", "namespaces/default/endpoints/kubernetes"} {
+	paths := []string{"nodes", "namespaces/default/endpoints/kubernetes"}
+	if b.layout != state.K3s {
+		paths = append(paths, "namespaces/kube-system/configmaps/kubeadm-config", "namespaces/kube-system/configmaps/kube-proxy",
+			"namespaces/kube-public/configmaps/cluster-info")
+	}
+	for _, path := range paths {
 		b.until(path+" without old addresses", func() error {
 			var o struct{ Data, Subsets, Items any }
 			if err := b.api(http.MethodGet, "/api/v1/"+path, nil, &o); err != nil {

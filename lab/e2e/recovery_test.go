@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -22,6 +23,12 @@ import (
 // killEtcd stops etcd's supervisor on the machines, and kills etcd with SIGKILL.
 func (b *bench) killEtcd(machines ...string) {
 	b.Helper()
+	if b.layout == state.K3s {
+		for _, m := range machines {
+			b.shell(m, killK3s)
+		}
+		return
+	}
 	unit := "kubelet"
 	if b.layout == "external" {
 		unit = "etcd"
@@ -33,13 +40,21 @@ func (b *bench) killEtcd(machines ...string) {
 	}
 }
 
+// dataDir returns the members' data dir.
+func (b *bench) dataDir() string {
+	if b.layout == state.K3s {
+		return k3s.EtcdDir
+	}
+	return "/var/lib/etcd"
+}
+
 // wipeDataDirs kills etcd on the machines and empties their data dirs. The supervisors are stopped,
 // so etcd does not restart by itself.
 func (b *bench) wipeDataDirs(machines ...string) {
 	b.Helper()
 	b.killEtcd(machines...)
 	for _, m := range machines {
-		if out, err := b.on(m, "find /var/lib/etcd -mindepth 1 -delete"); err != nil {
+		if out, err := b.on(m, "find "+b.dataDir()+" -mindepth 1 -delete"); err != nil {
 			b.Fatalf("wipe %s: %v: %s", m, err, out)
 		}
 	}
@@ -140,18 +155,7 @@ func TestAllLost(t *testing.T) {
 	b.awaitScenario("all-lost")
 	b.recover()
 	b.nodesReady()
-	lost, err := b.ledger.lost()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range lost {
-		for _, k := range kept {
-			if name == k {
-				t.Errorf("%s is lost, although it was in the snapshot", name)
-			}
-		}
-	}
-	t.Logf("%d of %d objects were written after the snapshot and are lost", len(lost), len(b.ledger.names))
+	b.ledger.checkKept(kept)
 	b.scaleUp()
 }
 
@@ -177,6 +181,9 @@ func (b *bench) saveSnapshot(m machine.Machine, file string) {
 	if b.layout == "external" {
 		pki = root + "/etc/ssl/etcd/ssl/"
 		files = cluster.TLS{CA: pki + "ca.pem", Cert: pki + "admin-" + m.Name + ".pem", Key: pki + "admin-" + m.Name + "-key.pem"}
+	}
+	if b.layout == state.K3s {
+		files = k3sClient(m)
 	}
 	c, err := etcd.Dial(b.ctx, []string{"https://" + m.Addr + ":2379"}, files)
 	if err != nil {

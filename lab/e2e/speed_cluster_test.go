@@ -73,15 +73,17 @@ func (b *bench) lastWrites() *ledger {
 
 // awaitBackends waits until the load balancer sees all API servers as "UP", or all as "DOWN".
 func (b *bench) awaitBackends(want string) {
-	b.until("the API servers to be "+want, func() error {
-		backends, err := layout.Backends()
-		for _, status := range backends {
-			if !strings.HasPrefix(status, want) {
-				return fmt.Errorf("got %v", backends)
-			}
+	b.until("the API servers to be "+want, func() error { return backendsAre(want) })
+}
+
+func backendsAre(want string) error {
+	backends, err := layout.Backends()
+	for _, status := range backends {
+		if !strings.HasPrefix(status, want) {
+			return fmt.Errorf("got %v", backends)
 		}
-		return err
-	})
+	}
+	return err
 }
 
 // awaitControlPlane waits until the API servers, the nodes and the leaders of the controllers

@@ -65,14 +65,7 @@ func (s *speedRun) timeSalvor(work string, lost []machine.Machine, writes *ledge
 	if failure != nil {
 		s.Error(failure) // the profile shows how far it got
 	}
-	journal, err := casefile.ReadJournal(filepath.Join(s.caseDir(), casefile.JournalFile))
-	s.must(err)
-	kinds := spansByKind(spans(journal))
-	if len(kinds) == 0 {
-		s.Fatal("the recovery completed no step")
-	}
-	before := span{"before the first step", outage.begin, kinds[0].begin}
-	s.report.addSection("### %s\n\n```%s\n```", work, timeline(append([]span{before}, kinds...), outage.begin))
+	before := s.addProfile(work, outage.begin)
 	if failure == nil {
 		s.checkVerdict(outage.begin)
 		writes.check()
@@ -86,6 +79,19 @@ func (s *speedRun) timeSalvor(work string, lost []machine.Machine, writes *ledge
 	s.report.addSection("First write after %.1f s, verdict after %.1f s. The last %d acknowledged writes were kept.",
 		r.firstWrite, r.verdict, len(writes.names))
 	return r
+}
+
+// addProfile reports the steps of the newest case, and returns the span before the first.
+func (s *speedRun) addProfile(work string, begin time.Time) span {
+	journal, err := casefile.ReadJournal(filepath.Join(s.caseDir(), casefile.JournalFile))
+	s.must(err)
+	kinds := spansByKind(spans(journal))
+	if len(kinds) == 0 {
+		s.Fatal("the recovery completed no step")
+	}
+	before := span{"before the first step", begin, kinds[0].begin}
+	s.report.addSection("### %s\n\n```%s\n```", work, timeline(append([]span{before}, kinds...), begin))
+	return before
 }
 
 // compareWithCopy checks that a recovery has kept the large db's objects, and adds its result.
@@ -107,11 +113,14 @@ func (s *speedRun) compareWithScript(work string, r recoveryTimes, lost []machin
 		fmt.Sprintf("%.2f s, %.2f × as fast", r.firstWrite, speedup), speedup >= 3)
 }
 
-// loseDisks empties the machines' data dirs, and waits as long as a very fast operator needs to
-// react. The API servers are left running, and hang.
+// reactionTime is how long a very fast operator needs to begin a recovery.
+const reactionTime = 20 * time.Second
+
+// loseDisks empties the machines' data dirs, and waits for reactionTime.
+// The API servers are left running, and hang.
 func (b *bench) loseDisks(lost []machine.Machine) {
 	b.must(b.sshAll(lost, killCommand("etcd")+"; find /var/lib/etcd -mindepth 1 -delete"))
-	reacted := time.After(20 * time.Second)
+	reacted := time.After(reactionTime)
 	b.must(b.sshAll(lost, "sync"))
 	<-reacted
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// speedRows are in running order. The first needs no lab, and the last two share the large db.
+// speedRows are in running order. The first needs no lab, and "large" and "s3" share the large db.
 var speedRows = []struct {
 	name    string
 	measure func(*speedRun)
@@ -22,6 +22,7 @@ var speedRows = []struct {
 	{"agent", (*speedRun).measureAgent},
 	{"large", (*speedRun).measureLarge},
 	{"s3", (*speedRun).measureS3},
+	{"k3s", (*speedRun).measureK3s},
 }
 
 // speedRun is one run of BenchmarkRecovery. All its durations are in seconds.

@@ -32,8 +32,8 @@ func Layout(t testing.TB) string {
 	return cmp.Or(os.Getenv("SALVOR_LAB_LAYOUT"), "kubeadm")
 }
 
-// Kubernetes returns the version under test.
-func Kubernetes() string { return cmp.Or(os.Getenv("SALVOR_LAB_KUBERNETES"), build.Kubernetes) }
+// Kubernetes returns the version under test, or "" for the layout's default.
+func Kubernetes() string { return os.Getenv("SALVOR_LAB_KUBERNETES") }
 
 // Only skips a test that does not apply to the layout under test.
 func Only(t testing.TB, layout string) {

@@ -47,7 +47,16 @@ func StartBalancer(ctx context.Context, lab *state.Lab) error {
 	if pid := balancerPID(); pid != 0 {
 		return nil
 	}
-	return startBalancer(ctx, lab, fmt.Sprintf(balancerGlobal, state.Dir(), machine.Virtual), 6443)
+	conf := fmt.Sprintf(balancerGlobal, state.Dir(), machine.Virtual)
+	if lab.Layout == state.K3s { // it refuses anonymous health checks
+		path := filepath.Join(state.Dir(), "haproxy.pem")
+		const extract = `umask 077; sed -n 's/^ *client-.*-data: //p' "$0" | base64 -d >"$1"`
+		if err := proc.Run(ctx, "sh", "-c", extract, state.Kubeconfig(), path); err != nil {
+			return err
+		}
+		conf = strings.Replace(conf, "check-ssl", "check-ssl crt "+path, 1)
+	}
+	return startBalancer(ctx, lab, conf, 6443)
 }
 
 // MisleadBalancer restarts HAProxy without health checks and with the given backend port.

@@ -44,7 +44,7 @@ func (p Plan) Name() string {
 // EtcdImage returns the version of the etcd image on the machines, or "" if etcd
 // does not run in a container.
 func (p Plan) EtcdImage() string {
-	if p.Layout == "external" {
+	if p.Layout != "kubeadm" {
 		return ""
 	}
 	return p.Etcd

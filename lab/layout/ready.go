@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -24,9 +25,10 @@ func (c *Cluster) WaitReady(ctx context.Context) error {
 // object holds the fields of Nodes, Leases and Pods that readiness depends on.
 type object struct {
 	Kind     string
-	Metadata struct{ Name string }
+	Metadata struct{ Name, ResourceVersion string }
 	Spec     struct {
-		Taints []struct{ Key string }
+		Taints    []struct{ Key string }
+		RenewTime time.Time
 	}
 	Status struct {
 		Conditions        []condition
@@ -40,28 +42,40 @@ type object struct {
 
 type condition struct{ Type, Status string }
 
-// ready returns an error that names what does not work yet.
-func (c *Cluster) ready(ctx context.Context) error {
+// list returns objects from all namespaces, once all API servers are ready.
+func (c *Cluster) list(ctx context.Context, resources string) ([]object, error) {
 	backends, err := Backends()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, m := range c.Lab.ControlPlanes() {
 		if backends[m.Name] != "UP" {
-			return fmt.Errorf("the API server of %s is not ready", m.Name)
+			return nil, fmt.Errorf("the API server of %s is not ready", m.Name)
 		}
 	}
-	out, err := c.Kubectl(ctx, "-n", "kube-system", "get", "nodes,leases,pods", "-o", "json")
+	out, err := c.Kubectl(ctx, "get", resources, "-A", "-o", "json")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var list struct{ Items []object }
 	if err := json.Unmarshal(out, &list); err != nil {
-		return fmt.Errorf("parse kubectl's output: %w", err)
+		return nil, fmt.Errorf("parse kubectl's output: %w", err)
+	}
+	return list.Items, nil
+}
+
+// ready returns an error that names what does not work yet.
+func (c *Cluster) ready(ctx context.Context) error {
+	objects, err := c.list(ctx, "nodes,leases,pods")
+	if err != nil {
+		return err
 	}
 	working := map[string]bool{}
 	var pending []string
-	for _, o := range list.Items {
+	for _, o := range objects {
+		if o.Kind == "Lease" && !o.works(c.Lab.Made) {
+			continue // as if it did not exist
+		}
 		name := o.Kind + "/" + o.Metadata.Name
 		if working[name] = o.works(c.Lab.Made); !working[name] {
 			pending = append(pending, name)
@@ -82,7 +96,10 @@ func (c *Cluster) ready(ctx context.Context) error {
 func (c *Cluster) requiredObjects() []string {
 	names := []string{"Lease/kube-controller-manager", "Lease/kube-scheduler"}
 	for _, m := range c.Lab.Machines {
-		names = append(names, "Node/"+m.Name)
+		names = append(names, "Node/"+m.Name, "Lease/"+m.Name)
+	}
+	if c.Plan.Layout == state.K3s {
+		return names
 	}
 	for _, m := range c.Lab.ControlPlanes() {
 		names = append(names, "Pod/kube-apiserver-"+m.Name, "Pod/kube-controller-manager-"+m.Name, "Pod/kube-scheduler-"+m.Name)
@@ -95,7 +112,7 @@ func (c *Cluster) requiredObjects() []string {
 // containers have started since the boot.
 func (o object) works(boot time.Time) bool {
 	if o.Kind == "Lease" {
-		return true
+		return o.Spec.RenewTime.After(boot)
 	}
 	for _, container := range o.Status.ContainerStatuses {
 		if container.State.Running.StartedAt.Before(boot.Truncate(time.Second)) {

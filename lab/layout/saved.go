@@ -2,6 +2,7 @@ package layout
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/lab/machine"
@@ -13,19 +14,12 @@ import (
 // kubeconfig into dir.
 func (c *Cluster) Save(ctx context.Context, dir string) error {
 	defer c.Tell.Step("save the disks")()
-	// Without this, the controllers of every restored cluster would wait for the
-	// leader leases of their predecessors to expire.
-	err := c.Each(ctx, c.Lab.ControlPlanes(), func(ctx context.Context, m machine.Machine) error {
-		_, err := machine.Exec(ctx, m, "sh", "-c", "systemctl stop kubelet; kill -KILL $(pidof kube-controller-manager kube-scheduler); true")
-		return err
-	})
-	if err != nil {
-		return err
+	if c.Plan.Layout != state.K3s {
+		if err := c.deleteLeases(ctx); err != nil {
+			return err
+		}
 	}
-	if _, err := c.Kubectl(ctx, "-n", "kube-system", "delete", "lease", "kube-controller-manager", "kube-scheduler", "--ignore-not-found"); err != nil {
-		return err
-	}
-	err = c.Each(ctx, c.Lab.Machines, func(ctx context.Context, m machine.Machine) error {
+	err := c.Each(ctx, c.Lab.Machines, func(ctx context.Context, m machine.Machine) error {
 		return c.Site.SaveDisk(ctx, m, savedDisk(dir, m))
 	})
 	if err != nil {
@@ -61,6 +55,11 @@ func (c *Cluster) Restore(ctx context.Context, dir string) error {
 		return err
 	}
 	done()
+	if c.Plan.Layout == state.K3s {
+		if err := c.releaseLeases(ctx); err != nil {
+			return fmt.Errorf("wait for the restored servers: %w", err)
+		}
+	}
 	return c.WaitReady(ctx)
 }
 

@@ -24,6 +24,9 @@ func Dir() string {
 	return "/var/lib/salvor-lab"
 }
 
+// K3s is the name of the layout that runs k3s.
+const K3s = "k3s"
+
 // Lab is the stored description of the current lab.
 type Lab struct {
 	Layout     string            `json:"layout"`

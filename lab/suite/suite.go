@@ -18,6 +18,7 @@ import (
 
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/proc"
+	"github.com/salvor-project/salvor/lab/state"
 	"github.com/salvor-project/salvor/test/sample"
 )
 
@@ -47,7 +48,8 @@ var (
 	wordStart    = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
 
-// Tests returns all tests on the given layouts, ordered by layout and name.
+// Tests returns all tests on the given layouts, ordered by layout and name. The k3s layout has its
+// own tests: majority-lost is TestK3sMajorityLost there.
 func (s Suite) Tests(layouts []string) ([]Test, error) {
 	var functions []Test
 	for _, pkg := range s.Packages {
@@ -70,8 +72,10 @@ func (s Suite) Tests(layouts []string) ([]Test, error) {
 	var tests []Test
 	for _, layout := range layouts {
 		for _, test := range functions {
-			test.Layout = layout
-			tests = append(tests, test)
+			if name, forK3s := strings.CutPrefix(test.Name, state.K3s+"-"); forK3s == (layout == state.K3s) {
+				test.Layout, test.Name = layout, name
+				tests = append(tests, test)
+			}
 		}
 	}
 	return tests, nil

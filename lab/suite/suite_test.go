@@ -22,6 +22,8 @@ import (
 
 func TestMajorityLost(t *testing.T) {}
 
+func TestK3sSnapshot(t *testing.T) {}
+
 func TestOnlyExternal(t *testing.T) {
 	if os.Getenv("SALVOR_LAB_LAYOUT") != "external" {
 		t.Skip("another layout")
@@ -77,6 +79,14 @@ func names(tests []Test) string {
 		all = append(all, test.Name)
 	}
 	return strings.Join(all, " ")
+}
+
+func TestK3sHasItsOwnTests(t *testing.T) {
+	s, others := checkout(t)
+	own, err := s.Tests([]string{"k3s"})
+	if err != nil || names(own) != "snapshot" || strings.Contains(names(others), "snapshot") {
+		t.Errorf("got %q for k3s (%v) and %q for kubeadm, want snapshot for k3s only", names(own), err, names(others))
+	}
 }
 
 // resume runs the pending tests, checks which those were, and returns the summary.

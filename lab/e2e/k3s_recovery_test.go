@@ -1,0 +1,51 @@
+package e2e
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/lab/layout/k3s"
+)
+
+// TestK3sMemberLost: the first server, which has no other server to join in its settings, loses its
+// data. The other two keep serving during the repair.
+func TestK3sMemberLost(t *testing.T) {
+	b := newK3sBench(t)
+	before := b.k3sPIDs("cp-2", "cp-3")
+	b.wipeDataDirs("cp-1")
+	b.init()
+	b.awaitScenario("member-lost")
+	written := len(b.ledger.acknowledged())
+	b.recover()
+	b.ledger.close()
+	if after := b.k3sPIDs("cp-2", "cp-3"); after != before || len(b.ledger.acknowledged()) == written {
+		t.Errorf("the healthy servers were restarted, or took no write during the repair: PIDs before %s, after %s", before, after)
+	}
+	b.checkRecovered()
+	b.checkK3s()
+	b.awaitScenario("healthy")
+}
+
+// TestK3sMajorityLost: two servers lose their data. The first recovery is killed and rolled back. The
+// second must keep every write, and bump the revision.
+func TestK3sMajorityLost(t *testing.T) {
+	b := newK3sBench(t)
+	const files = "(find /etc/rancher/k3s/config.yaml* /etc/systemd/system " + k3s.ServerDir + "/token " + k3s.EtcdDir +
+		"/name -type f | sort | xargs sha256sum; stat -c %i " + k3s.EtcdDir + "/member/wal)"
+	b.shell("cp-2", files+" >/root/before")
+	b.wipeDataDirs("cp-1", "cp-3")
+	b.ledger.close()
+	b.init()
+	b.awaitScenario("majority-lost")
+
+	b.killAt("put-in-place", "recover", "--yes", "--accept-loss", "unknown")
+	b.run("salvor", "rollback", b.newestCase(), "--yes", "--accept-loss", "unknown")
+	b.shell("cp-2", files+" | diff /root/before -")
+	b.checkUnfenced()
+
+	b.awaitScenario("majority-lost")
+	b.recover()
+	b.checkRecovered()
+	b.checkK3s()
+	b.ledger.checkBumped()
+	b.awaitScenario("healthy")
+}
