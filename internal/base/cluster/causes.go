@@ -74,4 +74,9 @@ const (
 	CauseLinearizableSlow Cause = "read-index-slow"
 	CauseTooManyRequests  Cause = "too-many-requests"
 	CauseBackendDown      Cause = "backend-down"
+	CauseDuplicateName    Cause = "duplicate-node-name"
+	CauseNotAMember       Cause = "not-a-member"
+	CauseNodePassword     Cause = "node-password-rejected"
+	CauseNewerFiles       Cause = "newer-than-datastore"
+	CauseWrongToken       Cause = "wrong-token"
 )

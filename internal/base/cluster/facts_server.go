@@ -58,3 +58,13 @@ const (
 	// ObstacleStaleCertificate is a cached certificate that has expired or has another issuer.
 	ObstacleStaleCertificate ObstacleKind = "stale-certificate"
 )
+
+// PathsOf returns the paths of the obstacles of one kind.
+func (s ServerStart) PathsOf(kind ObstacleKind) (paths []string) {
+	for _, o := range s.Obstacles {
+		if o.Kind == kind {
+			paths = append(paths, o.Path)
+		}
+	}
+	return paths
+}
