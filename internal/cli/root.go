@@ -93,7 +93,7 @@ During an outage, run "salvor diagnose" and then "salvor recover".`,
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return help.ParseError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		setMemoryLimit(c)
-		sess.ProviderOwned = providerOwned(c)
+		sess.ProviderOwned, sess.DistributionOwned = providerOwned(c), distributionOwned(c)
 		if _, err := i18n.ParseLanguage(sess.UI.Lang); err != nil {
 			return exit.UsageError(err)
 		}

@@ -180,4 +180,6 @@ type AddressFacts struct {
 	Unsignable []string `json:"unsignable,omitempty"`
 	// Unmanaged are files of other programs that contain an old address.
 	Unmanaged []string `json:"unmanaged,omitempty"`
+	// NeedsRestart is true if the node adds a new address to its own certificates at its next start.
+	NeedsRestart bool `json:"needsRestart,omitempty"`
 }

@@ -65,6 +65,11 @@ var certificates = map[string]entry{
 	"warning.certificates-only": {"Nothing will be restarted, because the certificates are not the only problem. Run `salvor recover` next.", "不会重启任何进程：问题不只是证书。下一步执行 `salvor recover`。"},
 	"certs.fetch":               {"%[1]s is unreachable. Its new kubelet certificate has been issued. To install it, run this as root on that host:\n  %[2]s", "未能连接 %[1]s。其 kubelet 的新证书已签发，请在该主机上以 root 执行：\n  %[2]s"},
 
+	"action.set-certificates-aside": {"Move %[1]s certificate and key files to %[2]s, so that the server issues new ones", "把 %[1]s 个证书和私钥文件移到 %[2]s，以便 server 重新签发"},
+	"action.put-certificates-back":  {"Restore the certificates in %[1]s that the server has not yet issued again", "从 %[1]s 恢复 server 尚未重新签发的证书"},
+	"action.renew-serving-secret":   {"Renew the API's certificate in its Secret, unless the server has done so; the old Secret is kept in %[1]s", "如果 server 尚未续签，则续签 Secret 中的 API 证书；旧 Secret 保存在 %[1]s"},
+	"warning.certificates-outage":   {"The API is unavailable while the servers restart, because too few others can keep the quorum. Pods keep running.", "server 重启期间 API 不可用，因为其余 server 不足以维持 quorum。Pod 继续运行。"},
+
 	// Why a certificate is not renewed, and what to do instead.
 	"certs.refused.clock": {
 		"The clock of %[1]s differs from this host's by %[2]s, so expiry cannot be checked reliably. Compare both with a third clock (date -u), correct the wrong one, then try again.",

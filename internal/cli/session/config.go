@@ -30,11 +30,14 @@ func (sess *Session) explainNoConfig(err error) error {
 }
 
 // LoadConfig reads the file that --config names, or else the first one in the default locations.
-// It returns cluster.ErrManaged if the command cannot work on that cluster.
+// It returns cluster.ErrManaged or DistributionOwned if the command cannot work on that cluster.
 func (sess *Session) LoadConfig() (cluster.Config, error) {
 	cfg, err := sess.readConfig()
 	if err == nil && cfg.Managed != nil && sess.ProviderOwned != "" {
 		return cluster.Config{}, i18n.Errorf("%s: %w", sess.ProviderOwned, cluster.ErrManaged)
+	}
+	if err == nil && cfg.Embedded() && sess.DistributionOwned != nil {
+		return cluster.Config{}, sess.DistributionOwned
 	}
 	return cfg, err
 }

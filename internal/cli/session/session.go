@@ -36,6 +36,8 @@ type Session struct {
 
 	// ProviderOwned names the command if it needs etcd or the hosts, which a managed cluster does not offer.
 	ProviderOwned string
+	// DistributionOwned is the refusal of a command that does not apply to embedded members.
+	DistributionOwned error
 
 	// NoQuarantine and NoCanary are the flags that skip these steps after a restore.
 	NoQuarantine, NoCanary bool

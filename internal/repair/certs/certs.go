@@ -42,6 +42,8 @@ type List struct {
 	Unread []Unread `json:"unread,omitempty"`
 	// Validity is kubeadm's certificateValidityPeriod, if a file on this host sets it.
 	Validity cluster.Duration `json:"validity,omitzero"`
+	// IssuedBy names the distribution, if it renews its certificates itself when it starts.
+	IssuedBy string `json:"issuedBy,omitempty"`
 }
 
 // Certificate is a certificate in a file. Its source is the path that components are configured
@@ -71,6 +73,10 @@ type Certificate struct {
 	SelfSigned bool `json:"selfSigned,omitempty"`
 	// Users are the components that are configured to use the certificate.
 	Users []User `json:"users,omitempty"`
+	// Reissue is set if the distribution renews the certificate: "at-start", "if-missing" or "from-secret".
+	Reissue Reissue `json:"reissue,omitempty"`
+	// Untrusted is true if the certificate in the servers' shared Secret is not signed by the cluster's CA.
+	Untrusted bool `json:"untrusted,omitempty"`
 }
 
 // User is a component that is configured to use a certificate.
@@ -134,6 +140,7 @@ func (l List) State(c cluster.Certificate, within time.Duration) pki.State {
 func (l List) ProgramsToRestart() []string {
 	var out []string
 	add := func(program string) {
+		program = cmp.Or(l.IssuedBy, program) // it contains all components
 		if !slices.Contains(out, program) {
 			out = append(out, program)
 		}

@@ -46,6 +46,8 @@ type Task struct {
 	Restart []string
 	// Unreachable is true if Host was unreachable. Its new files then stay on From.
 	Unreachable bool
+	// Reissue lists the certificates that the distribution renews when it is restarted.
+	Reissue []Certificate
 }
 
 // Reason is why a renewal is refused or a file is skipped.
@@ -125,7 +127,11 @@ func Decide(hosts []HostReport, within time.Duration) Decision {
 			}
 		}
 		for _, c := range report.Certificates {
-			if !c.CA() {
+			switch {
+			case c.CA():
+			case c.Reissue != "":
+				d.decideReissue(report, c)
+			default:
 				d.decideLeaf(report, c)
 			}
 		}
@@ -264,12 +270,7 @@ func (d *decider) addRenewal(host, from string, r Renewal, users []User) {
 	if from == host {
 		from = ""
 	}
-	i := slices.IndexFunc(d.out.Tasks, func(t Task) bool { return t.Host == host && t.From == from })
-	if i < 0 {
-		d.out.Tasks = append(d.out.Tasks, Task{Host: host, From: from})
-		i = len(d.out.Tasks) - 1
-	}
-	t := &d.out.Tasks[i]
+	t := d.task(host, from)
 	if !slices.ContainsFunc(t.Files, func(o Renewal) bool { return o.Path == r.Path }) {
 		t.Files = append(t.Files, r)
 	}
@@ -280,4 +281,14 @@ func (d *decider) addRenewal(host, from string, r Renewal, users []User) {
 		}
 	}
 	slices.SortFunc(t.Restart, func(a, b string) int { return cmp.Compare(startOrder(a), startOrder(b)) })
+}
+
+// task returns the task for a host and a signing host, and adds it if necessary.
+func (d *decider) task(host, from string) *Task {
+	i := slices.IndexFunc(d.out.Tasks, func(t Task) bool { return t.Host == host && t.From == from })
+	if i < 0 {
+		d.out.Tasks = append(d.out.Tasks, Task{Host: host, From: from})
+		i = len(d.out.Tasks) - 1
+	}
+	return &d.out.Tasks[i]
 }

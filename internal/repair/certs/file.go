@@ -121,7 +121,8 @@ func (r *reader) addCertificate(c *x509.Certificate, path, real string, entry Ce
 	}
 	entry.Certificate = pki.Describe(c, path, useOf(c))
 	entry.PublicKey = digest(c.RawSubjectPublicKeyInfo)
-	entry.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || strings.Contains(c.Issuer.CommonName, throwawayCAMarker)
+	hasThrowawayCA := r.list.IssuedBy == "" && strings.Contains(c.Issuer.CommonName, throwawayCAMarker) // a distribution names its real CAs alike
+	entry.SelfSigned = c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil || hasThrowawayCA
 	if u.Program != "" {
 		entry.Users = []User{u}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -54,8 +55,11 @@ func localURL(host, port string) string {
 
 // probePorts records the certificates that are actually served. It omits ports that do not respond;
 // other checks report whether a component is running.
-func (r *reader) probePorts(ctx context.Context, programs []node.Program) {
+func (r *reader) probePorts(ctx context.Context, programs []node.Program, builtIn ...distro.Port) {
 	var all []tlsEndpoint
+	for _, p := range builtIn {
+		all = append(all, tlsEndpoint{p.Program, p.URL, p.File})
+	}
 	seen := map[string]bool{}
 	for _, p := range programs {
 		for _, d := range tlsEndpoints(p) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -45,13 +46,16 @@ type reader struct {
 // off the probes.
 func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	r := &reader{root: root, list: List{At: time.Now().UTC(), Certificates: []Certificate{}}}
-	programs := r.programs(cfg, host)
-	for _, p := range programs {
+	found := r.locate(cfg, host)
+	if r.list.IssuedBy = found.Issuer; found.Issuer != "" {
+		r.addIssued(found)
+	}
+	for _, p := range found.Programs {
 		r.addProgramFiles(p)
 	}
 	r.addConfiguredFiles(cfg, host)
 	if ownsHost(cfg, host) {
-		r.addStandardKubeconfigs()
+		r.addStandardKubeconfigs(found.Kubeconfigs)
 		r.addKubeVIP()
 		r.list.Validity = r.validity()
 	}
@@ -60,7 +64,7 @@ func Read(ctx context.Context, cfg cluster.Config, host, root string) List {
 	}
 	r.findSigners()
 	if root == "" {
-		r.probePorts(ctx, programs)
+		r.probePorts(ctx, found.Programs, found.Ports...)
 	}
 	slices.SortStableFunc(r.list.Certificates, func(a, b Certificate) int { return strings.Compare(a.Source, b.Source) })
 	return r.list
@@ -75,11 +79,11 @@ func ownsHost(cfg cluster.Config, host string) bool {
 	return slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Host == host && m.Run.Process == nil })
 }
 
-// programs returns the control plane components on this host, with their flags.
-func (r *reader) programs(cfg cluster.Config, host string) []node.Program {
-	var out []node.Program
+// locate returns the control plane components on this host, and its distribution's certificates.
+func (r *reader) locate(cfg cluster.Config, host string) (out distro.Certificates) {
 	if ownsHost(cfg, host) {
-		found, err := node.Programs(r.root)
+		n, _ := distro.NodeOn(cfg, host)
+		found, err := distro.OfNode(n).Certificates(r.root, n)
 		if err != nil {
 			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), WhyText: i18n.ErrorText(err), Denied: errors.Is(err, fs.ErrPermission)})
 		}
@@ -93,7 +97,7 @@ func (r *reader) programs(cfg cluster.Config, host string) []node.Program {
 		if err != nil {
 			r.recordUnread(m.Name, err)
 		}
-		out = append(out, p)
+		out.Programs = append(out.Programs, p)
 	}
 	return out
 }
@@ -175,15 +179,10 @@ func (r *reader) addIfPresent(path, key string, u User) {
 	}
 }
 
-// addStandardKubeconfigs adds the kubeconfigs at well-known paths, including those of users.
-func (r *reader) addStandardKubeconfigs() {
-	for _, pattern := range []string{kubernetesDir + "/admin.conf", kubernetesDir + "/super-admin.conf", kubernetesDir + "/controller-manager.conf",
-		kubernetesDir + "/scheduler.conf", "/root/.kube/config", "/home/*/.kube/config"} {
-		found, _ := filepath.Glob(r.underRoot(pattern)) // the patterns are well-formed
-		for _, f := range found {
-			path := "/" + strings.TrimPrefix(strings.TrimPrefix(f, r.root), "/")
-			r.addKubeconfig(path, node.Program{}, strings.HasPrefix(path, kubernetesDir))
-		}
+// addStandardKubeconfigs adds the installer's kubeconfigs, and those of users.
+func (r *reader) addStandardKubeconfigs(installed []string) {
+	for _, path := range slices.Concat(installed, distro.Glob(r.root, "/", "/root/.kube/config", "/home/*/.kube/config")) {
+		r.addKubeconfig(path, node.Program{}, slices.Contains(installed, path))
 	}
 }
 

@@ -42,7 +42,7 @@ func (d *decider) findKubeletModel() (like Renewal, from string, ok bool) {
 			continue
 		}
 		for _, c := range m.Certificates {
-			if c.SelfSigned || c.CA() || !strings.Contains(c.Subject, "CN="+nodeNamePrefix) {
+			if c.SelfSigned || c.CA() || c.Reissue != "" || !strings.Contains(c.Subject, "CN="+nodeNamePrefix) {
 				continue
 			}
 			host, ca, ok := d.findSigner(m, c)

@@ -9,17 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
-const kubeadmFlags = "/var/lib/kubelet/kubeadm-flags.env"
-
-func (h Host) kubeletFiles() []string {
-	n, ok := h.Config.Node(h.Name)
-	if !ok {
-		return nil
-	}
-	return append(h.unitFiles(n.Unit()), h.glob(kubeadmFlags, "/var/lib/kubelet/config.yaml", "/etc/default/kubelet",
-		"/etc/sysconfig/kubelet", "/etc/kubernetes/kubelet.env", "/etc/kubernetes/kubelet-config.yaml")...)
-}
-
 func joinWithoutComments(files []Change) string {
 	var all strings.Builder
 	for _, f := range files {

@@ -4,6 +4,7 @@
 package readdress
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -11,9 +12,11 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -34,27 +37,45 @@ type Change struct {
 
 // Observe returns what is outdated on the host, and the changes that update it.
 func (h Host) Observe(ctx context.Context) (facts cluster.AddressFacts, changes []Change, err error) {
-	kubelet, err := readAll(h.kubeletFiles())
+	var own distro.Addresses
+	n, isNode := distro.NodeOn(h.Config, h.Name)
+	if isNode {
+		if own, err = distro.OfNode(n).Addresses(h.Root, n); err != nil {
+			return facts, nil, err
+		}
+	}
+	nameFile := h.underRoot(cmp.Or(own.NameFile, distro.KubeadmFlags))
+	kubelet, err := readAll(h.allUnderRoot(own.Kubelet))
 	if err != nil {
 		return facts, nil, err
 	}
-	facts.NodeIPs, facts.NodeName = nodeIPs(kubelet), h.nameToKeep(kubelet)
+	facts.NodeIPs, facts.NodeName = append(own.NodeIPs, nodeIPs(kubelet)...), h.nameToKeep(kubelet)
+	if own.NameLine != "" {
+		facts.NodeName = n.NodeName()
+	}
 	files, moves := kubelet, h.Config.Moves
 	if len(moves) > 0 {
-		if files, err = readAll(h.textFiles(ctx)); err != nil {
+		if files, err = readAll(h.textFiles(ctx, own)); err != nil {
 			return facts, nil, err
 		}
 		if changes, facts.Unsignable, err = h.reissueCertificates(); err != nil {
 			return facts, nil, err
 		}
-		facts.Unmanaged = h.unmanagedFiles()
+		facts.Unmanaged, facts.NeedsRestart = h.unmanagedFiles(own), h.awaitsReissue(own)
 	}
 	for _, f := range files {
 		text := string(f.Data)
 		if isOutdated(text, moves) {
 			text = moves.Replace(text)
 		}
-		if facts.NodeName != "" && f.Path == h.underRoot(kubeadmFlags) {
+		if slices.Contains(h.allUnderRoot(own.Files), f.Path) {
+			text = h.replaceNames(text, own.Names)
+		}
+		switch {
+		case facts.NodeName == "" || f.Path != nameFile:
+		case own.NameLine != "":
+			text = strings.TrimRight(text, "\n") + "\n" + own.NameLine + "\n"
+		default:
 			text = withNodeName(text, facts.NodeName)
 		}
 		if text != string(f.Data) {
@@ -63,6 +84,9 @@ func (h Host) Observe(ctx context.Context) (facts cluster.AddressFacts, changes 
 	}
 	for _, c := range changes {
 		facts.Outdated = append(facts.Outdated, c.Path)
+	}
+	if facts.NeedsRestart {
+		facts.Outdated = append(facts.Outdated, h.underRoot(own.Certificate))
 	}
 	return facts, changes, nil
 }
