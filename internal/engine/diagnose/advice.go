@@ -136,7 +136,7 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 	if member, ok := rebuildSource(v, d); ok {
 		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".incomplete-wal", member)})
 	}
-	if d.Scenario == MajorityLost || d.Scenario == DataDamaged || d.Scenario == AllLost {
+	if d.rebuilds() {
 		out = append(out, withNewerPages(v, d, d.rebuildAdvice())...)
 	}
 	return out

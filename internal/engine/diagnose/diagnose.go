@@ -26,7 +26,8 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		if cannotStart(v, m, d.Findings) {
 			state = cluster.StateHeld
 		}
-		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
+		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Embedded: m.Config.Embedded(),
+			Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
 	}
 	d.Unknown = failedObservations(v, d.Findings)
 	d.Unjudged = rules.ListUnjudged(v)
@@ -41,6 +42,9 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
 	d.Summary = summary(v, d)
 	d.Allowed, d.Forbidden = advice(v, d)
+	if f.Config.Embedded() {
+		d.Allowed, d.Forbidden = forServers(d.Allowed), forServers(d.Forbidden)
+	}
 	d.Next = nextCommand(v, d)
 	return d
 }

@@ -18,6 +18,9 @@ func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if rules.Has(d.Findings, rules.LeftDisabled) {
 		return "salvor resume", false // a case is open, and a new one would start from its half-finished state
 	}
+	if command := serverCommand(v, d); command != "" {
+		return command, false
+	}
 	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
 		return selection.RestoreCommand(c.ID), true
 	}

@@ -46,7 +46,11 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 
 // countVotersWithoutData returns the number of voters without data, because they lost it or never started.
 func countVotersWithoutData(v view.Cluster) int {
-	return len(v.InState(cluster.StateLost)) + len(v.Unstarted)
+	n := len(v.InState(cluster.StateLost)) + len(v.Unstarted)
+	if v.Facts.Config.Embedded() { // a server that has lost its data creates a new cluster by itself
+		n += len(v.InState(cluster.StateOtherCluster))
+	}
+	return n
 }
 
 func scenarioWithQuorum(v view.Cluster, findings []rules.Finding) Scenario {
@@ -157,7 +161,7 @@ func cannotStart(v view.Cluster, m view.Member, findings []rules.Finding) bool {
 func certsBlockQuorum(v view.Cluster) bool {
 	invalid := 0
 	for _, m := range v.Members {
-		if m.HasInvalidCert() {
+		if m.NeedsNewCert() {
 			invalid++
 		}
 	}
@@ -166,7 +170,7 @@ func certsBlockQuorum(v view.Cluster) bool {
 
 // certsBlockMember reports whether a member that is not serving has an invalid certificate.
 func certsBlockMember(v view.Cluster) bool {
-	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), view.Member.HasInvalidCert)
+	return slices.ContainsFunc(v.InState(cluster.StateStopped, cluster.StateStuck, cluster.StateNoQuorum), view.Member.NeedsNewCert)
 }
 
 // scenarioWithMoves returns Readdressed instead of a scenario, if changed addresses are what a plan

@@ -17,6 +17,9 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
+	if f, ok := serverCause(d); ok {
+		return f.Text
+	}
 	if scenario == AllLost && d.Level.Data == D3 {
 		return summaryWithoutData(v, d)
 	}
@@ -47,7 +50,11 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	case Stopped:
 		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
-		lost := view.Names(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted))
+		states := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted}
+		if v.Facts.Config.Embedded() { // see countVotersWithoutData
+			states = append(states, cluster.StateOtherCluster)
+		}
+		lost := view.Names(v.InState(states...))
 		if scenario == MajorityLost && len(v.Unstarted) > 0 {
 			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), lost)
 		}

@@ -174,6 +174,8 @@ type MemberState struct {
 	Name  string        `json:"name"`
 	Host  string        `json:"host"`
 	State cluster.State `json:"state"`
+	// Embedded is true if the member is part of a server process, as in k3s.
+	Embedded bool `json:"embedded,omitempty"`
 	// Outvoted is true if it serves other data than all the others, which are a quorum, share
 	// one complete raft log, and were not restored without it.
 	Outvoted bool `json:"outvoted,omitempty"`
@@ -187,6 +189,7 @@ func (d Diagnosis) Chosen() (selection.Candidate, bool) { return selection.Chose
 // Fingerprint returns a digest of the parts of the diagnosis that a plan depends on. It leaves out
 // what changes from minute to minute. A plan stays valid while the fingerprint is unchanged.
 func (d Diagnosis) Fingerprint() string {
+	d = d.withoutRestarts()
 	parts := []string{string(d.Scenario), d.Level.String(), "cluster:" + d.ClusterID.Value.String()}
 	for _, m := range d.Members {
 		parts = append(parts, "member:"+m.Name+"="+string(m.State))

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"cmp"
+	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -83,7 +85,7 @@ func apiHealthRules() []rule {
 // apiCauses returns the findings that explain why an API server does not run or respond.
 func apiCauses() []Code {
 	return []Code{LeftDisabled, NodeReset, QuorumLost, QuorumGone, KubeletDown, RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, APIBadFlag, APIEtcdUnreachable,
-		APIEtcdClientExpired, APICertExpired, ImageMissing, NodeDiskFull, DiskFull, AddressNotHere, AddressOutdated, OutOfMemory, CertKeyMismatch, MemberStopped, MemberStuck, MemberIsolated, CertExpired}
+		APIEtcdClientExpired, APICertExpired, ImageMissing, NodeDiskFull, DiskFull, AddressNotHere, AddressOutdated, OutOfMemory, CertKeyMismatch, MemberStopped, MemberStuck, MemberIsolated, CertExpired, NotAMember}
 }
 
 func findAPIDown(v view.Cluster) []occurrence {
@@ -118,7 +120,7 @@ func findAPINotReady(v view.Cluster) []occurrence {
 		if a.API.Layer != cluster.LayerHTTP || !health.OK || health.Value.OK || apiStarved(v, a) {
 			continue
 		}
-		failed := strings.Join(health.Value.Failed, ", ")
+		failed := cmp.Or(strings.Join(health.Value.Failed, ", "), "HTTP "+strconv.Itoa(health.Value.Status))
 		out = append(out, occurrenceOf(a.Host, []any{a.API.URL, failed},
 			i18n.Textf("%s/%s: status %d, failed: %s, passed: %d", a.API.URL, path, health.Value.Status, failed, health.Value.Passed)))
 	}

@@ -133,7 +133,7 @@ func kubeHosts(v view.Cluster) []kubeHost {
 	var out []kubeHost
 	for i := range v.Facts.Hosts {
 		h := &v.Facts.Hosts[i]
-		if k := &h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present {
+		if k := &h.Node.Kubernetes; h.Reached.OK && k.OK && k.Value.Present && !v.HasStrayServer(h.Name) {
 			out = append(out, kubeHost{h.Name, clockOf(v, *h), &h.Node, &k.Value})
 		}
 	}

@@ -101,10 +101,11 @@ func findBackupIncomplete(v view.Cluster) []occurrence {
 }
 
 // findIncompleteLocations checks all snapshot locations together, because the keys may be in a different
-// directory than the snapshots. It is skipped if there is a vault, which stores the keys itself.
+// directory than the snapshots. It is skipped if there is a vault, which stores the keys itself,
+// and for embedded members, whose snapshots contain the keys.
 func findIncompleteLocations(v view.Cluster) []occurrence {
 	wanted := wantedParts(v)
-	if v.Facts.Config.Vault != nil || len(wanted) == 0 || !slices.ContainsFunc(v.Snapshots(), v.IsIntactSnapshot) {
+	if v.Facts.Config.Vault != nil || v.Facts.Config.Embedded() || len(wanted) == 0 || !slices.ContainsFunc(v.Snapshots(), v.IsIntactSnapshot) {
 		return nil
 	}
 	have, checked := map[string]bool{}, []string{}

@@ -102,7 +102,7 @@ func findEtcdCADiffers(v view.Cluster) []occurrence {
 	var files []heldFile
 	for _, m := range v.Members {
 		for _, c := range m.Facts.Certificates {
-			if c.OK && c.Value.Use == "ca" && c.Value.SHA256 != "" {
+			if c.OK && c.Value.Use == "ca" && c.Value.SHA256 != "" && !v.HasStrayServer(m.Config.Host) {
 				files = append(files, heldFile{m.Config.Name, c.Value.Source, c.Value.SHA256})
 				break
 			}

@@ -21,7 +21,7 @@ func clusterIdentityRules() []rule {
 	return []rule{
 		{
 			code: SingleMemberBoot, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			causes: []Code{ClusterReplaced},
+			causes: []Code{ClusterReplaced, ResetUnfinished},
 			find:   findRebootstrap, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title: text{"Member bootstrapped a new cluster of its own", "成员自己引导出了一个新集群"},
 			finding: text{
@@ -41,7 +41,7 @@ func clusterIdentityRules() []rule {
 		},
 		{
 			code: RestoredAlone, severity: Critical, needs: []Need{NeedMembers, NeedDB},
-			causes: []Code{ClusterReplaced, SingleMemberBoot},
+			causes: []Code{ClusterReplaced, SingleMemberBoot, ResetUnfinished},
 			find:   findRestoredAlone, params: []string{"id", "name", "urls"},
 			title: text{"Snapshot restored as a single-member cluster", "快照被恢复成了单成员集群"},
 			finding: text{
@@ -97,7 +97,9 @@ func findRebootstrap(v view.Cluster) []occurrence {
 func findClusterIDMismatch(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateOtherCluster) {
-		out = append(out, otherClusterOccurrence(v, m, len(m.MemberList())))
+		if !m.Separate { // it has the cluster's ID
+			out = append(out, otherClusterOccurrence(v, m, len(m.MemberList())))
+		}
 	}
 	return out
 }

@@ -89,6 +89,9 @@ func findRewound(v view.Cluster) []occurrence {
 		}
 	}
 	for _, m := range v.Members {
+		if m.Separate && m.ResetPending() {
+			continue // only the reset itself has written to it, and a quorum has all earlier writes
+		}
 		if r := m.Revision(); (v.IsForeign(m) || history.ExcludedByForce(v, m)) && r.OK && r.Value > own {
 			note(r.Value, m.Config.Name)
 		}

@@ -221,12 +221,18 @@ var linePrefix = regexp.MustCompile(`^(\d{4}-\d\d-\d\dT\S+ (stdout|stderr) [FP] 
 // zapField matches a message field in a zap JSON line, even a truncated one.
 var zapField = regexp.MustCompile(`"(msg|error|err)":("(?:[^"\\]|\\.)*")`)
 
+// logrusMessage matches the message in a server's own log line, even a truncated one.
+var logrusMessage = regexp.MustCompile(`level=\w+ msg="((?:[^"\\]|\\.)*)(?:"$|$)`)
+
 // zapNumber matches a numeric field.
 var zapNumber = regexp.MustCompile(`"([\w-]+)":(\d+)[,}]`)
 
 // message returns the log line without timestamps, source locations and JSON syntax, for use in a
 // sentence. The evidence keeps the whole line.
 func (s logMatch) message() string {
+	if m := logrusMessage.FindStringSubmatch(s.logged.Sample); m != nil {
+		return strings.ReplaceAll(m[1], `\"`, `"`)
+	}
 	line := linePrefix.ReplaceAllString(s.logged.Sample, "")
 	if !strings.HasPrefix(line, "{") {
 		return line

@@ -84,7 +84,7 @@ func memberRules() []rule {
 func startCauses() []Code {
 	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, WALOfOtherHistory, OldMembers, DiskReverted, AlreadyBootstrapped,
 		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere, AddressOutdated,
-		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped}
+		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped, ResetUnfinished, NewerFiles, TokenMissing, TokenWrong}
 }
 
 // noResponseCauses returns the findings that explain why etcd cannot start or respond.

@@ -95,7 +95,7 @@ func missingFacts(v view.Cluster, n Need) []missingFact {
 		return out
 	}
 	for _, h := range v.Facts.Hosts {
-		if !h.Reached.OK {
+		if !h.Reached.OK || n == NeedObjects && serverIsDown(v, h.Name) {
 			continue
 		}
 		for _, why := range whyHostFactUnknown(v, h, n) {

@@ -39,7 +39,7 @@ func nodeRules() []rule {
 		},
 		{
 			code: NodesNotReady, severity: Warning, needs: []Need{NeedObjects},
-			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, KubeletRefuses, NodeDiskFull, HostUnreachable, HostGivenUp, ClockSkew, BalancerDown, APIOverloaded},
+			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, KubeletRefuses, NodeDiskFull, HostUnreachable, HostGivenUp, ClockSkew, BalancerDown, APIOverloaded, NodePassword},
 			find:   findNodesNotReady, params: []string{"node", "why"},
 			transient: true,
 			title:     text{"Node is NotReady", "节点 NotReady"},

@@ -131,7 +131,7 @@ type hostObjects struct {
 func objectsByHost(v view.Cluster) []hostObjects {
 	var out []hostObjects
 	for _, h := range v.Facts.Hosts {
-		if h.Reached.OK && h.Node.Objects.OK {
+		if h.Reached.OK && h.Node.Objects.OK && !v.HasStrayServer(h.Name) {
 			out = append(out, hostObjects{h.Name, h.Node.Objects.Value})
 		}
 	}

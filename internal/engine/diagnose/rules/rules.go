@@ -34,6 +34,8 @@ type rule struct {
 	// transient is true for a failure that can come and go from minute to minute. A plan does not
 	// depend on it.
 	transient bool
+	// embedded is true for a failure that only servers with embedded members can have.
+	embedded bool
 	// title names the failure, and finding describes one occurrence. Both can use {subject} and the
 	// names in params. repair says what to do, and wrong says what would make things worse.
 	title, finding, repair, wrong text
@@ -50,11 +52,13 @@ type text struct{ en, zh string }
 // Each rule holds its own messages. A stored diagnosis refers to them by ID, so they must be
 // registered before any diagnosis is read.
 func init() { //nolint:gochecknoinits // fills the i18n catalog once, before main runs
-	for _, r := range table() {
+	all := table()
+	for _, r := range all {
 		for part, t := range map[string]text{"title.": r.title, "finding.": r.finding, "repair.": r.repair, "wrong.": r.wrong} {
 			i18n.Add(part+string(r.code), t.en, t.zh, append([]string{"subject"}, r.params...)...)
 		}
 	}
+	addServerVariants(all)
 }
 
 // occurrence is one subject that a rule found to be affected, with the evidence.
@@ -82,12 +86,12 @@ func (s occurrence) rated(c Confidence) occurrence {
 func table() []rule {
 	return slices.Concat(
 		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
-		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), caRules(), keyRules(),
-		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(),
+		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), serverFileRules(), caRules(), keyRules(),
+		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(), serverDataRules(),
 		dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
 		replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
 		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
-		startIdentityRules(), startSetupRules(), memberRules(), quorumRules(),
+		startIdentityRules(), startSetupRules(), serverJoinRules(), memberRules(), quorumRules(),
 		managedRules(), apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
 		latencyRules(), leaseRules(), nodeRules(), objectRules(), deletedRules(),
 		backupRules(), backupGapRules(), hazardRules(),
@@ -131,6 +135,9 @@ func Run(v view.Cluster) []Finding {
 			}
 			out = append(out, f)
 		}
+	}
+	if v.Facts.Config.Embedded() {
+		return foldIntoServers(v, out)
 	}
 	return out
 }

@@ -157,7 +157,7 @@ func findRuntimeDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubeHosts(v) {
 		s := k.facts.Runtime
-		if s.OK && (serviceDown(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
+		if s.OK && !endedWithServer(v, k) && (serviceDown(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
 			out = append(out, serviceOccurrence(k.host, s.Value))
 		}
 	}
@@ -175,7 +175,7 @@ func findKubeletRefuses(v view.Cluster) []occurrence {
 func findKubeletDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubeHosts(v) {
-		if s := k.facts.Kubelet; s.OK && serviceDown(s.Value) {
+		if s := k.facts.Kubelet; s.OK && serviceDown(s.Value) && !serverIsDown(v, k.host) {
 			out = append(out, serviceOccurrence(k.host, s.Value))
 		}
 	}

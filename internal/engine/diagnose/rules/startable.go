@@ -19,7 +19,7 @@ func Startable(v view.Cluster, m view.Member, findings []Finding) bool {
 			continue
 		}
 		switch f.Code {
-		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting:
+		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting, TokenMissing:
 			return false
 		case KubeletDown:
 			if m.Config.Run.StaticPod != "" && !kubeletIdle(v, m.Config.Host) {

@@ -210,7 +210,7 @@ func countSeparateWrites(v view.Cluster, candidates []Candidate) {
 	for _, m := range v.InState(cluster.StateOtherCluster) {
 		for i := range candidates {
 			if len(m.MemberList()) == 1 && candidates[i].Member != m.Config.Name {
-				candidates[i].Loss.SeparateWrites += m.Facts.Disk.Value.Log.Value.Writes
+				candidates[i].Loss.SeparateWrites += writesAlone(m)
 			}
 		}
 	}
@@ -251,4 +251,16 @@ func doubtRivalHistories(candidates []Candidate, conflicts Conflicts) {
 			candidates[i].Why = i18n.New("candidate.one-history", c.ID)
 		}
 	}
+}
+
+// writesAlone returns at most how many writes a member has accepted as a cluster of one.
+func writesAlone(m view.Member) int64 {
+	log := m.Facts.Disk.Value.Log.Value
+	switch {
+	case m.ResetPending():
+		return 0
+	case m.Separate && len(log.Forced) > 0: // the entries before the reset are the cluster's
+		return min(log.Writes, int64(log.LastIndex-min(log.LastIndex, slices.Max(log.Forced))))
+	}
+	return log.Writes
 }

@@ -33,6 +33,9 @@ func servingBehindAPI(v Cluster) map[string]bool {
 // usesOnlyLostMembers reports whether every etcd server of a host's API server is a member with
 // neither a process nor data. An API server can report ready for a moment after they have crashed.
 func usesOnlyLostMembers(v Cluster, host string) bool {
+	if m, ok := v.ServerOn(host); ok {
+		return m.DirGone() // the server has fallen back to another datastore
+	}
 	h, _ := v.Facts.Host(host)
 	for server := range strings.SplitSeq(etcdServers(h.Node.Kubernetes.Value), ",") {
 		u, err := url.Parse(strings.TrimSpace(server))
@@ -49,6 +52,9 @@ func usesOnlyLostMembers(v Cluster, host string) bool {
 // membersUsedBy returns the members that a host's API server may use: those in its --etcd-servers
 // flag, or all members if that is unknown.
 func membersUsedBy(v Cluster, host string) []Member {
+	if m, ok := v.ServerOn(host); ok {
+		return []Member{m}
+	}
 	h, _ := v.Facts.Host(host)
 	var out []Member
 	for _, server := range strings.Split(etcdServers(h.Node.Kubernetes.Value), ",") {

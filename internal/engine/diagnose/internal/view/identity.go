@@ -160,11 +160,12 @@ func podsOlderThan(v Cluster, m Member) (n int) {
 }
 
 // Reinstalled reports whether the hosts have lost the recorded CA to another, as after
-// `kubeadm reset` and `kubeadm init`.
+// `kubeadm reset` and `kubeadm init`. A server with an embedded member creates a CA by itself, which
+// does not show that anyone wants the new cluster.
 func (v Cluster) Reinstalled() bool {
 	recorded, cas := v.Facts.Config.Identity, v.Facts.CAs()
 	current := recorded.KubeSystemUID == v.Facts.ExpectedIdentity().KubeSystemUID
-	return current && recorded.CA != "" && len(cas) > 0 && !slices.Contains(cas, recorded.CA)
+	return current && !v.Facts.Config.Embedded() && recorded.CA != "" && len(cas) > 0 && !slices.Contains(cas, recorded.CA)
 }
 
 // Replaced returns the members that hold another Kubernetes cluster's data.
@@ -183,7 +184,7 @@ func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
 			// An ID counts only in a list of several members. Unrelated single-member clusters with
 			// default flags all have the same member ID.
 			sameID := cluster.Equal(m.ID(), cluster.Is(e.ID)) && len(list) > 1
-			if e.Name == m.Config.Name || sameID || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
+			if m.Config.IsNamed(e.Name) || sameID || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
 				return true
 			}
 		}

@@ -88,7 +88,7 @@ func countListedMembers(m Member, all []Member) int {
 	n := 0
 	for _, e := range m.MemberList() {
 		for _, c := range all {
-			if e.Name == c.Config.Name {
+			if c.Config.IsNamed(e.Name) {
 				n++
 			}
 		}

@@ -21,6 +21,8 @@ type Member struct {
 	// badClientTLS is true if Salvor's own client certificate, key or CA on the member's host is
 	// unusable. A missing response then says nothing about the member.
 	badClientTLS bool
+	// Separate is true for an embedded member that has become a cluster of one under the lineage's ID.
+	Separate bool
 	// Replaced is true if the data belongs to another Kubernetes cluster, whatever its cluster ID.
 	Replaced     bool
 	State        cluster.State
@@ -140,7 +142,9 @@ func (m Member) HasInvalidCert() bool {
 
 // WasForced reports whether a member runs with --force-new-cluster, or would at its next start.
 func (m Member) WasForced() bool {
-	if len(m.Facts.Start.Value.Forced) > 0 {
+	// A server's reset is a run of its own, which only the WAL still shows.
+	wasReset := m.Config.Embedded() && len(m.Facts.Disk.Value.Log.Value.Forced) > 0
+	if len(m.Facts.Start.Value.Forced) > 0 || wasReset {
 		return true
 	}
 	for _, a := range m.Facts.Process.Value.Command {

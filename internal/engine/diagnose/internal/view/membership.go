@@ -48,7 +48,7 @@ func readMembership(v *Cluster) {
 func isConfigured(v Cluster, e cluster.MemberEntry) bool {
 	return slices.ContainsFunc(v.Members, func(m Member) bool {
 		id := m.ID()
-		return id.OK && id.Value == e.ID || e.Name == m.Config.Name || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
+		return id.OK && id.Value == e.ID || m.Config.IsNamed(e.Name) || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
 	})
 }
 

@@ -27,7 +27,7 @@ func stateOf(v Cluster, m Member) cluster.State {
 		return cluster.StateUnknown // it serves an API server, although it did not respond to Salvor
 	case m.mayServeUnobserved():
 		return cluster.StateUnknown
-	case m.Facts.Process.OK && m.Facts.Process.Value.Running && !m.WALBehindDB():
+	case m.etcdRuns() && !m.WALBehindDB():
 		return cluster.StateStuck
 	case !m.Facts.Disk.OK || !m.Facts.Process.OK:
 		return cluster.StateUnknown
@@ -57,7 +57,8 @@ func wasRemoved(v Cluster, m Member) bool {
 	if !id.OK || !v.SameLineage(m) || m.Facts.Live.OK {
 		return false
 	}
-	if v.removed[id.Value] {
+	hasTombstone := len(m.Server().PathsOf(cluster.ObstacleTombstone)) > 0
+	if v.removed[id.Value] || hasTombstone && v.QuorumServing {
 		return true
 	}
 	listed := slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool { return e.ID == id.Value })

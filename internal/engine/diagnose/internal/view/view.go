@@ -49,6 +49,7 @@ func OfMembers(f cluster.Facts) Cluster {
 // New derives the lineage, the membership and each member's state from the facts.
 func New(f cluster.Facts) Cluster {
 	v := OfMembers(f)
+	markSeparate(&v)
 	inferIdentity(&v)
 	markReplaced(&v)
 	readMembership(&v)
@@ -90,12 +91,12 @@ func (v Cluster) InState(states ...cluster.State) []Member {
 // SameLineage reports whether a member is known to hold this cluster's data.
 func (v Cluster) SameLineage(m Member) bool {
 	id, ok := m.ClusterID()
-	return ok && !m.Replaced && v.Lineage.OK && id == v.Lineage.Value
+	return ok && !m.Replaced && !m.Separate && v.Lineage.OK && id == v.Lineage.Value
 }
 
 // IsForeign reports whether a member belongs to a different cluster than the lineage.
 func (v Cluster) IsForeign(m Member) bool {
 	id, ok := m.ClusterID()
 	differs := ok && v.Lineage.OK && id != v.Lineage.Value
-	return m.Replaced || differs
+	return m.Replaced || m.Separate || differs
 }

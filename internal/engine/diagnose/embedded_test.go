@@ -1,0 +1,105 @@
+package diagnose_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+)
+
+func TestHealthyServersHaveNoFindings(t *testing.T) {
+	d := diagnose.Diagnose(stories.HealthyServers().Facts)
+	if d.Scenario != diagnose.Healthy || len(d.Findings)+len(d.Unknown)+len(d.Unjudged) > 0 {
+		t.Errorf("got %s", answer(d, ""))
+	}
+}
+
+func TestServerFailures(t *testing.T) {
+	type W = *stories.World
+	const repair = "salvor recover"
+	all := []string{"m1", "m2", "m3"}
+	expire := func(w W) W { return w.Certs(w.Facts.At.Add(-time.Hour), w.Facts.At.Add(-time.Minute)) }
+	for name, x := range map[string]struct {
+		change       func(W)
+		scenario     diagnose.Scenario
+		cause        rules.Code
+		source, next string
+	}{
+		"stopped":               {func(w W) { w.ServerDown("m2") }, diagnose.Stopped, rules.MemberStopped, "quorum", repair},
+		"empty":                 {func(w W) { w.RestartedEmpty("m1").Fingerprint("m1", "ca").Digest.Value = "new" }, diagnose.OtherCluster, rules.SingleMemberBoot, "quorum", repair},
+		"empty, others stopped": {func(w W) { w.RestartedEmpty("m1").ServerDown("m2", "m3") }, diagnose.Stopped, rules.SingleMemberBoot, "disks", repair},
+		"empty, one survivor":   {func(w W) { w.RestartedEmpty("m1").ServerDown("m2", "m3").Gone("m2") }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m3", repair},
+		"SQLite":                {func(w W) { w.OnSQLite("m1") }, diagnose.MemberLost, rules.ServerOnSQLite, "quorum", repair},
+		"SQLite, one survivor": {func(w W) {
+			ready := *w.API("m1")
+			*w.OnSQLite("m1").ServerDown("m2", "m3").Gone("m2").API("m1") = ready
+		}, diagnose.MajorityLost, rules.ServerOnSQLite, "survivor:m3", repair},
+		"reset beside a quorum": {func(w W) { w.ClusterReset("m1") }, diagnose.OtherCluster, rules.ResetUnfinished, "quorum", repair},
+		"reset, others stopped": {func(w W) { w.ClusterReset("m1").ServerDown("m2", "m3") }, diagnose.Stopped, rules.ResetUnfinished, "disks", repair},
+		"reset, others lost":    {func(w W) { w.ClusterReset("m1").ServerDown("m2", "m3").Gone("m2", "m3") }, diagnose.Stopped, rules.ResetUnfinished, "disks", repair},
+		"reset and used since":  {func(w W) { w.ClusterReset("m1").ServerDown("m2", "m3").Server("m1").Obstacles = nil }, diagnose.Rewound, rules.ResetUnfinished, "survivor:m1", "salvor restore survivor:m1"},
+		"tombstone":             {func(w W) { w.ServerDown("m1").Obstructed("m1", cluster.ObstacleTombstone) }, diagnose.MemberLost, rules.MemberRemoved, "quorum", repair},
+		"newer CA": {func(w W) {
+			w.ServerDown("m2").Obstructed("m2", cluster.ObstacleNewerFile).Fingerprint("m2", "ca").Digest.Value = "new"
+		}, diagnose.Stopped, rules.NewerFiles, "quorum", repair},
+		"expired and down":    {func(w W) { expire(w).ServerDown(all...) }, diagnose.Stopped, rules.CertExpired, "disks", repair},
+		"expired and serving": {func(w W) { expire(w) }, diagnose.Degraded, rules.CertExpired, "quorum", "salvor certs renew"},
+		"no token on one":     {func(w W) { w.ServerDown("m2").Server("m2").Tokens = nil }, diagnose.Stopped, rules.TokenWrong, "quorum", repair},
+		"no token anywhere": {func(w W) {
+			for _, n := range all {
+				w.ServerDown(n).Server(n).Tokens = nil
+			}
+		}, diagnose.Blocked, rules.TokenMissing, "disks", "salvor explain k3s-token-missing"},
+		"Rancher": {func(w W) { w.ServerDown(all...).Gone("m2", "m3").Server("m1").ManagedBy = "Rancher" }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m1", "salvor explain k3s-managed-by-rancher"},
+	} {
+		w := stories.HealthyServers()
+		x.change(w)
+		d := diagnose.Diagnose(w.Facts)
+		if source, _ := d.Chosen(); d.Scenario != x.scenario || d.Cause == nil || d.Cause.Code != x.cause || source.ID != x.source || d.Next != x.next {
+			t.Errorf("%s: got %s", name, answer(d, ""))
+		}
+	}
+}
+
+// Members that were removed on purpose keep a longer member list than the one that is left.
+func TestShrunkClusterIsNotSeparate(t *testing.T) {
+	w := stories.HealthyServers().ServerDown("m2", "m3")
+	list := &w.Member("m1").Live.Value.Members.Value
+	*list = (*list)[:1]
+	if d := diagnose.Diagnose(w.Facts); d.Members[0].State != cluster.StateServing {
+		t.Errorf("got %s", answer(d, ""))
+	}
+}
+
+func TestServerCrashLoopKeepsTheFingerprint(t *testing.T) {
+	w := stories.HealthyServers().ServerDown("m2")
+	want := diagnose.Diagnose(w.Facts).Fingerprint()
+	w.Member("m2").Process.Value.Running, w.Kube("m2").Kubelet.Value.Process.Value, w.API("m2").Layer = true, true, cluster.LayerTCP
+	for _, reason := range []cluster.Reason{cluster.ReasonRefused, cluster.ReasonSilent} {
+		w.Member("m2").Live.Reason = reason
+		if d := diagnose.Diagnose(w.Facts); d.Fingerprint() != want {
+			t.Errorf("%s: the fingerprint changed: %s", reason, answer(d, ""))
+		}
+	}
+}
+
+func TestServersGetNoKubeadmAdvice(t *testing.T) {
+	for _, x := range stories.Fixtures() {
+		w := stories.HealthyControlPlane()
+		if x.Break(w); w.Facts.Config.Managed != nil {
+			continue
+		}
+		for _, f := range diagnose.Diagnose(w.AsServers().Facts).Findings {
+			for _, text := range []i18n.Text{f.Text, i18n.New("repair." + string(f.Code)), i18n.New("wrong." + string(f.Code))} {
+				if s := rules.ServerVariant(text).String(); strings.Contains(s, "kubeadm") || strings.Contains(s, "%!") {
+					t.Errorf("%s: %s", f.Code, s)
+				}
+			}
+		}
+	}
+}

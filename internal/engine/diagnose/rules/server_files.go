@@ -1,0 +1,165 @@
+package rules
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// Finding codes for files of a k3s server that do not match its data.
+const (
+	TokenMissing    Code = "k3s-token-missing"
+	TokenWrong      Code = "k3s-token-wrong"
+	NewerFiles      Code = "k3s-files-newer-than-datastore"
+	CachedCertStale Code = "k3s-cached-cert-stale"
+)
+
+// serverFileRules detects tokens, keys and certificates that keep a server from starting or serving.
+func serverFileRules() []rule {
+	return []rule{
+		{
+			code: TokenMissing, severity: Critical, needs: []Need{NeedStart, NeedHazards}, embedded: true,
+			find: findTokenMissing, params: []string{"id"},
+			title: text{"No server has the k3s token", "没有任何 server 持有 k3s token"},
+			finding: text{
+				"The data of {subject} needs the server token with the hash {id}, which no reachable server has. k3s cannot start on this data without it.",
+				"{subject} 的数据需要哈希为 {id} 的 server token，但可访问的 server 上都没有。没有它，k3s 无法用这份数据启动。",
+			},
+			repair: text{
+				"`salvor vault put-back` restores the token from a backup. Without a vault, look for K3S_TOKEN on the agents and in your provisioning tools, and set it as `token` in /etc/rancher/k3s/config.yaml on one server. Then run `salvor recover`. Even without the token, `salvor export` reads the objects that are not encrypted.",
+				"`salvor vault put-back` 可从备份恢复 token。没有备份库时，请在 agent 节点和部署工具中查找 K3S_TOKEN，并在一台 server 的 /etc/rancher/k3s/config.yaml 中把它设为 `token`，然后运行 `salvor recover`。即使没有 token，`salvor export` 也能读取未加密的对象。",
+			},
+			wrong: text{
+				"Deleting the /bootstrap key from etcd: it holds the CAs and the key for encrypted Secrets.",
+				"从 etcd 删除 /bootstrap 键：其中保存着 CA 和加密 Secret 的密钥。",
+			},
+			messages:   []string{"token does not exist, please pass --token to complete the restoration"},
+			references: []string{"k3s#4640"},
+		},
+		{
+			code: TokenWrong, severity: Critical, needs: []Need{NeedStart, NeedHazards}, embedded: true,
+			find: findOnServers(wrongToken), params: []string{"file", "right"},
+			title: text{"k3s server has the wrong token", "k3s server 的 token 不正确"},
+			finding: text{
+				"{subject} lacks the token that its data is encrypted with{ ({file} has another one)}. The right token is in {right}.",
+				"{subject} 没有使用加密其数据的 token{（{file} 中是另一个）}。正确的 token 在 {right}。",
+			},
+			repair: text{
+				"`salvor recover` puts the right token in place and starts the server. Correct it in your provisioning tools too.",
+				"`salvor recover` 会放好正确的 token 并启动 server。请同时在部署工具中更正。",
+			},
+			wrong: text{
+				"Deleting server/db to get past the error: the data is intact.",
+				"为绕过该错误而删除 server/db：数据是完好的。",
+			},
+			messages:   []string{"bootstrap data already found and encrypted with different token"},
+			references: []string{"k3s#13085"},
+		},
+		{
+			code: NewerFiles, severity: Critical, needs: []Need{NeedStart}, embedded: true,
+			find: findOnServers(obstructedBy(cluster.ObstacleNewerFile)), params: []string{"file", "more"},
+			title: text{"k3s files are newer than the datastore", "k3s 文件比数据存储中的新"},
+			finding: text{
+				"k3s refuses to start on {subject}: {file}{ (and {more} more)} differs from its copy in etcd, and is newer.",
+				"k3s 拒绝在 {subject} 上启动：{file}{（另有 {more} 个）} 与 etcd 中的副本不同，且比副本新。",
+			},
+			repair: text{
+				"`salvor recover` moves the files aside and starts the server, which writes them again from etcd. To change a CA on purpose, use `k3s certificate rotate-ca`.",
+				"`salvor recover` 会移开这些文件并启动 server，server 会从 etcd 重新写出它们。要有意更换 CA，请使用 `k3s certificate rotate-ca`。",
+			},
+			wrong: text{
+				"Deleting server/db: it has the keys that the cluster trusts.",
+				"删除 server/db：其中有集群信任的密钥。",
+			},
+			messages:   []string{"newer than datastore and could cause a cluster outage", "newer than datastore and could cause cluster outage"},
+			references: []string{"k3s#4910"},
+		},
+		{
+			code: CachedCertStale, severity: Critical, needs: []Need{NeedStart}, embedded: true,
+			causes: []Code{ClockSkew, CAExpired, CertExpired, NewerFiles},
+			find:   findOnServers(obstructedBy(cluster.ObstacleStaleCertificate)), params: []string{"file", "more"},
+			title: text{"k3s's cached serving certificate is invalid", "k3s 缓存的服务证书无效"},
+			finding: text{
+				"{subject}: the certificate cached in {file} has expired or is from another CA, so clients reject the server.",
+				"{subject}：{file} 中缓存的证书已过期或来自另一个 CA，客户端会拒绝该 server。",
+			},
+			repair: text{
+				"Run `salvor certs renew` if the server is running, or `salvor recover` if it is down.",
+				"server 在运行时执行 `salvor certs renew`；已停止时执行 `salvor recover`。",
+			},
+			wrong: text{
+				"Setting the clock back, or deleting all of server/tls.",
+				"把时钟调回去，或删除整个 server/tls。",
+			},
+			references: []string{"k3s#5163"},
+		},
+	}
+}
+
+// obstructedBy returns a check for one kind of obstacle on a server that has the cluster's data.
+func obstructedBy(kind cluster.ObstacleKind) func(view.Cluster, view.Member) ([]any, []i18n.Text) {
+	return func(v view.Cluster, m view.Member) ([]any, []i18n.Text) {
+		paths, more := m.Server().PathsOf(kind), ""
+		if len(paths) == 0 || v.HasStrayServer(m.Config.Host) {
+			return nil, nil
+		}
+		if len(paths) > 1 {
+			more = strconv.Itoa(len(paths) - 1)
+		}
+		return []any{paths[0], more}, verbatim(paths)
+	}
+}
+
+// tokenFile returns HOST:PATH of a token with one of the IDs, or "" if no server has one.
+func tokenFile(v view.Cluster, ids []string) string {
+	for _, m := range v.Members {
+		for _, t := range m.Server().Tokens {
+			if slices.Contains(ids, t.ID) {
+				return m.Config.Host + ":" + t.Path
+			}
+		}
+	}
+	return ""
+}
+
+func tokenEvidence(ids []string) i18n.Text {
+	return i18n.Textf("the bootstrap data is stored under the token hash %s", strings.Join(ids, ", "))
+}
+
+// findTokenMissing checks the data that a recovery would restore, or else that of the stopped members.
+func findTokenMissing(v view.Cluster) (out []occurrence) {
+	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return m.Reached && !m.Facts.Start.OK }) {
+		return nil // that server may have it
+	}
+	check := func(subject string, ids []string) {
+		if len(ids) > 0 && tokenFile(v, ids) == "" {
+			out = append(out, occurrenceOf(subject, []any{ids[0]}, tokenEvidence(ids)))
+		}
+	}
+	if data := dataToRestore(v); data != nil {
+		check(data.subject, data.hazards.TokenIDs)
+	} else if !v.QuorumServing { // with a quorum, a stopped member may merely have missed a token rotation
+		for _, m := range v.InState(cluster.StateStopped) {
+			check(m.Config.Name, m.Facts.Hazards.Value.TokenIDs)
+		}
+	}
+	return out
+}
+
+// wrongToken finds a stopped server whose token does not open its data, although another token does.
+func wrongToken(v view.Cluster, m view.Member) ([]any, []i18n.Text) {
+	var used cluster.ServerToken
+	if tokens := m.Server().Tokens; len(tokens) > 0 {
+		used = tokens[0]
+	}
+	ids := m.Facts.Hazards.Value.TokenIDs
+	right := tokenFile(v, ids)
+	if m.State != cluster.StateStopped || right == "" || slices.Contains(ids, used.ID) {
+		return nil, nil
+	}
+	return []any{used.Path, right}, []i18n.Text{tokenEvidence(ids)}
+}
