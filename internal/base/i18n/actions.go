@@ -8,6 +8,14 @@ var actions = map[string]entry{
 	"action.mend-start": {
 		"Remove --force-new-cluster from %[2]s; otherwise %[1]s would remove all other members the next time it starts",
 		"从 %[2]s 中去掉 --force-new-cluster：否则 %[1]s 下次启动会把其他成员全部踢出集群"},
+	"action.mend-reset":   {"Remove cluster-reset from the settings of %[1]s (%[2]s)", "从 %[1]s 的配置中去掉 cluster-reset（%[2]s）"},
+	"action.export-token": {"Write the server token %[1]s to %[2]s, for the hosts that lack it", "把 server 令牌 %[1]s 写入 %[2]s，供缺少它的主机使用"},
+	"action.check-token":  {"Check that the server token %[1]s decrypts the data of %[2]s", "检查 server 令牌 %[1]s 能否解密 %[2]s 的数据"},
+	"action.prepare-server": {
+		"Give %[1]s the cluster's token, CAs and keys, and move the files that would keep it from starting to %[2]s",
+		"为 %[1]s 放好集群的令牌、CA 和密钥，并把妨碍启动的文件移到 %[2]s"},
+	"action.restore-server-files": {"Restore the files of %[1]s from %[2]s", "从 %[2]s 恢复 %[1]s 的文件"},
+	"action.reset-registration":   {"Reset the node password of %[1]s", "重置 %[1]s 的节点密码"},
 	"action.mend-start-undone": {
 		"Restore %[2]s, which starts %[1]s, including --force-new-cluster",
 		"把启动 %[1]s 所用的 %[2]s 恢复原样，包括 --force-new-cluster"},
@@ -91,6 +99,25 @@ var actions = map[string]entry{
 	"warning.undo-no-data": {
 		"%[1]s stays stopped because its data dir %[2]s on %[3]s was missing or empty before the recovery. If started, it would bootstrap an empty cluster or vote without its data. Run `salvor diagnose` for the next step.",
 		"%[1]s 保持停止：它在 %[3]s 上的数据目录 %[2]s 此前就已丢失或为空。这样启动，它会引导出一个空集群，或在没有数据的情况下投票。`salvor diagnose` 会说明需要做什么。"},
+	"warning.undo-reset": {
+		"%[1]s had cluster-reset in %[2]s. It will not be restored, because the next start would remove all other members. The old file is kept next to the current one.",
+		"%[1]s 原先在 %[2]s 中设置了 cluster-reset。该设置不会放回：否则它下次启动会把其他成员全部踢出集群。原文件保留在旁边。"},
+	"warning.undo-disabled": {
+		"%[2]s on %[1]s stays disabled: it has no usable data and no server to join, so it would create an empty cluster. `salvor recover` enables it again.",
+		"%[1]s 上的 %[2]s 保持停用：它既没有可用的数据，也没有可加入的 server，启动后会创建一个空集群。`salvor recover` 会重新启用它。"},
+	"warning.undo-obstacle": {
+		"%[1]s stays stopped, because it cannot start with the restored file %[2]s.",
+		"%[1]s 保持停止：恢复 %[2]s 之后它无法启动。"},
+	"warning.token-copied": {"The server token is copied from %[1]s to %[2]s.", "server 令牌将从 %[1]s 复制到 %[2]s。"},
+	"warning.token-overridden": {
+		"%[2]s on %[1]s sets another token. Salvor overrides it; correct it afterwards.",
+		"%[1]s 上的 %[2]s 设置了另一个令牌。Salvor 会覆盖该设置；请事后改正。"},
+	"warning.join-url": {
+		"%[1]s joins through %[2]s. That setting stays in config.yaml.d.",
+		"%[1]s 通过 %[2]s 加入。该设置会保留在 config.yaml.d 中。"},
+	"warning.node-passwords": {
+		"The stored node passwords of %[1]s are deleted, in case a host was reinstalled. Each node stores its password again when it starts.",
+		"将删除 %[1]s 已存储的节点密码，以防主机被重装过。各节点启动时会重新存入密码。"},
 	"warning.failed-join": {
 		"The member at %[1]s was added but has not started, and will be removed. If that node is joining right now, wait for it instead.",
 		"位于 %[1]s 的成员已添加但尚未启动，将被移除。如果该节点正在加入，请等它完成。"},

@@ -48,6 +48,9 @@ var screens = map[string]entry{
 
 	"phase.similar":      {"%[1]s (and %[2]s similar)", "%[1]s（另有 %[2]s 个类似步骤）"},
 	"phase.check":        {"Check the snapshot", "检查快照"},
+	"phase.token-check":  {"Check that the server token opens the data", "检查 server 令牌能否解开数据"},
+	"phase.prepare":      {"Prepare the server files; the old ones are kept", "准备 server 的文件，旧文件保留"},
+	"phase.start-server": {"Start the control plane", "启动控制平面"},
 	"phase.stop-etcd":    {"Stop etcd", "停止 etcd"},
 	"phase.stop":         {"Stop the control plane", "停止控制平面"},
 	"phase.build":        {"Build new data dirs", "构建新的数据目录"},

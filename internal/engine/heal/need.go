@@ -106,7 +106,9 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 // A member that was added but never started is listed by its peer URLs only.
 func isRemoved(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
 	m, _ := f.Config.Member(name)
-	isMember := func(e cluster.MemberEntry) bool { return e.Name == name || cluster.SharesURL(e.PeerURLs, m.PeerURLs) }
+	isMember := func(e cluster.MemberEntry) bool {
+		return m.IsNamed(e.Name) || cluster.SharesURL(e.PeerURLs, m.PeerURLs)
+	}
 	return slices.ContainsFunc(serving, func(other diagnose.MemberState) bool {
 		facts, _ := f.Member(other.Name)
 		list := facts.Live.Value.Members
@@ -156,12 +158,22 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
 		return Need{}, notRepairable.text(m.Name, m.State) // an operator may have stopped or removed it
+	case f.Config.Embedded() && !mayRejoinUnattended(m.State, facts.Start.Value):
+		return Need{}, notRepairable.text(m.Name, m.State)
 	case !facts.Mount.OK:
 		return Need{}, i18n.New("heal.mount", m.Host, "?")
 	case len(h.ResetFiles()) > 0:
 		return Need{cluster.JoinMachine, m.Host, m.Host}, i18n.Text{}
 	}
 	return Need{cluster.ReplaceMember, m.Host, m.Host}, i18n.Text{}
+}
+
+// mayRejoinUnattended reports whether an embedded member can be replaced without an operator. A server
+// that has run as a cluster of its own may have accepted writes, a reset is an operator's doing, and
+// a provisioner replaces its own servers.
+func mayRejoinUnattended(state cluster.State, start cluster.NextStart) bool {
+	ranAlone := state == cluster.StateOtherCluster || start.Server.Datastore != cluster.DatastoreEtcd
+	return !ranAlone && len(start.Forced) == 0 && len(start.Server.Obstacles) == 0 && start.Server.ManagedBy == ""
 }
 
 // vetoes reports whether a finding is a second fault that rules out the repair. A critical finding

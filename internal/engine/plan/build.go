@@ -61,7 +61,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	}
 	switch {
 	case source.Kind == selection.FromSurvivor || source.Kind == selection.FromSnapshot || source.Kind == selection.FromCopy || source.Kind == selection.FromPages:
-		rebuilder{b}.rebuild()
+		err = rebuilder{b}.rebuild()
 	case source.Kind == selection.FromVault:
 		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
@@ -71,7 +71,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	default:
 		return Plan{}, i18n.Errorf("%w: there is no plan for scenario %q", ErrRefused, d.Scenario)
 	}
-	if err := cmp.Or(live.err, b.checkAddresses()); err != nil {
+	if err := cmp.Or(err, live.err, b.checkAddresses()); err != nil {
 		return Plan{}, err
 	}
 	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {
@@ -218,6 +218,8 @@ type builder struct {
 	restartedEarly []string
 	// reset is the set of hosts that have lost a member's keys and manifests, as after kubeadm reset.
 	reset map[string]bool
+	// token is set if the plan starts embedded members.
+	token serverToken
 	// onlyHosts, if not nil, limits the hosts whose control plane the plan touches.
 	onlyHosts map[string]bool
 }

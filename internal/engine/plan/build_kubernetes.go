@@ -71,6 +71,9 @@ func (b *builder) disableControlPlane(needs ...StepID) []StepID {
 	var apis, otherComponents []StepID
 	var disabledHosts []string
 	for _, n := range b.apiServerNodes() {
+		if embeds(b.facts.Config, n.Host) {
+			continue
+		}
 		apis = append(apis, b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer, Kill: true}, needs...))
 		disabledHosts = append(disabledHosts, n.Host)
 	}
@@ -124,12 +127,12 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 		return
 	}
 	needs := append([]StepID{cmp.Or(b.earlyAPIStart, verified)}, b.beforeAPIServers...)
-	up := b.addOptional(apis[0].Host, apiServerSubject(apis[0]), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
-	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, up, verified)
+	up := b.enableAPIServer(apis[0], needs...)
+	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, unique([]StepID{up, verified})...)
 	quarantined := b.awaitQuarantine(apis[0].Host, first)
 	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
 	for _, n := range apis[1:] {
-		up := b.addOptional(n.Host, apiServerSubject(n), action.EnableComponent{Role: cluster.RoleAPIServer}, first)
+		up := b.enableAPIServer(n, first)
 		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, up)))
 	}
 	for _, n := range b.reachableNodes() {
@@ -144,10 +147,19 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 	}
 	nodesReady := b.awaitNodesAndBalancer(apis, last)
 	if withKubelets {
-		for _, n := range b.reachableNodes() { // a second restart, only where the first left pods stuck
+		for _, n := range b.separateNodes() { // a second restart, only where the first left pods stuck
 			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{OnlyIfPodsStuck: true}, nodesReady)
 		}
 	}
+}
+
+// enableAPIServer returns the step after which a node's API server runs. One that has started with its
+// member needs no step of its own.
+func (b *builder) enableAPIServer(n cluster.Node, needs ...StepID) StepID {
+	if embeds(b.facts.Config, n.Host) {
+		return needs[0]
+	}
+	return b.addOptional(n.Host, apiServerSubject(n), action.EnableComponent{Role: cluster.RoleAPIServer}, needs...)
 }
 
 // apiServerSubject returns the subject used in the IDs of steps for a node's API server.
@@ -177,7 +189,7 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 // plan already restarts.
 func (b *builder) restartKubelets(needs []StepID) []StepID {
 	var controlPlane, workers []cluster.Node
-	for _, n := range b.reachableNodes() {
+	for _, n := range b.separateNodes() {
 		_, planned := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
 		switch {
 		case planned:

@@ -44,7 +44,11 @@ func (b *liveRepair) repairLive() {
 		b.err = err
 		return
 	}
-	needs := b.correctStartups()
+	needs := b.stopBrokenServers()
+	if b.err != nil {
+		return
+	}
+	needs = slices.Concat(needs, b.correctStartups(needs...))
 	needs = b.startAll(needs)
 	needs = b.readdressLive(needs)
 	toReplace, toRemove := b.partitionByReset(b.downFirst(b.membersToReplace()))
@@ -173,7 +177,7 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 	b.sortByLogPosition(stopped)
 	started := needs
 	if len(stopped) > 0 {
-		started = b.startSequentially(stopped, needs, "")
+		started = b.startSequentially(stopped, b.prepareStopped(stopped, needs), "")
 	}
 	b.votersUp += len(stopped)
 	stuck := slices.DeleteFunc(b.membersIn(cluster.StateStuck), b.startsLater)
@@ -198,7 +202,7 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 			return nil
 		}
 		stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, started)...)
-		started = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, stop)}
+		started = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, []StepID{stop})...)}
 		b.votersUp++
 	}
 	return started
@@ -210,6 +214,9 @@ const startupTimeout = 3 * time.Minute
 // checkRestartable refuses to restart a member that was started only recently, or that may just have
 // been slow to respond while the others are serving.
 func (in *inputs) checkRestartable(m cluster.Member) error {
+	if len(in.serverStart(m).Obstacles) > 0 { // waiting would not help
+		return nil
+	}
 	for _, x := range in.diag.Findings {
 		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && in.recommendsQuorum() {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
@@ -324,6 +331,9 @@ func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 			b.err = i18n.Errorf("%w: member %s is already a learner, and etcd allows only one; run `etcdctl member promote %[2]s` or `etcdctl member remove %[2]s` first", ErrRefused, e.ID)
 			return nil
 		}
+	}
+	if m.Embedded() {
+		return b.rejoin(m, through, needs)
 	}
 	stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)
 	after := []StepID{stop}

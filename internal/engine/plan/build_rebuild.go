@@ -14,12 +14,11 @@ type rebuilder struct{ *builder }
 
 // rebuild creates a new cluster from one image, which is a snapshot or is salvaged from the survivors'
 // files. No existing directory is moved until every member's new data dir has been built and checked.
-func (b rebuilder) rebuild() {
-	members := b.expectedMembers()
-	if len(members)%2 == 0 {
-		b.warn("even", len(members))
+func (b rebuilder) rebuild() error {
+	if b.facts.Config.Embedded() {
+		return b.rebuildEmbedded()
 	}
-	src := b.plan.Source
+	members, src := b.rebuiltMembers(), b.plan.Source
 	corrected := b.removeForceFlag(members, otherThanStaticPods)
 	var stops []StepID
 	var image StepID
@@ -40,7 +39,21 @@ func (b rebuilder) rebuild() {
 		placed = append(placed, b.swap(m, builds)...)
 	}
 	kubelets := b.restartMemberKubelets(members, slices.Concat(stops, readdressed))
-	started := b.startMembers(members, slices.Concat(placed, readdressed, kubelets))
+	b.finish(members, image, b.startMembers(members, slices.Concat(placed, readdressed, kubelets)))
+	return nil
+}
+
+// rebuiltMembers returns the members of the new cluster, and warns if their number is even.
+func (b rebuilder) rebuiltMembers() []cluster.Member {
+	members := b.expectedMembers()
+	if len(members)%2 == 0 {
+		b.warn("even", len(members))
+	}
+	return members
+}
+
+// finish adds the steps, expectations and warnings that follow the start of the rebuilt members.
+func (b rebuilder) finish(members []cluster.Member, image StepID, started []StepID) {
 	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
@@ -48,7 +61,7 @@ func (b rebuilder) rebuild() {
 	b.warnOfOtherIdentity()
 	b.warnOfQuotas(members)
 	b.aftercare()
-	if src.Loss.Doubt != nil && !src.Loss.Proven {
+	if src := b.plan.Source; src.Loss.Doubt != nil && !src.Loss.Proven {
 		b.plan.Warnings = append(b.plan.Warnings, *src.Loss.Doubt)
 	}
 }

@@ -40,7 +40,7 @@ func (b *builder) removeForceFlag(members []cluster.Member, pods bool, needs ...
 	for _, m := range members {
 		files, isPod := b.memberFacts(m.Name).Start.Value.Forced, m.Run.StaticPod != ""
 		if len(files) > 0 && isPod == pods {
-			out = append(out, b.add(m.Host, m.Name, action.CorrectStartup{Member: m.Name, Files: files}, needs...))
+			out = append(out, b.add(m.Host, m.Name, action.CorrectStartup{Member: m.Name, Files: files, Reset: m.Embedded()}, needs...))
 		}
 	}
 	return out
@@ -51,14 +51,14 @@ func (b *builder) removeForceFlag(members []cluster.Member, pods bool, needs ...
 //
 // A running static pod is restarted, since the kubelet does that after any change to a manifest. A
 // static pod that will be replaced is skipped, and gets a manifest without the flag when it joins.
-func (b *liveRepair) correctStartups() []StepID {
+func (b *liveRepair) correctStartups(after ...StepID) []StepID {
 	members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
 		return m.Run.StaticPod != "" && b.isReplaced(m)
 	})
 	running := b.membersIn(cluster.StateServing, cluster.StateNoQuorum, cluster.StateLearner)
 	isRunningPod := func(m cluster.Member) bool { return m.Run.StaticPod != "" && containsMember(running, m.Name) }
 	needNoRestart := slices.DeleteFunc(slices.Clone(members), isRunningPod)
-	needs := append(b.removeForceFlag(members, otherThanStaticPods), b.removeForceFlag(needNoRestart, staticPods)...)
+	needs := append(b.removeForceFlag(members, otherThanStaticPods, after...), b.removeForceFlag(needNoRestart, staticPods)...)
 	for _, m := range members {
 		files := b.memberFacts(m.Name).Start.Value.Forced
 		if len(files) == 0 || !isRunningPod(m) || b.err != nil {
@@ -98,7 +98,14 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 		}
 		m, _ := f.Member(a.Member)
 		start, rejoins := m.Start.Value, len(a.Clients) > 0
+		configured, _ := p.Config.Member(a.Member)
 		switch {
+		case configured.Embedded() && !m.Start.OK:
+			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, a.Member, m.Start.Explain())
+		case configured.Embedded() && len(start.MissingFiles) > 0:
+			return i18n.Errorf("%w: %s cannot start without %s; install its server again, or restore that file with `salvor vault put-back`", ErrRefused, a.Member, start.MissingFiles[0])
+		case start.Server.Datastore == cluster.DatastoreExternal:
+			return i18n.Errorf("%w: %s is set to use an external datastore instead of its embedded etcd; remove datastore-endpoint from its settings", ErrRefused, a.Member)
 		case start.Unmounted:
 			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, rules.DataNotMounted)
 		case start.WALUnmounted != "":

@@ -42,7 +42,7 @@ func (p Plan) Check() error {
 		}
 		before[s.ID] = all
 	}
-	return cmp.Or(p.checkAside(before), p.checkSerial(before), p.checkStopped(before), p.checkDisabled(before), p.checkEnabled(before), p.checkNames())
+	return cmp.Or(p.checkAside(before), p.checkSerial(before), p.checkStopped(before), p.checkDisabled(before), p.checkEnabled(before), p.checkEmbedded(before), p.checkNames())
 }
 
 // checkAside requires all new data dirs to be built before any existing one is moved aside.

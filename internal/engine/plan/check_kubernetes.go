@@ -24,7 +24,7 @@ func (p Plan) checkDisabled(before ancestors) error {
 	touched := p.Hosts()
 	for _, n := range p.Config.Kubernetes.Nodes {
 		for _, r := range cluster.Roles() {
-			if !hasComponent(n, r) || !slices.Contains(touched, n.Host) {
+			if !hasComponent(n, r) || embeds(p.Config, n.Host) || !slices.Contains(touched, n.Host) {
 				continue
 			}
 			disable, ok := disableSteps[string(r)+"@"+n.Host]

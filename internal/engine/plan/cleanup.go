@@ -65,6 +65,11 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.ReaddressFiles:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
+	case action.PrepareServer:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+	case action.ExportToken:
+		discard("", a.Out)
 	case action.RecordPods:
 		discard("", a.Out)
 	case action.MakeObjects:

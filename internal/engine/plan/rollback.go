@@ -58,6 +58,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		return Plan{}, i18n.Errorf("roll back %s: none of the hosts that it changed is reachable", p.Case)
 	}
 	stops := b.stopAll(members, b.disableControlPlane(b.undoInCluster(p, effects)...)...)
+	stops = b.restoreServerFiles(p, effects, stops)
 	restored := slices.Concat(stops, b.undoFiles(p, effects, stops))
 	for i := len(p.Steps) - 1; i >= 0; i-- {
 		s := p.Steps[i]
@@ -65,6 +66,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 			restored = append(restored, b.restoreDir(s, a, effects[s.ID], stops))
 		}
 	}
+	members = b.withoutNewClusters(p, members, effects)
 	returning := b.membersToRestart(p, members, effects)
 	startsTried := slices.Concat(restored, b.beforeAPIServers, b.startSequentially(returning, restored, ""))
 	b.restoreManifests(p, effects)
@@ -72,7 +74,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	b.enableOthers(members, returning, startsTried)
 	// The old files may be unable to serve, so the rollback does not wait for the API. It enables
 	// every component even if a member fails to start.
-	for _, n := range b.reachableNodes() {
+	for _, n := range b.separateNodes() {
 		for _, r := range cluster.Roles() {
 			if hasComponent(n, r) {
 				b.addOptional(n.Host, string(r)+"."+n.Host, action.EnableComponent{Role: r}, startsTried...)
@@ -103,7 +105,11 @@ func (b undoer) restoreManifests(p Plan, effects map[StepID]Effect) {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && effects[s.ID] != EffectNone {
 			corrected[a.Member] = true
-			b.warn("undo-forced", a.Member, strings.Join(a.Files, ", "))
+			key := "undo-forced"
+			if a.Reset {
+				key = "undo-reset"
+			}
+			b.warn(key, a.Member, strings.Join(a.Files, ", "))
 		}
 	}
 	for i, s := range b.plan.Steps {
@@ -167,10 +173,12 @@ func (b undoer) membersToRestart(p Plan, members []cluster.Member, effects map[S
 			wasRunning = wasRunning || stopEffect == EffectApplied || process.Unit == "activating"
 		}
 		switch {
-		case lostData(p, m, effects):
+		case lostData(p, m, effects), b.serverHadNoData(m):
 			if wasRunning {
 				b.warn("undo-no-data", m.Name, m.DataDir, m.Host)
 			}
+		case b.fatalObstacle(m) != "":
+			b.warn("undo-obstacle", m.Name, b.fatalObstacle(m))
 		case wasRunning:
 			out = append(out, m)
 		}

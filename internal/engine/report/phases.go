@@ -92,6 +92,10 @@ func phaseName(p plan.Plan, i int, names map[action.Kind]string) string {
 		if a.Enabled { // it only enables a unit again
 			return ""
 		}
+	case action.CopyFiles:
+		if slices.ContainsFunc(p.Steps[i].Needs, func(id plan.StepID) bool { return id.Kind() == action.KindExportToken }) {
+			return names[action.KindExportToken]
+		}
 	case action.RestartKubelet:
 		if a.OnlyIfPodsStuck {
 			return "verify"
@@ -123,13 +127,18 @@ func phaseNames(p plan.Plan) map[action.Kind]string {
 	add("defragment", action.KindDefragment)
 	add("certificates", action.KindRenewCertificates, action.KindIssueCertificates)
 	add("files", action.KindPutFiles, action.KindReplaceFiles)
-	add("files-back", action.KindTakeFilesBack, action.KindReturnCertificates, action.KindRestoreAddresses)
+	add("files-back", action.KindTakeFilesBack, action.KindReturnCertificates, action.KindRestoreAddresses, action.KindRestoreServerFiles)
 	add("addresses", action.KindReaddressFiles)
 	add("edit", action.KindEditObjects, action.KindReaddressObjects)
 	add("restart-pods", action.KindRestartPods)
 	add("stop-pods", action.KindHaltPods)
 	add("discard", action.KindDiscard)
-	if p.HasStep(action.KindDisableComponent) {
+	add("token-check", action.KindExportToken, action.KindCheckToken)
+	add("prepare", action.KindPrepareServer)
+	if p.Config.Embedded() {
+		add("start-server", action.KindStartMember)
+	}
+	if p.HasStep(action.KindDisableComponent) || p.Config.Embedded() {
 		add("stop", action.KindDisableComponent, action.KindStopMember)
 	}
 	if p.HasStep(action.KindBuildMember) {

@@ -91,7 +91,7 @@ func isFetched(c selection.Candidate, cfg cluster.Config) bool {
 // isNotice reports whether a warning only describes a routine effect of the phases. All other
 // warnings are always shown.
 func isNotice(t i18n.Text) bool {
-	return slices.Contains([]string{"warning.watchers-relist", "warning.api-down"}, t.Key)
+	return slices.Contains([]string{"warning.watchers-relist", "warning.api-down", "warning.node-passwords"}, t.Key)
 }
 
 // canRollBack reports whether `salvor rollback` accepts the case once all its steps have run.

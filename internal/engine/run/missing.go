@@ -48,12 +48,12 @@ func (sc *schedule) checkAttemptable(s plan.Step) error {
 	return nil
 }
 
-// unstartedMember returns the static pod member on a host whose start failed, or "". With kubeadm, the
+// unstartedMember returns the static pod or embedded member on a host whose start failed, or "". The
 // API server on that host connects to no other member.
 func (sc *schedule) unstartedMember(host string) string {
 	for _, s := range sc.plan.Steps {
 		m, ok := sc.plan.Config.Member(memberStartedBy(s.Action))
-		if ok && m.Host == host && m.Run.StaticPod != "" && sc.skipped[s.ID] != nil {
+		if ok && m.Host == host && (m.Run.StaticPod != "" || m.Embedded()) && sc.skipped[s.ID] != nil {
 			return m.Name
 		}
 	}

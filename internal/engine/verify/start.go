@@ -21,6 +21,10 @@ func (v verifier) nextStart() []casefile.Check {
 		switch s := m.Start.Value; {
 		case !m.Start.OK:
 			unknowns = append(unknowns, about(name, m.Start.Explain()))
+		case len(s.Forced) > 0 && v.Plan.Config.Embedded():
+			wrong = append(wrong, i18n.Textf("%s has cluster-reset in %s", name, strings.Join(s.Forced, ", ")))
+		case len(s.Server.Obstacles) > 0:
+			wrong = append(wrong, i18n.Textf("%s would not start or serve because of %s", name, s.Server.Obstacles[0].Path))
 		case len(s.Forced) > 0:
 			wrong = append(wrong, i18n.Textf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Deletes) > 0:

@@ -172,17 +172,23 @@ func (v verifier) members(context.Context) casefile.Check {
 		if !m.Members.OK {
 			return unknown("members", m.Members.Explain())
 		}
-		if got := voterNames(m.Members.Value); got != strings.Join(want, ", ") {
+		if got := voterNames(m.Members.Value, v.Plan.Config.Members); got != strings.Join(want, ", ") {
 			return failed("members", "members-differ", strings.Join(want, ", "), m.Name+": "+got)
 		}
 	}
 	return passed("members", "members", strings.Join(want, ", "))
 }
 
-func voterNames(list []cluster.MemberEntry) string {
+// voterNames lists the entries under their configured names.
+func voterNames(list []cluster.MemberEntry, configured []cluster.Member) string {
 	var out []string
 	for _, e := range list {
 		name := e.Name
+		for _, m := range configured {
+			if m.IsNamed(e.Name) {
+				name = m.Name
+			}
+		}
 		if e.Learner {
 			name += " (learner)"
 		}

@@ -27,6 +27,8 @@ type Unit struct {
 	// Load, Active, Sub and Result are systemd's LoadState, ActiveState, SubState and Result.
 	Load, Active, Sub, Result string
 	MainPID                   int
+	// KeepsChildren is true if stopping the unit ends only its main process.
+	KeepsChildren bool
 	// Enabled is true if the unit starts at boot.
 	Enabled bool
 	// File and DropIns define the unit. EnvFiles are its environment files.
@@ -39,7 +41,7 @@ type Unit struct {
 
 // ShowUnit queries systemd for a unit's properties.
 func ShowUnit(ctx context.Context, name string) (Unit, error) {
-	out, err := showProperties(ctx, name, "LoadState,ActiveState,SubState,UnitFileState,Result,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
+	out, err := showProperties(ctx, name, "LoadState,ActiveState,SubState,UnitFileState,Result,KillMode,MainPID,ExecStart,Environment,EnvironmentFiles,WorkingDirectory,FragmentPath,DropInPaths")
 	if err != nil {
 		return Unit{}, err
 	}
@@ -76,6 +78,8 @@ func parseUnit(out string) Unit {
 			u.Enabled = value == "enabled"
 		case "Result":
 			u.Result = value
+		case "KillMode":
+			u.KeepsChildren = value == "process"
 		case "MainPID":
 			u.MainPID, _ = strconv.Atoi(value)
 		case "ExecStart":

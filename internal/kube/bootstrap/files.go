@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -30,6 +31,9 @@ func paths() map[string]string {
 		"EncryptionConfig": EncryptionConfig, "EncryptionHash": "cred/encryption-state.json",
 	}
 }
+
+// FilePaths returns the sorted paths of all files that bootstrap data can contain; see File.Path.
+func FilePaths() []string { return slices.Sorted(maps.Values(paths())) }
 
 // Data is decrypted bootstrap data. It contains private keys.
 type Data struct {

@@ -37,6 +37,7 @@ func Each() []Action {
 		StopMember{}, StartMember{}, CorrectStartup{}, SetAside{}, PutInPlace{}, Discard{},
 		Salvage{}, CheckImage{}, SaveSnapshot{}, CopyFiles{}, BuildMember{},
 		RemoveMember{}, AddLearner{}, PromoteLearner{}, Compact{}, Defragment{}, DisarmAlarm{}, AwaitQuorum{}, Canary{},
+		ExportToken{}, CheckToken{}, PrepareServer{}, RestoreServerFiles{}, ResetRegistration{},
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},
 		RenewCertificates{}, IssueCertificates{}, ReturnCertificates{}, AwaitCertificates{}, RestartComponent{},
 		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, AwaitNodes{}, AwaitBalancer{},

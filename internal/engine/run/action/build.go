@@ -51,6 +51,9 @@ type BuildMember struct {
 	Target string `json:"target,omitempty"`
 	// Edits are applied on top of the image, one revision each.
 	Edits []edit.Edit `json:"edits,omitempty"`
+	// Reregister lists the nodes whose stored passwords are deleted, so that they can register after a
+	// reinstallation. It applies to embedded members.
+	Reregister []string `json:"reregister,omitempty"`
 }
 
 // Kind implements Action.
@@ -96,7 +99,7 @@ func (a BuildMember) done(ctx context.Context, env Env) (State, any, error) {
 			}
 			if d.ClusterID.OK && d.ClusterID.Value == want.ClusterID && d.MemberID.Value == want.MemberID && d.DB.OK {
 				want.Dir, want.Revision = dir, d.DB.Value.Revision
-				if isInPlace || len(a.Edits) > 0 { // the db's revision may be higher by now
+				if isInPlace || len(a.Edits) > 0 || m.Embedded() { // the db's revision may be higher by now
 					want.Revision = builtRevision(want, a)
 				}
 				if !isInPlace && !hasOwner(ctx, m, a) {
@@ -139,7 +142,7 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	b, err := datadir.BuildMember(ctx, datadir.Build{
 		Image: a.Image, Dir: a.Dir, WALDir: a.WALDir, Name: a.Name, PeerURLs: a.PeerURLs,
 		InitialCluster: a.InitialCluster, Token: a.Token, BumpRevision: a.Bump, MarkCompacted: a.Bump > 0,
-		Target: datadir.TargetOf(a.Target), Edits: edits,
+		Target: datadir.TargetOf(a.Target), Edits: append(edits, a.registrationEdits(env.Config)...),
 	}, progress.bytes)
 	if err != nil {
 		return nil, err

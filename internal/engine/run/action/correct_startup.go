@@ -27,6 +27,8 @@ type CorrectStartup struct {
 	Files []string `json:"files"`
 	// Original, if set, is a case whose original files are restored instead.
 	Original string `json:"original,omitempty"`
+	// Reset is true for an embedded member, whose server has the flag --cluster-reset instead.
+	Reset bool `json:"reset,omitempty"`
 }
 
 // Kind implements Action.
@@ -44,6 +46,9 @@ func (a CorrectStartup) Traits() Traits {
 func (a CorrectStartup) Text() i18n.Text {
 	if a.Original != "" {
 		return i18n.New("action.mend-start-undone", a.Member, strings.Join(a.Files, ", "))
+	}
+	if a.Reset {
+		return i18n.New("action.mend-reset", a.Member, strings.Join(a.Files, ", "))
 	}
 	return i18n.New("action.mend-start", a.Member, strings.Join(a.Files, ", "))
 }

@@ -10,10 +10,13 @@ import (
 // that its own configuration permits. The allowed actions only wait, send requests to etcd that the
 // healer could send itself, or switch a load balancer's server, which is disabled only if it is down.
 func AllowedForPeers(a Action, may []cluster.Repair) bool {
-	switch a.(type) {
+	switch a := a.(type) {
 	case AwaitQuorum, Canary, AwaitAPI, AwaitNodes, AwaitBalancer, SaveSnapshot:
 		return len(may) > 0
-	case RemoveMember, AddLearner, PromoteLearner:
+	case CheckToken:
+		readsOnlyOwnFiles := a.DB == "" && a.Token.File == ""
+		return readsOnlyOwnFiles && slices.Contains(may, cluster.ReplaceMember)
+	case RemoveMember, AddLearner, PromoteLearner, ResetRegistration:
 		return slices.Contains(may, cluster.ReplaceMember) || slices.Contains(may, cluster.JoinMachine)
 	case SwitchServer:
 		return slices.Contains(may, cluster.FollowPool)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -95,6 +96,13 @@ func (env Env) nodeAPI(ctx context.Context) (*client.Client, error) {
 	}
 	if n.API != "" && n.Kubeconfig != "" {
 		return client.ForNode(n)
+	}
+	if n.Distribution != "" {
+		path, err := distro.EmbeddedKubeconfig(n)
+		if err != nil {
+			return nil, err
+		}
+		return client.Open(path, "")
 	}
 	path := kubeletConf
 	if p, err := node.Kubelet(ctx, n); err == nil && p.Running {

@@ -10,13 +10,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 const (
-	// etcdGrace and otherGrace are how long a member and the other components may take to exit after
-	// SIGTERM. An API server without etcd never finishes its open requests, and has no state to lose.
-	etcdGrace  = 3 * time.Second
+	// otherGrace is how long a Kubernetes component may take to exit after SIGTERM. An API server
+	// without etcd never finishes its open requests, and has no state to lose.
 	otherGrace = time.Second
 	// disableStableTime is how long a component must stay down.
 	disableStableTime = time.Second
@@ -64,7 +64,7 @@ func disableManifest(c node.Component) (cri.Pod, error) {
 
 func gracePeriod(c node.Component) time.Duration {
 	if c.Member != nil {
-		return etcdGrace
+		return distro.OfMember(*c.Member).Lifecycle().StopGrace
 	}
 	return otherGrace
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
 const (
-	// enableTimeout is how long a component may take to start. That can include starting the kubelet
-	// and creating a sandbox.
-	enableTimeout = 150 * time.Second
+	// enableTimeout is how long a component may take to start.
+	enableTimeout = distro.PodStartTimeout
 	// manifestPickupTimeout is how long a kubelet may take to start a manifest before it is restarted.
 	// One that waits for an API server, or applies the pod's earlier crash backoff, takes minutes. A
 	// restarted kubelet starts the pod immediately.

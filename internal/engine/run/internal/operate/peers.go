@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -22,6 +23,9 @@ func AwaitPeers(ctx context.Context, m cluster.Member, client cluster.TLS, limit
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	config := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // no secrets are sent, and the response is not trusted
+	if m.Embedded() {                               // its peer port has a CA of its own
+		client.Cert, client.Key = m.Certificates.Peer, strings.TrimSuffix(m.Certificates.Peer, ".crt")+".key"
+	}
 	if pair, err := tls.LoadX509KeyPair(client.Cert, client.Key); err == nil {
 		config.Certificates = []tls.Certificate{pair}
 	}

@@ -178,10 +178,10 @@ func TestMemberOutsideRuntimeIsKilled(t *testing.T) {
 	p, err := Start(t.Context(), m, Override{})
 	must(t, err)
 	n := cluster.Node{CRI: r.socket}
-	if must(t, stopStaticPod(t.Context(), node.Component{Program: name, Node: n}, cri.Pod{}, etcdGrace)); !node.Alive(p) {
+	if must(t, stopStaticPod(t.Context(), node.Component{Program: name, Node: n}, cri.Pod{}, otherGrace)); !node.Alive(p) {
 		t.Fatal("a process was killed only because of its name")
 	}
-	if must(t, stopStaticPod(t.Context(), node.OfMember(m, n), cri.Pod{}, etcdGrace)); node.Alive(p) {
+	if must(t, stopStaticPod(t.Context(), node.OfMember(m, n), cri.Pod{}, otherGrace)); node.Alive(p) {
 		t.Error("the member is still running")
 	}
 }

@@ -13,14 +13,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
 const (
-	// startTimeout is how long a member may take to accept connections on its client port. etcd opens
-	// the port before it loads its data.
-	startTimeout = 60 * time.Second
 	// startStableTime is how long a process must have been running. Within that time, etcd exits on
 	// invalid flags, a port that is in use, or a cluster mismatch.
 	startStableTime = time.Second
@@ -43,6 +41,7 @@ type Override struct {
 // accepts connections. If the process exits before that, the error includes the last fatal line of its
 // log. If the member is already running, Start only waits for it. The process outlives Salvor.
 func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFacts, error) {
+	startTimeout := distro.OfMember(m).Lifecycle().StartTimeout
 	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, i18n.Errorf("client port %s does not accept connections after %s",
 		strings.Join(m.ClientURLs, ","), startTimeout))
 	defer cancel()

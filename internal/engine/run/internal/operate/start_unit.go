@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 )
@@ -57,12 +58,17 @@ func startUnit(ctx context.Context, m cluster.Member, o Override) (started clust
 
 // awaitUnit waits until a member whose unit was started at begin accepts connections, or has failed.
 func awaitUnit(ctx context.Context, m cluster.Member, name string, begin time.Time) (cluster.ProcessFacts, error) {
+	restartsLeft, lastState := distro.OfMember(m).Lifecycle().Restarts, ""
 	for {
 		u, err := node.ShowUnit(ctx, name)
 		if err != nil {
 			return cluster.ProcessFacts{}, i18n.Errorf("start %s: %w", m.Name, err)
 		}
-		if u.Active == "failed" || u.Sub == "auto-restart" || (u.Active == "inactive" && time.Since(begin) > startStableTime) {
+		if u.Sub == "auto-restart" && lastState != u.Sub {
+			restartsLeft--
+		}
+		lastState = u.Sub
+		if u.Active == "failed" || restartsLeft < 0 || (u.Active == "inactive" && time.Since(begin) > startStableTime) {
 			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("start %s: unit %s is %s (%s, %s): %s",
 				m.Name, name, u.Active, u.Sub, u.Result, node.UnitFatalLogLine(ctx, name, begin))
 		}

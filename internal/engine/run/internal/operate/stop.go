@@ -13,14 +13,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 const (
-	// stopTimeout is how long a member may take to exit after SIGTERM. Without a quorum, it waits for
-	// requests that never complete. SIGKILL loses nothing, because acknowledged writes are synced to
-	// the WAL.
-	stopTimeout = 3 * time.Second
 	// killTimeout is how long a process may take to exit after SIGKILL.
 	killTimeout = 15 * time.Second
 	// stopStableTime is how long a stopped member must stay down.
@@ -28,15 +25,16 @@ const (
 )
 
 // Stop stops the member and checks that it stays down. It sends SIGTERM, or disables and stops the
-// unit, and sends SIGKILL after stopTimeout. A unit stays disabled until Start or EnableMember. If
+// unit, and sends SIGKILL after a grace period. A unit stays disabled until Start or EnableMember. If
 // something restarts the member within stopStableTime, it is left running, and the error names the
 // process and its parent. Stop also succeeds if the member is not running.
 func Stop(ctx context.Context, m cluster.Member) error {
+	grace := distro.OfMember(m).Lifecycle().StopGrace
 	if m.Run.Systemd != "" {
 		if err := disableUnit(ctx, m.Run.Systemd); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
-		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), stopTimeout); err != nil {
+		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), grace); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 		return checkStaysDown(ctx, m, nil)
@@ -52,7 +50,7 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		return i18n.Errorf("stop %s: process %d (%.200s, started by %s) has the member's files open, but is neither etcd nor the command in salvor.yaml, so Salvor will not kill it; stop it manually",
 			m.Name, processes[0].PID, strings.Join(processes[0].Command, " "), node.Parent(processes[0].PID))
 	}
-	if err := terminate(ctx, processes[0], stopTimeout); err != nil {
+	if err := terminate(ctx, processes[0], grace); err != nil {
 		return i18n.Errorf("stop %s: %w", m.Name, err)
 	}
 	// The other processes are wrappers, which exit with the member, or supervisors. A supervisor
@@ -65,7 +63,7 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		if !isMember(m, p.Command) {
 			continue
 		}
-		if err := terminate(ctx, p, stopTimeout); err != nil {
+		if err := terminate(ctx, p, grace); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 	}

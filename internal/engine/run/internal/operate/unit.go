@@ -124,8 +124,12 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 		case u.MainPID == 0 && (u.Active == "inactive" || u.Active == "failed"):
 			return nil
 		case waited > grace && !killed:
+			args := []string{"kill", "--signal=SIGKILL", name}
+			if u.KeepsChildren { // they may be the shims of running containers
+				args = append(args, "--kill-who=main")
+			}
 			// This fails if the unit has just exited, which the next check shows.
-			_ = systemctl(ctx, "kill", "--signal=SIGKILL", name)
+			_ = systemctl(ctx, args...)
 			killed = true
 		case waited > grace+killTimeout:
 			return i18n.Errorf("unit %s is still %s (%s) %s after SIGKILL: it is stuck in the kernel, probably on disk I/O; reboot the host",

@@ -1,0 +1,52 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// restoreServerFiles undoes the PrepareServer steps, and returns needs plus the new steps. It comes
+// before the data dirs are restored, because the case did these in the opposite order.
+func (b undoer) restoreServerFiles(p Plan, effects map[StepID]Effect, needs []StepID) []StepID {
+	out := slices.Clone(needs)
+	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.PrepareServer); ok && effects[s.ID] != EffectNone && b.reached(s.Host) {
+			out = append(out, b.add(s.Host, a.Member, action.Undo(a)[0], needs...))
+		}
+	}
+	return out
+}
+
+// serverHadNoData reports whether an embedded member's server would not start on its old data dir. That
+// dir has files even without data. A server discards the data of a member that was removed.
+func (b undoer) serverHadNoData(m cluster.Member) bool {
+	disk := b.memberFacts(m.Name).Disk.Value
+	removed := slices.ContainsFunc(b.serverStart(m).Obstacles, func(o cluster.Obstacle) bool { return o.Kind == cluster.ObstacleTombstone })
+	return m.Embedded() && (!disk.Log.OK || removed)
+}
+
+// withoutNewClusters leaves out the embedded members that must stay disabled, because their next start,
+// even by a reboot, would create an empty cluster. It warns about each.
+func (b undoer) withoutNewClusters(p Plan, members []cluster.Member, effects map[StepID]Effect) (out []cluster.Member) {
+	for _, m := range members {
+		noData := b.serverHadNoData(m) || lostData(p, m, effects)
+		if m.Embedded() && noData && b.serverStart(m).Joins == "" {
+			b.warn("undo-disabled", m.Host, m.Run.Systemd)
+		} else {
+			out = append(out, m)
+		}
+	}
+	return out
+}
+
+// fatalObstacle returns a file with which a member's server exits at every start, or "".
+func (in *inputs) fatalObstacle(m cluster.Member) string {
+	for _, o := range in.serverStart(m).Obstacles {
+		if o.Kind == cluster.ObstacleNewerFile {
+			return o.Path
+		}
+	}
+	return ""
+}

@@ -1,0 +1,188 @@
+package action
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
+)
+
+// TokenRef locates a server token on the step's host without revealing it.
+type TokenRef struct {
+	// ID is the token's short hash.
+	ID string `json:"id"`
+	// File is a copy from another host. If it is absent, the host's own server has the token.
+	File string `json:"file,omitempty"`
+}
+
+func (env Env) embeddedServer() (distro.EmbeddedServer, error) {
+	m, ok := env.Config.EmbeddedMember(env.Host)
+	if !ok {
+		return distro.EmbeddedServer{}, i18n.Errorf("salvor.yaml has no embedded member on host %s", env.Host)
+	}
+	return distro.ReadServer(m)
+}
+
+func (t TokenRef) read(env Env) (string, error) {
+	if t.File != "" {
+		token, err := os.ReadFile(t.File)
+		if err == nil && bootstrap.TokenID(string(token)) != t.ID {
+			err = i18n.Errorf("%s does not contain the server token %s", t.File, t.ID)
+		}
+		return string(token), err
+	}
+	server, err := env.embeddedServer()
+	if err != nil {
+		return "", err
+	}
+	token, ok := server.Token(t.ID)
+	if !ok {
+		return "", i18n.Errorf("%s does not contain the server token %s", server.TokenFile(), t.ID)
+	}
+	return token, nil
+}
+
+// KindExportToken is the Kind of ExportToken.
+const KindExportToken Kind = "export-token"
+
+// ExportToken writes a server token to a file of its own, from which it is copied to other hosts.
+type ExportToken struct {
+	// ID is the token's short hash.
+	ID string `json:"id"`
+	// Out is the file that is written. Only its owner can read it.
+	Out string `json:"out"`
+}
+
+// Kind implements Action.
+func (ExportToken) Kind() Kind { return KindExportToken }
+
+// Risk implements Action.
+func (ExportToken) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (ExportToken) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a ExportToken) Text() i18n.Text { return i18n.New("action.export-token", a.ID, a.Out) }
+
+func (a ExportToken) done(_ context.Context, env Env) (State, any, error) {
+	_, err := TokenRef{ID: a.ID, File: a.Out}.read(env)
+	return stateOf(err == nil), nil, nil
+}
+
+func (a ExportToken) do(_ context.Context, env Env, _ Progress) (any, error) {
+	token, err := TokenRef{ID: a.ID}.read(env)
+	if err != nil {
+		return nil, err
+	}
+	if err := durable.MakeDir(filepath.Dir(a.Out)); err != nil {
+		return nil, err
+	}
+	return note{"exported"}, durable.WriteFile(a.Out, []byte(token), 0o600)
+}
+
+// KindCheckToken is the Kind of CheckToken.
+const KindCheckToken Kind = "check-token"
+
+// CheckToken proves that a server token decrypts the bootstrap data in a source. No server can start on
+// that data without it.
+type CheckToken struct {
+	Token TokenRef `json:"token"`
+	// Member names a member on the step's host whose data is read, whether or not it is running.
+	Member string `json:"member,omitempty"`
+	// DB is the snapshot or db file to read instead.
+	DB string `json:"db,omitempty"`
+}
+
+// Kind implements Action.
+func (CheckToken) Kind() Kind { return KindCheckToken }
+
+// Risk implements Action.
+func (CheckToken) Risk() Risk { return RiskNone }
+
+// Traits implements Action.
+func (CheckToken) Traits() Traits { return Traits{} }
+
+// Text implements Action.
+func (a CheckToken) Text() i18n.Text {
+	return i18n.New("action.check-token", a.Token.ID, cmp.Or(a.DB, a.Member))
+}
+
+func (CheckToken) done(context.Context, Env) (State, any, error) { return No, nil, nil }
+
+func (a CheckToken) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	token, err := a.Token.read(env)
+	if err != nil {
+		return nil, err
+	}
+	data, err := a.open(ctx, env, token)
+	if err != nil {
+		return nil, err
+	}
+	return note{fmt.Sprintf("decrypted %d files", len(data.Files))}, nil
+}
+
+// open reads and decrypts the bootstrap data.
+func (a CheckToken) open(ctx context.Context, env Env, token string) (data bootstrap.Data, err error) {
+	entries := bootstrap.Entries{}
+	add := func(key, value []byte) error {
+		entries.Add(string(key), value)
+		return nil
+	}
+	if a.DB != "" {
+		err = datadir.EachLive(ctx, a.DB, add)
+	} else { // a server without a quorum keeps restarting
+		err = wait.Retry(ctx, memberReadTimeout, retryInterval, func() error { return env.readBootstrap(ctx, a.Member, add) })
+	}
+	if err != nil {
+		return data, err
+	}
+	data, err = entries.Open(token)
+	if errors.Is(err, bootstrap.ErrWrongToken) {
+		err = i18n.Errorf("%w (%s, not %s); write that token to the file server/token in the data directory on %s, and run `salvor recover` again",
+			err, strings.Join(entries.TokenIDs(), ", "), a.Token.ID, env.Host)
+	}
+	return data, err
+}
+
+const memberReadTimeout = 10 * time.Second
+
+// readBootstrap visits at least the bootstrap keys of a member. It tries the files first, because a
+// member that has started without a quorum accepts connections but does not answer.
+func (env Env) readBootstrap(ctx context.Context, name string, visit func(key, value []byte) error) error {
+	m, err := env.localMember(name)
+	if err != nil {
+		return err
+	}
+	if datadir.EachLive(ctx, m.DB(), visit) == nil || env.queryBootstrap(ctx, name, visit) == nil {
+		return nil
+	}
+	_, objects, err := datadir.InspectUnlocked(ctx, m.DataDir, m.WALDir)
+	defer objects.Close()
+	if err != nil {
+		return err
+	}
+	return objects.Each(ctx, visit)
+}
+
+func (env Env) queryBootstrap(ctx context.Context, name string, visit func(key, value []byte) error) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	c, err := env.dial(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Each(ctx, bootstrap.Prefix, visit)
+}

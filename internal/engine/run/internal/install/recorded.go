@@ -1,0 +1,71 @@
+package install
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+)
+
+// Replace writes a file that only its owner can read, or removes it if content is nil. It first records
+// the file, or that there is none, under aside. Only the first record of a path is kept. A zero time
+// stands for now.
+func Replace(path string, content []byte, modified time.Time, aside string) error {
+	if content == nil && !present(path) {
+		return nil
+	}
+	if err := recordOriginal(path, aside); err != nil {
+		return err
+	}
+	if content == nil {
+		return errors.Join(os.Remove(path), durable.SyncDir(filepath.Dir(path)))
+	}
+	if err := durable.MakeDir(filepath.Dir(path)); err != nil {
+		return err
+	}
+	if err := writeFile(path, content, 0o600, os.Geteuid(), os.Getegid()); err != nil {
+		return err
+	}
+	return os.Chtimes(path, modified, modified)
+}
+
+func present(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func recordOriginal(path, aside string) (err error) {
+	switch {
+	case present(filepath.Join(aside, path)), present(missingMarker(path, aside)):
+	case present(path):
+		_, err = copyAside(path, aside)
+	default:
+		err = markMissing(path, aside)
+	}
+	return err
+}
+
+// RestoreRecorded undoes every Replace that was recorded under aside, and keeps the current files under
+// undone. It is idempotent.
+func RestoreRecorded(aside, undone string) error {
+	if !present(aside) {
+		return nil
+	}
+	return filepath.Walk(aside, func(record string, info fs.FileInfo, err error) error {
+		if err != nil || info.IsDir() || strings.HasPrefix(info.Name(), ".") { // an interrupted copy
+			return err
+		}
+		if path, wasMissing := strings.CutPrefix(record, missingMarker("", aside)); wasMissing {
+			return MoveAside([]string{path}, undone)
+		}
+		path := strings.TrimPrefix(record, filepath.Clean(aside))
+		if err := errors.Join(MoveAside([]string{path}, undone), durable.MakeDir(filepath.Dir(path))); err != nil {
+			return err
+		}
+		return copyOver(record, path, info)
+	})
+}
