@@ -191,9 +191,9 @@ linters:
             - {pkg: github.com/kevinburke/ssh_config, desc: "only host/ssh/sshconfig may parse the SSH configuration"}
         yaml:
           list-mode: lax
-          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/k3s/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**"]
+          files: [$all, "!$test", "!**/internal/config/**", "!**/internal/demo/**", "!**/internal/host/distro/**", "!**/internal/host/k3s/**", "!**/internal/host/node/**", "!**/internal/host/startup/**", "!**/internal/host/staticpod/**", "!**/internal/kube/**"]
           deny:
-            - {pkg: go.yaml.in, desc: "only config (salvor.yaml), host/k3s (config.yaml), host/node (kubelet configuration), host/startup (etcd configuration), host/staticpod (manifests), kube (kubeconfigs, EncryptionConfiguration) and demo may parse YAML"}
+            - {pkg: go.yaml.in, desc: "only config (salvor.yaml), host/distro (kubeconfigs), host/k3s (config.yaml), host/node (kubelet configuration), host/startup (etcd configuration), host/staticpod (manifests), kube (kubeconfigs, EncryptionConfiguration) and demo may parse YAML"}
             - {pkg: gopkg.in/yaml.v3, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}
             - {pkg: github.com/goccy/go-yaml, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}
             - {pkg: sigs.k8s.io/yaml, desc: "use go.yaml.in/yaml/v3, in the packages where it is allowed"}

@@ -190,8 +190,8 @@ func TestDocsCoverEveryFieldAndExamplesLoad(t *testing.T) {
 	}
 	paths(reflect.TypeFor[cluster.Config](), "")
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(text, -1)
-	if len(examples) != 5 {
-		t.Fatalf("%d examples, want one for processes, one for systemd, one for hosts over SSH, one for a control plane and one for a vault", len(examples))
+	if len(examples) != 6 {
+		t.Fatalf("%d examples, want one for processes, one for systemd, one for hosts over SSH, one for kubeadm, one for k3s and one for a vault", len(examples))
 	}
 	for i, e := range examples {
 		if _, err := Parse("example", []byte(e[1])); err != nil {

@@ -46,6 +46,7 @@ func findProblems(cfg cluster.Config) []problem {
 		j.checkMembers()
 		j.checkClient()
 		j.checkKubernetes()
+		j.checkDistributions()
 	}
 	for i, s := range cfg.Snapshots {
 		j.checkFileOnHost([]any{"snapshots", i}, s.Host, s.Path)

@@ -32,7 +32,7 @@ func (st stager) withWorkers(ctx context.Context, s Observation, source cluster.
 	}
 	found, err := st.findWorkers(ctx, s.Facts, p.Source)
 	if err != nil {
-		s.warnings = []i18n.Text{i18n.Textf("Workers could not be discovered (%s). After the recovery, run `systemctl restart kubelet` on those that the plan does not show.", err)}
+		s.warnings = []i18n.Text{i18n.Textf("Workers could not be discovered (%s). After the recovery, run `systemctl restart %s` on those that the plan does not show.", err, workers.UsualUnit(st.fleet.Config))}
 		return s
 	}
 	if len(found.Hosts) > 0 {

@@ -138,6 +138,10 @@ type usageError struct{ error }
 // Text returns the message of the embedded error, so that it stays translatable.
 func (e usageError) Text() i18n.Text { return i18n.ErrorText(e.error) }
 
+// Hint returns the hint of the embedded error. There is no Unwrap, because the cause must not change
+// the exit code or suppress the message.
+func (e usageError) Hint() i18n.Text { return i18n.Hint(e.error) }
+
 // UsageError marks err as the result of an invalid command line.
 func UsageError(err error) error { return usageError{err} }
 

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 )
 
@@ -23,6 +24,17 @@ func TestFullDiskHint(t *testing.T) {
 		Print(&console.UI{Err: &out}, err, Code(err))
 		if !strings.Contains(out.String(), want) || want == "" && strings.Contains(out.String(), "→") {
 			t.Errorf("%v: %q, want %q", err, out.String(), want)
+		}
+	}
+}
+
+func TestUsageErrorKeepsHintAndCode(t *testing.T) {
+	for _, cause := range []error{ErrFindings, context.Canceled, commandExit{error: syscall.EIO, code: 7}} {
+		err := UsageError(i18n.WithHint(cause, "pass --other"))
+		var out bytes.Buffer
+		Print(&console.UI{Err: &out}, err, Code(err))
+		if Code(err) != Usage || !strings.Contains(out.String(), "→ pass --other") {
+			t.Errorf("%v: got code %d and %q, want code %d and the hint", cause, Code(err), out.String(), Usage)
 		}
 	}
 }

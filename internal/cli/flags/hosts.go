@@ -124,7 +124,7 @@ func (o *Hosts) Survey(ctx context.Context, sess *session.Session, r survey.Requ
 	}
 	r.Options.Name = cmp.Or(o.Name, r.Options.Name)
 	found, err := survey.Cluster(ctx, sess.Workflow(), r)
-	if err != nil && ctx.Err() == nil && len(o.Addresses) == 0 {
+	if err != nil && ctx.Err() == nil && len(o.Addresses) == 0 && !errors.As(err, new(discover.UnsupportedError)) {
 		if errors.Is(err, discover.ErrNoMembers) {
 			err = discover.ErrNoMembers // without the advice that is meant for salvor init
 		}

@@ -13,69 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// unsupportedLayout is a way of running etcd that this version does not support, and the directory that reveals it.
-type unsupportedLayout struct{ name, dir string }
-
-func unsupportedLayouts() []unsupportedLayout {
-	return []unsupportedLayout{
-		{"k3s with embedded etcd", "/var/lib/rancher/k3s/server/db/etcd"},
-		{"RKE2", "/var/lib/rancher/rke2/server/db/etcd"},
-		{"k0s", "/var/lib/k0s/etcd"},
-		{"MicroK8s", "/var/snap/microk8s/current/var/kubernetes/backend"},
-		{"Talos", "/system/state"},
-	}
-}
-
-// checkSupported returns an error for a layout that this version does not support. If the host also
-// has supported members, the unsupported one only causes a warning.
-func (d *discovery) checkSupported() error {
-	supported := i18n.Textf("this version of Salvor supports etcd members that run as static pods (kubeadm), systemd units (kubespray) or ordinary processes; nothing was written")
-	var unsupported []i18n.Text
-	for _, l := range unsupportedLayouts() {
-		if !isDir(filepath.Join(d.options.Root, l.dir)) {
-			continue
-		}
-		unsupported = append(unsupported, i18n.Textf("%s (%s)", l.name, l.dir))
-		for _, dir := range d.options.DataDirs {
-			if strings.HasPrefix(dir+"/", l.dir+"/") {
-				return i18n.Errorf("%s belongs to %s: %s", dir, unsupported[len(unsupported)-1], supported)
-			}
-		}
-	}
-	for _, p := range d.containerized {
-		if slices.ContainsFunc(d.members, func(m *member) bool { return m.dataDir == dataDirOf(p) }) {
-			continue // a systemd unit starts the container, and was found already
-		}
-		pod := p.Group().Pod
-		if pod && len(unsupported) == 0 { // otherwise the pod probably belongs to a layout that is listed already
-			unsupported = append(unsupported, i18n.Textf("etcd in a Kubernetes pod (process %d)", p.PID))
-		} else if !pod {
-			unsupported = append(unsupported, i18n.Textf("etcd in a container (process %d)", p.PID))
-		}
-	}
-	if name := d.kube.managedService(); name != "" {
-		return i18n.Errorf("this host is a node of %s (%s), whose control plane is managed by the provider; nothing was written: use --kubeconfig FILE instead", name, d.kube.loadBalancer)
-	}
-	if len(d.members) == 0 && d.options.Survey && d.kube.found && len(unsupported) == 0 {
-		return nil // a node without etcd is expected among several hosts
-	}
-	if len(d.members) == 0 && len(unsupported) > 0 {
-		return i18n.Errorf("this host has %s: %s", i18n.Join(unsupported, ", "), supported)
-	}
-	for _, s := range unsupported {
-		d.warn("this host also has %s, which is ignored: this version supports static pods, systemd units and processes", s)
-	}
-	if len(d.members) == 0 {
-		return i18n.Errorf("%w: no etcd process or systemd unit; specify the data dirs with --data-dir, and run as root to see the processes of all users", ErrNoMembers)
-	}
-	return nil
-}
-
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
-}
-
 // chooseCluster keeps only the members of one cluster. Of several clusters, it takes the one that
 // --data-dir selects, or else the only one that is running or has data.
 func (d *discovery) chooseCluster() error {
@@ -108,6 +45,7 @@ func (d *discovery) chooseCluster() error {
 			len(groups), strings.Join(each, "\n"))
 	}
 	d.members = groups[0]
+	d.chooseNode()
 	return nil
 }
 
@@ -182,7 +120,7 @@ func (d *discovery) findRemoteMembers() {
 	for _, m := range d.members {
 		for _, p := range m.peers() {
 			key := strings.Join(p.PeerURLs, ",")
-			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return cluster.SharesURL(p.PeerURLs, o.peerURLs) || o.name == p.Name }) {
+			if reported[key] || slices.ContainsFunc(d.members, func(o *member) bool { return cluster.SharesURL(p.PeerURLs, o.peerURLs) || o.isNamed(p.Name) }) {
 				continue
 			}
 			reported[key] = true
@@ -219,7 +157,7 @@ func (d *discovery) addAPIServerEndpoints(reported map[string]bool) {
 	if len(d.members) > 0 {
 		return
 	}
-	for _, raw := range d.kube.etcdServers {
+	for _, raw := range d.kube.Peers.EtcdServers {
 		u, err := url.Parse(raw)
 		if err != nil || isLocalURL(raw) || reported[raw] {
 			continue

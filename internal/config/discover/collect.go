@@ -5,7 +5,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,15 +12,17 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
-// collect finds the members that run as processes or are defined by systemd units.
-func (d *discovery) collect() (err error) {
-	if d.defined, err = node.ReadDefinitions(d.options.Root, d.host); err != nil {
+// collect finds the members that run as processes or are defined by files.
+func (d *discovery) collect() error {
+	defined, err := node.ReadDefinitions(d.options.Root, d.host)
+	if err != nil {
 		return err
 	}
 	table, err := proc.List(cmp.Or(d.options.Proc, proc.Root))
@@ -39,7 +40,7 @@ func (d *discovery) collect() (err error) {
 		case group.Container:
 			d.containerized = append(d.containerized, p)
 			continue
-		case slices.ContainsFunc(d.defined.Units, func(u unitfile.Unit) bool { return u.Name == group.Unit && runsEtcd(d.options.Root, u) }):
+		case slices.ContainsFunc(defined.Units, func(u unitfile.Unit) bool { return u.Name == group.Unit && runsEtcd(d.options.Root, u) }):
 			running[group.Unit] = true
 			m.run, m.source = cluster.Supervisor{Systemd: group.Unit}, "unit "+group.Unit
 		default:
@@ -48,17 +49,7 @@ func (d *discovery) collect() (err error) {
 		d.members = append(d.members, m)
 	}
 	d.dropLaunchers()
-	for _, u := range d.defined.Units {
-		switch {
-		case running[u.Name]:
-		case u.Masked && strings.Contains(u.Name, "etcd"):
-			d.warn("unit %s is masked (linked to /dev/null): it cannot be started until you run `systemctl unmask`", u.Name)
-		case etcdflags.IsServer(u.Command()):
-			d.addUnitMember(u)
-		case regexp.MustCompile(`^etcd[0-9]*(@.*|-events)?\.service$`).MatchString(u.Name):
-			d.warn("unit %s runs %q: cannot determine which member that is while the unit is stopped", u.Name, strings.Join(u.Command(), " "))
-		}
-	}
+	d.addInstalled(distro.SurveyedHost{Name: d.host, Root: d.options.Root, Definitions: defined, Processes: table, EtcdUnits: running})
 	return nil
 }
 
@@ -152,26 +143,6 @@ func (d *discovery) recordProcess(m *member, unit string) {
 		d.warn("%s: process %d belongs to the systemd unit %s, which is not an etcd unit; if that unit restarts it when it is stopped, set run.systemd to the unit",
 			m.name, p.PID, unit)
 	}
-}
-
-// addUnitMember reads the settings of a unit that is not running.
-func (d *discovery) addUnitMember(u unitfile.Unit) {
-	set, err := node.UnitEtcdSettings(d.options.Root, u)
-	if err != nil {
-		d.ask("unit %s runs etcd, but its settings cannot be read: %s", u.Name, err)
-		return
-	}
-	m := newMember(set, u.Dir(), d.options.Root)
-	m.run, m.source = cluster.Supervisor{Systemd: u.Name}, "unit "+u.Name
-	for _, f := range u.EnvFiles.Missing {
-		d.warn("unit %s: environment file %s: its variables are unknown, and systemd will not start the unit without it", u.Name, f)
-	}
-	if i := slices.IndexFunc(d.members, func(o *member) bool { return o.process.PID != 0 && o.dataDir == m.dataDir }); i >= 0 {
-		d.warn("unit %s is configured for %s, but process %d is using that data dir outside the unit, so it is recorded as a process; if the unit should run it, set run.systemd",
-			u.Name, m.dataDir, d.members[i].process.PID)
-		return
-	}
-	d.members = append(d.members, m)
 }
 
 // addGivenDataDirs adds the data dirs from --data-dir that were not found through a process, unit or

@@ -44,6 +44,9 @@ func Correct(cfg cluster.Config, host string, f Found) (cluster.Config, bool) {
 		discovered.Host = host
 		nodes[i] = discovered
 	}
+	for _, p := range f.Config.Snapshots {
+		cfg.Snapshots = withSnapshots(cfg.Snapshots, host, p.Path)
+	}
 	cfg.Hosts, cfg.Members, cfg.Kubernetes.Nodes = hosts, members, nodes
 	return cfg, true
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
-	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
@@ -51,7 +51,7 @@ type Found struct {
 	// Members records how each member of Config was found, in the same order.
 	Members []FoundMember
 	// Layout is how the control plane was installed: "kubeadm", "kubespray", "kubespray with kubeadm's
-	// etcd", "systemd" or "processes". It is empty if the host has no member.
+	// etcd", "k3s", "systemd" or "processes". It is empty if the host has no member.
 	Layout string
 	// Strangers are the cluster's members on other hosts.
 	Strangers []RemoteMember
@@ -59,6 +59,11 @@ type Found struct {
 	// may be more members, and Leads are the hosts on which they may be.
 	Listed bool
 	Leads  []RemoteMember
+	// Joins is the host name or address through which a distribution's server or agent joins its cluster.
+	Joins string
+	// Unsupported and WithoutEtcd are as in distro.Installation. They are set only in a survey, where Merge
+	// reports them.
+	Unsupported, WithoutEtcd i18n.Text `json:",omitzero"`
 }
 
 // Ask adds questions for the operator.
@@ -121,6 +126,11 @@ type member struct {
 // path returns the value of a file flag as an absolute path.
 func (m *member) path(flag string) string { return m.settings.Path(flag, m.workDir) }
 
+// isNamed reports whether name, from a member list, is that of m.
+func (m *member) isNamed(name string) bool {
+	return cluster.Member{Name: m.name, Run: m.run}.IsNamed(name)
+}
+
 // isRunningOrHasData reports whether the member is running or has data, rather than only being configured.
 func (m *member) isRunningOrHasData() bool {
 	return m.process.PID != 0 || m.disk.State == cluster.DirData
@@ -130,9 +140,10 @@ type discovery struct {
 	options       Options
 	host          string
 	members       []*member
-	defined       node.Definitions
-	containerized []proc.Process // etcd in containers
-	kube          kubeHost
+	installed     map[distro.Distribution]distro.Installation
+	containerized []proc.Process      // etcd in containers
+	kube          distro.Installation // the one with the node
+	unsupported   i18n.Text
 	remoteMembers []RemoteMember
 	questions     []i18n.Text
 	warnings      []i18n.Text
@@ -156,7 +167,11 @@ func Host(ctx context.Context, o Options) (Found, error) {
 		return Found{}, i18n.Errorf("discover: %w", err)
 	}
 	d.findRemoteMembers()
-	return d.result(), nil
+	found := d.result(ctx)
+	if err := checkSurveyed([]Surveyed{{Found: found}}); err != nil && !o.Survey {
+		return Found{}, err
+	}
+	return found, nil
 }
 
 // findMembers fills d.members with the members of one cluster.
@@ -167,18 +182,21 @@ func (d *discovery) findMembers(ctx context.Context) error {
 	if err := d.collect(); err != nil {
 		return err
 	}
-	d.findKubernetes()
 	if err := d.addGivenDataDirs(ctx); err != nil {
 		return err
 	}
 	if err := d.inspectDataDirs(ctx); err != nil {
 		return err
 	}
+	if d.unsupported = d.unsupportedInstallation(); !d.unsupported.IsZero() {
+		return nil
+	}
 	if err := d.checkSupported(); err != nil {
 		return err
 	}
 	return d.chooseCluster()
 }
+
 func (d *discovery) applyDefaults() error {
 	host, err := os.Hostname()
 	if err != nil {
@@ -225,16 +243,17 @@ func (d *discovery) inspectDataDirs(ctx context.Context) error {
 	return nil
 }
 
-func (d *discovery) result() Found {
+func (d *discovery) result(ctx context.Context) Found {
 	slices.SortStableFunc(d.members, func(a, b *member) int { return strings.Compare(a.name, b.name) })
 	host := cluster.Host{Name: d.host, Via: cluster.ViaLocal, StateDir: cmp.Or(d.options.StateDir, cluster.DefaultStateDir)}
-	cfg := cluster.Config{Cluster: cmp.Or(d.options.Name, d.kube.clusterName, d.host), Hosts: []cluster.Host{host}}
-	f := Found{Layout: d.layout(), Strangers: d.remoteMembers}
+	cfg := cluster.Config{Cluster: cmp.Or(d.options.Name, d.kube.ClusterName, d.host), Hosts: []cluster.Host{host}}
+	f := Found{Layout: d.layout(), Strangers: d.remoteMembers, Joins: peerHost([]string{d.kube.Peers.Joins}),
+		Unsupported: d.unsupported, WithoutEtcd: d.kube.WithoutEtcd}
 	if f.Listed = slices.ContainsFunc(d.members, (*member).listsOthers); !f.Listed {
-		f.Leads = d.leads()
+		f.Leads = d.leads(ctx)
 	}
-	if d.kube.found {
-		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.loadBalancer, Nodes: []cluster.Node{d.kube.node}}
+	if d.isNode() {
+		cfg.Kubernetes = cluster.ControlPlane{LoadBalancer: d.kube.LoadBalancer, Nodes: []cluster.Node{d.kube.Node}}
 	}
 	for _, m := range d.members {
 		d.finish(m, host.StateDir)
@@ -247,7 +266,9 @@ func (d *discovery) result() Found {
 		f.Members = append(f.Members, FoundMember{Name: m.name, PID: m.process.PID, Source: m.source, Data: m.disk.State})
 	}
 	search := tlsSearch{host: d.host, now: time.Now()}
-	cfg.Client = search.find(d.members)
+	if cfg.Client = d.kube.Client; cfg.Client == (cluster.TLS{}) {
+		cfg.Client = search.find(d.members)
+	}
 	d.questions, d.warnings = append(d.questions, search.questions...), append(d.warnings, search.warnings...)
 	for _, s := range d.options.Snapshots {
 		if _, err := os.Stat(s); err != nil && d.options.Survey {
@@ -257,31 +278,21 @@ func (d *discovery) result() Found {
 		}
 		cfg.Snapshots = append(cfg.Snapshots, cluster.SnapshotPlace{Host: d.host, Path: s})
 	}
+	for _, dir := range d.kube.Snapshots {
+		cfg.Snapshots = withSnapshots(cfg.Snapshots, d.host, dir)
+	}
 	f.Config = cfg
 	f.Ask(d.questions...)
 	f.Warn(d.warnings...)
 	return f
 }
 
-// layout returns how etcd was installed on this host.
-func (d *discovery) layout() string {
-	kubespray := isDir(filepath.Join(d.options.Root, "/etc/kubernetes/ssl")) || isFile(filepath.Join(d.options.Root, "/etc/kubernetes/kubeadm-config.yaml"))
-	for _, m := range d.members {
-		switch {
-		case m.run.StaticPod != "" && kubespray:
-			return "kubespray with kubeadm's etcd"
-		case m.run.StaticPod != "":
-			return "kubeadm"
-		case m.run.Systemd != "" && isFile(filepath.Join(d.options.Root, "/etc/etcd.env")):
-			return "kubespray"
-		case m.run.Systemd != "":
-			return "systemd"
-		}
+// withSnapshots returns places with a path on a host. It does not modify places.
+func withSnapshots(places []cluster.SnapshotPlace, host, path string) []cluster.SnapshotPlace {
+	if p := (cluster.SnapshotPlace{Host: host, Path: path}); !slices.Contains(places, p) {
+		return append(slices.Clip(places), p)
 	}
-	if len(d.members) > 0 {
-		return "processes"
-	}
-	return ""
+	return places
 }
 
 func isFile(path string) bool {

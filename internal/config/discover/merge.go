@@ -25,6 +25,9 @@ type Surveyed struct {
 // unreachable still belongs to the cluster, so its settings are guessed from another member's. name
 // is the cluster's name. If it is empty, the discovered name is used.
 func Merge(list []Surveyed, name string) (Found, error) {
+	if err := checkSurveyed(list); err != nil {
+		return Found{}, err
+	}
 	m := merger{out: Found{Config: cluster.Config{Cluster: name}}}
 	answered := 0
 	for _, s := range list {
@@ -50,9 +53,13 @@ func Merge(list []Surveyed, name string) (Found, error) {
 	m.chooseClientTLS()
 	m.addAbsent(list)
 	m.dropFalseLoadBalancer()
-	if m.out.mayLackMembers() {
-		m.out.Warn(i18n.Textf("found %s, but no data dir lists other members, and kubeadm's manifests omit those that joined later: if there are more control plane nodes, pass each with --host",
-			i18n.Plural(len(m.out.Members), "%d etcd member", "%d etcd members")))
+	m.out.Leads = slices.DeleteFunc(m.out.Leads, func(r RemoteMember) bool { return r.isIn(m.out.Config) })
+	switch count := i18n.Plural(len(m.out.Members), "%d etcd member", "%d etcd members"); {
+	case !m.out.mayLackMembers():
+	case m.out.Config.Embedded():
+		m.out.Warn(i18n.Textf("found %s, but no data dir lists other members: if there are more servers, pass each with --host", count))
+	default:
+		m.out.Warn(i18n.Textf("found %s, but no data dir lists other members, and kubeadm's manifests omit those that joined later: if there are more control plane nodes, pass each with --host", count))
 	}
 	m.out.Config.Cluster = cmp.Or(m.out.Config.Cluster, m.out.Config.Hosts[0].Name)
 	return m.out, nil
@@ -101,6 +108,9 @@ func (m *merger) add(s Surveyed) {
 	}
 	m.out.Layout = cmp.Or(m.out.Layout, s.Found.Layout)
 	m.out.Listed = m.out.Listed || s.Found.Listed
+	if len(hostConfig.Members) > 0 {
+		m.out.Leads = append(m.out.Leads, s.Found.Leads...)
+	}
 	m.remote = append(m.remote, s.Found.Strangers...)
 	for _, q := range s.Found.ExplainQuestions() {
 		m.out.Ask(i18n.Textf("%s: %s", h.Name, q))
@@ -141,8 +151,7 @@ func (m *merger) addAbsent(list []Surveyed) {
 	cfg := &m.out.Config
 	var seen [][]string
 	for _, s := range m.remote {
-		if slices.ContainsFunc(cfg.Members, func(x cluster.Member) bool { return cluster.SharesURL(x.PeerURLs, s.PeerURLs) }) ||
-			slices.ContainsFunc(seen, func(u []string) bool { return cluster.SharesURL(u, s.PeerURLs) }) {
+		if s.isIn(*cfg) || slices.ContainsFunc(seen, func(u []string) bool { return cluster.SharesURL(u, s.PeerURLs) }) {
 			continue
 		}
 		seen = append(seen, s.PeerURLs)
@@ -175,6 +184,7 @@ func orUnnamed(name string) i18n.Text {
 func (m *merger) addAssumedMember(s Surveyed, remote RemoteMember) {
 	cfg := &m.out.Config
 	model := cfg.Members[0]
+	remote.Name = remote.configuredName(*cfg)
 	from, to := peerHost(model.PeerURLs), peerHost(remote.PeerURLs)
 	h := s.Host
 	h.Assumed = true
@@ -184,13 +194,17 @@ func (m *merger) addAssumedMember(s Surveyed, remote RemoteMember) {
 	}
 	assumed := model
 	assumed.Name, assumed.Host, assumed.PeerURLs = remote.Name, h.Name, remote.PeerURLs
-	assumed.DataDir, assumed.WALDir = strings.ReplaceAll(model.DataDir, model.Name, remote.Name), strings.ReplaceAll(model.WALDir, model.Name, remote.Name)
+	replace := strings.ReplaceAll
+	if model.Embedded() { // its paths are fixed, even if they happen to contain a name such as "server"
+		replace = func(path, _, _ string) string { return path }
+	}
+	assumed.DataDir, assumed.WALDir = replace(model.DataDir, model.Name, remote.Name), replace(model.WALDir, model.Name, remote.Name)
 	assumed.ClientURLs = nil
 	for _, u := range model.ClientURLs {
 		assumed.ClientURLs = append(assumed.ClientURLs, strings.Replace(u, from, to, 1))
 	}
 	modelHost := model.Host
-	rename := func(path string) string { return strings.ReplaceAll(path, modelHost, h.Name) }
+	rename := func(path string) string { return replace(path, modelHost, h.Name) }
 	c := model.Certificates
 	assumed.Certificates = cluster.MemberCertificates{Server: rename(c.Server), Peer: rename(c.Peer), CA: rename(c.CA), PeerCA: rename(c.PeerCA)}
 	if x, ok := cfg.Host(modelHost); ok && x.Client != (cluster.TLS{}) {
@@ -201,6 +215,9 @@ func (m *merger) addAssumedMember(s Surveyed, remote RemoteMember) {
 	m.out.Members = append(m.out.Members, FoundMember{Name: assumed.Name, Source: "other hosts; its own is unreachable"})
 	if n, ok := cfg.Node(modelHost); ok {
 		n.Host, n.Name = h.Name, ""
+		if model.Embedded() && remote.Name != h.Name {
+			n.Name = remote.Name
+		}
 		n.API = strings.Replace(n.API, from, to, 1)
 		cfg.Kubernetes.Nodes = append(cfg.Kubernetes.Nodes, n)
 	}
@@ -212,7 +229,9 @@ func (m *merger) addAssumedMember(s Surveyed, remote RemoteMember) {
 func (m *merger) dropFalseLoadBalancer() {
 	k := &m.out.Config.Kubernetes
 	for _, n := range k.Nodes {
-		if n.API != "" && n.API == k.LoadBalancer {
+		// A distribution's servers often join the first one by its name.
+		isNodeName := n.Distribution != "" && strings.HasPrefix(peerHost([]string{k.LoadBalancer})+".", n.NodeName()+".")
+		if n.API != "" && (n.API == k.LoadBalancer || isNodeName) {
 			k.LoadBalancer = ""
 		}
 	}

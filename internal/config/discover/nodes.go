@@ -31,6 +31,8 @@ type StoredNode struct {
 	Name, Address string
 	// Renewed is when its kubelet last renewed its lease.
 	Renewed time.Time
+	// ControlPlane is set if the node has the label of that role.
+	ControlPlane bool
 }
 
 // ReadNodes returns the nodes in a source on this host, sorted by name.
@@ -53,7 +55,8 @@ func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (node
 		renewed[l.Name] = l.Renewed
 	}
 	for _, n := range in.Nodes {
-		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name]})
+		_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
+		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name], ControlPlane: controlPlane})
 	}
 	slices.SortFunc(nodes, func(a, b StoredNode) int { return strings.Compare(a.Name, b.Name) })
 	return nodes, nil

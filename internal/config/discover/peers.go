@@ -1,12 +1,8 @@
 package discover
 
 import (
-	"io"
-	"net"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
@@ -23,6 +19,25 @@ type Referral struct {
 // Address returns the host name or IP address in the member's peer URL.
 func (r RemoteMember) Address() string { return peerHost(r.PeerURLs) }
 
+// configuredName returns the member's name for a configuration, which for an embedded member is that
+// of its node.
+func (r RemoteMember) configuredName(cfg cluster.Config) string {
+	for _, m := range cfg.Members {
+		if m.Name = r.Name[:max(0, strings.LastIndex(r.Name, "-"))]; m.IsNamed(r.Name) {
+			return m.Name
+		}
+	}
+	return r.Name
+}
+
+// isIn reports whether cfg has the member. An embedded member follows its host's address, so the
+// member list may still have the old one.
+func (r RemoteMember) isIn(cfg cluster.Config) bool {
+	return slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool {
+		return cluster.SharesURL(m.PeerURLs, r.PeerURLs) || m.Embedded() && m.IsNamed(r.Name)
+	})
+}
+
 // Unsurveyed returns the hosts that the results refer to but that have not been surveyed yet. Leads
 // are returned only if there is nothing else, and no result has a reliable member list.
 func Unsurveyed(list []Surveyed) (out []Referral) {
@@ -35,7 +50,8 @@ func Unsurveyed(list []Surveyed) (out []Referral) {
 	}
 	add := func(s Surveyed, members []RemoteMember, lead bool) {
 		for _, m := range members {
-			if !asked[m.Address()] {
+			if !asked[m.Address()] && !slices.ContainsFunc(list, func(o Surveyed) bool { return m.isIn(o.Found.Config) }) {
+				m.Name = m.configuredName(s.Found.Config)
 				asked[m.Address()], s.Host.Name = true, s.Found.Config.Hosts[0].Name
 				out = append(out, Referral{RemoteMember: m, From: s.Host, Lead: lead})
 			}
@@ -57,64 +73,50 @@ func (f *Found) HasMemberAt(address string) bool {
 	return slices.ContainsFunc(f.Config.Members, func(m cluster.Member) bool { return peerHost(m.PeerURLs) == address })
 }
 
-// IsPeerOf reports whether the host has a further member of the cluster with the given peer URLs.
-func (f *Found) IsPeerOf(peerURLs []string) bool {
-	return len(f.Config.Members) > 0 && !cluster.SharesURL(f.Config.PeerURLs(), peerURLs) &&
-		slices.ContainsFunc(f.Strangers, func(r RemoteMember) bool { return cluster.SharesURL(r.PeerURLs, peerURLs) })
+// IsPeerOf reports whether a lead's host has a further member of the cluster that was surveyed so far.
+// Either its own files refer to a known member, or a known host is configured to join it.
+func (s Surveyed) IsPeerOf(known []Surveyed) bool {
+	f, peerURLs := s.Found, PeerURLs(known)
+	if len(f.Config.Members) == 0 || cluster.SharesURL(f.Config.PeerURLs(), peerURLs) {
+		return false
+	}
+	isKnown := func(r RemoteMember) bool { return cluster.SharesURL(r.PeerURLs, peerURLs) }
+	joinsIt := func(o Surveyed) bool {
+		// If only agents are known, the lead is from their list of servers.
+		return o.Found.Joins != "" && (o.Found.Joins == s.Peer || o.Found.Joins == f.Joins || len(peerURLs) == 0)
+	}
+	// The settings of an embedded member have no member list.
+	if f.Config.Embedded() && (slices.ContainsFunc(f.Leads, isKnown) || slices.ContainsFunc(known, joinsIt)) {
+		return true
+	}
+	return slices.ContainsFunc(f.Strangers, isKnown)
 }
 
-// mayLackMembers reports whether the members are known only from kubeadm's manifests.
+// PeerURLs returns the peer URLs of all members that were found.
+func PeerURLs(list []Surveyed) (urls []string) {
+	for _, s := range list {
+		urls = append(urls, s.Found.Config.PeerURLs()...)
+	}
+	return urls
+}
+
+// mayLackMembers reports whether the members are known only from settings that need not list all.
 func (f *Found) mayLackMembers() bool {
+	if f.Config.Embedded() {
+		singleServer := len(f.Members) == 1 && f.Members[0].Data == cluster.DirData && len(f.Leads) == 0
+		return !f.Listed && !singleServer
+	}
 	return !f.Listed && slices.ContainsFunc(f.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod != "" })
 }
 
-// LikelyLacksMembers reports whether the members are known only from kubeadm's manifests, and look
-// like part of a cluster: an even number, or a single one behind a load balancer.
+// LikelyLacksMembers reports whether the members are known only from their settings, and look like part
+// of a cluster: an even number, or a single one that has a load balancer or refers to other servers.
 func (f *Found) LikelyLacksMembers() bool {
 	n := len(f.Config.Members)
-	aloneBehindBalancer := n == 1 && f.Config.Kubernetes.LoadBalancer != ""
-	return f.mayLackMembers() && (n%2 == 0 || aloneBehindBalancer)
+	expectsOthers := f.Config.Kubernetes.LoadBalancer != "" || f.Config.Embedded() && len(f.Leads) > 0
+	return f.mayLackMembers() && (n%2 == 0 || n == 1 && expectsOthers)
 }
 
 // listsOthers reports whether the member's db lists other members. A list of one proves nothing:
 // kubeadm's first member starts such a cluster when its data dir is deleted.
 func (m *member) listsOthers() bool { return m.disk.DB.OK && len(m.disk.DB.Value.Members) > 1 }
-
-// leads returns the other hosts that etcd's flags and logs, and the API server's flags, mention.
-func (d *discovery) leads() (out []RemoteMember) {
-	urls := slices.Concat(d.kube.etcdServers, d.loggedPeerURLs())
-	for _, m := range d.members {
-		for _, e := range m.settings.InitialCluster() {
-			urls = append(urls, e.PeerURLs...)
-		}
-	}
-	slices.Sort(urls)
-	for _, u := range slices.DeleteFunc(slices.Compact(urls), isLocalURL) {
-		out = append(out, RemoteMember{PeerURLs: []string{u}, Host: d.nameInHostsFile(peerHost([]string{u}))})
-	}
-	return out
-}
-
-// maxLogBytes is how much of a log is searched. The kubelet rotates logs at 10 MiB by default.
-const maxLogBytes = 16 << 20
-
-// loggedPeerURLs returns the peers in the logs of etcd's static pod. etcd logs them in fields such as
-// "remote-peer-urls" (server/etcdserver/api/rafthttp/transport.go).
-func (d *discovery) loggedPeerURLs() (urls []string) {
-	field := regexp.MustCompile(`-peer-urls":\["(https?://[^"]+)"`)
-	files, _ := filepath.Glob(filepath.Join(d.options.Root, "/var/log/pods/kube-system_etcd-*/etcd/*.log*"))
-	for _, path := range files {
-		f, err := os.Open(path)
-		if err != nil {
-			continue
-		}
-		text, _ := io.ReadAll(io.LimitReader(f, maxLogBytes)) // part of a log is useful too
-		_ = f.Close()
-		for _, m := range field.FindAllSubmatch(text, -1) {
-			if u := string(m[1]); !net.ParseIP(peerHost([]string{u})).IsUnspecified() { // as in --listen-peer-urls
-				urls = append(urls, u)
-			}
-		}
-	}
-	return urls
-}

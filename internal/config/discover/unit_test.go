@@ -199,12 +199,13 @@ initial-advertise-peer-urls: http://127.0.0.1:7001
 
 func TestDiscoverRejectsUnsupportedLayouts(t *testing.T) {
 	for _, c := range []struct{ what, root, want string }{
-		{"k3s", "-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n", "k3s with embedded etcd"},
-		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "RKE2"},
+		{"k3s", "-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n", "k3s is not started directly by a systemd system unit"},
+		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "salvor snapshot check FILE"},
+		{"k0s", "-- var/lib/k0s/etcd/x --\n", "k0s (/var/lib/k0s/etcd): this version of Salvor supports"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			_, err := Host(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "systemd units (kubespray) or ordinary processes") {
+			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v; want one that names %s", err, c.want)
 			}
 		})

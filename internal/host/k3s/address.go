@@ -11,8 +11,8 @@ import (
 // node-ip, or else the address of flannel-iface or of the interface with the default route. It returns
 // "" if there is none.
 func (s Settings) Address() string {
-	for value := range strings.SplitSeq(strings.Join(s.Values("node-ip"), ","), ",") {
-		if ip := net.ParseIP(strings.TrimSpace(value)); ip != nil {
+	for _, value := range s.list("node-ip") {
+		if ip := net.ParseIP(value); ip != nil {
 			return ip.String()
 		}
 	}

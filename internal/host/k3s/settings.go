@@ -70,6 +70,11 @@ func (s Settings) Values(name string) (out []string) {
 	return out
 }
 
+// list returns the values of a repeatable flag, split at commas.
+func (s Settings) list(name string) []string {
+	return strings.Fields(strings.ReplaceAll(strings.Join(s.Values(name), " "), ",", " "))
+}
+
 // Bool reports whether a flag is true.
 func (s Settings) Bool(name string) bool {
 	on, _ := strconv.ParseBool(s.Value(name))

@@ -80,11 +80,19 @@ func split(argv, env []string) (program string, role Role, args []string) {
 	}
 	for _, words := range commands {
 		at := slices.IndexFunc(words, func(w string) bool { return Role(w) == Server || Role(w) == Agent })
-		if i := slices.IndexFunc(words[:max(at, 0)], isProgram); i >= 0 {
+		if i := slices.IndexFunc(words[:max(at, 0)], isProgram); i >= 0 && startsRole(words[:i], words[i+1:at]) {
 			return words[i], Role(words[at]), slices.Concat(words[i+1:at], words[at+1:])
 		}
 	}
 	return "", "", nil
+}
+
+// startsRole checks the words before k3s, and those between it and the role. Other units mention both
+// too, as in `tar -C /var/lib/rancher/k3s server` or `k3s kubectl logs server`.
+func startsRole(before, between []string) bool {
+	launchers := []string{"env", "nice", "ionice", "chrt", "taskset", "numactl", "nsenter", "ip"}
+	isRun := len(before) == 0 || slices.Contains(launchers, filepath.Base(before[0]))
+	return isRun && (len(between) == 0 || strings.HasPrefix(between[0], "-"))
 }
 
 // isProgram also accepts the names of release files, such as k3s-arm64.

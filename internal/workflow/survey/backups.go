@@ -56,6 +56,9 @@ func (b Backups) addMembers(all []discover.Surveyed) {
 		return
 	}
 	found := &all[slices.IndexFunc(all, func(s discover.Surveyed) bool { return s.Err == nil })].Found
+	for i := range all {
+		all[i].Found.WithoutEtcd = i18n.Text{} // the backup shows that they had etcd
+	}
 	if len(b[0].Members) > 1 {
 		found.Listed, found.Strangers = true, append(found.Strangers, membersOf(b[0])...)
 		return

@@ -34,7 +34,7 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 	s.options.Name, s.options.Survey = "", true
 	all := wait.Parallel(r.Hosts, func(h cluster.Host) discover.Surveyed { return s.inspect(ctx, h) })
 	all = s.followAll(ctx, all, false)
-	backups, name, err := r.Backups.of(peerURLs(all), r.Options.Name)
+	backups, name, err := r.Backups.of(discover.PeerURLs(all), r.Options.Name)
 	if err != nil {
 		return discover.Found{}, err
 	}
@@ -66,7 +66,7 @@ func (s surveyor) followAll(ctx context.Context, all []discover.Surveyed, withLe
 			return all
 		}
 		for i, x := range wait.Parallel(next, func(r discover.Referral) discover.Surveyed { return s.follow(ctx, r) }) {
-			if x.Peer = next[i].Address(); next[i].Lead && !x.Found.IsPeerOf(peerURLs(all)) || inOtherCluster(x.Found, all) {
+			if x.Peer = next[i].Address(); next[i].Lead && !x.IsPeerOf(all) || inOtherCluster(x.Found, all) {
 				rejected[x.Peer] = true
 			} else {
 				all = append(all, x)
@@ -78,7 +78,7 @@ func (s surveyor) followAll(ctx context.Context, all []discover.Surveyed, withLe
 // inOtherCluster reports whether a host's db lists only peers that no result knows of. A member's
 // address may have been given to a node of another cluster.
 func inOtherCluster(host discover.Found, all []discover.Surveyed) bool {
-	known := peerURLs(all)
+	known := discover.PeerURLs(all)
 	if !host.Listed || len(known) == 0 {
 		return false
 	}
@@ -102,6 +102,11 @@ func (s surveyor) follow(ctx context.Context, r discover.Referral) (result disco
 	if result.Err != nil {
 		result.Err = first // that of the route which the operator has configured
 	}
+	if found := result.Found; r.Lead && found.Config.Embedded() && !found.HasMemberAt(r.Address()) {
+		// Servers may join through a virtual IP, which can move to another host during a recovery.
+		m := found.Config.Members[0]
+		return s.follow(ctx, discover.Referral{From: r.From, RemoteMember: discover.RemoteMember{Name: m.Name, PeerURLs: m.PeerURLs}})
+	}
 	return result
 }
 
@@ -120,13 +125,6 @@ func (s surveyor) inspect(ctx context.Context, h cluster.Host) discover.Surveyed
 	defer cancel()
 	found, err := machine.Survey(ctx, s.options)
 	return discover.Surveyed{Host: machine.Host, Found: found, Err: err}
-}
-
-func peerURLs(all []discover.Surveyed) (urls []string) {
-	for _, s := range all {
-		urls = append(urls, s.Found.Config.PeerURLs()...)
-	}
-	return urls
 }
 
 // Identify observes a cluster for `salvor init`. It returns the identity that the members hold,

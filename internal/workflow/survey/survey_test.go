@@ -33,6 +33,19 @@ func wipedNode(t *testing.T, first, n int) string {
 	return root
 }
 
+// serving returns a workflow whose hosts are the given directories, by address. All others are down.
+func serving(t *testing.T, roots map[string]string) *workflow.Workflow {
+	noProcesses := filepath.Dir(nodetest.Write(t, t.TempDir()+"/stat", "btime 1\n"))
+	return &workflow.Workflow{Version: "test", Transport: func(h cluster.Host) (transport.Transport, error) {
+		if roots[h.Address] == "" {
+			return nil, errors.New("down")
+		}
+		return transporttest.OneMethod("survey", func(ctx context.Context) (any, error) {
+			return discover.Host(ctx, discover.Options{Root: roots[h.Address], Proc: noProcesses, Survey: true})
+		}), nil
+	}}
+}
+
 func TestMembersWithoutDataDirs(t *testing.T) {
 	// The entry for cp-2 leads to a node of another cluster.
 	t.Setenv(sshconfig.Variable, nodetest.Write(t, t.TempDir()+"/config", "Host cp-2\n HostName cp-9.invalid\n"))
@@ -57,15 +70,8 @@ func TestMembersWithoutDataDirs(t *testing.T) {
 		roots := map[string]string{"cp-1.invalid": wipedNode(t, 1, 1), "cp-2.invalid": wipedNode(t, 1, 2), "cp-3.invalid": wipedNode(t, 1, 3),
 			"cp-9.invalid": wipedNode(t, 9, 9), "cp-2": wipedNode(t, 9, 9)}
 		nodetest.Write(t, roots["cp-1.invalid"]+"/var/log/pods/kube-system_etcd-cp-1_0/etcd/0.log", x.log)
-		noProcesses := filepath.Dir(nodetest.Write(t, t.TempDir()+"/stat", "btime 1\n"))
-		w := &workflow.Workflow{Version: "test", Transport: func(h cluster.Host) (transport.Transport, error) {
-			if roots[h.Address] == "" || h.Address == x.down {
-				return nil, errors.New("down")
-			}
-			return transporttest.OneMethod("survey", func(ctx context.Context) (any, error) {
-				return discover.Host(ctx, discover.Options{Root: roots[h.Address], Proc: noProcesses, Survey: true})
-			}), nil
-		}}
+		delete(roots, x.down)
+		w := serving(t, roots)
 		found, err := Cluster(t.Context(), w, Request{Hosts: []cluster.Host{{Via: cluster.ViaSSH, Address: x.start + ".invalid", StateDir: t.TempDir()}}, Backups: x.backups})
 		if _, foreign := found.Config.Member("cp-9"); err != nil || foreign || len(found.Members) != x.members || found.LikelyLacksMembers() != (x.members < 3) {
 			t.Errorf("%s: got %+v, %v, incomplete: %v; want %d members", name, found.Members, err, found.LikelyLacksMembers(), x.members)

@@ -93,5 +93,5 @@ func (c *connector) identify(ctx context.Context, h *rpc.Host, n discover.Stored
 	case c.Case != "":
 		err = h.Lock(ctx, transport.NewOwner(c.Case))
 	}
-	return cluster.Node{Host: n.Name, Kubelet: k.Node.Kubelet, CRI: k.Node.CRI}, err
+	return cluster.Node{Host: n.Name, Distribution: k.Node.Distribution, Kubelet: k.Node.Kubelet, CRI: k.Node.CRI}, err
 }

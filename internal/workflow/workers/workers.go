@@ -45,6 +45,18 @@ type Found struct {
 	// Skipped names the workers that cannot be used, and Why is the reason for the first.
 	Skipped []string
 	Why     error
+
+	// unlistedServers are the control plane nodes of a distribution that have no configured member.
+	unlistedServers []string
+	unit            string
+}
+
+// UsualUnit returns the unit that normally runs the kubelet on the cluster's workers, for advice.
+func UsualUnit(cfg cluster.Config) string {
+	if cfg.Embedded() {
+		return string(cfg.Members[0].Run.Distribution) + "-agent"
+	}
+	return "kubelet"
 }
 
 // Connect connects to the nodes that the fleet lacks, until ctx is done. It finds nothing unless a
@@ -52,6 +64,13 @@ type Found struct {
 func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found Found) {
 	anchor, renewed := s.anchor(nodes)
 	nodes = slices.DeleteFunc(slices.Clone(nodes), s.isListed)
+	found.unit = UsualUnit(s.Fleet.Config)
+	for _, n := range nodes {
+		if n.ControlPlane && s.Fleet.Config.Embedded() {
+			found.unlistedServers = append(found.unlistedServers, n.Name)
+		}
+	}
+	nodes = slices.DeleteFunc(nodes, func(n discover.StoredNode) bool { return slices.Contains(found.unlistedServers, n.Name) })
 	if anchor == nil || len(nodes) == 0 {
 		return found
 	}
@@ -105,16 +124,20 @@ func (f *Found) Drop(why error) {
 	f.Hosts, f.Nodes = nil, nil
 }
 
-// Warnings returns one warning for all skipped workers, or none.
-func (f *Found) Warnings() []i18n.Text {
+// Warnings returns one warning for all skipped workers, and one for all unlisted servers.
+func (f *Found) Warnings() (warnings []i18n.Text) {
 	const shown = 5
+	if len(f.unlistedServers) > 0 {
+		warnings = append(warnings, i18n.Textf("The data names servers that this plan does not stop: %s. If they still belong to this cluster, stop them before you continue, or they will keep acting on the old data.",
+			strings.Join(f.unlistedServers, ", ")))
+	}
 	if len(f.Skipped) == 0 {
-		return nil
+		return warnings
 	}
 	names := strings.Join(f.Skipped[:min(len(f.Skipped), shown)], ", ")
 	if len(f.Skipped) > shown {
 		names += ", …"
 	}
-	return []i18n.Text{i18n.Textf("The plan leaves out %s (%s), whose running pods are not counted. After the recovery, run `systemctl restart kubelet` on each that belongs to this cluster. %s: %s",
-		i18n.Plural(len(f.Skipped), "%d worker", "%d workers"), names, f.Skipped[0], f.Why)}
+	return append(warnings, i18n.Textf("The plan leaves out %s (%s), whose running pods are not counted. After the recovery, run `systemctl restart %s` on each that belongs to this cluster. %s: %s",
+		i18n.Plural(len(f.Skipped), "%d worker", "%d workers"), names, f.unit, f.Skipped[0], f.Why))
 }

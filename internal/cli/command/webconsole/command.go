@@ -16,7 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/web"
 	"github.com/salvor-project/salvor/internal/web/access"
-	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // Options are the settings of a console.
@@ -54,7 +53,7 @@ or send it SIGUSR1. From another machine, connect with "ssh -L", or use TLS.`,
 	find.AddClusterFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := o.Endpoint.Validate(); err != nil {
-			return workflow.Usage(err) // keeps the hint
+			return exit.UsageError(err)
 		}
 		o.identity = find.Identity()
 		if err := checkIdentity(o.identity); err != nil {

@@ -1,0 +1,167 @@
+package distro
+
+import (
+	"cmp"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/host/etcdflags"
+	"github.com/salvor-project/salvor/internal/host/node"
+)
+
+// Discover finds the kubelet and the components around it. A static pod that runs etcd becomes a member.
+func (kubeadm) Discover(h SurveyedHost) Installation {
+	conf, pods := h.Kubelet, h.Pods
+	in := Installation{Layout: "kubeadm", Warnings: h.Warnings}
+	if !conf.Found && len(pods) == 0 {
+		return in
+	}
+	if h.has("/etc/kubernetes/ssl") || h.has("/etc/kubernetes/kubeadm-config.yaml") {
+		in.Layout = "kubespray with kubeadm's etcd"
+	}
+	in.Node.Host, in.KubeletKubeconfig = h.Name, cmp.Or(conf.Flags["kubeconfig"], "/etc/kubernetes/kubelet.conf")
+	in.Peers.Logs = []string{"/var/log/pods/kube-system_etcd-*/etcd/*.log*"}
+	if name := h.nodeName(conf.Name); name != h.Name {
+		in.Node.Name = name
+	}
+	socket := strings.TrimPrefix(conf.Runtime, "unix://")
+	if socket != "" && filepath.Clean(socket) != cluster.DefaultCRI && socket != "/var/run/containerd/containerd.sock" {
+		in.Node.CRI = filepath.Clean(socket)
+	}
+	for _, p := range pods {
+		program, args := p.Command()
+		switch {
+		case cmdline.IsEtcd(program):
+			in.addStaticPodMember(p)
+		case program == string(cluster.RoleAPIServer):
+			in.Node.APIServer.StaticPod = p.File
+			in.addAPIServer(p.WithHostPaths(cmdline.Flags(args)))
+		case program == string(cluster.RoleControllerManager):
+			in.Node.ControllerManager.StaticPod = p.File
+		case program == string(cluster.RoleScheduler):
+			in.Node.Scheduler.StaticPod = p.File
+		}
+	}
+	in.findComponentUnits(h)
+	in.readKubeconfigs(h)
+	return in
+}
+
+// nodeName returns the node name from the kubelet's client certificate. Without one, it returns
+// override, or else the hostname.
+func (h SurveyedHost) nodeName(override string) string {
+	text, _ := os.ReadFile(filepath.Join(h.Root, "/var/lib/kubelet/pki/kubelet-client-current.pem"))
+	certificates, _ := pki.ParsePEM(text) // the file is optional
+	for _, c := range certificates {
+		if name, ok := strings.CutPrefix(c.Subject.CommonName, "system:node:"); ok {
+			return name
+		}
+	}
+	return strings.ToLower(cmp.Or(override, h.Name))
+}
+
+// addStaticPodMember adds a member for a static pod that runs etcd.
+func (in *Installation) addStaticPodMember(p node.StaticPod) {
+	set, err := p.EtcdSettings()
+	if err != nil {
+		in.ask("static pod %s runs etcd, but its settings cannot be read: %s", p.File, err)
+		return
+	}
+	dirInContainer := set.DataDir("/")
+	set = p.WithHostPaths(set)
+	if on, ok := p.Main().OnHost(dirInContainer); !ok {
+		in.warn("%s: %s does not mount its --data-dir %s, so etcd writes into its container and the data is lost with the container. Add the directory to volumeMounts and volumes; see `salvor explain static-pod-data-not-mounted`",
+			set.Name(), p.File, dirInContainer)
+	} else {
+		set["data-dir"] = on
+	}
+	if wal := set["wal-dir"]; wal != "" {
+		if _, ok := p.Main().OnHost(wal); !ok {
+			in.warn("%s: %s does not mount its --wal-dir %s, so the WAL is lost with the container. Add the directory to volumeMounts and volumes", set.Name(), p.File, wal)
+		}
+	}
+	in.Members = append(in.Members, DefinedMember{Settings: set, Run: cluster.Supervisor{StaticPod: p.File}, Pod: p})
+}
+
+// addAPIServer records an API server's URL and its etcd endpoints.
+func (in *Installation) addAPIServer(s map[string]string) {
+	host, port := cmp.Or(s["advertise-address"], s["bind-address"]), cmp.Or(s["secure-port"], "6443")
+	if host == "" || host == "0.0.0.0" || host == "::" {
+		host = "127.0.0.1"
+	}
+	in.Node.API = "https://" + net.JoinHostPort(host, port)
+	in.Peers.EtcdServers = etcdflags.URLs(s["etcd-servers"])
+}
+
+// findComponentUnits finds the control plane components and the kubelet among the systemd units.
+func (in *Installation) findComponentUnits(h SurveyedHost) {
+	for _, u := range h.Units {
+		switch u.Program() {
+		case string(cluster.RoleAPIServer):
+			if in.Node.APIServer == (cluster.Component{}) {
+				in.Node.APIServer.Systemd = u.Name
+				in.addAPIServer(cmdline.Flags(u.Command()[1:]))
+			}
+		case string(cluster.RoleControllerManager):
+			if in.Node.ControllerManager == (cluster.Component{}) {
+				in.Node.ControllerManager.Systemd = u.Name
+			}
+		case string(cluster.RoleScheduler):
+			if in.Node.Scheduler == (cluster.Component{}) {
+				in.Node.Scheduler.Systemd = u.Name
+			}
+		case node.KubeletBinary:
+			if u.Name != cluster.DefaultKubelet {
+				in.Node.Kubelet = u.Name
+			}
+		}
+	}
+}
+
+// readKubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points
+// to a server other than this host's own API server, that server is taken to be the load balancer.
+func (in *Installation) readKubeconfigs(h SurveyedHost) {
+	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config", "/etc/kubernetes/kubelet.conf"} {
+		b, err := os.ReadFile(filepath.Join(h.Root, file))
+		if err != nil {
+			continue
+		}
+		var k struct {
+			Clusters []struct {
+				Name    string `yaml:"name"`
+				Cluster struct {
+					Server string `yaml:"server"`
+				} `yaml:"cluster"`
+			} `yaml:"clusters"`
+		}
+		if yaml.Unmarshal(b, &k) != nil || len(k.Clusters) == 0 {
+			continue
+		}
+		if in.Node.Kubeconfig == "" && in.Node.API != "" && file != "/etc/kubernetes/kubelet.conf" {
+			in.Node.Kubeconfig = file
+		}
+		if name := k.Clusters[0].Name; in.ClusterName == "" && name != "kubernetes" && name != "default-cluster" { // kubeadm's default names identify nothing
+			in.ClusterName = name
+		}
+		server := strings.TrimSuffix(k.Clusters[0].Cluster.Server, "/")
+		u, err := url.Parse(server)
+		if err != nil || u.Scheme != "https" || server == in.Node.API || in.LoadBalancer != "" {
+			continue
+		}
+		if ip := net.ParseIP(u.Hostname()); ip != nil && ip.IsLoopback() || u.Hostname() == "localhost" {
+			continue
+		}
+		in.LoadBalancer = server
+	}
+	if in.Node.API != "" && in.Node.Kubeconfig == "" {
+		in.ask("kubernetes.nodes[%s].kubeconfig: which kubeconfig on this host should Salvor use for the API server? /etc/kubernetes/admin.conf was not found", h.Name)
+	}
+}
