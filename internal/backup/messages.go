@@ -19,6 +19,8 @@ func noteArgNames(code string) []string {
 		return []string{"host", "path", "why"}
 	case bundle.MissingCA, bundle.WrongPair:
 		return []string{"path", "what"}
+	case bundle.MissingToken:
+		return []string{"id"}
 	case bundle.WrongCA:
 		return []string{"where"}
 	case bundle.MissingEncryption, bundle.WrongEncryption:

@@ -319,13 +319,12 @@ func (a *attempt) findMissing(ctx context.Context, b bundle.Bundle, prefixes []s
 	for _, e := range a.data.Encrypted {
 		used[e.Provider+":"+e.KeyName] = true
 	}
-	for _, f := range prefixes {
-		if !used[f] && !a.source.salvage && a.dataErr == nil {
-			var all bundle.Data
-			if all, a.dataErr = a.source.host.Data(ctx, a.Fleet.Config, a.source.member.Name, true); a.dataErr == nil {
-				a.data = all
-			}
-			break
+	unsampledKey := slices.ContainsFunc(prefixes, func(p string) bool { return !used[p] })
+	tokenMayBeRotated := len(a.data.Bootstrap) > 0 // the sample is older than the snapshot
+	if (unsampledKey || tokenMayBeRotated) && !a.source.salvage && a.dataErr == nil {
+		var again bundle.Data
+		if again, a.dataErr = a.source.host.Data(ctx, a.Fleet.Config, a.source.member.Name, unsampledKey); a.dataErr == nil {
+			a.data = again
 		}
 	}
 	var absent []string

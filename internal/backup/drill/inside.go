@@ -6,24 +6,24 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
@@ -33,6 +33,8 @@ import (
 type controlPlane struct {
 	Spec
 	Record
+	// programs are the open binaries of the commands.
+	programs   []*os.File
 	etcdURL    string
 	api        *client.Client
 	components sync.WaitGroup
@@ -42,12 +44,6 @@ type controlPlane struct {
 	// abort aborts the drill, for example when a component exits.
 	abort context.CancelCauseFunc
 }
-
-// The binaries are passed as open file descriptors, in the order that Binaries returns them.
-const (
-	apiServer = 3 + iota
-	scheduler
-)
 
 // Inside is the main function of the process that Run starts. It reads a Spec from in and writes a
 // Record to out. It aborts when in is closed.
@@ -59,6 +55,10 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	p := &controlPlane{}
 	if err := json.NewDecoder(in).Decode(&p.Spec); err != nil {
 		return err
+	}
+	commands := p.commands("")
+	for i, c := range commands {
+		p.programs = append(p.programs, os.NewFile(uintptr(3+i), c.Program))
 	}
 	ctx, p.abort = context.WithCancelCause(ctx)
 	go func() {
@@ -74,7 +74,9 @@ func Inside(ctx context.Context, in io.Reader, out io.Writer) error {
 	if started && p.FromObjects {
 		try(ObjectsPhase, 20*time.Minute, p.checkLoaded)
 	} else if started {
-		p.start(ctx, scheduler, "scheduler", "--kubeconfig="+p.path("kubeconfig"), "--leader-elect=false", "--secure-port=0")
+		for i := 1; i < len(commands); i++ {
+			p.start(ctx, p.programs[i], commands[i])
+		}
 		try("token", time.Minute, p.checkToken)
 		try("pod", 3*time.Minute, p.checkScheduling)
 		try(ObjectsPhase, 20*time.Minute, p.countObjects)
@@ -98,39 +100,52 @@ func (p *controlPlane) startEtcd(ctx context.Context) (err error) {
 	return err
 }
 
-// start runs a component under a process name that cannot be mistaken for production's.
-func (p *controlPlane) start(ctx context.Context, file uintptr, name string, flags ...string) {
+// run runs a command under a process name that cannot be mistaken for production's.
+func (p *controlPlane) run(ctx context.Context, program *os.File, c distro.DrillCommand, out io.Writer) (*os.ProcessState, error) {
+	cmd := exec.CommandContext(ctx, "/proc/self/fd/3", c.Args...)
+	cmd.Args[0], cmd.ExtraFiles, cmd.Stdout, cmd.Stderr = "drill-"+shortName(c), []*os.File{program}, out, out
+	cmd.Env = append(c.Env, "GODEBUG=netdns=go") // the system resolver may use a Unix socket that leaves the namespace
+	var err error
+	if c.Confine {
+		err = confined(p.Dir, cmd.Run)
+	} else {
+		err = cmd.Run()
+	}
+	return cmd.ProcessState, err
+}
+
+func shortName(c distro.DrillCommand) string { return strings.TrimPrefix(c.Program, "kube-") }
+
+// start runs a component in the background, and aborts the drill when it exits.
+func (p *controlPlane) start(ctx context.Context, program *os.File, c distro.DrillCommand) {
 	p.components.Go(func() {
-		log, err := os.Create(p.path(name + ".log"))
+		log, err := os.Create(p.path(shortName(c) + ".log"))
 		if err != nil {
 			p.abort(err)
 			return
 		}
 		defer log.Close()
-		cmd := exec.CommandContext(ctx, "/proc/self/fd/3", flags...)
-		cmd.Args[0], cmd.ExtraFiles, cmd.Stderr = "drill-"+name, []*os.File{os.NewFile(file, name)}, log
-		cmd.Env = []string{"GODEBUG=netdns=go"} // the system resolver may use a Unix socket that leaves the namespace
-		err = cmd.Run()
-		if cmd.ProcessState != nil {
-			p.peakMemory.Add(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10)
+		state, err := p.run(ctx, program, c, log)
+		if state == nil { // it did not start
+			p.abort(i18n.Errorf("start %s: %w", c.Program, err))
+			return
 		}
-		p.abort(i18n.Errorf("the %s exited: %w: %s", name, err, string(redact.Secrets([]byte(node.FatalLogLine(log.Name(), 0))))))
+		p.peakMemory.Add(state.SysUsage().(*syscall.Rusage).Maxrss << 10)
+		p.abort(i18n.Errorf("the %s exited: %w: %s", shortName(c), err, string(redact.Secrets([]byte(node.FatalLogLine(log.Name(), 0))))))
 	})
 }
 
 // startAPI starts an API server that runs until ctx is done, and waits for it until limit is done.
-func (p *controlPlane) startAPI(ctx, limit context.Context) (err error) {
-	if p.api, err = p.createCredentials(); err != nil {
+func (p *controlPlane) startAPI(ctx, limit context.Context) error {
+	if err := p.createCredentials(); err != nil {
 		return err
 	}
-	advertised := "192.0.2.1" // an unroutable address, which must be of the same IP family as the services
-	if first, _, _ := strings.Cut(cmdline.Flags(p.Flags)["service-cluster-ip-range"], ","); strings.Contains(first, ":") {
-		advertised = "2001:db8::1"
+	c := p.commands(p.etcdURL, "--endpoint-reconciler-type=none", "--watch-cache=false",
+		"--disable-admission-plugins="+disabledPlugins(p.apiServerMinor(limit)))[0]
+	p.start(ctx, p.programs[0], c)
+	if err := retryUntilDone(limit, func() (err error) { p.api, err = client.Open(c.Kubeconfig, ""); return err }); err != nil {
+		return err
 	}
-	p.start(ctx, apiServer, "apiserver", append(p.Flags, "--etcd-servers="+p.etcdURL, "--bind-address=127.0.0.1", "--advertise-address="+advertised,
-		"--tls-cert-file="+p.path("tls.crt"), "--tls-private-key-file="+p.path("tls.key"), "--token-auth-file="+p.path("tokens"),
-		"--authorization-mode=RBAC", "--endpoint-reconciler-type=none", "--watch-cache=false",
-		"--disable-admission-plugins="+disabledPlugins(apiServerMinor(limit)))...)
 	return retryUntilDone(limit, func() error {
 		version, _, err := p.api.Object(limit, "/version")
 		p.Version = edit.Text(version, "gitVersion")
@@ -142,19 +157,20 @@ func (p *controlPlane) startAPI(ctx, limit context.Context) (err error) {
 }
 
 // apiServerMinor returns the minor version of the API server's binary, or 0 if it does not print one.
-func apiServerMinor(ctx context.Context) int {
-	cmd := exec.CommandContext(ctx, fmt.Sprint("/proc/self/fd/", apiServer), "--version")
-	cmd.Args[0] = "drill-apiserver"
-	out, _ := cmd.Output() // a binary that cannot run is reported when it is started
-	return kube.Minor(strings.TrimPrefix(string(out), "Kubernetes "))
+func (p *controlPlane) apiServerMinor(ctx context.Context) int {
+	c := p.commands("")[0]
+	c.Args = []string{"--version"}
+	var out strings.Builder
+	_, _ = p.run(ctx, p.programs[0], c, &out) // a binary that cannot run is reported when it is started
+	return kube.Minor(regexp.MustCompile(`v1\.\d+`).FindString(out.String()))
 }
 
-// createCredentials generates credentials that are valid only for the drill, and returns a client.
-func (p *controlPlane) createCredentials() (*client.Client, error) {
+// createCredentials generates credentials that are valid only for the drill.
+func (p *controlPlane) createCredentials() error {
 	now, token := time.Now(), rand.Text()
 	ca, err := pki.NewAuthority("drill", now)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	pair, err := ca.Issue(pki.Request{Use: pki.Server, CommonName: "drill", Hosts: []string{"127.0.0.1"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour)})
 	for name, data := range map[string][]byte{"ca.crt": ca.Certificate(), "tls.crt": pair.Cert, "tls.key": pair.Key,
@@ -167,10 +183,7 @@ clusters: [{name: drill, cluster: {server: "https://127.0.0.1:6443", certificate
 users: [{name: drill, user: {token: "` + token + `"}}]`)} {
 		err = errors.Join(err, os.WriteFile(p.path(name), data, 0o600))
 	}
-	if err != nil {
-		return nil, err
-	}
-	return client.Open(p.path("kubeconfig"), "")
+	return err
 }
 
 func retryUntilDone(ctx context.Context, try func() error) error {

@@ -10,3 +10,5 @@ import (
 func isolations() []*syscall.SysProcAttr { return nil }
 
 func loopbackOnly() error { return errors.ErrUnsupported }
+
+func confined(string, func() error) error { return errors.ErrUnsupported }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -29,6 +31,21 @@ type Spec struct {
 	// FromObjects is true for a backup that was taken through the API. The drill then starts from
 	// ObjectsFile, and tests neither tokens nor the scheduler, which belong to the provider.
 	FromObjects bool
+	// Distribution is set if one server runs the whole control plane. ServerFlags are then its own
+	// flags, and ServerToken decrypts the bootstrap data.
+	Distribution cluster.Distribution
+	ServerFlags  []string
+	ServerToken  string
+}
+
+// commands returns the drill's processes. The first serves the API.
+func (o Spec) commands(etcdURL string, moreFlags ...string) []distro.DrillCommand {
+	all := distro.OfNode(cluster.Node{Distribution: o.Distribution}).DrillCommands(distro.Drill{Dir: o.Dir, Etcd: etcdURL,
+		APIServerFlags: slices.Concat(o.Flags, moreFlags), ServerFlags: o.ServerFlags, ServerToken: o.ServerToken})
+	if o.FromObjects {
+		return all[:1]
+	}
+	return all
 }
 
 // ObjectsFile returns the path at which the drill expects the backup's objects.
@@ -45,23 +62,19 @@ func (o Spec) Member() datadir.RestoreMember {
 // Binaries finds the programs that a drill needs. It looks in dir if that is set. Otherwise it
 // prefers the binaries that are running on this host, and falls back on PATH.
 func Binaries(dir string, here cluster.Node, spec Spec) (paths []string, err error) {
-	roles := []cluster.Role{cluster.RoleAPIServer, cluster.RoleScheduler}
-	if spec.FromObjects {
-		roles = roles[:1]
-	}
-	for _, role := range roles {
-		name := string(role)
+	for _, c := range spec.commands("") {
+		name := c.Program
 		if dir != "" {
 			name = dir + "/" + name
-		} else if exe := runningExecutable(here, role); exe != "" {
+		} else if exe := runningExecutable(here, c.Role); exe != "" {
 			name = exe
 		}
 		path, err := exec.LookPath(name)
 		if err != nil && spec.FromObjects { // a managed cluster has no control plane host
-			return nil, i18n.Errorf("find %s: %w; download your cluster's version from https://kubernetes.io/releases/download/, and pass its directory with --programs", role, err)
+			return nil, i18n.Errorf("find %s: %w; download your cluster's version from https://kubernetes.io/releases/download/, and pass its directory with --programs", c.Program, err)
 		}
 		if err != nil {
-			return nil, i18n.Errorf("find %s: %w; pass --programs with a directory that has your version of the binary, or run the drill on a control plane host", role, err)
+			return nil, i18n.Errorf("find %s: %w; pass --programs with a directory that has your version of the binary, or run the drill on a control plane host", c.Program, err)
 		}
 		paths = append(paths, path)
 	}

@@ -96,6 +96,7 @@ var readiness = map[string]entry{
 	"disaster.deleted-long":   {"Objects were deleted earlier", "对象在更早时被误删"},
 	"disaster.cluster":        {"The cluster is lost, and you have created another", "集群已丢失，且已新建另一个集群"},
 	"disaster.disks":          {"All etcd disks are lost", "etcd 的磁盘全部丢失"},
+	"disaster.token":          {"No server has the cluster's token any more", "所有服务器都已没有集群的 token"},
 	"disaster.machines":       {"All control plane hosts were reinstalled", "控制平面全部重装"},
 	"disaster.certificates":   {"Certificates have expired", "证书过期"},
 	"disaster.ca":             {"A CA has expired", "CA 过期"},

@@ -15,6 +15,7 @@ var vaults = map[string]entry{
 	"vault.bundle-encryption-wrong": {"The %[1]s key %[2]s in the backup does not decrypt the data (%[3]s). It was replaced by another key with the same name.", "备份中的 %[1]s 密钥 %[2]s 解不开数据（%[3]s）：同名密钥已被更换。"},
 	"vault.bundle-kms":              {"Data is encrypted through the key management service %s, whose key cannot be included in a backup. Make sure separately that the key would survive a disaster.", "有数据经密钥管理服务 %s 加密，其密钥无法收入备份。请另行确认该密钥在灾难后仍然可用。"},
 	"vault.bundle-encryption-bad":   {"The encryption configuration %[2]s on host %[1]s cannot be read: %[3]s.", "主机 %[1]s 的加密配置 %[2]s 无法读取：%[3]s。"},
+	"vault.bundle-token":            {"No server token in the backup decrypts its bootstrap data (token ID %s), so it cannot be restored without that token. After a token rotation, put the new token in every server's settings.", "备份中没有能解密其引导数据的服务器 token（token ID %s），缺少该 token 就无法恢复。轮换 token 之后，请把新 token 写入每台服务器的配置。"},
 	"vault.bundle-data-unread":      {"The bundle could not be compared with the data: %s.", "无法用数据核对文件包：%s。"},
 
 	"vault.other-cluster": {"This is not the cluster that was backed up under this name before (%[1]s, expected %[2]s). Run `salvor diagnose`. If you rebuilt it on purpose, run `salvor backup --new-cluster`.", "这不是此前以该名称备份的集群（现为 %[1]s，应为 %[2]s）。请运行 `salvor diagnose`。若是有意重建，请运行 `salvor backup --new-cluster`。"},

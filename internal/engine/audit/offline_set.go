@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -27,10 +28,11 @@ type OfflineSet struct {
 }
 
 func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s OfflineSet) {
-	for _, name := range strings.Fields("kubelet kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl") {
+	own, _ := distro.OfNode(n).Archive("", n) // the diagnosis reports unreadable settings
+	for _, name := range slices.Compact(append(own.Programs, strings.Fields("kubeadm kubectl containerd containerd-shim-runc-v2 ctr runc crictl etcd etcdctl")...)) {
 		if path, err := exec.LookPath(name); err == nil {
 			s.Programs = append(s.Programs, path)
-		} else if name == "kubelet" || name == "kubeadm" && n.APIServer.StaticPod != "" { // the others are optional
+		} else if slices.Contains(own.Programs, name) { // the others are optional
 			s.Absent = append(s.Absent, name)
 		}
 	}
@@ -96,7 +98,7 @@ func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Wri
 	n, _ := cfg.Node(name)
 	s := findOfflineSet(ctx, cfg, n)
 	for _, name := range []string{"containerd", "containerd-shim-runc-v2"} {
-		if _, err := exec.LookPath(name); err != nil {
+		if _, err := exec.LookPath(name); err != nil && !cfg.Embedded() { // a server's binary contains its runtime
 			s.Absent = append(s.Absent, name+" (in PATH)")
 		}
 	}

@@ -30,6 +30,8 @@ type Entry struct {
 	Modified time.Time `json:"modified,omitzero"`
 	// Replace is true if an existing file at Path may be moved aside.
 	Replace bool `json:"replace,omitempty"`
+	// PrivateDir is a directory above the file. If it is missing, it is created for its owner only.
+	PrivateDir string `json:"privateDir,omitempty"`
 }
 
 // EntryOf describes a file of a bundle.

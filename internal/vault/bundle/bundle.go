@@ -6,11 +6,11 @@ package bundle
 
 import (
 	"io/fs"
-
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -36,6 +36,8 @@ type Host struct {
 	// Authorities are the paths of the CA certificates that the control plane's own
 	// configuration refers to.
 	Authorities []string `json:"authorities,omitempty"`
+	// Server is set if one process runs the host's whole control plane.
+	Server *distro.ArchivedServer `json:"server,omitempty"`
 }
 
 // Note is a message, stored as a code and its arguments.
@@ -58,6 +60,7 @@ const (
 	WrongEncryption   = "bundle-encryption-wrong" // provider, key, object
 	OutsideKMS        = "bundle-kms"              // key: it is kept in a key management service
 	BadEncryption     = "bundle-encryption-bad"   // host, path, why: invalid encryption configuration
+	MissingToken      = "bundle-token"            // id: no server token decrypts the bootstrap data
 	DataUnread        = "bundle-data-unread"      // why: the etcd data could not be read for comparison
 )
 

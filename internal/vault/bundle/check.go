@@ -21,19 +21,26 @@ func Check(b Bundle, d Data) []Note {
 		notes = append(notes, h.Missing...)
 	}
 	keys, bad := b.readEncryption()
-	return slices.Concat(notes, b.checkControlPlane(), bad, checkEncryption(keys, d), b.checkAccountKey(keys, d), b.checkAuthorities(d))
+	return slices.Concat(notes, b.checkControlPlane(), b.checkToken(d), bad, checkEncryption(keys, d), b.checkAccountKey(keys, d), b.checkAuthorities(d))
 }
 
 // checkControlPlane checks that the bundle has control plane files at all, and that each CA has
 // its private key.
 func (b Bundle) checkControlPlane() []Note {
 	isAuthority := map[string]bool{}
+	onlyListed := false
 	for _, h := range b.Hosts {
+		if h.Server != nil { // it also keeps self-signed certificates, whose CAs' keys it has discarded
+			h.Authorities, onlyListed = h.Server.Authorities, true
+		}
 		for _, p := range h.Authorities {
 			isAuthority[p] = true
 		}
 	}
 	inPKI := func(f File) bool {
+		if onlyListed {
+			return isAuthority[f.Path]
+		}
 		return isAuthority[f.Path] || strings.HasPrefix(f.Path, kubernetesDir+"/") || strings.HasPrefix(f.Path, "/var/lib/rancher/") || strings.HasPrefix(f.Path, "/var/lib/k0s/")
 	}
 	if len(b.find(inPKI)) == 0 {

@@ -12,6 +12,9 @@ import (
 	"sort"
 	"strings"
 	"syscall"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/distro"
 )
 
 // Options select what to collect.
@@ -19,6 +22,8 @@ type Options struct {
 	Host string // the host's name in salvor.yaml
 	// Root is prepended to every path. Only tests set it.
 	Root string
+	// Node selects the distribution whose files are collected, wherever its settings put them.
+	Node cluster.Node
 	// Files are additional files and directories, from salvor.yaml.
 	Files []string
 	// Commands are command lines. The files that their flags refer to are collected.
@@ -52,27 +57,14 @@ const (
 // defaultPaths returns the files, directories and glob patterns where common Kubernetes
 // distributions keep their control plane files, including those of the given units.
 func defaultPaths(extraUnits []string) []string {
-	units := []string{"etcd*", "kube*", "containerd*", "docker*", "crio*", "k3s*", "rke2*", "k0s*", "keepalived*", "haproxy*"}
-	list := []string{
-		kubernetesDir, "/etc/etcd", "/etc/etcd.env", "/etc/ssl/etcd", "/etc/default/etcd*", "/etc/default/kube*", "/etc/sysconfig/etcd*",
-		"/etc/sysconfig/kube*", "/var/lib/kubelet/config.yaml", "/var/lib/kubelet/kubeadm-flags.env", "/var/lib/kubelet/pki",
-		"/etc/containerd", "/etc/crictl.yaml", "/etc/crio", "/etc/docker/daemon.json", "/etc/cni/net.d", "/etc/hosts",
-		"/etc/haproxy", "/etc/keepalived", "/etc/kube-lb",
-		// k3s and RKE2 need the server token to decrypt their data.
-		"/etc/rancher", "/var/lib/rancher/k3s/server/token", "/var/lib/rancher/k3s/server/tls", "/var/lib/rancher/k3s/server/cred",
-		"/var/lib/rancher/rke2/server/token", "/var/lib/rancher/rke2/server/tls", "/var/lib/rancher/rke2/server/cred",
-		"/etc/k0s", "/var/lib/k0s/pki",
+	var list []string
+	for _, d := range distro.All() {
+		usual, _ := d.Archive("", cluster.Node{}) // it reads no file
+		list = append(list, usual.Optional...)
 	}
-	for _, dir := range []string{"/etc/systemd/system/", "/usr/lib/systemd/system/", "/lib/systemd/system/"} {
-		for _, u := range units {
-			list = append(list, dir+u+".service", dir+u+".service.d")
-		}
-		for _, u := range extraUnits {
-			u = strings.TrimSuffix(u, ".service") + ".service"
-			list = append(list, dir+u, dir+u+".d")
-		}
-	}
-	return list
+	return slices.Concat(list, distro.UnitPaths("containerd*", "docker*", "crio*", "k0s*", "keepalived*", "haproxy*"), distro.UnitPaths(extraUnits...),
+		[]string{"/etc/containerd", "/etc/crictl.yaml", "/etc/crio", "/etc/docker/daemon.json", "/etc/cni/net.d", "/etc/hosts",
+			"/etc/haproxy", "/etc/keepalived", "/etc/kube-lb", "/etc/k0s", "/var/lib/k0s/pki"})
 }
 
 type collector struct {
@@ -92,7 +84,13 @@ func Collect(o Options) Host {
 	c := &collector{opts: o, seen: map[string]bool{}, scanned: map[string]bool{}, reference: regexp.MustCompile(reference), requiredSetting: regexp.MustCompile(requiredSetting), host: Host{Name: o.Host, Hostname: name, OS: runtime.GOOS + "/" + runtime.GOARCH, Files: []File{}}}
 	paths := o.Files
 	if !o.NoDefaults {
-		paths = append(defaultPaths(o.Units), paths...)
+		own, err := distro.OfNode(o.Node).Archive(o.Root, o.Node)
+		if err != nil {
+			c.recordMissing(o.Node.Unit(), err.Error())
+		}
+		c.host.Server, o.Files = own.Server, append(own.Required, o.Files...)
+		// A server's keys come before its manifests, which could use up the size limit.
+		paths = slices.Concat(defaultPaths(o.Units), o.Files, own.Optional)
 	}
 	for _, p := range paths {
 		matches, err := filepath.Glob(c.fullPath(p))
@@ -106,11 +104,14 @@ func Collect(o Options) Host {
 	for _, command := range o.Commands {
 		c.followReferences("salvor.yaml", command)
 	}
+	if s := c.host.Server; s != nil {
+		c.followReferences(o.Node.Unit(), strings.Join(s.APIServerFlags, "\n"))
+	}
 	// Each round follows the references in the files that the previous round collected.
 	for hop, from := 0, 0; hop < maxHops && from < len(c.host.Files); hop++ {
 		to := len(c.host.Files)
 		for _, f := range c.host.Files[from:to] {
-			if mayReferenceFiles(f) {
+			if mayReferenceFiles(f) && !c.host.InServerDir(f.Path) { // its manifests have the paths of containers
 				c.followReferences(f.Path, string(f.Data))
 			}
 		}
@@ -260,7 +261,7 @@ func (c *collector) followReferences(from, text string) {
 		}
 		info, err := os.Stat(c.fullPath(p))
 		switch {
-		case err != nil && required && isOnHost && !c.seen[p]:
+		case err != nil && required && isOnHost && !c.seen[p] && !c.host.isServerSetting(from): // a later file may override that
 			c.recordMissing(p, describeError(err)+"; referenced by "+from+" ("+setting+")")
 		case err == nil && info.Mode().IsRegular():
 			p = c.resolve(p)

@@ -22,8 +22,11 @@ type Command struct {
 }
 
 // Command returns a component's command line from its manifest or unit. Argv is empty if the
-// bundle has neither.
+// bundle has neither. For a server, it has only the flags that the settings pass to the API server.
 func (h Host) Command(c cluster.Component) Command {
+	if h.Server != nil {
+		return Command{Argv: h.Server.APIServerFlags, File: h.content}
+	}
 	if pod, err := staticpod.Read(h.content(c.StaticPod)); err == nil {
 		main := pod.Main()
 		return Command{Image: main.Image, Argv: main.Argv(), File: func(path string) []byte {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 )
 
 // Data is what the etcd data reveals about its control plane. It contains secrets, so it is only
@@ -21,6 +22,7 @@ type Data struct {
 	Tokens        []string          `json:"tokens,omitempty"`      // a sample of service account tokens
 	Sealed        []Encrypted       `json:"sealed,omitempty"`      // a sample of encrypted Secrets, which may hold tokens
 	Timeline      []byte            `json:"timeline,omitempty"`    // the agents' record of the current shipped log timeline
+	Bootstrap     bootstrap.Entries `json:"bootstrap,omitempty"`   // the keys that a server token decrypts
 }
 
 // Encrypted is an encrypted etcd value, with the provider and key that encrypted it.
@@ -48,6 +50,13 @@ type Reader struct{ data Data }
 // Add processes a key and its value. It retains neither slice.
 func (r *Reader) Add(key, value []byte) {
 	d := &r.data
+	if bytes.HasPrefix(key, []byte(bootstrap.Prefix)) {
+		if d.Bootstrap == nil {
+			d.Bootstrap = bootstrap.Entries{}
+		}
+		d.Bootstrap.Add(string(key), value)
+		return
+	}
 	o, err := kube.Decode(string(key), value)
 	if err != nil {
 		return // reporting undecodable values is the job of the snapshot check

@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
@@ -21,6 +22,9 @@ func Data(ctx context.Context, cfg cluster.Config, member string, all bool) (bun
 	prefixes := bundle.Prefixes()
 	if all {
 		prefixes = []string{"/registry/"}
+	}
+	if cfg.Embedded() {
+		prefixes = append(prefixes, bootstrap.Prefix)
 	}
 	var r bundle.Reader
 	for _, prefix := range prefixes {

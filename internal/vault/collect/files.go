@@ -27,15 +27,17 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 		return manifest
 	}
 	n, ok := cfg.Node(hostName)
-	if !o.NoDefaults {
-		o.Files = node.ReadKubelet("/", hostName, n.Kubelet).Files
-	}
+	o.Node = n
+	o.Node.Host = hostName
 	if cfg.Backup != nil {
 		o.Files = append(o.Files, cfg.Backup.Files...)
 	}
 	for _, m := range cfg.Members {
 		if m.Host != hostName {
 			continue
+		}
+		if m.Embedded() { // a server without its agent may have no node
+			o.Node.Distribution, o.Node.Kubelet = m.Run.Distribution, m.Run.Systemd
 		}
 		o.Add(locate(m.Run.StaticPod), m.Run.Systemd)
 		if p := m.Run.Process; p != nil {

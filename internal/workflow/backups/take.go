@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/peer"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -40,8 +41,12 @@ func Find(ctx context.Context, v *backup.Vault, done backup.Done) (catalog.Entry
 	return e, nil
 }
 
-// CheckComplete returns an error if a backup lacks resources that the API server did not return.
+// CheckComplete returns an error if a backup lacks its server token, or resources that the API server
+// did not return.
 func CheckComplete(m catalog.Manifest) error {
+	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == bundle.MissingToken }); i >= 0 {
+		return i18n.Errorf("backup %s is incomplete: %s", m.ID, backup.NoteText(m.Missing[i]))
+	}
 	unread := slices.DeleteFunc(slices.Clone(m.Missing), func(n catalog.Note) bool { return n.Code != catalog.ResourceUnread })
 	if len(unread) == 0 {
 		return nil

@@ -10,8 +10,11 @@ import (
 	"errors"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/drill"
@@ -20,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
@@ -33,6 +37,9 @@ import (
 func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
 	n, _ := cfg.Node(cfg.LocalHost().Name)
 	spec := drill.Spec{FromObjects: cfg.Managed != nil}
+	if cfg.Embedded() {
+		spec.Distribution = cfg.Members[0].Run.Distribution
+	}
 	programs, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), n, spec)
 	if err != nil {
 		return r, err
@@ -58,7 +65,9 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 		return r, err
 	}
 	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))
-	spec.Dir = dir
+	if spec.Dir, err = filepath.Abs(dir); err != nil {
+		return r, err
+	}
 	if !spec.FromObjects {
 		spec.Token = productionToken(ctx, w, cfg)
 	}
@@ -66,7 +75,7 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	if withLog {
 		image = replayCopy(ctx, w.Progress, v, c, dir, &r)
 	}
-	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, c, image, &spec) }) {
+	if r.Succeeded() && r.Try("restore", func() error { return restoreCopy(ctx, v, cfg, c, image, &spec) }) {
 		err = r.Run(ctx, spec, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)
@@ -109,7 +118,7 @@ func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup
 }
 
 // restoreCopy writes the drill's data dir from image, or from the backup if image is empty.
-func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image string, o *drill.Spec) error {
+func restoreCopy(ctx context.Context, v *backup.Vault, cfg cluster.Config, c backup.Candidate, image string, o *drill.Spec) error {
 	if o.FromObjects {
 		return v.FetchObjects(ctx, c, o.ObjectsFile())
 	}
@@ -118,6 +127,9 @@ func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image
 		return err
 	}
 	command, err := backup.APIServer(b)
+	if h, ok := b.Server(cfg); ok {
+		command, o.ServerFlags, err = h.Command(cluster.Component{}), h.Server.Flags, nil
+	}
 	if err != nil {
 		return err
 	}
@@ -131,7 +143,29 @@ func restoreCopy(ctx context.Context, v *backup.Vault, c backup.Candidate, image
 	} else {
 		_, err = v.Restore(ctx, c, to, nil)
 	}
+	if err == nil && o.Distribution != "" {
+		o.ServerToken, err = matchingToken(ctx, cluster.Member{DataDir: m.Dir}.DB(), b.Tokens())
+	}
 	return err
+}
+
+// matchingToken returns the password of the token that decrypts the bootstrap data in a db.
+func matchingToken(ctx context.Context, db string, tokens []string) (string, error) {
+	keys, err := datadir.OpenLookup(ctx, db, 0)
+	if err != nil {
+		return "", err
+	}
+	defer keys.Close()
+	entries := bootstrap.Entries{}
+	if err := keys.Each(ctx, bootstrap.Prefix, "", func(kv *mvccpb.KeyValue) error { entries.Add(string(kv.Key), kv.Value); return nil }); err != nil {
+		return "", err
+	}
+	for _, token := range tokens {
+		if _, err := entries.Open(token); err == nil {
+			return bootstrap.Password(token), nil
+		}
+	}
+	return "", i18n.Errorf("no server token in the backup decrypts the bootstrap data; if the token was rotated, run `salvor backup`")
 }
 
 // productionToken requests a token from the production cluster. It returns "" on failure, since a

@@ -36,7 +36,7 @@ func Sheet(cfg cluster.Config, path string) i18n.Text {
 	if cfg.Managed != nil {
 		return managedSheet(name, key, place, strings.Join(locations, "\n  "), cmdline.QuoteShell(path), cmdline.QuoteShell(portableTarget(cfg)))
 	}
-	return i18n.Textf(`RECOVERY SHEET FOR CLUSTER %[1]s
+	sheet := i18n.Textf(`RECOVERY SHEET FOR CLUSTER %[1]s
 Print this page. It contains no secret.
 
 THE RECOVERY KEY
@@ -70,6 +70,13 @@ first set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY):
   No salvor binary at hand:     each node has %[8]s
 `, name, key, place,
 		strings.Join(locations, "\n  "), cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
+	if !cfg.Embedded() {
+		return sheet
+	}
+	return i18n.Textf(`%s
+Do not run k3s server --cluster-reset. The backups contain the server token.
+If no server has it any more, first run salvor vault put-back.
+`, sheet)
 }
 
 func managedSheet(name, key, place, locations, config, target string) i18n.Text {

@@ -28,6 +28,8 @@ type Line struct {
 	Hostname string `json:"hostname,omitempty"`
 	// Kubelet is the systemd state of the kubelet unit, or "stopped".
 	Kubelet string `json:"kubelet,omitempty"`
+	// OtherCluster is true if the host's server has created a new cluster. It is stopped, and its keys are replaced.
+	OtherCluster bool `json:"otherCluster,omitempty"`
 	// Why explains why some or all of the files were not written.
 	Why string `json:"why,omitempty"`
 	// WhyText is Why as a translatable message.
@@ -36,6 +38,8 @@ type Line struct {
 
 	machine *rpc.Host
 	bundle  bundle.Host
+	// superseded lists the paths that are replaced without --replace; see evaluateServer.
+	superseded []string
 }
 
 func (l *Line) setFailure(why i18n.Text) { l.Why, l.WhyText = why.String(), why }
@@ -145,22 +149,28 @@ func Inspect(ctx context.Context, cfg cluster.Config, lines []*Line, replace []s
 // evaluate records a host's state, and the reason if its files must not be written.
 func (l *Line) evaluate(found hostfiles.Facts, replace []string, otherMachine bool) {
 	l.Hostname, l.Kubelet, l.Files = found.Hostname, found.Kubelet, found.Files
+	l.evaluateServer()
 	switch {
 	case found.Hostname != l.bundle.Hostname && len(found.Has) == 0 && !otherMachine:
 		l.setFailure(i18n.Textf("the host is named %s and has none of the addresses %v, but the backup is from %s: if it is the replacement, pass --other-machine; if %s has moved, pass --address %s=root@ADDRESS",
 			found.Hostname, found.Expected, l.bundle.Hostname, l.Host, l.Host))
-	case len(found.Running) > 0 && l.Changes(replace):
+	case len(found.Running) > 0 && !l.OtherCluster && l.Changes(replace):
 		l.setFailure(i18n.Textf("etcd (%s) is running on the host: stop etcd and the kubelet first, or extract individual files with `salvor vault get --bundle DIR`", strings.Join(found.Running, ", ")))
 	}
 }
 
 // Changes reports whether any file would be written.
 func (l *Line) Changes(replace []string) bool {
-	return slices.ContainsFunc(l.Files, func(s hostfiles.State) bool { return toBeWritten(s, replace) })
+	return slices.ContainsFunc(l.Files, func(s hostfiles.State) bool { return l.toBeWritten(s, replace) })
 }
 
-func toBeWritten(s hostfiles.State, replace []string) bool {
-	return s.Standing == hostfiles.Missing || s.Standing == hostfiles.Differs && hostfiles.Covered(s.Path, replace)
+func (l *Line) toBeWritten(s hostfiles.State, replace []string) bool {
+	return s.Standing == hostfiles.Missing || s.Standing == hostfiles.Differs && l.Replaces(s.Path, replace)
+}
+
+// Replaces reports whether a file is overwritten if it differs.
+func (l *Line) Replaces(path string, replace []string) bool {
+	return hostfiles.Covered(path, replace) || hostfiles.Covered(path, l.superseded)
 }
 
 // FilesByHost returns what is to be written to each host that may get its files.
@@ -171,9 +181,13 @@ func FilesByHost(lines []*Line, replace []string) []plan.HostFiles {
 			continue
 		}
 		r := plan.HostFiles{Host: l.Host, HasKubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
+		r.HasUnits = l.IsServer() && l.Kubelet != ""
 		for _, f := range l.filesToWrite(replace) {
 			e := hostfiles.EntryOf(f)
-			e.Replace = hostfiles.Covered(f.Path, replace)
+			e.Replace = l.Replaces(f.Path, replace)
+			if l.InServerDir(f.Path) {
+				e.PrivateDir = l.bundle.Server.Dir
+			}
 			r.Files = append(r.Files, e)
 		}
 		all = append(all, r)
@@ -197,7 +211,7 @@ func (l *Line) filesToWrite(replace []string) []bundle.File {
 	var out []bundle.File
 	for _, f := range l.bundle.Files {
 		i := slices.IndexFunc(l.Files, func(s hostfiles.State) bool { return s.Path == f.Path })
-		if i >= 0 && toBeWritten(l.Files[i], replace) {
+		if i >= 0 && l.toBeWritten(l.Files[i], replace) {
 			out = append(out, f)
 		}
 	}

@@ -1,3 +1,6 @@
+{{- if contains "k3s" .Capabilities.KubeVersion.Version }}
+  {{- fail "the chart needs etcd as a static pod, which k3s does not have; install the agents with `salvor protect --host root@SERVER --target s3://BUCKET/PREFIX` instead" }}
+{{- end }}
 {{- include "salvor.validate" .Values -}}
 apiVersion: apps/v1
 kind: DaemonSet

@@ -57,6 +57,9 @@ The kubelet is stopped before anything is written, so that it cannot start an em
 etcd. A host on which etcd is running is skipped. etcd's data is not touched: run
 "salvor recover" afterwards to restore it and start the kubelet.
 
+A k3s server that has become another cluster is stopped, and its token and keys are
+replaced. On a reinstalled server, so are its settings and node password.
+
 If there is no salvor.yaml, the backup's is used and written to the current directory.
 A host that it describes as local may now be remote: pass its address with --address.`,
 		Args: cobra.MaximumNArgs(1),

@@ -27,18 +27,23 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 		if count[hostfiles.Missing] > 0 {
 			ui.Printf("  write    %s\n", summarizeMissing(l.Files))
 		}
+		if l.OtherCluster {
+			ui.Printf("  REPLACE  the token, keys and manifests of another cluster, which this server has created or joined\n")
+		}
 		for _, s := range l.Files {
-			if s.Standing != hostfiles.Differs {
+			if s.Standing != hostfiles.Differs || l.OtherCluster && l.InServerDir(s.Path) {
 				continue
 			}
 			action := i18n.Textf("keep")
-			if hostfiles.Covered(s.Path, replace) {
+			if l.Replaces(s.Path, replace) {
 				action = i18n.Textf("REPLACE")
 			}
 			ui.Printf("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain())
 		}
 		kubeletRuns := l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed"
-		if l.Changes(replace) && kubeletRuns {
+		if l.Changes(replace) && l.IsServer() && l.Kubelet != "" {
+			ui.Printf("  STOP     k3s, which is %s, until `salvor recover` starts it\n", l.Kubelet)
+		} else if l.Changes(replace) && kubeletRuns {
 			ui.Printf("  STOP     the kubelet, which is %s\n", l.Kubelet)
 		}
 	}
@@ -112,6 +117,10 @@ func showPutBackResult(ui *console.UI, lines []*putback.Line, configFile, caseNa
 	}
 	if caseName != "" {
 		ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName)
+	}
+	if slices.ContainsFunc(lines, (*putback.Line).IsServer) {
+		ui.Printf("Do not start k3s: it would create an empty cluster. Run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for k3s.\n")
+		return
 	}
 	ui.Printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
 }

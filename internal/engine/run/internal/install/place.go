@@ -65,7 +65,7 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 		if err := markMissing(e.Path, aside); err != nil {
 			return s, err
 		}
-		if err := os.MkdirAll(filepath.Dir(e.Path), 0o755); err != nil {
+		if err := makeParents(e); err != nil {
 			return s, err
 		}
 	case s.Standing == hostfiles.Differs && e.Replace:
@@ -78,6 +78,15 @@ func put(e hostfiles.Entry, from, aside string) (hostfiles.State, error) {
 		return s, nil
 	}
 	return s, write(e, from)
+}
+
+func makeParents(e hostfiles.Entry) error {
+	if e.PrivateDir != "" {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(e.PrivateDir), 0o755), os.MkdirAll(e.PrivateDir, 0o700)); err != nil {
+			return err
+		}
+	}
+	return os.MkdirAll(filepath.Dir(e.Path), 0o755)
 }
 
 // Undo undoes Put. It restores the replaced files from aside, and keeps the installed ones under
