@@ -77,9 +77,10 @@ func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Obser
 	if before.Facts.Backups.OK && needsBackup(before) && needsBackup(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity
 		s.Diagnosis = diagnose.Diagnose(s.Facts)
-		return s
+	} else {
+		s = listed.withBackups(ctx, f, s, budget)
 	}
-	return listed.withBackups(ctx, f, s, budget)
+	return w.withUploaded(ctx, f, s)
 }
 
 // needsBackup reports whether the cluster's data is neither being served nor on the members' disks.

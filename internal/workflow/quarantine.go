@@ -21,6 +21,10 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 		if seen.Node.Pods.OK {
 			q.Running[n.NodeName()] = seen.Node.Pods.Value
 		}
+		if _, embedded := f.Config.EmbeddedMember(n.Host); embedded && seen.Reached.OK {
+			q.Embedded = append(q.Embedded, n.NodeName())
+			continue // its CA is restored from the data
+		}
 		if h, err := fleet.Host(n.Host); err == nil && seen.Reached.OK && n.Kubeconfig != "" && q.CA == nil {
 			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // on failure, the CA in the restored data is left unchanged
 		}

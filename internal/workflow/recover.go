@@ -48,6 +48,9 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 		defer collection.Close()
 		st := stager{w, fleet, name}
 		seen, source, err := st.stage(ctx, w.Diagnose(ctx, fleet), r)
+		if err == nil {
+			seen, source, err = st.extract(ctx, seen, source)
+		}
 		if err != nil {
 			return p, err
 		}

@@ -21,7 +21,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/uploaded"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // stager brings the source of one recovery to the hosts.
@@ -55,6 +57,9 @@ func (st stager) stage(ctx context.Context, s Observation, r Recovery) (Observat
 		if _, ok := st.fleet.Config.Host(source.Host); !ok {
 			return s, source, Usage(i18n.Errorf("%s: salvor.yaml has no host %s", source, source.Host))
 		}
+		if uploaded.IsURL(source.Name) {
+			return s, source, nil // extract downloads it
+		}
 		return st.diagnoseWithSnapshot(ctx, s, source), source, nil
 	case source.Kind != cluster.SourceVault && source.Kind != cluster.SourceFile:
 		return s, r.Source, nil // the source is already on a host
@@ -78,7 +83,7 @@ func (st stager) stage(ctx context.Context, s Observation, r Recovery) (Observat
 // checkExists fails if a source names a backup or a local file that does not exist, so that no
 // command to restore it is suggested.
 func (st stager) checkExists(ctx context.Context, source cluster.Source, m pitr.RecoveryPoint) error {
-	if source.Kind == cluster.SourceFile {
+	if source.Kind == cluster.SourceFile && !uploaded.IsURL(source.Name) {
 		if _, err := os.Stat(source.Name); err != nil {
 			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
@@ -115,7 +120,13 @@ func (st stager) diagnoseWithSnapshot(ctx context.Context, before Observation, s
 func (st stager) copyToHost(ctx context.Context, to cluster.Host, s *Observation, source cluster.Source, m pitr.RecoveryPoint) (staged cluster.Source, savedAt time.Time, err error) {
 	var content transport.Content
 	if source.Kind == cluster.SourceFile {
-		if content, savedAt, err = fileContent(source.Name); err != nil {
+		plain, remove, err := objects.PlainFile(ctx, source.Name, objects.Options{Fleet: st.w.Fleet,
+			Config: func() (cluster.Config, error) { return st.fleet.Config, nil }, Remark: func(t i18n.Text) { st.w.Progress.Print("%s", t) }})
+		if err != nil {
+			return staged, savedAt, err
+		}
+		defer remove()
+		if content, savedAt, err = fileContent(plain); err != nil {
 			return staged, savedAt, i18n.WithHint(err, "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
 	}

@@ -283,6 +283,10 @@ type SnapshotFacts struct {
 // first.
 const PackedSplit = "split"
 
+// PackedZip is the value of Packed for a zip archive. If it contains nothing but a snapshot, the other
+// facts describe that snapshot.
+const PackedZip = "zip"
+
 // ReadWhole reports whether the entire file was read, rather than just its beginning or nothing.
 func (s SnapshotFacts) ReadWhole() bool {
 	return s.Trailer != "" && (s.Trailer != TrailerUnread || !s.DB.OK)

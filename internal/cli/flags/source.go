@@ -15,7 +15,8 @@ import (
 
 // SourceHelp is the help paragraph that all commands with a SOURCE argument share.
 const SourceHelp = `SOURCE is one of:
-  PATH                 a snapshot file or a data dir, even one that was moved aside
+  PATH                 a snapshot (plain or zip) or a data dir, even one that was moved aside
+  s3://BUCKET/KEY      a snapshot in S3, or the newest in s3://BUCKET/FOLDER/
   live                 the running etcd cluster
   vault:newest         the newest backup in the vault (or vault:ID)
   vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
@@ -41,9 +42,15 @@ type Source struct {
 func (s *Source) AddFlags(c *cobra.Command) {
 	s.AddLocationFlags(c)
 	c.Flags().StringVar(&s.Options.EncryptionConfig, "encryption-config", "", EncryptionConfigUsage)
+	AddTokenFile(c, &s.Options.TokenFile)
 }
 
-// AddLocationFlags adds the flags that locate a source, but not --encryption-config.
+// AddTokenFile adds --token-file.
+func AddTokenFile(c *cobra.Command, to *string) {
+	c.Flags().StringVar(to, "token-file", "", "`FILE` with the server token of k3s or RKE2, which decrypts the keys in a snapshot")
+}
+
+// AddLocationFlags adds the flags that locate a source, but not those that decrypt it.
 func (s *Source) AddLocationFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.Int64Var(&s.Options.Revision, "revision", 0, "read the data as of this revision, which must not be compacted (default: the newest)")

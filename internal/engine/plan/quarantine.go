@@ -30,6 +30,9 @@ func Lift(cfg cluster.Config, through string, liftings []quarantine.Lifting, hos
 			s.then(h, h, action.RestartComponent{Role: cluster.RoleControllerManager})
 		}
 	}
+	if needsRestart && cfg.Embedded() {
+		notes = append(notes, i18n.Textf("The controller manager is part of the server and is not restarted, so it can take up to 17 minutes to retry what was denied."))
+	}
 	s.markOptional(firstRestart)
 	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, liftsQuarantine.text())...)
 }

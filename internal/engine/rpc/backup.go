@@ -192,8 +192,9 @@ func Sources() transport.Sources {
 		salvageSource: sourceOf(func(ctx context.Context, p sourceParams, w io.Writer) (collect.SnapshotInfo, error) {
 			return collect.Salvage(ctx, p.Config, p.Host, p.Member, p.WAL, w)
 		}),
-		goldenSource: sourceOf(serveGolden),
-		storedSource: sourceOf(serveStoredRecords),
+		goldenSource:   sourceOf(serveGolden),
+		storedSource:   sourceOf(serveStoredRecords),
+		uploadedSource: sourceOf(serveUploaded),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (collect.Records, error) {
 			return collect.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)
 		}),

@@ -70,6 +70,15 @@ func (d Data) Encryption() (kube.Encryption, error) {
 	return kube.ReadEncryption(f.Content)
 }
 
+// Encryption opens the entries with one of the tokens, and returns the keys in them.
+func (e Entries) Encryption(tokens ...string) (kube.Encryption, error) {
+	d, err := e.Open(tokens...)
+	if err != nil {
+		return kube.Encryption{}, err
+	}
+	return d.Encryption()
+}
+
 // parse reads a JSON object that maps each name to a time and a content, or in the older format to
 // just the content.
 func parse(plain []byte) (Data, error) {

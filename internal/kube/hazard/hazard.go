@@ -20,6 +20,8 @@ type Inputs struct {
 	// Encryption is the API server's encryption configuration. If it is unknown, so is whether a key is
 	// configured.
 	Encryption cluster.Known[kube.Encryption]
+	// ServerTokens may open bootstrap data, whose keys then replace those of the host.
+	ServerTokens []string
 	// TokenKey is the public key for service account tokens, in PEM.
 	TokenKey cluster.Known[[]byte]
 	// Minor is the API server's minor version, or 0 if it is unknown.
@@ -52,6 +54,7 @@ type Scan struct {
 	removedVersions map[string]bool
 	foundEssentials map[string]bool     // the essential keys that were found
 	namesByResource map[string][]string // resource → names of the objects that are not being deleted
+	examples        map[string][]byte   // the first value that is encrypted with each key, by etcd key
 	tokensChecked   int
 	bootstrap       bootstrap.Entries
 	pending
@@ -71,7 +74,7 @@ type volume struct {
 func New(in Inputs) *Scan {
 	s := &Scan{in: in, uids: map[string]bool{}, claims: map[string]bool{}, volumeNames: map[string]bool{}, services: map[string]bool{}, readyServices: map[string]bool{},
 		namespaces: map[string]map[string]string{}, encrypted: map[string]*cluster.EncryptedWith{}, removedVersions: map[string]bool{}, foundEssentials: map[string]bool{}, namesByResource: map[string][]string{}, pending: newPending(in)}
-	s.bootstrap = bootstrap.Entries{}
+	s.bootstrap, s.examples = bootstrap.Entries{}, map[string][]byte{}
 	s.out.Authority = cluster.Unknown[string]("the data has no ConfigMap kube-system/kube-root-ca.crt")
 	s.out.TokensSigned = cluster.Unknown[bool]("no stored token was found")
 	return s
@@ -148,7 +151,7 @@ func (s *Scan) Done() cluster.Hazards {
 			s.out.Webhooks = append(s.out.Webhooks, w)
 		}
 	}
-	s.out.TokenIDs = s.bootstrap.TokenIDs()
+	s.useBootstrap()
 	sort.Strings(s.out.Nodes)
 	s.out.Namespaces, s.out.Definitions = s.listNames(namespaces), s.listNames(crds)
 	sort.Strings(s.out.MasterLeases)

@@ -36,6 +36,8 @@ type admissionPolicy struct {
 	accounts           []string
 	// jobs are the UIDs of the unfinished Jobs, and volumes the names of all PersistentVolumes.
 	jobs, volumes []string
+	// helm also denies the Jobs of HelmCharts, whoever creates them.
+	helm bool
 }
 
 // oneOf returns a CEL expression that tests whether value is in all. If the list is too long for an
@@ -95,6 +97,10 @@ func (b admissionPolicy) spec(controllers []string) edit.Object {
 		return []edit.Object{{"apiGroups": groups, "apiVersions": []string{"*"}, "operations": []string{"*"}, "resources": resources}}
 	}
 	probe := "(request.dryRun && has(request.name) && request.name == '" + b.wave.Name() + "')"
+	deniedToAll := probe
+	if b.helm {
+		deniedToAll = "(" + probe + " || " + createsHelmJob + ")"
+	}
 	deniedToAccounts := "true"
 	if b.wave == Storage { // still let drivers provision new PVCs and register nodes
 		deniedToAccounts = "variables.deletes || variables.changes && request.resource.resource.startsWith('persistentvolume')"
@@ -104,7 +110,7 @@ func (b admissionPolicy) spec(controllers []string) edit.Object {
 		"matchConstraints": edit.Object{"resourceRules": rule([]string{"*"}, "*/*"),
 			"excludeResourceRules": rule([]string{"", "events.k8s.io", "coordination.k8s.io"}, "events", "leases")},
 		"matchConditions": []edit.Object{
-			named("held", "request.userInfo.username in "+celList(append(accountUserNames(slices.Concat(controllers, b.accounts)), sharedIdentity))+" || "+probe),
+			named("held", "request.userInfo.username in "+celList(append(accountUserNames(slices.Concat(controllers, b.accounts)), sharedIdentity))+" || "+deniedToAll),
 			named("no-status", "!has(request.subResource) || request.subResource != 'status'")},
 		"variables": []edit.Object{
 			named("part", "has(request.subResource) ? request.subResource : ''"),
@@ -113,7 +119,7 @@ func (b admissionPolicy) spec(controllers []string) edit.Object {
 			named("deletes", "variables.old && (request.operation == 'DELETE' || has(oldObject.metadata.deletionTimestamp))"),
 			named("changes", "variables.old && object != null && has(object.spec) && has(oldObject.spec) && object.spec != oldObject.spec")},
 		"validations": []edit.Object{{"reason": "Forbidden",
-			"expression": "!" + probe + " && !(request.userInfo.username in " + celList(accountUserNames(b.accounts)) + " ? (" + deniedToAccounts + ") : (" + b.deniedExpression() + "))",
+			"expression": "!" + deniedToAll + " && !(request.userInfo.username in " + celList(accountUserNames(b.accounts)) + " ? (" + deniedToAccounts + ") : (" + b.deniedExpression() + "))",
 			// Enforced recognizes this message by the lift command in it.
 			"message": fmt.Sprintf("held by Salvor since case %s: see `salvor quarantine show`, then `salvor quarantine lift %s`", b.caseName, b.wave)}},
 	}
@@ -125,7 +131,11 @@ func (b admissionPolicy) edits() []edit.Edit {
 	for _, c := range b.wave.controllers() {
 		controllers = append(controllers, "kube-system/"+c)
 	}
-	held := strings.Join(slices.Concat(b.wave.controllers(), b.accounts), ", ")
+	names := slices.Concat(b.wave.controllers(), b.accounts)
+	if b.helm {
+		names = append(names, helmCharts)
+	}
+	held := strings.Join(names, ", ")
 	if held == "" {
 		return nil
 	}

@@ -22,6 +22,8 @@ type Present struct {
 	Running map[string][]cluster.RunningPod `json:"running"`
 	// Silent are the nodes in the restored data that are unreachable.
 	Silent []string `json:"silent,omitempty"`
+	// Embedded are the reachable nodes whose kubelet is part of the server, and so starts with etcd.
+	Embedded []string `json:"embedded,omitempty"`
 	// Fenced are the control plane nodes of a primary whose standby is taking over.
 	Fenced []string `json:"fenced,omitempty"`
 	// CA is the control plane's current CA, in PEM.
@@ -77,6 +79,7 @@ func Propose(in *inventory.Inventory, present Present) Proposal {
 	p.retainAbandonedVolumes()
 	p.gatePods(held)
 	p.cordonUnreachableNodes()
+	p.warnOfEmbeddedControllers()
 	p.Holds = len(p.Edits) > adaptingEdits
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		if resource != "secrets" && resource != "configmaps" {
@@ -137,6 +140,7 @@ func (p *proposer) addPolicies(held map[Wave][]string) {
 	}
 	for _, wave := range Waves() {
 		policy.wave, policy.accounts = wave, held[wave]
+		policy.helm = wave == GitOps && p.hasHelmCharts()
 		if edits := policy.edits(); policy.wave != Evictions && len(edits) > 0 {
 			p.Edits, p.Policies = append(p.Edits, edits...), append(p.Policies, policy.wave)
 		}

@@ -60,7 +60,7 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 func unreachableNodes(ctx context.Context, in *inventory.Inventory, present Present) (names []string) {
 	unasked := map[string]string{}
 	for _, n := range in.Nodes {
-		if _, asked := present.Running[n.Name]; !asked {
+		if _, asked := present.Running[n.Name]; !asked && !slices.Contains(present.Embedded, n.Name) {
 			unasked[n.Name] = n.Kubelet
 		}
 	}

@@ -73,7 +73,12 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 			return datadir.OpenLookup(ctx, filepath.Join(datadir.MemberDir(dataDir), "snap", "db"), revision)
 		}
 	default:
-		return datadir.OpenLookup(ctx, source.Name, revision)
+		plain, remove, err := datadir.Unzipped(ctx, source.Name, "")
+		if err != nil {
+			return nil, err
+		}
+		defer remove() // the open file stays readable
+		return datadir.OpenLookup(ctx, plain, revision)
 	}
 	if err := os.MkdirAll(stateDir, 0o700); err != nil {
 		return nil, err

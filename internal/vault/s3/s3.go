@@ -29,6 +29,8 @@ type Options struct {
 	Endpoint                           string // host or host:port
 	Plain                              bool   // use HTTP instead of HTTPS
 	CAFile                             string // PEM; empty uses the system's CAs
+	CA                                 string // PEM, instead of CAFile; not with a Pool
+	SkipVerify                         bool   // accept any certificate; not with a Pool
 	Region                             string // empty uses the region that the server reports
 	Bucket, Prefix                     string // Prefix is an optional directory in the bucket
 	PathStyle                          bool   // put the bucket in the URL path rather than the host name
@@ -131,14 +133,18 @@ func transport(o Options) (*http.Transport, error) {
 		return nil, err
 	}
 	tr.ResponseHeaderTimeout = time.Minute
+	pem := []byte(o.CA)
 	if o.CAFile != "" {
-		pem, err := os.ReadFile(o.CAFile)
-		if err != nil {
+		if pem, err = os.ReadFile(o.CAFile); err != nil {
 			return nil, i18n.Errorf("read CA: %w", err)
 		}
+	}
+	if o.SkipVerify {
+		tr.TLSClientConfig = &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}
+	} else if o.CAFile != "" || o.CA != "" {
 		pool := x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(pem) {
-			return nil, i18n.Errorf("read CA %s: no PEM certificate found", o.CAFile)
+			return nil, i18n.Errorf("read CA %s: no PEM certificate found", cmp.Or(o.CAFile, o.Endpoint))
 		}
 		tr.TLSClientConfig = &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}
 	}

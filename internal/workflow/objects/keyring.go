@@ -5,28 +5,39 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
 
-const keyTimeout = 20 * time.Second
+// hostTimeout limits a request to a host for keys or settings.
+const hostTimeout = 20 * time.Second
 
 // keyring decrypts values that are encrypted at rest. It fetches the keys from the hosts when it
 // first needs them.
 type keyring struct {
-	keys      kube.Encryption
-	fetchKeys func(context.Context) (kube.Encryption, error) // nil if the keys came from a file or the source
-	once      sync.Once
-	err       error // the error from fetchKeys
+	keys kube.Encryption
+	// hosts is nil if the keys came from a file or the source.
+	hosts func() (*rpc.Fleet, error)
+	// sealed is the source's bootstrap data until a token opens it. tokens came with the source.
+	sealed bootstrap.Entries
+	tokens []string
+	once   sync.Once
+	err    error // the error from fetchKeys
 }
 
 func newKeyring(o Options) (*keyring, error) {
 	if o.EncryptionConfig == "" {
-		return &keyring{fetchKeys: o.hostKeys}, nil
+		return &keyring{hosts: o.hosts}, nil
 	}
 	b, err := os.ReadFile(o.EncryptionConfig)
 	if err != nil {
@@ -39,10 +50,50 @@ func newKeyring(o Options) (*keyring, error) {
 	return &keyring{keys: keys}, nil
 }
 
-// useSourceKeys sets the keys that came with the source, so that the hosts are not asked.
-func (k *keyring) useSourceKeys(e kube.Encryption) {
-	if len(e.Names) > 0 && k.fetchKeys != nil {
-		k.keys, k.fetchKeys = e, nil
+// useBundle takes the keys and tokens that came with a backup, so that the hosts are not asked.
+func (k *keyring) useBundle(b bundle.Bundle) {
+	if e := b.Encryption(); len(e.Names) > 0 && k.hosts != nil {
+		k.keys, k.hosts = e, nil
+	}
+	for _, h := range b.Hosts {
+		for _, f := range h.Files {
+			if filepath.Base(f.Path) == "token" {
+				k.tokens = append(k.tokens, string(f.Data))
+			}
+		}
+	}
+}
+
+// useBootstrap takes the keys in the source's bootstrap data, if it has any and a token opens it. It is an
+// error if tokenFile is set and does not.
+func (k *keyring) useBootstrap(ctx context.Context, source records, tokenFile string) error {
+	k.sealed = bootstrap.Entries{}
+	err := source.Each(ctx, bootstrap.Prefix, "", func(kv *mvccpb.KeyValue) error {
+		k.sealed.Add(string(kv.Key), kv.Value)
+		return nil
+	})
+	if err != nil || len(k.sealed) == 0 {
+		return err
+	}
+	if tokenFile == "" {
+		k.tryTokens(append(k.tokens, localTokens()...))
+		return nil
+	}
+	keys, err := KeysFromToken(k.sealed, tokenFile)
+	k.addBootstrapKeys(keys)
+	return err
+}
+
+func (k *keyring) tryTokens(tokens []string) {
+	if keys, err := k.sealed.Encryption(tokens...); err == nil {
+		k.addBootstrapKeys(keys)
+	}
+}
+
+func (k *keyring) addBootstrapKeys(keys kube.Encryption) {
+	k.keys, k.sealed = keys.Merge(k.keys), nil
+	if len(keys.Names) > 0 {
+		k.hosts = nil
 	}
 }
 
@@ -50,17 +101,19 @@ func (k *keyring) useSourceKeys(e kube.Encryption) {
 func (k *keyring) decrypter(ctx context.Context) func(string, []byte) ([]byte, error) {
 	return func(key string, value []byte) ([]byte, error) {
 		k.once.Do(func() {
-			if k.fetchKeys == nil {
+			if k.hosts == nil {
 				return
 			}
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), keyTimeout) // the result is shared by all readers
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hostTimeout) // the result is shared by all readers
 			defer cancel()
-			k.keys, k.err = k.fetchKeys(ctx)
+			k.err = k.fetchKeys(ctx)
 		})
 		plain, err := k.keys.Decrypt(key, value)
 		switch {
 		case err == nil || errors.Is(err, kube.ErrKMSKey):
 			return plain, err
+		case len(k.sealed) > 0:
+			return nil, i18n.Errorf("%w; no server token was found that opens the bootstrap data: pass it with --token-file", err)
 		case k.err != nil && !errors.Is(k.err, fs.ErrNotExist): // without a salvor.yaml there are no hosts to ask
 			return nil, i18n.Errorf("%w; cannot fetch the keys from the hosts: %w", err, k.err)
 		}
@@ -68,27 +121,39 @@ func (k *keyring) decrypter(ctx context.Context) func(string, []byte) ([]byte, e
 	}
 }
 
-// hostKeys collects the encryption configurations of all hosts that respond.
-func (o Options) hostKeys(ctx context.Context) (kube.Encryption, error) {
-	if o.Config == nil || o.Fleet == nil {
-		return kube.Encryption{}, nil
-	}
-	cfg, err := o.Config()
+// fetchKeys collects the encryption configurations and server tokens of all hosts that respond.
+func (k *keyring) fetchKeys(ctx context.Context) error {
+	fleet, err := k.hosts()
 	if err != nil {
-		return kube.Encryption{}, err
-	}
-	fleet, err := o.Fleet(cfg)
-	if err != nil {
-		return kube.Encryption{}, err
+		return err
 	}
 	defer fleet.Close()
 	hosts := fleet.Hosts()
 	all := bundle.Bundle{Hosts: make([]bundle.Host, len(hosts))}
-	errs := make([]error, len(hosts))
+	errs, tokens := make([]error, len(hosts)), make([][]string, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
-		wg.Go(func() { all.Hosts[i], errs[i] = h.Bundle(ctx, cfg) })
+		wg.Go(func() {
+			if len(k.sealed) > 0 {
+				tokens[i], _ = h.ServerTokens(ctx, fleet.Config) // Bundle reports an unreachable host
+			}
+			all.Hosts[i], errs[i] = h.Bundle(ctx, fleet.Config)
+		})
 	}
 	wg.Wait()
-	return all.Encryption(), errors.Join(errs...)
+	k.keys = all.Encryption()
+	k.tryTokens(slices.Concat(tokens...))
+	return errors.Join(errs...)
+}
+
+// hosts returns the hosts in salvor.yaml. The error matches fs.ErrNotExist if there is no such file.
+func (o Options) hosts() (*rpc.Fleet, error) {
+	if o.Config == nil || o.Fleet == nil {
+		return nil, fs.ErrNotExist
+	}
+	cfg, err := o.Config()
+	if err != nil {
+		return nil, err
+	}
+	return o.Fleet(cfg)
 }

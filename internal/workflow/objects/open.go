@@ -19,7 +19,12 @@ import (
 
 // openFiles opens a snapshot file, a db file or a data dir.
 func (s *Source) openFiles(ctx context.Context, path string, o Options) (err error) {
-	info, err := os.Stat(path)
+	db, removeCopy, err := PlainFile(ctx, path, o)
+	if err != nil {
+		return err
+	}
+	defer removeCopy() // the open file stays readable
+	info, err := os.Stat(db)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return i18n.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
@@ -28,7 +33,6 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 	}
 	s.info.describe(i18n.Textf("file %s", path))
 	s.info.At, s.info.Estimated = info.ModTime().UTC(), true
-	db := path
 	if info.IsDir() {
 		if member, err := os.Stat(datadir.MemberDir(path)); err != nil || !member.IsDir() {
 			return i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory; specify etcd's --data-dir, such as /var/lib/etcd, or a directory that a recovery moved aside", path)
@@ -102,7 +106,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 	if err != nil { // the snapshot is still usable
 		o.remark("backup %s: cannot read its encryption keys and API discovery data: %v", img.Base.ID, err)
 	}
-	s.keys.useSourceKeys(b.Encryption())
+	s.keys.useBundle(b)
 	s.description, s.pinned = b.API, img.Source()
 	s.info.describe(backupName(img.Base))
 	s.info.At = img.At.UTC()

@@ -34,6 +34,9 @@ type Options struct {
 	// EncryptionConfig is the path of the API server's encryption configuration. By default the keys come
 	// from the backup, or else from the hosts.
 	EncryptionConfig string
+	// TokenFile has the server token that opens the bootstrap data of k3s or RKE2. By default the token comes
+	// from the backup, this machine or the hosts.
+	TokenFile string
 	// Config loads salvor.yaml. It is called only if needed: for the vault, for sources on the hosts, and
 	// for the hosts' encryption keys.
 	Config func() (cluster.Config, error)
@@ -82,7 +85,11 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 		return nil, err
 	}
 	s := &Source{keys: keys, info: Info{Source: name}}
-	switch source := Parse(name); source.Kind {
+	source := Parse(name)
+	if isUploaded(source) {
+		source.Kind = cluster.SourceFile // it is downloaded first
+	}
+	switch source.Kind {
 	case cluster.SourceLive, cluster.SourceSurvivor, cluster.SourceSnapshot, cluster.SourceCopy:
 		err = s.openOnHost(ctx, source, o)
 	case cluster.SourceQuorum, cluster.SourceDisks:
@@ -98,6 +105,9 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if err := keys.useBootstrap(ctx, s.records, o.TokenFile); err != nil {
+		return nil, errors.Join(err, s.Close())
 	}
 	if s.info.At.IsZero() || s.info.Estimated {
 		if err := s.estimateTime(ctx); err != nil {

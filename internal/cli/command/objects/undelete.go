@@ -121,9 +121,9 @@ func (opts undeleteOptions) validate(ui *console.UI) error {
 		return exit.Usagef("the list of namespaces has an empty name")
 	}
 	source := opts.source
-	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.WALDir != "" || len(source.Vault.Targets) > 0
+	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.Options.TokenFile != "" || source.WALDir != "" || len(source.Vault.Targets) > 0
 	if hasSourceFlags && opts.from == "" {
-		return exit.Usagef("--revision, --target, --wal-dir and --encryption-config require --source SOURCE")
+		return exit.Usagef("--revision, --target, --wal-dir, --token-file and --encryption-config require --source SOURCE")
 	}
 	if opts.at != "" && opts.source.Options.Revision != 0 {
 		return exit.Usagef("--at and --revision are mutually exclusive")

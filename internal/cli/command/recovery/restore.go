@@ -23,7 +23,8 @@ and asks for approval, then stops the API servers and the members itself. The ol
 data dirs are renamed, so "salvor rollback CASE" undoes the restore.
 
 SOURCE is one of:
-  FILE                  a snapshot file on this host
+  FILE                  a snapshot file on this host, plain or zip
+  s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/FOLDER/
   snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
   vault:newest          the newest proven backup in the vault (or vault:ID)
   vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @end

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -12,11 +13,12 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 func checkCommand(sess *session.Session) *cobra.Command {
 	o := datadir.CheckOptions{Decode: decodeObject}
-	var level string
+	var level, tokenFile string
 	c := &cobra.Command{
 		Use:   "check PATH",
 		Short: "Check the integrity of a snapshot, db file or data dir",
@@ -33,6 +35,7 @@ this version of Salvor supports.`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags.AddWALDir(c, &o.WALDir)
+	flags.AddTokenFile(c, &tokenFile)
 	f := c.Flags()
 	f.StringVar(&level, "level", "L3", "highest level to check: L0, L1, L2, L3 or L4")
 	f.StringVar(&o.SHA256, "sha256", "", "expected SHA-256 checksum of the whole file, for example from a manifest")
@@ -43,18 +46,51 @@ this version of Salvor supports.`,
 		if o.Level, err = datadir.ParseLevel(level); err != nil {
 			return exit.UsageError(err)
 		}
-		input, err := newEtcdInput(args[0], o.WALDir)
+		input, remove, err := openInput(c.Context(), sess, args[0], o.WALDir, o.Scratch)
+		if datadir.IsDamagedZip(err) { // report it like any other damage
+			sess.UI.Noticef("%s", err)
+			showCheck(sess.UI, datadir.CheckReport{Path: args[0]})
+			return exit.IfFindings(true, nil)
+		}
 		if err != nil {
 			return err
 		}
-		r, err := datadir.Check(c.Context(), input.path, o)
+		defer remove()
+		r, err := checkInput(c.Context(), input, o)
 		if err != nil {
 			return err
+		}
+		if tokenFile != "" && r.Passed {
+			if err := checkToken(c.Context(), input, tokenFile); err != nil {
+				return err
+			}
+			sess.UI.Noticef("the token in %s opens the bootstrap data", tokenFile)
 		}
 		showCheck(sess.UI, r)
 		return exit.IfFindings(!r.Passed, nil)
 	}
 	return c
+}
+
+func checkInput(ctx context.Context, input etcdInput, o datadir.CheckOptions) (datadir.CheckReport, error) {
+	if input.isDataDir || input.db == input.path {
+		return datadir.Check(ctx, input.path, o)
+	}
+	r, err := datadir.Check(ctx, input.db, o)
+	r.Path = input.path
+	for _, level := range r.Levels {
+		input.rename(level.Damage)
+	}
+	return r, err
+}
+
+// checkToken fails unless a token file opens the input's bootstrap data.
+func checkToken(ctx context.Context, input etcdInput, tokenFile string) error {
+	entries, err := datadir.ReadBootstrap(ctx, input.db)
+	if err == nil {
+		_, err = objects.KeysFromToken(entries, tokenFile)
+	}
+	return err
 }
 
 // decodeObject checks that a stored value is the Kubernetes object that its key implies.

@@ -19,6 +19,7 @@ type diffOptions struct {
 	scratch          flags.Scratch
 	vault            flags.Vault
 	encryptionConfig string
+	tokenFile        string
 	walA, walB       string
 	revA, revB       int64
 	summary          bool
@@ -54,6 +55,7 @@ containers:CASE (those running when the case was opened). Then only pods are com
 	f.StringVar(&o.walB, "wal-dir-b", "", "WAL directory of B, if it is outside the data dir")
 	f.StringVar(&o.encryptionConfig, "encryption-config", "", flags.EncryptionConfigUsage)
 	f.StringArrayVar(&o.vault.Targets, "target", nil, flags.SourceTargetUsage)
+	flags.AddTokenFile(c, &o.tokenFile)
 	o.vault.AddIdentity(c)
 	o.scratch.Add(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -80,7 +82,7 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 	switch {
 	case isContainers(nameA) || isContainers(nameB):
 		compare = diffContainers
-	case !isFile(nameA) || !isFile(nameB) || o.encryptionConfig != "":
+	case !isFile(nameA) || !isFile(nameB) || o.encryptionConfig != "" || o.tokenFile != "":
 		compare = diffSources
 	}
 	sum, err := compare(sess, c, nameA, nameB, o, visit)
@@ -96,12 +98,12 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 
 // diffFiles compares all keys of two snapshots, db files or data dirs.
 func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
-	left, doneA, err := openDiffSide(c.Context(), sess.UI, pathA, o.walA, o.revA, o.scratch.Dir)
+	left, doneA, err := openDiffSide(c.Context(), sess, pathA, o.walA, o.revA, o.scratch.Dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
 	defer doneA()
-	right, doneB, err := openDiffSide(c.Context(), sess.UI, pathB, o.walB, o.revB, o.scratch.Dir)
+	right, doneB, err := openDiffSide(c.Context(), sess, pathB, o.walB, o.revB, o.scratch.Dir)
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
@@ -126,14 +128,14 @@ func newDiffWriter(ui *console.UI, summary bool) diffWriter {
 }
 
 // openDiffSide opens one side of a comparison of files. The function that it returns removes any copy.
-func openDiffSide(ctx context.Context, ui *console.UI, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
-	input, err := newEtcdInput(path, wal)
-	if err != nil {
-		return objectdiff.Side{}, nil, err
-	}
+func openDiffSide(ctx context.Context, sess *session.Session, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
 	if revision < 0 {
 		return objectdiff.Side{}, nil, exit.Usagef("a revision must not be negative")
 	}
-	db, done, err := completeDB(ctx, ui, input, scratch)
+	input, remove, err := openInput(ctx, sess, path, wal, scratch)
+	if err != nil || !input.isDataDir {
+		return objectdiff.Side{Path: input.db, Revision: revision}, remove, err
+	}
+	db, done, err := completeDB(ctx, sess.UI, input, scratch)
 	return objectdiff.Side{Path: db, Revision: revision}, done, err
 }

@@ -25,7 +25,7 @@ func isFile(name string) bool {
 
 // source returns the source flags for one side of the comparison.
 func (o diffOptions) source(wal string, revision int64) *flags.Source {
-	return &flags.Source{Vault: o.vault, Scratch: o.scratch, WALDir: wal, Options: objects.Options{Revision: revision, EncryptionConfig: o.encryptionConfig}}
+	return &flags.Source{Vault: o.vault, Scratch: o.scratch, WALDir: wal, Options: objects.Options{Revision: revision, EncryptionConfig: o.encryptionConfig, TokenFile: o.tokenFile}}
 }
 
 // diffSources compares the objects of any two sources. It decrypts them if keys are available.

@@ -83,10 +83,11 @@ read, which takes less than a second. Use --full to verify every page and record
 	c.Flags().BoolVar(&o.full, "full", false, "read and verify every page and record, even in a large db")
 	c.Flags().BoolVar(&o.content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		input, err := newEtcdInput(args[0], o.wal)
+		input, remove, err := openInput(c.Context(), sess, args[0], o.wal, "")
 		if err != nil {
 			return err
 		}
+		defer remove()
 		i, damage, err := inspectInput(c.Context(), input, o.full)
 		if err != nil {
 			return err
@@ -120,7 +121,9 @@ func inspectInput(ctx context.Context, input etcdInput, full bool) (Inspection, 
 	if full {
 		inspect = datadir.InspectSnapshot
 	}
-	f, err := inspect(ctx, input.path)
+	f, err := inspect(ctx, input.db)
+	f.Path = input.path
+	input.rename(f.Damage)
 	i.Snapshot, i.OpenedBy = &f, compatibleVersions(f.DB).String()
 	return i, f.Damage, err
 }

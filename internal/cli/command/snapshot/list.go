@@ -127,10 +127,11 @@ func eachKey(sess *session.Session, c *cobra.Command, name string, o *readOption
 		defer source.Close()
 		return source.Records(c.Context(), visit)
 	}
-	input, err := newEtcdInput(name, o.WALDir)
+	input, remove, err := openInput(c.Context(), sess, name, o.WALDir, o.Scratch.Dir)
 	if err != nil {
 		return err
 	}
+	defer remove()
 	db, done, err := completeDB(c.Context(), sess.UI, input, o.Scratch.Dir)
 	if err != nil {
 		return err

@@ -71,10 +71,11 @@ to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
 		if source := cluster.ParseSource(args[0]); source.Kind == cluster.SourceVault {
 			return restoreBackup(c.Context(), sess, source.Name, o)
 		}
-		input, err := newEtcdInput(args[0], "")
+		input, remove, err := openInput(c.Context(), sess, args[0], "", "")
 		if err != nil {
 			return err
 		}
+		defer remove()
 		return restore(c.Context(), sess.UI, input, o)
 	}
 	return c

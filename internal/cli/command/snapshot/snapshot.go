@@ -11,12 +11,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/collect"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // Command returns `salvor snapshot`.
@@ -25,7 +28,10 @@ func Command(sess *session.Session) *cobra.Command {
 		Use:   "snapshot",
 		Short: "Inspect, check, salvage, restore and compare etcd's files offline",
 		Long: `Work with a snapshot file, a db file or a data dir. These commands never modify
-their input, do not need etcd to be running, and never wait for a running etcd.`,
+their input, do not need etcd to be running, and never wait for a running etcd.
+
+Except for salvage, they also read a zipped snapshot, as k3s and RKE2 write it, and
+one in S3: s3://BUCKET/KEY, or s3://BUCKET/FOLDER/ for the newest.`,
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(inspectCommand(sess), checkCommand(sess), salvageCommand(sess), restoreCommand(sess),
@@ -40,6 +46,34 @@ type etcdInput struct {
 	// data dir.
 	db, wal   string
 	isDataDir bool
+}
+
+// openInput is like newEtcdInput, but also accepts a snapshot that is zipped or in S3. Its db is then a
+// copy below scratch, which remove deletes.
+func openInput(ctx context.Context, sess *session.Session, name, walDir, scratch string) (input etcdInput, remove func(), err error) {
+	o, err := (&flags.Source{Scratch: flags.Scratch{Dir: scratch}}).OpenOptions(sess)
+	if err != nil {
+		return input, nil, err
+	}
+	path, remove, err := objects.PlainFile(ctx, name, o)
+	if err != nil {
+		return input, nil, err
+	}
+	if input, err = newEtcdInput(path, walDir); err != nil {
+		remove()
+		return input, nil, err
+	}
+	input.path = name
+	return input, remove, nil
+}
+
+// rename makes damage in a temporary copy refer to the name that was given.
+func (in etcdInput) rename(damage []cluster.Damage) {
+	for i := range damage {
+		if !in.isDataDir && damage[i].File == in.db {
+			damage[i].File = in.path
+		}
+	}
 }
 
 // newEtcdInput determines whether path is a data dir or a file. walDir is the WAL directory if it

@@ -36,10 +36,11 @@ data dir, only the db is read, and the WAL is ignored.`,
 		if !ok {
 			return exit.Usagef("unsupported --write-out %s: use one of simple, table, json, fields", format)
 		}
-		input, err := newEtcdInput(args[0], "")
+		input, remove, err := openInput(c.Context(), sess, args[0], "", "")
 		if err != nil {
 			return err
 		}
+		defer remove()
 		st, err := datadir.StatusOf(c.Context(), input.db)
 		if err != nil {
 			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", args[0])

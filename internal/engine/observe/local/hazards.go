@@ -15,6 +15,7 @@ import (
 func (h localHost) hazardInputs() hazard.Inputs {
 	in := hazard.Inputs{Encryption: cluster.Unknown[kube.Encryption]("no encryption configuration is known on this host"),
 		TokenKey: cluster.Unknown[[]byte]("there is no sa.pub on this host"), Now: time.Now()}
+	in.ServerTokens = h.snapshots().Tokens()
 	for _, node := range h.cfg.Kubernetes.Nodes {
 		in.Inventory = append(in.Inventory, node.NodeName())
 	}

@@ -46,7 +46,7 @@ func TestArchivedSnapshots(t *testing.T) {
 		{"bzip2", "bzip2 -k snap.db && mv snap.db.bz2 ../b", "bzip2"},
 		{"lz4", "lz4 -q snap.db ../b/snap.db.lz4", "lz4"},
 		{"base64", "base64 snap.db | sed 's/$/\\r/' >../b/snap.b64 && touch -r snap.db ../b/snap.b64", "base64"},
-		{"zip", "zip -q ../b/snap.zip snap.db", "zip"},
+		{"zip", "zip -q ../b/snap.zip ca.crt snap.db", "zip"},
 		{"tar", "tar -cf ../b/backup.tar ca.crt snap.db", "tar"},
 		{"tar", "tar -czf ../b/backup.tgz ca.crt snap.db", "gzip + tar"},
 		{"xz", "tar -cJf ../b/backup.tar.xz ca.crt snap.db", "xz + tar"},

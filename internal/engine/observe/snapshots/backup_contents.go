@@ -68,11 +68,15 @@ func findParts(ctx context.Context, place string) ([]string, error) {
 		}
 		return nil
 	})
-	wanted := []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption}
+	wanted := allParts()
 	if err == nil && len(s.found) < len(wanted) {
 		err = unread // an unreadable file may contain the missing parts
 	}
 	return slices.DeleteFunc(wanted, func(part string) bool { return !s.found[part] }), err
+}
+
+func allParts() []string {
+	return []string{cluster.PartCA, cluster.PartEtcdCA, cluster.PartAccounts, cluster.PartEncryption}
 }
 
 // checkFile looks in one file of a backup directory for the keys and configuration that a restore

@@ -2,6 +2,8 @@ package snapshots
 
 import (
 	"context"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -31,6 +33,8 @@ func (h Host) Locations(ctx context.Context) []cluster.BackupPlace {
 		path := filepath.Join(h.Root, p.Path)
 		info, err := os.Stat(path)
 		switch {
+		case errors.Is(err, fs.ErrNotExist) && h.isCreatedOnDemand(p.Path):
+			b.Files = cluster.Is(0)
 		case err != nil:
 			b.Files = probe.Inaccessible[int](path, err)
 		case !info.IsDir():
@@ -43,9 +47,20 @@ func (h Host) Locations(ctx context.Context) []cluster.BackupPlace {
 				b.Parts = probe.Value(ctx, func() ([]string, error) { return findParts(ctx, path) })
 			}
 		}
+		if h.Config.Embedded() { // each snapshot has them in its bootstrap data
+			b.Parts = cluster.Is(allParts())
+		}
 		out = append(out, b)
 	}
 	return out
+}
+
+// isCreatedOnDemand reports whether a missing directory is beside an embedded member's data dir, where the
+// server creates it for its first snapshot. Anywhere else it may be on a volume that is not mounted.
+func (h Host) isCreatedOnDemand(dir string) bool {
+	m, embedded := h.Config.EmbeddedMember(h.Name)
+	_, _, dangling := probe.DanglingLink(filepath.Join(h.Root, dir))
+	return embedded && !dangling && filepath.Dir(dir) == filepath.Dir(m.DataDir)
 }
 
 // countFinishedFiles counts the regular files, except for snapshots that are still being saved.

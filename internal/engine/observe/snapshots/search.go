@@ -360,6 +360,9 @@ func (h Host) strayLocations() []string {
 			}
 		}
 		out = append(out, filesNextToDB(c)...)
+		if c.Embedded() {
+			out = append(append(out, h.server().Dir), renamedParents(c.DataDir)...)
+		}
 	}
 	if host, ok := h.Config.Host(h.Name); ok && host.Via != cluster.ViaChild {
 		for _, dir := range []string{"/etc/kubernetes/tmp", "/var/backups", "/var/lib/etcd-backup", "/opt/etcd-backup", "/backup"} {

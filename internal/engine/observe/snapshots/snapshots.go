@@ -105,6 +105,8 @@ func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster
 	r.peekAll(ctx)
 	r.readBest(ctx)
 	unpacked := r.unpackedCommits(ctx)
+	r.zipped = slices.DeleteFunc(r.zipped, func(i int) bool { return unpacked[r.archiveCommits[i]] })
+	r.readZipped(ctx)
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
 		f.Stray, f.PathBytes = files[i].stray, cluster.BytesIfInvalidUTF8(files[i].path)
@@ -123,7 +125,7 @@ func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster
 // read, because an operator might take it for one from its location and name.
 func (f snapshotFile) looksLikeSnapshot(s cluster.SnapshotFacts) bool {
 	unread := s.Trailer == ""
-	if s.Packed != "" && unread {
+	if s.Packed != "" && (unread || s.Trailer == cluster.TrailerWrong) {
 		return true
 	}
 	switch strings.ToLower(filepath.Ext(strings.TrimSuffix(f.path, partSuffix))) {
@@ -145,7 +147,9 @@ type snapshotReader struct {
 	facts []cluster.SnapshotFacts
 	// archiveCommits holds the last commit of the db in each archive, by index in files.
 	archiveCommits map[int]string
-	hung           int
+	// zipped holds the indexes of the archives that Salvor extracts itself.
+	zipped []int
+	hung   int
 }
 
 // unpackedCommits returns the last commits of the unpacked snapshots that are intact as far as they were
@@ -179,16 +183,20 @@ func (r *snapshotReader) peekAll(ctx context.Context) {
 		}
 		if o, known := firstIndex[f.id]; known && f.id != (fileID{}) {
 			r.facts[i] = withPath(r.facts[o], f.path)
+			if slices.Contains(r.zipped, o) {
+				r.zipped, r.archiveCommits[i] = append(r.zipped, i), r.archiveCommits[o]
+			}
 			continue
 		}
 		firstIndex[f.id] = i
 		type look struct {
 			facts  cluster.SnapshotFacts
 			commit string
+			zipped bool
 		}
 		peeked, ok := withFileTimeout(ctx, func() look {
 			if len(f.pieces) > 0 {
-				return look{f.splitFacts(), commitOf(f.pieces...)}
+				return look{f.splitFacts(), commitOf(f.pieces...), false}
 			}
 			facts := r.host.peek(ctx, f.path)
 			commit := ""
@@ -196,13 +204,16 @@ func (r *snapshotReader) peekAll(ctx context.Context) {
 			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
 				commit = inspectArchive(ctx, &facts)
 			}
-			return look{facts, commit}
+			return look{facts, commit, facts.Packed == cluster.PackedZip && datadir.IsZipped(f.path)}
 		})
 		if !ok {
 			r.hung++
 			continue
 		}
 		r.facts[i] = peeked.facts
+		if peeked.zipped {
+			r.zipped = append(r.zipped, i)
+		}
 		if peeked.commit != "" {
 			r.archiveCommits[i] = peeked.commit
 		}
@@ -255,7 +266,7 @@ func (r *snapshotReader) readBest(ctx context.Context) {
 					return
 				}
 			}
-			r.readWhole(ctx, s, needMore)
+			r.host.readWhole(ctx, s, needMore)
 		}
 		if s.SHA256 != "" {
 			read[id] = i
@@ -267,7 +278,7 @@ func (r *snapshotReader) readBest(ctx context.Context) {
 }
 
 // readWhole reads one snapshot in full and, if scanHazards is set, scans its objects.
-func (r *snapshotReader) readWhole(ctx context.Context, s *cluster.SnapshotFacts, scanHazards bool) {
+func (h Host) readWhole(ctx context.Context, s *cluster.SnapshotFacts, scanHazards bool) {
 	type look struct {
 		facts   cluster.SnapshotFacts
 		objects *datadir.Objects
@@ -291,7 +302,7 @@ func (r *snapshotReader) readWhole(ctx context.Context, s *cluster.SnapshotFacts
 	switch {
 	case result.objects == nil:
 	case s.DB.OK && len(s.Damage) == 0 && s.Trailer == cluster.TrailerGood:
-		s.Hazards = probe.Hazards(ctx, result.objects, r.host.HazardInputs).Hazards
+		s.Hazards = probe.Hazards(ctx, result.objects, h.HazardInputs).Hazards
 	default:
 		result.objects.Close()
 	}
@@ -334,7 +345,7 @@ func (r *snapshotReader) readingOrder() []int {
 func (h Host) isThisCluster(list []cluster.MemberEntry) bool {
 	for _, e := range list {
 		for _, c := range h.Config.Members {
-			if e.Name == c.Name || cluster.SharesURL(e.PeerURLs, c.PeerURLs) {
+			if c.IsNamed(e.Name) || cluster.SharesURL(e.PeerURLs, c.PeerURLs) {
 				return true
 			}
 		}

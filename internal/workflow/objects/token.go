@@ -1,0 +1,36 @@
+package objects
+
+import (
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
+)
+
+// KeysFromToken decrypts bootstrap data with a token file, and returns the encryption keys in it. The
+// file may have several tokens, one per line.
+func KeysFromToken(entries bootstrap.Entries, file string) (kube.Encryption, error) {
+	text, err := os.ReadFile(file)
+	if err != nil { // the name is not repeated, because it may be the token itself
+		return kube.Encryption{}, i18n.Errorf("read the token file: %w", errors.Unwrap(err))
+	}
+	keys, err := entries.Encryption(strings.Split(string(text), "\n")...)
+	if errors.Is(err, bootstrap.ErrWrongToken) {
+		err = i18n.WithHint(i18n.Errorf("%s: %w (token hash %s)", file, err, strings.Join(entries.TokenIDs(), ", ")),
+			"use the file server/token from the time of the snapshot; an agent token or a token from a later rotation does not work")
+	}
+	return keys, err
+}
+
+// localTokens returns the tokens that a server on this machine has saved in its default location.
+func localTokens() (tokens []string) {
+	for _, file := range bootstrap.DefaultTokenFiles() {
+		if text, err := os.ReadFile(file); err == nil {
+			tokens = append(tokens, string(text))
+		}
+	}
+	return tokens
+}
