@@ -40,7 +40,7 @@ func TestK3sMajorityLost(t *testing.T) {
 	b.killAt("put-in-place", "recover", "--yes", "--accept-loss", "unknown")
 	b.run("salvor", "rollback", b.newestCase(), "--yes", "--accept-loss", "unknown")
 	b.shell("cp-2", files+" | diff /root/before -")
-	b.checkUnfenced()
+	b.shell("cp-1", "! systemctl start k3s") // it would create an empty cluster
 
 	b.awaitScenario("majority-lost")
 	b.recover()

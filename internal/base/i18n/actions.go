@@ -113,8 +113,8 @@ var actions = map[string]entry{
 		"%[2]s on %[1]s sets another token. Salvor overrides it; correct it afterwards.",
 		"%[1]s 上的 %[2]s 设置了另一个令牌。Salvor 会覆盖该设置；请事后改正。"},
 	"warning.join-url": {
-		"%[1]s joins through %[2]s. That setting stays in config.yaml.d.",
-		"%[1]s 通过 %[2]s 加入。该设置会保留在 config.yaml.d 中。"},
+		"%[1]s joins through %[2]s. That URL stays in its settings.",
+		"%[1]s 通过 %[2]s 加入。该 URL 会保留在它的配置中。"},
 	"warning.node-passwords": {
 		"The stored node passwords of %[1]s are deleted, in case a host was reinstalled. Each node stores its password again when it starts.",
 		"将删除 %[1]s 已存储的节点密码，以防主机被重装过。各节点启动时会重新存入密码。"},

@@ -65,7 +65,7 @@ func (b *liveRepair) repairLive() {
 		}
 	}
 	if b.err == nil {
-		needs = b.promoteAll(needs)
+		needs = b.restartObstructed(b.promoteAll(needs))
 	}
 	if b.err == nil && len(b.plan.Steps) == 0 && len(b.reset) > 0 {
 		b.err = b.refuseReset()
@@ -374,6 +374,9 @@ func (in *inputs) memberList() []cluster.MemberEntry {
 	var newest cluster.DB
 	for _, h := range in.facts.Hosts {
 		for _, m := range h.Members {
+			if in.state(m.Name) == cluster.StateOtherCluster { // it can have the lineage's ID
+				continue
+			}
 			if m.Live.OK && m.Live.Value.ClusterID == in.diag.ClusterID.Value && m.Live.Value.Members.OK {
 				return m.Live.Value.Members.Value
 			}

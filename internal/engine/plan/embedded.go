@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -38,6 +39,11 @@ func (b *builder) prepareServer(m cluster.Member, a action.PrepareServer, needs 
 		}
 	}
 	return []StepID{b.add(m.Host, m.Name, a, needs...)}
+}
+
+// fatalObstacle returns a file with which a member's server exits at every start, or "".
+func (in *inputs) fatalObstacle(m cluster.Member) string {
+	return cmp.Or(in.serverStart(m).PathsOf(cluster.ObstacleNewerFile)...)
 }
 
 // setSQLiteAside renames the SQLite files of a server. If it lost its etcd data again, it would

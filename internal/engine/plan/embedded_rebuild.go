@@ -84,7 +84,7 @@ func (b rebuilder) reregisterNodes() {
 	var names []string
 	for _, n := range b.reachableNodes() {
 		m, isServer := b.facts.Config.EmbeddedMember(n.Host)
-		lacksData := isServer && !b.isOfLineage(b.memberFacts(m.Name).Disk)
+		lacksData := isServer && containsMember(b.membersIn(cluster.StateLost, cluster.StateOtherCluster), m.Name)
 		if lacksData || b.plan.RestoresOldData() {
 			names = append(names, n.NodeName())
 		}

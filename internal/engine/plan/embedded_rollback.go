@@ -23,7 +23,7 @@ func (b undoer) restoreServerFiles(p Plan, effects map[StepID]Effect, needs []St
 // dir has files even without data. A server discards the data of a member that was removed.
 func (b undoer) serverHadNoData(m cluster.Member) bool {
 	disk := b.memberFacts(m.Name).Disk.Value
-	removed := slices.ContainsFunc(b.serverStart(m).Obstacles, func(o cluster.Obstacle) bool { return o.Kind == cluster.ObstacleTombstone })
+	removed := len(b.serverStart(m).PathsOf(cluster.ObstacleTombstone)) > 0
 	return m.Embedded() && (!disk.Log.OK || removed)
 }
 
@@ -39,14 +39,4 @@ func (b undoer) withoutNewClusters(p Plan, members []cluster.Member, effects map
 		}
 	}
 	return out
-}
-
-// fatalObstacle returns a file with which a member's server exits at every start, or "".
-func (in *inputs) fatalObstacle(m cluster.Member) string {
-	for _, o := range in.serverStart(m).Obstacles {
-		if o.Kind == cluster.ObstacleNewerFile {
-			return o.Path
-		}
-	}
-	return ""
 }

@@ -95,7 +95,7 @@ func (s EmbeddedServer) bootstrapChanges(goal ServerGoal) (changes []FileChange)
 	return changes
 }
 
-// settingChanges puts the token and the server to join in place. It adds drop-ins instead of editing
+// settingChanges puts the token and the server to join in place. It prefers drop-ins to editing
 // the operator's files. It sets token-file, which overrides a token even on the command line.
 func (s EmbeddedServer) settingChanges(goal ServerGoal) (changes []FileChange, err error) {
 	writeToken := func(path string) {
@@ -120,8 +120,12 @@ func (s EmbeddedServer) settingChanges(goal ServerGoal) (changes []FileChange, e
 		return nil, i18n.Errorf("the settings name no server to join, so this one would create an empty cluster; set `server` in %s", s.settings.ConfigFile)
 	case goal.JoinURL == "" || goal.JoinURL == current.Value:
 		return changes, nil
-	case current.Origin == k3s.FromFlag:
-		return nil, i18n.Errorf("%s passes --server %s, which cannot be joined now; change it to %s", current.File, current.Value, goal.JoinURL)
+	case current.Origin == k3s.FromFlag: // no drop-in can override it
+		unit, _ := os.ReadFile(current.File) // an unreadable file does not contain the URL
+		if !bytes.Contains(unit, []byte(current.Value)) {
+			return nil, i18n.Errorf("%s passes --server %s, which cannot be joined now; change it to %s", current.File, current.Value, goal.JoinURL)
+		}
+		return append(changes, FileChange{Path: current.File, Content: bytes.ReplaceAll(unit, []byte(current.Value), []byte(goal.JoinURL))}), nil
 	}
 	return append(changes, s.dropIn("server", goal.JoinURL)...), nil
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 )
 
-// Replace writes a file that only its owner can read, or removes it if content is nil. It first records
+// Replace writes a file, or removes it if content is nil. It first records
 // the file, or that there is none, under aside. Only the first record of a path is kept. A zero time
-// stands for now.
+// stands for now. A file keeps its mode, and only its owner can read a new one.
 func Replace(path string, content []byte, modified time.Time, aside string) error {
 	if content == nil && !present(path) {
 		return nil
@@ -27,7 +27,11 @@ func Replace(path string, content []byte, modified time.Time, aside string) erro
 	if err := durable.MakeDir(filepath.Dir(path)); err != nil {
 		return err
 	}
-	if err := writeFile(path, content, 0o600, os.Geteuid(), os.Getegid()); err != nil {
+	mode := fs.FileMode(0o600)
+	if info, err := os.Stat(path); err == nil {
+		mode = info.Mode().Perm()
+	}
+	if err := writeFile(path, content, mode, os.Geteuid(), os.Getegid()); err != nil {
 		return err
 	}
 	return os.Chtimes(path, modified, modified)
