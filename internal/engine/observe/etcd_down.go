@@ -107,7 +107,7 @@ func usesOnlyMembers(cfg cluster.Config, h cluster.HostFacts) bool {
 	mayListen := func(a cluster.APIServer) bool {
 		return a.Direct && (a.Layer != cluster.LayerNone || probe.IsProvisional(a))
 	}
-	if !slices.ContainsFunc(h.Node.APIServers, mayListen) {
+	if cfg.Embedded() || !slices.ContainsFunc(h.Node.APIServers, mayListen) {
 		return true
 	}
 	process := h.Node.Kubernetes.Value.Running.Value[string(cluster.RoleAPIServer)]

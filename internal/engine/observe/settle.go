@@ -89,6 +89,9 @@ func isBetterStatus(later, earlier cluster.Known[cluster.LiveMember]) bool {
 }
 
 func mayRun(m cluster.MemberFacts) bool {
+	if m.Start.Value.Server.Datastore != "" && m.Live.Reason == cluster.ReasonRefused {
+		return false // a server also runs without its etcd
+	}
 	return m.Live.OK || !m.Process.OK || m.Process.Value.Running
 }
 

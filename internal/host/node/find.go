@@ -31,6 +31,9 @@ func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 	if err != nil || uerr != nil {
 		return facts, errors.Join(err, uerr)
 	}
+	if p, runs := proc.Find(unit.MainPID); m.Embedded() && !facts.Running && runs {
+		facts = factsOf(p) // a server has no db open while it starts or joins
+	}
 	facts.Unit = unit.Active
 	return facts, nil
 }

@@ -113,7 +113,7 @@ func parseLogLine(line string) (text, level string) {
 	}
 	lower := strings.ToLower(line)
 	for _, level := range []string{"panic", "fatal", "error"} {
-		if strings.HasPrefix(lower, level+":") || strings.Contains(lower, "\t"+level+"\t") {
+		if strings.HasPrefix(lower, level+":") || strings.Contains(lower, "\t"+level+"\t") || strings.Contains(lower, " level="+level+" ") {
 			return line, level
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"debug/buildinfo"
 	"os/exec"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/proc"
@@ -17,7 +18,7 @@ const etcdModule = "go.etcd.io/etcd/api/v3"
 // example, because it is in a container image), is a wrapper script, or is older than 3.5.
 func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) string {
 	if f.Running {
-		return binaryVersion(proc.Process{PID: f.PID}.Path("exe"))
+		return BinaryVersion(proc.Process{PID: f.PID}.Path("exe"))
 	}
 	var argv []string
 	switch {
@@ -35,16 +36,20 @@ func Version(ctx context.Context, m cluster.Member, f cluster.ProcessFacts) stri
 	if err != nil {
 		return ""
 	}
-	return binaryVersion(path)
+	return BinaryVersion(path)
 }
 
-// binaryVersion returns the version of etcdModule in a binary, or "" if it is not linked in.
-func binaryVersion(path string) string {
+// BinaryVersion returns the version of etcdModule in a binary, or "" if it is not linked in.
+func BinaryVersion(path string) string {
 	info, err := buildinfo.ReadFile(path)
 	if err != nil {
 		return ""
 	}
 	for _, d := range info.Deps {
+		if d.Path == etcdModule && d.Replace != nil && cluster.Minor(d.Replace.Version) != "" { // a distribution's fork
+			version, _, _ := strings.Cut(d.Replace.Version[1:], "-")
+			return version
+		}
 		if d.Path == etcdModule && cluster.Minor(d.Version) != "" {
 			return d.Version[1:]
 		}

@@ -34,6 +34,9 @@ type ProbeResult struct {
 	Version string
 	// Provisional is set if the probe had not finished. See PendingProbe.Provisional.
 	Provisional bool
+
+	// identity is the client certificate to offer, if any.
+	identity []tls.Certificate
 }
 
 // Health is the response from a health endpoint.
@@ -67,12 +70,12 @@ func (c *Client) Readiness(ctx context.Context) (Health, error) {
 
 // probe connects to the server at raw, and calls query with the connection. It calls progress after
 // each layer that works.
-func probe(ctx context.Context, raw string, progress func(ProbeResult), query func(*ProbeResult, context.Context, *tls.Conn, endpoint.Endpoint)) ProbeResult {
+func probe(ctx context.Context, raw string, identity []tls.Certificate, progress func(ProbeResult), query func(*ProbeResult, context.Context, *tls.Conn, endpoint.Endpoint)) ProbeResult {
 	e, err := endpoint.Parse(raw)
 	if err != nil || e.Network != "tcp" || !e.TLS {
 		return ProbeResult{Err: i18n.Errorf("probe %q: not an https URL", raw)}
 	}
-	var p ProbeResult
+	p := ProbeResult{identity: identity}
 	client, err := p.connect(ctx, e, progress)
 	if err != nil {
 		p.Err = err
@@ -93,7 +96,8 @@ func (p *ProbeResult) connect(ctx context.Context, e endpoint.Endpoint, progress
 	progress(*p)
 	client := tls.Client(conn, &tls.Config{
 		ServerName:         e.Host,
-		InsecureSkipVerify: true, // safe because the probe sends no credentials and trusts nothing it receives
+		InsecureSkipVerify: true, // safe because the probe sends no secret and trusts nothing it receives
+		Certificates:       p.identity,
 		MinVersion:         tls.VersionTLS12,
 		NextProtos:         []string{"http/1.1"},
 	})
@@ -115,7 +119,7 @@ func (p *ProbeResult) connect(ctx context.Context, e endpoint.Endpoint, progress
 // queryHealth requests /livez and /readyz concurrently on separate connections, because each takes
 // two seconds or more when etcd is down. It then requests /version.
 func (p *ProbeResult) queryHealth(ctx context.Context, conn *tls.Conn, e endpoint.Endpoint) {
-	var second ProbeResult // discarded: p already records the connection's layers
+	second := ProbeResult{identity: p.identity} // discarded: p already records the connection's layers
 	var ready *Health
 	var readyErr error
 	done := make(chan struct{})

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"sync/atomic"
@@ -20,17 +21,19 @@ const (
 
 // PendingProbe is a Probe that runs in the background.
 type PendingProbe struct {
-	url     string
-	started time.Time
-	tcp     atomic.Bool
+	url      string
+	identity []tls.Certificate
+	started  time.Time
+	tcp      atomic.Bool
 	// handshake is closed after the TLS handshake, and done once result is valid.
 	handshake, done chan struct{}
 	result          ProbeResult
 }
 
-// StartProbe starts a Probe, which ends when ctx is done at the latest.
-func StartProbe(ctx context.Context, raw string) *PendingProbe {
-	p := &PendingProbe{url: raw, started: time.Now(), handshake: make(chan struct{}), done: make(chan struct{})}
+// StartProbe starts a Probe, which ends when ctx is done at the latest. identity is a client
+// certificate, for a server that rejects anonymous requests.
+func StartProbe(ctx context.Context, raw string, identity ...tls.Certificate) *PendingProbe {
+	p := &PendingProbe{url: raw, identity: identity, started: time.Now(), handshake: make(chan struct{}), done: make(chan struct{})}
 	progress := func(r ProbeResult) {
 		p.tcp.Store(r.TCP)
 		if r.TLS {
@@ -39,7 +42,7 @@ func StartProbe(ctx context.Context, raw string) *PendingProbe {
 	}
 	go func() {
 		defer close(p.done)
-		p.result = probe(ctx, raw, progress, (*ProbeResult).queryHealth)
+		p.result = probe(ctx, raw, identity, progress, (*ProbeResult).queryHealth)
 	}()
 	return p
 }
@@ -78,7 +81,7 @@ func (p *PendingProbe) Provisional(ctx context.Context) ProbeResult {
 		<-p.done
 		cancel()
 	}()
-	if r := probe(ctx, p.url, func(ProbeResult) {}, (*ProbeResult).queryWithoutEtcd); r.Provisional && !isClosed(p.done) {
+	if r := probe(ctx, p.url, p.identity, func(ProbeResult) {}, (*ProbeResult).queryWithoutEtcd); r.Provisional && !isClosed(p.done) {
 		return r
 	}
 	return p.Result()
@@ -110,4 +113,14 @@ func isClosed(c <-chan struct{}) bool {
 	default:
 		return false
 	}
+}
+
+// ProbeIdentity returns the client certificate in a kubeconfig, or nil if it has no usable one.
+func ProbeIdentity(path string) []tls.Certificate {
+	c, err := Open(path, "")
+	if err != nil {
+		return nil
+	}
+	defer c.Close()
+	return cmp.Or(c.transport.TLSClientConfig, &tls.Config{}).Certificates
 }

@@ -63,9 +63,10 @@ func (h localHost) startAPIObservation(ctx context.Context, k cluster.Known[clus
 		return apiObservation{offline, offline}
 	}
 	probing, cancel := context.WithTimeout(ctx, probe.APITimeout)
+	identity := h.probeIdentity()
 	pending := map[string]*client.PendingProbe{}
 	for _, a := range targets {
-		pending[a.URL] = client.StartProbe(probing, a.URL)
+		pending[a.URL] = client.StartProbe(probing, a.URL, identity...)
 	}
 	collect := func(result func(*client.PendingProbe) client.ProbeResult) []cluster.APIServer {
 		if len(targets) == 0 {

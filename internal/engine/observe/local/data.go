@@ -109,7 +109,7 @@ func (h localHost) inspectData(ctx context.Context, member cluster.Member, state
 	case state.serves():
 		result.close()
 		return result.disk, cluster.Known[cluster.Hazards]{}
-	case state.runs():
+	case state.runs() && !member.Embedded(): // a server also runs without its etcd
 		result.close()
 		return result.disk, cluster.Unknown[cluster.Hazards]("the db is locked by a running etcd: stop it, or save a snapshot and inspect that")
 	}

@@ -57,7 +57,7 @@ func Evidence(ctx context.Context, cfg cluster.Config, host string) []EvidenceFi
 		}
 	}
 	if isRealHost {
-		out = append(out, here.evidence(ctx)...)
+		out = append(out, here.readingOnce().evidence(ctx)...)
 	}
 	for i := range out {
 		out[i].Data = redact.Secrets(out[i].Data)
@@ -82,6 +82,9 @@ func Journals(ctx context.Context, cfg cluster.Config, host string, lines int) [
 			units = append(units, m.Run.Systemd)
 		}
 	}
+	if c := h.combined(); c != nil {
+		units = slices.Compact([]string{strings.TrimSuffix(c.Unit, ".service"), runtime})
+	}
 	type journal struct{ file, match string }
 	journals := []journal{{"kernel.txt", kernelLines}}
 	for _, u := range units {
@@ -89,7 +92,7 @@ func Journals(ctx context.Context, cfg cluster.Config, host string, lines int) [
 	}
 	return wait.Parallel(journals, func(j journal) EvidenceFile {
 		f := textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, "--lines="+strconv.Itoa(lines), j.match) })
-		return EvidenceFile{f.Name, redact.Secrets(f.Data)}
+		return EvidenceFile{f.Name, redact.Secrets(h.withoutOwnSecrets(f.Data))}
 	})
 }
 
@@ -126,7 +129,12 @@ func fileTimeout(ctx context.Context) time.Duration {
 // evidence collects the evidence that belongs to the host rather than to a member.
 func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
-	add := func(name string, read func() ([]byte, error)) { out = append(out, textFileInTime(ctx, name, read)) }
+	add := func(name string, read func() ([]byte, error)) {
+		out = append(out, EvidenceFile{name, h.withoutOwnSecrets(textFileInTime(ctx, name, read).Data)})
+	}
+	if c := h.combined(); c != nil && c.LogFile != "" {
+		add("files"+c.LogFile, func() ([]byte, error) { return node.Tail(h.underRoot(c.LogFile), 0, logTail) })
+	}
 	if h.isLive() {
 		add("units.txt", func() ([]byte, error) {
 			out, err := showUnits(ctx, h.serviceUnits())
@@ -160,8 +168,8 @@ func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 // smallFiles returns the manifests, unit files and kubelet settings. It never includes a kubeconfig
 // or an encryption configuration.
 func (h localHost) smallFiles() []string {
-	patterns := append(h.kubeletSettings().Files, h.staticPodPath()+"/*", h.staticPodPath()+".salvor/*", "/etc/systemd/system/etcd*.service", "/etc/systemd/system/kubelet.service.d/*.conf",
-		"/etc/systemd/system/*.mount", "/usr/lib/systemd/system/kubelet.service.d/*.conf", kubeletDir+"/kubeadm-flags.env", "/etc/sysconfig/kubelet", "/etc/default/kubelet")
+	patterns := slices.Concat(h.kubeletSettings().Files, h.layout().Settings,
+		[]string{h.staticPodPath() + "/*", h.staticPodPath() + ".salvor/*", "/etc/systemd/system/*.mount"})
 	out := slices.DeleteFunc(h.glob(patterns...), func(f string) bool {
 		info, err := os.Stat(h.underRoot(f))
 		return err != nil || !info.Mode().IsRegular() || info.Size() >= 256<<10
@@ -172,7 +180,7 @@ func (h localHost) smallFiles() []string {
 
 func (h localHost) certificateFiles() []string {
 	var out []string
-	for _, dir := range append(h.pkiDirs(), kubeletDir+"/pki") {
+	for _, dir := range slices.Compact(append(slices.Clone(h.pkiDirs()), filepath.Dir(h.layout().KubeletClient.File))) {
 		out = append(out, h.glob(dir+"/*.crt", dir+"/etcd/*.crt", dir+"/*.pem")...)
 	}
 	sort.Strings(out)

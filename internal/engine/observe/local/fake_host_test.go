@@ -36,14 +36,14 @@ func newFakeHost(t *testing.T, ca *pki.Authority) fakeHost {
 		Members: []cluster.Member{{Name: "cp-1", Host: "cp-1", DataDir: "/var/lib/etcd"}}}}, t: t, ca: ca}
 	now := time.Now()
 	pkiDir := "/etc/kubernetes/pki/"
-	for _, l := range kubeadmCertificates() {
-		if l.authority == "" {
-			m.write(pkiDir+l.file, ca.Certificate())
+	for _, l := range (localHost{}).layout().Certificates {
+		if l.Authority == "" {
+			m.write(pkiDir+l.File, ca.Certificate())
 			continue
 		}
-		p := m.issue(l.role, now.Add(-time.Hour), now.Add(year))
-		m.write(pkiDir+l.file, p.Cert)
-		m.write(pkiDir+l.key, p.Key)
+		p := m.issue(l.Role, now.Add(-time.Hour), now.Add(year))
+		m.write(pkiDir+l.File, p.Cert)
+		m.write(pkiDir+l.Key, p.Key)
 	}
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

@@ -22,6 +22,9 @@ func (h localHost) hazardInputs() hazard.Inputs {
 	if host, ok := h.cfg.Host(h.host); !ok || host.Via == cluster.ViaChild {
 		return in // a child host does not own the files in /etc
 	}
+	if h.combined() != nil {
+		return in // the keys are restored from the data itself
+	}
 	manifests := cluster.From(h.manifests())
 	for _, f := range apiServerManifests(manifests.Value) {
 		in.Minor = minorOf(f.Pod.Value.Image)

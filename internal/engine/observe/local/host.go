@@ -19,7 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
-	"github.com/salvor-project/salvor/internal/host/startup"
 )
 
 // Observe observes the local host, which the configuration calls host. It returns before ctx is done,
@@ -78,6 +77,9 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return scanMemberLog(m) }))
 		}
 	}
+	if _, isServer := cfg.EmbeddedMember(host); isServer && startFixesClient(f) {
+		f.ClientProblem, f.ClientProblemText, f.ClientReason = "", i18n.Text{}, ""
+	}
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
 	return f
@@ -91,7 +93,7 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return observeProcess(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
-			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, m, p, tls, state.lacksQuorum) })
+			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, h.atHTTPURL(m), p, tls, state.lacksQuorum) })
 		})
 	})
 	wg.Go(func() { f.Disk, f.Hazards = h.inspectData(ctx, m, state) })
@@ -99,7 +101,8 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		live, cancel := context.WithTimeout(ctx, probe.LiveTimeout)
 		defer cancel()
 		f.Live = probe.Fact(live, func() cluster.Known[cluster.LiveMember] {
-			return etcd.Live(live, h.withOldClientURL(live, m), tls, h.cfg.Members...)
+			queried := h.withOldClientURL(live, m)
+			return withClosedPort(live, queried, etcd.Live(live, queried, tls, h.cfg.Members...))
 		})
 	})
 	wg.Go(func() {
@@ -110,7 +113,7 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		f.Space = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
 	})
 	wg.Go(func() {
-		f.Start = probe.Value(ctx, func() (cluster.NextStart, error) { return startup.Next(ctx, m) })
+		f.Start = probe.Value(ctx, func() (cluster.NextStart, error) { return h.nextStart(ctx, m, state) })
 	})
 	wg.Go(func() { f.Mount = probe.Fact(ctx, func() cluster.Known[cluster.FileSystem] { return mountOf(m) }) })
 	if m.WALDir != "" {
@@ -119,12 +122,15 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		})
 	}
 	wg.Go(func() {
-		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, m, tls) })
+		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, h.atHTTPURL(m), tls) })
 	})
 	stateProbes.Wait()
 	state.process, state.live = f.Process, f.Live
 	close(state.known)
 	wg.Wait()
+	if m.Embedded() {
+		return probe.InTime(ctx, f, func() cluster.MemberFacts { return h.completeServerFacts(f) })
+	}
 	return f
 }
 

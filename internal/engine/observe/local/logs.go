@@ -27,6 +27,9 @@ const scanTail = 1 << 20
 // scanLogs scans the end of every relevant log: the journals of the members and services, and the log
 // files of the static pods, including their previous runs.
 func (h localHost) scanLogs(ctx context.Context, k cluster.Known[cluster.KubernetesFacts]) []cluster.LogFacts {
+	if c := h.combined(); c != nil {
+		return append(h.scanCombinedLogs(ctx, c), h.scanPodLogs()...)
+	}
 	var out []cluster.LogFacts
 	for _, c := range h.members() {
 		if c.Run.Systemd != "" && h.isLive() {

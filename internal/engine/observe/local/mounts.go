@@ -147,7 +147,8 @@ func (h localHost) fileSystem(role, path string, table []proc.Mount) (cluster.Fi
 // fileSystems measures every file system that the control plane depends on.
 func (h localHost) fileSystems() []cluster.Known[cluster.FileSystem] {
 	type one struct{ role, path string }
-	all := []one{{"root", "/"}, {"kubelet", kubeletDir}, {"runtime", "/var/lib/containerd"}, {"logs", "/var/log"}, {"kubernetes", kubeDir}}
+	l := h.layout()
+	all := []one{{"root", "/"}, {"kubelet", l.KubeletDir}, {"runtime", l.RuntimeDir}, {"logs", "/var/log"}, {"kubernetes", l.ConfigDir}}
 	for _, c := range h.members() {
 		all = append(all, one{"etcd-data", c.DataDir})
 		if c.WALDir != "" {

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/host/startup"
+	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/repair/readdress"
 )
 
@@ -23,7 +24,7 @@ func (h localHost) withOldClientURL(ctx context.Context, member cluster.Member) 
 	if len(h.cfg.Moves) == 0 || len(member.ClientURLs) == 0 {
 		return member
 	}
-	start, err := startup.Next(ctx, member)
+	start, err := distro.OfMember(member).NextStart(ctx, h.root, member, func() bootstrap.Entries { return nil })
 	if err != nil || !slices.ContainsFunc(start.ListenURLs, h.cfg.Moves.Mentioned) {
 		return member
 	}

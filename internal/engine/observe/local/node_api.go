@@ -41,6 +41,9 @@ func (h localHost) apiTargets(k cluster.Known[cluster.KubernetesFacts]) []cluste
 		seen[u] = true
 		out = append(out, cluster.APIServer{URL: u, NamedIn: "salvor.yaml"})
 	}
+	if h.combined() != nil {
+		return out // its kubeconfigs lead to its own process
+	}
 	for _, c := range k.Value.Configs {
 		u := strings.TrimSuffix(c.Server.Value, "/")
 		if !c.Server.OK || seen[u] {
@@ -63,7 +66,7 @@ func (h localHost) withProbeResult(a cluster.APIServer, p client.ProbeResult) cl
 // notIssuedByClusterCA reports whether the host's cluster CA definitely did not issue a certificate.
 // It checks the signature, because the CAs of all kubeadm clusters have the same name.
 func (h localHost) notIssuedByClusterCA(c *x509.Certificate) bool {
-	ca, _ := h.read(h.clusterCA())
+	ca, _ := h.read(h.inPKIDir(h.layout().ServerCA))
 	issued, err := pki.Issued(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), ca)
 	return err == nil && !issued
 }

@@ -14,16 +14,14 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
-// The default locations that kubeadm and the kubelet use.
 const (
-	kubeDir      = "/etc/kubernetes"
-	kubeletDir   = "/var/lib/kubelet"
 	podLogDir    = "/var/log/pods"
 	maxSmallFile = 4 << 20
 )
@@ -42,11 +40,11 @@ func (h localHost) observeKubernetes(ctx context.Context) cluster.Known[cluster.
 	var wg sync.WaitGroup
 	wg.Go(func() { k.Manifests = probe.Value(ctx, h.manifests) })
 	wg.Go(func() {
-		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: kubeDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, h.credentials)
+		c := probe.InTime(ctx, credentials{certs: []cluster.KubeCertificate{{Path: h.layout().ConfigDir, Certificate: probe.TimedOut[cluster.Certificate]()}}}, h.credentials)
 		k.Certs, k.Configs = c.certs, c.configs
 	})
 	wg.Go(func() {
-		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: kubeDir, Digest: probe.TimedOut[string]()}}, h.fingerprints)
+		k.Identity = probe.InTime(ctx, []cluster.Fingerprint{{Path: h.layout().ConfigDir, Digest: probe.TimedOut[string]()}}, h.fingerprints)
 	})
 	wg.Go(func() {
 		k.Kubelet = probe.Fact(ctx, func() cluster.Known[cluster.ServiceFacts] { return h.kubelet(ctx) })
@@ -69,8 +67,8 @@ func (h localHost) observeKubernetes(ctx context.Context) cluster.Known[cluster.
 
 // hasKubernetes reports whether the host has any Kubernetes files.
 func (h localHost) hasKubernetes() (bool, error) {
-	found := false
-	for _, dir := range []string{kubeDir, kubeletDir} {
+	found := h.combined() != nil
+	for _, dir := range []string{h.layout().ConfigDir, h.layout().KubeletDir} {
 		_, err := os.Stat(h.underRoot(dir))
 		switch {
 		case err == nil:
@@ -131,10 +129,13 @@ func (h localHost) staticPodPath() string {
 	if p := h.kubeletSettings().StaticPodPath; filepath.IsAbs(p) {
 		return p
 	}
-	return node.DefaultManifestDir
+	return h.layout().ManifestDir
 }
 
 func (h localHost) readKubeletSettings() node.KubeletSettings {
+	if h.combined() != nil {
+		return node.KubeletSettings{Found: true} // it has no files of its own
+	}
 	n, _ := h.cfg.Node(h.host)
 	return node.ReadKubelet(h.underRoot("/"), h.host, n.Kubelet)
 }
@@ -159,51 +160,30 @@ func (h localHost) parseStaticPod(b []byte) cluster.Known[cluster.StaticPod] {
 	return cluster.Is(out)
 }
 
-type certificateFile struct{ role, file, key, authority string }
-
-func kubeadmCertificates() []certificateFile {
-	return []certificateFile{
-		{"ca", "ca.crt", "ca.key", ""},
-		{"etcd-ca", "etcd/ca.crt", "etcd/ca.key", ""},
-		{"front-proxy-ca", "front-proxy-ca.crt", "front-proxy-ca.key", ""},
-		{"apiserver", "apiserver.crt", "apiserver.key", "ca.crt"},
-		{"apiserver-etcd-client", "apiserver-etcd-client.crt", "apiserver-etcd-client.key", "etcd/ca.crt"},
-		{"apiserver-kubelet-client", "apiserver-kubelet-client.crt", "apiserver-kubelet-client.key", "ca.crt"},
-		{"front-proxy-client", "front-proxy-client.crt", "front-proxy-client.key", "front-proxy-ca.crt"},
-		{"etcd-server", "etcd/server.crt", "etcd/server.key", "etcd/ca.crt"},
-		{"etcd-peer", "etcd/peer.crt", "etcd/peer.key", "etcd/ca.crt"},
-		{"etcd-healthcheck", "etcd/healthcheck-client.crt", "etcd/healthcheck-client.key", "etcd/ca.crt"},
-	}
-}
-
 // kubeCertificates reads the certificates in the PKI directories, the kubelet's certificates, and
 // those embedded in kubeconfigs.
 func (h localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.KubeConfig) {
 	var out []cluster.KubeCertificate
 	for _, dir := range h.pkiDirs() {
-		for _, l := range kubeadmCertificates() {
-			path := filepath.Join(dir, l.file)
+		for _, l := range h.layout().Certificates {
+			path := filepath.Join(dir, l.File)
 			if _, err := os.Lstat(h.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
-			c := cluster.KubeCertificate{Role: l.role, Path: path}
+			c := cluster.KubeCertificate{Role: l.Role, Path: path}
 			authority := ""
-			if l.authority != "" {
-				authority = filepath.Join(dir, l.authority)
+			if l.Authority != "" {
+				authority = filepath.Join(dir, l.Authority)
 			}
-			out = append(out, h.checkCertificateFile(c, authority, filepath.Join(dir, l.key)))
+			out = append(out, h.checkCertificateFile(c, authority, filepath.Join(dir, l.Key)))
 		}
 	}
-	for role, file := range map[string]string{"kubelet-client": "kubelet-client-current.pem", "kubelet-server": "kubelet.crt"} {
-		path := filepath.Join(kubeletDir, "pki", file)
-		if _, err := os.Lstat(h.underRoot(path)); errors.Is(err, fs.ErrNotExist) {
-			continue
+	client := h.layout().KubeletClient
+	client.Authority = h.inPKIDir(h.layout().ClientCA)
+	for _, l := range []distro.CertificateFile{client, h.layout().KubeletServer} {
+		if _, err := os.Lstat(h.underRoot(l.File)); !errors.Is(err, fs.ErrNotExist) {
+			out = append(out, h.checkCertificateFile(cluster.KubeCertificate{Role: l.Role, Path: l.File}, l.Authority, l.Key))
 		}
-		key, authority := path, h.clusterCA()
-		if role == "kubelet-server" {
-			key, authority = strings.TrimSuffix(path, ".crt")+".key", ""
-		}
-		out = append(out, h.checkCertificateFile(cluster.KubeCertificate{Role: role, Path: path}, authority, key))
 	}
 	configs, embedded := h.kubeconfigs()
 	out = append(out, embedded...)
@@ -211,10 +191,10 @@ func (h localHost) kubeCertificates() ([]cluster.KubeCertificate, []cluster.Kube
 	return out, configs
 }
 
-// clusterCA returns the path of the cluster's CA certificate, or "" if there is none.
-func (h localHost) clusterCA() string {
+// inPKIDir returns the path of a file in the first PKI directory that has it, or "".
+func (h localHost) inPKIDir(name string) string {
 	for _, dir := range h.pkiDirs() {
-		path := filepath.Join(dir, "ca.crt")
+		path := filepath.Join(dir, name)
 		if _, err := os.Stat(h.underRoot(path)); err == nil {
 			return path
 		}
@@ -278,12 +258,11 @@ func mostRelevant(role string, certs []cluster.Certificate) cluster.Certificate 
 	return best
 }
 
-// kubeconfigs reads kubeadm's kubeconfigs, and checks the client certificates that are embedded in them.
+// kubeconfigs reads the node's kubeconfigs, and checks the client certificates that are embedded in them.
 func (h localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificate) {
 	var configs []cluster.KubeConfig
 	var certs []cluster.KubeCertificate
-	for _, name := range []string{"admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf", "bootstrap-kubelet.conf"} {
-		path := filepath.Join(kubeDir, name)
+	for _, path := range h.layout().Kubeconfigs {
 		b, err := h.read(path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -310,7 +289,7 @@ func (h localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificat
 		}
 		configs = append(configs, c)
 		if len(a.Client) > 0 {
-			certs = append(certs, h.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, h.clusterCA(), ""))
+			certs = append(certs, h.checkCertificate(cluster.KubeCertificate{Role: "kubeconfig", Path: path}, a.Client, h.inPKIDir(h.layout().ClientCA), ""))
 		}
 	}
 	return configs, certs
@@ -320,16 +299,13 @@ func (h localHost) kubeconfigs() ([]cluster.KubeConfig, []cluster.KubeCertificat
 func (h localHost) fingerprints() []cluster.Fingerprint {
 	var out []cluster.Fingerprint
 	for _, dir := range h.pkiDirs() {
-		for _, f := range []struct{ name, file string }{
-			{"ca", "ca.crt"}, {"etcd-ca", "etcd/ca.crt"}, {"front-proxy-ca", "front-proxy-ca.crt"},
-			{"service-account-public", "sa.pub"}, {"service-account-private", "sa.key"},
-		} {
-			path := filepath.Join(dir, f.file)
+		for _, f := range h.layout().Identity {
+			path := filepath.Join(dir, f.Path)
 			b, err := h.read(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
-			p := cluster.Fingerprint{Name: f.name, Path: path}
+			p := cluster.Fingerprint{Name: f.Name, Path: path}
 			if err != nil {
 				p.Digest = cluster.Unknown[string]("%v", err)
 			} else {
@@ -347,6 +323,9 @@ func (h localHost) fingerprints() []cluster.Fingerprint {
 
 // encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
 func (h localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
+	if c := h.combined(); c != nil {
+		return c.EncryptionConfig
+	}
 	for _, f := range apiServerManifests(ms.Value) {
 		if inside, ok := f.Pod.Value.Flag("encryption-provider-config"); ok {
 			if host, ok := h.mainContainer(f).OnHost(inside); ok {

@@ -38,7 +38,7 @@ func (h localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFac
 
 func (h localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
 	socket, unit := h.runtimeSocket()
-	s := h.service(ctx, unit, processOf(unit))
+	s := h.service(ctx, unit, processOf(runtimeUnitOf(socket)))
 	s.Endpoint = socket
 	s.Answers = h.acceptsConnections(ctx, "unix", h.underRoot(socket))
 	if s.Answers.OK && s.Answers.Value {
@@ -68,6 +68,9 @@ func (h localHost) servesCRI(ctx context.Context, socket string) cluster.Known[b
 func (h localHost) runtimeSocket() (socket, unit string) {
 	socket = cluster.DefaultCRI
 	if n, ok := h.cfg.Node(h.host); ok && n.CRI != "" {
+		if c := h.combined(); c != nil && c.RuntimeLog != "" {
+			return n.Socket(), strings.TrimSuffix(c.Unit, ".service")
+		}
 		return n.Socket(), runtimeUnitOf(n.Socket())
 	}
 	if s, ok := strings.CutPrefix(h.kubeletSettings().Runtime, "unix://"); ok {
@@ -174,6 +177,7 @@ func (h localHost) readProcesses() (map[string]cluster.ProcessInfo, error) {
 		}
 		out[p.Name()] = info
 	}
+	h.addCombinedProcess(out)
 	return out, nil
 }
 

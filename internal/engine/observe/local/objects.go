@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"sort"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
@@ -26,6 +26,10 @@ const (
 	cachedTimeout    = 300 * time.Millisecond
 	terminatingLimit = 5 * time.Minute
 )
+
+// agentTimeout limits the request of an agent through its built-in load balancer. No probe has shown
+// whether the servers behind it respond.
+const agentTimeout = 1500 * time.Millisecond
 
 // isLiveWithKubernetes reports whether the host can have a container runtime to query.
 func (h localHost) isLiveWithKubernetes() bool {
@@ -68,6 +72,10 @@ func (h localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 		return cluster.Known[cluster.APIObjects]{}
 	}
 	server := bestServer(apis)
+	limit := objectsLimit(apis, server)
+	if len(apis) == 0 && h.combined() != nil && len(k.Value.Configs) > 0 {
+		server, limit = k.Value.Configs[0].Server.Value, agentTimeout
+	}
 	if server == "" {
 		return cluster.Unknown[cluster.APIObjects]("no API server is reachable from this host")
 	}
@@ -76,7 +84,7 @@ func (h localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 		return cluster.Unknown[cluster.APIObjects]("%v", err)
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, objectsLimit(apis, server))
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return cluster.Is(h.askObjects(ctx, c.WithoutRetries(), server, isAdmin))
 }
@@ -125,10 +133,11 @@ func (h localHost) credentialFile(k cluster.KubernetesFacts) (path string, isAdm
 	if n, ok := h.cfg.Node(h.host); ok && n.Kubeconfig != "" {
 		return n.Kubeconfig, true
 	}
-	for _, name := range []string{"super-admin.conf", "admin.conf", "kubelet.conf"} {
+	l := h.layout()
+	for _, file := range []string{l.ConfigDir + "/super-admin.conf", l.ConfigDir + "/admin.conf", l.KubeletKubeconfig} {
 		for _, c := range k.Configs {
-			if c.Server.OK && c.Path == filepath.Join(kubeDir, name) {
-				return c.Path, name != "kubelet.conf"
+			if c.Server.OK && c.Path == file {
+				return c.Path, file != l.KubeletKubeconfig
 			}
 		}
 	}
@@ -279,8 +288,8 @@ func leases(ctx context.Context, c *client.Client) ([]cluster.LeaseState, error)
 
 // isSetUpByKubeadm reports whether the host was set up by kubeadm, directly or through kubespray.
 func (h localHost) isSetUpByKubeadm() bool {
-	_, err := os.Stat(h.underRoot(kubeletDir + "/kubeadm-flags.env"))
-	return err == nil
+	_, err := os.Stat(h.underRoot(distro.KubeadmFlags))
+	return err == nil && h.combined() == nil
 }
 
 // missingKubeadmObjects lists the missing objects that kubeadm creates in kube-system. Nothing

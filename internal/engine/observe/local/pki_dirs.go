@@ -11,6 +11,9 @@ import (
 // own configuration refers to come first, because kubeadm's certificatesDir can be anywhere. The
 // defaults of kubeadm and kubespray follow.
 func (h localHost) findPKIDirs() []string {
+	if h.combined() != nil {
+		return h.layout().PKIDirs
+	}
 	var dirs []string
 	add := func(file string) {
 		if dir := filepath.Dir(file); filepath.IsAbs(file) && !slices.Contains(dirs, dir) {
@@ -25,7 +28,7 @@ func (h localHost) findPKIDirs() []string {
 		}
 	}
 	add(h.kubeletSettings().ClientCA)
-	for _, usual := range []string{"/etc/kubernetes/pki", "/etc/kubernetes/ssl"} {
+	for _, usual := range h.layout().PKIDirs {
 		add(usual + "/ca.crt")
 	}
 	return dirs

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -12,6 +13,7 @@ type sharedReads struct {
 	processes func() (map[string]cluster.ProcessInfo, error)
 	manifests func() ([]cluster.Manifest, error)
 	kubelet   func() node.KubeletSettings
+	layout    func() distro.Layout
 	pkiDirs   func() []string
 }
 
@@ -21,7 +23,7 @@ func (h localHost) readingOnce() localHost {
 	h.once = &sharedReads{}
 	*h.once = sharedReads{
 		processes: sync.OnceValues(h.readProcesses), manifests: sync.OnceValues(h.readManifests),
-		kubelet: sync.OnceValue(h.readKubeletSettings), pkiDirs: sync.OnceValue(h.findPKIDirs),
+		kubelet: sync.OnceValue(h.readKubeletSettings), pkiDirs: sync.OnceValue(h.findPKIDirs), layout: sync.OnceValue(h.readLayout),
 	}
 	return h
 }
@@ -42,3 +44,10 @@ func (h localHost) manifests() ([]cluster.Manifest, error) { return h.reads().ma
 func (h localHost) kubeletSettings() node.KubeletSettings { return h.reads().kubelet() }
 
 func (h localHost) pkiDirs() []string { return h.reads().pkiDirs() }
+
+func (h localHost) layout() distro.Layout { return h.reads().layout() }
+
+func (h localHost) readLayout() distro.Layout {
+	n, _ := distro.NodeOn(h.cfg, h.host)
+	return distro.OfNode(n).Layout(h.root, n)
+}

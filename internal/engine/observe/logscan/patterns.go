@@ -25,7 +25,7 @@ func on(components ...string) []string { return components }
 // the kernel. Messages that only guess at a cause ("discovery failed", "likely from slow disk") are not
 // treated as proof.
 func patterns() []pattern {
-	return append(append(etcdPatterns(), tlsPatterns()...), append(apiPatterns(), nodePatterns()...)...)
+	return slices.Concat(etcdPatterns(), tlsPatterns(), apiPatterns(), nodePatterns(), serverPatterns())
 }
 
 func etcdPatterns() []pattern {

@@ -18,11 +18,14 @@ const sampleLength = 300
 // Scan counts the known causes in the last run of a log, and stores them in f.
 func Scan(f *cluster.LogFacts, b []byte) {
 	text := strings.ToValidUTF8(string(b), "?")
-	lines := lastRun(f.Component, strings.Split(text, "\n"), time.Now())
+	scanLines(f, lastRun(f.Component, strings.Split(text, "\n"), time.Now()), patternsIn(substring.NewIndex(text)))
+}
+
+func scanLines(f *cluster.LogFacts, lines []string, table []pattern) {
 	matches := map[cluster.Cause]*cluster.LogMatch{}
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
-	table, lastFatal := patternsIn(substring.NewIndex(text)), ""
+	lastFatal := ""
 	for _, line := range lines {
 		if line == "" {
 			continue

@@ -50,7 +50,7 @@ func newDiagram(o workflow.Observation, members []report.MemberOutline) diagram 
 	}
 	servers, etcd := apiServerBoxes(o), memberBoxes(o, members)
 	// With stacked etcd, each API server uses only its own member. External etcd can share their hosts.
-	stacked := alignByHost(servers, etcd) && !slices.ContainsFunc(o.Facts.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" })
+	stacked := alignByHost(servers, etcd) && !slices.ContainsFunc(o.Facts.Config.Members, func(m cluster.Member) bool { return m.Run.StaticPod == "" && !m.Embedded() })
 	for _, t := range []tier{
 		{ID: "balancer", Kind: i18n.Textf("Load balancer"), Boxes: balancerBoxes(o)},
 		{ID: "api", Kind: i18n.Textf("API server"), Boxes: servers},

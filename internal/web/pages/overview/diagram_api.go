@@ -37,7 +37,7 @@ func apiServerBoxes(o workflow.Observation) (out []box) {
 		} else if !h.Reached.OK {
 			b.Remark = i18n.Textf("host not reached")
 		}
-		out = append(out, b.withFindings(o.Diagnosis.Findings, "apiserver-", "managed-"))
+		out = append(out, b.withFindings(o.Diagnosis.Findings, "apiserver-", "managed-", "k3s-"))
 	}
 	return out
 }
