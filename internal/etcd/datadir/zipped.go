@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/archive"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -26,33 +27,39 @@ const spareBytes = 128 << 20
 // IsZipped reports whether path is a zip archive of exactly one file, which is a db. k3s and RKE2
 // compress their snapshots in this way.
 func IsZipped(path string) bool {
-	z := openZipped(path)
+	z, _ := openZipped(path)
 	return z != nil && z.Close() == nil
 }
 
-// openZipped returns nil unless path is a zipped db.
-func openZipped(path string) *zip.ReadCloser {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-		return nil
+// openZipped returns nil unless path is a zipped db. It fails only for an unreadable zip archive.
+func openZipped(path string) (*zip.ReadCloser, error) {
+	if !startsAsZip(path) { // package zip would also find an archive in the last values of a plain db
+		return nil, nil
 	}
 	z, err := zip.OpenReader(path)
 	if err != nil {
-		return nil
+		return nil, i18n.Errorf("%s is truncated or damaged: %w", path, err)
 	}
-	if len(z.File) != 1 || !isFirstDB(z.File[0]) {
-		_ = z.Close()
-		return nil
+	if len(z.File) != 1 || !startsAsDB(z.File[0]) {
+		return nil, z.Close()
 	}
-	return z
+	return z, nil
 }
 
-// isFirstDB reports whether f is a db at the start of the file. Package zip also finds an archive
-// that follows other data, such as a value in the last pages of a plain db.
-func isFirstDB(f *zip.File) bool {
-	const maxHeaderBytes = 8 << 10
-	if offset, err := f.DataOffset(); err != nil || offset > maxHeaderBytes {
+func startsAsZip(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false
 	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	magic, _ := io.ReadAll(io.LimitReader(f, 4)) // reading it as a db reports the error
+	return archive.Kind(magic) == cluster.PackedZip
+}
+
+func startsAsDB(f *zip.File) bool {
 	r, err := f.Open()
 	if err != nil {
 		return false
@@ -66,9 +73,9 @@ func isFirstDB(f *zip.File) bool {
 // Unzip extracts a zipped snapshot into dir, and returns the path of the copy. It writes no more than
 // the size that the archive declares. For any other file it returns path.
 func Unzip(ctx context.Context, path, dir string) (string, error) {
-	z := openZipped(path)
+	z, err := openZipped(path)
 	if z == nil {
-		return path, nil
+		return path, err
 	}
 	defer z.Close()
 	f, to := z.File[0], filepath.Join(dir, UnzippedName(path))
@@ -97,12 +104,19 @@ func IsDamagedZip(err error) bool {
 	return corrupt || errors.Is(err, zip.ErrChecksum) || errors.Is(err, zip.ErrFormat)
 }
 
+// DamagedZipReport returns the result of checking a corrupt archive. err is the error from Unzip.
+func DamagedZipReport(path string, err error) CheckReport {
+	c := levelChecker{report: CheckReport{Path: path, DB: path}}
+	c.addResult(L0, i18n.Text{}, []cluster.Damage{cluster.NewDamage(cluster.DamageDB, path, -1, i18n.ErrorText(err))})
+	return c.report
+}
+
 // UnzippedName returns the name of the file to which Unzip extracts path.
 func UnzippedName(path string) string { return strings.TrimSuffix(filepath.Base(path), ".zip") + ".db" }
 
 // Unzipped is like Unzip, but extracts into a new directory below scratch, which remove deletes.
 func Unzipped(ctx context.Context, path, scratch string) (plain string, remove func(), err error) {
-	if !IsZipped(path) {
+	if !startsAsZip(path) {
 		return path, func() {}, nil
 	}
 	return InScratch(scratch, func(dir string) (string, error) { return Unzip(ctx, path, dir) })

@@ -149,6 +149,7 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		}
 	}
 	expect(false)
+	c.change(store.addHelmChart)
 	var p Proposal
 	c.change(func(s store) { p = s.quarantine(t, Present{Case: "case", Now: time.Now()}) })
 	if p.Incomplete || (len(p.Policies) > 0) != (v.Minor() >= 30) {
@@ -158,6 +159,7 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		wait.For(t, w.Name(), func() bool { enforced, _ := Enforced(t.Context(), c.admin, w); return enforced })
 	}
 	expect(true)
+	c.expectHelmJobs(len(p.Policies) > 0)
 	for path, want := range map[string]string{"/api/v1/persistentvolumes/lost": `"Retain"`, "/apis/" + admission + "/v1/validatingwebhookconfigurations/dead": `"Ignore"`} {
 		if got, err := c.admin.Raw(t.Context(), path, "application/json"); !strings.Contains(string(got), ":"+want) {
 			t.Errorf("%s: got %s, %v; want %s", path, got, err, want)
@@ -167,4 +169,5 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		expectMessage(t, s.lift(t, "all"), i18n.New("would.scale", "default/web", "Deployment/web", 0, 3))
 	})
 	expect(false)
+	c.expectHelmJobs(false)
 }

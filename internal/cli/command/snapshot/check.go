@@ -47,9 +47,8 @@ this version of Salvor supports.`,
 			return exit.UsageError(err)
 		}
 		input, remove, err := openInput(c.Context(), sess, args[0], o.WALDir, o.Scratch)
-		if datadir.IsDamagedZip(err) { // report it like any other damage
-			sess.UI.Noticef("%s", err)
-			showCheck(sess.UI, datadir.CheckReport{Path: args[0]})
+		if datadir.IsDamagedZip(err) {
+			showCheck(sess.UI, datadir.DamagedZipReport(args[0], err))
 			return exit.IfFindings(true, nil)
 		}
 		if err != nil {
@@ -77,7 +76,7 @@ func checkInput(ctx context.Context, input etcdInput, o datadir.CheckOptions) (d
 		return datadir.Check(ctx, input.path, o)
 	}
 	r, err := datadir.Check(ctx, input.db, o)
-	r.Path = input.path
+	r.Path, r.DB = input.path, input.path
 	for _, level := range r.Levels {
 		input.rename(level.Damage)
 	}
