@@ -20,9 +20,6 @@ import (
 // lost quorum. The fleet follows the outage through the agents' status. The README's pictures come from it.
 func TestConsole(t *testing.T) {
 	b := newBench(t)
-	builder, err := build.New(tell.New(io.Discard))
-	b.must(err)
-	b.must(builder.Install(b.ctx, []build.Package{{Name: "chromium", Program: "chromium"}}))
 	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	b.Setenv("AWS_ENDPOINT_URL", b.bucket())
 	b.kubectl("create namespace shop")
@@ -86,6 +83,9 @@ type webConsole struct {
 // openConsole starts a console that allows actions, and signs in.
 func (b *bench) openConsole() webConsole {
 	b.Helper()
+	builder, err := build.New(tell.New(io.Discard))
+	b.must(err)
+	b.must(builder.Install(b.ctx, []build.Package{{Name: "chromium", Program: "chromium"}}))
 	cmd, _, _ := b.command("salvor", "console", "--verbose=false", "--allow-actions", "-o", "json")
 	cmd.Stdout, cmd.Stderr = nil, os.Stderr
 	out, err := cmd.StdoutPipe()

@@ -120,6 +120,9 @@ func (h *helmBench) helm(args ...string) string {
 }
 
 func (h *helmBench) refusesBadValues(install []string) {
+	if out, err := h.tryHelm("template", chartDir, "--kube-version", "v"+build.K3s); err == nil || !strings.Contains(out, "salvor protect --host") {
+		h.Errorf("on k3s: got %v, want a refusal that names salvor protect:\n%s", err, out)
+	}
 	for value, want := range map[string]string{
 		"recipient=":                  "set recipient",
 		"recipient=AGE-SECRET-KEY-1Q": "recipient",

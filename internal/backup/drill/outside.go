@@ -85,6 +85,9 @@ func Binaries(dir string, here cluster.Node, spec Spec) (paths []string, err err
 // process that name, so only an executable owned by root is trusted.
 func runningExecutable(here cluster.Node, role cluster.Role) string {
 	p, err := node.OfNode(here, role).Process()
+	if here.Distribution != "" { // the server also contains the kubelet
+		p, err = node.Kubelet(context.Background(), here)
+	}
 	var stat syscall.Stat_t
 	exe := fmt.Sprintf("/proc/%d/exe", p.PID)
 	if err != nil || here.Component(role) == (cluster.Component{}) || syscall.Stat(exe, &stat) != nil || stat.Uid != 0 {

@@ -70,6 +70,7 @@ var readiness = map[string]entry{
 	"runbook.ups":        {"During a power failure, the salvor-ups service shuts the cluster down before the battery is empty, and starts it again afterwards: %[1]s, `journalctl -u salvor-ups`.", "市电中断时，salvor-ups 服务会在电池耗尽前关闭集群，来电后再启动：%[1]s，`journalctl -u salvor-ups`。"},
 	"runbook.copies":     {"Keep copies of the SSH key (`salvor init --ssh-key`) and of every file named in `--target` outside the cluster.", "请在集群之外保存 SSH 私钥（`salvor init --ssh-key`）以及 `--target` 中各文件的副本。"},
 	"runbook.off":        {"Power off: `salvor power off`, or manually: `salvor backup --prove` → %[1]s → load balancer, storage, network.", "关机：`salvor power off`，或手动执行 `salvor backup --prove` → %[1]s → 负载均衡器、存储、网络。"},
+	"runbook.off-manual": {"Power off: `salvor backup --prove` → %[1]s → load balancer, storage, network.", "关机：`salvor backup --prove` → %[1]s → 负载均衡器、存储、网络。"},
 	"runbook.on":         {"Power on: network, storage, load balancer → %[1]s → `salvor power on`.", "开机：网络、存储、负载均衡器 → %[1]s → `salvor power on`。"},
 
 	"chapter.contacts":     {"Contacts and escalation", "联系人与升级路径"},

@@ -142,11 +142,18 @@ func (h Runbook) disasters(s *Section, o Options) {
 	}
 	addRow(vault, "disks", "salvor recover"+vaultArgs)
 	addRow(vault, "machines", "salvor vault put-back"+vaultArgs+at, "salvor recover"+vaultArgs)
+	addRow(vault && cfg.Embedded(), "token", "salvor vault put-back"+vaultArgs+at, "salvor recover"+vaultArgs)
 	addRow(cfg.Standby.Of != "", "first", "salvor standby", "salvor standby takeover")
-	addRow(cfg.Standby.Of == "" && vault && k8s, "site", "salvor standby", "salvor standby takeover")
+	addRow(cfg.Standby.Of == "" && vault && k8s && !cfg.Embedded(), "site", "salvor standby", "salvor standby takeover")
 	addRow(true, "certificates", "salvor certs", "salvor certs renew")
-	addRow(!vault || !k8s, "ca", "salvor certs new-ca")
-	addRow(vault && k8s, "ca", "salvor certs new-ca --source vault:newest"+vaultArgs, "salvor verify --canary")
+	switch {
+	case cfg.Embedded():
+		addRow(true, "ca", "k3s certificate rotate-ca")
+	case vault && k8s:
+		addRow(true, "ca", "salvor certs new-ca --source vault:newest"+vaultArgs, "salvor verify --canary")
+	default:
+		addRow(true, "ca", "salvor certs new-ca")
+	}
 	addRow(k8s, "deleted", "salvor undelete", "salvor undelete --all-in NAMESPACE")
 	addRow(k8s && vault, "deleted-before", "salvor undelete --all-in NAMESPACE --source vault:newest --at TIME"+vaultArgs)
 	addRow(vault && cfg.Vault.Log.Every > 0, "mistake", "salvor timeline"+vaultArgs, "salvor recover --at TIME"+vaultArgs)
@@ -262,7 +269,11 @@ func (h Runbook) power(s *Section, o Options) {
 	}
 	on := o.say("runbook.on", strings.Join(order, " → "))
 	slices.Reverse(order)
-	s.addItems([]string{o.say("runbook.off", strings.Join(order, " → ")), on})
+	off := "runbook.off"
+	if h.Config.Embedded() {
+		off = "runbook.off-manual"
+	}
+	s.addItems([]string{o.say(off, strings.Join(order, " → ")), on})
 	if len(h.Config.Hooks.PowerOn) > 0 {
 		s.addText(MarkNone, o.say("runbook.power-hook"))
 	}

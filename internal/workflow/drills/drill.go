@@ -14,8 +14,6 @@ import (
 	"slices"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
-
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/drill"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
@@ -151,13 +149,8 @@ func restoreCopy(ctx context.Context, v *backup.Vault, cfg cluster.Config, c bac
 
 // matchingToken returns the password of the token that decrypts the bootstrap data in a db.
 func matchingToken(ctx context.Context, db string, tokens []string) (string, error) {
-	keys, err := datadir.OpenLookup(ctx, db, 0)
+	entries, err := datadir.ReadBootstrap(ctx, db)
 	if err != nil {
-		return "", err
-	}
-	defer keys.Close()
-	entries := bootstrap.Entries{}
-	if err := keys.Each(ctx, bootstrap.Prefix, "", func(kv *mvccpb.KeyValue) error { entries.Add(string(kv.Key), kv.Value); return nil }); err != nil {
 		return "", err
 	}
 	for _, token := range tokens {

@@ -181,7 +181,6 @@ func FilesByHost(lines []*Line, replace []string) []plan.HostFiles {
 			continue
 		}
 		r := plan.HostFiles{Host: l.Host, HasKubelet: l.Kubelet == "active" || l.Kubelet == "activating" || l.Kubelet == "reloading"}
-		r.HasUnits = l.IsServer() && l.Kubelet != ""
 		for _, f := range l.filesToWrite(replace) {
 			e := hostfiles.EntryOf(f)
 			e.Replace = l.Replaces(f.Path, replace)

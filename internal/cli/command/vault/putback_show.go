@@ -41,7 +41,7 @@ func showPutBack(ui *console.UI, lines []*putback.Line, replace []string) error 
 			ui.Printf("  %s  %s: %s\n", report.Pad(action.In(ui.OutputLanguage()), 7), s.Path, s.Explain())
 		}
 		kubeletRuns := l.Kubelet != "" && l.Kubelet != "inactive" && l.Kubelet != "failed"
-		if l.Changes(replace) && l.IsServer() && l.Kubelet != "" {
+		if l.Changes(replace) && kubeletRuns && l.IsServer() {
 			ui.Printf("  STOP     k3s, which is %s, until `salvor recover` starts it\n", l.Kubelet)
 		} else if l.Changes(replace) && kubeletRuns {
 			ui.Printf("  STOP     the kubelet, which is %s\n", l.Kubelet)
@@ -119,7 +119,7 @@ func showPutBackResult(ui *console.UI, lines []*putback.Line, configFile, caseNa
 		ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName)
 	}
 	if slices.ContainsFunc(lines, (*putback.Line).IsServer) {
-		ui.Printf("Do not start k3s: it would create an empty cluster. Run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for k3s.\n")
+		ui.Printf("Do not start k3s or reboot: k3s could create an empty cluster. Run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for k3s.\n")
 		return
 	}
 	ui.Printf("Next, run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for the kubelet, and for etcd if it is a systemd unit.\n")
