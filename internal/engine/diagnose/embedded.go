@@ -36,8 +36,8 @@ func serverCommand(v view.Cluster, d Diagnosis) string {
 	return ""
 }
 
-// withoutRestarts hides the difference between the states that a restarting server cycles through. A
-// plan stops such a server first, whichever of them it is in.
+// withoutRestarts hides the difference between the states that a restarting server cycles through,
+// so that a crash loop does not make a plan stale.
 func (d Diagnosis) withoutRestarts() Diagnosis {
 	if !slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Embedded }) {
 		return d

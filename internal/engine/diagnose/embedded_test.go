@@ -103,3 +103,14 @@ func TestServersGetNoKubeadmAdvice(t *testing.T) {
 		}
 	}
 }
+
+// Servers that have started empty must not outvote the one that has the recorded cluster.
+func TestRecordedClusterIsNotSeparate(t *testing.T) {
+	w := stories.HealthyServers().ClusterReset("m3")
+	w.Facts.Config.Identity.KubeSystemUID = "uid"
+	w.Member("m1").Live.Value.KubeSystemUID, w.Member("m2").Live.Value.KubeSystemUID = cluster.Is("new"), cluster.Is("new")
+	d := diagnose.Diagnose(w.Facts)
+	if source, _ := d.Chosen(); source.Member != "m3" {
+		t.Errorf("got %s", answer(d, ""))
+	}
+}

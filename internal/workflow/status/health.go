@@ -64,7 +64,10 @@ func liveMember(o workflow.Observation) cluster.Known[cluster.LiveMember] {
 				continue
 			}
 			all = append(all, m.Live.Value)
-			if m.Live.Value.ClusterID == o.Diagnosis.ClusterID.Value {
+			separate := slices.ContainsFunc(o.Diagnosis.Members, func(s diagnose.MemberState) bool {
+				return s.Name == m.Name && s.Embedded && s.State == cluster.StateOtherCluster
+			})
+			if m.Live.Value.ClusterID == o.Diagnosis.ClusterID.Value && !separate {
 				own = append(own, m.Live.Value)
 			}
 		}

@@ -85,7 +85,7 @@ func (h localHost) completeServerFacts(f cluster.MemberFacts) cluster.MemberFact
 		f.Process.Value.Version = node.BinaryVersion(h.underRoot(c.Binary))
 	}
 	if d := &f.Disk.Value; d.State == cluster.DirForeign {
-		entries, err := os.ReadDir(d.Path)
+		entries, err := os.ReadDir(h.underRoot(d.Path))
 		unrelated := func(e fs.DirEntry) bool { return !slices.Contains(c.Bookkeeping, filepath.Join(d.Path, e.Name())) }
 		if err == nil && !slices.ContainsFunc(entries, unrelated) {
 			d.State = cluster.DirEmpty

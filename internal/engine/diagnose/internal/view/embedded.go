@@ -52,17 +52,16 @@ func markSeparate(v *Cluster) {
 // prevails reports whether m, which lists several members, holds the cluster rather than a member that
 // lists only itself. Otherwise m may merely have missed its own removal.
 func prevails(v Cluster, m, alone Member) bool {
+	own, _ := DataUID(alone)
+	other, _ := DataUID(m)
 	switch {
+	case own != "" && other != "" && own != other:
+		return own != v.Facts.ExpectedIdentity().KubeSystemUID
 	case m.Linearizable():
 		return true
 	case alone.ResetByHand():
 		// A quorum of the old members has every write that was acknowledged before the reset.
 		return alone.ResetPending() && hasIntactQuorum(v, m.MemberList())
-	}
-	own, _ := DataUID(alone)
-	other, _ := DataUID(m)
-	if own != "" && other != "" && own != other {
-		return own != v.Facts.ExpectedIdentity().KubeSystemUID
 	}
 	return alone.appliedIndex() < m.appliedIndex()
 }

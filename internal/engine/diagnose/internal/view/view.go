@@ -43,13 +43,13 @@ func OfMembers(f cluster.Facts) Cluster {
 		v.Members = append(v.Members, newMember(f, m))
 	}
 	v.Lineage = lineageOf(v.Members)
+	markSeparate(&v)
 	return v
 }
 
 // New derives the lineage, the membership and each member's state from the facts.
 func New(f cluster.Facts) Cluster {
 	v := OfMembers(f)
-	markSeparate(&v)
 	inferIdentity(&v)
 	markReplaced(&v)
 	readMembership(&v)
