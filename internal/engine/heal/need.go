@@ -203,7 +203,7 @@ func vetoes(x rules.Finding, n Need, onHost bool) bool {
 	symptoms := map[cluster.Repair][]rules.Code{
 		cluster.ReplaceMember: {rules.DataDirLost, rules.DBDamaged, rules.DBTruncated, rules.DBBehindLog, rules.OldMembers, rules.NearQuota,
 			rules.Fragmented, rules.WALBehindDB, rules.WALMissing, rules.WALDamaged, rules.WALTornTail, rules.SnapDBMissing,
-			rules.SingleMemberBoot, rules.ClusterIDMismatch, rules.WipedRejoin, rules.BalancerUnready},
+			rules.SingleMemberBoot, rules.ClusterIDMismatch, rules.WipedRejoin, rules.CannotRejoin, rules.BalancerUnready},
 		cluster.ClearSpace:   {rules.NoSpaceAlarm, rules.QuotaFullOfData}, // uncompacted history counts as data in that finding
 		cluster.OrderMachine: {rules.HostUnreachable, rules.NodesNotReady},
 	}[n.Repair]

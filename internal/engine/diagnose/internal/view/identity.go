@@ -56,7 +56,7 @@ func markReplaced(v *Cluster) {
 	for i, m := range v.Members {
 		uid, _ := DataUID(m)
 		// A peer of the replacement may not report its UID, for example while it is starting.
-		peerOfReplacement := v.SameLineage(m) && m.Facts.Process.Value.Running && (uid == "" || uid != expected) && !servesExpected(*v)
+		peerOfReplacement := v.SameLineage(m) && m.etcdRuns() && (uid == "" || uid != expected) && !servesExpected(*v)
 		v.Members[i].Replaced = differs(m) || peerOfReplacement
 	}
 	v.Lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return m.Replaced }))
