@@ -19,7 +19,7 @@ func TestK3sSnapshot(t *testing.T) {
 	b.ledger.close()
 	b.init()
 	b.awaitScenario("all-lost")
-	b.expect(20, "recover --yes", ".zip")
+	b.expect(20, "recover --yes", "on-demand-cp-2")
 	b.recover()
 	pids := b.k3sPIDs(b.controlPlanes()...)
 	b.kubectl("delete jobs --all")

@@ -44,7 +44,12 @@ func (d *discovery) formerPeerURLs(ctx context.Context) (urls []string) {
 		files, _ := filepath.Glob(filepath.Join(d.options.Root, pattern))
 		files = slices.DeleteFunc(files, func(path string) bool { return !isFile(path) })
 		for _, path := range files[max(0, len(files)-maxOldDBs):] { // their names end in the time
-			snapshot, _ := datadir.PeekSnapshot(ctx, path) // an unreadable file lists no members
+			plain, remove, err := datadir.Unzipped(ctx, path, "")
+			if err != nil {
+				continue
+			}
+			snapshot, _ := datadir.PeekSnapshot(ctx, plain) // an unreadable file lists no members
+			remove()
 			for _, e := range snapshot.DB.Value.Members {
 				urls = append(urls, e.PeerURLs...)
 			}

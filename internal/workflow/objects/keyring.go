@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -55,13 +54,7 @@ func (k *keyring) useBundle(b bundle.Bundle) {
 	if e := b.Encryption(); len(e.Names) > 0 && k.hosts != nil {
 		k.keys, k.hosts = e, nil
 	}
-	for _, h := range b.Hosts {
-		for _, f := range h.Files {
-			if filepath.Base(f.Path) == "token" {
-				k.tokens = append(k.tokens, string(f.Data))
-			}
-		}
-	}
+	k.tokens = b.Tokens()
 }
 
 // useBootstrap takes the keys in the source's bootstrap data, if it has any and a token opens it. It is an
