@@ -127,7 +127,7 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 		return
 	}
 	needs := append([]StepID{cmp.Or(b.earlyAPIStart, verified)}, b.beforeAPIServers...)
-	up := b.enableAPIServer(apis[0], needs...)
+	up := b.renewStaleSecret(apis[0].Host, b.enableAPIServer(apis[0], needs...))
 	first := b.addOptional(apis[0].Host, apis[0].Host, action.AwaitAPI{Canary: b.choices.Case}, unique([]StepID{up, verified})...)
 	quarantined := b.awaitQuarantine(apis[0].Host, first)
 	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
@@ -144,6 +144,8 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 	}
 	if withKubelets {
 		last = append(last, b.restartKubelets(last)...)
+	} else {
+		last = append(last, b.restartReaddressedAgents(action.KindReaddressFiles, last)...)
 	}
 	nodesReady := b.awaitNodesAndBalancer(apis, last)
 	if withKubelets {

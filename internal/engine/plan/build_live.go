@@ -49,7 +49,7 @@ func (b *liveRepair) repairLive() {
 		return
 	}
 	needs = slices.Concat(needs, b.correctStartups(needs...))
-	needs = b.startAll(needs)
+	needs = b.startAll(b.readdressSettings(needs))
 	needs = b.readdressLive(needs)
 	toReplace, toRemove := b.partitionByReset(b.downFirst(b.membersToReplace()))
 	if len(toReplace)+len(toRemove)+len(b.failedJoins()) > 0 && b.err == nil {

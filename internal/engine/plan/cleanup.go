@@ -81,6 +81,10 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
 		discard("-made", a.StagingDir)
+	case action.SetCertificatesAside:
+		discard("", a.Aside)
+	case action.RenewServingSecret:
+		discard("", a.Aside)
 	case action.IssueCertificates:
 		discard("", a.To)
 	case action.SaveSnapshot:

@@ -62,7 +62,7 @@ func (b *builder) setSQLiteAside(m cluster.Member, needs []StepID) (out []StepID
 
 // joinTarget returns the member whose server m's settings name as the one to join.
 func (in *inputs) joinTarget(m cluster.Member) (cluster.Member, bool) {
-	target := hostnameOf(in.serverStart(m).Joins)
+	target := in.facts.Config.Moves.Host(hostnameOf(in.serverStart(m).Joins))
 	for _, other := range in.facts.Config.Members {
 		atAddress := slices.ContainsFunc(other.PeerURLs, func(u string) bool { return hostnameOf(u) == target })
 		if atAddress || strings.HasPrefix(target+".", other.Name+".") {

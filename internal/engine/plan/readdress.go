@@ -30,6 +30,9 @@ func (in *inputs) oldPeerURLs(m cluster.Member) []string {
 
 // startupChanges reports whether the plan edits a member's startup files, which requires stopping it.
 func (in *inputs) startupChanges(m cluster.Member) bool {
+	if m.Embedded() {
+		return in.serverRestarts(m)
+	}
 	start := in.memberFacts(m.Name).Start.Value
 	urls := strings.Join(slices.Concat(start.PeerURLs, start.ListenURLs), " ")
 	return in.facts.Config.Moves.Mentioned(urls) || slices.Contains(in.outdatedFiles(m.Host), m.Run.StaticPod)
@@ -53,7 +56,7 @@ func (b *builder) readdressHost(host string, needs []StepID) []StepID {
 }
 
 // readdressAll updates the files of all hosts while the control plane is stopped.
-func (b rebuilder) readdressAll(stops []StepID) (out []StepID) {
+func (b *builder) readdressAll(stops []StepID) (out []StepID) {
 	for _, h := range b.facts.Config.Hosts {
 		if len(b.outdatedFiles(h.Name)) > 0 {
 			out = append(out, b.readdressHost(h.Name, slices.Concat(stops, b.beforeAPIServers))...)
@@ -64,6 +67,9 @@ func (b rebuilder) readdressAll(stops []StepID) (out []StepID) {
 
 // readdressLive changes the addresses in a cluster that keeps its identity, one host at a time.
 func (b *liveRepair) readdressLive(needs []StepID) []StepID {
+	if b.facts.Config.Embedded() {
+		return b.readdressServers(needs)
+	}
 	for _, h := range b.facts.Config.Hosts {
 		members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool { return m.Host != h.Name })
 		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startupChanges(m) })
@@ -121,7 +127,7 @@ func anyContains(files []string, word string) bool {
 
 // readdressObjects updates the ConfigMaps that hold the API endpoint, once an API server is ready.
 func (b *builder) readdressObjects(host string, ready StepID) StepID {
-	if moves := b.facts.Config.Moves; len(moves) > 0 {
+	if moves := b.facts.Config.Moves; len(moves) > 0 && !b.facts.Config.Embedded() {
 		return b.addOptional(host, host, action.ReaddressObjects{Moves: moves}, ready)
 	}
 	return ready

@@ -33,7 +33,7 @@ func (b undoer) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (ou
 			continue
 		}
 		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.beforeAPIServers)...)
-		if anyContains(a.Files, "kubelet") {
+		if anyContains(a.Files, "kubelet") && !p.Config.Embedded() {
 			last = b.addOptional(s.Host, s.Host, action.RestartKubelet{}, last)
 		}
 		out = append(out, last)

@@ -82,6 +82,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 		}
 	}
 	b.enableRestoredManifests(startsTried)
+	b.restartReaddressedAgents(action.KindRestoreAddresses, startsTried)
 	return b.plan.sealed()
 }
 

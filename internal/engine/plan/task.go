@@ -102,7 +102,7 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		if effects[s.ID] != EffectApplied {
 			continue
 		}
-		for _, a := range p.Task.undo(s.Action) {
+		for _, a := range p.undo(s.Action) {
 			isRestart := reflect.DeepEqual(a, s.Action) // a restart is undone by repeating it
 			if !isRestart {
 				add(s, a)
@@ -122,7 +122,9 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		do()
 	}
 	out := Plan{Task: p.Task, Undoes: p.Case, Basis: p.ID, Case: c.Case, Config: p.Config, Steps: steps, Loss: lossless(), Warnings: warnings}
-	if replacedCertificates {
+	if replacedCertificates && p.Config.Embedded() {
+		out.Warnings = []i18n.Text{i18n.Textf("The rollback starts the servers that the renewal left stopped. The certificates that they have issued, and a renewed Secret, stay in place.")}
+	} else if replacedCertificates {
 		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)

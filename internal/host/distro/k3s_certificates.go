@@ -31,6 +31,9 @@ func (k3sServer) Certificates(root string, n cluster.Node) (Certificates, error)
 		Requested: Glob(root, p.Agent, "client-kubelet.crt", "serving-kubelet.crt", "client-kube-proxy.crt", "client-k3s-controller.crt"),
 		Ports:     []Port{{node.KubeletBinary, "https://" + kubelet, p.Agent + "/serving-kubelet.crt"}},
 	}
+	if flags := s.Args("kubelet-arg"); flags["tls-cert-file"] != "" || flags["rotate-server-certificates"] == "true" {
+		c.Ports[0].File = "" // the kubelet does not serve the one from k3s
+	}
 	if s.Role == k3s.Agent {
 		return c, err
 	}

@@ -110,6 +110,8 @@ type Unread struct {
 	WhyText i18n.Text `json:"whyText,omitzero"`
 	// Denied is true if the error was a lack of permission.
 	Denied bool `json:"denied,omitempty"`
+	// Reissue is set if the distribution can issue the file again.
+	Reissue Reissue `json:"reissue,omitempty"`
 }
 
 // Explain returns why the file could not be read, for printing.

@@ -120,9 +120,13 @@ func Decide(hosts []HostReport, within time.Duration) Decision {
 			d.refuse(WrongClock, report, off.Abs().String()) // with a wrong clock, expiry cannot be determined
 		}
 		for _, u := range report.Unread {
-			if u.Denied {
+			switch {
+			case u.Denied:
 				d.addRefusal(Refusal{Reason: Denied, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
-			} else {
+			case u.Reissue != "":
+				t := d.task(report.Host, "")
+				t.Reissue = append(t.Reissue, Certificate{Certificate: cluster.Certificate{Source: u.Path}, Reissue: u.Reissue})
+			default:
 				d.out.Skipped = append(d.out.Skipped, Refusal{Reason: Missing, Host: report.Host, Args: []string{u.Path, u.Why}, Cause: u.Explain()})
 			}
 		}

@@ -26,12 +26,15 @@ func (r *reader) addIssued(found distro.Certificates) {
 	user := User{Program: found.Issuer}
 	addFile := func(path string) { r.addFile(path, "", user) }
 	add := func(how Reissue, paths []string, addOne func(path string)) {
-		first := len(r.list.Certificates)
+		first, firstUnread := len(r.list.Certificates), len(r.list.Unread)
 		for _, path := range paths {
 			addOne(path)
 		}
 		for i := first; i < len(r.list.Certificates); i++ {
 			r.list.Certificates[i].Reissue = how
+		}
+		for i := firstUnread; i < len(r.list.Unread); i++ {
+			r.list.Unread[i].Reissue = how
 		}
 	}
 	add("", found.CAs, addFile)
@@ -79,4 +82,31 @@ func (m HostReport) AcceptsPeers() bool {
 	return m.Answers(programEtcd) && !slices.ContainsFunc(m.Ports, func(p Port) bool {
 		return p.Program == programEtcd && m.State(p.Certificate, 0) != pki.Valid
 	})
+}
+
+// FilesInTheWay returns the files to move aside so that the distribution renews the certificate.
+func (c Certificate) FilesInTheWay() []string {
+	switch {
+	case c.Reissue == AtStart:
+		return nil
+	case c.Key == "" || c.Key == c.RealPath():
+		return []string{c.RealPath()}
+	}
+	return []string{c.RealPath(), c.Key}
+}
+
+// StillUsing returns the ports, and the files that the distribution issues, whose certificates have one
+// of the given SHA-256 digests.
+func (l List) StillUsing(digests []string) (out []string) {
+	for _, c := range l.Certificates {
+		if c.Reissue != "" && slices.Contains(digests, c.SHA256) {
+			out = append(out, c.Source)
+		}
+	}
+	for _, p := range l.Ports {
+		if slices.Contains(digests, p.Certificate.SHA256) {
+			out = append(out, p.URL)
+		}
+	}
+	return out
 }

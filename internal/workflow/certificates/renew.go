@@ -29,7 +29,7 @@ var ErrNoneDue = i18n.Errorf("no certificate is due for renewal")
 // PlanRenewal plans a certificate renewal. It observes the whole control plane first: a renewal
 // restarts components, and members that Salvor has disabled or that lost their disk must stay down.
 // If onlyHost is not empty, the plan is limited to that host.
-func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, onlyHost, caseName string) (plan.Plan, error) {
+func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, within time.Duration, onlyHost, caseName string) (p plan.Plan, err error) {
 	var now workflow.Observation
 	var wg sync.WaitGroup
 	wg.Go(func() { now = workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone) })
@@ -51,7 +51,10 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	if len(seen) == 0 {
 		return plan.Plan{}, i18n.Errorf("%w: cannot read the certificates of any host", workflow.ErrUnobserved)
 	}
-	fleet.Validity(ctx, reports)
+	embedded := fleet.Config.Embedded()
+	if !embedded {
+		fleet.Validity(ctx, reports)
+	}
 	decision := certs.Decide(reports, within)
 	for _, r := range decision.Skipped {
 		w.Progress.Print("%s", r.Text())
@@ -60,11 +63,18 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 		return plan.Plan{}, err
 	}
 	mode := restartMode(reports, now.Diagnosis)
+	if embedded {
+		mode = plan.RestartRolling // it adds only the necessary restarts; the planner chooses their order
+	}
 	tasks := completeTasks(fleet.Config, reports, now.Diagnosis, decision.Tasks, mode)
 	if onlyHost != "" {
 		tasks = slices.DeleteFunc(tasks, func(t certs.Task) bool { return t.Host != onlyHost })
 	}
-	p, err := plan.RenewCertificates(fleet.Config, tasks, seen, mode, caseName)
+	if embedded {
+		p, err = plan.ReissueCertificates(now.Facts, now.Diagnosis, reports, tasks, caseName)
+	} else {
+		p, err = plan.RenewCertificates(fleet.Config, tasks, seen, mode, caseName)
+	}
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return p, noneDue(unseen, len(decision.Skipped))
 	}

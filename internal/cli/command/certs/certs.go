@@ -97,6 +97,8 @@ type Summary struct {
 	Certificates int `json:"certificates"`
 	Expired      int `json:"expired"`
 	NotYetValid  int `json:"notYetValid"`
+	// Untrusted counts the servers whose API certificate is not signed by the cluster's CA.
+	Untrusted int `json:"untrusted,omitempty"`
 	// Ending counts the valid certificates that expire within --within.
 	Ending int `json:"ending"`
 	// Restart counts the components that need a restart, once per host.
@@ -129,6 +131,9 @@ func summarizeCerts(hosts []certs.HostReport, within time.Duration) Summary {
 		}
 		for _, c := range m.Certificates {
 			s.Certificates++
+			if c.Untrusted {
+				s.Untrusted++
+			}
 			state := m.State(c.Certificate, within)
 			switch state {
 			case pki.Expired:
@@ -149,7 +154,7 @@ func summarizeCerts(hosts []certs.HostReport, within time.Duration) Summary {
 // exitError returns the error that selects the exit code.
 func (s Summary) exitError() error {
 	switch {
-	case s.Expired+s.NotYetValid+s.Ending+s.Restart+s.Unread > 0:
+	case s.Expired+s.NotYetValid+s.Untrusted+s.Ending+s.Restart+s.Unread > 0:
 		return exit.ErrFindings
 	case s.Unseen > 0 || s.Certificates == 0:
 		return workflow.ErrUnobserved

@@ -59,7 +59,7 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 	for _, l := range certSummary(ui, sum, failOn) {
 		ui.Items("", l.mark, []string{l.text})
 	}
-	if sum.Expired+sum.Ending > 0 {
+	if sum.Expired+sum.Untrusted+sum.Ending > 0 {
 		return ui.Printf("%s\n", ui.Message("certs.next"))
 	}
 	return nil
@@ -77,6 +77,9 @@ func certSummary(ui *console.UI, s Summary, failOn string) []markedLine {
 	}
 	if s.NotYetValid > 0 {
 		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.future", s.NotYetValid, s.Certificates)})
+	}
+	if s.Untrusted > 0 {
+		out = append(out, markedLine{report.MarkBad, ui.Sprintf("UNTRUSTED: the API's certificate is not signed by the cluster's CA.")})
 	}
 	if s.Ending > 0 {
 		out = append(out, markedLine{report.MarkWarn, ui.Message("certs.sum.ending", s.Ending, s.Certificates, failOn)})

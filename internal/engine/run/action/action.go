@@ -40,6 +40,7 @@ func Each() []Action {
 		ExportToken{}, CheckToken{}, PrepareServer{}, RestoreServerFiles{}, ResetRegistration{},
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},
 		RenewCertificates{}, IssueCertificates{}, ReturnCertificates{}, AwaitCertificates{}, RestartComponent{},
+		SetCertificatesAside{}, PutCertificatesBack{}, RenewServingSecret{},
 		DisableComponent{}, EnableComponent{}, RestartKubelet{}, AwaitAPI{}, AwaitNodes{}, AwaitBalancer{},
 		MakeObjects{}, TakeObjectsBack{}, MakeListedObjects{}, RemoveListedObjects{}, EditObjects{}, AwaitField{}, CreateVolume{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},

@@ -15,7 +15,11 @@ const KindAwaitCertificates Kind = "await-certificates"
 
 // AwaitCertificates waits until every port on the step's host serves the valid certificate that is on
 // disk, and no component still uses an old one.
-type AwaitCertificates struct{}
+type AwaitCertificates struct {
+	// Replaced are the SHA-256 digests of certificates that a restart must have replaced, in the files
+	// that a distribution issues and on the ports.
+	Replaced []string `json:"replaced,omitempty"`
+}
 
 // Kind implements Action.
 func (AwaitCertificates) Kind() Kind { return KindAwaitCertificates }
@@ -34,8 +38,8 @@ type ServedCertificates struct {
 	Ports []certs.Port `json:"ports"`
 }
 
-func (AwaitCertificates) done(ctx context.Context, env Env) (State, any, error) {
-	shown, err := env.servedCertificates(ctx)
+func (a AwaitCertificates) done(ctx context.Context, env Env) (State, any, error) {
+	shown, err := env.servedCertificates(ctx, a.Replaced)
 	if err != nil {
 		return No, nil, nil //nolint:nilerr // do waits and reports the error
 	}
@@ -46,10 +50,10 @@ func (AwaitCertificates) done(ctx context.Context, env Env) (State, any, error) 
 // for new files once a minute.
 const reloadTimeout = 100 * time.Second
 
-func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, error) {
+func (a AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	var out ServedCertificates
 	err := retry(ctx, reloadTimeout, func(ctx context.Context) (err error) {
-		out, err = env.servedCertificates(ctx)
+		out, err = env.servedCertificates(ctx, a.Replaced)
 		return err
 	})
 	if err != nil {
@@ -59,14 +63,14 @@ func (AwaitCertificates) do(ctx context.Context, env Env, _ Progress) (any, erro
 }
 
 // servedCertificates returns what this host's ports serve, or an error if any of it is invalid or old.
-func (env Env) servedCertificates(ctx context.Context) (ServedCertificates, error) {
+func (env Env) servedCertificates(ctx context.Context, replaced []string) (ServedCertificates, error) {
 	list := certs.Read(ctx, env.Config, env.Host, "")
 	for _, p := range list.Ports {
 		if s := list.State(p.Certificate, 0); s == pki.Expired || s == pki.NotYetValid {
 			return ServedCertificates{}, i18n.Errorf("%s serves an expired or not yet valid certificate at %s", p.Program, p.URL)
 		}
 	}
-	if outdated := list.ProgramsToRestart(); len(outdated) > 0 {
+	if outdated := append(list.ProgramsToRestart(), list.StillUsing(replaced)...); len(outdated) > 0 {
 		return ServedCertificates{}, i18n.Errorf("still using an old certificate: %s", strings.Join(outdated, ", "))
 	}
 	return ServedCertificates{list.Ports}, nil

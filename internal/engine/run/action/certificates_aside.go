@@ -1,0 +1,92 @@
+package action
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
+)
+
+// KindSetCertificatesAside is the Kind of SetCertificatesAside.
+const KindSetCertificatesAside Kind = "set-certificates-aside"
+
+// SetCertificatesAside moves certificates and keys away from the stopped server of an embedded member,
+// which issues new ones when it starts.
+type SetCertificatesAside struct {
+	Member string   `json:"member"`
+	Files  []string `json:"files"`
+	// Aside is the directory below which the files are kept, with their full paths.
+	Aside string `json:"aside"`
+}
+
+// Kind implements Action.
+func (SetCertificatesAside) Kind() Kind { return KindSetCertificatesAside }
+
+// Risk implements Action.
+func (SetCertificatesAside) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (SetCertificatesAside) Traits() Traits {
+	return Traits{Completes: KindStopMember, Optional: OptionalWithQuorum, NonAtomic: true}
+}
+
+// Text implements Action.
+func (a SetCertificatesAside) Text() i18n.Text {
+	return i18n.New("action.set-certificates-aside", len(a.Files), a.Aside)
+}
+
+func (a SetCertificatesAside) undo() []Action { return []Action{PutCertificatesBack(a)} }
+
+func (a SetCertificatesAside) done(_ context.Context, env Env) (State, any, error) {
+	return env.marked(a)
+}
+
+func (a SetCertificatesAside) do(ctx context.Context, env Env, _ Progress) (any, error) {
+	return nil, env.onceWhileStopped(ctx, a, a.Member, func(cluster.Member) error { return install.MoveAside(a.Files, a.Aside) })
+}
+
+// KindPutCertificatesBack is the Kind of PutCertificatesBack.
+const KindPutCertificatesBack Kind = "put-certificates-back"
+
+// PutCertificatesBack restores the files of SetCertificatesAside that are still missing. It leaves the new
+// ones, because the running server would load the expired ones at once.
+type PutCertificatesBack SetCertificatesAside
+
+// Kind implements Action.
+func (PutCertificatesBack) Kind() Kind { return KindPutCertificatesBack }
+
+// Risk implements Action.
+func (PutCertificatesBack) Risk() Risk { return RiskLow }
+
+// Traits implements Action.
+func (PutCertificatesBack) Traits() Traits { return Traits{Optional: AlwaysOptional} }
+
+// Text implements Action.
+func (a PutCertificatesBack) Text() i18n.Text {
+	return i18n.New("action.put-certificates-back", a.Aside)
+}
+
+func (a PutCertificatesBack) missing() (out []string) {
+	for _, path := range a.Files {
+		kept, _ := exists(filepath.Join(a.Aside, path))
+		if present, err := exists(path); kept && !present && err == nil {
+			out = append(out, path)
+		}
+	}
+	return out
+}
+
+func (a PutCertificatesBack) done(context.Context, Env) (State, any, error) {
+	return stateOf(len(a.missing()) == 0), nil, nil
+}
+
+func (a PutCertificatesBack) do(context.Context, Env, Progress) (any, error) {
+	for _, path := range a.missing() {
+		if err := install.Revert(path, filepath.Join(a.Aside, path), filepath.Join(a.Aside+".undone", path)); err != nil {
+			return nil, i18n.Errorf("restore %s: %w", path, err)
+		}
+	}
+	return nil, nil
+}
