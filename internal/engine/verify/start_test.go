@@ -6,6 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // Anything that would undo the recovery at a member's next start fails the check.
@@ -33,5 +35,18 @@ func TestNextStart(t *testing.T) {
 	}
 	if got := (verifier{}).nextStart(); got != nil {
 		t.Errorf("without start facts: got %+v, want no check", got)
+	}
+}
+
+func TestEmbeddedMembersAreVerified(t *testing.T) {
+	w := stories.HealthyServers()
+	w.Member("m1").Start.Value.Forced = []string{"/config.yaml"}
+	w.Obstructed("m2", cluster.ObstacleNewerFile).Obstructed("m3", cluster.ObstacleReset)
+	p := plan.HealthCheck(w.Facts.Config)
+	p.Expect.Checks = []plan.Check{plan.CheckMembers, plan.CheckNextStart}
+	got := Verify(t.Context(), Subject{Plan: p, Facts: w.Facts}, w.Facts.At).Checks
+	const want = "m1 has cluster-reset in /config.yaml; m2 would not start because of /k3s/server/newer-file"
+	if text := got[1].Text.String(); got[0].Result != casefile.Passed || !strings.Contains(text, want) || strings.Contains(text, "m3") {
+		t.Errorf("got %+v, want the members to pass, and %q", got, want)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/host/k3s"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -28,12 +27,6 @@ func (k3sServer) WithoutForce(_ cluster.Member, _, text string) (string, error) 
 		text = setting.ReplaceAllString(text, "")
 	}
 	return regexp.MustCompile(`(\bK3S_CLUSTER_RESET=["']?)\w+`).ReplaceAllString(text, "${1}false"), nil
-}
-
-// EmbeddedKubeconfig returns the kubeconfig of a kubelet that is built into a distribution's agent.
-func EmbeddedKubeconfig(n cluster.Node) (string, error) {
-	s, err := k3s.OfNode("", n)
-	return s.Paths().KubeletKubeconfig, err
 }
 
 // APIAddressesKey is the etcd key in which embedded servers list their API servers. They write it again

@@ -1,12 +1,14 @@
 package distro
 
 import (
+	"context"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 )
 
 // Starter describes how a member is stopped and started.
@@ -14,8 +16,14 @@ type Starter interface {
 	// Lifecycle returns how long a member's process takes to stop and to start.
 	Lifecycle() Lifecycle
 	// WithoutForce returns the text of one of m's startup files without the settings that would remove
-	// all other members; see cluster.NextStart.Forced.
+	// all other members; see cluster.NextStart.Forced. With an error, it returns the text unchanged.
 	WithoutForce(m cluster.Member, file, text string) (string, error)
+}
+
+// Forced returns the files that would make a member remove all others at its next start.
+func Forced(ctx context.Context, m cluster.Member) ([]string, error) {
+	next, err := OfMember(m).NextStart(ctx, "", m, func() bootstrap.Entries { return nil })
+	return next.Forced, err
 }
 
 // Lifecycle holds the limits for stopping and starting a member.

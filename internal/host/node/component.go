@@ -173,6 +173,9 @@ func (c Component) Traces(ctx context.Context) (Traces, error) {
 	if c.Run.StaticPod == "" {
 		u, err := ShowUnit(ctx, c.Run.Systemd)
 		t.Unit = u.Active
+		if p, runs := proc.Find(u.MainPID); runs && c.Node.Distribution != "" { // it is part of the unit's process
+			t.Process = factsOf(p)
+		}
 		return t, err
 	}
 	_, pod, err := c.Manifest()

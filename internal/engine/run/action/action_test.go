@@ -31,7 +31,7 @@ func TestDecodeErrors(t *testing.T) {
 // Every action has a description, and a different one where its fields change what it does.
 func TestEveryActionHasAMessage(t *testing.T) {
 	seen := map[string]Action{}
-	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"},
+	for _, a := range append(Each(), AwaitAPI{Canary: "case"}, AwaitQuarantine{Lifted: true}, Cordon{Lift: true}, CorrectStartup{Original: "case"}, CorrectStartup{Reset: true},
 		HaltPods{Wave: "stateful"}, HaltPods{Wave: "system"}, RestartKubelet{OnlyIfPodsStuck: true}, Salvage{DB: "db", WALDir: "wal"}, Salvage{WALDir: "wal"}, Salvage{Scattered: true},
 		SetAside{LogFiles: true}, StopMember{Enabled: true}, SwitchOff{Reboot: true}, SwitchServer{On: true}) {
 		text := a.Text()

@@ -31,6 +31,7 @@ func TestIntegrationWithAPIServer(t *testing.T) {
 		"field":        realAPI.testAwaitField,
 		"objects":      realAPI.testMakeObjectsAndUndo,
 		"listed":       realAPI.testListedObjects,
+		"registration": realAPI.testResetRegistration,
 		"cordon":       realAPI.testCordon,
 		"alive":        realAPI.testLiveNodeNotFenced,
 		"release":      realAPI.testReleaseDeadNode,

@@ -7,7 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
-	"github.com/salvor-project/salvor/internal/host/startup"
+	"github.com/salvor-project/salvor/internal/host/distro"
 )
 
 // StartupCorrected is the result of CorrectStartup.
@@ -60,11 +60,11 @@ func (a CorrectStartup) done(ctx context.Context, env Env) (State, any, error) {
 	if err != nil || a.Original != "" {
 		return No, nil, err
 	}
-	s, err := startup.Next(ctx, m)
+	forced, err := distro.Forced(ctx, m)
 	switch {
 	case err != nil:
 		return Unsure, nil, err
-	case len(s.Forced) > 0:
+	case len(forced) > 0:
 		return No, nil, nil
 	}
 	return Yes, StartupCorrected{Files: []string{}}, nil

@@ -21,8 +21,6 @@ const (
 	stuckPodsTimeout = 25 * time.Second
 	// stuckPodsRestartTimeout is how long that may take after a kubelet restart.
 	stuckPodsRestartTimeout = 60 * time.Second
-	// kubeletConf is the kubelet's kubeconfig, unless its command line names another.
-	kubeletConf = "/etc/kubernetes/kubelet.conf"
 )
 
 // StuckPods returns the pods that are not ready although their containers are, so that no Service
@@ -97,14 +95,7 @@ func (env Env) nodeAPI(ctx context.Context) (*client.Client, error) {
 	if n.API != "" && n.Kubeconfig != "" {
 		return client.ForNode(n)
 	}
-	if n.Distribution != "" {
-		path, err := distro.EmbeddedKubeconfig(n)
-		if err != nil {
-			return nil, err
-		}
-		return client.Open(path, "")
-	}
-	path := kubeletConf
+	path := distro.OfNode(n).Layout("", n).KubeletKubeconfig
 	if p, err := node.Kubelet(ctx, n); err == nil && p.Running {
 		path = kubeconfigFlag(p.PID, path)
 	}

@@ -70,7 +70,8 @@ func startDisabledUnit(ctx context.Context, c node.Component) (cluster.ProcessFa
 		if u.Active == "failed" || u.Sub == "auto-restart" {
 			return cluster.ProcessFacts{Unit: u.Active}, i18n.Errorf("unit %s is %s (%s): %s", name, u.Active, u.Result, node.UnitFatalLogLine(ctx, name, begin))
 		}
-		p, err := c.Process()
+		traces, err := c.Traces(ctx)
+		p := traces.Process
 		if err != nil {
 			return p, err
 		}

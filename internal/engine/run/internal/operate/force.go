@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
@@ -20,11 +21,11 @@ import (
 // that it changed. The originals are kept for the case. A running member is not affected, unless it
 // is a static pod with an enabled manifest, which the kubelet restarts.
 func RemoveForce(ctx context.Context, m cluster.Member, caseName string) ([]string, error) {
-	s, err := startup.Read(ctx, m)
+	forced, err := distro.Forced(ctx, m)
 	if err != nil {
 		return nil, err
 	}
-	changed, err := removeForce(s, m, caseName)
+	changed, err := removeForce(forced, m, caseName)
 	if err != nil {
 		return changed, err
 	}
@@ -33,27 +34,29 @@ func RemoveForce(ctx context.Context, m cluster.Member, caseName string) ([]stri
 			return changed, err
 		}
 	}
-	if now, err := startup.Next(ctx, m); err != nil || len(now.Forced) > 0 {
-		return changed, errors.Join(err, i18n.Errorf("--%s is still in %s; remove it manually", cmdline.ForceNewCluster, strings.Join(now.Forced, ", ")))
+	if left, err := distro.Forced(ctx, m); err != nil || len(left) > 0 {
+		return changed, errors.Join(err, i18n.Errorf("--%s is still in %s; remove it manually", forceFlag(m), strings.Join(left, ", ")))
 	}
 	return changed, nil
 }
 
-func removeForce(s startup.Start, m cluster.Member, caseName string) ([]string, error) {
-	current, err := s.Next(m)
-	if err != nil {
-		return nil, err
+func forceFlag(m cluster.Member) string {
+	if m.Embedded() {
+		return "cluster-reset"
 	}
-	var changed []string
-	for _, f := range current.Forced {
+	return cmdline.ForceNewCluster
+}
+
+func removeForce(forced []string, m cluster.Member, caseName string) (changed []string, err error) {
+	for _, f := range forced {
 		var edited bool
 		if m.Run.StaticPod != "" {
-			edited, err = removeForceOfPod(m.Run.StaticPod, f, caseName)
+			edited, err = removeForceOfPod(m, f, caseName)
 		} else {
-			edited, err = editFile(f, caseName, startup.WithoutForce)
+			edited, err = removeForceOfFile(m, f, caseName)
 		}
 		if err != nil {
-			return nil, i18n.Errorf("remove --%s from the startup files of %s: %w", cmdline.ForceNewCluster, m.Name, err)
+			return nil, i18n.Errorf("remove --%s from the startup files of %s: %w", forceFlag(m), m.Name, err)
 		}
 		if edited {
 			changed = append(changed, f)
@@ -62,11 +65,20 @@ func removeForce(s startup.Start, m cluster.Member, caseName string) ([]string, 
 	return changed, nil
 }
 
+func removeForceOfFile(m cluster.Member, file, caseName string) (bool, error) {
+	var invalid error
+	edited, err := editFile(file, caseName, func(text string) string {
+		text, invalid = distro.OfMember(m).WithoutForce(m, file, text)
+		return text
+	})
+	return edited, errors.Join(invalid, err)
+}
+
 // removeForceOfPod handles one file that sets the flag for a static pod. The manifest and etcd's
 // configuration file are edited. A second file that defines the same pod is moved out of the kubelet's
 // directory instead, because the kubelet could start either of the two.
-func removeForceOfPod(manifest, file, caseName string) (bool, error) {
-	m, err := node.FindManifest(manifest)
+func removeForceOfPod(member cluster.Member, file, caseName string) (bool, error) {
+	m, err := node.FindManifest(member.Run.StaticPod)
 	if err != nil {
 		return false, err
 	}
@@ -83,16 +95,16 @@ func removeForceOfPod(manifest, file, caseName string) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		return editFile(file, caseName, startup.WithoutForce)
+		return removeForceOfFile(member, file, caseName)
 	}
-	next, same, err := staticpod.WithFlags(b, func(flag string) bool { return flag == cmdline.ForceNewCluster }, nil)
-	if err != nil || same {
+	next, err := distro.OfMember(member).WithoutForce(member, member.Run.StaticPod, string(b))
+	if err != nil || next == string(b) {
 		return false, err
 	}
 	if err := saveOriginal(m, caseName); err != nil {
 		return false, err
 	}
-	return true, replaceManifest(m, next)
+	return true, replaceManifest(m, []byte(next))
 }
 
 // RestoreFiles restores the files that RemoveForce changed for a case.

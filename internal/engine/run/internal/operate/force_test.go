@@ -49,7 +49,7 @@ func TestRemoveForceFromUnits(t *testing.T) {
 			if err != nil || (len(s.Forced) == 1) != (i == 0) || s.UnexpectedDir != "" {
 				t.Fatalf("%s, pass %d: got %+v, %v", what, i, s, err)
 			}
-			changed, err := removeForce(g, m, "/cases/case-1")
+			changed, err := removeForce(forcedFiles(t, g, m), m, "/cases/case-1")
 			if err != nil || len(changed) != len(s.Forced) {
 				t.Fatalf("%s: changed %v, %v", what, changed, err)
 			}
@@ -138,7 +138,7 @@ func TestForceInScripts(t *testing.T) {
 			if s, err := g.Next(m); err != nil || len(s.Forced) == 1 != forced || forced && s.Forced[0] != script || s.UnexpectedDir != "" {
 				t.Errorf("%q as %q: %+v, %v", text, exec, s, err)
 			}
-			if _, err := removeForce(g, m, "case-1"); err != nil {
+			if _, err := removeForce(forcedFiles(t, g, m), m, "case-1"); err != nil {
 				t.Error(err)
 			}
 			if s, err := g.Next(m); err != nil || len(s.Forced) > 0 {
@@ -192,4 +192,11 @@ func TestRemoveForceFailsIfFlagRemains(t *testing.T) {
 	if _, err := RemoveForce(t.Context(), m, "/cases/case-1"); err == nil || !strings.Contains(err.Error(), "remove it manually") {
 		t.Errorf("got %v, want an error that asks to remove the flag manually", err)
 	}
+}
+
+func forcedFiles(t *testing.T, s startup.Start, m cluster.Member) []string {
+	t.Helper()
+	next, err := s.Next(m)
+	must(t, err)
+	return next.Forced
 }
