@@ -97,7 +97,7 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		// A degraded cluster is left alone, unless a learner only needs promoting, a flag needs
 		// removing, or the operator has chosen the quorum's data over a diverged member's.
 		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvotedMember(d) != "")
-		if onlyNeedsPromotion(d) || onlyNextStartFails(d) || replaceDiverged {
+		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || replaceDiverged {
 			return nil
 		}
 		return WithSummary(ErrRefused, d)

@@ -11,9 +11,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// onlyNextStartFails reports whether a quorum is serving and the only critical problem is a
-// --force-new-cluster flag left in a file, or a file that would keep a server from starting.
-func onlyNextStartFails(d diagnose.Diagnosis) bool {
+// onlyForceFlagLeft reports whether a quorum is serving and the only critical problem is a
+// --force-new-cluster flag left in a file.
+func onlyForceFlagLeft(d diagnose.Diagnosis) bool {
 	c, ok := d.Chosen()
 	if !ok || c.Kind != selection.FromQuorum {
 		return false
@@ -21,7 +21,7 @@ func onlyNextStartFails(d diagnose.Diagnosis) bool {
 	found := false
 	for _, f := range d.Findings {
 		if f.Severity == rules.Critical && len(f.CausedBy) == 0 {
-			if f.Code != rules.ForceLeft && f.Code != rules.NewerFiles {
+			if f.Code != rules.ForceLeft {
 				return false
 			}
 			found = true

@@ -14,7 +14,7 @@ import (
 func (b *liveRepair) stopBrokenServers() []StepID {
 	starting := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool {
 		down := containsMember(b.membersIn(cluster.StateStopped, cluster.StateStuck), m.Name)
-		starts := down || b.isReplaced(m) || b.startupChanges(m) || b.fatalObstacle(m) != ""
+		starts := down || b.isReplaced(m) || b.startupChanges(m)
 		return !starts || !m.Embedded() || !b.reached(m.Host)
 	})
 	if len(starting) == 0 {
@@ -40,23 +40,6 @@ func (b *liveRepair) prepareStopped(members []cluster.Member, needs []StepID) (o
 		out = append(out, b.prepareServer(m, action.PrepareServer{}, needs)...)
 	}
 	return unique(out)
-}
-
-// restartObstructed repairs the running servers that would exit at their next start, one at a time.
-func (b *liveRepair) restartObstructed(needs []StepID) []StepID {
-	for _, m := range b.membersIn(cluster.StateServing, cluster.StateNoQuorum) {
-		if _, prepared := b.plan.Step(stepID(action.KindPrepareServer, m.Name)); prepared || b.fatalObstacle(m) == "" {
-			continue
-		}
-		if b.voters > 1 && b.votersUp-1 < quorumOf(b.voters) {
-			b.err = i18n.Errorf("%w: restarting %s would leave %d of %d voters, fewer than a quorum; bring another member back first", ErrRefused, m.Name, b.votersUp-1, b.voters)
-			return nil
-		}
-		prepared := b.prepareServer(m, action.PrepareServer{}, b.stopAll([]cluster.Member{m}, needs...))
-		start := b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, prepared...)
-		needs = []StepID{b.add(m.Host, m.Name+"-restarted", action.AwaitQuorum{Member: m.Name, Voters: quorumOf(b.voters)}, start)}
-	}
-	return needs
 }
 
 // rejoin replaces an embedded member. Its server adds itself as a learner, which it refuses to do while

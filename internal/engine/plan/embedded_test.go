@@ -184,7 +184,7 @@ func TestServerThatStillVotesStopsAfterTheSnapshot(t *testing.T) {
 }
 
 func TestObstructedServersAreStarted(t *testing.T) {
-	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m2"), "stuck": silentFor(stories.Serving(), "m2", time.Second), "serving": stories.Serving()} {
+	for name, w := range map[string]*stories.World{"stopped": stories.Serving().Dead("m2"), "stuck": silentFor(stories.Serving(), "m2", time.Second)} {
 		p := kubePlan(t, servers(w).Obstructed("m2", cluster.ObstacleNewerFile))
 		inOrder(t, p, "check-token@hm1", "stop-member@m2", "prepare-server@m2", "start-member@m2", "canary@m1")
 		a := actionAt[action.PrepareServer](t, p, "prepare-server@m2")
@@ -192,10 +192,6 @@ func TestObstructedServersAreStarted(t *testing.T) {
 		back := undone(t, p, w)
 		wantEqual(t, name+": rollback", stepsLike(back, ""), "stop-member@m2 restore-server-files@m2 stop-member@m2-loose")
 	}
-	_, err := planFrom(servers(stories.ServingMembers("m1", "m2")).Obstructed("m2", cluster.ObstacleNewerFile), "")
-	wantError(t, "two servers", err, "would leave 1 of 2 voters")
-	_, err = planFrom(servers(stories.ServingMembers("m1")).Obstructed("m1", cluster.ObstacleNewerFile), "")
-	wantError(t, "one server", err, "")
 }
 
 func TestQuotaAlarmRestartsNoServer(t *testing.T) {

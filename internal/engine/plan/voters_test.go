@@ -132,11 +132,11 @@ func TestOnlyCriticalRootCausesAreReasons(t *testing.T) {
 		{Code: "warning", Subject: "m1", Severity: rules.Warning},
 		{Code: "effect", Subject: "m1", Severity: rules.Critical, CausedBy: []rules.Code{rules.ForceLeft}},
 	}
-	if !onlyNextStartFails(b.diag) {
+	if !onlyForceFlagLeft(b.diag) {
 		t.Error("a warning or an effect keeps the flag from being removed")
 	}
-	if b.diag.Candidates[0].Kind = selection.FromDisks; onlyNextStartFails(b.diag) {
-		t.Error("onlyNextStartFails = true for a cluster that is not serving")
+	if b.diag.Candidates[0].Kind = selection.FromDisks; onlyForceFlagLeft(b.diag) {
+		t.Error("onlyForceFlagLeft = true for a cluster that is not serving")
 	}
 	b.diag.Findings = append(b.diag.Findings, rules.Finding{Code: rules.SameIDOtherHistory, Subject: "m2", Severity: rules.Critical})
 	for subject, want := range map[string][]rules.Code{"m1": {rules.ForceLeft}, "m3": {rules.ForceLeft, rules.SameIDOtherHistory}} {

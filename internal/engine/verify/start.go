@@ -3,7 +3,6 @@ package verify
 import (
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
@@ -24,8 +23,6 @@ func (v verifier) nextStart() []casefile.Check {
 			unknowns = append(unknowns, about(name, m.Start.Explain()))
 		case len(s.Forced) > 0 && v.Plan.Config.Embedded():
 			wrong = append(wrong, i18n.Textf("%s has cluster-reset in %s", name, strings.Join(s.Forced, ", ")))
-		case len(s.Server.PathsOf(cluster.ObstacleNewerFile)) > 0:
-			wrong = append(wrong, i18n.Textf("%s would not start because of %s", name, s.Server.PathsOf(cluster.ObstacleNewerFile)[0]))
 		case len(s.Forced) > 0:
 			wrong = append(wrong, i18n.Textf("%s has --force-new-cluster in %s", name, strings.Join(s.Forced, ", ")))
 		case len(s.Deletes) > 0:

@@ -41,12 +41,11 @@ func TestNextStart(t *testing.T) {
 func TestEmbeddedMembersAreVerified(t *testing.T) {
 	w := stories.HealthyServers()
 	w.Member("m1").Start.Value.Forced = []string{"/config.yaml"}
-	w.Obstructed("m2", cluster.ObstacleNewerFile).Obstructed("m3", cluster.ObstacleReset)
 	p := plan.HealthCheck(w.Facts.Config)
 	p.Expect.Checks = []plan.Check{plan.CheckMembers, plan.CheckNextStart}
 	got := Verify(t.Context(), Subject{Plan: p, Facts: w.Facts}, w.Facts.At).Checks
-	const want = "m1 has cluster-reset in /config.yaml; m2 would not start because of /k3s/server/newer-file"
-	if text := got[1].Text.String(); got[0].Result != casefile.Passed || !strings.Contains(text, want) || strings.Contains(text, "m3") {
+	const want = "m1 has cluster-reset in /config.yaml"
+	if text := got[1].Text.String(); got[0].Result != casefile.Passed || !strings.Contains(text, want) {
 		t.Errorf("got %+v, want the members to pass, and %q", got, want)
 	}
 }
