@@ -42,13 +42,18 @@ func ReissueCertificates(f cluster.Facts, d diagnose.Diagnosis, reports []certs.
 			r.due[t.Host] = append(r.due[t.Host], t.Reissue...)
 		}
 	}
-	if len(r.due) > 0 {
-		r.restartNodes()
+	if down, up := r.dueServers(); slices.ContainsFunc(r.reachedHosts, r.isDue) {
+		r.restartNodes(down, up)
 	}
 	if len(r.steps) == 0 && len(r.due) > 0 {
 		return Plan{}, i18n.Errorf("%w: %s", ErrRefused, i18n.Join(r.warnings, " "))
 	}
 	return Compose(TaskCertificates, r.cfg, caseName, r.steps, r.warnings...)
+}
+
+func (r *reissue) isDue(host string) bool {
+	_, due := r.due[host]
+	return due
 }
 
 // mayServe includes a member that Salvor cannot query, because its own client certificate expires too.
@@ -75,8 +80,8 @@ func (in *inputs) restartsSafely(m cluster.Member) bool {
 // are down come first, so that they vote while the others restart.
 func (r *reissue) dueServers() (down, up []cluster.Member) {
 	for _, m := range r.cfg.Members {
-		switch _, due := r.due[m.Host]; {
-		case !due:
+		switch {
+		case !r.isDue(m.Host):
 		case !r.restartsSafely(m):
 			r.warnings = append(r.warnings, i18n.Textf("%s is not restarted, because it has another problem and might not start again. Run `salvor diagnose`, repair it, then renew again.", m.Host))
 			r.reachedHosts = slices.DeleteFunc(r.reachedHosts, func(h string) bool { return h == m.Host })
@@ -89,18 +94,18 @@ func (r *reissue) dueServers() (down, up []cluster.Member) {
 	return down, up
 }
 
-func (r *reissue) restartNodes() {
-	down, up := r.dueServers()
+func (r *reissue) restartNodes(down, up []cluster.Member) {
 	servers, quorum := slices.Concat(down, up), quorumOf(len(r.cfg.Members))
 	voters := len(r.working) + len(down)
 	for _, m := range r.membersIn(cluster.StateNoQuorum, cluster.StateStuck) {
-		if _, due := r.due[m.Host]; !due { // it is only waiting for the others
+		if !r.isDue(m.Host) { // it is only waiting for the others
 			voters++
 		}
 	}
 	s := sequence{steps: r.steps, last: r.leafSteps()}
 	rolling := len(r.working) >= quorum
-	if len(servers) > 0 && !rolling || len(up) > 0 && voters <= quorum {
+	quorumNeedsAll := len(up) > 0 && voters <= quorum
+	if len(servers) > 0 && !rolling || quorumNeedsAll {
 		r.warnings = append(r.warnings, i18n.New("warning.certificates-outage"))
 	}
 	if rolling {
@@ -173,10 +178,7 @@ func (r *reissue) awaitServers(s *sequence, servers []cluster.Member) {
 
 func (r *reissue) restartAgents(s *sequence) {
 	defer s.markOptional(len(s.steps))
-	agents := slices.DeleteFunc(slices.Clone(r.reachedHosts), func(host string) bool {
-		_, due := r.due[host]
-		return !due || embeds(r.cfg, host)
-	})
+	agents := slices.DeleteFunc(slices.Clone(r.reachedHosts), func(host string) bool { return !r.isDue(host) || embeds(r.cfg, host) })
 	for batch := range slices.Chunk(agents, batchSize) {
 		var restarts, served []Step
 		for _, host := range batch {
