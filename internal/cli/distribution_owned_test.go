@@ -27,6 +27,9 @@ func TestDistributionOwnedCommands(t *testing.T) {
 hosts: [{name: cp-1, via: ssh, address: '127.0.0.1:1'}]
 members:
 - {name: cp-1, host: cp-1, dataDir: %s, clientURLs: ['http://127.0.0.1:2'], peerURLs: ['http://127.0.0.1:3'], run: {systemd: k3s.service, distribution: k3s}}
+kubernetes:
+  nodes:
+  - {host: cp-1, distribution: k3s, kubelet: k3s.service, apiServer: {systemd: k3s.service}, api: 'https://127.0.0.1:4', kubeconfig: /none}
 `, s.at("server/db/etcd")), 0o600))
 	works := strings.Split(strings.ReplaceAll(worksWithEmbeddedMembers, "\n", " "), ", ")
 	args := map[string]string{"nodes repair": " cp-1", "certs rotate-ca": " prepare", "certs rotate-sa-key": " prepare"}
@@ -39,7 +42,7 @@ members:
 			continue
 		}
 		for _, path := range []string{c.CommandPath(), help.ShortPath(c)} {
-			out := s.salvor(exit.Refused, strings.Fields(path + args[name])[1:]...)
+			out := s.salvor(exit.Findings, strings.Fields(path + args[name])[1:]...)
 			if _, advice, found := strings.Cut(out, "does not support k3s"); !found || !strings.Contains(advice, "`") {
 				t.Errorf("%s: got %q, want a refusal that names another command", path, out)
 			}

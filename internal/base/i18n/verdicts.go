@@ -56,6 +56,7 @@ var verdicts = map[string]entry{
 	"verify.balancer":             {"The load balancer %[1]s reaches all %[2]s API servers.", "负载均衡 %[1]s 能到达全部 %[2]s 个 API server。"},
 	"verify.balancer-some":        {"The API is ready behind the load balancer %[1]s, but requests from this host reached only %[2]s of %[3]s API servers. The load balancer may pin each client to one server, or consider the others down.", "通过负载均衡 %[1]s 访问 API 已就绪。从本机只到达 %[3]s 个 API server 中的 %[2]s 个：它可能把每个客户端固定到一个，也可能认为其余的不可用。"},
 	"verify.balancer-ends-tls":    {"The API is ready behind the load balancer %[1]s. It terminates TLS, so Salvor cannot tell which API servers it reaches.", "通过负载均衡 %[1]s 访问 API 已就绪；它使用自己的证书，无法判断到达了哪些 API server。"},
+	"verify.balancer-shared":      {"The API is ready behind the load balancer %[1]s. The servers share one certificate, so Salvor cannot tell which of them it reaches.", "通过负载均衡 %[1]s 访问 API 已就绪；各 server 共用一份证书，无法判断到达了哪些 server。"},
 	"verify.balancer-not-ready":   {"The API is not ready behind the load balancer %[1]s: %[2]s.", "通过负载均衡 %[1]s 访问 API 未就绪：%[2]s。"},
 	"verify.held-back":            {"Still disabled by Salvor: %[1]s. Run `salvor resume` to re-enable.", "Salvor 仍停用着：%[1]s。执行 `salvor resume` 即可启用。"},
 	"verify.next-start":           {"Every member will next start with its current data dir and without --force-new-cluster.", "每个成员下次启动时仍使用现在的数据目录，且没有 --force-new-cluster。"},

@@ -97,6 +97,8 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	switch {
 	case !s.Balancer.OK:
 		return failed("load-balancer", "balancer-not-ready", url, s.Balancer.Explain())
+	case b.SharedCertificate:
+		return passed("load-balancer", "balancer-shared", url)
 	case b.EndsTLS && b.Seen < b.Of:
 		return passed("load-balancer", "balancer-ends-tls", url)
 	case b.Seen < b.Of:

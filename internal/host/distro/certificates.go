@@ -113,13 +113,3 @@ func Glob(root, dir string, patterns ...string) (out []string) {
 	}
 	return slices.DeleteFunc(out, func(path string) bool { return strings.HasPrefix(filepath.Base(path), ".") })
 }
-
-// NodeOn returns the node on a host. For a server that salvor.yaml lists only as a member, it returns
-// a node with that member's unit.
-func NodeOn(cfg cluster.Config, host string) (cluster.Node, bool) {
-	n, isNode := cfg.Node(host)
-	if m, isServer := cfg.EmbeddedMember(host); isServer && !isNode {
-		return cluster.Node{Host: host, Name: m.Name, Distribution: m.Run.Distribution, Kubelet: m.Run.Systemd}, true
-	}
-	return n, isNode
-}

@@ -82,7 +82,7 @@ func ownsHost(cfg cluster.Config, host string) bool {
 // locate returns the control plane components on this host, and its distribution's certificates.
 func (r *reader) locate(cfg cluster.Config, host string) (out distro.Certificates) {
 	if ownsHost(cfg, host) {
-		n, _ := distro.NodeOn(cfg, host)
+		n, _ := cfg.Node(host)
 		found, err := distro.OfNode(n).Certificates(r.root, n)
 		if err != nil {
 			r.list.Unread = append(r.list.Unread, Unread{Path: "units and manifests", Why: err.Error(), WhyText: i18n.ErrorText(err), Denied: errors.Is(err, fs.ErrPermission)})

@@ -32,7 +32,7 @@ func (h Host) textFiles(ctx context.Context, own distro.Addresses) []string {
 			}
 		}
 	}
-	n, ok := distro.NodeOn(h.Config, h.Name)
+	n, ok := h.Config.Node(h.Name)
 	if !ok {
 		return out
 	}

@@ -38,7 +38,7 @@ type Change struct {
 // Observe returns what is outdated on the host, and the changes that update it.
 func (h Host) Observe(ctx context.Context) (facts cluster.AddressFacts, changes []Change, err error) {
 	var own distro.Addresses
-	n, isNode := distro.NodeOn(h.Config, h.Name)
+	n, isNode := h.Config.Node(h.Name)
 	if isNode {
 		if own, err = distro.OfNode(n).Addresses(h.Root, n); err != nil {
 			return facts, nil, err

@@ -48,6 +48,6 @@ func (h localHost) pkiDirs() []string { return h.reads().pkiDirs() }
 func (h localHost) layout() distro.Layout { return h.reads().layout() }
 
 func (h localHost) readLayout() distro.Layout {
-	n, _ := distro.NodeOn(h.cfg, h.host)
+	n, _ := h.cfg.Node(h.host)
 	return distro.OfNode(n).Layout(h.root, n)
 }

@@ -42,6 +42,7 @@ func TestIntegrationWithAPIServer(t *testing.T) {
 		"canary":       realAPI.testStartAndEndCanary,
 		"unwanted":     realAPI.testCanaryNotAdmitted,
 		"readdress":    realAPI.testReaddressObjects,
+		"serving":      realAPI.testRenewServingSecret,
 	})
 }
 

@@ -29,6 +29,8 @@ type BalancerStatus struct {
 	// identified.
 	EndsTLS bool   `json:"endsTLS,omitempty"`
 	Note    string `json:"note,omitempty"`
+	// SharedCertificate is true if the API servers cannot be told apart, because they have one certificate.
+	SharedCertificate bool `json:"sharedCertificate,omitempty"`
 }
 
 // KindAwaitBalancer is the Kind of AwaitBalancer.
@@ -83,7 +85,7 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 	}
 	defer c.Close()
 	want, seen := map[string]bool{}, map[string]bool{} // sets of certificate digests
-	var out BalancerStatus
+	out := BalancerStatus{SharedCertificate: env.Config.Embedded()}
 	err = retry(ctx, limit, func(ctx context.Context) error {
 		for _, u := range a.APIServers {
 			// An API server that does not respond is reported by other checks.

@@ -45,7 +45,7 @@ func (a RenewServingSecret) Text() i18n.Text { return i18n.New("action.renew-ser
 func (RenewServingSecret) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a RenewServingSecret) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	n, _ := distro.NodeOn(env.Config, env.Host)
+	n, _ := env.Config.Node(env.Host)
 	found, err := distro.OfNode(n).Certificates("", n)
 	if err != nil {
 		return nil, err
