@@ -65,6 +65,12 @@ func listFaults(w io.Writer) {
 		fmt.Fprintf(w, "%s\n    %s\n", f.Name, f.Description)
 		for _, k := range f.Options {
 			fmt.Fprintf(w, "    %s=%s  %s\n", k.Name, k.Default, k.Description)
+			if value, ok := f.K3sDefaults[k.Name]; ok {
+				fmt.Fprintf(w, "    %s=%s  the default in the k3s layout\n", k.Name, value)
+			}
+		}
+		if len(f.Layouts) > 0 {
+			fmt.Fprintf(w, "    layouts: %s\n", strings.Join(f.Layouts, ", "))
 		}
 		if f.Irreversible != "" {
 			fmt.Fprintf(w, "    heal cannot undo it: %s\n", f.Irreversible)

@@ -28,7 +28,7 @@ func TestMistakes(t *testing.T) {
 	b, seed := cleanLab(t), labtest.Seed(t)
 	b.workload()
 	site := &staticPods{bench: b, stopsKubelet: seed%2 == 1}
-	site.installTools()
+	b.installEtcdTools(b.lab.Etcd)
 	b.init(snapshotDir)
 	mistakes.Run(t, site, seed)
 	b.nodesReady()
@@ -54,36 +54,41 @@ type staticPods struct {
 	renamed []int
 }
 
-func (s *staticPods) installTools() {
+func (b *bench) installEtcdTools(version string) {
 	builder, err := build.New(tell.New(io.Discard))
-	s.must(err)
-	s.onControlPlanes("mkdir -p " + snapshotDir + " " + hiddenDir)
+	b.must(err)
+	b.onControlPlanes("mkdir -p " + snapshotDir + " " + hiddenDir)
 	for _, name := range []string{"etcdctl", "etcdutl"} {
-		path, err := builder.EtcdProgram(s.ctx, s.lab.Etcd, name)
-		s.must(err)
+		path, err := builder.EtcdProgram(b.ctx, version, name)
+		b.must(err)
 		program, err := os.ReadFile(path)
-		s.must(err)
-		for _, m := range s.lab.ControlPlanes() {
-			s.must(os.WriteFile(filepath.Join(state.Site().Root(m), hiddenDir, name), program, 0o700))
+		b.must(err)
+		for _, m := range b.lab.ControlPlanes() {
+			b.must(os.WriteFile(filepath.Join(state.Site().Root(m), hiddenDir, name), program, 0o700))
 		}
 	}
 }
 
-func (s *staticPods) Shell(member int, script string) (string, error) {
-	s.awaitStarts()
-	planes := s.lab.ControlPlanes()
+// operatorShell implements mistakes.Site.Shell with etcd's client certificate on the machines.
+func (b *bench) operatorShell(member int, client cluster.TLS, script string) (string, error) {
+	planes := b.lab.ControlPlanes()
 	peerURL := func(m machine.Machine) string { return "https://" + m.Addr + ":2380" }
 	var initial []string
 	for _, m := range planes {
 		initial = append(initial, m.Name+"="+peerURL(m))
 	}
-	const pki = "/etc/kubernetes/pki/etcd/"
 	m := planes[member]
-	env := []string{"PATH=" + hiddenDir + ":$PATH", "DATA=/var/lib/etcd", "NAME=" + m.Name, "PEER_URL=" + peerURL(m), "CLUSTER=" + strings.Join(initial, ","),
+	env := []string{"PATH=" + hiddenDir + ":$PATH", "DATA=" + b.dataDir(), "NAME=" + m.Name, "PEER_URL=" + peerURL(m), "CLUSTER=" + strings.Join(initial, ","),
 		"BACKUP=" + snapshotDir, "HIDDEN=" + hiddenDir, "SEARCH_BYTES=16M",
 		"ETCDCTL_ENDPOINTS=https://127.0.0.1:2379", "ETCDCTL_DIAL_TIMEOUT=5s", "ETCDCTL_COMMAND_TIMEOUT=10s",
-		"ETCDCTL_CACERT=" + pki + "ca.crt", "ETCDCTL_CERT=" + pki + "healthcheck-client.crt", "ETCDCTL_KEY=" + pki + "healthcheck-client.key"}
-	return s.on(m.Name, "export "+strings.Join(env, " ")+"\n"+script)
+		"ETCDCTL_CACERT=" + client.CA, "ETCDCTL_CERT=" + client.Cert, "ETCDCTL_KEY=" + client.Key}
+	return b.on(m.Name, "export "+strings.Join(env, " ")+"\n"+script)
+}
+
+func (s *staticPods) Shell(member int, script string) (string, error) {
+	s.awaitStarts()
+	const pki = "/etc/kubernetes/pki/etcd/"
+	return s.operatorShell(member, cluster.TLS{CA: pki + "ca.crt", Cert: pki + "healthcheck-client.crt", Key: pki + "healthcheck-client.key"}, script)
 }
 
 func (s *staticPods) Stop(member int) {
@@ -175,7 +180,11 @@ func (*staticPods) RunsKubernetes() bool { return true }
 
 func (s *staticPods) Salvor(args ...string) (stdout, stderr string, code int) {
 	s.awaitStarts()
-	stdout, stderr, err := s.try("salvor", args...)
+	return s.salvorWithCode(args...)
+}
+
+func (b *bench) salvorWithCode(args ...string) (stdout, stderr string, code int) {
+	stdout, stderr, err := b.try("salvor", args...)
 	if err != nil {
 		code = exitCode(err)
 	}

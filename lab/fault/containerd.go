@@ -51,6 +51,7 @@ func removeImage() Fault {
 		Name:        "remove-image",
 		Description: "remove a container image; nothing can be pulled here, so its pod cannot start again",
 		Options:     []Option{{"image", "kube-apiserver", "the image name, without repository and tag"}},
+		K3sDefaults: map[string]string{"image": "coredns"},
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			out, err := machine.Exec(ctx, m, "ctr", "-n", "k8s.io", "images", "list", "-q")
 			if err != nil {

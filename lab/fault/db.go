@@ -10,7 +10,7 @@ import (
 )
 
 // dbPath is etcd's db in its data directory.
-const dbPath = etcdDir + "/member/snap/db"
+const dbPath = "/member/snap/db"
 
 // flipDB flips a bit of a value stored in etcd.
 func flipDB() Fault {
@@ -19,8 +19,8 @@ func flipDB() Fault {
 		Description:  "flip one bit of a stored value in the db (in a page that is in use, found by walking the B+tree)",
 		Irreversible: "the value is damaged; recover the member",
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			return nil, whileFrozen(ctx, m, "etcd", func() error {
-				path := s.root(m, dbPath)
+			return nil, whileFrozen(ctx, m, s.etcdProcess(), func() error {
+				path := s.root(m, s.dataDir()+dbPath)
 				data, err := os.ReadFile(path)
 				if err != nil {
 					return err
@@ -42,8 +42,8 @@ func truncateDB() Fault {
 		Description:  "cut the db to half of its size",
 		Irreversible: "the data is gone; recover the member",
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			return nil, whileFrozen(ctx, m, "etcd", func() error {
-				path := s.root(m, dbPath)
+			return nil, whileFrozen(ctx, m, s.etcdProcess(), func() error {
+				path := s.root(m, s.dataDir()+dbPath)
 				info, err := os.Stat(path)
 				if err != nil {
 					return err

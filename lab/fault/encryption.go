@@ -11,6 +11,9 @@ import (
 	"os"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
@@ -49,8 +52,11 @@ func loseEncryptionKey() Fault {
 			return notes, restoreFile(notes["kept"], notes["path"])
 		},
 		Heal: func(ctx context.Context, s *Env, m machine.Machine, notes map[string]string) error {
-			key := base64.StdEncoding.EncodeToString([]byte("/registry/secrets/default/sealed"))
-			if err := s.callEtcd(ctx, m, "kv/deleterange", map[string]any{"key": key}, nil); err != nil {
+			err := s.callEtcd(ctx, m, func(ctx context.Context, conn *grpc.ClientConn) error {
+				_, err := pb.NewKVClient(conn).DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte("/registry/secrets/default/sealed")})
+				return err
+			})
+			if err != nil {
 				return err
 			}
 			if notes["kept"] != "" {

@@ -55,7 +55,7 @@ func restartUnit(ctx context.Context, m machine.Machine, unit string) error {
 func badSetting() Fault {
 	return Fault{
 		Name:        "bad-setting",
-		Description: "put an invalid value into etcd's environment file and restart etcd (external layout only)",
+		Description: "put an invalid value into etcd's environment file and restart etcd",
 		Options:     []Option{{"line", "ETCD_HEARTBEAT_INTERVAL=250ms", "the line that replaces the existing one for that variable"}},
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			name, _, _ := strings.Cut(s.Options["line"], "=")

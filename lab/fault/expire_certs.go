@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,13 +13,14 @@ import (
 
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/sign"
+	"github.com/salvor-project/salvor/lab/state"
 )
 
 // expireCerts replaces certificates with expired ones for the same keys and names.
 func expireCerts() Fault {
 	return Fault{
 		Name:        "expire-certs",
-		Description: "replace certificates with ones that expired yesterday, and restart the processes that use them",
+		Description: "replace certificates with ones that expired yesterday, and restart the processes that use them (except k3s, which would renew them)",
 		Options: []Option{
 			{"of", "etcd", "etcd, all (everything except the CAs), or one of kubeadm's: etcd-peer, etcd-server, etcd-client (the API server's), apiserver, kubelet, kubeconfig (controller manager and scheduler)"},
 			{"ends", "-24h", "when they expire, relative to now"},
@@ -76,7 +76,7 @@ func (s *Env) expireSet(m machine.Machine, set certSet, end time.Time, notes map
 // restart restarts the processes in a comma-separated list. The kubelet is restarted through
 // systemd; the others are killed, so that their supervisors restart them.
 func restart(ctx context.Context, m machine.Machine, processes string) error {
-	for _, p := range strings.Split(processes, ",") {
+	for _, p := range strings.Fields(strings.ReplaceAll(processes, ",", " ")) {
 		if p == "kubelet" {
 			if _, err := machine.Exec(ctx, m, "systemctl", "restart", "--no-block", "kubelet"); err != nil {
 				return err
@@ -96,6 +96,9 @@ type certSet struct {
 
 // certificates returns the certificate sets that the option "of" selects.
 func (s *Env) certificates(m machine.Machine, of string) ([]certSet, error) {
+	if s.Lab.Layout == state.K3s {
+		return s.k3sCertificates(m, of)
+	}
 	if of != "all" {
 		set, err := s.certificatesOf(m, of)
 		return []certSet{set}, err
@@ -196,19 +199,15 @@ var embedded = regexp.MustCompile(`(client-certificate-data: )(\S+)`)
 // expire reissues the certificate at path so that it is valid for the year before end. The file may
 // hold only the certificate, the certificate followed by its key, or a kubeconfig.
 func expire(ca, key, path string, end time.Time) error {
-	read := map[string][]byte{ca: nil, key: nil, path: nil}
-	for name := range read {
-		data, err := os.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		read[name] = data
-	}
-	authority, err := sign.Load(read[ca], read[key])
+	authority, err := loadAuthority(ca, key)
 	if err != nil {
 		return err
 	}
-	old := read[path]
+	file, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	old := file
 	hit := embedded.FindSubmatch(old)
 	if hit != nil {
 		if old, err = base64.StdEncoding.DecodeString(string(hit[2])); err != nil {
@@ -220,12 +219,26 @@ func expire(ca, key, path string, end time.Time) error {
 		return err
 	}
 	if hit != nil {
-		ended = embedded.ReplaceAll(read[path], []byte("${1}"+base64.StdEncoding.EncodeToString(ended)))
+		ended = embedded.ReplaceAll(file, []byte("${1}"+base64.StdEncoding.EncodeToString(ended)))
 	}
 	return os.WriteFile(path, ended, 0o600)
 }
 
-// reissuePEM replaces the certificate in PEM data with one that expires at end, and keeps the keys.
+// loadAuthority reads a CA from the files of its certificate and key.
+func loadAuthority(certPath, keyPath string) (*sign.Authority, error) {
+	cert, err := os.ReadFile(certPath)
+	if err != nil {
+		return nil, err
+	}
+	key, err := os.ReadFile(keyPath)
+	if err != nil {
+		return nil, err
+	}
+	return sign.Load(cert, key)
+}
+
+// reissuePEM replaces the certificate in PEM data with one that expires at end, and keeps the keys
+// and issuers that follow it.
 func reissuePEM(authority *sign.Authority, file []byte, end time.Time) ([]byte, error) {
 	old, err := sign.Parse(file)
 	if err != nil {
@@ -235,13 +248,6 @@ func reissuePEM(authority *sign.Authority, file []byte, end time.Time) ([]byte, 
 	if err != nil {
 		return nil, err
 	}
-	for block, rest := pem.Decode(file); block != nil; block, rest = pem.Decode(rest) {
-		if strings.HasSuffix(block.Type, "PRIVATE KEY") {
-			out = append(out, pem.EncodeToMemory(block)...)
-		}
-	}
-	if len(out) == 0 {
-		return nil, errors.New("no certificate was issued")
-	}
-	return out, nil
+	_, rest := pem.Decode(file)
+	return append(out, rest...), nil
 }

@@ -4,11 +4,13 @@ package fault
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/state"
 )
@@ -22,6 +24,9 @@ type Fault struct {
 	Irreversible string     // why the fault cannot be healed; empty if it can
 	Inject       InjectFunc // injects the fault
 	Heal         HealFunc   // undoes the fault; nil if Irreversible is set
+
+	Layouts     []string          // the layouts that it applies to; empty for all
+	K3sDefaults map[string]string // the options that have another default in the k3s layout
 }
 
 // Option is a KEY=VALUE option of a fault, with its default.
@@ -43,13 +48,24 @@ type Env struct {
 
 // All returns all faults, in the order of `break --list`.
 func All() []Fault {
-	return []Fault{
-		wipeDataDir(), powerCut(), partition(), freeze(), stopUnit(), maskUnit(),
-		tearWAL(), flipWAL(), flipDB(), truncateDB(), fillDisk(), readOnly(), expireCerts(),
-		swapKeys(), loseEncryptionKey(), raiseAlarm(), refuseKubelet(),
-		cutVIP(), breakManifest(), deleteManifest(), backupManifest(), badFlag(), corruptContainerd(), removeImage(),
-		misleadBalancer(), takeAddress(), removeFile(), trustOther(), changeKey(), takeRights(), badSetting(), hideDataDir(),
+	return slices.Concat(
+		[]Fault{wipeDataDir(), hideDataDir(), powerCut(), partition(), freeze(), stopUnit(), maskUnit(),
+			tearWAL(), flipWAL(), flipDB(), truncateDB(), fillDisk(), readOnly(), expireCerts(), raiseAlarm(),
+			cutVIP(), misleadBalancer(), takeAddress(), corruptContainerd(), removeImage(), removeFile()},
+		only([]string{"kubeadm", "external"}, swapKeys(), loseEncryptionKey(), refuseKubelet(),
+			breakManifest(), deleteManifest(), backupManifest(), badFlag(), trustOther(), changeKey(), takeRights()),
+		only([]string{"external"}, badSetting()),
+		only([]string{state.K3s}, deleteDB(), reinstall(), startOnSQLite(), deleteNode(), changeNodeIP(), newerFiles(),
+			wrongToken(), stuckServingCert(), clusterReset(), leaveResetFlag(), failRestore()),
+	)
+}
+
+// only limits faults to some layouts.
+func only(layouts []string, faults ...Fault) []Fault {
+	for i := range faults {
+		faults[i].Layouts = layouts
 	}
+	return faults
 }
 
 // Find returns the fault with the given name or unique name prefix.
@@ -69,16 +85,18 @@ func Find(name string) (Fault, error) {
 	return found[0], nil
 }
 
-// ParseOptions validates options of the form KEY=VALUE and fills in the defaults.
+// ParseOptions validates options of the form KEY=VALUE and fills in the defaults. It fails if the
+// fault does not apply to the lab's layout.
 func (f Fault) ParseOptions(lab *state.Lab, words []string) (map[string]string, error) {
+	if len(f.Layouts) > 0 && !slices.Contains(f.Layouts, lab.Layout) {
+		return nil, fmt.Errorf("%s needs the %s layout, but this lab has %s: see \"break --list\"", f.Name, strings.Join(f.Layouts, " or "), lab.Layout)
+	}
 	chosen := map[string]string{}
 	for _, k := range f.Options {
 		chosen[k.Name] = k.Default
-		if k.Name == "unit" && lab.Layout == "external" && k.Default == "" {
-			chosen[k.Name] = "etcd"
-		} else if k.Name == "unit" && k.Default == "" {
-			chosen[k.Name] = "kubelet"
-		}
+	}
+	if lab.Layout == state.K3s {
+		maps.Copy(chosen, f.K3sDefaults)
 	}
 	for _, word := range words {
 		name, value, _ := strings.Cut(word, "=")
@@ -90,8 +108,24 @@ func (f Fault) ParseOptions(lab *state.Lab, words []string) (map[string]string, 
 	return chosen, nil
 }
 
-// etcdDir is etcd's data directory in both layouts.
+// etcdDir is etcd's data directory where etcd is a program of its own.
 const etcdDir = "/var/lib/etcd"
+
+// dataDir returns etcd's data directory.
+func (s *Env) dataDir() string {
+	if s.Lab.Layout == state.K3s {
+		return k3s.EtcdDir
+	}
+	return etcdDir
+}
+
+// etcdProcess returns the name of the process that contains etcd, for signal.
+func (s *Env) etcdProcess() string {
+	if s.Lab.Layout == state.K3s {
+		return k3sServer
+	}
+	return "etcd"
+}
 
 // root returns the local path of a file on a machine.
 func (s *Env) root(m machine.Machine, path string) string {
@@ -120,8 +154,13 @@ func whileFrozen(ctx context.Context, m machine.Machine, process string, do func
 	return err
 }
 
-// signal sends a signal to all processes with the given name. It reports whether there were any.
+// signal sends a signal to all processes with the given name, or to the main process of
+// NAME.service. It reports whether there were any.
 func signal(ctx context.Context, m machine.Machine, signal, process string) bool {
+	if strings.HasSuffix(process, ".service") {
+		_, err := machine.Exec(ctx, m, "systemctl", "kill", "--kill-whom=main", "--signal", signal, process)
+		return err == nil
+	}
 	process = process[:min(len(process), 15)] // the kernel truncates process names to 15 bytes
 	_, err := machine.Exec(ctx, m, "pkill", "-"+signal, "-x", process)
 	return err == nil

@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/machine"
 	"github.com/salvor-project/salvor/lab/sign"
 )
@@ -20,6 +21,7 @@ func removeFile() Fault {
 			{"path", "/etc/kubernetes/pki/etcd/server.key", "the file"},
 			{"kill", "etcd", "processes to kill afterwards, comma-separated"},
 		},
+		K3sDefaults: map[string]string{"path": k3s.ServerDir + "/token", "kill": k3sServer},
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			path := s.root(m, s.Options["path"])
 			kept, err := s.saveCopy(m, path)
@@ -30,13 +32,13 @@ func removeFile() Fault {
 			if err := os.Remove(path); err != nil {
 				return notes, err
 			}
-			return notes, killAll(ctx, m, notes["kill"])
+			return notes, restart(ctx, m, notes["kill"])
 		},
 		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			if err := restoreFile(notes["kept"], notes["path"]); err != nil {
 				return err
 			}
-			return killAll(ctx, m, notes["kill"])
+			return restart(ctx, m, notes["kill"])
 		},
 	}
 }
@@ -69,10 +71,10 @@ func trustOther() Fault {
 				return notes, err
 			}
 			notes["kill"] = s.Options["kill"]
-			return notes, killAll(ctx, m, notes["kill"])
+			return notes, restart(ctx, m, notes["kill"])
 		},
 		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
-			return errors.Join(restoreFile(notes["kept"], notes["path"]), killAll(ctx, m, notes["kill"]))
+			return errors.Join(restoreFile(notes["kept"], notes["path"]), restart(ctx, m, notes["kill"]))
 		},
 	}
 }
@@ -89,15 +91,7 @@ func changeKey() Fault {
 			if err != nil {
 				return nil, err
 			}
-			ca, err := os.ReadFile(set.ca)
-			if err != nil {
-				return nil, err
-			}
-			key, err := os.ReadFile(set.key)
-			if err != nil {
-				return nil, err
-			}
-			authority, err := sign.Load(ca, key)
+			authority, err := loadAuthority(set.ca, set.key)
 			if err != nil {
 				return nil, err
 			}

@@ -12,7 +12,8 @@ func freeze() Fault {
 	return Fault{
 		Name:        "freeze",
 		Description: "suspend a process with SIGSTOP, so that it exists but does not respond",
-		Options:     []Option{{"process", "etcd", "the process name"}},
+		Options:     []Option{{"process", "etcd", "the process name, or NAME.service for the main process of a unit"}},
+		K3sDefaults: map[string]string{"process": k3sServer},
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			name := s.Options["process"]
 			if !signal(ctx, m, "STOP", name) {

@@ -1,90 +1,72 @@
 package fault
 
 import (
-	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
-	"os"
 	"path/filepath"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/state"
 )
 
 // raiseAlarm raises the NOSPACE alarm for a member, as etcd does when its quota is exceeded. All
 // members then reject writes.
 func raiseAlarm() Fault {
-	alarm := func(ctx context.Context, s *Env, m machine.Machine, action string) error {
-		var status struct {
-			Header struct {
-				Member string `json:"member_id"`
-			} `json:"header"`
-		}
-		if err := s.callEtcd(ctx, m, "maintenance/status", map[string]any{}, &status); err != nil {
+	alarm := func(ctx context.Context, s *Env, m machine.Machine, action pb.AlarmRequest_AlarmAction) error {
+		return s.callEtcd(ctx, m, func(ctx context.Context, conn *grpc.ClientConn) error {
+			c := pb.NewMaintenanceClient(conn)
+			status, err := c.Status(ctx, &pb.StatusRequest{})
+			if err != nil {
+				return err
+			}
+			_, err = c.Alarm(ctx, &pb.AlarmRequest{Action: action, Alarm: pb.AlarmType_NOSPACE, MemberID: status.Header.MemberId})
 			return err
-		}
-		return s.callEtcd(ctx, m, "maintenance/alarm", map[string]any{"action": action, "alarm": "NOSPACE", "memberID": status.Header.Member}, nil)
+		})
 	}
 	return Fault{
 		Name:        "raise-alarm",
 		Description: "raise etcd's NOSPACE alarm for a member, as if its quota were exceeded",
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			return map[string]string{}, alarm(ctx, s, m, "ACTIVATE") // return notes even on error: a request that timed out may have been applied
+			return map[string]string{}, alarm(ctx, s, m, pb.AlarmRequest_ACTIVATE) // return notes even on error: a request that timed out may have been applied
 		},
 		Heal: func(ctx context.Context, s *Env, m machine.Machine, _ map[string]string) error {
-			return alarm(ctx, s, m, "DEACTIVATE")
+			return alarm(ctx, s, m, pb.AlarmRequest_DEACTIVATE)
 		},
 	}
 }
 
-// callEtcd sends a request to a machine's member through etcd's JSON gateway
-// (go.etcd.io/etcd/api/v3/etcdserverpb/rpc.proto).
-func (s *Env) callEtcd(ctx context.Context, m machine.Machine, method string, body, out any) error {
+// callEtcd runs call with a connection to a machine's member.
+func (s *Env) callEtcd(ctx context.Context, m machine.Machine, call func(context.Context, *grpc.ClientConn) error) error {
 	dir := s.root(m, "etc/kubernetes/pki/etcd")
 	ca, cert, key := "ca.crt", "healthcheck-client.crt", "healthcheck-client.key"
-	if s.Lab.Layout == "external" {
+	switch s.Lab.Layout {
+	case state.K3s:
+		dir = s.root(m, k3s.ServerDir+"/tls/etcd")
+		ca, cert, key = "server-ca.crt", "client.crt", "client.key"
+	case "external":
 		dir = s.root(m, "etc/ssl/etcd/ssl")
 		ca, cert, key = "ca.pem", "node-"+m.Name+".pem", "node-"+m.Name+"-key.pem"
 	}
-	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, cert), filepath.Join(dir, key))
+	tls, err := transport.TLSInfo{TrustedCAFile: filepath.Join(dir, ca), CertFile: filepath.Join(dir, cert), KeyFile: filepath.Join(dir, key)}.ClientConfig()
 	if err != nil {
 		return err
 	}
-	pem, err := os.ReadFile(filepath.Join(dir, ca))
+	conn, err := grpc.NewClient(m.Addr+":2379", grpc.WithTransportCredentials(credentials.NewTLS(tls)), grpc.WithNoProxy())
 	if err != nil {
 		return err
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(pem)
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: roots}}}
-	defer client.CloseIdleConnections()
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+m.Addr+":2379/v3/"+method, bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-	res, err := client.Do(req)
-	if err != nil {
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
+	defer cancel()
+	if err := call(ctx, conn); err != nil {
 		return fmt.Errorf("call etcd on %s: %w", m.Name, err)
 	}
-	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
-	if err != nil {
-		return fmt.Errorf("call etcd on %s: %w", m.Name, err)
-	}
-	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("call etcd on %s: %s: %s", m.Name, res.Status, answer)
-	}
-	if out == nil {
-		return nil
-	}
-	return json.Unmarshal(answer, out)
+	return nil
 }

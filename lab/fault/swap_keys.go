@@ -42,7 +42,7 @@ func swapKeys() Fault {
 					return notes, err
 				}
 			}
-			return notes, killAll(ctx, m, notes["kill"])
+			return notes, restart(ctx, m, notes["kill"])
 		},
 		Heal: func(ctx context.Context, _ *Env, m machine.Machine, notes map[string]string) error {
 			for name, kept := range notes {
@@ -52,16 +52,9 @@ func swapKeys() Fault {
 					}
 				}
 			}
-			return killAll(ctx, m, notes["kill"])
+			return restart(ctx, m, notes["kill"])
 		},
 	}
-}
-
-func killAll(ctx context.Context, m machine.Machine, processes string) error {
-	if processes == "" {
-		return nil
-	}
-	return restart(ctx, m, processes)
 }
 
 // newKeys returns the files of a new CA or service account key, by their paths relative to kubeadm's

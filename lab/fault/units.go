@@ -6,11 +6,26 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/salvor-project/salvor/lab/layout/k3s"
 	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/state"
 )
 
 func unitOption() []Option {
-	return []Option{{"unit", "", "etcd, kubelet or containerd (default: etcd in the external layout, otherwise kubelet)"}}
+	return []Option{{"unit", "", "a unit, such as containerd (default: kubelet, etcd or k3s, depending on the layout)"}}
+}
+
+// unit returns the unit that the option names, or else the one that supervises etcd.
+func (s *Env) unit(m machine.Machine) string {
+	switch {
+	case s.Options["unit"] != "":
+		return s.Options["unit"]
+	case s.Lab.Layout == state.K3s:
+		return strings.TrimSuffix(k3s.Unit(m), ".service")
+	case s.Lab.Layout == "external":
+		return "etcd"
+	}
+	return "kubelet"
 }
 
 // stopUnit stops a systemd unit.
@@ -20,7 +35,7 @@ func stopUnit() Fault {
 		Description: "stop a systemd unit",
 		Options:     unitOption(),
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			unit := s.Options["unit"]
+			unit := s.unit(m)
 			_, err := machine.Exec(ctx, m, "systemctl", "stop", unit)
 			return map[string]string{"unit": unit}, err
 		},
@@ -42,7 +57,7 @@ func maskUnit() Fault {
 		Description: "stop a systemd unit and mask it",
 		Options:     unitOption(),
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			unit := s.Options["unit"]
+			unit := s.unit(m)
 			file, saved := aside(s, m, unit)
 			enabled, _ := machine.Exec(ctx, m, "systemctl", "is-enabled", unit)
 			notes := map[string]string{"unit": unit, "enabled": strings.TrimSpace(enabled)}

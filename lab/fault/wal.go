@@ -24,7 +24,7 @@ func tearWAL() Fault {
 			if err != nil || n < 1 {
 				return nil, fmt.Errorf("tear-wal: records=%s is not a positive number", s.Options["records"])
 			}
-			return nil, whileFrozen(ctx, m, "etcd", func() error {
+			return nil, whileFrozen(ctx, m, s.etcdProcess(), func() error {
 				path, records, err := s.newestWAL(m)
 				if err != nil {
 					return err
@@ -43,7 +43,7 @@ func flipWAL() Fault {
 		Description:  "flip one bit in a record in the middle of the newest WAL file",
 		Irreversible: "the record is damaged; recover the member",
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
-			return nil, whileFrozen(ctx, m, "etcd", func() error {
+			return nil, whileFrozen(ctx, m, s.etcdProcess(), func() error {
 				path, records, err := s.newestWAL(m)
 				if err != nil {
 					return err
@@ -61,7 +61,7 @@ type record struct{ at, size int64 }
 // newestWAL returns the path and the frames of the last WAL file that is not empty. The format is
 // defined in etcd's server/storage/wal/encoder.go.
 func (s *Env) newestWAL(m machine.Machine) (string, []record, error) {
-	paths, err := filepath.Glob(s.root(m, etcdDir+"/member/wal/*.wal"))
+	paths, err := filepath.Glob(s.root(m, s.dataDir()+"/member/wal/*.wal"))
 	if err != nil {
 		return "", nil, err
 	}

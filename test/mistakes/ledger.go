@@ -41,7 +41,7 @@ type ledger struct {
 	states []writes
 }
 
-// bestIn returns the largest served state whose writes are all in found. A WAL can also hold
+// bestIn returns the largest served state whose writes are all in found.
 func (l *ledger) bestIn(found writes) (best writes) {
 	for _, state := range l.states {
 		if len(state) > len(best) && len(state.without(found)) == 0 {
@@ -107,7 +107,7 @@ func (l *ledger) available(site Site) map[string]writes {
 	// Most of a WAL file is preallocated space. A site with larger files sets SEARCH_BYTES.
 	// A db and a WAL that were mixed count separately, the WAL only if it has the first write.
 	const search = `keys() { echo "$1" $(find "$1" -type f -exec head -c "${SEARCH_BYTES:-1M}" {} + | LC_ALL=C grep -aoE '` + keyPrefix + `[0-9]{4}' | sort -u); }
-	for p in "$DATA" "$DATA".bak* "$BACKUP"/*.db; do
+	for p in "$DATA" "$DATA".bak* "$DATA"-old-* "$DATA"-backup-* "$BACKUP"/*.db; do
 		if [ -e "$p/member/mixed" ]; then keys "$p/member/snap"; keys "$p/member/wal" | grep -F ` + keyPrefix + `0001; else keys "$p"; fi
 	done`
 	places := map[string]writes{}

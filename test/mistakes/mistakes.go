@@ -1,6 +1,6 @@
 // Package mistakes applies random operator mistakes to a supervised etcd cluster, and then
 // recovers it with only the commands that Salvor prints. The tests beside it use members
-// under systemd; the lab uses it with kubeadm.
+// under systemd; the lab uses it with kubeadm and k3s.
 package mistakes
 
 import (
@@ -38,6 +38,14 @@ type Movable interface {
 	Rename(members []int)
 }
 
+// Extended is a site with mistakes of its own.
+type Extended interface {
+	// Mistakes returns their names, always in the same order.
+	Mistakes() []string
+	// Make makes one of them.
+	Make(mistake string, members []int)
+}
+
 // mistake is something that an operator does to some members.
 type mistake struct {
 	name string
@@ -70,6 +78,11 @@ func mistakesOn(site Site) []mistake {
 		all = append(all,
 			mistake{"readdress", func(_ *trial, members []int) { m.Readdress(members) }},
 			mistake{"rename", func(_ *trial, members []int) { m.Rename(members) }})
+	}
+	if e, ok := site.(Extended); ok {
+		for _, name := range e.Mistakes() {
+			all = append(all, mistake{name, func(_ *trial, members []int) { e.Make(name, members) }})
+		}
 	}
 	return all
 }
