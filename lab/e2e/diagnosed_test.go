@@ -45,6 +45,8 @@ type diagnosisJSON struct {
 	Scenario diagnose.Scenario `json:"scenario"`
 	Level    diagnose.Level    `json:"level"`
 	Cause    *diagnose.Cause   `json:"cause"`
+	Next     string            `json:"next"`
+	Moves    cluster.Moves     `json:"moves"`
 	Findings []struct {
 		Code     rules.Code     `json:"code"`
 		Severity rules.Severity `json:"severity"`

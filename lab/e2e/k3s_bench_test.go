@@ -28,8 +28,12 @@ func newK3sBench(t *testing.T) *bench {
 	t.Helper()
 	labtest.Only(t, state.K3s)
 	b := newBench(t)
-	b.kubectl("create secret generic encrypted --from-literal=password=swordfish")
+	b.createK3sSecret()
 	return b
+}
+
+func (b *bench) createK3sSecret() {
+	b.kubectl("create secret generic encrypted --from-literal=password=swordfish")
 }
 
 // checkK3s checks that all servers serve, and that the Secret of newK3sBench can be decrypted.

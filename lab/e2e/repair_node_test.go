@@ -16,7 +16,7 @@ func TestRepairNode(t *testing.T) {
 	b := newBench(t)
 	b.init()
 	members := &staticPods{bench: b}
-	members.installTools()
+	b.installEtcdTools(b.lab.Etcd)
 	repair := func(host, damage string) {
 		b.shell(host, damage)
 		b.until("advice to repair "+host, func() error {
