@@ -65,7 +65,7 @@ func (b *liveRepair) repairLive() {
 		}
 	}
 	if b.err == nil {
-		needs = b.promoteAll(needs)
+		needs = b.resetRejectedPasswords(b.promoteAll(needs))
 	}
 	if b.err == nil && len(b.plan.Steps) == 0 && len(b.reset) > 0 {
 		b.err = b.refuseReset()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -62,6 +63,18 @@ func (b *liveRepair) rejoin(m, through cluster.Member, needs []StepID) []StepID 
 	b.votersUp++
 	// The leader's server promotes learners too, but only every 15 seconds.
 	return []StepID{b.add(through.Host, m.Name, action.PromoteLearner{Through: through.Name, Name: m.Name, PeerURLs: m.PeerURLs}, start)}
+}
+
+// resetRejectedPasswords lets reinstalled hosts register under their old node names. They retry by themselves.
+func (b *liveRepair) resetRejectedPasswords(needs []StepID) []StepID {
+	for _, f := range b.diag.Findings {
+		if n, ok := b.facts.Config.Node(f.Subject); ok && f.Code == rules.NodePassword {
+			api := b.joinableNode(b.contactMember())
+			needs = []StepID{b.addOptional(api.Host, n.Host+"-rejected", action.ResetRegistration{Node: n.NodeName()}, needs...)}
+			b.warn("node-passwords", n.NodeName())
+		}
+	}
+	return needs
 }
 
 // joinableNode returns the node of the member through or, if that runs only etcd, the healthiest one

@@ -141,7 +141,7 @@ func (b *builder) checkAddresses() error {
 		_, start := s.Action.(action.StartMember)
 		return start && slices.ContainsFunc(b.diag.Findings, func(f rules.Finding) bool { return f.Code == rules.AddressNotHere && f.Subject == s.Host })
 	})
-	if len(b.diag.Moves) > 0 && (startsAtMissingAddress || len(moves) > 0) {
+	if len(b.diag.Moves) > 0 && (startsAtMissingAddress || b.facts.Config.Embedded() || len(moves) > 0) {
 		return i18n.Errorf("%w: a host does not have the address in its configuration files; if the addresses have changed, pass `--readdress %s`", ErrRefused, b.diag.Moves)
 	}
 	for _, h := range b.facts.Hosts {

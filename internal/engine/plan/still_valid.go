@@ -11,14 +11,15 @@ import (
 // StillValid reports whether a plan that was built from the facts before may still run, given the
 // current facts and their diagnosis d.
 //
-// Most plans require an unchanged diagnosis. Two kinds are built while it keeps changing: a rebuild,
-// while members crash and restart, and an address change, while connections to the old addresses time
-// out. They stay valid as long as the new facts lead to the same steps and no greater loss.
+// Most plans require an unchanged diagnosis. Some are built while it keeps changing: a rebuild or a
+// repair of embedded members, while they crash and restart, and an address change, while connections
+// to the old addresses time out. They stay valid as long as the
+// new facts lead to the same steps and no greater loss.
 func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if d.Fingerprint() == p.Basis {
 		return true
 	}
-	if p.Expect.BuiltBy == "" && p.Scenario != diagnose.Readdressed {
+	if p.Expect.BuiltBy == "" && p.Scenario != diagnose.Readdressed && !p.Config.Embedded() {
 		return false
 	}
 	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds()}

@@ -56,7 +56,9 @@ func SuggestedMoves(v view.Cluster) cluster.Moves {
 		h, _ := v.Facts.Host(m.Config.Host)
 		if own := m.Facts.Start.Value.PeerURLs; len(own) > 0 && len(m.Config.PeerURLs) > 0 {
 			from, to := urlHost(m.Config.PeerURLs[0]), urlHost(own[0])
-			if lacksAddress(h, from) && slices.Contains(h.Node.Addresses.Value, to) && !view.IsLoopback(to) {
+			// A server takes its address from its settings or its default route, so the host may still have the old one.
+			serverMoved := m.Config.Embedded() && !m.Facts.Live.OK && v.Facts.Config.Moves.Host(to) != from && slices.Contains(h.Node.Addresses.Value, from)
+			if (lacksAddress(h, from) || serverMoved) && slices.Contains(h.Node.Addresses.Value, to) && !view.IsLoopback(to) {
 				suggest(from, to)
 			}
 		}

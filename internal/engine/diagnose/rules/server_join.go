@@ -69,8 +69,8 @@ func serverJoinRules() []rule {
 				"{subject} 的节点密码与集群为该名称保存的不同，因此其 kubelet 无法启动。",
 			},
 			repair: text{
-				"Check that no other machine has this node name. Then run `kubectl -n kube-system delete secret NODE.node-password.k3s`. The node retries by itself.",
-				"确认没有其他机器使用该节点名，然后运行 `kubectl -n kube-system delete secret NODE.node-password.k3s`。节点会自动重试。",
+				"Check that no other machine has this node name. Then run `salvor recover`, which deletes the Secret NODE.node-password.k3s in kube-system. The node retries by itself.",
+				"确认没有其他机器使用该节点名，然后运行 `salvor recover`，它会删除 kube-system 中的 Secret NODE.node-password.k3s。节点会自动重试。",
 			},
 			wrong: text{
 				"Deleting a server's Node object: that also removes its etcd member.",

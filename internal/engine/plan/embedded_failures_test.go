@@ -1,0 +1,30 @@
+package plan_test
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+func TestRejectedNodePasswordIsReset(t *testing.T) {
+	w := stories.HealthyServers()
+	w.Logged("m2", "kubelet", cluster.CauseNodePassword, 9).Kube("m2").Kubelet.Value.Answers.Value = false
+	wantEqual(t, "next", diagnose.Diagnose(w.Facts).Next, "salvor recover")
+	p := kubePlan(t, w)
+	inOrder(t, p, "reset-registration@hm2-rejected", "await-nodes@hm1")
+	wantEqual(t, "stops", stepsLike(p, "stop-"), "")
+}
+
+func TestServerMovedToASecondAddress(t *testing.T) {
+	w := stories.HealthyServers().ServerDown("m2")
+	w.Facts.Config.Members[1].PeerURLs = []string{"https://10.0.0.2:2380"}
+	w.Member("m2").Start.Value.PeerURLs = []string{"https://10.0.0.42:2380"}
+	w.Node("m2").Addresses = cluster.Is([]string{"10.0.0.2", "10.0.0.42"})
+	d := diagnose.Diagnose(w.Facts)
+	wantEqual(t, "next", d.Next, "salvor recover --readdress 10.0.0.2=10.0.0.42")
+	_, err := plan.Build(w.Facts, d, choices())
+	wantError(t, "a plan without the move", err, "--readdress")
+}
