@@ -26,7 +26,7 @@ func TestK3sMemberLost(t *testing.T) {
 }
 
 // TestK3sMajorityLost: two servers lose their data. The first recovery is killed and rolled back. The
-// second must keep every write, and bump the revision.
+// second is killed and resumed. It must keep every write, and bump the revision.
 func TestK3sMajorityLost(t *testing.T) {
 	b := newK3sBench(t)
 	const files = "(find /etc/rancher/k3s/config.yaml* /etc/systemd/system " + k3s.ServerDir + "/token " + k3s.EtcdDir +
@@ -43,7 +43,9 @@ func TestK3sMajorityLost(t *testing.T) {
 	b.shell("cp-1", "! systemctl start k3s") // it would create an empty cluster
 
 	b.awaitScenario("majority-lost")
-	b.recover()
+	b.shell("cp-1", "rm -r "+k3s.ServerDir+"/token "+k3s.ServerDir+"/tls "+k3s.ServerDir+"/cred /etc/rancher/node/password") // as if reinstalled
+	b.killAt("start-member", "recover", "--yes", "--accept-loss", "unknown")
+	b.run("salvor", "resume", b.newestCase())
 	b.checkRecovered()
 	b.checkK3s()
 	b.ledger.checkBumped()

@@ -74,7 +74,8 @@ func (in *inputs) findToken(source tokenSource) (serverToken, error) {
 		ErrRefused, cmp.Or(source.db, source.member, source.host), cmp.Or(strings.Join(source.ids, ", "), "?"))
 }
 
-const tokenName = "server-token"
+// tokenName is in a subdirectory, so that it is not listed or served with the case's mirror.
+const tokenName = "private/server-token"
 
 // tokenOn returns where a host finds the plan's token.
 func (b *builder) tokenOn(host string) action.TokenRef {

@@ -135,15 +135,14 @@ func (a CheckToken) do(ctx context.Context, env Env, _ Progress) (any, error) {
 
 // open reads and decrypts the bootstrap data.
 func (a CheckToken) open(ctx context.Context, env Env, token string) (data bootstrap.Data, err error) {
-	entries := bootstrap.Entries{}
-	add := func(key, value []byte) error {
-		entries.Add(string(key), value)
-		return nil
-	}
+	var entries bootstrap.Entries
 	if a.DB != "" {
-		err = datadir.EachLive(ctx, a.DB, add)
+		entries, err = datadir.ReadBootstrap(ctx, a.DB)
 	} else { // a server without a quorum keeps restarting
-		err = wait.Retry(ctx, memberReadTimeout, retryInterval, func() error { return env.readBootstrap(ctx, a.Member, add) })
+		err = wait.Retry(ctx, memberReadTimeout, retryInterval, func() error {
+			entries, err = env.readBootstrap(ctx, a.Member)
+			return err
+		})
 	}
 	if err != nil {
 		return data, err
@@ -158,31 +157,38 @@ func (a CheckToken) open(ctx context.Context, env Env, token string) (data boots
 
 const memberReadTimeout = 10 * time.Second
 
-// readBootstrap visits at least the bootstrap keys of a member. It tries the files first, because a
-// member that has started without a quorum accepts connections but does not answer.
-func (env Env) readBootstrap(ctx context.Context, name string, visit func(key, value []byte) error) error {
+// readBootstrap reads a member's bootstrap data. It tries the files first, because a member that has
+// started without a quorum accepts connections but does not answer.
+func (env Env) readBootstrap(ctx context.Context, name string) (bootstrap.Entries, error) {
 	m, err := env.localMember(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if datadir.EachLive(ctx, m.DB(), visit) == nil || env.queryBootstrap(ctx, name, visit) == nil {
-		return nil
+	if entries, err := datadir.ReadBootstrap(ctx, m.DB()); err == nil {
+		return entries, nil
+	}
+	if entries, err := env.queryBootstrap(ctx, name); err == nil {
+		return entries, nil
 	}
 	_, objects, err := datadir.InspectUnlocked(ctx, m.DataDir, m.WALDir)
 	defer objects.Close()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return objects.Each(ctx, visit)
+	return objects.Bootstrap(ctx)
 }
 
-func (env Env) queryBootstrap(ctx context.Context, name string, visit func(key, value []byte) error) error {
+func (env Env) queryBootstrap(ctx context.Context, name string) (bootstrap.Entries, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	c, err := env.dial(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer c.Close()
-	return c.Each(ctx, bootstrap.Prefix, visit)
+	entries := bootstrap.Entries{}
+	return entries, c.Each(ctx, bootstrap.Prefix, func(key, value []byte) error {
+		entries.Add(string(key), value)
+		return nil
+	})
 }
