@@ -2,7 +2,6 @@ package layout
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/lab/machine"
@@ -51,15 +50,14 @@ func (c *Cluster) Restore(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	if err := c.boot(ctx); err != nil {
+	boot := c.boot
+	if c.Plan.Layout == state.K3s {
+		boot = c.bootK3s
+	}
+	if err := boot(ctx); err != nil {
 		return err
 	}
 	done()
-	if c.Plan.Layout == state.K3s {
-		if err := c.releaseLeases(ctx); err != nil {
-			return fmt.Errorf("wait for the restored servers: %w", err)
-		}
-	}
 	return c.WaitReady(ctx)
 }
 

@@ -3,6 +3,7 @@ package layout
 import (
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -22,6 +23,26 @@ func (c *Cluster) deleteLeases(ctx context.Context) error {
 	}
 	_, err = c.Kubectl(ctx, "-n", "kube-system", "delete", "lease", "kube-controller-manager", "kube-scheduler", "--ignore-not-found")
 	return err
+}
+
+// bootK3s boots a restored k3s cluster and waits for its API servers. For this start only, it turns off
+// etcd's initial corruption check, in which members that start together wait up to 30s for each other.
+func (c *Cluster) bootK3s(ctx context.Context) error {
+	const path = "/etc/rancher/k3s/config.yaml.d/20-first-boot.yaml"
+	for _, m := range c.Lab.ControlPlanes() {
+		if err := c.Site.Write(m, path, "etcd-arg+: [experimental-initial-corrupt-check=false]\n", 0o600); err != nil {
+			return err
+		}
+	}
+	if err := c.boot(ctx); err != nil {
+		return err
+	}
+	if err := c.releaseLeases(ctx); err != nil {
+		return fmt.Errorf("wait for the restored servers: %w", err)
+	}
+	return c.Each(ctx, c.Lab.ControlPlanes(), func(_ context.Context, m machine.Machine) error {
+		return os.Remove(c.Site.Root(m) + path)
+	})
 }
 
 // releaseLeases frees the leader leases from before the boot. It replaces deleteLeases for k3s, whose
