@@ -69,7 +69,8 @@ type missingFact struct {
 func missingFacts(v view.Cluster, n Need) []missingFact {
 	var out []missingFact
 	for _, m := range v.Members {
-		if !m.Reached {
+		onlyServerRuns := m.Config.Embedded() && m.Facts.Live.Reason == cluster.ReasonRefused
+		if !m.Reached || onlyServerRuns && (n == NeedLive || n == NeedHealth) {
 			continue
 		}
 		if ok, why := memberFactKnown(m.Facts, n); !ok && !why.IsZero() {

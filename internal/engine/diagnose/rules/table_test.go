@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "rewrite docs/reference/failures*.md")
 // Causes come before their effects, codes are unique and in kebab case, and every rule has needs.
 func TestTable(t *testing.T) {
 	seen := map[Code]bool{}
-	form := regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)*$`)
+	form := regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 	for _, r := range table() {
 		if seen[r.code] || !form.MatchString(string(r.code)) {
 			t.Errorf("%s is duplicated, or is not kebab case", r.code)
