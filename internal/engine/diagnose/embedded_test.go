@@ -114,3 +114,17 @@ func TestRecordedClusterIsNotSeparate(t *testing.T) {
 		t.Errorf("got %s", answer(d, ""))
 	}
 }
+
+// After a failed restore, the cluster's data is in the directory that k3s moved aside.
+func TestCopyOfEmptyServerIsNoSource(t *testing.T) {
+	w := stories.HealthyServers().WithoutVault()
+	w.Facts.Config.Identity.KubeSystemUID = "uid"
+	old := cluster.CopyFacts{Path: "/d/etcd-old-1", Disk: w.Member("m1").Disk, Hazards: w.Member("m1").Hazards}
+	empty := old
+	empty.Path, empty.Hazards.Value.System, empty.Disk.Value.DB.Value.Revision = "/d/etcd-backup-2", "new", 500
+	w.ServerDown("m2", "m3").Gone("m2", "m3").RestartedEmpty("m1").Facts.Hosts[0].Copies = []cluster.CopyFacts{empty, old}
+	d := diagnose.Diagnose(w.Facts)
+	if source, _ := d.Chosen(); source.Path != old.Path {
+		t.Errorf("got %s", answer(d, ""))
+	}
+}

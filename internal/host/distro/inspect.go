@@ -60,6 +60,8 @@ type Combined struct {
 	EncryptionConfig string
 	// Bookkeeping lists the server's own files in the member's data dir.
 	Bookkeeping []string
+	// ScratchCopy is a copy of the data dir that the server makes and changes while it starts.
+	ScratchCopy string
 	// Secrets are the tokens and keys in its settings. Never print them.
 	Secrets []string
 }

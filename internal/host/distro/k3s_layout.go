@@ -40,7 +40,7 @@ func (k3sServer) Layout(root string, n cluster.Node) Layout {
 		Kubeconfigs:   []string{p.KubeletKubeconfig}, KubeletKubeconfig: p.KubeletKubeconfig,
 		Settings: slices.Concat(s.Files, p.AddressCaches, []string{p.EtcdName, p.EtcdConfig}),
 		Combined: &Combined{Unit: n.Unit(), Binary: p.Data + "/data/current/bin/k3s", LogFile: s.Path("log"), StartLine: `msg="Starting k3s `,
-			Bookkeeping: []string{p.EtcdName, p.EtcdConfig, p.Tombstone}, Secrets: k3sSecretValues(s)},
+			Bookkeeping: []string{p.EtcdName, p.EtcdConfig, p.Tombstone}, ScratchCopy: p.Etcd + "-tmp", Secrets: k3sSecretValues(s)},
 	}
 	if s.CRI() == k3s.DefaultCRI {
 		l.RuntimeDir, l.Combined.RuntimeLog = p.Agent+"/containerd", p.Agent+"/containerd/containerd.log"

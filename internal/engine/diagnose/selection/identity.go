@@ -62,16 +62,16 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 
 // isOfReplacement reports whether a snapshot was taken of the cluster that has replaced the expected one,
 // for example by a cron job that kept running.
-func isOfReplacement(v view.Cluster, s cluster.SnapshotFacts) bool {
+func isOfReplacement(v view.Cluster, objects cluster.Known[cluster.Hazards]) bool {
 	members := v.Replaced()
-	if len(members) == 0 || !s.Hazards.OK {
+	if len(members) == 0 || !objects.OK {
 		return false
 	}
 	if expected := v.Facts.ExpectedIdentity().KubeSystemUID; expected != "" {
-		return s.Hazards.Value.System != expected
+		return objects.Value.System != expected
 	}
 	return slices.ContainsFunc(members, func(m view.Member) bool {
 		uid, _ := view.DataUID(m)
-		return s.Hazards.Value.System == uid
+		return objects.Value.System == uid
 	})
 }

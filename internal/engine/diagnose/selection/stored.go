@@ -98,7 +98,7 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	case !v.OfThisCluster(s.DB.Value.Members) && !isStandbyCopy(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refused(i18n.New("candidate.other-cluster"))
-	case isOfReplacement(v, s):
+	case isOfReplacement(v, s.Hazards):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refused(i18n.New("candidate.replacement"))
 	case s.Trailer == cluster.TrailerMissing:
@@ -160,6 +160,10 @@ func copyCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 	}
 	var out []Candidate
 	for _, c := range history.DirCopies(v) {
+		// A server copies and moves its data dir by itself, also after it has started empty.
+		if v.Facts.Config.Embedded() && isOfReplacement(v, c.Hazards) {
+			c.Refusal = i18n.New("candidate.replacement")
+		}
 		out = append(out, copyCandidate(c, highest))
 	}
 	return out

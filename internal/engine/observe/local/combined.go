@@ -160,3 +160,13 @@ func (h localHost) withoutOwnSecrets(text []byte) []byte {
 	}
 	return text
 }
+
+// isRedundantScratch reports whether c is a server's scratch copy, and has no more than its intact data
+// dir. Such a copy is often incomplete or reset, and would look like another history.
+func (h localHost) isRedundantScratch(c cluster.CopyFacts, members []cluster.MemberFacts) bool {
+	if server := h.combined(); server == nil || c.Path != server.ScratchCopy || len(members) == 0 {
+		return false
+	}
+	own := members[0].Disk.Value
+	return own.DB.OK && len(own.Damage) == 0 && c.Disk.Value.DB.Value.Revision <= own.DB.Value.Revision+own.Log.Value.RevisionsBeyondDB
+}

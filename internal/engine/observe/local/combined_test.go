@@ -77,6 +77,7 @@ time="AT" level=fatal msg="etcd cluster join failed: duplicate node name found, 
 time="AT" level=info msg="Starting k3s v1.28.5+k3s1 (5b2d1271)"
 time="AT" level=info msg="Failed to test data store connection: this server is a not a member of the etcd cluster. Found [a=b], expect: a=c"
 time="AT" level=info msg="Waiting to retrieve agent configuration; server is not ready: Node password rejected, duplicate hostname"
+time="AT" level=error msg="Failed to set sysctl: open /proc/sys/net/netfilter/nf_conntrack_max: permission denied"
 E0101 02:03:04.000000      12 server.go:309] "Leaderelection lost"
 `, "AT", time.Now().Add(-age).UTC().Format(time.RFC3339))))
 		var got []string
@@ -87,6 +88,23 @@ E0101 02:03:04.000000      12 server.go:309] "Leaderelection lost"
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s after a restart: got %q, want %q", age, got, want)
+		}
+	}
+}
+
+func TestScratchCopyCountsOnlyWithMoreData(t *testing.T) {
+	m := newFakeServer(t, "")
+	at := func(revision int64) cluster.Known[cluster.DataDir] {
+		return cluster.Is(cluster.DataDir{DB: cluster.Is(cluster.DB{Revision: revision})})
+	}
+	for _, x := range []struct {
+		dir  string
+		own  int64
+		want bool
+	}{{"etcd-tmp", 90, true}, {"etcd-tmp", 89, false}, {"etcd-old-17", 90, false}} {
+		c := cluster.CopyFacts{Path: serverDir + "/db/" + x.dir, Disk: at(90)}
+		if got := m.isRedundantScratch(c, []cluster.MemberFacts{{Disk: at(x.own)}}); got != x.want {
+			t.Errorf("%+v: got %t", x, got)
 		}
 	}
 }

@@ -80,6 +80,7 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 	if _, isServer := cfg.EmbeddedMember(host); isServer && startFixesClient(f) {
 		f.ClientProblem, f.ClientProblemText, f.ClientReason = "", i18n.Text{}, ""
 	}
+	f.Copies = slices.DeleteFunc(f.Copies, func(c cluster.CopyFacts) bool { return here.isRedundantScratch(c, f.Members) })
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
 	return f

@@ -72,17 +72,19 @@ func endsServer(line string) bool {
 var klogHeader = regexp.MustCompile(`(?:^|: )[IWEF]\d{4} \d\d:`)
 
 // componentOf attributes a server's log line by its format. The server's own messages count as
-// etcd's, because they explain why the member is down. Those of Kubernetes do not name their component.
+// etcd's only if they explain why the member is down. Those of Kubernetes do not name their component.
 func componentOf(line string) string {
 	switch {
 	case strings.Contains(line, `{"level":`):
-		if strings.Contains(line, `"logger":"etcd-client"`) {
+		if strings.Contains(line, `etcd-client"`) {
 			return "kube-apiserver"
 		}
 	case containsAny(line, "kubelet", "Kubelet", "Node password"):
 		return "kubelet"
 	case strings.Contains(line, "apiserver exited") || klogHeader.MatchString(line[:min(len(line), 160)]):
 		return "kube-apiserver"
+	case strings.Contains(line, " level=") && !endsServer(line) && len(causesOf(serverPatterns(), "etcd", line)) == 0:
+		return "kubelet"
 	}
 	return "etcd"
 }
