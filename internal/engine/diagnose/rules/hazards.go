@@ -58,7 +58,7 @@ func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unkn
 		return nil, &why
 	}
 	for _, r := range hazardRules() {
-		if !fitsLayout(v.Facts.Config, r) {
+		if !fitsLayout(v, r) {
 			continue
 		}
 		for _, s := range r.hazard(v, restoreData{c.ID, h.Value, db, c.Revision.Value}) {

@@ -28,7 +28,7 @@ func rulesFor(v view.Cluster) []rule {
 		case APIOverloaded, HookBackendDown, AggregatedAPIDown, NodesDown, NodesNotReady, PVCsLost, QuarantineLong, NamespaceStuck:
 			return false
 		}
-		return managed || !fitsLayout(v.Facts.Config, r)
+		return managed || !fitsLayout(v, r)
 	})
 }
 

@@ -9,7 +9,8 @@ import (
 )
 
 // fitsLayout reports whether a rule applies, given whether the members are embedded.
-func fitsLayout(c cluster.Config, r rule) bool {
+func fitsLayout(v view.Cluster, r rule) bool {
+	c := v.Facts.Config
 	if !c.Embedded() {
 		return !r.embedded
 	}
@@ -20,8 +21,9 @@ func fitsLayout(c cluster.Config, r rule) bool {
 		return false
 	case HazardCA, HazardTokens: // the keys are restored from the data
 		return false
-	case BackupNone, BackupStale, BackupSameDisk: // a server saves snapshots by default, even if the backups are in a vault
-		return c.Vault == nil
+	case BackupNone, BackupStale, BackupSameDisk:
+		// Every server has a snapshot directory. That does not show that the operator relies on it.
+		return c.Vault == nil && len(v.Snapshots()) > 0
 	}
 	return true
 }
