@@ -44,10 +44,11 @@ func TestK3sMajorityLost(t *testing.T) {
 
 	b.awaitScenario("majority-lost")
 	b.shell("cp-1", "rm -r "+k3s.ServerDir+"/token "+k3s.ServerDir+"/tls "+k3s.ServerDir+"/cred /etc/rancher/node/password") // as if reinstalled
-	b.killAt("start-member", "recover", "--yes", "--accept-loss", "unknown")
+	b.killAt("await-quorum", "recover", "--yes", "--accept-loss", "unknown")
 	b.run("salvor", "resume", b.newestCase())
 	b.checkRecovered()
 	b.checkK3s()
+	b.shell("cp-2", "! grep -r corrupt-check "+k3s.ConfigDir)
 	b.ledger.checkBumped()
 	b.awaitScenario("healthy")
 }

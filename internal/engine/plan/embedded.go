@@ -72,6 +72,17 @@ func (in *inputs) joinTarget(m cluster.Member) (cluster.Member, bool) {
 	return cluster.Member{}, false
 }
 
+// joinersFirst sorts the servers that others are set to join last. A starting server asks that one for
+// the bootstrap data. The request fails at once if it is down, but hangs while it runs without a quorum.
+func (in *inputs) joinersFirst(members []cluster.Member) []cluster.Member {
+	joiners := map[string]int{}
+	for _, m := range members {
+		target, _ := in.joinTarget(m)
+		joiners[target.Name]++
+	}
+	return slices.SortedStableFunc(slices.Values(members), func(x, y cluster.Member) int { return joiners[x.Name] - joiners[y.Name] })
+}
+
 func hostnameOf(rawURL string) string {
 	u, err := url.Parse(rawURL)
 	if err != nil {

@@ -39,7 +39,13 @@ func (b rebuilder) rebuildEmbedded() (err error) {
 			b.restartedEarly = append(b.restartedEarly, n.NodeName())
 		}
 	}
-	b.finish(members, image, b.startSequentially(b.joinersFirst(members), prepared, ""))
+	// They start together, because a server asks the one that it is set to join for the bootstrap data.
+	// That request fails at once while the other is down, but hangs while it runs without a quorum.
+	var started []StepID
+	for _, m := range members {
+		started = append(started, b.addOptional(m.Host, m.Name, action.StartMember{Member: m.Name}, prepared...))
+	}
+	b.finish(members, image, started)
 	return nil
 }
 
@@ -98,15 +104,4 @@ func (b rebuilder) reregisterNodes() {
 	if len(names) > 0 {
 		b.warn("node-passwords", strings.Join(names, ", "))
 	}
-}
-
-// joinersFirst sorts the servers that others are set to join last. A starting server asks that one for
-// the bootstrap data. The request fails at once if it is down, but hangs while it runs without a quorum.
-func (in *inputs) joinersFirst(members []cluster.Member) []cluster.Member {
-	joiners := map[string]int{}
-	for _, m := range members {
-		target, _ := in.joinTarget(m)
-		joiners[target.Name]++
-	}
-	return slices.SortedStableFunc(slices.Values(members), func(x, y cluster.Member) int { return joiners[x.Name] - joiners[y.Name] })
 }

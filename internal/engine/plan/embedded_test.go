@@ -64,9 +64,10 @@ func TestServersAreRebuilt(t *testing.T) {
 	w.Member("m3").Start.Value.Forced = []string{"/config.yaml"}
 	p := kubePlan(t, w)
 	inOrder(t, p, "check-token@hm2", "stop-member@m3", "salvage@m2", "build-member@m3", "set-aside@m1-sqlite-wal", "prepare-server@m1",
-		"start-member@m2", "start-member@m3", "start-member@m1", "canary@m1", "await-api@hm2", "await-api@hm3", "restart-kubelet@worker", "await-nodes@hm2")
+		"start-member@m2", "canary@m1", "await-api@hm2", "await-api@hm3", "restart-kubelet@worker", "await-nodes@hm2")
 	inOrder(t, p, "stop-member@m3", "mend-start@m3", "prepare-server@m3")
 	wantEqual(t, "the source waits for other stops", comesAfter(p, "stop-member@m2", "stop-member@m1"), false)
+	wantEqual(t, "starts wait for each other", comesAfter(p, "start-member@m2", "start-member@m1"), false)
 	wantEqual(t, "steps for parts", stepsLike(p, "-component")+stepsLike(p, "kubelet"), "restart-kubelet@worker restart-kubelet@worker-pods")
 	wantEqual(t, "token steps", stepsLike(p, "token"), "check-token@hm2")
 	wantEqual(t, "check", actionAt[action.CheckToken](t, p, "check-token@hm2"), action.CheckToken{Token: action.TokenRef{ID: stories.TokenID}, Member: "m2"})

@@ -63,6 +63,11 @@ func (s EmbeddedServer) Prepare(goal ServerGoal) ([]FileChange, error) {
 	if err != nil {
 		return nil, err
 	}
+	if goal.Rebuilt {
+		// The members start together, so their initial corruption checks would wait 15s for each other.
+		// They were built from one image, and verification compares their hashes.
+		changes = append(changes, FileChange{Path: s.firstStartFile(), Content: []byte("etcd-arg+: [experimental-initial-corrupt-check=false]\n")})
+	}
 	p, outdated := s.settings.Paths(), s.bootstrapChanges(goal)
 	var aside []string
 	if len(outdated) > 0 { // k3s issues its other certificates again if their CA has changed
@@ -75,6 +80,23 @@ func (s EmbeddedServer) Prepare(goal ServerGoal) ([]FileChange, error) {
 		changes = append(changes, FileChange{Path: path})
 	}
 	return append(changes, outdated...), nil
+}
+
+func (s EmbeddedServer) firstStartFile() string {
+	return filepath.Join(s.settings.DropInDir(), "zz-salvor-first-start.yaml")
+}
+
+// FirstStartFile returns the file with the settings for the first start of a rebuilt member, or "" if
+// there is none. It must be removed after that start.
+func FirstStartFile(m cluster.Member) string {
+	if !m.Embedded() {
+		return ""
+	}
+	s, _ := ReadServer(m) // the files are listed even if one is invalid
+	if !slices.Contains(s.settings.Files, s.firstStartFile()) {
+		return ""
+	}
+	return s.firstStartFile()
 }
 
 // bootstrapChanges makes the CAs and keys on disk those of the cluster. k3s exits if one differs and is

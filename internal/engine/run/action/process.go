@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -171,7 +172,8 @@ func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {
 	if err != nil {
 		return Unsure, nil, err
 	}
-	if !f.Running || node.MemberDisabled(m) || node.Overridden(m) || !node.Accepts(ctx, m) {
+	overridden := node.Overridden(m) || distro.FirstStartFile(m) != ""
+	if !f.Running || node.MemberDisabled(m) || overridden || !node.Accepts(ctx, m) {
 		return No, nil, nil
 	}
 	return Yes, Started{PID: f.PID, Unit: f.Unit}, nil

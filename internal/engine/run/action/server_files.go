@@ -11,7 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/install"
-	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 )
@@ -76,7 +75,7 @@ func (a PrepareServer) do(ctx context.Context, env Env, _ Progress) (any, error)
 				return err
 			}
 		}
-		return operate.ReloadUnits(ctx) // the settings were read from the unit's files
+		return nil // systemd reloads the unit when it is enabled again
 	})
 	return out, err
 }

@@ -58,7 +58,8 @@ func Start(ctx context.Context, m cluster.Member, o Override) (cluster.ProcessFa
 	tempConfig, settle := "", startStableTime
 	switch {
 	case m.Run.Systemd != "":
-		return startUnit(ctx, m, o)
+		facts, err = startUnit(ctx, m, o)
+		return facts, cmp.Or(err, removeTempConfig(distro.FirstStartFile(m)))
 	case facts.Running:
 		settle = 0
 	case m.Run.Process == nil || len(m.Run.Process.Command) == 0:

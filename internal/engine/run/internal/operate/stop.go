@@ -139,7 +139,7 @@ func checkStaysDown(ctx context.Context, m cluster.Member, wrappers []cluster.Pr
 					m.Name, f.PID, strings.Join(f.Command, " "), node.Parent(f.PID))
 			}
 		}
-		if time.Now().After(end) {
+		if time.Now().After(end) || m.Embedded() { // only its unit starts a server, and that is disabled
 			return nil
 		}
 		if err := wait.Sleep(ctx, 3*pollInterval); err != nil {
