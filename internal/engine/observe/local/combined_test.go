@@ -18,6 +18,7 @@ func newFakeServer(t *testing.T, config string) fakeHost {
 		Hosts: []cluster.Host{{Name: "cp-1", Via: cluster.ViaSSH}},
 		Members: []cluster.Member{{Name: "cp-1", Host: "cp-1", DataDir: serverDir + "/db/etcd",
 			Run: cluster.Supervisor{Systemd: "k3s.service", Distribution: cluster.K3s}}}}}}
+	m.cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", Distribution: cluster.K3s, Kubelet: "k3s.service"}}
 	m.write("/etc/systemd/system/k3s.service", []byte("[Service]\nEnvironmentFile=-/etc/systemd/system/k3s.service.env\n"+
 		"ExecStart=/usr/local/bin/k3s \\\n    server \\\n\t'-t' \\\n\t'hunter-flag' \\\n\t'--log=/var/log/k3s.log' \\\n\n"))
 	m.write("/etc/systemd/system/k3s.service.env", []byte("K3S_TOKEN='hunter-env'\n"))
