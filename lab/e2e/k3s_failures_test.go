@@ -32,13 +32,14 @@ type k3sFailure struct {
 
 func k3sFailures() []k3sFailure {
 	type l = []string
-	const up = "k3s is up and running"
+	const up = "Started k3s"
 	others := l{"cp-2", "cp-3"}
 	return []k3sFailure{
-		{"empty-cluster", l{"delete-db cp-1"}, "cp-1", up, rules.SingleMemberBoot, others},
+		// The empty member has its old ID, and panics if the old leader contacts it.
+		{"empty-cluster", l{"delete-db cp-1"}, "cp-1", up + "|no bootstrap data", rules.SingleMemberBoot, others},
 		{"duplicate-name", l{"delete-db cp-2"}, "cp-2", "duplicate node name", rules.CannotRejoin, l{"cp-1", "cp-3"}},
 		{"newer-files", l{"newer-files cp-3"}, "cp-3", "newer than datastore", rules.NewerFiles, l{"cp-1", "cp-2"}},
-		{"wrong-token", l{"wrong-token cp-1"}, "cp-1", "encrypted with different token", rules.TokenWrong, others},
+		{"wrong-token", l{"wrong-token cp-1"}, "cp-1", "level=fatal.*token", rules.TokenWrong, others},
 		{"node-password", l{"reinstall worker-1"}, "worker-1", "Node password rejected", rules.NodePassword, l{"cp-1", "cp-2", "cp-3"}},
 		{"sqlite", l{"start-on-sqlite cp-1"}, "cp-1", up, rules.ServerOnSQLite, others},
 		{"tombstone", l{"delete-node cp-1"}, "cp-1", "tombstone file has been detected", rules.MemberRemoved, others},
@@ -48,7 +49,7 @@ func k3sFailures() []k3sFailure {
 		{"reset-flag", l{"stop-unit cp-2 cp-3", "leave-reset-flag cp-1"}, "cp-1", "remove the cluster-reset flag", rules.ResetUnfinished, nil},
 		{"reset-one", l{"cluster-reset cp-3"}, "cp-3", up, rules.ResetUnfinished, nil},
 		{"failed-restore", l{"stop-unit all", "wipe-data-dir cp-2 cp-3", "fail-restore cp-1"}, "cp-1", up, rules.ClusterReplaced, nil},
-		{"address", l{"change-node-ip cp-2"}, "cp-2", "not a member of the etcd cluster|Failed to test etcd", rules.PeerURLDrift, l{"cp-1", "cp-3"}},
+		{"address", l{"change-node-ip cp-2"}, "cp-2", "not a member of the etcd cluster", rules.NotAMember, l{"cp-1", "cp-3"}},
 	}
 }
 
@@ -102,7 +103,7 @@ func (b *bench) repairK3s(f k3sFailure) {
 	}
 	if f.symptom != "" {
 		b.until("k3s to log "+f.symptom, func() error {
-			_, err := b.on(f.host, fmt.Sprintf("journalctl --since @%d -u 'k3s*' -o cat | grep -qE %q", begin.Unix()+1, f.symptom))
+			_, err := b.on(f.host, fmt.Sprintf("journalctl --since @%d -u 'k3s*' -o cat | grep -qE %q", begin.Unix(), f.symptom))
 			return err
 		})
 	}

@@ -50,6 +50,11 @@ func TestServerFailures(t *testing.T) {
 		"expired and down":    {func(w W) { expire(w).ServerDown(all...) }, diagnose.Stopped, rules.CertExpired, "disks", repair},
 		"expired and serving": {func(w W) { expire(w) }, diagnose.Degraded, rules.CertExpired, "quorum", "salvor certs renew"},
 		"no token on one":     {func(w W) { w.ServerDown("m2").Server("m2").Tokens = nil }, diagnose.Stopped, rules.TokenWrong, "quorum", repair},
+		"expired and rejecting clients": {func(w W) {
+			for _, n := range all {
+				expire(w).Member(n).Live = cluster.Unknown[cluster.LiveMember]("certificate has expired")
+			}
+		}, diagnose.CertsExpired, rules.CertExpired, "disks", "salvor certs renew"},
 		"no token anywhere": {func(w W) {
 			for _, n := range all {
 				w.ServerDown(n).Server(n).Tokens = nil

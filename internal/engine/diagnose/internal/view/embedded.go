@@ -90,7 +90,8 @@ func (m Member) etcdRuns() bool {
 // NeedsNewCert reports whether a member has an invalid certificate that a recovery would not fix.
 // A server renews expired certificates when it starts, except for its CAs.
 func (m Member) NeedsNewCert() bool {
-	keepsRunning := m.State == cluster.StateServing || m.State == cluster.StateNoQuorum || m.State == cluster.StateUnknown
+	failsHandshakes := m.State == cluster.StateStuck && !Unresponsive(m.Facts)
+	keepsRunning := failsHandshakes || m.State == cluster.StateServing || m.State == cluster.StateNoQuorum || m.State == cluster.StateUnknown
 	if !m.Config.Embedded() || keepsRunning {
 		return m.HasInvalidCert()
 	}
