@@ -31,7 +31,7 @@ func TestK3sDaily(t *testing.T) {
 	b.expect(0, "status --verbose=false")
 	b.expect(3, "audit", "✓ The newest backup has all keys", "✓ Control plane hosts can start without a registry")
 	b.wantOutput("k3s certificate rotate-ca", "runbook")
-	b.expect(3, "certs rotate-ca --yes", "k3s certificate rotate-ca")
+	b.expect(3, "certs rotate-ca prepare --yes", "k3s certificate rotate-ca")
 
 	b.kubectl("delete secret encrypted")
 	b.wantOutput("c3dvcmRmaXNo", "browse", "vault:newest", "--", b.kubectlPath(), "get", "secret", "encrypted", "-o", "yaml")
