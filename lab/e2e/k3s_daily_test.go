@@ -102,7 +102,7 @@ func (b *bench) drillK3s() {
 func (b *bench) visitConsole() {
 	b.Helper()
 	c := b.openConsole()
-	for section, want := range map[string]string{"cluster": "cp-3", "readiness": "newest backup has all keys", "points": "s3", "deleted": "Deleted", "cases": "undelete"} {
+	for section, want := range map[string]string{"cluster": "cp-3", "readiness": "0 failed", "points": "s3", "deleted": "Deleted", "cases": "Agent setup"} {
 		c.open(section)
 		if text := c.Text("main"); !strings.Contains(strings.ToLower(text), strings.ToLower(want)) || strings.Contains(text, "rotated-in-the-lab") {
 			b.Errorf("page %s: want %q and no token in:\n%s", section, want, text)
