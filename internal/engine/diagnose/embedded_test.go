@@ -133,3 +133,11 @@ func TestCopyOfEmptyServerIsNoSource(t *testing.T) {
 		t.Errorf("got %s", answer(d, ""))
 	}
 }
+
+func TestExpiredServerHasOneAlarm(t *testing.T) {
+	w := stories.HealthyServers().ExpireCert("apiserver", "m1", "m2").ExpireCert("kubelet-client", "m1")
+	d := diagnose.Diagnose(w.Certs(w.Facts.At.Add(-time.Hour), w.Facts.At.Add(-time.Minute)).Facts)
+	if len(d.Alarms()) != len(d.Members) {
+		t.Errorf("got %s", answer(d, ""))
+	}
+}

@@ -46,10 +46,14 @@ func foldIntoServers(v view.Cluster, all []Finding) []Finding {
 	ofOtherParts := []Code{APIDown, APIHangs, APINotReady, APIEtcdUnreachable, ClientsUnauthorized, RBACMissing, RVRegressed, TokenRejected, WebhookDeadlock,
 		LeaseLost, NodesNotReady, EndpointsStale, PhantomPods, BalancerUnready, BalancerOther, WipedRejoin, LogLostEntries, AlreadyBootstrapped, MemberRemoved}
 	ofChangedKeys := []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers, SAKeyDiffers, EncryptionDiffers, CertNotIssuedByCA, CertKeyMismatch, KubeconfigOtherCA}
+	renewedTogether := []Code{APIEtcdClientExpired, APICertExpired, APIClientExpired, KubeletCertExpired, KubeconfigExpired, FrontProxyExpired, ComponentCertExpired}
 	for i, f := range all {
 		all[i].Text = ServerVariant(f.Text)
 		if slices.Contains(ofChangedKeys, f.Code) && isCausedBy(v, all, f, NewerFiles) {
 			all[i].CausedBy = append(f.CausedBy, NewerFiles)
+		}
+		if slices.Contains(renewedTogether, f.Code) && isCausedBy(v, all, f, CertExpired) {
+			all[i].CausedBy = append(f.CausedBy, CertExpired)
 		}
 		if len(f.CausedBy) > 0 || !slices.Contains(ofOtherParts, f.Code) {
 			continue
