@@ -24,7 +24,7 @@ import (
 type k3sHost struct{ args, db, log string }
 
 // k3sNet is the prefix of the hosts' addresses. They are served in this process and never dialed.
-const k3sNet = "192.0.2."
+const k3sNet = "203.0.113."
 
 func (h k3sHost) write(t *testing.T, n int, dataDir string) string {
 	root := t.TempDir()
@@ -56,9 +56,9 @@ func TestK3sServersAreFoundFromOneHost(t *testing.T) {
 		Members: []datadir.RestoreMember{{Name: "s1-0a1b2c3d", Dir: dataDir}}}, nil); err != nil {
 		t.Fatal(err)
 	}
-	const log = `"remote-peer-urls":["https://192.0.2.2:2380"] "remote-peer-urls":["https://192.0.2.3:2380"]`
+	const log = `"remote-peer-urls":["https://203.0.113.2:2380"] "remote-peer-urls":["https://203.0.113.3:2380"]`
 	const all = "s1@1 s2@2 s3@3"
-	intact, first, joiner := k3sHost{args: "server", db: "etcd"}, k3sHost{args: "server --cluster-init"}, k3sHost{args: "server -s https://192.0.2.1:6443"}
+	intact, first, joiner := k3sHost{args: "server", db: "etcd"}, k3sHost{args: "server --cluster-init"}, k3sHost{args: "server -s https://203.0.113.1:6443"}
 	sqlite := k3sHost{args: "server", db: "state.db"}
 	type hosts = map[int]k3sHost
 	for name, x := range map[string]struct {
@@ -69,9 +69,9 @@ func TestK3sServersAreFoundFromOneHost(t *testing.T) {
 	}{
 		"intact":            {1, hosts{1: intact, 2: intact, 3: intact}, nil, all},
 		"one down":          {1, hosts{1: intact, 2: intact}, nil, all},
-		"from an agent":     {4, hosts{1: intact, 2: intact, 3: intact, 4: {args: "agent -s https://192.0.2.1:6443"}}, nil, all},
+		"from an agent":     {4, hosts{1: intact, 2: intact, 3: intact, 4: {args: "agent -s https://203.0.113.1:6443"}}, nil, all},
 		"from wiped":        {2, hosts{1: intact, 2: joiner, 3: joiner}, nil, all},
-		"virtual IP":        {2, hosts{1: intact, 2: {args: "server -s https://192.0.2.9:6443"}, 3: intact, 9: {args: "server --node-name s1 -i 192.0.2.1", db: "etcd"}}, nil, all},
+		"virtual IP":        {2, hosts{1: intact, 2: {args: "server -s https://203.0.113.9:6443"}, 3: intact, 9: {args: "server --node-name s1 -i 203.0.113.1", db: "etcd"}}, nil, all},
 		"peer on SQLite":    {2, hosts{1: sqlite, 2: intact, 3: intact}, nil, all},
 		"from SQLite":       {1, hosts{1: {"server", "state.db", log}, 2: intact, 3: intact}, nil, all},
 		"SQLite and backup": {1, hosts{1: sqlite}, Backups{backup}, all},
