@@ -97,7 +97,7 @@ func Overwritten(o map[string]any, manager string) bool {
 	}
 	return slices.ContainsFunc(edit.List(o, "metadata", "managedFields"), func(e any) bool {
 		writer := edit.Text(e, "manager")
-		return writer != manager && edit.Text(e, "subresource") != "status" && !strings.HasPrefix(writer, "kube-") && edit.Text(e, "time") > lastOwnWrite
+		return writer != manager && edit.Text(e, "subresource") != "status" && !isComponent(writer) && edit.Text(e, "time") > lastOwnWrite
 	})
 }
 

@@ -99,7 +99,7 @@ func isRecreatedByController(o Object) bool {
 func isManualEndpoints(endpoints map[string]any) bool {
 	writers := edit.List(endpoints, "metadata", "managedFields")
 	return len(writers) > 0 && len(edit.List(endpoints, "subsets")) > 0 &&
-		!slices.ContainsFunc(writers, func(w any) bool { return strings.HasPrefix(edit.Text(w, "manager"), "kube-") })
+		!slices.ContainsFunc(writers, func(w any) bool { return isComponent(edit.Text(w, "manager")) })
 }
 
 // expiredBootstrapToken reports whether o is a kubeadm join token that has expired.
@@ -154,10 +154,7 @@ func isGeneratedToken(name, account string) bool {
 func IsBootstrapped(body map[string]any) bool {
 	writers := edit.List(body, "metadata", "managedFields")
 	for _, w := range writers {
-		switch edit.Text(w, "manager") {
-		case "kube-apiserver", "clusterrole-aggregation-controller", "api-priority-and-fairness-config-producer-v1", "api-priority-and-fairness-config-consumer-v1",
-			"kubernetes-service-cidr-controller":
-		default:
+		if !bootstraps(edit.Text(w, "manager"), edit.Text(body, "kind")) {
 			return false
 		}
 	}

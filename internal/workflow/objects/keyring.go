@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -55,6 +56,13 @@ func (k *keyring) useBundle(b bundle.Bundle) {
 		k.keys, k.hosts = e, nil
 	}
 	k.tokens = b.Tokens()
+	for _, h := range b.Hosts { // a server that salvor.yaml does not describe has only its files in the backup
+		for _, f := range h.Files {
+			if filepath.Base(f.Path) == "token" {
+				k.tokens = append(k.tokens, string(f.Data))
+			}
+		}
+	}
 }
 
 // useBootstrap takes the keys in the source's bootstrap data, if it has any and a token opens it. It is an

@@ -63,7 +63,7 @@ func (o Options) downloadThroughServer(ctx context.Context, source cluster.Sourc
 		s, err := h.FindUploaded(findCtx, fleet.Config, source.Name)
 		cancel()
 		if err != nil {
-			firstErr = cmp.Or(firstErr, i18n.WithHint(i18n.Errorf("%s: %w", h.Name, err), "to read the bucket without the servers' settings, add ?endpoint=URL or ?region=REGION"))
+			firstErr = cmp.Or(firstErr, i18n.WithHint(err, "to read the bucket without the servers' settings, add ?endpoint=URL or ?region=REGION"))
 		} else if s.URL != "" {
 			o.remark("downloading %s (%s) through %s …", s.URL, i18n.Size(s.Size), h.Name)
 			return s.Save(ctx, h.Uploads(fleet.Config), dir)

@@ -16,8 +16,7 @@ import (
 func TestSecretsOpenWithTheServerToken(t *testing.T) {
 	w, server := objectstest.New(t), t.TempDir()+"/server"
 	token := w.AddBootstrap()
-	w.Config.Backup.Files = []string{token}
-	w.Backup()
+	w.Config.Backup = nil // no host has the encryption configuration
 	zipped := objectstest.Zip(t, w.Snapshot(), server+"/db/snapshots/s.zip")
 	expect := func(source string, o objects.Options, want string) {
 		t.Helper()
@@ -28,7 +27,6 @@ func TestSecretsOpenWithTheServerToken(t *testing.T) {
 	}
 	expect(zipped, objects.Options{}, "--token-file")
 	expect(zipped, objects.Options{TokenFile: token}, "open sesame")
-	expect("vault:newest", w.Options(), "open sesame")
 	if _, err := objects.Open(t.Context(), zipped, objects.Options{TokenFile: w.Keys}); !errors.Is(err, bootstrap.ErrWrongToken) {
 		t.Errorf("with a wrong token: %v", err)
 	}
@@ -39,4 +37,10 @@ func TestSecretsOpenWithTheServerToken(t *testing.T) {
 	m := &w.Config.Members[0]
 	m.DataDir, m.Run = server+"/db/etcd", cluster.Supervisor{Systemd: "salvor-test-absent.service", Distribution: cluster.K3s}
 	expect("snapshot:h:"+zipped, w.Options(), "open sesame")
+
+	w.Config.Backup = &cluster.Backup{Files: []string{server + "/token"}}
+	w.Backup()
+	withoutHosts := w.Options()
+	withoutHosts.Fleet = nil
+	expect("vault:newest", withoutHosts, "open sesame")
 }
