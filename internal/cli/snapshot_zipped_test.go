@@ -13,11 +13,9 @@ import (
 
 // startSnapshotBucket returns the directory of a folder in a bucket, and the URL of its newest file.
 func startSnapshotBucket(t *testing.T) (dir, url string) {
-	store := s3server.Start(t)
-	t.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
-	t.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	return store.Root + "/backups/prod", "s3://backups/prod/?endpoint=http://" + store.Endpoint
+	store, keys := s3server.Start(t), t.TempDir()+"/credentials"
+	check(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id="+s3server.AccessKey+"\naws_secret_access_key="+s3server.SecretKey), 0o600))
+	return store.Root + "/backups/prod", "s3://backups/prod/?endpoint=http://" + store.Endpoint + "&credentials=" + keys
 }
 
 func TestZippedSnapshotCommands(t *testing.T) {
@@ -35,8 +33,8 @@ func TestZippedSnapshotCommands(t *testing.T) {
 	for _, source := range []string{zipped, url} {
 		expect(exit.OK, runInProcess(t, "snapshot", "status", plain).out, "status", source)
 		expect(exit.OK, runInProcess(t, "snapshot", "ls", plain).out, "ls", source)
-		expect(exit.OK, source, "check", source, "--level", "L2", "-o", "json")
-		expect(exit.OK, source, "inspect", source, "-o", "json")
+		expect(exit.OK, "/backups/prod/", "check", source, "--level", "L2", "-o", "json")
+		expect(exit.OK, "/backups/prod/", "inspect", source, "-o", "json")
 		expect(exit.OK, "", "diff", plain, source)
 		expect(exit.OK, "", "restore", source, "--data-dir", t.TempDir()+"/etcd")
 	}
@@ -45,8 +43,8 @@ func TestZippedSnapshotCommands(t *testing.T) {
 }
 
 func TestRestoreAZippedSnapshot(t *testing.T) {
-	dir, url := startSnapshotBucket(t)
 	k := newVaultFixture(t)
+	dir, url := startSnapshotBucket(t)
 	k.must(exit.OK, "vault", "init")
 	k.marker("last night")
 	k.must(exit.OK, "vault", "get", k.backUp(exit.OK), "--snapshot", k.path("plain"))
