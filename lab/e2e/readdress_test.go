@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,7 +78,9 @@ func (b *bench) recoverOnNewMachines() {
 		putBack = append(putBack, "--at", m.Name+"=root@"+m.Addr)
 	}
 	b.run("salvor", putBack...)
-	if _, said, err := b.try("salvor", append([]string{"recover", "--accept-loss", "unknown"}, flags...)...); err == nil || !strings.Contains(said, "--readdress "+moves.String()) {
+	_, said, err := b.try("salvor", append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)
+	unnamed := func(m cluster.Move) bool { return !strings.Contains(said, cluster.Moves{m}.String()) }
+	if err == nil || !strings.Contains(said, "--readdress ") || slices.ContainsFunc(moves, unnamed) {
 		b.Fatalf("recover: %v, want a refusal that names the new addresses:\n%s", err, said)
 	}
 	b.recover(append(flags, "--readdress", moves.String())...)

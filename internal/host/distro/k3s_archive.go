@@ -23,7 +23,8 @@ func (k3sServer) Archive(root string, n cluster.Node) (Archive, error) {
 	p := s.Paths()
 	a.Programs = []string{cmp.Or(s.Program, "k3s")}
 	a.Optional = slices.Concat(a.Optional, lastingPaths(s.Files), k3sReferencedFiles(s),
-		[]string{p.Token, p.Manifests, p.Agent + "/pod-manifests", p.Agent + "/etc/containerd/*.tmpl", p.Agent + "/etc/kubelet.conf.d"})
+		[]string{p.Token, p.Manifests, p.Agent + "/pod-manifests", p.Agent + "/etc/containerd/*.tmpl"},
+		[]string{p.Agent + "/etc/kubelet.conf.d/[^0]*", p.Agent + "/etc/kubelet.conf.d/0[^0]*"}) // k3s generates 00-k3s-defaults.conf
 	if s.Role == k3s.Agent {
 		return a, err
 	}
@@ -36,7 +37,7 @@ func (k3sServer) Archive(root string, n cluster.Node) (Archive, error) {
 
 func archivedK3sServer(s k3s.Settings) *ArchivedServer {
 	p := s.Paths()
-	server := &ArchivedServer{Dir: p.Server, Settings: s.Files, Flags: k3sDataFlags(s),
+	server := &ArchivedServer{Dir: p.Server, Settings: append(slices.Clone(s.Files), s.Kubeconfig()), Flags: k3sDataFlags(s),
 		Authorities:  []string{p.TLS + "/server-ca.crt", p.TLS + "/client-ca.crt", p.TLS + "/request-header-ca.crt", p.EtcdCertificates.CA, p.EtcdCertificates.PeerCA},
 		Identity:     []string{p.TLS + "/server-ca.key", p.TLS + "/service.key", p.Cred + "/ipsec.psk"},
 		NodeIdentity: []string{k3s.NodePasswordFile, k3s.NodeIDFile}}
