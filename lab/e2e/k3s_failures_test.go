@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/lab/labtest"
@@ -113,7 +112,7 @@ func (b *bench) repairK3s(f k3sFailure) {
 	b.capture(fault{want: f.want, cause: d.Cause.Code})
 
 	args := append(strings.Fields(strings.Replace(d.Next, "salvor plan", "salvor recover", 1))[1:], "--yes", "--verbose=false")
-	if d.Level.Data != diagnose.D0 && args[0] != "certs" {
+	if len(f.serving) == 0 && args[0] != "certs" { // without a quorum, it may be unproven that nothing is lost
 		args = append(args, "--accept-loss", "unknown")
 	}
 	b.expect(0, strings.Join(args, " "))

@@ -86,7 +86,7 @@ func (s *Env) k3sKubectl(ctx context.Context, m machine.Machine, args ...string)
 	if m.Role != machine.ControlPlane {
 		m = s.Lab.ControlPlanes()[0]
 	}
-	return machine.Exec(ctx, m, append([]string{"k3s", "kubectl", "--request-timeout=20s"}, args...)...)
+	return machine.Exec(ctx, m, append([]string{"kubectl", "--kubeconfig", k3s.ConfigDir + "/k3s.yaml", "--request-timeout=20s"}, args...)...)
 }
 
 // changeNodeIP moves a server to a second address, as for a private network.
