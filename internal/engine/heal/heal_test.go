@@ -51,6 +51,7 @@ etcd-wal-damaged: replace-member hm2 by hm2
 etcd-wal-missing: replace-member hm2 by hm2
 etcd-wiped-member-rejoined: replace-member hm2 by hm2
 host-unreachable: order-machine hm2 by hm1
+k3s-cannot-rejoin: replace-member hm2 by hm2
 no-space: clear-space hm1 by hm1
 node-reset: join-machine hm2 by hm2
 `

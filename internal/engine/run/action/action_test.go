@@ -67,8 +67,8 @@ func TestNodeActionsFailOnOtherHosts(t *testing.T) {
 
 func TestAllowedForPeers(t *testing.T) {
 	waits := []Kind{KindAwaitQuorum, KindCanary, KindAwaitAPI, KindAwaitNodes, KindAwaitBalancer, KindSaveSnapshot}
-	joins := []Kind{KindRemoveMember, KindAddLearner, KindPromoteLearner}
-	for repair, own := range map[cluster.Repair][]Kind{cluster.ReplaceMember: joins, cluster.JoinMachine: joins,
+	joins := []Kind{KindRemoveMember, KindAddLearner, KindPromoteLearner, KindResetRegistration}
+	for repair, own := range map[cluster.Repair][]Kind{cluster.ReplaceMember: append(joins, KindCheckToken), cluster.JoinMachine: joins,
 		cluster.FollowPool: {KindSwitchServer}, cluster.ClearSpace: {KindCompact, KindDefragment, KindDisarmAlarm}} {
 		for _, a := range Each() {
 			if got, want := AllowedForPeers(a, []cluster.Repair{repair}), slices.Contains(slices.Concat(waits, own), a.Kind()); got != want {
