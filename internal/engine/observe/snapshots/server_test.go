@@ -84,6 +84,21 @@ func TestServerSnapshotsAreReadFromZipFiles(t *testing.T) {
 	}
 }
 
+func TestZipFilesThatAreNotExtractedAreReported(t *testing.T) {
+	s := newServer(t)
+	for age := range 5 {
+		s.zip(fmt.Sprintf("%s/server/db/snapshots/%d.zip", s.data, age), age+1)
+	}
+	if found := s.find().Snapshots; len(found) != 5 || found[4].ReadWhole() {
+		t.Errorf("got %+v, want five snapshots, of which the oldest is unread", found)
+	}
+	newest := s.zip(s.data+"/server/db/snapshots/new.zip", 0)
+	t.Setenv("TMPDIR", filepath.Join(s.data, "missing"))
+	if found := s.find().Snapshots; len(found) == 0 || found[0].Path != newest || found[0].Unpack == "" {
+		t.Errorf("without a temporary directory: got %+v, want %s with a command to extract it", found, newest)
+	}
+}
+
 func TestServerDataThatWasMovedAsideIsFound(t *testing.T) {
 	s := newServer(t)
 	from := s.DataDir()

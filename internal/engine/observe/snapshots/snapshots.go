@@ -113,7 +113,8 @@ func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster
 		if f.Unfinished && f.Trailer == "" {
 			continue // the save finished and the file was renamed in the meantime
 		}
-		if !f.DB.OK && !files[i].looksLikeSnapshot(f) || unpacked[r.archiveCommits[i]] {
+		isSnapshot := f.DB.OK || slices.Contains(r.zipped, i) || files[i].looksLikeSnapshot(f)
+		if !isSnapshot || unpacked[r.archiveCommits[i]] {
 			continue // not a snapshot, or an archive of a snapshot that is also present unpacked
 		}
 		out = append(out, f)

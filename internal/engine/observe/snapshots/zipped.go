@@ -40,6 +40,9 @@ func (r *snapshotReader) readZipped(ctx context.Context) {
 			continue
 		}
 		r.facts[i] = probe.AtLowPriority(limit, unread, func() cluster.SnapshotFacts { return r.host.inspectZipped(limit, unread) })
+		if !r.facts[i].ReadWhole() && limit.Err() == nil {
+			r.facts[i] = peeked // more time would not help, so the diagnosis shows how to extract it by hand
+		}
 	}
 }
 
