@@ -14,6 +14,10 @@ func (d *discovery) addInstalled(h distro.SurveyedHost) {
 	d.installed = map[distro.Distribution]distro.Installation{}
 	for _, distribution := range distro.All() {
 		in := distribution.Discover(h)
+		if in.Retired && len(in.Members) > 0 && len(d.members) > 0 { // its old data must not outrank a member that has lost its own
+			d.warn("this host also has %s, which is ignored because %s is stopped and disabled", in.Layout, in.Node.Kubelet)
+			continue
+		}
 		if !in.WithoutEtcd.IsZero() && len(d.members) > 0 { // the operator means the host's other etcd
 			in = distro.Installation{Layout: in.Layout, Unsupported: in.WithoutEtcd}
 		}

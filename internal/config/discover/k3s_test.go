@@ -57,3 +57,11 @@ func TestUnsupportedK3sIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestRetiredK3sIsIgnored(t *testing.T) {
+	root := unpack(t, kubespray+k3sUnit("k3s", "server --cluster-init --node-ip 192.0.2.1"))
+	found, err := Host(t.Context(), Options{Root: root, Proc: newTable(t).path})
+	if err != nil || found.Layout != "kubespray" || found.Config.Embedded() || !strings.Contains(fmt.Sprint(found.Warnings), "k3s.service is stopped and disabled") {
+		t.Errorf("got %+v, %v, want kubespray's member and a warning", found, err)
+	}
+}

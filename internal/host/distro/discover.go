@@ -43,6 +43,8 @@ type Installation struct {
 	KubeletKubeconfig string
 	// Running is set if a distribution's server or agent is running.
 	Running bool
+	// Retired is set if it is neither running nor started at boot.
+	Retired bool
 	// LoadBalancer and ClusterName are empty if they are unknown.
 	LoadBalancer, ClusterName string
 	// Client is set if the credentials for etcd have fixed paths. The files need not exist.

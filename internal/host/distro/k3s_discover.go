@@ -33,6 +33,7 @@ func (k3sServer) Discover(h SurveyedHost) Installation {
 		in.Node.Name = s.NodeName()
 	}
 	in.KubeletKubeconfig, in.Running = s.Paths().KubeletKubeconfig, processes[u.Name].PID != 0
+	in.Retired = !in.Running && !h.startsAtBoot(u)
 	in.Peers = PeerSources{Joins: s.Value("server"), Servers: s.KnownServers()}
 	for _, server := range in.Peers.Servers {
 		if parsed, err := url.Parse(server); err == nil && parsed.Host != "" {
@@ -79,8 +80,7 @@ func (h SurveyedHost) k3sUnit(processes map[string]proc.Process) (unitfile.Unit,
 		return unitfile.Unit{}, false
 	}
 	rank := func(u unitfile.Unit) (n int) {
-		_, notEnabled := os.Lstat(filepath.Join(h.Root, "/etc/systemd/system/multi-user.target.wants", u.Name))
-		for _, preferred := range []bool{processes[u.Name].PID != 0, notEnabled == nil, k3s.RoleOf(u.Command()) == k3s.Server} {
+		for _, preferred := range []bool{processes[u.Name].PID != 0, h.startsAtBoot(u), k3s.RoleOf(u.Command()) == k3s.Server} {
 			if n *= 2; preferred {
 				n++
 			}
@@ -88,6 +88,11 @@ func (h SurveyedHost) k3sUnit(processes map[string]proc.Process) (unitfile.Unit,
 		return n
 	}
 	return slices.MaxFunc(all, func(a, b unitfile.Unit) int { return cmp.Compare(rank(a), rank(b)) }), true
+}
+
+func (h SurveyedHost) startsAtBoot(u unitfile.Unit) bool {
+	_, err := os.Lstat(filepath.Join(h.Root, "/etc/systemd/system/multi-user.target.wants", u.Name))
+	return err == nil
 }
 
 func unsupportedK3sServer(s k3s.Settings) i18n.Text {
