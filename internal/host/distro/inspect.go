@@ -62,7 +62,7 @@ type Combined struct {
 	Bookkeeping []string
 	// ScratchCopy is a copy of the data dir that the server makes and changes while it starts.
 	ScratchCopy string
-	// Secrets are the tokens and keys in its settings. Never print them.
+	// Secrets are the tokens and keys in its settings, longest first. Never print them.
 	Secrets []string
 }
 

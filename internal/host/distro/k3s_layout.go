@@ -58,12 +58,14 @@ func (k3sServer) Layout(root string, n cluster.Node) Layout {
 }
 
 // k3sSecretValues returns the secrets in the settings, including those that another setting overrides.
+// It leaves the S3 access key to package redact, because that is often a word such as "k3s".
 func k3sSecretValues(s k3s.Settings) (values []string) {
 	for _, t := range s.Tokens() {
 		values = append(values, bootstrap.Password(t.Value))
 	}
-	for _, name := range []string{"token", "agent-token", "etcd-s3-access-key", "etcd-s3-secret-key", "etcd-s3-session-token", "vpn-auth"} {
+	for _, name := range []string{"token", "agent-token", "etcd-s3-secret-key", "etcd-s3-session-token", "vpn-auth"} {
 		values = append(values, s.Values(name)...)
 	}
+	slices.SortFunc(values, func(a, b string) int { return len(b) - len(a) }) // one may contain another
 	return slices.DeleteFunc(values, func(v string) bool { return v == "" })
 }

@@ -163,6 +163,6 @@ func variables() map[string]string {
 		"K3S_KUBECONFIG_OUTPUT": "write-kubeconfig", "K3S_LB_SERVER_PORT": "lb-server-port",
 		"K3S_NODE_NAME": "node-name", "K3S_RESOLV_CONF": "resolv-conf", "K3S_VPN_AUTH_FILE": "vpn-auth-file",
 		"AWS_ACCESS_KEY_ID": "etcd-s3-access-key", "AWS_SECRET_ACCESS_KEY": "etcd-s3-secret-key",
-		"AWS_SESSION_TOKEN": "etcd-s3-session-token",
+		"AWS_SESSION_TOKEN": "etcd-s3-session-token", "K3S_VPN_AUTH": "vpn-auth",
 	}
 }

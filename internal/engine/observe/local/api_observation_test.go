@@ -67,7 +67,7 @@ func TestObjectsOfStaleReadyServerAreNotAwaited(t *testing.T) {
 	s.StartTLS()
 	defer s.Close()
 	h.kubeconfig("admin", s.URL, h.issue("admin", time.Now().Add(-time.Hour), time.Now().Add(year)))
-	k := cluster.Is(cluster.KubernetesFacts{Configs: []cluster.KubeConfig{{Path: "/etc/kubernetes" + "/admin.conf", Server: cluster.Is(s.URL)}}})
+	k := cluster.Is(cluster.KubernetesFacts{Configs: []cluster.KubeConfig{{Path: "/etc/kubernetes/admin.conf", Server: cluster.Is(s.URL)}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var n cluster.NodeFacts

@@ -15,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe/logscan"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -159,6 +160,15 @@ func (h localHost) withoutOwnSecrets(text []byte) []byte {
 		}
 	}
 	return text
+}
+
+// publicCommand returns a member's command line without secrets. A server's arguments, such as
+// -t TOKEN, are dropped: it hides them itself, but only once it has started.
+func publicCommand(m cluster.Member, argv []string) []string {
+	if m.Embedded() {
+		argv = argv[:min(len(argv), 1)]
+	}
+	return redact.Args(argv)
 }
 
 // isRedundantScratch reports whether c is a server's scratch copy, and has no more than its intact data

@@ -21,16 +21,16 @@ func newFakeServer(t *testing.T, config string) fakeHost {
 	m.cfg.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", Distribution: cluster.K3s, Kubelet: "k3s.service"}}
 	m.write("/etc/systemd/system/k3s.service", []byte("[Service]\nEnvironmentFile=-/etc/systemd/system/k3s.service.env\n"+
 		"ExecStart=/usr/local/bin/k3s \\\n    server \\\n\t'-t' \\\n\t'hunter-flag' \\\n\t'--log=/var/log/k3s.log' \\\n\n"))
-	m.write("/etc/systemd/system/k3s.service.env", []byte("K3S_TOKEN='hunter-env'\n"))
+	m.write("/etc/systemd/system/k3s.service.env", []byte("K3S_TOKEN='hunter-env'\nK3S_VPN_AUTH='name=tailscale,joinKey=hunter-vpn'\n"))
 	m.write("/etc/rancher/k3s/config.yaml", []byte("node-ip: 10.0.0.1\n"+config))
 	return m
 }
 
 func TestServerEvidenceHasNoSecrets(t *testing.T) {
-	m := newFakeServer(t, "agent-token: >\n  hunter-agent\netcd-s3-access-key: hunter-access\netcd-s3-secret-key: hunter-secret\n")
+	m := newFakeServer(t, "agent-token: >\n  hunter-agent\netcd-s3-access-key: node\netcd-s3-secret-key: hunter-flag-and-hunter\n")
 	m.write(serverDir+"/token", []byte("K10abc::server:hunter-saved\n"))
 	m.write("/var/log/k3s.log", []byte("joined with hunter-saved\n"))
-	var all string
+	all := strings.Join(publicCommand(m.members()[0], []string{"k3s", "server", "-t", "hunter-flag"}), " ")
 	for _, f := range m.evidence(t.Context()) {
 		all += string(f.Data)
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
-	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/engine/observe/snapshots"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -182,7 +181,7 @@ func observeProcess(ctx context.Context, m cluster.Member) cluster.Known[cluster
 	if f.Value.Version == "" {
 		f.Value.Version = imageVersion(m)
 	}
-	f.Value.Command = redact.Args(f.Value.Command)
+	f.Value.Command = publicCommand(m, f.Value.Command)
 	if p, running := proc.Find(f.Value.PID); running {
 		f.Value.Frozen = p.Frozen
 	}
