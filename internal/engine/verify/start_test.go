@@ -48,4 +48,8 @@ func TestEmbeddedMembersAreVerified(t *testing.T) {
 	if text := got[1].Text.String(); got[0].Result != casefile.Passed || !strings.Contains(text, want) {
 		t.Errorf("got %+v, want the members to pass, and %q", got, want)
 	}
+	got = Verify(t.Context(), Subject{Plan: p, Facts: stories.HealthyServers().Facts}, w.Facts.At).Checks
+	if text := got[1].Text.String(); !strings.Contains(text, "without cluster-reset") {
+		t.Errorf("got %q, want the text for servers", text)
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -100,6 +101,11 @@ func Verify(ctx context.Context, s Subject, now time.Time) casefile.Verdict {
 			out.Checks = append(out.Checks, check(v, ctx, out.Checks)...)
 		} else {
 			out.Checks = append(out.Checks, unknown(string(name), i18n.Textf("this version of Salvor does not support this check")))
+		}
+	}
+	if s.Plan.Config.Embedded() {
+		for i, c := range out.Checks {
+			out.Checks[i].Text = rules.ServerVariant(c.Text)
 		}
 	}
 	out.Passed = len(out.Checks) > 0 && !slices.ContainsFunc(out.Checks, blocksVerdict)

@@ -24,7 +24,7 @@ type variant struct {
 	text
 }
 
-// addServerVariants registers the variants of the rules' texts, and of the advice.
+// addServerVariants registers the variants of the rules' texts, of the advice and of the verification.
 func addServerVariants(all []rule) {
 	for _, v := range append(serverRepairs(), serverDescriptions()...) {
 		for _, r := range all {
@@ -40,6 +40,15 @@ func addServerVariants(all []rule) {
 	i18n.Add("forbid.force-new-cluster.tail"+serverSuffix,
 		"Do not run `k3s server --cluster-reset`: it keeps only that server's data, which may lack acknowledged writes.",
 		"不要运行 `k3s server --cluster-reset`：它只保留该 server 的数据，其中可能缺少已确认的写入。")
+	i18n.Add("verify.pods-held-up"+serverSuffix,
+		"Pods are NotReady although their containers are ready, so Services do not use them: {pods}. Restart k3s or k3s-agent on these nodes, one server at a time; pods keep running.",
+		"以下 Pod 的容器已就绪，Pod 却仍为 NotReady，Service 不会转发流量给它们：{pods}。请在所在节点上重启 k3s 或 k3s-agent，server 要逐台重启；Pod 继续运行。", "pods")
+	i18n.Add("verify.nodes-missing"+serverSuffix,
+		"Some nodes have not come back: {nodes}. Check `journalctl -u k3s -u k3s-agent` on them.",
+		"有节点未恢复：{nodes}。请在该主机上查看 `journalctl -u k3s -u k3s-agent`。", "nodes")
+	i18n.Add("verify.next-start"+serverSuffix,
+		"Every member will next start with its current data dir and without cluster-reset.",
+		"每个成员下次启动时仍使用现在的数据目录，且没有 cluster-reset。")
 }
 
 func serverRepairs() []variant {
