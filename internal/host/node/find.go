@@ -32,7 +32,7 @@ func Find(ctx context.Context, m cluster.Member) (cluster.ProcessFacts, error) {
 		return facts, errors.Join(err, uerr)
 	}
 	if p, runs := proc.Find(unit.MainPID); m.Embedded() && !facts.Running && runs {
-		facts = factsOf(p) // a server has no db open while it starts or joins
+		facts = memberFactsOf(m, p) // a server has no db open while it starts or joins
 	}
 	facts.Unit = unit.Active
 	return facts, nil
@@ -60,9 +60,17 @@ func Processes(m cluster.Member) ([]cluster.ProcessFacts, error) {
 	}
 	var all []cluster.ProcessFacts
 	for _, p := range matched {
-		all = append(all, factsOf(p))
+		all = append(all, memberFactsOf(m, p))
 	}
 	return all, nil
+}
+
+// memberFactsOf omits the arguments of a server, because they can contain its token.
+func memberFactsOf(m cluster.Member, p proc.Process) cluster.ProcessFacts {
+	if m.Embedded() && len(p.Command) > 1 {
+		p.Command = p.Command[:1]
+	}
+	return factsOf(p)
 }
 
 func factsOf(p proc.Process) cluster.ProcessFacts {

@@ -37,7 +37,7 @@ func DisableNow(ctx context.Context, c node.Component) error { return disable(ct
 func disable(ctx context.Context, c node.Component, grace time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, disableTimeout)
 	defer cancel()
-	stop := func() error { return stopUnit(ctx, node.UnitName(c.Run.Systemd), grace) }
+	stop := func() error { return stopUnit(ctx, node.UnitName(c.Run.Systemd), grace, c.Node.Distribution != "") }
 	var err error
 	if c.Run.StaticPod == "" {
 		err = disableUnit(ctx, c.Run.Systemd)

@@ -54,7 +54,7 @@ func controlKubelet(ctx context.Context, n cluster.Node, verb string) error {
 
 // StopKubelet stops the node's kubelet. Its pods keep running, but no new ones start.
 func StopKubelet(ctx context.Context, n cluster.Node) error {
-	if err := stopUnit(ctx, node.UnitName(n.Unit()), 20*time.Second); err != nil {
+	if err := stopUnit(ctx, node.UnitName(n.Unit()), 20*time.Second, n.Distribution != ""); err != nil {
 		return i18n.Errorf("stop kubelet: %w", err)
 	}
 	return nil

@@ -22,7 +22,7 @@ import (
 
 // HaltUnit stops a unit.
 func HaltUnit(ctx context.Context, unit string) error {
-	return stopUnit(ctx, node.UnitName(unit), 20*time.Second)
+	return stopUnit(ctx, node.UnitName(unit), 20*time.Second, false)
 }
 
 // WakeUnit starts a unit. It does not wait, because an etcd member in turn waits for its peers.

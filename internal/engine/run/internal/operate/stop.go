@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
 const (
@@ -34,7 +35,7 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		if err := disableUnit(ctx, m.Run.Systemd); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
-		if err := stopUnit(ctx, node.UnitName(m.Run.Systemd), grace); err != nil {
+		if err := stopMemberUnit(ctx, m, grace); err != nil {
 			return i18n.Errorf("stop %s: %w", m.Name, err)
 		}
 		return checkStaysDown(ctx, m, nil)
@@ -68,6 +69,20 @@ func Stop(ctx context.Context, m cluster.Member) error {
 		}
 	}
 	return nil
+}
+
+// stopMemberUnit stops a member's unit. A server that logs to a file, or that a shell has started, is a
+// child of the unit's main process. systemd then leaves it running, like the pods.
+func stopMemberUnit(ctx context.Context, m cluster.Member, grace time.Duration) error {
+	unit := node.UnitName(m.Run.Systemd)
+	if err := stopUnit(ctx, unit, grace, m.Embedded()); err != nil || !m.Embedded() {
+		return err
+	}
+	left, err := node.Process(m)
+	if err != nil || !left.Running || (proc.Process{PID: left.PID}).Group().Unit != unit {
+		return err
+	}
+	return terminate(ctx, left, grace)
 }
 
 // EnableMember enables the unit of a stopped member, without starting it. It does nothing for a member

@@ -107,8 +107,8 @@ func exists(path string) bool {
 }
 
 // stopUnit stops a unit, and kills it after grace. It does not wait for the unit's own timeout,
-// which is 90s by default and can be infinite.
-func stopUnit(ctx context.Context, name string, grace time.Duration) error {
+// which is 90s by default and can be infinite. runsPods is true if it may contain a container runtime.
+func stopUnit(ctx context.Context, name string, grace time.Duration, runsPods bool) error {
 	if err := systemctl(ctx, "stop", "--no-block", name); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func stopUnit(ctx context.Context, name string, grace time.Duration) error {
 			return nil
 		case waited > grace && !killed:
 			args := []string{"kill", "--signal=SIGKILL", name}
-			if u.KeepsChildren { // they may be the shims of running containers
+			if runsPods && u.KeepsChildren { // they may be the shims of running containers
 				args = append(args, "--kill-who=main")
 			}
 			// This fails if the unit has just exited, which the next check shows.

@@ -64,7 +64,7 @@ func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 		t.Fatalf("the override was not removed: %v, %v", u.DropIns, err)
 	}
 	begin = time.Now()
-	must(t, stopUnit(t.Context(), u.Name, time.Second))
+	must(t, stopUnit(t.Context(), u.Name, time.Second, false))
 	if took := time.Since(begin); node.Alive(p) || took < time.Second {
 		t.Errorf("after %s it is alive: %v; want it killed after a second", took, node.Alive(p))
 	}
@@ -85,7 +85,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 		wantError(t, err, state+" (")
 		_, err = Enable(wait.Context(t), c, Override{})
 		wantError(t, err, state+" (")
-		must(t, stopUnit(t.Context(), "etcd", time.Second))
+		must(t, stopUnit(t.Context(), "etcd", time.Second, false))
 	}
 	systemd.Service(t, "etcd", "ExecStart=/bin/true")
 	begin := time.Now()
@@ -182,5 +182,23 @@ func TestUnitJoinsWithoutDataDir(t *testing.T) {
 	m.Run = cluster.Supervisor{Systemd: "etcd"}
 	if _, err := Start(t.Context(), m, Override{InitialCluster: "new=http://b"}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAServerThatIsAChildOfItsUnitIsStopped(t *testing.T) {
+	if !systemd.Inside(t) {
+		return
+	}
+	m := nodetest.Member(t, filepath.Join(t.TempDir(), "m1"))
+	command := strings.Join(append(nodetest.Program(t, "etcd")[:1], m.Run.Process.Command[1:]...), " ")
+	systemd.Service(t, "server", "KillMode=process", "ExecStart=/bin/sh -c '"+command+" -t=swordfish & wait'")
+	m.Run = cluster.Supervisor{Systemd: "server", Distribution: cluster.K3s}
+	p, err := Start(t.Context(), m, Override{})
+	must(t, err)
+	if found, err := node.Find(t.Context(), m); err != nil || len(found.Command) != 1 {
+		t.Errorf("found %q, %v; want the program without its arguments", found.Command, err)
+	}
+	if must(t, Stop(t.Context(), m)); node.Alive(p) {
+		t.Error("the server is still running")
 	}
 }
