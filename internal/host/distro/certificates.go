@@ -58,6 +58,8 @@ type SharedCertificate struct {
 type Addresses struct {
 	// Kubelet are the existing files with the kubelet's flags, and Files the other existing files.
 	Kubelet, Files []string
+	// Units are the unit files of the components that have their own.
+	Units map[cluster.Role][]string
 	// Unmanaged are files that the operator has to update.
 	Unmanaged []string
 	// NodeIPs are the node's configured addresses, unless they are kubelet flags.
@@ -94,12 +96,13 @@ func (units) Addresses(root string, n cluster.Node) (a Addresses, _ error) {
 	}
 	a.Kubelet = append(unitFiles(n.Unit()), Glob(root, "/", KubeadmFlags, "/var/lib/kubelet/config.yaml", "/etc/default/kubelet",
 		"/etc/sysconfig/kubelet", "/etc/kubernetes/kubelet.env", "/etc/kubernetes/kubelet-config.yaml")...)
+	a.Units = map[cluster.Role][]string{}
 	for _, r := range cluster.Roles() {
 		if unit := n.Component(r).Systemd; unit != "" {
-			a.Files = append(a.Files, unitFiles(unit)...)
+			a.Units[r] = unitFiles(unit)
 		}
 	}
-	a.Files = append(a.Files, Glob(root, "/etc/kubernetes", "manifests/*", "*.conf", "kubeadm-*.yaml")...)
+	a.Files = Glob(root, "/etc/kubernetes", "manifests/*", "*.conf", "kubeadm-*.yaml")
 	return a, nil
 }
 

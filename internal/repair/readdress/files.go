@@ -40,6 +40,7 @@ func (h Host) textFiles(ctx context.Context, own distro.Addresses) []string {
 		if c := n.Component(r); c.StaticPod != "" {
 			out = append(out, c.StaticPod)
 		}
+		out = append(out, h.allUnderRoot(own.Units[r])...)
 	}
 	if n.Kubeconfig != "" {
 		out = append(out, n.Kubeconfig)
