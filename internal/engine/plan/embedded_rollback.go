@@ -22,9 +22,11 @@ func (b undoer) restoreServerFiles(p Plan, effects map[StepID]Effect, needs []St
 // serverHadNoData reports whether an embedded member's server would not start on its old data dir. That
 // dir has files even without data. A server discards the data of a member that was removed.
 func (b undoer) serverHadNoData(m cluster.Member) bool {
-	disk := b.memberFacts(m.Name).Disk.Value
+	f := b.memberFacts(m.Name)
+	ranOnUnreadFiles := f.Live.OK && !f.Disk.OK
+	hadWAL := f.Disk.Value.Log.OK || ranOnUnreadFiles
 	removed := len(b.serverStart(m).PathsOf(cluster.ObstacleTombstone)) > 0
-	return m.Embedded() && (!disk.Log.OK || removed)
+	return m.Embedded() && (!hadWAL || removed)
 }
 
 // withoutNewClusters leaves out the embedded members that must stay disabled, because their next start,

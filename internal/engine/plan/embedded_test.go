@@ -234,3 +234,32 @@ func TestUnsafeServerPlans(t *testing.T) {
 		wantError(t, says, p.Check(), says)
 	}
 }
+
+func TestWritesBetweenTwoResetsAreNotDiscarded(t *testing.T) {
+	w := stories.HealthyServers().ClusterReset("m1").ServerDown("m2", "m3")
+	wantEqual(t, "writes lost after one reset", kubePlan(t, w).Loss.SeparateWrites, int64(0))
+	disk := &w.Member("m1").Disk.Value
+	disk.DB.Value.Revision, disk.DB.Value.ConsistentIndex = 591, 606
+	disk.Log.Value.Writes, disk.Log.Value.Commit, disk.Log.Value.LastIndex = 590, 606, 606
+	_, err := planFrom(w, "")
+	wantEqual(t, "refused", errors.Is(err, plan.ErrRefused), true)
+	wantEqual(t, "next", diagnose.Diagnose(w.Facts).Next, "salvor restore survivor:m1")
+}
+
+func TestTokenSavedByAnotherClusterIsNotUsedToJoin(t *testing.T) {
+	for name, w := range map[string]*stories.World{
+		"empty cluster": servers(stories.Serving()).RestartedEmpty("m1"),
+		"SQLite":        servers(stories.Serving()).OnSQLite("m1"),
+	} {
+		w.Server("m1").Tokens = w.Server("m1").Tokens[1:]
+		wantEqual(t, name, stepsLike(kubePlan(t, w), "token"), "export-token@hm2 copy-files@hm1-token check-token@hm2")
+	}
+}
+
+func TestRollbackStartsAServerWhoseFilesWereNotRead(t *testing.T) {
+	w := servers(stories.Serving())
+	p, err := planFrom(w, "survivor:m2", func(c *plan.Choices) { c.Rewind = true })
+	wantError(t, "plan", err, "")
+	w.Member("m1").Disk = cluster.Unknown[cluster.DataDir]("timed out")
+	wantEqual(t, "started", stepsLike(undone(t, p, w), "start"), "start-member@m1 start-member@m2 start-member@m3")
+}

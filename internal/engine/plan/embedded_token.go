@@ -19,9 +19,16 @@ func (in *inputs) serverStart(m cluster.Member) cluster.ServerStart {
 	return in.memberFacts(m.Name).Start.Value.Server
 }
 
-func (in *inputs) hasToken(host, id string) bool {
-	m, _ := in.facts.Config.EmbeddedMember(host)
-	return slices.ContainsFunc(in.serverStart(m).Tokens, func(t cluster.ServerToken) bool { return t.ID == id })
+// hasToken reports whether a host can use its own copy of the plan's token. A server that has become
+// another cluster has saved the token with the hash of that cluster's CA, with which it could not join.
+func (b *builder) hasToken(host string) bool {
+	m, _ := b.facts.Config.EmbeddedMember(host)
+	start := b.serverStart(m)
+	onSQLite := start.Datastore == cluster.DatastoreSQLite && start.DatastorePath != ""
+	ranAlone := onSQLite || b.state(m.Name) == cluster.StateOtherCluster
+	return host == b.token.host || slices.ContainsFunc(start.Tokens, func(t cluster.ServerToken) bool {
+		return t.ID == b.token.id && (t.Configured || !ranAlone)
+	})
 }
 
 // tokenSource is the data that a token must open.
@@ -79,7 +86,7 @@ const tokenName = "private/server-token"
 
 // tokenOn returns where a host finds the plan's token.
 func (b *builder) tokenOn(host string) action.TokenRef {
-	if b.hasToken(host, b.token.id) {
+	if b.hasToken(host) {
 		return action.TokenRef{ID: b.token.id}
 	}
 	return action.TokenRef{ID: b.token.id, File: b.caseFile(host, tokenName)}
@@ -92,7 +99,7 @@ func (b *builder) checkToken(source tokenSource, members []cluster.Member, needs
 	for _, m := range members {
 		hosts = append(hosts, m.Host)
 	}
-	lacking := slices.DeleteFunc(unique(hosts), func(host string) bool { return b.hasToken(host, b.token.id) })
+	lacking := slices.DeleteFunc(unique(hosts), b.hasToken)
 	if from := b.token.host; len(lacking) > 0 {
 		export := action.ExportToken{ID: b.token.id, Out: b.caseFile(from, tokenName)}
 		exported := b.add(from, from, export)

@@ -89,7 +89,7 @@ func findRewound(v view.Cluster) []occurrence {
 		}
 	}
 	for _, m := range v.Members {
-		if m.Separate && m.ResetPending() {
+		if m.Separate && m.OnlyResetWrote(m.Revision().Value-own) {
 			continue // only the reset itself has written to it, and a quorum has all earlier writes
 		}
 		if r := m.Revision(); (v.IsForeign(m) || history.ExcludedByForce(v, m)) && r.OK && r.Value > own {

@@ -256,11 +256,12 @@ func doubtRivalHistories(candidates []Candidate, conflicts Conflicts) {
 // writesAlone returns at most how many writes a member has accepted as a cluster of one.
 func writesAlone(m view.Member) int64 {
 	log := m.Facts.Disk.Value.Log.Value
-	switch {
-	case m.ResetPending():
-		return 0
-	case m.Separate && len(log.Forced) > 0: // the entries before the reset are the cluster's
-		return min(log.Writes, int64(log.LastIndex-min(log.LastIndex, slices.Max(log.Forced))))
+	writes := log.Writes
+	if m.Separate && len(log.Forced) > 0 { // the entries before the reset are the cluster's
+		writes = min(writes, int64(log.LastIndex-min(log.LastIndex, slices.Max(log.Forced))))
 	}
-	return log.Writes
+	if m.OnlyResetWrote(writes) {
+		return 0
+	}
+	return writes
 }

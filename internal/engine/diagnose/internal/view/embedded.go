@@ -31,6 +31,13 @@ func (m Member) ResetPending() bool {
 	return len(m.Server().PathsOf(cluster.ObstacleReset)) > 0 && !m.Facts.Live.OK
 }
 
+// OnlyResetWrote reports whether a pending reset explains a member's n writes as a cluster of one. A reset
+// runs without the API server and writes a few keys. More show that it served after an earlier reset.
+func (m Member) OnlyResetWrote(n int64) bool {
+	const maxResetWrites = 50
+	return m.ResetPending() && n <= maxResetWrites
+}
+
 // ResetByHand reports whether an embedded member lists only itself because of a cluster reset.
 func (m Member) ResetByHand() bool {
 	log := m.Facts.Disk.Value.Log.Value
