@@ -47,7 +47,7 @@ func k3sFailures() []k3sFailure {
 		{"serving-cert", l{"stuck-serving-cert cp-1"}, "", "", rules.CachedCertStale, nil},
 		{"reset-flag", l{"stop-unit cp-2 cp-3", "leave-reset-flag cp-1"}, "cp-1", "remove the cluster-reset flag", rules.ResetUnfinished, nil},
 		{"reset-one", l{"cluster-reset cp-3"}, "cp-3", up, rules.ResetUnfinished, nil},
-		{"failed-restore", l{"stop-unit all", "wipe-data-dir cp-2 cp-3", "fail-restore cp-1"}, "cp-1", up, rules.ClusterReplaced, nil},
+		{"failed-restore", l{"stop-unit all", "wipe-data-dir cp-2 cp-3", "fail-restore cp-1"}, "cp-1", "Failed to start k3s", rules.DBTruncated, nil},
 		{"address", l{"change-node-ip cp-2"}, "cp-2", "not a member of the etcd cluster", rules.NotAMember, l{"cp-1", "cp-3"}},
 	}
 }
