@@ -97,6 +97,7 @@ type action struct{ Action string }
 
 var (
 	hintedCommand = regexp.MustCompile("→ .*?`(salvor [^`]+)`")
+	readOnly      = regexp.MustCompile(`^salvor (diagnose$|explain|verify)`)
 	reportPath    = regexp.MustCompile(`\S+/report\.md`)
 )
 
@@ -118,7 +119,7 @@ func (t *trial) run(command string) (hint string) {
 		t.checkLoss(p.Loss, before)
 		t.plans = append(t.plans, p)
 	}
-	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && m[1] != "salvor diagnose" && !strings.HasPrefix(m[1], "salvor explain") {
+	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && !readOnly.MatchString(m[1]) {
 		return m[1]
 	}
 	return ""
