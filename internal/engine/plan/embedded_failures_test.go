@@ -28,3 +28,14 @@ func TestServerMovedToASecondAddress(t *testing.T) {
 	_, err := plan.Build(w.Facts, d, choices())
 	wantError(t, "a plan without the move", err, "--readdress")
 }
+
+func TestServerRepairStaysValidWhileItsStepsAreTheSame(t *testing.T) {
+	down := func() *stories.World { return stories.HealthyServers().ServerDown("m2").Gone("m2") }
+	before := down()
+	p := kubePlan(t, before)
+	d := diagnose.Diagnose(before.Facts)
+	d.Scenario = diagnose.OtherCluster // as when the server has restarted on an empty data dir
+	wantEqual(t, "valid with the same steps", p.StillValid(before.Facts, before.Facts, d), true)
+	now := down().ServerDown("m3").Facts
+	wantEqual(t, "valid with another server down", p.StillValid(before.Facts, now, diagnose.Diagnose(now)), false)
+}
