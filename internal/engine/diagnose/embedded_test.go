@@ -52,7 +52,8 @@ func TestServerFailures(t *testing.T) {
 		"no token on one":     {func(w W) { w.ServerDown("m2").Server("m2").Tokens = nil }, diagnose.Stopped, rules.TokenWrong, "quorum", repair},
 		"expired and rejecting clients": {func(w W) {
 			for _, n := range all {
-				expire(w).Member(n).Live = cluster.Unknown[cluster.LiveMember]("certificate has expired")
+				expire(w).ServerDown(n).Member(n).Process.Value.Running = true
+				w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("certificate has expired")
 			}
 		}, diagnose.CertsExpired, rules.CertExpired, "disks", "salvor certs renew"},
 		"no token anywhere": {func(w W) {
