@@ -5,7 +5,7 @@ import "time"
 // Hazards lists what could cause harm if a candidate's data were restored. It is read from the stored
 // objects before the restore. Lists have at most the first 20 names, but counts are complete.
 type Hazards struct {
-	// TokenIDs identifies the server tokens for which the data has bootstrap data; see ServerToken.
+	// TokenIDs identifies the server tokens for which the data has bootstrap data.
 	TokenIDs []string `json:"tokenIDs,omitempty"`
 	// Objects is the number of stored objects that were read.
 	Objects int64 `json:"objects"`
