@@ -55,7 +55,7 @@ func wordsOf(name string) []string {
 
 func isKindOfKey(w string) bool {
 	return slices.Contains([]string{"access", "account", "aes", "api", "auth", "ca", "certificate", "client", "cipher", "crypt", "encryption", "hmac",
-		"host", "license", "master", "peer", "preshared", "priv", "private", "recovery", "root", "seal", "secret", "server", "service", "session", "shared",
+		"host", "join", "license", "master", "peer", "preshared", "priv", "private", "recovery", "root", "seal", "secret", "server", "service", "session", "shared",
 		"signing", "ssh", "storage", "tls", "unseal"}, w)
 }
 

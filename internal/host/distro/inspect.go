@@ -54,16 +54,19 @@ type Combined struct {
 	LogFile, StartLine string
 	// RuntimeLog is set if the container runtime is its child.
 	RuntimeLog string
-	// MetricsURL serves etcd's metrics and health, which the client URL does not.
-	MetricsURL string
-	// EncryptionConfig is set if Secrets are encrypted.
-	EncryptionConfig string
 	// Bookkeeping lists the server's own files in the member's data dir.
 	Bookkeeping []string
 	// ScratchCopy is a copy of the data dir that the server makes and changes while it starts.
 	ScratchCopy string
-	// Secrets are the tokens and keys in its settings, longest first. Never print them.
-	Secrets []string
+
+	// The functions read the data dir's disk, which may hang.
+
+	// MetricsURL serves etcd's metrics and health, which the client URL does not.
+	MetricsURL func() string
+	// EncryptionConfig returns "" unless Secrets are encrypted.
+	EncryptionConfig func() string
+	// Secrets returns the tokens and keys in its settings, longest first. Never print them.
+	Secrets func() []string
 }
 
 func (kubeadm) NextStart(ctx context.Context, _ string, m cluster.Member, _ func() bootstrap.Entries) (cluster.NextStart, error) {

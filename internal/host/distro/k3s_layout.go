@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
@@ -40,7 +41,10 @@ func (k3sServer) Layout(root string, n cluster.Node) Layout {
 		Kubeconfigs:   []string{p.KubeletKubeconfig}, KubeletKubeconfig: p.KubeletKubeconfig,
 		Settings: slices.Concat(s.Files, p.AddressCaches, []string{p.EtcdName, p.EtcdConfig}),
 		Combined: &Combined{Unit: n.Unit(), Binary: p.Data + "/data/current/bin/k3s", LogFile: s.Path("log"), StartLine: `msg="Starting k3s `,
-			Bookkeeping: []string{p.EtcdName, p.EtcdConfig, p.Tombstone}, ScratchCopy: p.Etcd + "-tmp", Secrets: k3sSecretValues(s)},
+			Bookkeeping: []string{p.EtcdName, p.EtcdConfig, p.Tombstone}, ScratchCopy: p.Etcd + "-tmp",
+			MetricsURL:       func() string { return k3sMetricsURL(root, p) },
+			EncryptionConfig: func() string { return cmp.Or(Glob(root, "/", p.EncryptionConfig)...) },
+			Secrets:          sync.OnceValue(func() []string { return k3sSecretValues(s) })},
 	}
 	if s.CRI() == k3s.DefaultCRI {
 		l.RuntimeDir, l.Combined.RuntimeLog = p.Agent+"/containerd", p.Agent+"/containerd/containerd.log"
@@ -49,12 +53,13 @@ func (k3sServer) Layout(root string, n cluster.Node) Layout {
 		return l
 	}
 	l.PKIDirs, l.Kubeconfigs = []string{p.TLS}, append(l.Kubeconfigs, s.Kubeconfig())
-	if len(Glob(root, "/", p.EncryptionConfig)) > 0 {
-		l.Combined.EncryptionConfig = p.EncryptionConfig
-	}
-	last, _ := etcdflags.Read([]string{"--config-file=" + filepath.Join(root, p.EtcdConfig)}, nil, "/", os.ReadFile) // it is lost with the data dir
-	l.Combined.MetricsURL, _, _ = strings.Cut(cmp.Or(last["listen-metrics-urls"], "http://127.0.0.1:2381"), ",")
 	return l
+}
+
+func k3sMetricsURL(root string, p k3s.Paths) string {
+	last, _ := etcdflags.Read([]string{"--config-file=" + filepath.Join(root, p.EtcdConfig)}, nil, "/", os.ReadFile) // it is lost with the data dir
+	first, _, _ := strings.Cut(cmp.Or(last["listen-metrics-urls"], "http://127.0.0.1:2381"), ",")
+	return first
 }
 
 // k3sSecretValues returns the secrets in the settings, including those that another setting overrides.

@@ -30,6 +30,9 @@ func TestSecretsOpenWithTheServerToken(t *testing.T) {
 	if _, err := objects.Open(t.Context(), zipped, objects.Options{TokenFile: w.Keys}); !errors.Is(err, bootstrap.ErrWrongToken) {
 		t.Errorf("with a wrong token: %v", err)
 	}
+	if _, err := objects.Open(t.Context(), zipped, objects.Options{TokenFile: "/dev/zero"}); err == nil || !strings.Contains(err.Error(), "64 KiB") {
+		t.Errorf("with an endless token file: %v, want the size limit", err)
+	}
 
 	if err := os.Rename(token, server+"/token"); err != nil {
 		t.Fatal(err)

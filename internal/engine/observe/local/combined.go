@@ -45,7 +45,7 @@ func (h localHost) nextStart(ctx context.Context, m cluster.Member, state *membe
 // atHTTPURL returns a member with the client URL that serves its metrics and health.
 func (h localHost) atHTTPURL(m cluster.Member) cluster.Member {
 	if c := h.combined(); c != nil && m.Embedded() {
-		m.ClientURLs = []string{c.MetricsURL}
+		m.ClientURLs = []string{c.MetricsURL()}
 	}
 	return m
 }
@@ -155,7 +155,7 @@ func (h localHost) scanCombinedLogs(ctx context.Context, c *distro.Combined) (ou
 // cannot recognize them all, because a token can be any string.
 func (h localHost) withoutOwnSecrets(text []byte) []byte {
 	if c := h.combined(); c != nil {
-		for _, secret := range c.Secrets {
+		for _, secret := range c.Secrets() {
 			text = bytes.ReplaceAll(text, []byte(secret), []byte("«cut out»"))
 		}
 	}

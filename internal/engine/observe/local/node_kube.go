@@ -324,7 +324,7 @@ func (h localHost) fingerprints() []cluster.Fingerprint {
 // encryptionPath returns the host path of the API server's --encryption-provider-config, or "".
 func (h localHost) encryptionPath(ms cluster.Known[[]cluster.Manifest]) string {
 	if c := h.combined(); c != nil {
-		return c.EncryptionConfig
+		return c.EncryptionConfig()
 	}
 	for _, f := range apiServerManifests(ms.Value) {
 		if inside, ok := f.Pod.Value.Flag("encryption-provider-config"); ok {

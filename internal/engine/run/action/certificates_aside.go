@@ -50,7 +50,7 @@ func (a SetCertificatesAside) do(ctx context.Context, env Env, _ Progress) (any,
 // KindPutCertificatesBack is the Kind of PutCertificatesBack.
 const KindPutCertificatesBack Kind = "put-certificates-back"
 
-// PutCertificatesBack restores the files of SetCertificatesAside that are still missing. It leaves the new
+// PutCertificatesBack restores the files that were set aside and are still missing. It leaves the new
 // ones, because the running server would load the expired ones at once.
 type PutCertificatesBack SetCertificatesAside
 

@@ -109,7 +109,7 @@ func (a PrepareServer) changes(ctx context.Context, env Env, m cluster.Member) (
 // KindRestoreServerFiles is the Kind of RestoreServerFiles.
 const KindRestoreServerFiles Kind = "restore-server-files"
 
-// RestoreServerFiles undoes PrepareServer, and keeps copies of the files that it replaces.
+// RestoreServerFiles undoes the preparation of a server, and keeps copies of the files that it replaces.
 type RestoreServerFiles struct {
 	Member string `json:"member"`
 	// Aside is the directory with the old files.
