@@ -107,7 +107,7 @@ var reports = map[string]entry{
 	"next.watch":        {"The failed check may mean that there are two histories. Keep clients disconnected until you know the cause.", "未通过的检查可能意味着存在两份历史：查明之前不要放行客户端。"},
 	"next.cleanup":      {"When you no longer need the old data dirs, run `salvor cleanup %[1]s`.", "确认不再需要旧数据目录后：`salvor cleanup %[1]s`。"},
 	"next.left-out":     {"Keep %[1]s stopped until it has rejoined.", "在 %[1]s 重新加入之前，不要让它启动。"},
-	"next.reset":        {"Rejoin %[1]s as a control plane node (`kubeadm join`), or restore its files (`salvor vault put-back`) and run `salvor recover`.", "让 %[1]s 作为控制平面节点重新加入（`kubeadm join`），或放回它的文件（`salvor vault put-back`）后执行 `salvor recover`。"},
+	"next.reset":        {"Rejoin %[1]s as a control plane node (`kubeadm join`, or install k3s again), or restore its files (`salvor vault put-back`) and run `salvor recover`.", "让 %[1]s 作为控制平面节点重新加入（`kubeadm join`，或重新安装 k3s），或放回它的文件（`salvor vault put-back`）后执行 `salvor recover`。"},
 	"next.external":     {"Check external resources: nodes, volumes and load balancers created after the source was taken may still exist, although the cluster no longer knows them.", "与 etcd 之外核对：数据源之后的写入（节点、卷、负载均衡）可能在外部存在，而集群中没有。"},
 	"next.quota":        {"Find what filled the db, or raise the quota, before it happens again.", "查明 db 被什么占满，或调高配额，以免再次发生。"},
 	"next.restarts":     {"Find out why the members stopped, or they may stop again.", "查明成员停止的原因，否则可能再次停止。"},

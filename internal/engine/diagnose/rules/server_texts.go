@@ -61,7 +61,7 @@ func serverRepairs() []variant {
 			"Follow k3s's procedure for `k3s certificate rotate-ca`. Do not edit the CA files in place: k3s then refuses to start.",
 			"按 k3s 的 `k3s certificate rotate-ca` 流程操作。不要直接修改 CA 文件，否则 k3s 会拒绝启动。",
 		}},
-		{"repair.", []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers, SAKeyDiffers, EncryptionDiffers, CertNotIssuedByCA, KubeconfigOtherCA, TokenRejected, APICannotDecrypt, HazardEncryption}, text{
+		{"repair.", []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers, SAKeyDiffers, EncryptionDiffers, CertNotIssuedByCA, KubeconfigOtherCA, TokenRejected, APICannotDecrypt}, text{
 			"The cluster's keys are stored in etcd. Stop k3s on the server whose files differ, and run `salvor recover`, which restores them from there. After a key rotation, restart each server and agent.",
 			"集群的密钥保存在 etcd 中。在文件不同的 server 上停止 k3s，再运行 `salvor recover`，它会从 etcd 恢复这些文件。轮换密钥后，请重启每个 server 和 agent。",
 		}},

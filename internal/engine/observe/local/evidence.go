@@ -91,20 +91,22 @@ func Journals(ctx context.Context, cfg cluster.Config, host string, lines int) [
 		journals = append(journals, journal{"journal-" + u + ".txt", "--unit=" + u})
 	}
 	return wait.Parallel(journals, func(j journal) EvidenceFile {
-		f := textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, "--lines="+strconv.Itoa(lines), j.match) })
-		return EvidenceFile{f.Name, redact.Secrets(h.withoutOwnSecrets(f.Data))}
+		f := h.textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, "--lines="+strconv.Itoa(lines), j.match) })
+		return EvidenceFile{f.Name, redact.Secrets(f.Data)}
 	})
 }
 
-// textFileInTime is textFile for a read that may hang.
-func textFileInTime(ctx context.Context, name string, read func() ([]byte, error)) EvidenceFile {
+// textFileInTime is textFile for a read that may hang. It removes the secrets of a server or an agent.
+func (h localHost) textFileInTime(ctx context.Context, name string, read func() ([]byte, error)) EvidenceFile {
 	unfinished := EvidenceFile{name, []byte(probe.NotFinished + "\n")}
 	if ctx.Err() != nil {
 		return unfinished
 	}
 	ctx, cancel := context.WithTimeout(ctx, fileTimeout(ctx))
 	defer cancel()
-	return probe.InTime(ctx, unfinished, func() EvidenceFile { return textFile(name, read) })
+	return probe.InTime(ctx, unfinished, func() EvidenceFile {
+		return EvidenceFile{name, h.withoutOwnSecrets(textFile(name, read).Data)}
+	})
 }
 
 // textFile returns what read returns as an evidence file. An error is appended to the text.
@@ -130,7 +132,7 @@ func fileTimeout(ctx context.Context) time.Duration {
 func (h localHost) evidence(ctx context.Context) []EvidenceFile {
 	var out []EvidenceFile
 	add := func(name string, read func() ([]byte, error)) {
-		out = append(out, EvidenceFile{name, h.withoutOwnSecrets(textFileInTime(ctx, name, read).Data)})
+		out = append(out, h.textFileInTime(ctx, name, read))
 	}
 	if c := h.combined(); c != nil && c.LogFile != "" {
 		add("files"+c.LogFile, func() ([]byte, error) { return node.Tail(h.underRoot(c.LogFile), 0, logTail) })
