@@ -12,6 +12,7 @@ var pageWords = map[string]entry{
 	"page.shows":      {"Error messages", "报错信息"},
 	"page.decides":    {"What Salvor checks", "判断依据"},
 	"page.repair":     {"What to do", "处理方法"},
+	"page.repair-k3s": {"What to do on k3s", "在 k3s 上的处理方法"},
 	"page.wrong":      {"What makes it worse", "不要这样做"},
 	"page.caused":     {"May be caused by", "可能由以下故障引起"},
 	"page.causes":     {"May cause", "可能引起"},

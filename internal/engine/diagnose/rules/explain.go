@@ -62,7 +62,7 @@ func (r rule) writePage(b *strings.Builder, all []rule, lang i18n.Language) {
 	item(word("page.decides"), strings.Join(needs, "; "))
 	item(word("page.repair"), word("repair."+string(r.code)))
 	if key := "repair." + string(r.code) + serverSuffix; i18n.Has(key) {
-		item(word("page.repair"+serverSuffix), word(key))
+		item(word("page.repair-k3s"), word(key))
 	}
 	item(word("page.wrong"), word("wrong."+string(r.code)))
 	item(word("page.caused"), codeList(r.causes))

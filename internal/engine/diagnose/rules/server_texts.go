@@ -33,7 +33,6 @@ func addServerVariants(all []rule) {
 			}
 		}
 	}
-	i18n.Add("page.repair"+serverSuffix, "What to do on k3s", "在 k3s 上的处理方法")
 	i18n.Add("allow.renew-certificates"+serverSuffix,
 		"Check the clock, then restart one server at a time. k3s renews its certificates when it starts, but not its CAs.",
 		"先检查时钟，再逐台重启 server。k3s 启动时会续期证书，但不会续期 CA。")
