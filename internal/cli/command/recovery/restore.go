@@ -24,7 +24,7 @@ data dirs are renamed, so "salvor rollback CASE" undoes the restore.
 
 SOURCE is one of:
   FILE                  a snapshot file on this host, plain or zip
-  s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/FOLDER/
+  s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
   vault:newest          the newest proven backup in the vault (or vault:ID)
   vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @end

@@ -31,7 +31,7 @@ func Command(sess *session.Session) *cobra.Command {
 their input, do not need etcd to be running, and never wait for a running etcd.
 
 Except for salvage, they also read a zipped snapshot, as k3s and RKE2 write it, and
-one in S3: s3://BUCKET/KEY, or s3://BUCKET/FOLDER/ for the newest.`,
+one in S3: s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest.`,
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(inspectCommand(sess), checkCommand(sess), salvageCommand(sess), restoreCommand(sess),

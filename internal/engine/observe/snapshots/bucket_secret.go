@@ -41,7 +41,7 @@ func (h Host) readSecret(ctx context.Context, key string) (map[string]string, er
 			return s.data(h.Tokens())
 		}
 	}
-	return nil, cmp.Or(ctx.Err(), i18n.Errorf("no readable data on this host contains it; name the source as s3://BUCKET/FOLDER/?endpoint=URL and set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"))
+	return nil, cmp.Or(ctx.Err(), i18n.Errorf("no readable data on this host contains it; name the source as s3://BUCKET/PREFIX/?endpoint=URL and set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"))
 }
 
 // newestDBs returns the paths of the newest snapshots, and of the dbs in copied data dirs.
