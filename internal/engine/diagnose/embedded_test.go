@@ -142,3 +142,11 @@ func TestExpiredServerHasOneAlarm(t *testing.T) {
 		t.Errorf("got %s", answer(d, ""))
 	}
 }
+
+func TestLossMentionsSQLite(t *testing.T) {
+	for want, w := range map[bool]*stories.World{true: stories.HealthyServers().OnSQLite("m1"), false: stories.HealthyServers().ServerDown("m1").Gone("m1")} {
+		if source, _ := diagnose.Diagnose(w.Facts).Chosen(); source.Loss.SeparateSQLite != want {
+			t.Errorf("got the loss %+v, want SeparateSQLite to be %v", source.Loss, want)
+		}
+	}
+}

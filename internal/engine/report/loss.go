@@ -35,7 +35,7 @@ func (o Options) lossText(l selection.Loss) string {
 	switch {
 	case !l.Revisions.OK:
 		parts = append(parts, o.say("loss.unknown", l.Revisions.Explain()))
-	case l.None() && l.SeparateWrites > 0:
+	case l.None() && (l.SeparateWrites > 0 || l.SeparateSQLite):
 		parts = append(parts, o.say("loss.none-of-cluster"))
 	case l.None():
 		return o.say("loss.none")

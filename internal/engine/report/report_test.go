@@ -383,6 +383,11 @@ func TestWriteErrors(t *testing.T) {
 
 func TestSeparateWritesAreNotCalledNoLoss(t *testing.T) {
 	l, o := noLoss(), Options{}
+	onSQLite := l
+	onSQLite.SeparateSQLite = true
+	if got := o.lossText(onSQLite); got != "No writes to this cluster are lost." {
+		t.Errorf("with a server on SQLite: got %q", got)
+	}
 	l.SeparateWrites = 7
 	if got := o.lossText(l); !strings.Contains(got, "7") || strings.Contains(got, o.lossText(noLoss())) {
 		t.Errorf("got %q", got)

@@ -88,6 +88,8 @@ func (t builder) lossFigure() Row {
 		if !l.Proven {
 			remark = o.sayf("as far as is known")
 		}
+	case l.SeparateSQLite:
+		mark, value, remark = MarkWarn, o.say("found.id-unknown"), o.sayf("writes to a separate cluster")
 	case l.SeparateWrites > 0:
 		mark, value, remark = MarkWarn, fmt.Sprint("≤ ", l.SeparateWrites), o.sayf("writes to a separate cluster")
 	case l.Proven && t.outcome == OutcomeRecovered:

@@ -75,11 +75,10 @@ func serverDataRules() []rule {
 }
 
 func onSQLite(_ view.Cluster, m view.Member) ([]any, []i18n.Text) {
-	s := m.Server()
-	if s.Datastore != cluster.DatastoreSQLite || s.DatastorePath == "" || m.Unmounted() {
+	if !m.OnSQLite() || m.Unmounted() {
 		return nil, nil
 	}
-	return []any{s.DatastorePath}, []i18n.Text{i18n.Textf("%s has no WAL, and the server is configured neither to join a cluster nor to create one", m.Config.DataDir)}
+	return []any{m.Server().DatastorePath}, []i18n.Text{i18n.Textf("%s has no WAL, and the server is configured neither to join a cluster nor to create one", m.Config.DataDir)}
 }
 
 // resetUnfinished finds a server that has not started since its reset, or that the others have not joined.

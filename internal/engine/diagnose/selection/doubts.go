@@ -207,6 +207,10 @@ func markForked(v view.Cluster, candidates []Candidate, conflicts Conflicts) {
 // countSeparateWrites adds to every loss the writes that members have accepted as clusters
 // of one. Replacing such a member moves them aside.
 func countSeparateWrites(v view.Cluster, candidates []Candidate) {
+	onSQLite := slices.ContainsFunc(v.Members, view.Member.OnSQLite)
+	for i := range candidates {
+		candidates[i].Loss.SeparateSQLite = onSQLite
+	}
 	for _, m := range v.InState(cluster.StateOtherCluster) {
 		for i := range candidates {
 			if len(m.MemberList()) == 1 && candidates[i].Member != m.Config.Name {

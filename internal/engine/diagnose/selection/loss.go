@@ -25,6 +25,9 @@ type Loss struct {
 	// SeparateWrites is the number of writes that members have accepted as single-member clusters.
 	// They are moved aside with those members' data, and are not counted in Revisions.
 	SeparateWrites int64 `json:"separate,omitempty"`
+	// SeparateSQLite is true if a server has run a separate cluster on SQLite. Its writes are moved
+	// aside too, but their number is unknown.
+	SeparateSQLite bool `json:"separateSQLite,omitempty"`
 	// Since is the time after which writes are lost, if any are.
 	Since time.Time `json:"since,omitzero"`
 	// SinceIsFileTime is true when Since is only the modification time of a file. If that file

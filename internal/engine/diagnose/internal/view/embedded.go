@@ -9,6 +9,11 @@ import (
 // Server returns the next start of an embedded member's server.
 func (m Member) Server() cluster.ServerStart { return m.Facts.Start.Value.Server }
 
+// OnSQLite reports whether a member's server has started on SQLite instead of etcd.
+func (m Member) OnSQLite() bool {
+	return m.Server().Datastore == cluster.DatastoreSQLite && m.Server().DatastorePath != ""
+}
+
 // ServerOn returns the embedded member on a host.
 func (v Cluster) ServerOn(host string) (Member, bool) {
 	for i := range v.Members { // by index, because a Member is large
