@@ -50,15 +50,7 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	case Stopped:
 		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
-		states := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted}
-		if v.Facts.Config.Embedded() { // see countVotersWithoutData
-			states = append(states, cluster.StateOtherCluster)
-		}
-		lost := view.Names(v.InState(states...))
-		if scenario == MajorityLost && len(v.Unstarted) > 0 {
-			return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), lost)
-		}
-		return i18n.New("scenario."+string(scenario), lost)
+		return summaryOfLost(v, scenario)
 	case DataDamaged:
 		if broken := damagedMembers(v); len(broken) > 0 {
 			return i18n.New("scenario.data-damaged", view.Names(broken))
@@ -84,6 +76,19 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 		return i18n.New("scenario.unseen", strings.Join(unseen, ", "))
 	}
 	return i18n.New("scenario." + string(scenario))
+}
+
+// summaryOfLost names the members that no longer have the cluster's data.
+func summaryOfLost(v view.Cluster, scenario Scenario) i18n.Text {
+	states := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted}
+	if v.Facts.Config.Embedded() { // see countVotersWithoutData
+		states = append(states, cluster.StateOtherCluster)
+	}
+	lost := view.Names(v.InState(states...))
+	if scenario == MajorityLost && len(v.Unstarted) > 0 {
+		return i18n.New("scenario.never-started", strings.Join(view.EntryNames(v.Unstarted...), ", "), lost)
+	}
+	return i18n.New("scenario."+string(scenario), lost)
 }
 
 // possibleQuorum names the members that may have a quorum which Salvor cannot see. If none is

@@ -65,11 +65,6 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.ReaddressFiles:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
-	case action.PrepareServer:
-		discard("", a.Aside)
-		discard("-undone", a.Aside+".undone")
-	case action.ExportToken:
-		discard("", a.Out)
 	case action.RecordPods:
 		discard("", a.Out)
 	case action.MakeObjects:
@@ -77,6 +72,27 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("-brought", a.From)
 	case action.MakeListedObjects:
 		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: action.MakeObjects{Work: a.With(nil)}})
+	case action.SaveSnapshot:
+		discard("", a.Out)
+	case action.BuildMember:
+		discard("", a.Dir)
+		discard("-note", a.Dir+".salvor.json") // written by datadir.BuildMember
+		if a.WALDir != "" {
+			discard("-wal", a.WALDir)
+		}
+	default:
+		discardCredentials(a, discard)
+	}
+}
+
+// discardCredentials discards what an action on certificates, keys or tokens has left behind.
+func discardCredentials(a action.Action, discard func(idSuffix, path string)) {
+	switch a := a.(type) {
+	case action.PrepareServer:
+		discard("", a.Aside)
+		discard("-undone", a.Aside+".undone")
+	case action.ExportToken:
+		discard("", a.Out)
 	case action.RenewCertificates:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
@@ -87,14 +103,6 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("", a.Aside)
 	case action.IssueCertificates:
 		discard("", a.To)
-	case action.SaveSnapshot:
-		discard("", a.Out)
-	case action.BuildMember:
-		discard("", a.Dir)
-		discard("-note", a.Dir+".salvor.json") // written by datadir.BuildMember
-		if a.WALDir != "" {
-			discard("-wal", a.WALDir)
-		}
 	default: // leaves nothing behind
 	}
 }

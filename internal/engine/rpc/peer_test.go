@@ -30,8 +30,11 @@ func TestPeerMethodsUseOwnConfiguration(t *testing.T) {
 			got = append(got, a.Kind())
 		}
 	}
-	if fmt.Sprint(got) != "[remove-member add-learner promote-learner await-quorum canary await-api await-nodes await-balancer]" || some[methodBundle] != nil || some[methodKeys] != nil {
+	if fmt.Sprint(got) != "[remove-member add-learner promote-learner await-quorum canary check-token reset-registration await-api await-nodes await-balancer]" || some[methodBundle] != nil || some[methodKeys] != nil {
 		t.Errorf("a peer may run %v and call %v, want only the member actions and no secrets", got, some)
+	}
+	if lets("c", action.CheckToken{DB: "/other.db"}) || lets("c", action.CheckToken{Token: action.TokenRef{File: "/other"}}) {
+		t.Error("a peer may check a token with a file of its choice, want only the server's own files")
 	}
 	dir := own.Hosts[0].StateDir
 	if !lets("c", action.SaveSnapshot{Out: dir + "/cases/c/before.db"}) || lets("..", action.SaveSnapshot{Out: dir + "/before.db"}) || lets("c", action.SaveSnapshot{Out: "/other/cases/c/before.db"}) {

@@ -7,8 +7,8 @@ import (
 )
 
 // AllowedForPeers reports whether a host runs an action for another host's healer, given the repairs
-// that its own configuration permits. The allowed actions only wait, send requests to etcd that the
-// healer could send itself, or switch a load balancer's server, which is disabled only if it is down.
+// that its own configuration permits. The allowed actions only wait, check the token, make changes
+// in etcd that the healer could make itself, or switch a load balancer's server, which is disabled only if it is down.
 func AllowedForPeers(a Action, may []cluster.Repair) bool {
 	switch a := a.(type) {
 	case AwaitQuorum, Canary, AwaitAPI, AwaitNodes, AwaitBalancer, SaveSnapshot:
