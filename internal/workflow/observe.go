@@ -73,6 +73,7 @@ func (w *Workflow) diagnoseAgain(ctx context.Context, f *rpc.Fleet, before Obser
 		facts = f.Observe(ctx, time.Now(), budget, w.Hashes)
 	}
 	facts.Identity = listed.identity()
+	facts.SetOrigins(f.Config.ReplayedByName())
 	s := Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 	if before.Facts.Backups.OK && needsBackup(before) && needsBackup(s) && cluster.Equal(before.Diagnosis.ClusterID, s.Diagnosis.ClusterID) {
 		s.Facts.Backups, s.Facts.BackupsDown, s.Facts.Identity = before.Facts.Backups, before.Facts.BackupsDown, before.Facts.Identity

@@ -29,6 +29,9 @@ type Facts struct {
 	Identity Known[Identity] `json:"identity,omitzero"`
 	// BackupsDown lists the vault targets that did not respond while others did.
 	BackupsDown []string `json:"backupsDown,omitempty"`
+	// RecordedRevision is the highest revision in the vault and in the earlier cases, in any history of
+	// the cluster. It is looked up only for a plan that rebuilds etcd.
+	RecordedRevision int64 `json:"recordedRevision,omitempty"`
 	// Outside has the results of probing from the coordinator: the load balancer, the API servers in
 	// salvor.yaml, and addresses that appear only in the hosts' kubeconfigs. A load balancer is probed
 	// several times, and identical results are listed once.
@@ -49,6 +52,8 @@ type HostFacts struct {
 	Copies []CopyFacts `json:"copies,omitempty"`
 	// BuiltClusters lists the IDs of the clusters that Salvor has built, according to the journals on this host.
 	BuiltClusters []ID `json:"built,omitempty"`
+	// BuiltRevision is the highest revision at which one of those clusters began.
+	BuiltRevision int64 `json:"builtRevision,omitempty"`
 	// Witnesses lists the revisions recorded outside etcd.
 	Witnesses []WitnessFacts `json:"witnesses,omitempty"`
 	// ClientProblem describes a problem with the certificate, key or CA that Salvor uses to query this
@@ -267,6 +272,9 @@ type SnapshotFacts struct {
 	SameHistoryAs []string `json:"ofLogs,omitempty"`
 	// ForkedFromLogs names the members whose WAL has different writes up to the snapshot's last entry.
 	ForkedFromLogs []string `json:"forkedFromLogs,omitempty"`
+	// Uncompared explains why the snapshot could not be compared with a WAL, although that could change
+	// the choice of a source.
+	Uncompared i18n.Text `json:"uncompared,omitzero"`
 	// Stray is true if the file is outside the snapshot locations in salvor.yaml.
 	Stray bool `json:"stray,omitempty"`
 	// Packed is the archive format, such as "gzip" or "gzip + tar", or "split" for the first of
@@ -277,6 +285,8 @@ type SnapshotFacts struct {
 	Unpack string `json:"unpack,omitempty"`
 	// Unfinished is true for a truncated .part file, from a save that is in progress or was interrupted.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Origin is where the case got the file from. It is absent for a file that was found on the host.
+	Origin SnapshotOrigin `json:"origin,omitzero"`
 }
 
 // PackedSplit is the value of Packed for a snapshot that is split into several files. Path is the

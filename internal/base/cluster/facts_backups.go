@@ -54,6 +54,9 @@ type BackupFacts struct {
 	Machines string `json:"machines,omitempty"`
 }
 
+// IsLogEnd reports whether b describes the end of the shipped log rather than a backup.
+func (b BackupFacts) IsLogEnd() bool { return b.LastIndex > 0 }
+
 // CopyFacts describes a data dir that was copied or moved aside, and that no member uses.
 type CopyFacts struct {
 	Path string `json:"path"`
@@ -100,16 +103,4 @@ func (f Facts) Copy(host, path string) (CopyFacts, bool) {
 		}
 	}
 	return CopyFacts{}, false
-}
-
-// replayedName is the layout of the name of a snapshot that was replayed from the vault.
-const replayedName = "replayed-20060102T150405Z.db"
-
-// ReplayedName returns the file name for a snapshot that was replayed to the given point in time.
-func ReplayedName(at time.Time) string { return at.UTC().Format(replayedName) }
-
-// ReplayedAt returns the point in time in a file name from ReplayedName.
-func ReplayedAt(path string) (time.Time, bool) {
-	at, err := time.Parse(replayedName, filepath.Base(path))
-	return at, err == nil
 }

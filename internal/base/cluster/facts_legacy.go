@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"encoding/json"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 )
 
 // FactsFormat is the current value of Facts.Format, in which unknown facts have a Reason.
@@ -21,7 +23,30 @@ func (f *Facts) UnmarshalJSON(b []byte) error {
 		f.AskedLast = true // older versions did not record this, and assumed it
 		f.Format = FactsFormat
 	}
+	f.SetOrigins(f.unrecordedOrigins())
 	return nil
+}
+
+// unrecordedOrigins returns the replayed snapshots of a case that records no origins.
+func (f Facts) unrecordedOrigins() []StagedFile {
+	if len(f.StagedFiles()) > 0 {
+		return nil
+	}
+	return f.Config.ReplayedByName()
+}
+
+// ReplayedByName recognizes the replayed snapshots in a case's configuration by their file names. It is
+// only for a case whose facts do not record the origins.
+func (c Config) ReplayedByName() (files []StagedFile) {
+	for _, p := range c.Snapshots {
+		h, _ := c.Host(p.Host)
+		at, err := time.Parse(replayedName, filepath.Base(p.Path))
+		if err == nil && filepath.Dir(filepath.Dir(p.Path)) == h.FetchedPath() {
+			source := VaultSource(NewestBackup).At(at.Format(time.RFC3339))
+			files = append(files, StagedFile{p.Host, p.Path, SnapshotOrigin{Source: source.String(), At: at, Replayed: true}})
+		}
+	}
+	return files
 }
 
 // deriveReasons fills in the structured fields that old facts lack, by parsing their text.

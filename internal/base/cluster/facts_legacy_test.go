@@ -51,3 +51,25 @@ func reread(t *testing.T, f cluster.Facts) cluster.Facts {
 	}
 	return out
 }
+
+func TestOnlyAnOldCaseTakesOriginsFromFileNames(t *testing.T) {
+	const name = "replayed-20260102T030405Z.db"
+	for _, c := range []struct {
+		path, recorded string
+		want           bool
+	}{
+		{"/state/fetched/case/" + name, "", true},
+		{"/state/fetched/case/" + name, "/home/s.db", false},
+		{"/state/fetched/case/snapshot.db", "", false},
+		{"/backups/" + name, "", false},
+	} {
+		files := []cluster.StagedFile{{Host: "h", Path: c.path, Origin: cluster.SnapshotOrigin{Source: c.recorded}}}
+		f := cluster.Facts{Hosts: []cluster.HostFacts{{Name: "h", Snapshots: []cluster.SnapshotFacts{{Path: c.path}}}}}
+		f.Config = cluster.Config{Hosts: []cluster.Host{{Name: "h", StateDir: "/state"}}}.WithStaged(files)
+		f.SetOrigins(files)
+		got := reread(t, f).Hosts[0].Snapshots[0].Origin
+		if got.Replayed != c.want || (cluster.ReplayedName(got.At) == name) != c.want {
+			t.Errorf("%+v: got the origin %+v", c, got)
+		}
+	}
+}

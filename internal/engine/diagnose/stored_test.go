@@ -85,7 +85,9 @@ func TestBackupsAreNotStaleWhileARecentOneIsUnread(t *testing.T) {
 	}
 }
 
-func replayed() string { return "/b/" + cluster.ReplayedName(allGone().Facts.At) }
+func replayed() cluster.SnapshotOrigin {
+	return cluster.SnapshotOrigin{Source: "vault:newest@end", At: allGone().Facts.At, Replayed: true}
+}
 
 // If all dbs are lost, a WAL (entries 51 to 101 here) is replayed on a snapshot of the same history.
 func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
@@ -101,18 +103,19 @@ func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 		"of another term":              {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Term = 2 }, 0},
 		"without the member":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
 		"damaged":                      {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
-		"any snapshot":                 {func(s *file, _ *cluster.BackupFacts) { s.Path = "/b/s.db" }, 0},
-		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Path, s.SameHistoryAs = "/b/s.db", []string{"m1"} }, 91},
+		"any snapshot":                 {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed = false }, 0},
+		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed, s.SameHistoryAs = false, []string{"m1"} }, 91},
 		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
 		"such a one of term 2":         {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
-		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Path, s.SameHistoryAs = "/b/s.db", []string{"m9"} }, 0},
+		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed, s.SameHistoryAs = false, []string{"m9"} }, 0},
 		"of a superseded timeline":     {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
 	} {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageDB)
 		disk := &w.Member("m1").Disk.Value
 		disk.Log.Value.FirstIndex, disk.Log.Value.Terms = 51, []cluster.TermStart{{Term: 3, From: 1}}
 		end := cluster.BackupFacts{ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: disk.ClusterID.Value.String(), Created: w.Facts.At, Revision: 70, LastTerm: 3, LastIndex: 80}
-		withSnapshot(w, replayed(), 70, func(s *file) {
+		withSnapshot(w, "/b/s.db", 70, func(s *file) {
+			s.Origin = replayed()
 			s.DB.Value.ConsistentIndex, s.DB.Value.Term = 80, 3
 			x.change(s, &end)
 		})
@@ -125,12 +128,16 @@ func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 
 func TestOnlyStandbyAcceptsOtherClustersReplay(t *testing.T) {
 	for _, x := range []struct {
-		of, path string
-		taken    bool
-	}{{"prod", replayed(), true}, {"prod", "/b/s.db", false}, {"", replayed(), false}} {
-		w := withSnapshot(allGone(), x.path, 70, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger"}} })
+		of     string
+		origin cluster.SnapshotOrigin
+		taken  bool
+	}{{"prod", replayed(), true}, {"prod", cluster.SnapshotOrigin{}, false}, {"", replayed(), false}} {
+		path := "/b/" + cluster.ReplayedName(replayed().At) // the name proves nothing
+		w := withSnapshot(allGone(), path, 70, func(s *cluster.SnapshotFacts) {
+			s.Origin, s.DB.Value.Members = x.origin, []cluster.MemberEntry{{Name: "stranger"}}
+		})
 		w.Facts.Config.Standby.Of = x.of
-		if _, c := chosen(w); (c.Path == x.path) != x.taken {
+		if _, c := chosen(w); (c.Path == path) != x.taken {
 			t.Errorf("%+v: chose %q", x, c.ID)
 		}
 	}
@@ -157,12 +164,14 @@ func TestRemainsAtSameIndexAreOrderedByRevision(t *testing.T) {
 // m3's files are newer than the vault's entry, but its leases show that it had stopped before.
 func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
 	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
-		w := withSnapshot(stories.Serving().Gone("m1", "m2").Dead("m3"), replayed(), 300, func(s *cluster.SnapshotFacts) { s.DB.Value.Members = s.DB.Value.Members[:2] })
+		w := withSnapshot(stories.Serving().Gone("m1", "m2").Dead("m3"), "/b/s.db", 300, func(s *cluster.SnapshotFacts) {
+			s.Origin, s.DB.Value.Members = replayed(), s.DB.Value.Members[:2]
+		})
 		created := w.Facts.At.Add(-time.Hour)
 		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
 			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), OnlineTargets: []string{"nas"}}})
-		if _, c := chosen(w); (c.Path == replayed()) != want || c.Kind == selection.FromSurvivor {
+		if _, c := chosen(w); (c.Path == "/b/s.db") != want || c.Kind == selection.FromSurvivor {
 			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
 		}
 	}

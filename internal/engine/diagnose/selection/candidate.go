@@ -130,9 +130,8 @@ func (c Candidate) refused(why i18n.Text) Candidate {
 // dateByData replaces a file's time by the last lease renewal in its data, if that is known, because
 // copying a file changes its time. A file that was written right after the renewal keeps its time.
 func (c *Candidate) dateByData(renewed time.Time) {
-	_, replayed := cluster.ReplayedAt(c.Path)
 	switch {
-	case replayed || renewed.IsZero():
+	case renewed.IsZero():
 	case view.ClearlyAfter(c.At, renewed):
 		c.setTime(renewed)
 	default:

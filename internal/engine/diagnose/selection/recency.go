@@ -72,15 +72,14 @@ func backupsNewerThanSurvivor(v view.Cluster) map[string]bool {
 	for _, b := range history.OwnBackups(v) {
 		if backupIsNewer(v, b, best) {
 			out[view.VaultID(b)], newerDigests[b.SHA256] = true, b.SHA256 != ""
-			shippedLogIsNewer = shippedLogIsNewer || b.LastIndex > 0
+			shippedLogIsNewer = shippedLogIsNewer || b.IsLogEnd()
 		}
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
 			b := view.Snapshot{Host: h.Name, SnapshotFacts: s}
-			_, replayed := cluster.ReplayedAt(b.Path)
 			// A file that was fetched or replayed from a newer vault backup is newer too.
-			fromNewerBackup := newerDigests[b.SHA256] || shippedLogIsNewer && replayed
+			fromNewerBackup := newerDigests[b.SHA256] || shippedLogIsNewer && b.Origin.Replayed
 			if v.IsIntactSnapshot(b) && b.DB.Value.Revision > best.Revision.Value && (fromNewerBackup || snapshotIsNewer(v, b, best)) {
 				out[view.SnapshotID(b.Host, b.Path)] = true
 			}
@@ -96,8 +95,7 @@ func hasSubstituteBase(v view.Cluster, c Candidate) bool {
 	if c.Base == nil {
 		return v.HasDBWithoutWAL(v.Member(c.DB))
 	}
-	_, replayed := cluster.ReplayedAt(c.Base.Path)
-	return !replayed
+	return !v.OriginOf(c.Base.Host, c.Base.Path).Replayed
 }
 
 // ownLeaseTime returns the lease time of a survivor's data, or zero if its WAL starts with a
@@ -135,7 +133,7 @@ func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
 	restorable := !b.Failed && len(b.OnlineTargets) > 0
 	// Only the shipped log has a LastIndex. It must pass the survivor's index as well.
-	shippedLogNotAhead := b.LastIndex > 0 && b.LastIndex <= c.LastIndex
+	shippedLogNotAhead := b.IsLogEnd() && b.LastIndex <= c.LastIndex
 	if !hasReliableTime(v, b) || !restorable || b.Revision <= c.Revision.Value || shippedLogNotAhead {
 		return false
 	}

@@ -33,7 +33,9 @@ func Select(v view.Cluster, conflicts Conflicts) []Candidate {
 	for i, c := range candidates {
 		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
 			objects := v.SnapshotFiles[c.ID].Hazards.Value
-			candidates[i].dateByData(objects.Renewed)
+			if !v.OriginOf(c.Host, c.Path).Replayed {
+				candidates[i].dateByData(objects.Renewed)
+			}
 			candidates[i].Loss.UnknownPods = PodsMissingFrom(v, objects)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // do not call it for every candidate.
 func shippedLogEnd(v view.Cluster) (cluster.BackupFacts, bool) {
 	for _, b := range v.Facts.Backups.Value {
-		if b.LastIndex > 0 {
+		if b.IsLogEnd() {
 			return b, true
 		}
 	}
@@ -61,7 +61,7 @@ func doubtShippedFork(v view.Cluster, candidates []Candidate) {
 	}
 	b, _ := ownShippedLogEnd(v)
 	for i, c := range candidates {
-		if _, replayed := cluster.ReplayedAt(c.Path); replayed || c.ID == view.VaultID(b) || forkedFromShipped(v, c) {
+		if v.OriginOf(c.Host, c.Path).Replayed || c.ID == view.VaultID(b) || forkedFromShipped(v, c) {
 			candidates[i].Loss = uncountedLoss()
 		}
 	}
@@ -69,11 +69,11 @@ func doubtShippedFork(v view.Cluster, candidates []Candidate) {
 
 // dateReplayed sets the time and the doubts of a candidate that comes from the shipped log.
 func dateReplayed(v view.Cluster, c *Candidate) {
-	at, replayed := cluster.ReplayedAt(c.Path)
-	if replayed {
-		c.setTime(at)
+	origin := v.OriginOf(c.Host, c.Path)
+	if origin.Replayed {
+		c.setTime(origin.At)
 	}
-	if !replayed && !c.isShippedLog() {
+	if !origin.Replayed && !c.isShippedLog() {
 		return
 	}
 	b, ok := shippedLogEnd(v)
@@ -92,7 +92,7 @@ func dateReplayed(v view.Cluster, c *Candidate) {
 func supersededIDs(v view.Cluster) map[string]bool {
 	ids := map[string]bool{}
 	for _, b := range v.Facts.Backups.Value {
-		ids[view.VaultID(b)] = b.Superseded && b.LastIndex == 0
+		ids[view.VaultID(b)] = b.Superseded && !b.IsLogEnd()
 	}
 	return ids
 }

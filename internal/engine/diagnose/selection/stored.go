@@ -121,8 +121,7 @@ func explainMissingDigest(v view.Cluster, c Candidate) i18n.Text {
 // isStandbyCopy reports whether a takeover produced the snapshot. It is expected to list the
 // primary's members.
 func isStandbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
-	_, replayed := cluster.ReplayedAt(s.Path)
-	return replayed && v.Facts.Config.Standby.Of != ""
+	return s.Origin.Replayed && v.Facts.Config.Standby.Of != ""
 }
 
 // unreadNewerSnapshot returns a snapshot that was not fully read and may be newer than c, judging by

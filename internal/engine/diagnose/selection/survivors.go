@@ -195,11 +195,10 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 		if !v.IsIntactSnapshot(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
 			continue
 		}
-		_, replayed := cluster.ReplayedAt(b.Path)
 		sameTerm := log.TermAt(db.ConsistentIndex) == db.Term
 		// Equal terms alone can also occur in another history, so the snapshot must come from this
 		// cluster's shipped log or share writes with the WAL. etcd 3.4 stores no term in the db.
-		fromOwnShippedLog := shipped && replayed && sameTerm
+		fromOwnShippedLog := shipped && b.Origin.Replayed && sameTerm
 		sharesWrites := sharesHistory(v, b, m) && (sameTerm || db.Term == 0)
 		fits := fromOwnShippedLog || sharesWrites
 		if listsMember(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {

@@ -50,6 +50,11 @@ func SnapshotID(host, path string) string {
 	return cluster.Source{Kind: cluster.SourceSnapshot, Host: host, Name: path}.String()
 }
 
+// OriginOf returns where the case got a snapshot file from. It is zero for any other file.
+func (v Cluster) OriginOf(host, path string) cluster.SnapshotOrigin {
+	return v.SnapshotFiles[SnapshotID(host, path)].Origin
+}
+
 // VaultID returns the candidate ID of a backup in the vault.
 func VaultID(b cluster.BackupFacts) string { return cluster.VaultSource(b.ID).String() }
 
