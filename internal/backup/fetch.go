@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -238,6 +239,10 @@ func readBundle(ctx context.Context, opened *vault.Opened) (bundle.Bundle, error
 func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err error) {
 	if _, err := os.Lstat(path); err == nil {
 		return i18n.Errorf("%s: %w: choose another name", path, fs.ErrExist)
+	}
+	described, _ := o.Manifest.Part(part)
+	if err := diskspace.CheckForRecovery(filepath.Dir(path), described.Plain.Size); err != nil {
+		return err
 	}
 	r, err := o.Part(ctx, part)
 	if err != nil {

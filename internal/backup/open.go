@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"filippo.io/age"
@@ -41,7 +42,9 @@ type Vault struct {
 	listWithin time.Duration
 	keys       []age.Identity
 	keysError  error
-	laterTier  map[string]bool // targets that only receive backups once those reach a later tier
+	laterTier  map[string]bool         // targets that only receive backups once those reach a later tier
+	shortages  map[string]Shortage     // by target
+	readBack   atomic.Pointer[scratch] // the data of the last backup, until its test restore
 }
 
 // Options configure Open.
@@ -82,6 +85,7 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 		return nil, err
 	}
 	v := &Vault{Config: *c, Policy: Policy(*c), Objectives: Objectives(*c, o.RPO), Home: o.Home, Programs: Expand(whole.Drill.Programs), listWithin: o.ListWithin}
+	v.shortages = map[string]Shortage{}
 	cfg := vault.Config{Plain: c.Plain, Prepared: true, ReverifyAfter: o.CacheFor, VerifyCopies: o.VerifyCopies, IdleTimeout: o.ListWithin / 5, Progress: o.Progress, Now: o.Now}
 	if o.Bandwidth > 0 {
 		cfg.Throttle = (&rateLimiter{rate: o.Bandwidth}).wait
@@ -135,6 +139,7 @@ func skipsFirstTier(v cluster.Vault, t cluster.VaultTarget) bool {
 
 // Close closes the connections to the targets.
 func (v *Vault) Close() error {
+	v.readBack.Swap(nil).close()
 	var errs []error
 	for _, t := range v.Targets {
 		if c, ok := t.(interface{ Close() error }); ok {

@@ -3,16 +3,14 @@ package backup
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -51,10 +49,6 @@ type ProveOptions struct {
 	Unsigned bool
 }
 
-// proofSpaceFactor is the free space that a test restore needs, as a multiple of the snapshot size:
-// the snapshot, the restored data dir, and the WAL that etcd preallocates.
-const proofSpaceFactor = 3
-
 // Prove test-restores a backup. It fetches and decrypts the backup, restores it, starts etcd on it,
 // and compares the bundle with the data. The signed result is stored in the vault whether or not it
 // passed, and a failure is returned as ErrProof. Any other error, such as a target that is down,
@@ -75,16 +69,12 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 		return catalog.Proof{}, err
 	}
 	o.Scratch = cmp.Or(o.Scratch, os.TempDir())
-	if part, ok := dataPart(e.Manifest); ok {
-		if err := durable.CheckFreeSpace(o.Scratch, proofSpaceFactor*part.Plain.Size); err != nil {
-			return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w (choose another directory with --scratch, or backup.scratch in salvor.yaml)", e.Manifest.ID, err)
-		}
-	}
-	scratch, done, err := durable.MakeTempDir(o.Scratch, "salvor-prove-")
+	part, _ := dataPart(e.Manifest)
+	scratch, err := v.scratchFor(part, o)
 	if err != nil {
 		return catalog.Proof{}, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
 	}
-	defer func() { _ = done() }() // the next test restore removes any leftovers
+	defer scratch.close()
 	t := testRestore{vault: v, options: o, entry: e, opened: opened, scratch: scratch,
 		proof: catalog.Proof{Backup: e.Manifest.ID, Who: o.Who, Passed: true, Level: -1}}
 	if err := t.run(ctx); err != nil {
@@ -108,7 +98,7 @@ type testRestore struct {
 	options ProveOptions
 	entry   catalog.Entry
 	opened  *vault.Opened
-	scratch string
+	scratch *scratch
 	proof   catalog.Proof
 }
 
@@ -130,20 +120,27 @@ func (t *testRestore) run(ctx context.Context) error {
 	if t.entry.Manifest.Objects != nil {
 		return t.runOnObjects(ctx)
 	}
-	begin := time.Now()
-	image := filepath.Join(t.scratch, "snapshot.db")
-	t.options.Say("fetching %s", t.entry.Manifest.ID)
-	if err := fetchPart(ctx, t.opened, SnapshotPart, image); err != nil {
+	if err := t.fetch(ctx, SnapshotPart); err != nil {
 		return t.fetchFailed(ctx, err)
 	}
-	if err := t.restore(ctx, image); err != nil {
+	if err := t.checkBundle(ctx, t.scratch.file()); err != nil {
 		return err
 	}
-	t.proof.Duration = time.Since(begin)
-	if err := t.checkSnapshot(ctx, image); err != nil {
+	return t.checkSnapshot(ctx, t.scratch.file())
+}
+
+// fetch downloads the data part to the scratch directory, unless it was kept from its read-back.
+func (t *testRestore) fetch(ctx context.Context, name string) error {
+	if t.scratch.from != "" {
+		return nil
+	}
+	t.options.Say("fetching %s", t.entry.Manifest.ID)
+	plain, err := t.opened.Part(ctx, name)
+	if err != nil {
 		return err
 	}
-	return t.checkBundle(ctx, image)
+	part, _ := t.entry.Manifest.Part(name)
+	return errors.Join(t.scratch.store(part, plain), plain.Close())
 }
 
 // fetchFailed records a damaged backup as a failure. It returns any other error, such as a target
@@ -156,33 +153,22 @@ func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
 	return err
 }
 
-func (t *testRestore) restore(ctx context.Context, image string) error {
-	t.options.Say("restoring the snapshot")
-	const name, url = "proof", "http://127.0.0.1:2380"
-	dir := filepath.Join(t.scratch, "restored")
-	_, err := datadir.Restore(ctx, datadir.RestoreOptions{Source: image, InitialCluster: name + "=" + url, Token: rand.Text(),
-		Members: []datadir.RestoreMember{{Name: name, Dir: dir, PeerURLs: []string{url}}}}, nil)
-	if err != nil {
-		if ctx.Err() != nil || isLocalError(err) {
-			return err
-		}
-		t.fail(ProofRestore, "why", err.Error())
-	}
-	return os.RemoveAll(dir) // free the space for the next phase
-}
-
-// checkSnapshot runs all levels of `snapshot check`, up to starting etcd on the snapshot.
+// checkSnapshot runs all levels of `snapshot check`, up to starting etcd on the snapshot, which is
+// restored in place and gone afterwards.
 func (t *testRestore) checkSnapshot(ctx context.Context, image string) error {
 	t.options.Say("checking the snapshot and starting etcd on it")
 	part, _ := t.entry.Manifest.Part(SnapshotPart)
-	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch, ForRestore: true,
+	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch.dir, ForRestore: true, Disposable: true,
 		Decode: func(key, value []byte) (bool, error) {
 			o, err := kube.Decode(string(key), value)
 			return o.Encoding == kube.Encrypted, err
 		}})
-	if err != nil {
+	if errors.Is(err, datadir.ErrNotRestored) && !isLocalError(err) {
+		t.fail(ProofRestore, "why", err.Error())
+	} else if err != nil {
 		return err
 	}
+	t.proof.Duration = t.scratch.took + r.RestoreTime
 	for _, level := range r.Levels {
 		if level.State == datadir.LevelPassed && int(level.Level) == t.proof.Level+1 {
 			t.proof.Level = int(level.Level)
@@ -256,6 +242,9 @@ func noteKey(code string, args map[string]string) string {
 }
 
 func (t *testRestore) targetsUsed() string {
+	if t.scratch.from != "" {
+		return t.scratch.from
+	}
 	var names []string
 	for _, f := range t.opened.Fetched() {
 		if f.Bytes > 0 {

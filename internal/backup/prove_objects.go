@@ -19,12 +19,14 @@ import (
 // runOnObjects tests a backup that was taken through the API. Decoding every object reaches level 3.
 // Level 4 needs an API server, whose binary only the operator can supply.
 func (t *testRestore) runOnObjects(ctx context.Context) error {
-	begin := time.Now()
-	defer func() { t.proof.Duration = time.Since(begin) }()
-	spec := drill.Spec{Dir: t.scratch, FromObjects: true}
-	t.options.Say("fetching %s", t.entry.Manifest.ID)
-	if err := fetchPart(ctx, t.opened, ObjectsPart, spec.ObjectsFile()); err != nil {
+	if err := t.fetch(ctx, ObjectsPart); err != nil {
 		return t.fetchFailed(ctx, err)
+	}
+	begin := time.Now()
+	defer func() { t.proof.Duration = t.scratch.took + time.Since(begin) }()
+	spec := drill.Spec{Dir: t.scratch.dir, FromObjects: true}
+	if err := os.Rename(t.scratch.file(), spec.ObjectsFile()); err != nil {
+		return err
 	}
 	if _, err := readBundle(ctx, t.opened); err != nil {
 		return t.fetchFailed(ctx, err)

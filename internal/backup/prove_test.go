@@ -153,7 +153,7 @@ func TestProveIgnoresUnneededValues(t *testing.T) {
 	if err := os.WriteFile(image, append(db, sum[:]...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	x := testRestore{options: ProveOptions{Say: func(string, ...any) {}}, scratch: t.TempDir(), proof: catalog.Proof{Passed: true}}
+	x := testRestore{options: ProveOptions{Say: func(string, ...any) {}}, scratch: &scratch{dir: filepath.Dir(image)}, proof: catalog.Proof{Passed: true}}
 	if err := x.checkSnapshot(t.Context(), image); err != nil || !x.proof.Passed {
 		t.Errorf("want a passed proof, got %v, %+v", err, x.proof)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
 // keptTiers returns the catalog, and the tiers of each backup that the retention policy keeps.
@@ -30,9 +31,10 @@ func (v *Vault) keptTiers(ctx context.Context, now time.Time) (vault.Catalogue, 
 }
 
 // CompleteKept makes the missing copies of the backups that the retention policy keeps, on the targets
-// of their tiers. Backups that are about to be pruned are not copied.
+// of their tiers. Backups that are about to be pruned are not copied. A directory gets older copies
+// only while it has space to spare, so that they are not thinned again at once.
 func (v *Vault) CompleteKept(ctx context.Context, now time.Time) ([]vault.Copied, error) {
-	_, kept, err := v.keptTiers(ctx, now)
+	cat, kept, err := v.keptTiers(ctx, now)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +44,29 @@ func (v *Vault) CompleteKept(ctx context.Context, now time.Time) ([]vault.Copied
 	}
 	return v.Complete(ctx, func(e catalog.Entry, name string) bool {
 		tiers, isKept := kept[e.Manifest.ID]
-		return isKept && (len(targetTiers[name]) == 0 || slices.ContainsFunc(tiers, func(t string) bool { return slices.Contains(targetTiers[name], t) })) // a target without tiers stores all
+		storesAll := len(targetTiers[name]) == 0
+		inTier := storesAll || slices.ContainsFunc(tiers, func(t string) bool { return slices.Contains(targetTiers[name], t) })
+		return isKept && inTier && v.deservesSpace(ctx, cat, e, name)
 	})
+}
+
+// deservesSpace reports whether a missing copy is worth its space on a target. A cluster's newest backup
+// always is, and so is the repair of a copy.
+func (v *Vault) deservesSpace(ctx context.Context, cat vault.Catalogue, e catalog.Entry, name string) bool {
+	hasCopy := slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == name })
+	if hasCopy {
+		return true
+	}
+	newest := entriesNamed(cat, e.Manifest.Cluster.Name)[0].Manifest
+	if newest.ID == e.Manifest.ID {
+		return true
+	}
+	space, known := v.Space(ctx, v.Targets[slices.IndexFunc(v.Targets, func(t target.Target) bool { return t.Name() == name })])
+	if !known {
+		return !e.Thinned(name)
+	}
+	part, _ := dataPart(newest)
+	return space.Fits(e.Manifest.StoredBytes() + 2*(newest.StoredBytes()+scratchBytes(part)+logRoom(space)))
 }
 
 // LockKept locks each backup for the retention period of its tiers, if the tier has lock set and the

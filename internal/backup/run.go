@@ -35,6 +35,9 @@ type Job struct {
 	Fence Fence
 	// NewCluster accepts the cluster as the successor of the one backed up under its name.
 	NewCluster bool
+	// ProveIn is the scratch directory of the test restore that will follow, if any. The data is kept
+	// there as it is read back, until Vault.Prove or Vault.Close.
+	ProveIn string
 	// Say receives progress messages. It may be nil.
 	Say func(format string, args ...any)
 	Now func() time.Time // nil: time.Now
@@ -79,8 +82,11 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	}
 	var failed []error
 	for _, s := range sources {
-		try := attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked}}
-		res, err := try.run(ctx)
+		var try attempt
+		res, err := j.withRoom(ctx, earlier, func() (vault.Result, error) {
+			try = attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked}}
+			return try.run(ctx)
+		})
 		if err == nil {
 			return Done{res, j.Now().Sub(begin)}, nil
 		}
@@ -150,7 +156,7 @@ func (a *attempt) run(ctx context.Context) (res vault.Result, err error) {
 	if err := a.storeBundle(ctx, b, prefixes); err != nil {
 		return vault.Result{}, err
 	}
-	a.facts.Fence = a.fenceFor(b)
+	a.facts.Fence, a.facts.Tee = a.fenceFor(b), a.keepReadBack()
 	return b.Commit(ctx, a.facts)
 }
 

@@ -34,11 +34,13 @@ func (j Job) runThroughAPI(ctx context.Context) (vault.Result, error) {
 		return vault.Result{}, err
 	}
 	o := dump.Options{Exclude: cfg.Managed.Exclude}
-	res, err := j.attemptThroughAPI(ctx, c, of, o)
+	earlier := j.findPredecessors(ctx)
+	take := func() (vault.Result, error) { return j.attemptThroughAPI(ctx, c, of, o, earlier) }
+	res, err := j.withRoom(ctx, earlier, take)
 	if errors.Is(err, dump.ErrCompacted) {
 		j.Say("the API server compacted its history during the backup; starting again")
 		o.OutlastCompaction = true
-		return j.attemptThroughAPI(ctx, c, of, o)
+		return take()
 	}
 	return res, err
 }
@@ -57,8 +59,8 @@ func managedIdentity(ctx context.Context, cfg cluster.Config) (catalog.Cluster, 
 	return of, nil
 }
 
-func (j Job) attemptThroughAPI(ctx context.Context, c *client.Client, of catalog.Cluster, o dump.Options) (res vault.Result, err error) {
-	cfg, earlier := j.Fleet.Config, j.findPredecessors(ctx)
+func (j Job) attemptThroughAPI(ctx context.Context, c *client.Client, of catalog.Cluster, o dump.Options, earlier predecessors) (res vault.Result, err error) {
+	cfg := j.Fleet.Config
 	files := bundle.Bundle{Format: bundle.Format, Cluster: cfg.Cluster, Created: j.Now().UTC().Truncate(time.Second), API: j.fetchDiscovery(ctx)}
 	if files.Config, err = config.Render(cfg, nil); err != nil {
 		return res, err
@@ -85,7 +87,7 @@ func (j Job) attemptThroughAPI(ctx context.Context, c *client.Client, of catalog
 	if err != nil {
 		return res, err
 	}
-	facts := vault.Facts{Revision: read.Revision, Source: source.String(), Fence: j.fenceFor(b),
+	facts := vault.Facts{Revision: read.Revision, Source: source.String(), Fence: j.fenceFor(b), Tee: j.keepReadBack(),
 		Objects: &catalog.Objects{Count: read.Count, Later: read.Later, Excluded: o.Exclude},
 		History: earlier.history(of, j.Now(), j.NewCluster), Unchecked: earlier.unchecked,
 		Tools:   map[string]string{"salvor": j.Version, "kubernetes": serverVersion(ctx, c)},

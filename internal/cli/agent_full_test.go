@@ -13,15 +13,12 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
-// TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full prunes expired
-// backups by itself, so that its next backup fits.
+// TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full deletes its older
+// backups by itself, and takes no backup until the reserve is free again.
 func TestAgentFreesSpaceOnFullTarget(t *testing.T) {
 	k := newVaultFixture(t)
 	disk := k.path("disk1")
-	if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=64m"); err != nil {
-		t.Skipf("mounting needs root: %v", err)
-	}
-	t.Cleanup(func() { _ = unix.Unmount(disk, unix.MNT_DETACH) }) // it may be unmounted already
+	mountSmallDisk(t, disk, "64m")
 	k.configure(func(c *cluster.Config) {
 		c.Vault.Targets = c.Vault.Targets[:1]
 		c.Vault.Tiers = []cluster.VaultTier{{Name: "hot", For: cluster.Span(time.Second)}}
@@ -35,5 +32,9 @@ func TestAgentFreesSpaceOnFullTarget(t *testing.T) {
 	}
 	time.Sleep(time.Second) // wait for the backups to expire
 	k.must(exit.Error, "agent", "--once").wantStderr(t, "no space left")
+	if n := k.copiesOn("disk1"); n != 1 {
+		t.Errorf("got %d backups, want only the last proven one", n)
+	}
+	leaveRoom(t, disk, 200<<10)
 	k.must(exit.OK, "agent", "--once")
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/help"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/web/jobs"
 )
 
@@ -36,7 +37,7 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	root.SetOut(sess.UI.Out)
 	root.SetErr(sess.UI.Err)
 	ctx, finishJob := jobs.Attach(ctx)
-	err := root.ExecuteContext(sess.Context(ctx))
+	err := root.ExecuteContext(vault.WithDocumentCache(sess.Context(ctx)))
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		err = i18n.WithHint(help.ParseError(err), "run `%s --help` for usage", root.Name())
 	}

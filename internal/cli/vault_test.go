@@ -37,7 +37,12 @@ func newVaultFixture(t testing.TB) *vaultFixture {
 	if test, ok := t.(*testing.T); ok {
 		test.Parallel()
 	}
-	k := &vaultFixture{fixture: &fixture{t: t, dir: t.TempDir()}}
+	return newVaultFixtureIn(t, t.TempDir())
+}
+
+func newVaultFixtureIn(t testing.TB, dir string) *vaultFixture {
+	t.Helper()
+	k := &vaultFixture{fixture: &fixture{t: t, dir: dir}}
 	template := takeTemplate(t)
 	var err error
 	k.cluster, err = copyTemplate(template, k.path("demo"))

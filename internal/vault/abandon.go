@@ -39,15 +39,29 @@ func (b *Backup) Abandon(ctx context.Context) {
 		if !canClean[t.Name()] {
 			return nil
 		}
-		if _, err := t.Stat(ctx, key(id, manifestName)); !errors.Is(err, target.ErrNotFound) {
-			return err
-		}
-		names, err := listBackupObjects(ctx, t, id)
-		if err == nil {
-			_, err = deleteObjects(ctx, t, id, append(partObjects(), names...))
-		}
-		return err
+		return discardUncommitted(ctx, t, id)
 	})
+}
+
+// discardUncommitted deletes a backup's objects from a target, unless it has the manifest.
+func discardUncommitted(ctx context.Context, t target.Target, id string) error {
+	if _, err := t.Stat(ctx, key(id, manifestName)); !errors.Is(err, target.ErrNotFound) {
+		return err
+	}
+	names, err := listBackupObjects(ctx, t, id)
+	if err == nil {
+		_, err = deleteObjects(ctx, t, id, append(partObjects(), names...))
+	}
+	return err
+}
+
+// discardIfFull deletes an upload that has failed for lack of space. If it were kept to be resumed, it
+// would leave none for the log.
+func discardIfFull(ctx context.Context, t target.Target, id string, failure error) error {
+	if !errors.Is(failure, target.ErrFull) {
+		return nil
+	}
+	return discardUncommitted(ctx, t, id)
 }
 
 // partObjects returns every object name that a backup's parts can have, encrypted or not.

@@ -203,6 +203,8 @@ type Facts struct {
 	// the manifest is written. The manifest is not written if Fence fails, or once the deadline
 	// that it returns has passed.
 	Fence func(ctx context.Context) (until time.Time, err error)
+	// Tee, if not nil, receives the parts as they are read back from one of the targets.
+	Tee Tee
 }
 
 // Commit verifies every part by reading it back from each remaining target, and then writes the
@@ -221,6 +223,9 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}
 	answers := wait.Parallel(b.live, func(t target.Target) commitResult {
+		if facts.Tee != nil && t.Name() == b.live[0].Name() {
+			t = teeTarget{t, *m, facts.Tee}
+		}
 		return b.vault.withWatchdog(ctx, t, func(ctx context.Context, alive func()) (catalog.Receipt, error) {
 			return b.vault.commitOn(ctx, alive, facts.Fence, t, *m, signed, b.retainUntil)
 		})
@@ -336,15 +341,15 @@ func (v *Vault) withIdleTimeout(ctx context.Context) (_ context.Context, alive, 
 	return ctx, func() { timer.Reset(v.cfg.IdleTimeout) }, func() { timer.Stop(); cancel(nil) }
 }
 
-// unlock removes this upload's locks from the targets where the backup is committed. Complete
-// or Collect deals with the other targets.
+// unlock removes this upload's locks from the targets where the backup is committed, and its
+// partial copies from full disks. Complete or Collect deals with the other targets.
 func (b *Backup) unlock(ctx context.Context) {
 	failed, locks, id := maps.Clone(b.failed), maps.Clone(b.locks), b.manifest.ID
 	b.vault.eachTarget(ctx, func(ctx context.Context, t target.Target) error {
 		if name := locks[t.Name()]; name != "" && failed[t.Name()] == nil {
 			return t.Delete(ctx, key(id, name))
 		}
-		return nil
+		return discardIfFull(ctx, t, id, failed[t.Name()])
 	})
 }
 

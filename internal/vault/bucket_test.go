@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -215,11 +216,14 @@ func TestFullAndReadOnlyTarget(t *testing.T) {
 	if len(res.Receipts) != 1 || !errors.Is(res.Failed["small"], target.ErrFull) {
 		t.Fatalf("got %+v", res)
 	}
+	if left, _ := filepath.Glob(small + "/backups/*"); len(left) > 0 {
+		t.Errorf("the failed upload still fills the target: %v", left)
+	}
 	w.mustRead(w.list().Entries[0])
 	if err := unix.Mount("", small, "", unix.MS_REMOUNT, "size=8m"); err != nil {
 		t.Fatal(err)
 	}
-	if done, err := w.vault().Complete(t.Context(), nil); err != nil || len(done) != 1 || done[0].Err != nil || done[0].Resumed == 0 {
+	if done, err := w.vault().Complete(t.Context(), nil); err != nil || len(done) != 1 || done[0].Err != nil {
 		t.Fatalf("got %+v, %v", done, err)
 	}
 	if err := unix.Mount("", small, "", unix.MS_REMOUNT|unix.MS_RDONLY, ""); err != nil {

@@ -107,6 +107,9 @@ func (v *Vault) copyTo(ctx context.Context, e catalog.Entry, t target.Target) Co
 		n, err := v.copyPart(ctx, opened.sources, t, p, e.LockedUntil())
 		result.Resumed += n
 		if err != nil {
+			if isNew := !slices.ContainsFunc(e.Copies, func(c catalog.Copy) bool { return c.Target == t.Name() }); isNew {
+				err = errors.Join(err, discardIfFull(ctx, t, id, err))
+			}
 			return fail(err)
 		}
 	}

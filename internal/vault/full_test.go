@@ -35,7 +35,7 @@ func TestPruneOfAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.cfg.Targets = []target.Target{d}
-	for seed := range uint64(2) {
+	for seed := range uint64(3) {
 		w.backup(seed + 1)
 		w.advanceClock(time.Hour)
 	}
@@ -47,7 +47,7 @@ func TestPruneOfAFullDisk(t *testing.T) {
 		t.Fatalf("a backup on a full disk: %v", err)
 	}
 	decided, dropped, err := w.vault().Prune(t.Context(), onlyNewest(), false)
-	if err != nil || len(decided.Drop) != 1 || len(dropped) != 1 || dropped[0].Err != nil {
+	if err != nil || len(decided.Drop) != 2 || len(dropped) != 2 || errors.Join(dropped[0].Err, dropped[1].Err) != nil {
 		t.Fatalf("dropped %+v, %v", dropped, err)
 	}
 	if cat := w.list(); len(cat.Entries) != 1 || len(cat.Problems) != 0 {

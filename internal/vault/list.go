@@ -123,7 +123,9 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 			b.addProblem(TargetDown, t.Name(), "", "", err)
 		}
 	}
-	return b.build(), nil
+	cat := b.build()
+	forgetDocuments(ctx, cat.Problems)
+	return cat, nil
 }
 
 // listTarget returns a listing for each backup on a target, by ID. It reads the documents concurrently.
@@ -157,7 +159,7 @@ func (v *Vault) listTarget(ctx context.Context, t target.Target, prefix string) 
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			b, err := target.ReadAll(ctx, t, o.Key, maxDocument)
+			b, err := v.readDocument(ctx, t, o)
 			mu.Lock()
 			defer mu.Unlock()
 			l.docs[name], l.errs[name] = b, err

@@ -55,7 +55,7 @@ func (b *builder) addReceipts(entry *catalog.Entry, doc []byte, id string) error
 			return i18n.Errorf("the receipt belongs to backup %s", r.Backup)
 		}
 		isSame := func(o catalog.Receipt) bool {
-			return o.Target == r.Target && o.Medium == r.Medium && o.When.Equal(r.When) && o.LockedUntil.Equal(r.LockedUntil)
+			return o.Target == r.Target && o.Medium == r.Medium && o.When.Equal(r.When) && o.LockedUntil.Equal(r.LockedUntil) && o.Thinned == r.Thinned
 		}
 		if !slices.ContainsFunc(entry.Receipts, isSame) {
 			entry.Receipts = append(entry.Receipts, r)
@@ -88,7 +88,11 @@ func (b *builder) applyReceipts(entry *catalog.Entry) {
 			mounted[t.Name] = t.Medium
 		}
 	}
+	lost := map[string]bool{}
 	for _, r := range entry.Receipts {
+		if entry.Thinned(r.Target) {
+			continue
+		}
 		medium, responded := mounted[r.Target]
 		if !responded || medium != r.Medium {
 			if _, configured := b.v.target(r.Target); configured {
@@ -104,7 +108,8 @@ func (b *builder) applyReceipts(entry *catalog.Entry) {
 				c.LockedUntil = later(c.LockedUntil, r.LockedUntil)
 			}
 		}
-		if !hasCopy && len(b.cat.dropping[entry.Manifest.ID]) == 0 {
+		if !hasCopy && !lost[r.Target] && len(b.cat.dropping[entry.Manifest.ID]) == 0 {
+			lost[r.Target] = true
 			b.addProblem(CopyLost, r.Target, entry.Manifest.ID, "", i18n.Errorf("the copy was verified at %s but is now missing", r.When.Format(time.RFC3339)))
 		}
 	}

@@ -33,6 +33,9 @@ keys:
 clusterName: kubernetes
 # When to take backups, as a cron expression in UTC. The default is hourly.
 schedule: ""
+# How often to ship etcd's log, from 100ms to 1m, or 0s to ship none. The default is 1s, which makes
+# 2.6 million PUT requests a month.
+logEvery: ""
 # Where you keep the private key, for the recovery sheet.
 keyPlace: ""
 

@@ -263,13 +263,7 @@ func (a *Agent) tryBackup(ctx context.Context, due time.Time, rank int) error {
 		}
 	}
 	if lease != nil {
-		defer func() {
-			end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-			defer cancel()
-			if err := lease.End(end); err != nil {
-				a.config.Log.Warn("cannot release the backup lease, which will expire instead: %v", err)
-			}
-		}()
+		defer a.release(ctx, lease)
 	}
 	if !due.IsZero() {
 		if done, err := a.hasBackupFor(ctx, due, a.config.Now()); err == nil && done {
@@ -277,6 +271,14 @@ func (a *Agent) tryBackup(ctx context.Context, due time.Time, rank int) error {
 		}
 	}
 	return a.backUpAndReport(ctx, due, lease)
+}
+
+func (a *Agent) release(ctx context.Context, lease Lease) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	if err := lease.End(ctx); err != nil {
+		a.config.Log.Warn("cannot release the backup lease, which will expire instead: %v", err)
+	}
 }
 
 // waitForHolder schedules a retry while another agent holds the lease. Either its backup will

@@ -37,6 +37,7 @@ type fakeVault struct {
 	unproven int       // how many of the newest backups are unproven
 	hangs    chan bool // if set, a backup waits for it and ignores its context
 	lacking  []string  // targets that receive no copy
+	short    map[string]i18n.Text
 	now      func() time.Time
 }
 
@@ -90,7 +91,7 @@ func (h fakeWork) Backup(ctx context.Context, due time.Time, fence func(context.
 
 // copied returns the outcome of a backup. The caller holds the lock.
 func (h fakeWork) copied(id string) agent.Outcome {
-	m := agent.Outcome{Backup: id, Lacking: map[string]i18n.Text{}}
+	m := agent.Outcome{Backup: id, Short: h.short, Lacking: map[string]i18n.Text{}}
 	for _, name := range h.lacking {
 		m.Lacking[name] = i18n.Verbatim("no answer")
 	}

@@ -17,6 +17,7 @@ import (
 type AlertState struct {
 	Failing bool                   `json:"failing"` // backups are failing
 	Targets map[string]TargetAlert `json:"targets,omitempty"`
+	Space   map[string]TargetAlert `json:"space,omitempty"`
 }
 
 // sharedAlerts reads the shared alert state. If ok is false, the agent relies on its own state,

@@ -3,9 +3,11 @@ package agent
 import (
 	"context"
 	"errors"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -67,13 +69,14 @@ func (a *agentWork) identity(ctx context.Context) catalog.Cluster {
 // Backup takes a backup, test-restores it and maintains the vault. If a backup was taken since due
 // but never test-restored, for example because the agent was killed, Backup test-restores that one
 // instead of taking another.
-func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (Outcome, error) {
+func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(context.Context) (time.Time, error)) (outcome Outcome, err error) {
 	defer debug.FreeOSMemory() // an idle process would keep the buffers for minutes
 	v, err := backup.OpenVault(a.cfg, backup.Options{Encrypt: true, Write: true, CacheFor: 24 * time.Hour})
 	if err != nil {
 		return Outcome{}, err
 	}
 	defer v.Close()
+	defer func() { outcome.Short = a.shortages(v) }()
 	if !due.IsZero() && a.canProve() {
 		e, ok, err := v.Untested(ctx, a.identity(ctx), due, time.Now())
 		if err != nil {
@@ -86,7 +89,7 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 			return a.outcome(ctx, v, e.Manifest.ID, nil), err
 		}
 	}
-	done, err := backups.Take(ctx, a.w, a.cfg, backup.Job{Vault: v, Fence: fence})
+	done, err := backups.Take(ctx, a.w, a.cfg, backup.Job{Vault: v, Fence: fence, ProveIn: backups.ProveIn(a.cfg, a.canProve())})
 	if errors.Is(err, target.ErrFull) {
 		a.maintainVault(ctx, v) // pruning frees space for the next attempt
 	}
@@ -102,6 +105,9 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 	}
 	a.alertIfReplaced(ctx, done.Manifest)
 	err = errors.Join(a.prove(ctx, v, id), backups.CheckComplete(done.Manifest))
+	if errors.Is(errors.Join(slices.Collect(maps.Values(done.Failed))...), target.ErrFull) {
+		v.MakeRoom(ctx, a.cfg.Cluster, backup.NeedFor(done.Manifest, "")) // its size is known now
+	}
 	a.maintainVault(ctx, v)
 	return a.outcome(ctx, v, id, done.Failed), err
 }
@@ -152,7 +158,13 @@ func (a *agentWork) prove(ctx context.Context, v *backup.Vault, id string) error
 	if !ok {
 		return i18n.Errorf("backup %s was written but is missing from the vault: a target has lost it", id)
 	}
-	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(a.cfg), Who: "agent on " + a.w.By, Say: a.w.Progress.Log.Info})
+	o := backup.ProveOptions{Scratch: backups.ProveIn(a.cfg, true), Who: "agent on " + a.w.By, Say: a.w.Progress.Log.Info}
+	proof, err := v.Prove(ctx, e, o)
+	need := backup.NeedFor(e.Manifest, o.Scratch)
+	need.Backup = 0 // it is stored already
+	if errors.Is(err, syscall.ENOSPC) && v.MakeRoom(ctx, a.cfg.Cluster, need) > 0 {
+		proof, err = v.Prove(ctx, e, o)
+	}
 	if errors.Is(err, backup.ErrProof) {
 		err = i18n.Errorf("%w: %s", err, i18n.Join(backup.NoteTexts(proof.Notes), " "))
 	}

@@ -113,6 +113,7 @@ func (a *agentWork) serve(ctx context.Context, scheduler *Agent, o Options) (err
 		return err
 	}
 	background.Go(func() { a.runDrills(ctx) })
+	go a.watchSpace(ctx, scheduler)
 	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
 	background.Go(func() {
 		a.awaitPeers()

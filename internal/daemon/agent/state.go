@@ -26,6 +26,7 @@ type SavedState struct {
 	// Targets holds the targets that lack the newest backup, by name. The map is replaced, never
 	// modified.
 	Targets map[string]TargetAlert `json:"targets,omitempty"`
+	Space   map[string]TargetAlert `json:"space,omitempty"` // like Targets, for those that are short of space
 	Took    time.Duration          `json:"took_ns,omitempty"`
 	Retry   time.Time              `json:"-"` // when to try again while another agent holds the lease
 }

@@ -14,9 +14,12 @@ import (
 type Outcome struct {
 	Backup  string
 	Lacking map[string]i18n.Text
+	// Short describes the targets that were short of space. It is also set if the backup failed.
+	Short map[string]i18n.Text
 }
 
-// TargetAlert is the state of a target that lacks the newest backup.
+// TargetAlert is the state of a target that lacks the newest backup, or space. In the second case,
+// Since is the time of the last shortage.
 type TargetAlert struct {
 	Since    time.Time `json:"since"`
 	Why      string    `json:"why"`

@@ -61,6 +61,9 @@ func (a *Agent) backUpAndReport(ctx context.Context, due time.Time, lease Lease)
 	if outcome.Backup != "" && ctx.Err() == nil {
 		a.updateTargets(ctx, outcome)
 	}
+	if ctx.Err() == nil {
+		a.updateSpace(ctx, outcome.Short)
+	}
 	id := outcome.Backup
 	switch {
 	case err == nil:

@@ -14,15 +14,12 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
-const (
-	// reserve is the free space that the spool leaves on its disk, which it may share with etcd.
-	reserve = 2 << 30
-	// uncopied is how many of the newest finished files are not copied if they cannot be hard-linked.
-	// etcd keeps five by default, and most are shipped long before they are purged.
-	uncopied = 1
-)
+// uncopied is how many of the newest finished files are not copied if they cannot be hard-linked.
+// etcd keeps five by default, and most are shipped long before they are purged.
+const uncopied = 1
 
 // spoolDir is specific to a timeline and a member, because others have files with the same names.
 func (s *Shipper) spoolDir(v view) string {
@@ -32,6 +29,7 @@ func (s *Shipper) spoolDir(v view) string {
 // spool keeps the files and marks that a target still lacks.
 func (s *Shipper) spool(ctx context.Context) {
 	var trouble errorLog
+	var disk diskspace.Guard
 	for wait.Sleep(ctx, min(s.Round, 2*time.Second)) == nil {
 		v, settled := s.currentView(), uint64(math.MaxUint64)
 		if v.Timeline == "" {
@@ -41,15 +39,16 @@ func (s *Shipper) spool(ctx context.Context) {
 			settled = min(settled, max(v.Start, l.progress(v.Timeline).settled))
 		}
 		s.marks.release(settled)
-		sp := spool{wal: s.Member.WAL(), dir: s.spoolDir(v), maxBytes: s.SpoolBytes, reserve: reserve}
+		sp := spool{wal: s.Member.WAL(), dir: s.spoolDir(v), maxBytes: s.SpoolBytes, checkSpace: disk.Check}
 		trouble.note(s, i18n.Textf("spooling unshipped WAL files"), sp.keep(settled))
 	}
 }
 
 // spool is a directory that preserves finished WAL files after etcd has purged them.
 type spool struct {
-	wal, dir          string
-	maxBytes, reserve int64
+	wal, dir   string
+	maxBytes   int64
+	checkSpace func(dir string, need int64) error
 }
 
 var errSpoolFull = i18n.Errorf("the spool has reached vault.log.spool, or its disk is nearly full: dropping the oldest files, which may leave a gap")
@@ -74,7 +73,7 @@ func (s spool) keep(from uint64) error {
 		if failed != nil {
 			continue
 		}
-		if room -= info.Size(); room < 0 || durable.CheckFreeSpace(s.dir, s.reserve+info.Size()) != nil {
+		if room -= info.Size(); room < 0 || s.checkSpace(s.dir, info.Size()) != nil {
 			err = errSpoolFull
 			break
 		}

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/etcd/datadir/walstream"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -70,7 +71,7 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 	check(t, err)
 	defer os.RemoveAll(otherMount)
 	for _, root := range []string{t.TempDir(), otherMount} {
-		s := spool{wal: filepath.Join(t.TempDir(), "wal"), dir: filepath.Join(root, "now"), maxBytes: 1 << 30}
+		s := spool{checkSpace: diskspace.Check, wal: filepath.Join(t.TempDir(), "wal"), dir: filepath.Join(root, "now"), maxBytes: 1 << 30}
 		check(t, os.Mkdir(filepath.Join(root, "of-an-earlier-timeline"), 0o700))
 		check(t, writeAndPurge(t, s))
 		s.reaches(t, 1)
@@ -85,7 +86,8 @@ func TestSpoolOutlivesThePurge(t *testing.T) {
 }
 
 func TestSpoolDropsFilesBeforeFillingDisk(t *testing.T) {
-	for first, s := range map[uint64]spool{6: {maxBytes: 1100 << 10}, 9: {maxBytes: 1 << 30, reserve: 1 << 60}} {
+	full := func(dir string, _ int64) error { return diskspace.Check(dir, 1<<60) }
+	for first, s := range map[uint64]spool{6: {maxBytes: 1100 << 10, checkSpace: diskspace.Check}, 9: {maxBytes: 1 << 30, checkSpace: full}} {
 		s.wal, s.dir = filepath.Join(t.TempDir(), "wal"), filepath.Join(t.TempDir(), "now")
 		if err := writeAndPurge(t, s); !errors.Is(err, errSpoolFull) {
 			t.Errorf("got %v, want errSpoolFull", err)

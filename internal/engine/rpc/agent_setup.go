@@ -37,5 +37,6 @@ func (h *Host) InspectStorage(ctx context.Context, cfg cluster.Config, dir strin
 }
 
 func serveStorage(_ context.Context, p storageParams, _ func(transport.Progress)) (any, error) {
-	return agentsetup.InspectStorage(p.Dir, p.members())
+	h, _ := p.Config.Host(p.Host)
+	return agentsetup.InspectStorage(p.Dir, h.StatePath(), p.members())
 }

@@ -37,7 +37,7 @@ func (c *levelChecker) checkBoot(ctx context.Context) error {
 		return err
 	}
 	c.report.HashKV = &want
-	got, err := bootCopy(ctx, c.report.DB, c.opts.Scratch, want.Revision)
+	got, err := c.bootCopy(ctx, want.Revision)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -61,23 +61,28 @@ func (e *bootError) Error() string { return e.Text().String() }
 
 func (e *bootError) Text() i18n.Text { return i18n.Textf("etcd fails to start on a copy: %s", e.why) }
 
-// bootCopy restores db into a temporary directory under scratch, starts the embedded etcd there as
+// bootCopy restores the db into a temporary directory, starts the embedded etcd there as
 // a single member on a random local port, and returns its HashKV. It removes the directory afterwards.
-func bootCopy(ctx context.Context, db, scratch string, revision int64) (KVHash, error) {
-	dir, err := os.MkdirTemp(scratch, "salvor-check-")
+func (c *levelChecker) bootCopy(ctx context.Context, revision int64) (KVHash, error) {
+	dir, err := os.MkdirTemp(c.opts.Scratch, "salvor-check-")
 	if err != nil {
 		return KVHash{}, err
 	}
 	defer os.RemoveAll(dir)
 	const peer = "http://127.0.0.1:1"
 	member := RestoreMember{Name: "check", Dir: filepath.Join(dir, "etcd")}
-	r, err := Restore(ctx, RestoreOptions{
-		Source: db, SkipHashCheck: true, Members: []RestoreMember{member},
+	restore, begin := Restore, time.Now()
+	if c.opts.Disposable {
+		restore = restoreInPlace
+	}
+	r, err := restore(ctx, RestoreOptions{
+		Source: c.report.DB, SkipHashCheck: true, Members: []RestoreMember{member},
 		InitialCluster: member.Name + "=" + peer, Token: filepath.Base(dir), Target: Target37,
 	}, nil)
 	if err != nil {
-		return KVHash{}, err
+		return KVHash{}, i18n.Errorf("%w: %w", ErrNotRestored, err)
 	}
+	c.report.RestoreTime = time.Since(begin)
 	timeout := bootTimeout + time.Duration(r.Bytes/(20<<20))*time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -70,6 +71,8 @@ type CheckOptions struct {
 	// Scratch is the directory for L4's copy and for spilling large key sets. The default is the
 	// system's temporary directory. The files are removed afterwards.
 	Scratch string
+	// Disposable lets L4 use up the snapshot file instead of copying it. It must be in Scratch.
+	Disposable bool
 }
 
 // LevelState is the outcome of one level of a check.
@@ -124,6 +127,8 @@ type CheckReport struct {
 	Free            int64 `json:"free"`
 	// HashKV is the hash at Revision. It is set at L4.
 	HashKV *KVHash `json:"hashKV,omitempty"`
+	// RestoreTime is how long L4 took to make a data dir.
+	RestoreTime time.Duration `json:"-"`
 }
 
 // Damaged reports whether any damage was found. A db from a newer etcd fails the check without damage.
@@ -290,6 +295,9 @@ func (c *levelChecker) checkFile(ctx context.Context, dbFile *bolt.File) error {
 	}
 	if err := c.checkContent(ctx, dbFile, found); err != nil {
 		return err
+	}
+	if c.opts.Disposable {
+		dbFile.Close() // etcd would wait for its lock
 	}
 	return c.checkBoot(ctx)
 }

@@ -34,6 +34,8 @@ type restorer struct {
 	stream *SnapshotStream
 	// useCache verifies the source by its cached checksums, if it has any.
 	useCache bool
+	// inPlace moves the source instead of copying it.
+	inPlace bool
 }
 
 func newRestorer(o RestoreOptions) (*restorer, error) {
@@ -130,6 +132,9 @@ func (w *restorer) sourceFingerprint() (string, error) {
 	if w.stream != nil {
 		return "sha256:" + w.stream.SHA256, nil
 	}
+	if w.inPlace {
+		return "", nil
+	}
 	return sourceFingerprint(Source{DB: w.opts.Source})
 }
 
@@ -202,6 +207,8 @@ func (w *restorer) write(ctx context.Context, progress func(done, total int64)) 
 	readSource := w.readFile
 	if w.stream != nil {
 		readSource = w.readStream
+	} else if w.inPlace {
+		readSource = w.adoptFile
 	}
 	index, db, err := readSource(ctx, meter)
 	if err != nil {

@@ -15,14 +15,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
 // maxSnapshotBytes is eight times the largest db that etcd recommends.
 const maxSnapshotBytes = 64 << 30
-
-// spareBytes must stay free after a snapshot is saved, because etcd may use the same disk and
-// preallocates WAL files of 64 MB.
-const spareBytes = 128 << 20
 
 // IsZipped reports whether path is a zip archive of exactly one file, which is a db. k3s and RKE2
 // compress their snapshots in this way.
@@ -142,7 +139,7 @@ func SaveStream(ctx context.Context, r io.Reader, size int64, modified time.Time
 	if size < 0 || size > maxSnapshotBytes {
 		return i18n.Errorf("its size of %d bytes is too large for a snapshot", uint64(size))
 	}
-	if err := durable.CheckFreeSpace(filepath.Dir(path), size+spareBytes); err != nil {
+	if err := diskspace.CheckForRecovery(filepath.Dir(path), size); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

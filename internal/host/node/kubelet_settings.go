@@ -25,6 +25,8 @@ type KubeletSettings struct {
 	// Certificate and Key are its serving certificate and key, unless it generates its own. Port is
 	// the port that it serves on.
 	Certificate, Key, Port string
+	// EvictionHard and EvictionSoft are the thresholds in its configuration files, by signal.
+	EvictionHard, EvictionSoft map[string]string
 	// Flags are its command line flags, without the leading dashes.
 	Flags map[string]string
 	// Name is the node name from --hostname-override, if set.
@@ -38,11 +40,13 @@ type KubeletSettings struct {
 // kubeletConfiguration is the part of a KubeletConfiguration that is needed
 // (k8s.io/kubelet/config/v1beta1).
 type kubeletConfiguration struct {
-	StaticPodPath  string `yaml:"staticPodPath"`
-	Runtime        string `yaml:"containerRuntimeEndpoint"`
-	Certificate    string `yaml:"tlsCertFile"`
-	Key            string `yaml:"tlsPrivateKeyFile"`
-	Port           string `yaml:"port"`
+	StaticPodPath  string            `yaml:"staticPodPath"`
+	Runtime        string            `yaml:"containerRuntimeEndpoint"`
+	Certificate    string            `yaml:"tlsCertFile"`
+	Key            string            `yaml:"tlsPrivateKeyFile"`
+	Port           string            `yaml:"port"`
+	EvictionHard   map[string]string `yaml:"evictionHard"`
+	EvictionSoft   map[string]string `yaml:"evictionSoft"`
 	Authentication struct {
 		X509 struct {
 			ClientCA string `yaml:"clientCAFile"`
@@ -84,6 +88,7 @@ func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	k.Certificate = cmp.Or(flags["tls-cert-file"], conf.Certificate)
 	k.Key = cmp.Or(flags["tls-private-key-file"], conf.Key)
 	k.Port = cmp.Or(flags["port"], conf.Port)
+	k.EvictionHard, k.EvictionSoft = conf.EvictionHard, conf.EvictionSoft
 	if k.StaticPodPath != "" {
 		k.StaticPodPath = filepath.Clean(k.StaticPodPath)
 	}

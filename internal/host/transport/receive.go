@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
 // receiver implements "host receive PATH". It writes to PATH.part, which is a file or a directory
@@ -169,7 +170,11 @@ func (r *receiver) receiveFile(ctx context.Context, h header) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.CheckFreeSpace(filepath.Dir(r.partPath()), h.Size-h.From); err != nil { // fail early rather than fill etcd's disk
+	checkSpace := diskspace.CheckForRecovery
+	if h.Size < 1<<20 { // a certificate or a manifest must also reach a host that is nearly full
+		checkSpace = durable.CheckFreeSpace
+	}
+	if err := checkSpace(filepath.Dir(r.partPath()), h.Size-h.From); err != nil {
 		return &Failure{Code: CodeNoSpace, Err: err}
 	}
 	if err := r.receiveData(ctx, f, h, sum); err != nil {

@@ -27,14 +27,19 @@ func TestInspectStorage(t *testing.T) {
 		add, dataDir string
 		want         Storage
 	}{
-		{"lost+found", dir + "/missing", Storage{WithEtcd: true}},
+		{"lost+found", dir + "/missing", Storage{WithEtcd: true, WithState: true}},
 		{"photos", "/proc", Storage{OtherFiles: true}},
 		{"vault-keys", "/proc", Storage{IsVault: true}},
 	} {
 		if err := os.Mkdir(filepath.Join(dir, step.add), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := InspectStorage(dir, []cluster.Member{{DataDir: step.dataDir}}); err != nil || got != step.want {
+		got, err := InspectStorage(dir, step.dataDir, []cluster.Member{{DataDir: step.dataDir}})
+		if got.Space.Size == 0 || got.VaultBytes > 0 != got.IsVault {
+			t.Errorf("with %s: got %+v, want the sizes of the disk and of any vault", step.add, got)
+		}
+		step.want.Space, step.want.VaultBytes = got.Space, got.VaultBytes
+		if err != nil || got != step.want {
 			t.Errorf("with %s: got %+v, %v; want %+v", step.add, got, err, step.want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
@@ -24,10 +25,17 @@ type Storage struct {
 	IsVault bool `json:"isVault,omitempty"`
 	// OtherFiles is true if the directory is neither empty nor a vault.
 	OtherFiles bool `json:"otherFiles,omitempty"`
+	// WithState is true if the host's state directory, where test restores run, is on the same file system.
+	WithState bool `json:"withState,omitempty"`
+	// Space describes the file system, and VaultBytes is how much of it the vault already uses.
+	Space      diskspace.Space `json:"space,omitzero"`
+	VaultBytes int64           `json:"vaultBytes,omitempty"`
+	// DBBytes is the size of the largest db on the host.
+	DBBytes int64 `json:"dbBytes,omitempty"`
 }
 
-// InspectStorage describes a directory on this host, which has the given members.
-func InspectStorage(dir string, members []cluster.Member) (s Storage, err error) {
+// InspectStorage describes a directory on this host, which has the given state directory and members.
+func InspectStorage(dir, state string, members []cluster.Member) (s Storage, err error) {
 	entries, err := os.ReadDir(dir) // this also triggers an automount
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return s, err
@@ -41,7 +49,26 @@ func InspectStorage(dir string, members []cluster.Member) (s Storage, err error)
 		s.Share = filepath.Join(own.Source, strings.TrimPrefix(dir, own.Point))
 	}
 	s.WithEtcd = slices.ContainsFunc(members, func(m cluster.Member) bool { return mountOf(mounts, node.Resolve(m.DataDir)).Source == own.Source })
+	s.WithState = mountOf(mounts, node.Resolve(state)).Source == own.Source
+	s.Space, _ = diskspace.Of(dir) // a size of zero means unknown
+	if s.IsVault {
+		s.VaultBytes = sizeOf(dir)
+	}
+	for _, m := range members {
+		s.DBBytes = max(s.DBBytes, sizeOf(m.DB()))
+	}
 	return s, err
+}
+
+// sizeOf returns the size of a file or tree, as far as it can be read.
+func sizeOf(path string) (n int64) {
+	_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			n += info.Size()
+		}
+		return nil
+	})
+	return n
 }
 
 func mountOf(mounts []proc.Mount, path string) (found proc.Mount) {

@@ -205,6 +205,8 @@ type Receipt struct {
 	When        time.Time `json:"when"`
 	LockedUntil time.Time `json:"locked_until,omitzero"`
 	Sealed      []Digest  `json:"sealed"` // as read back, in the order of the manifest's parts
+	// Thinned withdraws the target's receipts up to When, because the copy was deleted for lack of space.
+	Thinned bool `json:"thinned,omitempty"`
 }
 
 // Trust indicates where the key that verified a manifest came from.
@@ -283,6 +285,18 @@ func (e Entry) Recoverable() bool {
 	return slices.ContainsFunc(e.Copies, func(c Copy) bool { return c.State == Complete || c.State == Unavailable })
 }
 
+// Thinned reports whether the last copy on a target was deleted for lack of space.
+func (e Entry) Thinned(target string) bool {
+	var last Receipt
+	for _, r := range e.Receipts {
+		withdraws := r.Thinned && r.When.Equal(last.When)
+		if r.Target == target && (withdraws || r.When.After(last.When)) {
+			last = r
+		}
+	}
+	return last.Thinned
+}
+
 // LockedUntil returns when the last object lock on any copy expires.
 func (e Entry) LockedUntil() time.Time {
 	var last time.Time
@@ -303,6 +317,14 @@ func Newer(a, b Manifest) bool {
 		return a.Revision > b.Revision
 	}
 	return a.ID > b.ID
+}
+
+// StoredBytes returns the size of the parts on a target.
+func (m Manifest) StoredBytes() (n int64) {
+	for _, p := range m.Parts {
+		n += p.Sealed.Size
+	}
+	return n
 }
 
 // Part returns the part with the given name.

@@ -14,27 +14,27 @@ import (
 // NewConfined is like New, but the target follows no symbolic link out of root. It is for serving
 // the directory to other machines.
 func NewConfined(name, root string) (*filetree.Target, error) {
-	return filetree.New(name, root, target.Properties{}, confinedBackend{})
+	return filetree.New(name, root, target.Properties{}, confinedBackend{NewBackend()})
 }
 
 type confinedBackend struct{ Backend }
 
 func (b confinedBackend) Connect(ctx context.Context, root string) (filetree.FS, error) {
 	_, err := b.Backend.Connect(ctx, root)
-	return confined(root), err
+	return confined{root, b.guard}, err
 }
 
 // confined is the filetree.FS below a directory.
-type confined string
+type confined local
 
 // in calls do with the root and the name relative to it. The root is opened each time, so that the
 // disk can be unmounted or mounted in between.
 func (c confined) in(name string, do func(root *os.Root, name string) error) error {
-	name, err := filepath.Rel(string(c), name)
+	name, err := filepath.Rel(c.root, name)
 	if err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(string(c))
+	root, err := os.OpenRoot(c.root)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (c confined) Walk(start string, visit filepath.WalkFunc) error {
 			if err == nil {
 				info, err = entry.Info()
 			}
-			return visit(filepath.Join(string(c), name), info, err)
+			return visit(filepath.Join(c.root, name), info, err)
 		})
 	})
 }
@@ -92,12 +92,12 @@ func (c confined) OpenPartial(name string) (filetree.Partial, error) {
 		return nil, err
 	}
 	f, err := c.open(name, os.O_RDWR|os.O_CREATE)
-	return partialFile{f}, err
+	return local(c).partial(f, name), err
 }
 
 // makeDirectory durably creates a directory and its parents below the root.
 func (c confined) makeDirectory(name string) error {
-	if _, err := c.Lstat(name); name == string(c) || !errors.Is(err, fs.ErrNotExist) {
+	if _, err := c.Lstat(name); name == c.root || !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err := c.makeDirectory(filepath.Dir(name)); err != nil {

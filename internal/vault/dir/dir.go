@@ -1,5 +1,6 @@
 // Package dir implements a vault target in a local directory, such as a second disk or an NFS
-// mount. Package filetree defines the layout of the files.
+// mount. Package filetree defines the layout of the files. Backups and the log stay out of the reserve of
+// package diskspace.
 package dir
 
 import (
@@ -9,25 +10,33 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault/filetree"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
 // New returns a target in root, which must be the absolute path of an existing directory.
 func New(name, root string, props target.Properties) (*filetree.Target, error) {
-	return filetree.New(name, root, props, Backend{})
+	return filetree.New(name, root, props, NewBackend())
 }
 
 // Backend is the filetree.Backend of this host.
-type Backend struct{}
+type Backend struct{ guard *diskspace.Guard }
+
+// NewBackend returns a Backend for one target.
+func NewBackend() Backend { return Backend{new(diskspace.Guard)} }
+
+// Space describes the file system of root.
+func (b Backend) Space(root string) (diskspace.Space, error) { return b.guard.Of(root) }
 
 // Connect checks that root is a directory.
-func (Backend) Connect(_ context.Context, root string) (filetree.FS, error) {
+func (b Backend) Connect(_ context.Context, root string) (filetree.FS, error) {
 	info, err := os.Stat(root)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = i18n.Errorf("%w: directory %s does not exist", target.ErrAbsent, root)
@@ -35,7 +44,7 @@ func (Backend) Connect(_ context.Context, root string) (filetree.FS, error) {
 	if err == nil && !info.IsDir() {
 		err = i18n.Errorf("%s is not a directory", root)
 	}
-	return local{}, err
+	return local{root, b.guard}, err
 }
 
 // Explain recognizes a full or read-only disk, and missing permissions.
@@ -52,7 +61,10 @@ func (Backend) Explain(root, _ string, err error) (hint i18n.Text, kind error) {
 }
 
 // local is this host's filetree.FS.
-type local struct{}
+type local struct {
+	root  string
+	guard *diskspace.Guard
+}
 
 func (local) Lstat(name string) (fs.FileInfo, error)           { return os.Lstat(name) }
 func (local) Walk(start string, visit filepath.WalkFunc) error { return filepath.Walk(start, visit) }
@@ -84,15 +96,29 @@ func renameNew(dirFD int, from, to string) error {
 	return err
 }
 
-func (local) OpenPartial(name string) (filetree.Partial, error) {
+func (l local) OpenPartial(name string) (filetree.Partial, error) {
 	if err := durable.MakeDir(filepath.Dir(name)); err != nil {
 		return nil, err
 	}
 	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
-	return partialFile{f}, err
+	return l.partial(f, name), err
 }
 
-type partialFile struct{ *os.File }
+type partialFile struct {
+	*os.File
+	out io.Writer
+}
+
+// partial lets only the vault's small documents use the reserve. Without them, a full target could
+// not record a hold, a deletion or the status.
+func (l local) partial(f *os.File, name string) partialFile {
+	inLog, inBackups := strings.HasPrefix(name, filepath.Join(l.root, "log")+"/"), strings.HasPrefix(name, filepath.Join(l.root, "backups")+"/")
+	isPart := inBackups && !strings.Contains(filepath.Base(name), ".json")
+	if inLog || isPart {
+		return partialFile{f, l.guard.Writer(f)}
+	}
+	return partialFile{f, f}
+}
 
 // Append also evicts the file from the page cache, so that verification reads from the disk.
 func (f partialFile) Append(ctx context.Context, r io.Reader, _ int64) error {
@@ -100,7 +126,7 @@ func (f partialFile) Append(ctx context.Context, r io.Reader, _ int64) error {
 	if known, ok := r.(interface{ Len() int }); ok { // a small document needs only a small buffer
 		size = min(size, known.Len()+1)
 	}
-	if _, err := io.CopyBuffer(struct{ io.Writer }{f}, target.WithContext(ctx, r), make([]byte, size)); err != nil {
+	if _, err := io.CopyBuffer(struct{ io.Writer }{f.out}, target.WithContext(ctx, r), make([]byte, size)); err != nil {
 		return err
 	}
 	err := f.Sync()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -86,6 +87,16 @@ func (t *Target) Name() string { return t.name }
 
 // Properties returns the target's properties.
 func (t *Target) Properties() target.Properties { return t.props }
+
+// Space describes the file system, if the backend can; see target.Disk.
+func (t *Target) Space(context.Context) (diskspace.Space, error) {
+	if b, ok := t.backend.(interface {
+		Space(root string) (diskspace.Space, error)
+	}); ok {
+		return b.Space(t.root)
+	}
+	return diskspace.Space{}, errors.ErrUnsupported
+}
 
 // withFile calls do with the file system and the path of an object.
 func (t *Target) withFile(ctx context.Context, op, key string, do func(files FS, name string) error) (err error) {

@@ -43,7 +43,7 @@ type Target struct {
 func New(name, mount string, props target.Properties) (t *Target, err error) {
 	props.Absent, props.Offline = true, true
 	t = &Target{mount: mount}
-	if t.Target, err = filetree.New(name, mount, props, backend{owner: t}); err != nil {
+	if t.Target, err = filetree.New(name, mount, props, backend{dir.NewBackend(), t}); err != nil {
 		return nil, err
 	}
 	return t, nil

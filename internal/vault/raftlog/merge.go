@@ -57,9 +57,12 @@ func (s *Store) merge(ctx context.Context, group Segments) error {
 	}
 	whole := make([]byte, 0, min(merged.Size, maxMerged))
 	for _, one := range group {
-		b, _, err := s.fetch(ctx, one)
-		if err != nil {
-			return err
+		b := s.unmerged.take(one.location())
+		if b == nil {
+			var err error
+			if b, _, err = s.fetch(ctx, one); err != nil {
+				return err
+			}
 		}
 		whole = append(whole, b...)
 	}

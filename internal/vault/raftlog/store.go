@@ -37,6 +37,7 @@ type Store struct {
 	// replacements maps the location of a segment that cannot be used as a whole to the Segments
 	// to use instead.
 	replacements sync.Map
+	unmerged     unmerged
 }
 
 type location struct{ target, key string }
@@ -103,7 +104,7 @@ func (s *Store) ListAll(ctx context.Context) (all Segments, down map[string]erro
 	return all, down
 }
 
-// Put stores entries as one segment and verifies it by reading it back. The caller sets Timeline,
+// Put stores entries as one segment and verifies it. The caller sets Timeline,
 // Prev, Gap and Marks in the header; Put returns it with the other fields filled in.
 func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []Entry) (Header, error) {
 	h.Cluster = s.Cluster
@@ -119,12 +120,14 @@ func (s *Store) Put(ctx context.Context, t target.Target, h Header, entries []En
 }
 
 // put stores a segment's bytes under a new key and reads them back. After a failure, it deletes them.
+// A bucket verifies the checksums of an upload itself, so there only merged segments are read back.
 func (s *Store) put(ctx context.Context, segment Segment, b []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, requestLimit)
 	defer cancel()
 	t, key := segment.Target, segment.newKey(s.prefix())
 	// A disk can be unmounted at any time. A bucket cannot, and each request to it costs money.
-	if _, bucket := t.(target.Retainer); !bucket {
+	_, bucket := t.(target.Retainer)
+	if !bucket {
 		if err := s.Prepared(ctx, t); err != nil {
 			return err
 		}
@@ -134,7 +137,9 @@ func (s *Store) put(ctx context.Context, segment Segment, b []byte) error {
 		o.RetainUntil = time.Now().Add(s.LockFor)
 	}
 	err := t.Put(ctx, key, bytes.NewReader(b), o)
-	if err == nil {
+	if err == nil && bucket && segment.Level == Shipped {
+		s.unmerged.add(location{t.Name(), key}, b)
+	} else if err == nil {
 		err = readBack(ctx, t, key, b)
 	}
 	if err != nil {

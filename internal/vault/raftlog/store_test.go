@@ -217,7 +217,7 @@ func TestBucketWithLocks(t *testing.T) {
 	s.ship(0, "secret", 1, 2)
 	requests.Store(0)
 	if s.ship(0, "secret", 3, 4, 6); requests.Load() != 4 {
-		t.Errorf("two segments took %d requests, want a PUT and a GET each", requests.Load())
+		t.Errorf("two segments took %d requests, want one PUT each", requests.Load())
 	}
 	forgets.Store(true)
 	if s.Merge(t.Context(), s.list()) == nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -93,6 +94,12 @@ func (t *Target) List(ctx context.Context, prefix string) (found []target.Object
 // Delete removes an object and its partial upload; see target.Target.
 func (t *Target) Delete(ctx context.Context, key string) error {
 	return t.call(ctx, request{op: "delete", key: key}, new(any))
+}
+
+// Space describes the directory's file system; see target.Disk. An agent of an early release refuses.
+func (t *Target) Space(ctx context.Context) (s diskspace.Space, err error) {
+	err = t.call(ctx, request{op: "space"}, &s)
+	return s, err
 }
 
 // call sends a request without a body, and decodes the response into result.

@@ -12,6 +12,7 @@ import (
 	"net/url"
 
 	"github.com/salvor-project/salvor/internal/vault/dir"
+	"github.com/salvor-project/salvor/internal/vault/filetree"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -53,7 +54,7 @@ func (l *singleListener) Accept() (net.Conn, error) {
 func (l *singleListener) Close() error   { return nil }
 func (l *singleListener) Addr() net.Addr { return l.conn.LocalAddr() }
 
-type handler struct{ files target.Target }
+type handler struct{ files *filetree.Target }
 
 func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	result, err := h.run(r)
@@ -88,6 +89,8 @@ func (h handler) run(r *http.Request) (any, error) {
 		return h.files.Stat(ctx, q.key)
 	case "list":
 		return h.files.List(ctx, q.key)
+	case "space":
+		return h.files.Space(ctx)
 	case "delete":
 		return nil, h.files.Delete(ctx, q.key)
 	}

@@ -21,7 +21,7 @@ func Guard(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg clust
 	if _, err := v.Identities(); err != nil {
 		return i18n.Errorf("cannot test-restore a backup on this host: %w", err) // fail before taking one
 	}
-	done, err := Take(ctx, w, cfg, backup.Job{Vault: v})
+	done, err := Take(ctx, w, cfg, backup.Job{Vault: v, ProveIn: ProveIn(cfg, true)})
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,9 @@
 package backups
 
 import (
+	"cmp"
 	"context"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -72,6 +74,14 @@ func ScratchDir(cfg cluster.Config) string {
 	return dir
 }
 
+// ProveIn returns the value of backup.Job.ProveIn, for a backup that will be test-restored or not.
+func ProveIn(cfg cluster.Config, willProve bool) string {
+	if !willProve {
+		return ""
+	}
+	return cmp.Or(ScratchDir(cfg), os.TempDir())
+}
+
 // AgentStateDir returns the agent's state directory.
 func AgentStateDir(cfg cluster.Config) string {
 	if cfg.Backup != nil && cfg.Backup.StateDir != "" {
@@ -90,6 +100,9 @@ func Take(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, job bac
 	fleet.Config = cfg // the bundle and the runbook describe all hosts
 	job.Fleet, job.Version, job.Say = fleet, w.Version, w.Progress.Remark
 	done, err := job.Run(ctx)
+	for _, s := range job.Vault.Shortages() {
+		w.Progress.Print("warning: %s", s.Text())
+	}
 	if err == nil && cfg.Runbook.Keep {
 		storeRunbook(ctx, w.Progress, job.Vault, fleet)
 	}

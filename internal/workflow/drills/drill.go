@@ -21,6 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -59,7 +60,7 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	if withLog || spec.FromObjects {
 		room *= 3 // the backup, the data dir and any replayed snapshot
 	}
-	if err := cmp.Or(keyErr, drill.CheckMemory(c.Bytes), durable.CheckFreeSpace(scratch, room+256<<20)); err != nil {
+	if err := cmp.Or(keyErr, drill.CheckMemory(c.Bytes), diskspace.Check(scratch, room+256<<20)); err != nil {
 		return r, err
 	}
 	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))

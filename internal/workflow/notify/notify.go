@@ -82,7 +82,8 @@ func Critical(event, subject string) Event {
 // backup.webhookFile.
 type Event struct {
 	// Event is the type. Backups send "failure" and "recovery". A target without a copy of the newest
-	// backup sends "target-failure" and "target-recovery". The shipped log on a target sends
+	// backup sends "target-failure" and "target-recovery", and one that is short of space sends "space"
+	// and "space-recovery". The shipped log on a target sends
 	// "log-behind", "log-gap", "log-stopped", "log-unreadable" and "log-current". `verify --for` sends
 	// "verify-failure" and "verify-recovery". The watcher sends "finding" and "finding-recovery".
 	// Self-healing sends "heal", "heal-recovery" and "healed". The others are "power", "ups", "standby"

@@ -132,7 +132,7 @@ func takeBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) e
 		return err
 	}
 	defer v.Close()
-	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v})
+	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v, ProveIn: backups.ProveIn(cfg, !cfg.Backup.Unproven)})
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -36,6 +37,9 @@ type Request struct {
 	// KeyPlace says where the recovery key is kept.
 	KeyPlace string
 
+	// LogEvery is the shipping interval. Zero turns shipping off.
+	LogEvery *time.Duration
+
 	Schedule      string
 	Webhook       string
 	WebhookFormat cluster.WebhookFormat
@@ -46,9 +50,13 @@ type Setup struct {
 	// Config is the operator's configuration, and Path the absolute path of its file.
 	Config cluster.Config
 	Path   string
+	// Forecast is set by Plan.
+	Forecast Forecast
 
-	fleet  *rpc.Fleet
-	agents []plan.Agent
+	// isNewVault is true if neither the operator nor an agent had a vault configured.
+	isNewVault bool
+	fleet      *rpc.Fleet
+	agents     []plan.Agent
 	// installed is the configuration of one installed agent, if there is any.
 	installed cluster.Config
 	// deployed is the agent in a managed cluster, if it runs as a Deployment.
@@ -136,6 +144,9 @@ func (s *Setup) Plan(ctx context.Context, r Request, caseName string) (plan.Plan
 	if err := s.setTargets(ctx, r.Targets); err != nil {
 		return plan.Plan{}, err
 	}
+	if err := s.measure(ctx); err != nil {
+		return plan.Plan{}, err
+	}
 	if err := s.complete(r); err != nil {
 		return plan.Plan{}, err
 	}
@@ -156,6 +167,7 @@ func (s *Setup) complete(r Request) error {
 	if err := config.Validate(s.Config); err != nil {
 		return err
 	}
+	s.fitRetention(time.Now())
 	s.warnAboutReplaced()
 	for i := range s.agents {
 		if err := s.compareFiles(&s.agents[i]); err != nil {

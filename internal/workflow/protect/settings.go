@@ -75,6 +75,12 @@ func (s *Setup) applySettings(r Request) error {
 		}
 		cfg.Watch.Every = cmp.Or(cfg.Watch.Every, cluster.Duration(time.Minute))
 	}
+	if r.LogEvery != nil {
+		if cfg.Managed != nil {
+			return i18n.Errorf("--log-every: a managed cluster has no log to ship; use --schedule for more frequent backups")
+		}
+		cfg.Vault.Log.Every = cluster.Span(*r.LogEvery)
+	}
 	cfg.Runbook.KeyPlace = cmp.Or(r.KeyPlace, cfg.Runbook.KeyPlace)
 	cfg.Backup = cmp.Or(cfg.Backup, &cluster.Backup{})
 	b := cfg.Backup

@@ -67,7 +67,7 @@ func findTarget(all []cluster.VaultTarget, t cluster.VaultTarget) (cluster.Vault
 
 // setTargets replaces the vault's targets if any are given, and checks the directories among them.
 func (s *Setup) setTargets(ctx context.Context, given []string) error {
-	isNew := s.Config.Vault == nil
+	s.isNewVault = s.Config.Vault == nil
 	s.Config.Vault = cmp.Or(s.Config.Vault, &cluster.Vault{})
 	v := s.Config.Vault
 	old := v.Targets
@@ -86,7 +86,7 @@ func (s *Setup) setTargets(ctx context.Context, given []string) error {
 			}
 		}
 	}
-	if isNew || reflect.DeepEqual(v.Objectives, objectivesFor(old)) { // the operator has not set any
+	if s.isNewVault || reflect.DeepEqual(v.Objectives, objectivesFor(old)) { // the operator has not set any
 		v.Objectives = objectivesFor(v.Targets)
 	}
 	return s.checkDirectories(ctx, len(given) > 0)

@@ -24,6 +24,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
 )
@@ -122,7 +123,7 @@ func runDrillScenarios(ctx context.Context, sess *session.Session, cfg cluster.C
 	}
 	defer func() { err = errors.Join(err, done()) }()
 	// Leave space for three members each of the template, the broken cluster and its replacement.
-	if err := cmp.Or(drill.CheckMemory(2*r.Bytes), durable.CheckFreeSpace(dir, 20*r.Bytes+1<<30)); err != nil {
+	if err := cmp.Or(drill.CheckMemory(2*r.Bytes), diskspace.Check(dir, 20*r.Bytes+1<<30)); err != nil {
 		return err
 	}
 	results, err := demo.RunQuietly(ctx, sess, dir, max(300, int(r.Bytes/demoObjectBytes)), scenarios)

@@ -35,6 +35,7 @@ func PodCommand(sess *session.Session) *cobra.Command {
 	f.StringArrayVar(&pod.Trusted, "trusted", nil, "verification key of earlier backups; may be repeated")
 	f.StringVar(&pod.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
 	f.StringVar((*string)(&pod.WebhookFormat), "webhook-format", "", "alertmanager, slack, dingtalk, feishu or wecom (default: chosen from the URL, or Salvor's JSON)")
+	addLogEvery(c, &pod.Request)
 	f.BoolVar(&check, "check", false, "also check the running agents")
 	f.BoolVar(&fromSecret, "from-secret", false, "only copy the files of the mounted Secret")
 	return c

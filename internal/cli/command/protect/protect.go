@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -93,12 +94,26 @@ root, or else with a command that is printed for you to run.`,
 	f.StringVar(&o.Webhook, "webhook", "", "`URL` to which alerts are sent")
 	f.StringVar((*string)(&o.WebhookFormat), "webhook-format", "", "alertmanager, slack, dingtalk, feishu or wecom (default: chosen from the URL, or Salvor's JSON)")
 	f.StringVar(&o.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
+	addLogEvery(c, &o.Request)
 	f.StringVar(&o.Identity, "identity", "", "private key file that decrypts backups; created if missing (default: salvor-keys/recovery.key)")
 	f.StringArrayVar(&o.Recipients, "recipient", nil, "encrypt backups for this age or SSH public key, instead of creating a private key; may be repeated")
 	f.StringSliceVar(&o.Trusted, "trust", nil, "also trust the backups that an earlier setup has signed with these verification keys")
 	f.StringVar(&o.KeyPlace, "key-place", "", "where you keep the private key, for the recovery sheet")
 	f.BoolVar(&o.remove, "remove", false, "stop and remove the agents")
 	return c
+}
+
+func addLogEvery(c *cobra.Command, r *protect.Request) {
+	const usage = "how often to ship etcd's log, as a `DURATION` from 100ms to 1m, or 0 to ship none (default: 1s)"
+	c.Flags().Func("log-every", usage, func(text string) error {
+		every, err := time.ParseDuration(text)
+		inRange := every == 0 || every >= 100*time.Millisecond && every <= time.Minute
+		if err != nil || !inRange {
+			return i18n.Errorf("must be between 100ms and 1m; 1s is typical, and 0 disables WAL shipping")
+		}
+		r.LogEvery = &every
+		return nil
+	})
 }
 
 // validate rejects invalid flags before any host is contacted.

@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/workflow/protect"
 )
@@ -29,6 +33,7 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 	if every := time.Duration(cfg.Vault.Log.Every); every > 0 {
 		ui.Printf("Log       shipped every %s\n", every)
 	}
+	showForecast(ui, *cfg.Vault, s.Forecast)
 	if cfg.Backup.WebhookFile == "" {
 		ui.Printf("Alerts    none; to get them, add --webhook URL\n")
 	}
@@ -41,6 +46,36 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 		ui.Printf("New key   %s\n", shortPath(cfg.Vault.Identity))
 	}
 	return ui.Printf("\n")
+}
+
+// showForecast prints the retention, and what it will cost in space and requests.
+func showForecast(ui *console.UI, v cluster.Vault, f protect.Forecast) {
+	span := func(d time.Duration) string {
+		text, _ := cluster.Span(d).MarshalText() // never fails
+		return strings.Replace(string(text), "h0m0s", "h", 1)
+	}
+	var tiers []i18n.Text
+	for _, t := range backup.Policy(v).Tiers {
+		if t.Every == 0 {
+			tiers = append(tiers, i18n.Textf("all for %s", span(t.For)))
+		} else {
+			tiers = append(tiers, i18n.Textf("one per %s for %s", span(t.Every), span(t.For)))
+		}
+	}
+	if f.Shortened {
+		tiers = append(tiers, i18n.Textf("chosen to fit the disk (vault.tiers)"))
+	}
+	ui.Printf("Kept      %s\n", i18n.Join(tiers, "; "))
+	if f.Bytes > 0 {
+		ui.Printf("Space     about %s on each target, for %d backups of a %s db\n", i18n.Size(f.Bytes), f.Backups, i18n.Size(f.DBBytes))
+	}
+	if f.Tightest != "" {
+		ui.Printf("          %s has room for %s, apart from a reserve for etcd and the kubelet\n", cluster.PrintableLine(f.Tightest), i18n.Size(f.Room))
+	}
+	if slices.ContainsFunc(v.Targets, func(t cluster.VaultTarget) bool { return t.S3 != nil }) {
+		millions := func(n int64) string { return strconv.FormatFloat(float64(n)/1e6, 'f', 2, 64) }
+		ui.Printf("Requests  about %s million PUT and LIST and %s million GET a month for each bucket\n", millions(f.Writes), millions(f.Reads))
+	}
 }
 
 func showManaged(ui *console.UI, m cluster.Managed) {

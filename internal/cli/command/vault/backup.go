@@ -54,7 +54,7 @@ A resource that cannot be read counts as missing.`,
 			if _, err := v.Identities(); err != nil && o.prove {
 				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
 			}
-			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: o.newCluster})
+			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: o.newCluster, ProveIn: backups.ProveIn(cfg, o.prove)})
 			if err != nil {
 				return err
 			}

@@ -10,10 +10,10 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
 // KindSalvage is the Kind of Salvage.
@@ -224,10 +224,6 @@ func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
 	return Yes, s, nil
 }
 
-// reservedBytes is the space that a snapshot must leave free: enough for a few WAL segments of a
-// member on the same disk.
-const reservedBytes = 256 << 20
-
 // do connects only to this member, because the snapshot must have this member's state.
 func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	state, result, err := a.done(ctx, env)
@@ -247,7 +243,7 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
 	// The directory may share its disk with a serving member, which a full disk would stop.
-	if err := durable.CheckFreeSpace(filepath.Dir(a.Out), status.DBSize+reservedBytes); err != nil {
+	if err := diskspace.CheckForRecovery(filepath.Dir(a.Out), status.DBSize); err != nil {
 		return nil, i18n.Errorf("save snapshot of %s: %w", a.Member, err)
 	}
 	return c.SaveSnapshot(ctx, a.Out, progress.bytes)
