@@ -67,6 +67,14 @@ INTEGRATION_PKGS = $(SLOW_PKGS) $(sort $(dir $(shell grep -rl --include='*_test.
 test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or older etcd versions
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
+# The packages that start most goroutines. The race detector needs cgo, and compiles everything again.
+RACE_PKGS = $(addprefix ./internal/,daemon/... vault/... backup host/transport engine/run web/access web/jobs web/page)
+
+.PHONY: test-race
+test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)
+	$(GO) run ./test/setup
+	CGO_ENABLED=1 $(GO) test -race -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(RACE_PKGS),$(PKGS))
+
 KUBERNETES    ?= 1.23 1.31 1.36 1.37 upgraded
 VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/recreate repair/rotate engine/run/action engine/run/internal/apiwrite)
 VERSION_TESTS ?= Undelete|Export|RoundTrip|Managed|Quarantine|Drill|Browse|BackupIncludesDiscovery|Try|CreateAndUndo|Refused|Adopted|Undo|Unchanged|Rejected|LargeIntegers|Clone|ReplaceAndRotateKeys|KubeadmAgrees
@@ -93,7 +101,7 @@ mutants: setup-integration ## Run the mutation tests (PKGS=./internal/engine/pla
 	$(GO) run -C tools/mutants . -root ../.. -named ../../.ci/mutants.txt $(MUTANTS_FLAGS) $(if $(findstring ./...,$(PKGS)),,$(PKGS))
 
 .PHONY: check
-check: review test test-integration test-tools ## Run everything that a change must pass
+check: review test test-race test-integration test-tools ## Run everything that a change must pass
 
 .PHONY: review
 review: format vet lint tidy shellcheck lint-web ## Run the static checks
