@@ -130,7 +130,7 @@ type Backup struct {
 	Bandwidth Bandwidth `json:"bandwidth,omitzero" yaml:"bandwidth,omitempty"`
 	// Unproven skips the test restore after a scheduled backup.
 	Unproven bool `json:"unproven,omitempty" yaml:"unproven,omitempty"`
-	// Scratch is the directory for test restores. It needs free space for three times the snapshot size.
+	// Scratch is the directory for test restores. It needs free space for the snapshot and a WAL.
 	Scratch string `json:"scratch,omitempty" yaml:"scratch,omitempty"`
 	// Files lists additional files and directories to back up from every host.
 	Files []string `json:"files,omitempty" yaml:"files,omitempty"`

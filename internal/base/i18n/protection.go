@@ -27,7 +27,7 @@ var protection = map[string]entry{
 
 	"warning.unprotect":        {"Backups, log shipping and alerts stop. Existing backups, salvor.yaml and your keys are kept.", "备份、日志归档和告警将停止。已有的备份、salvor.yaml 和你的密钥会保留。"},
 	"warning.only-on-nodes":    {"Backups are stored only on the nodes, and are lost with them. Add an s3:// or sftp:// target.", "备份只存放在节点上，会随节点一起丢失。请添加 s3:// 或 sftp:// 存储目标。"},
-	"warning.target-with-etcd": {"%[1]s is on etcd's file system on %[2]s. If backups fill it, etcd stops.", "在 %[2]s 上，%[1]s 与 etcd 位于同一文件系统。备份写满磁盘会导致 etcd 停止。"},
+	"warning.target-with-etcd": {"%[1]s is on etcd's file system on %[2]s. A failed disk loses both.", "在 %[2]s 上，%[1]s 与 etcd 位于同一文件系统。磁盘损坏时两者会同时丢失。"},
 	"warning.other-agent":      {"This replaces the manually installed agent on %[1]s. To keep its vault and keys, pass its salvor.yaml with --config.", "将替换 %[1]s 上手动安装的 agent。要沿用其备份库和密钥，请用 --config 指定它的 salvor.yaml。"},
 	"warning.target-dropped":   {"Backups no longer go to %[1]s. Those already there are kept.", "备份将不再写入 %[1]s。其中已有的备份会保留。"},
 	"warning.key-dropped":      {"The agents stop using these keys, which are not in salvor.yaml: %[1]s", "agent 将不再使用以下不在 salvor.yaml 中的密钥：%[1]s"},

@@ -216,7 +216,7 @@ func TestBucketWithLocks(t *testing.T) {
 	s.Targets = []target.Target{must(s3.New("cloud", s3.Options{Endpoint: between, Plain: true, Bucket: "plane", PathStyle: true, Lock: "compliance"}, target.Properties{}))}
 	s.ship(0, "secret", 1, 2)
 	requests.Store(0)
-	if s.ship(0, "secret", 3, 4, 6); requests.Load() != 4 {
+	if s.ship(0, "secret", 3, 4, 6); requests.Load() != 2 {
 		t.Errorf("two segments took %d requests, want one PUT each", requests.Load())
 	}
 	forgets.Store(true)
