@@ -3,9 +3,12 @@ package console
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"golang.org/x/term"
 
@@ -89,6 +92,29 @@ func (ui *UI) PassphrasePrompt() func(string) ([]byte, error) {
 	return func(prompt string) ([]byte, error) {
 		fmt.Fprint(ui.Err, prompt)
 		defer fmt.Fprintln(ui.Err)
-		return term.ReadPassword(int(terminal.Fd()))
+		return readSecret(int(terminal.Fd()))
+	}
+}
+
+// readSecret reads a line without echoing it. On Ctrl-C it turns the echo back on, and leaks the
+// reading goroutine as readLine does.
+func readSecret(terminal int) ([]byte, error) {
+	state, err := term.GetState(terminal)
+	if err != nil {
+		return nil, err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	var secret []byte
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		secret, err = term.ReadPassword(terminal)
+	}()
+	select {
+	case <-done:
+		return secret, err
+	case <-ctx.Done():
+		return nil, errors.Join(i18n.Errorf("interrupted at the prompt: %w", ctx.Err()), term.Restore(terminal, state))
 	}
 }

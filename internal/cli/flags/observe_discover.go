@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/internal/workflow/login"
 	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
@@ -77,7 +78,10 @@ func (s *Observe) findConfig(ctx context.Context, sess *session.Session, purpose
 // mixesRoutes reports whether only some of the file's hosts got other jump hosts. Private addresses
 // repeat between networks, so the two groups may be different clusters.
 func mixesRoutes(c sshconfig.Config, file, merged cluster.Config) bool {
-	jumps := func(h cluster.Host) (servers []string) {
+	jumps := func(cfg cluster.Config, h cluster.Host) (servers []string) {
+		if relay, ok := login.Relay(cfg, h); ok {
+			h = relay // both are in the same network
+		}
 		route, _ := c.Resolve(h.Address, h.Jump, "") // connecting reports the error
 		for _, hop := range route.Jump {
 			servers = append(servers, hop.HostPort())
@@ -86,7 +90,7 @@ func mixesRoutes(c sshconfig.Config, file, merged cluster.Config) bool {
 	}
 	changed := 0
 	for i, h := range file.Hosts {
-		if !slices.Equal(jumps(h), jumps(merged.Hosts[i])) {
+		if !slices.Equal(jumps(file, h), jumps(merged, merged.Hosts[i])) {
 			changed++
 		}
 	}

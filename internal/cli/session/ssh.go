@@ -54,7 +54,8 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 
 func (sess *Session) initSSH() {
 	if sess.ssh.keys == nil {
-		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: sshconfig.Default().Home, Ask: sess.UI.PassphrasePrompt(), Language: sess.UI.Language()}
+		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: sshconfig.Default().Home,
+			Ask: sess.UI.PassphrasePrompt(), Askpass: ssh.AskpassFromEnv(), Language: sess.UI.Language()}
 		sess.ssh.binary, sess.ssh.firstUpload = ssh.ThisBinary(), new(sync.Once)
 	}
 }
@@ -79,6 +80,9 @@ func (sess *Session) reportUpload(host string, p ssh.Upload) {
 		sess.ssh.firstUpload.Do(func() {
 			sess.UI.Progressf("uploading salvor to the hosts that lack it (%s each)", i18n.Size(p.Sent))
 		})
+	}
+	if p.Displaced != nil {
+		sess.UI.Progressf("warning: %s: %s; running %s instead", host, p.Displaced, p.Path)
 	}
 	if p.Replaced {
 		sess.UI.Progressf("warning: %s: %s had unexpected content and was moved aside", host, p.Path)

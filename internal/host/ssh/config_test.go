@@ -62,7 +62,7 @@ func TestExplicitSettingsSurviveTheConfiguration(t *testing.T) {
 		t.Error(err)
 	}
 	h.Identities = nil
-	checkError(t, "a failed connection", connects(t, configured(t, t.TempDir(), h, text)), ErrAuth, "config:6: ProxyCommand is not supported", "config:7: Match")
+	checkError(t, "a failed connection", connects(t, configured(t, t.TempDir(), h, text)), ErrAuth, "its ProxyCommand failed")
 }
 
 func TestConfigurationCannotDisableHostKeyChecking(t *testing.T) {

@@ -21,19 +21,26 @@ import (
 )
 
 // traffic counts the bytes of all connections to a host.
-type traffic struct{ sent, received atomic.Int64 }
+type traffic struct {
+	sent, received atomic.Int64
+	answered       atomic.Bool // the host itself has sent data, not only a jump host
+}
 
 // countingConn counts the bytes on a connection and records when it last received data.
 type countingConn struct {
 	net.Conn
-	traffic      *traffic
-	lastReceived atomic.Int64 // Unix time in nanoseconds
+	traffic       *traffic
+	lastReceived  atomic.Int64 // Unix time in nanoseconds
+	spoke         atomic.Bool
+	isDestination bool
 }
 
 func (c *countingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.traffic.received.Add(int64(n))
 	if n > 0 {
+		c.spoke.Store(true)
+		c.traffic.answered.CompareAndSwap(false, c.isDestination)
 		c.lastReceived.Store(time.Now().UnixNano())
 	}
 	return n, err
@@ -57,6 +64,8 @@ type conn struct {
 	hops     []io.Closer // the client of each hop, nearest first
 	banner   *transport.Tail
 	done     chan struct{} // closed when the connection has ended
+	// sudoPassword is empty if sudo needs none. It is set before the connection is shared.
+	sudoPassword string
 
 	mu        sync.Mutex
 	endReason error // why the connection ended, if known
@@ -72,11 +81,27 @@ func (o Options) Dial(ctx context.Context) (*ssh.Client, error) {
 	return c.client, nil
 }
 
-// dial connects to the host through its jump hosts.
-func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
+// dialBuiltIn connects with the built-in client. If the ProxyCommand for a plain address fails, it tries
+// the address itself: the proxy may be part of the outage, and the host key is verified either way.
+func (o Options) dialBuiltIn(ctx context.Context, t *traffic) (*conn, error) {
+	hops := append(slices.Clone(o.Jump), o.Address)
+	c, proxyErr := o.dialHops(ctx, hops, t)
+	if !errors.Is(proxyErr, errProxy) || !hops[0].Literal {
+		return c, proxyErr
+	}
+	hops[0].ProxyCommand = ""
+	c, err := o.dialHops(ctx, hops, t)
+	if err != nil {
+		return nil, i18n.Errorf("%w; without it: %w", proxyErr, err)
+	}
+	return c, nil
+}
+
+// dialHops connects to the last hop through the others.
+func (o Options) dialHops(ctx context.Context, hops []sshconfig.Endpoint, t *traffic) (*conn, error) {
 	c := &conn{banner: &transport.Tail{}, done: make(chan struct{})}
 	var previous *ssh.Client
-	for _, hop := range append(slices.Clone(o.Jump), o.Address) {
+	for i, hop := range hops {
 		raw, err := o.dialHop(ctx, previous, hop)
 		if err != nil {
 			c.closeAll()
@@ -85,23 +110,26 @@ func (o Options) dial(ctx context.Context, t *traffic) (*conn, error) {
 		if c.firstHop == nil {
 			c.firstHop = raw
 		}
-		c.wire = &countingConn{Conn: raw, traffic: t}
+		c.wire = &countingConn{Conn: raw, traffic: t, isDestination: i == len(hops)-1}
 		c.wire.lastReceived.Store(time.Now().UnixNano())
 		if previous, err = o.handshake(ctx, c.wire, o.forHop(hop), c.banner); err != nil {
+			err = c.explainProxy(hop.HostPort(), err)
 			c.closeAll()
 			return nil, o.WithIgnored(err)
 		}
 		c.hops = append(c.hops, previous)
 	}
 	c.client = previous
-	go func() {
-		defer close(c.done)
-		err := previous.Wait()
-		c.setEndReason(i18n.Errorf("the connection to %s ended: %w", o.Address.HostPort(), err))
-		c.closeAll()
-	}()
+	go c.awaitEnd(o.Address.HostPort())
 	go c.keepAlive(cmp.Or(o.Limits.Alive, 15*time.Second))
 	return c, nil
+}
+
+// awaitEnd cleans up when the connection ends.
+func (c *conn) awaitEnd(address string) {
+	defer close(c.done)
+	c.setEndReason(i18n.Errorf("the connection to %s ended: %w", address, c.client.Wait()))
+	c.closeAll()
 }
 
 // closeAll closes every hop. It closes the TCP connection to the nearest one first, because a close
@@ -117,6 +145,9 @@ func (c *conn) closeAll() {
 
 // dialHop opens a TCP connection to an address, through the previous jump host if there is one.
 func (o Options) dialHop(ctx context.Context, jumpHost *ssh.Client, to sshconfig.Endpoint) (net.Conn, error) {
+	if to.ProxyCommand != "" {
+		return startProxy(to.ProxyCommand)
+	}
 	limit := o.Limits.connectTimeout()
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
 	defer cancel()
@@ -140,7 +171,7 @@ func (o Options) dialHop(ctx context.Context, jumpHost *ssh.Client, to sshconfig
 }
 
 // handshake verifies the host key and authenticates the user.
-func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpoint, banner *transport.Tail) (*ssh.Client, error) {
+func (o Options) handshake(ctx context.Context, raw *countingConn, to sshconfig.Endpoint, banner *transport.Tail) (*ssh.Client, error) {
 	checker, err := newHostKeyChecker(cmp.Or(o.AcceptArgs, o.Name), to.HostPort(), to.KnownHosts)
 	if err != nil {
 		return nil, err
@@ -150,14 +181,22 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpo
 		knownAs = net.JoinHostPort(to.HostKeyAlias, "22") // ssh records an alias without a port
 	}
 	limit := cmp.Or(o.Limits.Handshake, o.Limits.connectTimeout())
+	if to.ProxyCommand != "" {
+		limit *= 3 // the command has yet to connect, and may log in somewhere first
+	}
 	timeout := newPausableTimer(limit, func() { _ = raw.Close() })
 	defer timeout.stop()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	keys := o.Keys.offer(to.Identities, to.IdentitiesOnly, timeout.pause)
 	defer keys.close()
+	auth := []ssh.AuthMethod{ssh.PublicKeys(keys.signers...)}
+	login := passwordLogin{keys: o.Keys, account: account{user: to.User, address: to.HostPort()}, share: raw.isDestination, pause: timeout.pause}
+	if !o.keysOnly && !o.ForcedCommand && !o.Keys.Unattended {
+		auth = append(auth, login.methods()...)
+	}
 	nc, channels, requests, err := ssh.NewClientConn(raw, knownAs, &ssh.ClientConfig{
 		User: to.User, HostKeyCallback: checker.callback, HostKeyAlgorithms: checker.hosts.Algorithms(knownAs),
-		Auth:           []ssh.AuthMethod{ssh.PublicKeysCallback(func() ([]ssh.Signer, error) { return keys.signers, nil })},
+		Auth:           auth,
 		BannerCallback: func(text string) error { _, _ = banner.Write([]byte(text)); return nil },
 		ClientVersion:  "SSH-2.0-Salvor",
 	})
@@ -170,12 +209,19 @@ func (o Options) handshake(ctx context.Context, raw net.Conn, to sshconfig.Endpo
 		return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), context.Cause(ctx))
 	case timeout.hasFired():
 		return nil, i18n.Errorf("connect to %s: the host accepted the connection, but did not complete the SSH handshake within %s", to.HostPort(), limit)
-	case strings.Contains(err.Error(), "unable to authenticate"):
-		return nil, o.authError(to, keys, banner, err)
+	case login.err != nil, isRefusedLogin(err):
+		login.rejectSent()
+		return nil, o.authError(to, keys, banner, cmp.Or(login.err, err))
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return nil, i18n.Errorf("connect to %s: the host closed the connection during the SSH handshake: %w", to.HostPort(), err)
 	}
 	return nil, i18n.Errorf("connect to %s: %w", to.HostPort(), err)
+}
+
+// isRefusedLogin recognizes the errors of package ssh, which have no types. Message 51 is the refusal
+// of a host that offers keyboard-interactive but has no questions.
+func isRefusedLogin(err error) bool {
+	return mentions(err, "unable to authenticate", "Too many authentication failures", "unexpected message type 51")
 }
 
 func (o Options) authError(to sshconfig.Endpoint, keys offer, banner *transport.Tail, err error) error {
@@ -249,65 +295,4 @@ func (c *conn) close() {
 	c.setEndReason(i18n.Errorf("the connection was closed"))
 	c.closeAll()
 	<-c.done
-}
-
-// pausableTimer fires once after a timeout. It can be paused, so that the time the operator takes to
-// type a passphrase does not count against the host.
-type pausableTimer struct {
-	mu     sync.Mutex
-	timer  *time.Timer
-	left   time.Duration
-	since  time.Time
-	fired  bool
-	pauses int
-}
-
-func newPausableTimer(limit time.Duration, expired func()) *pausableTimer {
-	c := &pausableTimer{left: limit, since: time.Now()}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.timer = time.AfterFunc(limit, func() {
-		c.mu.Lock()
-		if c.pauses > 0 {
-			c.mu.Unlock()
-			return
-		}
-		c.fired = true
-		c.mu.Unlock()
-		expired()
-	})
-	return c
-}
-
-// pause stops the clock until every caller has called its resume function. At least a second is then left.
-func (t *pausableTimer) pause() (resume func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.pauses++
-	if t.pauses == 1 {
-		t.timer.Stop()
-		t.left -= time.Since(t.since)
-	}
-	return func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		t.pauses--
-		if t.pauses == 0 {
-			t.since = time.Now()
-			t.timer.Reset(max(t.left, time.Second))
-		}
-	}
-}
-
-func (t *pausableTimer) stop() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.pauses++ // stays paused permanently
-	t.timer.Stop()
-}
-
-func (t *pausableTimer) hasFired() bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.fired
 }

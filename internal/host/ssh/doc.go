@@ -5,7 +5,7 @@
 // last session ends.
 //
 // Package sshconfig resolves a host's address and keys from the user's SSH configuration, and package
-// trust verifies host keys.
+// trust verifies host keys. The system's ssh logs in where the built-in client cannot (openssh.go).
 //
 // The remote shell always runs the same constant command (launch.go). The real arguments are sent as
 // lines on standard input. Nothing has to be quoted and nothing can be injected, whichever login

@@ -2,6 +2,7 @@ package ssh
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
@@ -13,11 +14,11 @@ import (
 var (
 	// ErrHostKey indicates that a host's key is unknown, has changed or is revoked.
 	ErrHostKey = i18n.Errorf("host key verification failed")
-	// ErrAuth indicates that the host accepted none of the offered keys.
+	// ErrAuth indicates that the host accepted none of the offered keys and passwords.
 	ErrAuth = i18n.Errorf("SSH authentication failed")
 	// ErrDead indicates that the host stopped responding.
 	ErrDead = i18n.Errorf("the host stopped responding")
-	// ErrSudo indicates that the user cannot run sudo without a password.
+	// ErrSudo indicates that the user cannot run sudo.
 	ErrSudo = i18n.Errorf("sudo failed")
 	// ErrPlatform indicates that this binary is not built for the host's OS or architecture.
 	ErrPlatform = i18n.Errorf("unsupported platform")
@@ -134,13 +135,9 @@ func (o Options) withStderr(err error, stderr string) error {
 	case err == nil:
 		return nil
 	case o.Sudo && strings.Contains(stderr, "sudo:"):
-		return withHint(i18n.Errorf("%w: %q", ErrSudo, lastLine(stderr)),
-			"allow %s to use sudo without a password (add `%s ALL=(root) NOPASSWD: ALL` to a file in /etc/sudoers.d), or log in as root",
-			o.Address.User, o.Address.User)
+		return o.sudoError(i18n.Verbatim(strconv.Quote(stderr)).Err())
 	case stderr != "" && !strings.Contains(err.Error(), stderr):
 		return i18n.Errorf("%w: output: %q", err, stderr)
 	}
 	return err
 }
-
-func lastLine(s string) string { return s[strings.LastIndexByte(s, '\n')+1:] }

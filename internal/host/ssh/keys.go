@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -20,14 +21,17 @@ import (
 )
 
 // Keys holds the operator's private keys, from the SSH agent and from files. It asks for a
-// passphrase once, and only when a host would accept the key. It is safe for concurrent use.
+// passphrase once, and only when a host would accept the key. It also keeps the passwords that
+// were entered. It is safe for concurrent use.
 type Keys struct {
 	// Agent is the path of the agent's socket. If it is empty, no agent is used.
 	Agent string
 	// Home is the directory whose DefaultIdentities are tried. If it is empty, none are tried.
 	Home string
-	// Ask reads a passphrase without echoing it. It is nil if there is no terminal.
+	// Ask reads a passphrase or password without echoing it. It is nil if there is no terminal.
 	Ask func(prompt string) ([]byte, error)
+	// Askpass replaces Ask if there is no terminal.
+	Askpass Askpass
 	// Language is the language of the prompt that is passed to Ask.
 	Language i18n.Language
 	// Unattended is set for the key of a backup target. Other users may have access to its file, as
@@ -36,6 +40,10 @@ type Keys struct {
 
 	asking sync.Mutex // one prompt at a time
 	loaded sync.Map   // the ssh.Signer of each key file that has been parsed, by path
+
+	askingSince       atomic.Int64               // when the current prompt appeared, in Unix milliseconds, or 0
+	passwords         map[account]*passwordState // guarded by asking
+	sudoNeedsPassword sync.Map                   // a bool for each account that has been tried
 }
 
 // offer holds the keys to offer in one handshake.
@@ -177,7 +185,7 @@ func (k *Keys) loadFile(path string, agentKeys []ssh.Signer, pause func() func()
 	if onlyByAgent {
 		return nil, i18n.Errorf("SSH key %s needs a passphrase and is in a format that Salvor cannot decrypt: add it to the agent with `ssh-add %s`", path, path)
 	}
-	if k.Ask == nil {
+	if k.Ask == nil && k.Askpass.SSH == "" {
 		return nil, i18n.Errorf("SSH key %s needs a passphrase, but there is no terminal to prompt on: add it to the agent with `ssh-add %s`", path, path)
 	}
 	return &lockedKey{keys: k, path: path, pem: b, pub: pub, pause: pause}, nil
@@ -241,7 +249,7 @@ func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 		return s, nil
 	}
 	for range passphraseAttempts {
-		passphrase, err := k.Ask(i18n.Textf("Enter passphrase for %s: ", l.path).In(k.Language))
+		passphrase, err := k.ask(k.Askpass.SSH, i18n.Textf("Enter passphrase for %s: ", l.path))
 		if err != nil {
 			return nil, i18n.Errorf("read the passphrase for %s: %w", l.path, err)
 		}

@@ -41,12 +41,11 @@ func encodeArgs(args []string) ([]byte, error) {
 	return []byte(b.String()), nil
 }
 
-// asRoot returns the command line that runs args as root.
-func (o Options) asRoot(args ...string) []string {
-	if !o.Sudo {
-		return args
-	}
-	return append([]string{"sudo", "-n", "--"}, args...)
+// command is what the launcher runs.
+type command struct {
+	args []string
+	// input precedes the session's standard input. It may be secret.
+	input string
 }
 
 // ServeLauncher takes the launcher's place in a forced command. It reads and discards the requested

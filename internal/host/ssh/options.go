@@ -29,23 +29,27 @@ type Options struct {
 	// Keys holds the agent and the keys that this process has loaded. Hosts share it, so that each
 	// passphrase is requested only once.
 	Keys *Keys
-	// Sudo runs every remote command through "sudo -n --".
+	// Sudo runs every remote command through sudo.
 	Sudo bool
 	// StateDir is Salvor's directory on the host. The binary is stored in its bin subdirectory.
 	StateDir string
+	// SpareDirs hold root's binary if the state directory cannot. Their paths contain no spaces.
+	SpareDirs []string
 	// Binary is the binary to run on the host.
 	Binary *Binary
 	// Uploaded, if not nil, is called after the binary has been uploaded or replaced. It may be called
 	// concurrently for different hosts.
 	Uploaded func(host string, p Upload)
 	Limits   Limits
+
+	keysOnly bool // no password is tried
 }
 
 // OptionsFor returns the options for a host in salvor.yaml. The SSH configuration supplies what the
 // host does not set. defaultUser is as in sshconfig.Config.Resolve.
 func OptionsFor(h cluster.Host, config sshconfig.Config, defaultUser string) (Options, error) {
 	route, err := config.Resolve(h.Address, h.Jump, defaultUser)
-	o := Options{Name: h.Name, Route: route, Sudo: h.Sudo, StateDir: h.StatePath()}
+	o := Options{Name: h.Name, Route: route, Sudo: h.Sudo, StateDir: h.StatePath(), SpareDirs: defaultSpareDirs()}
 	for _, f := range h.Identities {
 		o.Identities = append(o.Identities, config.ExpandHome(f))
 	}
@@ -122,6 +126,8 @@ type Upload struct {
 	Codec               string
 	// Replaced indicates that a different file had the binary's name. That file was moved aside.
 	Replaced bool
+	// Displaced says why Path is not in the state directory, or is nil.
+	Displaced error
 	// Took is the total time, including the checks before and after the upload.
 	Took time.Duration
 }

@@ -17,6 +17,8 @@ import (
 //	digest     prints the SHA-256 of a file; openssl is up to four times as fast
 //	safe       fails if anyone but root and this user can replace files in
 //	           the working directory or in any of its parents
+//	owned      tests for a directory of this user that is not a link. Anyone can
+//	           create a spare directory's name in /tmp, but cannot replace root's.
 const scriptFunctions = `
 umask 077;
 trap "" PIPE;
@@ -29,6 +31,7 @@ digest() {
   if [ ${#h} != 64 ]; then h=$(sha256sum <"$1"); fi;
   say "${h%% *}";
 };
+owned() { [ -n "$(find "$1" -prune -type d -user "$me" -print 2>/dev/null)" ]; };
 safe() {
   p=$(pwd -P);
   set --;
@@ -60,20 +63,39 @@ record() {
 };
 intact() {
   if [ -z "$(find "./$n" -prune -type f -user "$me" -perm 0700 -print)" ]; then return 1; fi;
+  if [ ! -x "./$n" ]; then return 1; fi;
   set -- "$(crc "./$n")" "$(inode)";
   if [ -f "./.$n" ] && [ -O "./.$n" ] && read -r saved <"./.$n" && [ "$saved" = "$sum $1 $2" ]; then return 0; fi;
   [ "$(digest "./$n")" = "$sum" ] && record "$@";
 };
 `
 
+// pruneFunctions removes what earlier uploads have left.
+//
+//	running   tests whether a process runs a file. Its coordinator may start more sessions from it.
+//	prune     removes the other binaries in the working directory, except those whose name is $1.
+//	          A partial file that an upload has claimed is left for a day.
+const pruneFunctions = `
+running() {
+  for exe in /proc/[0-9]*/exe; do if [ "$exe" -ef "$1" ]; then return 0; fi; done;
+  return 1;
+};
+prune() {
+  find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
+  for old in salvor-???????????? salvor-????????????.part salvor-????????????.bad.*; do
+    if [ -f "$old" ] && [ "${old%.part}" != "$1" ] && ! running "$old"; then rm -f "./$old" "./.$old"; fi;
+  done;
+};
+`
+
 // runScript runs uploadScript. If the binary was already intact, it then executes it with the
-// arguments after $5, which saves a session. The subshell keeps the script's umask, working
+// arguments after $6, which saves a session. The subshell keeps the script's umask, working
 // directory and signal handling from the binary.
 const runScript = `(` + uploadScript + `);
 status=$?;
 if [ "$status" != ` + statusIntact + ` ]; then exit "$status"; fi;
 binary=$1/$2;
-shift 5;
+shift 6;
 exec "$binary" "$@";
 `
 
@@ -82,9 +104,10 @@ const statusIntact = "100"
 
 // uploadScript installs the binary.
 //
-//	$1 directory   $2 name   $3 SHA-256   $4 a random suffix   $5 size in bytes
+//	$1 directory   $2 name   $3 SHA-256   $4 a random suffix   $5 size in bytes   $6 spare directories
 //
-// It changes only the record until it receives "go". Lines marked ← come from the coordinator:
+// Until it receives "go", it only updates the record and creates a spare directory.
+// Lines marked ← come from the coordinator:
 //
 //	system OS MACHINE
 //	have good | have bad | have none
@@ -100,10 +123,14 @@ const statusIntact = "100"
 // An attempt claims the partial file by renaming it, so that two coordinators never write to the
 // same file, and renames it back on failure. Nothing is fsynced, because the binary is always
 // verified before it is run. That also catches damage from a power failure.
-const uploadScript = scriptFunctions + verifyFunctions + `
+const uploadScript = scriptFunctions + verifyFunctions + pruneFunctions + `
 d=$1 n=$2 sum=$3 mine=$2.part.$4 size=$5 have=none same=;
 if ! command -v sha256sum >/dev/null; then die "sha256sum is not installed"; fi;
 say "system $(uname -s) $(uname -m)";
+case " $6 " in *" $d "*)
+  if [ "$me" = 0 ]; then mkdir "$d" 2>/dev/null; fi;
+  owned "$d" || die "cannot create $d";;
+esac;
 if [ -d "$d" ]; then
   cd "$d" || die "cannot enter $d";
   safe;
@@ -119,9 +146,11 @@ mkdir -p "$d" || die "cannot create $d";
 cd "$d" || die "cannot enter $d";
 safe;
 chmod 0700 . || die "cannot set the permissions of $d";
+prune "$n";
 say "free $(df -P -k . | tail -n 1)";
-find . -type f -name "salvor-*.part.*" -mtime +0 -exec rm -f {} +;
-mv -f "./$n.part" "./$mine" 2>/dev/null || : >"./$mine" || die "cannot write to $d";
+mv -f "./$n.part" "./$mine" 2>/dev/null || true >"./$mine" || die "cannot write to $d";
+chmod 0700 "./$mine" || die "cannot make the binary executable";
+if [ ! -x "./$mine" ]; then rm -f "./$mine"; die "the file system is mounted noexec at $d"; fi;
 back() { mv -f "./$mine" "./$n.part"; };
 for f in /opt/salvor/bin/salvor "$(command -v salvor)"; do
   if [ -f "$f" ] && [ -O "$f" ] && [ "$(wc -c 2>/dev/null <"$f")" -eq "$size" ] 2>/dev/null && [ "$(digest "$f")" = "$sum" ]; then same=$f; break; fi;
@@ -144,21 +173,26 @@ if [ "$got" != "$sum" ]; then
   back;
   die "the uploaded file has the wrong digest $got";
 fi;
-chmod 0700 "./$mine" || die "cannot make the binary executable";
 if [ "$have" = bad ]; then mv -f "./$n" "./$n.bad.$4" || die "cannot move the existing file aside"; fi;
 mv -f "./$mine" "./$n" || die "cannot rename the uploaded file";
 record "$checksum" "$(inode)";
+for spare in $6; do
+  if [ "$spare" != "$d" ] && owned "$spare"; then (cd "$spare" && prune "" && rmdir "$spare") 2>/dev/null; fi;
+done;
 say "placed $got";
 `
 
 // removeScript removes all complete and partial salvor binaries and their records from the
-// directory $1, and the directory itself if it is then empty.
+// directory $1 and the spare directories $2, and each directory itself if it is then empty.
 const removeScript = scriptFunctions + `
-if [ ! -d "$1" ]; then say removed; exit 0; fi;
-cd "$1" || die "cannot enter $1";
-safe;
-find . -type f \( -name "salvor-*" -o -name ".salvor-*" \) -exec rm -f {} + || die "cannot remove salvor from $1";
-cd / && rmdir "$1" 2>/dev/null;
+empty() {
+  cd "$1" || die "cannot enter $1";
+  safe;
+  find . -type f \( -name "salvor-*" -o -name ".salvor-*" \) -exec rm -f {} + || die "cannot remove salvor from $1";
+  cd / && rmdir "$1" 2>/dev/null;
+};
+for spare in $2; do if owned "$spare"; then empty "$spare"; fi; done;
+if [ -d "$1" ]; then empty "$1"; fi;
 say removed;
 `
 
@@ -177,11 +211,12 @@ func scriptError(message string) error {
 		func(s string) i18n.Text { return i18n.Textf("cannot create %s", s) },
 		func(s string) i18n.Text { return i18n.Textf("cannot set the permissions of %s", s) },
 		func(s string) i18n.Text { return i18n.Textf("cannot write to %s", s) },
+		func(s string) i18n.Text { return i18n.Textf("the file system is mounted noexec at %s", s) },
 		func(s string) i18n.Text { return i18n.Textf("cannot remove salvor from %s", s) },
 		func(s string) i18n.Text { return i18n.Textf("the uploaded file has the wrong digest %s", s) },
 	} {
 		if argument, ok := strings.CutPrefix(message, withArgument("").String()); ok {
-			return withArgument(argument).Err()
+			return unusableDirError{withArgument(argument).Err()}
 		}
 	}
 	for _, text := range []i18n.Text{

@@ -29,8 +29,8 @@ type scriptSession struct {
 // release is as in conn.start.
 func (o Options) startScript(ctx context.Context, c *conn, release func(), script string, args ...string) (*scriptSession, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	command := append([]string{"/bin/sh", "-c", oneLine(script), "salvor"}, args...)
-	s, err := c.start(ctx, o, o.asRoot(command...), release)
+	args = append([]string{"/bin/sh", "-c", oneLine(script), "salvor"}, args...)
+	s, err := c.start(ctx, o, c.asRoot(o, args...), release)
 	if err != nil {
 		cancel(nil)
 		return nil, i18n.Errorf("%w: %w", ErrUpload, err)
@@ -148,9 +148,16 @@ func goArch(machine string) string {
 	return machine // ppc64le, s390x, riscv64 are the same
 }
 
-// checkFreeSpace returns an error if the file system has no space for the binary. Filling the disk
-// of an unhealthy etcd member would make things worse.
-func (s *scriptSession) checkFreeSpace(size int64) error {
+// An upload leaves room for four WAL segments on a disk, and for the files of systemd and the container
+// runtime in memory.
+const (
+	diskReserve   = 256 << 20
+	memoryReserve = 32 << 20
+)
+
+// checkFreeSpace returns an error if the file system of dir has no space for the binary and a reserve.
+// Filling the disk of an unhealthy etcd member would make things worse.
+func (s *scriptSession) checkFreeSpace(dir string, size int64) error {
 	f, err := s.expect("free")
 	if err != nil {
 		return err
@@ -166,8 +173,12 @@ func (s *scriptSession) checkFreeSpace(size int64) error {
 	if free < 0 || err != nil {
 		return nil // unknown df format; the digest check will catch a truncated upload
 	}
-	if need := size/1024 + 1024; free < need { // in KiB, with 1 MiB to spare
-		return withHint(i18n.Errorf("not enough free space: %d KiB needed, %d KiB available", need, free), "free up space, or set stateDir to a directory on another file system")
+	reserve := int64(diskReserve)
+	if inMemory := f[0] == "tmpfs" || f[0] == "shm"; inMemory && dir != s.opts.binDir() {
+		reserve = memoryReserve
+	}
+	if need := (size + reserve) / 1024; free < need {
+		return unusableDirError{i18n.Errorf("not enough free space in %s: %d KiB needed with a reserve, %d KiB available", dir, need, free)}
 	}
 	return nil
 }

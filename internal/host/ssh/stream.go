@@ -45,9 +45,9 @@ type stream struct {
 // start runs a command on the host. If it succeeds, release is called when the session ends, possibly
 // more than once. If the host refuses the session, start retries briefly, because sshd may still be
 // cleaning up a session that has just ended.
-func (c *conn) start(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
+func (c *conn) start(ctx context.Context, o Options, cmd command, release func()) (*stream, error) {
 	for delay := 10 * time.Millisecond; ; delay *= 2 {
-		s, err := c.tryStart(ctx, o, args, release)
+		s, err := c.tryStart(ctx, o, cmd, release)
 		if err == nil || !isSessionLimit(err) || delay > 200*time.Millisecond {
 			return s, err
 		}
@@ -64,8 +64,8 @@ func isSessionLimit(err error) bool {
 }
 
 // tryStart opens one session, and starts the goroutines that copy its data and wait for its end.
-func (c *conn) tryStart(ctx context.Context, o Options, args []string, release func()) (*stream, error) {
-	commandLine, err := encodeArgs(args)
+func (c *conn) tryStart(ctx context.Context, o Options, cmd command, release func()) (*stream, error) {
+	commandLine, err := encodeArgs(cmd.args)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (c *conn) tryStart(ctx context.Context, o Options, args []string, release f
 	inR, inW := io.Pipe()
 	outR, outW := io.Pipe()
 	s.in, s.out = inW, outR
-	go s.copyStdin(stdin, commandLine, inR)
+	go s.copyStdin(stdin, append(commandLine, cmd.input...), inR)
 	go s.copyStdout(stdout, outW)
 	go func() {
 		err := s.session.Wait()
@@ -243,8 +243,8 @@ func (s *stream) kill(grace time.Duration) error {
 }
 
 // output runs a command and returns its output without leading and trailing white space.
-func (c *conn) output(ctx context.Context, o Options, args []string) (string, error) {
-	s, err := c.start(ctx, o, args, func() {})
+func (c *conn) output(ctx context.Context, o Options, cmd command) (string, error) {
+	s, err := c.start(ctx, o, cmd, func() {})
 	if err != nil {
 		return "", err
 	}

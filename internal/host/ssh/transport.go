@@ -86,7 +86,7 @@ func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream
 // startSession runs a command on a connection that the caller has acquired.
 func (t *Transport) startSession(ctx context.Context, c *conn, args []string) (*stream, error) {
 	release := sync.OnceFunc(func() { t.release(c) })
-	s, err := c.start(ctx, t.opts, t.opts.asRoot(args...), release)
+	s, err := c.start(ctx, t.opts, c.asRoot(t.opts, args...), release)
 	if err != nil {
 		release()
 		return nil, err
@@ -180,6 +180,11 @@ func (t *Transport) connect(ctx context.Context) (*conn, error) {
 	}
 	began := time.Now()
 	c, err := t.opts.dial(ctx, &t.traffic)
+	if err == nil && t.opts.Sudo && !t.opts.ForcedCommand {
+		if err = c.prepareSudo(ctx, t.opts); err != nil {
+			c.close()
+		}
+	}
 	if err != nil {
 		<-t.setupLock
 		return nil, err
@@ -276,12 +281,19 @@ func (t *Transport) Close() error {
 // Spoke reports whether any data has ever arrived from the host, or from a jump host.
 func (t *Transport) Spoke() bool { return t.traffic.received.Load() > 0 }
 
+// Answered is like Spoke, but does not count jump hosts.
+func (t *Transport) Answered() bool { return t.traffic.answered.Load() }
+
 // Travels returns how many bytes have been compressed or transferred, and reports whether
-// the binary is being uploaded.
+// the binary is being uploaded. A prompt counts as an upload that makes progress, because neither
+// is time that the host takes.
 func (t *Transport) Travels() (moved int64, uploading bool) {
 	moved = t.traffic.sent.Load() + t.traffic.received.Load()
 	if b := t.opts.Binary; b != nil {
 		moved += b.compressed.Load()
+	}
+	if since := t.opts.Keys.askingSince.Load(); since != 0 {
+		return moved + time.Now().UnixMilli() - since, true
 	}
 	return moved, t.uploading.Load()
 }

@@ -12,11 +12,9 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-func (o Options) binDir() string { return path.Join(o.StateDir, "bin") }
-
-// runOrUpload starts the binary with args if the host has an intact copy. Otherwise it installs the
+// runOrUploadIn starts the binary with args if dir has an intact copy. Otherwise it installs the
 // binary and returns no stream. The caller keeps its own hold on the connection in both cases.
-func (t *Transport) runOrUpload(ctx context.Context, c *conn, args []string) (*commandStream, Upload, error) {
+func (t *Transport) runOrUploadIn(ctx context.Context, c *conn, dir string, args []string) (*commandStream, Upload, error) {
 	o := t.opts
 	if o.Binary == nil || !path.IsAbs(o.StateDir) {
 		return nil, Upload{}, i18n.Errorf("%w: a binary and an absolute state directory are required", ErrUpload)
@@ -26,8 +24,8 @@ func (t *Transport) runOrUpload(ctx context.Context, c *conn, args []string) (*c
 		return nil, Upload{}, err
 	}
 	name := "salvor-" + sha[:12]
-	result := Upload{Path: path.Join(o.binDir(), name), SHA256: sha, Size: size}
-	args = append([]string{o.binDir(), name, sha, rand.Text()[:8], strconv.FormatInt(size, 10)}, args...)
+	result := Upload{Path: path.Join(dir, name), SHA256: sha, Size: size}
+	args = append([]string{dir, name, sha, rand.Text()[:8], strconv.FormatInt(size, 10), strings.Join(o.SpareDirs, " ")}, args...)
 	release := t.hold(c)
 	session, err := o.startScript(ctx, c, release, runScript, args...)
 	if err != nil {
@@ -48,11 +46,10 @@ func (t *Transport) runOrUpload(ctx context.Context, c *conn, args []string) (*c
 // verify runs the uploaded binary to print its own digest. This also proves that the host can
 // execute it from that path.
 func (o Options) verify(ctx context.Context, c *conn, uploaded Upload) error {
-	got, err := c.output(ctx, o, o.asRoot(uploaded.Path, "host", "digest"))
+	got, err := c.output(ctx, o, c.asRoot(o, uploaded.Path, "host", "digest"))
 	switch {
 	case err != nil && strings.Contains(err.Error(), "ermission denied"): // shells differ in the case of the P
-		return withHint(i18n.Errorf("%w: cannot execute %s: %w", ErrUpload, uploaded.Path, err),
-			"the file system may be mounted noexec; set stateDir to a directory on another file system")
+		return unusableDirError{i18n.Errorf("%w: cannot execute %s: %w", ErrUpload, uploaded.Path, err)}
 	case err != nil:
 		return i18n.Errorf("%w: run %s: %w", ErrUpload, uploaded.Path, err)
 	case got != uploaded.SHA256:
@@ -81,7 +78,7 @@ func (t *Transport) remove(ctx context.Context) error {
 	}
 	defer func() { <-t.setupLock }()
 	defer t.release(c)
-	session, err := t.opts.startScript(ctx, c, func() {}, removeScript, t.opts.binDir())
+	session, err := t.opts.startScript(ctx, c, func() {}, removeScript, t.opts.binDir(), strings.Join(t.opts.SpareDirs, " "))
 	if isSessionLimit(err) {
 		t.retire(c)
 	}
@@ -117,7 +114,7 @@ func (s *scriptSession) upload(o Options, result *Upload) error {
 	if err := s.writeLine("go"); err != nil {
 		return err
 	}
-	if err := s.checkFreeSpace(result.Size); err != nil {
+	if err := s.checkFreeSpace(path.Dir(result.Path), result.Size); err != nil {
 		return err
 	}
 	if err := s.negotiateResume(o.Binary, result); err != nil {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/transport"
@@ -20,7 +19,7 @@ type Dialer struct {
 	// Transport and Version are those of the workflow.
 	Transport func(cluster.Host) (transport.Transport, error)
 	Version   string
-	// Timeout limits one login, without the time that Trust takes.
+	// Timeout limits one login, without the time at prompts.
 	Timeout time.Duration
 	// Trust asks whether to accept an unknown host key. If it is nil, such a key is an error.
 	Trust func(*ssh.HostKeyError) (bool, error)
@@ -32,25 +31,32 @@ type Dialer struct {
 // client uses sudo if the user is not root and may do so. A host with its own state directory is
 // left as given, because that directory may belong to the user.
 func (d *Dialer) Dial(ctx context.Context, h cluster.Host) (*rpc.Host, error) {
-	unlisted := h
-	unlisted.Name = h.Address // so that suggested commands work without salvor.yaml
-	t, err := d.newTransport(unlisted)
-	if err != nil {
-		return nil, err
-	}
-	if remote, ok := t.(*ssh.Transport); ok {
-		sudo, err := d.logIn(ctx, remote)
+	return d.DialFrom(ctx, cluster.Host{}, h)
+}
+
+// unlistedTransport returns the transport for a first login, or nil if the host does not use SSH.
+func (d *Dialer) unlistedTransport(h cluster.Host) (*ssh.Transport, error) {
+	h.Name = h.Address // so that suggested commands work without salvor.yaml
+	t, err := d.newTransport(h)
+	remote, _ := t.(*ssh.Transport)
+	return remote, err
+}
+
+func (d *Dialer) dial(ctx context.Context, h cluster.Host, remote *ssh.Transport) (*rpc.Host, error) {
+	if remote != nil {
+		sudo, err := d.logIn(ctx, h, remote)
 		if errors.Is(err, ssh.ErrHostKey) && d.Trust != nil {
 			if err = d.accept(ctx, remote); err == nil {
-				sudo, err = d.logIn(ctx, remote)
+				sudo, err = d.logIn(ctx, h, remote)
 			}
 		}
 		if err != nil {
 			return nil, err
 		}
-		h.Sudo = h.Sudo || sudo && h.StatePath() == cluster.DefaultStateDir
+		h.Sudo = h.Sudo || sudo
 	}
-	if t, err = d.newTransport(h); err != nil {
+	t, err := d.newTransport(h)
+	if err != nil {
 		return nil, err
 	}
 	return rpc.New(h, t, d.Version), nil
@@ -62,9 +68,12 @@ func (d *Dialer) newTransport(h cluster.Host) (transport.Transport, error) {
 	return d.Transport(h)
 }
 
-func (d *Dialer) logIn(ctx context.Context, t *ssh.Transport) (sudo bool, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, d.Timeout, i18n.Errorf("no answer within %s", d.Timeout))
+func (d *Dialer) logIn(ctx context.Context, h cluster.Host, t *ssh.Transport) (sudo bool, err error) {
+	ctx, cancel := t.WithTimeout(ctx, d.Timeout)
 	defer cancel()
+	if h.StatePath() != cluster.DefaultStateDir {
+		return false, t.LogIn(ctx)
+	}
 	return t.CanSudo(ctx)
 }
 

@@ -64,6 +64,7 @@ func TestDialAsksForTheHostKeyAndDetectsSudo(t *testing.T) {
 	h := cluster.Host{Via: cluster.ViaSSH, Address: s.User + "@" + s.Address(), Identities: []string{s.Identity}, KnownHosts: bin + "/known"}
 	d := Dialer{Timeout: time.Minute, Transport: func(h cluster.Host) (transport.Transport, error) {
 		o, _ := ssh.OptionsFor(h, sshconfig.Config{Home: bin}, "")
+		o.StateDir = bin // which the user can use without sudo
 		return ssh.New(o)
 	}}
 	if _, err := d.Dial(t.Context(), h); !errors.Is(err, ssh.ErrHostKey) {

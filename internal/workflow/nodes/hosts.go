@@ -21,7 +21,7 @@ func SSHAddress(h cluster.Host) string {
 		return ""
 	}
 	route, err := sshconfig.Default().Resolve(h.Address, h.Jump, "")
-	if err != nil || len(route.Jump) > 0 {
+	if err != nil || len(route.Jump) > 0 || route.Address.ProxyCommand != "" {
 		return ""
 	}
 	return route.Address.HostPort()

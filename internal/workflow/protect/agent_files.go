@@ -117,6 +117,9 @@ func sshAddress(cfg cluster.Config, h cluster.Host) string {
 	if err != nil { // a local host has no address
 		return "root@" + clusterAddress(cfg, h)
 	}
+	if route.Address.ProxyCommand != "" { // the name and port may make sense only to that command
+		return route.Address.User + "@" + clusterAddress(cfg, h)
+	}
 	return route.Address.User + "@" + strings.TrimSuffix(route.Address.HostPort(), ":22")
 }
 

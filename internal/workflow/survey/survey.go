@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -32,7 +33,7 @@ type Request struct {
 func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Found, error) {
 	s := surveyor{&login.Dialer{Transport: w.Transport, Version: w.Version, Timeout: workflow.SurveyTimeout, Trust: r.Trust}, r.Options}
 	s.options.Name, s.options.Survey = "", true
-	all := wait.Parallel(r.Hosts, func(h cluster.Host) discover.Surveyed { return s.inspect(ctx, h) })
+	all := wait.Parallel(r.Hosts, func(h cluster.Host) discover.Surveyed { return s.inspect(ctx, cluster.Host{}, h) })
 	all = s.followAll(ctx, all, false)
 	backups, name, err := r.Backups.of(discover.PeerURLs(all), r.Options.Name)
 	if err != nil {
@@ -48,7 +49,13 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 			all[i].Host = cluster.Host{Via: cluster.ViaLocal} // without the settings for its peers
 		}
 	}
-	return discover.Merge(all, name)
+	found, err := discover.Merge(all, name)
+	for _, h := range found.Config.Hosts {
+		if relay, ok := login.Relay(found.Config, h); ok {
+			found.Warn(i18n.Textf("%s is reached through %s (hosts[].jump), so it is unreachable while that host is down", h.Name, relay.Name))
+		}
+	}
+	return found, err
 }
 
 type surveyor struct {
@@ -94,7 +101,7 @@ func inOtherCluster(host discover.Found, all []discover.Surveyed) bool {
 func (s surveyor) follow(ctx context.Context, r discover.Referral) (result discover.Surveyed) {
 	var first error
 	for _, h := range login.Routes(sshconfig.Default(), r.From, r.Address(), r.Name, r.Host) {
-		if result = s.inspect(ctx, h); result.Found.HasMemberAt(r.Address()) {
+		if result = s.inspect(ctx, r.From, h); result.Found.HasMemberAt(r.Address()) {
 			break
 		}
 		first = cmp.Or(first, result.Err)
@@ -110,13 +117,14 @@ func (s surveyor) follow(ctx context.Context, r discover.Referral) (result disco
 	return result
 }
 
-func (s surveyor) inspect(ctx context.Context, h cluster.Host) discover.Surveyed {
+// inspect discovers what runs on h. from is the host that referred to it, if any.
+func (s surveyor) inspect(ctx context.Context, from, h cluster.Host) discover.Surveyed {
 	if h.Via == cluster.ViaLocal {
 		found, err := discover.Host(ctx, s.options)
 		return discover.Surveyed{Host: h, Found: found, Err: err}
 	}
 	h.Name = h.Address // until the host reports its name
-	machine, err := s.dialer.Dial(ctx, h)
+	machine, err := s.dialer.DialFrom(ctx, from, h)
 	if err != nil {
 		return discover.Surveyed{Host: h, Err: err}
 	}

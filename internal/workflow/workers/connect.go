@@ -70,7 +70,7 @@ func (c *connector) connect(ctx context.Context, n discover.StoredNode) worker {
 // firewall that drops SSH would otherwise cost a timeout for every round.
 func (c *connector) dial(ctx context.Context, h cluster.Host) (*rpc.Host, error) {
 	begin := time.Now()
-	host, err := c.Dialer.Dial(ctx, h)
+	host, err := c.Dialer.DialFrom(ctx, c.model, h)
 	if err == nil {
 		c.logins.Add(1)
 	} else if time.Since(begin) >= c.Dialer.Timeout/2 && c.slowFailures.Add(1) >= parallel && c.logins.Load() == 0 {

@@ -21,7 +21,7 @@ type Entry struct {
 
 // Entry looks up a host name or an IP address.
 func (c Config) Entry(name string) Entry {
-	h := (&resolver{Config: c}).lookUp(name)
+	h := (&resolver{Config: c}).lookUp(cluster.SSHAddress{Host: name})
 	h.endpoint(cluster.SSHAddress{Host: name}, "") // defines the tokens for ProxyJump
 	e := Entry{Exists: h.hasEntry}
 	e.Aliases = slices.DeleteFunc(h.otherNames, func(p string) bool { return strings.ContainsAny(p, "*?!") })

@@ -31,6 +31,7 @@ type setting struct {
 	source  string // FILE:LINE
 	keyword string // in lower case
 	args    []string
+	text    string // the arguments as written
 }
 
 func (s setting) value() string { return strings.Join(s.args, " ") }
@@ -48,16 +49,17 @@ type host struct {
 	hasEntry bool
 	// otherNames are the patterns of the Host blocks whose HostName is the alias.
 	otherNames []string
+	// undecided are the lines that affect the host, but that only ssh can evaluate.
+	undecided []setting
 }
 
-// ignoreProxyCommand prepares a direct connection. HostName and Port may only make sense to the
-// command, so they are not applied to an IP address or a domain name, which works without them.
-func (h *host) ignoreProxyCommand(s setting) {
-	h.ignore(s, i18n.Errorf("ProxyCommand is not supported; use ProxyJump"))
-	if strings.ContainsAny(h.alias, ".:") {
-		delete(h.first, hostName)
-		delete(h.first, port)
+// proxyCommand returns the ProxyCommand with its tokens replaced, or "". Variables are left to the shell.
+func (h *host) proxyCommand() string {
+	s := h.first[proxyJump]
+	if s.keyword != proxyCommand || s.value() == "none" {
+		return ""
 	}
+	return token.ReplaceAllStringFunc(s.text, func(name string) string { return cmp.Or(h.tokens[name], name) })
 }
 
 // realName returns the host name to connect to: HostName if it is set, and otherwise the alias.

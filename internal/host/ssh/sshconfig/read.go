@@ -14,6 +14,7 @@ import (
 
 	"github.com/kevinburke/ssh_config"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -28,10 +29,20 @@ type block struct {
 }
 
 // lookUp reads the settings for a host name, first from the user's file and then from the system's.
-func (r *resolver) lookUp(alias string) *host {
-	h := &host{resolver: r, alias: alias, first: map[string]setting{}}
+func (r *resolver) lookUp(a cluster.SSHAddress) *host {
+	h := &host{resolver: r, alias: a.Host, first: map[string]setting{}}
 	h.read(r.User, r.ExpandHome("~/.ssh"), block{}, nil)
+	needsOpenSSH := r.needsOpenSSH
 	h.read(r.System, filepath.Dir(r.System), block{}, nil)
+	r.needsOpenSSH = needsOpenSSH // distributions turn on GSSAPI and list ciphers for everyone
+	if len(h.undecided) == 0 {
+		return h
+	}
+	if err := h.askOpenSSH(a); err != nil {
+		for _, s := range h.undecided {
+			h.ignore(s, i18n.Errorf("only ssh can evaluate this line, and `ssh -G` failed: %w", err))
+		}
+	}
 	return h
 }
 
@@ -72,7 +83,10 @@ func (h *host) read(file, dir string, outer block, parents []string) {
 					h.read(included, dir, current, append(parents, file))
 				}
 			}
+		case s.keyword == "canonicalizehostname" && s.isOn():
+			h.undecided = append(h.undecided, s)
 		default:
+			h.needsOpenSSH = h.needsOpenSSH || s.needsOpenSSH()
 			h.set(s, current)
 		}
 	}
@@ -94,7 +108,7 @@ func (h *host) set(s setting, within block) {
 	}
 	if within.undecided != nil {
 		// It is unknown whether ssh would use this value or a later one, so use neither.
-		h.ignore(*within.undecided, i18n.Errorf("Match supports only all, host and originalhost, so the settings in this block are unknown"))
+		h.undecided = append(h.undecided, *within.undecided)
 		s = setting{}
 	}
 	if slot == identityFile { // the only keyword whose values add up
@@ -157,12 +171,14 @@ func parseSettings(file string) (all []setting, err error) {
 	if err != nil {
 		return nil, err
 	}
+	lines := strings.Split(string(text), "\n")
 	for _, node := range parsed.Hosts[0].Nodes { // without Host lines, everything is in the implicit first block
 		if kv, ok := node.(*ssh_config.KV); ok {
 			kv.Comment = ""
 			// Value has lost its outer quotes, even if they belong to different arguments.
 			_, args, _ := strings.Cut(kv.String(), kv.Key)
-			all = append(all, setting{source: fmt.Sprintf("%s:%d", file, kv.Pos().Line),
+			_, written, _ := strings.Cut(lines[min(kv.Pos().Line, len(lines))-1], kv.Key)
+			all = append(all, setting{source: fmt.Sprintf("%s:%d", file, kv.Pos().Line), text: strings.TrimSpace(strings.TrimLeft(written, " \t=")),
 				keyword: strings.ToLower(strings.TrimPrefix(kv.Key, "_")), args: cmdline.Words(strings.TrimLeft(args, " ="))})
 		}
 	}

@@ -1,6 +1,7 @@
 // Package sshconfig resolves the SSH settings of a host from OpenSSH's client configuration, as
 // ssh_config(5) defines it. It reads only the settings that say where and how to log in, so no file
-// can turn host key checking off or run a command. A setting that it cannot use is only reported.
+// can turn host key checking off. It asks the system's ssh about conditions that it cannot evaluate.
+// A setting that it cannot use is only reported.
 package sshconfig
 
 import (
@@ -70,6 +71,11 @@ type Endpoint struct {
 	// Identities are key files. With IdentitiesOnly, the agent's other keys are not offered.
 	Identities     []string
 	IdentitiesOnly bool
+	// ProxyCommand is a shell command whose input and output replace the TCP connection.
+	ProxyCommand string
+	// Literal is set if there is a ProxyCommand, but Host was given as an IP address or a domain name,
+	// which may also work without it.
+	Literal bool
 	// FromProxyJump is set for a jump host that only the configuration files name.
 	FromProxyJump bool
 }
@@ -82,6 +88,9 @@ type Route struct {
 	// Jump lists the jump hosts, in order.
 	Jump    []Endpoint
 	Address Endpoint
+	// OpenSSH holds the arguments with which the system's ssh takes this route. It is nil unless a hop
+	// has a setting that only that program supports.
+	OpenSSH []string
 	// Ignored explains each setting that may apply to these hosts but was not used.
 	Ignored []i18n.Text
 }
@@ -109,7 +118,14 @@ func (c Config) Resolve(address string, jump []string, defaultUser string) (Rout
 	}
 	r := resolver{Config: c}
 	all := r.resolveChain(hops, defaultUser, nil)
-	return Route{Jump: all[:len(all)-1], Address: all[len(all)-1], Ignored: r.ignored}, nil
+	route := Route{Jump: all[:len(all)-1], Address: all[len(all)-1], Ignored: r.ignored}
+	if r.needsOpenSSH {
+		route.OpenSSH, err = c.openSSHArgs(hops[len(hops)-1])
+		if err == nil && len(jump) > 0 {
+			route.OpenSSH = append([]string{"-J", strings.Join(jump, ",")}, route.OpenSSH...)
+		}
+	}
+	return route, nil
 }
 
 func parseAddresses(list []string) (all []cluster.SSHAddress, err error) {
@@ -125,7 +141,8 @@ func parseAddresses(list []string) (all []cluster.SSHAddress, err error) {
 
 type resolver struct {
 	Config
-	ignored []i18n.Text
+	ignored      []i18n.Text
+	needsOpenSSH bool
 }
 
 // ignore records that a setting was not used. Several hops can share the setting.
@@ -141,13 +158,13 @@ func (r *resolver) ignore(s setting, why error) {
 func (r *resolver) resolveChain(hops []cluster.SSHAddress, defaultUser string, destinations []string) []Endpoint {
 	last, before := hops[len(hops)-1], hops[:len(hops)-1]
 	destinations = append(slices.Clone(destinations), last.Host)
-	h := r.lookUp(last.Host)
-	if proxy := h.first[proxyJump]; len(before) == 0 && proxy.keyword == proxyCommand && proxy.value() != "none" {
-		h.ignoreProxyCommand(proxy)
-	}
+	h := r.lookUp(last)
 	e := h.endpoint(last, defaultUser)
 	if len(before) > 0 {
 		return append(r.resolveChain(before, "", destinations), e)
+	}
+	if e.ProxyCommand = h.proxyCommand(); e.ProxyCommand != "" {
+		e.Literal = e.Host == last.Host && strings.ContainsAny(e.Host, ".:")
 	}
 	proxies := h.jumpHosts(destinations)
 	if len(proxies) == 0 {

@@ -37,7 +37,7 @@ func resolve(t *testing.T, c Config, address string, jump ...string) Route {
 func hops(r Route) string {
 	var all []string
 	for _, e := range append(r.Jump, r.Address) {
-		all = append(all, e.User+"@"+e.HostPort())
+		all = append(all, strings.TrimSpace(e.User+"@"+e.HostPort()+" "+e.ProxyCommand))
 	}
 	return strings.Join(all, " ")
 }
@@ -109,26 +109,29 @@ func TestRoutes(t *testing.T) {
 		jump            []string
 		want, ignored   string
 	}{
-		"no settings":           {"", "cp", nil, "default@cp:22", ""},
-		"an alias":              {cp, "cp", nil, "ops@192.0.2.1:2222", ""},
-		"the address wins":      {cp, "root@cp:22", nil, "root@192.0.2.1:22", ""},
-		"a chain of aliases":    {cp + " ProxyJump a,ssh://x@b:3\n" + gateways, "cp", nil, "uo@outer:22 ua@a.example:22 x@b:3 ops@192.0.2.1:2222", ""},
-		"jump wins":             {cp + " ProxyJump b\n" + gateways, "cp", []string{"a"}, "uo@outer:22 ua@a.example:22 ops@192.0.2.1:2222", ""},
-		"tokens in ProxyJump":   {cp + " ProxyJump %r@gw-%n\n", "cp", nil, "ops@gw-cp:22 ops@192.0.2.1:2222", ""},
-		"ProxyJump none":        {"Host cp\n ProxyJump none\nHost *\n ProxyJump a\n", "cp", nil, "default@cp:22", ""},
-		"a loop":                {"ProxyJump u@gw\n", "cp", nil, "u@gw:22 default@cp:22", "config:1: ProxyJump forms a loop at gw"},
-		"an invalid ProxyJump":  {"ProxyJump a:b\n", "cp", nil, "default@cp:22", "config:1: invalid SSH address"},
-		"an invalid port":       {"Port 70000\n", "cp", nil, "default@cp:22", "config:1: the port is not a number"},
-		"an unknown token":      {"IdentityFile /%C\n", "cp", nil, "default@cp:22", "config:1: cannot expand %C"},
-		"ProxyCommand":          {cp + " ProxyCommand nc %h %p\n ProxyJump a\n", "cp", nil, "ops@192.0.2.1:2222", "config:5: ProxyCommand is not supported"},
-		"ProxyCommand for IP":   {"HostName i-123\nPort 9\nProxyCommand aws\n", "192.0.2.1", nil, "default@192.0.2.1:22", "config:3: ProxyCommand"},
-		"ProxyCommand and jump": {cp + " ProxyCommand nc\n", "cp", []string{"u@gw"}, "u@gw:22 ops@192.0.2.1:2222", ""},
-		"ProxyCommand none":     {"ProxyCommand none\nProxyJump a\n", "cp", nil, "default@cp:22", ""},
-		"Match exec":            {"Match exec on-vpn\n ProxyJump none\n" + cp + " ProxyJump a\n", "cp", nil, "ops@192.0.2.1:2222", "config:1: Match supports only"},
-		"Match for other hosts": {"Match host git exec x\n User git\n" + cp, "cp", nil, "ops@192.0.2.1:2222", ""},
-		"Match without effect":  {cp + "Match final all\n GSSAPIAuthentication yes\n User late\n", "cp", nil, "ops@192.0.2.1:2222", ""},
-		"an Include loop":       {"Include DIR/config\n" + cp, "cp", nil, "ops@192.0.2.1:2222", "includes itself"},
-		"nonsense":              {"=\n\"\nHost\nMatch\nUser\n\x00\xff\n" + cp, "cp", nil, "default@192.0.2.1:2222", ""},
+		"no settings":            {"", "cp", nil, "default@cp:22", ""},
+		"an alias":               {cp, "cp", nil, "ops@192.0.2.1:2222", ""},
+		"the address wins":       {cp, "root@cp:22", nil, "root@192.0.2.1:22", ""},
+		"a chain of aliases":     {cp + " ProxyJump a,ssh://x@b:3\n" + gateways, "cp", nil, "uo@outer:22 ua@a.example:22 x@b:3 ops@192.0.2.1:2222", ""},
+		"jump wins":              {cp + " ProxyJump b\n" + gateways, "cp", []string{"a"}, "uo@outer:22 ua@a.example:22 ops@192.0.2.1:2222", ""},
+		"tokens in ProxyJump":    {cp + " ProxyJump %r@gw-%n\n", "cp", nil, "ops@gw-cp:22 ops@192.0.2.1:2222", ""},
+		"ProxyJump none":         {"Host cp\n ProxyJump none\nHost *\n ProxyJump a\n", "cp", nil, "default@cp:22", ""},
+		"a loop":                 {"ProxyJump u@gw\n", "cp", nil, "u@gw:22 default@cp:22", "config:1: ProxyJump forms a loop at gw"},
+		"an invalid ProxyJump":   {"ProxyJump a:b\n", "cp", nil, "default@cp:22", "config:1: invalid SSH address"},
+		"an invalid port":        {"Port 70000\n", "cp", nil, "default@cp:22", "config:1: the port is not a number"},
+		"an unknown token":       {"IdentityFile /%C\n", "cp", nil, "default@cp:22", "config:1: cannot expand %C"},
+		"ProxyCommand":           {cp + " ProxyCommand nc %h %p\n ProxyJump a\n", "cp", nil, "ops@192.0.2.1:2222 nc 192.0.2.1 2222", ""},
+		"ProxyCommand for IP":    {"HostName i-123\nPort 9\nProxyCommand aws\n", "192.0.2.1", nil, "default@i-123:9 aws", ""},
+		"ProxyCommand and jump":  {cp + " ProxyCommand nc\n", "cp", []string{"u@gw"}, "u@gw:22 ops@192.0.2.1:2222", ""},
+		"ProxyCommand none":      {"ProxyCommand none\nProxyJump a\n", "cp", nil, "default@cp:22", ""},
+		"Match exec":             {"Match exec true\n ProxyJump none\n" + cp + " ProxyJump a\n", "cp", nil, "ops@192.0.2.1:2222", ""},
+		"Match exec fails":       {"Match exec false\n ProxyJump none\nHost cp\n ProxyJump u@a\n", "cp", nil, "u@a:22 default@cp:22", ""},
+		"Match user":             {"Match user ops\n Port 2\n", "ops@cp", nil, "ops@cp:2", ""},
+		"Match that ssh rejects": {"Match nonsense x\n Port 2\n", "cp", nil, "default@cp:22", "config:1: only ssh can evaluate"},
+		"Match for other hosts":  {"Match host git exec x\n User git\n" + cp, "cp", nil, "ops@192.0.2.1:2222", ""},
+		"Match without effect":   {cp + "Match final all\n GSSAPIAuthentication yes\n User late\n", "cp", nil, "ops@192.0.2.1:2222", ""},
+		"an Include loop":        {"Include DIR/config\n" + cp, "cp", nil, "ops@192.0.2.1:2222", "includes itself"},
+		"nonsense":               {"=\n\"\nHost\nMatch\nUser\n\x00\xff\n" + cp, "cp", nil, "default@192.0.2.1:2222", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -189,6 +192,7 @@ func TestNamedFileMustExist(t *testing.T) {
 }
 
 func FuzzResolve(f *testing.F) {
+	f.Setenv("PATH", "") // ssh would run the commands in the file
 	f.Add("Host cp\n HostName %h.x\n ProxyJump a,b\nMatch host a exec \"x\"\n Port=1\n IdentityFile \"~/%r ${X}")
 	f.Add("Host=\nMatch host\nProxyJump %h%h\nUser")
 	f.Fuzz(func(t *testing.T, text string) {

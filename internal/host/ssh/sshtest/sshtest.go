@@ -51,6 +51,12 @@ type Server struct {
 // installed.
 func Start(t testing.TB, lines ...string) *Server {
 	t.Helper()
+	return start(t, nil, lines)
+}
+
+// start runs sshd through a wrapper, which must replace itself with sshd.
+func start(t testing.TB, wrapper, lines []string) *Server {
+	t.Helper()
 	binary, err := exec.LookPath("sshd")
 	if err != nil {
 		binary = "/usr/sbin/sshd"
@@ -93,7 +99,8 @@ func Start(t testing.TB, lines ...string) *Server {
 			t.Fatal(err)
 		}
 	}
-	s.cmd = exec.Command(binary, "-D", "-e", "-f", filepath.Join(s.Dir, "sshd_config"))
+	args := append(wrapper, binary, "-D", "-e", "-f", filepath.Join(s.Dir, "sshd_config"))
+	s.cmd = exec.Command(args[0], args[1:]...)
 	s.cmd.Stderr = s.log
 	if err := s.cmd.Start(); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,140 @@
+package ssh
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+)
+
+// typing returns keys whose operator gives these answers, and must be asked for exactly those.
+func typing(t *testing.T, answers ...string) *Keys {
+	t.Cleanup(func() {
+		if len(answers) > 0 {
+			t.Errorf("nobody asked for %q", answers)
+		}
+	})
+	return &Keys{Ask: func(prompt string) ([]byte, error) {
+		if len(answers) == 0 {
+			t.Errorf("unexpected prompt %q", prompt)
+			return nil, io.EOF
+		}
+		defer func() { answers = answers[1:] }()
+		return []byte(answers[0]), nil
+	}}
+}
+
+// smallOptions is like optionsFor, with smallSalvor as the binary.
+func smallOptions(t *testing.T, s *sshtest.Server, keys *Keys) Options {
+	o, file := optionsFor(s, t.TempDir()), t.TempDir()+"/small"
+	fakeProgram(t, file, smallSalvor)
+	o.Binary, o.Keys, o.Limits.Connect = NewBinary(file), keys, time.Minute
+	return o
+}
+
+// checkRunsAsRoot also checks that a command receives its own input, and not the password.
+func checkRunsAsRoot(t *testing.T, m *Transport) {
+	t.Helper()
+	s, err := m.Start(t.Context(), "sh", "-c", "id -u; head -n 1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	fmt.Fprintln(s, "input")
+	if out, err := io.ReadAll(s); string(out) != "0\ninput\n" {
+		t.Errorf("got %q, %v, %s; want user 0 and the input", out, err, s.Stderr())
+	}
+}
+
+const withPasswords = "PasswordAuthentication yes"
+
+func TestOnePasswordServesAllHostsAndSudo(t *testing.T) {
+	t.Parallel()
+	servers := []*sshtest.Server{
+		sshtest.StartWithAccount(t, "Defaults use_pty", withPasswords),
+		sshtest.StartWithAccount(t, "", "KbdInteractiveAuthentication yes", "UsePAM yes"),
+		// Only the trial needs the password, so sudo leaves it in the input of the other commands.
+		sshtest.StartWithAccount(t, "ops ALL=(ALL) NOPASSWD: /bin/sh -c while*", withPasswords, "KbdInteractiveAuthentication yes"),
+	}
+	keys := typing(t, "a typing error", sshtest.Password)
+	for _, s := range servers {
+		o := smallOptions(t, s, keys)
+		var err error
+		if o.Sudo, err = newTransport(t, o).CanSudo(t.Context()); !o.Sudo {
+			t.Fatalf("CanSudo = false, %v", err)
+		}
+		checkRunsAsRoot(t, newTransport(t, o))
+		checkRunsAsRoot(t, newTransport(t, o)) // in the session that verifies the binary
+	}
+}
+
+func TestPasswordFailures(t *testing.T) {
+	t.Parallel()
+	s := sshtest.StartWithAccount(t, "Defaults rootpw", withPasswords)
+	checkError(t, "no terminal", connects(t, smallOptions(t, s, &Keys{})), ErrAuth, "SSH_ASKPASS")
+	for want, answers := range map[string][]string{"no password was entered": {""}, "not accepted": {"a", "b", "c"}} {
+		o := smallOptions(t, s, typing(t, answers...))
+		checkError(t, "the first login", connects(t, o), ErrAuth, want)
+		checkError(t, "the second login", connects(t, o), ErrAuth, want)
+	}
+	o := smallOptions(t, s, typing(t))
+	o.KnownHosts = []string{t.TempDir() + "/empty"}
+	checkError(t, "an unknown host", connects(t, o), ErrHostKey)
+
+	o = smallOptions(t, s, typing(t, sshtest.Password, "a", "b", "c"))
+	o.Sudo = true
+	checkError(t, "sudo wants another password", start(t, newTransport(t, o)), ErrSudo, "not accepted")
+
+	o = smallOptions(t, sshtest.StartWithAccount(t, "Defaults requiretty", withPasswords), typing(t, sshtest.Password))
+	_, err := newTransport(t, o).CanSudo(t.Context())
+	checkError(t, "requiretty", err, ErrSudo, "Defaults:ops !requiretty")
+}
+
+func TestAskpass(t *testing.T) {
+	s, program := sshtest.StartWithAccount(t, "", withPasswords), t.TempDir()+"/askpass"
+	t.Setenv("SSH_ASKPASS", program)
+	t.Setenv("SSH_ASKPASS_REQUIRE", "")
+	fakeProgram(t, program, "echo wrong")
+	checkError(t, "a wrong answer", connects(t, smallOptions(t, s, &Keys{Askpass: AskpassFromEnv()})), ErrAuth, "not accepted")
+	fakeProgram(t, program, "cat <<'END'\n"+sshtest.Password+"\nEND")
+	if err := connects(t, smallOptions(t, s, &Keys{Askpass: AskpassFromEnv()})); err != nil {
+		t.Error(err)
+	}
+	if n := strings.Count(s.Log(), "Failed password"); n != 1 {
+		t.Errorf("the wrong password was sent %d times, want once", n)
+	}
+}
+
+func TestJumpHostGetsOnlyItsOwnPassword(t *testing.T) {
+	keys := typing(t, "node", "bastion")
+	for _, x := range []struct{ address, want string }{{"cp-1", "node"}, {"jump", "bastion"}, {"cp-2", "node"}} {
+		if got, err := keys.password(account{user: "ops", address: x.address}, x.address != "jump"); got != x.want {
+			t.Errorf("%s: got %q, %v, want %q", x.address, got, err, x.want)
+		}
+	}
+}
+
+func TestTimeAtAPromptDoesNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &Transport{opts: Options{Keys: &Keys{}}}
+		m.opts.Keys.Ask = func(string) ([]byte, error) {
+			time.Sleep(time.Minute)
+			if moved, busy := m.Travels(); moved == 0 || !busy {
+				t.Errorf("Travels = %d, %v; want progress", moved, busy)
+			}
+			return []byte("x"), nil
+		}
+		ctx, cancel := m.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := m.opts.Keys.password(account{}, true); err != nil || ctx.Err() != nil {
+			t.Errorf("after the prompt: %v, %v; want time left", err, ctx.Err())
+		}
+		if time.Sleep(2 * time.Second); ctx.Err() == nil {
+			t.Error("the timeout did not expire after the prompt")
+		}
+	})
+}
