@@ -72,7 +72,7 @@ type Host struct {
 	Identities []string `json:"identities,omitempty" yaml:"identities,omitempty"`
 	// KnownHosts is the known_hosts file. If it is empty, ssh's default files are used.
 	KnownHosts string `json:"knownHosts,omitempty" yaml:"knownHosts,omitempty"`
-	// Sudo runs everything on the host with "sudo -n", for users other than root.
+	// Sudo runs everything on the host with sudo, for users other than root.
 	Sudo bool `json:"sudo,omitempty" yaml:"sudo,omitempty"`
 	// Agent is the HOST:PORT at which the host's agent serves the other agents. `salvor protect` sets it.
 	Agent string `json:"agent,omitempty" yaml:"agent,omitempty"`
@@ -134,6 +134,11 @@ type Member struct {
 
 // WAL returns the member's WAL directory.
 func (m Member) WAL() string { return cmp.Or(m.WALDir, filepath.Join(m.DataDir, "member", "wal")) }
+
+// WALBelow returns WALDir relative to dir, if it is inside that directory.
+func (m Member) WALBelow(dir string) (relative string, inside bool) {
+	return strings.CutPrefix(filepath.Clean(m.WALDir), filepath.Clean(dir)+"/")
+}
 
 // DB returns the path of the member's db file.
 func (m Member) DB() string { return filepath.Join(m.DataDir, "member", "snap", "db") }

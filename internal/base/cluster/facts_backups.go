@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -90,6 +91,9 @@ func (c CopyFacts) DB() string { return filepath.Join(c.memberDir(), "snap", "db
 func (c CopyFacts) WAL() string {
 	if !c.Disk.Value.WALMatchesDB() {
 		return ""
+	}
+	if dir := c.Disk.Value.WALDir; strings.HasPrefix(dir, c.Path+"/") {
+		return dir
 	}
 	return filepath.Join(c.memberDir(), "wal")
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -24,7 +25,7 @@ type Node struct {
 	Name string `json:"name,omitempty" yaml:"name,omitempty"`
 	// Distribution is set if the kubelet is built into a distribution's server or agent.
 	Distribution Distribution `json:"distribution,omitempty" yaml:"distribution,omitempty"`
-	// Kubelet is the kubelet's systemd unit. It defaults to kubelet.service.
+	// Kubelet is the kubelet's systemd unit. It defaults to kubelet.service, and may be NoKubelet.
 	Kubelet string `json:"kubelet,omitempty" yaml:"kubelet,omitempty"`
 	// CRI is the path of the container runtime's socket. It defaults to /run/containerd/containerd.sock.
 	CRI string `json:"cri,omitempty" yaml:"cri,omitempty"`
@@ -64,6 +65,18 @@ const (
 	DefaultKubelet = "kubelet.service"
 	DefaultCRI     = "/run/containerd/containerd.sock"
 )
+
+// NoKubelet is the value of Node.Kubelet for a host that runs only control plane units. Kubernetes has
+// no Node object for it.
+const NoKubelet = "none"
+
+// HasKubelet reports whether the node can run pods. It is false for the zero Node.
+func (n Node) HasKubelet() bool { return n.Host != "" && n.Kubelet != NoKubelet }
+
+// WithKubelet returns those of the nodes that have a kubelet.
+func WithKubelet(nodes []Node) []Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return !n.HasKubelet() })
+}
 
 // NodeName returns the node's name in Kubernetes.
 func (n Node) NodeName() string { return cmp.Or(n.Name, n.Host) }

@@ -36,7 +36,7 @@ type Hosts struct {
 // AddFlags adds --host, --sudo and the flags of AddRoute.
 func (o *Hosts) AddFlags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&o.Addresses, "host", nil, "discover the cluster from this control plane node: a name that ssh knows, or [user@]host[:port]; may be repeated")
-	c.Flags().BoolVar(&o.sudo, "sudo", false, "run remote commands with sudo -n (default: if the SSH user is not root and sudo works)")
+	c.Flags().BoolVar(&o.sudo, "sudo", false, "run remote commands with sudo (default: if the SSH user is not root and sudo works)")
 	o.AddRoute(c)
 }
 

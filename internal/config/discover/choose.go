@@ -14,7 +14,7 @@ import (
 )
 
 // chooseCluster keeps only the members of one cluster. Of several clusters, it takes the one that
-// --data-dir selects, or else the only one that is running or has data.
+// --data-dir selects, or else the main etcd of Kubernetes, or else the only one that is running or has data.
 func (d *discovery) chooseCluster() error {
 	groups := d.groupByCluster()
 	if len(groups) == 0 {
@@ -22,6 +22,8 @@ func (d *discovery) chooseCluster() error {
 	}
 	if len(groups) > 1 && len(d.options.DataDirs) > 0 {
 		groups = slices.DeleteFunc(groups, func(g []*member) bool { return !slices.ContainsFunc(g, d.hasGivenDataDir) })
+	} else {
+		groups = d.mainClusters(groups)
 	}
 	if len(groups) > 1 {
 		live := slices.DeleteFunc(slices.Clone(groups), func(g []*member) bool {
@@ -41,7 +43,7 @@ func (d *discovery) chooseCluster() error {
 		for _, g := range groups {
 			each = append(each, "  "+describe(g))
 		}
-		return i18n.Errorf("the members on this host belong to %d clusters, but a configuration describes only one; select it with --data-dir:\n%s",
+		return i18n.Errorf("the members on this host belong to %d clusters, but a configuration describes only one; select it with `salvor init --data-dir`:\n%s",
 			len(groups), strings.Join(each, "\n"))
 	}
 	d.members = groups[0]

@@ -59,6 +59,8 @@ type Found struct {
 	// may be more members, and Leads are the hosts on which they may be.
 	Listed bool
 	Leads  []RemoteMember
+	// Sole is set if nothing leads to another host, and the data has no other control plane node.
+	Sole bool `json:",omitempty"`
 	// Joins is the host name or address through which a distribution's server or agent joins its cluster.
 	Joins string
 	// Unsupported and WithoutEtcd are as in distro.Installation. They are set only in a survey, where Merge
@@ -159,8 +161,8 @@ func (d *discovery) warn(format string, args ...any) {
 
 // Host finds the etcd members on this host, from running processes, systemd units, static pod
 // manifests and the given data dirs. It works whether or not anything is running, changes nothing,
-// and makes no network requests. It fails if the host has no member (ErrNoMembers), has an
-// unsupported layout, or has members of several clusters.
+// and connects only to a member of this host. It fails if the host has no member (ErrNoMembers),
+// has an unsupported layout, or has members of several clusters.
 func Host(ctx context.Context, o Options) (Found, error) {
 	d := &discovery{options: o}
 	if err := d.findMembers(ctx); err != nil {
@@ -269,6 +271,9 @@ func (d *discovery) result(ctx context.Context) Found {
 	if cfg.Client = d.kube.Client; cfg.Client == (cluster.TLS{}) {
 		cfg.Client = search.find(d.members)
 	}
+	if len(d.members) == 0 {
+		cfg.Client = cmp.Or(cfg.Client, d.kube.APIServerClient)
+	}
 	d.questions, d.warnings = append(d.questions, search.questions...), append(d.warnings, search.warnings...)
 	for _, s := range d.options.Snapshots {
 		if _, err := os.Stat(s); err != nil && d.options.Survey {
@@ -282,6 +287,9 @@ func (d *discovery) result(ctx context.Context) Found {
 		cfg.Snapshots = withSnapshots(cfg.Snapshots, d.host, dir)
 	}
 	f.Config = cfg
+	if f.mayLackMembers() && len(f.Leads) == 0 {
+		f.Sole = isSoleControlPlane(ctx, cfg, f.Members[0].PID != 0)
+	}
 	f.Ask(d.questions...)
 	f.Warn(d.warnings...)
 	return f
@@ -306,7 +314,7 @@ func (d *discovery) finish(m *member, stateDir string) {
 		p.Log = filepath.Join(stateDir, "log", m.name+".log")
 		d.warn("%s: its output is not written to a file; when Salvor starts it, the output will go to %s", m.name, p.Log)
 	}
-	if truthy(m.settings["auto-tls"]) {
+	if truthy(m.settings["auto-tls"]) && m.settings["cert-file"] == "" { // etcd prefers the file
 		d.ask("%s uses --auto-tls, so its certificate cannot be verified. Which CA and client certificate should Salvor use?", m.name)
 	}
 	if truthy(m.settings["unsafe-no-fsync"]) {

@@ -108,6 +108,7 @@ func (m *merger) add(s Surveyed) {
 	}
 	m.out.Layout = cmp.Or(m.out.Layout, s.Found.Layout)
 	m.out.Listed = m.out.Listed || s.Found.Listed
+	m.out.Sole = m.out.Sole || s.Found.Sole
 	if len(hostConfig.Members) > 0 {
 		m.out.Leads = append(m.out.Leads, s.Found.Leads...)
 	}
@@ -120,12 +121,12 @@ func (m *merger) add(s Surveyed) {
 	}
 }
 
-// chooseClientTLS sets the most common client TLS files as the default, and overrides them for the hosts
-// that differ.
+// chooseClientTLS sets the most common client TLS files of the etcd hosts as the default, and overrides
+// them for the hosts that differ.
 func (m *merger) chooseClientTLS() {
 	count := map[cluster.TLS]int{}
-	for _, c := range m.clientTLS {
-		if c != (cluster.TLS{}) {
+	for i, c := range m.clientTLS {
+		if c != (cluster.TLS{}) && m.out.Config.HasMember(m.out.Config.Hosts[i].Name) {
 			count[c]++
 		}
 	}

@@ -56,7 +56,8 @@ func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (node
 	}
 	for _, n := range in.Nodes {
 		_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
-		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name], ControlPlane: controlPlane})
+		_, master := n.Labels["node-role.kubernetes.io/master"] // its name before Kubernetes 1.20
+		nodes = append(nodes, StoredNode{Name: n.Name, Address: n.Address, Renewed: renewed[n.Name], ControlPlane: controlPlane || master})
 	}
 	slices.SortFunc(nodes, func(a, b StoredNode) int { return strings.Compare(a.Name, b.Name) })
 	return nodes, nil

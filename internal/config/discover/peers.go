@@ -102,6 +102,9 @@ func PeerURLs(list []Surveyed) (urls []string) {
 
 // mayLackMembers reports whether the members are known only from settings that need not list all.
 func (f *Found) mayLackMembers() bool {
+	if f.Sole && len(f.Members) == 1 {
+		return false
+	}
 	if f.Config.Embedded() {
 		singleServer := len(f.Members) == 1 && f.Members[0].Data == cluster.DirData && len(f.Leads) == 0
 		return !f.Listed && !singleServer

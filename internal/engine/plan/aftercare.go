@@ -104,7 +104,7 @@ func (s *sequence) restartPods(nodes []cluster.Node, pods map[string][]string) {
 // through the API server on the host through.
 func (s *sequence) canary(cfg cluster.Config, through string, nodes []cluster.Node, caseName string) {
 	defer s.markOptional(len(s.steps))
-	for batch := range slices.Chunk(nodes, batchSize) {
+	for batch := range slices.Chunk(cluster.WithKubelet(nodes), batchSize) {
 		start := action.StartCanary{Name: edit.NameOf(caseName + batch[0].Host), Programs: map[string]string{}}
 		var walks []Step
 		for i, n := range batch {

@@ -149,7 +149,7 @@ func (b *builder) enableControlPlane(verified StepID, withKubelets bool) {
 	}
 	nodesReady := b.awaitNodesAndBalancer(apis, last)
 	if withKubelets {
-		for _, n := range b.separateNodes() { // a second restart, only where the first left pods stuck
+		for _, n := range cluster.WithKubelet(b.separateNodes()) { // a second restart, only where the first left pods stuck
 			b.addOptional(n.Host, n.Host+"-pods", action.RestartKubelet{OnlyIfPodsStuck: true}, nodesReady)
 		}
 	}
@@ -191,7 +191,7 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 // plan already restarts.
 func (b *builder) restartKubelets(needs []StepID) []StepID {
 	var controlPlane, workers []cluster.Node
-	for _, n := range b.separateNodes() {
+	for _, n := range cluster.WithKubelet(b.separateNodes()) {
 		_, planned := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
 		switch {
 		case planned:
@@ -218,7 +218,7 @@ func (b *builder) restartKubelets(needs []StepID) []StepID {
 // for the nodes. Both steps are optional, because etcd does not depend on either.
 func (b *builder) awaitNodesAndBalancer(apis []cluster.Node, needs []StepID) StepID {
 	var nodes, urls []string
-	for _, n := range b.reachableNodes() {
+	for _, n := range cluster.WithKubelet(b.reachableNodes()) {
 		nodes = append(nodes, n.NodeName())
 	}
 	for _, n := range apis {

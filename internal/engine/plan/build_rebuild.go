@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -179,6 +180,8 @@ func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []Step
 			InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), OwnerFrom: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
 		if wal != nil {
 			build.WALDir = wal.build
+		} else if below, inside := m.WALBelow(data.live); inside {
+			build.WALDir = filepath.Join(data.built, below)
 		}
 		builds = append(builds, b.add(m.Host, m.Name, build, append([]StepID{imageReady[m.Host]}, stops...)...))
 	}

@@ -171,9 +171,9 @@ func (r *renewal) restart(host string, components []string, renewed []StepID) {
 			needs = []StepID{r.add(host, host, action.AwaitAPI{}, needs...)}
 		}
 	}
-	if isNode && r.mode == RestartAll {
+	if n.HasKubelet() && r.mode == RestartAll {
 		r.add(host, host, action.RestartKubelet{}, kubeletNeeds...)
-	} else if isNode && slices.Contains(components, "kubelet") {
+	} else if n.HasKubelet() && slices.Contains(components, "kubelet") {
 		needs, restarted = []StepID{r.add(host, host, action.RestartKubelet{}, needs...)}, true
 	}
 	if restarted {
@@ -198,7 +198,9 @@ func (r *renewal) awaitNodes(through string, needs []StepID) {
 		if !slices.Contains(r.reachedHosts, n.Host) {
 			continue
 		}
-		a.Nodes = append(a.Nodes, n.NodeName())
+		if n.HasKubelet() {
+			a.Nodes = append(a.Nodes, n.NodeName())
+		}
 		if n.API != "" {
 			a.URLs = append(a.URLs, n.API)
 		}

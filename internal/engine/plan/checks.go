@@ -88,7 +88,7 @@ func HealthCheck(cfg cluster.Config) Plan {
 	for _, m := range cfg.Members {
 		p.Expect.Members = append(p.Expect.Members, m.Name)
 	}
-	for _, n := range cfg.Kubernetes.Nodes {
+	for _, n := range cluster.WithKubelet(cfg.Kubernetes.Nodes) {
 		p.Expect.Nodes = append(p.Expect.Nodes, n.NodeName())
 	}
 	for _, n := range cfg.APIServers() {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -77,7 +78,7 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.BuildMember:
 		discard("", a.Dir)
 		discard("-note", a.Dir+".salvor.json") // written by datadir.BuildMember
-		if a.WALDir != "" {
+		if a.WALDir != "" && !strings.HasPrefix(a.WALDir, a.Dir+"/") {
 			discard("-wal", a.WALDir)
 		}
 	default:

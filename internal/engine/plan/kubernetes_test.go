@@ -42,6 +42,21 @@ func kubePlan(t *testing.T, w *stories.World) plan.Plan {
 	return p
 }
 
+func TestControlPlaneWithoutKubelet(t *testing.T) {
+	w := kubeadm(stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
+	n := &w.Facts.Config.Kubernetes.Nodes[0]
+	n.Kubelet, w.Facts.Config.Members[0].Run = cluster.NoKubelet, cluster.Supervisor{Systemd: "etcd"}
+	p := kubePlan(t, w)
+	for kind, want := range map[action.Kind]bool{action.KindDisableComponent: true, action.KindRestartKubelet: false} {
+		if got := slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Host == n.Host && s.Action.Kind() == kind }); got != want {
+			t.Errorf("%s is planned: %v, want %v", kind, got, want)
+		}
+	}
+	if slices.Contains(p.Expect.Nodes, n.NodeName()) {
+		t.Errorf("expects the nodes %q, want them without %s", p.Expect.Nodes, n.NodeName())
+	}
+}
+
 // comesAfter reports whether a step depends on another, directly or indirectly.
 func comesAfter(p plan.Plan, later, earlier plan.StepID) bool {
 	s, ok := p.Step(later)

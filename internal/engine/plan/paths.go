@@ -16,7 +16,7 @@ type dirSwap struct {
 	onlyWALFiles bool
 }
 
-// dirSwaps returns the directories to rename for a member. wal is nil without a separate WAL dir.
+// dirSwaps returns the directories to rename for a member. wal is nil if the WAL moves with data.
 //
 // A data dir that is a mount point cannot be renamed, and replacing a symbolic link would move the
 // data to another disk. In both cases, and if the data dir holds other files, its member subdirectory
@@ -25,13 +25,15 @@ func (in *inputs) dirSwaps(m cluster.Member) (data dirSwap, wal *dirSwap) {
 	tag := ".salvor-" + in.choices.Case
 	data = dirSwap{live: m.DataDir, aside: m.DataDir + tag, build: m.DataDir + tag + ".new", built: m.DataDir + tag + ".new"}
 	disk := in.memberFacts(m.Name).Disk
-	if disk.OK && (disk.Value.MountPoint || disk.Value.Link != "" || in.holdsOtherFiles(m)) {
+	_, holdsWAL := m.WALBelow(m.DataDir)
+	holdsFixedWAL := holdsWAL && disk.Value.WALFixed
+	if disk.OK && (holdsFixedWAL || disk.Value.MountPoint || disk.Value.Link != "" || in.holdsOtherFiles(m)) {
 		data.live = filepath.Join(m.DataDir, "member")
 		data.aside = filepath.Join(m.DataDir, "member"+tag)
 		data.build = filepath.Join(m.DataDir, tag+".new")
 		data.built = filepath.Join(data.build, "member")
 	}
-	if m.WALDir != "" {
+	if _, movesWithData := m.WALBelow(data.live); m.WALDir != "" && !movesWithData {
 		wal = &dirSwap{live: m.WALDir, aside: m.WALDir + tag, build: m.WALDir + tag + ".new", built: m.WALDir + tag + ".new"}
 	}
 	if disk.Value.WALFixed {

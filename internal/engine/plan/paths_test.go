@@ -115,3 +115,28 @@ func TestSalvageReadsCopiedDataDir(t *testing.T) {
 		t.Errorf("got %+v with %d bytes, want the copy's db with 7", a, b.sourceBytes())
 	}
 }
+
+func TestWALInsideTheDataDir(t *testing.T) {
+	w := stories.Serving().NoQuorum("m1").Gone("m2", "m3")
+	for i, m := range w.Facts.Config.Members {
+		w.Facts.Config.Members[i].WALDir = m.DataDir + "/wal"
+	}
+	w.Member("m1").Disk.Value.WALFixed, w.Member("m2").Disk.Value.MountPoint = true, true
+	p, err := planOf(w)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, want := range map[StepID]action.Action{
+		"set-aside@m1":     action.SetAside{From: "/d/m1/member", To: "/d/m1/member.salvor-c"},
+		"set-aside@m2-wal": action.SetAside{From: "/d/m2/wal", To: "/d/m2/wal.salvor-c"},
+		"set-aside@m3":     action.SetAside{From: "/d/m3", To: "/d/m3.salvor-c"},
+		"set-aside@m3-wal": nil,
+	} {
+		if s, _ := p.Step(id); s.Action != want {
+			t.Errorf("%s is %+v, want %+v", id, s.Action, want)
+		}
+	}
+	if s, _ := p.Step("build-member@m3"); s.Action.(action.BuildMember).WALDir != "/d/m3.salvor-c.new/wal" {
+		t.Errorf("got %+v, want the WAL inside the new data dir", s.Action)
+	}
+}

@@ -59,7 +59,7 @@ func Reboot(cfg cluster.Config, shutdown Shutdown, hosts []string, caseName stri
 		s.then(h, h, action.AwaitBoot{BootSession: shutdown.BootSessions[h]})
 		s.then(h, h, action.Wake{})
 		s.resumeService(cfg, []string{h}, shutdown.Through)
-		if n, isNode := cfg.Node(h); isNode && shutdown.Through != "" {
+		if n, _ := cfg.Node(h); n.HasKubelet() && shutdown.Through != "" {
 			s.then(shutdown.Through, h, action.AwaitPods{Node: n.NodeName(), UIDs: shutdown.ReadyPods[n.NodeName()], Since: shutdown.At})
 		}
 	}
@@ -115,11 +115,11 @@ func (s *sequence) halt(cfg cluster.Config, shutdown Shutdown, hosts []string, r
 	var switchOffs []Step
 	for _, h := range hosts {
 		switchOffs = append(switchOffs, step(h, h, action.SwitchOff{BootSession: shutdown.BootSessions[h], Reboot: reboot}))
-		n, isNode := cfg.Node(h)
+		n, _ := cfg.Node(h)
 		// A wave stops all pods except those of the later waves. A later wave without pods is left out.
 		laterWaves := [][]string{shutdown.StatefulPods[n.NodeName()], shutdown.SystemPods[n.NodeName()]}
 		for i, wave := range []string{"stateless", "stateful", "system"} {
-			if isNode && (i == 0 || len(laterWaves[i-1]) > 0) {
+			if n.HasKubelet() && (i == 0 || len(laterWaves[i-1]) > 0) {
 				waves[i] = append(waves[i], step(h, wave+"."+h, action.HaltPods{BootSession: shutdown.BootSessions[h], Wave: wave, Except: slices.Concat(laterWaves[i:]...), Grace: shutdown.Grace}))
 			}
 		}
@@ -135,9 +135,9 @@ func (s *sequence) halt(cfg cluster.Config, shutdown Shutdown, hosts []string, r
 func (s *sequence) haltRoles(cfg cluster.Config, shutdown Shutdown, hosts []string, roles ...cluster.Role) {
 	var all []Step
 	for _, h := range hosts {
-		n, isNode := cfg.Node(h)
+		n, _ := cfg.Node(h)
 		for _, r := range roles {
-			if r == action.RoleKubelet && isNode || r == action.RoleEtcd && cfg.HasMember(h) || hasComponent(n, r) {
+			if r == action.RoleKubelet && n.HasKubelet() || r == action.RoleEtcd && cfg.HasMember(h) || hasComponent(n, r) {
 				all = append(all, step(h, string(r)+"."+h, action.Halt{BootSession: shutdown.BootSessions[h], Role: r}))
 			}
 		}
@@ -179,7 +179,7 @@ func (s *sequence) awaitMembers(cfg cluster.Config, hosts []string, idSuffix str
 
 func nodesOn(cfg cluster.Config, hosts []string) (names []string) {
 	for _, h := range hosts {
-		if n, isNode := cfg.Node(h); isNode {
+		if n, _ := cfg.Node(h); n.HasKubelet() {
 			names = append(names, n.NodeName())
 		}
 	}

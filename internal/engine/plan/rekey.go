@@ -80,6 +80,9 @@ func (r *Rekeying) nodes() []cluster.Node { return presentNodes(r.Config) }
 
 // onNodes runs the same action on each of the nodes, in batches. idSuffix keeps the step IDs unique.
 func (s *sequence) onNodes(nodes []cluster.Node, idSuffix string, a action.Action) {
+	if a.Kind() == action.KindRestartKubelet {
+		nodes = cluster.WithKubelet(nodes)
+	}
 	for batch := range slices.Chunk(nodes, batchSize) {
 		var all []Step
 		for _, n := range batch {
@@ -119,7 +122,7 @@ func (r *Rekeying) finish(t Task) (Plan, error) {
 		r.then(r.Through, "trust", action.EditObjects{Edits: r.Edits})
 	}
 	await := action.AwaitNodes{}
-	for _, n := range r.nodes() {
+	for _, n := range cluster.WithKubelet(r.nodes()) {
 		await.Nodes = append(await.Nodes, n.NodeName())
 	}
 	for _, n := range r.nodesWith(cluster.RoleAPIServer) {

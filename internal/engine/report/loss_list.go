@@ -6,6 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"path/filepath"
 )
 
 // lossDiffCommand returns the command that lists everything written after the source of a rebuild,
@@ -36,6 +37,9 @@ func lossDiffCommand(c casefile.Case) (host, command string) {
 	}
 	if image == "" || aside[m.DataDir] == "" {
 		return "", ""
+	}
+	if below, inside := m.WALBelow(m.DataDir); inside {
+		aside[m.WALDir] = filepath.Join(aside[m.DataDir], below)
 	}
 	return m.Host, diffCommand(image, aside[m.DataDir], aside[m.WALDir])
 }

@@ -38,7 +38,8 @@ type Installation struct {
 	// Layout names the installer, such as "kubespray".
 	Layout  string
 	Members []DefinedMember
-	// Node has no Host if there is no kubelet. KubeletKubeconfig is the kubelet's own kubeconfig.
+	// Node has no Host if there is neither a kubelet nor a control plane component.
+	// KubeletKubeconfig is the kubelet's own kubeconfig.
 	Node              cluster.Node
 	KubeletKubeconfig string
 	// Running is set if a distribution's server or agent is running.
@@ -49,6 +50,8 @@ type Installation struct {
 	LoadBalancer, ClusterName string
 	// Client is set if the credentials for etcd have fixed paths. The files need not exist.
 	Client cluster.TLS
+	// APIServerClient has the files with which the API server connects to etcd.
+	APIServerClient cluster.TLS
 	// Snapshots are the directories to which the distribution writes snapshots.
 	Snapshots []string
 	Peers     PeerSources

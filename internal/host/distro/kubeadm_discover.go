@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -15,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // Discover finds the kubelet and the components around it. A static pod that runs etcd becomes a member.
@@ -22,7 +24,7 @@ func (kubeadm) Discover(h SurveyedHost) Installation {
 	conf, pods := h.Kubelet, h.Pods
 	in := Installation{Layout: "kubeadm", Warnings: h.Warnings}
 	if !conf.Found && len(pods) == 0 {
-		return in
+		return in.withoutKubeletFiles(h)
 	}
 	if h.has("/etc/kubernetes/ssl") || h.has("/etc/kubernetes/kubeadm-config.yaml") {
 		in.Layout = "kubespray with kubeadm's etcd"
@@ -52,6 +54,23 @@ func (kubeadm) Discover(h SurveyedHost) Installation {
 	}
 	in.findComponentUnits(h)
 	in.readKubeconfigs(h)
+	return in
+}
+
+// withoutKubeletFiles finds control plane units on a host that has no kubelet settings and no static pods.
+func (in Installation) withoutKubeletFiles(h SurveyedHost) Installation {
+	in.findComponentUnits(h)
+	if !slices.ContainsFunc(cluster.Roles(), func(r cluster.Role) bool { return in.Node.Component(r).Systemd != "" }) {
+		in.Node = cluster.Node{}
+		return in
+	}
+	in.Node.Host = h.Name
+	if !slices.ContainsFunc(h.Units, func(u unitfile.Unit) bool { return u.Name == h.KubeletUnit }) {
+		in.Node.Kubelet = cluster.NoKubelet
+	}
+	if in.readKubeconfigs(h); len(in.Questions) > 0 {
+		in.Node = cluster.Node{} // etcd can still be diagnosed, and the open question prevents a repair
+	}
 	return in
 }
 
@@ -99,6 +118,9 @@ func (in *Installation) addAPIServer(s map[string]string) {
 	}
 	in.Node.API = "https://" + net.JoinHostPort(host, port)
 	in.Peers.EtcdServers = etcdflags.URLs(s["etcd-servers"])
+	if c := (cluster.TLS{CA: s["etcd-cafile"], Cert: s["etcd-certfile"], Key: s["etcd-keyfile"]}); filepath.IsAbs(c.CA) {
+		in.APIServerClient = c
+	}
 }
 
 // findComponentUnits finds the control plane components and the kubelet among the systemd units.
@@ -129,7 +151,8 @@ func (in *Installation) findComponentUnits(h SurveyedHost) {
 // readKubeconfigs finds a kubeconfig with which Salvor can query the API server. If a kubeconfig points
 // to a server other than this host's own API server, that server is taken to be the load balancer.
 func (in *Installation) readKubeconfigs(h SurveyedHost) {
-	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config", "/etc/kubernetes/kubelet.conf"} {
+	for _, file := range []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/root/.kube/config",
+		"/etc/kubernetes/admin.kubeconfig", "/root/admin.kubeconfig", "/etc/kubernetes/kubelet.conf"} {
 		b, err := os.ReadFile(filepath.Join(h.Root, file))
 		if err != nil {
 			continue

@@ -74,13 +74,29 @@ func All(root, hostname string) ([]Unit, error) {
 		}
 	}
 	slices.Sort(names)
+	names = slices.Compact(names)
 	var all []Unit
-	for _, name := range slices.Compact(names) {
+	for _, name := range names {
+		if isAlias(root, name, names) {
+			continue
+		}
 		if u, err := Load(root, hostname, name); err == nil && !strings.HasSuffix(name, "@.service") {
 			all = append(all, u)
 		}
 	}
 	return all, nil
+}
+
+// isAlias reports whether a unit's file is a link to another of the named units, as Alias= creates it.
+func isAlias(root, name string, names []string) bool {
+	for _, dir := range dirs() {
+		target, err := os.Readlink(filepath.Join(root, dir, name))
+		if !os.IsNotExist(err) {
+			target = filepath.Base(target)
+			return target != name && !strings.HasSuffix(target, "@.service") && slices.Contains(names, target)
+		}
+	}
+	return false
 }
 
 // Load finds and reads a service. It skips unreadable drop-ins.

@@ -54,7 +54,9 @@ func Bundle(cfg cluster.Config, hostName string) bundle.Host {
 		for _, r := range cluster.Roles() {
 			o.Add(locate(n.Component(r).StaticPod), n.Component(r).Systemd)
 		}
-		o.Add("", n.Unit())
+		if n.HasKubelet() {
+			o.Add("", n.Unit())
+		}
 		if n.Kubeconfig != "" {
 			o.Commands = append(o.Commands, "kubeconfig="+n.Kubeconfig)
 		}

@@ -45,7 +45,7 @@ func Observe(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Obser
 	wg.Wait()
 	if err != nil {
 		n.objects = inventory.New()
-		for _, known := range fleet.Config.Kubernetes.Nodes {
+		for _, known := range cluster.WithKubelet(fleet.Config.Kubernetes.Nodes) {
 			n.objects.Nodes = append(n.objects.Nodes, inventory.Node{Meta: inventory.Meta{Ref: edit.Ref{Name: known.NodeName()}}})
 		}
 	} else {

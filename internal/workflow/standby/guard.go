@@ -131,7 +131,10 @@ func (s *Standby) GateUnit() (string, error) {
 	}
 	var units []string
 	for _, n := range s.Primary.APIServers() {
-		g.Kubeconfig, units = cmp.Or(g.Kubeconfig, n.Kubeconfig), append(units, n.Unit())
+		g.Kubeconfig = cmp.Or(g.Kubeconfig, n.Kubeconfig)
+		if n.HasKubelet() {
+			units = append(units, n.Unit())
+		}
 		for _, r := range cluster.Roles() {
 			units = append(units, n.Component(r).Systemd)
 		}

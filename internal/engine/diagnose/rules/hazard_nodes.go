@@ -143,7 +143,7 @@ func hazardNodes(v view.Cluster, data restoreData) []occurrence {
 			extra = append(extra, n)
 		}
 	}
-	for _, n := range v.Facts.Config.Kubernetes.Nodes {
+	for _, n := range cluster.WithKubelet(v.Facts.Config.Kubernetes.Nodes) {
 		if !inData[n.NodeName()] {
 			lacking = append(lacking, n.NodeName())
 		}

@@ -26,6 +26,9 @@ import (
 // kubelet returns the state of the kubelet: its unit, its process, and whether its health port
 // accepts connections.
 func (h localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+	if !h.expectsKubelet() {
+		return cluster.Known[cluster.ServiceFacts]{}
+	}
 	unit := "kubelet"
 	if n, ok := h.cfg.Node(h.host); ok {
 		unit = strings.TrimSuffix(n.Unit(), ".service")
@@ -37,6 +40,9 @@ func (h localHost) kubelet(ctx context.Context) cluster.Known[cluster.ServiceFac
 }
 
 func (h localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFacts] {
+	if !h.expectsKubelet() {
+		return cluster.Known[cluster.ServiceFacts]{}
+	}
 	socket, unit := h.runtimeSocket()
 	s := h.service(ctx, unit, processOf(runtimeUnitOf(socket)))
 	s.Endpoint = socket
@@ -45,6 +51,17 @@ func (h localHost) runtime(ctx context.Context) cluster.Known[cluster.ServiceFac
 		s.Answers = h.servesCRI(ctx, h.underRoot(socket))
 	}
 	return cluster.Is(s)
+}
+
+// expectsKubelet reports whether the host should run a kubelet and a container runtime. /etc/kubernetes
+// does not show that, because installers also keep the certificates of an etcd host there.
+func (h localHost) expectsKubelet() bool {
+	if n, ok := h.cfg.Node(h.host); ok {
+		return n.HasKubelet()
+	}
+	manifests, _ := os.ReadDir(h.underRoot(h.staticPodPath()))
+	state, err := os.ReadDir(h.underRoot(h.layout().KubeletDir))
+	return len(manifests)+len(state) > 0 || os.IsPermission(err) || h.kubeletSettings().Found || h.combined() != nil
 }
 
 // servesCRI reports whether a runtime answers the CRI version request. A runtime with a damaged

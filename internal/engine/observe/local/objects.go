@@ -39,7 +39,7 @@ func (h localHost) isLiveWithKubernetes() bool {
 
 // runningPods asks the container runtime for its pods. It skips a host without Kubernetes.
 func (h localHost) runningPods(ctx context.Context) cluster.Known[[]cluster.RunningPod] {
-	if !h.isLiveWithKubernetes() {
+	if !h.isLiveWithKubernetes() || !h.expectsKubelet() {
 		return cluster.Known[[]cluster.RunningPod]{}
 	}
 	socket, _ := h.runtimeSocket()

@@ -3,6 +3,8 @@ package snapshots
 import (
 	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -20,7 +22,7 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 	out := make([]cluster.CopyFacts, len(all))
 	for i, c := range all {
 		d, ok := withFileTimeout(ctx, func() cluster.Known[cluster.DataDir] {
-			return cluster.From(datadir.InspectCopy(ctx, c.path, "", true))
+			return cluster.From(datadir.InspectCopy(ctx, c.path, h.walOfCopy(c.path), true))
 		})
 		if !ok {
 			d = probe.TimedOut[cluster.DataDir]()
@@ -37,7 +39,7 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 		}
 		c := &out[i]
 		whole := probe.AtLowPriority(ctx, probe.TimedOut[cluster.DataDir](), func() cluster.Known[cluster.DataDir] {
-			return probe.ExplainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, "", false)))
+			return probe.ExplainTimeout(ctx, cluster.From(datadir.InspectCopy(ctx, c.Path, h.walOfCopy(c.Path), false)))
 		})
 		if whole.OK {
 			c.Disk = whole
@@ -45,6 +47,19 @@ func (h Host) readCopies(ctx context.Context, all []dataDirCopy) []cluster.CopyF
 	}
 	h.scanCopies(ctx, out)
 	return out
+}
+
+// walOfCopy returns the WAL directory of a copy whose original has its --wal-dir inside the data dir, or
+// "" for the default.
+func (h Host) walOfCopy(dir string) string {
+	for _, m := range h.Config.Members {
+		if below, inside := m.WALBelow(m.DataDir); inside {
+			if _, err := os.Stat(filepath.Join(dir, below)); err == nil {
+				return filepath.Join(dir, below)
+			}
+		}
+	}
+	return ""
 }
 
 // scanCopies reads the objects of the copies. Only they show how old a copy is, because copying

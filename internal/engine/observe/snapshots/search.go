@@ -365,9 +365,7 @@ func (h Host) strayLocations() []string {
 		}
 	}
 	if host, ok := h.Config.Host(h.Name); ok && host.Via != cluster.ViaChild {
-		for _, dir := range []string{"/etc/kubernetes/tmp", "/var/backups", "/var/lib/etcd-backup", "/opt/etcd-backup", "/backup"} {
-			out = append(out, filepath.Join(h.Root, dir))
-		}
+		out = append(out, h.installerLocations()...)
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
@@ -400,6 +398,9 @@ func isNamedAfter(name, original string) bool {
 	name, original = strings.ToLower(name), strings.ToLower(original)
 	if name == original || strings.Contains(name, ".salvor") || strings.HasSuffix(name, ".log") {
 		return false
+	}
+	if strings.HasPrefix(strings.ReplaceAll(name, "_", "-"), original+"-event") {
+		return false // a second etcd, such as kubespray's etcd-events
 	}
 	const separators = "-_.~ +@("
 	copyMark := regexp.MustCompile(`^(old|bak|back|bk|orig|copy|save|\d{4})`)

@@ -68,7 +68,7 @@ func (env Env) componentsWithRole(role cluster.Role) (out []node.Component) {
 		}
 	}
 	switch {
-	case role == RoleKubelet && isNode:
+	case role == RoleKubelet && isNode && n.HasKubelet():
 		return []node.Component{{Run: cluster.Component{Systemd: n.Unit()}}}
 	case n.Component(role) != (cluster.Component{}):
 		return []node.Component{node.OfNode(n, role)}
