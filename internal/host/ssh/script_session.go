@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
 // scriptSession is a running script that the coordinator exchanges lines with.
@@ -148,12 +149,8 @@ func goArch(machine string) string {
 	return machine // ppc64le, s390x, riscv64 are the same
 }
 
-// An upload leaves room for four WAL segments on a disk, and for the files of systemd and the container
-// runtime in memory.
-const (
-	diskReserve   = 256 << 20
-	memoryReserve = 32 << 20
-)
+// memoryReserve is what an upload leaves on a tmpfs, for the files of systemd and the container runtime.
+const memoryReserve = 32 << 20
 
 // checkFreeSpace returns an error if the file system of dir has no space for the binary and a reserve.
 // Filling the disk of an unhealthy etcd member would make things worse.
@@ -173,7 +170,7 @@ func (s *scriptSession) checkFreeSpace(dir string, size int64) error {
 	if free < 0 || err != nil {
 		return nil // unknown df format; the digest check will catch a truncated upload
 	}
-	reserve := int64(diskReserve)
+	reserve := int64(diskspace.WALBytes) // as in diskspace.CheckForRecovery, which cannot run there yet
 	if inMemory := f[0] == "tmpfs" || f[0] == "shm"; inMemory && dir != s.opts.binDir() {
 		reserve = memoryReserve
 	}
