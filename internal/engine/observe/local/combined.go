@@ -23,6 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
@@ -128,11 +129,20 @@ func (h localHost) addCombinedProcess(running map[string]cluster.ProcessInfo) {
 
 // probeIdentity returns the client certificate for the probes of API servers that reject anonymous requests.
 func (h localHost) probeIdentity() []tls.Certificate {
-	if h.combined() == nil {
+	n, _ := h.cfg.Node(h.host)
+	if h.combined() == nil && !h.unitRejectsAnonymous(n.APIServer.Systemd) {
 		return nil
 	}
-	n, _ := h.cfg.Node(h.host)
 	return client.ProbeIdentity(h.underRoot(cmp.Or(n.Kubeconfig, h.layout().KubeletKubeconfig)))
+}
+
+// unitRejectsAnonymous reports whether an API server's unit turns anonymous requests off, as kubeasz does.
+func (h localHost) unitRejectsAnonymous(unit string) bool {
+	if unit == "" {
+		return false
+	}
+	u, err := unitfile.Load(h.underRoot("/"), h.host, node.UnitName(unit))
+	return err == nil && slices.Contains(u.Command(), "--anonymous-auth=false")
 }
 
 // scanCombinedLogs scans the logs of a server or an agent, and of its container runtime.
