@@ -78,7 +78,7 @@ func (b *liveRepair) readdressLive(needs []StepID) []StepID {
 			needs = []StepID{b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)}
 		}
 		needs = b.readdressHost(h.Name, b.disableOutdated(h.Name, needs))
-		if _, isNode := b.facts.Config.Node(h.Name); isNode && anyContains(b.outdatedFiles(h.Name), "kubelet") {
+		if n, _ := b.facts.Config.Node(h.Name); n.HasKubelet() && anyContains(b.outdatedFiles(h.Name), "kubelet") {
 			needs = []StepID{b.addOptional(h.Name, h.Name, action.RestartKubelet{}, needs...)}
 		}
 		for _, m := range slices.DeleteFunc(stopped, b.isReplaced) {

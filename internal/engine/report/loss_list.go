@@ -1,12 +1,13 @@
 package report
 
 import (
+	"path/filepath"
+
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"path/filepath"
 )
 
 // lossDiffCommand returns the command that lists everything written after the source of a rebuild,

@@ -69,7 +69,9 @@ func (in Installation) withoutKubeletFiles(h SurveyedHost) Installation {
 		in.Node.Kubelet = cluster.NoKubelet
 	}
 	if in.readKubeconfigs(h); len(in.Questions) > 0 {
-		in.Node = cluster.Node{} // etcd can still be diagnosed, and the open question prevents a repair
+		// etcd can still be diagnosed. The question prevents a repair, except from a saved salvor.yaml.
+		in.Node, in.Questions = cluster.Node{}, nil
+		in.ask("kubernetes.nodes: %s is left out because it has no kubeconfig, so a repair would not stop its API server: put an admin kubeconfig in /etc/kubernetes/admin.conf there, and discover the cluster again", h.Name)
 	}
 	return in
 }

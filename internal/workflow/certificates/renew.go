@@ -130,7 +130,7 @@ func restartMode(reports []certs.HostReport, d diagnose.Diagnosis) plan.RestartM
 func completeTasks(cfg cluster.Config, reports []certs.HostReport, now diagnose.Diagnosis, tasks []certs.Task, mode plan.RestartMode) []certs.Task {
 	unseen := map[string]string{}
 	for _, m := range reports {
-		if n, is := cfg.Node(m.Host); is && m.List == nil && !m.Gone && n.API == "" {
+		if n, _ := cfg.Node(m.Host); n.HasKubelet() && m.List == nil && !m.Gone && n.API == "" {
 			unseen[m.Host] = n.NodeName()
 		}
 		if m.List == nil || mode == plan.RestartNone {

@@ -21,6 +21,10 @@ type Entry struct {
 
 // Entry looks up a host name or an IP address.
 func (c Config) Entry(name string) Entry {
+	// The name may come from a cluster's data, and ssh before 9.6 passes it to the shell of "Match exec".
+	if _, err := cluster.ParseSSHAddress(name); err != nil {
+		return Entry{}
+	}
 	h := (&resolver{Config: c}).lookUp(cluster.SSHAddress{Host: name})
 	h.endpoint(cluster.SSHAddress{Host: name}, "") // defines the tokens for ProxyJump
 	e := Entry{Exists: h.hasEntry}

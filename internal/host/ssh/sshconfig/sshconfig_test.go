@@ -42,6 +42,16 @@ func hops(r Route) string {
 	return strings.Join(all, " ")
 }
 
+func TestInvalidNameIsNotLookedUp(t *testing.T) {
+	home := t.TempDir()
+	c := Config{Home: home, User: write(t, home, "config", "Host cp*\n User ops\n")}
+	for name, want := range map[string]bool{"cp-1": true, "cp;1": false} {
+		if got := c.Entry(name).Exists; got != want {
+			t.Errorf("%s has an entry: %v, want %v", name, got, want)
+		}
+	}
+}
+
 func TestAgreesWithSSH(t *testing.T) {
 	if _, err := exec.LookPath("ssh"); err != nil {
 		t.Skip("ssh is not installed")

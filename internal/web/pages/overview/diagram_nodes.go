@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/web/page"
@@ -31,7 +32,7 @@ type nodeCount struct {
 // node is ready.
 func nodeBoxes(o workflow.Observation) map[string]box {
 	nodes, cfg := map[string]box{}, o.Facts.Config
-	for _, n := range cfg.Kubernetes.Nodes {
+	for _, n := range cluster.WithKubelet(cfg.Kubernetes.Nodes) {
 		if cfg.Managed == nil { // a managed cluster's only entry stands for its API
 			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("readiness unknown")}
 		}
@@ -53,7 +54,7 @@ func nodeBoxes(o workflow.Observation) map[string]box {
 		}
 	}
 	for _, h := range o.Facts.Hosts {
-		if n, ok := cfg.Node(h.Name); ok && cfg.Managed == nil && !h.Reached.OK && nodes[n.NodeName()].State != page.Problem {
+		if n, _ := cfg.Node(h.Name); n.HasKubelet() && cfg.Managed == nil && !h.Reached.OK && nodes[n.NodeName()].State != page.Problem {
 			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("host not reached")}
 		}
 	}
