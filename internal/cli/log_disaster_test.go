@@ -69,10 +69,10 @@ func runTotalLosses(t testing.TB, rounds int) (losses []time.Duration) {
 	server := s3server.Start(t)
 	check(t, os.Mkdir(filepath.Join(server.Root, "plane"), 0o700))
 	s := newShippingFixture(k, k.withBucket(server.Endpoint))
-	s.keepWholeWAL()
+	s.restartWith(demo.Tuning{SnapshotCount: 500, MaxWALs: 2, NoFsync: true})
 	targets := []string{"s3://plane?pathStyle=true&endpoint=" + url.QueryEscape("http://"+server.Endpoint) + "&credentials=" + s.path("credentials"), s.path("disk1")}
 	troubles := []func(){
-		s.takeover,
+		func() { s.awaitPurge(); s.takeover() },
 		func() { _ = s.cluster.MoveLeader(t.Context(), s.follower()) },
 		func() { _, _ = s.client.Defragment(t.Context(), s.client.Endpoints()[s.shipper()]) },
 		func() { check(t, os.WriteFile(s.faults.ClockBack, nil, 0o600)) },
@@ -90,7 +90,7 @@ func TestLongOutages(t *testing.T) {
 		t.Skip("takes ten minutes: run it with make exhaustive")
 	}
 	s := newShippingFixture(newVaultFixture(t))
-	s.keepWholeWAL()
+	s.restartWith(demo.Tuning{MaxWALs: 40, NoFsync: true}) // enough of the tests' small files for the minute without agents
 	s.faults.LogRound = 0
 	s.disaster(func() {
 		check(t, os.Rename(s.path("disk2"), s.path("away")))
@@ -108,9 +108,16 @@ func TestLongOutages(t *testing.T) {
 	}, s.path("disk2"))
 }
 
-// keepWholeWAL prevents raft snapshots, after which etcd would purge WAL files that compareWithRealEtcd needs.
-func (s *shippingFixture) keepWholeWAL() {
-	s.restartWith(demo.Tuning{SnapshotCount: 1 << 30, NoFsync: true})
+// awaitPurge waits until every member has purged its first WAL file.
+func (s *shippingFixture) awaitPurge() {
+	s.eventually(func() error {
+		for _, m := range s.cluster.Config().Members {
+			if first, _ := filepath.Glob(m.WAL() + "/0000000000000000-*.wal"); len(first) > 0 {
+				return fmt.Errorf("%s is not purged yet", first[0])
+			}
+		}
+		return nil
+	})
 }
 
 func (s *shippingFixture) restartWith(tuning demo.Tuning) {
@@ -167,6 +174,7 @@ func (s *shippingFixture) caughtUp() (all []raftlog.Status) {
 func (s *shippingFixture) disaster(trouble func(), target string) (loss time.Duration) {
 	t := s.t
 	s.run(0, 1, 2)
+	restorePurged := s.holdRaftFiles()
 	earlier, err := s.cluster.SaveSnapshot(t.Context(), "m1")
 	check(t, err)
 	check(t, os.Rename(earlier, s.path("earlier")))
@@ -185,6 +193,7 @@ func (s *shippingFixture) disaster(trouble func(), target string) (loss time.Dur
 	s.lose(allMembers...)
 	cancel()
 	ledger := stop()
+	restorePurged()
 	for i, h := range s.cluster.Config().Hosts {
 		for _, gone := range []string{s.path(fmt.Sprint("agent", i)), h.StatePath(), s.path("cases"), s.faults.ClockBack} {
 			check(t, os.RemoveAll(gone))

@@ -1,12 +1,17 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
+	"time"
 
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/server/v3/embed"
@@ -15,6 +20,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -46,6 +52,43 @@ func (s *shippingFixture) compareWithRealEtcd(image, earlier string) {
 	for _, name := range []string{"lease", "authUsers", "alarm"} {
 		if got, want := s.bucket(image, name), s.bucket(filepath.Join(cfg.Dir, "member", "snap", "db"), name); !maps.Equal(got, want) {
 			t.Errorf("%s of the image: %q\nof a member: %q", name, got, want)
+		}
+	}
+}
+
+// holdRaftFiles keeps the members' WAL and snapshot files open, because compareWithRealEtcd needs those
+// that etcd purges. restore copies them into the lost data dirs, where Salvor does not look.
+func (s *shippingFixture) holdRaftFiles() (restore func()) {
+	held := map[string]*os.File{} // by their paths after the loss
+	hold := func() {
+		for _, name := range allMembers {
+			for _, kind := range []string{"wal", "snap"} {
+				paths, _ := filepath.Glob(filepath.Join(s.cluster.DataDir(name), "member", kind, "*."+kind))
+				for _, path := range paths {
+					if lost := s.path("lost", name, "member", kind, filepath.Base(path)); held[lost] == nil {
+						held[lost], _ = os.Open(path) // it may have just been purged
+					}
+				}
+			}
+		}
+	}
+	hold()
+	ctx, cancel := context.WithCancel(s.t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for wait.Sleep(ctx, 100*time.Millisecond) == nil {
+			hold()
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+		for path, f := range held {
+			if f != nil && !exists(path) {
+				content, err := io.ReadAll(f)
+				check(s.t, errors.Join(err, os.WriteFile(path, content, 0o600)))
+			}
+			f.Close()
 		}
 	}
 }

@@ -18,6 +18,8 @@ type Tuning struct {
 	BatchLimit    int
 	// SnapshotCount is --snapshot-count; a snapshot flushes the db as well.
 	SnapshotCount uint64
+	// MaxWALs is --max-wals, the number of WAL files that a purge leaves.
+	MaxWALs uint
 	// NoFsync disables fsync. It is for templates and tests.
 	NoFsync bool
 }
@@ -48,6 +50,7 @@ type memberFile struct {
 	BatchInterval  time.Duration `json:"backend-batch-interval,omitempty"`
 	BatchLimit     int           `json:"backend-batch-limit,omitempty"`
 	SnapshotCount  uint64        `json:"snapshot-count,omitempty"`
+	MaxWALs        uint          `json:"max-wals,omitempty"`
 	NoFsync        bool          `json:"unsafe-no-fsync,omitempty"`
 	LogLevel       string        `json:"log-level"`
 	LogOutputs     []string      `json:"log-outputs"`
@@ -77,7 +80,7 @@ func (c *Cluster) Tune(name string, t Tuning) error {
 		InitialCluster: c.initialCluster(), InitialState: "new", Token: Token,
 		ClientSecurity: security("server"), PeerSecurity: security("peer"),
 		Quota: t.Quota, BatchInterval: t.BatchInterval, BatchLimit: t.BatchLimit,
-		SnapshotCount: t.SnapshotCount, NoFsync: t.NoFsync,
+		SnapshotCount: t.SnapshotCount, MaxWALs: t.MaxWALs, NoFsync: t.NoFsync,
 		LogLevel: "warn", LogOutputs: []string{"stderr"},
 	}
 	b, err := json.MarshalIndent(file, "", "  ")
