@@ -103,10 +103,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	s.must(exit.OK, "vault", "check", "--all")
 	s.wantRestoredRevision(fmt.Sprint("newest@", revision), revision, "--target", s.path("disk1"))
 
-	for _, target := range []string{"disk1", "disk2"} {
-		check(t, os.Rename(s.path(target, "backups"), s.path(target+"-backups")))
-	}
-	s.waitIdle()
+	s.loseBackups()
 
 	id, err := age.GenerateX25519Identity()
 	check(t, err)
@@ -132,6 +129,27 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	if s.document(exit.OK, &r, "snapshot", "restore", "vault:newest@end", "--data-dir", s.path("restored")); r.Revision < written {
 		t.Errorf("newest@end has revision %d, want at least %d", r.Revision, written)
 	}
+}
+
+// loseBackups deletes the backups. Until the next one, even an agent that does not ship must report that
+// the log cannot be replayed.
+func (s *shippingFixture) loseBackups() {
+	allReport := func(state raftlog.State) {
+		metric := fmt.Sprintf(`salvor_log_state{state=%q,target="disk1"} 1`, state)
+		s.eventually(func() error { return errors.Join(s.agents[0].hasMetric(metric), s.agents[1].hasMetric(metric)) })
+	}
+	const backupLease = "/salvor/agent"
+	s.put(backupLease, "delays the next backup")
+	s.run(1)
+	for _, target := range []string{"disk1", "disk2"} {
+		check(s.t, os.Rename(s.path(target, "backups"), s.path(target+"-backups")))
+	}
+	allReport(raftlog.Gapped)
+	_, err := s.client.Delete(s.t.Context(), backupLease)
+	check(s.t, err)
+	allReport(raftlog.UpToDate)
+	s.kill(1)
+	s.waitIdle()
 }
 
 // logState returns the state of the first target as seen without a private key.

@@ -68,6 +68,8 @@ type view struct {
 	answeredAt time.Time
 	// reached is the last entry that the member was seen to apply.
 	reached uint64
+	// faults has the state of each target whose log the lease holder cannot replay.
+	faults map[string]raftlog.State
 }
 
 // silentFor reports whether the member has not responded for a while.

@@ -29,6 +29,9 @@ func (s *Shipper) Statuses() (all []raftlog.Status) {
 			status.State = raftlog.Unreadable
 			status.SetWhy(p.unreadable.Text())
 		}
+		if fault, known := v.faults[status.Target]; known && !v.ships() && status.State == raftlog.UpToDate {
+			status.State = fault
+		}
 		if p.err != nil {
 			status.SetWhy(i18n.ErrorText(p.err))
 		}

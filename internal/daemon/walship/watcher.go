@@ -186,7 +186,7 @@ func (w *watcher) syncLeaseAndTimeline(ctx context.Context) error {
 	if w.latest.session != before {
 		w.publish()
 	}
-	return err
+	return errors.Join(err, w.syncReplayFaults(ctx, keys))
 }
 
 // collectProgress collects what the lanes have found, and returns the last entry that any target holds.
