@@ -204,7 +204,7 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 	// One more election would have given the fork away by its term, so compare the data too.
 	s, err := datadir.InspectSnapshot(t.Context(), snapshot)
 	l.must(err)
-	if got := datadir.CompareHistories(t.Context(), l.member("m1").WAL(), []cluster.SnapshotFacts{s}); got[0] != datadir.Forked {
+	if got := datadir.CompareHistories(t.Context(), l.member("m1").WAL(), []cluster.SnapshotFacts{s}); got[0].Value != datadir.Forked {
 		t.Errorf("the relation of the snapshot to the WAL is %v, want %v", got[0], datadir.Forked)
 	}
 }

@@ -29,7 +29,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		d.Members = append(d.Members, MemberState{Name: m.Config.Name, Host: m.Config.Host, State: state, Embedded: m.Config.Embedded(),
 			Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
 	}
-	d.Unknown = failedObservations(v, d.Findings)
+	d.Unknown = append(failedObservations(v, d.Findings), uncomparedSnapshots(v)...)
 	d.Unjudged = rules.ListUnjudged(v)
 	d.Candidates = selection.Select(v, conflicts)
 	for i, c := range d.Candidates {
@@ -103,6 +103,18 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 		}
 		if !m.Facts.Disk.OK && !m.Facts.Live.OK {
 			out = append(out, i18n.New("unknown.disk"+remedySuffix(m.Facts.Disk.Reason), m.Config.Name, m.Facts.Disk.Explain()))
+		}
+	}
+	return out
+}
+
+// uncomparedSnapshots lists the snapshots that could not be compared with a WAL, if a source is needed.
+func uncomparedSnapshots(v view.Cluster) (out []i18n.Text) {
+	for _, h := range v.Facts.Hosts {
+		for _, s := range h.Snapshots {
+			if !s.Uncompared.IsZero() && !v.QuorumServing {
+				out = append(out, i18n.Textf("%s on %s could not be compared with the WAL, so a source with less loss may exist: %s", s.Path, h.Name, s.Uncompared))
+			}
 		}
 	}
 	return out

@@ -3,6 +3,7 @@ package datadir
 import (
 	"context"
 	"crypto/sha256"
+	"slices"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
@@ -49,7 +50,7 @@ func checkCopiedSnapshot(ctx context.Context, walLog *wal.Log, path string, db c
 type Relation int
 
 const (
-	// Undecided means that nothing is proven, as when a file cannot be read.
+	// Undecided means that nothing is proven.
 	Undecided Relation = iota
 	// SameHistory means that the snapshot has writes of the WAL, and lacks none that it must have.
 	SameHistory
@@ -59,15 +60,17 @@ const (
 
 // CompareHistories compares each snapshot's data with the writes in a WAL. Member IDs, terms
 // and indexes cannot tell histories apart: a restore or a reverted disk uses them again.
-func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []Relation {
-	out := make([]Relation, len(snapshots))
+// A relation is unknown if the WAL cannot be read, or the snapshot cannot be extracted.
+func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []cluster.Known[Relation] {
 	l, err := wal.Read(ctx, walDir, false)
+	out := slices.Repeat([]cluster.Known[Relation]{cluster.From(Undecided, err)}, len(snapshots))
 	if err != nil {
 		return out
 	}
 	for i, s := range snapshots {
 		plain, remove, err := Unzipped(ctx, s.Path, "")
 		if err != nil {
+			out[i] = cluster.From(Undecided, err)
 			continue
 		}
 		writes := compareWrites(ctx, l, plain, s.DB.Value)
@@ -77,9 +80,9 @@ func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.Sn
 		diverges := writes.foreignWrite || writes.firstMissing > 0 && !writes.mayHaveFailed
 		switch {
 		case writes.reachesDB && diverges:
-			out[i] = Forked
+			out[i].Value = Forked
 		case writes.firstMissing == 0 && writes.found > 0:
-			out[i] = SameHistory
+			out[i].Value = SameHistory
 		}
 	}
 	return out

@@ -44,10 +44,14 @@ func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDi
 	for _, i := range indices[:min(len(indices), maxHistoryComparisons)] {
 		files = append(files, snapshots[i])
 	}
-	relations := probe.AtLowPriority(ctx, nil, func() []datadir.Relation { return datadir.CompareHistories(ctx, m.WAL(), files) })
+	timedOut := slices.Repeat([]cluster.Known[datadir.Relation]{probe.TimedOut[datadir.Relation]()}, len(files))
+	relations := probe.AtLowPriority(ctx, timedOut, func() []cluster.Known[datadir.Relation] { return datadir.CompareHistories(ctx, m.WAL(), files) })
 	for n, relation := range relations {
 		s := &snapshots[indices[n]]
-		switch relation {
+		if !relation.OK {
+			s.Uncompared = relation.Explain()
+		}
+		switch relation.Value {
 		case datadir.SameHistory:
 			s.SameHistoryAs = append(slices.Clone(s.SameHistoryAs), m.Name)
 		case datadir.Forked:

@@ -1,9 +1,14 @@
 package local
 
 import (
+	"context"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
 func TestWorthComparing(t *testing.T) {
@@ -25,5 +30,17 @@ func TestWorthComparing(t *testing.T) {
 		if got := worthComparing(cluster.DB{ConsistentIndex: c.index, Term: c.term}, disk); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestAFailedComparisonIsReported(t *testing.T) {
+	w := stories.Serving().Dead("m1").Gone("m2", "m3").Snapshot(500)
+	files := w.Facts.Hosts[0].Snapshots
+	files[0].DB.Value.ConsistentIndex = 600
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	compareHistories(expired, cluster.Member{DataDir: t.TempDir()}, w.Member("m1").Disk.Value, files)
+	if got := fmt.Sprint(diagnose.Diagnose(w.Facts).Unknown); !strings.Contains(got, "/b/s.db on hm1 could not be compared with the WAL") {
+		t.Errorf("the unknown facts are %s, want the snapshot", got)
 	}
 }
