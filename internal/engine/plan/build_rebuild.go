@@ -58,6 +58,7 @@ func (b rebuilder) finish(members []cluster.Member, image StepID, started []Step
 	b.enableControlPlane(b.redirect(b.verifyEtcd(members, started)), true)
 	b.plan.Expect.ContentFrom = image
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
+	b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, RevisionFloor(b.facts))
 	b.warn("watchers-relist")
 	b.warnOfOtherIdentity()
 	b.warnOfQuotas(members)
@@ -186,17 +187,6 @@ func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []Step
 		builds = append(builds, b.add(m.Host, m.Name, build, append([]StepID{imageReady[m.Host]}, stops...)...))
 	}
 	return builds
-}
-
-// bump returns how much to add to the source's revision. If the source is far behind the revisions
-// that clients have seen, as after a rebuild was rolled back, the gap is added too. Otherwise watches
-// from those revisions would stay open and silently receive nothing.
-func (b rebuilder) bump() int64 {
-	gap := b.diag.HighestRevision.Value - b.plan.Source.Revision.Value
-	if gap > b.choices.Bump/2 {
-		return b.choices.Bump + gap
-	}
-	return b.choices.Bump
 }
 
 func imagePath(a action.Action) string {

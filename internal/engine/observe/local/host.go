@@ -51,14 +51,14 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 		states[i] = &memberState{known: make(chan struct{})}
 		wg.Go(func() { f.Members[i] = here.observeMember(ctx, m, cfg.Client, states[i]) })
 	}
-	built := sync.OnceValue(func() []cluster.ID { return probe.InTime(ctx, nil, here.builtClusters) })
+	built := sync.OnceValue(func() builds { return probe.InTime(ctx, builds{}, here.builtClusters) })
 	wg.Go(func() {
-		young := func(r *memberState) bool { return r.isYoungCluster(built()) }
+		young := func(r *memberState) bool { return r.isYoungCluster(built().ids) }
 		mayNeedRestore := func() bool { return !allServe(ctx, states) || slices.ContainsFunc(states, young) }
 		found := here.snapshots().Find(ctx, mayNeedRestore)
 		f.Snapshots, f.Copies = found.Snapshots, found.Copies
 	})
-	wg.Go(func() { f.BuiltClusters = built() })
+	wg.Go(func() { f.BuiltClusters, f.BuiltRevision = built().ids, built().revision })
 	wg.Go(func() { f.Witnesses = readWitnesses(ctx, cfg, host) })
 	wg.Go(func() {
 		if err := probe.InTime(ctx, nil, func() error { return clientProblem(cfg, host, time.Now()) }); err != nil {
