@@ -130,6 +130,23 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	k.must(exit.OK, "init", "--new-cluster").wantStdout(t, "UID first")
 }
 
+func TestIntegrationInitRecordsNoIdentityThatASnapshotContradicts(t *testing.T) {
+	k := newVaultFixture(t)
+	k.startEmpty("real")
+	_, err := k.cluster.SaveSnapshot(t.Context(), "m1")
+	check(t, err)
+	k.startEmpty("accident")
+	found := discover.Found{Config: k.cluster.Config()}
+	for i := range found.Config.Hosts {
+		found.Config.Hosts[i].Via = cluster.ViaLocal
+	}
+	sess := &session.Session{UI: &console.UI{Err: io.Discard}, Cases: k.path("cases")}
+	check(t, setup.AddIdentity(t.Context(), sess, &found, k.path("new.yaml"), false))
+	if got := found.Config.Identity; got.KubeSystemUID != "" || len(found.Warnings) != 1 {
+		t.Errorf("got %+v and the warnings %q, want no identity and a warning", got, found.Warnings)
+	}
+}
+
 func TestIntegrationHealerLeavesAReplacementAlone(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")

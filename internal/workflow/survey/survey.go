@@ -142,6 +142,7 @@ func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cl
 		id, err := managedIdentity(ctx, *cfg.Managed)
 		return id, workflow.Observation{}, err
 	}
+	places := cfg.Snapshots
 	cfg.Snapshots, cfg.Hosts = nil, slices.DeleteFunc(slices.Clone(cfg.Hosts), func(h cluster.Host) bool { return h.Assumed })
 	fleet, err := w.Fleet(cfg)
 	if err != nil {
@@ -149,5 +150,10 @@ func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cl
 	}
 	defer fleet.Close()
 	s := w.ObserveWithIdentity(ctx, fleet)
+	// Snapshots take long to read, and count only against a cluster that may have just started empty.
+	if id := selection.FoundIdentity(s.Facts); len(places) > 0 && id.KubeSystemUID != "" && id.Revision < cluster.YoungClusterLimit {
+		fleet.Config.Snapshots = places
+		s = w.ObserveWithIdentity(ctx, fleet)
+	}
 	return selection.FoundIdentity(s.Facts), s, ctx.Err()
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/survey"
@@ -29,6 +30,8 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
 		return ctx.Err()
 	}
+	rival, disputed := diagnose.RivalCopy(observation.Facts)
+	confirmed := id.KubeSystemUID == observation.Facts.ExpectedIdentity().KubeSystemUID
 	switch {
 	case accept:
 		found.Config.Identity = id
@@ -37,6 +40,8 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 		if expectedUID := observation.Facts.ExpectedIdentity().KubeSystemUID; expectedUID != cfg.Identity.KubeSystemUID {
 			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: expectedUID}
 		}
+	case disputed && !confirmed:
+		found.Warn(i18n.Textf("%s may hold a different cluster, so no identity was recorded: run `salvor diagnose`, or `salvor init --new-cluster` if the members hold the right one", cluster.PrintableLine(rival)))
 	case id.KubeSystemUID != "":
 		if id.KubeSystemUID == cfg.Identity.KubeSystemUID {
 			id.Revision = max(id.Revision, cfg.Identity.Revision)
