@@ -61,41 +61,25 @@ func (c Candidate) Usable() bool { return !c.Failed && len(c.Here) > 0 }
 // Entry returns the backup's catalog entry.
 func (c Candidate) Entry() catalog.Entry { return c.entry }
 
-// Foreign is a backup that was rejected because it belongs to another cluster.
-type Foreign struct {
-	ID  string
-	Err error
-}
-
 // Candidates lists the backups of a cluster, best first: proven before unproven, and then newest
-// first. Backups of other clusters are returned separately. If the cluster has no identity, every
-// backup matches.
-func (v *Vault) Candidates(ctx context.Context, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+// first. If the cluster has no identity, every backup matches.
+func (v *Vault) Candidates(ctx context.Context, cluster catalog.Cluster, now time.Time) ([]Candidate, vault.Catalogue, error) {
 	return v.CandidatesWithID(ctx, "", cluster, now)
 }
 
 // CandidatesWithID is Candidates limited to the backup with an ID, unless id is empty.
-func (v *Vault) CandidatesWithID(ctx context.Context, id string, cluster catalog.Cluster, now time.Time) ([]Candidate, []Foreign, vault.Catalogue, error) {
+func (v *Vault) CandidatesWithID(ctx context.Context, id string, cluster catalog.Cluster, now time.Time) ([]Candidate, vault.Catalogue, error) {
 	cat, err := v.ListOne(ctx, id)
 	if err != nil {
-		return nil, nil, cat, err
+		return nil, cat, err
 	}
 	origins, err := v.origins(ctx, cat)
 	if err != nil {
-		return nil, nil, cat, err
+		return nil, cat, err
 	}
-	var matching []catalog.Entry
-	var foreign []Foreign
-	for _, e := range cat.Entries {
-		if cluster.KubeSystemUID != "" || cluster.ID != "" {
-			if err := e.Manifest.Cluster.Match(cluster); err != nil {
-				foreign = append(foreign, Foreign{e.Manifest.ID, err})
-				continue
-			}
-		}
-		matching = append(matching, e)
-	}
-	return rank(matching, origins, v.Objectives.ProofLevel, now), foreign, cat, nil
+	identified := cluster.KubeSystemUID != "" || cluster.ID != ""
+	matching := slices.DeleteFunc(slices.Clone(cat.Entries), func(e catalog.Entry) bool { return identified && e.Manifest.Cluster.Match(cluster) != nil })
+	return rank(matching, origins, v.Objectives.ProofLevel, now), cat, nil
 }
 
 // rank returns the backups that have a copy, the proven ones first. Backups of rehearsals
@@ -116,45 +100,6 @@ func rank(entries []catalog.Entry, origins map[string]retention.Origin, proofLev
 		}
 	}
 	return slices.Concat(proven, unproven, foreign)
-}
-
-// Choose returns the backup with an ID. For "newest" it returns the one that a recovery would use:
-// the newest proven backup under the given cluster name, or else the newest one.
-func (v *Vault) Choose(ctx context.Context, id, cluster string, now time.Time) (Candidate, error) {
-	all, _, _, err := v.Candidates(ctx, catalog.Cluster{}, now)
-	if err != nil {
-		return Candidate{}, err
-	}
-	matching := slices.DeleteFunc(all, func(c Candidate) bool {
-		inCluster := cluster == "" || c.Cluster.Name == cluster
-		wanted := c.ID == id || id == "newest" && inCluster
-		return !wanted
-	})
-	if id == "newest" {
-		if matching, err = ExcludeOtherClusters(matching); err != nil {
-			return Candidate{}, err
-		}
-	}
-	if OfSeveralClusters(matching) {
-		return Candidate{}, i18n.Errorf("the vault holds backups of several clusters: specify a backup ID; `salvor vault ls` lists them")
-	}
-	for _, c := range matching {
-		if len(c.Here) > 0 {
-			return c, nil
-		}
-	}
-	if len(matching) > 0 {
-		return Candidate{}, i18n.Errorf("backup %s is on removable media that are not inserted: %v; insert one of them", matching[0].ID, matching[0].Away)
-	}
-	if id == "newest" {
-		return Candidate{}, i18n.Errorf("there is no backup of this cluster in the vault; `salvor vault ls` lists the backups")
-	}
-	return Candidate{}, i18n.Errorf("there is no backup %q in the vault; `salvor vault ls` lists the backups", id)
-}
-
-// OfSeveralClusters reports whether the backups belong to more than one cluster.
-func OfSeveralClusters(all []Candidate) bool {
-	return slices.ContainsFunc(all, func(c Candidate) bool { return c.Cluster.Key() != all[0].Cluster.Key() })
 }
 
 func newCandidate(e catalog.Entry, proofLevel int, now time.Time) Candidate {

@@ -69,7 +69,7 @@ func (c Candidate) NewerThanLog(t raftlog.Timeline, lastIndex uint64, end time.T
 // number. If dry is set, it only counts them. The log after the last proven backup is kept whatever
 // its age. Nothing is deleted while a target is down, because it may hold a backup that needs them.
 func (v *Vault) PruneLog(ctx context.Context, cluster string, now time.Time, dry bool) (dropped int, err error) {
-	backups, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
+	backups, cat, err := v.Candidates(ctx, catalog.Cluster{}, now)
 	if err != nil || slices.ContainsFunc(cat.Targets, func(t vault.TargetState) bool { return t.Err != nil && !t.Properties.Absent }) {
 		return 0, err
 	}

@@ -36,7 +36,7 @@ func (f *BaseFinder) Find(ctx context.Context, t raftlog.Timeline, need uint64) 
 
 // newestIndex is Find for the backup with an ID, or for all backups if id is empty.
 func (f *BaseFinder) newestIndex(ctx context.Context, id string, t raftlog.Timeline) (uint64, error) {
-	all, _, cat, err := f.Vault.CandidatesWithID(ctx, id, catalog.Cluster{}, time.Now())
+	all, cat, err := f.Vault.CandidatesWithID(ctx, id, catalog.Cluster{}, time.Now())
 	if err == nil {
 		_, err = DownTargets(cat)
 	}

@@ -61,7 +61,7 @@ func (v *Vault) CheckLog(ctx context.Context, backups []catalog.Entry, o LogChec
 			return nil, err
 		}
 	}
-	all, _, cat, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	all, cat, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ import (
 // host has the private key. live is a member's current state. If it is unknown, the status relies on
 // the clock, so an idle cluster appears to be behind.
 func (v *Vault) LogStatus(ctx context.Context, name string, live cluster.Known[cluster.LiveMember]) ([]raftlog.Status, error) {
-	backups, _, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
+	backups, _, err := v.Candidates(ctx, catalog.Cluster{}, time.Now())
 	if err != nil {
 		return nil, err
 	}

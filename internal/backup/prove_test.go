@@ -71,7 +71,7 @@ func TestLocalSigningKeyIsTrustRoot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, _, _, err := v.Candidates(t.Context(), catalog.Cluster{}, time.Now())
+		all, _, err := v.Candidates(t.Context(), catalog.Cluster{}, time.Now())
 		if err != nil || len(all) != want || want == 1 && (all[0].Cluster.Name != "own" || all[0].Trust != catalog.TrustConfigured) || want == 2 && all[0].Trust != catalog.TrustVault {
 			t.Errorf("signing key %q: got %+v, %v; want %d backups", key, all, err, want)
 		}

@@ -68,7 +68,7 @@ func newStoredBackup(t *testing.T) storedBackup {
 	if _, err := b.Commit(t.Context(), vault.Facts{Cluster: of, Revision: 6001}); err != nil {
 		t.Fatal(err)
 	}
-	all, _, _, err := k.v.Candidates(t.Context(), of, time.Now())
+	all, _, err := k.v.Candidates(t.Context(), of, time.Now())
 	if err != nil || len(all) != 1 {
 		t.Fatal(all, err)
 	}

@@ -2,15 +2,10 @@ package workflow
 
 import (
 	"context"
-	"os"
-	"path/filepath"
-	"slices"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
@@ -20,7 +15,7 @@ import (
 func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observation {
 	facts, listed := w.observeWithVault(ctx, f, observe.HashNone)
 	defer listed.close()
-	facts.Identity = listed.identity()
+	facts.Identity = listed.identity("")
 	return Observation{Facts: facts, Diagnosis: diagnose.Diagnose(facts)}
 }
 
@@ -29,19 +24,19 @@ func (w *Workflow) ObserveWithIdentity(ctx context.Context, f *rpc.Fleet) Observ
 func (w *Workflow) ExpectedIdentity(ctx context.Context, cfg cluster.Config) cluster.Known[cluster.Identity] {
 	listed := listVault(ctx, w, cfg, w.ObserveTimeout()/4)
 	defer listed.close()
-	return listed.identity()
+	return listed.identity("")
 }
 
 // identity returns the cluster's identity according to the vault. If neither the vault nor
-// salvor.yaml records one, it is taken from an earlier case.
-func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
+// salvor.yaml records one, it is taken from a case other than the current one.
+func (l *listedVault) identity(currentCase string) (id cluster.Known[cluster.Identity]) {
 	if l.cfg.Vault != nil {
 		id = cluster.From(l.Identity(backup.HomeOf(l.cfg), false), l.err)
 	}
 	if id.Value.KubeSystemUID != "" || l.cfg.Identity.KubeSystemUID != "" {
 		return id
 	}
-	if uid, name := identityInCases(l.w.Cases, l.cfg); uid != "" {
+	if uid, name := l.w.identityInCases(l.cfg, currentCase); uid != "" {
 		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial || l.err != nil})
 	}
 	// With only --target, no key is trusted, and the backups are the last evidence that a healthy etcd
@@ -51,37 +46,4 @@ func (l *listedVault) identity() (id cluster.Known[cluster.Identity]) {
 		id.Value.Untrusted = id.Value.Backup != ""
 	}
 	return id
-}
-
-const maxCasesSearched = 5
-
-// identityInCases returns the kube-system UID of the newest case of this cluster, and the name
-// of that case.
-func identityInCases(casesDir string, cfg cluster.Config) (uid, name string) {
-	entries, _ := os.ReadDir(casesDir) // no cases, no identity
-	read := 0
-	for _, e := range slices.Backward(entries) { // names start with a timestamp
-		var f cluster.Facts
-		caseDir, err := casefile.Open(filepath.Join(casesDir, e.Name()))
-		if err != nil || caseDir.Read(casefile.FactsFile, &f) != nil {
-			continue
-		}
-		if f.Config.Cluster == cfg.Cluster && cluster.SharesURL(f.Config.PeerURLs(), cfg.KnownPeerURLs()) {
-			uid = identityOfCase(f)
-		}
-		if read++; uid != "" || read == maxCasesSearched {
-			return uid, e.Name()
-		}
-	}
-	return "", ""
-}
-
-// identityOfCase returns the kube-system UID that a case observed. If it observed none, or a cluster
-// that had replaced the real one, the result is the UID that it expected, which may be much older.
-func identityOfCase(f cluster.Facts) string {
-	found := selection.FoundIdentity(f).KubeSystemUID
-	if found == "" || diagnose.Diagnose(f).Replaced() {
-		return diagnose.ExpectedUID(f)
-	}
-	return found
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -23,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
-// listedVault is the listing of the vault that one observation uses for all its queries.
+// listedVault is the listing of the vault that one diagnosis or plan uses for all its queries.
 // The vault stays open, so that the end of the log can be read.
 type listedVault struct {
 	backup.Listing
@@ -32,9 +31,16 @@ type listedVault struct {
 	vault *backup.Vault
 	// err is set if nothing is known of the vault, which is not the same as an empty one.
 	err error
-	// timedOut is true if a target did not respond within limit.
+	// timedOut is true if a target did not respond in time.
 	timedOut bool
-	limit    time.Duration
+	// logEnds caches the end of the shipped log, which takes long to verify.
+	logEnds map[logKey][]cluster.BackupFacts
+}
+
+// logKey is what selects a shipped log: the members' etcd cluster ID, and the cluster that wrote it.
+type logKey struct {
+	membersID string
+	owner     catalog.Cluster
 }
 
 // observeWithVault observes the hosts and lists the vault at the same time. The vault gets a
@@ -54,7 +60,7 @@ func (w *Workflow) observeWithVault(ctx context.Context, f *rpc.Fleet, hashes ob
 
 // listVault lists the configured vault, if there is one. The caller closes the result.
 func listVault(ctx context.Context, w *Workflow, cfg cluster.Config, limit time.Duration) *listedVault {
-	l := &listedVault{w: w, cfg: cfg, limit: limit}
+	l := &listedVault{w: w, cfg: cfg, logEnds: map[logKey][]cluster.BackupFacts{}}
 	if cfg.Vault == nil {
 		return l
 	}
@@ -66,131 +72,52 @@ func listVault(ctx context.Context, w *Workflow, cfg cluster.Config, limit time.
 	return l
 }
 
-// relistIfTimedOut lists the vault again with a longer limit, if a target ran out of time.
-func (l *listedVault) relistIfTimedOut(ctx context.Context, limit time.Duration) {
-	if l.timedOut && limit > l.limit {
-		l.close()
-		*l = *listVault(ctx, l.w, l.cfg, limit)
-	}
-}
-
 func (l *listedVault) close() {
 	if l.vault != nil {
 		_ = l.vault.Close() // it was only read
 	}
 }
 
-// withBackups adds the vault's backups to an observation if the members may lack data that the
-// vault has, and then diagnoses again.
-func (l *listedVault) withBackups(ctx context.Context, f *rpc.Fleet, s Observation, budget time.Duration) Observation {
-	if l.cfg.Vault == nil {
-		return s
-	}
-	c, _ := s.Diagnosis.Chosen()
-	switch {
-	case needsBackup(s) || c.Kind == selection.FromPages: // all backups are candidates
-	case c.Kind == selection.FromQuorum: // the cluster is serving, but may have been set back in time
-		newest, behind := l.revisionInVault(ctx, f, s)
-		if !behind {
-			return s
-		}
-		s.Facts.Identity.Value.Revision, s.Facts.Identity.Value.RevisionIn = newest.Revision, cluster.VaultSource(newest.ID).String()
-	default:
-		return l.compareWithNewest(ctx, s, budget/2)
-	}
-	if l.timedOut && s.Facts.Identity.Value.Revision == 0 {
-		l.relistIfTimedOut(ctx, budget)
-		s.Facts.Identity = l.identity()
-	}
-	all, down, err := l.backupFacts(ctx, s)
-	s.Facts.Backups, s.Facts.BackupsDown = cluster.From(all, err), down
-	s.Diagnosis = diagnose.Diagnose(s.Facts)
-	return s
-}
-
-// compareWithNewest compares the data dirs of a stopped cluster with the newest data in the vault: the
-// end of the shipped log, or the last backup. The data dirs may be older than that.
-func (l *listedVault) compareWithNewest(ctx context.Context, s Observation, budget time.Duration) Observation {
-	c, chosen := s.Diagnosis.Chosen()
-	if !chosen {
-		c, _ = s.Diagnosis.Waiting()
-	}
-	if c.Kind != selection.FromDisks && c.Kind != selection.FromSurvivor && s.Diagnosis.Scenario != diagnose.Rewound {
-		return s
-	}
-	shipsWAL := l.cfg.Vault.Log.Every > 0
-	// If the members only need to be started, do not wait for a slow vault unless it may have a
-	// shipped log. That is unknown for a vault given by flags.
-	if givenByFlags := l.cfg.Vault.SigningKey == ""; c.Kind != selection.FromDisks || shipsWAL || givenByFlags {
-		l.relistIfTimedOut(ctx, budget)
-	}
-	all, down, err := l.backupFacts(ctx, s)
-	newest := slices.DeleteFunc(slices.Clone(all), func(b cluster.BackupFacts) bool { return b.LastIndex == 0 || b.Superseded }) // only the end of the log has an index
-	if b := lastBackup(all, s.Diagnosis.ClusterID.Value.String()); len(newest) == 0 && c.Revision.OK && b.Revision > c.Revision.Value {
-		newest = append(newest, b)
-	}
-	allResponded := err == nil && len(down) == 0
-	// With WAL shipping, a target that is down may hold newer data, so the diagnosis must see that.
-	if nothingNewer := len(newest) == 0 && (!shipsWAL || allResponded); nothingNewer {
-		if !allResponded {
-			l.w.Progress.Print("some vault targets did not respond, so the data dirs were not compared with the newest backup")
-		}
-		return s
-	}
-	s.Facts.BackupsDown = down
-	if len(newest) > 0 || err != nil {
-		s.Facts.Backups = cluster.From(newest, err)
-	}
-	s.Diagnosis = diagnose.Diagnose(s.Facts)
-	if s.Diagnosis.Level.Data == diagnose.D2 { // a backup may be even newer
-		s.Facts.Backups = cluster.Is(all)
-		s.Diagnosis = diagnose.Diagnose(s.Facts)
-	}
-	return s
-}
-
-// lastBackup returns the newest backup of an etcd cluster. Earlier ones may have higher
-// revisions, from a history that a restore has ended.
-func lastBackup(all []cluster.BackupFacts, clusterID string) (last cluster.BackupFacts) {
-	for _, b := range all {
-		if b.ClusterID == clusterID && !b.Failed && !b.Superseded && b.Created.After(last.Created) {
-			last = b
-		}
-	}
-	return last
-}
-
 // backupFacts describes the end of the shipped log, followed by the listed backups under this
-// cluster's name. down names the targets that did not respond. An error means that nothing is
-// known about the vault's contents.
-func (l *listedVault) backupFacts(ctx context.Context, s Observation) (found []cluster.BackupFacts, down []string, err error) {
+// cluster's name.
+func (l *listedVault) backupFacts(ctx context.Context, s needs.State) cluster.Known[[]cluster.BackupFacts] {
 	if l.err != nil {
-		return nil, nil, l.err
+		return cluster.From[[]cluster.BackupFacts](nil, l.err)
 	}
-	l.vault.Home = HomeOf(s)
+	l.vault.Home = HomeOf(Observation{Facts: s.Facts, Diagnosis: s.Diagnosis})
 	all := l.Candidates(l.vault.Home)
 	if len(all) == 0 {
-		return nil, l.Down, whyEmpty(l.Listing)
+		return cluster.From[[]cluster.BackupFacts](nil, whyEmpty(l.Listing))
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout())
 	defer cancel()
+	backups := factsOfBackups(all)
 	if contenders := backup.Contenders(all); len(contenders) > 0 {
-		return append(l.contestedEnds(ctx, contenders), factsOfBackups(all)...), l.Down, nil
+		return cluster.Is(append(l.contestedEnds(ctx, contenders), backups...))
 	}
-	log := pitr.Of(l.vault, l.Listing)
-	// Use only the log of the expected Kubernetes cluster, or else of the one that the members hold.
-	expected := s.Facts.ExpectedIdentity()
-	accepted := expected.Backup != "" && !selection.HoldsUnexpected(s.Facts)
-	if uid := expected.KubeSystemUID; (accepted || l.vault.Home.ClusterID == "") && hasBackupOf(all, uid) {
-		log.Only(func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
-	} else if i := slices.IndexFunc(all, func(c backup.Candidate) bool { return c.Cluster.ID == l.vault.Home.ClusterID }); i >= 0 {
-		log.Only(fetch.SameCluster(all[i].Cluster))
+	key := logKey{l.vault.Home.ClusterID, s.LogOwner(backups, l.vault.Home.ClusterID)}
+	end, known := l.logEnds[key]
+	if !known {
+		log := pitr.Of(l.vault, l.Listing)
+		if key.owner != (catalog.Cluster{}) {
+			log.Only(fetch.SameCluster(key.owner))
+		}
+		if end = l.logEndFacts(ctx, log); ctx.Err() == nil {
+			l.logEnds[key] = end
+		}
 	}
-	return append(l.logEndFacts(ctx, log), factsOfBackups(all)...), l.Down, nil
+	return cluster.Is(slices.Concat(end, backups))
 }
 
-func hasBackupOf(all []backup.Candidate, uid string) bool {
-	return uid != "" && slices.ContainsFunc(all, func(c backup.Candidate) bool { return c.Cluster.KubeSystemUID == uid })
+// endLogAt corrects the end of the shipped log to where its replay had to stop. Otherwise a disk with
+// more data than the replay could be passed over.
+func (l *listedVault) endLogAt(img pitr.Image) {
+	for _, ends := range l.logEnds {
+		for i := range ends {
+			b := &ends[i]
+			b.Created, b.Revision, b.LastTerm, b.LastIndex = img.At, img.Revision, img.LastTerm, img.LastIndex
+		}
+	}
 }
 
 // HomeOf describes the observed cluster, to distinguish its backups from others with the same name.
@@ -299,61 +226,4 @@ func factsOfLogEnd(id string, end pitr.End) cluster.BackupFacts {
 	b := factsOfBackup(end.Base)
 	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
 	return b
-}
-
-// revisionInVault returns the newest backup or end of the log, and whether it has writes that the
-// running cluster lacks. It may have been written after the members were observed, so they are
-// asked again before that is concluded.
-func (l *listedVault) revisionInVault(ctx context.Context, f *rpc.Fleet, s Observation) (cluster.BackupFacts, bool) {
-	id := s.Diagnosis.ClusterID.Value
-	var live cluster.LiveMember
-	for _, h := range s.Facts.Hosts {
-		for _, m := range h.Members {
-			if own := m.Live.Value; own.ClusterID == id {
-				live.Index, live.Revision = max(live.Index, own.Index), max(live.Revision, own.Revision)
-			}
-		}
-	}
-	// A restore by hand usually changes the etcd cluster ID, and may raise the revision.
-	byHand, backedUpAs := diagnose.RestoredByHand(s.Facts), id.String()
-	if byHand {
-		backedUpAs = backedUpClusterID(l.Listing, s.Facts, id, live.Revision)
-	}
-	lacks := func(m cluster.LiveMember, revision int64) bool {
-		return revision > m.Revision || byHand && cluster.HiddenByBump(m.Revision, revision)
-	}
-	revision, index := l.End(backedUpAs)
-	mayBeBehind := func(m cluster.LiveMember) bool {
-		otherLog := index > 0 && backedUpAs != id.String() // its indexes cannot be compared
-		return lacks(m, revision) || index > m.Index || otherLog
-	}
-	if !mayBeBehind(live) {
-		return cluster.BackupFacts{}, false
-	}
-	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout()/4)
-	defer cancel()
-	_, _, live, err := backup.BestLiveMember(ctx, f)
-	if err != nil || live.ClusterID != id || !mayBeBehind(live) {
-		return cluster.BackupFacts{}, false
-	}
-	all, _, _ := l.backupFacts(ctx, s)
-	newest := lastBackup(all, backedUpAs)
-	return newest, !newest.Untrusted && lacks(live, newest.Revision)
-}
-
-// backedUpClusterID returns the etcd cluster ID in the newest backup of a cluster that was restored
-// by hand and now has currentID. It returns currentID instead if that backup is of a rebuild by
-// Salvor that was rolled back, which shows in the cluster being back at an earlier ID and revision.
-func backedUpClusterID(l backup.Listing, f cluster.Facts, currentID cluster.ID, revision int64) string {
-	newest := l.ClusterIDOf(f.Identity.Value.Backup)
-	built := slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool {
-		return slices.ContainsFunc(h.BuiltClusters, func(b cluster.ID) bool { return b.String() == newest })
-	})
-	ownBackup, _ := l.End(currentID.String())
-	newestBackup, _ := l.End(newest)
-	rolledBack := built && ownBackup > 0 && cluster.OneBumpBehind(newestBackup, revision)
-	if rolledBack || newest == "" {
-		return currentID.String()
-	}
-	return newest
 }

@@ -10,9 +10,11 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -25,17 +27,33 @@ func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 	if slices.ContainsFunc(was.Diagnosis.Members, func(m diagnose.MemberState) bool { return m.Outvoted }) {
 		observer.Hashes = observe.HashAll // only hashes reveal a diverged member
 	}
-	s := observer.Diagnose(ctx, fleet)
+	factsErr := caseDir.Read(casefile.FactsFile, &was.Facts)
+	g := &gathering{w: &observer, fleet: fleet, staged: was.Facts.StagedFiles()}
+	if factsErr != nil {
+		g.staged = p.Config.ReplayedByName()
+	}
+	if err := g.gather(ctx); err != nil {
+		return err
+	}
+	s := g.observation()
 	if readErr != nil {
 		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
 	}
-	if caseDir.Read(casefile.FactsFile, &was.Facts) != nil {
+	if factsErr != nil {
 		was.Facts = s.Facts
 	}
-	if p.StillValid(was.Facts, s.Facts, s.Diagnosis) {
+	s.Facts.RecordedRevision = was.Facts.RecordedRevision // it is checked below
+	if !p.StillValid(was.Facts, s.Facts, s.Diagnosis) {
+		return staleError(was, s, w.replanCommand(p))
+	}
+	if p.Expect.BuiltBy == "" {
 		return nil
 	}
-	return staleError(was, s, w.replanCommand(p))
+	if seen := max(plan.RevisionFloor(s.Facts), g.recordedRevision(p.Case)); !p.StartsAbove(seen) {
+		err := i18n.Errorf("%w: it has reached revision %d, and the plan could set the revision back", ErrStale, seen)
+		return i18n.WithHint(err, "run `%s` to make a new plan", w.replanCommand(p))
+	}
+	return nil
 }
 
 // replanCommand returns the command that makes a new plan with the choices of a stale one.
@@ -55,24 +73,17 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 // Plan builds the recovery plan for an observation. source is the candidate that the operator
 // chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
-	c := w.choices(s, caseName, source)
-	p, err := plan.Build(s.Facts, s.Diagnosis, c)
-	if err != nil || !p.RestoresOldData() {
-		return p, err
+	g := w.planning(fleet, caseName, needs.State{Goal: needs.ForPlan, Source: source, Facts: s.Facts, Diagnosis: s.Diagnosis})
+	g.choices.Takeover = s.Takeover
+	if err := g.fetchMissing(ctx); err != nil {
+		return plan.Plan{}, err
 	}
-	c.Quarantine = w.proposeQuarantine(ctx, fleet, s, p) // it needs the source that the first plan has chosen
-	if ctx.Err() != nil {
-		return plan.Plan{}, ctx.Err()
-	}
-	return plan.Build(s.Facts, s.Diagnosis, c)
+	return g.Plan, g.noPlan
 }
 
-func (w *Workflow) choices(s Observation, caseName string, source cluster.Source) plan.Choices {
-	c := plan.Choices{Case: caseName, Token: "salvor-" + RandomHex(16), Source: source.String(), Rewind: s.Rewind, Takeover: s.Takeover, NoCanary: w.NoCanary, Warnings: s.warnings}
-	if source.Kind != "" {
-		c.SourceTime = s.StagedTime
-	}
-	return c
+// planning returns a gathering that makes the plan of a case.
+func (w *Workflow) planning(fleet *rpc.Fleet, caseName string, s needs.State) *gathering {
+	return &gathering{State: s, w: w, fleet: fleet, choices: plan.Choices{Case: caseName, Token: "salvor-" + RandomHex(16), NoCanary: w.NoCanary}}
 }
 
 // RandomHex returns n random bytes in hexadecimal.

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run"
@@ -21,7 +22,7 @@ type Recovery struct {
 	Source cluster.Source
 	// Restore puts the cluster at Source even if it is healthy.
 	Restore bool
-	// Diagnosed is given the diagnosis before the plan is made. It may be nil.
+	// Diagnosed is given the diagnosis before the plan is shown. It may be nil.
 	Diagnosed func(Observation) error
 }
 
@@ -34,27 +35,29 @@ type NoPlanError struct {
 
 func (e *NoPlanError) Unwrap() error { return e.error }
 
-// Recover diagnoses a cluster, stages the source, preserves the evidence, plans, and runs
+// Recover diagnoses a cluster, stages the source, plans, preserves the evidence, and runs
 // the plan as a case. It adds the workers that it discovers to fleet.
 //
-// Evidence that the repair could destroy is on disk before there is a plan. The rest is collected
+// Evidence that the repair could destroy is on disk before the plan is. The rest is collected
 // during the approval and the repair, and is complete before verification or any return.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
+	point, err := recoveryPointOf(r.Source)
+	if err != nil {
+		return Result{}, err
+	}
 	var caseDir casefile.Directory
 	var saving sync.WaitGroup
 	var journalsErr error
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		collection := evidence.Start(ctx, fleet)
 		defer collection.Close()
-		st := stager{w, fleet, name}
-		seen, source, err := st.stage(ctx, w.Diagnose(ctx, fleet), r)
-		if err == nil {
-			seen, source, err = st.extract(ctx, seen, source)
-		}
+		g := w.planning(fleet, name, needs.State{Goal: needs.ForRecovery, Source: r.Source, Rewind: r.Restore || !point.IsEnd()})
+		err = g.gather(ctx)
+		*fleet = *g.fleet // the case runs on the added workers too, and the caller closes them
 		if err != nil {
 			return p, err
 		}
-		seen = st.withWorkers(ctx, seen, source)
+		seen := g.observation()
 		if r.Diagnosed != nil {
 			if err := r.Diagnosed(seen); err != nil {
 				return p, err
@@ -66,12 +69,11 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 		if err := collection.Preserve(ctx, fleet, seen.Facts, caseDir); err != nil {
 			return p, err
 		}
-		// Deferred so that it does not compete with planning.
-		defer saving.Go(func() { journalsErr = collection.SaveJournals(ctx) })
-		if p, err = w.Plan(ctx, fleet, seen, name, source); err != nil {
-			return p, &NoPlanError{err, seen.Diagnosis, caseDir}
+		saving.Go(func() { journalsErr = collection.SaveJournals(ctx) })
+		if g.noPlan != nil {
+			return p, &NoPlanError{g.noPlan, seen.Diagnosis, caseDir}
 		}
-		return p, caseDir.Write(casefile.PlanFile, p) // `salvor apply` can run it later
+		return g.Plan, caseDir.Write(casefile.PlanFile, g.Plan) // `salvor apply` can run it later
 	}
 	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
 	r.Progress = afterRun(r.Progress, saving.Wait)

@@ -1,21 +1,32 @@
 package workflow
 
 import (
+	"slices"
 	"testing"
-	"time"
 
-	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/engine/needs"
 )
 
-func TestWithReadableLog(t *testing.T) {
-	var s Observation
-	now := time.Now()
-	s.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: pitr.Newest, Created: now, Revision: 90, LastTerm: 3, LastIndex: 100}})
-	img := pitr.Image{At: now.Add(-time.Hour), Report: datadir.Report{Revision: 40, LastTerm: 2, LastIndex: 50}}
-	got := withReadableLog(s, &img).Facts.Backups.Value[0]
-	if !got.Created.Equal(img.At) || got.Revision != 40 || got.LastTerm != 2 || got.LastIndex != 50 {
-		t.Errorf("the log ends at %+v, want the end of the replay", got)
+func TestStagingKeepsAnEarlierOriginAndLeavesTheConfigurationAlone(t *testing.T) {
+	w := &Workflow{Cases: t.TempDir()}
+	empty, err := w.Fleet(cluster.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := cluster.StagedFile{Host: "cp", Path: "/fetched/earlier/s.db", Origin: cluster.SnapshotOrigin{Source: "vault:newest@end", Replayed: true}}
+	fleet, _ := withHost(t, empty, cluster.HostFacts{Name: "cp", Snapshots: []cluster.SnapshotFacts{{Path: file.Path}}})
+	if _, err := w.SaveObservation("earlier", w.Diagnose(t.Context(), fleet, file)); err != nil {
+		t.Fatal(err)
+	}
+	g := w.planning(fleet, "later", needs.State{})
+	if err := g.fetch(t.Context(), needs.Need{Kind: needs.Read, Source: file.Source()}); err != nil {
+		t.Fatal(err)
+	}
+	if got := g.Facts.StagedFiles(); !slices.Equal(got, []cluster.StagedFile{file}) {
+		t.Errorf("got the staged files %+v, want %+v", got, file)
+	}
+	if len(fleet.Config.Snapshots) != 0 || len(g.Facts.Config.Snapshots) != 1 {
+		t.Errorf("the fleet lists %v and the facts %v, want the file only in the facts", fleet.Config.Snapshots, g.Facts.Config.Snapshots)
 	}
 }

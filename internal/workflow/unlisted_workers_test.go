@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
@@ -41,7 +42,9 @@ func TestListedHostsAreObservedAgainOnlyIfAWorkerHasData(t *testing.T) {
 		fleet, asked := withHost(t, empty, cluster.HostFacts{Name: "cp"})
 		before := Observe(t.Context(), fleet, DefaultTimeout, "")
 		wider, _ := withHost(t, fleet, worker)
-		f := w.diagnoseWithAdded(t.Context(), wider, before).Facts
+		g := w.planning(wider, "case", needs.State{Facts: before.Facts})
+		g.observeAdded(t.Context())
+		f := g.Facts
 		if h, _ := f.Host(worker.Name); !h.Reached.OK || len(f.Hosts) != 2 || len(f.Config.Hosts) != 2 {
 			t.Errorf("%s: got %+v, want the facts and settings of both hosts", worker.Name, f)
 		}

@@ -18,7 +18,7 @@ const SourceHelp = `SOURCE is one of:
   PATH                 a snapshot (plain or zip) or a data dir, even one that was moved aside
   s3://BUCKET/KEY      a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   live                 the running etcd cluster
-  vault:newest         the newest backup in the vault (or vault:ID)
+  vault:newest         the newest proven backup in the vault (or vault:ID)
   vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
                        @delete/namespaces/NAME for just before that deletion
   velero:FILE          a Velero backup

@@ -11,7 +11,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
@@ -26,7 +25,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
-	"github.com/salvor-project/salvor/internal/workflow/fetch"
 	"github.com/salvor-project/salvor/internal/workflow/progress"
 )
 
@@ -43,7 +41,8 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	if err != nil {
 		return r, err
 	}
-	c, err := newestBackup(ctx, v, cfg.Cluster, id)
+	latest := id == "" // a drill is a test, so the backup need not be proven
+	c, err := v.Find(ctx, backup.Query{ID: id, Of: catalog.Cluster{Name: cfg.Cluster}, Latest: latest, AnyCluster: latest, Remark: w.Progress.Remark})
 	if err != nil {
 		return r, err
 	}
@@ -104,16 +103,6 @@ func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c b
 		return err
 	})
 	return image
-}
-
-// newestBackup returns the backup with the given ID, or the newest one, even if it is unproven.
-func newestBackup(ctx context.Context, v *backup.Vault, name, id string) (backup.Candidate, error) {
-	if id == "" {
-		if all, _ := fetch.BackupsOf(ctx, v, catalog.Cluster{Name: name}); len(all) > 0 {
-			return slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) }), nil
-		}
-	}
-	return v.Choose(ctx, id, name, time.Now())
 }
 
 // restoreCopy writes the drill's data dir from image, or from the backup if image is empty.

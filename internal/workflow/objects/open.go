@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
@@ -124,7 +125,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 // A backup that was taken through the API is only chosen, because it is streamed later.
 func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Options) (img pitr.Image, err error) {
 	if !pitr.IsRecoveryPoint(name) {
-		img.Base, err = v.Choose(ctx, name, cluster, time.Now())
+		img.Base, err = v.Find(ctx, backup.Query{ID: name, Of: catalog.Cluster{Name: cluster}, Remark: o.remark})
 		img.Image, img.At = filepath.Join(dir, "snapshot.db"), img.Base.Created
 		if err == nil && !img.Base.ThroughAPI() {
 			_, err = v.Fetch(ctx, img.Base, img.Image)

@@ -70,6 +70,7 @@ func (s *Standby) JoinedConfig() cluster.Config {
 	cfg, primary := s.Own, s.Primary
 	cfg.Hosts, cfg.Kubernetes.Nodes, cfg.Balancer = slices.Clone(cfg.Hosts), slices.Clone(cfg.Kubernetes.Nodes), primary.Balancer
 	cfg.Balancer.Hosts = nil
+	cfg.Snapshots = nil // the standby's own data is never restored
 	for _, h := range primary.Hosts {
 		if !h.Gone && !primary.IsControlPlane(h.Name) && slices.Contains(primary.Balancer.Hosts, h.Name) {
 			cfg.Balancer.Hosts, cfg.Kubernetes.LoadBalancer = append(cfg.Balancer.Hosts, h.Name), primary.Kubernetes.LoadBalancer
@@ -162,8 +163,9 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	if err := s.w.UploadSnapshot(ctx, fleet, to.Name, content, path, func() {}); err != nil {
 		return plan.Plan{}, err
 	}
-	fleet.Config.Snapshots = []cluster.SnapshotPlace{{Host: to.Name, Path: path}}
-	seen := s.w.Diagnose(ctx, fleet)
+	origin := cluster.SnapshotOrigin{Source: s.stateDir.Copy(have), At: have.At.UTC().Truncate(time.Second), Replayed: true}
+	staged := cluster.StagedFile{Host: to.Name, Path: path, Origin: origin}
+	seen := s.w.Diagnose(ctx, fleet, staged)
 	seen.Takeover = &plan.Takeover{At: have.At, Pools: pools}
 	for _, n := range s.Primary.APIServers() {
 		seen.Takeover.Nodes = append(seen.Takeover.Nodes, n.NodeName())
@@ -171,7 +173,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 	if _, err := s.w.SaveObservation(caseName, seen); err != nil {
 		return plan.Plan{}, err
 	}
-	return s.w.Plan(ctx, fleet, seen, caseName, cluster.Source{Kind: cluster.SourceSnapshot, Host: to.Name, Name: path})
+	return s.w.Plan(ctx, fleet, seen, caseName, staged.Source())
 }
 
 // PlanUnfence makes the plan that lets the primary run again. It refuses if the standby is serving

@@ -144,7 +144,7 @@ func checkBackup(t *testing.T, cfg cluster.Config) {
 	defer v.Close()
 	done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v})
 	must(t, err)
-	c, err := v.Choose(ctx, done.Manifest.ID, cfg.Cluster, time.Now())
+	c, err := v.Find(ctx, backup.Query{ID: done.Manifest.ID})
 	must(t, err)
 	files, err := v.Bundle(ctx, c)
 	must(t, err)

@@ -200,14 +200,11 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 	if err != nil {
 		return err
 	}
-	if name == cluster.NewestBackup {
-		name = ""
-	}
 	return o.vault.WithVault(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		if pitr.IsRecoveryPoint(name) {
 			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(members))
 		}
-		c, err := fetch.Choose(ctx, sess.Workflow().Progress, v, fetch.Choice{Name: name})
+		c, err := v.Find(ctx, backup.Query{ID: name, Remark: sess.Workflow().Progress.Remark})
 		if err != nil {
 			return err
 		}

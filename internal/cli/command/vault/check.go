@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
-	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // checkedLine is the result of checking one copy of a backup.
@@ -82,7 +81,7 @@ func selectBackups(cat vault.Catalogue, names []string, all bool) ([]catalog.Ent
 	}
 	var entries []catalog.Entry
 	for _, n := range names {
-		e, err := fetch.Pick(cat, n)
+		e, err := backup.EntryOf(cat, n)
 		if err != nil {
 			return nil, err
 		}

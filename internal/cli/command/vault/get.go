@@ -59,7 +59,7 @@ clusters, select one with --of.`,
 			return exit.Usagef("nothing to fetch: pass --snapshot FILE, --bundle DIR or --salvor-yaml FILE")
 		}
 		name := ""
-		if len(args) == 1 && args[0] != cluster.NewestBackup {
+		if len(args) == 1 {
 			name = args[0]
 		}
 		t := &fetch.Transfer{Show: sess.UI.BytesProgress(i18n.Textf("fetching"))}
@@ -70,18 +70,18 @@ clusters, select one with --of.`,
 	return c
 }
 
-// choice returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
+// query returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
 // and otherwise an etcd cluster ID.
-func (opts getOptions) choice(name string) fetch.Choice {
-	c := fetch.Choice{Name: name, Of: catalog.Cluster{ID: opts.clusterID}, Any: opts.anyCluster}
+func (opts getOptions) query(sess *session.Session, name string) backup.Query {
+	q := backup.Query{ID: name, Of: catalog.Cluster{ID: opts.clusterID}, AnyCluster: opts.anyCluster, Remark: sess.Workflow().Progress.Remark}
 	if len(opts.clusterID) == 36 {
-		c.Of = catalog.Cluster{KubeSystemUID: opts.clusterID}
+		q.Of = catalog.Cluster{KubeSystemUID: opts.clusterID}
 	}
-	return c
+	return q
 }
 
 func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) error {
-	chosen, err := fetch.Choose(ctx, sess.Workflow().Progress, v, opts.choice(name))
+	chosen, err := v.Find(ctx, opts.query(sess, name))
 	if err != nil {
 		return err
 	}

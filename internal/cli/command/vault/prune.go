@@ -19,7 +19,6 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
 // verdictLine is the retention decision for one backup.
@@ -187,7 +186,7 @@ func withBackup(ctx context.Context, sess *session.Session, vaultFlags *flags.Va
 		if err != nil {
 			return err
 		}
-		e, err := fetch.Pick(cat, name)
+		e, err := backup.EntryOf(cat, name)
 		if err != nil {
 			return err
 		}

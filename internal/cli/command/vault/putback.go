@@ -77,7 +77,7 @@ A host that it describes as local may now be remote: pass its address with --add
 	f.BoolVar(&opts.anyCluster, "any-cluster", false, "accept a backup of any cluster")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		name := ""
-		if len(args) == 1 && args[0] != cluster.NewestBackup {
+		if len(args) == 1 {
 			name = args[0]
 		}
 		return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
@@ -88,7 +88,7 @@ A host that it describes as local may now be remote: pass its address with --add
 }
 
 func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, opts putBackOptions) (err error) {
-	chosen, err := fetch.Choose(ctx, sess.Workflow().Progress, v, opts.choice(name))
+	chosen, err := v.Find(ctx, opts.query(sess, name))
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,135 @@
+// Package needs decides which facts a diagnosis or a plan still lacks. Next is the entry point.
+// The package does no I/O: its caller fetches what is missing, and asks again.
+package needs
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// Goal is what the facts are gathered for.
+type Goal int
+
+const (
+	// ForDiagnosis only reads.
+	ForDiagnosis Goal = iota
+	// ForRecovery also brings the source to a host, finds the workers and makes a plan.
+	ForRecovery
+	// ForPlan makes a plan from an observation that is already complete.
+	ForPlan
+)
+
+// Kind is one way to get more facts.
+type Kind string
+
+// The kinds of needs.
+const (
+	// LiveRevision asks a serving cluster for its revision again, because the vault seems to be ahead.
+	LiveRevision Kind = "live-revision"
+	// NewestBackup adds only the vault's newest data, to compare the data dirs with.
+	NewestBackup Kind = "newest-backup"
+	// AllBackups adds every backup in the vault as a candidate.
+	AllBackups Kind = "all-backups"
+	// Bucket adds the snapshots that the servers have uploaded to S3.
+	Bucket Kind = "bucket"
+	// SourceExists checks a source for which no plan will be made.
+	SourceExists Kind = "source-exists"
+	// Copy copies a backup, a recovery point or a local file to a host.
+	Copy Kind = "copy"
+	// Read reads a snapshot on a host, outside the locations in salvor.yaml.
+	Read Kind = "read"
+	// Extract makes a plain copy of a snapshot that is zipped or in S3.
+	Extract Kind = "extract"
+	// Workers adds the workers that the source's data names and salvor.yaml lacks.
+	Workers Kind = "workers"
+	// RecordedRevision looks up the highest revision in the vault and in the earlier cases.
+	RecordedRevision Kind = "recorded-revision"
+	// Quarantine asks the source's host what to suspend after the restore.
+	Quarantine Kind = "quarantine"
+)
+
+// ChangesDiagnosis reports whether the diagnosis depends on what is fetched.
+func (k Kind) ChangesDiagnosis() bool { return k != RecordedRevision && k != Quarantine }
+
+// Need is one thing to fetch. Source is set for the kinds that concern a source.
+type Need struct {
+	Kind   Kind
+	Source cluster.Source
+}
+
+// State is what has been asked for and gathered so far.
+type State struct {
+	Goal Goal
+	// Source is the source that the operator named, or its copy on a host once there is one.
+	Source cluster.Source
+	// Rewind is true if the operator asked to go back to an earlier state.
+	Rewind bool
+
+	Facts     cluster.Facts
+	Vault     Vault
+	Diagnosis diagnose.Diagnosis
+	// Plan is the plan for these facts. It is zero if there is none.
+	Plan plan.Plan
+	// Tried lists the needs that were fetched, successfully or not.
+	Tried []Need
+}
+
+// Next returns the first need that has not been tried. It reports false if nothing is missing.
+func Next(s State) (Need, bool) {
+	var checks []func() Need
+	switch s.Goal {
+	case ForDiagnosis:
+		checks = []func() Need{s.backups, s.bucket}
+	case ForRecovery:
+		checks = []func() Need{s.backups, s.bucket, s.sourceOnHost, s.plainSource, s.workers, s.recordedRevision, s.quarantine}
+	case ForPlan:
+		checks = []func() Need{s.recordedRevision, s.quarantine}
+	}
+	for _, check := range checks {
+		if need := check(); need.Kind != "" && !slices.Contains(s.Tried, need) {
+			return need, true
+		}
+	}
+	return Need{}, false
+}
+
+// Observed replaces the facts with a new observation of the hosts, so that whatever was added to
+// the old ones may be needed again.
+func (s *State) Observed(f cluster.Facts) {
+	s.Facts = f
+	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
+		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, RecordedRevision}, n.Kind)
+	})
+}
+
+func needIf(needed bool, kind Kind) Need {
+	if !needed {
+		return Need{}
+	}
+	return Need{Kind: kind}
+}
+
+// lacksData reports whether the cluster's data is neither being served nor on the members' disks.
+func (s State) lacksData() bool {
+	level := s.Diagnosis.Level.Data
+	return level == diagnose.D2 || level == diagnose.D3 || s.Diagnosis.Replaced()
+}
+
+func (s State) bucket() Need {
+	lost := s.lacksData() || s.Diagnosis.Scenario == diagnose.AllLost
+	return needIf(lost && s.Facts.Config.Embedded(), Bucket)
+}
+
+func (s State) rebuilds() bool { return s.Plan.Expect.BuiltBy != "" }
+
+// workers are needed only by a rebuild, which restarts their kubelets.
+func (s State) workers() Need {
+	return needIf(s.rebuilds() && len(s.Facts.Config.APIServers()) > 0, Workers)
+}
+
+func (s State) recordedRevision() Need { return needIf(s.rebuilds(), RecordedRevision) }
+
+func (s State) quarantine() Need { return needIf(s.Plan.RestoresOldData(), Quarantine) }

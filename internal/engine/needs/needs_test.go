@@ -1,0 +1,137 @@
+package needs
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+const bump = cluster.RevisionBump
+
+func allLost() *stories.World { return stories.Serving().Gone("m1", "m2", "m3") }
+func stopped() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
+
+func stateOf(w *stories.World, s State) State {
+	w.Facts.Config.Vault = &cluster.Vault{SigningKey: "/key"}
+	s.Facts, s.Diagnosis = w.Facts, diagnose.Diagnose(w.Facts)
+	s.Plan, _ = plan.Build(s.Facts, s.Diagnosis, plan.Choices{Case: "c", Token: "t", Source: s.Source.String(), Rewind: s.Rewind})
+	return s
+}
+
+// drain returns what is asked for if no fetch adds a fact.
+func drain(s *State) (kinds []Kind) {
+	for need, ok := Next(*s); ok; need, ok = Next(*s) {
+		s.Tried, kinds = append(s.Tried, need), append(kinds, need.Kind)
+	}
+	return kinds
+}
+
+func TestNext(t *testing.T) {
+	recovery := func(source string) State { return State{Goal: ForRecovery, Source: cluster.ParseSource(source)} }
+	vaultAt := func(revision int64, index uint64) State {
+		id := stories.Serving().Member("m1").Live.Value.ClusterID.String()
+		return State{Vault: Vault{Ends: map[string]End{id: {revision, index}}}}
+	}
+	backedUp, zipped := allLost(), allLost().Snapshot(70)
+	backedUp.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 70, OnlineTargets: []string{"disk"}}})
+	zipped.Facts.Hosts[0].Snapshots[0].Packed = cluster.PackedZip
+	kubernetes := allLost().Snapshot(70)
+	kubernetes.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", Kubeconfig: "/admin.conf", API: "https://10.0.0.1:6443",
+		APIServer: cluster.Component{StaticPod: "/manifests/kube-apiserver.yaml"}}}
+	for name, c := range map[string]struct {
+		world *stories.World
+		state State
+		want  []Kind
+	}{
+		"healthy":                    {stories.Serving(), vaultAt(90, 101), nil},
+		"a backup is ahead":          {stories.Serving(), vaultAt(91, 0), []Kind{LiveRevision}},
+		"the log is ahead":           {stories.Serving(), vaultAt(80, 102), []Kind{LiveRevision}},
+		"healthy, with a source":     {stories.Serving(), recovery("vault:b"), []Kind{SourceExists}},
+		"a restore":                  {stories.Serving(), State{Goal: ForRecovery, Source: cluster.VaultSource("b"), Rewind: true}, []Kind{Copy}},
+		"stopped":                    {stopped(), recovery(""), []Kind{NewestBackup}},
+		"a diagnosis copies nothing": {backedUp, State{}, []Kind{AllBackups}},
+		"a backup is chosen":         {backedUp, recovery(""), []Kind{AllBackups, Copy}},
+		"a local file":               {allLost(), recovery("/s.db"), []Kind{AllBackups, Copy}},
+		"an unlisted snapshot":       {allLost(), recovery("snapshot:hm1:/s.db"), []Kind{AllBackups, Read}},
+		"a snapshot in S3":           {allLost(), recovery("snapshot:hm1:s3://b/s"), []Kind{AllBackups, Extract}},
+		"a zip is chosen":            {zipped, recovery(""), []Kind{AllBackups, Extract, RecordedRevision}},
+		"Kubernetes":                 {kubernetes, recovery(""), []Kind{AllBackups, Workers, RecordedRevision, Quarantine}},
+		"only a plan":                {kubernetes, State{Goal: ForPlan}, []Kind{RecordedRevision, Quarantine}},
+	} {
+		s := stateOf(c.world, c.state)
+		if got := drain(&s); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestANewObservationNeedsTheBackupsAgainButNoSecondCopy(t *testing.T) {
+	s := stateOf(allLost(), State{Goal: ForRecovery, Source: cluster.VaultSource("b")})
+	drain(&s)
+	s.Observed(s.Facts)
+	if got := drain(&s); !slices.Equal(got, []Kind{AllBackups}) {
+		t.Errorf("got %v, want only the backups", got)
+	}
+}
+
+func backupOf(s State, b cluster.BackupFacts) []cluster.BackupFacts {
+	b.ID, b.ClusterID, b.Created = "b", s.Diagnosis.ClusterID.Value.String(), s.Facts.At
+	return []cluster.BackupFacts{b}
+}
+
+func TestAddNewest(t *testing.T) {
+	down := []string{"nas"}
+	for name, c := range map[string]struct {
+		backup         cluster.BackupFacts
+		down           []string
+		logEvery       cluster.Span
+		added, omitted bool
+	}{
+		"an older backup":                 {backup: cluster.BackupFacts{Revision: 10}},
+		"a newer backup":                  {backup: cluster.BackupFacts{Revision: 500}, added: true},
+		"a failed backup":                 {backup: cluster.BackupFacts{Revision: 500, Failed: true}},
+		"the log":                         {backup: cluster.BackupFacts{LastIndex: 5}, added: true},
+		"a superseded log":                {backup: cluster.BackupFacts{LastIndex: 5, Superseded: true}},
+		"an outage":                       {down: down, omitted: true},
+		"an outage that may hide the log": {down: down, logEvery: 1, added: true},
+	} {
+		s := stateOf(stopped(), State{})
+		s.Facts.Config.Vault.Log.Every = c.logEvery
+		omitted := s.AddNewest(cluster.Is(backupOf(s, c.backup)), c.down)
+		if added := s.Facts.Backups.OK || len(s.Facts.BackupsDown) > 0; added != c.added || omitted != c.omitted {
+			t.Errorf("%s: added %t and omitted %t, want %t and %t", name, added, omitted, c.added, c.omitted)
+		}
+	}
+}
+
+func TestOnlyATrustedNewerBackupShowsASetBack(t *testing.T) {
+	for _, b := range []cluster.BackupFacts{{Revision: 90}, {Revision: 91}, {Revision: 92, Untrusted: true}} {
+		s := stateOf(stories.Serving(), State{})
+		s.AddSetBack(s.observedPosition(), backupOf(s, b))
+		if got, want := slices.Contains(drain(&s), AllBackups), b.Revision == 91; got != want {
+			t.Errorf("revision %d: all backups are needed: %t, want %t", b.Revision, got, want)
+		}
+	}
+}
+
+// Salvor has rebuilt a cluster under a new etcd cluster ID, and it now runs under the old ID again.
+func TestPredecessorAfterARebuild(t *testing.T) {
+	const old, rebuilt = cluster.ID(0xa), cluster.ID(0xb)
+	s := State{Vault: Vault{AcceptedID: rebuilt.String(), Ends: map[string]End{rebuilt.String(): {Revision: bump + 130}, old.String(): {Revision: 80}}}}
+	s.Facts.Hosts = []cluster.HostFacts{{BuiltClusters: []cluster.ID{rebuilt}}}
+	for name, c := range map[string]struct {
+		revision int64
+		want     cluster.ID
+	}{
+		"the rebuild was rolled back":           {90, old},
+		"a later snapshot was restored by hand": {bump + 100, rebuilt},
+	} {
+		if got := s.predecessorOf(cluster.LiveMember{ClusterID: old, Revision: c.revision}); got != c.want.String() {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/needs"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+)
+
+// gathering collects the facts for one diagnosis or plan. Package needs decides what to fetch.
+type gathering struct {
+	needs.State
+	w     *Workflow
+	fleet *rpc.Fleet
+	// vault is listed during the first observation. It is nil for needs.ForPlan.
+	vault *listedVault
+	// staged lists the files that are observed in addition to those in salvor.yaml.
+	staged []cluster.StagedFile
+	// copiedTo is the HOST:PATH of the last copy that was made.
+	copiedTo string
+
+	choices plan.Choices
+	// noPlan explains why Plan is zero.
+	noPlan error
+	// dropWorkers, if not nil, returns to the state before the unlisted workers were added.
+	dropWorkers func(cause error)
+}
+
+// gather observes the hosts and fetches whatever else the goal needs.
+func (g *gathering) gather(ctx context.Context) error {
+	g.observe(ctx)
+	defer g.vault.close()
+	err := g.fetchMissing(ctx)
+	if cause := cmp.Or(err, g.noPlan); cause != nil && g.dropWorkers != nil && ctx.Err() == nil {
+		g.dropWorkers(cause) // a worker's problem must not prevent the recovery
+		return g.fetchMissing(ctx)
+	}
+	return err
+}
+
+// fetchMissing diagnoses, plans and fetches until nothing is missing.
+func (g *gathering) fetchMissing(ctx context.Context) error {
+	factsChanged := g.Goal != needs.ForPlan
+	for {
+		if factsChanged {
+			g.Diagnosis = diagnose.Diagnose(g.Facts)
+		}
+		if g.Goal != needs.ForDiagnosis {
+			g.Plan, g.noPlan = plan.Build(g.Facts, g.Diagnosis, g.currentChoices())
+		}
+		need, missing := needs.Next(g.State)
+		if !missing {
+			return nil
+		}
+		g.Tried = append(g.Tried, need)
+		if err := g.fetch(ctx, need); err != nil {
+			return err
+		}
+		factsChanged = need.Kind.ChangesDiagnosis()
+	}
+}
+
+// fetch meets one need. It fails only without the source or if it is interrupted. Any other failure
+// becomes an unknown fact or a warning.
+func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
+	switch need.Kind {
+	case needs.LiveRevision:
+		g.checkSetBack(ctx)
+	case needs.NewestBackup:
+		g.addNewestBackup(ctx)
+	case needs.AllBackups:
+		g.addAllBackups(ctx)
+	case needs.Bucket:
+		g.addUploaded(ctx)
+	case needs.SourceExists:
+		return g.checkExists(ctx, need.Source)
+	case needs.Copy:
+		return g.stage(ctx, need.Source, g.copyToHost)
+	case needs.Read:
+		return g.stage(ctx, need.Source, g.useInPlace)
+	case needs.Extract:
+		return g.stage(ctx, need.Source, g.extract)
+	case needs.Workers:
+		g.addWorkers(ctx)
+	case needs.RecordedRevision:
+		g.Facts.RecordedRevision = g.recordedRevision(g.choices.Case)
+	case needs.Quarantine:
+		g.choices.Quarantine = g.w.proposeQuarantine(ctx, g.fleet, g.observation(), g.Plan)
+		return ctx.Err()
+	}
+	return nil
+}
+
+// observe replaces the facts with a new observation of all hosts.
+func (g *gathering) observe(ctx context.Context) {
+	w, budget := g.w, g.w.ObserveTimeout()
+	var facts cluster.Facts
+	if g.vault == nil {
+		hosts := i18n.Plural(len(g.fleet.Hosts()), "%d host", "%d hosts")
+		notice := time.AfterFunc(progressDelay, func() { w.Progress.Print("observing %s for up to %s …", hosts, budget) })
+		defer notice.Stop()
+		facts, g.vault = w.observeWithVault(ctx, g.observer(), w.Hashes)
+	} else {
+		facts = g.observer().Observe(ctx, time.Now(), budget, w.Hashes)
+	}
+	if cfg, corrected := w.correctAssumptions(ctx, g.fleet, facts); corrected {
+		g.fleet.Config, g.vault.cfg = cfg, cfg
+		facts = g.observer().Observe(ctx, time.Now(), budget, w.Hashes)
+	}
+	facts.SetOrigins(g.staged)
+	g.Observed(facts)
+	g.addListing()
+}
+
+// observer returns a fleet that shares the connections, and also reads the staged files.
+func (g *gathering) observer() *rpc.Fleet {
+	fleet := *g.fleet
+	fleet.Config = fleet.Config.WithStaged(g.staged)
+	return &fleet
+}
+
+func (g *gathering) observation() Observation {
+	return Observation{Facts: g.Facts, Diagnosis: g.Diagnosis, StagedAt: g.copiedTo, Takeover: g.choices.Takeover}
+}
+
+func (g *gathering) currentChoices() plan.Choices {
+	c := g.choices
+	c.Source, c.Rewind = g.Source.String(), g.Rewind
+	for _, file := range g.staged {
+		if file.Source() == g.Source {
+			c.SourceTime = file.Origin.At
+		}
+	}
+	return c
+}

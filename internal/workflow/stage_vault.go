@@ -1,0 +1,126 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/workflow/fetch"
+)
+
+// copyBackup copies a backup's snapshot to a host. The snapshot is streamed from the vault and hashed on
+// the host, so nothing is stored on the coordinator. The host then runs all the checks that a recovery
+// needs. Later steps reuse the result as long as the file is unchanged.
+func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) (file cluster.StagedFile, err error) {
+	var t fetch.Transfer
+	if g.w.Progress.Fetching != nil {
+		t.Show = g.w.Progress.Fetching()
+	}
+	v, err := backup.OpenVault(g.fleet.Config, backup.Options{Progress: t.AddBytes})
+	if err != nil {
+		return file, err
+	}
+	defer v.Close()
+	v.Home = HomeOf(g.observation())
+	q := backup.Query{ID: id, Of: catalog.Cluster{Name: g.fleet.Config.Cluster}, Remark: g.w.Progress.Remark}
+	if expected := g.Facts.Identity.Value; id == cluster.NewestBackup && expected.Backup != "" {
+		q.Of.KubeSystemUID = expected.KubeSystemUID
+	}
+	c, err := v.Find(ctx, q)
+	if err != nil {
+		return file, err
+	}
+	id = c.ID
+	in, err := v.Incoming(c)
+	if err != nil {
+		return file, err
+	}
+	g.w.Progress.Print("fetching backup %s (%s) from the vault to %s …", id, i18n.Size(c.Fetch), to.Name)
+	t.Expect(c)
+	begin := time.Now()
+	file = g.caseFile(to, id+".db", cluster.SnapshotOrigin{Source: cluster.VaultSource(id).String(), At: c.Created})
+	err = g.w.UploadSnapshot(ctx, g.fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, file.Path, func() {
+		g.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s until `salvor cleanup %s`",
+			i18n.Size(in.Size), backup.DescribeSources(in.Fetched()), i18n.Took(time.Since(begin)), file.Path, to.Name, g.choices.Case)
+	})
+	if err != nil {
+		return file, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
+	}
+	return file, nil
+}
+
+// copyRecoveryPoint replays the log locally, and copies the result to a host.
+func (g *gathering) copyRecoveryPoint(ctx context.Context, to cluster.Host, source cluster.Source) (file cluster.StagedFile, err error) {
+	point, err := recoveryPointOf(source)
+	if err != nil {
+		return file, err
+	}
+	cfg := g.fleet.Config
+	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: g.w.ObserveTimeout()})
+	if err != nil {
+		return file, err
+	}
+	defer v.Close()
+	v.Home = HomeOf(g.observation())
+	// Work out whose log to replay: that of the listed end, of the expected cluster, or of the members.
+	want, dir := catalog.Cluster{Name: cfg.Cluster}, ""
+	if known := g.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
+		want.KubeSystemUID = known[0].KubeSystemUID
+	} else if g.Diagnosis.Replaced() {
+		want.KubeSystemUID = g.Facts.ExpectedIdentity().KubeSystemUID
+	} else {
+		want, _ = backup.Identity(ctx, g.fleet) // may fail if the cluster is down
+	}
+	if cfg.Backup != nil {
+		dir = backup.Expand(cfg.Backup.Scratch)
+	}
+	img, done, err := fetch.Replay(ctx, g.w.Progress, v, want, point, dir)
+	if err != nil {
+		return file, adviseReplay(err, g.Diagnosis)
+	}
+	defer done()
+	if img.Damage != nil && point.IsEnd() {
+		g.vault.endLogAt(img)
+	}
+	file = g.caseFile(to, cluster.ReplayedName(img.At), cluster.SnapshotOrigin{Source: source.String(), At: img.At.UTC().Truncate(time.Second), Replayed: true})
+	content := transport.Content{Size: img.Bytes, SHA256: img.SHA256, Open: func(context.Context) (io.ReadCloser, error) { return os.Open(img.Image) }}
+	if err := g.w.UploadSnapshot(ctx, g.fleet, to.Name, content, file.Path, func() { g.announceKept(file) }); err != nil {
+		return file, i18n.Errorf("copy the replayed snapshot to %s: %w", to.Name, err)
+	}
+	return file, nil
+}
+
+// adviseReplay adds a hint to a failed replay, naming the best source that does not need the log.
+func adviseReplay(err error, d diagnose.Diagnosis) error {
+	if errors.Is(err, pitr.ErrOutOfRange) {
+		err = noCandidate{err}
+	}
+	var best selection.Candidate
+	for _, c := range d.Candidates {
+		if c.Integrity != selection.Unusable && c.Kind != selection.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
+			best = c
+		}
+	}
+	if best.ID == "" || d.Level.Data == diagnose.D0 {
+		return err
+	}
+	return i18n.WithHint(err, "pass --revision N to stop earlier in the log, or --source %s to recover without the log", best.ID)
+}
+
+// noCandidate makes an error match plan.ErrNoCandidate without changing its message.
+type noCandidate struct{ error }
+
+// Text returns the message of the wrapped error.
+func (e noCandidate) Text() i18n.Text    { return i18n.ErrorText(e.error) }
+func (noCandidate) Is(target error) bool { return target == plan.ErrNoCandidate }
