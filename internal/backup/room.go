@@ -68,12 +68,11 @@ func (v *Vault) MakeRoom(ctx context.Context, cluster string, need Need) (freed 
 		if !known {
 			continue
 		}
-		wanted := need.Backup + need.scratchOn(space) + logRoom(space)
-		if space.Fits(wanted) {
+		goals := need.goals(space)
+		if space.Size == 0 || goals[0] <= 0 {
 			continue
 		}
-		short := -space.Room()
-		thinned, err := v.Thin(ctx, t, cluster, v.Policy, short+wanted, short+wanted-logRoom(space), short+need.Backup+logRoom(space), short+max(need.Backup, logRoom(space)), short+logRoom(space))
+		thinned, err := v.Thin(ctx, t, cluster, v.Policy, goals...)
 		freed += thinned.Bytes
 		s, seen := v.shortages[t.Name()]
 		if !seen {
@@ -83,6 +82,18 @@ func (v *Vault) MakeRoom(ctx context.Context, cluster string, need Need) (freed 
 		v.shortages[t.Name()] = s
 	}
 	return freed
+}
+
+// goals returns how many bytes to free on a file system, from the best outcome to the least.
+func (n Need) goals(s diskspace.Space) []int64 {
+	backup, scratch, log := n.Backup-s.Room(), n.scratchOn(s), logRoom(s)
+	return []int64{
+		backup + scratch + log,
+		backup + max(scratch, log),
+		max(backup, log-s.Room()),
+		log - s.Room(),
+		s.ForEtcd - s.Free, // if not even the log can go on, only etcd is worth giving up backups for
+	}
 }
 
 // scratchOn returns how much of the test restore goes to a file system.

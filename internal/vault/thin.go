@@ -44,10 +44,17 @@ func (v *Vault) Thin(ctx context.Context, t target.Target, cluster string, p ret
 			continue
 		}
 		e := spare.backups[0]
+		spare.backups, spare.backupBytes = spare.backups[1:], spare.backupBytes-e.Manifest.StoredBytes()
+		holds, err := t.List(ctx, key(e.Manifest.ID, holdPrefix)) // reading the anchors has taken a while
+		if err != nil {
+			return done, err
+		}
+		if len(holds) > 0 {
+			continue
+		}
 		if err := v.dropCopy(ctx, t, e); err != nil {
 			return done, err
 		}
-		spare.backups, spare.backupBytes = spare.backups[1:], spare.backupBytes-e.Manifest.StoredBytes()
 		done.Backups, done.Bytes = append(done.Backups, e.Manifest.ID), done.Bytes+e.Manifest.StoredBytes()
 	}
 	return done, nil
@@ -69,7 +76,10 @@ func (v *Vault) findSpare(ctx context.Context, t target.Target, cluster string, 
 		return s, err
 	}
 	own := slices.DeleteFunc(cat.Entries, func(e catalog.Entry) bool { return e.Manifest.Cluster.Name != cluster })
-	ranked := v.rankWithIntactAnchors(ctx, t, own, p)
+	ranked, err := v.rankWithIntactAnchors(ctx, t, own, p)
+	if err != nil {
+		return s, err
+	}
 	for _, e := range ranked.Spare {
 		mayBeHeld := slices.ContainsFunc(cat.Problems, func(p Problem) bool { return p.Code == DocumentBad && p.Backup == e.Manifest.ID })
 		if !mayBeHeld {
@@ -85,23 +95,27 @@ func (v *Vault) findSpare(ctx context.Context, t target.Target, cluster string, 
 }
 
 // rankWithIntactAnchors reads the copies that are to replace the deleted ones, because names and sizes
-// do not reveal bit rot. It marks an unreadable one as damaged in entries, and ranks again.
-func (v *Vault) rankWithIntactAnchors(ctx context.Context, t target.Target, entries []catalog.Entry, p retention.Policy) retention.Thinning {
-	for {
-		ranked := retention.Thin(entries, t.Name(), p, v.cfg.Now())
-		bad := slices.IndexFunc(ranked.Anchors, func(e catalog.Entry) bool {
-			return slices.ContainsFunc(e.Manifest.Parts, func(part catalog.Part) bool { return !v.isPartIntact(ctx, t, e.Manifest.ID, part) })
-		})
-		if bad < 0 {
-			return ranked
-		}
-		copies := ranked.Anchors[bad].Copies // shared with entries
-		for i := range copies {
-			if copies[i].Target == t.Name() {
-				copies[i].State = catalog.Damaged
+// do not reveal bit rot. It marks a damaged one in entries, and ranks again.
+func (v *Vault) rankWithIntactAnchors(ctx context.Context, t target.Target, entries []catalog.Entry, p retention.Policy) (retention.Thinning, error) {
+	ranked := retention.Thin(entries, t.Name(), p, v.cfg.Now())
+	for _, anchor := range ranked.Anchors {
+		for _, part := range anchor.Manifest.Parts {
+			err := v.readBack(ctx, t, anchor.Manifest.ID, part, func() {})
+			if err == nil {
+				continue
 			}
+			if !isDamage(ctx, t, key(anchor.Manifest.ID, part.Object), part.Sealed.Size, err) {
+				return retention.Thinning{}, err
+			}
+			for i, c := range anchor.Copies { // shared with entries
+				if c.Target == t.Name() {
+					anchor.Copies[i].State = catalog.Damaged
+				}
+			}
+			return v.rankWithIntactAnchors(ctx, t, entries, p)
 		}
 	}
+	return ranked, nil
 }
 
 // precedesAll reports whether a segment is of no use for a replay on any of the backups: it ends before

@@ -2,10 +2,14 @@ package vault_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/vault/target"
 	"github.com/salvor-project/salvor/internal/vault/targettest"
 )
 
@@ -135,5 +140,34 @@ func TestThinKeepsTheLogAfterTheLastProvenBackup(t *testing.T) {
 		if len(gone) != step.backups || fmt.Sprint(left) != step.left {
 			t.Errorf("deleted %v and left entries %v, want %+v", gone, left, step)
 		}
+	}
+}
+
+// partReads calls before whenever a snapshot is read.
+type partReads struct {
+	target.Target
+	before func() error
+}
+
+func (p partReads) Get(ctx context.Context, key string, offset, length int64) (io.ReadCloser, error) {
+	if strings.Contains(key, vault.SnapshotPart) {
+		if err := p.before(); err != nil {
+			return nil, err
+		}
+	}
+	return p.Target.Get(ctx, key, offset, length)
+}
+
+func TestThinWhileTheTargetChanges(t *testing.T) {
+	w := newWorld(t, 1)
+	ids, disk := w.provenBackups(), w.cfg.Targets[0]
+	w.cfg.Targets[0] = partReads{disk, func() error { return os.ErrDeadlineExceeded }}
+	done, err := w.vault().Thin(t.Context(), w.cfg.Targets[0], ours.Name, retention.Default(), math.MaxInt64)
+	if !errors.Is(err, os.ErrDeadlineExceeded) || done.Bytes > 0 {
+		t.Errorf("got %+v, %v; want the read error, and nothing deleted", done, err)
+	}
+	w.cfg.Targets[0] = partReads{disk, func() error { return w.vault().Hold(t.Context(), catalog.Hold{Backup: ids[0]}) }}
+	if got := w.thin(ours.Name, math.MaxInt64); !slices.Equal(got, ids[1:3]) {
+		t.Errorf("deleted %v, want %v, because the oldest was held meanwhile", got, ids[1:3])
 	}
 }

@@ -20,6 +20,8 @@ const (
 	// spaceCalm is how long a target must have had enough space for its alert to be resolved. Thinning
 	// ends each shortage, so a shorter time would send an alert with every backup.
 	spaceCalm = 25 * time.Hour
+	// spaceReminder is when the alert about a lasting shortage is repeated, before it expires in Alertmanager.
+	spaceReminder = 7 * 24 * time.Hour
 )
 
 // watchSpace thins this host's directory targets between backups, when etcd, the log or anything else
@@ -43,7 +45,7 @@ func (a *agentWork) watchSpace(ctx context.Context, scheduler *Agent) {
 		if !slices.ContainsFunc(own.Targets, isTight) {
 			continue
 		}
-		ran := scheduler.betweenBackups(ctx, func() { scheduler.updateSpace(ctx, a.makeRoom(ctx)) })
+		ran := scheduler.thinBetweenBackups(ctx, a.makeRoom)
 		if ran && slices.ContainsFunc(own.Targets, isTight) {
 			_ = wait.Sleep(ctx, slowInterval) // nothing is left to delete, and listing the vault is not free
 		}
@@ -71,9 +73,9 @@ func (a *agentWork) shortages(v *backup.Vault) map[string]i18n.Text {
 	return short
 }
 
-// betweenBackups calls do unless some agent is taking a backup, and reports whether it did. If etcd is
-// down, it does so without the lease.
-func (a *Agent) betweenBackups(ctx context.Context, do func()) bool {
+// thinBetweenBackups calls thin unless some agent is taking a backup, and reports whether it did. If
+// etcd is down, it does so without the lease. It abandons a call that hangs, so that backups go on.
+func (a *Agent) thinBetweenBackups(ctx context.Context, thin func(context.Context) map[string]i18n.Text) bool {
 	if !a.busy.TryLock() {
 		return false
 	}
@@ -87,7 +89,15 @@ func (a *Agent) betweenBackups(ctx context.Context, do func()) bool {
 			defer a.release(ctx, lease)
 		}
 	}
-	do()
+	limited, cancel := context.WithTimeout(ctx, slowInterval)
+	defer cancel()
+	done := make(chan map[string]i18n.Text, 1)
+	go func() { done <- thin(limited) }()
+	select {
+	case short := <-done:
+		a.updateSpace(ctx, short)
+	case <-limited.Done():
+	}
 	return true
 }
 
@@ -98,7 +108,7 @@ func (a *Agent) updateSpace(ctx context.Context, short map[string]i18n.Text) {
 	next := map[string]TargetAlert{}
 	maps.Copy(next, knownAlerts(a.Status().Space, alerts.Space, shared))
 	for name, why := range short {
-		next[name] = TargetAlert{Since: now, Why: why.String(), Notified: next[name].Notified}
+		next[name] = TargetAlert{Since: now, Why: why.String(), Notified: next[name].Notified, Sent: next[name].Sent}
 	}
 	if len(next)+len(a.Status().Space) == 0 {
 		return
@@ -110,9 +120,11 @@ func (a *Agent) updateSpace(ctx context.Context, short map[string]i18n.Text) {
 			if !t.Notified || a.send(ctx, a.targetEvent("space-recovery", name, "", i18n.Textf("target %s has enough space again", name))) {
 				delete(next, name)
 			}
-		case !t.Notified:
-			t.Notified = a.send(ctx, a.targetEvent("space", name, "", i18n.Recorded(t.Why, short[name])))
-			next[name] = t
+		case now.Sub(t.Sent) > spaceReminder:
+			if a.send(ctx, a.targetEvent("space", name, "", i18n.Recorded(t.Why, short[name]))) {
+				t.Notified, t.Sent = true, now
+				next[name] = t
+			}
 		}
 	}
 	recorded := shared && a.updateSharedAlerts(ctx, func(t *AlertState) { t.Space = withUnshared(next, false) })

@@ -24,6 +24,7 @@ type TargetAlert struct {
 	Since    time.Time `json:"since"`
 	Why      string    `json:"why"`
 	Notified bool      `json:"notified"`
+	Sent     time.Time `json:"sent,omitzero"`   // only for a lack of space
 	Unshared bool      `json:"alone,omitempty"` // the alert could not be recorded in the shared state
 }
 

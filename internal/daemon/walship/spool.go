@@ -64,7 +64,7 @@ func (s spool) keep(from uint64) error {
 		return err
 	}
 	var kept []string
-	room := s.maxBytes
+	var size int64
 	for i := len(files) - 2; i >= 0 && files[i+1].Index > from; i-- { // newest first, without the file that etcd is writing
 		info, failed := os.Stat(files[i].Path)
 		if failed != nil { // just purged, so only the spool has it
@@ -73,7 +73,8 @@ func (s spool) keep(from uint64) error {
 		if failed != nil {
 			continue
 		}
-		if room -= info.Size(); room < 0 || s.checkSpace(s.dir, info.Size()) != nil {
+		// The files that are not kept make room for those that are.
+		if size += info.Size(); size > s.maxBytes || s.checkSpace(s.dir, size-dirSize(s.dir)) != nil {
 			err = errSpoolFull
 			break
 		}
@@ -118,8 +119,10 @@ func removeAllExcept(dir string, names ...string) error {
 }
 
 // Spooled returns the size of the spool in bytes.
-func (s *Shipper) Spooled() (n int64) {
-	all, _ := os.ReadDir(s.spoolDir(s.currentView())) // a missing directory is empty
+func (s *Shipper) Spooled() int64 { return dirSize(s.spoolDir(s.currentView())) }
+
+func dirSize(dir string) (n int64) {
+	all, _ := os.ReadDir(dir) // a missing directory is empty
 	for _, e := range all {
 		if info, err := e.Info(); err == nil {
 			n += info.Size()

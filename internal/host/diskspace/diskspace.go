@@ -34,6 +34,8 @@ type Space struct {
 	// Free is the space that is available to unprivileged users.
 	Free    int64 `json:"free"`
 	Reserve int64 `json:"reserve"`
+	// ForEtcd is what the reserve would be without a kubelet.
+	ForEtcd int64 `json:"forEtcd"`
 	// Device identifies a file system of this host. It is zero for one of another host.
 	Device uint64 `json:"-"`
 }
@@ -70,10 +72,11 @@ func (g *Guard) Of(dir string) (Space, error) {
 	defer g.mu.Unlock()
 	remounted := s.Device != g.last.Device || s.Size != g.last.Size
 	if remounted || time.Since(g.refreshed) > refreshAfter {
-		s.Reserve = reserve(s.Size, etcdOn(s.Device), evictionThreshold("/", s))
+		etcd := etcdOn(s.Device)
+		s.Reserve, s.ForEtcd = reserve(s.Size, etcd, evictionThreshold("/", s)), reserve(s.Size, etcd, 0)
 		g.last, g.refreshed = s, time.Now()
 	}
-	s.Reserve = g.last.Reserve
+	s.Reserve, s.ForEtcd = g.last.Reserve, g.last.ForEtcd
 	return s, nil
 }
 
