@@ -15,6 +15,9 @@ import (
 // ErrNoBackup reports that the vault does not have the requested backup.
 var ErrNoBackup = i18n.Errorf("there is no backup")
 
+// ErrSeveralClusters reports that a query does not show which cluster is meant.
+var ErrSeveralClusters = i18n.Errorf("the vault holds backups of several clusters: specify a backup ID; `salvor vault ls` lists them")
+
 // Query selects one backup.
 type Query struct {
 	// ID names the backup. If it is empty or "newest", the newest proven backup is preferred.
@@ -86,7 +89,7 @@ func (q Query) matching(all []Candidate) ([]Candidate, error) {
 	all, err := ExcludeOtherClusters(all)
 	several := slices.ContainsFunc(all, func(c Candidate) bool { return c.Cluster.Key() != all[0].Cluster.Key() })
 	if several && !q.AnyCluster {
-		return nil, i18n.Errorf("the vault holds backups of several clusters: specify a backup ID; `salvor vault ls` lists them")
+		return nil, ErrSeveralClusters
 	}
 	if q.Latest {
 		slices.SortStableFunc(all, func(a, b Candidate) int { return b.Created.Compare(a.Created) })

@@ -88,9 +88,13 @@ func (w *Workflow) revisionInCases(cfg cluster.Config, current string) (highest 
 
 // recordedRevision returns the highest revision in the earlier cases and in the vault's listing.
 func (g *gathering) recordedRevision(currentCase string) int64 {
-	highest := g.w.revisionInCases(g.Facts.Config, currentCase)
+	return max(g.w.revisionInCases(g.Facts.Config, currentCase), g.revisionInVault())
+}
+
+// revisionInVault returns the highest revision in the vault's listing.
+func (g *gathering) revisionInVault() (highest int64) {
 	if g.vault == nil {
-		return highest
+		return g.vaultRevision
 	}
 	for _, c := range g.vault.Candidates(HomeOf(g.observation())) {
 		if !c.Origin().Excluded() {

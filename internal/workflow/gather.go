@@ -20,6 +20,8 @@ type gathering struct {
 	fleet *rpc.Fleet
 	// vault is listed during the first observation. It is nil for needs.ForPlan.
 	vault *listedVault
+	// vaultRevision is the highest revision in an earlier listing. It is used if vault is nil.
+	vaultRevision int64
 	// staged lists the files that are observed in addition to those in salvor.yaml.
 	staged []cluster.StagedFile
 	// copiedTo is the HOST:PATH of the last copy that was made.

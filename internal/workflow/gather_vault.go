@@ -55,7 +55,9 @@ func (g *gathering) relist(ctx context.Context, limit time.Duration) {
 		return
 	}
 	l.close()
-	*l = *listVault(ctx, g.w, l.cfg, limit)
+	again := listVault(ctx, g.w, l.cfg, limit)
+	again.readableLog = l.readableLog
+	*l = *again
 	l.timedOut = false // there is no third attempt
 	g.addListing()
 }

@@ -35,6 +35,8 @@ type listedVault struct {
 	timedOut bool
 	// logEnds caches the end of the shipped log, which takes long to verify.
 	logEnds map[logKey][]cluster.BackupFacts
+	// readableLog is the replayed log, if damage made it stop before the listed end.
+	readableLog *pitr.Image
 }
 
 // logKey is what selects a shipped log: the members' etcd cluster ID, and the cluster that wrote it.
@@ -102,7 +104,9 @@ func (l *listedVault) backupFacts(ctx context.Context, s needs.State) cluster.Kn
 		if key.owner != (catalog.Cluster{}) {
 			log.Only(fetch.SameCluster(key.owner))
 		}
-		if end = l.logEndFacts(ctx, log); ctx.Err() == nil {
+		end = l.logEndFacts(ctx, log)
+		l.correctEnds(end)
+		if ctx.Err() == nil {
 			l.logEnds[key] = end
 		}
 	}
@@ -112,7 +116,15 @@ func (l *listedVault) backupFacts(ctx context.Context, s needs.State) cluster.Kn
 // endLogAt corrects the end of the shipped log to where its replay had to stop. Otherwise a disk with
 // more data than the replay could be passed over.
 func (l *listedVault) endLogAt(img pitr.Image) {
+	l.readableLog = &img
 	for _, ends := range l.logEnds {
+		l.correctEnds(ends)
+	}
+}
+
+// correctEnds moves the ends to where the replay had to stop, if it did.
+func (l *listedVault) correctEnds(ends []cluster.BackupFacts) {
+	if img := l.readableLog; img != nil {
 		for i := range ends {
 			b := &ends[i]
 			b.Created, b.Revision, b.LastTerm, b.LastIndex = img.At, img.Revision, img.LastTerm, img.LastIndex

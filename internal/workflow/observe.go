@@ -28,6 +28,9 @@ type Observation struct {
 	StagedAt string
 	// Takeover is set if a standby is taking over.
 	Takeover *plan.Takeover
+
+	// vaultRevision is the highest revision that Diagnose found in the vault. A rebuild must start above it.
+	vaultRevision int64
 }
 
 // Observe observes the hosts and diagnoses the result. It does not consult the vault.
@@ -45,7 +48,9 @@ func (w *Workflow) Diagnose(ctx context.Context, f *rpc.Fleet, staged ...cluster
 	}
 	g := &gathering{w: w, fleet: f, staged: staged}
 	_ = g.gather(ctx) // only the needs of a plan can fail
-	return g.observation()
+	s := g.observation()
+	s.vaultRevision = g.revisionInVault()
+	return s
 }
 
 // ObserveTimeout returns the time limit for an observation.

@@ -74,7 +74,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 // chose, or the zero value for the recommended one.
 func (w *Workflow) Plan(ctx context.Context, fleet *rpc.Fleet, s Observation, caseName string, source cluster.Source) (plan.Plan, error) {
 	g := w.planning(fleet, caseName, needs.State{Goal: needs.ForPlan, Source: source, Facts: s.Facts, Diagnosis: s.Diagnosis})
-	g.choices.Takeover = s.Takeover
+	g.choices.Takeover, g.vaultRevision = s.Takeover, s.vaultRevision
 	if err := g.fetchMissing(ctx); err != nil {
 		return plan.Plan{}, err
 	}

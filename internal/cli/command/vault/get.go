@@ -70,18 +70,22 @@ clusters, select one with --of.`,
 	return c
 }
 
-// query returns the backup selection. --of is a kube-system UID if it has the length of a UUID,
+// find returns the selected backup. --of is a kube-system UID if it has the length of a UUID,
 // and otherwise an etcd cluster ID.
-func (opts getOptions) query(sess *session.Session, name string) backup.Query {
+func (opts getOptions) find(ctx context.Context, sess *session.Session, v *backup.Vault, name string) (backup.Candidate, error) {
 	q := backup.Query{ID: name, Of: catalog.Cluster{ID: opts.clusterID}, AnyCluster: opts.anyCluster, Remark: sess.Workflow().Progress.Remark}
 	if len(opts.clusterID) == 36 {
 		q.Of = catalog.Cluster{KubeSystemUID: opts.clusterID}
 	}
-	return q
+	chosen, err := v.Find(ctx, q)
+	if errors.Is(err, backup.ErrSeveralClusters) {
+		err = i18n.WithHint(err, "to select a cluster instead, pass --of; `salvor vault ls -o json` shows the cluster identities")
+	}
+	return chosen, err
 }
 
 func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) error {
-	chosen, err := v.Find(ctx, opts.query(sess, name))
+	chosen, err := opts.find(ctx, sess, v, name)
 	if err != nil {
 		return err
 	}

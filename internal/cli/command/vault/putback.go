@@ -88,7 +88,7 @@ A host that it describes as local may now be remote: pass its address with --add
 }
 
 func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, opts putBackOptions) (err error) {
-	chosen, err := v.Find(ctx, opts.query(sess, name))
+	chosen, err := opts.find(ctx, sess, v, name)
 	if err != nil {
 		return err
 	}
