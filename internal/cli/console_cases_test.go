@@ -148,7 +148,7 @@ func TestIntegrationConsoleKilled(t *testing.T) {
 	s.checkLocksReleased()
 
 	c, lost := review(), fmt.Sprint(saved.Plan.Loss.Revisions.Value)
-	if text := c.Text("#loss"); !strings.HasPrefix(text, "LOSS: "+lost) {
+	if text := c.Text("#loss"); !strings.HasPrefix(text, "LOSS: at least "+lost) {
 		t.Errorf("got %q, want a statement that begins with the loss", text)
 	}
 	s.checkLockOwnerLeadsSession()

@@ -88,6 +88,8 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		return g.stage(ctx, need.Source, g.useInPlace)
 	case needs.Extract:
 		return g.stage(ctx, need.Source, g.extract)
+	case needs.Comparison:
+		g.Facts.Compared = g.w.compareSources(ctx, g.fleet, g.Facts, diagnose.SourcesToCompare(g.Facts, g.Diagnosis))
 	case needs.Workers:
 		g.addWorkers(ctx)
 	case needs.RecordedRevision:

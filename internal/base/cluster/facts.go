@@ -21,6 +21,8 @@ type Facts struct {
 	// AskedLast is true if the serving members were queried again after all files had been read. A file
 	// that is ahead of them then has data that they really lack.
 	AskedLast bool `json:"askedLast,omitempty"`
+	// Compared has the users' changes in each copy of the data. It is absent unless the copies conflict.
+	Compared Comparisons `json:"compared,omitzero"`
 	// Backups lists the vault's backups, newest first. It is absent if the vault was not queried,
 	// because the members' disks have the data or no vault is configured.
 	Backups Known[[]BackupFacts] `json:"backups,omitzero"`

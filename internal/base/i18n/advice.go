@@ -56,6 +56,9 @@ var advice = map[string]entry{
 	"allow.choose-source.tie": {
 		"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
 		"无法确定哪个成员已损坏。请先用 `salvor snapshot diff %[2]s %[3]s` 对比它们的 Kubernetes 对象，再用以下命令之一重建集群：%[1]s。其他数据目录只改名，不删除。"},
+	"allow.choose-source.compared": {
+		"Choose the data to keep. `%[2]s` keeps %[1]s. No compared source has more changes by users; lease renewals and events do not count. The plan names the objects that only the others have. Other data dirs are renamed, not deleted.",
+		"请选择要保留的数据。`%[2]s` 保留 %[1]s。已对比的来源中，没有哪个的用户变更比它更多；Lease 续约和 Event 不计在内。方案会列出只有其他来源才有的对象。其他数据目录只改名，不删除。"},
 	"allow.choose-source": {
 		"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]s). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
 		"请选择要保留的数据。`%[3]s` 保留 %[1]s，它的写入最多（revision %[2]s）。该计数包含 Lease 续约和 Event。其他来源可能更新，或包含更多你的变更。其他数据目录只改名，不删除。`salvor snapshot diff --no-routine` 可对比两个来源。"},

@@ -144,7 +144,7 @@ func approvalHint(l selection.Loss) i18n.Text {
 	if lossConfirmation(l) == "unknown" {
 		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
 	}
-	return i18n.Textf("the plan loses %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
+	return i18n.Textf("the plan loses at least %[1]s revisions: to accept this loss, add --accept-loss %[1]s", lossConfirmation(l))
 }
 
 // FilesApprover asks for approval of writing the files of a backup. The caller has printed the

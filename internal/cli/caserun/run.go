@@ -64,6 +64,9 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 	if err := ShowVerdict(ui, r.CaseDir, *r.Verdict); err != nil {
 		return err
 	}
+	for _, advice := range r.Plan.UndeleteAdvice() {
+		ui.Noticef("%s", advice)
+	}
 	if r.Plan.Quarantines() {
 		ui.Noticef("%s", ui.Message("next.quarantine"))
 	}

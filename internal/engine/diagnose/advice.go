@@ -126,7 +126,11 @@ func disksMatter(d Diagnosis) bool {
 // sourceAdvice returns the advice on which data to continue with.
 func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 	if command, source, ok := resolution(v, d); ok {
-		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose, source.ID, source.Revision.Value, command)})
+		text := i18n.New("allow."+ActChoose, source.ID, source.Revision.Value, command)
+		if selection.LeadsInUserChanges(v, source) {
+			text = i18n.New("allow."+ActChoose+".compared", source.ID, command)
+		}
+		out = append(out, Advice{ActChoose, text})
 	}
 	if operatorMustChoose(v, d) {
 		tied := selection.TiedMembers(v)

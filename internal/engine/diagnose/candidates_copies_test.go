@@ -22,7 +22,7 @@ func withCopy(w *stories.World, applied, logged, committed int64) *stories.World
 	log := &d.Log.Value
 	log.RevisionsBeyondDB, log.Commit = logged, log.LastIndex+uint64(committed)
 	log.LastIndex += uint64(logged)
-	log.ReachIndex = log.LastIndex
+	log.ReachIndex, log.Exact = log.LastIndex, true
 	w.Facts.Hosts[0].Copies = []cluster.CopyFacts{{Path: "/d/m1.old", Stray: true, Disk: cluster.Is(d)}}
 	return w
 }

@@ -332,8 +332,8 @@ func TestEntriesAfterDamageAreLost(t *testing.T) {
 		w := stories.Serving().Gone("m2", "m3").Dead("m1").Damaged("m1", cluster.DamageWAL).Damaged("m1", db)
 		log := &w.Member("m1").Disk.Value.Log.Value
 		log.RevisionsBeyondDB, log.FromBootstrap = map[bool]int64{false: 30, true: 120}[db == cluster.DamageDB], true
-		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Value != 19 {
-			t.Errorf("%s: to revision %d, want %d; it loses %+v, want 19", db, c.Revision.Value, want, c.Loss.Revisions)
+		if c := candidate(w, "survivor:m1"); c.Revision.Value != want || c.Loss.Revisions.Why != "a WAL has up to 19 later revisions" {
+			t.Errorf("%s: to revision %d, want %d; it loses %+v, want up to 19", db, c.Revision.Value, want, c.Loss.Revisions)
 		}
 	}
 }

@@ -30,6 +30,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 			Outvoted: selection.Outvoted(v, m, conflicts), OldPeerURLs: v.OldPeerURLs(m)})
 	}
 	d.Unknown = append(failedObservations(v, d.Findings), uncomparedSnapshots(v)...)
+	d.Unknown = append(d.Unknown, f.Compared.Failed...)
 	d.Unjudged = rules.ListUnjudged(v)
 	d.Candidates = selection.Select(v, conflicts)
 	for i, c := range d.Candidates {

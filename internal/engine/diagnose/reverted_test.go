@@ -125,6 +125,10 @@ func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
 		log.Term, log.LastTerm = 9, 9
 	}
 	w.Member("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
+	if got := candidate(w, "survivor:m1").Loss.Revisions.Value; got != 50 {
+		t.Errorf("got a loss of %d, want 50: entries that may have changed nothing are not in a lower bound", got)
+	}
+	w.Member("m2").Disk.Value.Log.Value.Exact = true
 	if got := diagnose.Diagnose(w.Facts).Candidates[1]; got.ID != "survivor:m1" || got.Loss.Revisions.Value != 55 {
 		t.Errorf("%s loses %d revisions, want survivor:m1 and 55", got.ID, got.Loss.Revisions.Value)
 	}

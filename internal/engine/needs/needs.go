@@ -43,6 +43,8 @@ const (
 	Read Kind = "read"
 	// Extract makes a plain copy of a snapshot that is zipped or in S3.
 	Extract Kind = "extract"
+	// Comparison compares the objects of the sources that conflict.
+	Comparison Kind = "comparison"
 	// Workers adds the workers that the source's data names and salvor.yaml lacks.
 	Workers Kind = "workers"
 	// RecordedRevision looks up the highest revision in the vault and in the earlier cases.
@@ -82,9 +84,9 @@ func Next(s State) (Need, bool) {
 	var checks []func() Need
 	switch s.Goal {
 	case ForDiagnosis:
-		checks = []func() Need{s.backups, s.bucket}
+		checks = []func() Need{s.backups, s.bucket, s.comparison}
 	case ForRecovery:
-		checks = []func() Need{s.backups, s.bucket, s.sourceOnHost, s.plainSource, s.workers, s.recordedRevision, s.quarantine}
+		checks = []func() Need{s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.workers, s.recordedRevision, s.quarantine}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
 	}
@@ -101,7 +103,7 @@ func Next(s State) (Need, bool) {
 func (s *State) Observed(f cluster.Facts) {
 	s.Facts = f
 	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
-		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, RecordedRevision}, n.Kind)
+		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision}, n.Kind)
 	})
 }
 
@@ -121,6 +123,10 @@ func (s State) lacksData() bool {
 func (s State) bucket() Need {
 	lost := s.lacksData() || s.Diagnosis.Scenario == diagnose.AllLost
 	return needIf(lost && s.Facts.Config.Embedded(), Bucket)
+}
+
+func (s State) comparison() Need {
+	return needIf(len(diagnose.SourcesToCompare(s.Facts, s.Diagnosis)) > 0, Comparison)
 }
 
 func (s State) rebuilds() bool { return s.Plan.Expect.BuiltBy != "" }

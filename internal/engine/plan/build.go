@@ -77,6 +77,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {
 		return Plan{}, err
 	}
+	b.addUndeleteCommands()
 	b.plan.Warnings = append(b.plan.Warnings, c.Warnings...)
 	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.extraChecks()...)
 	return b.plan.sealed()

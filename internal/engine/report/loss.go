@@ -132,3 +132,30 @@ func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines
 	}
 	return o.say("loss.running", len(lines), len(l.UnknownPods)), lines
 }
+
+// otherHistories writes what only the discarded histories have, with up to limit names for each.
+func (s *screen) otherHistories(l selection.Loss, limit int) {
+	for _, other := range l.OtherHistories {
+		if other.Created.Count > 0 {
+			s.item(MarkBad, s.o.onlyElsewhere(other, limit))
+			s.detail(s.o.say("loss.undelete"))
+			s.line("    " + oneLine(other.Undelete)) // not wrapped, so that it can be copied
+		}
+		if n := other.Changed + other.Deleted; n > 0 {
+			s.item(MarkBad, s.o.say("loss.elsewhere-edits", other.Source, n))
+		}
+	}
+}
+
+// onlyElsewhere names up to limit of the objects that only another history has.
+func (o Options) onlyElsewhere(other selection.OtherHistory, limit int) string {
+	var names []string
+	for _, key := range other.Created.First[:min(limit, len(other.Created.First))] {
+		names = append(names, strings.TrimPrefix(key, "/registry/"))
+	}
+	list := o.joinWithCommas(names)
+	if more := other.Created.Count - int64(len(names)); more > 0 {
+		list = o.say("screen.more-names", list, more)
+	}
+	return o.say("loss.elsewhere", other.Source, other.Created.Count, list)
+}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -35,6 +36,7 @@ func (s *screen) fullPlan(p plan.Plan) {
 	if !p.MayLoseIndirectly() || p.OverwritesFiles() {
 		s.item(o.planLoss(p))
 	}
+	s.otherHistories(p.Loss, cluster.MaxHazardNames)
 	s.lostItems(o.lossSample(p.Loss))
 	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {

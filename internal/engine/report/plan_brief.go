@@ -115,6 +115,7 @@ func (b *briefPlan) drawLoss(s *screen) {
 	if !misleading || !loss.None() || b.p.OverwritesFiles() {
 		s.item(o.planLoss(b.p))
 	}
+	s.otherHistories(loss, max(1, b.examples))
 	loss.Sample = loss.Sample[:min(len(loss.Sample), b.examples)]
 	if heading, lines := o.lossSample(loss); heading != "" {
 		s.item(MarkBad, heading)

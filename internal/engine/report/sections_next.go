@@ -112,6 +112,7 @@ func (t builder) stepsAfterFailure() []string {
 func (t builder) stepsAfterRecovery() []string {
 	o, p := t.o, *t.c.Plan
 	out := []string{t.firstStepAfterSuccess()}
+	out = append(out, o.renderAll(p.UndeleteAdvice())...)
 	if p.Quarantines() {
 		out = append(out, o.say("next.quarantine"))
 	}

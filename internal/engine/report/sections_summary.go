@@ -86,7 +86,7 @@ func (t builder) lossFigure() Row {
 	case !l.NoneKnown():
 		value = o.sayf("%d revisions", l.Revisions.Value)
 		if !l.Proven {
-			remark = o.sayf("as far as is known")
+			remark = o.sayf("or more")
 		}
 	case l.SeparateSQLite:
 		mark, value, remark = MarkWarn, o.say("found.id-unknown"), o.sayf("writes to a separate cluster")

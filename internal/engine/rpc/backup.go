@@ -194,6 +194,7 @@ func Sources() transport.Sources {
 		}),
 		goldenSource:   sourceOf(serveGolden),
 		storedSource:   sourceOf(serveStoredRecords),
+		digestSource:   sourceOf(serveDigests),
 		uploadedSource: sourceOf(serveUploaded),
 		recordsSource: sourceOf(func(ctx context.Context, p recordsParams, w io.Writer) (collect.Records, error) {
 			return collect.WriteRecords(ctx, p.Config, p.Member, p.Revision, w)

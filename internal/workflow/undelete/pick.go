@@ -22,6 +22,8 @@ type Wanted struct {
 	AllIn string
 	// All selects every object.
 	All bool
+	// CreatedAfter narrows the selection to the objects that were created after this revision, unless it is 0.
+	CreatedAfter int64
 	// WithoutStatus omits the status of custom resources.
 	WithoutStatus bool
 	// WithChildren includes objects that controllers would recreate.
@@ -76,6 +78,12 @@ func (p Pool) Pick(ctx context.Context, w Wanted) (Picked, error) {
 	found, err := p.find(w)
 	if err != nil {
 		return Picked{}, err
+	}
+	if w.CreatedAfter > 0 {
+		found = slices.DeleteFunc(found, func(f hit) bool { return p.entries[f.index].created <= w.CreatedAfter })
+		if len(found) == 0 {
+			return Picked{}, p.notFound(i18n.Textf("objects that are known to be created after revision %d", w.CreatedAfter))
+		}
 	}
 	c, matched := newChoice(p, w), false
 	for _, f := range found {

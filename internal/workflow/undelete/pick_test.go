@@ -143,3 +143,17 @@ func TestPickTakesCalicoObjectsOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestPickCreatedAfter(t *testing.T) {
+	p := pool(t, "- Namespace /shop", "- Secret shop/old", "- Secret shop/new")
+	for i := range p.entries {
+		p.entries[i].created = int64(i + 1)
+	}
+	got, err := p.Pick(t.Context(), Wanted{All: true, CreatedAfter: 2})
+	if err != nil || len(got.Objects) != 2 || got.Objects[1].Name != "new" {
+		t.Errorf("got %v, %v; want the new Secret and its namespace", got.Objects, err)
+	}
+	if _, err := p.Pick(t.Context(), Wanted{All: true, CreatedAfter: 3}); err == nil {
+		t.Error("got no error although nothing was created after revision 3")
+	}
+}

@@ -31,6 +31,8 @@ type entry struct {
 	recreate.Ref
 	key     string
 	decoded *Decoded
+	// created is the revision of its first write, or 0 if the pool does not record it.
+	created int64
 }
 
 // Pool returns the most recently deleted version of each object.
@@ -59,7 +61,7 @@ func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 		return decode(o), err
 	}
 	err := s.Each(ctx, "", func(o objects.Object) error {
-		p.entries = append(p.entries, entry{Ref: refOf(o), key: o.Key})
+		p.entries = append(p.entries, entry{Ref: refOf(o), key: o.Key, created: o.Created})
 		if o.Group == "" && o.Resource == "namespaces" && o.Name == "kube-system" {
 			p.System, _ = recreate.Identity(decode(o).Body)
 		}

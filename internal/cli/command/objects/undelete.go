@@ -60,6 +60,7 @@ saved as a case, so "salvor resume" and "salvor rollback" work on it.`,
 	flagSet.StringVarP(&opts.Labels, "selector", "l", "", "only objects that match this label selector, as in kubectl")
 	flagSet.StringSliceVar(&opts.allIn, "all-in", nil, "restore these namespaces with everything in them")
 	flagSet.BoolVar(&opts.All, "all", false, "restore all objects of the source, including cluster-scoped ones")
+	flagSet.Int64Var(&opts.CreatedAfter, "created-after", 0, "only objects that were created after this `REVISION` of the source")
 	flagSet.BoolVar(&opts.WithoutStatus, "without-status", false, "do not restore the status of custom resources")
 	flagSet.StringVar(&opts.from, "source", "", "read the objects from this `SOURCE`: a snapshot, a data dir, vault:ID, vault:newest, live, velero:FILE, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH")
 	flags.Alias(c, "source", "from")
@@ -119,6 +120,9 @@ func (opts undeleteOptions) validate(ui *console.UI) error {
 	}
 	if slices.Contains(slices.Concat(opts.namespaces, opts.allIn), "") {
 		return exit.Usagef("the list of namespaces has an empty name")
+	}
+	if lacksSource := opts.CreatedAfter > 0 && opts.from == ""; lacksSource || opts.CreatedAfter < 0 {
+		return exit.Usagef("--created-after needs a positive revision and --source SOURCE")
 	}
 	source := opts.source
 	hasSourceFlags := source.Options.Revision != 0 || source.Options.EncryptionConfig != "" || source.Options.TokenFile != "" || source.WALDir != "" || len(source.Vault.Targets) > 0

@@ -46,8 +46,8 @@ func consistencyRules() []rule {
 				"各成员在 revision {revision} 上的数据不一致（{groups}）。客户端读到什么，取决于请求落到哪个成员，而且不一定有告警。",
 			},
 			repair: text{
-				"Decide which data to keep. `salvor diagnose` recommends the majority's data if the members share one raft log, and otherwise the copy with the most writes. To choose yourself, run `salvor restore survivor:MEMBER`. To keep a deliberate restore, name a restored member. Upgrade etcd if its version has a known inconsistency bug.",
-				"确定以哪一份数据为准；各成员的 raft 日志一致时，`salvor diagnose` 推荐多数成员的数据，否则推荐写入最多的那一份。如要自行选择，请运行 `salvor restore survivor:MEMBER`。如果此前的恢复是有意的，请指定一个已恢复的成员。如果是该版本 etcd 的已知缺陷，请升级。",
+				"Decide which data to keep. `salvor diagnose` recommends the majority's data if the members share one raft log, and otherwise the copy with the most changes by users. To choose yourself, run `salvor restore survivor:MEMBER`. To keep a deliberate restore, name a restored member. Upgrade etcd if its version has a known inconsistency bug.",
+				"确定以哪一份数据为准；各成员的 raft 日志一致时，`salvor diagnose` 推荐多数成员的数据，否则推荐用户变更最多的那一份。如要自行选择，请运行 `salvor restore survivor:MEMBER`。如果此前的恢复是有意的，请指定一个已恢复的成员。如果是该版本 etcd 的已知缺陷，请升级。",
 			},
 			wrong: text{
 				"Relying on \"healthy\" and an empty alarm list: neither compares data.",

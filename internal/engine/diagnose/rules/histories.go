@@ -41,8 +41,8 @@ func historyRules() []rule {
 			find: findDataLeftBehind, params: []string{"revision"},
 			title: text{"The cluster was recreated, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
 			finding: text{
-				"{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty or restored by hand, and may lack those writes even if its own revision is higher.",
-				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动或手工恢复的，无论它自己的 revision 多高，都可能缺少这些写入。",
+				"{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty, restored by hand or forced to run alone, and may lack those writes even if its own revision is higher.",
+				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动、手工恢复或被强制单独运行的，无论它自己的 revision 多高，都可能缺少这些写入。",
 			},
 			repair: text{
 				"Compare the two (`salvor snapshot diff`), and choose one with `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
@@ -192,13 +192,22 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 		if log := m.Facts.Disk.Value.Log.Value; r == 0 && log.FromBootstrap { // the db is gone, but the WAL has all writes
 			r = 1 + log.RevisionsBeyondDB
 		}
-		if r > 1 && (r <= history.OwnRevision(v) || !m.Revision().OK) { // a db with a higher revision is reported as HistoryRewound
+		own := history.OwnRevision(v)
+		if reportedAsRewound := own >= 0 && m.Revision().OK && r > own; r > 1 && !reportedAsRewound {
 			out = append(out, occurrenceOf(m.Config.Name, []any{r}, why))
 		}
 	}
 	for _, m := range v.Members {
 		if id, _ := m.ClusterID(); v.IsForeign(m) && hadQuorum(v, m) && (history.HasBootstrapWAL(v) || history.RestoredByHand(v)) {
 			note(m, i18n.Textf("%s has the data of cluster %s, which had the same members; cluster %s was created without that data", m.Config.Name, id, v.Lineage.Value))
+		} else if outside := v.IsForeign(m) || history.ExcludedByForce(v, m); outside && !m.Replaced && history.HasMoreUserChanges(v, m.SourceID()) {
+			note(m, i18n.Textf("users have changed more objects in %s than on the serving members", m.Config.Name))
+		}
+	}
+	_, forcedOut := history.ForcedAlone(v)
+	for _, s := range v.Snapshots() {
+		if id := view.SnapshotID(s.Host, s.Path); len(forcedOut) > 0 && history.HasMoreUserChanges(v, id) {
+			out = append(out, occurrenceOf(id, []any{s.DB.Value.Revision}, i18n.Textf("users have changed more objects in %s than on the serving members", id)))
 		}
 	}
 	if c, ok := history.LostByBump(v); ok {

@@ -189,3 +189,6 @@ func (c Candidate) isBackup() bool { return c.Kind == FromSnapshot || c.Kind == 
 
 // isShippedLog reports whether a candidate is the vault's entry for the end of the shipped log.
 func (c Candidate) isShippedLog() bool { return c.Kind == FromVault && c.LastIndex > 0 }
+
+// isMembersData reports whether a candidate is the members' current data.
+func (c Candidate) isMembersData() bool { return c.Kind == FromQuorum || c.isOnMemberDisks() }

@@ -12,7 +12,7 @@ import (
 )
 
 // When copies of the data conflict, Salvor does not choose one by itself. It lists every
-// copy as a source, and prints the command for the one with the most writes.
+// copy as a source, and prints the command for the one with the most changes by users.
 
 // Conflicts is what the diagnosis rules have found out about copies of the data that disagree.
 type Conflicts struct {
@@ -66,12 +66,12 @@ func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 			continue
 		}
 		// Another member's db may belong to another history, so it must not be borrowed.
-		c := survivor(v, m, uncountedLoss())
+		c := survivor(v, m)
 		borrowsDB := c.DB != "" && c.DB != m.Config.Name
 		if c.Integrity == Unusable || c.Base != nil || borrowsDB {
 			continue
 		}
-		c.Loss, c.Why = uncountedLoss(), i18n.New("candidate.one-history", c.ID)
+		c.Why = i18n.New("candidate.one-history", c.ID)
 		if v.IsForeign(m) {
 			c.Why = i18n.New("candidate.other-history", c.ID)
 		}
@@ -82,18 +82,18 @@ func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 
 // MemberSources returns the data dir of every member as a source, without borrowing another's db.
 func MemberSources(v view.Cluster) []Candidate {
-	sources := offerMembers(v, nil)
-	for i, c := range sources {
+	members := offerMembers(v, nil)
+	e := newEvidence(newSources(v), Conflicts{}, members, doubts())
+	for i, c := range members {
+		members[i].Loss = e.loss(c)
 		if v.Member(c.Member).State == cluster.StateServing { // in a conflict, the diagnosis lists it
-			unknown := cluster.Unknown[int64]("the cluster is still accepting writes")
-			sources[i].Loss, sources[i].Why = Loss{Revisions: unknown, Objects: unknown}, i18n.New("candidate.chosen.quorum")
+			members[i].Why = i18n.New("candidate.chosen.quorum")
 		}
 	}
-	countSeparateWrites(v, sources)
-	return sources
+	return members
 }
 
-// Resolve returns the command that ends a conflict by keeping the most writes, and its source.
+// Resolve returns the command that ends a conflict by keeping the most changes by users, and its source.
 // onlyReplacements says that every member that is not serving has to be replaced.
 func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
 	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
@@ -102,7 +102,7 @@ func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyRe
 		return "", source, false
 	}
 	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && conflicts.ForkedMember == ""
-	source, ok = mostWrites(v, candidates, conflicts)
+	source, ok = mostUserChanges(v, candidates, conflicts)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) && m.Config.Name != source.Member })
 	hashesDecide := conflicts.membersDiffer() && !MustChooseHistory(v, conflicts) && (oneLog || majorityHasMost)
@@ -159,10 +159,9 @@ func Outvoted(v view.Cluster, m view.Member, conflicts Conflicts) bool {
 	return hasUniqueHash && canReplace && len(groups) == 2 && otherGroupSize >= v.Quorum && otherGroupSize == len(v.Members)-1
 }
 
-// mostWrites returns the usable source with the most writes. Among equals it prefers a member,
+// mostRevisions returns the source with the most writes of any kind. Among equals it prefers a member,
 // then one whose hash more members share, and then the first.
-func mostWrites(v view.Cluster, candidates []Candidate, conflicts Conflicts) (best Candidate, found bool) {
-	members, stored := contenders(v, candidates, conflicts)
+func mostRevisions(v view.Cluster, members, stored []Candidate) (best Candidate, found bool) {
 	if len(members) > 0 {
 		best, found = slices.MaxFunc(members, func(a, b Candidate) int {
 			return cmp.Or(compareMemberWrites(v, a, b), cmp.Compare(countSharingHash(v, a.Member), countSharingHash(v, b.Member)))

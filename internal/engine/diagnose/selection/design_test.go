@@ -2,6 +2,7 @@ package selection
 
 import (
 	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -9,9 +10,11 @@ import (
 	"testing"
 )
 
+const designPage = "../../../../docs/design/source-selection.md"
+
 // Every function that a table in the design page names exists.
 func TestDesignPageNamesExistingFunctions(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/design/source-selection.md")
+	page, err := os.ReadFile(designPage)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,4 +58,18 @@ func declares(t *testing.T, dir, name string) bool {
 		}
 	}
 	return false
+}
+
+func TestDesignPageHasTheTableOfDoubts(t *testing.T) {
+	page, err := os.ReadFile(designPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := "| Doubt | Sources | Count |\n|---|---|---|\n"
+	for _, row := range doubts() {
+		table += fmt.Sprintf("| %s | %s | %s |\n", row.situation, row.affects, row.effect)
+	}
+	if !strings.Contains(string(page), table+"\n") {
+		t.Errorf("replace the table in %s with:\n%s", designPage, table)
+	}
 }

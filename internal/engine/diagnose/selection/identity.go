@@ -46,7 +46,7 @@ func QuorumReliesOnOtherData(v view.Cluster) bool {
 // ReplacementMayBeWanted reports whether only the operator can decide to discard the cluster that has
 // replaced the expected one: it has so many writes that people may depend on it, it was installed with a
 // new CA, it may have been accepted on a vault target that does not respond, or only an untrusted backup
-// speaks against it.
+// or a minority of the members speaks against it.
 func ReplacementMayBeWanted(v view.Cluster) bool {
 	return slices.ContainsFunc(v.Replaced(), func(m view.Member) bool {
 		uid, known := view.DataUID(m)
@@ -55,6 +55,9 @@ func ReplacementMayBeWanted(v view.Cluster) bool {
 		}
 		if v.MayHaveObjects(m) && v.Facts.ExpectedIdentity().Untrusted && !v.PodsPredate(m) {
 			return true // the backup may be of an earlier installation
+		}
+		if inferred := v.Facts.ExpectedIdentity().Member != ""; inferred && uid != "" {
+			return len(v.IntactVoters()) < v.Quorum
 		}
 		return m.Revision().Value >= cluster.YoungClusterLimit || v.Reinstalled() || v.Facts.ExpectedIdentity().Partial
 	})

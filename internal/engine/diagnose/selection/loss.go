@@ -1,27 +1,27 @@
 package selection
 
 import (
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
 // Loss is the data that a recovery from a candidate would lose. No loss is known if Revisions is
 // known and 0. That is certain only if Proven is also true.
 type Loss struct {
-	// Revisions is the number of acknowledged revisions that would be lost.
+	// Revisions is the number of revisions that would be lost. Unless Proven is true, it is a lower bound.
 	Revisions cluster.Known[int64] `json:"revisions"`
-	// Objects is the number of distinct objects that differ.
+	// Objects is the number of distinct objects that differ. Unless Proven is true, it is a lower bound.
 	Objects cluster.Known[int64] `json:"objects"`
 	// Sample lists the first of those objects, up to cluster.MaxChangedObjects.
 	Sample []cluster.ChangedObject `json:"sample,omitempty"`
 	// UnknownPods lists the pods that run on the hosts but are missing from the data. They show what
 	// was deployed later, even if no disk has a record of it.
 	UnknownPods []UnknownPod `json:"running,omitempty"`
+	// OtherHistories lists the conflicting sources with changes by users that this data lacks.
+	OtherHistories []OtherHistory `json:"otherHistories,omitempty"`
 	// SeparateWrites is the number of writes that members have accepted as single-member clusters.
 	// They are moved aside with those members' data, and are not counted in Revisions.
 	SeparateWrites int64 `json:"separate,omitempty"`
@@ -48,99 +48,30 @@ func (l Loss) None() bool { return l.NoneKnown() && l.Proven }
 // NoneKnown reports whether the counted loss is zero, even if that is not proven.
 func (l Loss) NoneKnown() bool { return l.Revisions.OK && l.Revisions.Value == 0 }
 
-// uncountedLoss is the loss of one of two histories, whose revisions cannot be subtracted.
-func uncountedLoss() Loss {
-	doubt, unknown := i18n.New("candidate.other-life"), cluster.Unknown[int64]("there are two histories")
-	return Loss{Doubt: &doubt, Revisions: unknown, Objects: unknown}
-}
-
-// assessLoss compares a survivor with the highest revision that any source has seen. notBest is
-// true for every survivor but the first.
-func assessLoss(v view.Cluster, c *Candidate, notBest bool) {
-	if notBest {
-		c.Loss.Objects, c.Loss.Proven = cluster.Unknown[int64]("not compared"), false
-	}
-	if !c.Revision.OK {
-		return
-	}
-	highest := history.HighestRevision(v)
-	if !highest.OK { // no member has a readable db
-		highest = history.ConfirmedRevision(v)
-	}
-	if highest.OK && highest.Value > c.Revision.Value {
-		c.Loss.Revisions, c.Loss.Proven = cluster.Is(highest.Value-c.Revision.Value), false
-		c.Loss.Objects = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
-		return
-	}
-	if v.HasDBWithoutWAL(v.Member(c.DB)) {
-		doubt := i18n.New("candidate.db-without-log", c.DB, c.Member)
-		c.Loss.Proven, c.Loss.Doubt = false, &doubt
-		return
-	}
-	if !notBest && !c.Loss.Proven && !c.FromWALOnly() && confirmedByWitness(v, *c) {
-		c.Loss.Proven, c.Loss.Doubt = true, nil
-	}
-}
-
-// maxWitnessLag is how much older than a survivor's last write a witness's record may be, and still
-// show the revision at the time of the failure.
-const maxWitnessLag = time.Minute
-
-// confirmedByWitness reports whether a witness on another host was recording until the failure and
-// saw no revision that the survivor lacks. Both hosts may have failed together, so the witness
-// counts only if the other members could not have formed a quorum without them.
-func confirmedByWitness(v view.Cluster, c Candidate) bool {
-	for _, h := range v.Facts.Hosts {
-		if h.Name == c.Host || hasQuorumWithout(v, c.Host, h.Name) {
+// loss counts what a recovery from c would lose, and applies the table of doubts. It is the only
+// function that sets Proven and Doubt.
+func (e *evidence) loss(c Candidate) Loss {
+	l := e.count(c)
+	l.Proven = e.isProvable(c) && l.NoneKnown()
+	for _, row := range e.table {
+		if !row.affects.includes(c) {
 			continue
 		}
-		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= c.Revision.Value && w.At.Add(maxWitnessLag).After(c.At) {
-				return true
-			}
+		text := row.find(e, c)
+		if text.IsZero() {
+			continue
+		}
+		l.Proven = false
+		if l.Doubt == nil {
+			l.Doubt = &text
+		}
+		if row.effect.discards(l) {
+			l.Revisions = cluster.Unknown[int64]("%s", row.whyUnknown)
+			l.Objects, l.Sample = l.Revisions, nil
 		}
 	}
-	return false
-}
-
-// hasQuorumWithout reports whether the voters on all other hosts can form a quorum.
-func hasQuorumWithout(v view.Cluster, hosts ...string) bool {
-	left := v.Voters
-	for _, m := range v.Members {
-		votes := len(v.MemberList) == 0 || slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool {
-			return !e.Learner && cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
-		})
-		if votes && slices.Contains(hosts, m.Config.Host) {
-			left--
-		}
-	}
-	return left >= v.Quorum
-}
-
-// fileLoss returns the loss of restoring a file that holds the given revision.
-func fileLoss(modified time.Time, revision int64, highest cluster.Known[int64]) Loss {
-	return Loss{Since: modified, SinceIsFileTime: true, Revisions: revisionsBehind(revision, highest),
-		Objects: cluster.Unknown[int64]("no copy of the lost data is left to compare with")}
-}
-
-// revisionsBehind returns how far a revision is below the highest one, if that is known.
-func revisionsBehind(revision int64, highest cluster.Known[int64]) cluster.Known[int64] {
-	if !highest.OK {
-		return cluster.Unknown[int64]("%s", highest.Explain())
-	}
-	return cluster.Is(max(0, highest.Value-revision))
-}
-
-// snapshotLoss returns the loss of restoring a snapshot, with the longest list of changes since it that any member has.
-func snapshotLoss(v view.Cluster, s cluster.SnapshotFacts, highest cluster.Known[int64]) Loss {
-	l := fileLoss(s.Modified, s.DB.Value.Revision, highest)
-	l.Doubt = witnessDoubt(v, highest)
-	for _, m := range v.Members {
-		for _, ch := range m.Facts.Changes {
-			if ch.Since == s.DB.Value.Revision && (!l.Objects.OK || ch.Changed+ch.Deleted > l.Objects.Value) {
-				l.Objects, l.Sample = cluster.Is(ch.Changed+ch.Deleted), ch.Objects
-			}
-		}
+	if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
+		l.UnknownPods = PodsMissingFrom(e.v, e.v.SnapshotFiles[c.ID].Hazards.Value)
 	}
 	return l
 }
@@ -176,47 +107,4 @@ func PodsMissingFrom(v view.Cluster, data cluster.Hazards) []UnknownPod {
 		}
 	}
 	return out
-}
-
-// lossOfDisks returns the loss of recovering from the members' disks. No loss is known, and that is
-// proven if the complete WALs intersect every possible quorum.
-func lossOfDisks(v view.Cluster) Loss {
-	completeWALs := history.CountCompleteWALs(v)
-	l := Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: completeWALs+v.Quorum > v.Voters}
-	if l.Proven {
-		return l
-	}
-	lacksCommittedEntry := func(m view.Member) bool {
-		return v.SameLineage(m) && v.IsVoter(m) && m.WALIntact() && !history.WALHasEntry(m, history.LastCommitted(v, m).Position)
-	}
-	doubt, reverted := i18n.New("candidate.unproven", completeWALs, v.Voters), v.InState(cluster.StateReverted)
-	switch {
-	case len(reverted) > 0:
-		doubt = i18n.New("candidate.reverted", view.Names(reverted))
-	case v.Voters == 1:
-		doubt = i18n.New("candidate.unproven-single")
-	case completeWALs == 0:
-		doubt = i18n.New("candidate.unproven-none")
-	case slices.ContainsFunc(v.Members, lacksCommittedEntry):
-		doubt = i18n.New("candidate.unproven-short", completeWALs, v.Voters)
-	}
-	l.Doubt = &doubt
-	return l
-}
-
-// witnessDoubt notes that a loss is counted only up to the last record of any witness. It returns
-// nil if there is no such record, or no count.
-func witnessDoubt(v view.Cluster, highest cluster.Known[int64]) *i18n.Text {
-	var at time.Time
-	for _, h := range v.Facts.Hosts {
-		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.At.After(at) {
-				at = w.At
-			}
-		}
-	}
-	if !highest.OK || at.IsZero() {
-		return nil
-	}
-	return new(i18n.New("candidate.witnessed", highest.Value, at.UTC().Format(time.RFC3339)))
 }

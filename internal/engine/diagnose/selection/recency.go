@@ -6,7 +6,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -37,55 +36,6 @@ func (a leaseTime) after(b leaseTime) bool {
 
 func (a leaseTime) differsInCluster(b leaseTime) bool {
 	return a.kubeSystemUID != b.kubeSystemUID && a.kubeSystemUID != "" && b.kubeSystemUID != ""
-}
-
-// isOvertaken reports whether the shipped log, a snapshot or a backup is ahead of a survivor. newer is
-// the result of backupsNewerThanSurvivor.
-func isOvertaken(v view.Cluster, c Candidate, newer map[string]bool) bool {
-	behindBackup := len(newer) > 0 && c.Integrity != Unusable
-	return behindShipped(v, c) || behindBackup
-}
-
-// AnyOvertaken reports whether the shipped log, a snapshot or a backup is ahead of any survivor.
-func AnyOvertaken(v view.Cluster) bool {
-	_, overtaken := splitSurvivors(v, backupsNewerThanSurvivor(v))
-	return len(overtaken) > 0
-}
-
-// AnyBehindShipped reports whether the shipped log is ahead of any survivor.
-func AnyBehindShipped(v view.Cluster) bool {
-	return slices.ContainsFunc(survivors(v), func(c Candidate) bool { return behindShipped(v, c) })
-}
-
-// backupsNewerThanSurvivor returns the IDs of the snapshots and backups that were taken while the
-// best survivor was down and the other members continued.
-func backupsNewerThanSurvivor(v view.Cluster) map[string]bool {
-	if v.QuorumServing || len(v.IntactVoters()) >= v.Quorum {
-		return nil
-	}
-	ranked := survivors(v)
-	if len(ranked) == 0 || ranked[0].Integrity == Unusable || !ranked[0].Revision.OK {
-		return nil
-	}
-	best, out, newerDigests := ranked[0], map[string]bool{}, map[string]bool{}
-	shippedLogIsNewer := false
-	for _, b := range history.OwnBackups(v) {
-		if backupIsNewer(v, b, best) {
-			out[view.VaultID(b)], newerDigests[b.SHA256] = true, b.SHA256 != ""
-			shippedLogIsNewer = shippedLogIsNewer || b.IsLogEnd()
-		}
-	}
-	for _, h := range v.Facts.Hosts {
-		for _, s := range h.Snapshots {
-			b := view.Snapshot{Host: h.Name, SnapshotFacts: s}
-			// A file that was fetched or replayed from a newer vault backup is newer too.
-			fromNewerBackup := newerDigests[b.SHA256] || shippedLogIsNewer && b.Origin.Replayed
-			if v.IsIntactSnapshot(b) && b.DB.Value.Revision > best.Revision.Value && (fromNewerBackup || snapshotIsNewer(v, b, best)) {
-				out[view.SnapshotID(b.Host, b.Path)] = true
-			}
-		}
-	}
-	return out
 }
 
 // hasSubstituteBase reports whether a survivor's WAL is replayed on the db of a member that lost its
@@ -174,26 +124,10 @@ func mergeOvertaken(v view.Cluster, behind, stored []Candidate, newer map[string
 	return slices.Concat(before, behind, after)
 }
 
-// explainOvertaken explains why a stored candidate was chosen although a member has data. That
-// member is out of date, so the loss cannot be measured against it.
-func explainOvertaken(v view.Cluster, candidates []Candidate, newer map[string]bool) {
-	chosen := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Chosen && newer[c.ID] })
-	survivor := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Integrity != Unusable })
-	if chosen < 0 || survivor < 0 || behindShipped(v, candidates[survivor]) {
-		return
-	}
-	c := &candidates[chosen]
-	c.Why = i18n.New("candidate.chosen.further", candidates[survivor].Member, candidates[survivor].Revision.Value)
-	if c.Loss.NoneKnown() {
-		c.Loss.Revisions = cluster.Unknown[int64]("no up-to-date member is left to compare with")
-	}
-	c.Loss.Objects, c.Loss.Sample = cluster.Unknown[int64]("no copy of the lost data is left to compare with"), nil
-}
-
-// preferRecentData looks for a stored candidate with a lower revision but more recent data than the
+// chooseRecentData looks for a stored candidate with a lower revision but more recent data than the
 // chosen one. If the lease times show this, the most recent candidate is chosen instead. If only a
 // file or vault time suggests it, the candidate is mentioned and the choice stands.
-func preferRecentData(v view.Cluster, candidates []Candidate) {
+func (s *sources) chooseRecentData(candidates []Candidate) {
 	chosen := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Chosen && c.isBackup() })
 	if chosen < 0 {
 		return
@@ -204,36 +138,31 @@ func preferRecentData(v view.Cluster, candidates []Candidate) {
 			lower = append(lower, &candidates[i])
 		}
 	}
-	var doubt i18n.Text
-	recent := mostRecent(v, &candidates[chosen], lower)
-	if recent != &candidates[chosen] {
+	highest := &candidates[chosen]
+	recent := s.mostRecent(highest, lower)
+	if recent != highest {
 		for _, c := range lower {
 			c.Why = i18n.New("candidate.older", recent.Location())
 		}
-		doubt = i18n.New("candidate.earlier-and-more", candidates[chosen].ID)
-		candidates[chosen].Chosen, candidates[chosen].Why = false, doubt
+		highest.Chosen, highest.Why = false, i18n.New("candidate.earlier-and-more", highest.ID)
 		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later")
+		s.passedOver[recent.ID] = highest.Why
 	}
-	if c := possiblyMoreRecent(v, *recent, lower); c != nil {
-		doubt = i18n.New("candidate.later-and-less", c.ID)
+	if c := possiblyMoreRecent(s.v, *recent, lower); c != nil {
+		c.Why = i18n.New("candidate.later-and-less", c.ID)
 		if c.Revision.Value >= recent.Revision.Value {
-			doubt = i18n.New("candidate.later-undated", c.ID)
+			c.Why = i18n.New("candidate.later-undated", c.ID)
 		}
-		c.Why = doubt
-	}
-	if !doubt.IsZero() {
-		unknown := cluster.Unknown[int64]("there may be two histories")
-		l := &recent.Loss
-		l.Doubt, l.Revisions, l.Objects, l.Sample = &doubt, unknown, unknown, nil
+		s.passedOver[recent.ID] = c.Why
 	}
 }
 
 // mostRecent returns the candidate with the latest lease time. If that is not chosen, it prefers a
 // vault backup that continues that candidate: one that was taken later and has a higher revision.
-func mostRecent(v view.Cluster, chosen *Candidate, lower []*Candidate) *Candidate {
-	recent := chosen
+func (s *sources) mostRecent(chosen *Candidate, lower []*Candidate) *Candidate {
+	v, recent := s.v, chosen
 	for _, c := range lower {
-		if leaseTimeOf(v, *c).after(leaseTimeOf(v, *recent)) {
+		if s.relate(*c, *recent).newer {
 			recent = c
 		}
 	}

@@ -7,31 +7,23 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
 // remains returns the candidates of last resort: damaged dbs that need page recovery, and dbs
-// without a WAL. Their loss cannot be counted, so the operator must name them. See preferDB for the
+// without a WAL. Their loss cannot be counted, so the operator must name them. See chooseDBAhead for the
 // exception.
-func remains(v view.Cluster, newer map[string]bool) []Candidate {
-	if v.QuorumServing {
-		return nil
-	}
-	usable := UsableSurvivors(v)
+func (s *sources) remains() []Candidate {
+	v, usable := s.v, s.usableSurvivors()
 	var out []Candidate
 	for _, m := range v.Members {
 		// The member's files are worth reading if nothing better is left on the disks, and no backup
 		// is known to be ahead of them.
-		behindBackup := v.SameLineage(m) && isOvertaken(v, survivor(v, m, Loss{}), newer)
+		behindBackup := v.SameLineage(m) && s.isOvertaken(survivor(v, m))
 		lastResort := len(usable) == 0 && len(v.IntactVoters()) < v.Quorum && !behindBackup
 		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && m.Facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
 		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && !m.HasDamage(cluster.DamageDBMissing) {
-			c := pageRecoveryOf(m)
-			if high := history.HighestRevision(v); c.Revision.OK && high.Value > c.Revision.Value {
-				c.Loss.Revisions = cluster.Unknown[int64]("at least %d revisions", high.Value-c.Revision.Value)
-			}
-			out = append(out, c)
+			out = append(out, pageRecoveryOf(m))
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool { // intact dbs first, then the most advanced
@@ -63,45 +55,32 @@ func dbMatchesWAL(db cluster.DB, m view.Member) bool {
 	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 }
 
-// preferDB chooses an intact db without a WAL if it is ahead of the chosen candidate. If nothing
-// was chosen, it does not choose the db, because the operator should look for a backup first.
-func preferDB(v view.Cluster, candidates []Candidate) {
-	intact := func(c Candidate) bool {
-		return c.Kind == FromPages && !c.NeedsPageRecovery && v.HasDBWithoutWAL(v.Member(c.Member))
-	}
-	chosen, best := slices.IndexFunc(candidates, isChosen), slices.IndexFunc(candidates, intact)
-	if chosen < 0 || best < 0 || candidates[chosen].Kind == FromDisks || candidates[best].Revision.Value <= candidates[chosen].Revision.Value {
-		return
-	}
-	previous, c := &candidates[chosen], &candidates[best]
-	sameHistory := previous.Kind == FromSurvivor && dbMatchesWAL(v.Member(c.Member).Facts.Disk.Value.DB.Value, v.Member(previous.Member))
-	if sameHistory && c.LastIndex <= previous.LastIndex {
-		return // the survivor has these entries; its lower revision was read from its damaged db
-	}
-	// The db's higher revision may come from another history. Mention it, but keep the choice.
-	contradictsSurvivor := previous.Kind == FromSurvivor && !sameHistory
-	if contradictsSurvivor || isFromOtherHistory(v, *c, *previous) {
-		doubt := i18n.New("candidate.behind-aside", c.ID, c.Revision.Value)
-		previous.Loss.Proven, previous.Loss.Doubt = false, &doubt
-		return
-	}
-	for i := range candidates {
-		if intact(candidates[i]) {
-			candidates[i].Why = i18n.New("candidate.loses-more", c.ID)
-		}
-	}
-	c.Chosen, c.Why = true, i18n.New("candidate.chosen.db", previous.ID)
-	previous.Chosen, previous.Why = false, i18n.New("candidate.loses-more", c.ID)
-	if doubt, silent := VaultOutage(v); silent {
-		c.Loss.Doubt = &doubt
-	}
+// isDBWithoutWAL reports whether a candidate is an intact db that has lost its WAL.
+func (s *sources) isDBWithoutWAL(c Candidate) bool {
+	return c.Kind == FromPages && !c.NeedsPageRecovery && s.v.HasDBWithoutWAL(s.v.Member(c.Member))
 }
 
-// isFromOtherHistory reports whether db, despite its higher revision, belongs to another cluster
-// than c or to an abandoned history. The evidence is more recent data with a lower revision.
+// chooseDBAhead chooses an intact db without a WAL if it continues the chosen candidate. Without any
+// other source the db is not chosen, because the operator should look for a backup first.
+func (s *sources) chooseDBAhead(candidates []Candidate) {
+	previous, best := &candidates[slices.IndexFunc(candidates, isChosen)], slices.IndexFunc(candidates, s.isDBWithoutWAL)
+	if best < 0 || previous.Kind == FromDisks || !s.relate(candidates[best], *previous).newer {
+		return
+	}
+	db := &candidates[best]
+	for i, c := range candidates {
+		if c.Chosen || s.isDBWithoutWAL(c) {
+			candidates[i].Chosen, candidates[i].Why = false, i18n.New("candidate.loses-more", db.ID)
+		}
+	}
+	db.Chosen, db.Why = true, i18n.New("candidate.chosen.db", previous.ID)
+}
+
+// isFromOtherHistory reports whether db, despite its higher revision, belongs to an abandoned
+// history. The evidence is more recent data with a lower revision.
 func isFromOtherHistory(v view.Cluster, db, c Candidate) bool {
 	dbTime, chosenTime := leaseTimeOf(v, db), leaseTimeOf(v, c)
-	if dbTime.differsInCluster(chosenTime) || chosenTime.after(dbTime) || view.ClearlyAfter(chosenTime.renewed, db.At) {
+	if chosenTime.after(dbTime) || view.ClearlyAfter(chosenTime.renewed, db.At) {
 		return true
 	}
 	return slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool {
@@ -130,26 +109,26 @@ func pageRecoveryOf(m view.Member) Candidate {
 	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
 		At: dataDirModTime(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
-		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(),
-		Loss: Loss{Revisions: cluster.Unknown[int64]("the loss is known only after the db is read"), Objects: cluster.Unknown[int64]("not known in advance")}}
+		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(), Why: i18n.New(remainsMessage(m), "remains:"+m.Config.Name)}
 	if d.Log.OK && c.NeedsPageRecovery {
 		c.Log = m.Config.Name // replayed on the recovered db as far as possible
-	}
-	why := "candidate.remains-whole"
-	switch {
-	case c.NeedsPageRecovery:
-		why = "candidate.remains"
-	case m.HasMismatchedWAL():
-		why = "candidate.remains-alone"
 	}
 	if d.DB.OK {
 		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
 		if !c.NeedsPageRecovery {
-			c.Revision, c.Loss.Revisions = cluster.Is(d.DB.Value.Revision), cluster.Unknown[int64]("there is no WAL to compare with")
+			c.Revision = cluster.Is(d.DB.Value.Revision)
 		}
 	}
-	doubt := i18n.New(why+"-doubt", m.Config.Name)
-	c.Loss.Doubt = &doubt
-	c.Why = i18n.New(why, c.ID)
 	return c
+}
+
+// remainsMessage returns the ID of the message that describes what is left of a member's files.
+func remainsMessage(m view.Member) string {
+	switch {
+	case !m.UsableDB():
+		return "candidate.remains"
+	case m.HasMismatchedWAL():
+		return "candidate.remains-alone"
+	}
+	return "candidate.remains-whole"
 }

@@ -8,8 +8,7 @@ import (
 
 // quorumCandidate returns the serving quorum as a candidate, represented by its most advanced member.
 func quorumCandidate(v view.Cluster) Candidate {
-	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At,
-		Loss: Loss{Revisions: cluster.Is(int64(0)), Objects: cluster.Is(int64(0)), Proven: true}}
+	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At}
 	for _, m := range v.Members {
 		if v.SameLineage(m) && m.Linearizable() && m.Facts.Live.Value.Revision >= c.Revision.Value {
 			c.Revision = cluster.Is(m.Facts.Live.Value.Revision)
@@ -17,7 +16,6 @@ func quorumCandidate(v view.Cluster) Candidate {
 			c.Member, c.Host = m.Config.Name, m.Config.Host
 		}
 	}
-	doubtForced(v, &c)
 	return c
 }
 
@@ -30,7 +28,7 @@ func disksCandidate(v view.Cluster) (Candidate, bool) {
 	if _, two := history.TwoHistories(v); two {
 		return Candidate{}, false
 	}
-	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Intact, Loss: lossOfDisks(v)}
+	c := Candidate{ID: "disks", Kind: FromDisks, Integrity: Intact}
 	for _, m := range v.IntactVoters() {
 		p := m.Position()
 		if c.Member == "" || c.position().Less(p) {
@@ -41,12 +39,6 @@ func disksCandidate(v view.Cluster) (Candidate, bool) {
 		if at := dataDirModTime(m); at.After(c.At) {
 			c.At = at
 		}
-	}
-	seen := int64(0)
-	history.NoteNewerRevisions(v, history.OwnRevision(v), func(r int64, _ string) { seen = max(seen, r) })
-	if seen > 0 {
-		c.Loss.Revisions, c.Loss.Proven = cluster.Is(seen-history.OwnRevision(v)), false
-		c.Loss.Objects = cluster.Unknown[int64]("not compared")
 	}
 	return c, true
 }

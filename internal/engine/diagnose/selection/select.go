@@ -1,14 +1,14 @@
 // Package selection chooses the copy of etcd's data to recover from, and states what is lost with it.
 // Select is the entry point. It depends on no rule: their findings reach it only as Conflicts.
 //
-// docs/design/source-selection.md has a table for each decision, with the function for each row.
+// It lists the sources (sources.go), relates them to each other (relation.go), chooses one (this file), and
+// applies the table of doubts to each (doubts.go, loss.go). See docs/design/source-selection.md.
 package selection
 
 import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -16,72 +16,65 @@ import (
 // loss. At most one is chosen. Conflicts do not change that choice: they add sources, and cancel the
 // proof that nothing is lost.
 func Select(v view.Cluster, conflicts Conflicts) []Candidate {
-	candidates := rank(v)
-	doubtMismatchedWAL(v, candidates)
-	if _, two := history.TwoHistories(v); two || conflicts.DataMayDiffer() || history.DbsDisagree(v) {
-		markAllUnproven(candidates)
-	}
-	markReplacementLoss(v, candidates)
-	markForkLossUnknown(v, candidates, conflicts)
-	if conflicts.hasRivalHistory() {
-		doubtRivalHistories(candidates, conflicts)
-	}
+	return selectWith(v, conflicts, doubts())
+}
+
+func selectWith(v view.Cluster, conflicts Conflicts, table []doubt) []Candidate {
+	s := newSources(v)
+	candidates := s.rank()
+	s.decide(candidates, table)
 	if Conflicting(v, conflicts) {
 		candidates = offerMembers(v, candidates)
 	}
-	countSeparateWrites(v, candidates)
-	for i, c := range candidates {
-		if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
-			objects := v.SnapshotFiles[c.ID].Hazards.Value
-			if !v.OriginOf(c.Host, c.Path).Replayed {
-				candidates[i].dateByData(objects.Renewed)
-			}
-			candidates[i].Loss.UnknownPods = PodsMissingFrom(v, objects)
+	e := newEvidence(s, conflicts, candidates, table)
+	for i := range candidates {
+		c := &candidates[i]
+		if c.Kind == FromSnapshot && !v.OriginOf(c.Host, c.Path).Replayed {
+			c.dateByData(v.SnapshotFiles[c.ID].Hazards.Value.Renewed)
+		}
+		c.Loss = e.loss(*c)
+		switch {
+		case !c.Chosen || c.Stored():
+		case conflicts.hasRivalHistory():
+			c.Why = i18n.New("candidate.one-history", c.ID)
+		case c.Kind == FromDisks && !c.Loss.Proven:
+			c.Why = i18n.New("candidate.chosen.disks-unproven")
 		}
 	}
-	markForked(v, candidates, conflicts)
-	markBumpedLossUnknown(candidates)
 	return candidates
 }
 
 // rank lists all sources, starting with the one that preserves the most data: the serving
-// quorum, the unmodified disks, the survivors, stored sources, and finally damaged dbs. At most one
-// is chosen.
-func rank(v view.Cluster) []Candidate {
-	var out, overtaken []Candidate
-	newer := backupsNewerThanSurvivor(v)
-	if v.QuorumServing {
-		out = []Candidate{quorumCandidate(v)}
-	} else {
-		out, overtaken = splitSurvivors(v, newer)
+// quorum, the unmodified disks, the survivors, stored sources, and finally damaged dbs.
+func (s *sources) rank() []Candidate {
+	if s.v.QuorumServing {
+		return slices.Concat([]Candidate{quorumCandidate(s.v)}, s.stored)
 	}
-	if c, ok := disksCandidate(v); ok {
-		out = slices.Insert(out, 0, c)
+	current, overtaken := s.splitSurvivors()
+	if c, ok := disksCandidate(s.v); ok {
+		current = slices.Insert(current, 0, c)
 	}
-	out = slices.Concat(out, mergeOvertaken(v, overtaken, StoredCandidates(v), newer), remains(v, newer))
-	doubtIfCopyIsNewer(v, out)
-	doubtForked(v, out)
-	doubtShippedFork(v, out)
-	doubtBehindLogs(out)
-	decide(v, out, newer)
-	return out
+	return slices.Concat(current, mergeOvertaken(s.v, overtaken, s.stored, s.newer), s.remains())
 }
 
 // decide chooses the first eligible candidate, unless a snapshot that may be newer is still unread.
 // A stored source with more recent data, or an intact db with more writes, can then replace it.
-func decide(v view.Cluster, candidates []Candidate, newer map[string]bool) {
-	first := slices.IndexFunc(candidates, Candidate.eligible)
-	if first < 0 {
+func (s *sources) decide(candidates []Candidate, table []doubt) {
+	i := slices.IndexFunc(candidates, Candidate.eligible)
+	if i < 0 {
 		return
 	}
-	if newest, unread := unreadNewerSnapshot(v, candidates[first]); unread {
+	first := candidates[i]
+	if newest, unread := unreadNewerSnapshot(s.v, first); unread && !newEvidence(s, Conflicts{}, candidates, table).loss(first).Proven {
 		deferChoice(candidates, newest)
 		return
 	}
-	choose(candidates, first)
-	preferRecentData(v, candidates)
-	explainOvertaken(v, candidates, newer)
-	preferDB(v, candidates)
+	choose(candidates, i)
+	s.chooseRecentData(candidates)
+	if c := &candidates[slices.IndexFunc(candidates, isChosen)]; s.replacesStaleSurvivor(*c) {
+		c.Why = i18n.New("candidate.chosen.further", s.survivors[0].Member, s.survivors[0].Revision.Value)
+	}
+	s.chooseDBAhead(candidates)
 }
 
 // deferChoice leaves all candidates unchosen and explains that a snapshot must be read first.
@@ -115,9 +108,6 @@ func choose(candidates []Candidate, chosen int) {
 			c.Why = i18n.New("candidate.chosen." + string(c.Kind))
 			if c.isShippedLog() {
 				c.Why = i18n.New("candidate.chosen.log")
-			}
-			if c.Kind == FromDisks && !c.Loss.Proven {
-				c.Why = i18n.New("candidate.chosen.disks-unproven")
 			}
 		case !c.eligible():
 		case c.Kind == FromSurvivor && candidates[chosen].Kind == FromSurvivor:

@@ -1,11 +1,9 @@
 package selection
 
 import (
-	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -43,48 +41,12 @@ func behindShipped(v view.Cluster, c Candidate) bool {
 // index that the survivor has committed. Both entries were committed, so there are two histories:
 // members on old disks have elected each other and continued to ship their log.
 func forkedFromShipped(v view.Cluster, c Candidate) bool {
-	if c.Kind != FromSurvivor {
-		return false
-	}
 	b, ok := ownShippedLogEnd(v)
 	if !ok || b.Untrusted {
 		return false
 	}
 	mayBeRestored := c.At.Sub(b.Created) > time.Minute // a restore starts again at term 1
 	return !mayBeRestored && b.LastTerm > c.LastTerm && b.LastIndex <= v.Member(c.Member).CommittedUpTo()
-}
-
-// doubtShippedFork marks the loss of both sides of a fork between the shipped log and a survivor as unknown.
-func doubtShippedFork(v view.Cluster, candidates []Candidate) {
-	if !slices.ContainsFunc(candidates, func(c Candidate) bool { return forkedFromShipped(v, c) }) {
-		return
-	}
-	b, _ := ownShippedLogEnd(v)
-	for i, c := range candidates {
-		if v.OriginOf(c.Host, c.Path).Replayed || c.ID == view.VaultID(b) || forkedFromShipped(v, c) {
-			candidates[i].Loss = uncountedLoss()
-		}
-	}
-}
-
-// dateReplayed sets the time and the doubts of a candidate that comes from the shipped log.
-func dateReplayed(v view.Cluster, c *Candidate) {
-	origin := v.OriginOf(c.Host, c.Path)
-	if origin.Replayed {
-		c.setTime(origin.At)
-	}
-	if !origin.Replayed && !c.isShippedLog() {
-		return
-	}
-	b, ok := shippedLogEnd(v)
-	if !ok {
-		return
-	}
-	if c.Loss.Doubt == nil && c.Revision.Value >= b.Revision {
-		doubt := i18n.New("candidate.log-end", b.Created.UTC().Format(time.RFC3339))
-		c.Loss.Doubt = &doubt
-	}
-	doubtOrigin(v, c, b, clusterIDNotBackedUp(v))
 }
 
 // supersededIDs returns the IDs of backups whose timeline was replaced by a later one. They can have

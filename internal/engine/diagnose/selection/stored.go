@@ -14,26 +14,11 @@ import (
 )
 
 // StoredCandidates returns the snapshots, vault backups and copied data dirs, highest revision first.
-// Among equals, a snapshot file comes first. If part of the vault did not respond, every candidate's
-// loss is in doubt.
+// Among equals, a snapshot file comes first.
+// Their loss is not counted yet.
 func StoredCandidates(v view.Cluster) []Candidate {
-	highest := history.HighestRevision(v)
-	out := slices.Concat(snapshotCandidates(v, highest), vaultCandidates(v, highest), copyCandidates(v, highest))
-	doubt, doubted := VaultOutage(v)
-	if places := v.UnreadLocations(); !doubted && len(places) > 0 {
-		doubt, doubted = i18n.New("candidate.places-unread", view.FirstFewTexts(places)), true
-	}
-	for i := range out {
-		if doubted {
-			out[i].Loss.Doubt = &doubt
-		}
-		dateReplayed(v, &out[i])
-	}
-	doubtOrigins(v, out)
-	if !doubted {
-		doubtNewerForeignBackup(v, out)
-	}
-	doubtDanglingLinks(v, out)
+	out := slices.Concat(snapshotCandidates(v), vaultCandidates(v), copyCandidates(v))
+	describeOrigins(v, out)
 	superseded := supersededIDs(v)
 	sort.SliceStable(out, func(i, j int) bool {
 		a, b := out[i], out[j]
@@ -50,11 +35,11 @@ func StoredCandidates(v view.Cluster) []Candidate {
 
 // snapshotCandidates returns a candidate for each snapshot file. Usable ones come first, ordered by
 // highest revision and then by latest modification time.
-func snapshotCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
+func snapshotCandidates(v view.Cluster) []Candidate {
 	var out []Candidate
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
-			out = append(out, snapshotCandidate(v, h, s, highest))
+			out = append(out, snapshotCandidate(v, h, s))
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool {
@@ -68,7 +53,7 @@ func snapshotCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidat
 }
 
 // snapshotCandidate returns the candidate for a snapshot file. If that is unusable, its Why gives the reason.
-func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFacts, highest cluster.Known[int64]) Candidate {
+func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFacts) Candidate {
 	c := Candidate{ID: view.SnapshotID(h.Name, s.Path), Kind: FromSnapshot, Host: h.Name,
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
 	switch {
@@ -86,7 +71,7 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 		return c.refused(i18n.New("candidate.no-snapshot", s.DB.Explain()))
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
-	c.Loss = snapshotLoss(v, s, highest)
+	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
 	if view.PartlyRead(s) {
 		c.Integrity = Partial
 	}
@@ -126,11 +111,11 @@ func isStandbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
 
 // unreadNewerSnapshot returns a snapshot that was not fully read and may be newer than c, judging by
 // its revision or file time. Nothing older is recommended until it is read. This also applies to a
-// survivor whose loss is unproven, because it may have been down when the snapshot was saved.
+// survivor, because it may have been down when the snapshot was saved.
 func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, found bool) {
 	since := view.DataTime(c.At, leaseTimeOf(v, c).renewed, view.MaxCompressTime)
 	if !c.Stored() {
-		if c.Kind != FromSurvivor || c.Loss.Proven {
+		if c.Kind != FromSurvivor {
 			return view.Snapshot{}, false
 		}
 		since = view.DataTime(c.At, ownLeaseTime(v, c).renewed, view.ClockLeeway)
@@ -153,7 +138,7 @@ func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, fou
 
 // copyCandidates returns a candidate for each data dir that an operator has copied or moved aside.
 // While a quorum serves, they are listed only if the cluster was recreated.
-func copyCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
+func copyCandidates(v view.Cluster) []Candidate {
 	if v.QuorumServing && !history.WasRecreated(v) {
 		return nil
 	}
@@ -163,19 +148,18 @@ func copyCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
 		if v.Facts.Config.Embedded() && isOfReplacement(v, c.Hazards) {
 			c.Refusal = i18n.New("candidate.replacement")
 		}
-		out = append(out, copyCandidate(c, highest))
+		out = append(out, copyCandidate(c))
 	}
 	return out
 }
 
-func copyCandidate(f history.DirCopy, highest cluster.Known[int64]) Candidate {
+func copyCandidate(f history.DirCopy) Candidate {
 	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
 	if !f.Refusal.IsZero() {
 		return c.refused(f.Refusal)
 	}
 	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.Revision), f.End.Term, f.End.Index
-	c.Loss = fileLoss(c.At, f.Revision, highest)
-	c.Loss.Doubt = new(i18n.New("candidate.copy-doubt", f.Path))
+	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
 	c.dateByData(f.Hazards.Value.Renewed)
 	return c
 }
@@ -192,8 +176,9 @@ func StoredAheadOfSurvivor(candidates []Candidate) (Candidate, bool) {
 }
 
 // Abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
-// or to a history that has been given up.
+// or to a history that has been given up or has fewer changes by users.
 func Abandoned(v view.Cluster, c, chosen Candidate) bool {
 	chosenTime, storedTime := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
-	return chosenTime.differsInCluster(storedTime) || chosenTime.after(storedTime) || supersededIDs(v)[c.ID]
+	hasFewerChanges := v.Facts.Compared.Lead(c.ID, comparedAs(v, chosen)) < 0
+	return hasFewerChanges || chosenTime.differsInCluster(storedTime) || chosenTime.after(storedTime) || supersededIDs(v)[c.ID]
 }

@@ -15,37 +15,14 @@ import (
 // survivors returns a candidate for each member of the lineage that has data, most advanced first.
 func survivors(v view.Cluster) []Candidate {
 	var out []Candidate
-	loss := lossOfDisks(v)
 	for _, m := range v.Members {
 		if v.SameLineage(m) && m.Facts.Disk.OK && m.Facts.Disk.Value.State == cluster.DirData {
-			out = append(out, survivor(v, m, loss))
+			out = append(out, survivor(v, m))
 		}
 	}
 	sort.SliceStable(out, func(i, j int) bool { return out[i].betterThan(out[j]) })
 	preferUnreverted(v, out)
-	for i := range out {
-		assessLoss(v, &out[i], i > 0)
-	}
 	return out
-}
-
-// splitSurvivors separates the survivors that no stored source is ahead of from the overtaken ones.
-func splitSurvivors(v view.Cluster, newer map[string]bool) (current, overtaken []Candidate) {
-	for _, c := range survivors(v) {
-		if isOvertaken(v, c, newer) {
-			c.Loss.Proven = false
-			overtaken = append(overtaken, c)
-		} else {
-			current = append(current, c)
-		}
-	}
-	return current, overtaken
-}
-
-// UsableSurvivors returns the survivors that a salvage could start from.
-func UsableSurvivors(v view.Cluster) []Candidate {
-	current, _ := splitSurvivors(v, backupsNewerThanSurvivor(v))
-	return slices.DeleteFunc(current, func(c Candidate) bool { return c.Integrity == Unusable })
 }
 
 // preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
@@ -83,12 +60,12 @@ func (c Candidate) betterThan(o Candidate) bool {
 }
 
 // survivor returns the candidate for m's WAL, replayed on the first base that fits: a member's db, a
-// snapshot, or an empty db. loss is its loss unless the base or damage to the WAL adds to it.
-func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
+// snapshot, or an empty db.
+func survivor(v view.Cluster, m view.Member) Candidate {
 	p := m.Position()
-	c := Candidate{ID: "survivor:" + m.Config.Name, Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
+	c := Candidate{ID: m.SourceID(), Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
 		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: dataDirModTime(m),
-		Revision: m.Revision(), Log: m.Config.Name, Integrity: Intact, Loss: loss}
+		Revision: m.Revision(), Log: m.Config.Name, Integrity: Intact}
 	dbMember, hasDB := dbFor(v, m)
 	base, hasSnapshotBase := baseFor(v, m)
 	switch {
@@ -97,10 +74,7 @@ func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
 		return c
 	case !hasDB && logOutweighsDB(m):
-		doubt := i18n.New("candidate.log-alone", m.Config.Name)
 		c.Integrity, c.Revision = Partial, cluster.Is(1+m.Facts.Disk.Value.Log.Value.Writes)
-		c.Loss = uncountedLoss()
-		c.Loss.Doubt = &doubt
 		return c
 	case !hasDB:
 		c.Integrity = Unusable
@@ -110,6 +84,9 @@ func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 		c.Integrity = Partial
 	}
 	c.DB = dbMember.Config.Name
+	if m.HasMismatchedWAL() { // the revision of its own db is another history's
+		c.Revision = cluster.Is(revisionAt(dbMember, c.LastIndex))
+	}
 	if !c.Revision.OK && dbMember.Config.Name == m.Config.Name { // the WAL is replayed on an empty db, which has revision 1
 		c.Revision = cluster.Is(1 + m.Facts.Disk.Value.Log.Value.RevisionsBeyondDB)
 	} else if !c.Revision.OK && (dbMember.Facts.Disk.Value.Log.OK || v.HasDBWithoutWAL(dbMember)) {
@@ -117,8 +94,7 @@ func survivor(v view.Cluster, m view.Member, loss Loss) Candidate {
 	}
 	reachable := revisionAtMost(dbMember, c.LastIndex)
 	if walDamaged := m.Facts.Disk.Value.Log.OK && !m.WALIntact(); walDamaged && reachable < c.Revision.Value {
-		c.Loss.Revisions, c.Loss.Objects = cluster.Is(c.Revision.Value-reachable), cluster.Unknown[int64]("not compared")
-		c.Revision.Value, c.Loss.Proven = reachable, false
+		c.Loss.Revisions, c.Revision.Value = cluster.Is(c.Revision.Value-reachable), reachable
 	}
 	return c
 }

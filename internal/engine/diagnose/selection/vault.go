@@ -13,14 +13,13 @@ import (
 
 // vaultCandidates returns a candidate for each backup in the vault. A backup is fully verified
 // later, when it is fetched.
-func vaultCandidates(v view.Cluster, highest cluster.Known[int64]) []Candidate {
+func vaultCandidates(v view.Cluster) []Candidate {
 	var out []Candidate
 	otherClusters := ForeignBackups(v)
 	for _, b := range v.Facts.Backups.Value {
 		c := Candidate{ID: view.VaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
-			Integrity: Partial, Loss: Loss{Since: b.Created, Revisions: revisionsBehind(b.Revision, highest),
-				Objects: cluster.Unknown[int64]("the backup has not been fetched"), Doubt: witnessDoubt(v, highest)}}
+			Integrity: Partial, Loss: Loss{Since: b.Created}}
 		why, foreign := otherClusters[b.ID]
 		switch {
 		case foreign:
@@ -122,71 +121,47 @@ func clusterIDNotBackedUp(v view.Cluster) bool {
 	return v.Lineage.OK && !slices.ContainsFunc(v.Facts.Backups.Value, func(o cluster.BackupFacts) bool { return o.ClusterID == v.Lineage.Value.String() })
 }
 
-// doubtNewerForeignBackup mentions the newest backup of another cluster with this name on every older
-// candidate, because the cluster may have moved to those hosts.
-func doubtNewerForeignBackup(v view.Cluster, candidates []Candidate) {
-	var newest cluster.BackupFacts
-	for _, b := range v.Facts.Backups.Value {
-		if b.Foreign && b.Created.After(newest.Created) {
-			newest = b
+// backupsBySource returns the vault's entries by candidate ID. A file has those with its digest, or the
+// end of the shipped log if it was replayed from that log.
+func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
+	out, byDigest := map[string][]*cluster.BackupFacts{}, map[string][]*cluster.BackupFacts{}
+	for i := range v.Facts.Backups.Value {
+		b := &v.Facts.Backups.Value[i]
+		out[view.VaultID(*b)] = []*cluster.BackupFacts{b}
+		if b.SHA256 != "" && !b.IsLogEnd() {
+			byDigest[b.SHA256] = append(byDigest[b.SHA256], b)
 		}
 	}
-	doubt := i18n.New("candidate.vault-newer-elsewhere", newest.ID, newest.Machines)
-	for i, c := range candidates {
-		if c.Integrity != Unusable && newest.Created.After(c.At) {
-			candidates[i].Loss.Doubt = &doubt
+	end, shipped := shippedLogEnd(v)
+	for id, s := range v.SnapshotFiles {
+		out[id] = slices.Clone(byDigest[s.SHA256])
+		if s.Origin.Replayed && shipped {
+			out[id] = append(out[id], &end)
 		}
 	}
+	return out
 }
 
-// doubtOrigins applies doubtOrigin to the vault backups and to the files fetched from them. It also
-// gives such a file the time of its backup.
-func doubtOrigins(v view.Cluster, candidates []Candidate) {
-	indexes := map[string][]int{} // indexes into all, by candidate ID and by snapshot digest
-	for i, c := range candidates {
-		indexes[c.ID] = append(indexes[c.ID], i)
-		if c.Kind == FromSnapshot && c.SHA256 != "" {
-			indexes[c.SHA256] = append(indexes[c.SHA256], i)
-		}
-	}
-	dated := map[string]bool{}
-	noBackupMatchesMembers := clusterIDNotBackedUp(v)
-	for _, b := range v.Facts.Backups.Value {
-		matching := indexes[view.VaultID(b)]
-		if b.SHA256 != "" {
-			matching = slices.Concat(matching, indexes[b.SHA256])
-		}
-		for _, i := range matching {
-			c := &candidates[i]
-			doubtOrigin(v, c, b, noBackupMatchesMembers && b.ClusterID != "")
-			if c.Kind == FromSnapshot && (!dated[c.ID] || b.Created.After(c.At)) {
-				// The file's time is when it was fetched. Its data dates from the last backup with
-				// the same content.
+// describeOrigins gives a file from the vault the time of its data, instead of the time of the download.
+// It marks a source as partial if the origin of its backup is uncertain.
+func describeOrigins(v view.Cluster, candidates []Candidate) {
+	backups, otherID := backupsBySource(v), clusterIDNotBackedUp(v)
+	for i := range candidates {
+		c := &candidates[i]
+		for n, b := range backups[c.ID] {
+			if n == 0 || b.Created.After(c.At) {
 				c.setTime(b.Created)
-				dated[c.ID] = true
+			}
+			uncertain := b.Untrusted || b.Foreign || b.Contested
+			mismatched := otherID && b.ClusterID != ""
+			if c.Integrity == Intact && (uncertain || mismatched) {
+				c.Integrity = Partial
 			}
 		}
+		if origin := v.SnapshotFiles[c.ID].Origin; origin.Replayed {
+			c.setTime(origin.At)
+		}
 	}
-}
-
-// doubtOrigin marks a candidate as partial and unproven if the origin of its backup b is uncertain.
-func doubtOrigin(v view.Cluster, c *Candidate, b cluster.BackupFacts, otherClusterID bool) {
-	var doubt i18n.Text
-	switch {
-	case c.Integrity == Unusable:
-		return
-	case b.Untrusted:
-		doubt = i18n.New("candidate.vault-keys")
-	case b.Foreign || b.Contested:
-		doubt = i18n.New("candidate.vault-machines", b.Machines)
-		c.Loss.Revisions = cluster.Unknown[int64]("the backup may belong to another cluster")
-	case otherClusterID:
-		doubt = i18n.New("candidate.vault-earlier", b.ClusterID, v.Lineage.Value)
-		c.Loss.Revisions = cluster.Unknown[int64]("the members' data has a different etcd cluster ID")
-	default:
-		return
-	}
-	c.Integrity, c.Loss.Doubt, c.Loss.Proven = Partial, &doubt, false
 }
 
 // VaultOutage describes which part of the vault did not respond, if any.

@@ -64,6 +64,8 @@ func isDefaultMemberList(list []cluster.MemberEntry) bool {
 type newerData struct {
 	ID       string
 	Revision int64
+	// Uncertain is how many of those revisions are WAL entries that may have changed nothing.
+	Uncertain int64
 	// DamagedCopyIndex is the last committed index in the copy. It is set only if the copy's db is damaged.
 	DamagedCopyIndex uint64
 }
@@ -79,6 +81,9 @@ func NewerDataThan(v view.Cluster, revision int64, index uint64) (newerData, boo
 			committedMore := d.DB.Value.Revision > revision || d.Log.Value.Commit > index
 			if c.Host == h.Name && c.Refusal.IsZero() && c.Revision > best.Revision && committedMore {
 				best = newerData{ID: c.ID, Revision: c.Revision}
+				if !d.Log.Value.Exact {
+					best.Uncertain = c.Revision - d.DB.Value.Revision
+				}
 			}
 		}
 		for _, s := range h.Snapshots {

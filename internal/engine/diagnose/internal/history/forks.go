@@ -146,7 +146,11 @@ func termsOutOfOrder(a, b view.Member) i18n.Text {
 func forcedRemovalConflict(forced, m view.Member) i18n.Text {
 	log := m.Facts.Disk.Value.Log.Value
 	for _, i := range forced.Facts.Disk.Value.Log.Value.Forced {
-		if log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i) {
+		hasOtherEntry := log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i)
+		// m's WAL may no longer reach back that far, but it has continued under the ID that was removed.
+		removed := slices.Contains(forced.Facts.Disk.Value.DB.Value.RemovedMembers, m.ID().Value)
+		continuedAfterRemoval := log.FirstIndex > i && removed && len(forced.MemberList()) == 1
+		if hasOtherEntry || continuedAfterRemoval {
 			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", forced.Config.Name, i, m.Config.Name, log.LastIndex)
 		}
 	}

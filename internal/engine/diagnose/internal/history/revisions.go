@@ -92,15 +92,30 @@ func externalRevisions(v view.Cluster) (witnesses, snapshots []int64) {
 	return witnesses, snapshots
 }
 
-// OwnBackups returns the trusted vault backups with the lineage's cluster ID. It returns nil while
-// a quorum serves, because the cluster may have been restored from an older backup since.
+// OwnBackups returns the vault backups for which IsOwnBackup is true.
 func OwnBackups(v view.Cluster) []cluster.BackupFacts {
-	if v.QuorumServing || !v.Lineage.OK {
-		return nil
+	return slices.DeleteFunc(slices.Clone(v.Facts.Backups.Value), func(b cluster.BackupFacts) bool { return !IsOwnBackup(v, b) })
+}
+
+// IsOwnBackup reports whether a backup is trusted and has the lineage's cluster ID. It returns false while
+// a quorum serves, because the cluster may have been restored from an older backup since.
+func IsOwnBackup(v view.Cluster, b cluster.BackupFacts) bool {
+	return !v.QuorumServing && v.Lineage.OK && !b.Untrusted && !b.Superseded && b.ClusterID == v.Lineage.Value.String()
+}
+
+// CountedRevision is like ConfirmedRevision, but includes the WALs whose revisions were counted exactly.
+func CountedRevision(v view.Cluster) int64 {
+	revision := ConfirmedRevision(v).Value
+	for _, m := range v.Members {
+		switch {
+		case !v.SameLineage(m):
+		case m.Facts.Disk.Value.Log.Value.Exact:
+			revision = max(revision, m.Revision().Value)
+		default:
+			revision = max(revision, m.AppliedRevision())
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(v.Facts.Backups.Value), func(b cluster.BackupFacts) bool {
-		return b.Untrusted || b.Superseded || b.ClusterID != v.Lineage.Value.String()
-	})
+	return revision
 }
 
 // quorumRevision returns the revision that the WALs of a quorum are known to reach, or 0. Any leader

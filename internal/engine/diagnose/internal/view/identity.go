@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"time"
@@ -18,27 +19,48 @@ func DataUID(m Member) (uid string, known bool) {
 	return uid, uid != ""
 }
 
-// inferIdentity takes an unrecorded identity from the members, if some serve the kube-system
-// namespace and others serve without it. Members that started empty can rejoin the old leader
-// and skip its first entries. They must not outvote the member that has all the data.
+// inferIdentity takes an unrecorded identity from the member with the cluster's data, if other members
+// have started empty under the same etcd cluster ID. They must not outvote it because they are healthy.
 func inferIdentity(v *Cluster) {
 	if v.Facts.ExpectedIdentity().KubeSystemUID != "" {
 		return
 	}
-	id, servedWithoutNamespace := v.Facts.Identity.Value, false
+	var best Member
 	for _, m := range v.Members {
-		uid, known := DataUID(m)
-		switch {
-		case !known || !m.Linearizable() || !v.SameLineage(m):
-		case uid == "":
-			servedWithoutNamespace = true
-		default:
-			id.KubeSystemUID, id.Member = uid, m.Config.Name
+		uid, _ := DataUID(m)
+		if uid == "" || v.IsForeign(m) || outweighs(*v, best, m) {
+			continue
+		}
+		if slices.ContainsFunc(v.Members, func(o Member) bool { return v.SameLineage(o) && outweighs(*v, m, o) }) {
+			best = m
+			v.Facts.Identity.Value.KubeSystemUID, v.Facts.Identity.Value.Member = uid, m.Config.Name
 		}
 	}
-	if servedWithoutNamespace {
-		v.Facts.Identity.Value = id
+}
+
+// outweighs reports whether two members hold different Kubernetes clusters, of which m's is the one to keep.
+func outweighs(v Cluster, m, other Member) bool {
+	uid, _ := DataUID(m)
+	otherUID, known := DataUID(other)
+	switch {
+	case uid == "" || uid == otherUID:
+		return false
+	case otherUID == "": // such members can also rejoin the old leader and skip its first entries
+		return known || quorumIsEmpty(v, other)
+	case m.Linearizable() && !other.Linearizable():
+		return false // the other member is reported as a second history
 	}
+	if lead := v.Facts.Compared.Lead(m.SourceID(), other.SourceID()); lead != 0 {
+		return lead > 0
+	}
+	// A new cluster soon passes a small one's revision, but the other members have not joined it.
+	size := cmp.Or(cmp.Compare(len(m.MemberList()), len(other.MemberList())), cmp.Compare(m.Revision().Value, other.Revision().Value))
+	return other.startedEmpty() && (size > 0 || !m.startedEmpty())
+}
+
+// startedEmpty reports whether a member's cluster was bootstrapped only recently.
+func (m Member) startedEmpty() bool {
+	return m.Revision().Value < cluster.YoungClusterLimit && m.Facts.Disk.Value.Log.Value.Restored == 0
 }
 
 // markReplaced finds members that would be mistaken for the cluster although their data is
@@ -79,7 +101,7 @@ func (v Cluster) BuiltBySalvor(id cluster.ID) bool {
 // Evidence that may be outdated counts only against a cluster that has just started empty.
 func contradicted(v Cluster, m Member) bool {
 	expected := v.Facts.ExpectedIdentity()
-	startedEmpty := m.Revision().Value < cluster.YoungClusterLimit && m.Facts.Disk.Value.Log.Value.Restored == 0
+	startedEmpty := m.startedEmpty()
 	if expected.KubeSystemUID == "" {
 		return startedEmpty && v.PodsPredate(m)
 	}

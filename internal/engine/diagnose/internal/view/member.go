@@ -192,3 +192,8 @@ func (m Member) AppliedRevision() int64 {
 	}
 	return r
 }
+
+// SourceID returns the name of the member's data as a source.
+func (m Member) SourceID() string {
+	return cluster.Source{Kind: cluster.SourceSurvivor, Name: m.Config.Name}.String()
+}

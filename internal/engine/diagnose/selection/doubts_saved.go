@@ -1,0 +1,90 @@
+package selection
+
+import (
+	"slices"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+)
+
+// The doubts in this file are about backups and other saved data, which are never proven complete.
+
+// backupOf returns the first matching vault entry that a usable candidate comes from.
+func (e *evidence) backupOf(c Candidate, match func(*cluster.BackupFacts) bool) (cluster.BackupFacts, bool) {
+	if i := slices.IndexFunc(e.backups[c.ID], match); i >= 0 && c.Integrity != Unusable {
+		return *e.backups[c.ID][i], true
+	}
+	return cluster.BackupFacts{}, false
+}
+
+func (e *evidence) untrusted(c Candidate) i18n.Text {
+	_, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Untrusted })
+	return textIf(found, "candidate.vault-keys")
+}
+
+func (e *evidence) otherHosts(c Candidate) i18n.Text {
+	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Foreign || b.Contested })
+	return textIf(found, "candidate.vault-machines", b.Machines)
+}
+
+func (e *evidence) otherClusterID(c Candidate) i18n.Text {
+	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.ClusterID != "" })
+	return textIf(found && e.idNotBackedUp, "candidate.vault-earlier", b.ClusterID, e.v.Lineage.Value)
+}
+
+// hiddenBackup also mentions another cluster's newer backup, because the cluster may have moved to those hosts.
+func (e *evidence) hiddenBackup(c Candidate) i18n.Text {
+	if !c.Stored() && !c.Chosen {
+		return i18n.Text{}
+	}
+	b := e.newestForeign
+	newerElsewhere := textIf(c.Integrity != Unusable && b.Created.After(c.At), "candidate.vault-newer-elsewhere", b.ID, b.Machines)
+	return view.FirstText(e.unreadPlaces, newerElsewhere)
+}
+
+func unreadPlaces(v view.Cluster) i18n.Text {
+	outage, _ := VaultOutage(v)
+	places := v.UnreadLocations()
+	return view.FirstText(outage, textIf(len(places) > 0, "candidate.places-unread", view.FirstFewTexts(places)))
+}
+
+// danglingLinks lists dangling symlinks. Even an old one may point to a directory of new snapshots.
+func danglingLinks(v view.Cluster) i18n.Text {
+	var links []i18n.Text
+	for _, b := range v.Snapshots() {
+		if view.IsDanglingLink(b.SnapshotFacts) {
+			links = append(links, view.Prefixed(b.Place(), b.DB.Explain()))
+		}
+	}
+	return textIf(len(links) > 0, "candidate.places-unread", view.FirstFewTexts(links))
+}
+
+func (e *evidence) endOfRecords(c Candidate) i18n.Text {
+	end, fromLog := e.backupOf(c, (*cluster.BackupFacts).IsLogEnd)
+	switch witnessed := lastWitnessed(e.v); {
+	case c.Kind == FromPages:
+		return i18n.New(remainsMessage(e.v.Member(c.Member))+"-doubt", c.Member)
+	case !c.Revision.OK:
+	case c.Kind == FromCopy:
+		return i18n.New("candidate.copy-doubt", c.Path)
+	case e.highest.OK && !witnessed.IsZero():
+		return i18n.New("candidate.witnessed", e.highest.Value, witnessed.UTC().Format(time.RFC3339))
+	case fromLog && c.Revision.Value >= end.Revision:
+		return i18n.New("candidate.log-end", end.Created.UTC().Format(time.RFC3339))
+	}
+	return e.danglingLinks
+}
+
+// lastWitnessed returns when any witness last recorded a revision.
+func lastWitnessed(v view.Cluster) (at time.Time) {
+	for i := range v.Facts.Hosts {
+		for _, w := range v.Facts.Hosts[i].Witnesses {
+			if w.Revision.OK && w.At.After(at) {
+				at = w.At
+			}
+		}
+	}
+	return at
+}

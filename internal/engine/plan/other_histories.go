@@ -1,0 +1,53 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// addUndeleteCommands gives each history that the plan discards the command that restores its new
+// objects afterwards.
+func (b *builder) addUndeleteCommands() {
+	others := slices.Clone(b.plan.Loss.OtherHistories)
+	for i, other := range others {
+		if other.Created.Count == 0 {
+			continue
+		}
+		source := b.sourceAfterwards(cluster.ParseSource(other.Source))
+		others[i].Undelete = "salvor undelete --all --source " + cmdline.QuoteShell(source.String())
+		if other.SharedRevision > 0 { // older objects that the cluster lacks were deleted from it
+			others[i].Undelete += fmt.Sprintf(" --created-after %d", other.SharedRevision)
+		}
+	}
+	b.plan.Loss.OtherHistories = others
+}
+
+// sourceAfterwards returns the name that a source has once the plan has moved the data dirs aside.
+func (b *builder) sourceAfterwards(s cluster.Source) cluster.Source {
+	m, isMember := b.facts.Config.Member(s.Name)
+	if s.Kind != cluster.SourceSurvivor || !isMember {
+		return s
+	}
+	data, _ := b.dirSwaps(m)
+	for _, step := range b.plan.Steps {
+		if aside, ok := step.Action.(action.SetAside); ok && step.Host == m.Host && aside.From == data.live {
+			return cluster.Source{Kind: cluster.SourceCopy, Host: m.Host, Name: aside.To}
+		}
+	}
+	return s
+}
+
+// UndeleteAdvice says how to restore the objects that only the discarded histories have.
+func (p Plan) UndeleteAdvice() (advice []i18n.Text) {
+	for _, other := range p.Loss.OtherHistories {
+		if other.Undelete != "" {
+			advice = append(advice, i18n.New("next.undelete", other.Source, other.Undelete))
+		}
+	}
+	return advice
+}
