@@ -64,8 +64,6 @@ func (s k3sServers) Make(mistake string, members []int) {
 	}
 }
 
-func (k3sServers) RunsKubernetes() bool { return true }
-
 func (s k3sServers) Salvor(args ...string) (stdout, stderr string, code int) {
 	return s.salvorWithCode(args...)
 }

@@ -176,8 +176,6 @@ func (s *staticPods) Rename(members []int) {
 	}
 }
 
-func (*staticPods) RunsKubernetes() bool { return true }
-
 func (s *staticPods) Salvor(args ...string) (stdout, stderr string, code int) {
 	s.awaitStarts()
 	return s.salvorWithCode(args...)

@@ -12,24 +12,17 @@ import (
 // keyPrefix begins every key of the ledger. A number of four digits follows.
 const keyPrefix = "/registry/configmaps/default/ledger-"
 
-// writes maps keys of the ledger to the revisions at which they were acknowledged.
-type writes map[string]int64
+// writes is a set of keys of the ledger.
+type writes map[string]bool
 
 // without returns the numbers of the writes that other lacks.
 func (w writes) without(other writes) (missing []string) {
 	for _, key := range slices.Sorted(maps.Keys(w)) {
-		if _, ok := other[key]; !ok {
+		if !other[key] {
 			missing = append(missing, strings.TrimPrefix(key, keyPrefix))
 		}
 	}
 	return missing
-}
-
-// longerFork reports whether w, from a source at the given revision, is the longer of two
-// histories that each have writes which the other lacks.
-func (w writes) longerFork(revision int64, other writes) bool {
-	forked := len(w.without(other)) > 0 && len(other.without(w)) > 0
-	return forked && revision > slices.Max(slices.Collect(maps.Values(other)))
 }
 
 // ledger records the acknowledged writes, outside the cluster.
@@ -59,27 +52,13 @@ func (l *ledger) write(site Site, member int) error {
 	l.mu.Unlock()
 	key := fmt.Sprintf("%s%04d", keyPrefix, n)
 	value := fmt.Sprintf(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ledger-%04d","namespace":"default","uid":"ledger-%[1]d"}}`, n)
-	out, err := site.Shell(member, fmt.Sprintf("etcdctl put -w json %s '%s'", key, value))
-	if err != nil {
-		return err
-	}
-	revision, err := revisionIn(out)
-	if err != nil {
+	if _, err := site.Shell(member, fmt.Sprintf("etcdctl put %s '%s'", key, value)); err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.acknowledged[key] = revision
+	l.acknowledged[key] = true
 	return nil
-}
-
-// revisionIn returns the revision in etcdctl's JSON output, which may include its warnings.
-func revisionIn(out string) (revision int64, err error) {
-	_, rest, _ := strings.Cut(out, `"revision":`)
-	if _, err := fmt.Sscanf(rest, "%d", &revision); err != nil {
-		return 0, fmt.Errorf("no revision in %q: %w", out, err)
-	}
-	return revision, nil
 }
 
 var keyPattern = regexp.MustCompile(keyPrefix + `\d{4}`)
@@ -88,8 +67,8 @@ var keyPattern = regexp.MustCompile(keyPrefix + `\d{4}`)
 func (l *ledger) in(text string) writes {
 	found := writes{}
 	for _, key := range keyPattern.FindAllString(text, -1) {
-		if revision, ok := l.acknowledged[key]; ok {
-			found[key] = revision
+		if l.acknowledged[key] {
+			found[key] = true
 		}
 	}
 	return found

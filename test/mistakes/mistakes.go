@@ -26,8 +26,6 @@ type Site interface {
 	Start(member int)
 	Kill(member int)
 	Signal(member int, signal string)
-	// RunsKubernetes reports whether API servers write to the cluster in addition to the test.
-	RunsKubernetes() bool
 	// Salvor runs Salvor with the site's configuration.
 	Salvor(args ...string) (stdout, stderr string, code int)
 }

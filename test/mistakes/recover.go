@@ -31,31 +31,10 @@ func (t *trial) recoverCluster() {
 	}
 	result := t.agreed()
 	for place, writes := range available {
-		switch {
-		case len(writes) <= len(result):
-		case t.site.RunsKubernetes() && t.keptLongerHistory(result, writes):
-			// The ledger holds few of the writes here, so its count cannot rank two histories.
-			t.Logf("kept the longer history; %s also had: %v", place, writes.without(result))
-		default:
+		if len(writes) > len(result) {
 			t.Errorf("the cluster has %d acknowledged writes, but %s had %d; missing: %v", len(result), place, len(writes), writes.without(result))
 		}
 	}
-}
-
-// keptLongerHistory reports whether a single plan chose between two histories, kept the one
-// with the highest revision, and called the loss unknown.
-func (t *trial) keptLongerHistory(result, other writes) bool {
-	if len(t.plans) != 1 {
-		return false
-	}
-	p := t.plans[0]
-	revision := p.Source.Revision.Value
-	higher := func(c selection.Candidate) bool {
-		return c.Integrity != selection.Unusable && c.Revision.Value > revision
-	}
-	limitedByTime := !p.Loss.Since.IsZero() && !p.Loss.Forked
-	warned := !p.Loss.Revisions.OK && !limitedByTime
-	return warned && !slices.ContainsFunc(t.sources, higher) && result.longerFork(revision, other)
 }
 
 // diagnose returns the next command, or "" if Salvor finds the cluster healthy. It
@@ -71,19 +50,15 @@ func (t *trial) diagnose() (next string) {
 func (t *trial) diagnoseOnce() (next string, settled bool) {
 	out, stderr, code := t.site.Salvor("diagnose", "-o", "json")
 	var d struct {
-		Scenario   diagnose.Scenario
-		Next       string
-		Findings   []struct{ Code, Subject string }
-		Allowed    []action
-		Candidates []selection.Candidate
+		Scenario diagnose.Scenario
+		Next     string
+		Findings []struct{ Code, Subject string }
+		Allowed  []action
 	}
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
 		t.Fatalf("diagnose: exit %d: %v\n%s", code, err, stderr)
 	}
 	t.Logf("diagnosis: %s, next `%s`, %v", d.Scenario, d.Next, d.Findings)
-	if len(t.plans) == 0 {
-		t.sources = d.Candidates
-	}
 	if d.Scenario == diagnose.Healthy {
 		return "", true
 	}
@@ -117,7 +92,6 @@ func (t *trial) run(command string) (hint string) {
 	if report := reportPath.FindString(out); code == 0 && report != "" {
 		p := t.readPlan(filepath.Dir(report))
 		t.checkLoss(p.Loss, before)
-		t.plans = append(t.plans, p)
 	}
 	if m := hintedCommand.FindStringSubmatch(stderr); code != 0 && m != nil && !readOnly.MatchString(m[1]) {
 		return m[1]
@@ -127,8 +101,7 @@ func (t *trial) run(command string) (hint string) {
 
 // recoveryPlan is what the checks need of a case's plan.json.
 type recoveryPlan struct {
-	Source selection.Candidate
-	Loss   selection.Loss
+	Loss selection.Loss
 }
 
 func (t *trial) readPlan(caseDir string) (p recoveryPlan) {

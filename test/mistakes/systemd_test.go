@@ -145,8 +145,6 @@ func (u *units) Rename(members []int) {
 	u.reconfigure(members)
 }
 
-func (*units) RunsKubernetes() bool { return false }
-
 func (u *units) Salvor(args ...string) (stdout, stderr string, code int) {
 	cmd, out, errs := child.Command(u.t, os.Getenv(programVariable), append([]string{"--config", filepath.Join(u.dir, "salvor.yaml"), "--cases", filepath.Join(u.dir, "cases")}, args...)...)
 	if err := cmd.Run(); cmd.ProcessState == nil {

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -16,10 +15,6 @@ type trial struct {
 	testing.TB
 	site   Site
 	ledger ledger
-	// plans are the plans that have run.
-	plans []recoveryPlan
-	// sources are the candidates of the last diagnosis before the first plan.
-	sources []selection.Candidate
 }
 
 // Run writes to a healthy cluster, makes one to three mistakes, and recovers it.
