@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // Client is a connection to one etcd member.
@@ -27,6 +28,14 @@ type Client struct {
 	etcd        *clientv3.Client
 	maintenance pb.MaintenanceClient
 	session     *session
+}
+
+// DialMember is like Dial, but refuses a local address at which another etcd listens.
+func DialMember(ctx context.Context, m cluster.Member, files cluster.TLS) (*Client, error) {
+	if err := node.CheckAddress(ctx, m); err != nil {
+		return nil, err
+	}
+	return Dial(ctx, m.ClientURLs, files)
 }
 
 // Dial returns a client for one member. All endpoints must be client URLs of that member. Dial reads

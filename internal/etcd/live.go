@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -36,6 +37,9 @@ const readTimeout = 2 * time.Second
 //
 // A learner cannot authenticate users, so if auth is enabled, Live logs in at one of peers.
 func Live(ctx context.Context, m cluster.Member, files cluster.TLS, peers ...cluster.Member) cluster.Known[cluster.LiveMember] {
+	if err := node.CheckAddress(ctx, m, peers...); err != nil {
+		return cluster.From(cluster.LiveMember{}, err)
+	}
 	live := queryLive(ctx, m, files, peers)
 	connectionClosed := slices.ContainsFunc([]error{syscall.ECONNRESET, syscall.EPIPE, io.EOF}, func(err error) bool { return strings.Contains(live.Why, err.Error()) })
 	if connectionClosed && ctx.Err() == nil {

@@ -139,6 +139,18 @@ type ProcessFacts struct {
 	// Version is the version of the etcd binary that is running or would be started. It is empty if it
 	// cannot be read from the binary.
 	Version string `json:"version,omitempty"`
+	// DBDeleted is true if the db that it has open was deleted.
+	DBDeleted bool `json:"dbDeleted,omitempty"`
+	// LockedBy lists the locks of other processes on the member's files. It is collected only if the
+	// member does not respond.
+	LockedBy []FileLock `json:"lockedBy,omitempty"`
+}
+
+// FileLock is a lock that a process holds on a file.
+type FileLock struct {
+	File    string `json:"file"`
+	PID     int    `json:"pid"`
+	Program string `json:"program"`
 }
 
 // LiveMember is what a running member reports about itself and the cluster.

@@ -23,6 +23,8 @@ type DataDir struct {
 	Received string `json:"received,omitempty"`
 	// Damage lists every defect, with file and offset.
 	Damage []Damage `json:"damage,omitempty"`
+	// SnapDirLost is true if the db is missing together with the raft snapshots beside it.
+	SnapDirLost bool `json:"snapDirLost,omitempty"`
 	// MountPoint is true when the data dir is the root of a file system and
 	// can therefore not be renamed.
 	MountPoint bool `json:"mountPoint,omitempty"`

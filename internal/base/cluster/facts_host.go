@@ -102,10 +102,23 @@ type LogFacts struct {
 	Signs Known[[]LogMatch] `json:"signs"`
 	// Fatal is the last line of level fatal or panic, shortened.
 	Fatal string `json:"fatal,omitempty"`
+	// LastError is etcd's last error, unless that has a cause in Signs.
+	LastError LogError `json:"lastError,omitzero"`
 	// Oldest is the timestamp of the first line read that has one.
 	Oldest time.Time `json:"oldest,omitzero"`
 	// Newest is the timestamp of the last line that has one.
 	Newest time.Time `json:"newest,omitzero"`
+}
+
+// LogError is an error in etcd's log whose cause Salvor does not know.
+type LogError struct {
+	// Line is shortened and without secrets.
+	Line string    `json:"line"`
+	At   time.Time `json:"at,omitzero"`
+	// Fatal is true if etcd exited with the error.
+	Fatal bool `json:"fatal,omitempty"`
+	// AfterServing is true if that run of etcd had served clients.
+	AfterServing bool `json:"afterServing,omitempty"`
 }
 
 // RecentWindow is the period before the last line of a LogMatch in which lines count as one incident.
@@ -123,6 +136,8 @@ type LogMatch struct {
 	Names []string `json:"names,omitempty"`
 	// Last is the time of the last line.
 	Last time.Time `json:"last,omitzero"`
+	// Cleared is true if the cause was checked and is gone, such as a port that is free again.
+	Cleared bool `json:"cleared,omitempty"`
 }
 
 // KubernetesFacts describes the Kubernetes files and processes on one host. It contains no private

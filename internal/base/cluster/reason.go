@@ -41,6 +41,8 @@ const (
 	ReasonTooMany Reason = "too-many-requests"
 	// ReasonInUse means that a running etcd has locked the db.
 	ReasonInUse Reason = "in-use"
+	// ReasonOtherEtcd means that an etcd with another data dir listens at the member's address.
+	ReasonOtherEtcd Reason = "other-etcd"
 )
 
 // reasonError is implemented by errors that classify themselves. Protocol clients use it, because the

@@ -2,6 +2,9 @@ package i18n
 
 // advice holds the recommended and the forbidden actions of a diagnosis, each with its reason.
 var advice = map[string]entry{
+	"allow.start-members.unresponsive": {
+		"Restart the members that do not respond. This does not change any data.",
+		"重启无应答的成员。不会改动任何数据。"},
 	"allow.start-members": {
 		"Start the stopped members. This does not change any data.",
 		"启动已停止的成员。不会改动任何数据。"},

@@ -11,6 +11,9 @@ var scenarios = map[string]entry{
 	"scenario.stopped": {
 		"Only %[1]s of %[2]s etcd members respond, but enough disks are intact for a quorum. Start the members with intact disks; no restore is needed.",
 		"%[2]s 个 etcd 成员中只有 %[1]s 个有应答，但完好的磁盘足以形成 quorum：只需启动磁盘完好的成员，不需要恢复数据。"},
+	"scenario.unresponsive": {
+		"etcd is running on %[1]s, but does not respond. Enough disks are intact for a quorum, so no restore is needed.",
+		"etcd 在 %[1]s 上运行，但无应答。完好的磁盘足以形成 quorum，不需要恢复数据。"},
 	"scenario.member-lost": {
 		"The data of %[1]s is lost or damaged. The cluster still has quorum and is serving, but with reduced or no fault tolerance.",
 		"%[1]s 的数据丢失或损坏。quorum 仍在，集群还能提供服务，但容错能力下降，甚至再坏一个就不可用。"},

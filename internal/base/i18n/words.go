@@ -14,7 +14,7 @@ var words = map[string]entry{
 	"data.D?":         {"data state unknown", "数据状态未知"},
 
 	"name.healthy":       {"healthy", "健康"},
-	"name.stopped":       {"members stopped", "成员停止"},
+	"name.stopped":       {"members not serving", "成员未提供服务"},
 	"name.member-lost":   {"minority of members lost", "少数成员丢失"},
 	"name.majority-lost": {"majority of disks lost", "多数成员磁盘丢失"},
 	"name.data-damaged":  {"data damaged", "数据损坏"},

@@ -86,6 +86,9 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	if pods > 0 && approval.keepPods {
 		return "", i18n.WithHint(console.ErrDeclined, "the plan terminates running pods (%d); to accept that, omit --keep-pods", pods)
 	}
+	if why := p.WhyPodsUnknown(); approval.keepPods && !why.IsZero() {
+		return "", i18n.WithHint(console.ErrDeclined, "whether the plan terminates running pods is unknown (%s); to accept that, omit --keep-pods", why)
+	}
 	if approval.acceptsLoss(p.Loss) {
 		return "accepted by flag: " + accepted, nil
 	}

@@ -69,7 +69,7 @@ const nodeKeys, leaseKeys = kube.Root + "minions/", kube.Root + "leases/kube-nod
 func (s NodeSource) each(ctx context.Context, cfg cluster.Config, visit func(key, value []byte) error) error {
 	m, isMember := cfg.Member(s.Member)
 	if s.Live {
-		c, err := etcd.Dial(ctx, m.ClientURLs, cfg.ForHost(m.Host).Client)
+		c, err := etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client)
 		if err != nil {
 			return err
 		}

@@ -84,7 +84,7 @@ func anyMember(ctx context.Context, cfg cluster.Config, do func(context.Context,
 	failed := []error{i18n.Errorf("no etcd member responded")}
 	for _, m := range cfg.Members {
 		err := func() error {
-			c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
+			c, err := etcd.DialMember(ctx, m, cfg.Client)
 			if err != nil {
 				return err
 			}

@@ -48,7 +48,7 @@ func (t lease) End(ctx context.Context) error { return errors.Join(t.Lease.Relea
 func acquireLease(ctx context.Context, cfg cluster.Config, key, owner string, ttl time.Duration) (Lease, error) {
 	var failed []error
 	for _, m := range cfg.Members {
-		c, err := etcd.Dial(ctx, m.ClientURLs, cfg.Client)
+		c, err := etcd.DialMember(ctx, m, cfg.Client)
 		if err != nil {
 			failed = append(failed, err)
 			continue

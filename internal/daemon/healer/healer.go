@@ -144,7 +144,8 @@ func (h *healer) stillHealthy(ctx context.Context, fleet *rpc.Fleet) bool {
 		live, _ := host.Live(ctx, h.cfg, m.Name)
 		leaders[live.Value.Leader] = true
 		newTerm := live.Value.Term != h.state.Last.Term // a member may have come back with different data
-		if !live.Value.Linearizable.Value || len(live.Value.Alarms.Value) > 0 || len(leaders) > 1 || newTerm {
+		mayHaveAlarm := !live.Value.Alarms.OK || len(live.Value.Alarms.Value) > 0
+		if !live.Value.Linearizable.Value || mayHaveAlarm || len(leaders) > 1 || newTerm {
 			return false
 		}
 	}

@@ -154,7 +154,7 @@ func nextAlertState(s *raftlog.Status, before alertState) alertState {
 func (s *Shipper) withClient(ctx context.Context, do func(context.Context, *etcd.Client)) {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
-	if c, err := etcd.Dial(ctx, s.Member.ClientURLs, s.Client); err == nil {
+	if c, err := etcd.DialMember(ctx, s.Member, s.Client); err == nil {
 		defer c.Close()
 		do(ctx, c)
 	}

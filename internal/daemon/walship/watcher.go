@@ -115,7 +115,7 @@ func (w *watcher) publish() {
 func (w *watcher) pollMember(ctx context.Context) (err error) {
 	w.latest.applied = walstream.Applied{}
 	if w.client == nil {
-		if w.client, err = etcd.Dial(ctx, w.Member.ClientURLs, w.Client); err != nil {
+		if w.client, err = etcd.DialMember(ctx, w.Member, w.Client); err != nil {
 			return err
 		}
 	}

@@ -62,7 +62,7 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	switch d.Scenario {
 	case Stopped:
 		if _, cannotStart := selection.TieBreaker(v); !cannotStart && !operatorMustChoose(v, d) {
-			allow(ActStart)
+			allowed = append(allowed, startAdvice(v))
 		}
 	case MemberLost, OtherCluster:
 		allowReplace(v, allow, forbid)
@@ -115,6 +115,13 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 		forbid(ActWipe, "evidence")
 	}
 	return allowed, forbidden
+}
+
+func startAdvice(v view.Cluster) Advice {
+	if onlyStuck(v) {
+		return Advice{ActStart, i18n.New("allow.start-members.unresponsive")}
+	}
+	return Advice{ActStart, i18n.New("allow." + ActStart)}
 }
 
 // disksMatter reports whether the members' disks may hold data that no backup has.

@@ -67,9 +67,8 @@ func checkCaptured(t *testing.T, x captured.Fixture, d diagnose.Diagnosis, c rul
 		t.Errorf("%s is found without the facts it needs", c)
 	}
 	// As in checkWithoutFact: many members serve no metrics, so a warning that needs them may be
-	// missed, provided that this is reported. So may a finding that only logs show.
-	onlyLogged := slices.Equal(rules.NeedsOf(c), []rules.Need{rules.NeedLogs}) && f.Confidence != rules.Certain
-	minor := onlyLogged || f.Severity == rules.Info || f.Severity == rules.Warning && slices.Contains(rules.NeedsOf(c), rules.NeedMetrics)
+	// missed, provided that this is reported.
+	minor := f.Severity == rules.Info || f.Severity == rules.Warning && slices.Contains(rules.NeedsOf(c), rules.NeedMetrics)
 	if !minor && isHealthy(d) || !isUnjudged(d, c) {
 		t.Errorf("%s without the facts it needs: %s, unknown %v, not judged %v", c, d.Scenario, d.Unknown, d.Unjudged)
 	}

@@ -41,6 +41,7 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	}
 	d.Scenario, d.Moves = scenarioWithMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
 	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
+	d = withSourceInProcess(v, d)
 	d.Summary = summary(v, d)
 	d.Allowed, d.Forbidden = advice(v, d)
 	if f.Config.Embedded() {

@@ -49,7 +49,7 @@ func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
 		return "salvor diagnose", false // observe again before anything is restarted
 	}
 	onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings)
-	if onlyForceFlag || needsPromotion(v, d) || d.OnlyRegistrationBroken() {
+	if onlyForceFlag || needsPromotion(v, d) || d.OnlyRegistrationBroken() || d.ServesFromDeletedDB() {
 		return "salvor recover", true
 	}
 	if d.Scenario == MemberLost && onlyResetHostsMissing(v) {

@@ -17,6 +17,9 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	if i := slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.ClusterReplaced }); i >= 0 {
 		return d.Findings[i].Text
 	}
+	if f, ok := d.deletedFiles(); ok {
+		return f.Text
+	}
 	if f, ok := serverCause(d); ok {
 		return f.Text
 	}
@@ -69,7 +72,7 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 		}
 		return i18n.New("scenario.unreachable", strings.Join(possibleQuorum(v), ", "))
 	}
-	if f, ok := rules.RootCause(d.Findings); ok && (scenario == Degraded || scenario == Blocked) && (f.Severity == rules.Critical || explainsCritical(d.Findings, f) || onlyLearners(v)) {
+	if f, ok := rules.RootCause(d.Findings); ok && (scenario == Degraded || scenario == Blocked) && (f.Severity == rules.Critical || rules.ExplainsCritical(d.Findings, f) || onlyLearners(v)) {
 		return f.Text
 	}
 	if unseen := slices.Concat(unreachableMembers(v), unreadableMembers(v)); scenario == Degraded && v.QuorumServing && len(unseen) > 0 {
@@ -147,17 +150,26 @@ func onlyLearners(v view.Cluster) bool {
 	return learners > 0 && learners+len(v.InState(cluster.StateServing)) == len(v.Members)
 }
 
-// explainsCritical reports whether f is the cause of a critical finding.
-func explainsCritical(findings []rules.Finding, f rules.Finding) bool {
-	return slices.ContainsFunc(findings, func(o rules.Finding) bool { return o.Severity == rules.Critical && slices.Contains(o.CausedBy, f.Code) })
-}
-
 func summaryOfStopped(v view.Cluster) i18n.Text {
 	if m, ok := selection.TieBreaker(v); ok {
 		c := m.Facts.HashComparison
 		return i18n.New("scenario.damaged-peer", m.Config.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
 	}
-	return i18n.New("scenario.stopped", len(v.InState(cluster.StateServing, cluster.StateNoQuorum)), v.Voters)
+	text := i18n.New("scenario.stopped", len(v.InState(cluster.StateServing, cluster.StateNoQuorum)), v.Voters)
+	if onlyStuck(v) {
+		text = i18n.New("scenario.unresponsive", view.Names(v.InState(cluster.StateStuck)))
+	}
+	for _, m := range v.InState(cluster.StateStopped, cluster.StateStuck) {
+		if quote := rules.QuoteLastError(v, m); len(quote) > 0 {
+			return i18n.Join(append([]i18n.Text{text}, quote...), " ")
+		}
+	}
+	return text
+}
+
+// onlyStuck reports whether some members do not respond, and none is stopped.
+func onlyStuck(v view.Cluster) bool {
+	return len(v.InState(cluster.StateStuck)) > 0 && len(v.InState(cluster.StateStopped)) == 0
 }
 
 // movedNames returns the members that have moved, or else the hosts with outdated files.

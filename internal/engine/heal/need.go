@@ -86,6 +86,8 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 		observed.Doubt = tooFew.text(len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1:
 		observed.Doubt = i18n.New("heal.level", d.Level)
+	case len(notServing) == 1 && !anyMemberList(f, serving): // an operator may have removed the member
+		observed.Doubt = i18n.Textf("etcd's member list could not be read")
 	case len(notServing) == 1:
 		observed.Down = notServing[0].Host
 		observed.Need, observed.Doubt = needOf(f, notServing[0], serving[0].Host)
@@ -100,6 +102,13 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 		observed.Need = Need{cluster.RenewCertificates, expiring, expiring}
 	}
 	return observed
+}
+
+func anyMemberList(f cluster.Facts, serving []diagnose.MemberState) bool {
+	return slices.ContainsFunc(serving, func(m diagnose.MemberState) bool {
+		facts, _ := f.Member(m.Name)
+		return facts.Live.Value.Members.OK
+	})
 }
 
 // isRemoved reports whether a member is missing from the member list of a serving member.

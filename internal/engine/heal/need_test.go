@@ -64,3 +64,13 @@ func TestUnstartedMemberIsNotRemoved(t *testing.T) {
 		t.Errorf("got %+v, want hm2 down but not removed", s)
 	}
 }
+
+func TestUnreadMemberListNeedsOperator(t *testing.T) {
+	w := worldWithFailures("etcd-data-dir-lost")
+	for _, name := range []string{"m1", "m3"} {
+		w.Member(name).Live.Value.Members = cluster.Unknown[[]cluster.MemberEntry]("no time")
+	}
+	if s := Assess(w.Facts, diagnose.Diagnose(w.Facts), ""); s.Doubt.IsZero() {
+		t.Errorf("got %+v, want a doubt, because the member may have been removed", s)
+	}
+}

@@ -78,6 +78,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 		return Plan{}, err
 	}
 	b.addUndeleteCommands()
+	b.noteUncheckedPods()
 	b.plan.Warnings = append(b.plan.Warnings, c.Warnings...)
 	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.extraChecks()...)
 	return b.plan.sealed()
@@ -96,9 +97,9 @@ func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 		return ErrHealthy
 	case diagnose.Degraded:
 		// A degraded cluster is left alone, unless a learner only needs promoting, a flag or a node's registration
-		// needs correcting, or the operator has chosen the quorum's data over a diverged member's.
+		// needs correcting, a db was deleted, or the operator has chosen the quorum's data over a diverged member's.
 		replaceDiverged := c.Source == "quorum" && (len(membersWithExtraWrites(d)) > 0 || outvotedMember(d) != "")
-		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || d.OnlyRegistrationBroken() || replaceDiverged {
+		if onlyNeedsPromotion(d) || onlyForceFlagLeft(d) || d.OnlyRegistrationBroken() || d.ServesFromDeletedDB() || replaceDiverged {
 			return nil
 		}
 		return WithSummary(ErrRefused, d)
@@ -210,6 +211,8 @@ type inputs struct {
 type builder struct {
 	inputs
 	plan Plan
+	// saved is the last step that saves data which exists only in a process. All later steps wait for it.
+	saved []StepID
 	// beforeAPIServers are steps that must finish before any API server is enabled again, such as
 	// disabling the controller managers and schedulers.
 	beforeAPIServers []StepID
@@ -228,6 +231,9 @@ type builder struct {
 // add appends a step and returns its ID, which has the form KIND@SUBJECT.
 func (b *builder) add(host, subject string, a action.Action, needs ...StepID) StepID {
 	id := stepID(a.Kind(), subject)
+	if len(needs) == 0 {
+		needs = b.saved
+	}
 	b.plan.Steps = append(b.plan.Steps, Step{ID: id, Host: host, Action: a, Needs: needs, Why: b.findingsFor(subject)})
 	return id
 }

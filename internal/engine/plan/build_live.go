@@ -40,6 +40,7 @@ type liveRepair struct {
 func (b *liveRepair) repairLive() {
 	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 	b.countVoters()
+	b.rewriteDeletedDBs()
 	if err := b.checkCanStart(); err != nil {
 		b.err = err
 		return
@@ -218,6 +219,9 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 		return nil
 	}
 	for _, x := range in.diag.Findings {
+		if x.Subject == m.Name && in.outlastsRestart(x) {
+			return i18n.Errorf("%w: %s", ErrRefused, x.Text)
+		}
 		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && in.recommendsQuorum() {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
@@ -228,6 +232,12 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 	}
 	return i18n.Errorf("%w: %s was started %s ago and does not respond yet; it may still be loading its data, so diagnose again in a few minutes",
 		ErrInsufficientFacts, m.Name, in.facts.At.Sub(since).Round(time.Second))
+}
+
+// outlastsRestart reports whether a finding would keep a restarted member from responding too.
+func (in *inputs) outlastsRestart(f rules.Finding) bool {
+	stalls := f.Code == rules.DiskSlow && rules.ExplainsCritical(in.diag.Findings, f)
+	return stalls || f.Code == rules.DBLocked
 }
 
 func (in *inputs) recommendsQuorum() bool {
@@ -396,6 +406,7 @@ func (in *inputs) memberList() []cluster.MemberEntry {
 func (b *liveRepair) clearQuotaAlarm() {
 	b.plan.Expect.ClusterID = b.diag.ClusterID.Value
 	b.countVoters()
+	b.rewriteDeletedDBs()
 	through := b.contactMember()
 	if b.err != nil {
 		return

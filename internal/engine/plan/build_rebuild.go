@@ -16,6 +16,7 @@ type rebuilder struct{ *builder }
 // rebuild creates a new cluster from one image, which is a snapshot or is salvaged from the survivors'
 // files. No existing directory is moved until every member's new data dir has been built and checked.
 func (b rebuilder) rebuild() error {
+	b.saveOpenFiles()
 	if b.facts.Config.Embedded() {
 		return b.rebuildEmbedded()
 	}
@@ -73,6 +74,9 @@ func (b rebuilder) finish(members []cluster.Member, image StepID, started []Step
 // would otherwise acknowledge writes after the source has stopped.
 func (b rebuilder) stopControlPlane(members []cluster.Member, needs ...StepID) []StepID {
 	apisDown := b.disableControlPlane(needs...)
+	if source, ok := b.sourceInProcess(); ok {
+		return b.stopAroundLastCopy(source, members, apisDown)
+	}
 	if b.plan.quorumIsLost() {
 		return append(b.stopAll(members, needs...), apisDown[len(needs):]...)
 	}
@@ -135,6 +139,9 @@ func runsOnNewWAL(m cluster.MemberFacts) bool {
 
 // salvage copies the db to the host that has the WAL, if necessary, and builds the image there.
 func (b rebuilder) salvage(stops []StepID) StepID {
+	if m, ok := b.sourceInProcess(); ok {
+		return b.salvageLastCopy(m, stops)
+	}
 	src := b.plan.Source
 	if c, ok := b.facts.Copy(src.Host, src.Path); ok && src.Kind == selection.FromCopy {
 		return b.add(src.Host, src.Host, action.Salvage{DB: c.DB(), WALDir: c.WAL(), Out: b.caseFile(src.Host, imageName)}, stops...)

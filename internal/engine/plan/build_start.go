@@ -100,6 +100,8 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 		start, rejoins := m.Start.Value, len(a.Clients) > 0
 		configured, _ := p.Config.Member(a.Member)
 		switch {
+		case m.Live.Reason == cluster.ReasonOtherEtcd:
+			return i18n.Errorf("%w: %s; see `salvor explain %s`", ErrRefused, m.Live.Explain(), rules.PortInUse)
 		case configured.Embedded() && !m.Start.OK:
 			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, a.Member, m.Start.Explain())
 		case configured.Embedded() && len(start.MissingFiles) > 0:

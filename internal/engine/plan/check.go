@@ -75,17 +75,6 @@ func (p Plan) checkSerial(before ancestors) error {
 	return nil
 }
 
-// checkStopped requires a StopMember step before any step that salvages or moves a member's files.
-func (p Plan) checkStopped(before ancestors) error {
-	for _, s := range p.Steps {
-		usesFiles := s.Action.Kind() == action.KindSalvage || s.Action.Kind() == action.KindSetAside
-		if usesFiles && !p.containsKind(before[s.ID], action.KindStopMember) {
-			return i18n.Errorf("check plan: %s uses a member's files before any member is stopped", s.ID)
-		}
-	}
-	return nil
-}
-
 // checkNames requires that no two steps move a directory to the same path, and that the plan
 // declares the data loss of its source.
 func (p Plan) checkNames() error {

@@ -73,6 +73,8 @@ func (b *builder) discardLeftovers(s Step) {
 		discard("-brought", a.From)
 	case action.MakeListedObjects:
 		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: action.MakeObjects{Work: a.With(nil)}})
+	case action.SaveOpenFiles:
+		discard("", a.Out)
 	case action.SaveSnapshot:
 		discard("", a.Out)
 	case action.BuildMember:

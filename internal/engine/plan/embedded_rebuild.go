@@ -76,6 +76,9 @@ func (b rebuilder) stopForImage(members []cluster.Member, source tokenSource) (s
 // stopSourceLast stops the members. While they could have a quorum, the one with the source's WAL stops
 // last, because the others would otherwise acknowledge writes that it lacks.
 func (b rebuilder) stopSourceLast(members []cluster.Member, needs []StepID) []StepID {
+	if source, ok := b.sourceInProcess(); ok {
+		return b.stopAroundLastCopy(source, members, needs)
+	}
 	i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Name == b.plan.Source.Log })
 	if i < 0 || b.plan.quorumIsLost() {
 		return b.stopAll(members, needs...)

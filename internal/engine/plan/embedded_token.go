@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -59,7 +60,7 @@ func (in *inputs) tokenSourceOf(s selection.Candidate) tokenSource {
 		}
 		return tokenSource{host: host, db: c.DB(), ids: c.Hazards.Value.TokenIDs}
 	}
-	if m, ok := in.facts.Config.Member(s.DB); ok && !s.NeedsPageRecovery {
+	if m, ok := in.facts.Config.Member(s.DB); ok && !s.NeedsPageRecovery && !diagnose.RunsOnDeletedFiles(in.memberFacts(m.Name)) {
 		if f := in.memberFacts(m.Name); f.Live.OK || dbHasBootstrap(f.Disk, f.Hazards) {
 			return in.memberTokenSource(m)
 		}

@@ -36,6 +36,8 @@ type Plan struct {
 	Source selection.Candidate `json:"source"`
 	// Loss is the data that running the plan will lose.
 	Loss selection.Loss `json:"loss"`
+	// UncheckedPods explains why the plan may terminate running pods that Loss does not list.
+	UncheckedPods i18n.Text `json:"uncheckedPods,omitzero"`
 	// Config is the configuration of the control plane when the plan was built.
 	Config cluster.Config `json:"config"`
 	Steps  []Step         `json:"steps"`

@@ -61,9 +61,9 @@ func noQuorumLeft(d diagnose.Diagnosis) bool {
 	return d.Scenario == diagnose.MajorityLost || d.Scenario == diagnose.DataDamaged || d.Scenario == diagnose.AllLost
 }
 
-// curedByRestore reports whether etcd is blocked by its data dirs, and not by its hosts.
+// curedByRestore reports whether etcd may be blocked by its data dirs, and not by its hosts.
 func curedByRestore(d diagnose.Diagnosis) bool {
-	inData := []rules.Code{rules.PeerURLDrift, rules.WipedRejoin, rules.LogLostEntries, rules.AlreadyBootstrapped, rules.EtcdOldStore}
+	inData := []rules.Code{rules.PeerURLDrift, rules.WipedRejoin, rules.LogLostEntries, rules.AlreadyBootstrapped, rules.EtcdOldStore, rules.StartFailed}
 	return d.Cause != nil && slices.Contains(inData, d.Cause.Code)
 }
 

@@ -41,6 +41,9 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 			return Plan{}, i18n.Errorf("case %s %w: step %s changed the live cluster", p.Case, ErrIrreversible, s.ID)
 		}
 	}
+	if err := p.checkOldFilesExist(); err != nil {
+		return Plan{}, err
+	}
 	if p.Task != "" {
 		return rollbackTask(p, effects, c)
 	}

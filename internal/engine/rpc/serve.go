@@ -120,7 +120,7 @@ func serveProbe(ctx context.Context, p probeParams, _ func(transport.Progress)) 
 	if p.Live {
 		return ProbeAnswer{Live: etcd.Live(ctx, m, p.Config.ForHost(m.Host).Client, p.Config.Members...)}, nil
 	}
-	c, err := etcd.Dial(ctx, m.ClientURLs, p.Config.ForHost(m.Host).Client)
+	c, err := etcd.DialMember(ctx, m, p.Config.ForHost(m.Host).Client)
 	if err != nil {
 		return nil, err
 	}

@@ -232,6 +232,9 @@ func TestEtcdChecksDetectFaults(t *testing.T) {
 			w.Plan.Steps = append(w.Plan.Steps[:3:3], plan.Step{ID: "start-member@m2", Host: "h", Action: action.StartMember{}})
 			w.Journal = append(w.Journal, casefile.Entry{Step: "start-member@m2", Event: casefile.EventFailed})
 		}},
+		{"units that cannot be read", "steps", casefile.NotKnown, "no time", func(w *world) {
+			w.Facts.Hosts[0].Node.DisabledUnits = cluster.Unknown[[]string]("no time")
+		}},
 		{"a unit that is still disabled", "steps", casefile.Failed, "etcd.service.d", func(w *world) {
 			w.Facts.Hosts[0].Node.DisabledUnits = cluster.Is([]string{"/etc/systemd/system/etcd.service.d/salvor.conf"})
 		}},

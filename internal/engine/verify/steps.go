@@ -9,8 +9,8 @@ import (
 )
 
 // steps returns a failed check if any step failed or was skipped, or if Salvor still has units
-// disabled. Otherwise it returns nothing. A step does not count if the other checks show that its
-// goal was reached.
+// disabled, and an unknown one if the units could not be read. Otherwise it returns nothing. A step does
+// not count if the other checks show that its goal was reached.
 func (v verifier) steps(checks []casefile.Check) []casefile.Check {
 	last := map[plan.StepID]casefile.Event{}
 	for _, e := range v.Journal {
@@ -31,6 +31,12 @@ func (v verifier) steps(checks []casefile.Check) []casefile.Check {
 	}
 	if left := v.disabledUnits(); len(left) > 0 {
 		return []casefile.Check{failed("steps", "held-back", strings.Join(left, ", "))}
+	}
+	for _, name := range v.Plan.Hosts() {
+		h, _ := v.Facts.Host(name)
+		if units := h.Node.DisabledUnits; !units.OK && units.Why != "" {
+			return []casefile.Check{unknown("steps", about(name, units.Explain()))}
+		}
 	}
 	return nil
 }

@@ -135,7 +135,7 @@ func (m matcher) match(table []proc.Process) ([]proc.Process, error) {
 			uninspectable = append(uninspectable, p)
 		}
 	}
-	all := append(writers, byArguments...)
+	all := slices.DeleteFunc(append(writers, byArguments...), m.hasOwnDB)
 	if len(all) > 0 || len(uninspectable) == 0 {
 		return all, nil
 	}
@@ -234,7 +234,7 @@ func (m matcher) matchesCommand(p proc.Process) bool {
 			return false
 		}
 	}
-	writesOtherDB, _ := writesAny(p, func(path, _ string) bool { return strings.HasSuffix(path, "/member/snap/db") })
+	writesOtherDB, _ := writesAny(p, func(path, _ string) bool { return strings.HasSuffix(path, dbSuffix) })
 	return len(m.env) > 0 || !writesOtherDB
 }
 
@@ -244,6 +244,14 @@ func (m matcher) matchesCommand(p proc.Process) bool {
 func Alive(f cluster.ProcessFacts) bool {
 	p, ok := proc.Find(f.PID)
 	return ok && p.Started.Equal(f.Since)
+}
+
+// HasDeletedDB reports whether a process has an etcd db open that was deleted.
+func HasDeletedDB(p proc.Process) bool {
+	deleted, _ := writesAny(p, func(path, link string) bool {
+		return strings.HasSuffix(path, dbSuffix) && p.Link("fd/"+filepath.Base(link)) == ""
+	})
+	return deleted
 }
 
 // StartOf returns the start time of a local process, or the zero time if it does not exist.

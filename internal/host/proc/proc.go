@@ -195,6 +195,12 @@ func (p Process) Writes(fd string) bool {
 	return err == nil && flags&syscall.O_ACCMODE != syscall.O_RDONLY
 }
 
+// Locks reports whether a descriptor holds a lock on its file. One that waits for a lock does not.
+func (p Process) Locks(fd string) bool {
+	info, _ := os.ReadFile(p.Path("fdinfo/" + fd))
+	return strings.Contains(string(info), "\nlock:")
+}
+
 // OnHostNetwork reports whether the process is in the network namespace of PID 1. It returns true if
 // that cannot be determined.
 func (p Process) OnHostNetwork() bool { return !p.inOtherNamespaceThan("1", "ns/net") }

@@ -64,7 +64,7 @@ func readKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member
 func queryKubeadmConfig(ctx context.Context, cfg cluster.Config, m cluster.Member) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	c, err := etcd.Dial(ctx, m.ClientURLs, cfg.ForHost(m.Host).Client)
+	c, err := etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client)
 	if err != nil {
 		return nil, err
 	}

@@ -92,7 +92,7 @@ func dial(ctx context.Context, cfg cluster.Config, member string) (*etcd.Client,
 	if !ok || len(m.ClientURLs) == 0 {
 		return nil, i18n.Errorf("member %q has no client URL in the configuration", member)
 	}
-	return etcd.Dial(ctx, m.ClientURLs, cfg.ForHost(m.Host).Client)
+	return etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client)
 }
 
 // isEphemeral reports whether a key belongs to something that is routinely created and deleted.

@@ -60,7 +60,7 @@ func otherMembers(ctx context.Context, found discover.Found) (others []discover.
 	defer cancel()
 	own := found.Config.Members[0]
 	var all []cluster.MemberEntry
-	client, err := etcd.Dial(ctx, own.ClientURLs, found.Config.Client)
+	client, err := etcd.DialMember(ctx, own, found.Config.Client)
 	if err == nil {
 		defer client.Close()
 		all, err = client.Members(ctx)

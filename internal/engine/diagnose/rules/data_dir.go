@@ -36,7 +36,7 @@ func dataDirRules() []rule {
 		},
 		{
 			code: DataDirLost, severity: Critical, needs: []Need{NeedDisk},
-			causes: []Code{DataDirUnmounted, NodeReset, ServerOnSQLite},
+			causes: []Code{DataDirUnmounted, NodeReset, ServerOnSQLite, FilesDeleted},
 			find:   findLostDataDirs, params: []string{"dir", "state"},
 			title: text{"Data dir is gone", "成员数据目录丢失"},
 			finding: text{

@@ -61,7 +61,8 @@ func dbRules() []rule {
 		},
 		{
 			code: SnapDBMissing, severity: Critical, needs: []Need{NeedDisk},
-			find: findDamage(cluster.DamageDBMissing), params: []string{"file", "offset", "what"},
+			causes: []Code{FilesDeleted},
+			find:   findDamage(cluster.DamageDBMissing), params: []string{"file", "offset", "what"},
 			extraEvidence: lastExitEvidence("etcd"),
 			title:         text{"db is missing", "缺少 db"},
 			finding: text{

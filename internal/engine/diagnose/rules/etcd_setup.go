@@ -20,8 +20,8 @@ const (
 func startSetupRules() []rule {
 	return []rule{
 		{
-			code: PortInUse, severity: Critical, needs: []Need{NeedLogs},
-			find: findStartupErrors(cluster.CausePortInUse), params: []string{"component", "line"},
+			code: PortInUse, severity: Critical, needs: []Need{NeedLogs, NeedLive},
+			find: findTakenPorts, params: []string{"component", "line"},
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title: text{"etcd's port is in use", "etcd 的端口被占用"},
 			finding: text{
@@ -29,8 +29,8 @@ func startSetupRules() []rule {
 				"{subject}：端口被另一个进程占用：{line}。常见的是手工启动、或由旧 unit 启动的 etcd。",
 			},
 			repair: text{
-				"Find it (`ss -ltnp`), and check whose data dir it uses before you stop it.",
-				"找出该进程（`ss -ltnp`），停掉之前先看它用的是哪个数据目录。",
+				"Find it (`ss -ltnp`), and check whose data dir it uses before you stop it. If it is the real member, correct dataDir in salvor.yaml.",
+				"找出该进程（`ss -ltnp`），停掉之前先看它用的是哪个数据目录。如果它才是真正的成员，请更正 salvor.yaml 中的 dataDir。",
 			},
 			wrong: text{
 				"Killing it without checking: it may be the real member.",
@@ -170,4 +170,14 @@ func findPermissionDenied(v view.Cluster) []occurrence {
 		}
 	}
 	return mergeBySubject(out)
+}
+
+// findTakenPorts finds the members at whose address another etcd listens, or that have logged a conflict.
+func findTakenPorts(v view.Cluster) (out []occurrence) {
+	for _, m := range v.Members {
+		if live := m.Facts.Live; live.Reason == cluster.ReasonOtherEtcd {
+			out = append(out, occurrenceOf(m.Config.Name, []any{"etcd", live.Explain()}, live.Explain()).rated(Certain))
+		}
+	}
+	return mergeBySubject(append(out, findStartupErrors(cluster.CausePortInUse)(v)...))
 }

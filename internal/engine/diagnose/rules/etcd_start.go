@@ -124,11 +124,15 @@ func findStartupErrors(causes ...cluster.Cause) func(view.Cluster) []occurrence 
 // that setup. Only another start can tell whether the fault is still there.
 func mayBeFixed(m view.Member, s cluster.LogMatch) bool {
 	ofSetup := []cluster.Cause{cluster.CausePermission, cluster.CauseTLSFile, cluster.CauseBadFlag, cluster.CauseDowngrade, cluster.CauseOldStore, cluster.CausePortInUse}
-	logged := s.Last
+	return m.State == cluster.StateStopped && slices.Contains(ofSetup, s.Cause) && !s.Last.IsZero() && setupChangedSince(m, s.Last)
+}
+
+// setupChangedSince reports whether a file that a member's start depends on is newer than a log line.
+func setupChangedSince(m view.Member, logged time.Time) bool {
 	if logged.Nanosecond() == 0 { // the journal's times are whole seconds
 		logged = logged.Add(time.Second)
 	}
-	return m.State == cluster.StateStopped && slices.Contains(ofSetup, s.Cause) && !s.Last.IsZero() && m.Facts.Start.Value.Changed.After(logged)
+	return m.Facts.Start.Value.Changed.After(logged)
 }
 
 // findBootstrapped finds members without a WAL whose start failed as "already bootstrapped". If the

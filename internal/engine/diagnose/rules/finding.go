@@ -77,19 +77,24 @@ func RootCause(findings []Finding) (Finding, bool) {
 			return f, true // no other repair is planned before the operator has chosen a history
 		}
 	}
-	for _, s := range []Severity{Critical, Warning} {
+	for _, qualifies := range []func(Finding) bool{
+		func(f Finding) bool { return f.Severity == Critical },
+		func(f Finding) bool { return f.Severity == Warning && ExplainsCritical(findings, f) },
+		func(f Finding) bool { return f.Severity == Warning },
+		func(f Finding) bool { return explainsMoreSevere(f, findings) },
+	} {
 		for _, f := range findings {
-			if f.Severity == s && len(f.CausedBy) == 0 {
+			if len(f.CausedBy) == 0 && qualifies(f) {
 				return f, true
 			}
 		}
 	}
-	for _, f := range findings {
-		if f.Severity == Info && len(f.CausedBy) == 0 && explainsMoreSevere(f, findings) {
-			return f, true
-		}
-	}
 	return Finding{}, false
+}
+
+// ExplainsCritical reports whether f is the cause of a critical finding.
+func ExplainsCritical(findings []Finding, f Finding) bool {
+	return slices.ContainsFunc(findings, func(o Finding) bool { return o.Severity == Critical && slices.Contains(o.CausedBy, f.Code) })
 }
 
 // explainsMoreSevere reports whether cause explains a warning or a critical finding.

@@ -10,7 +10,6 @@ import (
 
 // Finding codes for a slow etcd.
 const (
-	DiskSlow       Code = "etcd-disk-slow"
 	LateHeartbeats Code = "etcd-late-heartbeats"
 	LeaderUnstable Code = "etcd-leader-unstable"
 )
@@ -18,26 +17,6 @@ const (
 // latencyRules detects what slows down a running etcd.
 func latencyRules() []rule {
 	return []rule{
-		{
-			code: DiskSlow, severity: Warning, needs: []Need{NeedMetrics},
-			find: findSlowDisk, params: []string{"fsync", "commit"},
-			transient: true,
-			title:     text{"Disk is too slow for etcd", "磁盘太慢"},
-			finding: text{
-				"{subject}: the 99th percentile is {fsync} s for WAL fsyncs and {commit} s for db commits. This disk is too slow for etcd.",
-				"{subject}：WAL fsync 的 P99 为 {fsync} 秒，db commit 的 P99 为 {commit} 秒。磁盘对 etcd 来说太慢。",
-			},
-			repair: text{
-				"Move other load, such as a backup job, off that disk, or move the data dir to a faster disk.",
-				"移走该盘上的其他负载（备份任务？），或把数据目录迁到更快的盘。",
-			},
-			wrong: text{
-				"Restoring a backup because etcd seems broken.",
-				"以为 etcd 坏了，去恢复备份。",
-			},
-			messages:   []string{"slow fdatasync took", "wal: sync duration of …, expected less than 1s", "apply request took too long"},
-			references: []string{"etcd-io/etcd#13587", "etcd-io/etcd#15247", "k3s-io/k3s#2853"},
-		},
 		{
 			code: LateHeartbeats, severity: Info, needs: []Need{NeedLogs, NeedMetrics},
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow},
@@ -82,27 +61,8 @@ func latencyRules() []rule {
 	}
 }
 
-// slowFsync and slowCommit are the 99th percentile latencies, in seconds, above which a disk is too
-// slow. For comparison, etcd's own alerts (contrib/mixin) use 1 s for fsync and 0.25 s for commits.
-const (
-	slowFsync  = 1.0
-	slowCommit = 1.0
-)
-
 // manyLeaderChanges is the number of leader changes that is abnormal even if the member's uptime is unknown.
 const manyLeaderChanges = 50
-
-func findSlowDisk(v view.Cluster) []occurrence {
-	var out []occurrence
-	for _, m := range v.Members {
-		metrics := m.Facts.Metrics
-		if metrics.OK && (metrics.Value.FsyncP99 > slowFsync || metrics.Value.CommitP99 > slowCommit) {
-			out = append(out, occurrenceOf(m.Config.Name, []any{metrics.Value.FsyncP99, metrics.Value.CommitP99},
-				append([]i18n.Text{i18n.Textf("99th percentile since start: WAL fsync ≤%g s, backend commit ≤%g s", metrics.Value.FsyncP99, metrics.Value.CommitP99)}, ioPressure(v, m.Config.Host)...)...))
-		}
-	}
-	return out
-}
 
 func findLateHeartbeats(v view.Cluster) []occurrence {
 	return groupBySubject(loggedAtLeast(fromComponents(logMatches(v, cluster.CauseLateHeartbeat), "etcd"), minLateHeartbeats))

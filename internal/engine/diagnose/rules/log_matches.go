@@ -37,7 +37,7 @@ func logMatches(v view.Cluster, causes ...cluster.Cause) []logMatch {
 		now := clockOf(v, h)
 		for _, l := range h.Node.Logs {
 			for _, s := range l.Signs.Value {
-				if !l.Signs.OK || !slices.Contains(causes, s.Cause) || (!s.Last.IsZero() && now.Sub(s.Last) > logMaxAge) {
+				if !l.Signs.OK || s.Cleared || !slices.Contains(causes, s.Cause) || (!s.Last.IsZero() && now.Sub(s.Last) > logMaxAge) {
 					continue
 				}
 				subject := h.Name
@@ -229,11 +229,13 @@ var zapNumber = regexp.MustCompile(`"([\w-]+)":(\d+)[,}]`)
 
 // message returns the log line without timestamps, source locations and JSON syntax, for use in a
 // sentence. The evidence keeps the whole line.
-func (s logMatch) message() string {
-	if m := logrusMessage.FindStringSubmatch(s.logged.Sample); m != nil {
+func (s logMatch) message() string { return messageOf(s.logged.Sample) }
+
+func messageOf(sample string) string {
+	if m := logrusMessage.FindStringSubmatch(sample); m != nil {
 		return strings.ReplaceAll(m[1], `\"`, `"`)
 	}
-	line := linePrefix.ReplaceAllString(s.logged.Sample, "")
+	line := linePrefix.ReplaceAllString(sample, "")
 	if !strings.HasPrefix(line, "{") {
 		return line
 	}

@@ -21,7 +21,7 @@ func memberRules() []rule {
 	return []rule{
 		{
 			code: MemberStuck, severity: Critical, needs: []Need{NeedProcess, NeedLive},
-			causes: append(noResponseCauses(), SameIDOtherHistory),
+			causes: append(noResponseCauses(), SameIDOtherHistory, DiskSlow),
 			find:   findStuckMembers, params: []string{"pid", "why"},
 			extraEvidence: exitAndHealthEvidence, rate: rateStuck,
 			title: text{"Member is running but does not respond", "成员在运行，但无应答"},
@@ -40,9 +40,9 @@ func memberRules() []rule {
 		},
 		{
 			code: MemberStopped, severity: Critical, needs: []Need{NeedProcess},
-			causes: noResponseCauses(),
+			causes: append(noResponseCauses(), StartFailed),
 			find:   findStoppedMembers, params: []string{"dir"},
-			extraEvidence: lastExitEvidence("etcd"),
+			extraEvidence: exitAndErrorEvidence,
 			title:         text{"Member is stopped", "成员已停止"},
 			finding: text{
 				"{subject} is not running; its files in {dir} are intact.",
@@ -84,7 +84,7 @@ func memberRules() []rule {
 func startCauses() []Code {
 	return []Code{DataDirUnmounted, WALMissing, WALDamaged, DBDamaged, DBTruncated, SnapDBMissing, DBBehindLog, WALBehindDB, WALOfOtherHistory, OldMembers, DiskReverted, AlreadyBootstrapped,
 		WipedRejoin, LogLostEntries, MemberNameUnknown, PortInUse, EtcdBadFlag, EtcdPermission, EtcdTLSFile, EtcdDowngrade, EtcdOldStore, EtcdTooManyLearners, TooManyOpenFiles, AddressNotHere, AddressOutdated,
-		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped, ResetUnfinished, NewerFiles, TokenMissing, TokenWrong}
+		MemberRemoved, DirOfOtherMember, RestoredBeside, VersionSkipped, ResetUnfinished, NewerFiles, TokenMissing, TokenWrong, DBLocked}
 }
 
 // noResponseCauses returns the findings that explain why etcd cannot start or respond.
@@ -95,7 +95,7 @@ func noResponseCauses() []Code {
 
 // partitionCauses returns the findings that explain why running members cannot reach each other.
 func partitionCauses() []Code {
-	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift}
+	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift, DiskSlow}
 }
 
 func findStuckMembers(v view.Cluster) []occurrence {
@@ -178,5 +178,10 @@ func healthEvidence(v view.Cluster, s occurrence) []i18n.Text {
 
 // exitAndHealthEvidence returns the extra evidence for a member that runs but does not respond.
 func exitAndHealthEvidence(v view.Cluster, s occurrence) []i18n.Text {
-	return append(lastExitEvidence("etcd")(v, s), healthEvidence(v, s)...)
+	return append(exitAndErrorEvidence(v, s), healthEvidence(v, s)...)
+}
+
+// exitAndErrorEvidence returns how a member last exited, and its last error.
+func exitAndErrorEvidence(v view.Cluster, s occurrence) []i18n.Text {
+	return append(lastExitEvidence("etcd")(v, s), QuoteLastError(v, v.Member(s.subject))...)
 }

@@ -88,10 +88,10 @@ func table() []rule {
 		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
 		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), serverFileRules(), caRules(), keyRules(),
 		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(), serverDataRules(),
-		dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
+		deletedFileRules(), dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
 		replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
 		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
-		startIdentityRules(), startSetupRules(), serverJoinRules(), memberRules(), quorumRules(),
+		startIdentityRules(), startSetupRules(), serverJoinRules(), failedStartRules(), slowDiskRules(), memberRules(), quorumRules(),
 		managedRules(), apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
 		latencyRules(), leaseRules(), nodeRules(), objectRules(), deletedRules(),
 		backupRules(), backupGapRules(), hazardRules(),
@@ -155,6 +155,9 @@ func isCausedBy(v view.Cluster, found []Finding, f Finding, cause Code) bool {
 			continue
 		}
 		if cause == TooManyOpenFiles && !etcdOutOfFiles(v, o.Subject) {
+			continue
+		}
+		if cause == DiskSlow && f.Severity == Critical && !diskStalls(v, v.Member(o.Subject)) {
 			continue
 		}
 		if h := HostOf(v, o.Subject); h == "" || host == "" || h == host {

@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -19,8 +20,16 @@ func Startable(v view.Cluster, m view.Member, findings []Finding) bool {
 			continue
 		}
 		switch f.Code {
-		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting, TokenMissing:
+		case DataDirUnmounted, WipedRejoin, LogLostEntries, AlreadyBootstrapped, EtcdBadFlag, EtcdDowngrade, PortInUse, EtcdPermission, EtcdTLSFile, AddressNotHere, SameIDOtherHistory, EtcdOldStore, Defragmenting, TokenMissing, DBLocked:
 			return false
+		case StartFailed:
+			if len(f.CausedBy) == 0 { // otherwise its cause decides
+				return false
+			}
+		case MemberStuck:
+			if slices.Contains(f.CausedBy, DiskSlow) {
+				return false
+			}
 		case KubeletDown:
 			if m.Config.Run.StaticPod != "" && !kubeletIdle(v, m.Config.Host) {
 				return false
@@ -47,7 +56,7 @@ func kubeletIdle(v view.Cluster, host string) bool {
 }
 
 // PartlyObserved returns the hosts and members for which an essential fact could not be read, so a
-// fault may have been missed. Logs are not essential: they explain faults but decide nothing.
+// fault may have been missed. Logs are essential only where nothing else can explain a symptom.
 func PartlyObserved(v view.Cluster) []string {
 	var out []string
 	reported := map[string]bool{}
@@ -73,7 +82,11 @@ func PartlyObserved(v view.Cluster) []string {
 		}
 	}
 	for _, h := range v.Facts.Hosts {
-		incomplete := slices.Contains(history.HostsWithUnreadCopies(v), h.Name)
+		incomplete := slices.Contains(history.HostsWithUnreadCopies(v), h.Name) || kubeletSilentWithoutLog(h)
+		for _, m := range h.Members {
+			mayLackDB := m.Process.Value.DBDeleted && !m.Disk.OK
+			incomplete = incomplete || mayLackDB
+		}
 		for _, a := range h.Node.APIServers {
 			incomplete = incomplete || a.Layer == ""
 		}
@@ -86,6 +99,15 @@ func PartlyObserved(v view.Cluster) []string {
 		}
 	}
 	return append(out, unobservedAPIs(v, reported)...)
+}
+
+// kubeletSilentWithoutLog reports whether a kubelet does not respond and its log is unreadable. Only
+// the log can tell whether it is still starting, or the cluster rejects it.
+func kubeletSilentWithoutLog(h cluster.HostFacts) bool {
+	answers := h.Node.Kubernetes.Value.Kubelet.Value.Answers
+	unreadable := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool { return !l.Signs.OK })
+	read := slices.ContainsFunc(h.Node.Logs, func(l cluster.LogFacts) bool { return l.Component == "kubelet" && l.Signs.OK })
+	return answers.OK && !answers.Value && unreadable && !read
 }
 
 // unobservedAPIs returns the hosts that could not read objects from the API, if no other host could

@@ -20,7 +20,7 @@ func walRules() []rule {
 	return []rule{
 		{
 			code: WALMissing, severity: Critical, needs: []Need{NeedDisk},
-			causes: []Code{DataDirUnmounted},
+			causes: []Code{DataDirUnmounted, FilesDeleted},
 			find:   findDamage(cluster.DamageWALMissing), params: []string{"file", "offset", "what"},
 			title: text{"WAL is missing, in whole or in part", "WAL 全部或部分缺失"},
 			finding: text{

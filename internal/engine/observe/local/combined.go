@@ -166,6 +166,7 @@ func (h localHost) scanCombinedLogs(ctx context.Context, c *distro.Combined) (ou
 		return append(out, withScanResult(f, nil, err))
 	}
 	for _, l := range logscan.ScanCombined(f, b, c.StartLine) { // redacting first could hide a message, if a token is a common word
+		l.LastError.Line = string(h.withoutOwnSecrets([]byte(l.LastError.Line)))
 		l.Fatal = string(h.withoutOwnSecrets([]byte(l.Fatal)))
 		for i, s := range l.Signs.Value {
 			l.Signs.Value[i].Sample = string(h.withoutOwnSecrets([]byte(s.Sample)))

@@ -171,6 +171,7 @@ func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx cont
 		d, objects, err := inspect(ctx, m.DataDir, m.WALDir)
 		if err == nil {
 			recordLocation(&d, m)
+			d.SnapDirLost = snapDirLost(d, m)
 			d.Barred, d.BarredText = i18n.Record(permissionProblem(ctx, m))
 		}
 		if ctx.Err() != nil {
@@ -178,6 +179,16 @@ func inspectDataDir(ctx context.Context, m cluster.Member, inspect func(ctx cont
 		}
 		return inspection{disk: probe.ExplainTimeout(ctx, cluster.From(d, err)), objects: objects, err: err}
 	})
+}
+
+// snapDirLost reports whether the db's directory, or the raft snapshots in it, were deleted with the db.
+func snapDirLost(d cluster.DataDir, m cluster.Member) bool {
+	if !slices.ContainsFunc(d.Damage, func(x cluster.Damage) bool { return x.Kind == cluster.DamageDBMissing }) {
+		return false
+	}
+	files, err := os.ReadDir(filepath.Dir(m.DB()))
+	snapshotsGone := d.Log.Value.SnapshotIndex > 0 && len(files) == 0
+	return err != nil || snapshotsGone
 }
 
 // recordLocation records whether the data dir is a symbolic link, and whether the WAL dir cannot be renamed.

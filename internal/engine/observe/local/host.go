@@ -76,6 +76,7 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 			f.Node.Logs = append(f.Node.Logs, probe.AtLowPriority(ctx, timedOutLog("etcd", m.Name, m.Run.Process.Log), func() cluster.LogFacts { return scanMemberLog(m) }))
 		}
 	}
+	markFreedPorts(f.Node.Logs)
 	if _, isServer := cfg.EmbeddedMember(host); isServer && startFixesClient(f) {
 		f.ClientProblem, f.ClientProblemText, f.ClientReason = "", i18n.Text{}, ""
 	}
@@ -91,18 +92,21 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 	var wg, stateProbes sync.WaitGroup
 	clientPort, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
+	ownPorts := sync.OnceValue(func() cluster.Member { return h.withoutTakenURLs(ctx, m) })
 	stateProbes.Go(func() {
 		p := probe.Fact(ctx, func() cluster.Known[cluster.ProcessFacts] { return observeProcess(ctx, m) })
 		f.Process = p
 		wg.Go(func() {
-			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth { return etcdHealth(ctx, h.atHTTPURL(m), p, tls, state.lacksQuorum) })
+			f.Health = probe.InTime(ctx, nil, func() []cluster.EtcdHealth {
+				return etcdHealth(ctx, h.atHTTPURL(ownPorts()), p, tls, state.lacksQuorum)
+			})
 		})
 	})
 	wg.Go(func() { f.Disk, f.Hazards = h.inspectData(ctx, m, state) })
 	stateProbes.Go(func() { f.Live = h.queryMember(clientPort, m, tls) })
 	wg.Go(func() {
 		f.Certificates = probe.InTime(ctx, []cluster.Known[cluster.Certificate]{probe.TimedOut[cluster.Certificate]()},
-			func() []cluster.Known[cluster.Certificate] { return certificates(clientPort, m, tls) })
+			func() []cluster.Known[cluster.Certificate] { return certificates(clientPort, ownPorts(), tls) })
 	})
 	wg.Go(func() {
 		f.Space = probe.Value(ctx, func() (cluster.Space, error) { return h.memberSpace(ctx, m.DataDir, state) })
@@ -117,7 +121,7 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		})
 	}
 	wg.Go(func() {
-		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, h.atHTTPURL(m), tls) })
+		f.Metrics = probe.Value(ctx, func() (cluster.EtcdMetrics, error) { return metrics(ctx, h.atHTTPURL(ownPorts()), tls) })
 		if separatePort := h.combined() != nil; separatePort && f.Metrics.OK && f.Metrics.Value.NeverHadLeader() {
 			time.AfterFunc(firstLeaderGrace, func() { giveUp(errNoLeaderYet) })
 		}
@@ -126,7 +130,11 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 	state.process, state.live = f.Process, f.Live
 	state.neverHadLeader = !f.Live.OK && errors.Is(context.Cause(clientPort), errNoLeaderYet)
 	close(state.known)
+	if f.Process.OK && !f.Live.OK {
+		f.Process.Value.LockedBy = probe.InTime(ctx, nil, func() []cluster.FileLock { return node.BlockingLocks(m) })
+	}
 	wg.Wait()
+	f = withoutForwardedStatus(f)
 	if m.Embedded() {
 		return probe.InTime(ctx, f, func() cluster.MemberFacts { return h.completeServerFacts(f) })
 	}
@@ -182,7 +190,7 @@ func observeProcess(ctx context.Context, m cluster.Member) cluster.Known[cluster
 	}
 	f.Value.Command = publicCommand(m, f.Value.Command)
 	if p, running := proc.Find(f.Value.PID); running {
-		f.Value.Frozen = p.Frozen
+		f.Value.Frozen, f.Value.DBDeleted = p.Frozen, node.HasDeletedDB(p)
 	}
 	return f
 }

@@ -19,8 +19,8 @@ func TestMemberWithoutAFirstLeaderIsNotAwaited(t *testing.T) {
 	}
 	defer ports.Release()
 	url := func(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", ports.Ports[i]) }
-	start := func(name, client, peer, metrics string) {
-		cmd, _, _ := child.Command(t, etcds.Path(t, etcds.V3_7), "--name="+name, "--data-dir="+t.TempDir(), "--listen-metrics-urls="+metrics,
+	start := func(name, dataDir, client, peer, metrics string) {
+		cmd, _, _ := child.Command(t, etcds.Path(t, etcds.V3_7), "--name="+name, "--data-dir="+dataDir, "--listen-metrics-urls="+metrics,
 			"--listen-client-urls="+client, "--advertise-client-urls="+client, "--listen-peer-urls="+peer, "--initial-advertise-peer-urls="+peer,
 			"--initial-cluster=a="+url(1)+",b="+url(4))
 		if err := child.Start(t, cmd); err != nil {
@@ -30,7 +30,7 @@ func TestMemberWithoutAFirstLeaderIsNotAwaited(t *testing.T) {
 	h := newFakeServer(t, "")
 	h.write(serverDir+"/db/etcd/config", []byte("listen-metrics-urls: "+url(2)))
 	m := h.members()[0]
-	m.ClientURLs = []string{url(0)}
+	m.DataDir, m.ClientURLs = t.TempDir(), []string{url(0)}
 	await := func(what string, reached func(*memberState) bool) {
 		wait.For(t, what, func() bool {
 			state := &memberState{known: make(chan struct{})}
@@ -39,10 +39,10 @@ func TestMemberWithoutAFirstLeaderIsNotAwaited(t *testing.T) {
 		})
 	}
 
-	start("a", url(0), url(1), url(2))
+	start("a", m.DataDir, url(0), url(1), url(2))
 	await("a member without a leader", func(s *memberState) bool {
 		return s.live.Why == errNoLeaderYet.Error() && s.live.Reason == cluster.ReasonSilent && s.lacksQuorum()
 	})
-	start("b", url(3), url(4), url(5))
+	start("b", t.TempDir(), url(3), url(4), url(5))
 	await("a serving member", func(s *memberState) bool { return s.serves() && !s.lacksQuorum() })
 }

@@ -26,6 +26,7 @@ func scanLines(f *cluster.LogFacts, lines []string, table []pattern) {
 	times := map[cluster.Cause][]time.Time{}
 	var order []cluster.Cause
 	lastFatal := ""
+	var errs errorTracker
 	for _, line := range lines {
 		if line == "" {
 			continue
@@ -43,7 +44,11 @@ func scanLines(f *cluster.LogFacts, lines []string, table []pattern) {
 		if isFatal(line) {
 			lastFatal = line
 		}
-		for _, cause := range causesOf(table, f.Component, line) {
+		causes := causesOf(table, f.Component, line)
+		if f.Component == "etcd" {
+			errs.add(line, at, len(causes) > 0)
+		}
+		for _, cause := range causes {
 			s := matches[cause]
 			if s == nil {
 				s = &cluster.LogMatch{Cause: cause}
@@ -66,7 +71,7 @@ func scanLines(f *cluster.LogFacts, lines []string, table []pattern) {
 		}
 		signs = append(signs, *s)
 	}
-	f.Signs = cluster.Is(signs)
+	f.Signs, f.LastError = cluster.Is(signs), errs.unexplained()
 	if lastFatal != "" {
 		f.Fatal = sample(lastFatal)
 	}
@@ -91,7 +96,6 @@ func lastRun(component string, lines []string, now time.Time) []string {
 	if component != "etcd" && component != "kubelet" && component != "containerd" {
 		return lines
 	}
-	const serves = "ready to serve client requests"
 	lastStart, crashedStart := 0, -1 // where the last run began, and a crashed run just before it, if any
 	for i, l := range lines {
 		if isStartLine(l) {
@@ -104,7 +108,7 @@ func lastRun(component string, lines []string, now time.Time) []string {
 			lastStart = i
 		}
 	}
-	undecided := !slices.ContainsFunc(lines[lastStart:], func(l string) bool { return isFatal(l) || strings.Contains(l, serves) })
+	undecided := !slices.ContainsFunc(lines[lastStart:], func(l string) bool { return isFatal(l) || strings.Contains(l, servingLine) })
 	if component == "etcd" && crashedStart >= 0 && undecided && now.Sub(timeOf(lines[lastStart])) < crashWithin {
 		return lines[crashedStart:]
 	}

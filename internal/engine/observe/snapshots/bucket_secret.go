@@ -80,7 +80,7 @@ func (s *storedSecret) readFile(ctx context.Context, path string) error {
 func (s *storedSecret) readLive(ctx context.Context, m cluster.Member, tls cluster.TLS) {
 	ctx, cancel := context.WithTimeout(ctx, probe.LiveTimeout)
 	defer cancel()
-	c, err := etcd.Dial(ctx, m.ClientURLs, tls)
+	c, err := etcd.DialMember(ctx, m, tls)
 	if err != nil {
 		return
 	}

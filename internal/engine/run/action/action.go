@@ -35,7 +35,7 @@ type Action interface {
 func Each() []Action {
 	return []Action{
 		StopMember{}, StartMember{}, CorrectStartup{}, SetAside{}, PutInPlace{}, Discard{},
-		Salvage{}, CheckImage{}, SaveSnapshot{}, CopyFiles{}, BuildMember{},
+		Salvage{}, CheckImage{}, SaveSnapshot{}, CopyFiles{}, BuildMember{}, RewriteDB{}, SaveOpenFiles{},
 		RemoveMember{}, AddLearner{}, PromoteLearner{}, Compact{}, Defragment{}, DisarmAlarm{}, AwaitQuorum{}, Canary{},
 		ExportToken{}, CheckToken{}, PrepareServer{}, RestoreServerFiles{}, ResetRegistration{}, KeepNode{},
 		PutFiles{}, TakeFilesBack{}, StopKubelet{}, StartKubelet{},

@@ -16,7 +16,7 @@ func (env Env) dial(ctx context.Context, name string) (*etcd.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
+	return etcd.DialMember(ctx, m, env.Config.Client)
 }
 
 // dialQuorum returns a client through which the cluster can be changed, and the quorum's member list.
@@ -52,7 +52,7 @@ const leaderTimeout = 10 * time.Second
 
 // quorumThrough connects to m, and returns the client and the member list if that includes named.
 func (env Env) quorumThrough(ctx context.Context, m, named cluster.Member) (*etcd.Client, []cluster.MemberEntry, error) {
-	c, err := etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
+	c, err := etcd.DialMember(ctx, m, env.Config.Client)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -194,7 +194,7 @@ func (env Env) transferLeadership(ctx context.Context, c *etcd.Client, leader cl
 func (env Env) statusOf(ctx context.Context, m cluster.Member) (cluster.LiveMember, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	c, err := etcd.Dial(ctx, m.ClientURLs, env.Config.Client)
+	c, err := etcd.DialMember(ctx, m, env.Config.Client)
 	if err != nil {
 		return cluster.LiveMember{}, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // KindUpdateMember is the Kind of UpdateMember.
@@ -48,6 +49,10 @@ const electionTimeout = time.Minute
 // new peer URLs. It matches by ID, because every member's URLs may have changed.
 func (a UpdateMember) findInQuorum(ctx context.Context, env Env) (url string, updated bool, err error) {
 	for _, m := range env.Config.Members {
+		if why := node.CheckAddress(ctx, m); why != nil {
+			err = errors.Join(err, why)
+			continue
+		}
 		for _, url := range m.ClientURLs {
 			list, why := env.memberListAt(ctx, url)
 			if why == nil && hasID(list, a.ID) {

@@ -120,10 +120,10 @@ func (m Member) LockedOut() bool {
 	return !m.Facts.Live.OK && m.Facts.Process.OK && m.Facts.Process.Value.Running && m.Facts.Live.Reason == cluster.ReasonLogin
 }
 
-// Unresponsive reports whether a member refused the connection or timed out. If the query failed
-// for any other reason, or for an unknown one, the member may still be serving.
+// Unresponsive reports whether a member refused the connection, timed out or has lost its port. If the
+// query failed for any other reason, or for an unknown one, the member may still be serving.
 func Unresponsive(m cluster.MemberFacts) bool {
-	return m.Live.Reason == cluster.ReasonRefused || m.Live.Reason == cluster.ReasonSilent
+	return slices.Contains([]cluster.Reason{cluster.ReasonRefused, cluster.ReasonSilent, cluster.ReasonOtherEtcd}, m.Live.Reason)
 }
 
 // mayServeUnobserved reports whether a member that gave no status may be serving anyway: it is

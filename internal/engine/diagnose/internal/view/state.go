@@ -41,6 +41,8 @@ func liveState(v Cluster, m Member) cluster.State {
 	switch {
 	case m.DirGone():
 		return cluster.StateLost // it runs on deleted files and will not survive a restart
+	case m.RunsOnDeletedFiles() && !m.CanRewriteDB():
+		return cluster.StateDamaged
 	case m.Facts.Live.Value.Learner:
 		return cluster.StateLearner
 	case m.Linearizable():

@@ -1,0 +1,80 @@
+package plan
+
+import (
+	"path/filepath"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+// rewriteDeletedDBs makes the members whose db was deleted write it again, one at a time.
+func (b *builder) rewriteDeletedDBs() {
+	for _, m := range b.membersIn(cluster.StateServing, cluster.StateNoQuorum) {
+		if diagnose.CanRewriteDB(b.memberFacts(m.Name)) {
+			b.saved = []StepID{b.add(m.Host, m.Name, action.RewriteDB{Member: m.Name})}
+		}
+	}
+}
+
+// sourceInProcess returns the member whose open files are the plan's source, if they were deleted.
+func (b rebuilder) sourceInProcess() (cluster.Member, bool) {
+	m, _ := b.facts.Config.Member(b.plan.Source.Member)
+	return m, b.plan.Source.Kind == selection.FromSurvivor && diagnose.RunsOnDeletedFiles(b.memberFacts(m.Name))
+}
+
+// saveOpenFiles copies the deleted files that a rebuild would otherwise destroy by stopping their
+// member: those of the source, or else those of all members.
+func (b rebuilder) saveOpenFiles() {
+	if m, ok := b.sourceInProcess(); ok {
+		b.saved = []StepID{b.add(m.Host, m.Name, b.firstCopy(m))}
+		return
+	}
+	if src := b.plan.Source; src.Chosen && src.Kind == selection.FromSurvivor {
+		return // its files are at least as recent
+	}
+	for _, m := range b.facts.Config.Members {
+		if diagnose.RunsOnDeletedFiles(b.memberFacts(m.Name)) {
+			save := b.firstCopy(m)
+			save.IfRunning = true
+			b.saved = []StepID{b.add(m.Host, m.Name, save)}
+		}
+	}
+}
+
+func (b rebuilder) firstCopy(m cluster.Member) action.SaveOpenFiles {
+	return action.SaveOpenFiles{Member: m.Name, PID: b.memberFacts(m.Name).Process.Value.PID, Out: b.caseFile(m.Host, "open-files-"+m.Name)}
+}
+
+func (b rebuilder) lastCopy(m cluster.Member) action.SaveOpenFiles {
+	save := b.firstCopy(m)
+	save.Earlier, save.Out = save.Out, save.Out+".last"
+	return save
+}
+
+// stopAroundLastCopy stops the other members, so that no more writes are acknowledged. It then copies the
+// source's files again, and stops the source.
+func (b rebuilder) stopAroundLastCopy(source cluster.Member, members []cluster.Member, needs []StepID) []StepID {
+	others := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return m.Name == source.Name })
+	stops := b.stopAll(others, needs...)
+	copied := b.add(source.Host, source.Name+"-last", b.lastCopy(source), slices.Concat(needs, stops)...)
+	return append(stops, b.stopAll([]cluster.Member{source}, copied)...)
+}
+
+func (b rebuilder) salvageLastCopy(m cluster.Member, stops []StepID) StepID {
+	dir := b.lastCopy(m).Out
+	salvage := action.Salvage{DB: filepath.Join(dir, "db"), WALDir: filepath.Join(dir, "wal"), Served: true, Out: b.caseFile(m.Host, imageName)}
+	return b.add(m.Host, m.Name, salvage, stops...)
+}
+
+// checkOldFilesExist refuses the rollback of a plan for members that ran on deleted files. It would stop
+// them, and restore data dirs on which they cannot start.
+func (p Plan) checkOldFilesExist() error {
+	if p.HasStep(action.KindSaveOpenFiles) {
+		return i18n.Errorf("case %s %w: members ran on deleted files, so there are no data dirs to return to", p.Case, ErrIrreversible)
+	}
+	return nil
+}

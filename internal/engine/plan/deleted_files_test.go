@@ -1,0 +1,54 @@
+package plan_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+func TestDataInProcessesIsSavedFirst(t *testing.T) {
+	withoutDB := func(w *stories.World) *stories.World {
+		return w.Damaged("m1", cluster.DamageDBMissing).Damaged("m2", cluster.DamageDBMissing)
+	}
+	const rebuild = "save-open-files@m1 stop-member@m2 stop-member@m3 save-open-files@m1-last stop-member@m1 salvage@m1"
+	for name, c := range map[string]struct {
+		world *stories.World
+		named bool
+		want  string
+	}{
+		"two dbs":                   {withoutDB(stories.Serving()), false, "rewrite-db@m1 rewrite-db@m2 await-quorum@m1"},
+		"two dbs and a lost member": {withoutDB(stories.Serving().Gone("m3")), false, "rewrite-db@m1 rewrite-db@m2 save-snapshot@m1"},
+		"two data dirs":             {withDeletedFiles(stories.Serving(), "m1", "m2"), false, rebuild},
+		"all data dirs":             {withDeletedFiles(stories.Serving(), "m1", "m2", "m3"), false, rebuild},
+		"the last process":          {withDeletedFiles(stories.Serving().Gone("m2", "m3").NoQuorum("m1"), "m1"), false, rebuild},
+		"a named snapshot":          {withDeletedFiles(stories.Serving(), "m2"), true, "save-open-files@m2 check-image@hm1"},
+	} {
+		f, chosen := c.world.Snapshot(50).Facts, choices()
+		if c.named {
+			chosen.Source = "snapshot:hm1:" + f.Hosts[0].Snapshots[0].Path
+		}
+		d := diagnose.Diagnose(f)
+		p, err := plan.Build(f, d, chosen)
+		var ids []string
+		for i, s := range p.Steps {
+			if ids = append(ids, string(s.ID)); i > 0 && len(s.Needs) == 0 {
+				t.Errorf("%s: %s does not wait for the data to be saved", name, s.ID)
+			}
+		}
+		if got := strings.Join(ids, " "); !strings.HasPrefix(got, c.want) || d.Next != "salvor recover" {
+			t.Errorf("%s: got %q, %v after `%s`; want a recovery that begins with %q", name, got, err, d.Next, c.want)
+		}
+		if !p.HasStep(action.KindBuildMember) {
+			continue
+		}
+		if _, err := plan.Rollback(p, f, nil, choices()); !errors.Is(err, plan.ErrIrreversible) || p.Loss.None() {
+			t.Errorf("%s: got rollback error %v and loss %+v, want a refusal and no proof", name, err, p.Loss)
+		}
+	}
+}
