@@ -50,6 +50,7 @@ func (s k3sInstance) Prepare(goal ServerGoal) ([]FileChange, error) {
 		// They were built from one image, and verification compares their hashes.
 		changes = append(changes, FileChange{Path: s.firstStartPath(), Public: true, Content: []byte("etcd-arg+: [experimental-initial-corrupt-check=false]\n")})
 	}
+	changes = s.withMainFile(changes)
 	p, outdated := s.settings.Paths(), s.bootstrapChanges(goal)
 	var aside []string
 	if len(outdated) > 0 { // k3s issues its other certificates again if their CA has changed
@@ -110,7 +111,7 @@ func (s k3sInstance) settingChanges(goal ServerGoal) (changes []FileChange, err 
 	case !usesSaved && bootstrap.TokenID(configured) != bootstrap.TokenID(goal.Token):
 		file = filepath.Join(filepath.Dir(s.settings.ConfigFile), "salvor-token")
 		writeToken(file)
-		changes = append(changes, s.dropIn("token-file", file)...)
+		changes = append(changes, s.dropIn("token-file", file))
 	}
 	current := s.settings.Get("server")
 	switch {
@@ -125,15 +126,23 @@ func (s k3sInstance) settingChanges(goal ServerGoal) (changes []FileChange, err 
 		}
 		return append(changes, FileChange{Path: current.File, Content: bytes.ReplaceAll(unit, []byte(current.Value), []byte(goal.JoinURL))}), nil
 	}
-	return append(changes, s.dropIn("server", goal.JoinURL)...), nil
+	return append(changes, s.dropIn("server", goal.JoinURL)), nil
 }
 
-// dropIn sets one flag in a file that is read last. Older releases ignore it without a main file.
-func (s k3sInstance) dropIn(name, value string) (changes []FileChange) {
-	const header = "# Written by salvor recover.\n"
-	if !slices.Contains(s.settings.Files, s.settings.ConfigFile) {
-		changes = append(changes, FileChange{Path: s.settings.ConfigFile, Public: true, Content: []byte(header)})
-	}
+const k3sFileHeader = "# Written by salvor recover.\n"
+
+// dropIn sets one flag in a file that is read last.
+func (s k3sInstance) dropIn(name, value string) FileChange {
 	path := filepath.Join(s.settings.DropInDir(), "zz-salvor-"+name+".yaml")
-	return append(changes, FileChange{Path: path, Public: true, Content: fmt.Appendf(nil, "%s%s: %q\n", header, name, value)})
+	return FileChange{Path: path, Public: true, Content: fmt.Appendf(nil, "%s%s: %q\n", k3sFileHeader, name, value)}
+}
+
+// withMainFile adds a missing config.yaml if changes has a drop-in, which older releases would otherwise
+// ignore. The file is private, because operators put tokens and S3 keys into it.
+func (s k3sInstance) withMainFile(changes []FileChange) []FileChange {
+	hasDropIn := slices.ContainsFunc(changes, func(c FileChange) bool { return filepath.Dir(c.Path) == s.settings.DropInDir() })
+	if !hasDropIn || slices.Contains(s.settings.Files, s.settings.ConfigFile) {
+		return changes
+	}
+	return append(changes, FileChange{Path: s.settings.ConfigFile, Content: []byte(k3sFileHeader)})
 }

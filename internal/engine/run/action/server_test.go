@@ -159,10 +159,10 @@ func TestServerFilesArePreparedAndRestored(t *testing.T) {
 	s.write(ca, "generated")
 	s.must(os.Remove(key))
 	s.prepare(PrepareServer{Image: s.image}, func(changed []string, now k3s.Settings) {
-		s.same("rebuild", changed, []string{p.Token, distro.FirstStartFile(s.env.Config.Members[0]), p.DynamicCert, p.AddressCaches[0], p.ResetFlag, ca, key})
+		s.same("rebuild", changed, []string{p.Token, distro.FirstStartFile(s.env.Config.Members[0]), s.config, p.DynamicCert, p.AddressCaches[0], p.ResetFlag, ca, key})
 		s.same("token", bootstrap.Password(now.Tokens()[0].Value), serverPassword)
 		s.same("files", s.shell("cat "+ca+" "+key+"; stat -c ' %Y %a' "+ca), "cakey 1000000000 640")
-		s.same("the modes of the settings", s.shell("echo $(stat -c %a "+now.DropInDir()+" "+changed[1]+")"), "755 644")
+		s.same("the modes of the settings", s.shell("echo $(stat -c %a "+now.DropInDir()+" "+changed[1]+" "+s.config+")"), "755 644 600")
 		s.same("the corruption check", now.Args("etcd-arg")["experimental-initial-corrupt-check"], "false")
 		s.refuses(StartMember{Member: "m1"}, "is failed")
 		s.same("the settings of the first start", distro.FirstStartFile(s.env.Config.Members[0]), "")
