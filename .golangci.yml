@@ -169,6 +169,7 @@ linters:
           files: [$all, "!$test", "!**/internal/vault/s3/**"]
           deny:
             - {pkg: github.com/minio, desc: "only vault/s3 may use the S3 client; use target.Target elsewhere"}
+            - {pkg: github.com/aws, desc: "only vault/s3 may use the AWS SDK, to find credentials"}
         sftp:
           list-mode: lax
           files: [$all, "!$test", "!**/internal/vault/sftp/**"]

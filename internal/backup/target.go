@@ -48,7 +48,7 @@ func newS3(name string, c cluster.VaultS3, props target.Properties, pool *s3.Poo
 	if err != nil || u.Host == "" {
 		return nil, i18n.Errorf("target %s: invalid endpoint %q: expected https://HOST[:PORT]", name, c.Endpoint)
 	}
-	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle,
+	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle, HostStyle: c.HostStyle,
 		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: Expand(c.CA), Pool: pool}
 	return s3.New(name, o, props)
 }
@@ -101,7 +101,7 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 		if t.S3, err = parseS3(u); err != nil {
 			return fail(i18n.ErrorText(err))
 		}
-		return t, checkOptions("endpoint", "region", "pathStyle", "credentials", "profile", "ca", "instanceRole")
+		return t, checkOptions("endpoint", "region", "pathStyle", "hostStyle", "credentials", "profile", "ca", "instanceRole", "lock")
 	case "sftp":
 		address := u.Host
 		if u.User != nil {
@@ -135,7 +135,7 @@ func parseHostDirectory(text string) (hosts []string, path string, ok bool) {
 	return hosts, filepath.Clean("/" + path), path != ""
 }
 
-// parseS3 parses an s3:// URL. Without an endpoint, it uses the environment as the AWS CLI does.
+// parseS3 parses an s3:// URL. Without an endpoint, it uses the environment and the profile as the AWS CLI does.
 func parseS3(u *url.URL) (*cluster.VaultS3, error) {
 	if u.Host == "" || strings.Contains(u.Host, ":") {
 		return nil, i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")
@@ -143,15 +143,24 @@ func parseS3(u *url.URL) (*cluster.VaultS3, error) {
 	q := u.Query()
 	s := &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
 		PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
+	s.HostStyle, s.Lock = q.Get("hostStyle") == "true" || q.Get("pathStyle") == "false", q.Get("lock")
 	// An empty or malformed endpoint option must not send the requests to Amazon instead.
 	if s.Endpoint == "" && strings.Contains(u.RawQuery, "endpoint=") {
 		return nil, i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")
 	}
 	if s.Endpoint == "" {
 		s.Region = cmp.Or(s.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-		s.Endpoint = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), amazonEndpoint(s.Region))
+		profileRegion, profileEndpoint := s3.ProfileLocation(Expand(s.Credentials), s.Profile)
+		s.Endpoint = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), profileEndpoint)
+		if s.Endpoint == "" { // the endpoint identifies the target, so it does not follow the profile's region
+			s.Endpoint, s.Region = amazonEndpoint(s.Region), cmp.Or(s.Region, profileRegion)
+		}
 	}
 	switch {
+	case s.PathStyle && s.HostStyle:
+		return nil, i18n.Errorf("set either pathStyle or hostStyle, not both")
+	case !slices.Contains([]string{"", "governance", "compliance"}, s.Lock):
+		return nil, i18n.Errorf("unknown lock mode %q: use governance or compliance", s.Lock)
 	case s.Endpoint == "":
 		return nil, i18n.Errorf("invalid region %q: expected a name such as eu-central-1", s.Region)
 	case strings.Contains(s.Endpoint, "@"):

@@ -9,6 +9,7 @@ import (
 )
 
 func TestParseTargetDefaultEndpoint(t *testing.T) {
+	t.Setenv("HOME", t.TempDir())
 	for _, name := range []string{"AWS_DEFAULT_REGION", "AWS_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"} {
 		t.Setenv(name, "")
 	}
@@ -52,5 +53,20 @@ func TestArgumentKeepsHosts(t *testing.T) {
 	text := cluster.VaultTarget{Dir: "/mnt/a=b", Hosts: []string{"a", "b"}}.Argument()
 	if got, err := ParseTarget(text, 1); err != nil || got.Dir != "/mnt/a=b" || strings.Join(got.Hosts, " ") != "a b" {
 		t.Errorf("%s: got %+v, %v", text, got, err)
+	}
+}
+
+func TestParseTargetAddressingAndLock(t *testing.T) {
+	for options, want := range map[string]string{
+		"pathStyle=false":               "HostStyle:true",
+		"hostStyle=true":                "HostStyle:true",
+		"hostStyle=true&pathStyle=true": "not both",
+		"lock=compliance":               "Lock:compliance",
+		"lock=true":                     "unknown lock mode",
+	} {
+		parsed, err := ParseTarget("s3://b?endpoint=https://h&"+options, 1)
+		if got := fmt.Sprintf("%+v %v", parsed.S3, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", options, got, want)
+		}
 	}
 }

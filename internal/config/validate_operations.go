@@ -65,7 +65,7 @@ func (v *validator) checkWatchAndContacts() {
 	if every := time.Duration(v.cfg.Watch.Every); every != 0 && (every < time.Second || every > 10*time.Minute) {
 		v.add([]any{"watch", "every"}, "must be between 1s and 10m; 1m is a good default")
 	}
-	known := []cluster.WebhookFormat{"", cluster.Alertmanager, cluster.Slack, cluster.DingTalk, cluster.Feishu, cluster.WeCom}
+	known := []cluster.WebhookFormat{"", cluster.Alertmanager, cluster.Slack, cluster.DingTalk, cluster.Feishu, cluster.WeCom, cluster.Teams, cluster.PagerDuty}
 	if b := v.cfg.Backup; b != nil && !slices.Contains(known, b.WebhookFormat) {
 		v.add([]any{"backup", "webhookFormat"}, "unknown format %q: use one of %v", b.WebhookFormat, known[1:])
 	}

@@ -141,6 +141,9 @@ func (v *validator) checkS3(path []any, s cluster.VaultS3) {
 	if s.Bucket == "" {
 		v.add(subPath(path, "bucket"), "is required")
 	}
+	if s.PathStyle && s.HostStyle {
+		v.add(subPath(path, "hostStyle"), "set either pathStyle or hostStyle, not both")
+	}
 	switch s.Lock {
 	case "", "governance", "compliance":
 	default:

@@ -120,6 +120,11 @@ func (h *helmBench) helm(args ...string) string {
 }
 
 func (h *helmBench) refusesBadValues(install []string) {
+	for _, version := range []string{"v1.31.4+rke2r1", "v1.31.4-eks-2d5f260", "v1.31.4-gke.1183000"} {
+		if out, err := h.tryHelm("template", chartDir, "--kube-version", version); err == nil || !strings.Contains(out, "salvor protect --kubeconfig") {
+			h.Errorf("on %s: got %v, want a refusal that names salvor protect:\n%s", version, err, out)
+		}
+	}
 	if out, err := h.tryHelm("template", chartDir, "--kube-version", "v"+build.K3s); err == nil || !strings.Contains(out, "salvor protect --host") {
 		h.Errorf("on k3s: got %v, want a refusal that names salvor protect:\n%s", err, out)
 	}

@@ -3,6 +3,8 @@ image: ""
 # Required: where to store backups, as s3://BUCKET/PREFIX[?endpoint=URL&region=NAME&pathStyle=true].
 # With instanceRole=true, a target needs no access key.
 targets: []
+# How long a target with lock=governance or lock=compliance protects each backup, such as 30d.
+lockFor: ""
 # Required: the age or SSH public key of your recovery key. The private key stays with you.
 recipient: ""
 
@@ -19,7 +21,7 @@ webhook:
   url: ""
   # Or a Secret with the key "url".
   existingSecret: ""
-  # alertmanager, slack, dingtalk, feishu or wecom. By default it is chosen from the URL.
+  # alertmanager, pagerduty, slack, teams, dingtalk, feishu, wecom or json. By default it is chosen from the URL.
   format: ""
 
 keys:

@@ -79,6 +79,8 @@ const (
 	DingTalk     WebhookFormat = "dingtalk"
 	Feishu       WebhookFormat = "feishu"
 	WeCom        WebhookFormat = "wecom"
+	Teams        WebhookFormat = "teams"
+	PagerDuty    WebhookFormat = "pagerduty"
 )
 
 // Runbook holds the information for the runbook that Salvor cannot discover.

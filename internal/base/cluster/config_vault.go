@@ -80,6 +80,8 @@ type VaultS3 struct {
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
 	// PathStyle puts the bucket into the path instead of the host name.
 	PathStyle bool `json:"pathStyle,omitempty" yaml:"pathStyle,omitempty"`
+	// HostStyle puts the bucket into the host name. With neither style, the endpoint decides.
+	HostStyle bool `json:"hostStyle,omitempty" yaml:"hostStyle,omitempty"`
 	// Credentials is a file in the format of ~/.aws/credentials, and Profile is the section to use.
 	Credentials string `json:"credentials,omitempty" yaml:"credentials,omitempty"`
 	Profile     string `json:"profile,omitempty" yaml:"profile,omitempty"`
@@ -247,7 +249,7 @@ func (t VaultTarget) Argument() string {
 	switch {
 	case s != nil:
 		u, options = "s3://"+s.Bucket+"/"+s.Prefix, []string{"endpoint", s.Endpoint, "region", s.Region, "credentials", s.Credentials, "profile", s.Profile, "ca", s.CA,
-			"pathStyle", fmt.Sprint(s.PathStyle), "instanceRole", fmt.Sprint(s.InstanceRole)}
+			"pathStyle", fmt.Sprint(s.PathStyle), "hostStyle", fmt.Sprint(s.HostStyle), "instanceRole", fmt.Sprint(s.InstanceRole)}
 	case f != nil:
 		u, options = "sftp://"+f.Address+f.Path, []string{"identity", f.Identity, "knownHosts", f.KnownHosts}
 	case len(t.Hosts) > 0:

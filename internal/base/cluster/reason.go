@@ -43,6 +43,8 @@ const (
 	ReasonInUse Reason = "in-use"
 	// ReasonOtherEtcd means that an etcd with another data dir listens at the member's address.
 	ReasonOtherEtcd Reason = "other-etcd"
+	// ReasonUnavailable means that such a host does not provide the fact, as a container has no kernel log.
+	ReasonUnavailable Reason = "unavailable"
 )
 
 // reasonError is implemented by errors that classify themselves. Protocol clients use it, because the

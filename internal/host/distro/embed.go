@@ -95,6 +95,7 @@ type Bucket struct {
 	Endpoint, Region, Name, Folder     string
 	AccessKey, SecretKey, SessionToken string
 	// CA holds the endpoint's CA certificates, in PEM.
-	CA                           string
-	Plain, SkipVerify, PathStyle bool
+	CA                   string
+	Plain, SkipVerify    bool
+	PathStyle, HostStyle bool
 }

@@ -40,7 +40,8 @@ func (s k3sInstance) Bucket(readSecret func(key string) (map[string]string, erro
 		Endpoint: cmp.Or(value("endpoint"), "s3.amazonaws.com"), Region: cmp.Or(value("region"), "us-east-1"),
 		Name: value("bucket"), Folder: strings.Trim(value("folder"), "/"), CA: ca,
 		AccessKey: value("access-key"), SecretKey: value("secret-key"), SessionToken: value("session-token"),
-		Plain: is("insecure"), SkipVerify: is("skip-ssl-verify"), PathStyle: strings.EqualFold(value("bucket-lookup-type"), "path"),
+		Plain: is("insecure"), SkipVerify: is("skip-ssl-verify"),
+		PathStyle: strings.EqualFold(value("bucket-lookup-type"), "path"), HostStyle: strings.EqualFold(value("bucket-lookup-type"), "dns"),
 	}, nil
 }
 

@@ -66,7 +66,8 @@ func (t *Transport) explain(err error) error {
 		return i18n.Errorf("cannot authenticate the agent on %s at %s: %w; the file in backup.peerKey must be the same on all nodes", t.Name, t.Address, err)
 	}
 	_, port, _ := net.SplitHostPort(t.Address)
-	return i18n.Errorf("cannot reach the agent on %s at %s: %w; check `systemctl status salvor-agent` there, and that the firewall allows TCP port %s", t.Name, t.Address, err, port)
+	return i18n.Errorf("cannot reach the agent on %s at %s: %w; check `systemctl status salvor-agent` there, and that the firewall allows TCP port %s "+
+		"(with firewalld: `firewall-cmd --permanent --add-port=%s/tcp && firewall-cmd --reload`)", t.Name, t.Address, err, port, port)
 }
 
 // detectDeadHost sets the timeout for unacknowledged data, which is about 15 minutes by default.

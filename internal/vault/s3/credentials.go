@@ -1,9 +1,13 @@
 package s3
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
@@ -13,38 +17,86 @@ import (
 // unnamedProfile is the INI parser's name for the lines before the first section.
 const unnamedProfile = "DEFAULT"
 
-// loadCredentials uses the first that is configured: the access key, the credentials file, or AWS's defaults.
-func loadCredentials(o Options) *credentials.Credentials {
-	if o.AccessKey != "" {
-		return credentials.NewStaticV4(o.AccessKey, o.SecretKey, o.SessionToken)
-	}
-	if o.CredentialsFile != "" {
-		if all := profiles(o.CredentialsFile); o.Profile == "" && os.Getenv("AWS_PROFILE") == "" && len(all) == 1 {
-			o.Profile = all[0] // a file with a single profile needs no profile name
-		}
-		return credentials.New(&credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile})
-	}
-	chain := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{Profile: o.Profile}}
-	if o.InstanceRole {
-		chain = append(chain, &credentials.IAM{})
-	}
-	return credentials.NewChainCredentials(chain)
+var errNoKey = i18n.Errorf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file")
+
+// Key is an access key.
+type Key struct {
+	ID, Secret string
+	// Origin says where the key was found.
+	Origin i18n.Text
+
+	token   string
+	expires time.Time
 }
 
 // AccessKey returns the access key that a target with these settings uses, so that it can be stored. It
 // refuses one that expires.
-func AccessKey(file, profile string) (id, secret string, err error) {
-	v, err := loadCredentials(Options{CredentialsFile: file, Profile: profile}).GetWithContext(nil)
-	switch {
-	case err != nil:
-		return "", "", i18n.Errorf("read S3 credentials: %w", err)
-	case v.AccessKeyID == "" || v.SecretAccessKey == "":
-		return "", "", i18n.Errorf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file")
-	case v.SessionToken != "":
-		return "", "", i18n.WithHint(i18n.Errorf("the S3 credentials are temporary, and backups would stop when they expire"),
+func AccessKey(file, profile string) (Key, error) {
+	k, err := findKey(context.Background(), Options{CredentialsFile: file, Profile: profile})
+	if err != nil {
+		return Key{}, err
+	}
+	if k.token != "" || !k.expires.IsZero() {
+		return Key{}, i18n.WithHint(i18n.Errorf("the S3 credentials are temporary, and backups would stop when they expire"),
 			"use a permanent access key, or add instanceRole=true to the target")
 	}
-	return v.AccessKeyID, v.SecretAccessKey, nil
+	return k, nil
+}
+
+// findKey reads the credentials file if one is configured, and otherwise searches as the AWS CLI does.
+func findKey(ctx context.Context, o Options) (Key, error) {
+	if o.CredentialsFile == "" {
+		return keyFromAWSConfig(ctx, o)
+	}
+	o.Profile = cmp.Or(o.Profile, os.Getenv("AWS_PROFILE"))
+	if all := profiles(o.CredentialsFile); o.Profile == "" && len(all) == 1 {
+		o.Profile = all[0] // a file with a single profile needs no profile name
+	}
+	o.Profile = cmp.Or(o.Profile, defaultProfile)
+	// Unlike the SDK's parser, this one accepts a byte order mark, and a key without a section.
+	file := credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile}
+	v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
+	if err != nil {
+		return Key{}, i18n.Errorf("read S3 credentials: %w", err)
+	}
+	if v.AccessKeyID == "" { // the profile may assume a role
+		return keyFromAWSConfig(ctx, o)
+	}
+	return Key{v.AccessKeyID, v.SecretAccessKey, i18n.Verbatim(o.CredentialsFile), v.SessionToken, v.Expiration}, nil
+}
+
+func loadCredentials(o Options) *credentials.Credentials {
+	if o.AccessKey != "" {
+		return credentials.NewStaticV4(o.AccessKey, o.SecretKey, o.SessionToken)
+	}
+	return credentials.New(&keyProvider{options: o})
+}
+
+// keyProvider gives the S3 client the result of findKey.
+type keyProvider struct {
+	credentials.Expiry
+	options Options
+}
+
+// rereadAfter is how soon a running process notices that a permanent key was replaced.
+const rereadAfter = time.Second
+
+// RetrieveWithCredContext implements credentials.Provider. Without a key, requests are anonymous.
+func (p *keyProvider) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
+	k, err := findKey(cmp.Or(c.Context, context.Background()), p.options)
+	if errors.Is(err, errNoKey) {
+		return credentials.Value{SignerType: credentials.SignatureAnonymous}, nil
+	}
+	if err != nil {
+		return credentials.Value{}, err
+	}
+	p.SetExpiration(cmp.Or(k.expires, time.Now().Add(rereadAfter)), credentials.DefaultExpiryWindow)
+	return credentials.Value{AccessKeyID: k.ID, SecretAccessKey: k.Secret, SessionToken: k.token, SignerType: credentials.SignatureV4}, nil
+}
+
+// Retrieve implements credentials.Provider.
+func (p *keyProvider) Retrieve() (credentials.Value, error) {
+	return p.RetrieveWithCredContext(&credentials.CredContext{})
 }
 
 // profiles returns the section names of a credentials file, or nil if it cannot be read.

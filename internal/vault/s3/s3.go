@@ -12,19 +12,20 @@ import (
 	"crypto/x509"
 	"errors"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-// Options configure the bucket. Without an access key, credentials come from the environment
-// (AWS_ACCESS_KEY_ID and so on) or from ~/.aws/credentials.
+// Options configure the bucket. Without an access key, credentials are found as in the AWS CLI.
 type Options struct {
 	Endpoint                           string // host or host:port
 	Plain                              bool   // use HTTP instead of HTTPS
@@ -34,6 +35,7 @@ type Options struct {
 	Region                             string // empty uses the region that the server reports
 	Bucket, Prefix                     string // Prefix is an optional directory in the bucket
 	PathStyle                          bool   // put the bucket in the URL path rather than the host name
+	HostStyle                          bool   // put the bucket in the host name; with neither style, the endpoint decides
 	AccessKey, SecretKey, SessionToken string
 	CredentialsFile, Profile           string // in the format of ~/.aws/credentials; if set, the environment is not searched
 	InstanceRole                       bool   // get credentials from the cloud's instance metadata service
@@ -116,15 +118,30 @@ func newClient(o Options, transportFor func(Options) (*http.Transport, error)) (
 		return client{}, err
 	}
 	server := &serverTransport{RoundTripper: tr}
-	lookup := minio.BucketLookupAuto
-	if o.PathStyle {
-		lookup = minio.BucketLookupPath
+	regions := regionTransport{next: server}
+	if endpoint := (url.URL{Host: o.Endpoint}); s3utils.IsAmazonEndpoint(endpoint) {
+		regions.amazon, regions.firstGuess = true, cmp.Or(o.Region, s3utils.GetRegionFromURL(endpoint))
 	}
-	c, err := minio.New(o.Endpoint, &minio.Options{
-		Creds: loadCredentials(o), Secure: !o.Plain, Region: o.Region, BucketLookup: lookup,
-		Transport: server, MaxRetries: 3,
-	})
+	settings := minio.Options{Creds: loadCredentials(o), Secure: !o.Plain, Region: o.Region, BucketLookup: addressing(o), Transport: regions, MaxRetries: 3}
+	if regions.amazon { // AWS_REGION need not be the bucket's region, and the client never leaves one that it was given
+		settings.Region, settings.CustomRegionViaURL = "", func(url.URL) string { return "" }
+	}
+	c, err := minio.New(o.Endpoint, &settings)
 	return client{minio.Core{Client: c}, server}, err
+}
+
+// addressing decides whether the bucket is in the path or in the host name.
+func addressing(o Options) minio.BucketLookupType {
+	endpoint := url.URL{Host: o.Endpoint}
+	switch host := endpoint.Hostname(); {
+	case o.PathStyle, s3utils.IsValidIP(host):
+		return minio.BucketLookupPath
+	case s3utils.IsAmazonEndpoint(endpoint): // host style, unless a dot in the bucket's name would break TLS
+		return minio.BucketLookupAuto
+	case o.HostStyle, strings.HasSuffix(host, ".myqcloud.com"): // Tencent COS refuses path style
+		return minio.BucketLookupDNS
+	}
+	return minio.BucketLookupAuto
 }
 
 func transport(o Options) (*http.Transport, error) {
@@ -230,13 +247,16 @@ func (t *Target) wrap(op, key string, err error) error {
 		return withHint(target.ErrExists, i18n.Text{})
 	case "AuthorizationHeaderMalformed", "InvalidRegion", "InvalidRegionName":
 		e.Hint = i18n.Textf("set region to the one that the server expects, or omit it")
+	case "PathStyleDomainForbidden", "SecondLevelDomainForbidden":
+		e.Hint = i18n.Textf("the server needs the bucket in the host name: set hostStyle=true for the target")
+		return e
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken", "TokenRefreshRequired":
 		return withHint(target.ErrDenied, i18n.Textf("the access key is wrong or has expired: replace it"))
 	case "RequestTimeTooSkewed":
 		return withHint(target.ErrDenied, i18n.Textf("correct this host's clock: it differs from the server's by more than 15 minutes"))
 	case minio.AccessDenied, "AllAccessDisabled", "AccountProblem":
 		if own, err := t.core.GetCreds(); err == nil && own.AccessKeyID == "" {
-			return withHint(target.ErrDenied, i18n.Textf("no access key was found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure a credentials file"))
+			return withHint(target.ErrDenied, i18n.ErrorText(errNoKey))
 		}
 		return withHint(target.ErrDenied, t.permissionsHint())
 	case "ObjectLocked", "InvalidRequest.ObjectLocked":

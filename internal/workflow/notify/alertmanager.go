@@ -26,21 +26,30 @@ const (
 // Power returns the event for a stage of a power failure.
 func Power(stage Stage) Event { return Event{Event: "power", Stage: stage} }
 
-// alertmanagerBody formats the event for Alertmanager's /api/v2/alerts.
-func (e Event) alertmanagerBody() []object {
-	// Alertmanager identifies an alert by its labels, and does not notify about a new text. So each
-	// later message of a power failure is an alert of its own, and the resolution ends them all.
-	var stages []object
+// alertID distinguishes the alerts of one topic.
+type alertID struct{ subject, severity string }
+
+// alerts returns the alerts that the event raises or resolves. Alerting services do not notify about a new
+// text, so each later message of a power failure is an alert of its own, and the resolution ends them all.
+func (e Event) alerts() (all []alertID) {
 	for stage, severity := range map[Stage]string{StageStopping: "critical", StageGivenUp: "critical", StageFailed: "critical",
 		StageNoBackup: "warning", StageNoRoom: "warning", StageUnsaved: "warning"} {
 		if e.topic() == "power" && (e.Resolves() || e.Stage == stage) {
-			stages = append(stages, e.alert(string(stage), severity))
+			all = append(all, alertID{string(stage), severity})
 		}
 	}
-	if len(stages) > 0 && !e.Resolves() {
-		return stages
+	if len(all) > 0 && !e.Resolves() {
+		return all
 	}
-	return append(stages, e.alert(e.Subject+e.Target, cmp.Or(e.Severity, "warning")))
+	return append(all, alertID{e.Subject + e.Target, cmp.Or(e.Severity, "warning")})
+}
+
+// alertmanagerBody formats the event for Alertmanager's /api/v2/alerts.
+func (e Event) alertmanagerBody() (body []object) {
+	for _, a := range e.alerts() {
+		body = append(body, e.alert(a.subject, a.severity))
+	}
+	return body
 }
 
 func (e Event) alert(subject, severity string) object {

@@ -36,10 +36,23 @@ func (e Event) chatLine() string {
 		mark = "✓"
 	}
 	text := strings.NewReplacer("<", "‹", ">", "›").Replace(fmt.Sprintf("Salvor %s %s: %s (%s)", mark, e.Cluster, e.Text, e.Agent))
-	return strings.ToValidUTF8(text[:min(len(text), maxLine)], "")
+	return cut(text, maxLine)
 }
 
+// cut shortens a text to at most limit bytes.
+func cut(text string, limit int) string { return strings.ToValidUTF8(text[:min(len(text), limit)], "") }
+
 type object = map[string]any
+
+// requests returns the URL, and the bodies to post to it in order.
+func (e Event) requests(format cluster.WebhookFormat, to, secret string) (string, []any, error) {
+	if format == cluster.PagerDuty {
+		to, key, err := pagerDutyRoute(to, secret)
+		return to, e.pagerDutyEvents(key), err
+	}
+	to, body := e.request(format, to, secret, time.Now())
+	return to, []any{body}, nil
+}
 
 // request returns the URL and body in a service's format, signed if there is a secret.
 func (e Event) request(format cluster.WebhookFormat, to, secret string, now time.Time) (string, any) {
@@ -48,6 +61,8 @@ func (e Event) request(format cluster.WebhookFormat, to, secret string, now time
 		return to, e.alertmanagerBody()
 	case cluster.Slack:
 		return to, object{"text": strings.ReplaceAll(e.chatLine(), "&", "&amp;"), "mrkdwn": false}
+	case cluster.Teams:
+		return to, teamsBody(e.chatLine())
 	case cluster.Feishu:
 		body := object{"msg_type": "text", "content": object{"text": e.chatLine()}}
 		if at := fmt.Sprint(now.Unix()); secret != "" {
@@ -61,6 +76,13 @@ func (e Event) request(format cluster.WebhookFormat, to, secret string, now time
 		return to, object{"msgtype": "text", "text": object{"content": e.chatLine()}}
 	}
 	return to, e
+}
+
+// teamsBody returns a message with an Adaptive Card. Unlike a TextBlock, a TextRun is not read as Markdown.
+func teamsBody(text string) object {
+	block := object{"type": "RichTextBlock", "inlines": []object{{"type": "TextRun", "text": text}}}
+	card := object{"type": "AdaptiveCard", "version": "1.2", "body": []object{block}}
+	return object{"type": "message", "attachments": []object{{"contentType": "application/vnd.microsoft.card.adaptive", "content": card}}}
 }
 
 func sign(key, text string) string {

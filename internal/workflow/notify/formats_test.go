@@ -20,7 +20,9 @@ func TestWebhookFormats(t *testing.T) {
 	e := Event{Event: "finding", Cluster: "prod", Agent: "a", Text: "<!channel> & co", Subject: "disk-full m1", At: time.Unix(1700000000, 0).UTC()}
 	const line = `"Salvor ✗ prod: ‹!channel› \u0026 co (a)"`
 	for format, want := range map[cluster.WebhookFormat]string{ // the signatures were computed independently, in Python
-		cluster.Slack:    `u?t=1 {"mrkdwn":false,"text":` + strings.Replace(line, "0026", "0026amp;", 1) + `}`,
+		cluster.Slack: `u?t=1 {"mrkdwn":false,"text":` + strings.Replace(line, "0026", "0026amp;", 1) + `}`,
+		cluster.Teams: `u?t=1 {"attachments":[{"content":{"body":[{"inlines":[{"text":` + line + `,"type":"TextRun"}],"type":"RichTextBlock"}],` +
+			`"type":"AdaptiveCard","version":"1.2"},"contentType":"application/vnd.microsoft.card.adaptive"}],"type":"message"}`,
 		cluster.WeCom:    `u?t=1 {"msgtype":"text","text":{"content":` + line + `}}`,
 		cluster.DingTalk: `u?t=1&timestamp=1700000000000&sign=OuzzJR5%2BxZ4%2FEYwqtNt6sMYZQMTa%2FHEGvc9miJe7XzY%3D {"msgtype":"text","text":{"content":` + line + `}}`,
 		cluster.Feishu:   `u?t=1 {"content":{"text":` + line + `},"msg_type":"text","sign":"fiWS2+gh28DOydAv7hzONH/mDn9+b1Y4Y5ivXWXy8vA=","timestamp":"1700000000"}`,

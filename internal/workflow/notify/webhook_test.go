@@ -71,3 +71,16 @@ func TestCommentsAndSecretsAreNotReplicas(t *testing.T) {
 		t.Errorf("got %d requests and error %v, want one request", requests.Load(), err)
 	}
 }
+
+func TestRejectionHasItsReasonButNoSecret(t *testing.T) {
+	var requests atomic.Int32
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		http.Error(w, "channel_is_archived\n"+r.URL.Path+strings.Repeat(" x", 1000), http.StatusGone)
+	}))
+	defer s.Close()
+	got := fmt.Sprint(Webhook(webhookFile(t, s.URL+"/T0KENT0KEN?a=b"), cluster.Slack)(t.Context(), Event{}))
+	if !strings.Contains(got, "410 Gone: channel_is_archived") || strings.Contains(got, "T0KEN") || len(got) > 400 || requests.Load() != 1 {
+		t.Errorf("got %q after %d requests, want a short reason without the token after one", got, requests.Load())
+	}
+}

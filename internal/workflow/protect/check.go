@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func Check(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, check 
 	}
 	switch check {
 	case agentsetup.CheckTargets:
-		return prepareTargets(ctx, cfg)
+		return withProxyHint(prepareTargets(ctx, cfg), cfg)
 	case agentsetup.CheckPeers:
 		return reachPeers(ctx, w, cfg)
 	case agentsetup.CheckLog:
@@ -50,11 +51,21 @@ func Check(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, check 
 	case agentsetup.CheckReady:
 		return awaitReady(ctx, cfg)
 	case agentsetup.CheckAlert:
-		return notify.New(w, cfg).Test(ctx)
+		return withProxyHint(notify.New(w, cfg).Test(ctx), cfg)
 	case agentsetup.CheckHealth:
 		return awaitHealthy(ctx, cfg)
 	}
 	return workflow.Usage(i18n.Errorf("unknown check %q", check))
+}
+
+// withProxyHint explains a failure to connect from a node, which does not get the operator's proxy settings.
+func withProxyHint(err error, cfg cluster.Config) error {
+	_, failedToConnect := errors.AsType[*net.OpError](err)
+	unreachable := failedToConnect || cluster.ReasonOf(err) == cluster.ReasonSilent
+	if !unreachable || cfg.Managed != nil {
+		return err
+	}
+	return i18n.WithHint(err, "if the nodes need a proxy, set HTTPS_PROXY and NO_PROXY in %s on each, or in the Helm chart's env", agentsetup.EnvFile)
 }
 
 // prepareTargets initializes the targets that this host reaches by itself. The other agents may not run yet.

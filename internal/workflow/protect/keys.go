@@ -184,19 +184,21 @@ func (s *Setup) gatherS3Key(t cluster.VaultTarget) error {
 	if t.S3.Credentials != "" {
 		_, err := s.readKey(name, &t.S3.Credentials)
 		if err != nil && filepath.Dir(t.S3.Credentials) == s.agentDir() { // the hosts were reinstalled
-			t.S3.Credentials = ""
+			t.S3.Credentials, t.S3.Profile = "", ""
 		} else if err != nil {
 			return err
 		} else if s.unsaved[t.S3.Credentials] != nil { // it is the agents' file
 			t.S3.Profile = defaultProfile
+			s.AccessKeys = append(s.AccessKeys, i18n.Textf("the one that the agents already have, for %s", Location(t)))
 			return nil
 		}
 	}
-	id, secret, err := s3.AccessKey(backup.Expand(t.S3.Credentials), t.S3.Profile)
+	key, err := s3.AccessKey(backup.Expand(t.S3.Credentials), t.S3.Profile)
 	if err != nil {
 		return err
 	}
-	s.secrets[name] = fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, id, secret)
+	s.secrets[name] = fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, key.ID, key.Secret)
+	s.AccessKeys = append(s.AccessKeys, i18n.Textf("…%s from %s, for %s", key.ID[max(0, len(key.ID)-4):], key.Origin, Location(t)))
 	if t.S3.Credentials == "" { // a recovery may run in a shell without today's environment
 		t.S3.Credentials, t.S3.Profile = s.addKey(name, s.secrets[name]), defaultProfile
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // Request holds the settings to change. An empty field keeps the current setting, or selects a default.
@@ -36,6 +37,8 @@ type Request struct {
 	Trusted []string
 	// KeyPlace says where the recovery key is kept.
 	KeyPlace string
+	// LockFor is how long targets with object lock protect a new backup.
+	LockFor time.Duration
 
 	// LogEvery is the shipping interval. Zero turns shipping off.
 	LogEvery *time.Duration
@@ -52,6 +55,8 @@ type Setup struct {
 	Path   string
 	// Forecast is set by Plan.
 	Forecast Forecast
+	// AccessKeys describes each S3 key that the agents get, without revealing it.
+	AccessKeys []i18n.Text
 
 	// isNewVault is true if neither the operator nor an agent had a vault configured.
 	isNewVault bool
@@ -163,6 +168,14 @@ func (s *Setup) complete(r Request) error {
 	}
 	if err := s.gatherKeys(r); err != nil {
 		return err
+	}
+	if err := s.setLockPeriod(r); err != nil {
+		return err
+	}
+	if webhook := s.secrets[webhookFile]; webhook != nil {
+		if err := notify.Validate(webhook, s.Config.Backup.WebhookFormat); err != nil {
+			return err
+		}
 	}
 	if err := config.Validate(s.Config); err != nil {
 		return err

@@ -43,6 +43,7 @@ func fresh(t *testing.T) *Setup {
 	for name, value := range map[string]string{"HOME": t.TempDir(), "SALVOR_SSH_CONFIG": "none", "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "s3cret", "AWS_SESSION_TOKEN": ""} {
 		t.Setenv(name, value)
 	}
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	cfg := discovered()
 	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Name: "s3", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket"}}}}
 	var agents []plan.Agent

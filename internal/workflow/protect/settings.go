@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
+	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // The defaults of a protected cluster.
@@ -91,6 +92,9 @@ func (s *Setup) applySettings(r Request) error {
 		}
 	}
 	b.WebhookFormat = cmp.Or(r.WebhookFormat, b.WebhookFormat)
+	if b.WebhookFormat == OwnFormat {
+		b.WebhookFormat = ""
+	}
 	for i, h := range cfg.Hosts {
 		switch {
 		case h.Gone || !cfg.IsControlPlane(h.Name) || cfg.Managed != nil:
@@ -110,6 +114,9 @@ func isFirstRun(cfg cluster.Config) bool {
 	return !slices.ContainsFunc(cfg.Hosts, func(h cluster.Host) bool { return h.Agent != "" })
 }
 
+// OwnFormat requests Salvor's own JSON for a webhook, whatever its URL.
+const OwnFormat cluster.WebhookFormat = "json"
+
 // setWebhook sets the webhook, unless it already has this URL. Its file may then hold a signing secret too.
 func (s *Setup) setWebhook(address string) error {
 	format, err := WebhookFormat(address)
@@ -120,6 +127,7 @@ func (s *Setup) setWebhook(address string) error {
 	if b.WebhookFile != "" {
 		current, _ := s.readKey(webhookFile, &b.WebhookFile) // an unreadable file is replaced
 		if first, _, _ := strings.Cut(string(current), "\n"); strings.TrimSpace(first) == address {
+			b.WebhookFormat = cmp.Or(b.WebhookFormat, format)
 			return nil
 		}
 	}
@@ -134,11 +142,7 @@ func WebhookFormat(address string) (cluster.WebhookFormat, error) {
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return "", i18n.Errorf("invalid webhook: expected an https:// or http:// URL")
 	}
-	if strings.HasSuffix(u.Path, "/api/v2/alerts") {
-		return cluster.Alertmanager, nil
-	}
-	return map[string]cluster.WebhookFormat{"hooks.slack.com": cluster.Slack, "oapi.dingtalk.com": cluster.DingTalk,
-		"open.feishu.cn": cluster.Feishu, "open.larksuite.com": cluster.Feishu, "qyapi.weixin.qq.com": cluster.WeCom}[u.Hostname()], nil
+	return notify.FormatOf(u), nil
 }
 
 // clusterAddress returns the name or IP address at which the other hosts reach a host.

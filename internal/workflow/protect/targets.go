@@ -119,7 +119,7 @@ func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.Vau
 	t, known := findTarget(old, given)
 	t.Offsite = t.Offsite || !known && t.S3 != nil
 	if known && t.S3 != nil {
-		given.S3.Lock, given.S3.Region = t.S3.Lock, cmp.Or(given.S3.Region, t.S3.Region)
+		given.S3.Lock, given.S3.Region = cmp.Or(given.S3.Lock, t.S3.Lock), cmp.Or(given.S3.Region, t.S3.Region)
 		if hasOwn := given.S3.Credentials+given.S3.Profile+os.Getenv("AWS_ACCESS_KEY_ID") != "" || given.S3.InstanceRole; !hasOwn {
 			given.S3.Credentials, given.S3.Profile, given.S3.InstanceRole = t.S3.Credentials, t.S3.Profile, t.S3.InstanceRole
 			t.S3 = given.S3

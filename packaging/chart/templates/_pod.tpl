@@ -10,6 +10,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{/*
 The node's directories that a pod reads, each with its hostPath type. They are mounted at the same paths.
 /var/lib has the kubelet's files and etcd's data dir. /etc/pki has the trusted CAs on Red Hat systems.
+Without mount propagation, /var/lib would keep other pods' volumes mounted, so they could not be detached.
 */}}
 {{- define "salvor.hostPaths" }}
 {{- $types := dict }}
@@ -57,12 +58,14 @@ securityContext:
   capabilities:
     drop: [ALL]
     add: [DAC_READ_SEARCH, DAC_OVERRIDE]
+  seLinuxOptions:
+    type: spc_t # a confined container cannot read the files of the node
   seccompProfile:
     type: RuntimeDefault
 resources: {{ toJson .Values.resources }}
 volumeMounts:
   {{- range $path, $_ := include "salvor.hostPaths" . | fromJson }}
-  - {name: host-{{ sha256sum $path | trunc 8 }}, mountPath: {{ quote $path }}, readOnly: true}
+  - {name: host-{{ sha256sum $path | trunc 8 }}, mountPath: {{ quote $path }}, readOnly: true{{ if eq $path "/var/lib" }}, mountPropagation: HostToContainer{{ end }}}
   {{- end }}
   - {name: state, mountPath: /var/lib/salvor}
   - {name: config, mountPath: /etc/salvor/agent}
@@ -94,7 +97,7 @@ env:
   {{- end }}
 args:
   {{- with .Values }}
-  {{- $flags := dict "name" (list .clusterName) "target" .targets "recipient" (list .recipient) "trusted" .keys.trusted "schedule" (list .schedule) "log-every" (list .logEvery) "webhook-format" (list .webhook.format) }}
+  {{- $flags := dict "name" (list .clusterName) "target" .targets "lock-for" (list .lockFor) "recipient" (list .recipient) "trusted" .keys.trusted "schedule" (list .schedule) "log-every" (list .logEvery) "webhook-format" (list .webhook.format) }}
   {{- range $flag, $values := $flags }}
   {{- range $values | default list | compact }}
   {{- /* The kubelet would expand $(NAME). */}}

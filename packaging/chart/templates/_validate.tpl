@@ -13,6 +13,9 @@
     {{- fail (printf "targets[%d] has no credentials: set s3.existingSecret, or s3.accessKeyID and s3.secretAccessKey" $i) }}
   {{- end }}
 {{- end }}
+{{- if ne (regexMatch "[?&]lock=" (join " " .targets)) (not (empty .lockFor)) }}
+  {{- fail "object lock needs both lock=governance or lock=compliance in a target, and a period such as lockFor=30d" }}
+{{- end }}
 {{- if and .s3.existingSecret (or .s3.accessKeyID .s3.secretAccessKey) }}
   {{- fail "set either s3.existingSecret or an access key, not both" }}
 {{- end }}

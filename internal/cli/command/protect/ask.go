@@ -61,10 +61,10 @@ func (o *options) ask(ctx context.Context, ui *console.UI, question i18n.Text, s
 
 func lacksAccessKey(target string) bool {
 	t, _ := protect.ParseTarget(target) // it has been validated
-	if t.S3 == nil || t.S3.InstanceRole || t.S3.Credentials != "" {
+	if t.S3 == nil || t.S3.InstanceRole || t.S3.Credentials != "" || t.S3.Profile != "" {
 		return false
 	}
-	_, _, err := s3.AccessKey("", t.S3.Profile)
+	_, err := s3.AccessKey("", "")
 	return err != nil
 }
 

@@ -34,8 +34,9 @@ func PodCommand(sess *session.Session) *cobra.Command {
 	f.StringArrayVar(&pod.Recipients, "recipient", nil, "public key of the recovery key")
 	f.StringArrayVar(&pod.Trusted, "trusted", nil, "verification key of earlier backups; may be repeated")
 	f.StringVar(&pod.Schedule, "schedule", "", "when to take backups, as a cron expression in UTC (default: hourly)")
-	f.StringVar((*string)(&pod.WebhookFormat), "webhook-format", "", "alertmanager, slack, dingtalk, feishu or wecom (default: chosen from the URL, or Salvor's JSON)")
 	addLogEvery(c, &pod.Request)
+	f.StringVar((*string)(&pod.WebhookFormat), "webhook-format", "", "alertmanager, pagerduty, slack, teams, dingtalk, feishu, wecom or json (default: chosen from the URL)")
+	f.DurationVar(&pod.LockFor, "lock-for", 0, "how long an S3 target with lock=MODE protects each backup from deletion")
 	f.BoolVar(&check, "check", false, "also check the running agents")
 	f.BoolVar(&fromSecret, "from-secret", false, "only copy the files of the mounted Secret")
 	return c

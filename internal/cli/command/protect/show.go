@@ -36,6 +36,14 @@ func showSettings(ui *console.UI, s *protect.Setup) error {
 	showForecast(ui, *cfg.Vault, s.Forecast)
 	if cfg.Backup.WebhookFile == "" {
 		ui.Printf("Alerts    none; to get them, add --webhook URL\n")
+	} else {
+		ui.Printf("Alerts    sent in the format %s\n", cmp.Or(cfg.Backup.WebhookFormat, protect.OwnFormat))
+	}
+	for _, key := range s.AccessKeys {
+		ui.Printf("S3 key    %s\n", key)
+	}
+	if period := time.Duration(cfg.Vault.LockFor); period > 0 {
+		ui.Printf("Lock      backups on targets with object lock cannot be deleted for %s\n", i18n.Ago(period))
 	}
 	if cfg.Managed != nil {
 		showManaged(ui, *cfg.Managed)

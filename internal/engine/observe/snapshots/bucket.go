@@ -54,7 +54,7 @@ func (h Host) folder(ctx context.Context, url string) (uploaded.Folder, error) {
 // clientOptions makes the client connect as the server does, which uses the instance's role if it has no key.
 func clientOptions(b distro.Bucket, prefix string) s3.Options {
 	return s3.Options{Endpoint: b.Endpoint, Region: b.Region, Bucket: b.Name, Prefix: prefix,
-		Plain: b.Plain, CA: b.CA, SkipVerify: b.SkipVerify, PathStyle: b.PathStyle,
+		Plain: b.Plain, CA: b.CA, SkipVerify: b.SkipVerify, PathStyle: b.PathStyle, HostStyle: b.HostStyle,
 		AccessKey: b.AccessKey, SecretKey: b.SecretKey, SessionToken: b.SessionToken,
 		InstanceRole: !strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")}
 }
