@@ -162,7 +162,7 @@ func (h Runbook) disasters(s *Section, o Options) {
 	addRow(k8s, "restored", "salvor quarantine show", "salvor quarantine lift all", "salvor verify --for 24h")
 	addRow(len(cfg.Heal.May) > 0, "healer", "salvor heal", "salvor diagnose")
 	addRow(true, "interrupted", "salvor cases", "salvor resume")
-	addRow(k8s && vault, "none", "salvor audit", "salvor drill"+vaultArgs)
+	addRow(k8s && vault, "none", "salvor audit", "salvor drill", "salvor drill"+vaultArgs+" --programs DIR")
 	if len(cfg.Heal.May) > 0 {
 		s.addText(MarkWarn, o.say("runbook.heal"))
 	}

@@ -64,6 +64,7 @@ func Methods(version string) transport.Methods {
 		methodAudit:           method(serveAudit),
 		methodAgent:           method(serveAgent),
 		methodStorage:         method(serveStorage),
+		methodDrill:           method(serveDrill),
 		methodKeys:            method(serveKeys),
 		methodTrusted:         method(serveTrusted),
 	}

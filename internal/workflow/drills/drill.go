@@ -32,12 +32,7 @@ import (
 // newest backup and replays the shipped log on it, as a recovery would. An error means that the
 // drill could not be attempted. Failures during the drill are in the record.
 func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster.Config, id string) (r drill.Record, err error) {
-	n, _ := cfg.Node(cfg.LocalHost().Name)
-	spec := drill.Spec{FromObjects: cfg.Managed != nil}
-	if cfg.Embedded() {
-		spec.Distribution = cfg.Members[0].Run.Distribution
-	}
-	programs, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), n, spec)
+	spec, programs, err := findPrograms(cfg)
 	if err != nil {
 		return r, err
 	}
@@ -77,6 +72,17 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 		err = r.Run(ctx, spec, programs)
 	}
 	return r, cmp.Or(ctx.Err(), err)
+}
+
+// findPrograms returns the kind of drill that a cluster needs, and this host's programs for it.
+func findPrograms(cfg cluster.Config) (drill.Spec, []string, error) {
+	n, _ := cfg.Node(cfg.LocalHost().Name)
+	spec := drill.Spec{FromObjects: cfg.Managed != nil}
+	if cfg.Embedded() {
+		spec.Distribution = cfg.Members[0].Run.Distribution
+	}
+	programs, err := drill.Binaries(backup.Expand(cfg.Drill.Programs), n, spec)
+	return spec, programs, err
 }
 
 // replayCopy replays the shipped log on a backup and returns the resulting snapshot file. It

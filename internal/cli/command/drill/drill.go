@@ -4,6 +4,7 @@ package drill
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"slices"
@@ -39,6 +40,7 @@ type options struct {
 	programs  string
 	scenarios []string
 	history   bool
+	asAgent   bool
 	vault     flags.Vault
 }
 
@@ -55,6 +57,9 @@ its last entry. The restored control plane must accept a production token, sched
 a pod and read every object. A managed cluster's backup needs only kube-apiserver,
 which must read every object.
 
+If this host lacks the programs, the drill runs on a control plane node that
+"salvor protect" has set up.
+
 The result is signed and stored in the vault, unless you name a BACKUP. The exit
 code is 3 after a failure or a regression (docs/guides/drills.md).`,
 		Args: cobra.MaximumNArgs(1),
@@ -62,6 +67,8 @@ code is 3 after a failure or a regression (docs/guides/drills.md).`,
 	c.Flags().StringVar(&o.programs, "programs", "", "`DIR` with the kube-apiserver and kube-scheduler binaries (default: those running on this host, or PATH)")
 	c.Flags().StringSliceVar(&o.scenarios, "scenario", nil, "also run these demo scenarios, or all, on generated data of the backup's size")
 	c.Flags().BoolVar(&o.history, "history", false, "list the last 100 drills instead of running one")
+	c.Flags().BoolVar(&o.asAgent, "as-agent", false, "only print the record, for the Salvor that requested the drill")
+	c.Flags().Lookup("as-agent").Hidden = true
 	o.vault.AddFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		scenarios, err := demo.ParseScenarios(o.scenarios...)
@@ -76,6 +83,9 @@ code is 3 after a failure or a regression (docs/guides/drills.md).`,
 			return err
 		}
 		cfg.Drill.Programs = cmp.Or(o.programs, cfg.Drill.Programs)
+		if o.asAgent {
+			sess.UseAgents(cfg)
+		}
 		v, err := backup.OpenVault(cfg, backup.Options{Write: !o.history && len(args) == 0})
 		if err != nil {
 			return err
@@ -88,16 +98,23 @@ code is 3 after a failure or a regression (docs/guides/drills.md).`,
 			}
 			return showDrills(sess.UI, all)
 		}
-		return runDrill(c.Context(), sess, v, cfg, strings.Join(args, ""), scenarios)
+		return o.runDrill(c.Context(), sess, v, cfg, strings.Join(args, ""), scenarios)
 	}
 	return c
 }
 
 // runDrill restores the backup with the given ID, or else the newest, and then runs the scenarios.
-func runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
-	record, err := drills.Run(ctx, sess.Workflow(), v, cfg, id)
+func (o options) runDrill(ctx context.Context, sess *session.Session, v *backup.Vault, cfg cluster.Config, id string, scenarios []string) error {
+	run := drills.RunHereOrOnNode
+	if o.asAgent || o.programs != "" || len(o.vault.Targets) > 0 { // a node would ignore these flags
+		run = drills.Run
+	}
+	record, err := run(ctx, sess.Workflow(), v, cfg, id)
 	if err != nil {
 		return err
+	}
+	if o.asAgent {
+		return json.NewEncoder(sess.UI.Out).Encode(record)
 	}
 	if len(scenarios) > 0 {
 		if err := runDrillScenarios(ctx, sess, cfg, &record, scenarios); ctx.Err() != nil {
