@@ -65,7 +65,11 @@ func Open(ctx context.Context, f From) (*Opened, error) {
 				f.Source = newest // the shipped log reaches further
 				return Open(ctx, f)
 			}
-			return nil, &SelectionError{i18n.Textf("etcd's history only goes back to about %s", r.Since.Local().Format(time.DateTime)),
+			why := i18n.Textf("etcd's history only goes back to about %s", r.Since.Local().Format(time.DateTime))
+			if r.Since.IsZero() {
+				why = i18n.Textf("the times in etcd's history are unknown")
+			}
+			return nil, &SelectionError{why,
 				i18n.Textf("--source vault:newest searches the newest backup; `salvor vault ls` lists all backups")}
 		}
 		f.Source = cluster.Source{Kind: cluster.SourceLive}

@@ -31,7 +31,11 @@ func readRecentThroughAPI(ctx context.Context, m cluster.Managed) (Recent, error
 		page.Leases = append(page.Leases, deletions.Mark{Revision: revision, At: at})
 	}
 	r := Recent{From: h.Oldest, Managed: true, clock: deletions.NewClock([]deletions.Page{page})}
-	r.Since = r.clock.Marks[0].At
+	if len(h.Times) > 0 {
+		r.Since = r.clock.Marks[0].At
+	} else { // the leases are in another etcd, so nothing dates a revision
+		r.clock = deletions.Clock{}
+	}
 	for _, d := range slices.Backward(h.Deleted) {
 		if o, is := objects.Read(d.Key, d.Object, 0, d.Revision, kube.Encryption{}); is {
 			r.Deleted = append(r.Deleted, Deleted{Decoded: decode(o), Revision: d.Revision, When: r.clock.When(d.Revision)})

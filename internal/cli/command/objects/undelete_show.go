@@ -37,7 +37,7 @@ type deletedLine struct {
 type DeletedDocument struct {
 	// FromRevision is the oldest revision in etcd's history.
 	FromRevision int64 `json:"fromRevision"`
-	// Since is the approximate time of that revision.
+	// Since is the approximate time of that revision. It is in the year 1 if it is unknown.
 	Since time.Time `json:"since"`
 	// Audited is true if audit logs were found. They show who deleted each object.
 	Audited bool `json:"audited"`
@@ -103,6 +103,9 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenC
 			notes = append(notes, ui.Message("undelete.no-audit"))
 		}
 	}
+	if r.Since.IsZero() {
+		notes[0] = ui.Sprintf("Deletions in etcd's history: %d. It is unknown how far back it goes. For earlier ones, add --source vault:newest.", len(lines))
+	}
 	if hiddenChildren > 0 {
 		notes = append(notes, ui.Message("undelete.children", hiddenChildren))
 	}
@@ -136,7 +139,7 @@ func undeleteArgs(r recreate.Ref) string {
 func deletionTime(ui *console.UI, s deletions.Span) string {
 	switch {
 	case s.After.IsZero() && s.Before.IsZero():
-		return ""
+		return ui.Sprintf("unknown")
 	case s.After.IsZero():
 		return ui.Message("undelete.before", s.Before.Local().Format(time.TimeOnly))
 	}

@@ -114,6 +114,10 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 	}
 	slices.SortStableFunc(lines, func(x, y BackupLine) int { return strings.Compare(x.Cluster.Key(), y.Cluster.Key()) })
 	ui.JSON("VaultList", ListDocument{lines, problemLines(ui, cat.Problems)})
+	digits := 10 // the revisions of GKE have 19
+	for _, l := range lines {
+		digits = max(digits, len(fmt.Sprint(l.Revision)))
+	}
 	if len(lines) == 0 {
 		text := i18n.Textf("no backups")
 		if noTargetResponded(cat) {
@@ -121,7 +125,7 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 		}
 		ui.Printf("%s\n", text)
 	} else {
-		printBackupRow(ui, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES"))
+		printBackupRow(ui, digits, ui.Sprintf("BACKUP"), ui.Sprintf("AGE"), "REVISION", ui.Sprintf("SIZE"), ui.Sprintf("PROOF"), ui.Sprintf("MISSING"), ui.Sprintf("COPIES"))
 	}
 	currentCluster := ""
 	for _, l := range lines {
@@ -129,7 +133,7 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 			currentCluster = k
 			ui.Printf("cluster %s (%s)\n", console.NameOrNone(l.Cluster.Name), k)
 		}
-		printBackupRow(ui, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()),
+		printBackupRow(ui, digits, l.ID, i18n.Ago(max(0, time.Since(l.Created))), fmt.Sprint(l.Revision), i18n.Size(l.Sealed), l.proofText().In(ui.OutputLanguage()),
 			fmt.Sprint(len(l.Missing)), describeCopies(ui, l))
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have probably scrolled off the screen
@@ -151,8 +155,8 @@ func (l BackupLine) proofText() i18n.Text {
 }
 
 // printBackupRow prints one row of the backup table. A negative width aligns right.
-func printBackupRow(ui *console.UI, cells ...string) {
-	for i, width := range []int{28, 10, -10, -10, 8, 7} {
+func printBackupRow(ui *console.UI, revisionWidth int, cells ...string) {
+	for i, width := range []int{28, 10, -revisionWidth, -10, 8, 7} {
 		cells[i] = report.Pad(cells[i], width)
 	}
 	ui.Printf("%s\n", strings.Join(cells, " "))
