@@ -74,7 +74,7 @@ func TestIntegrationFleet(t *testing.T) {
 		}, "^exit 0")
 		return r
 	}
-	whenSafe("text").wantStdout(t, "1 safe", "prod healthy")
+	whenSafe("text").wantStdout(t, "1 partly protected", "prod healthy")
 	exported := whenSafe("prometheus").out
 	s.must(exit.OK, "vault", "check")
 	s.must(exit.Usage, "fleet")

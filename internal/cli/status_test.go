@@ -32,7 +32,7 @@ func TestStatus(t *testing.T) {
 	s.waitCurrent()
 	s.must(exit.OK, "backup", "--prove")
 	check(t, os.Remove(s.path("key.txt")))
-	shows(exit.OK, "is safe", "2 copies", "current", "next expiry in", "none yet")
+	shows(exit.OK, "is only partly protected", "NOT the loss of its disk", "2 copies", "current", "next expiry in", "none yet")
 
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))
 	shows(exit.Findings, "not known to be safe", "old; unknown on disk2", "behind; unknown on disk2")

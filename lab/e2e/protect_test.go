@@ -32,7 +32,8 @@ func TestProtect(t *testing.T) {
 	if got := events(); len(got) != 1 || !strings.Contains(got[0], `"test"`) {
 		t.Errorf("got the alerts %q, want only the test", got)
 	}
-	b.Log(b.run("salvor", "status"))
+	b.wantOutput("the loss of all control plane nodes", "status")
+	b.wantOutput("Pod scheduled", "drill")
 	b.wantOutput("up to date", protect...)
 	b.onControlPlanes("! grep -rl 'OPENSSH PRIVATE KEY' /etc/salvor /root")
 

@@ -40,7 +40,7 @@ var readiness = map[string]entry{
 	"audit.no-power-on":     {"hooks.powerOn is not set in salvor.yaml. If mains power returns before the battery is empty, the hosts stay off.", "salvor.yaml 缺少 hooks.powerOn：若市电在电池耗尽前恢复，主机将一直处于关机状态。"},
 	"audit.unset":           {"salvor.yaml does not set %[1]s.", "salvor.yaml 缺少 %[1]s。"},
 	"audit.ends":            {"%[1]s: %[2]s expires on %[3]s. Run `%[4]s`.", "%[1]s：%[2]s 于 %[3]s 到期：`%[4]s`。"},
-	"audit.ca-ends":         {"%[1]s: the CA %[2]s expires on %[3]s. `salvor certs rotate-ca prepare` replaces the cluster CA, but not the etcd and front proxy CAs (docs/guides/certificate-authorities.md).", "%[1]s：CA %[2]s 于 %[3]s 到期。`salvor certs rotate-ca prepare` 可更换集群 CA，但不更换 etcd 和 front proxy 的 CA（docs/guides/certificate-authorities.md）。"},
+	"audit.ca-ends":         {"%[1]s: the CA %[2]s expires on %[3]s. Run `%[4]s` (docs/guides/certificate-authorities.md).", "%[1]s：CA %[2]s 于 %[3]s 到期：`%[4]s`（docs/guides/certificate-authorities.md）。"},
 	"audit.no-certificate":  {"No certificate was found on %[1]s, although it runs an API server. See `salvor certs`.", "%[1]s 上有 API server，但未找到任何证书：`salvor certs`。"},
 	"audit.clock":           {"The clock of %[1]s is not synchronized. Run `timedatectl set-ntp true`.", "%[1]s 的时钟未同步：`timedatectl set-ntp true`。"},
 	"audit.no-zone":         {"Some members have no zone. Set hosts[].zone to each host's rack, server room or hypervisor.", "部分成员未标明故障域：请把 hosts[].zone 设为所在的机架、机房或宿主机。"},

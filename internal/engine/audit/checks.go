@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
@@ -100,9 +101,8 @@ func (s Input) checkAlerting(i *Item) {
 	}
 }
 
-// certificates warns 30 days before a certificate expires, or a year for a CA, and fails in the last quarter of that time.
+// certificates warns of a certificate that is due, and fails if one is overdue.
 func (s Input) certificates(i *Item) {
-	const day = 24 * time.Hour
 	for _, host := range s.Certificates {
 		if host.List == nil {
 			i.unknown(about(host.Host, host.Explain()))
@@ -116,13 +116,13 @@ func (s Input) certificates(i *Item) {
 		}
 		for _, c := range host.Certificates {
 			end := c.NotAfter.Format(time.DateOnly)
-			warnBefore, t := 30*day, i18n.New("audit.ends", host.Host, c.Source, end, "salvor certs renew")
+			t := i18n.New("audit.ends", host.Host, c.Source, end, host.Remedy(c.Certificate))
 			if c.CA() {
-				warnBefore, t = 365*day, i18n.New("audit.ca-ends", host.Host, c.Source, end)
+				t = i18n.New("audit.ca-ends", host.Host, c.Source, end, host.Remedy(c.Certificate))
 			}
-			if left := c.NotAfter.Sub(host.At); left < warnBefore/4 {
+			if urgency := pki.UrgencyAt(c.Certificate, host.At); urgency >= pki.Overdue {
 				i.note(Fail, t)
-			} else if left < warnBefore {
+			} else if urgency == pki.Due {
 				i.note(Warn, t)
 			}
 		}

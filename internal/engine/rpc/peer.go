@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -57,7 +58,7 @@ func ForPeers(all transport.Methods, runMethod string, cfg cluster.Config, me st
 func AgentMethods(version string, current func() cluster.Config) transport.Methods {
 	all, allowed := Methods(version), transport.Methods{}
 	for _, name := range []string{methodObserve, methodChanges, methodProbe, methodCertificates, methodValidity,
-		methodMembers, methodDisks, methodBundle, methodData, methodDescribe, methodOpenQuarantine} {
+		methodMembers, methodDisks, methodBundle, methodData, methodDescribe, methodOpenQuarantine, methodStorage} {
 		allowed[name] = func(ctx context.Context, raw json.RawMessage, progress func(transport.Progress)) (any, error) {
 			raw, err := agentRequest(raw, current())
 			if err != nil {
@@ -84,15 +85,17 @@ func AgentSources(cfg cluster.Config) transport.Sources {
 	return allowed
 }
 
-// agentRequest returns another agent's request with the local configuration. It rejects a WAL dir,
-// which is the only path among the parameters of AgentMethods and AgentSources.
+// agentRequest returns another agent's request with the local configuration. It rejects a WAL dir, and a
+// directory that is no vault target. These are the only paths among the parameters of AgentMethods and AgentSources.
 func agentRequest(raw json.RawMessage, cfg cluster.Config) (json.RawMessage, error) {
-	var p struct{ WAL string }
+	var p struct{ WAL, Dir string }
 	raw, err := withOwnConfig(raw, cfg, cfg.LocalHost().Name)
 	if err == nil {
 		err = json.Unmarshal(raw, &p)
 	}
-	if err == nil && p.WAL != "" {
+	isTarget := cfg.Vault != nil && slices.ContainsFunc(cfg.Vault.Targets, func(t cluster.VaultTarget) bool { return t.Dir == p.Dir })
+	foreignPath := p.WAL != "" || p.Dir != "" && !isTarget
+	if err == nil && foreignPath {
 		err = i18n.Errorf("this operation needs SSH")
 	}
 	if err != nil {

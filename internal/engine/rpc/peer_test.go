@@ -41,3 +41,14 @@ func TestPeerMethodsUseOwnConfiguration(t *testing.T) {
 		t.Error("want a snapshot to be allowed in the case directory, and nowhere else")
 	}
 }
+
+func TestAgentsInspectOnlyVaultDirectories(t *testing.T) {
+	dir := t.TempDir()
+	own := cluster.Config{Vault: &cluster.Vault{Targets: []cluster.VaultTarget{{Dir: dir}}}}
+	inspect := AgentMethods("", func() cluster.Config { return own })[methodStorage]
+	for path, allowed := range map[string]bool{dir: true, t.TempDir(): false} {
+		if _, err := inspect(t.Context(), fmt.Appendf(nil, `{"dir": %q}`, path), nil); (err == nil) != allowed {
+			t.Errorf("%s: got %v, want success %t", path, err, allowed)
+		}
+	}
+}

@@ -62,6 +62,10 @@ func publishable(r status.Report) status.Report {
 	if r.Agent != nil {
 		r.Agent = new(*r.Agent)
 	}
+	if r.Survival != nil {
+		r.Survival = new(*r.Survival)
+		r.Survival.Next = "" // it names the other targets
+	}
 	for _, c := range r.Checks() {
 		if b, _ := json.Marshal(c.Text); len(b) > maxMessage || !bytes.Equal(b, redact.Secrets(b)) {
 			c.Text = i18n.Verbatim(fmt.Sprintf("%.*s", shortMessage, redact.Secrets([]byte(c.Text.String()))))

@@ -28,6 +28,16 @@ func (o Overview) Count(states ...status.State) (n int) {
 	return n
 }
 
+// PartlyProtected returns the number of clusters that pass their checks, but may lose their backups with their nodes.
+func (o Overview) PartlyProtected() (n int) {
+	for _, r := range o.Clusters {
+		if r.State.Safe() && r.Status != nil && r.Status.PartlyProtected() {
+			n++
+		}
+	}
+	return n
+}
+
 // Row is the state of one cluster.
 type Row struct {
 	Entry

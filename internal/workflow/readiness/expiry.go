@@ -20,6 +20,8 @@ type Expiries struct {
 	Managed bool
 	// Groups is sorted by expiry, soonest first.
 	Groups []ExpiryGroup
+	// Remedies are the commands for the certificates that are due.
+	Remedies []string
 	// Unread names the hosts and files that could not be read, with the reasons.
 	Unread []i18n.Text
 }
@@ -27,8 +29,7 @@ type Expiries struct {
 // ExpiryGroup is the certificates, or the CAs, that expire on the same day and have the same state.
 type ExpiryGroup struct {
 	CA bool
-	// State is judged by each host's clock. As in the audit, a certificate is expiring in its last
-	// 30 days, and a CA in its last year.
+	// State is judged by each host's clock. A certificate is expiring within its pki.NoticePeriod.
 	State pki.State
 	// Expires is the earliest expiry in the group.
 	Expires time.Time
@@ -76,9 +77,9 @@ func GroupExpiries(hosts []certs.HostReport) (e Expiries) {
 }
 
 func (e *Expiries) add(h certs.HostReport, c cluster.Certificate, source string, ca bool) {
-	state := h.State(c, 30*day)
-	if ca {
-		state = h.State(c, 365*day)
+	state := h.State(c, pki.NoticePeriod(c))
+	if remedy := h.Remedy(c); pki.UrgencyAt(c, h.At) >= pki.Due && !slices.Contains(e.Remedies, remedy) {
+		e.Remedies = append(e.Remedies, remedy)
 	}
 	i := slices.IndexFunc(e.Groups, func(g ExpiryGroup) bool {
 		return g.CA == ca && g.State == state && g.Expires.Truncate(day).Equal(c.NotAfter.Truncate(day))

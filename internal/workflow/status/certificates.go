@@ -4,7 +4,6 @@ import (
 	"context"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -12,12 +11,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/certs"
-)
-
-// A certificate that expires within these times is a remark, and then a problem.
-const (
-	expiryRemark  = 30 * 24 * time.Hour
-	expiryProblem = 7 * 24 * time.Hour
 )
 
 // readCertificates lists the certificates of the hosts that the observation reached.
@@ -38,7 +31,7 @@ func readCertificates(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts
 
 func checkCertificates(hosts []certs.HostReport) Certificates {
 	first := Certificates{Check: Check{OK, i18n.Textf("no certificates are in use"), ""}}
-	var invalid []Check
+	var concerns []Check
 	var unread []string
 	for _, h := range hosts {
 		if h.Gone {
@@ -52,8 +45,8 @@ func checkCertificates(hosts []certs.HostReport) Certificates {
 			if first.Expires.IsZero() || c.NotAfter.Before(first.Expires) {
 				first = Certificates{check, c.NotAfter, h.Host, c.Source}
 			}
-			if check.State == Problem {
-				invalid = append(invalid, check)
+			if check.State != OK {
+				concerns = append(concerns, check)
 			}
 		}
 	}
@@ -62,9 +55,9 @@ func checkCertificates(hosts []certs.HostReport) Certificates {
 		if !first.Expires.IsZero() {
 			text = i18n.Join([]i18n.Text{text, first.Text}, "; ")
 		}
-		invalid = append(invalid, Check{Unknown, text, "salvor certs"})
+		concerns = append(concerns, Check{Unknown, text, "salvor certs"})
 	}
-	first.Check = worst(append([]Check{first.Check}, invalid...)...)
+	first.Check = worst(append([]Check{first.Check}, concerns...)...)
 	return first
 }
 
@@ -85,17 +78,20 @@ func certificatesOf(h certs.HostReport) (all []cluster.Certificate) {
 
 // checkExpiry judges a certificate by its host's clock.
 func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
-	const renew = "salvor certs renew"
+	renew, urgency := h.Remedy(c), pki.UrgencyAt(c, h.At)
 	name, left := filepath.Base(c.Source), c.NotAfter.Sub(h.At)
 	expires := i18n.Textf("next expiry in %s (%s on %s)", i18n.Ago(left), name, h.Host)
-	switch state := h.State(c, expiryRemark); {
+	if urgency >= pki.Due && renew != certs.RenewCommand { // other certificates may expire before it
+		expires = i18n.Textf("a CA expires in %s (%s on %s)", i18n.Ago(left), name, h.Host)
+	}
+	switch state := h.State(c, 0); {
 	case state == pki.Expired:
 		return Check{Problem, i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew}
 	case state == pki.NotYetValid:
 		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor certs"}
-	case left < expiryProblem:
+	case urgency == pki.Imminent:
 		return Check{Problem, expires, renew}
-	case state == pki.Expiring:
+	case urgency >= pki.Due:
 		return Check{Remark, expires, renew}
 	}
 	return Check{OK, expires, ""}

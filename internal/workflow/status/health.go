@@ -15,8 +15,11 @@ import (
 
 func checkHealth(d diagnose.Diagnosis) Health {
 	h := Health{Level: d.Level, Scenario: d.Scenario}
-	// Backups have their own check.
-	alarms := slices.DeleteFunc(d.Alarms(), func(f rules.Finding) bool { return f.Code.AboutBackups() })
+	d.Unjudged = slices.DeleteFunc(slices.Clone(d.Unjudged), func(u rules.Unjudged) bool { return u.Unavailable })
+	// Backups and expiry have their own checks.
+	alarms := slices.DeleteFunc(d.Alarms(), func(f rules.Finding) bool {
+		return f.Code.AboutBackups() || f.Code == rules.CertExpiring || f.Code == rules.KubeCertExpiring
+	})
 	critical := slices.IndexFunc(alarms, func(f rules.Finding) bool { return f.Severity == rules.Critical })
 	switch {
 	case d.Scenario == diagnose.Unreachable:
@@ -36,7 +39,7 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	case len(d.Members) == 0: // a managed cluster
 		h.Check = Check{OK, d.Summary, ""}
 	case d.Unread() > 0:
-		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), ""}
+		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), nextDiagnose + " --verbose"}
 	default:
 		h.Check = Check{OK, i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"), ""}
 	}

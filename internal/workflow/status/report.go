@@ -49,7 +49,7 @@ type Report struct {
 	Managed bool `json:"managed,omitempty"`
 	// At is when the checks began.
 	At time.Time `json:"at"`
-	// Safe is true if no check has the state "problem" or "unknown".
+	// Safe is true if no check has the state "problem" or "unknown". Survival says which losses that covers.
 	Safe bool `json:"safe"`
 	// State is the most serious state of any check.
 	State State `json:"state"`
@@ -62,6 +62,8 @@ type Report struct {
 	Certificates Certificates `json:"certificates"`
 	Drill        Drill        `json:"drill"`
 	Quarantine   Quarantine   `json:"quarantine"`
+	// Survival is absent without a proven backup, and in the status that an older agent publishes.
+	Survival *Survival `json:"survival,omitempty"`
 	// Agent is present only for a managed cluster that `salvor protect` has set up.
 	Agent *Agent `json:"agent,omitempty"`
 }
@@ -143,6 +145,9 @@ func (r *Report) Checks() []NamedCheck {
 		{&r.Quarantine.Check, "quarantine", i18n.Textf("Quarantine")},
 		{&r.Log.Check, "log", i18n.Textf("Shipped log")},
 		{&r.Drill.Check, "drill", i18n.Textf("Drill")},
+	}
+	if r.Survival != nil {
+		all = slices.Insert(all, 3, NamedCheck{&r.Survival.Check, "survival", i18n.Textf("Survives")})
 	}
 	if r.Agent != nil {
 		all = slices.Insert(all, 1, NamedCheck{&r.Agent.Check, "agent", i18n.Textf("Agent")})

@@ -92,6 +92,7 @@ func (p *Reporter) checkSlow(ctx context.Context, v AgentView) Report {
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(ctx, p.Hosts, v.Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(ctx, p.Hosts, v.Observation)) })
 	r.Backup, r.Log, r.Drill = checkVault(ctx, cfg, slowBudget, func() workflow.Observation { return v.Observation })
+	r.Survival = checkSurvival(cfg, v.Diagnosis.Members, r.Backup, readPlacements(ctx, p.Hosts, cfg, v.Facts))
 	wg.Wait()
 	return r
 }

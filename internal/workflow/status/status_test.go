@@ -91,3 +91,34 @@ func TestStatusAbandonsHungRead(t *testing.T) {
 		want(t, checkQuarantine(within(ctx, func() ([]string, error) { return <-hung, nil })).Check, Unknown, "timed out")
 	})
 }
+
+func TestUnavailableDetailIsNoRemark(t *testing.T) {
+	facts := stories.HealthyControlPlane().Facts
+	kernel := &facts.Hosts[0].Node.Kernel
+	*kernel = cluster.Known[[]cluster.LogMatch]{Why: "no log"}
+	want(t, checkHealth(diagnose.Diagnose(facts)).Check, Remark, "1 detail is unknown")
+	kernel.Reason = cluster.ReasonUnavailable
+	want(t, checkHealth(diagnose.Diagnose(facts)).Check, OK, "all 3")
+}
+
+func TestExpiringCAGetsItsOwnAdvice(t *testing.T) {
+	now := time.Now()
+	leaf := certs.Certificate{Certificate: cluster.Certificate{NotAfter: now.AddDate(0, 0, 40)}}
+	for _, c := range []struct {
+		path  string
+		days  int
+		state State
+		next  string
+	}{
+		{"/pki/ca.crt", 400, OK, ""},
+		{"/pki/ca.crt", 60, Remark, "rotate-ca prepare"},
+		{"/pki/etcd/ca.crt", 3, Problem, "explain ca-expired"},
+		{"/pki/ca.crt", -1, Problem, "new-ca"},
+	} {
+		ca := certs.Certificate{Certificate: cluster.Certificate{Source: c.path, Use: "ca", NotAfter: now.AddDate(0, 0, c.days)}}
+		got := checkCertificates([]certs.HostReport{{List: &certs.List{At: now, Certificates: []certs.Certificate{leaf, ca}}}})
+		if got.State != c.state || !strings.Contains(got.Next, c.next) {
+			t.Errorf("got %s and %q, want %+v", got.State, got.Next, c)
+		}
+	}
+}

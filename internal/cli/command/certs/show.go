@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,9 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
-
-// expiryWarning is how long before its expiry a certificate is highlighted, unless --within is set.
-const expiryWarning = 30 * 24 * time.Hour
 
 // certRow is a row of the certificate table. Identical rows of several hosts are merged.
 type certRow struct {
@@ -59,10 +57,33 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 	for _, l := range certSummary(ui, sum, failOn) {
 		ui.Items("", l.mark, []string{l.text})
 	}
-	if sum.Expired+sum.Untrusted+sum.Ending > 0 {
+	if next := caRemedy(reports); next != "" { // renewal does not replace a CA
+		ui.Printf("For the CA that is due: %s\n", next)
+	}
+	if sum.Untrusted > 0 || needsRenewal(reports, failOn) {
 		return ui.Printf("%s\n", ui.Message("certs.next"))
 	}
 	return nil
+}
+
+// caRemedy returns the command for the first CA that is due, or "".
+func caRemedy(reports []certs.HostReport) string {
+	for _, h := range reports {
+		for _, c := range cmp.Or(h.List, &certs.List{}).Certificates {
+			if c.CA() && pki.UrgencyAt(c.Certificate, h.At) >= pki.Due {
+				return h.Remedy(c.Certificate)
+			}
+		}
+	}
+	return ""
+}
+
+// needsRenewal reports whether a certificate other than a CA has expired, or expires within --within.
+func needsRenewal(reports []certs.HostReport, failOn string) bool {
+	within, _ := humantime.ParseDuration(failOn) // zero if it is not set
+	return slices.ContainsFunc(reports, func(h certs.HostReport) bool {
+		return h.List != nil && slices.ContainsFunc(h.Certificates, func(c certs.Certificate) bool { return !c.CA() && h.At.Add(within).After(c.NotAfter) })
+	})
 }
 
 type markedLine struct {
@@ -89,7 +110,7 @@ func certSummary(ui *console.UI, s Summary, failOn string) []markedLine {
 		out = append(out, markedLine{report.MarkOpen, ui.Message("certs.sum.none")})
 	case len(out) == 0:
 		mark := report.MarkGood
-		if time.Until(s.First) < expiryWarning {
+		if time.Until(s.First) < pki.RenewWithin {
 			mark = report.MarkWarn
 		}
 		out = append(out, markedLine{mark, ui.Message("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
@@ -126,10 +147,7 @@ func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, un
 
 // certRows returns the rows for all hosts, sorted by expiry time.
 func certRows(ui *console.UI, reports []certs.HostReport, failOn string) []certRow {
-	limit, err := humantime.ParseDuration(failOn)
-	if err != nil { // --within is not set
-		limit = expiryWarning
-	}
+	limit, _ := humantime.ParseDuration(failOn) // zero if --within is not set
 	var rows []certRow
 	add := func(host string, r certRow) {
 		for i := range rows {
@@ -169,7 +187,7 @@ func newCertRow(ui *console.UI, host certs.HostReport, c cluster.Certificate, wi
 	if left < 48*time.Hour {
 		text = i18n.Ago(left)
 	}
-	switch host.State(c, within) {
+	switch host.State(c, cmp.Or(within, pki.NoticePeriod(c))) {
 	case pki.Expired:
 		r.row.Mark, text = report.MarkBad, ui.Message("certs.expired", c.NotAfter.Format(time.DateOnly))
 	case pki.NotYetValid:

@@ -62,7 +62,12 @@ status is missing, old or not trusted is not safe. Use -o prometheus to get metr
 }
 
 func showFleet(ui *console.UI, o fleet.Overview) {
-	ui.Linef("Clusters: %d not safe, %d unknown, %d safe.", o.Count(status.Problem), o.Count(status.Unknown), o.Count(status.OK, status.Remark))
+	unsafe, unknown, passing := o.Count(status.Problem), o.Count(status.Unknown), o.Count(status.OK, status.Remark)
+	if partly := o.PartlyProtected(); partly > 0 {
+		ui.Linef("Clusters: %d not safe, %d unknown, %d partly protected, %d safe.", unsafe, unknown, partly, passing-partly)
+	} else {
+		ui.Linef("Clusters: %d not safe, %d unknown, %d safe.", unsafe, unknown, passing)
+	}
 	rows := o.Clusters
 	if !ui.Verbose {
 		rows = rows[:min(len(rows), fleetRows)]

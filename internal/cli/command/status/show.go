@@ -16,10 +16,12 @@ const (
 	maxNameWidth = 40
 )
 
-// show prints a report in at most ten lines.
+// show prints a report in at most eleven lines.
 func show(ui *console.UI, r status.Report) {
 	name := fit(r.Cluster, maxNameWidth)
 	switch {
+	case r.PartlyProtected():
+		ui.Linef("Cluster %s is only partly protected.", name)
 	case r.Safe:
 		ui.Linef("Cluster %s is safe.", name)
 	case r.State == status.Unknown:
@@ -35,6 +37,9 @@ func show(ui *console.UI, r status.Report) {
 		return report.Row{Mark: markOf(c.State), Cells: []string{label.In(lang), fit(c.Text.In(lang), width-textColumn)}}
 	}
 	rows := []report.Row{row(i18n.Textf("Health"), r.Health.Check), row(i18n.Textf("Backup"), r.Backup.Check)}
+	if r.Survival != nil {
+		rows = append(rows, row(i18n.Textf("Survives"), r.Survival.Check))
+	}
 	if r.Agent != nil {
 		rows = append(rows, row(i18n.Textf("Agent"), r.Agent.Check))
 	}

@@ -26,7 +26,7 @@ func Command(sess *session.Session) *cobra.Command {
 the next certificate expiry, the last drill and any open quarantine, followed by
 the command to run next. Nothing is changed, and no private key is needed.
 
-The exit code is 0 if the cluster is safe, even with remarks, and 3 if a check
+The exit code is 0 if the cluster is safe or partly protected, and 3 if a check
 fails or its result is unknown. Long lines are cut; -o json has the full text.`,
 		Example: `  salvor status
   salvor status -o json`,

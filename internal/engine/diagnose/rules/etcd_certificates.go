@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -33,8 +34,8 @@ func etcdCertificateRules() []rule {
 				"{subject}：CA {file} 已于 {to} 过期（时钟为 {clock}）。它签发的所有证书都已失效。",
 			},
 			repair: text{
-				"Sign the CA again with the same key and subject, so that the certificates it issued stay valid. Copy it to every host.",
-				"用同一私钥和相同的 Subject 重签 CA：它签发过的证书继续有效。然后分发到每台主机。",
+				"Sign the CA again with the same key and subject, so that the certificates it issued stay valid: `openssl x509 -in ca.crt -signkey ca.key -days 3650 -out new.crt`. This also works before it expires. Copy it to every host, and restart the components that use it, one host at a time.",
+				"用同一私钥和相同的 Subject 重签 CA：它签发过的证书继续有效：`openssl x509 -in ca.crt -signkey ca.key -days 3650 -out new.crt`。过期之前也可以这样做。然后分发到每台主机，并逐台重启使用它的组件。",
 			},
 			wrong: text{
 				"Creating a CA with a new key: every kubelet, token and webhook CA bundle must then be updated.",
@@ -90,8 +91,8 @@ func etcdCertificateRules() []rule {
 				"{subject}：证书 {file} 将于 {to} 过期。运行中的 etcd 可能到下次重启才暴露问题：请提前续签。",
 			},
 			repair: text{
-				"Run `salvor certs renew` before it expires. It also checks that the new certificate is served.",
-				"在过期前执行 `salvor certs renew`；它还会确认新证书已经生效。",
+				"Run `salvor certs renew` before it expires. It also checks that the new certificate is served. It renews no CA: for one, see `salvor explain ca-expired`.",
+				"在过期前执行 `salvor certs renew`；它还会确认新证书已经生效。它不续签 CA：CA 见 `salvor explain ca-expired`。",
 			},
 			wrong: text{
 				"Waiting because the cluster is healthy: open connections hide an expired peer certificate until the next restart.",
@@ -235,11 +236,8 @@ func findCertsWithWrongName(v view.Cluster) []occurrence {
 	return out
 }
 
-// expiryWarning is how long before its expiry a certificate is reported.
-const expiryWarning = 30 * 24 * time.Hour
-
 func expiresSoon(c cluster.Certificate, now time.Time) bool {
-	return !view.Expired(c, now) && now.Add(expiryWarning).After(c.NotAfter)
+	return !view.Expired(c, now) && now.Add(pki.RenewWithin).After(c.NotAfter)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

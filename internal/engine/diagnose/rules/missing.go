@@ -24,13 +24,26 @@ func ListUnjudged(v view.Cluster) []Unjudged {
 	var out []Unjudged
 	for _, n := range order {
 		for _, m := range missingFacts(v, n) {
-			out = append(out, newUnjudged(n, m.subject, m.why, codes[n]))
+			u := newUnjudged(n, m.subject, m.why, codes[n])
+			h, _ := v.Facts.Host(m.subject)
+			u.Unavailable = isUnavailable(h.Node, n)
+			out = append(out, u)
 		}
 	}
 	if v.Facts.Config.Managed != nil {
 		return out
 	}
 	return append(out, skippedFacts(v, codes)...)
+}
+
+// isUnavailable reports whether a host never provides the fact n.
+func isUnavailable(node cluster.NodeFacts, n Need) bool {
+	reasons := map[Need]cluster.Reason{
+		NeedKernel:   node.Kernel.Reason,
+		NeedPressure: node.Pressure.Value.CPU.Reason,
+		NeedRuntime:  node.Kubernetes.Value.Runtime.Value.Answers.Reason,
+	}
+	return reasons[n] == cluster.ReasonUnavailable
 }
 
 func newUnjudged(fact Need, subject string, why i18n.Text, codes []Code) Unjudged {

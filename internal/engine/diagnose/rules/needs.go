@@ -63,6 +63,8 @@ type Unjudged struct {
 	Codes []Code `json:"codes"`
 	// Skipped is true if the fact was left out on purpose, and nothing failed.
 	Skipped bool `json:"skipped,omitempty"`
+	// Unavailable is true if such a host never provides the fact.
+	Unavailable bool `json:"unavailable,omitempty"`
 }
 
 // Explain returns why the fact could not be read, for printing.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -48,8 +49,8 @@ func renewalRules() []rule {
 				"{subject}：证书 {file} 将于 {to} 过期。",
 			},
 			repair: text{
-				"`salvor certs renew` renews all of them on all control plane nodes and restarts what needs it. Or run `kubeadm certs renew all` on each node, restart the static pods, and check which certificates the ports serve. That command does not renew kubelet.conf.",
-				"`salvor certs renew` 会在所有控制平面节点上全部续签，并重启需要重启的组件。手工处理：在每个控制平面节点上执行 `kubeadm certs renew all`，重启静态 Pod，核对端口上实际使用的证书；它不包含 kubelet.conf。",
+				"`salvor certs renew` renews all of them on all control plane nodes and restarts what needs it. Or run `kubeadm certs renew all` on each node, restart the static pods, and check which certificates the ports serve. That command does not renew kubelet.conf. Neither renews a CA: `salvor certs` names the command for one.",
+				"`salvor certs renew` 会在所有控制平面节点上全部续签，并重启需要重启的组件。手工处理：在每个控制平面节点上执行 `kubeadm certs renew all`，重启静态 Pod，核对端口上实际使用的证书；它不包含 kubelet.conf。两者都不续签 CA：`salvor certs` 会给出相应的命令。",
 			},
 			wrong: text{
 				"Renewing on one node only.",
@@ -144,7 +145,7 @@ func findPartialRenewal(v view.Cluster) []occurrence {
 			line := i18n.Textf("%s: %s is valid until %s", k.host, c.Path, formatTime(c.Certificate.Value.NotAfter))
 			if view.Expired(c.Certificate.Value, k.now) || expiresSoon(c.Certificate.Value, k.now) {
 				old[c.Role] = append(old[c.Role], line)
-			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*expiryWarning {
+			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*pki.RenewWithin {
 				fresh[c.Role] = append(fresh[c.Role], line)
 			}
 		}

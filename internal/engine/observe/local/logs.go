@@ -111,14 +111,19 @@ func (h localHost) scanKernelLog(ctx context.Context) cluster.Known[[]cluster.Lo
 		}
 	}
 	var last error
+	hasNone := os.Geteuid() == 0 && ctx.Err() == nil // other users see an empty journal
 	for _, path := range []string{"/var/log/kern.log", "/var/log/messages"} {
 		b, err := node.Tail(h.underRoot(path), 0, scanTail)
 		if err == nil {
 			return withScanResult(f, b, nil).Signs
 		}
-		last = err
+		last, hasNone = err, hasNone && errors.Is(err, fs.ErrNotExist)
 	}
-	return cluster.Unknown[[]cluster.LogMatch]("no kernel messages in the journal or in a log file: %v", last)
+	unknown := cluster.Unknown[[]cluster.LogMatch]("no kernel messages in the journal or in a log file: %v", last)
+	if hasNone {
+		return unknown.WithReason(cluster.ReasonUnavailable)
+	}
+	return unknown
 }
 
 // containerLogDirs returns the log directories of the containers in kube-system

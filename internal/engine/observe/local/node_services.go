@@ -132,7 +132,7 @@ func (h localHost) acceptsConnections(ctx context.Context, network, address stri
 	case errors.Is(err, fs.ErrPermission):
 		return cluster.Unknown[bool]("%v", err)
 	case errors.Is(err, fs.ErrNotExist) && h.container:
-		return cluster.Unknown[bool]("%v", errContainer)
+		return cluster.Unknown[bool]("%v", errContainer).WithReason(cluster.ReasonUnavailable)
 	}
 	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 }

@@ -41,8 +41,8 @@ type view struct {
 	Columns []i18n.Text
 	Figures []figure
 	// Worst is the state of the headline.
-	Worst                  page.State
-	Total, Unsafe, Pending int
+	Worst                          page.State
+	Total, Unsafe, Partly, Pending int
 
 	// Search and State are the filter, and Rows is one page of its matches.
 	Search string
@@ -75,14 +75,17 @@ func (view) Class(s status.State) page.State {
 func (v *view) fill(o fleet.Overview, query url.Values) {
 	count := func(s status.State, label i18n.Text) figure { return figure{s, label, o.Count(s)} }
 	v.Figures = []figure{count(status.Problem, i18n.Textf("Not safe")), count(status.Unknown, i18n.Textf("Unknown")),
-		count(status.Remark, i18n.Textf("Safe, with remarks")), count(status.OK, i18n.Textf("Safe"))}
+		count(status.Remark, i18n.Textf("With remarks")), count(status.OK, i18n.Textf("Safe"))}
 	v.Total, v.Unsafe = len(o.Clusters), o.Count(status.Problem, status.Unknown)
+	v.Partly = o.PartlyProtected()
 	v.Pending = v.Total - v.Unsafe - o.Count(status.OK, status.Remark)
 	switch {
 	case v.Unsafe > 0:
 		v.Worst = v.Class(o.Clusters[0].State)
 	case v.Pending > 0:
 		v.Worst = page.Running
+	case v.Partly > 0:
+		v.Worst = page.Warning
 	default:
 		v.Worst = page.OK
 	}

@@ -22,8 +22,6 @@ type expiryView struct {
 	Bars   excerpt[expiryBar]
 	Ticks  []tick
 	Unread excerpt[i18n.Text]
-	// Renew is true if `salvor certs renew` is due.
-	Renew bool
 }
 
 type expiryBar struct {
@@ -48,7 +46,6 @@ func newExpiryView(r page.Reading[readiness.Expiries], now time.Time) expiryView
 		{expiryScale(365), i18n.Textf("1 year")}, {expiryScale(3650), i18n.Textf("10 years")}}}
 	count := map[bool]int{}
 	for _, g := range r.Value.Groups {
-		v.Renew = v.Renew || !g.CA && (g.State == pki.Expired || g.State == pki.Expiring)
 		// A certificate that is not valid yet sorts late, but is a problem now.
 		if count[g.CA]++; count[g.CA] > maxExpiryBars && g.State != pki.NotYetValid {
 			v.Bars.More++

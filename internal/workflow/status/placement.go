@@ -1,0 +1,114 @@
+package status
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+)
+
+// placement says what a target's storage depends on.
+type placement struct {
+	target string
+	// machine is the control plane machine that has the storage, or "" if none does.
+	machine string
+	// withEtcd says whether the storage is on etcd's file system.
+	withEtcd Answer
+	// mayBeShare is true if the directory could not be inspected, and so may be outside the machine.
+	mayBeShare bool
+}
+
+// readPlacements finds out where the vault's targets are.
+func readPlacements(ctx context.Context, fleet *rpc.Fleet, cfg cluster.Config, facts cluster.Facts) []placement {
+	if cfg.Vault == nil {
+		return nil
+	}
+	return wait.Parallel(cfg.Vault.Targets, func(t cluster.VaultTarget) placement {
+		p := placement{withEtcd: No}
+		switch {
+		case cfg.Managed != nil: // the provider's machines have no target
+		case t.S3 != nil:
+			p = serverPlacement(cfg, facts, hostname(t.S3.Endpoint))
+		case t.SFTP != nil:
+			route, _ := sshconfig.Default().Resolve(t.SFTP.Address, nil, "") // an invalid address has no copy
+			p = serverPlacement(cfg, facts, route.Address.Host)
+		case t.Dir != "":
+			p = directoryPlacement(ctx, fleet, cfg, facts, t)
+		}
+		p.target = t.Name
+		return p
+	})
+}
+
+func directoryPlacement(ctx context.Context, fleet *rpc.Fleet, cfg cluster.Config, facts cluster.Facts, t cluster.VaultTarget) placement {
+	hosts := t.Hosts
+	if len(hosts) == 0 {
+		hosts = localControlPlanes(cfg)
+	}
+	if !slices.ContainsFunc(hosts, cfg.IsControlPlane) {
+		return placement{withEtcd: No}
+	}
+	for _, name := range hosts {
+		h, err := fleet.Host(name)
+		if seen, _ := facts.Host(name); err != nil || !seen.Reached.OK {
+			continue
+		}
+		switch storage, err := h.InspectStorage(ctx, cfg, t.Dir); {
+		case err != nil:
+		case storage.WithEtcd:
+			return placement{machine: machineOf(cfg, name), withEtcd: Yes}
+		case storage.Share != "": // SERVER:/PATH or /SERVER/PATH
+			return serverPlacement(cfg, facts, hostname("//"+strings.TrimLeft(storage.Share, "/")))
+		default:
+			return placement{machine: machineOf(cfg, name), withEtcd: No}
+		}
+	}
+	return placement{machine: machineOf(cfg, hosts[0]), withEtcd: NotKnown, mayBeShare: true}
+}
+
+// serverPlacement recognizes a storage server by the name or address of a control plane host.
+func serverPlacement(cfg cluster.Config, facts cluster.Facts, server string) placement {
+	isLoopback := server == "localhost" || net.ParseIP(server).IsLoopback()
+	for _, h := range cfg.ControlPlanes().Hosts {
+		seen, _ := facts.Host(h.Name)
+		runsHere := server == h.Name || slices.Contains(seen.Node.Addresses.Value, server)
+		if isLoopback {
+			runsHere = !cfg.IsRemote(h.Name)
+		}
+		if runsHere {
+			return placement{machine: machineOf(cfg, h.Name), withEtcd: NotKnown}
+		}
+	}
+	return placement{withEtcd: No}
+}
+
+func hostname(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}
+
+func localControlPlanes(cfg cluster.Config) (names []string) {
+	for _, h := range cfg.ControlPlanes().Hosts {
+		if !cfg.IsRemote(h.Name) {
+			names = append(names, h.Name)
+		}
+	}
+	return names
+}
+
+// machineOf names the machine of a host. All local hosts share one.
+func machineOf(cfg cluster.Config, host string) string {
+	if cfg.IsRemote(host) {
+		return host
+	}
+	return "localhost"
+}

@@ -1,0 +1,132 @@
+package status
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+// Answer is yes, no or unknown.
+type Answer string
+
+// The answers.
+const (
+	// Yes means that it was observed to be so.
+	Yes Answer = "yes"
+	// No means that it was observed not to be so.
+	No Answer = "no"
+	// NotKnown means that a host or target could not be inspected.
+	NotKnown Answer = "unknown"
+)
+
+// or returns the logical disjunction of two answers.
+func (a Answer) or(b Answer) Answer {
+	if a == Yes || b == No {
+		return a
+	}
+	return b
+}
+
+// Survival says after which losses a copy of the cluster's data would be left. Its state is "remark"
+// unless that is so for all of them. With a proven backup, deleted or corrupted data dirs are always survived.
+type Survival struct {
+	Check
+	// EtcdFileSystems is the loss of the file systems of all members' data dirs.
+	EtcdFileSystems Answer `json:"etcdFileSystems"`
+	// OneNode is the loss of any one control plane node. A serving member on another node counts as a copy.
+	OneNode Answer `json:"oneNode"`
+	// AllNodes is the loss of all control plane nodes.
+	AllNodes Answer `json:"allNodes"`
+}
+
+// PartlyProtected reports whether no check fails, but the backups may be lost with the control plane nodes.
+func (r *Report) PartlyProtected() bool {
+	return r.Safe && r.Survival != nil && r.Survival.AllNodes != Yes
+}
+
+// checkSurvival judges the copies of the newest proven backup. It returns nil if there is none.
+func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup, places []placement) *Survival {
+	if len(b.Copies) == 0 {
+		return nil
+	}
+	s := &Survival{EtcdFileSystems: No, OneNode: No, AllNodes: No}
+	machines := servingMachines(cfg, members)
+	for _, p := range places {
+		hasCopy := Yes
+		if slices.Contains(b.Down, p.target) {
+			hasCopy = NotKnown
+		} else if !slices.Contains(b.Copies, p.target) {
+			continue
+		}
+		s.add(p, hasCopy)
+		if hasCopy == Yes {
+			machines[p.machine] = true
+		} else {
+			s.OneNode = NotKnown
+		}
+	}
+	s.OneNode = s.OneNode.or(s.AllNodes)
+	if len(machines) > 1 {
+		s.OneNode = Yes
+	}
+	s.Check = s.summarize(cfg)
+	return s
+}
+
+func (s *Survival) add(p placement, hasCopy Answer) {
+	switch p.withEtcd {
+	case No:
+		s.EtcdFileSystems = s.EtcdFileSystems.or(hasCopy)
+	case NotKnown:
+		s.EtcdFileSystems = s.EtcdFileSystems.or(NotKnown)
+	}
+	if p.machine == "" {
+		s.AllNodes = s.AllNodes.or(hasCopy)
+	} else if p.mayBeShare {
+		s.AllNodes = s.AllNodes.or(NotKnown)
+	}
+}
+
+func servingMachines(cfg cluster.Config, members []diagnose.MemberState) map[string]bool {
+	machines := map[string]bool{}
+	for _, state := range members {
+		if m, ok := cfg.Member(state.Name); ok && state.State == cluster.StateServing {
+			machines[machineOf(cfg, m.Host)] = true
+		}
+	}
+	return machines
+}
+
+// summarize names the greatest loss that is survived, and the one that is not.
+func (s *Survival) summarize(cfg cluster.Config) Check {
+	next := addTargetCommand(cfg)
+	switch {
+	case s.AllNodes == Yes:
+		return Check{OK, i18n.Textf("the loss of all control plane nodes"), ""}
+	case s.AllNodes == NotKnown:
+		return Check{Remark, i18n.Textf("unknown whether a backup is outside the control plane nodes"), nextVault}
+	case s.OneNode == Yes:
+		return Check{Remark, i18n.Textf("the loss of one control plane node, but NOT of all"), next}
+	case s.EtcdFileSystems == Yes:
+		return Check{Remark, i18n.Textf("the loss of etcd's file system, but NOT of the node"), next}
+	case s.EtcdFileSystems == NotKnown:
+		return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of the node"), next}
+	}
+	return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of its disk or the node"), next}
+}
+
+// addTargetCommand repeats the current targets, because --target replaces them.
+func addTargetCommand(cfg cluster.Config) string {
+	parts := []string{nextProtect}
+	for _, t := range cfg.Vault.Targets {
+		t.Hosts = nil
+		if arg := cmdline.QuoteShell(t.Argument()); !slices.Contains(parts, arg) {
+			parts = append(parts, arg)
+		}
+	}
+	return strings.Join(append(parts, "s3://BUCKET/PREFIX"), " --target ")
+}

@@ -1,0 +1,59 @@
+package status
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+)
+
+func twoNodes() cluster.Config {
+	return cluster.Config{
+		Hosts:   []cluster.Host{{Name: "a", Via: cluster.ViaSSH}, {Name: "b", Via: cluster.ViaLocal}},
+		Members: []cluster.Member{{Name: "a", Host: "a"}, {Name: "b", Host: "b"}},
+		Vault:   &cluster.Vault{Targets: []cluster.VaultTarget{{Dir: "/mnt", Hosts: []string{"a"}}, {Dir: "/mnt", Hosts: []string{"b"}}}},
+	}
+}
+
+func TestSurvival(t *testing.T) {
+	places := []placement{
+		{target: "beside etcd", machine: "a", withEtcd: Yes},
+		{target: "second disk", machine: "a", withEtcd: No},
+		{target: "unread", machine: "a", withEtcd: NotKnown, mayBeShare: true},
+		{target: "bucket", withEtcd: No},
+	}
+	members := []diagnose.MemberState{{Name: "a", State: cluster.StateServing}, {Name: "b", State: cluster.StateServing}}
+	for _, c := range []struct {
+		members          int
+		copy, down, want string
+	}{
+		{1, "beside etcd", "", "no no no"},
+		{2, "beside etcd", "", "no yes no"},
+		{1, "second disk", "", "yes no no"},
+		{1, "second disk", "bucket", "yes unknown unknown"},
+		{1, "unread", "", "unknown unknown unknown"},
+		{1, "bucket", "second disk", "yes yes yes"},
+	} {
+		s := checkSurvival(twoNodes(), members[:c.members], Backup{Copies: []string{c.copy}, Down: []string{c.down}}, places)
+		if got := fmt.Sprintf("%s %s %s", s.EtcdFileSystems, s.OneNode, s.AllNodes); got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+		r := Report{Survival: s}
+		if r.conclude(); !r.Safe || r.PartlyProtected() == (c.copy == "bucket") {
+			t.Errorf("%+v: got safe %t and partly protected %t", c, r.Safe, r.PartlyProtected())
+		}
+		if want := "salvor protect --target /mnt --target s3://BUCKET/PREFIX"; s.AllNodes == No && r.Next != want {
+			t.Errorf("got %q, want %q", r.Next, want)
+		}
+	}
+}
+
+func TestStorageServerOnANode(t *testing.T) {
+	facts := cluster.Facts{Hosts: []cluster.HostFacts{{Name: "a", Node: cluster.NodeFacts{Addresses: cluster.Is([]string{"192.0.2.1"})}}}}
+	for address, want := range map[string]string{"https://s3.example": "", "https://192.0.2.1:9000": "a", "//a:/export": "a", "http://127.0.0.1": "localhost"} {
+		if got := serverPlacement(twoNodes(), facts, hostname(address)).machine; got != want {
+			t.Errorf("%s: got machine %q, want %q", address, got, want)
+		}
+	}
+}
