@@ -34,6 +34,7 @@ func TestProtect(t *testing.T) {
 	}
 	b.wantOutput("the loss of all control plane nodes", "status")
 	b.wantOutput("Pod scheduled", "drill")
+	b.wantOutput("worker-1", "power", "off", "--dry-run")
 	b.wantOutput("up to date", protect...)
 	b.onControlPlanes("! grep -rl 'OPENSSH PRIVATE KEY' /etc/salvor /root")
 

@@ -31,7 +31,7 @@ var powers = map[string]entry{
 	"power.away":        {"%[1]s does not respond, so it cannot be stopped.", "%[1]s 没有响应，无法停止。"},
 	"power.member":      {"Member %[1]s is not serving. Run `salvor diagnose`.", "成员 %[1]s 未提供服务：`salvor diagnose`。"},
 	"power.process":     {"etcd will not start at boot, because it is neither a systemd unit nor a static pod.", "etcd 既不是 unit 也不是静态 Pod，不会随主机启动。"},
-	"power.stranger":    {"Node %[1]s is not in salvor.yaml and would keep running. Add it with `salvor init`.", "节点 %[1]s 不在 salvor.yaml 中，会继续运行：`salvor init`。"},
+	"power.stranger":    {"Node %[1]s is not in salvor.yaml and could not be reached, so it would keep running. Check SSH access to it, or add it to the file.", "节点 %[1]s 不在 salvor.yaml 中且无法连接，会继续运行。请检查到它的 SSH 访问，或把它写入该文件。"},
 	"power.certificate": {"%[1]s: %[2]s expires on %[3]s, before the planned power-on. Run `salvor certs renew --within %[4]sd`.", "%[1]s：%[2]s 于 %[3]s 到期，早于计划开机时间：`salvor certs renew --within %[4]sd`。"},
 	"power.backup":      {"Backup %[1]s is complete.", "备份 %[1]s 已完成。"},
 	"power.killed":      {"Killed after their grace period: %[1]s.", "超过宽限期被强制结束：%[1]s。"},

@@ -36,6 +36,9 @@ func rotateCommand(sess *session.Session, o certificates.Rotation, c *cobra.Comm
 	c.Flags().BoolVar(&o.Early, "now", false, "complete without the waiting period, for example if the old key was stolen")
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {
 		o.Completes = r.Args[0] == "complete"
+		if !o.SAKey {
+			r.AddWorkers(ctx, r.Fleet, r.CaseName)
+		}
 		p, r.Files, err = certificates.PlanRotation(ctx, r.Workflow, r.Fleet, o, r.CaseName)
 		return p, err
 	})
@@ -69,6 +72,7 @@ new CA.
 			}
 			defer data.Close()
 		}
+		r.AddWorkers(ctx, r.Fleet, r.CaseName)
 		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.CaseName)
 		return p, err
 	})

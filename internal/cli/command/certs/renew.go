@@ -55,6 +55,7 @@ func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name st
 	_, err := caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
+			sess.Workflow().AddWorkers(ctx, fleet, name)
 			return certificates.PlanRenewal(ctx, sess.Workflow(), fleet, within, "", name)
 		},
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),

@@ -4,6 +4,7 @@ package power
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/daemon/ups"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -62,8 +64,15 @@ planned restart.`,
 	c.Flags().BoolVar(&o.Force, "force", false, "shut down all hosts that respond, despite warnings and failures")
 	addGraceFlag(c, &o.Grace)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		foundWorkers := r.AddWorkers(ctx, r.Fleet, r.CaseName) > 0
+		if foundWorkers {
+			sess.UI.Noticef("The workers that were found will be added to %s, because `salvor power on` cannot find them while the cluster is off.", sess.ConfigFile())
+		}
 		r.BeforeRun = func() error {
 			err := power.FinalBackup(ctx, r.Workflow, r.Fleet.Config)
+			if foundWorkers {
+				err = errors.Join(err, config.Update(sess.ConfigFile(), r.Fleet.Config))
+			}
 			if err != nil && o.Force {
 				exit.Print(sess.UI, err, exit.OK)
 				return ctx.Err()
@@ -93,6 +102,10 @@ PodDisruptionBudgets are not checked. Run "kubectl drain" first if you need that
 		hasDuplicates := len(slices.Compact(slices.Sorted(slices.Values(r.Args)))) < len(r.Args)
 		if workers == (len(r.Args) > 0) || hasDuplicates {
 			return plan.Plan{}, exit.Usagef("pass either --workers or a list of hosts without duplicates")
+		}
+		isUnlisted := func(name string) bool { return !slices.Contains(r.Fleet.Config.ClusterHosts(), name) }
+		if workers || slices.ContainsFunc(r.Args, isUnlisted) {
+			r.AddWorkers(ctx, r.Fleet, r.CaseName)
 		}
 		if workers {
 			r.Args = slices.DeleteFunc(r.Fleet.Config.ClusterHosts(), r.Fleet.Config.IsControlPlane)

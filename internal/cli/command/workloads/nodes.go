@@ -101,7 +101,12 @@ func returnCommand(sess *session.Session) *cobra.Command {
 		Short: "Return a released node to service",
 		Long:  "Remove the out-of-service taint once the node is Ready and runs none of its old pods.",
 		Args:  cobra.ExactArgs(1),
-	}, onNode(plan.Return))
+	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
+		if _, listed := r.Fleet.Config.Host(r.Args[0]); !listed {
+			r.AddWorkers(ctx, r.Fleet, r.CaseName)
+		}
+		return onNode(plan.Return)(ctx, r)
+	})
 	c.Flags().DurationVar(&limit, "wait", 0, "how long to wait for the node to become Ready without its old pods")
 	runOnce := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
