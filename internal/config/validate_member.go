@@ -58,7 +58,9 @@ func (v *validator) checkDirectories() {
 			wal := filepath.Clean(m.WALDir)
 			if wal == filepath.Clean(m.DataDir) || wal == filepath.Join(m.DataDir, "member", "wal") {
 				v.add(subPath(path, "walDir"), "omit this field: by default the WAL is stored in member/wal below the data dir")
-			} else if !within(wal, filepath.Clean(m.DataDir)) { // otherwise the data dir's checks cover it
+			} else if !within(wal, filepath.Clean(m.DataDir)) || within(wal, filepath.Join(m.DataDir, "member")) {
+				// A WAL beside member is covered by the data dir's checks. One below it is refused, because
+				// a recovery renames member even if the WAL is a mount point.
 				all = append(all, directory{subPath(path, "walDir"), machine, wal, i18n.Textf("the WAL directory of member %s", m.Name)})
 			}
 		}
