@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
@@ -68,6 +69,16 @@ func (b rebuilder) salvageLastCopy(m cluster.Member, stops []StepID) StepID {
 	dir := b.lastCopy(m).Out
 	salvage := action.Salvage{DB: filepath.Join(dir, "db"), WALDir: filepath.Join(dir, "wal"), Served: true, Out: b.caseFile(m.Host, imageName)}
 	return b.add(m.Host, m.Name, salvage, stops...)
+}
+
+// CheckRestarts refuses a task that stops members while data exists only in running processes.
+func (p Plan) CheckRestarts(d diagnose.Diagnosis) error {
+	for _, f := range d.Findings {
+		if f.Code == rules.FilesDeleted && p.HasStep(action.KindStopMember) {
+			return i18n.WithHint(i18n.Errorf("%w: %s", ErrRefused, f.Text), "save its data with `salvor recover` first")
+		}
+	}
+	return nil
 }
 
 // checkOldFilesExist refuses the rollback of a plan for members that ran on deleted files. It would stop

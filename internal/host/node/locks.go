@@ -46,8 +46,8 @@ func BlockingLocks(m cluster.Member) []cluster.FileLock {
 	return ofOthers
 }
 
-// filesOf counts the member's db and WAL files that a process has open, and lists those it has locked.
-// A deleted file blocks nothing, and is left out.
+// filesOf counts the member's db and WAL files that a process writes or has locked, and lists the locked
+// ones. It leaves out deleted files, and those that are only read, as by an agent that ships the WAL.
 func (m matcher) filesOf(p proc.Process) (opened int, locked []string) {
 	files, _ := p.OpenFiles()
 	for fd, path := range files {
@@ -56,9 +56,12 @@ func (m matcher) filesOf(p proc.Process) (opened int, locked []string) {
 			continue
 		}
 		if m.ownsFile(path, p.Path("fd/"+fd)) || filepath.Dir(path) == m.member.WAL() {
-			opened++
-			if p.Locks(fd) {
+			locks := p.Locks(fd)
+			if locks {
 				locked = append(locked, path)
+			}
+			if locks || p.Writes(fd) {
+				opened++
 			}
 		}
 	}

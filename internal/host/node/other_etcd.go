@@ -105,6 +105,10 @@ func runsMember(p proc.Process, dir string, m cluster.Member) bool {
 	if samePath && (isSupervised(p, m) || !p.Group().Container) {
 		return true // decided without reading the disk, which may hang
 	}
+	// A container can have the data dir at another path, and its db may be deleted or being replaced.
+	if same, _ := sameDir(p, dir, m.DataDir); same {
+		return true
+	}
 	p.Command, _ = p.ReadCommand()
 	if matched, _ := newMatcher(m).match([]proc.Process{p}); len(matched) > 0 {
 		return true
@@ -129,7 +133,14 @@ func (m matcher) hasOwnDB(p proc.Process) bool {
 		return false
 	}
 	dir := filepath.Dir(m.member.DB()) // a defragmentation replaces the file itself
-	ours, ourErr := os.Stat(dir)
-	theirs, theirErr := os.Stat(filepath.Join(p.Path("root"), dir))
-	return ourErr == nil && theirErr == nil && !os.SameFile(ours, theirs)
+	same, known := sameDir(p, dir, dir)
+	return known && !same
+}
+
+// sameDir reports whether a path in a process's mount namespace and one in Salvor's lead to one directory.
+func sameDir(p proc.Process, theirPath, ourPath string) (same, known bool) {
+	ours, ourErr := os.Stat(ourPath)
+	theirs, theirErr := os.Stat(filepath.Join(p.Path("root"), theirPath))
+	known = ourErr == nil && theirErr == nil
+	return known && os.SameFile(ours, theirs), known
 }

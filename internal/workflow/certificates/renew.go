@@ -3,6 +3,7 @@
 package certificates
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -79,7 +80,7 @@ func PlanRenewal(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, wi
 	if errors.Is(err, plan.ErrNothingToDo) {
 		return p, noneDue(unseen, len(decision.Skipped))
 	}
-	return p, err
+	return p, cmp.Or(err, p.CheckRestarts(now.Diagnosis))
 }
 
 // renewalRefusal returns why no certificate may be renewed, or nil if the renewal can proceed.

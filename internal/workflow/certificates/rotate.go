@@ -141,8 +141,10 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 			return p, r, err
 		}
 	}
+	var now workflow.Observation
 	if len(r.HostsWithoutData) == 0 {
-		r.Restarts = restartMode(nil, workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone).Diagnosis)
+		now = workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone)
+		r.Restarts = restartMode(nil, now.Diagnosis)
 	} else if in.KubeadmConfig == "" || in.KubeletConfig == "" {
 		return p, r, i18n.Errorf("cannot generate the control plane files: the ConfigMaps kubeadm-config and kubelet-config are missing or unreadable in this data")
 	} else if all, err = collectKeys(ctx, fleet, r.HostsWithoutData, in.KubeadmConfig+"\n---\n"+in.KubeletConfig); err != nil {
@@ -157,7 +159,7 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 	}
 	r.Warnings = append(r.Warnings, rotate.RestartsForCA(all)...)
 	p, err = plan.NewCA(r)
-	return p, r, err
+	return p, r, cmp.Or(err, p.CheckRestarts(now.Diagnosis))
 }
 
 // hostsWithoutKeys returns the control plane hosts that have no CA. It fails unless that is all of
