@@ -28,15 +28,24 @@ func serveAgent(ctx context.Context, q request, _ func(transport.Progress)) (any
 
 type storageParams struct {
 	request
-	Dir string `json:"dir"`
+	Dir     string `json:"dir"`
+	Measure bool   `json:"measure,omitempty"`
 }
 
 // InspectStorage describes a directory on the host that is to hold backups.
 func (h *Host) InspectStorage(ctx context.Context, cfg cluster.Config, dir string) (agentsetup.Storage, error) {
-	return ask[agentsetup.Storage](ctx, h, methodStorage, storageParams{h.request(cfg), dir})
+	return ask[agentsetup.Storage](ctx, h, methodStorage, storageParams{request: h.request(cfg), Dir: dir})
+}
+
+// MeasureStorage is InspectStorage with the size of the vault, which is slow to read.
+func (h *Host) MeasureStorage(ctx context.Context, cfg cluster.Config, dir string) (agentsetup.Storage, error) {
+	return ask[agentsetup.Storage](ctx, h, methodStorage, storageParams{request: h.request(cfg), Dir: dir, Measure: true})
 }
 
 func serveStorage(_ context.Context, p storageParams, _ func(transport.Progress)) (any, error) {
 	h, _ := p.Config.Host(p.Host)
+	if p.Measure {
+		return agentsetup.MeasureStorage(p.Dir, h.StatePath(), p.members())
+	}
 	return agentsetup.InspectStorage(p.Dir, h.StatePath(), p.members())
 }

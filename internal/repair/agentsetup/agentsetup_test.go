@@ -34,7 +34,10 @@ func TestInspectStorage(t *testing.T) {
 		if err := os.Mkdir(filepath.Join(dir, step.add), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		got, err := InspectStorage(dir, step.dataDir, []cluster.Member{{DataDir: step.dataDir}})
+		if quick, err := InspectStorage(dir, step.dataDir, nil); err != nil || quick.VaultBytes != 0 {
+			t.Errorf("with %s: got %+v, %v; want the vault not to be measured", step.add, quick, err)
+		}
+		got, err := MeasureStorage(dir, step.dataDir, []cluster.Member{{DataDir: step.dataDir}})
 		if got.Space.Size == 0 || got.VaultBytes > 0 != got.IsVault {
 			t.Errorf("with %s: got %+v, want the sizes of the disk and of any vault", step.add, got)
 		}

@@ -35,6 +35,7 @@ type Storage struct {
 }
 
 // InspectStorage describes a directory on this host, which has the given state directory and members.
+// It leaves out VaultBytes.
 func InspectStorage(dir, state string, members []cluster.Member) (s Storage, err error) {
 	entries, err := os.ReadDir(dir) // this also triggers an automount
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -51,11 +52,17 @@ func InspectStorage(dir, state string, members []cluster.Member) (s Storage, err
 	s.WithEtcd = slices.ContainsFunc(members, func(m cluster.Member) bool { return mountOf(mounts, node.Resolve(m.DataDir)).Source == own.Source })
 	s.WithState = mountOf(mounts, node.Resolve(state)).Source == own.Source
 	s.Space, _ = diskspace.Of(dir) // a size of zero means unknown
-	if s.IsVault {
-		s.VaultBytes = sizeOf(dir)
-	}
 	for _, m := range members {
 		s.DBBytes = max(s.DBBytes, sizeOf(m.DB()))
+	}
+	return s, err
+}
+
+// MeasureStorage is InspectStorage with VaultBytes, for which it visits every file of the vault.
+func MeasureStorage(dir, state string, members []cluster.Member) (Storage, error) {
+	s, err := InspectStorage(dir, state, members)
+	if s.IsVault {
+		s.VaultBytes = sizeOf(node.Resolve(dir))
 	}
 	return s, err
 }

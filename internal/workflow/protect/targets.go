@@ -159,7 +159,7 @@ func (s *Setup) probe(ctx context.Context, t cluster.VaultTarget, old []cluster.
 func (s *Setup) inspectStorage(ctx context.Context, dir string) ([]agentsetup.Storage, error) {
 	all := make([]agentsetup.Storage, len(s.agents))
 	return all, onEach(s.fleet, s.agents, func(i int, h *rpc.Host) (err error) {
-		all[i], err = h.InspectStorage(ctx, s.fleet.Config, dir)
+		all[i], err = h.MeasureStorage(ctx, s.fleet.Config, dir)
 		return err
 	})
 }
