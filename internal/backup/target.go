@@ -143,7 +143,7 @@ func parseS3(u *url.URL) (*cluster.VaultS3, error) {
 	q := u.Query()
 	s := &cluster.VaultS3{Endpoint: q.Get("endpoint"), Bucket: u.Host, Prefix: strings.Trim(u.Path, "/"), Region: q.Get("region"),
 		PathStyle: q.Get("pathStyle") == "true", Credentials: q.Get("credentials"), Profile: q.Get("profile"), CA: q.Get("ca"), InstanceRole: q.Get("instanceRole") == "true"}
-	s.HostStyle, s.Lock = q.Get("hostStyle") == "true" || q.Get("pathStyle") == "false", q.Get("lock")
+	s.HostStyle, s.Lock = q.Get("hostStyle") == "true", q.Get("lock")
 	// An empty or malformed endpoint option must not send the requests to Amazon instead.
 	if s.Endpoint == "" && strings.Contains(u.RawQuery, "endpoint=") {
 		return nil, i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")

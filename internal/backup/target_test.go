@@ -6,13 +6,11 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/test/s3server"
 )
 
 func TestParseTargetDefaultEndpoint(t *testing.T) {
-	t.Setenv("HOME", t.TempDir())
-	for _, name := range []string{"AWS_DEFAULT_REGION", "AWS_REGION", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3"} {
-		t.Setenv(name, "")
-	}
+	s3server.IsolateAWS(t)
 	for _, c := range []struct{ name, value, options, want string }{ // each overrides those before it
 		{"AWS_REGION", "", "", "https://s3.amazonaws.com"},
 		{"AWS_DEFAULT_REGION", "cn-north-1", "", "https://s3.cn-north-1.amazonaws.com.cn"},
@@ -58,7 +56,7 @@ func TestArgumentKeepsHosts(t *testing.T) {
 
 func TestParseTargetAddressingAndLock(t *testing.T) {
 	for options, want := range map[string]string{
-		"pathStyle=false":               "HostStyle:true",
+		"pathStyle=false":               "PathStyle:false HostStyle:false",
 		"hostStyle=true":                "HostStyle:true",
 		"hostStyle=true&pathStyle=true": "not both",
 		"lock=compliance":               "Lock:compliance",

@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"context"
+	"errors"
 	"os"
 	"time"
 
@@ -37,10 +38,21 @@ func keyFromAWSConfig(ctx context.Context, o Options) (Key, error) {
 		config.WithDefaultRegion(cmp.Or(o.Region, "us-east-1")), // for STS
 		config.WithDefaultsMode(aws.DefaultsModeLegacy),         // "auto" would ask the metadata service
 		config.WithLogger(logging.Nop{}))
+	foundNone := err != nil || aws.IsCredentialsProvider(cfg.Credentials, &ec2rolecreds.Provider{})
+	if foundNone { // the SDK may have failed on the file's syntax, or on an unrelated setting
+		if k, fileErr := keyFromFile(ctx, keyFiles[0], cmp.Or(o.Profile, env.SharedConfigProfile)); fileErr == nil && k.ID != "" {
+			return k, nil
+		}
+	}
+	_, lacksProfile := errors.AsType[config.SharedConfigProfileNotExistError](err)
+	if lacksProfile && o.InstanceRole && o.Profile != "" { // the profile is the operator's, and the nodes have the role
+		o.Profile = ""
+		return keyFromAWSConfig(ctx, o)
+	}
 	if err != nil {
 		return Key{}, i18n.Errorf("read S3 credentials: %w", err)
 	}
-	if aws.IsCredentialsProvider(cfg.Credentials, &ec2rolecreds.Provider{}) && !o.InstanceRole {
+	if foundNone && !o.InstanceRole {
 		if o.Profile != "" {
 			return Key{}, i18n.Errorf("the AWS profile %s has no credentials", o.Profile)
 		}

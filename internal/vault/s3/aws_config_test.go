@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/salvor-project/salvor/test/s3server"
 )
 
 const awsConfig = `
@@ -29,11 +31,7 @@ sso_role_name = r
 
 // useLocalAWS replaces the AWS settings with awsConfig and a token service on loopback.
 func useLocalAWS(t *testing.T) (file, url string) {
-	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "AWS_") {
-			t.Setenv(name, "")
-		}
-	}
+	s3server.IsolateAWS(t)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/pod" {
 			fmt.Fprint(w, `{"AccessKeyId": "POD", "SecretAccessKey": "s", "Token": "t", "Expiration": "2100-01-01T00:00:00Z"}`)
@@ -53,7 +51,6 @@ func useLocalAWS(t *testing.T) (file, url string) {
 		t.Setenv("AWS_ENDPOINT_URL_"+service, s.URL)
 	}
 	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", s.URL)
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	return file, s.URL
 }
 
@@ -64,18 +61,19 @@ func TestKeyIsFoundAsInTheAWSCLI(t *testing.T) {
 		Options
 		env, want string
 	}{
-		"nothing":        {Options{}, "", "no access key was found"},
-		"environment":    {Options{}, admin + " AWS_PROFILE=salvor", "ADMIN from AWS_ACCESS_KEY_ID"},
-		"AWS_PROFILE":    {Options{}, "AWS_PROFILE=salvor", "OWN from the AWS profile salvor"},
-		"named profile":  {Options{Profile: "salvor"}, admin, "OWN from the AWS profile salvor"},
-		"misspelled":     {Options{Profile: "slavor"}, admin, "profile, slavor"},
-		"without a key":  {Options{Profile: "empty"}, admin, "empty has no credentials"},
-		"not logged in":  {Options{Profile: "sso"}, admin, "SSO"},
-		"role":           {Options{Profile: "role"}, admin, "AssumeRole from"},
-		"role in a file": {Options{Profile: "role", CredentialsFile: file}, admin, "AssumeRole from"},
-		"IRSA":           {Options{InstanceRole: true}, "AWS_ROLE_ARN=r AWS_WEB_IDENTITY_TOKEN_FILE=" + file, "AssumeRoleWithWebIdentity from"},
-		"Pod Identity":   {Options{InstanceRole: true}, "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + url + "/pod", "POD from"},
-		"instance role":  {Options{InstanceRole: true}, "", "AWS_EC2_METADATA_DISABLED"},
+		"nothing":         {Options{}, "", "no access key was found"},
+		"environment":     {Options{}, admin + " AWS_PROFILE=salvor", "ADMIN from AWS_ACCESS_KEY_ID"},
+		"AWS_PROFILE":     {Options{}, "AWS_PROFILE=salvor", "OWN from the AWS profile salvor"},
+		"named profile":   {Options{Profile: "salvor"}, admin, "OWN from the AWS profile salvor"},
+		"misspelled":      {Options{Profile: "slavor"}, admin, "profile, slavor"},
+		"without a key":   {Options{Profile: "empty"}, admin, "empty has no credentials"},
+		"not logged in":   {Options{Profile: "sso"}, admin, "SSO"},
+		"role":            {Options{Profile: "role"}, admin, "AssumeRole from"},
+		"role in a file":  {Options{Profile: "role", CredentialsFile: file}, admin, "AssumeRole from"},
+		"IRSA":            {Options{InstanceRole: true}, "AWS_ROLE_ARN=r AWS_WEB_IDENTITY_TOKEN_FILE=" + file, "AssumeRoleWithWebIdentity from"},
+		"Pod Identity":    {Options{InstanceRole: true}, "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + url + "/pod", "POD from"},
+		"no profile here": {Options{Profile: "laptop", InstanceRole: true}, "AWS_CONTAINER_CREDENTIALS_FULL_URI=" + url + "/pod", "POD from"},
+		"instance role":   {Options{InstanceRole: true}, "", "AWS_EC2_METADATA_DISABLED"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for variable := range strings.FieldsSeq(c.env) {
@@ -90,6 +88,18 @@ func TestKeyIsFoundAsInTheAWSCLI(t *testing.T) {
 	}
 	if _, err := AccessKey("", "role"); !strings.Contains(fmt.Sprint(err), "temporary") {
 		t.Errorf("got %v, want a refusal to store a role's key", err)
+	}
+}
+
+func TestSharedFileWithByteOrderMark(t *testing.T) {
+	file, _ := useLocalAWS(t)
+	file += ".credentials"
+	if err := os.WriteFile(file, []byte("\ufeff[default]\naws_access_key_id = OWN\naws_secret_access_key = s\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", file)
+	if k, err := AccessKey("", ""); err != nil || k.ID != "OWN" {
+		t.Errorf("got %q, %v, want OWN", k.ID, err)
 	}
 }
 

@@ -53,16 +53,21 @@ func findKey(ctx context.Context, o Options) (Key, error) {
 		o.Profile = all[0] // a file with a single profile needs no profile name
 	}
 	o.Profile = cmp.Or(o.Profile, defaultProfile)
-	// Unlike the SDK's parser, this one accepts a byte order mark, and a key without a section.
-	file := credentials.FileAWSCredentials{Filename: o.CredentialsFile, Profile: o.Profile}
+	k, err := keyFromFile(ctx, o.CredentialsFile, o.Profile)
+	if err == nil && k.ID == "" { // the profile may assume a role
+		return keyFromAWSConfig(ctx, o)
+	}
+	return k, err
+}
+
+// keyFromFile reads one profile. Unlike the SDK's parser, it accepts a byte order mark, and a key without a section.
+func keyFromFile(ctx context.Context, path, profile string) (Key, error) {
+	file := credentials.FileAWSCredentials{Filename: path, Profile: profile}
 	v, err := file.RetrieveWithCredContext(&credentials.CredContext{Context: ctx})
 	if err != nil {
 		return Key{}, i18n.Errorf("read S3 credentials: %w", err)
 	}
-	if v.AccessKeyID == "" { // the profile may assume a role
-		return keyFromAWSConfig(ctx, o)
-	}
-	return Key{v.AccessKeyID, v.SecretAccessKey, i18n.Verbatim(o.CredentialsFile), v.SessionToken, v.Expiration}, nil
+	return Key{v.AccessKeyID, v.SecretAccessKey, i18n.Verbatim(path), v.SessionToken, v.Expiration}, nil
 }
 
 func loadCredentials(o Options) *credentials.Credentials {

@@ -161,10 +161,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE"} {
-		t.Setenv(name, "")
-	}
-	t.Setenv("HOME", t.TempDir())
+	s3server.IsolateAWS(t)
 	for name, c := range map[string]struct {
 		change func(*s3.Options)
 		is     error

@@ -25,6 +25,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/status"
 	"github.com/salvor-project/salvor/test/fleets"
 	"github.com/salvor-project/salvor/test/ports"
+	"github.com/salvor-project/salvor/test/s3server"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -156,9 +157,7 @@ func TestCopiedConfigurationAndRedaction(t *testing.T) {
 	if _, b, err := heartbeat.Read(t.Context(), f.Open(bucket), "prod"); err != nil || bytes.Contains(b, []byte("hunter2")) {
 		t.Errorf("got %s, %v, want no password", b, err)
 	}
-	t.Setenv("AWS_ACCESS_KEY_ID", "")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
-	t.Setenv("AWS_PROFILE", "")
+	s3server.IsolateAWS(t)
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", bucket.S3.Credentials)
 	bucket.S3.Credentials, bucket.S3.Profile, bucket.S3.CA = "/missing/credentials", "agent", "/missing/ca"
 	f.Configure("prod", bucket)

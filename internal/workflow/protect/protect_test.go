@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/test/s3server"
 )
 
 func must(t *testing.T, err error) {
@@ -40,10 +41,10 @@ func discovered() cluster.Config {
 
 // fresh returns the setup of a cluster without agents, with one bucket as its target.
 func fresh(t *testing.T) *Setup {
+	s3server.IsolateAWS(t)
 	for name, value := range map[string]string{"HOME": t.TempDir(), "SALVOR_SSH_CONFIG": "none", "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "s3cret", "AWS_SESSION_TOKEN": ""} {
 		t.Setenv(name, value)
 	}
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	cfg := discovered()
 	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Name: "s3", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket"}}}}
 	var agents []plan.Agent

@@ -127,7 +127,6 @@ func (s *Setup) setWebhook(address string) error {
 	if b.WebhookFile != "" {
 		current, _ := s.readKey(webhookFile, &b.WebhookFile) // an unreadable file is replaced
 		if first, _, _ := strings.Cut(string(current), "\n"); strings.TrimSpace(first) == address {
-			b.WebhookFormat = cmp.Or(b.WebhookFormat, format)
 			return nil
 		}
 	}

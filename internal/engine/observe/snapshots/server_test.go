@@ -113,7 +113,7 @@ func TestServerDataThatWasMovedAsideIsFound(t *testing.T) {
 }
 
 func TestServerSnapshotsInS3(t *testing.T) {
-	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
+	s3server.IsolateAWS(t)
 	s, store, ctx := newServer(t), s3server.Start(t), wait.Context(t)
 	flags, secret := "--etcd-s3", map[string][]byte{}
 	for name, value := range map[string]string{"endpoint": store.Endpoint, "insecure": "true", "bucket": "backups", "folder": "prod",
