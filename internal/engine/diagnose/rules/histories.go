@@ -204,12 +204,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 			note(m, i18n.Textf("users have changed more objects in %s than on the serving members", m.Config.Name))
 		}
 	}
-	_, forcedOut := history.ForcedAlone(v)
-	for _, s := range v.Snapshots() {
-		if id := view.SnapshotID(s.Host, s.Path); len(forcedOut) > 0 && history.HasMoreUserChanges(v, id) {
-			out = append(out, occurrenceOf(id, []any{s.DB.Value.Revision}, i18n.Textf("users have changed more objects in %s than on the serving members", id)))
-		}
-	}
+	out = append(out, filesWithMoreChanges(v)...)
 	if c, ok := history.LostByBump(v); ok {
 		why := i18n.Textf("%s has revision %d; without the one billion that a restore added, the cluster is at revision %d", c.ID, c.Revision, history.OwnRevision(v)-cluster.RevisionBump)
 		out = append(out, occurrenceOf(c.ID, []any{c.Revision}, why))
@@ -221,6 +216,31 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 		if why := whyOtherHistory(v, c); !why.IsZero() {
 			note(c, why)
 		}
+	}
+	return out
+}
+
+// filesWithMoreChanges finds the snapshots and copied data dirs in which users have changed more than in
+// a cluster that was forced to run alone or restored by hand.
+func filesWithMoreChanges(v view.Cluster) (out []occurrence) {
+	if len(v.Facts.Compared.Pairs) == 0 {
+		return nil
+	}
+	_, forcedOut := history.ForcedAlone(v)
+	bumped, _ := history.LostByBump(v)
+	note := func(id string, revision int64) {
+		alreadyReported := revision > history.OwnRevision(v) || id == bumped.ID
+		lostByForce := len(forcedOut) > 0 && history.HasMoreUserChanges(v, id)
+		lostByRestore := !alreadyReported && history.RestoredByHand(v) && history.LeadsAllMembers(v, id)
+		if lostByForce || lostByRestore {
+			out = append(out, occurrenceOf(id, []any{revision}, i18n.Textf("users have changed more objects in %s than in the cluster", id)))
+		}
+	}
+	for _, s := range v.Snapshots() {
+		note(view.SnapshotID(s.Host, s.Path), s.DB.Value.Revision)
+	}
+	for _, c := range history.DirCopies(v) {
+		note(c.ID, c.Revision)
 	}
 	return out
 }

@@ -236,6 +236,25 @@ func TestNoPromiseIsFalse(t *testing.T) {
 	}
 }
 
+// These histories are too rare to be among the seeds of a normal run.
+func TestRareForks(t *testing.T) {
+	t.Parallel()
+	for name, rare := range map[string][]uint64{
+		"the old member's WAL is purged":         {3065, 8646},
+		"the forced member has lost its db":      {8374, 9540},
+		"a moved-aside copy has more changes":    {4355, 5199, 7493, 8581},
+		"a db without a WAL has reused the term": {2174},
+		"a snapshot has more than such a db":     {4287, 5210, 7261},
+	} {
+		for _, seed := range rare {
+			x := newTrial(seed)
+			if problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.wrongChoice()); problem != "" {
+				t.Errorf("%s, seed %d: %s\n%v", name, seed, problem, x.model)
+			}
+		}
+	}
+}
+
 // Without any one of the rows that can cancel a proof, TestNoPromiseIsFalse fails.
 func TestEveryDoubtIsNeeded(t *testing.T) {
 	t.Parallel()

@@ -61,19 +61,26 @@ func (s *sources) isDBWithoutWAL(c Candidate) bool {
 }
 
 // chooseDBAhead chooses an intact db without a WAL if it continues the chosen candidate. Without any
-// other source the db is not chosen, because the operator should look for a backup first.
+// other source the db is not chosen, because the operator should look for a backup first. The db may
+// also be from a fork, so a compared source with more changes by users is chosen instead.
 func (s *sources) chooseDBAhead(candidates []Candidate) {
 	previous, best := &candidates[slices.IndexFunc(candidates, isChosen)], slices.IndexFunc(candidates, s.isDBWithoutWAL)
 	if best < 0 || previous.Kind == FromDisks || !s.relate(candidates[best], *previous).newer {
 		return
 	}
 	db := &candidates[best]
+	winner, why := db, i18n.New("candidate.chosen.db", previous.ID)
 	for i, c := range candidates {
-		if c.Chosen || s.isDBWithoutWAL(c) {
-			candidates[i].Chosen, candidates[i].Why = false, i18n.New("candidate.loses-more", db.ID)
+		if c.eligible() && s.v.Facts.Compared.Lead(comparedAs(s.v, c), comparedAs(s.v, *winner)) > 0 {
+			winner, why = &candidates[i], i18n.Textf("chosen: it has more changes by users than %s", db.ID)
 		}
 	}
-	db.Chosen, db.Why = true, i18n.New("candidate.chosen.db", previous.ID)
+	for i, c := range candidates {
+		if c.Chosen || s.isDBWithoutWAL(c) {
+			candidates[i].Chosen, candidates[i].Why = false, i18n.New("candidate.loses-more", winner.ID)
+		}
+	}
+	winner.Chosen, winner.Why = true, why
 }
 
 // isFromOtherHistory reports whether db, despite its higher revision, belongs to an abandoned

@@ -20,7 +20,8 @@ func ToCompare(v view.Cluster, candidates []Candidate, conflicts Conflicts) (ids
 	_, forcedOut := history.ForcedAlone(v)
 	identityInferred := v.Facts.ExpectedIdentity().Member != ""
 	secondCluster := slices.ContainsFunc(v.Members, func(m view.Member) bool { return v.IsForeign(m) && !m.Replaced })
-	if !Conflicting(v, conflicts) && len(forcedOut) == 0 && !secondCluster && !identityInferred && !holdsTwoClusters(v) {
+	mayHaveForked := len(forcedOut) > 0 || secondCluster || identityInferred || holdsTwoClusters(v) || dbReplacesSurvivor(candidates)
+	if !Conflicting(v, conflicts) && !mayHaveForked {
 		return nil
 	}
 	for _, m := range v.Members {
@@ -41,6 +42,13 @@ func ToCompare(v view.Cluster, candidates []Candidate, conflicts Conflicts) (ids
 		return nil
 	}
 	return ids
+}
+
+// dbReplacesSurvivor reports whether a db without a WAL is chosen over a usable survivor. A fork can reuse
+// a term, so only the objects can show that the db does not continue the survivor's history.
+func dbReplacesSurvivor(candidates []Candidate) bool {
+	chosen, _ := Chosen(candidates)
+	return chosen.Kind == FromPages && slices.ContainsFunc(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.eligible() })
 }
 
 // holdsTwoClusters reports whether the members of the lineage have different kube-system UIDs.

@@ -6,6 +6,7 @@ package history
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -104,6 +105,9 @@ func Contradiction(a, b view.Member) i18n.Text {
 	if why := view.FirstText(impossibleRevision(a, b), impossibleRevision(b, a), forcedRemovalConflict(a, b), forcedRemovalConflict(b, a)); !why.IsZero() {
 		return why
 	}
+	if why := view.FirstText(neverMember(a, b), neverMember(b, a)); !why.IsZero() {
+		return why
+	}
 	commonIndex := min(a.CommittedUpTo(), b.CommittedUpTo())
 	logA, logB := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
 	if logA.FirstIndex == 1 && logB.FirstIndex == 1 && logA.Restored != logB.Restored && commonIndex > max(logA.Restored, logB.Restored) {
@@ -150,11 +154,42 @@ func forcedRemovalConflict(forced, m view.Member) i18n.Text {
 		// m's WAL may no longer reach back that far, but it has continued under the ID that was removed.
 		removed := slices.Contains(forced.Facts.Disk.Value.DB.Value.RemovedMembers, m.ID().Value)
 		continuedAfterRemoval := log.FirstIndex > i && removed && len(forced.MemberList()) == 1
-		if hasOtherEntry || continuedAfterRemoval {
+		// m's own db shows the fork too, unless the forced member's db did not record the removal either.
+		missedRemoval := log.FirstIndex > i && passedWithoutRemoval(m, i) && !passedWithoutRemoval(forced, i)
+		if hasOtherEntry || continuedAfterRemoval || missedRemoval {
 			return i18n.Textf("%s was started with --force-new-cluster and diverges at entry %d; %s has entries up to %d", forced.Config.Name, i, m.Config.Name, log.LastIndex)
 		}
 	}
 	return i18n.Text{}
+}
+
+// passedWithoutRemoval reports whether a member's db has applied an index, and lists no removed member.
+func passedWithoutRemoval(m view.Member, index uint64) bool {
+	db, known := ownDB(m)
+	return known && db.ConsistentIndex >= index && len(db.RemovedMembers) == 0
+}
+
+// neverMember explains the conflict if the history of other has passed the end of m's WAL, and has neither
+// added nor removed m. It skips a WAL that starts at entry 1: a new member receives those entries before
+// the one that added it.
+func neverMember(m, other view.Member) i18n.Text {
+	id, log := m.ID(), m.Facts.Disk.Value.Log.Value
+	db, known := ownDB(other)
+	coversWAL := known && other.Facts.Disk.Value.Log.Value.FromBootstrap && db.ConsistentIndex >= log.LastIndex
+	if !id.OK || log.FirstIndex <= 1 || !coversWAL {
+		return i18n.Text{}
+	}
+	listed := slices.ContainsFunc(slices.Concat(db.Members, other.MemberList()), func(e cluster.MemberEntry) bool { return e.ID == id.Value })
+	if listed || slices.Contains(db.RemovedMembers, id.Value) {
+		return i18n.Text{}
+	}
+	return i18n.Textf("%s has entries up to %d, but was never a member in the history of %s", m.Config.Name, log.LastIndex, other.Config.Name)
+}
+
+// ownDB returns a member's db, and whether it reliably shows the membership in the history of its WAL.
+func ownDB(m view.Member) (cluster.DB, bool) {
+	db := m.Facts.Disk.Value.DB
+	return db.Value, db.OK && m.UsableDB() && !m.HasMismatchedWAL() && len(db.Value.Members) > 0
 }
 
 // revisionSlack is how many revisions two readings may differ by if they were not simultaneous.
@@ -170,10 +205,10 @@ func impossibleRevision(early, late view.Member) i18n.Text {
 		return i18n.Textf("%s was restored at revision %d, but %s has at most revision %d, so their histories differ", early.Config.Name, earlyRevision, late.Config.Name, lateBound.Value)
 	}
 	slackBelow, slackAbove := int64(revisionSlack), int64(revisionSlack)
-	// Members that were restored from different snapshots have identical WALs, so only their exact
-	// revisions distinguish them. A db needs no slack: it stores both values in one transaction.
-	bothRestored := early.Facts.Disk.Value.Log.Value.Restored > 0 && late.Facts.Disk.Value.Log.Value.Restored > 0
-	if bothRestored && !early.Facts.Live.OK {
+	// A restore reuses terms and indexes, so the exact revisions may be all that distinguishes its history
+	// from the old one, or from another restore. A db needs no slack: it stores both values in one transaction.
+	anyRestored := early.Facts.Disk.Value.Log.Value.Restored > 0 || late.Facts.Disk.Value.Log.Value.Restored > 0
+	if anyRestored && !early.Facts.Live.OK {
 		slackBelow = 0
 		if !late.Facts.Live.OK {
 			slackAbove = 0

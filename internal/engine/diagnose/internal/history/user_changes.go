@@ -55,3 +55,18 @@ func HasMoreUserChanges(v view.Cluster, source string) bool {
 		return v.Facts.Compared.Lead(source, serving.SourceID()) > 0
 	})
 }
+
+// LeadsAllMembers reports whether users have changed more in a source than on each member of the lineage
+// that it was compared with. It returns false if there is no such member.
+func LeadsAllMembers(v view.Cluster, source string) (leads bool) {
+	for _, m := range v.Members {
+		if _, compared := v.Facts.Compared.Between(source, m.SourceID()); !compared || !v.SameLineage(m) {
+			continue
+		}
+		if v.Facts.Compared.Lead(source, m.SourceID()) <= 0 {
+			return false
+		}
+		leads = true
+	}
+	return leads
+}
