@@ -121,7 +121,7 @@ const spaceTimeout = 10 * time.Second
 // Space describes the disk of a directory target. known is false for other kinds of targets, and if
 // it does not respond.
 func (v *Vault) Space(ctx context.Context, t target.Target) (s diskspace.Space, known bool) {
-	disk, ok := t.(target.Disk)
+	disk, ok := t.(diskspace.Measurer)
 	if !ok || t.Properties().Absent {
 		return s, false
 	}

@@ -70,6 +70,7 @@ func BenchmarkProtect(b *testing.B) {
 	s.waitCurrent()
 	syscall.Sync()
 
+	b.Log("the cluster and the vault are ready")
 	self, err := os.Executable()
 	check(b, err)
 	term := s.status().RaftTerm

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault/remote"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
@@ -34,7 +35,7 @@ func (a *agentWork) watchSpace(ctx context.Context, scheduler *Agent) {
 	}
 	defer own.Close()
 	isTight := func(t target.Target) bool {
-		disk, isDisk := t.(target.Disk)
+		disk, isDisk := t.(diskspace.Measurer)
 		if _, isRemote := t.(*remote.Target); isRemote || !isDisk || t.Properties().Absent {
 			return false
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
@@ -120,9 +119,9 @@ func (s Input) certificates(i *Item) {
 			if c.CA() {
 				t = i18n.New("audit.ca-ends", host.Host, c.Source, end, host.Remedy(c.Certificate))
 			}
-			if urgency := pki.UrgencyAt(c.Certificate, host.At); urgency >= pki.Overdue {
+			if urgency := cluster.UrgencyAt(c.Certificate, host.At); urgency >= cluster.Overdue {
 				i.note(Fail, t)
-			} else if urgency == pki.Due {
+			} else if urgency == cluster.Due {
 				i.note(Warn, t)
 			}
 		}

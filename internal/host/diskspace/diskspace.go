@@ -4,6 +4,7 @@
 package diskspace
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"path/filepath"
@@ -42,6 +43,11 @@ type Space struct {
 
 // Room returns how much Salvor may still write. It is negative if part of the reserve is in use.
 func (s Space) Room() int64 { return s.Free - s.Reserve }
+
+// Measurer is storage that may know the space on its file system. If not, Space returns an error.
+type Measurer interface {
+	Space(ctx context.Context) (Space, error)
+}
 
 // Guard applies the rule for a caller that writes often. Its zero value is ready for concurrent use.
 type Guard struct {

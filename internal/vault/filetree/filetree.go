@@ -88,7 +88,7 @@ func (t *Target) Name() string { return t.name }
 // Properties returns the target's properties.
 func (t *Target) Properties() target.Properties { return t.props }
 
-// Space describes the file system, if the backend can; see target.Disk.
+// Space describes the file system, if the backend can; see diskspace.Measurer.
 func (t *Target) Space(context.Context) (diskspace.Space, error) {
 	if b, ok := t.backend.(interface {
 		Space(root string) (diskspace.Space, error)

@@ -96,7 +96,7 @@ func (t *Target) Delete(ctx context.Context, key string) error {
 	return t.call(ctx, request{op: "delete", key: key}, new(any))
 }
 
-// Space describes the directory's file system; see target.Disk. An agent of an early release refuses.
+// Space describes the directory's file system; see diskspace.Measurer. An agent of an early release refuses.
 func (t *Target) Space(ctx context.Context) (s diskspace.Space, err error) {
 	err = t.call(ctx, request{op: "space"}, &s)
 	return s, err

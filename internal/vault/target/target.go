@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/host/diskspace"
 )
 
 // Target is a storage location for backups. It is safe for concurrent use. Creating a Target does
@@ -45,11 +44,6 @@ type Target interface {
 // Retainer is a target that can extend an object's lock. It never shortens one.
 type Retainer interface {
 	Retain(ctx context.Context, key string, until time.Time) error
-}
-
-// Disk is a target that may know the space on its file system. If not, Space returns an error.
-type Disk interface {
-	Space(ctx context.Context) (diskspace.Space, error)
 }
 
 // Properties classify a target for the 3-2-1 rule.

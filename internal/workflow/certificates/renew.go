@@ -12,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -23,7 +22,7 @@ import (
 )
 
 // RenewWithin is the default renewal window: certificates that expire within it are renewed.
-const RenewWithin = pki.RenewWithin
+const RenewWithin = cluster.RenewWithin
 
 // ErrNoneDue reports that no certificate expires within the renewal window.
 var ErrNoneDue = i18n.Errorf("no certificate is due for renewal")

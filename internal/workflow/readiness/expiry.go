@@ -29,7 +29,7 @@ type Expiries struct {
 // ExpiryGroup is the certificates, or the CAs, that expire on the same day and have the same state.
 type ExpiryGroup struct {
 	CA bool
-	// State is judged by each host's clock. A certificate is expiring within its pki.NoticePeriod.
+	// State is judged by each host's clock. A certificate is expiring within its cluster.NoticePeriod.
 	State pki.State
 	// Expires is the earliest expiry in the group.
 	Expires time.Time
@@ -77,8 +77,8 @@ func GroupExpiries(hosts []certs.HostReport) (e Expiries) {
 }
 
 func (e *Expiries) add(h certs.HostReport, c cluster.Certificate, source string, ca bool) {
-	state := h.State(c, pki.NoticePeriod(c))
-	if remedy := h.Remedy(c); pki.UrgencyAt(c, h.At) >= pki.Due && !slices.Contains(e.Remedies, remedy) {
+	state := h.State(c, cluster.NoticePeriod(c))
+	if remedy := h.Remedy(c); cluster.UrgencyAt(c, h.At) >= cluster.Due && !slices.Contains(e.Remedies, remedy) {
 		e.Remedies = append(e.Remedies, remedy)
 	}
 	i := slices.IndexFunc(e.Groups, func(g ExpiryGroup) bool {

@@ -78,10 +78,10 @@ func certificatesOf(h certs.HostReport) (all []cluster.Certificate) {
 
 // checkExpiry judges a certificate by its host's clock.
 func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
-	renew, urgency := h.Remedy(c), pki.UrgencyAt(c, h.At)
+	renew, urgency := h.Remedy(c), cluster.UrgencyAt(c, h.At)
 	name, left := filepath.Base(c.Source), c.NotAfter.Sub(h.At)
 	expires := i18n.Textf("next expiry in %s (%s on %s)", i18n.Ago(left), name, h.Host)
-	if urgency >= pki.Due && renew != certs.RenewCommand { // other certificates may expire before it
+	if urgency >= cluster.Due && renew != certs.RenewCommand { // other certificates may expire before it
 		expires = i18n.Textf("a CA expires in %s (%s on %s)", i18n.Ago(left), name, h.Host)
 	}
 	switch state := h.State(c, 0); {
@@ -89,9 +89,9 @@ func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
 		return Check{Problem, i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew}
 	case state == pki.NotYetValid:
 		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor certs"}
-	case urgency == pki.Imminent:
+	case urgency == cluster.Imminent:
 		return Check{Problem, expires, renew}
-	case urgency >= pki.Due:
+	case urgency >= cluster.Due:
 		return Check{Remark, expires, renew}
 	}
 	return Check{OK, expires, ""}

@@ -70,7 +70,7 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 func caRemedy(reports []certs.HostReport) string {
 	for _, h := range reports {
 		for _, c := range cmp.Or(h.List, &certs.List{}).Certificates {
-			if c.CA() && pki.UrgencyAt(c.Certificate, h.At) >= pki.Due {
+			if c.CA() && cluster.UrgencyAt(c.Certificate, h.At) >= cluster.Due {
 				return h.Remedy(c.Certificate)
 			}
 		}
@@ -110,7 +110,7 @@ func certSummary(ui *console.UI, s Summary, failOn string) []markedLine {
 		out = append(out, markedLine{report.MarkOpen, ui.Message("certs.sum.none")})
 	case len(out) == 0:
 		mark := report.MarkGood
-		if time.Until(s.First) < pki.RenewWithin {
+		if time.Until(s.First) < cluster.RenewWithin {
 			mark = report.MarkWarn
 		}
 		out = append(out, markedLine{mark, ui.Message("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
@@ -187,7 +187,7 @@ func newCertRow(ui *console.UI, host certs.HostReport, c cluster.Certificate, wi
 	if left < 48*time.Hour {
 		text = i18n.Ago(left)
 	}
-	switch host.State(c, cmp.Or(within, pki.NoticePeriod(c))) {
+	switch host.State(c, cmp.Or(within, cluster.NoticePeriod(c))) {
 	case pki.Expired:
 		r.row.Mark, text = report.MarkBad, ui.Message("certs.expired", c.NotAfter.Format(time.DateOnly))
 	case pki.NotYetValid:

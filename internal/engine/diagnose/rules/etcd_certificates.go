@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -237,7 +236,7 @@ func findCertsWithWrongName(v view.Cluster) []occurrence {
 }
 
 func expiresSoon(c cluster.Certificate, now time.Time) bool {
-	return !view.Expired(c, now) && now.Add(pki.RenewWithin).After(c.NotAfter)
+	return !view.Expired(c, now) && now.Add(cluster.RenewWithin).After(c.NotAfter)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

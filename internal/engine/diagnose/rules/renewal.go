@@ -6,7 +6,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -145,7 +144,7 @@ func findPartialRenewal(v view.Cluster) []occurrence {
 			line := i18n.Textf("%s: %s is valid until %s", k.host, c.Path, formatTime(c.Certificate.Value.NotAfter))
 			if view.Expired(c.Certificate.Value, k.now) || expiresSoon(c.Certificate.Value, k.now) {
 				old[c.Role] = append(old[c.Role], line)
-			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*pki.RenewWithin {
+			} else if c.Certificate.Value.NotAfter.Sub(k.now) > 2*cluster.RenewWithin {
 				fresh[c.Role] = append(fresh[c.Role], line)
 			}
 		}

@@ -68,7 +68,7 @@ func (env Env) componentsWithRole(role cluster.Role) (out []node.Component) {
 		}
 	}
 	switch {
-	case role == RoleKubelet && isNode && n.HasKubelet():
+	case role == RoleKubelet && isNode && n.Kubelet != cluster.NoKubelet:
 		return []node.Component{{Run: cluster.Component{Systemd: n.Unit()}}}
 	case n.Component(role) != (cluster.Component{}):
 		return []node.Component{node.OfNode(n, role)}

@@ -1,10 +1,6 @@
-package pki
+package cluster
 
-import (
-	"time"
-
-	"github.com/salvor-project/salvor/internal/base/cluster"
-)
+import "time"
 
 const day = 24 * time.Hour
 
@@ -26,7 +22,7 @@ const (
 )
 
 // NoticePeriod returns how long before its expiry a certificate is due. Replacing a CA takes planning.
-func NoticePeriod(c cluster.Certificate) time.Duration {
+func NoticePeriod(c Certificate) time.Duration {
 	if c.Use == "ca" {
 		return 365 * day
 	}
@@ -34,7 +30,7 @@ func NoticePeriod(c cluster.Certificate) time.Duration {
 }
 
 // UrgencyAt grades a certificate's expiry at a given time.
-func UrgencyAt(c cluster.Certificate, at time.Time) Urgency {
+func UrgencyAt(c Certificate, at time.Time) Urgency {
 	switch left := c.NotAfter.Sub(at); {
 	case left < 7*day:
 		return Imminent
