@@ -60,13 +60,14 @@ func withSourceInProcess(v view.Cluster, d Diagnosis) Diagnosis {
 }
 
 // needsRebuild reports whether the members cannot be replaced one at a time. That takes a quorum
-// without the replaced member, and must not rely mostly on members that are about to exit.
+// without the replaced member, and a disk that keeps the data if the members on deleted files exit.
 func needsRebuild(v view.Cluster, d Diagnosis) bool {
 	if d.Scenario != MemberLost {
 		return d.rebuilds()
 	}
 	aboutToExit := slices.DeleteFunc(v.OnDeletedFiles(), view.Member.CanRewriteDB)
-	irreplaceable := v.Voters == v.Quorum || len(aboutToExit) >= v.Quorum
+	onlyInProcesses := len(aboutToExit) >= v.Quorum && len(v.IntactVoters()) == 0
+	irreplaceable := v.Voters == v.Quorum || onlyInProcesses
 	return irreplaceable && len(v.IntactVoters())+v.UnobservedVoters() < v.Quorum
 }
 

@@ -24,7 +24,7 @@ func TestDataInProcessesIsSavedFirst(t *testing.T) {
 	}{
 		"two dbs":                   {withoutDB(stories.Serving()), false, "rewrite-db@m1 rewrite-db@m2 await-quorum@m1"},
 		"two dbs and a lost member": {withoutDB(stories.Serving().Gone("m3")), false, "rewrite-db@m1 rewrite-db@m2 save-snapshot@m1"},
-		"two data dirs":             {withDeletedFiles(stories.Serving(), "m1", "m2"), false, rebuild},
+		"two data dirs":             {withDeletedFiles(stories.Serving(), "m1", "m2"), false, "save-snapshot@m3"},
 		"all data dirs":             {withDeletedFiles(stories.Serving(), "m1", "m2", "m3"), false, rebuild},
 		"the last process":          {withDeletedFiles(stories.Serving().Gone("m2", "m3").NoQuorum("m1"), "m1"), false, rebuild},
 		"a named snapshot":          {withDeletedFiles(stories.Serving(), "m2"), true, "save-open-files@m2 check-image@hm1"},
