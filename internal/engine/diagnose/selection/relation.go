@@ -79,7 +79,7 @@ func (s *sources) relateToMember(a, member Candidate) (r relation) {
 	if a.Kind == FromSnapshot {
 		file := view.Snapshot{Host: a.Host, SnapshotFacts: v.SnapshotFiles[a.ID]}
 		if !v.IsIntactSnapshot(file) {
-			return relation{}
+			return relation{kinship: unknown}
 		}
 		isLater := r.newer || snapshotIsNewer(v, file, member)
 		r.newer = isLater && a.Revision.Value > member.Revision.Value
@@ -101,7 +101,7 @@ func (s *sources) relateToMember(a, member Candidate) (r relation) {
 func relateBackups(v view.Cluster, a, b Candidate) relation {
 	switch {
 	case !leaseTimeOf(v, a).after(leaseTimeOf(v, b)):
-		return relation{}
+		return relation{kinship: unknown}
 	case a.Revision.Value < b.Revision.Value:
 		return relation{forked, true}
 	}
@@ -113,7 +113,7 @@ func relateDB(v view.Cluster, db, other Candidate) relation {
 	isSurvivor := other.Kind == FromSurvivor
 	switch {
 	case db.Revision.Value <= other.Revision.Value:
-		return relation{}
+		return relation{kinship: unknown}
 	case isSurvivor && !dbMatchesWAL(v.Member(db.Member).Facts.Disk.Value.DB.Value, v.Member(other.Member)):
 		return relation{kinship: forked}
 	case isSurvivor && db.LastIndex <= other.LastIndex:
