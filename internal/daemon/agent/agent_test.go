@@ -493,7 +493,9 @@ func TestHangingBackupReleasesLease(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(2 * time.Hour) // the hanging backup returns meanwhile
 		// If another agent holds the lease and produces no backup, the waiting agent sends an alert.
+		l.mu.Lock()
 		l.held, alerts = "b", nil
+		l.mu.Unlock()
 		c.State = &memoryStore{}
 		run(t, 4*time.Hour, c)
 		if len(alerts) != 1 || !strings.Contains(alerts[0], "another agent is already taking a backup") {
