@@ -68,12 +68,16 @@ test-integration: setup-integration ## Run the long scenarios, and the tests tha
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
 # The packages that start most goroutines. The race detector needs cgo, and compiles everything again.
-RACE_PKGS = $(addprefix ./internal/,daemon/... vault/... backup host/transport engine/run web/access web/jobs web/page)
+RACE_PKGS = $(addprefix ./internal/,daemon/... vault/crypt vault/raftlog vault/remote vault/s3 host/transport engine/run web/access web/jobs web/page)
+# The other tests of package vault repeat these code paths for each kind of damage, which would take minutes.
+RACE_VAULT_TESTS = Fanout|Stream|Watchdog|Slow|Hang|Fence|Throttle|ReadOnce
+GO_TEST_RACE = CGO_ENABLED=1 $(GO) test -race -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration'
 
 .PHONY: test-race
 test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)
 	$(GO) run ./test/setup
-	CGO_ENABLED=1 $(GO) test -race -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(RACE_PKGS),$(PKGS))
+	$(GO_TEST_RACE) $(RACE_PKGS)
+	$(GO_TEST_RACE) -run '$(RACE_VAULT_TESTS)' ./internal/vault
 
 KUBERNETES    ?= 1.23 1.31 1.36 1.37 upgraded
 VERSION_PKGS   = $(addprefix ./internal/,cli kube/dump workflow/browse workflow/export repair/quarantine repair/recreate repair/rotate engine/run/action engine/run/internal/apiwrite)
