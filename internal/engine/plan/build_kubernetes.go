@@ -2,13 +2,11 @@ package plan
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // BatchSize is the number of nodes that are worked on at once. If all kubelets of a large cluster
@@ -202,7 +200,7 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 	var out []StepID
 	for _, m := range members {
 		n, ok := b.facts.Config.Node(m.Host)
-		if m.Run.StaticPod == "" || !ok || b.runsBehindBalancer(n) && !b.predatesVolumeReconstruction(n) {
+		if m.Run.StaticPod == "" || !ok || b.restartMayDelayPods(n) {
 			continue
 		}
 		id := stepID(action.KindRestartKubelet, n.Host)
@@ -213,29 +211,6 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 		out = append(out, id)
 	}
 	return out
-}
-
-// runsBehindBalancer reports whether a node's kubelet is running, and reaches the API through the load balancer.
-// That accepts and closes connections during the outage, so each request takes ten seconds of retries. After
-// a restart, such a kubelet makes two requests before it mounts a new pod's volumes
-// (pkg/kubelet/volumemanager/reconciler, updateReconstructedFromNodeStatus).
-func (in *inputs) runsBehindBalancer(n cluster.Node) bool {
-	h, _ := in.facts.Host(n.Host)
-	k, balancer := h.Node.Kubernetes.Value, in.facts.Config.Kubernetes.LoadBalancer
-	return k.Kubelet.Value.Active == "active" && balancer != "" && slices.ContainsFunc(k.Configs, func(c cluster.KubeConfig) bool {
-		return filepath.Base(c.Path) == "kubelet.conf" && c.Server.Value == balancer
-	})
-}
-
-// predatesVolumeReconstruction reports whether a node's kubelet is too old to make those requests. It is
-// never newer than the API server.
-func (in *inputs) predatesVolumeReconstruction(n cluster.Node) bool {
-	h, _ := in.facts.Host(n.Host)
-	return slices.ContainsFunc(h.Node.Kubernetes.Value.Manifests.Value, func(m cluster.Manifest) bool {
-		_, tag, _ := strings.Cut(filepath.Base(m.Pod.Value.Image), ":")
-		minor := kube.Minor(tag)
-		return m.Path == n.APIServer.StaticPod && minor > 0 && minor < 27
-	})
 }
 
 // restartKubelets restarts kubelets in batches, control plane nodes first. It skips those that the

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -18,6 +19,7 @@ type rebuilder struct{ *builder }
 func (b rebuilder) rebuild() error {
 	b.saveOpenFiles()
 	if b.facts.Config.Embedded() {
+		b.warnOfBuildingAll(i18n.Textf("etcd is embedded in the servers"))
 		return b.rebuildEmbedded()
 	}
 	if err := b.checkAPIServersStop(); err != nil {

@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// Rebuild is a way to give all members the source's data. The zero value selects one by the size of the db.
+// Rebuild is a way to give all members the source's data. The zero value selects the faster one.
 type Rebuild string
 
 const (
@@ -26,27 +27,56 @@ func (r Rebuild) AvoidsCopies(size int64) bool {
 // ServesFirst reports whether the plan rebuilds one member, which the others join.
 func (p Plan) ServesFirst() bool { return p.HasStep(action.KindCheckHash) }
 
-// seedMember returns the member to serve from. It reports false if all members have to be built.
+// seedMember returns the member to serve from. It reports false if all members are to be built.
 func (b rebuilder) seedMember(members []cluster.Member) (cluster.Member, bool) {
+	if !b.choices.Rebuild.AvoidsCopies(b.sourceBytes()) && !b.avoidsSlowStarts(members) {
+		return cluster.Member{}, false
+	}
+	seed, obstacle := b.findSeed(members)
+	if !obstacle.IsZero() {
+		b.warnOfBuildingAll(obstacle)
+	}
+	return seed, obstacle.IsZero()
+}
+
+// avoidsSlowStarts reports whether a small db is served first too, so that the outage does not last
+// until several slow kubelets have started their members in turn.
+func (b rebuilder) avoidsSlowStarts(members []cluster.Member) bool {
+	return b.choices.Rebuild == "" && b.plan.quorumIsLost() && len(members) > 1 && slices.ContainsFunc(members, b.startsSlowlyWithoutAPI)
+}
+
+// warnOfBuildingAll explains why the plan does not follow --rebuild one.
+func (b rebuilder) warnOfBuildingAll(reason i18n.Text) {
+	if b.choices.Rebuild == RebuildOne {
+		b.plan.Warnings = append(b.plan.Warnings, i18n.Textf("--rebuild one has no effect, because %s.", reason))
+	}
+}
+
+// findSeed returns the member that can be built straight from the source, or why there is none.
+func (b rebuilder) findSeed(members []cluster.Member) (seed cluster.Member, obstacle i18n.Text) {
 	host, db := b.plan.Source.Host, sourceDB(b.facts, b.diag, b.plan.Source)
 	if b.plan.Source.Kind != selection.FromSnapshot {
 		files, dbOwner, walOwner := b.sourceFiles()
 		_, inProcess := b.sourceInProcess()
 		if inProcess || files.Scattered || files.DB == "" || dbOwner.Host != walOwner.Host || !b.sourceDBIsIntact(dbOwner) {
-			return cluster.Member{}, false // the data has to be assembled first
+			return seed, i18n.Textf("the data has to be assembled first")
 		}
 		host = walOwner.Host
 	}
-	// The seed keeps the source's free pages, and etcd cannot create a WAL in a mount point.
-	unfit := len(db.Alarms) > 0 || slices.ContainsFunc(members, func(m cluster.Member) bool {
-		quota := b.quota(m)
-		return quota > 0 && db.Size > quota/10*9 || b.memberFacts(m.Name).Disk.Value.WALFixed
-	})
+	nearQuota := func(m cluster.Member) bool { return b.quota(m) > 0 && db.Size > b.quota(m)/10*9 }
+	fixedWAL := func(m cluster.Member) bool { return b.memberFacts(m.Name).Disk.Value.WALFixed }
 	i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Host == host })
-	if i < 0 || unfit || b.choices.Takeover != nil || !b.choices.Rebuild.AvoidsCopies(b.sourceBytes()) {
-		return cluster.Member{}, false
+	switch {
+	case len(db.Alarms) > 0 || slices.ContainsFunc(members, nearQuota): // the seed keeps the source's free pages
+		return seed, i18n.Textf("the db has an alarm or is near its quota")
+	case slices.ContainsFunc(members, fixedWAL): // a learner could not create its WAL
+		return seed, i18n.Textf("a WAL dir is a mount point or a link")
+	case b.choices.Takeover != nil:
+		return seed, i18n.Textf("the cluster is a standby")
+	case i < 0:
+		return seed, i18n.Textf("the source's host has no member")
 	}
-	return members[i], true
+	return members[i], i18n.Text{}
 }
 
 // sourceDBIsIntact is false if a salvage may have to fall back on the WAL alone.

@@ -95,3 +95,41 @@ func TestDamagedDBIsNoSeed(t *testing.T) {
 		t.Errorf("got %s, %v; want a salvage", stepsInOrder(p), err)
 	}
 }
+
+func TestIneffectiveRebuildFlagIsExplained(t *testing.T) {
+	for rebuild, want := range map[plan.Rebuild]bool{plan.RebuildOne: true, "": false} {
+		w, c := largeSurvivor(), choices()
+		w.Member("m2").Live.Value.DBQuota, c.Rebuild = 1100<<20, rebuild
+		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c)
+		if got := strings.Contains(fmt.Sprint(p.Warnings), "no effect, because the db has an alarm or is near its quota"); err != nil || got != want {
+			t.Errorf("--rebuild %q: got %v, %v; want an explanation: %t", rebuild, p.Warnings, err, want)
+		}
+	}
+}
+
+func TestSmallDBIsServedFirstIfKubeletsAreSlow(t *testing.T) {
+	const balancer = "https://10.0.0.100:6443"
+	for _, tc := range []struct {
+		tag, server string
+		rebuild     plan.Rebuild
+		want        bool
+	}{
+		{"v1.27.0", balancer, "", true},
+		{"v1.35.2", balancer, "", true},
+		{"v1.26.3", balancer, "", false},
+		{"v1.36.0", balancer, "", false},
+		{"latest", balancer, "", false},
+		{"v1.31.4", "https://127.0.0.1:6443", "", false},
+		{"v1.31.4", balancer, plan.RebuildAll, false},
+	} {
+		w, c := onlyM3Survives(), choices()
+		w.Facts.Config.Kubernetes.LoadBalancer, c.Rebuild = balancer, tc.rebuild
+		n, _ := w.Facts.Config.Node("hm1")
+		k := w.Kube("m1")
+		k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is(tc.server)}}
+		k.Manifests.Value = []cluster.Manifest{{Path: n.APIServer.StaticPod, Pod: cluster.Is(cluster.StaticPod{Image: "kube-apiserver:" + tc.tag})}}
+		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != tc.want {
+			t.Errorf("%+v: got %s, %v", tc, stepsInOrder(p), err)
+		}
+	}
+}
