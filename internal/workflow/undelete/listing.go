@@ -27,6 +27,8 @@ type Listed struct {
 	// When is the period of its deletion. A backup does not have it.
 	When deletions.Span
 	Now  Presence
+	// Recreated is true if it was deleted after the backup, and the cluster has a new object of its name.
+	Recreated bool
 	// Routine is true if undelete skips it by default, mostly because a controller recreates it.
 	Routine bool
 	// Grouped is true if its namespace was deleted too. Contents counts such objects for a
@@ -36,6 +38,7 @@ type Listed struct {
 
 	key      string
 	revision int64
+	instance instance
 }
 
 // IsNamespace reports whether the object is a Namespace, which is restored with its contents.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -45,7 +47,7 @@ func ListBackup(ctx context.Context, w *workflow.Workflow, id string) (Listing, 
 	err = s.Each(ctx, "", func(o objects.Object) error {
 		if !kube.IsRoutine(o.Key) {
 			d := Deleted{Decoded: decode(o)}
-			l.Objects = append(l.Objects, Listed{Ref: d.Ref, Routine: d.SkippedByDefault(), key: o.Key})
+			l.Objects = append(l.Objects, Listed{Ref: d.Ref, Routine: d.SkippedByDefault(), key: o.Key, instance: instanceOf(o.Key, o.Stored, o.Created)})
 		}
 		return nil
 	})
@@ -62,18 +64,19 @@ func (l *Listing) open(ctx context.Context, w *workflow.Workflow, source cluster
 // the namespaces first. It reads all objects of the cluster.
 func (l Listing) Missing(ctx context.Context, w *workflow.Workflow) Listing {
 	live, err := l.open(ctx, w, cluster.Source{Kind: cluster.SourceLive})
-	present := map[string]bool{}
+	present := map[string]instance{}
 	if err == nil {
 		defer live.Close()
-		live.Keys(kube.Root, func(key []byte) bool {
-			present[string(key)] = true
-			return true
+		err = live.Records(ctx, func(kv *mvccpb.KeyValue) error {
+			key := string(kv.Key)
+			present[key] = instanceOf(key, kv.Value, kv.CreateRevision)
+			return nil
 		})
 	}
 	var namespaces, others []Listed
 	for _, o := range l.Objects {
-		if present[o.key] {
-			o.Now = Exists
+		if now, ok := present[o.key]; ok && err == nil {
+			o.Now, o.Recreated = Exists, now != o.instance
 			l.Present = append(l.Present, o)
 			continue
 		}
@@ -89,4 +92,19 @@ func (l Listing) Missing(ctx context.Context, w *workflow.Workflow) Listing {
 	l.Objects, l.NowErr = slices.Concat(namespaces, others), err
 	groupByNamespace(l.Objects)
 	return l
+}
+
+// instance tells apart the objects that have had the same key.
+type instance struct {
+	created int64
+	uid     string
+}
+
+// instanceOf prefers the revision of the creation, which needs no decryption. A managed cluster has only UIDs.
+func instanceOf(key string, value []byte, created int64) instance {
+	if created != 0 {
+		return instance{created: created}
+	}
+	o, _ := kube.Decode(key, value) // an undecodable value has no UID
+	return instance{uid: o.UID}
 }

@@ -68,3 +68,13 @@ func TestWithholdValuesRedactsMessagesAboutAnyKind(t *testing.T) {
 		}
 	}
 }
+
+func TestInstanceWithoutRevisionsIsItsUID(t *testing.T) {
+	of := func(uid, tea string) instance {
+		const object = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"prices","uid":%q},"data":{"tea":%q}}`
+		return instanceOf("/registry/configmaps/shop/prices", fmt.Appendf(nil, object, uid, tea), 0)
+	}
+	if old, edited, recreated := of("a", "3"), of("a", "4"), of("b", "3"); old != edited || old == recreated {
+		t.Errorf("got %v, edited %v and recreated %v, want only the last to differ", old, edited, recreated)
+	}
+}

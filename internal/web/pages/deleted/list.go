@@ -27,8 +27,9 @@ type listPage struct {
 	Total, Gone   int
 	Kinds         []string
 	Rows, Routine limited[row]
-	// Present are the results of a search in a backup that the cluster has too, possibly recreated.
-	Present limited[row]
+	// Recreated were deleted after the backup, and exist again. Present are the other results of a search
+	// in a backup that the cluster has too.
+	Recreated, Present limited[row]
 }
 
 // row is an object with the source that it is in.
@@ -68,11 +69,7 @@ func (s section) list(r *page.Request) (page.Response, error) {
 		}, p.Backup)
 	}
 	p.addRows(p.Listing.Value.Objects)
-	for _, o := range p.Listing.Value.Present {
-		if p.Active() && !o.Routine && p.matches(o) {
-			p.Present.add(row{o, p.Backup})
-		}
-	}
+	p.addPresent(p.Listing.Value.Present)
 	return page.Response{Title: i18n.Textf("Deleted objects"), Template: "list.html", Data: p, Busy: p.Listing.Loading || p.Backups.At.IsZero()}, nil
 }
 
@@ -97,6 +94,26 @@ func (p *listPage) addRows(all []undelete.Listed) {
 	}
 	delete(kinds, "")
 	p.Kinds = slices.Sorted(maps.Keys(kinds))
+}
+
+// addPresent applies the filter to the objects of a backup that the cluster has too.
+func (p *listPage) addPresent(all []undelete.Listed) {
+	for _, o := range all {
+		switch {
+		case !p.matches(o):
+		case o.Recreated && o.Routine:
+			p.Routine.add(row{o, p.Backup})
+		case o.Recreated:
+			p.Recreated.add(row{o, p.Backup})
+		case p.Active() && !o.Routine:
+			p.Present.add(row{o, p.Backup})
+		}
+	}
+}
+
+// CountsContents reports whether a row shows the number of objects in a namespace.
+func (p listPage) CountsContents() bool {
+	return slices.ContainsFunc(p.Rows.Shown, func(r row) bool { return r.Contents > 0 })
 }
 
 // IsPoint reports whether the source is a recovery point in the shipped log.

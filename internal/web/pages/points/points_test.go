@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/web/page"
+	"github.com/salvor-project/salvor/internal/web/pages/deleted"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
@@ -29,12 +30,18 @@ func workflowOf(cfg cluster.Config) *workflow.Workflow {
 		}}
 }
 
-// wantPage requests the page of a new console until it has loaded, and checks that it has each text.
+// wantPage is wantPageAt for the recovery points.
 func wantPage(t *testing.T, cfg cluster.Config, query string, want ...string) (html string) {
+	t.Helper()
+	return wantPageAt(t, cfg, "/c/demo/points?picked=1&"+query, want...)
+}
+
+// wantPageAt requests a page of a new console until it has loaded, and checks that it has each text.
+func wantPageAt(t *testing.T, cfg cluster.Config, link string, want ...string) (html string) {
 	t.Helper()
 	loader := page.NewLoader(t.Context())
 	defer loader.Close()
-	handler, err := page.Site{Sections: []page.Section{Section(loader)}, MayAct: func(*http.Request) bool { return true },
+	handler, err := page.Site{Sections: []page.Section{Section(loader), deleted.Section(loader)}, MayAct: func(*http.Request) bool { return true },
 		Cluster: func(id string) (page.Cluster, error) {
 			return page.Cluster{ID: id, Workflow: func() *workflow.Workflow { return workflowOf(cfg) }}, nil
 		}}.Handler()
@@ -43,14 +50,14 @@ func wantPage(t *testing.T, cfg cluster.Config, query string, want ...string) (h
 	}
 	for last := range wait.Attempts() {
 		response := httptest.NewRecorder()
-		handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/c/demo/points?picked=1&"+query, nil))
+		handler.ServeHTTP(response, httptest.NewRequest(http.MethodGet, link, nil))
 		if html = response.Body.String(); last || !strings.Contains(html, "Loading…") {
 			break
 		}
 	}
 	for _, text := range want {
 		if !strings.Contains(html, text) {
-			t.Errorf("?%s lacks %q:\n%s", query, text, html)
+			t.Errorf("%s lacks %q:\n%s", link, text, html)
 		}
 	}
 	return html
@@ -97,4 +104,38 @@ func TestPageWithoutShippedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantPage(t, w.Config, "", "no target responded")
+}
+
+func TestUndeleteFromPoint(t *testing.T) {
+	w := objectstest.New(t)
+	put := func(namespace, name string) {
+		w.Put(&corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}})
+	}
+	w.Put(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "till"}})
+	put("till", "prices")
+	put("till", "rates")
+	put("shop", "replaced")
+	put("shop", "edited")
+	w.Backup()
+	for _, key := range []string{"configmaps/shop/replaced", "configmaps/till/prices", "configmaps/till/rates", "namespaces/till"} {
+		if _, err := w.Client.Delete(t.Context(), "/registry/"+key); err != nil {
+			t.Fatal(err)
+		}
+	}
+	put("shop", "replaced")
+	put("shop", "edited")
+	points, err := backups.ListPoints(t.Context(), workflowOf(w.Config))
+	if err != nil {
+		t.Fatal(err)
+	}
+	query := "backup=" + points.Newest().Backup
+	link := "/c/demo/deleted?" + query
+
+	t.Run("each count says what it includes", func(t *testing.T) {
+		wantPage(t, w.Config, query, "<strong>3</strong>", "They include namespaces", `href="`+link+`"`)
+		wantPageAt(t, w.Config, link, "3 objects are in", "The count includes namespaces", "with 2 objects", "excludes the namespace itself")
+	})
+	t.Run("a recreated object is listed", func(t *testing.T) {
+		wantPageAt(t, w.Config, link, "recreated since, possibly with different content (1)", ">replaced</a>", "Exists again")
+	})
 }

@@ -2,7 +2,6 @@ package points
 
 import (
 	"net/url"
-	"path"
 	"strconv"
 	"time"
 
@@ -87,10 +86,6 @@ func (v *view) RangeLink(name string) string {
 
 // UndeleteLink returns the link to the deleted objects, with the compared data as their source.
 func (v *view) UndeleteLink() string {
-	loss := v.Preview.Value
-	query := url.Values{"backup": {loss.Source.Name}}
-	if v.Picked.Deleted != "" && loss.Deleted.Count == 0 { // only a search finds an object that exists again
-		query.Set("q", path.Base(v.Picked.Deleted))
-	}
+	query := url.Values{"backup": {v.Preview.Value.Source.Name}}
 	return v.request.Link("deleted") + "?" + query.Encode()
 }
