@@ -64,6 +64,9 @@ func (s summary) Title() i18n.Text {
 		if a, ok := step.Action.(action.MakeObjects); ok && len(a.Objects) > 0 {
 			return undeleteTitle(a.Objects)
 		}
+		if a, ok := step.Action.(action.MakeListedObjects); ok { // the plan does not have their names
+			return i18n.Textf("Undelete %d objects", a.List.Count)
+		}
 	}
 	name := cmp.Or(string(p.Task), string(p.Scenario))
 	if !i18n.Has("name." + name) {

@@ -17,7 +17,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/recreate"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
 )
@@ -165,6 +167,20 @@ func TestApprovalIsTranslated(t *testing.T) {
 	} {
 		if got := (casePage{}).Approval(note).In(i18n.Chinese); !strings.Contains(got, want) {
 			t.Errorf("%q: got %q, want %q in it", note, got, want)
+		}
+	}
+}
+
+func TestUndeleteTitle(t *testing.T) {
+	items := []recreate.Item{{Ref: recreate.Ref{Kind: "Namespace", Name: "shop"}}, {Ref: recreate.Ref{Kind: "Secret", Namespace: "shop", Name: "db"}}}
+	for want, a := range map[string]action.Action{
+		"Undelete Namespace shop and 1 more": action.MakeObjects{Work: recreate.Work{Objects: items}},
+		"Undelete 5000 objects":              action.MakeListedObjects{ListedWork: recreate.ListedWork{List: recreate.List{Count: 5000}}},
+	} {
+		var s summary
+		s.Plan = &plan.Plan{Task: plan.TaskUndelete, Steps: []plan.Step{{Action: a}}}
+		if got := s.Title().String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }
