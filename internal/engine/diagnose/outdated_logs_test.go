@@ -126,6 +126,38 @@ func TestClientErrorsDuringAPIServerStart(t *testing.T) {
 	}
 }
 
+func TestStartupErrorsBeforeAnOutage(t *testing.T) {
+	const api, scheduler = "kube-apiserver", "kube-scheduler"
+	const recent, old = 50 * time.Second, time.Hour
+	all := []string{"m1", "m2", "m3"}
+	for name, c := range map[string]struct {
+		apiLog, client, clientLog time.Duration // how long ago each began
+		exited                    []string
+		want                      bool
+	}{
+		"the API server had just started": {recent, old, old, all, false},
+		"the scheduler had just started":  {old, recent, old, all, false},
+		"its log had just begun":          {old, old, recent, all, false},
+		"long after the start":            {old, old, old, all, true},
+		"another API server is ready":     {recent, old, old, all[:1], true},
+	} {
+		w := stories.HealthyControlPlane()
+		w.Node("m1").Logs = []cluster.LogFacts{
+			{Component: api, Oldest: ago(w, c.apiLog), Signs: cluster.Is([]cluster.LogMatch{})},
+			{Component: scheduler, Oldest: ago(w, c.clientLog), Signs: cluster.Is([]cluster.LogMatch{})},
+		}
+		w.Started("m1", scheduler, c.client)
+		w.LoggedAt("m1", scheduler, cluster.CauseForbiddenRBAC, 19, ago(w, 45*time.Second))
+		for _, n := range c.exited {
+			delete(w.Kube(n).Running.Value, api)
+			w.API(n).Layer, w.API(n).Ready = cluster.LayerNone, cluster.Unknown[cluster.APIHealth]("not reached")
+		}
+		if _, got := find(diagnose.Diagnose(w.Facts), rules.RBACMissing); got != c.want {
+			t.Errorf("%s: reported = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
 // The log of a real scheduler causes no finding half a minute after a real start.
 func TestRealStartCausesNoFinding(t *testing.T) {
 	w := worldOf(fixtures(t)["etcd-member-stopped.external"])

@@ -151,6 +151,25 @@ func loggedDuringWarmUp(v view.Cluster, s logMatch) bool {
 	})
 }
 
+// loggedAtStartBeforeOutage is loggedDuringWarmUp for an outage in which the host's API server has exited.
+// Its start time is then unknown, so the start of its log, of the client or of the client's log is used.
+func loggedAtStartBeforeOutage(v view.Cluster, s logMatch) bool {
+	k, ok := kubeHostNamed(v, s.host)
+	if !ok || s.logged.Last.IsZero() || apiResponds(v, s.host) {
+		return false
+	}
+	if slices.ContainsFunc(kubeHosts(v), func(other kubeHost) bool { return apiReady(v, other.host) }) {
+		return false // that one may still be rejecting the client
+	}
+	starts := []time.Time{k.facts.Running.Value[s.component].Since}
+	for _, l := range k.node.Logs {
+		if l.Component == "kube-apiserver" || l.Component == s.component {
+			starts = append(starts, l.Oldest)
+		}
+	}
+	return s.logged.Last.Sub(slices.MaxFunc(starts, time.Time.Compare)) < warmUp
+}
+
 // startedSince reports whether the component is running and was started after it logged s.
 func startedSince(v view.Cluster, s logMatch) bool {
 	k, _ := kubeHostNamed(v, s.host)
@@ -182,7 +201,7 @@ func findRepeated(cause cluster.Cause) func(view.Cluster) []occurrence {
 // stopped. A client that is still rejected logs the error again, so a later observation finds it.
 func ongoingErrors(v view.Cluster, cause cluster.Cause, minCount int) []logMatch {
 	return slices.DeleteFunc(logMatches(v, cause), func(s logMatch) bool {
-		return s.recentCount() < minCount || s.isStale() || loggedDuringWarmUp(v, s) || startedSince(v, s)
+		return s.recentCount() < minCount || s.isStale() || loggedDuringWarmUp(v, s) || loggedAtStartBeforeOutage(v, s) || startedSince(v, s)
 	})
 }
 
