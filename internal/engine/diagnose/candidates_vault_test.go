@@ -219,3 +219,15 @@ func TestTheRecordedIdentitySelectsBackups(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyLostObjectsAreUnknown(t *testing.T) {
+	backup := cluster.BackupFacts{ID: "b", Created: ago(stories.Serving(), time.Hour), Revision: 50}
+	for want, w := range map[string]*stories.World{
+		"the backup has not been fetched":                  onlyVault(backup),
+		"no copy of the lost data is left to compare with": onlyVault().Snapshot(40),
+	} {
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Loss.Objects.Why != want {
+			t.Errorf("%s: got %+v, want the reason %q", c.ID, c.Loss.Objects, want)
+		}
+	}
+}

@@ -151,3 +151,17 @@ func TestAFileTimeIsMarkedAsSuch(t *testing.T) {
 		t.Errorf("a snapshot whose leases confirm its time: got %+v, want the file's time without SinceIsFileTime", c.Loss)
 	}
 }
+
+// The shipped log dates a replayed snapshot more exactly than its leases do.
+func TestReplayedSnapshotIsNotDatedByLeases(t *testing.T) {
+	for isReplayed, age := range map[bool]time.Duration{true: time.Minute, false: time.Hour} {
+		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(40)
+		s := &w.Facts.Hosts[0].Snapshots[0]
+		s.Modified = ago(w, time.Minute)
+		s.Origin = cluster.SnapshotOrigin{Source: "vault:newest", At: s.Modified, Replayed: isReplayed}
+		s.Hazards = cluster.Is(cluster.Hazards{Renewed: ago(w, time.Hour)})
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); !c.Loss.Since.Equal(ago(w, age)) {
+			t.Errorf("replayed = %v: loss since %s, want %s", isReplayed, c.Loss.Since, ago(w, age))
+		}
+	}
+}
