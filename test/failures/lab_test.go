@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -44,8 +43,6 @@ type lab struct {
 	// advertised peer URLs. down holds the errors of unreachable hosts.
 	peerListenURLs map[string]string
 	down           map[string]error
-	// placeholders maps other host-specific strings in the facts to their replacements in fixtures.
-	placeholders map[string]string
 	// stalled is set when the test has deliberately slowed down a disk.
 	stalled bool
 }
@@ -292,7 +289,6 @@ func (l *lab) diagnose() diagnose.Diagnosis { return diagnose.Diagnose(l.facts()
 func (l *lab) keep(code, cause rules.Code, f cluster.Facts) {
 	l.t.Helper()
 	names := map[string]string{l.dir: "/srv"}
-	maps.Copy(names, l.placeholders)
 	for _, m := range l.cfg.Members {
 		names[filepath.Dir(m.Run.Process.Command[0])] = "/usr/local/bin"
 	}

@@ -1,8 +1,8 @@
 package failures
 
 import (
-	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/systemd"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -198,11 +200,17 @@ func (l *lab) switchCA(n string, ca *pki.Authority) {
 }
 
 // The members connect to each other at an address that their certificates do not include.
+// The rule ignores loopback addresses, so the test adds another one in its own network namespace.
 func TestIntegrationCertificateNames(t *testing.T) {
-	t.Parallel()
-	own := nonLoopbackAddress(t)
+	etcds.Path(t, etcds.V3_7) // building it needs the network
+	if !systemd.Inside(t) {
+		return
+	}
+	const own = "192.0.2.1"
+	if out, err := exec.Command("ip", "address", "add", own+"/32", "dev", "lo").CombinedOutput(); err != nil {
+		t.Fatalf("add the address: %v: %s", err, out)
+	}
 	l, _ := newTLSLab(t)
-	l.placeholders = map[string]string{own: "192.0.2.1"}
 	for i := range l.cfg.Members {
 		m := &l.cfg.Members[i]
 		m.PeerURLs[0] = strings.Replace(m.PeerURLs[0], "127.0.0.1", own, 1)
@@ -211,22 +219,6 @@ func TestIntegrationCertificateNames(t *testing.T) {
 		l.start(m.Name, l.tls(m.Name)...)
 	}
 	l.eventually(rules.CertWrongName)
-}
-
-// nonLoopbackAddress returns an IPv4 address of this host other than loopback.
-func nonLoopbackAddress(t *testing.T) string {
-	t.Helper()
-	all, err := net.InterfaceAddrs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, a := range all {
-		if ip, ok := a.(*net.IPNet); ok && ip.IP.IsGlobalUnicast() && ip.IP.To4() != nil {
-			return ip.IP.String()
-		}
-	}
-	t.Skip("this machine has no address but loopback")
-	return ""
 }
 
 // A real snapshot is damaged in each way that has been seen in practice.
