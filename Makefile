@@ -1,7 +1,10 @@
 # "make help" lists the targets. They need only Go and make, unless they say otherwise.
-export CGO_ENABLED := 0
-# The build, the tests and the linter use the same flags, so that they share the build cache.
-export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
+
+# make test uses Go's defaults, so that it shares the build cache with "go run ./cmd/salvor".
+# These targets ship or measure a static binary, or run one in a chroot or in the lab.
+STATIC := build release test-integration test-versions test-arm64 mutants capture bench
+$(STATIC) bench-% lab-%: export CGO_ENABLED := 0
+$(STATIC) bench-% lab-%: export GOFLAGS := $(filter-out -trimpath,$(GOFLAGS)) -trimpath
 
 GO       ?= go
 VERSION  ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)

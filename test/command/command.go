@@ -21,7 +21,7 @@ func Salvor(t testing.TB) string {
 		return path
 	}
 	path := filepath.Join(t.TempDir(), "salvor")
-	if out, err := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", path, "github.com/salvor-project/salvor/cmd/salvor").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", path, "github.com/salvor-project/salvor/cmd/salvor").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return path

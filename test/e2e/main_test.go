@@ -48,8 +48,7 @@ func mainWith(m *testing.M) int {
 		return m.Run()
 	}
 	program = filepath.Join(dir, "salvor")
-	build := exec.Command("go", "build", "-o", program, "../../cmd/salvor")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../../cmd/salvor")
 	if out, err := build.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build salvor: %v\n%s", err, out)
 		return 1

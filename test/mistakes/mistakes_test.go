@@ -34,8 +34,7 @@ func runWithProgram(m *testing.M) (int, error) {
 	}
 	defer os.RemoveAll(dir)
 	program := filepath.Join(dir, "salvor")
-	build := exec.Command("go", "build", "-o", program, "../../cmd/salvor")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../../cmd/salvor")
 	if out, err := build.CombinedOutput(); err != nil {
 		return 1, fmt.Errorf("build salvor: %w\n%s", err, out)
 	}
