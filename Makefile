@@ -69,10 +69,10 @@ release-test: release ## Install each file of a release and run the demo from it
 	test/release/install.sh dist
 
 # With CI=true, no result is taken from Go's cache, and a reporter fails the run if a test
-# was skipped for a reason that is not in .ci/skips.txt.
+# was skipped for a reason that is not in .ci/skips.txt. GOGC speeds up the compiler and the linker.
 GO_TEST_FLAGS = -vet=off -timeout $(TEST_TIMEOUT) $(TEST_FLAGS)
 ifeq ($(CI),true)
-GO_TEST = $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -count=1 -json $(GO_TEST_FLAGS)
+GO_TEST = GOGC=400 $(GO) run -C tools ./testreport -dir .. -skips ../.ci/skips.txt -- $(GO) test -exec 'env -u GOGC' -count=1 -json $(GO_TEST_FLAGS)
 else
 GO_TEST = $(GO) test $(GO_TEST_FLAGS)
 endif

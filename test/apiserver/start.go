@@ -164,6 +164,7 @@ func run(t testing.TB, log, program string, args ...string) (stop func()) {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), "GOGC=300") // trades memory for a faster start
 	cmd.Stdout, cmd.Stderr = f, f
 	if err := child.Start(t, cmd); err != nil {
 		t.Fatalf("%s: %v", strings.Join(cmd.Args[:1], " "), err)

@@ -1,6 +1,7 @@
 package mistakes_test
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,7 +26,9 @@ func TestMain(m *testing.M) {
 }
 
 func runWithProgram(m *testing.M) (int, error) {
-	if os.Getenv(programVariable) != "" {
+	flag.Parse()
+	allSkipped := flag.Lookup("test.skip").Value.String() == "^TestIntegration" // by make test
+	if allSkipped || os.Getenv(programVariable) != "" {
 		return m.Run(), nil
 	}
 	dir, err := os.MkdirTemp("", "salvor-mistakes-")

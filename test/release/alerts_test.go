@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/salvor-project/salvor/test/integration"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 type object = map[string]any
@@ -29,15 +30,20 @@ func read(t *testing.T, path string, into any) string {
 	return string(b)
 }
 
-func promtool(t *testing.T, verb string, file object) {
+func writeYAML(t *testing.T, file object) string {
 	t.Helper()
-	integration.Installed(t, "promtool")
 	path := filepath.Join(t.TempDir(), "rules.yaml")
 	b, err := yaml.Marshal(file)
 	if err = errors.Join(err, os.WriteFile(path, b, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if out, err := exec.Command("promtool", verb, "rules", path).CombinedOutput(); err != nil {
+	return path
+}
+
+func promtool(t *testing.T, verb string, file object) {
+	t.Helper()
+	integration.Installed(t, "promtool")
+	if out, err := exec.Command("promtool", verb, "rules", writeYAML(t, file)).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
 }
@@ -60,8 +66,12 @@ func checkAlerts(t *testing.T, file string) {
 	path, _ := filepath.Abs("../../packaging/" + file)
 	read(t, path, &shipped)
 	read(t, "testdata/alerts.yaml", &cases)
-	var tests []object
-	for _, r := range shipped.Groups[0].Rules {
+	var raw struct{ Groups []object }
+	read(t, path, &raw)
+	group := raw.Groups[0]
+	rules, _ := group["rules"].([]any)
+	for i, r := range shipped.Groups[0].Rules {
+		var tests []object
 		checkLink(t, r.Annotations["runbook_url"])
 		for firing, way := range []string{"quiet", "fires"} {
 			var in []object
@@ -74,8 +84,15 @@ func checkAlerts(t *testing.T, file string) {
 			tests = append(tests, object{"interval": "1m", "input_series": in, "promql_expr_test": []object{{"eval_time": "2h",
 				"expr": `count(ALERTS{alertstate="firing", alertname="` + r.Alert + `"}) or vector(0)`, "exp_samples": []object{{"labels": "{}", "value": firing}}}}})
 		}
+		// promtool evaluates every rule for every case, so a normal run passes only the rule under test.
+		if !sample.Exhaustive() {
+			group["rules"] = rules[i : i+1]
+		}
+		promtool(t, "test", object{"rule_files": []string{writeYAML(t, object{"groups": []object{group}})}, "tests": tests})
 	}
-	promtool(t, "test", object{"rule_files": []string{path}, "tests": tests})
+	var whole object
+	read(t, path, &whole)
+	promtool(t, "check", whole)
 }
 
 // checkLink checks that a link points to an existing page of the docs, and to a heading on it.
