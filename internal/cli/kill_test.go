@@ -110,8 +110,8 @@ func (s *fixture) checkKilledEverywhere(deaths int) {
 	began := 0
 	for _, step := range s.load().Plan.Steps {
 		points := []run.Point{run.BeforeDone, run.AfterDone}
-		if died[mark(string(run.BeforeStarted), step.ID)] || neverFound(step.Action.Kind()) {
-			points = append(points, run.BeforeStarted, run.AfterStarted)
+		if died[mark(string(run.BeforeStarted), step.ID)] || died[mark(string(run.AfterStarted), step.ID)] || neverFound(step.Action.Kind()) {
+			points = append(points, sample.First(1, run.AfterStarted, run.BeforeStarted)...)
 			began++
 		}
 		for _, p := range points {
@@ -119,6 +119,9 @@ func (s *fixture) checkKilledEverywhere(deaths int) {
 				s.t.Errorf("never killed at %s of %s", p, step.ID)
 			}
 		}
+	}
+	if !killedBeforeAStep(s.path("marks")) {
+		s.t.Error("never killed before the first step")
 	}
 	if len(died) != deaths {
 		s.t.Errorf("%d deaths, but %d marks", deaths, len(died))

@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // faults says when a salvor process that a test starts must die or pause.
@@ -134,7 +135,9 @@ func (r *reaper) at(p run.Point, id plan.StepID) {
 	if p != run.AfterDone {
 		r.mu.Lock()
 	}
-	r.reap(mark(string(p), id))
+	if !r.isRepetition(p) {
+		r.reap(mark(string(p), id))
+	}
 	switch {
 	case p == run.BeforeDone:
 		delete(r.armed, id) // the action finished before the timer fired
@@ -144,6 +147,16 @@ func (r *reaper) at(p run.Point, id plan.StepID) {
 		time.AfterFunc(randomDelay(id), func() { r.killIfRunning(id) })
 	}
 	r.mu.Unlock()
+}
+
+// isRepetition reports whether a kill at p is left to `make exhaustive`. A kill before a step leaves
+// the same state as the kill after the previous step, so only the first one is needed.
+func (r *reaper) isRepetition(p run.Point) bool {
+	return p == run.BeforeStarted && !sample.Exhaustive() && killedBeforeAStep(r.Marks)
+}
+
+func killedBeforeAStep(path string) bool {
+	return slices.ContainsFunc(marks(path), func(m string) bool { return strings.HasPrefix(m, string(run.BeforeStarted)) })
 }
 
 // killIfRunning kills this process if the action is still running.

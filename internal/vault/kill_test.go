@@ -161,7 +161,7 @@ func TestIntegrationKillDuringMaintenance(t *testing.T) {
 	}
 	rng := rand.New(rand.NewPCG(0x5a18, 1))
 	all := w.list().Entries
-	for i := range 20 {
+	for i := range sample.Size(8, 20) {
 		gone, hurt := all[rng.IntN(len(all))].Manifest.ID, all[rng.IntN(len(all))].Manifest
 		tgt := w.cfg.Targets[i%2]
 		objects, err := tgt.List(t.Context(), "backups/"+gone+"/")

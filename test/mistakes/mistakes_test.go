@@ -47,9 +47,9 @@ func runWithProgram(m *testing.M) (int, error) {
 	return m.Run(), nil
 }
 
-// TestIntegrationRandomMistakes runs a few seeds, or 300 with SALVOR_EXHAUSTIVE.
+// TestIntegrationRandomMistakes runs one seed, or 300 with SALVOR_EXHAUSTIVE.
 func TestIntegrationRandomMistakes(t *testing.T) {
-	for seed := range uint64(sample.Size(2, 300)) { //nolint:gosec // a small constant
+	for seed := range uint64(sample.Size(1, 300)) { //nolint:gosec // a small constant
 		t.Run(fmt.Sprintf("seed-%03d", seed), func(t *testing.T) {
 			if systemd.Inside(t) {
 				mistakes.Run(t, startUnits(t), seed)

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 func has(fs []rules.Finding, c rules.Code) bool {
@@ -48,7 +49,7 @@ func TestStories(t *testing.T) {
 func TestDeterministic(t *testing.T) {
 	for name, s := range stories.All() {
 		a, _ := json.Marshal(diagnose.Diagnose(s.World.Facts))
-		for range 20 {
+		for range sample.Size(8, 20) {
 			if b, _ := json.Marshal(diagnose.Diagnose(s.World.Facts)); string(a) != string(b) {
 				t.Fatalf("%s: two diagnoses of the same facts differ", name)
 			}

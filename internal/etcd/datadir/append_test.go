@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
+	"github.com/salvor-project/salvor/test/sample"
 )
 
 // requestMix is a generator of random requests for TestAppenderMatchesApplier.
@@ -119,7 +120,7 @@ func commonTxn(random *rand.Rand, key func() []byte, put func() *pb.PutRequest, 
 // continues from each round's result, and compares every bucket.
 func TestAppenderMatchesApplier(t *testing.T) {
 	for _, h := range requestMixes() {
-		for seed := range uint64(3) {
+		for _, seed := range sample.First[uint64](1, 0, 1, 2) {
 			t.Run(fmt.Sprintf("%s, %d", h.name, seed), func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 11))
 				path := filepath.Join(t.TempDir(), "db")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/test/sample"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -33,6 +34,11 @@ func TestRandomDamage(t *testing.T) {
 	for i := range n {
 		v.try(t, uint64(i), &c)
 		if t.Failed() && i > 20 {
+			break
+		}
+		// Refusals are rare, so a sample continues until it has one.
+		if i >= 99 && c.refused > 0 && !sample.Exhaustive() && os.Getenv(damagesEnv) == "" {
+			n = i + 1
 			break
 		}
 	}
