@@ -10,7 +10,6 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -19,6 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/homedir"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
@@ -153,17 +153,7 @@ func (v *Vault) Close() error {
 func (v *Vault) Identities() ([]age.Identity, error) { return v.keys, v.keysError }
 
 // Expand replaces a leading ~/ in a path with the user's home directory.
-func Expand(p string) string {
-	rest, ok := strings.CutPrefix(p, "~/")
-	if !ok {
-		return p
-	}
-	home, err := os.UserHomeDir()
-	if err != nil {
-		return p
-	}
-	return filepath.Join(home, rest)
-}
+func Expand(p string) string { return homedir.Expand(p) }
 
 // ReadSecret reads a file, and fails if other users have access to it.
 func ReadSecret(p string) ([]byte, error) {

@@ -31,10 +31,19 @@ func newTarget(cfg cluster.Config, t cluster.VaultTarget) (target.Target, error)
 		return media.New(t.Name, t.Removable, props)
 	}
 	if kind, ok := targetKinds()[t.Storage().Kind]; ok {
-		props.Media = cmp.Or(props.Media, kind.media)
-		return kind.open(t, props)
+		props.Media = cmp.Or(props.Media, kind.Media)
+		return kind.Open(t, props)
 	}
 	return nil, i18n.Errorf("target %s: one of dir, s3, sftp or removable must be set", t.Name)
+}
+
+// CheckTargetForAgents refuses a target whose credential files are not enough for the agents, or must
+// not be copied to the hosts.
+func CheckTargetForAgents(t cluster.VaultTarget, hosts []cluster.Host) error {
+	if check := targetKinds()[t.Storage().Kind].CheckForAgents; check != nil {
+		return check(t, hosts)
+	}
+	return nil
 }
 
 // ParseTarget parses a target given on the command line, for hosts without a salvor.yaml:
@@ -75,12 +84,12 @@ func ParseTarget(text string, n int) (cluster.VaultTarget, error) {
 	if !ok {
 		return fail(i18n.Textf("expected a path, an s3:// URL or an sftp:// URL"))
 	}
-	if err := kind.parse(u, &t); err != nil {
+	if err := kind.Parse(u, &t); err != nil {
 		return fail(i18n.ErrorText(err))
 	}
 	for option := range u.Query() {
-		if !slices.Contains(kind.options, option) {
-			return t, i18n.Errorf("target %s: unknown option %q; valid options are %s", t.Name, option, strings.Join(kind.options, ", "))
+		if !slices.Contains(kind.Options, option) {
+			return t, i18n.Errorf("target %s: unknown option %q; valid options are %s", t.Name, option, strings.Join(kind.Options, ", "))
 		}
 	}
 	return t, nil

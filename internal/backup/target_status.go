@@ -45,10 +45,12 @@ func OpenStatusTarget(t cluster.VaultTarget, pool *s3.Pool) (target.Target, erro
 		t.Hosts = nil
 		return newTarget(cluster.Config{}, t)
 	}
-	bucket, err := newS3(t.Name, *t.S3, target.Properties{}, pool)
+	bucket, err := s3.FromSettings(t.Name, *t.S3, target.Properties{}, pool)
 	if err != nil {
 		return nil, err
 	}
 	bucket.ReadCurrentVersions()
 	return bucket, nil
 }
+
+func isNonS3Server(t cluster.VaultTarget) bool { return t.IsOnServer() && t.S3 == nil }

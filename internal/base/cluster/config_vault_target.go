@@ -6,7 +6,10 @@ import (
 	"strings"
 )
 
-// VaultTarget is one storage location for backups. Exactly one of Dir, S3, SFTP and Removable is set.
+// VaultTarget is one storage location for backups. It is a directory, a server or removable media.
+//
+// Each pointer field registers a kind of server. The comments of its type are published in the schema
+// and the configuration reference. See "Add a vault target" in docs/develop/extending.md.
 type VaultTarget struct {
 	Name string `json:"name" yaml:"name"`
 	// Dir is a local directory, for example on a second disk or NFS.
@@ -32,44 +35,34 @@ type VaultTarget struct {
 	Tiers []string `json:"tiers,omitempty" yaml:"tiers,omitempty"`
 }
 
-// Storages describes each kind of server that t has settings for. A valid target has at most one.
-func (t VaultTarget) Storages() (all []Storage) {
-	if t.S3 != nil {
-		all = append(all, t.S3.storage())
-	}
-	if t.SFTP != nil {
-		all = append(all, t.SFTP.storage())
-	}
-	return all
-}
-
-// WithStorageOf returns t with the server settings of other. They are shared, not copied.
-func (t VaultTarget) WithStorageOf(other VaultTarget) VaultTarget {
-	t.S3, t.SFTP = other.S3, other.SFTP
-	return t
-}
-
-// VaultS3 is a bucket in an S3-compatible store. If Credentials is unset, they are read from the
-// environment (AWS_ACCESS_KEY_ID, …) and from ~/.aws/credentials.
+// VaultS3 is a bucket in an S3-compatible store.
 type VaultS3 struct {
-	// Endpoint is the server's URL, https://HOST[:PORT].
+	// Endpoint is the server's URL, `https://HOST[:PORT]`.
 	Endpoint string `json:"endpoint" yaml:"endpoint"`
-	Bucket   string `json:"bucket" yaml:"bucket"`
-	Prefix   string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
-	Region   string `json:"region,omitempty" yaml:"region,omitempty"`
-	// CA is a file of CA certificates, for servers that the system's CAs do not cover.
+	// Bucket is an existing bucket.
+	Bucket string `json:"bucket" yaml:"bucket"`
+	// Prefix is a key prefix within the bucket.
+	Prefix string `json:"prefix,omitempty" yaml:"prefix,omitempty"`
+	// Region is the region. Default: detected from the server's response.
+	Region string `json:"region,omitempty" yaml:"region,omitempty"`
+	// CA is a CA bundle, if the system's CAs do not cover the server.
 	CA string `json:"ca,omitempty" yaml:"ca,omitempty"`
-	// PathStyle puts the bucket into the path instead of the host name.
+	// PathStyle is set to `true` for path-style addressing, with the bucket in the path instead of the host name.
 	PathStyle bool `json:"pathStyle,omitempty" yaml:"pathStyle,omitempty"`
-	// HostStyle puts the bucket into the host name. With neither style, the endpoint decides.
+	// HostStyle is set to `true` for host-style addressing. With neither style,
+	// [the endpoint decides](../guides/s3.md#target-options).
 	HostStyle bool `json:"hostStyle,omitempty" yaml:"hostStyle,omitempty"`
-	// Credentials is a file in the format of ~/.aws/credentials, and Profile is the section to use.
+	// Credentials is a file in the format of `~/.aws/credentials`. Default:
+	// [as in the AWS CLI](../guides/s3.md#credentials).
 	Credentials string `json:"credentials,omitempty" yaml:"credentials,omitempty"`
-	Profile     string `json:"profile,omitempty" yaml:"profile,omitempty"`
-	// InstanceRole gets the credentials from the cloud's instance metadata service.
+	// Profile is the profile in the credentials file, or else in the AWS CLI's files. It overrides a key in
+	// the environment. Default: `AWS_PROFILE`, the file's only profile, or `default`.
+	Profile string `json:"profile,omitempty" yaml:"profile,omitempty"`
+	// InstanceRole is set to `true` to get credentials from the cloud metadata service.
 	InstanceRole bool `json:"instanceRole,omitempty" yaml:"instanceRole,omitempty"`
-	// Lock is "governance" or "compliance", on a bucket with object lock.
-	Lock string `json:"lock,omitempty" yaml:"lock,omitempty"`
+	// Lock is the object lock mode, `governance` or `compliance`. New backups are locked for
+	// `vault.lockFor`. The bucket must have object lock enabled.
+	Lock string `json:"lock,omitempty" yaml:"lock,omitempty" enum:"governance,compliance"`
 }
 
 func (s *VaultS3) storage() Storage {
@@ -116,12 +109,18 @@ func (s *VaultS3) validate(c FieldChecker) {
 	}
 }
 
-// VaultSFTP is a directory on a host with an OpenSSH server.
+// VaultSFTP is a directory on an SFTP server.
 type VaultSFTP struct {
-	// Address is [user@]host[:port]. Identity and KnownHosts default to those in the SSH configuration.
-	Address    string `json:"address" yaml:"address"`
-	Path       string `json:"path" yaml:"path"`
-	Identity   string `json:"identity" yaml:"identity,omitempty"`
+	// Address is `[user@]host[:port]`. The [SSH configuration](#ssh-configuration) applies, unless both
+	// `identity` and `knownHosts` are set. The user defaults to `root`.
+	Address string `json:"address" yaml:"address" schema:"address"`
+	// Path is an existing directory on the server.
+	Path string `json:"path" yaml:"path" schema:"path"`
+	// Identity is a private key file without a passphrase. Required unless the SSH configuration has an
+	// `IdentityFile` for the server. The SSH agent is not used.
+	Identity string `json:"identity" yaml:"identity,omitempty"`
+	// KnownHosts is a known hosts file with the server's host key. Any other key is refused. Default: as
+	// for `hosts[].knownHosts`.
 	KnownHosts string `json:"knownHosts" yaml:"knownHosts,omitempty"`
 }
 

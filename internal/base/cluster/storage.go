@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"net/url"
+	"reflect"
 	"strings"
 )
 
@@ -42,6 +43,29 @@ type FieldChecker interface {
 	Reject(field, format string, args ...any)
 	// CheckAbsolute rejects a field unless its value is a clean, absolute path.
 	CheckAbsolute(field, value string)
+}
+
+// serverSettings is implemented by the fields of VaultTarget that configure a kind of server.
+type serverSettings interface{ storage() Storage }
+
+// Storages describes each kind of server that t has settings for. A valid target has at most one.
+func (t VaultTarget) Storages() (all []Storage) {
+	for _, value := range reflect.ValueOf(t).Fields() {
+		if settings, ok := reflect.TypeAssert[serverSettings](value); ok && !value.IsNil() {
+			all = append(all, settings.storage())
+		}
+	}
+	return all
+}
+
+// WithStorageOf returns t with the server settings of other. They are shared, not copied.
+func (t VaultTarget) WithStorageOf(other VaultTarget) VaultTarget {
+	for field, value := range reflect.ValueOf(other).Fields() {
+		if _, ok := reflect.TypeAssert[serverSettings](value); ok {
+			reflect.ValueOf(&t).Elem().FieldByIndex(field.Index).Set(value)
+		}
+	}
+	return t
 }
 
 // Storage describes the target's server. It is zero for a directory or removable media.

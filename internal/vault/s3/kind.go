@@ -1,4 +1,4 @@
-package backup
+package s3
 
 import (
 	"cmp"
@@ -8,29 +8,38 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/homedir"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func isNonS3Server(t cluster.VaultTarget) bool { return t.IsOnServer() && t.S3 == nil }
-
-func openS3(t cluster.VaultTarget, props target.Properties) (target.Target, error) {
-	return newS3(t.Name, *t.S3, props, nil)
+// Kind returns the functions that parse and open S3 targets.
+func Kind() target.Kind {
+	return target.Kind{
+		Media:   "object",
+		Options: []string{"endpoint", "region", "pathStyle", "hostStyle", "credentials", "profile", "ca", "instanceRole", "lock"},
+		Parse:   parseURL,
+		Open:    openTarget,
+	}
 }
 
-func newS3(name string, c cluster.VaultS3, props target.Properties, pool *s3.Pool) (*s3.Target, error) {
+func openTarget(t cluster.VaultTarget, props target.Properties) (target.Target, error) {
+	return FromSettings(t.Name, *t.S3, props, nil)
+}
+
+// FromSettings returns the target that c describes. pool may be nil.
+func FromSettings(name string, c cluster.VaultS3, props target.Properties, pool *Pool) (*Target, error) {
 	u, err := url.Parse(c.Endpoint)
 	if err != nil || u.Host == "" {
 		return nil, i18n.Errorf("target %s: invalid endpoint %q: expected https://HOST[:PORT]", name, c.Endpoint)
 	}
-	o := s3.Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle, HostStyle: c.HostStyle,
-		CredentialsFile: Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: Expand(c.CA), Pool: pool}
-	return s3.New(name, o, props)
+	o := Options{Endpoint: u.Host, Plain: u.Scheme == "http", Region: c.Region, Bucket: c.Bucket, Prefix: c.Prefix, PathStyle: c.PathStyle, HostStyle: c.HostStyle,
+		CredentialsFile: homedir.Expand(c.Credentials), Profile: c.Profile, InstanceRole: c.InstanceRole, Lock: c.Lock, CAFile: homedir.Expand(c.CA), Pool: pool}
+	return New(name, o, props)
 }
 
-// parseS3 parses an s3:// URL. Without an endpoint, it uses the environment and the profile as the AWS CLI does.
-func parseS3(u *url.URL, t *cluster.VaultTarget) error {
+// parseURL parses an s3:// URL. Without an endpoint, it uses the environment and the profile as the AWS CLI does.
+func parseURL(u *url.URL, t *cluster.VaultTarget) error {
 	if u.Host == "" || strings.Contains(u.Host, ":") {
 		return i18n.Errorf("expected s3://BUCKET[/PREFIX][?endpoint=https://HOST]")
 	}
@@ -44,7 +53,7 @@ func parseS3(u *url.URL, t *cluster.VaultTarget) error {
 	}
 	if s.Endpoint == "" {
 		s.Region = cmp.Or(s.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-		profileRegion, profileEndpoint := s3.ProfileLocation(Expand(s.Credentials), s.Profile)
+		profileRegion, profileEndpoint := ProfileLocation(homedir.Expand(s.Credentials), s.Profile)
 		s.Endpoint = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), profileEndpoint)
 		if s.Endpoint == "" { // the endpoint identifies the target, so it does not follow the profile's region
 			s.Endpoint, s.Region = amazonEndpoint(s.Region), cmp.Or(s.Region, profileRegion)
