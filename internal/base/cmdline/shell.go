@@ -24,16 +24,11 @@ func IsShell(program string) bool {
 	return slices.Contains([]string{"sh", "bash", "dash", "ash", "ksh", "zsh"}, strings.TrimLeft(filepath.Base(program), "@-:+!|"))
 }
 
-// token is one word of a script: its position, and its text without quotes.
-type token struct {
-	from, to int
-	text     string
-}
-
 // etcdCommand returns the words of the command that starts etcd in a shell script, beginning with the
 // program. It returns nil if there is none.
 func etcdCommand(script string, env []string) []token {
-	for _, c := range splitCommands(script) {
+	for _, command := range splitCommands(script) {
+		c := command.words
 		for i, w := range c {
 			if i > 0 && takesUserName(c[i-1].text) {
 				continue
@@ -53,14 +48,14 @@ func etcdCommand(script string, env []string) []token {
 func UnconditionalCommands(script string, env []string) [][]string {
 	var out [][]string
 	for _, c := range splitCommands(script) {
+		if c.conditional {
+			break
+		}
 		var words []string
-		for _, w := range c {
+		for _, w := range c.words {
 			if len(words) > 0 || !mayPrecedeProgram(w.text) {
 				words = append(words, expandBraces(addBraces(w.text), env))
 			}
-		}
-		if first := c[0].text; slices.Contains([]string{"if", "[", "[[", "test", "case", "while", "until", "for"}, first) {
-			return out
 		}
 		if len(words) > 0 {
 			out = append(out, words)
@@ -69,8 +64,8 @@ func UnconditionalCommands(script string, env []string) [][]string {
 	return out
 }
 
-// mayPrecedeProgram reports whether a word can come before a command's program: an assignment, a
-// shell keyword, or a launcher that starts the program given to it.
+// mayPrecedeProgram reports whether a word can come before a command's program: an assignment, or a
+// launcher that starts the program given to it.
 func mayPrecedeProgram(word string) bool {
 	if IsAssignment(word) {
 		return true
@@ -78,92 +73,13 @@ func mayPrecedeProgram(word string) bool {
 	if numericValue.MatchString(word) {
 		return true // the value of an option, as in "nice -n 5" or "taskset -c 0-3"
 	}
-	return slices.Contains([]string{"exec", "command", "env", "nice", "ionice", "nohup", "setsid", "chrt", "taskset", "numactl", "time", "sudo", "su-exec", "gosu",
-		"if", "then", "else", "do", "while", "until", "!", "{", "("}, filepath.Base(word))
+	return slices.Contains([]string{"exec", "command", "env", "nice", "ionice", "nohup", "setsid", "chrt", "taskset", "numactl", "time", "sudo", "su-exec", "gosu"},
+		filepath.Base(word))
 }
 
 // addBraces rewrites every $NAME as ${NAME}.
 func addBraces(word string) string {
 	return bareVariable.ReplaceAllString(word, "$${$1}")
-}
-
-// splitCommands splits a script into simple commands. It understands only command separators and quoting,
-// and treats redirections as ordinary words.
-func splitCommands(s string) [][]token {
-	var all [][]token
-	var current []token
-	end := func() {
-		if len(current) > 0 {
-			all = append(all, current)
-		}
-		current = nil
-	}
-	for i := 0; i < len(s); {
-		switch c := s[i]; {
-		case c == '\\' && i+1 < len(s) && s[i+1] == '\n':
-			i += 2
-		case c == ' ' || c == '\t' || c == '\r':
-			i++
-		case c == '#':
-			for i < len(s) && s[i] != '\n' {
-				i++
-			}
-		case c == '\n' || c == ';' || c == '|' || c == '(' || c == ')' || c == '&' && (i+1 >= len(s) || s[i+1] != '>'):
-			end()
-			i++
-		default:
-			w := shellWord(s, i)
-			current = append(current, w)
-			i = w.to
-		}
-	}
-	end()
-	return all
-}
-
-func shellWord(s string, i int) token {
-	w := token{from: i}
-	var b strings.Builder
-	quote, depth := byte(0), 0 // depth counts the open $( substitutions
-	for ; i < len(s); i++ {
-		c := s[i]
-		switch {
-		case c == '\\' && quote != '\'' && i+1 < len(s):
-			i++
-			if quote == '"' && !strings.ContainsRune("\"\\`$\n", rune(s[i])) {
-				b.WriteByte('\\')
-			}
-			if s[i] != '\n' {
-				b.WriteByte(s[i])
-			}
-			continue
-		case quote != 0 && c == quote:
-			quote = 0
-			continue
-		case quote == 0 && (c == '"' || c == '\''):
-			quote = c
-			continue
-		case quote != '\'' && strings.HasPrefix(s[i:], "$("):
-			depth++
-		case depth > 0 && c == ')':
-			depth--
-		case quote == 0 && depth == 0 && endsWord(s, i):
-			w.to, w.text = i, b.String()
-			return w
-		}
-		b.WriteByte(c)
-	}
-	w.to, w.text = i, b.String()
-	return w
-}
-
-// endsWord reports whether s[i] ends an unquoted word. Blanks and operators do, except for the & in a
-// redirection such as 2>&1 or &>file.
-func endsWord(s string, i int) bool {
-	if s[i] == '&' {
-		return !(i > 0 && s[i-1] == '>') && !(i+1 < len(s) && s[i+1] == '>')
-	}
-	return strings.IndexByte(" \t\r\n;|)", s[i]) >= 0
 }
 
 // QuoteShell quotes a word so that a POSIX shell reads it literally.
@@ -279,7 +195,7 @@ func EditShell(script string, env []string, drop func(flag string) bool, extraFl
 			continue
 		}
 		b.WriteString(strings.TrimRight(script[copied:words[i].from], " \t"))
-		if !inline && i+1 < len(words) && !strings.HasPrefix(words[i+1].text, "-") {
+		if !inline && i+1 < len(words) && !words[i+1].redirection && !strings.HasPrefix(words[i+1].text, "-") {
 			i++
 		}
 		copied = words[i].to

@@ -1,0 +1,40 @@
+package cmdline
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestEditShellKeepsTheRestOfTheScript(t *testing.T) {
+	for script, want := range map[string]string{
+		"# \xb2\xe2\netcd --x --dir=/é":       "# \xb2\xe2\netcd --dir=/é --new",
+		"N=$$(hostname); etcd --a=$(A) --x":   "N=$$(hostname); etcd --a=$(A) --new",
+		"cat <<E\netcd isn't up\nE\netcd --x": "cat <<E\netcd isn't up\nE\netcd --new",
+		"etcd --a=`hostname | cut -c1` --x":   "etcd --a=`hostname | cut -c1` --new",
+		"etcd --x > /log":                     "etcd > /log --new",
+		"etcd --x\\\n --a":                    "etcd --a --new",
+		"etcd --a\\\n && true":                "etcd --a\\\n --new && true",
+		"etcd --a=$A\\\n && true":             "etcd --a=$A\\\n --new && true",
+		"true\r\netcd --a\r\n":                "true\r\netcd --a --new\r\n",
+		"etcd --x\nif":                        "etcd --new\nif",
+		"etcd --x 'unfinished":                "etcd --x 'unfinished",
+	} {
+		if got, _ := EditShell(script, nil, func(f string) bool { return f == "x" }, []string{"--new"}); got != want {
+			t.Errorf("%q became %q, want %q", script, got, want)
+		}
+	}
+}
+
+func TestUnconditionalCommands(t *testing.T) {
+	for script, want := range map[string]string{
+		"A=1 a $D && exec b 'c' 2>&1": "[[a /d] [b c 2>&1]]",
+		"a; [ -e f ] && b":            "[[a]]",
+		"a; [[ -e f ]] && b":          "[[a]]",
+		"a; if b; then c; fi; d":      "[[a]]",
+		"export A=$(a); f() { b; }":   "[[export] [f()] [b]]",
+	} {
+		if got := fmt.Sprint(UnconditionalCommands(script, []string{"D=/d"})); got != want {
+			t.Errorf("%q: got %s, want %s", script, got, want)
+		}
+	}
+}
