@@ -24,8 +24,8 @@ const (
 	enableTimeout = distro.PodStartTimeout
 	// manifestPickupTimeout is how long a kubelet may take to start a manifest before it is restarted.
 	// One that waits for an API server, or applies the pod's earlier crash backoff, takes minutes. A
-	// restarted kubelet starts the pod immediately.
-	manifestPickupTimeout = 3 * time.Second
+	// healthy one can need two rounds of its housekeeping, which runs every two seconds.
+	manifestPickupTimeout = 5 * time.Second
 	// kubeletMinUptime is how long a kubelet must have been running before it is restarted, because
 	// it may still be initializing.
 	kubeletMinUptime = 45 * time.Second
