@@ -55,7 +55,7 @@ build: ## Build bin/salvor, a static and reproducible binary
 
 .PHONY: translations
 translations: ## List the messages that lack a Chinese translation
-	SALVOR_RELEASE=1 $(GO) test -vet=off -run 'TestEveryMessageIsTranslated|TestHelpIsTranslated' ./test/messages ./internal/cli
+	SALVOR_RELEASE=1 $(GO) test -vet=off -run 'TestEveryMessageIsTranslated|TestHelpIsTranslated|TestStoredIDsRender' ./test/messages ./internal/base/i18n ./internal/cli
 
 .PHONY: release
 release: translations ## Write archives, deb and rpm packages, an image and checksums into dist/

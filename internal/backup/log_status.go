@@ -109,20 +109,36 @@ func withoutOtherClusters(all raftlog.Segments, backups []Candidate, keep string
 
 // LogText describes the status of a target's log.
 func LogText(s raftlog.Status) []i18n.Text {
-	var all []i18n.Text
-	switch behind := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second))); {
-	case s.State == raftlog.Stopped && s.BehindSeconds == 0:
-		all = append(all, i18n.New("log.absent", s.Target))
-	case s.State == raftlog.Stopped || s.State == raftlog.Behind:
-		all = append(all, i18n.New("log."+string(s.State), s.Target, behind))
-	default:
-		all = append(all, i18n.New("log."+string(s.State), s.Target))
-	}
+	all := []i18n.Text{logStateText(s)}
 	if g := s.Gap; g != nil {
-		all = append(all, i18n.New("log.missing", g.From, g.To, g.Explain()))
+		all = append(all, i18n.New("log.missing", "Entries %d to %d are missing: %s.", g.From, g.To, g.Explain()))
 	}
 	if s.Why != "" && s.State != raftlog.UpToDate {
-		all = append(all, i18n.New("log.why", s.Explain()))
+		all = append(all, i18n.New("log.why", "Reason: %s", s.Explain()))
 	}
 	return all
+}
+
+// logStateText says whether a target's log is up to date.
+func logStateText(s raftlog.Status) i18n.Text {
+	behind := i18n.Ago(time.Duration(s.BehindSeconds * float64(time.Second)))
+	switch s.State {
+	case raftlog.UpToDate:
+		return i18n.New("log.current", "The shipped log on target %s is up to date.", s.Target)
+	case raftlog.Behind:
+		return i18n.New("log.behind", "The shipped log on target %s is %s behind.", s.Target, behind)
+	case raftlog.Stopped:
+		if s.BehindSeconds == 0 {
+			return i18n.New("log.absent", "Log shipping to target %s has stopped.", s.Target)
+		}
+		return i18n.New("log.stopped",
+			"Log shipping to target %s has stopped and is %s behind. Check the logs of `salvor agent`.", s.Target, behind)
+	case raftlog.Gapped:
+		return i18n.New("log.gap",
+			"The shipped log on target %s has a gap, so later entries are unusable until the next backup. The agent takes one automatically, or run `salvor backup`.", s.Target)
+	case raftlog.Unreadable:
+		return i18n.New("log.unreadable",
+			"The shipped log on target %s cannot be replayed on the newest backup. Check that every agent has the same vault keys, then run `salvor backup`.", s.Target)
+	}
+	return i18n.Stored("log."+string(s.State), s.Target) // reported by another version
 }

@@ -6,99 +6,8 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/retention"
 )
-
-func noteArgNames(code string) []string {
-	switch code {
-	case bundle.MissingHost:
-		return []string{"host", "why"}
-	case bundle.MissingFile, bundle.MissingTooLarge, bundle.BadEncryption:
-		return []string{"host", "path", "why"}
-	case bundle.MissingCA, bundle.WrongPair:
-		return []string{"path", "what"}
-	case bundle.MissingToken:
-		return []string{"id"}
-	case bundle.WrongCA:
-		return []string{"where"}
-	case bundle.MissingEncryption, bundle.WrongEncryption:
-		return []string{"provider", "key", "object"}
-	case bundle.OutsideKMS:
-		return []string{"key"}
-	case bundle.DataUnread, ProofFetch, ProofRestore:
-		return []string{"why"}
-	case catalog.OtherCluster:
-		return []string{"is", "was"}
-	case ProofDamage:
-		return []string{"rung", "what"}
-	case ProofBundle:
-		return []string{"what"}
-	case ProofCluster, ProofRevision:
-		return []string{"manifest", "data"}
-	case catalog.ResourceUnread:
-		return []string{"resource", "why"}
-	case ProofDecoded:
-		return []string{"objects"}
-	case ProofServed:
-		return []string{"objects", "version"}
-	case ProofUnserved:
-		return []string{"resources"}
-	case ProofContent:
-		return []string{"revision", "keys", "hash"}
-	}
-	return retentionArgNames(retention.Code(code))
-}
-
-func retentionArgNames(code retention.Code) []string {
-	switch code {
-	case retention.KeepHeld:
-		return []string{"who", "why"}
-	case retention.KeepLocked:
-		return []string{"until"}
-	case retention.KeepLastProven:
-		return []string{"when"}
-	case retention.KeepUnproven:
-		return []string{"proven"}
-	case retention.KeepLastWith:
-		return []string{"resource"}
-	case retention.KeepTier:
-		return []string{"tier"}
-	case retention.DropOld:
-		return []string{"age"}
-	case retention.DropThinned:
-		return []string{"tier", "every"}
-	case retention.LackCopies, retention.LackMedia, retention.LackOffsite, retention.LackOffline, retention.LackImmutable:
-		return []string{"have", "want"}
-	case retention.LackFresh, retention.LackProofFresh, retention.LackOfflineAge:
-		return []string{"backup", "age", "limit"}
-	case retention.LackTarget:
-		return []string{"target"}
-	case retention.LackClock, retention.LackProof:
-		return []string{"backup"}
-	}
-	return nil
-}
-
-// NoteText returns the message for a note.
-func NoteText(n catalog.Note) i18n.Text {
-	var list []any
-	for _, name := range noteArgNames(n.Code) {
-		list = append(list, n.Args[name])
-	}
-	if retention.Code(n.Code) == retention.LackTarget {
-		why := ""
-		if n.Args["why"] != "" {
-			why = ": " + strings.TrimSuffix(n.Args["why"], ".")
-		}
-		if n.Args["unprepared"] != "" {
-			return i18n.New("vault.target-unprepared", n.Args["target"], causeSuffix(vault.ErrUnprepared))
-		}
-		list = append(list, why)
-	}
-	return i18n.New("vault."+n.Code, list...)
-}
 
 // causeSuffix returns ": " and the message of err, to be placed before a sentence's final period.
 func causeSuffix(err error) i18n.Text {
@@ -122,13 +31,53 @@ func ProblemText(p vault.Problem) i18n.Text {
 	}
 	switch {
 	case p.Code == vault.ManifestForged && errors.Is(p.Err, catalog.ErrKey):
-		return i18n.New("vault.manifest-stranger", p.Target, p.Backup, why)
+		return i18n.New("vault.manifest-stranger",
+			"%s, backup %s: the manifest is not trusted%s. If another of your hosts signs with that key, add the key to vault.trusted; `salvor vault init` prints the line.",
+			p.Target, p.Backup, why)
 	case p.Code == vault.TargetDown && errors.Is(p.Err, vault.ErrUnprepared):
-		return i18n.New("vault.target-unprepared", p.Target, causeSuffix(vault.ErrUnprepared))
-	case p.Code == vault.TargetDown:
-		return i18n.New("vault."+string(p.Code), p.Target, why)
+		return targetUnprepared(p.Target)
 	}
-	return i18n.New("vault."+string(p.Code), p.Target, p.Backup, why)
+	switch p.Code {
+	case vault.TargetDown:
+		return targetDown(p.Target, why)
+	case vault.ManifestDamaged:
+		return i18n.New("vault.manifest-damaged", "%s, backup %s: the manifest is damaged%s.", p.Target, p.Backup, why)
+	case vault.ManifestForged:
+		return i18n.New("vault.manifest-forged",
+			"%s, backup %s: the manifest was modified or signed by an unknown key%s.", p.Target, p.Backup, why)
+	case vault.ManifestMisplaced:
+		return i18n.New("vault.manifest-misplaced", "%s, backup %s: the manifest belongs to another backup%s.", p.Target, p.Backup, why)
+	case vault.ManifestDiffers:
+		return i18n.New("vault.manifest-differs", "%s, backup %s: two validly signed manifests differ%s.", p.Target, p.Backup, why)
+	case vault.PartMissing:
+		return i18n.New("vault.part-missing", "%s, backup %s: a part is missing%s.", p.Target, p.Backup, why)
+	case vault.PartSize:
+		return i18n.New("vault.part-size", "%s, backup %s: a part has the wrong size%s.", p.Target, p.Backup, why)
+	case vault.CopyLost:
+		return i18n.New("vault.copy-lost",
+			"%s, backup %s: a copy that was verified on this target has disappeared%s.", p.Target, p.Backup, why)
+	case vault.DocumentBad:
+		return i18n.New("vault.document-bad",
+			"%s, backup %s: a proof, hold or receipt is not trusted%s. `salvor vault complete` rewrites it if another target has it; otherwise inspect it and remove it manually.",
+			p.Target, p.Backup, why)
+	case vault.Orphan:
+		return i18n.New("vault.orphan", "%s, backup %s: parts without a manifest, which Salvor leaves untouched%s.", p.Target, p.Backup, why)
+	case vault.Leftover:
+		return i18n.New("vault.leftover", "%s, backup %s: an upload or prune is in progress or was interrupted%s.", p.Target, p.Backup, why)
+	case vault.KeysFromVault:
+		return i18n.New("vault.keys-from-vault",
+			"No verification key is configured (vault.trusted), so the keys stored in the vault are trusted. Add the line that `salvor vault init` prints to vault.trusted.",
+			p.Target, p.Backup, why)
+	}
+	return i18n.Textf("%s: %s%s", p.Target, p.Code, why)
+}
+
+func targetDown(target string, why i18n.Text) i18n.Text {
+	return i18n.New("vault.target-down", "Target %s does not respond%s.", target, why)
+}
+
+func targetUnprepared(target string) i18n.Text {
+	return i18n.New("vault.target-unprepared", "Target %s does not belong to this vault%s.", target, causeSuffix(vault.ErrUnprepared))
 }
 
 // DescribeSources lists the targets that data was fetched from, and how many bad responses each sent.

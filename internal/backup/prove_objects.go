@@ -60,7 +60,7 @@ func decodeAll(ctx context.Context, f *os.File, want int) error {
 		return ctx.Err()
 	})
 	if err == nil && got != want {
-		return i18n.Errorf("the backup has %d objects, but its manifest lists %d", got, want)
+		return i18n.Errorf("the backup has %d {object|objects}, but its manifest lists %d", got, want)
 	}
 	return err
 }

@@ -54,7 +54,7 @@ members:
 		}
 	}
 	run(exit.OK, "--fail-on", "9d")
-	if got := run(exit.Findings, "--fail-on", "30d"); !strings.Contains(got, "1 of 2 certificates expire within 30d") {
+	if got := run(exit.Findings, "--fail-on", "30d"); !strings.Contains(got, "1 of 2 certificates expires within 30d") {
 		t.Errorf("certs --fail-on 30d:\n%s", got)
 	}
 	if got := run(exit.OK); !strings.Contains(got, "! 10 ") || !strings.Contains(got, "! All 2") {

@@ -22,9 +22,9 @@ func TestHelpIsTranslated(t *testing.T) {
 	root := newRoot(&session.Session{UI: &console.UI{}, Version: version})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
-	var keys []string
+	var keys []i18n.Message
 	collect := func(english string) string {
-		if key := help.Key(english); !slices.Contains(keys, key) {
+		if key := (i18n.Message{Format: help.Key(english)}); !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
 		return english
@@ -41,7 +41,7 @@ func TestHelpIsTranslated(t *testing.T) {
 		}
 	}
 	walk(root)
-	if err := messages.Sync("../base/i18n/zh", map[string][]string{"help.po": keys}, *update); err != nil {
+	if err := messages.Sync("../base/i18n/zh", map[string][]i18n.Message{"help.po": keys}, *update); err != nil {
 		t.Error(err)
 	}
 }

@@ -106,7 +106,7 @@ func TestJSONPageExitCodes(t *testing.T) {
 // documents.
 func TestJSONPageForms(t *testing.T) {
 	step := plan.Step{ID: "discard@m1", Host: "h", Action: action.Discard{}, Needs: []plan.StepID{"a"}, Optional: true, Why: []rules.Code{"b"}}
-	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.New("key", i18n.New("argument")), textForm{}}} {
+	for _, x := range []struct{ written, form any }{{step, stepForm{}}, {i18n.Stored("key", i18n.Stored("argument")), textForm{}}} {
 		text, err := json.Marshal(x.written)
 		if err != nil {
 			t.Fatal(err)

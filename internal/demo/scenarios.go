@@ -183,7 +183,7 @@ func checkOtherCluster(ctx context.Context, c *Cluster, a *Aftermath) error {
 			return i18n.Errorf("get the member list from %s: %w", name, err)
 		}
 		ids[name] = list.Header.ClusterId
-		a.note("%s is in cluster %x with %d members", name, list.Header.ClusterId, len(list.Members))
+		a.note("%s is in cluster %x with %d {member|members}", name, list.Header.ClusterId, len(list.Members))
 	}
 	if ids["m1"] == ids["m3"] {
 		return i18n.Errorf("m3 did not form a separate cluster: it has the same cluster ID as m1 (%x)", ids["m1"])

@@ -67,7 +67,7 @@ func (a *Aftermath) cutPower(ctx context.Context, c *Cluster, w *Writer) error {
 	}
 	pages, err := c.damageDB("m2", 6)
 	a.Damaged = append([]Damaged{wal}, pages...)
-	a.note("m1: damaged the WAL at byte %d of %s; m2: inverted %d pages of the db", wal.Offset, filepath.Base(wal.File), len(pages))
+	a.note("m1: damaged the WAL at byte %d of %s; m2: inverted %d {page|pages} of the db", wal.Offset, filepath.Base(wal.File), len(pages))
 	return err
 }
 
@@ -131,7 +131,7 @@ func (a *Aftermath) loseAll(ctx context.Context, c *Cluster, w *Writer) error {
 		return err
 	}
 	a.Newer = record.AcknowledgedBetween(a.SnapshotRevision, record.MaxRevision)
-	a.note("the snapshot %s ends at revision %d; %d acknowledged writes came after it", filepath.Base(a.Snapshot), a.SnapshotRevision, a.Newer)
+	a.note("the snapshot %s ends at revision %d; %d acknowledged {write|writes} came after it", filepath.Base(a.Snapshot), a.SnapshotRevision, a.Newer)
 	return nil
 }
 
@@ -213,7 +213,7 @@ func (a *Aftermath) fillQuota(ctx context.Context, c *Cluster) error {
 	}
 	for _, alarm := range list.Alarms {
 		if alarm.Alarm == pb.AlarmType_NOSPACE {
-			a.note("member %x raised the NOSPACE alarm; the quota is %d bytes", alarm.MemberID, quota)
+			a.note("member %x raised the NOSPACE alarm; the quota is %d {byte|bytes}", alarm.MemberID, quota)
 			return nil
 		}
 	}

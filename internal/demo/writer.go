@@ -168,7 +168,7 @@ func (w *Writer) WaitAcked(ctx context.Context, n int) error {
 		err := w.failed
 		w.mu.Unlock()
 		if err := errors.Join(err, ctx.Err()); err != nil {
-			return i18n.Errorf("wait for %d writes (got %d): %w", n, w.Stats().Acked-goal+n, err)
+			return i18n.Errorf("wait for %d {write|writes} (got %d): %w", n, w.Stats().Acked-goal+n, err)
 		}
 		_ = wait.Sleep(ctx, 10*time.Millisecond)
 	}

@@ -116,7 +116,7 @@ func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	}
 	size := info.Size()
 	if size <= sha256.Size || size%512 != sha256.Size {
-		return Snapshot{}, i18n.Errorf("check snapshot %s: %d bytes: %w", path, size, ErrNoTrailer)
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %d {byte|bytes}: %w", path, size, ErrNoTrailer)
 	}
 	t := &trailerVerifier{out: io.Discard, sum: sha256.New()}
 	buf := make([]byte, 1<<20)

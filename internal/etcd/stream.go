@@ -26,7 +26,7 @@ func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer, progress fun
 		return t.written, version, wrapError(i18n.Textf("stream snapshot"), err)
 	}
 	if !t.hasValidTrailer() {
-		return t.written, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d bytes: %w", t.written, ErrNoTrailer)
+		return t.written, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d {byte|bytes}: %w", t.written, ErrNoTrailer)
 	}
 	return t.written, version, nil
 }

@@ -79,7 +79,7 @@ func Decode(key string, value []byte) (Metadata, error) {
 		}
 		return o, err
 	case strings.HasPrefix(key, Root):
-		return Metadata{}, i18n.Errorf("decode %s: the value (%d bytes) is neither a Kubernetes object nor encrypted", key, len(value))
+		return Metadata{}, i18n.Errorf("decode %s: the value (%d {byte|bytes}) is neither a Kubernetes object nor encrypted", key, len(value))
 	}
 	return Metadata{Encoding: Plain}, nil
 }

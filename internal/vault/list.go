@@ -299,7 +299,7 @@ func (b *builder) addCopy(targetName, id string, l *listing) {
 			b.addProblem(PartMissing, targetName, id, p.Object, target.ErrNotFound)
 		case o.Size != p.Sealed.Size:
 			c.SetState(catalog.Damaged, i18n.Textf("%s has the wrong size", p.Object))
-			b.addProblem(PartSize, targetName, id, p.Object, i18n.Errorf("size is %d bytes, but the manifest says %d", o.Size, p.Sealed.Size))
+			b.addProblem(PartSize, targetName, id, p.Object, i18n.Errorf("size is %d {byte|bytes}, but the manifest says %d", o.Size, p.Sealed.Size))
 		}
 	}
 	entry.Copies = append(entry.Copies, c)

@@ -40,10 +40,12 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 		out, err = h.Quarantine(ctx, fleet.Config, q)
 	}
 	if err != nil {
-		return quarantine.Proposal{Warnings: []i18n.Text{i18n.New("quarantine.none", err)}}
+		return quarantine.Proposal{Warnings: []i18n.Text{i18n.New("quarantine.none",
+			"NOTHING IS SUSPENDED: the data cannot be read before the restore (%s). To get a quarantine, create a snapshot with `salvor snapshot salvage` and recover from that file.", err)}}
 	}
 	if p.Source.Base != nil {
-		out.Warnings = append(out.Warnings, i18n.New("quarantine.base"))
+		out.Warnings = append(out.Warnings, i18n.New("quarantine.base",
+			"The quarantine is based on the backup, not on the shipped log after it. Jobs and operators created since the backup are not suspended."))
 	}
 	return out
 }
@@ -73,7 +75,7 @@ func LimitNotes(all []i18n.Text) (out []i18n.Text) {
 		}
 	}
 	if more := len(all) - len(out); more > 0 {
-		out = append(out, i18n.New("would.more", more))
+		out = append(out, i18n.New("would.more", "… and %d more: `salvor quarantine show -o json`", more))
 	}
 	return out
 }

@@ -31,11 +31,11 @@ func staleError(was, is Observation, command string) error {
 	c.addDataChanges()
 	c.addResolved()
 	if len(c.lines) == 0 {
-		c.add(i18n.New("changed.now", is.Diagnosis.Summary))
+		c.add(i18n.New("changed.now", "now: %s", is.Diagnosis.Summary))
 	}
 	if more := len(c.lines) - maxChanges; more > 1 {
 		c.lines = c.lines[:maxChanges]
-		c.add(i18n.New("changed.more", more))
+		c.add(i18n.New("changed.more", "and %d more", more))
 	}
 	err := i18n.Errorf("%w\n%s", ErrStale, i18n.Join(c.lines, "\n"))
 	next := i18n.Textf("run `%s` to make a new plan", command)
@@ -68,7 +68,8 @@ func (c *changes) addCrashLoops() (names []string) {
 		if now.Last.OK {
 			exit = strconv.Itoa(now.Last.Value.Exit)
 		}
-		c.add(i18n.New("changed.restarting", m.Name, now.Restarts, exit))
+		c.add(i18n.New("changed.restarting",
+			"%[1]s's etcd keeps restarting (restarts so far: %[2]d{; last exit code: %[3]s})", m.Name, now.Restarts, exit))
 		c.reported[m.Name], names = true, append(names, m.Name)
 	}
 	return names
@@ -104,7 +105,7 @@ func (c *changes) addNewFindings(looping []string) {
 		for _, f := range class {
 			c.reported[f.Subject] = true
 		}
-		c.add(i18n.New("changed.new", class[0].Text, subjects(class[1:])))
+		c.add(i18n.New("changed.new", "new: %[1]s{ (also: %[2]s)}", class[0].Text, subjects(class[1:])))
 	}
 }
 
@@ -123,22 +124,22 @@ func (c *changes) addMemberStates() {
 		became[m.State], c.reported[m.Name] = append(became[m.State], m.Name), true
 	}
 	for _, s := range states {
-		c.add(i18n.New("became."+string(s), strings.Join(became[s], ", ")))
+		c.add(becameText(s, strings.Join(became[s], ", ")))
 	}
 }
 
 func (c *changes) addDataChanges() {
 	was, is := c.was.Diagnosis, c.is.Diagnosis
 	if was.ClusterID.OK && is.ClusterID.OK && was.ClusterID.Value != is.ClusterID.Value {
-		c.add(i18n.New("changed.cluster", was.ClusterID.Value, is.ClusterID.Value))
+		c.add(i18n.New("changed.cluster", "the cluster ID changed from %s to %s", was.ClusterID.Value, is.ClusterID.Value))
 	}
 	before, had := was.Chosen()
 	now, has := is.Chosen()
 	switch {
 	case has && now.ID != before.ID:
-		c.add(i18n.New("changed.source", now.ID))
+		c.add(i18n.New("changed.source", "the data would now come from %s", now.ID))
 	case had && !has && !slices.ContainsFunc(is.Candidates, func(o selection.Candidate) bool { return o.ID == before.ID }):
-		c.add(i18n.New("changed.no-source", before.ID))
+		c.add(i18n.New("changed.no-source", "the data can no longer come from %s", before.ID))
 	}
 }
 
@@ -147,7 +148,7 @@ func (c *changes) addDataChanges() {
 func (c *changes) addResolved() {
 	gone := slices.DeleteFunc(findingsNotIn(c.is.Diagnosis.Findings, c.was.Diagnosis), func(f rules.Finding) bool { return c.reported[f.Subject] })
 	for _, class := range groupByCode(gone) {
-		c.add(i18n.New("changed.over", i18n.New("title."+string(class[0].Code)), subjects(class)))
+		c.add(i18n.New("changed.over", "no longer found: %s (%s)", class[0].Code.Title(), subjects(class)))
 	}
 }
 
@@ -181,4 +182,35 @@ func subjects(all []rules.Finding) string {
 		out = append(out[:maxChanges], "…")
 	}
 	return strings.Join(out, ", ")
+}
+
+// becameText says that members have entered a state.
+func becameText(s cluster.State, members string) i18n.Text {
+	switch s {
+	case cluster.StateServing:
+		return i18n.New("became.serving", "%s: etcd is now serving", members)
+	case cluster.StateNoQuorum:
+		return i18n.New("became.no-quorum", "%s: etcd is now running without quorum", members)
+	case cluster.StateStopped:
+		return i18n.New("became.stopped", "%s: etcd is now stopped, with its files intact", members)
+	case cluster.StateHeld:
+		return i18n.New("became.held", "%s: etcd can no longer start, although its files are intact", members)
+	case cluster.StateStuck:
+		return i18n.New("became.stuck", "%s: etcd is now running, but does not respond", members)
+	case cluster.StateDamaged:
+		return i18n.New("became.damaged", "%s: etcd's files are now damaged", members)
+	case cluster.StateReverted:
+		return i18n.New("became.reverted", "%s: etcd's files have been reverted to an earlier state", members)
+	case cluster.StateLost:
+		return i18n.New("became.lost", "%s: etcd's data is now missing", members)
+	case cluster.StateOtherCluster:
+		return i18n.New("became.impostor", "%s: etcd now belongs to another cluster", members)
+	case cluster.StateLearner:
+		return i18n.New("became.learner", "%s: etcd is now a learner", members)
+	case cluster.StateRemoved:
+		return i18n.New("became.removed", "%s: has been removed from the cluster", members)
+	case cluster.StateUnknown:
+		return i18n.New("became.unknown", "%s: the state of etcd is now unknown", members)
+	}
+	return i18n.Textf("%s: %s", members, s.Text())
 }

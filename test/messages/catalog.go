@@ -44,7 +44,7 @@ func CheckTranslation(english, chinese string) error {
 	switch {
 	case chinese == "":
 		return errors.New("no Chinese translation")
-	case !slices.Equal(arguments(english), arguments(chinese)):
+	case HasWords(english) && !slices.Equal(arguments(english), arguments(chinese)):
 		return fmt.Errorf("the translation uses arguments %v, want %v", arguments(chinese), arguments(english))
 	case strings.HasSuffix(english, "\n") != strings.HasSuffix(chinese, "\n"):
 		return errors.New("only one of the languages ends with a newline")
@@ -57,10 +57,16 @@ func CheckTranslation(english, chinese string) error {
 // file in dir, drops unused messages and adds new ones with an empty msgstr.
 //
 // A translation may be missing, except with SALVOR_RELEASE=1.
-func Sync(dir string, files map[string][]string, update bool) error {
-	translations, err := readAll(dir)
+func Sync(dir string, files map[string][]i18n.Message, update bool) error {
+	entries, err := readAll(dir)
 	if err != nil {
 		return err
+	}
+	translations := map[i18n.Message]string{}
+	for _, e := range entries {
+		if e.Translation != "" {
+			translations[wording(e.Message)] = e.Translation
+		}
 	}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -70,44 +76,72 @@ func Sync(dir string, files map[string][]string, update bool) error {
 		} else if got, _ := os.ReadFile(path); string(got) != want {
 			errs = append(errs, fmt.Errorf("%s does not list the messages of the source: run this test with -update", name))
 		}
-		for _, english := range files[name] {
-			if translations[english] == "" && os.Getenv("SALVOR_RELEASE") == "" {
+		for _, m := range files[name] {
+			chinese := translations[wording(m)]
+			if chinese == "" && os.Getenv("SALVOR_RELEASE") == "" {
 				continue
 			}
-			if err := CheckTranslation(english, translations[english]); err != nil {
-				errs = append(errs, fmt.Errorf("%s: %q: %w", name, english, err))
+			if err := CheckTranslation(m.Format, chinese); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %q: %w", name, m.Key(), err))
 			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func readAll(dir string) (map[string]string, error) {
+// wording returns what a translation depends on. Chinese has no singular forms.
+func wording(m i18n.Message) i18n.Message {
+	m.Format = i18n.Message{Format: m.Format}.Key()
+	return m
+}
+
+// Retired returns the messages in dir that have an ID and are no longer among the used ones, which
+// are given by key. They stay in the catalog, because stored cases may contain them.
+func Retired(dir string, used map[string]i18n.Message) (retired []i18n.Message, err error) {
+	entries, err := readAll(dir)
+	for _, e := range entries {
+		if _, ok := used[e.ID]; !ok && e.ID != "" {
+			retired = append(retired, e.Message)
+		}
+	}
+	slices.SortFunc(retired, func(a, b i18n.Message) int { return strings.Compare(a.ID, b.ID) })
+	return slices.Compact(retired), err
+}
+
+// AnyUntranslated reports whether a message in dir has no translation yet.
+func AnyUntranslated(dir string) bool {
+	entries, _ := readAll(dir) // Sync reports the error
+	return slices.ContainsFunc(entries, func(e i18n.Entry) bool { return e.Translation == "" })
+}
+
+func readAll(dir string) ([]i18n.Entry, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.po"))
 	if err != nil {
 		return nil, err
 	}
-	all := map[string]string{}
+	var all []i18n.Entry
 	for _, path := range paths {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		translations, err := i18n.ParsePO(string(data))
+		entries, err := i18n.ParsePO(string(data))
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		maps.DeleteFunc(translations, func(_, chinese string) bool { return chinese == "" })
-		maps.Copy(all, translations)
+		all = append(all, entries...)
 	}
 	return all, nil
 }
 
-func render(messages []string, translations map[string]string) string {
+func render(messages []i18n.Message, translations map[i18n.Message]string) string {
 	var b strings.Builder
 	b.WriteString(`msgid ""` + "\n" + `msgstr "Language: zh_CN\nContent-Type: text/plain; charset=UTF-8\n"` + "\n")
-	for _, english := range messages {
-		fmt.Fprintf(&b, "\nmsgid %s\nmsgstr %s\n", quote(english), quote(translations[english]))
+	for _, m := range messages {
+		if m.ID != "" {
+			fmt.Fprintf(&b, "\nmsgctxt %s", quote(m.ID))
+		}
+		fmt.Fprintf(&b, "\nmsgid %s\nmsgstr %s\n", quote(m.Format), quote(translations[wording(m)]))
 	}
 	return b.String()
 }

@@ -2,8 +2,10 @@ package messages
 
 import (
 	"flag"
+	"go/types"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,50 +13,96 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
 var update = flag.Bool("update", false, "rewrite the PO files to list the messages of the source")
 
+const catalogDir = "../../internal/base/i18n/zh"
+
 // TestEveryMessageIsTranslated checks the errors and lines of output. There is one PO file for each
 // layer, and a message that several layers use is in the first. Package cli checks the help.
 func TestEveryMessageIsTranslated(t *testing.T) {
-	files, seen := map[string][]string{}, map[string]bool{}
-	for _, pkg := range productPackages(t) {
-		name := strings.Split(strings.TrimPrefix(pkg.PkgPath, module), "/")[1] + ".po"
-		for _, format := range append(goFormats(t, pkg), templateFormats(t, pkg)...) {
-			if i18n.Has(format) || strings.Contains(format, "%*") || strings.Contains(format, "%-*") {
-				t.Errorf("%s: %q is a message ID or has a variable width", pkg.PkgPath, format)
+	keys, used := map[string][]string{}, map[string]i18n.Message{}
+	add := func(file string, all []i18n.Message) {
+		for _, m := range all {
+			if strings.Contains(m.Format, "%*") || strings.Contains(m.Format, "%-*") {
+				t.Errorf("%s: %q has a variable width", file, m.Format)
 			}
-			if !seen[format] {
-				seen[format] = true
-				files[name] = append(files[name], format)
+			key := m.Key()
+			switch first, seen := used[key]; {
+			case !seen:
+				used[key], keys[file] = m, append(keys[file], key)
+			case m.ID == "" && first.Format == key: // only m may have singular forms
+				used[key] = m
+			case m != first && (first.ID != "" || m.Format != key):
+				t.Errorf("%s: the key %q stands for both %q and %q", file, key, first.Format, m.Format)
 			}
 		}
 	}
-	if len(seen) < 1000 {
-		t.Fatalf("found only %d messages: the extraction is broken", len(seen))
+	add("rules.po", rules.Messages())
+	for _, pkg := range productPackages(t) {
+		layer := strings.Split(strings.TrimPrefix(pkg.PkgPath, module), "/")[1]
+		add(layer+".po", append(goMessages(t, pkg), templateMessages(t, pkg)...))
+		checkEnumTexts(t, pkg)
 	}
-	if err := Sync("../../internal/base/i18n/zh", files, *update); err != nil {
+	if len(used) < 3000 {
+		t.Fatalf("found only %d messages: the extraction is broken", len(used))
+	}
+	if t.Failed() {
+		return // an update would drop the translations of the rejected messages
+	}
+	retired, err := Retired(catalogDir, used)
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := map[string][]i18n.Message{"retired.po": retired}
+	for file := range keys {
+		for _, key := range keys[file] {
+			files[file] = append(files[file], used[key])
+		}
+	}
+	if err := Sync(catalogDir, files, *update); err != nil {
 		t.Error(err)
 	}
 }
 
-func goFormats(t *testing.T, pkg *packages.Package) (all []string) {
+// checkEnumTexts checks that the Text method of an enum mentions each of its constants.
+func checkEnumTexts(t *testing.T, pkg *packages.Package) {
+	for _, name := range pkg.Types.Scope().Names() {
+		value, ok := pkg.Types.Scope().Lookup(name).(*types.Const)
+		if !ok {
+			continue
+		}
+		found, _, _ := types.LookupFieldOrMethod(value.Type(), false, pkg.Types, "Text")
+		method, ok := found.(*types.Func)
+		if !ok || method.Pkg() != pkg.Types {
+			continue
+		}
+		mentioned := false
+		for id, object := range pkg.TypesInfo.Uses {
+			mentioned = mentioned || object == value && method.Scope().Contains(id.Pos())
+		}
+		if !mentioned {
+			t.Errorf("%s: Text has no case for %s", pkg.Fset.Position(method.Pos()), name)
+		}
+	}
+}
+
+func goMessages(t *testing.T, pkg *packages.Package) (all []i18n.Message) {
 	for _, file := range pkg.Syntax {
-		formats, problems := Extract(file, pkg.TypesInfo)
+		found, problems := Extract(file, pkg.TypesInfo)
 		for _, p := range problems {
 			if pkg.Name != "i18n" {
 				t.Errorf("%s: %s", pkg.Fset.Position(p.Pos), p.Text)
 			}
 		}
-		for _, f := range formats {
-			all = append(all, f.Text)
-		}
+		all = append(all, found...)
 	}
 	return all
 }
 
-func templateFormats(t *testing.T, pkg *packages.Package) (all []string) {
+func templateMessages(t *testing.T, pkg *packages.Package) (all []i18n.Message) {
 	paths, _ := filepath.Glob(filepath.Join(pkg.Dir, "*.html"))
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
@@ -65,7 +113,9 @@ func templateFormats(t *testing.T, pkg *packages.Package) (all []string) {
 		if err != nil {
 			t.Error(err)
 		}
-		all = append(all, formats...)
+		for _, format := range formats {
+			all = append(all, i18n.Message{Format: format})
+		}
 	}
 	return all
 }
@@ -117,8 +167,30 @@ func TestCheckTranslation(t *testing.T) {
 func TestMissingTranslationFailsOnlyARelease(t *testing.T) {
 	for release, fails := range map[string]bool{"": false, "1": true} {
 		t.Setenv("SALVOR_RELEASE", release)
-		if err := Sync(t.TempDir(), map[string][]string{"a.po": {"a new message"}}, true); (err != nil) != fails {
+		if err := Sync(t.TempDir(), map[string][]i18n.Message{"a.po": {{Format: "a new message"}, {ID: "title.new",
+			Format: "A new rule"}}}, true); (err != nil) != fails {
 			t.Errorf("SALVOR_RELEASE=%s: got %v, want an error = %t", release, err, fails)
+		}
+	}
+}
+
+func TestOnlyUnusedIDsAreRetired(t *testing.T) {
+	dir := t.TempDir()
+	kept, gone := i18n.Message{ID: "a.kept", Format: "kept"}, i18n.Message{ID: "a.gone", Format: "gone"}
+	po := render([]i18n.Message{kept, gone, {Format: "no ID"}}, nil)
+	if err := os.WriteFile(filepath.Join(dir, "a.po"), []byte(po), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := Retired(dir, map[string]i18n.Message{kept.ID: kept}); err != nil || !slices.Equal(got, []i18n.Message{gone}) {
+		t.Errorf("got %v, %v, want %v", got, err, gone)
+	}
+}
+
+func TestRulesUseChinesePunctuation(t *testing.T) {
+	halfWidth := regexp.MustCompile(`\p{Han}[,:;!?]|[,:;!?]\p{Han}`)
+	for _, m := range rules.Messages() {
+		if found := halfWidth.FindString(m.With(slices.Repeat([]any{"x"}, 12)...).In(i18n.Chinese)); found != "" {
+			t.Errorf("%s has half-width punctuation: %q", m.ID, found)
 		}
 	}
 }

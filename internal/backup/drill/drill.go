@@ -141,11 +141,12 @@ func (r *Record) Evaluate(earlier []Record, promised cluster.Objectives) {
 	r.Findings = []Finding{}
 	for _, p := range slices.Concat(r.Phases, r.Wrecks) {
 		if p.Error != "" {
-			r.addFinding("failed", p.Name, p.Error)
+			r.addFinding("failed", i18n.New("drill.failed", "The drill failed at %s: %s", p.Name, p.Error))
 		}
 	}
 	if rto := time.Duration(promised.RTO); rto > 0 && r.RTO() > rto {
-		r.addFinding("objective", i18n.Took(r.RTO()), rto)
+		r.addFinding("objective", i18n.New("drill.objective",
+			"The drill took %s, which exceeds objectives.rto (%s).", i18n.Took(r.RTO()), rto))
 	}
 	earlier = slices.DeleteFunc(slices.Clone(earlier), func(e Record) bool { return !e.Succeeded() })
 	if r.Succeeded() && len(earlier) > 0 {
@@ -154,8 +155,8 @@ func (r *Record) Evaluate(earlier []Record, promised cluster.Objectives) {
 	}
 }
 
-func (r *Record) addFinding(code string, args ...any) {
-	r.Findings = append(r.Findings, Finding{code, i18n.New("drill."+code, args...)})
+func (r *Record) addFinding(code string, text i18n.Text) {
+	r.Findings = append(r.Findings, Finding{code, text})
 }
 
 // checkSlower adds a finding if the drill exceeded the median of this host's last five by more than
@@ -170,7 +171,9 @@ func (r *Record) checkSlower(earlier []Record) {
 	slices.Sort(times)
 	if len(times) > 0 {
 		if median := times[len(times)/2]; r.rtoWithoutReplay() > median+max(median/5, 5*time.Second) {
-			r.addFinding("slower", i18n.Took(r.rtoWithoutReplay()), i18n.Took(median))
+			r.addFinding("slower", i18n.New("drill.slower",
+				"The drill took %s, but usually takes %s on this host. See `salvor drill --history`.",
+				i18n.Took(r.rtoWithoutReplay()), i18n.Took(median)))
 		}
 	}
 }
@@ -184,7 +187,30 @@ func (r *Record) checkVanished(last Record) {
 			continue // they expire
 		}
 		if n, served := r.Objects[kind]; !served && last.Objects[kind] > 0 || n == 0 && last.Objects[kind] >= 10 {
-			r.addFinding("vanished", kind, last.Objects[kind])
+			r.addFinding("vanished", i18n.New("drill.vanished",
+				"The backup has no %s, but the last drill found %d. If they were deleted by mistake, see `salvor undelete --help`.",
+				kind, last.Objects[kind]))
 		}
 	}
+}
+
+// Title says what the phase achieves.
+func (p Phase) Title() i18n.Text {
+	switch p.Name {
+	case LogPhase:
+		return i18n.Textf("Shipped log replayed")
+	case "restore":
+		return i18n.Textf("Backup fetched and restored")
+	case "etcd":
+		return i18n.Textf("etcd serving")
+	case "api":
+		return i18n.Textf("API server ready")
+	case "token":
+		return i18n.Textf("Production token accepted")
+	case "pod":
+		return i18n.Textf("Pod scheduled")
+	case ObjectsPhase:
+		return i18n.Textf("Objects read")
+	}
+	return i18n.Verbatim(p.Name)
 }

@@ -62,7 +62,7 @@ func (l *Log) markAt(ctx context.Context, t time.Time) (p point, exact bool, err
 		}
 		revisions = append(revisions, one.Revision)
 	}
-	return p, false, i18n.Errorf("%s occurs %d times in the log, because a clock was set back: specify one of the revisions %v instead", formatTime(t), len(crossed), revisions)
+	return p, false, i18n.Errorf("%s occurs %d {time|times} in the log, because a clock was set back: specify one of the revisions %v instead", formatTime(t), len(crossed), revisions)
 }
 
 // crossings returns each mark after which the clock went past t.

@@ -36,7 +36,7 @@ func (i Image) String() string { return i.Text().String() }
 
 // Text describes what the image was built from.
 func (i Image) Text() i18n.Text {
-	return i18n.Textf("backup %s and %d log entries: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, formatTime(i.At))
+	return i18n.Textf("backup %s and %d log {entry|entries}: revision %d, as of %s", i.Base.ID, i.Applied, i.Revision, formatTime(i.At))
 }
 
 // Source names the image's data by backup and revision. Unlike a time or a deletion, that selects the

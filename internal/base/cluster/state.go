@@ -1,5 +1,9 @@
 package cluster
 
+import (
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
 // State is the state of a member.
 type State string
 
@@ -32,3 +36,34 @@ const (
 	// StateUnknown means that the member could not be observed.
 	StateUnknown State = "unknown"
 )
+
+// Text returns the display name of the state.
+func (s State) Text() i18n.Text {
+	switch s {
+	case StateServing:
+		return i18n.Textf("serving")
+	case StateNoQuorum:
+		return i18n.Textf("running, no quorum")
+	case StateStopped:
+		return i18n.Textf("stopped, files intact")
+	case StateHeld:
+		return i18n.Textf("files intact, cannot start")
+	case StateStuck:
+		return i18n.Textf("running, not responding")
+	case StateDamaged:
+		return i18n.Textf("files damaged")
+	case StateReverted:
+		return i18n.Textf("reverted to older state")
+	case StateLost:
+		return i18n.Textf("data lost")
+	case StateOtherCluster:
+		return i18n.Textf("other cluster")
+	case StateLearner:
+		return i18n.Textf("learner")
+	case StateRemoved:
+		return i18n.Textf("removed from the cluster")
+	case StateUnknown:
+		return i18n.Textf("unknown")
+	}
+	return i18n.Verbatim(string(s))
+}

@@ -33,7 +33,7 @@ func Parse(text string) (Schedule, error) {
 	}
 	fields := strings.Fields(text)
 	if len(fields) != 5 {
-		return s, i18n.Errorf("invalid schedule %q: got %d fields, want five (minute hour day month weekday)", text, len(fields))
+		return s, i18n.Errorf("invalid schedule %q: got %d {field|fields}, want five (minute hour day month weekday)", text, len(fields))
 	}
 	for i, f := range []struct {
 		name     string

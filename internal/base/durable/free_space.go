@@ -22,7 +22,7 @@ func CheckFreeSpace(dir string, need int64) error {
 		return i18n.Errorf("check free space in %s: %w", dir, err)
 	}
 	if free := int64(s.Bavail) * int64(s.Bsize); free < need {
-		return i18n.Errorf("%s has %d bytes free, but %d are needed: free up space or choose another directory", dir, free, need)
+		return i18n.Errorf("%s has %d {byte|bytes} free, but %d {is|are} needed: free up space or choose another directory", dir, free, need)
 	}
 	return nil
 }

@@ -14,7 +14,11 @@ type Error interface {
 
 // Errorf is fmt.Errorf for an error that can be translated. See [Textf] for the format.
 func Errorf(format string, args ...any) error {
-	return &messageError{error: fmt.Errorf(format, args...), text: newFormatted(format, args)}
+	if false {
+		_ = fmt.Errorf(format, args...) // makes go vet check the callers' verbs
+	}
+	text := newFormatted(format, args)
+	return &messageError{error: fmt.Errorf(text.english(), args...), text: text}
 }
 
 // Err returns an error whose message is t.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 )
 
 // unknownLanguage returns a real error and its Chinese message.
@@ -99,4 +100,8 @@ func TestFromLocale(t *testing.T) {
 			t.Errorf("FromLocale(%v) = %s, want %s", tc.env, got, tc.want)
 		}
 	}
+}
+
+func han(s string) bool {
+	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }

@@ -84,24 +84,13 @@ func verbsByArgument(format string, n int) []string {
 
 // fill replaces the verbs of a format with arguments that are already formatted. Unlike
 // fmt.Sprintf, it ignores unused arguments, so that a message may omit one in some language.
-// A noun that follows a count of 1 is put into the singular.
 func fill(format string, args []string) string {
 	format = dropEmptyParts(format, args)
 	var out strings.Builder
-	copied, one := 0, false
-	textUpTo := func(end int) string {
-		if one {
-			return afterOne(format[copied:end])
-		}
-		return format[copied:end]
-	}
+	copied := 0
 	for v := range verbs(format) {
-		text := textUpTo(v.start)
-		copied, one = v.end, v.arg >= 0 && v.arg < len(args) && args[v.arg] == "1"
-		if one {
-			text = strings.TrimSuffix(text, "All ")
-		}
-		out.WriteString(text)
+		out.WriteString(format[copied:v.start])
+		copied = v.end
 		switch {
 		case v.arg < 0:
 			out.WriteByte('%')
@@ -111,7 +100,7 @@ func fill(format string, args []string) string {
 			out.WriteString(missingArgument)
 		}
 	}
-	out.WriteString(textUpTo(len(format)))
+	out.WriteString(format[copied:])
 	return out.String()
 }
 

@@ -1,83 +1,57 @@
 package i18n
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
-// afterOne adapts the English text that follows a count of 1 in a format: " running pods are" becomes
-// " running pod is". It knows only the words listed in this file, and returns other text unchanged.
-//
-// This is done when a message is rendered, because a stored message has one key for every count.
-// Use [Plural] if more of a sentence depends on the count.
-func afterOne(text string) string {
-	words := strings.Split(text, " ")
-	i := slices.IndexFunc(words, func(w string) bool { return w != "" && !isModifier(w) })
-	if i < 1 {
-		return text
-	}
-	noun := strings.TrimRight(words[i], ".,:;)\n")
-	one, ok := singularNoun(noun)
-	if !ok {
-		return text
-	}
-	punctuation := words[i][len(noun):]
-	words[i] = one + punctuation
-	if punctuation == "" {
-		conjugate(words[i+1:])
-	}
-	return strings.Join(words, " ")
-}
+// pluralForms matches "{is|are}", "{2:is|are}" and "{1:2:is|are}".
+var pluralForms = regexp.MustCompile(`\{((?:\d+:)*)([^{}|%]*)\|([^{}|%]*)\}`)
 
-// conjugate puts the verb at the start of the words after a noun into the singular.
-func conjugate(words []string) {
-	for i, word := range words {
-		verb := strings.TrimRight(word, ".,:;)\n")
-		if one, ok := singularVerb(verb); ok {
-			words[i] = one + word[len(verb):]
-			return
+// choosePlurals replaces each "{singular|plural}" in a format with one of its forms. It takes the
+// singular if the argument of the preceding verb is 1. Numbers name other arguments instead, of
+// which one must be 1: "%d of %d {pod|pods} {1:2:is|are} ready".
+func choosePlurals(format string, args []string) string {
+	if !strings.Contains(format, "|") {
+		return format
+	}
+	isOne := func(arg int) bool { return arg >= 0 && arg < len(args) && args[arg] == "1" }
+	var out strings.Builder
+	copied := 0
+	for _, m := range pluralForms.FindAllStringSubmatchIndex(format, -1) {
+		start, end := m[0], m[1]
+		numbers, singular, plural := format[m[2]:m[3]], format[m[4]:m[5]], format[m[6]:m[7]]
+		out.WriteString(format[copied:start])
+		switch counts := countArguments(format[:start], numbers); {
+		case len(counts) == 0: // nothing is counted, so the braces are literal text
+			out.WriteString(format[start:end])
+		case slices.ContainsFunc(counts, isOne):
+			out.WriteString(singular)
+		default:
+			out.WriteString(plural)
 		}
-		if !listed(word, "that in the data salvor.yaml every cluster has kubeadm created") { // as in "nodes in the data are"
-			return
+		copied = end
+	}
+	return out.String() + format[copied:]
+}
+
+// countArguments returns the indexes of the arguments that choose a plural, given the format before
+// it and its numbers.
+func countArguments(before, numbers string) (indexes []int) {
+	for number := range strings.SplitSeq(numbers, ":") {
+		if n, err := strconv.Atoi(number); err == nil {
+			indexes = append(indexes, n-1)
 		}
 	}
-}
-
-func listed(word, list string) bool { return slices.Contains(strings.Fields(list), word) }
-
-func isModifier(word string) bool {
-	return listed(word, `API WAL acknowledged admission consecutive control damaged distinct etcd extra
-		installed later leader leaf live log more new other overflow plane public ready released running
-		server snapshot stored such unfinished voting`)
-}
-
-func singularNoun(word string) (string, bool) {
-	switch word {
-	case "copies", "entries", "policies":
-		return strings.TrimSuffix(word, "ies") + "y", true
-	case "addresses":
-		return "address", true
-	case "media":
-		return "medium", true
+	if len(indexes) > 0 {
+		return indexes
 	}
-	return strings.TrimSuffix(word, "s"), listed(word, `APIs CAs CRDs CronJobs CustomResourceDefinitions IDs
-		Jobs PVCs PersistentVolumeClaims PersistentVolumes Services VolumeAttachments WALs attempts
-		autoscalers backups bytes cases certificates changes checks chunks clusters days digests facts
-		failures fields files findings hosts inodes keys kinds kubelets leases locations members namespaces
-		nodes notices objects observations others pages pieces places pods records replicas revisions servers
-		sources steps stores targets times values versions voters waves webhooks workers writes`)
-}
-
-func singularVerb(word string) (string, bool) {
-	switch word {
-	case "are":
-		return "is", true
-	case "were":
-		return "was", true
-	case "have":
-		return "has", true
-	case "apply", "deny":
-		return strings.TrimSuffix(word, "y") + "ies", true
+	for v := range verbs(before) {
+		if v.arg >= 0 {
+			indexes = []int{v.arg}
+		}
 	}
-	return word + "s", listed(word, "belong exceed expire hold look respond")
+	return indexes
 }

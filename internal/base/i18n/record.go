@@ -14,7 +14,7 @@ func Record(t Text) (english string, sibling Text) {
 }
 
 // Recorded returns the message that an English field and its sibling hold. The English wins if the
-// two differ: an older version wrote no sibling, a newer one may use an unknown message ID, and
+// two differ: an older version wrote no sibling, a newer one may word it differently, and
 // redaction may have changed only the English.
 func Recorded(english string, sibling Text) Text {
 	if sibling.String() != english {

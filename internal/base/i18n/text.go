@@ -2,42 +2,79 @@
 //
 // Every error and line of output is a [Text]: a key and its arguments. A Text is rendered only when
 // it is printed, so it can be wrapped, sent from another host or stored in a case, and still be
-// read in either language. The key is one of:
+// read in either language. The English is written where the message is created. The key is that
+// format ([Textf], [Errorf]), or an ID that stays the same when the message is reworded ([New]).
 //
-//   - an ID such as "scenario.stopped", passed to [New]. IDs appear in the JSON output, so they
-//     never change. Both languages are in the tables of this package, or registered with [Add].
-//   - the English format string, passed to [Textf] or [Errorf]. Its translation is in zh/*.po.
-//
-// Tests fail if a key that the code uses lacks a language.
+// The files zh/*.po list every message with its translation. See docs/develop/messages.md.
 package i18n
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // Text is a message that can be rendered in any language. The zero Text renders as "".
 type Text struct {
 	Key string
+	// Format is the English format with its plurals chosen, if that differs from Key. It is not
+	// stored: a decoded Text gets it from the catalog.
+	Format string `json:"-"`
 	// Args are the formatted arguments, in English.
 	Args []string
 	// Nested holds the arguments that are messages themselves, by their index in Args.
 	Nested map[int]Text
 }
 
-// New returns the message with the given ID. The arguments are formatted with fmt.Sprint.
-// An argument that is a Text or an error is translated along with the message.
-func New(id string, args ...any) Text {
-	t := Text{Key: id}
+// Message is a Text without its arguments.
+type Message struct {
+	// ID is empty if the message is identified by its format.
+	ID string
+	// Format is the English.
+	Format string
+}
+
+// Key returns the ID, or else the format with every plural in its plural form.
+func (m Message) Key() string {
+	if m.ID != "" {
+		return m.ID
+	}
+	return choosePlurals(m.Format, nil)
+}
+
+// With returns the message with the given arguments, which are formatted with fmt.Sprint.
+func (m Message) With(args ...any) Text {
+	var t Text
 	for _, arg := range args {
 		t.add(fmt.Sprint(arg), arg)
+	}
+	return t.As(m)
+}
+
+// As returns the message m with the arguments of t.
+func (t Text) As(m Message) Text {
+	t.Key, t.Format = m.Key(), choosePlurals(m.Format, t.Args)
+	if t.Format == t.Key {
+		t.Format = ""
 	}
 	return t
 }
 
+// New is like [Textf] for a message with a stable ID, which must also be a constant. The only
+// verbs are %s, %d and %v, and the format need not use every argument.
+func New[ID ~string](id ID, format string, args ...any) Text {
+	return Message{string(id), format}.With(args...)
+}
+
+// Stored returns the message with an ID that comes from data rather than from the source.
+func Stored(id string, args ...any) Text {
+	return Message{id, catalog()[id].Format}.With(args...)
+}
+
 // Textf returns a message whose key is its English format, which must be a constant. The format
-// takes fmt's verbs, except for a width or precision of "*".
+// takes fmt's verbs, except for a width or precision of "*", and plurals: "%d {pod is|pods are}".
 // An argument that is a Text or an error is translated along with the message.
 func Textf(format string, args ...any) Text {
 	if false {
@@ -47,12 +84,12 @@ func Textf(format string, args ...any) Text {
 }
 
 func newFormatted(format string, args []any) Text {
-	t := Text{Key: format}
+	var t Text
 	verbs := verbsByArgument(format, len(args))
 	for i, arg := range args {
 		t.add(fmt.Sprintf(verbs[i], arg), arg)
 	}
-	return t
+	return t.As(Message{Format: format})
 }
 
 // add appends an argument, given as its English rendering and its original value.
@@ -85,7 +122,7 @@ func Verbatim(s string) Text {
 }
 
 // Plural returns the message one if n is 1, and the message other if it is not. Both are English
-// formats that take n as their only argument.
+// formats that take n as their only argument. Unlike a plural within a format, each has its own key.
 func Plural[N int | int64 | uint64](n N, one, other string) Text {
 	if n == 1 {
 		return newFormatted(one, []any{n})
@@ -117,9 +154,12 @@ func (t Text) IsTranslatable() bool {
 
 // In renders the message in language l. A missing translation falls back to English.
 func (t Text) In(l Language) string {
-	format, known := lookup(t.Key, l)
-	if !known && len(t.Args) > 0 && !strings.Contains(format, "%") {
-		// An ID from a newer version of Salvor. Show it with its arguments rather than hide them.
+	format := t.english()
+	if l == Chinese {
+		format = cmp.Or(catalog()[t.Key].Translation, format)
+	}
+	if format == t.Key && len(t.Args) > 0 && !strings.Contains(format, "%") {
+		// An unknown ID without its English. Show the arguments rather than hide them.
 		return fmt.Sprintf("%s %q", t.Key, t.Args)
 	}
 	args := t.Args
@@ -135,10 +175,12 @@ func (t Text) In(l Language) string {
 	return fill(format, args)
 }
 
+func (t Text) english() string { return cmp.Or(t.Format, t.Key) }
+
 // String renders the message in English.
 func (t Text) String() string { return t.In(English) }
 
-// textJSON is the JSON form of a Text. EN is for people and scripts; Salvor never reads it.
+// textJSON is the JSON form of a Text.
 type textJSON struct {
 	Key    string       `json:"key"`
 	Args   []string     `json:"args,omitempty"`
@@ -151,12 +193,27 @@ func (t Text) MarshalJSON() ([]byte, error) {
 	return json.Marshal(textJSON{Key: t.Key, Args: t.Args, Nested: t.Nested, EN: t.String()})
 }
 
-// UnmarshalJSON reads the key and the arguments.
+// UnmarshalJSON reads the key and the arguments, and finds the format in the catalog. A message
+// with an ID that this version does not know keeps the English that was stored with it.
 func (t *Text) UnmarshalJSON(b []byte) error {
 	var w textJSON
 	if err := json.Unmarshal(b, &w); err != nil {
 		return Errorf("decode message: %w", err)
 	}
 	*t = Text{Key: w.Key, Args: w.Args, Nested: w.Nested}
+	isID := IsID(w.Key)
+	if !isID && !slices.Contains(w.Args, "1") {
+		return nil // the key is the format
+	}
+	if entry, ok := catalog()[w.Key]; ok {
+		*t = t.As(entry.Message)
+	} else if isID && w.EN != w.Key {
+		t.Format = strings.ReplaceAll(w.EN, "%", "%%")
+	}
 	return nil
+}
+
+// IsID reports whether a key has the form of an ID, such as "scenario.stopped".
+func IsID(key string) bool {
+	return strings.Contains(strings.Trim(key, "."), ".") && !strings.ContainsAny(key, " %")
 }

@@ -42,7 +42,7 @@ func FuzzFill(f *testing.F) {
 }
 
 func TestText(t *testing.T) {
-	x := New("scenario.stopped", 1, 3)
+	x := Stored("scenario.stopped", 1, 3)
 	if got, want := x.In(Chinese), "3 个 etcd 成员中只有 1 个有应答，但完好的磁盘足以形成 quorum：只需启动磁盘完好的成员，不需要恢复数据。"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -57,31 +57,12 @@ func TestText(t *testing.T) {
 	if d := cmp.Diff(x, back); d != "" {
 		t.Error(d)
 	}
-	if got, want := New("no.such-key", "a").String(), `no.such-key ["a"]`; got != want {
+	if got, want := Stored("no.such-key", "a").String(), `no.such-key ["a"]`; got != want {
 		t.Errorf("an unknown key is shown as %q, want %q", got, want)
 	}
 	if got := (Text{}).String(); got != "" {
 		t.Errorf("the empty text is %q", got)
 	}
-}
-
-// TestAdd: arguments have names, a part whose argument is empty is left out, and a key
-// stands once.
-func TestAdd(t *testing.T) {
-	Add("finding.test-add", "{subject}: 100 % of {path}{ ({why})}.", "{path}：{subject} 的 100 %{（{why}）}。", "subject", "path", "why")
-	defer delete(added, "finding.test-add")
-	if got, want := New("finding.test-add", "a", "/d", "").String(), "a: 100 % of /d."; got != want {
-		t.Errorf("%q, not %q", got, want)
-	}
-	if got, want := New("finding.test-add", "a", "/d", "gone").In(Chinese), "/d：a 的 100 %（gone）。"; got != want {
-		t.Errorf("%q, not %q", got, want)
-	}
-	defer func() {
-		if recover() == nil {
-			t.Error("a key is taken twice")
-		}
-	}()
-	Add("finding.test-add", "", "")
 }
 
 func TestParseLanguage(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 func TestTextHasTimeAndTranslatedSentence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
-		message := i18n.New("scenario.stopped")
+		message := i18n.Stored("scenario.stopped")
 		New(&out, i18n.Chinese, Options{}).With("backup", "b1").Warn("%s", message)
 		if want := "2000-01-01T00:00:00Z " + message.In(i18n.Chinese) + "\n"; out.String() != want || strings.Contains(want, message.String()) {
 			t.Errorf("got %q, want %q, in Chinese", &out, want)

@@ -39,7 +39,7 @@ func ParsePEM(data []byte) ([]*x509.Certificate, error) {
 		out = append(out, c)
 	}
 	if len(out) == 0 {
-		return nil, i18n.Errorf("no PEM certificate found (%d bytes)", len(data))
+		return nil, i18n.Errorf("no PEM certificate found (%d {byte|bytes})", len(data))
 	}
 	return out, nil
 }

@@ -38,7 +38,7 @@ func Read(path, use string) ([]cluster.Certificate, error) {
 		found = append(found, Describe(c, path, use))
 	}
 	if len(found) == 0 {
-		return nil, i18n.Errorf("read certificate %s: no PEM certificate in the file (%d bytes)", path, len(data))
+		return nil, i18n.Errorf("read certificate %s: no PEM certificate in the file (%d {byte|bytes})", path, len(data))
 	}
 	return found, nil
 }

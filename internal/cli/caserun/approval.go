@@ -117,7 +117,8 @@ func confirmations(l selection.Loss) []confirmation {
 	want, question := lossPrompt(l)
 	all := []confirmation{{want, question}}
 	if pods := len(l.UnknownPods); pods > 0 {
-		all = append(all, confirmation{"end", i18n.New("ask.type-pods", pods)})
+		all = append(all, confirmation{"end", i18n.New("ask.type-pods",
+			"Kubelets will terminate %d running {pod|pods} that {is|are} not in this data, and delete {its|their} emptyDirs. To accept, type end: ", pods)})
 	}
 	return all
 }
@@ -127,13 +128,13 @@ func lossPrompt(l selection.Loss) (want string, text i18n.Text) {
 	want = lossConfirmation(l)
 	switch {
 	case l.None():
-		return "yes", i18n.New("ask.type")
+		return "yes", i18n.New("ask.type", "Run this plan? Type yes: ")
 	case l.NoneKnown():
-		return want, i18n.New("ask.type-unproven")
+		return want, i18n.New("ask.type-unproven", "No data loss was detected, but it cannot be ruled out. To accept, type unknown: ")
 	case want == "unknown":
-		return want, i18n.New("ask.type-unknown")
+		return want, i18n.New("ask.type-unknown", "This plan loses an unknown amount of data. To accept, type unknown: ")
 	}
-	return want, i18n.New("ask.type-loss", want)
+	return want, i18n.New("ask.type-loss", "This plan LOSES data (%[1]s {revision|revisions} counted). To accept, type %[1]s: ", want)
 }
 
 // approvalHint returns the hint that names the flag that would accept a loss.
@@ -147,7 +148,7 @@ func approvalHint(l selection.Loss) i18n.Text {
 	if lossConfirmation(l) == "unknown" {
 		return i18n.Textf("the amount of data loss is unknown: to accept it, add --accept-loss unknown")
 	}
-	return i18n.Textf("the counted loss is %[1]s revisions: to accept it, add --accept-loss %[1]s", lossConfirmation(l))
+	return i18n.Textf("the counted loss is %[1]s {revision|revisions}: to accept it, add --accept-loss %[1]s", lossConfirmation(l))
 }
 
 // FilesApprover asks for approval of writing the files of a backup. The caller has printed the
@@ -165,6 +166,6 @@ func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 				return "", err
 			}
 		}
-		return accepted, ui.Confirm(ctx, "yes", i18n.New("ask.type-files"))
+		return accepted, ui.Confirm(ctx, "yes", i18n.New("ask.type-files", "Write these files? Type yes: "))
 	}
 }

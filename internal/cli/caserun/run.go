@@ -71,10 +71,11 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 		ui.Noticef("%s", warning)
 	}
 	if r.Plan.Quarantines() {
-		ui.Noticef("%s", ui.Message("next.quarantine"))
+		ui.Noticef("The cluster is in QUARANTINE until you lift it. See `salvor quarantine show`.")
 	}
 	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {
-		ui.Noticef("%s", ui.Message("next.accept-cluster", r.Plan.Config.AcceptCommand()))
+		ui.Noticef("Next: run `%s`, so that later recoveries restore this cluster and not the previous one.",
+			r.Plan.Config.AcceptCommand())
 	}
 	return errors.Join(showExpiredWaits(ui, r), ShowRenewalFollowUp(ui, r.Plan))
 }
@@ -121,11 +122,11 @@ func ShowRenewalFollowUp(ui *console.UI, p plan.Plan) error {
 		return nil
 	}
 	if line := certificates.KubeconfigCommand(p); line != "" {
-		ui.Printf("%s\n", ui.Message("certs.kubeconfig", line))
+		ui.Linef("The admin kubeconfig was also renewed. Copy it from %s", line)
 	}
 	for _, h := range p.Config.Hosts {
 		if line := certificates.FetchCertificateCommand(p, h.Name); line != "" {
-			ui.Printf("%s\n", ui.Message("certs.fetch", h.Name, line))
+			ui.Printf("%s\n", ui.Sprintf("%s is unreachable. Its new kubelet certificate has been issued. To install it, run this as root on that host:\n  %s", h.Name, line))
 		}
 	}
 	return ui.WriteError()
@@ -143,7 +144,7 @@ func ShowLeftInPlace(ui *console.UI, directory casefile.Directory) error {
 			LeftText []i18n.Text `json:"leftText"`
 		}
 		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &r) == nil && len(r.Left) > 0 {
-			return ui.Items(ui.Message("undelete.head.stays", len(r.Left)), report.MarkWarn, ui.TranslateAll(i18n.RecordedAll(r.Left, r.LeftText)))
+			return ui.Items(ui.Sprintf("UNCHANGED: %d", len(r.Left)), report.MarkWarn, ui.TranslateAll(i18n.RecordedAll(r.Left, r.LeftText)))
 		}
 	}
 	return nil

@@ -42,9 +42,9 @@ func (ui *UI) Sprintf(format string, args ...any) string {
 	return sprintfIn(ui.OutputLanguage(), format, args...)
 }
 
-// Message returns the message with the given ID in the language of --lang.
-func (ui *UI) Message(key string, args ...any) string {
-	return i18n.New(key, args...).In(ui.Language())
+// Message is like Sprintf for a message with an ID.
+func (ui *UI) Message(id, format string, args ...any) string {
+	return i18n.New(id, format, args...).In(ui.OutputLanguage())
 }
 
 // TranslateAll returns each text in the language of --lang.
@@ -136,12 +136,4 @@ func MarkOf(good bool) report.Mark {
 		return report.MarkGood
 	}
 	return report.MarkBad
-}
-
-// NewTable returns an empty table whose headers are the messages "column.NAME".
-func (ui *UI) NewTable(columns ...string) (t report.Table) {
-	for _, c := range columns {
-		t.Head = append(t.Head, ui.Message("column."+c))
-	}
-	return t
 }

@@ -211,7 +211,7 @@ func stepProgress(x *activeStep) i18n.Text {
 	case transport.Bytes:
 		text = i18n.Verbatim(i18n.Size(p.Done))
 	case transport.Entries:
-		text = i18n.Textf("%d entries", p.Done)
+		text = i18n.Textf("%d {entry|entries}", p.Done)
 	}
 	if p.Total > p.Done {
 		rest := time.Duration(float64(time.Since(x.began)) * float64(p.Total-p.Done) / float64(p.Done))

@@ -106,7 +106,7 @@ func (s *progress) printPhases(ended bool) {
 		x.printed = true
 		sign, result := "✓", i18n.Took(time.Since(x.began))
 		if !finished || x.problems > 0 {
-			sign, result = "!", i18n.New("brief.steps-done", x.done, len(x.Steps)).In(s.style.Lang)
+			sign, result = "!", i18n.New("brief.steps-done", "%d of %d {step|steps} done in this run", x.done, len(x.Steps)).In(s.style.Lang)
 		}
 		fmt.Fprintln(s.out, s.describePhase(x, sign, result))
 	}

@@ -31,7 +31,7 @@ func (ui *UI) Confirm(ctx context.Context, want string, question i18n.Text) erro
 		case "", "n", "no", "q", "quit", "exit", "stop":
 			return ErrDeclined
 		}
-		question = i18n.New("ask.again", want)
+		question = i18n.New("ask.again", "Not confirmed yet. Type %s in full to continue, or no to cancel: ", want)
 	}
 	return ErrDeclined
 }

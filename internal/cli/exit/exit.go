@@ -107,7 +107,7 @@ func Print(ui *console.UI, err error, code int) {
 	}
 	text := strings.TrimSpace(i18n.ErrorText(err).In(ui.Language()))
 	if text == context.Canceled.Error() {
-		text = i18n.New("error.cancelled").In(ui.Language())
+		text = i18n.New("error.cancelled", "cancelled").In(ui.Language())
 	}
 	if advice.IsZero() && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS)) {
 		advice = i18n.Textf("free up space, or write to another disk: use --cases DIR for cases, or the command's own flag for its output file")

@@ -119,7 +119,7 @@ func (o *Hosts) Survey(ctx context.Context, sess *session.Session, r survey.Requ
 	if sess.UI.Interactive() {
 		r.Trust = func(k *ssh.HostKeyError) (bool, error) {
 			ShowHostKey(sess.UI, k)
-			return sess.UI.Confirm(ctx, "yes", i18n.New("ask.type-host-key")) == nil, ctx.Err()
+			return sess.UI.Confirm(ctx, "yes", HostKeyQuestion()) == nil, ctx.Err()
 		}
 	}
 	r.Options.Name = cmp.Or(o.Name, r.Options.Name)
@@ -135,7 +135,7 @@ func (o *Hosts) Survey(ctx context.Context, sess *session.Session, r survey.Requ
 
 // ShowHostKey prints an unknown host key for the operator to compare.
 func ShowHostKey(ui *console.UI, k *ssh.HostKeyError) {
-	fmt.Fprintf(ui.Err, "%s\n  %s %s\n", ui.Message("host-key.shown", k.Address), k.Type, k.Fingerprint)
+	fmt.Fprintf(ui.Err, "%s\n  %s %s\n", i18n.Textf("%s presents the host key", k.Address).In(ui.Language()), k.Type, k.Fingerprint)
 }
 
 // checkFound prints the warnings of a discovery, and fails if its configuration is invalid. With
@@ -150,4 +150,9 @@ func checkFound(ui *console.UI, found discover.Found, complete bool) error {
 	}
 	return i18n.WithHint(errors.Join(i18n.Errorf("some of the cluster's settings could not be discovered"), err),
 		"pass each control plane node with --host, or run `salvor init` with these hosts and complete salvor.yaml")
+}
+
+// HostKeyQuestion asks the operator to confirm an SSH host key.
+func HostKeyQuestion() i18n.Text {
+	return i18n.New("ask.type-host-key", "Does this match the fingerprint shown on the host itself? Type yes to accept it: ")
 }

@@ -83,7 +83,8 @@ func (sess *Session) SaveMoves(moves cluster.Moves) (err error) {
 	}
 	previousFile, err := config.SaveMoves(path, moves)
 	if previousFile != "" {
-		fmt.Fprintln(sess.UI.Err, i18n.New("readdress.saved", path, previousFile, moves).In(sess.UI.Language()))
+		fmt.Fprintln(sess.UI.Err, i18n.New("readdress.saved",
+			"Applied %[3]s to %[1]s. The previous file is kept as %[2]s.", path, previousFile, moves).In(sess.UI.Language()))
 	}
 	return err
 }

@@ -224,7 +224,7 @@ func (a *agentWork) alertIfReplaced(ctx context.Context, m catalog.Manifest) {
 	if i := slices.IndexFunc(m.Missing, func(n catalog.Note) bool { return n.Code == catalog.OtherCluster }); i >= 0 {
 		a.replaced.Store(true)
 		a.alerts.Send(ctx, notify.Critical("finding", key), backup.NoteText(m.Missing[i]))
-	} else if a.replaced.Load() && a.alerts.Send(ctx, notify.Critical("finding-recovery", key), i18n.New("verify.over", key)) {
+	} else if a.replaced.Load() && a.alerts.Send(ctx, notify.Critical("finding-recovery", key), i18n.New("verify.over", "Recovered: %s.", key)) {
 		a.replaced.Store(false)
 	}
 }

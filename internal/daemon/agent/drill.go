@@ -37,7 +37,7 @@ func (a *agentWork) runDrills(ctx context.Context) {
 	a.awaitPeers()
 	for {
 		if err := d.round(ctx); err != nil && ctx.Err() == nil && !d.alerted {
-			d.alerted = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", err))
+			d.alerted = d.alerts.Send(ctx, notify.Event{Event: "drill"}, i18n.New("drill.impossible", "The agent cannot run a drill: %s", err))
 		}
 		if wait.Sleep(ctx, min(slowInterval, time.Until(schedule.Next(time.Now().UTC())))) != nil {
 			return
@@ -93,6 +93,6 @@ func (d *drillScheduler) notifyDrill(ctx context.Context, r drill.Record, wasBad
 	}
 	d.w.Progress.Log.With("backup", r.Backup, "findings", len(r.Findings)).Info("drill of backup %s took %s; findings: %d", r.Backup, i18n.Took(r.RTO()), len(r.Findings))
 	if wasBad && len(r.Findings) == 0 {
-		d.alerts.Send(ctx, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed"))
+		d.alerts.Send(ctx, notify.Event{Event: "drill-recovery", Backup: r.Backup}, i18n.New("drill.passed", "Drills are passing again."))
 	}
 }

@@ -18,7 +18,7 @@ func (a *Agent) Healthy(now time.Time) error {
 	inProgress := s.Working || !s.LeaseTakenAt.IsZero()                                  // a large backup takes longer than that
 	switch {
 	case s.Failures > 0:
-		return i18n.Errorf("%d consecutive failures, most recently at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
+		return i18n.Errorf("%d consecutive {failure|failures}, most recently at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
 	case !s.CheckedAt.IsZero() && s.Newest.Before(s.Due) && !inProgress && now.Sub(s.Due) > allowance:
 		return i18n.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
 	}

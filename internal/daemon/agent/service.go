@@ -147,13 +147,13 @@ func agentWebhook(n notify.Notifier, lang i18n.Language) func(context.Context, n
 		text := e.Explain()
 		switch e.Event {
 		case "failure":
-			text = i18n.New("watch.failure", text)
+			text = i18n.New("watch.failure", "The backup failed: %s", text)
 		case "recovery":
-			text = i18n.New("watch.recovery")
+			text = i18n.New("watch.recovery", "Backups are working again.")
 		case "target-failure":
-			text = i18n.New("watch.target-failure", e.Target, text)
+			text = i18n.New("watch.target-failure", "Target %s does not have the newest backup: %s", e.Target, text)
 		case "target-recovery":
-			text = i18n.New("watch.target-recovery", e.Target)
+			text = i18n.New("watch.target-recovery", "Target %s is receiving backups again.", e.Target)
 		}
 		e.Text = text.In(lang)
 		return n.Post(ctx, e)

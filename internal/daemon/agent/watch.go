@@ -142,7 +142,7 @@ func (x *watcher) updateAlerts(ctx context.Context, d diagnose.Diagnosis) {
 		}
 		delete(x.ongoing, key)
 		if d.Judged(f.Code) {
-			x.send(ctx, "finding-recovery", key, f, i18n.New("verify.over", key))
+			x.send(ctx, "finding-recovery", key, f, i18n.New("verify.over", "Recovered: %s.", key))
 		}
 	}
 	for key, f := range x.alerted {

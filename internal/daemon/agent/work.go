@@ -77,7 +77,7 @@ func (a *Agent) backUpAndReport(ctx context.Context, due time.Time, lease Lease)
 		a.config.Metrics.BackupFailed()
 		a.recordFailure(ctx, id, err)
 	}
-	return i18n.Errorf("backup failed %d times in a row: %w", a.Status().Failures, err)
+	return i18n.Errorf("backup failed %d {time|times} in a row: %w", a.Status().Failures, err)
 }
 
 // leaseLost yields to the agent that has taken over, and checks or waits for its backup. Losing the

@@ -74,7 +74,8 @@ func Run(ctx context.Context, w *workflow.Workflow, fullConfig cluster.Config, m
 			h.repair(ctx, d.Need)
 		case !d.Call.IsZero():
 			h.alertOnce(ctx, d.Call)
-		case h.state.Last.Healthy() && len(h.alerted) > 0 && h.alerts.Send(ctx, notify.Critical("heal-recovery", ""), i18n.New("heal.over")):
+		case h.state.Last.Healthy() && len(h.alerted) > 0 && h.alerts.Send(ctx, notify.Critical("heal-recovery", ""), i18n.New("heal.over",
+			"All members are serving, and no repair is needed.")):
 			clear(h.alerted)
 		}
 		h.followPool(ctx)
@@ -92,7 +93,7 @@ func (h *healer) untilNextCheck() time.Duration {
 
 func (h *healer) alertOnce(ctx context.Context, why i18n.Text) {
 	if reason := heal.ReasonOf(why); !h.alerted[reason] {
-		h.alerted[reason] = h.alerts.Send(ctx, notify.Critical("heal", ""), i18n.New("heal.call", why))
+		h.alerted[reason] = h.alerts.Send(ctx, notify.Critical("heal", ""), i18n.New("heal.call", "Self-healing needs an operator. %s", why))
 	}
 }
 
@@ -111,14 +112,15 @@ func (h *healer) diagnose(ctx context.Context, fleet *rpc.Fleet, hashes observe.
 	}
 	for _, host := range returnedHosts {
 		if !heal.Joined(host, repairs) {
-			h.alerts.Send(ctx, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned", host))
+			h.alerts.Send(ctx, notify.Event{Event: "heal", Subject: host}, i18n.New("heal.returned",
+				"%s is serving again, but no healer rejoined it. If it is the old host, cancel the request for its replacement.", host))
 		}
 	}
 	if assessment.OtherRepairInProgress(healers) {
 		h.streak = heal.Streak{}
 	}
 	if err := errors.Join(h.stateDir.Save(h.state), h.stateDir.AppendObservation(assessment)); err != nil {
-		assessment.Doubt = i18n.New("heal.failed", err)
+		assessment.Doubt = i18n.New("heal.failed", "Failed: %s", err)
 	}
 	return seen, h.streak.Decide(h.cfg.Heal, assessment, repairs)
 }

@@ -60,13 +60,15 @@ func (h *healer) switchServer(ctx context.Context, host string, enable bool) boo
 	if err == nil {
 		delete(h.poolFailures, host)
 		if enable {
-			h.alerts.Send(ctx, notify.Critical("heal-recovery", host), i18n.New("heal.pooled", host))
+			h.alerts.Send(ctx, notify.Critical("heal-recovery", host), i18n.New("heal.pooled",
+				"The load balancer is sending traffic to %s again.", host))
 		}
 		return true
 	}
 	r, failed := h.poolFailures[host]
 	if !failed || r.enable != enable {
-		r = poolFailure{enable: enable, unsent: i18n.New("heal.pool", host, err)}
+		r = poolFailure{enable: enable, unsent: i18n.New("heal.pool",
+			"Could not update the load balancer's pool for %s: %s. `salvor balancer` resets the pool to all API servers.", host, err)}
 	}
 	r.at = time.Now()
 	h.poolFailures[host] = r

@@ -33,9 +33,10 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		if caseDir.Dir != "" { // the repair had started
 			clear(h.alerted)
 		}
-		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
+		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", "Failed: %s", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
 	default:
-		h.alerts.Send(ctx, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done", need.Repair, need.Host, caseDir.Dir))
+		h.alerts.Send(ctx, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done",
+			"Self-healing completed %s for %s. See `salvor report %s`.", need.Repair, need.Host, caseDir.Dir))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}

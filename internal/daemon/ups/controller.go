@@ -56,7 +56,8 @@ func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error
 	u.inMemory = sync.OnceValues(func() (string, error) {
 		dir, err := os.MkdirTemp("/dev/shm", "salvor-cases-")
 		if err == nil {
-			u.enqueue(notify.Power(notify.StageNoRoom), i18n.New("ups.no-room", dir, u.w.Cases))
+			u.enqueue(notify.Power(notify.StageNoRoom), i18n.New("ups.no-room",
+				"%[2]s has no free space. Cases are stored in %[1]s, which does not survive a reboot.", dir, u.w.Cases))
 		}
 		return dir, err
 	})
@@ -112,7 +113,8 @@ func (u *controller) follow(ctx context.Context) {
 	for tries := 0; wait.Sleep(ctx, 200*time.Millisecond) == nil; {
 		switch want := u.want(); {
 		case want == Prepare && !onBattery && !u.saved.Stopped:
-			u.enqueue(notify.Event{Event: "power"}, i18n.New("ups.battery", u.runtimeNeeded()))
+			u.enqueue(notify.Event{Event: "power"}, i18n.New("ups.battery",
+				"Mains power has failed. Taking a backup; the cluster will shut down when the battery has %s left.", u.runtimeNeeded()))
 			onBattery = true
 			backedUp = u.runUnless(ctx, func() bool { return u.want() == Stop }, func(ctx context.Context) error { return power.FinalBackup(ctx, u.w, u.cfg) })
 		case want == Stop && !off:
@@ -128,10 +130,11 @@ func (u *controller) follow(ctx context.Context) {
 		case u.saved.Stopped:
 			u.save(false, 0)
 			onBattery, backedUp = false, false
-			u.enqueue(notify.Power(notify.StageGivenUp), i18n.New("ups.given-up"))
+			u.enqueue(notify.Power(notify.StageGivenUp), i18n.New("ups.given-up",
+				"The cluster did not fully come back and needs an operator. Run `salvor diagnose` and `salvor power on`."))
 		case onBattery:
 			onBattery, backedUp, off, u.lastError = false, false, false, ""
-			u.enqueue(notify.Event{Event: "power-recovery"}, i18n.New("ups.back"))
+			u.enqueue(notify.Event{Event: "power-recovery"}, powerBackText())
 		}
 	}
 }
@@ -141,7 +144,7 @@ func (u *controller) startBeforeExit(ctx context.Context) {
 	started := u.tryStart(ctx)
 	u.save(!started, 0)
 	if started {
-		u.enqueue(notify.Event{Event: "power-recovery"}, i18n.New("ups.back"))
+		u.enqueue(notify.Event{Event: "power-recovery"}, powerBackText())
 	}
 }
 
@@ -156,7 +159,8 @@ func (u *controller) save(stopped bool, took time.Duration) {
 	u.mu.Unlock()
 	b, _ := json.Marshal(u.saved)                                                     // cannot fail
 	if err := overwrite(u.stateFile(), fmt.Appendf(nil, "%-127s\n", b)); err != nil { // padded, to cover a longer earlier state
-		u.enqueue(notify.Power(notify.StageUnsaved), i18n.New("ups.unkept", err))
+		u.enqueue(notify.Power(notify.StageUnsaved), i18n.New("ups.unkept",
+			"If this host also loses power, run `salvor power on` manually afterwards: %s", err))
 	}
 }
 
@@ -207,12 +211,13 @@ func (u *controller) pollUPS(ctx context.Context) {
 		if err != nil {
 			failures++
 			if failures == maxFailures {
-				u.enqueue(notify.Event{Event: "ups"}, i18n.New("ups.silent", u.cfg.Power.UPS, err))
+				u.enqueue(notify.Event{Event: "ups"}, i18n.New("ups.silent",
+					"UPS %s cannot be read, so a power failure would go unnoticed: %s", u.cfg.Power.UPS, err))
 			}
 			continue
 		}
 		if failures >= maxFailures {
-			u.enqueue(notify.Event{Event: "ups-recovery"}, i18n.New("ups.heard", u.cfg.Power.UPS))
+			u.enqueue(notify.Event{Event: "ups-recovery"}, i18n.New("ups.heard", "UPS %s is responding again.", u.cfg.Power.UPS))
 		}
 		failures = 0
 		u.mu.Lock()
@@ -233,7 +238,7 @@ func (u *controller) runUnless(ctx context.Context, obsolete func() bool, do fun
 		case err := <-done:
 			if err != nil && ctx.Err() == nil {
 				if err.Error() != u.lastError {
-					u.enqueue(notify.Power(notify.StageFailed), i18n.New("ups.failed", err))
+					u.enqueue(notify.Power(notify.StageFailed), i18n.New("ups.failed", "Error while handling the power failure: %s", err))
 				}
 				u.lastError = err.Error()
 				_ = wait.Sleep(ctx, 5*time.Second)
@@ -283,9 +288,9 @@ func (u *controller) stop(ctx context.Context, backedUp bool) bool {
 			p, err := power.PlanOff(ctx, u.w, fleet, power.StopOptions{Grace: 30 * time.Second, Force: true}, name)
 			if err = cmp.Or(ctx.Err(), err); err == nil { // record only our own shutdowns, so that we never undo an operator's
 				u.save(true, 0)
-				u.enqueue(notify.Power(notify.StageStopping), i18n.New("ups.stopping"))
+				u.enqueue(notify.Power(notify.StageStopping), i18n.New("ups.stopping", "The battery is running low. Shutting down the cluster."))
 				if !backedUp {
-					u.enqueue(notify.Power(notify.StageNoBackup), i18n.New("ups.no-backup"))
+					u.enqueue(notify.Power(notify.StageNoBackup), i18n.New("ups.no-backup", "No backup was taken before the shutdown."))
 				}
 			}
 			return p, err
@@ -310,4 +315,8 @@ func (u *controller) tryStart(ctx context.Context) bool {
 		_, err = u.withCaseSpace().RunUnattended(ctx, fleet, approval, func(name string) (plan.Plan, error) { return power.PlanOn(ctx, fleet, name) }, nil)
 		return err
 	})
+}
+
+func powerBackText() i18n.Text {
+	return i18n.New("ups.back", "Mains power is back, and everything that was stopped is running again.")
 }

@@ -56,7 +56,9 @@ func (i *Item) note(g Grade, t i18n.Text) {
 }
 
 // unknown notes that part of the check could not be made.
-func (i *Item) unknown(why i18n.Text) { i.note(Unknown, i18n.New("verify.unknown", why)) }
+func (i *Item) unknown(why i18n.Text) {
+	i.note(Unknown, i18n.New("verify.unknown", "Unknown: %v.", why))
+}
 
 // about prefixes an explanation with the host or file that it concerns.
 func about(subject string, why any) i18n.Text { return i18n.Textf("%s: %v", subject, why) }
@@ -126,4 +128,45 @@ func Evaluate(s Input) Audit {
 		}
 	}
 	return a
+}
+
+// Title says what the item checks.
+func (i Item) Title() i18n.Text {
+	switch i.Check {
+	case "health":
+		return i18n.Textf("Current health")
+	case "backups":
+		return i18n.Textf("Backups are recent, test-restored and replicated")
+	case "keys":
+		return i18n.Textf("The newest backup has all keys")
+	case "complete":
+		return i18n.Textf("The newest backup has all resources")
+	case "drill":
+		return i18n.Textf("A drill passed recently")
+	case "heal":
+		return i18n.Textf("Healers are running and enabled")
+	case "standby":
+		return i18n.Textf("The standby could take over")
+	case "power":
+		return i18n.Textf("Hosts can be powered on after a UPS shutdown")
+	case "alarm":
+		return i18n.Textf("Backup schedule, alerts and contacts are configured")
+	case "certificates":
+		return i18n.Textf("Certificates are valid for a month, CAs for a year")
+	case "failure-domains":
+		return i18n.Textf("etcd survives the loss of one host or zone")
+	case "clocks":
+		return i18n.Textf("Clocks are synchronized")
+	case "write-caches":
+		return i18n.Textf("etcd's fsync calls reach the disks")
+	case "load-balancer":
+		return i18n.Textf("The load balancer checks /readyz")
+	case "rebuild":
+		return i18n.Textf("Control plane hosts can start without a registry")
+	case "volumes":
+		return i18n.Textf("Every PVC has a backup")
+	case "api-versions":
+		return i18n.Textf("No API scheduled for removal was used since the API servers started")
+	}
+	return i18n.Verbatim(i.Check)
 }

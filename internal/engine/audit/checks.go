@@ -58,7 +58,7 @@ func (s Input) checkClocks(i *Item) {
 			}
 			i.unknown(about(h.Name, why))
 		} else if !synchronized.Value && i.Grade != Warn { // one warning about clocks is enough
-			i.note(Warn, i18n.New("audit.clock", h.Name))
+			i.note(Warn, i18n.New("audit.clock", "The clock of %s is not synchronized. Run `timedatectl set-ntp true`.", h.Name))
 		}
 	}
 }
@@ -66,11 +66,11 @@ func (s Input) checkClocks(i *Item) {
 func (s Input) checkBackups(i *Item) {
 	switch b := s.Backups; {
 	case s.Facts.Config.Vault == nil:
-		i.note(Fail, i18n.New("audit.no-vault"))
+		i.note(Fail, i18n.New("audit.no-vault", "salvor.yaml has no vault: see `salvor vault init --help`."))
 	case !b.OK:
-		i.note(Fail, i18n.New("verify.unknown", b.Explain()))
+		i.note(Fail, i18n.New("verify.unknown", "Unknown: %v.", b.Explain()))
 	case !b.Value.Proven:
-		i.note(Fail, i18n.New("audit.unproven"))
+		i.note(Fail, i18n.New("audit.unproven", "No recent backup has been test-restored. Run `salvor backup --prove`."))
 	}
 	for _, t := range s.Backups.Value.Unmet {
 		i.note(Warn, t)
@@ -80,7 +80,7 @@ func (s Input) checkBackups(i *Item) {
 // keys checks that the newest backup has all keys, files or resources that a rebuild needs.
 func (s Input) keys(i *Item) {
 	if !s.Backups.Value.Missing.OK {
-		i.note(Unknown, i18n.New("audit.no-backup"))
+		i.note(Unknown, i18n.New("audit.no-backup", "There is no backup to check."))
 	}
 	for _, t := range s.Backups.Value.Missing.Value {
 		i.note(Fail, t)
@@ -95,7 +95,7 @@ func (s Input) checkAlerting(i *Item) {
 		set  bool
 	}{{"backup.schedule", b.Schedule != ""}, {"watch.every", cfg.Watch.Every > 0}, {"backup.webhookFile / backup.listen", b.WebhookFile+b.Listen != ""}, {"runbook.contacts", len(cfg.Runbook.Contacts) > 0}} {
 		if !f.set {
-			i.note(Warn, i18n.New("audit.unset", f.name))
+			i.note(Warn, i18n.New("audit.unset", "salvor.yaml does not set %s.", f.name))
 		}
 	}
 }
@@ -108,16 +108,19 @@ func (s Input) certificates(i *Item) {
 			continue
 		}
 		if n, _ := s.Facts.Config.Node(host.Host); n.API != "" && len(host.Certificates) == 0 {
-			i.note(Unknown, i18n.New("audit.no-certificate", host.Host))
+			i.note(Unknown, i18n.New("audit.no-certificate",
+				"No certificate was found on %s, although it runs an API server. See `salvor certs`.", host.Host))
 		}
 		for _, u := range host.Unread {
 			i.unknown(about(host.Host, about(u.Path, u.Explain())))
 		}
 		for _, c := range host.Certificates {
 			end := c.NotAfter.Format(time.DateOnly)
-			t := i18n.New("audit.ends", host.Host, c.Source, end, host.Remedy(c.Certificate))
+			t := i18n.New("audit.ends", "%s: %s expires on %s. Run `%s`.", host.Host, c.Source, end, host.Remedy(c.Certificate))
 			if c.CA() {
-				t = i18n.New("audit.ca-ends", host.Host, c.Source, end, host.Remedy(c.Certificate))
+				t = i18n.New("audit.ca-ends",
+					"%s: the CA %s expires on %s. Run `%s` (docs/guides/certificate-authorities.md).",
+					host.Host, c.Source, end, host.Remedy(c.Certificate))
 			}
 			if urgency := cluster.UrgencyAt(c.Certificate, host.At); urgency >= cluster.Overdue {
 				i.note(Fail, t)
@@ -139,7 +142,8 @@ func (s Input) failureDomains(i *Item) {
 		machine, zone := "machine "+cmp.Or(s.Hosts[m.Host].Value.Boot, m.Host), cmp.Or(h.Zone, node.Zone())
 		membersIn[machine] = append(membersIn[machine], m.Name)
 		if zone == "" {
-			i.note(Unknown, i18n.New("audit.no-zone"))
+			i.note(Unknown, i18n.New("audit.no-zone",
+				"Some members have no zone. Set hosts[].zone to each host's rack, server room or hypervisor."))
 		} else {
 			membersIn["zone "+zone] = append(membersIn["zone "+zone], m.Name)
 		}
@@ -149,9 +153,11 @@ func (s Input) failureDomains(i *Item) {
 		switch {
 		case len(membersIn[domain]) <= tolerated:
 		case isZone:
-			i.note(Warn, i18n.New("audit.one-zone", strings.Join(membersIn[domain], ", "), zone))
+			i.note(Warn, i18n.New("audit.one-zone",
+				"Losing zone %[2]s (%[1]s) would lose quorum. Spread the members over three zones.", strings.Join(membersIn[domain], ", "), zone))
 		default:
-			i.note(Fail, i18n.New("audit.one-machine", strings.Join(membersIn[domain], ", ")))
+			i.note(Fail, i18n.New("audit.one-machine",
+				"Losing one host (%s) would lose quorum. Run three members on three hosts.", strings.Join(membersIn[domain], ", ")))
 		}
 	}
 }
@@ -170,7 +176,7 @@ func (s Input) forEachHost(i *Item, visit func(host string, m HostFacts)) {
 func (s Input) checkWriteCaches(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		for _, what := range m.Unflushed {
-			i.note(Fail, i18n.New("audit.unflushed", name, what))
+			i.note(Fail, i18n.New("audit.unflushed", "%s: a power failure would lose acknowledged writes because of %s.", name, what))
 		}
 	})
 }
@@ -182,14 +188,17 @@ func (s Input) balancer(i *Item) {
 		for _, backend := range slices.Sorted(maps.Keys(m.Backends)) {
 			foundBackend = true
 			if !m.Backends[backend] {
-				i.note(Warn, i18n.New("audit.no-readyz", name, backend))
+				i.note(Warn, i18n.New("audit.no-readyz",
+					"%s: HAProxy's %s needs `option httpchk GET /readyz`, and `check check-ssl` on each server.", name, backend))
 			}
 		}
 	})
 	if cfg.Kubernetes.LoadBalancer == "" && !foundBackend {
-		i.note(Warn, i18n.New("audit.no-balancer"))
+		i.note(Warn, i18n.New("audit.no-balancer", "No load balancer was found, so clients may depend on a single API server."))
 	} else if !foundBackend {
-		i.note(Unknown, i18n.New("audit.balancer-unseen", cfg.Kubernetes.LoadBalancer))
+		i.note(Unknown, i18n.New("audit.balancer-unseen",
+			"No host in salvor.yaml runs HAProxy for %s. Confirm manually that the load balancer checks /readyz.",
+			cfg.Kubernetes.LoadBalancer))
 	}
 }
 
@@ -197,7 +206,7 @@ func (s Input) balancer(i *Item) {
 func (s Input) rebuild(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		if len(m.Stock.Absent) > 0 {
-			i.note(Warn, i18n.New("audit.absent", name, strings.Join(m.Stock.Absent, ", ")))
+			i.note(Warn, i18n.New("audit.absent", "%s is missing %s.", name, strings.Join(m.Stock.Absent, ", ")))
 		}
 	})
 }
@@ -215,7 +224,9 @@ func (s Input) volumes(i *Item) {
 		}
 	}
 	if len(unprotected) > 0 {
-		i.note(Warn, i18n.New("audit.unprotected", len(unprotected), strings.Join(unprotected[:min(len(unprotected), 5)], ", ")))
+		i.note(Warn, i18n.New("audit.unprotected",
+			"%d {PVC has|PVCs have} no backup from the last eight days, for example %s. See `salvor volumes`.",
+			len(unprotected), strings.Join(unprotected[:min(len(unprotected), 5)], ", ")))
 	}
 }
 
@@ -225,7 +236,7 @@ func (s Input) checkAPIVersions(i *Item) {
 			i.unknown(about(name, m.Dropped.Explain()))
 		}
 		for _, what := range slices.Sorted(maps.Keys(m.Dropped.Value)) {
-			i.note(Warn, i18n.New("audit.dropped", what, m.Dropped.Value[what]))
+			i.note(Warn, i18n.New("audit.dropped", "%s is in use and will be removed in Kubernetes %s.", what, m.Dropped.Value[what]))
 		}
 	})
 }

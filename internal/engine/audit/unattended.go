@@ -29,7 +29,7 @@ func (s Input) drill(i *Item) {
 	d := s.Drill
 	i.addWarnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
 	if d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
-		i.note(Warn, i18n.New("audit.no-drill"))
+		i.note(Warn, i18n.New("audit.no-drill", "No drill has run in the last 100 days. Run `salvor drill`."))
 	}
 }
 
@@ -43,6 +43,7 @@ func (s Input) checkStandby(i *Item) { i.addWarnings("", s.Standby) }
 
 func (s Input) checkPower(i *Item) {
 	if len(s.Facts.Config.Hooks.PowerOn) == 0 {
-		i.note(Warn, i18n.New("audit.no-power-on"))
+		i.note(Warn, i18n.New("audit.no-power-on",
+			"hooks.powerOn is not set in salvor.yaml. If mains power returns before the battery is empty, the hosts stay off."))
 	}
 }

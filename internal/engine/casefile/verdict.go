@@ -41,6 +41,21 @@ const (
 	NotApplicable Outcome = "not-applicable" // there was nothing to check
 )
 
+// Text returns the display name of the outcome.
+func (o Outcome) Text() i18n.Text {
+	switch o {
+	case Passed:
+		return i18n.Textf("passed")
+	case Failed:
+		return i18n.New("result.failed", "FAILED")
+	case NotKnown:
+		return i18n.Textf("unknown")
+	case NotApplicable:
+		return i18n.Textf("not applicable")
+	}
+	return i18n.Verbatim(string(o))
+}
+
 // DataDiffers reports whether a member was found to have the wrong data.
 // Unlike most failures, this one does not go away with time.
 func (v Verdict) DataDiffers() bool {

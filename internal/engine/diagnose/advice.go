@@ -50,14 +50,13 @@ const (
 	ActWrong = "wrong-repair"
 )
 
+// adviseFunc adds an action to the allowed or the forbidden ones.
+type adviseFunc func(action string, why i18n.Text)
+
 // advice returns the actions to take and to avoid, each with its reason.
 func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
-	allow := func(a string, args ...any) {
-		allowed = append(allowed, Advice{a, i18n.New("allow."+a, args...)})
-	}
-	forbid := func(a, why string, args ...any) {
-		forbidden = append(forbidden, Advice{a, i18n.New("forbid."+a+"."+why, args...)})
-	}
+	allow := func(action string, why i18n.Text) { allowed = append(allowed, Advice{action, why}) }
+	forbid := func(action string, why i18n.Text) { forbidden = append(forbidden, Advice{action, why}) }
 	allowed = sourceAdvice(v, d)
 	switch d.Scenario {
 	case Stopped:
@@ -73,55 +72,68 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	case AllLost:
 		allowSearch(v, d, allow)
 	case NoSpace:
-		allow(quotaAlarmAction(d))
-		forbid(ActDisarmFirst, "rearms")
+		allowed = append(allowed, quotaAlarmAdvice(d))
+		forbid(ActDisarmFirst, i18n.New("forbid.disarm-alarm-first.rearms",
+			"Do not disarm the alarm first: while the db is above its quota, the next put raises it again."))
 	case CertsExpired:
 		if !rules.Has(d.Findings, rules.ClockSkew) {
-			allow(ActRenewCerts)
+			allow(ActRenewCerts, i18n.New("allow.renew-certificates",
+				"Check the clock, then renew the listed certificates with the same CA. etcd reads new files without a restart."))
 		}
 	case Blocked:
 		if rules.Has(d.Findings, rules.DiskFull, rules.DiskReadOnly, rules.NoQuorumThoughLive) {
-			allow(ActFreeSpace)
+			allowed = append(allowed, freeSpaceAdvice())
 		}
 	case Degraded:
 		if rules.Has(d.Findings, rules.DiskFull) {
-			allow(ActFreeSpace)
+			allowed = append(allowed, freeSpaceAdvice())
 		}
 		if mayBeReconnecting(v, d) {
-			allow(ActWait, d.Cause.Subject)
+			allow(ActWait, i18n.New("allow.wait-for-reconnect",
+				"Wait, then diagnose again: etcd has just started, and the API server on %s can take about two minutes to reconnect.",
+				d.Cause.Subject))
 		}
 	}
 	allowObserving(v, d, allow)
 	allowReaddress(v, d, allow)
 	if rules.Has(d.Findings, rules.ClockSkew) {
-		allow(ActSetClock)
-		forbid(ActRenewCerts, "clock")
+		allow(ActSetClock, i18n.New("allow.set-clock",
+			"Correct the clock first, because certificate validity depends on it. Then diagnose again."))
+		forbid(ActRenewCerts, i18n.New("forbid.renew-certificates.clock",
+			"Do not renew certificates while a clock is wrong: the new ones become invalid when the clock is corrected."))
 	}
 	if names, from, ok := rules.Extractable(v, d.Findings); ok {
-		allow(ActExtract, view.FirstFew(names), from.Place())
+		allow(ActExtract, i18n.New("allow.extract-objects",
+			"If %s were deleted by mistake, `salvor undelete --source FILE` restores them while the cluster runs. Copy the file first (%s), because later backups will not contain them. See `salvor explain namespace-deleted` and `crd-deleted`.",
+			view.FirstFew(names), from.Place()))
 	}
 	if rules.Has(d.Findings, rules.DataDirUnmounted) {
-		allow(ActMount)
-		forbid(ActReplace, "unmounted")
-		forbid(ActRebuild, "unmounted")
+		allow(ActMount, i18n.New("allow.mount-volume", "Mount the missing volume, then diagnose again."))
+		forbid(ActReplace, i18n.New("forbid.replace-member.unmounted",
+			"Do not replace a member whose volume is not mounted: its data is most likely still there."))
+		forbid(ActRebuild, i18n.New("forbid.rebuild-from-survivor.unmounted",
+			"Do not rebuild while a volume is not mounted: it may have newer data than the mounted disks."))
 	}
 	if c := d.Cause; c != nil && (d.Scenario == Blocked || d.Scenario == Degraded) {
-		allowed = append(allowed, Advice{ActRepair, i18n.New("repair." + string(c.Code))})
-		forbidden = append(forbidden, Advice{ActWrong, i18n.New("wrong." + string(c.Code))})
+		allowed = append(allowed, Advice{ActRepair, c.Code.Repair()})
+		forbidden = append(forbidden, Advice{ActWrong, c.Code.WrongRepair()})
 	}
 	forbidRestore(v, d, forbid)
 	if d.Scenario != Healthy && disksMatter(d) {
-		forbid(ActForceNew, "tail")
-		forbid(ActWipe, "evidence")
+		forbid(ActForceNew, i18n.New("forbid.force-new-cluster.tail",
+			"Do not start etcd with --force-new-cluster: it may drop the last acknowledged writes in the WAL. Used on two members, it creates two clusters with the same ID."))
+		forbid(ActWipe, i18n.New("forbid.wipe-data-dir.evidence",
+			"Do not delete or empty any data dir or its WAL: it may be the only copy of acknowledged writes. Salvor renames it and keeps it."))
 	}
 	return allowed, forbidden
 }
 
 func startAdvice(v view.Cluster) Advice {
 	if onlyStuck(v) {
-		return Advice{ActStart, i18n.New("allow.start-members.unresponsive")}
+		return Advice{ActStart, i18n.New("allow.start-members.unresponsive",
+			"Restart the members that do not respond. This does not change any data.")}
 	}
-	return Advice{ActStart, i18n.New("allow." + ActStart)}
+	return Advice{ActStart, i18n.New("allow.start-members", "Start the stopped members. This does not change any data.")}
 }
 
 // disksMatter reports whether the members' disks may hold data that no backup has.
@@ -133,19 +145,26 @@ func disksMatter(d Diagnosis) bool {
 // sourceAdvice returns the advice on which data to continue with.
 func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 	if command, source, ok := resolution(v, d); ok {
-		text := i18n.New("allow."+ActChoose, source.ID, source.Revision.Value, command)
+		text := i18n.New("allow.choose-source",
+			"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]d). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
+			source.ID, source.Revision.Value, command)
 		if selection.LeadsInUserChanges(v, source) {
-			text = i18n.New("allow."+ActChoose+".compared", source.ID, command)
+			text = i18n.New("allow.choose-source.compared",
+				"Choose the data to keep. `%[2]s` keeps %[1]s. No compared source has more changes by users; lease renewals and events do not count. The plan names the objects that only the others have. Other data dirs are renamed, not deleted.",
+				source.ID, command)
 		}
 		out = append(out, Advice{ActChoose, text})
 	}
 	if operatorMustChoose(v, d) {
 		tied := selection.TiedMembers(v)
 		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
-		out = append(out, Advice{ActChoose, i18n.New("allow."+ActChoose+".tie", selection.RebuildChoices(tied), a, b)})
+		out = append(out, Advice{ActChoose, i18n.New("allow.choose-source.tie",
+			"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
+			selection.RebuildChoices(tied), a, b)})
 	}
 	if member, ok := rebuildSource(v, d); ok {
-		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".incomplete-wal", member)})
+		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.incomplete-wal",
+			"Rebuild all members from %s. Replacing one member is not safe: it may receive only the raft log, which lacks data because a WAL was deleted or replaced.", member)})
 	}
 	if d.rebuilds() {
 		out = append(out, withNewerPages(v, d, d.rebuildAdvice())...)
@@ -159,14 +178,19 @@ func (d Diagnosis) rebuildAdvice() (out []Advice) {
 	switch {
 	case !ok:
 	case c.Kind == selection.FromPages:
-		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild+".db", c.Member, c.Revision.Value)})
+		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.db",
+			"Rebuild the cluster from the db of %s, which has the highest revision (%d).", c.Member, c.Revision.Value)})
 	case c.Stored():
-		out = append(out, Advice{ActRestore, i18n.New("allow."+ActRestore, c.Location())})
+		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot",
+			"Restore the snapshot %s. Later writes are lost; Salvor asks you to accept that first.", c.Location())})
 	default:
-		out = append(out, Advice{ActRebuild, i18n.New("allow."+ActRebuild, c.Log, c.LastTerm, c.LastIndex)})
+		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor",
+			"Rebuild the cluster from %s, which has the most complete WAL (last entry: term %d, index %d).", c.Log, c.LastTerm, c.LastIndex)})
 	}
 	if c, ok := selection.StoredAheadOfSurvivor(d.Candidates); ok {
-		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further", c.ID, c.Revision.Value)})
+		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further",
+			"Or restore %[1]s, which has a higher revision (%[2]d): `salvor recover --source %[1]s`. It is the better source unless the cluster was restored or recreated after it was taken.",
+			c.ID, c.Revision.Value)})
 	}
 	return out
 }
@@ -177,92 +201,116 @@ func withNewerPages(v view.Cluster, d Diagnosis, advice []Advice) []Advice {
 	if c.ID == "" {
 		return advice
 	}
-	pages := Advice{ActRebuild, i18n.New("allow."+ActRebuild+".pages", c.Member, c.ID)}
+	pages := Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.pages",
+		"The damaged db of %s is newer than the backup. `salvor recover --source %s` keeps its readable pages, and reports what is missing.", c.Member, c.ID)}
 	if better {
 		return slices.Insert(advice, 0, pages)
 	}
 	return append(advice, pages)
 }
 
-// quotaAlarmAction returns the action that resolves a NOSPACE alarm.
-func quotaAlarmAction(d Diagnosis) string {
+// quotaAlarmAdvice says how to resolve a NOSPACE alarm.
+func quotaAlarmAdvice(d Diagnosis) Advice {
 	switch {
 	case rules.Has(d.Findings, rules.DiskFull): // a defragmentation writes a second db
-		return ActFreeSpace
+		return freeSpaceAdvice()
 	case rules.Has(d.Findings, rules.QuotaFullOfData):
-		return ActRaiseQuota
+		return Advice{ActRaiseQuota, i18n.New("allow.raise-quota",
+			"Raise the quota and restart the members one at a time, or delete the objects that fill the db. Compaction and defragmentation cannot free space that live data uses.")}
 	}
-	return ActCompact
+	return Advice{ActCompact, i18n.New("allow.compact-defragment-disarm",
+		"Save a snapshot, compact, defragment the members one at a time (the leader last), and disarm the alarm, in that order. Then raise the quota or delete the objects that fill the db.")}
+}
+
+func freeSpaceAdvice() Advice {
+	return Advice{ActFreeSpace, i18n.New("allow.free-disk-space",
+		"Remove the cause (free space or inodes, make the disk writable, repair the network), then start the members again.")}
 }
 
 // allowSearch advises how to read the backups that could not be inspected.
-func allowSearch(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+func allowSearch(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	if _, ok := selection.VaultOutage(v); ok || d.Level.Data == DUnknown && selection.VaultMayHideBackups(v) {
-		allow(ActReachVault)
+		allow(ActReachVault, i18n.New("allow.reach-vault",
+			"First restore access to the whole vault: check the network, credentials and media. `salvor vault ls` shows which targets do not respond."))
 	}
 	if b, packed := v.NewestPacked(); packed {
 		switch {
 		case b.InPieces():
-			allow(ActJoinPieces, b.Host, b.Path, b.Unpack)
+			allow(ActJoinPieces, i18n.New("allow.join-pieces",
+				"On %s, concatenate the parts that start with %s (the parts are kept), then diagnose again: `%s`", b.Host, b.Path, b.Unpack))
 		case b.Unpack != "":
-			allow(ActUnpack, b.Host, b.Path, b.Unpack)
+			allow(ActUnpack, i18n.New("allow.unpack-snapshot",
+				"Extract %[2]s on %[1]s (the archive is kept; move it away if it is unusable), then diagnose again: `%[3]s`",
+				b.Host, b.Path, b.Unpack))
 		default:
-			allow(ActUnpack+"-somehow", b.Host, b.Path, b.Packed)
+			allow(ActUnpack+"-somehow", i18n.New("allow.unpack-snapshot-somehow",
+				"Extract %[2]s on %[1]s (format: %[3]s) into a new directory next to it, then diagnose again. If it is unusable, move it away.",
+				b.Host, b.Path, b.Packed))
 		}
 	}
 	places, links := v.UnreadByKind()
 	if len(places) > 0 {
-		allow(ActReadRest, view.FirstFewTexts(places))
+		allow(ActReadRest, readRestText(view.FirstFewTexts(places)))
 	}
 	if len(links) > 0 {
-		allow(ActFollowLinks, view.FirstFewTexts(links))
+		allow(ActFollowLinks, i18n.New("allow.follow-links",
+			"A symlink that may lead to snapshots cannot be followed (%s). Fix it, then diagnose again.", view.FirstFewTexts(links)))
 	}
 }
 
 // allowObserving advises how to observe the hosts and members that could not be observed.
-func allowObserving(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	unreachable, unreadable := slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...)), unreadableMembers(v)
 	if hidden := rules.PartlyObserved(v); v.QuorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
 		unreadable = hidden // all members are serving
 	}
 	if len(unreachable) > 0 && d.Scenario == Unreachable { // otherwise the host's finding gives this advice
-		allow(ActReachHosts, strings.Join(unreachable, ", "))
+		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts",
+			"First restore access to %s: check power, network and SSH. Then diagnose again.", strings.Join(unreachable, ", ")))
 		if hosts := unreachableHosts(v); len(hosts) > 0 && !v.QuorumServing && len(selection.UsableSurvivors(v)) > 0 {
-			allow(ActGiveUp, strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone "))
+			allow(ActGiveUp, i18n.New("allow.give-up-hosts",
+				"If %s will never come back, make sure that it stays off, and recover without it: `salvor recover %s`.",
+				strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone ")))
 		}
 	}
 	if len(unreadable) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
-		allow(ActReadRest, strings.Join(unreadable, ", "))
+		allow(ActReadRest, readRestText(strings.Join(unreadable, ", ")))
 	}
 }
 
 // forbidRestore forbids a restore from a backup, with the reason, wherever it would lose data or not help.
-func forbidRestore(v view.Cluster, d Diagnosis, forbid func(a, why string, args ...any)) {
+func forbidRestore(v view.Cluster, d Diagnosis, forbid adviseFunc) {
 	switch {
 	case d.Scenario == CertsExpired:
-		forbid(ActRestore, "certs")
+		forbid(ActRestore, i18n.New("forbid.restore-snapshot.certs",
+			"Do not restore a snapshot: the data is intact, and restored members would fail on the same certificates. Every write since the snapshot would be lost for nothing."))
 	case d.Replaced() && d.Scenario == Rewound: // a restore is one of the two valid choices
 	case copiesMayDiffer(v, d):
-		forbid(ActRestore, "split")
+		forbid(ActRestore, i18n.New("forbid.restore-snapshot.split",
+			"Do not restore a snapshot by hand: the members may hold different data, and each copy may have writes that the others lack."))
 	case d.Level.Data == D0:
-		forbid(ActRestore, "intact")
+		forbid(ActRestore, i18n.New("forbid.restore-snapshot.intact",
+			"Do not restore a snapshot: the data is intact (D0), and a restore would throw away acknowledged writes."))
 	case d.Level.Data == D1:
 		_, waits := d.Waiting()
 		if _, further := selection.StoredAheadOfSurvivor(d.Candidates); !further && !waits {
-			forbid(ActRestore, "survivor")
+			forbid(ActRestore, i18n.New("forbid.restore-snapshot.survivor",
+				"Do not restore a snapshot: the surviving disks have newer writes (D1), which a restore would throw away."))
 		}
 	case d.Level.Data == DUnknown:
-		forbid(ActRestore, "unseen")
+		forbid(ActRestore, i18n.New("forbid.restore-snapshot.unseen",
+			"Do not restore a snapshot yet: members that could not be checked may have all the data. If they come back after a restore, you will have two clusters."))
 	}
 }
 
 // allowReplace names the members to replace. A member on a host that was reset cannot be replaced,
 // and must join again instead.
-func allowReplace(v view.Cluster, allow func(string, ...any), forbid func(a, why string, args ...any)) {
+func allowReplace(v view.Cluster, allow, forbid adviseFunc) {
 	if selection.JoinIsUnsafe(v) {
 		return // only a rebuild is safe
 	}
-	forbid(ActRestartOthers, "quorum")
+	forbid(ActRestartOthers, i18n.New("forbid.restart-healthy-members.quorum",
+		"Do not restart the healthy members: if one more goes down, etcd loses quorum."))
 	var replaceable, reset []view.Member
 	for _, m := range v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted, cluster.StateOtherCluster) {
 		if v.WasReset(m) {
@@ -272,20 +320,27 @@ func allowReplace(v view.Cluster, allow func(string, ...any), forbid func(a, why
 		}
 	}
 	if len(replaceable) > 0 {
-		allow(ActReplace, view.Names(replaceable))
+		allow(ActReplace, i18n.New("allow.replace-member",
+			"Replace %s: remove it from the member list, then add it back as a learner. The other members keep serving.",
+			view.Names(replaceable)))
 	}
 	if len(reset) > 0 {
-		allow(ActRejoin, view.Names(reset))
+		allow(ActRejoin, i18n.New("allow.join-anew",
+			"Continue without %s: the files that start it are missing from its host. `salvor recover` removes it from the member list. To rejoin it, restore its files from another host (`salvor nodes repair HOST`) or from a backup (`salvor vault put-back`), then run `salvor recover` again.",
+			view.Names(reset)))
 	}
 }
 
 // allowReaddress advises how to repair changed addresses.
-func allowReaddress(v view.Cluster, d Diagnosis, allow func(a string, args ...any)) {
+func allowReaddress(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	if d.Scenario == Readdressed {
-		allow(ActReaddress)
+		allow(ActReaddress, i18n.New("allow.change-addresses",
+			"Update the addresses. If etcd cannot form a quorum without them, it is rebuilt from the most advanced member."))
 	}
 	if away := unreachableIPs(v); len(away) > 0 {
-		allow(ActReaddress+"-unreached", strings.Join(away, "=NEW,")+"=NEW")
+		allow(ActReaddress+"-unreached", i18n.New("allow.change-addresses-unreached",
+			"If the unreachable hosts have new IP addresses, specify them: `salvor recover --readdress %s`.",
+			strings.Join(away, "=NEW,")+"=NEW"))
 	}
 }
 
@@ -303,4 +358,9 @@ func unreachableIPs(v view.Cluster) (out []string) {
 func isIP(s string) bool {
 	_, err := netip.ParseAddr(s)
 	return err == nil
+}
+
+func readRestText(unread any) i18n.Text {
+	return i18n.New("allow.read-the-rest",
+		"Find out why %s could not be read completely. Then diagnose again as root, with a longer timeout (--budget), or with a client certificate that etcd accepts.", unread)
 }

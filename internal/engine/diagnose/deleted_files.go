@@ -49,7 +49,7 @@ func withSourceInProcess(v view.Cluster, d Diagnosis) Diagnosis {
 	all := []selection.Candidate{source}
 	for _, c := range d.Candidates {
 		if c.Chosen || c.Awaits.ID != "" {
-			c.Chosen, c.Awaits, c.Why = false, selection.UnreadSnapshot{}, i18n.New("candidate.loses-more", source.ID)
+			c.Chosen, c.Awaits, c.Why = false, selection.UnreadSnapshot{}, selection.LosesMore(source.ID)
 		}
 		if c.ID != source.ID {
 			all = append(all, c)

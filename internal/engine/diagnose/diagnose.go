@@ -58,30 +58,32 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range v.Facts.Hosts {
 		if !h.Reached.OK {
-			out = append(out, i18n.New("unknown.host", h.Name, h.Reached.Explain()))
+			out = append(out, i18n.New("unknown.host",
+				"host %s (%s): whether its members and snapshots still exist", h.Name, h.Reached.Explain()))
 		}
 	}
 	for _, h := range v.Facts.Hosts {
 		explainedByLostFiles := len(h.ResetFiles()) > 0 || hasLostFiles(v, h.Name, findings)
 		if h.Reached.OK && h.ClientProblem != "" && !explainedByLostFiles {
-			out = append(out, i18n.New("unknown.client"+remedySuffix(h.ClientReason), h.Name, h.ExplainClientProblem()))
+			out = append(out, unknownClient(h.ClientReason, h.Name, h.ExplainClientProblem()))
 		}
 	}
 	if v.VaultUnreadable() {
-		out = append(out, i18n.New("unknown.vault", v.Facts.Backups.Explain()))
+		out = append(out, i18n.New("unknown.vault", "the contents of the vault (%s)", v.Facts.Backups.Explain()))
 	}
 	for _, t := range v.Facts.BackupsDown {
-		out = append(out, i18n.New("unknown.target", t))
+		out = append(out, i18n.New("unknown.target", "the contents of the vault target %s (it did not respond)", t))
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, p := range h.Node.Places {
 			if h.Reached.OK && !v.QuorumServing && !p.Files.OK {
-				out = append(out, i18n.New("unknown.place", h.Name, p.Path, p.Files.Explain()))
+				out = append(out, i18n.New("unknown.place", "%s: which snapshots are in %s (%s)", h.Name, p.Path, p.Files.Explain()))
 			}
 		}
 	}
 	for _, e := range v.Unconfigured {
-		out = append(out, i18n.New("unknown.stranger", view.EntryNames(e)[0], strings.Join(e.PeerURLs, ",")))
+		out = append(out, i18n.New("unknown.stranger",
+			"%s (%s): is a voting member of this cluster, but is not in salvor.yaml", view.EntryNames(e)[0], strings.Join(e.PeerURLs, ",")))
 	}
 	if v.QuorumServing {
 		unchecked, reasons := rules.Unchecked(v.Facts)
@@ -92,11 +94,14 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 			why, login := authErrors[name], v.Facts.Config.ForHost(m.Host).Client
 			switch {
 			case !why.IsZero() && login.User != "":
-				out = append(out, i18n.New("unknown.login", name, why, login.User, login.PasswordFile))
+				out = append(out, i18n.New("unknown.login",
+					"%[1]s: it is serving, but etcd denies the user %[3]s full access (%[2]s); the password is wrong or the user lacks the root role",
+					name, why, login.User, login.PasswordFile))
 			case !why.IsZero():
-				out = append(out, i18n.New("unknown.user", name, why))
+				out = append(out, i18n.New("unknown.user",
+					"%s: it is serving, but etcd authentication hides some information from Salvor (%s)", name, why))
 			case !slices.Contains(unchecked, name):
-				out = append(out, i18n.New("unknown.hidden", name))
+				out = append(out, i18n.New("unknown.hidden", "%s: important information could not be read (--verbose lists it)", name))
 			}
 		}
 	}
@@ -105,10 +110,10 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 			continue
 		}
 		if !m.Facts.Process.OK {
-			out = append(out, i18n.New("unknown.process"+remedySuffix(m.Facts.Process.Reason), m.Config.Name, m.Facts.Process.Explain()))
+			out = append(out, unknownProcess(m.Facts.Process.Reason, m.Config.Name, m.Facts.Process.Explain()))
 		}
 		if !m.Facts.Disk.OK && !m.Facts.Live.OK {
-			out = append(out, i18n.New("unknown.disk"+remedySuffix(m.Facts.Disk.Reason), m.Config.Name, m.Facts.Disk.Explain()))
+			out = append(out, unknownDisk(m.Facts.Disk.Reason, m.Config.Name, m.Facts.Disk.Explain()))
 		}
 	}
 	return out

@@ -101,7 +101,7 @@ func TestServersGetNoKubeadmAdvice(t *testing.T) {
 			continue
 		}
 		for _, f := range diagnose.Diagnose(w.AsServers().Facts).Findings {
-			for _, text := range []i18n.Text{f.Text, i18n.New("repair." + string(f.Code)), i18n.New("wrong." + string(f.Code))} {
+			for _, text := range []i18n.Text{f.Text, f.Code.Repair(), f.Code.WrongRepair()} {
 				if s := rules.ServerVariant(text).String(); strings.Contains(strings.ReplaceAll(s, "kubeadm-flags.env", ""), "kubeadm") || strings.Contains(s, "%!") {
 					t.Errorf("%s: %s", f.Code, s)
 				}

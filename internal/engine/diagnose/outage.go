@@ -91,10 +91,10 @@ func withOutages(v view.Cluster, d Diagnosis) Diagnosis {
 	case len(all) == 0, hasOtherRepair && !changesSetup && !startWouldFail:
 		return d
 	case len(with.Repairs()) > 0:
-		with.Next, with.Summary = "salvor recover", i18n.New("scenario.outage", with.Repairs()[0].Host, with.Repairs()[0].Link.Why)
+		with.Next, with.Summary = "salvor recover", i18n.New("scenario.outage", "%s: %s.", with.Repairs()[0].Host, with.Repairs()[0].Link.Why)
 		with.Allowed = []Advice{{ActRepair, i18n.Textf("Repair: %s.", i18n.Join(with.Repairs()[0].Repair, "; "))}}
 	case d.Cause == nil || rules.IsSymptom(d.Cause.Code):
-		with.Summary = i18n.New("scenario.outage", all[0].Host, all[0].Link.Why)
+		with.Summary = i18n.New("scenario.outage", "%s: %s.", all[0].Host, all[0].Link.Why)
 	}
 	if len(all[0].Manual) > 0 && len(with.Repairs()) == 0 && (startWouldFail || d.Cause == nil || rules.IsSymptom(d.Cause.Code)) {
 		with.Next, with.Allowed = "salvor diagnose", nil // after the manual step

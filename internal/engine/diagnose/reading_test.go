@@ -41,7 +41,7 @@ func TestJudged(t *testing.T) {
 	if d.Judged("unread") || !d.Judged("skipped") || !d.Judged("other") || d.Unread() != 1 {
 		t.Errorf("Judged: unread %v, skipped %v, other %v, with %d unread; want false, true, true and 1", d.Judged("unread"), d.Judged("skipped"), d.Judged("other"), d.Unread())
 	}
-	if d.Unknown = []i18n.Text{i18n.New("unknown.host", "hm1", "down")}; d.Judged("other") {
+	if d.Unknown = []i18n.Text{i18n.Stored("unknown.host", "hm1", "down")}; d.Judged("other") {
 		t.Error("Judged = true with an unreachable host, want false")
 	}
 }

@@ -33,6 +33,23 @@ const (
 	TUnknown Availability = "T?"
 )
 
+// Text returns the display name of the level.
+func (a Availability) Text() i18n.Text {
+	switch a {
+	case T0:
+		return i18n.Textf("serving")
+	case T1:
+		return i18n.Textf("degraded, has quorum")
+	case T2:
+		return i18n.Textf("quorum lost")
+	case T3:
+		return i18n.Textf("no control plane left")
+	case TUnknown:
+		return i18n.Textf("availability unknown")
+	}
+	return i18n.Verbatim(string(a))
+}
+
 // Data describes where the cluster's data can still be found.
 type Data string
 
@@ -49,6 +66,23 @@ const (
 	// DUnknown means that too little could be observed, or that the copies of the data may differ.
 	DUnknown Data = "D?"
 )
+
+// Text returns the display name of the level.
+func (d Data) Text() i18n.Text {
+	switch d {
+	case D0:
+		return i18n.Textf("data intact")
+	case D1:
+		return i18n.Textf("data recoverable from surviving disks")
+	case D2:
+		return i18n.Textf("data only in snapshots")
+	case D3:
+		return i18n.Textf("no known copy of the data")
+	case DUnknown:
+		return i18n.Textf("data state unknown")
+	}
+	return i18n.Verbatim(string(d))
+}
 
 // Level grades an incident by availability and by the state of the data, for example "T2 D1".
 type Level struct {
@@ -95,6 +129,41 @@ const (
 	// Degraded means that the cluster is serving, but has a problem that no recovery plan repairs.
 	Degraded Scenario = "degraded"
 )
+
+// Text returns the display name of the scenario.
+func (s Scenario) Text() i18n.Text {
+	switch s {
+	case Readdressed:
+		return i18n.Textf("addresses have changed")
+	case Healthy:
+		return i18n.Textf("healthy")
+	case Stopped:
+		return i18n.Textf("members not serving")
+	case MemberLost:
+		return i18n.Textf("minority of members lost")
+	case MajorityLost:
+		return i18n.Textf("majority of disks lost")
+	case DataDamaged:
+		return i18n.Textf("data damaged")
+	case AllLost:
+		return i18n.Textf("all data dirs lost")
+	case NoSpace:
+		return i18n.Textf("quota exceeded (NOSPACE)")
+	case CertsExpired:
+		return i18n.Textf("certificates not valid")
+	case OtherCluster:
+		return i18n.Textf("member of another cluster")
+	case Unreachable:
+		return i18n.Textf("not enough information")
+	case Blocked:
+		return i18n.Textf("blocked by disk or network")
+	case Rewound:
+		return i18n.Textf("two histories")
+	case Degraded:
+		return i18n.Textf("degraded")
+	}
+	return i18n.Verbatim(string(s))
+}
 
 // Judged reports whether the failure c would have been detected if it were present.
 func (d Diagnosis) Judged(c rules.Code) bool {

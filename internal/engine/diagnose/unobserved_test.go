@@ -64,7 +64,7 @@ func TestUnobservedFactsNameTheirRemedy(t *testing.T) {
 		if d.Scenario != diagnose.Unreachable || d.Level.Data != diagnose.DUnknown || actions(d) != x.acts || d.Next != x.next {
 			t.Errorf("%s: got %s %s, actions %q and next %q, want %q and %q", name, d.Scenario, d.Level, actions(d), d.Next, x.acts, x.next)
 		}
-		if len(d.Unknown) == 0 || d.Unknown[0].Key != x.tells || !i18n.Has("tell."+d.Unknown[0].Key) {
+		if len(d.Unknown) == 0 || d.Unknown[0].Key != x.tells || diagnose.HowToObserve(d.Unknown[0]).IsZero() {
 			t.Errorf("%s: unknown %+v, want %s", name, d.Unknown, x.tells)
 		}
 		for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {

@@ -19,30 +19,31 @@ func (s *Observation) ConsultPeers(c cluster.Heal, me string, statuses map[strin
 		ordered = ordered || slices.Contains(other.Ordered, s.Host)
 		switch {
 		case other.Abandoned():
-			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
+			s.Doubt = OffText(host, other.OffReason())
 		case s.Repair == "", s.Repair == cluster.OrderMachine && host == s.Host && !statuses[host].OK:
 			// The remaining checks matter only for a repair. A host that is being replaced is expected not
 			// to respond.
 		case !statuses[host].OK:
-			s.Doubt = i18n.New("heal.unasked", host)
+			s.Doubt = i18n.New("heal.unasked", "Cannot read the kill switch on %s. See `salvor heal`.", host)
 		case other.Off != "":
-			s.Doubt = i18n.New("heal.is-off", host, other.OffReason())
+			s.Doubt = OffText(host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:
-			s.Doubt = i18n.New("heal.login", host)
+			s.Doubt = i18n.New("heal.login", "A user has a terminal session open on %s.", host)
 		case host != me && other.Last.Need == s.Need && other.Last.Doubt.IsZero() && s.At.Sub(other.Last.At).Abs() < MaxObservationGap(c): // a recent second opinion
 			s.Agreed = true
 		}
 	}
 	switch {
 	case s.Repair == cluster.JoinMachine && !ordered: // an operator may have reset it on purpose
-		s.Doubt = i18n.New("heal.unordered", s.Host)
+		s.Doubt = i18n.New("heal.unordered",
+			"%s has lost its keys and manifests, and no healer requested its replacement. See `salvor explain node-reset`.", s.Host)
 	case s.Repair == cluster.OrderMachine && ordered && s.Doubt.IsZero():
-		s.Doubt = notThereYet.text(s.Host)
+		s.Doubt = i18n.New(notThereYet, "A replacement host for %s was requested, but is not available yet.", s.Host)
 	}
 	// A healer may finish its own work on the host. Any other removal was an operator's decision.
 	ownWork := ordered || statuses[s.Host].Value.repairUnfinished()
 	if s.Removed != "" && s.Doubt.IsZero() && !ownWork {
-		s.Doubt = notRepairable.text(s.Removed, cluster.StateRemoved)
+		s.Doubt = notRepairableText(s.Removed, cluster.StateRemoved)
 	}
 }
 

@@ -54,17 +54,18 @@ func (streak *Streak) Decide(c cluster.Heal, observed Observation, repairs []Dec
 	case !observed.Doubt.IsZero() && streak.problemCount >= minObservations:
 		d.Call = observed.Doubt
 	case streak.sameCount < minObservations && streak.problemCount >= 4*minObservations: // the problem keeps changing
-		d.Call = i18n.New("heal.unsteady")
+		d.Call = unsteadyText()
 	case streak.sameCount < minObservations, observed.Repair == cluster.OrderMachine && observed.At.Sub(streak.since) < goneAfter(c):
 		// Keep waiting until the problem is stable, and until an unreachable host has had time to come
 		// back.
 	case !slices.Contains(c.May, observed.Repair):
-		d.Call = i18n.New("heal.unapproved", observed.Repair, observed.Host)
+		d.Call = i18n.New("heal.unapproved", "%[2]s needs %[1]s, which heal.may does not allow.", observed.Repair, observed.Host)
 	case len(repairsToday) >= cmp.Or(c.PerDay, 1) && observed.Repair == cluster.RenewCertificates: // not urgent, so it can wait until tomorrow
 	case len(repairsToday) >= cmp.Or(c.PerDay, 1):
-		d.Call = i18n.New("heal.limit", observed.Repair, observed.Host)
+		d.Call = i18n.New("heal.limit", "%[2]s needs %[1]s, but the heal.perDay limit has been reached.", observed.Repair, observed.Host)
 	case !observed.Agreed:
-		d.Call = i18n.New("heal.alone", observed.Repair, observed.Host)
+		d.Call = i18n.New("heal.alone",
+			"%[2]s appears to need %[1]s, but no second healer confirms it. See `salvor heal`.", observed.Repair, observed.Host)
 	default:
 		d.Act = true
 	}

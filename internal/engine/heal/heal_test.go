@@ -72,13 +72,13 @@ func observations(story string) (all []Observation) {
 		case 'z':
 			at = at.Add(25 * time.Hour)
 		case 'd':
-			s.Doubt = i18n.New("heal.login", "a")
+			s.Doubt = i18n.Stored("heal.login", "a")
 		case 's':
 			s.Repair = cluster.ClearSpace
 		case 'g':
 			s.Repair = cluster.OrderMachine
 		case 'G':
-			s.Repair, s.Doubt = cluster.OrderMachine, i18n.New("heal.also", "disk-full", "c")
+			s.Repair, s.Doubt = cluster.OrderMachine, i18n.Stored("heal.also", "disk-full", "c")
 		case 'j':
 			s.Repair = cluster.JoinMachine
 		}
@@ -172,7 +172,7 @@ func TestWaitsOnlyForRunningRepair(t *testing.T) {
 	if err = errors.Join(err, f.Save(State{Repairs: []Decision{{At: s.At}}})); err != nil {
 		t.Fatal(err)
 	}
-	if !awaits(s) || awaits(Observation{At: s.At.Add(longestRepair)}) || awaits(Observation{At: s.At, Doubt: tooFew.text(1, 3)}) {
+	if !awaits(s) || awaits(Observation{At: s.At.Add(longestRepair)}) || awaits(Observation{At: s.At, Doubt: i18n.Stored(string(tooFew), 1, 3)}) {
 		t.Error("a repair is awaited while it runs, unless it hangs or the quorum is gone")
 	}
 	end()
@@ -201,7 +201,7 @@ func TestWaitsForReplacementHost(t *testing.T) {
 	for look, want := range map[[2]string]int{{"b", string(notThereYet)}: 5, {"b", string(notRepairable)}: 5, {"c", string(notRepairable)}: 3, {"b", "heal.also"}: 3} {
 		var k Streak
 		minute := 1
-		for minute < 10 && k.Decide(c, Observation{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: i18n.New(look[1])}, order).Call.Key == "" {
+		for minute < 10 && k.Decide(c, Observation{At: time.Unix(int64(60*minute), 0), Down: look[0], Doubt: i18n.Stored(look[1])}, order).Call.Key == "" {
 			minute++
 		}
 		if minute != want {

@@ -52,8 +52,6 @@ const (
 // ReasonOf decodes the reason from a stored message. It is empty for the zero Text.
 func ReasonOf(t i18n.Text) Reason { return Reason(t.Key) }
 
-func (r Reason) text(args ...any) i18n.Text { return i18n.New(string(r), args...) }
-
 // Assess identifies the single repair that the cluster needs, or the reason to leave it to an
 // operator. expiring is the first host with certificates that are due for renewal, if any.
 func Assess(f cluster.Facts, d diagnose.Diagnosis, expiring string) Observation {
@@ -83,9 +81,10 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 	}
 	switch {
 	case len(notServing) > 1, len(serving) <= len(d.Members)/2:
-		observed.Doubt = tooFew.text(len(serving), len(d.Members))
+		observed.Doubt = i18n.New(tooFew,
+			"{2:|Only }%d of %d {member|members} {1:2:is|are} known to be serving. Run `salvor diagnose`.", len(serving), len(d.Members))
 	case d.Level.Data != diagnose.D0, d.Level.Availability != diagnose.T0 && d.Level.Availability != diagnose.T1 && !d.HasQuorum():
-		observed.Doubt = i18n.New("heal.level", d.Level)
+		observed.Doubt = i18n.New("heal.level", "The cluster is at level %s. Run `salvor diagnose`.", d.Level)
 	case len(notServing) == 1 && !anyMemberList(f, serving): // an operator may have removed the member
 		observed.Doubt = i18n.Textf("etcd's member list could not be read")
 	case len(notServing) == 1:
@@ -95,7 +94,7 @@ func assessMembers(f cluster.Facts, d diagnose.Diagnosis, expiring string) Obser
 			observed.Removed = notServing[0].Name
 		}
 	case slices.ContainsFunc(d.Findings, func(x rules.Finding) bool { return x.Code == rules.MembersDisagree }):
-		observed.Doubt = i18n.New("heal.disagree")
+		observed.Doubt = i18n.New("heal.disagree", "All members are serving, but they disagree with each other. Run `salvor diagnose`.")
 	case d.Scenario == diagnose.NoSpace:
 		observed.Need = Need{cluster.ClearSpace, serving[0].Host, serving[0].Host}
 	case expiring != "":
@@ -130,7 +129,7 @@ func isRemoved(f cluster.Facts, name string, serving []diagnose.MemberState) boo
 func secondFault(cfg cluster.Config, d diagnose.Diagnosis, n Need) i18n.Text {
 	for _, x := range d.Findings {
 		if vetoes(x, n, concernsHost(cfg, x, n.Host)) {
-			return i18n.New("heal.also", x.Code, x.Subject)
+			return i18n.New("heal.also", "There is a second fault: %s (%s). Run `salvor diagnose`.", x.Code, x.Subject)
 		}
 	}
 	return i18n.Text{}
@@ -150,7 +149,7 @@ func RecheckJoin(f cluster.Facts, d diagnose.Diagnosis, n Need) i18n.Text {
 		return s.Doubt
 	}
 	if s.Need != (Need{cluster.ReplaceMember, n.Host, n.By}) {
-		return i18n.New("heal.unsteady")
+		return unsteadyText()
 	}
 	d.Findings = slices.DeleteFunc(slices.Clone(d.Findings), func(x rules.Finding) bool {
 		return x.Code == rules.LeftDisabled && concernsHost(f.Config, x, n.Host) // disabled by the plan that restored the files
@@ -166,11 +165,11 @@ func needOf(f cluster.Facts, m diagnose.MemberState, servingHost string) (Need, 
 	case !h.Reached.OK && len(h.StillListening) == 0: // neither SSH nor etcd nor the API server responds
 		return Need{cluster.OrderMachine, m.Host, servingHost}, i18n.Text{}
 	case !slices.Contains([]cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateReverted}, m.State):
-		return Need{}, notRepairable.text(m.Name, m.State) // an operator may have stopped or removed it
+		return Need{}, notRepairableText(m.Name, m.State) // an operator may have stopped or removed it
 	case f.Config.Embedded() && !mayRejoinUnattended(m.State, facts.Start.Value):
-		return Need{}, notRepairable.text(m.Name, m.State)
+		return Need{}, notRepairableText(m.Name, m.State)
 	case !facts.Mount.OK:
-		return Need{}, i18n.New("heal.mount", m.Host, "?")
+		return Need{}, mountText(m.Host, "?")
 	case len(h.ResetFiles()) > 0:
 		return Need{cluster.JoinMachine, m.Host, m.Host}, i18n.Text{}
 	}

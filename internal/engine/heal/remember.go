@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
 
@@ -32,7 +31,7 @@ func (st *State) Remember(f cluster.Facts, d diagnose.Diagnosis, me string, s *O
 				st.Ordered, back = slices.Delete(st.Ordered, i, i+1), append(back, m.Host)
 			}
 		case oldMount != "" && oldMount != mount && (m.Host == me || facts.Mount.OK):
-			s.Doubt = i18n.New("heal.mount", m.Host, oldMount)
+			s.Doubt = mountText(m.Host, oldMount)
 		}
 	}
 	st.Last = *s

@@ -30,7 +30,7 @@ func (b rebuilder) checkAPIServersStop() error {
 	allStacked := !slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return !isStacked(cfg, m.Host) })
 	for _, s := range b.choices.UnlistedAPIServers {
 		if allStacked {
-			b.warn("api-unreached", s.Address)
+			b.warnAPIUnreached(s.Address)
 		} else {
 			left, why = append(left, s.Address), s.Why
 		}
@@ -55,4 +55,9 @@ func (b *builder) warnOfMissingCredentials(apis []cluster.Node) {
 	if !apis[0].HasAPIAccess() {
 		b.plan.Warnings = append(b.plan.Warnings, i18n.Textf("No reachable host has an admin kubeconfig or the CA key. Kubernetes will be restarted, but neither it nor a quarantine can be verified."))
 	}
+}
+
+func (b *builder) warnAPIUnreached(host string) {
+	b.warn("warning.api-unreached",
+		"The API server on %s cannot be disabled because the host is unreachable. If it is still running, it serves only the data of its local etcd member.", host)
 }

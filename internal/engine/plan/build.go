@@ -191,7 +191,8 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 			s = c.Takeover.adopt(s)
 		}
 		if s.OnlyByName && s.Integrity == selection.Unusable { // naming such a source accepts its risk
-			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named")
+			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named",
+				"selected by the operator, although it may belong to another cluster")
 		}
 		if s.Integrity == selection.Unusable {
 			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
@@ -299,9 +300,9 @@ func (in *inputs) membersIn(states ...cluster.State) []cluster.Member {
 	return out
 }
 
-// warn adds the warning with the message ID "warning.KEY" to the plan.
-func (b *builder) warn(key string, args ...any) {
-	b.plan.Warnings = append(b.plan.Warnings, i18n.New("warning."+key, args...))
+// warn adds a warning to the plan.
+func (b *builder) warn(id, format string, args ...any) {
+	b.plan.Warnings = append(b.plan.Warnings, i18n.New(id, format, args...))
 }
 
 func (in *inputs) clientURLs() []string {

@@ -95,11 +95,12 @@ func (b *builder) disableControlPlane(needs ...StepID) []StepID {
 	}
 	for _, n := range b.facts.Config.APIServers() {
 		if b.inScope(n.Host) && !b.reached(n.Host) {
-			b.warn("api-unreached", n.Host)
+			b.warnAPIUnreached(n.Host)
 		}
 	}
 	if len(disabledHosts) > 0 {
-		b.warn("api-down", strings.Join(disabledHosts, ", "))
+		b.warn("warning.api-down",
+			"The API servers on %s are disabled until etcd is verified. Running pods keep running.", strings.Join(disabledHosts, ", "))
 	}
 	// etcd can stop as soon as the API servers are down. The other components work through the
 	// API servers, so they only have to be down before those are enabled again.
@@ -118,7 +119,8 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 	id := stepID(action.KindDisableComponent, apiServerSubject(n))
 	if _, planned := b.plan.Step(id); !planned {
 		b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...)
-		b.warn("api-quiet", n.Host)
+		b.warn("warning.api-quiet",
+			"The API server on %s is disabled while the etcd member on that host starts. The other API servers keep serving if etcd has quorum.", n.Host)
 	}
 	return append(slices.Clone(needs), id)
 }

@@ -186,7 +186,7 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 		return started
 	}
 	if b.recommendsQuorum() && b.votersUp < quorumOf(b.voters) {
-		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d voters respond to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
+		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d {voter|voters} {2:3:responds|respond} to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
 			ErrInsufficientFacts, b.votersUp, b.voters)
 		return nil
 	}
@@ -298,7 +298,8 @@ func (b *liveRepair) removeFailedJoins(needs []StepID) []StepID {
 	for _, e := range b.failedJoins() {
 		through, urls := b.contactMember(), strings.Join(e.PeerURLs, ",")
 		needs = []StepID{b.add(through.Host, e.ID.String(), action.RemoveMember{Through: through.Name, ID: e.ID, Name: urls, OnlyUnstarted: true}, needs...)}
-		b.warn("failed-join", urls)
+		b.warn("warning.failed-join",
+			"The member at %s was added but has not started, and will be removed. If that node is joining right now, wait for it instead.", urls)
 		if !e.Learner {
 			b.voters--
 		}
@@ -331,7 +332,7 @@ func (b *liveRepair) replace(m cluster.Member, needs []StepID) []StepID {
 		b.votersUp--
 	}
 	if b.votersUp < quorumOf(b.voters) {
-		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d voters, fewer than a quorum; bring another member back first", ErrRefused, m.Name, b.votersUp, b.voters)
+		b.err = i18n.Errorf("%w: replacing %s would leave %d of %d {voter|voters}, fewer than a quorum; bring another member back first", ErrRefused, m.Name, b.votersUp, b.voters)
 		return nil
 	}
 	for _, e := range b.memberList() {
@@ -437,6 +438,7 @@ func (b *liveRepair) clearQuotaAlarm() {
 		last = b.add(m.Host, m.Name, action.Defragment{Member: m.Name}, last)
 	}
 	last = b.add(through.Host, through.Name, action.DisarmAlarm{Through: through.Name, Type: "NOSPACE"}, last)
-	b.warn("history-compacted", revision)
+	b.warn("warning.history-compacted",
+		"The history below revision %d will be compacted, so clients with older watches must relist. Current values are kept.", revision)
 	b.enableControlPlane(b.verifyEtcd(b.expectedMembers(), []StepID{last}), false)
 }

@@ -59,7 +59,8 @@ func (b rebuilder) rebuild() error {
 func (b rebuilder) rebuiltMembers() []cluster.Member {
 	members := b.expectedMembers()
 	if len(members)%2 == 0 {
-		b.warn("even", len(members))
+		b.warn("warning.even",
+			"The cluster will have %d {member|members}. An even number tolerates no more failures than a cluster with one member fewer, so add another member soon.", len(members))
 	}
 	return members
 }
@@ -75,7 +76,8 @@ func (b rebuilder) conclude(members []cluster.Member, content StepID) {
 	b.plan.Expect.ContentFrom = content
 	b.plan.Expect.WatchRefusedFrom = max(1, b.plan.Expect.MinRevision)
 	b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, RevisionFloor(b.facts))
-	b.warn("watchers-relist")
+	b.warn("warning.watchers-relist",
+		"The cluster gets a new cluster ID and a higher revision, so every client must relist. kube-apiserver does this automatically; expect a burst of requests.")
 	b.warnOfOtherIdentity()
 	b.warnOfQuotas(members)
 	b.aftercare()
@@ -268,7 +270,8 @@ func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 	b.plan.Expect.MinRevision = b.diag.HighestRevision.Value
 	if b.plan.KeepsRevision() {
 		b.plan.Expect.MinRevision = 0
-		b.warn("other-history-seen")
+		b.warn("warning.other-history-seen",
+			"The revision will not be raised. A controller or kubelet that has seen the other history can miss changes until it is restarted.")
 	}
 	if b.plan.Source.Kind != selection.FromDisks { // a WAL on disk may end with unacknowledged writes
 		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)

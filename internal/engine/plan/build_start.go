@@ -65,7 +65,7 @@ func (b *liveRepair) correctStartups(after ...StepID) []StepID {
 			continue
 		}
 		if b.voters > 1 && b.votersUp-1 < quorumOf(b.voters) {
-			b.err = i18n.Errorf("%w: removing --force-new-cluster from %s restarts %s, which would leave only %d of %d voters running; bring another member back first",
+			b.err = i18n.Errorf("%w: removing --force-new-cluster from %s restarts %s, which would leave only %d of %d {voter|voters} running; bring another member back first",
 				ErrRefused, files[0], m.Name, b.votersUp-1, b.voters)
 			return nil
 		}

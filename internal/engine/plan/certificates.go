@@ -50,7 +50,7 @@ func RenewCertificates(cfg cluster.Config, tasks []certs.Task, seen []string, mo
 	withKubeVIP := slices.DeleteFunc(slices.Clone(hosts), func(h string) bool { return !slices.Contains(componentsByHost[h], certs.ProgramKubeVIP) })
 	warnings := append(unreachedWarnings(cfg, seen), certs.KubeVIPWarnings(withKubeVIP)...)
 	if mode == RestartNone {
-		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, i18n.New("warning.certificates-only"))...)
+		return Compose(TaskCertificates, cfg, caseName, r.steps, append(warnings, certificatesOnlyWarning())...)
 	}
 	renewed := r.leafSteps()
 	var apiHost string
@@ -87,7 +87,8 @@ func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 	var out []i18n.Text
 	for _, h := range cfg.Hosts {
 		if !h.Gone && !slices.Contains(seen, h.Name) {
-			out = append(out, i18n.New("warning.certificates-unseen", h.Name))
+			out = append(out, i18n.New("warning.certificates-unseen",
+				"%s is unreachable, so its certificates are not renewed. Run `salvor certs renew` again when it is back.", h.Name))
 		}
 	}
 	return out
@@ -207,4 +208,9 @@ func (r *renewal) awaitNodes(through string, needs []StepID) {
 	}
 	a.APIServers = len(a.URLs)
 	r.add(through, through, a, needs...)
+}
+
+func certificatesOnlyWarning() i18n.Text {
+	return i18n.New("warning.certificates-only",
+		"Nothing will be restarted, because the certificates are not the only problem. Run `salvor recover` next.")
 }

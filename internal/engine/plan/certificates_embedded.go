@@ -106,7 +106,8 @@ func (r *reissue) restartNodes(down, up []cluster.Member) {
 	rolling := len(r.working) >= quorum
 	quorumNeedsAll := len(up) > 0 && voters <= quorum
 	if len(servers) > 0 && !rolling || quorumNeedsAll {
-		r.warnings = append(r.warnings, i18n.New("warning.certificates-outage"))
+		r.warnings = append(r.warnings, i18n.New("warning.certificates-outage",
+			"The API is unavailable while the servers restart, because too few others can keep the quorum. Pods keep running."))
 	}
 	if rolling {
 		for i := range servers { // no step is optional, so a server that fails is the last one to be stopped

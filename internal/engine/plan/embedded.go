@@ -35,7 +35,7 @@ func (b *builder) prepareServer(m cluster.Member, a action.PrepareServer, needs 
 	}
 	for _, t := range b.serverStart(m).Tokens {
 		if t.Configured && t.ID != b.token.id {
-			b.warn("token-overridden", m.Host, t.Path)
+			b.warn("warning.token-overridden", "%[2]s on %[1]s sets another token. Salvor overrides it; correct it afterwards.", m.Host, t.Path)
 		}
 	}
 	return []StepID{b.add(m.Host, m.Name, a, needs...)}

@@ -42,7 +42,8 @@ func (b *liveRepair) keepDeletedNodes(needs []StepID) []StepID {
 		keep := b.addOptional(b.joinableNode(b.contactMember()).Host, n.Host, action.KeepNode{Node: n.NodeName()}, needs...)
 		needs = append(needs, keep)
 		if m, _ := b.facts.Config.EmbeddedMember(n.Host); b.state(m.Name) == cluster.StateServing {
-			b.warn("node-kept", n.Host, m.Run.Systemd)
+			b.warn("warning.node-kept",
+				"Restart %[2]s on %[1]s afterwards. Objects that its old Node owned, such as its CSINode, are deleted.", n.Host, m.Run.Systemd)
 		}
 	}
 	return needs
@@ -93,7 +94,7 @@ func (b *liveRepair) resetRejectedPasswords(needs []StepID) []StepID {
 	for _, n := range b.nodesWith(rules.NodePassword) {
 		api := b.joinableNode(b.contactMember())
 		needs = []StepID{b.addOptional(api.Host, n.Host+"-rejected", action.ResetRegistration{Node: n.NodeName()}, needs...)}
-		b.warn("node-passwords", n.NodeName())
+		b.warnPasswordsDeleted(n.NodeName())
 	}
 	return needs
 }
@@ -124,6 +125,6 @@ func (b *liveRepair) joinURL(m, through cluster.Member) string {
 	if api == "" {
 		b.err = i18n.Errorf("%w: %s must rejoin the cluster, but salvor.yaml has no API server that it could join", ErrRefused, m.Name)
 	}
-	b.warn("join-url", m.Name, api)
+	b.warn("warning.join-url", "%s joins through %s. That URL stays in its settings.", m.Name, api)
 	return api
 }

@@ -106,6 +106,11 @@ func (b rebuilder) reregisterNodes() {
 		}
 	}
 	if len(names) > 0 {
-		b.warn("node-passwords", strings.Join(names, ", "))
+		b.warnPasswordsDeleted(strings.Join(names, ", "))
 	}
+}
+
+func (b *builder) warnPasswordsDeleted(nodes string) {
+	b.warn("warning.node-passwords",
+		"The stored node passwords of %s are deleted, in case a host was reinstalled. Each node stores its password again when it starts.", nodes)
 }

@@ -35,7 +35,9 @@ func (b undoer) withoutNewClusters(p Plan, members []cluster.Member, effects map
 	for _, m := range members {
 		noData := b.serverHadNoData(m) || lostData(p, m, effects)
 		if m.Embedded() && noData && b.serverStart(m).Joins == "" {
-			b.warn("undo-disabled", m.Host, m.Run.Systemd)
+			b.warn("warning.undo-disabled",
+				"%[2]s on %[1]s stays disabled: it has no usable data and no server to join, so it would create an empty cluster. `salvor recover` enables it again.",
+				m.Host, m.Run.Systemd)
 		} else {
 			out = append(out, m)
 		}

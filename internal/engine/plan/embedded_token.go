@@ -121,7 +121,7 @@ func (b *builder) checkToken(source tokenSource, members []cluster.Member, needs
 		for _, host := range lacking {
 			needs = append(needs, b.add(host, host+"-token", action.CopyFiles{FromHost: from, From: export.Out, To: b.tokenOn(host).File}, exported))
 		}
-		b.warn("token-copied", from, strings.Join(lacking, ", "))
+		b.warn("warning.token-copied", "The server token is copied from %s to %s.", from, strings.Join(lacking, ", "))
 	}
 	return b.add(source.host, source.host, action.CheckToken{Token: b.tokenOn(source.host), Member: source.member, DB: source.db}, needs...)
 }

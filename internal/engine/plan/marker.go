@@ -35,17 +35,18 @@ const (
 	standbyCopy       marker = "standby.copy" // the reason for the source, not a warning
 )
 
-func (m marker) text(args ...any) i18n.Text { return i18n.New(string(m), args...) }
-
 func markerOf(t i18n.Text) marker { return marker(t.Key) }
 
 // mark adds the warning that stands for a marker.
-func (b *builder) mark(m marker, args ...any) {
-	b.plan.Warnings = append(b.plan.Warnings, m.text(args...))
+func (b *builder) mark(id marker, format string, args ...any) {
+	b.plan.Warnings = append(b.plan.Warnings, i18n.New(id, format, args...))
 }
 
 // TakeoverWarning returns the warning of a fence that a takeover will follow.
-func TakeoverWarning() i18n.Text { return precedesTakeover.text() }
+func TakeoverWarning() i18n.Text {
+	return i18n.New(precedesTakeover,
+		"The standby will not have writes made after its copy. The control plane is down from the start of this plan until the next plan finishes.")
+}
 
 func (p Plan) has(oneOf ...marker) bool {
 	return slices.ContainsFunc(p.Warnings, func(t i18n.Text) bool { return slices.Contains(oneOf, markerOf(t)) })

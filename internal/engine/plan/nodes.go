@@ -54,7 +54,8 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 	case n.State == nodehealth.Ready:
 		return Plan{}, i18n.Errorf("%w: node %s is Ready; use `kubectl drain` to empty a running node", ErrRefused, n.Name)
 	case n.Gone && unresponsive:
-		notes = append(notes, i18n.New("warning.node-gone", n.Name))
+		notes = append(notes, i18n.New("warning.node-gone",
+			"Salvor cannot confirm that %s is powered off and relies on your statement. If it is still running, two pods will write to the same volume.", n.Name))
 	case len(cfg.Hooks.Fence) > 0:
 		command, err := n.Fill(cfg.Hooks.Fence)
 		if err != nil {
@@ -71,7 +72,9 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 		return Plan{}, i18n.Errorf("%w: node %s is still running, and its pods may be writing data; power it off first, or set hooks.fence in salvor.yaml", ErrRefused, n.Name)
 	}
 	s.then(n.Through, n.Name, release)
-	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, releasesNode.text(n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
+	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, i18n.New(releasesNode,
+		"%[1]s has %[2]d {pod|pods}, which {uses|use} these PVCs: %[3]s. Their emptyDirs will be lost, and pods without a controller will not be recreated. When the node is back, run `salvor nodes return %[1]s`.",
+		n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
 }
 
 // Return returns a plan that untaints a released node once it is Ready and its old pods are gone.
@@ -86,7 +89,8 @@ func Return(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	}
 	var notes []i18n.Text
 	if !n.Asked {
-		notes = append(notes, i18n.New("warning.node-unasked", n.Name))
+		notes = append(notes, i18n.New("warning.node-unasked",
+			"%s is Ready, but Salvor could not check whether its old pods are still running.", n.Name))
 	}
 	return Compose(TaskReturn, cfg, caseName, []Step{step(n.Through, n.Name, action.EditObjects{Edits: []edit.Edit{nodehealth.Taint(n.Name, false)}})}, notes...)
 }
@@ -103,7 +107,8 @@ func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, replacesNode.text(n.Name))
+	return Compose(TaskReplace, cfg, caseName, []Step{step(cmp.Or(cfg.Hooks.Host, n.Through), n.Name, action.RunHook{Command: command})}, i18n.New(replacesNode,
+		"The hook may destroy %s, including its local disks.", n.Name))
 }
 
 // SuspendEvictions returns a plan that applies edits, and waits until evictions are denied.
@@ -111,5 +116,10 @@ func SuspendEvictions(cfg cluster.Config, through string, edits []edit.Edit, cas
 	var s sequence
 	s.then(through, "evictions", action.EditObjects{Edits: edits})
 	s.then(through, "evictions", action.AwaitQuarantine{Waves: []quarantine.Wave{quarantine.Evictions}})
-	return Compose(TaskHold, cfg, caseName, s.steps, i18n.New("warning.hold"))
+	return Compose(TaskHold, cfg, caseName, s.steps, HoldWarning())
+}
+
+// HoldWarning returns the warning of a plan that holds evictions.
+func HoldWarning() i18n.Text {
+	return i18n.New("warning.hold", "Pods will not be evicted from lost nodes until you run `salvor quarantine lift evictions`.")
 }

@@ -46,7 +46,7 @@ func (b *builder) sourceAfterwards(s cluster.Source) cluster.Source {
 func (p Plan) UndeleteAdvice() (advice []i18n.Text) {
 	for _, other := range p.Loss.OtherHistories {
 		if other.Undelete != "" {
-			advice = append(advice, i18n.New("next.undelete", other.Source, other.Undelete))
+			advice = append(advice, i18n.New("next.undelete", "Add the objects that only %s had: `%s`", other.Source, other.Undelete))
 		}
 	}
 	return advice

@@ -78,7 +78,7 @@ func PowerOn(cfg cluster.Config, hooks map[string]action.SwitchOn, hookHost, cas
 		if len(switchOn.Command) > 0 {
 			s.steps = append(s.steps, step(hookHost, h, switchOn))
 		} else if isDown {
-			notes = append(notes, i18n.New("warning.power-by-hand", h))
+			notes = append(notes, i18n.New("warning.power-by-hand", "Power on %s now: it is not responding, and hooks.powerOn is not set.", h))
 		}
 	}
 	for _, h := range hosts {

@@ -75,7 +75,8 @@ func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i1
 
 // Unprotect returns a plan that removes the agents that Protect has installed.
 func Unprotect(cfg cluster.Config, agents []Agent, caseName string) (Plan, error) {
-	return Compose(TaskUnprotect, cfg, caseName, removalSteps(agents, caseName), i18n.New("warning.unprotect"))
+	return Compose(TaskUnprotect, cfg, caseName, removalSteps(agents, caseName), i18n.New("warning.unprotect",
+		"Backups, log shipping and alerts stop. Existing backups, salvor.yaml and your keys are kept."))
 }
 
 func removalSteps(agents []Agent, caseName string) []Step {

@@ -66,12 +66,13 @@ func (a ManagedAgent) changes(mode, caseName string) (all []action.Action) {
 
 // UnprotectManaged is Unprotect for a managed cluster.
 func UnprotectManaged(cfg cluster.Config, a Agent, caseName string) (Plan, error) {
-	steps, warnings := removalSteps([]Agent{a}, caseName), []i18n.Text{i18n.New("warning.unprotect-managed")}
+	steps, warnings := removalSteps([]Agent{a}, caseName), []i18n.Text{i18n.New("warning.unprotect-managed",
+		"Backups and alerts stop. Existing backups, salvor.yaml and your keys are kept.")}
 	switch mode := cfg.Managed.Agent; {
 	case mode == cluster.AgentDeployment && len(a.Removable) > 0:
 		steps = []Step{step(a.Host.Name, a.Host.Name, action.UndeployAgent{})}
 	case mode == cluster.AgentManual:
-		warnings = append(warnings, i18n.New("warning.stop-manual-agent"))
+		warnings = append(warnings, i18n.New("warning.stop-manual-agent", "Stop the `salvor agent` process yourself."))
 	}
 	return Compose(TaskUnprotect, cfg, caseName, steps, warnings...)
 }

@@ -34,5 +34,6 @@ func Lift(cfg cluster.Config, through string, liftings []quarantine.Lifting, hos
 		notes = append(notes, i18n.Textf("The controller manager is part of the server and is not restarted, so it can take up to 17 minutes to retry what was denied."))
 	}
 	s.markOptional(firstRestart)
-	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, liftsQuarantine.text())...)
+	return Compose(TaskLift, cfg, caseName, s.steps, append(notes, i18n.New(liftsQuarantine,
+		"A rollback suspends everything again except pods. It does not undo what the controllers have done in the meantime."))...)
 }

@@ -16,7 +16,9 @@ func (b rebuilder) warnOfQuotas(members []cluster.Member) {
 	size := b.sourceBytes()
 	for _, m := range members {
 		if quota := b.quota(m); quota > 0 && size > quota {
-			b.warn("quota", m.Name, size>>20, quota>>20)
+			b.warn("warning.quota",
+				"The data may exceed the quota of %s: %d MiB are in use and the quota is %d MiB. Above the quota etcd rejects writes (NOSPACE), so raise --quota-backend-bytes first.",
+				m.Name, size>>20, quota>>20)
 		}
 	}
 }

@@ -151,7 +151,8 @@ func (b *builder) checkAddresses() error {
 		case b.diag.Scenario == diagnose.Readdressed && !h.Reached.OK && b.blocksReaddressing(h.Name):
 			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, h.Name, h.Reached.Explain())
 		case len(moves) > 0 && !h.Reached.OK:
-			b.warn("readdress-unreached", h.Name, moves)
+			b.warn("warning.readdress-unreached",
+				"%s cannot be reached, so its files keep the old addresses. When it is back, run `salvor recover --readdress %s` again.", h.Name, moves)
 		case len(moves) > 0 && use.Why != "":
 			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, h.Name, use.Explain())
 		case len(use.Value.Unsignable) > 0:
@@ -159,14 +160,19 @@ func (b *builder) checkAddresses() error {
 				ErrRefused, use.Value.Unsignable[0], h.Name)
 		}
 		if len(use.Value.Unmanaged) > 0 {
-			b.warn("readdress-unmanaged", h.Name, strings.Join(use.Value.Unmanaged, ", "))
+			b.warn("warning.readdress-unmanaged",
+				"%s has old addresses in files that this plan does not change: %s. Edit them, and restart the components that read them.",
+				h.Name, strings.Join(use.Value.Unmanaged, ", "))
 		}
 		if use.Value.NodeName != "" {
-			b.warn("readdress-name", h.Reached.Value.Hostname, use.Value.NodeName)
+			b.warn("warning.readdress-name",
+				"The host %s keeps the node name %s (--hostname-override), and therefore the node's labels, taints and local volumes.",
+				h.Reached.Value.Hostname, use.Value.NodeName)
 		}
 	}
 	if len(moves) > 0 && len(b.apiServerNodes()) > 0 {
-		b.warn("readdress-outside", moves)
+		b.warn("warning.readdress-outside",
+			"You must apply %s to your load balancer's backends, DNS records, firewall rules and your own kubeconfig. Until then, nodes that use the load balancer are not Ready.", moves)
 	}
 	return nil
 }

@@ -106,7 +106,8 @@ func (r *Rekeying) restart(roles ...cluster.Role) {
 func (r *Rekeying) restartAPIServers(stage int) {
 	servers := r.nodesWith(cluster.RoleAPIServer)
 	if len(servers) < 2 && stage == 0 {
-		r.Warnings = append(r.Warnings, i18n.New("warning.one-api-server"))
+		r.Warnings = append(r.Warnings, i18n.New("warning.one-api-server",
+			"There is only one API server, so requests will fail while it restarts."))
 	}
 	for _, n := range servers {
 		r.then(n.Host, fmt.Sprint(n.Host, "-", stage+1), action.RestartComponent{Role: cluster.RoleAPIServer})
@@ -179,7 +180,7 @@ func NewCA(r Rekeying) (Plan, error) {
 	r.onNodes(bareNodes, "", action.StopKubelet{})
 	r.writeFiles(0)
 	if r.Restarts == RestartNone {
-		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, i18n.New("warning.certificates-only"))...)
+		return Compose(TaskNewCA, r.Config, r.Case, r.steps, append(r.Warnings, certificatesOnlyWarning())...)
 	}
 	var members []cluster.Member
 	var stops []Step
@@ -202,7 +203,8 @@ func NewCA(r Rekeying) (Plan, error) {
 	}
 	r.restart(cluster.Roles()...)
 	r.onNodes(r.nodes(), "", action.RestartKubelet{})
-	r.Through, r.Warnings = servers[0].Host, append(r.Warnings, i18n.New("warning.ca-pods"))
+	r.Through, r.Warnings = servers[0].Host, append(r.Warnings, i18n.New("warning.ca-pods",
+		"Pods that use the API must be restarted afterwards; `salvor verify --canary` restarts those for networking and DNS. Without --source, run `kubeadm init phase bootstrap-token` to update cluster-info."))
 	return r.finish(TaskNewCA)
 }
 

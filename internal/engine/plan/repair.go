@@ -99,7 +99,7 @@ func (r *repairer) restart(h cluster.HostFacts, broken chain.Link, remedy cluste
 			r.then(h.Name, subject, action.AwaitProgram{Name: p.Name, Unit: p.Unit, Manifest: p.Manifest})
 		}
 		if p.Link == cluster.LinkEtcd && restarts(p) && r.state(h.Members[0].Name) == cluster.StateServing && diagnose.QuorumNeeds(r.facts, h.Members[0].Name) {
-			r.warnings = append(r.warnings, i18n.New("warning.repair-node-quorum", h.Members[0].Name))
+			r.warnings = append(r.warnings, quorumInterruptedWarning(h.Members[0].Name))
 		}
 	}
 }

@@ -27,7 +27,8 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 	n, _ := r.Config.Node(host)
 	r.then(host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer})
 	r.then(host, host, action.RestartKubelet{})
-	memberServes, warnings := false, []i18n.Text{i18n.New("warning.repair-node", host, source)}
+	memberServes, warnings := false, []i18n.Text{i18n.New("warning.repair-node",
+		"The missing files of %[1]s are derived from those of %[2]s, so settings that only %[1]s had are not restored. Afterwards, `salvor diagnose` shows whether its etcd member needs `salvor recover`.", host, source)}
 	for _, m := range r.Config.Members {
 		if m.Host == host && !hasWAL(f, m.Name) {
 			warnings = append(warnings, emptyMemberWarning(m, r.Stages[0][host]))
@@ -35,7 +36,7 @@ func RepairNode(r Rekeying, f cluster.Facts, d diagnose.Diagnosis, host, source 
 		if m.Host == host && keepsData(f, d, m) {
 			stopped := r.startRepaired(f, m)
 			if stopped && diagnose.QuorumNeeds(f, m.Name) {
-				warnings = append(warnings, i18n.New("warning.repair-node-quorum", m.Name))
+				warnings = append(warnings, quorumInterruptedWarning(m.Name))
 			}
 			memberServes = d.HasQuorum()
 			if memberServes {
@@ -88,9 +89,11 @@ func hasWAL(f cluster.Facts, member string) bool {
 // repair writes its manifest.
 func emptyMemberWarning(m cluster.Member, files []bundle.File) i18n.Text {
 	if slices.ContainsFunc(files, func(f bundle.File) bool { return f.Path == m.Run.StaticPod && f.Link == "" }) {
-		return i18n.New("warning.repair-node-down", m.Name)
+		return i18n.New("warning.repair-node-down",
+			"%s has no readable WAL. Its etcd manifest is written so that it cannot start without data; if etcd still runs there, it stops. Run `salvor recover` afterwards to add it again.", m.Name)
 	}
-	return i18n.New("warning.repair-node-empty", m.Name)
+	return i18n.New("warning.repair-node-empty",
+		"%s has no readable WAL, and its etcd manifest is not changed. At its next start it can create an empty cluster, or vote without its data. Run `salvor recover` immediately afterwards.", m.Name)
 }
 
 // keepsData reports whether a member can start from its disk. One that runs on deleted files
@@ -118,4 +121,9 @@ func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) (stopped boo
 	}
 	r.then(m.Host, m.Name, action.StartMember{Member: m.Name})
 	return facts.Process.Value.Running
+}
+
+func quorumInterruptedWarning(member string) i18n.Text {
+	return i18n.New("warning.repair-node-quorum",
+		"etcd may lose its quorum while %[1]s restarts with its new certificates, because too few other members are known to be serving. The cluster then accepts no writes until %[1]s is back.", member)
 }

@@ -25,9 +25,11 @@ func withoutReset(f cluster.Facts) (cluster.Facts, map[string]bool) {
 
 func (b *builder) warnLeftOut(m cluster.Member) {
 	if b.reset[m.Host] {
-		b.mark(hostReset, m.Name, m.Host)
+		b.mark(hostReset,
+			"%s is excluded because the keys and manifests on %s are missing, as they are after a reset or an uninstall. The other members can run without it.", m.Name, m.Host)
 	} else {
-		b.mark(memberLeftOut, m.Name, m.Host)
+		b.mark(memberLeftOut,
+			"%s is excluded because its host %s is unreachable. Keep it stopped until it has rejoined: it must not run on its old data alongside the new cluster.", m.Name, m.Host)
 	}
 }
 

@@ -70,7 +70,9 @@ func curedByRestore(d diagnose.Diagnosis) bool {
 // warnOfRewind adds the warning for restoring an earlier state. It marks the loss as unknown if the
 // cluster is serving, because writes continue until the cluster is stopped.
 func (b *builder) warnOfRewind() {
-	b.mark(rewinds, b.plan.Source.At.UTC().Format(time.RFC3339))
+	b.mark(rewinds,
+		"The whole cluster will be rewound to this source, dated %s. Every write that the source does not contain is undone, in all namespaces. To restore individual objects without undoing anything, use `salvor undelete`.",
+		b.plan.Source.At.UTC().Format(time.RFC3339))
 	if b.diag.HasQuorum() {
 		b.plan.Loss = b.plan.Loss.WhileServing()
 	}
@@ -82,7 +84,9 @@ func (b rebuilder) warnOfOtherIdentity() {
 	for _, s := range h.Snapshots {
 		uid := s.Hazards.Value.System // of the kube-system namespace
 		if s.Path == b.plan.Source.Path && uid != "" && expected != "" && uid != expected {
-			b.mark(otherIdentity, b.facts.Config.AcceptCommand())
+			b.mark(otherIdentity,
+				"This data belongs to another cluster (its kube-system UID differs). After the restore, run `%s`; otherwise a later recovery will return to the cluster that this one replaces.",
+				b.facts.Config.AcceptCommand())
 		}
 	}
 }

@@ -113,11 +113,15 @@ func (b undoer) restoreManifests(p Plan, effects map[StepID]Effect) {
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && effects[s.ID] != EffectNone {
 			corrected[a.Member] = true
-			key := "undo-forced"
-			if a.Reset {
-				key = "undo-reset"
+			if files := strings.Join(a.Files, ", "); a.Reset {
+				b.warn("warning.undo-reset",
+					"%s had cluster-reset in %s. It will not be restored, because the next start would remove all other members. The old file is kept next to the current one.",
+					a.Member, files)
+			} else {
+				b.warn("warning.undo-forced",
+					"%s was started with --force-new-cluster (%s). The flag will not be restored, because the next start would remove all other members. The old file is kept next to the current one.",
+					a.Member, files)
 			}
-			b.warn(key, a.Member, strings.Join(a.Files, ", "))
 		}
 	}
 	for i, s := range b.plan.Steps {
@@ -158,7 +162,8 @@ func (b undoer) undoableMembers(p Plan) []cluster.Member {
 		case b.reached(m.Host):
 			out = append(out, m)
 		default:
-			b.warn("undo-left-out", m.Name, m.Host)
+			b.warn("warning.undo-left-out",
+				"%s is excluded because its host %s is unreachable. The changes there are not rolled back, so keep it stopped until it has rejoined.", m.Name, m.Host)
 		}
 	}
 	return out
@@ -183,10 +188,12 @@ func (b undoer) membersToRestart(p Plan, members []cluster.Member, effects map[S
 		switch {
 		case lostData(p, m, effects), b.serverHadNoData(m), b.ranOnDeletedFiles(p, m, effects):
 			if wasRunning {
-				b.warn("undo-no-data", m.Name, m.DataDir, m.Host)
+				b.warn("warning.undo-no-data",
+					"%s stays stopped because its data dir %s on %s was missing or empty before the recovery. If started, it would bootstrap an empty cluster or vote without its data. Run `salvor diagnose` for the next step.",
+					m.Name, m.DataDir, m.Host)
 			}
 		case b.fatalObstacle(m) != "":
-			b.warn("undo-obstacle", m.Name, b.fatalObstacle(m))
+			b.warn("warning.undo-obstacle", "%s stays stopped, because it cannot start with the restored file %s.", m.Name, b.fatalObstacle(m))
 		case wasRunning:
 			out = append(out, m)
 		}

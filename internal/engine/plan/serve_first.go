@@ -81,7 +81,8 @@ func (b rebuilder) serveFirst(first cluster.Member, members []cluster.Member, st
 		last = b.join(m, first, last)
 	}
 	if len(others) > 0 {
-		b.warn("single-copy", first.Name, others[0].Name)
+		b.warn("warning.single-copy",
+			"New writes are only on %s until %s has joined; --rebuild all avoids that.", first.Name, others[0].Name)
 	}
 	// The controllers come last. They would evict the pods of a node whose kubelet waits for its own API server.
 	if last = b.verifyEtcd(members, []StepID{last}); len(apis) > 0 {

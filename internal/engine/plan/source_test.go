@@ -76,7 +76,8 @@ func TestForeignSnapshotHasUnknownLoss(t *testing.T) {
 // Each unusable source has its own message, and the sentinel error that selects the exit code.
 func TestUnusableSources(t *testing.T) {
 	w := stories.Serving().NoQuorum("m1").Gone("m2", "m3").Snapshot(10)
-	bad := selection.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: selection.FromSnapshot, Integrity: selection.Unusable, Why: i18n.New("candidate.digest-wrong")}
+	bad := selection.Candidate{ID: "snapshot:hm1:/b/bad.db", Kind: selection.FromSnapshot, Integrity: selection.Unusable,
+		Why: i18n.Stored("candidate.digest-wrong")}
 	vault := selection.Candidate{ID: "vault:x", Kind: selection.FromVault, Integrity: selection.Intact}
 	for _, c := range []struct {
 		name, source, says string
@@ -91,7 +92,7 @@ func TestUnusableSources(t *testing.T) {
 			d.Candidates, d.Level.Data = []selection.Candidate{bad}, diagnose.DUnknown
 		}},
 		{"only page recovery is possible", "", "--source remains:m1", plan.ErrNoCandidate, func(d *diagnose.Diagnosis) {
-			doubt := i18n.New("candidate.digest-wrong")
+			doubt := i18n.Stored("candidate.digest-wrong")
 			d.Candidates = []selection.Candidate{bad, {ID: "remains:m1", Kind: selection.FromPages, Integrity: selection.Intact, Loss: selection.Loss{Doubt: &doubt}}}
 		}},
 	} {

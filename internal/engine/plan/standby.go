@@ -105,7 +105,7 @@ type Takeover struct {
 // the primary wrote after the copy was taken.
 func (t Takeover) adopt(c selection.Candidate) selection.Candidate {
 	if c.Integrity != selection.Unusable {
-		c.Why = standbyCopy.text()
+		c.Why = i18n.New(standbyCopy, "This is the standby's copy of the primary control plane.")
 	}
 	unknown := cluster.Unknown[int64]("the primary may have newer writes")
 	c.At, c.Loss = t.At, selection.Loss{Revisions: unknown, Objects: unknown, Since: t.At, UnknownPods: c.Loss.UnknownPods}
@@ -121,7 +121,8 @@ func (b rebuilder) redirect(after StepID) StepID {
 		}
 		b.plan.Loss = b.plan.Source.Loss
 		if len(t.Pools) == 0 {
-			b.warn("redirect")
+			b.warn("warning.redirect",
+				"You must point the cluster's address at the standby after verification passes, and away from it before a rollback. A kubelet terminates any pod that its API server does not know.")
 		}
 	}
 	return after

@@ -92,7 +92,8 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	}
 	var warnings []i18n.Text
 	if p.Task == TaskRotateCA || p.Task == TaskRotateSAKey {
-		steps, restarts, warnings = undoRotation(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate")}
+		steps, restarts, warnings = undoRotation(p, effects), nil, []i18n.Text{i18n.New("warning.unrotate",
+			"Requests may fail during the rollback. Once the prepare phase is also rolled back, everything signed by the new key stops working: tokens, and the certificates of nodes that have joined or renewed since.")}
 	}
 	if len(steps) == 0 {
 		return Plan{}, i18n.Errorf("case %s %w: it made no changes", p.Case, ErrIrreversible)
@@ -104,7 +105,8 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 	if replacedCertificates && p.Config.Profile().IssuesCertificates {
 		out.Warnings = []i18n.Text{i18n.Textf("The rollback starts the servers that the renewal left stopped. The certificates that they have issued, and a renewed Secret, stay in place.")}
 	} else if replacedCertificates {
-		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates")}
+		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates",
+			"The old certificates will be restored, including expired ones. Components reload them automatically, so nothing is restarted.")}
 	}
 	if p.Task == TaskRepair {
 		out.Steps = undoNodeByNode(p, steps)

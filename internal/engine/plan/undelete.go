@@ -57,19 +57,22 @@ func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string)
 func (r ObjectRestore) warnings() []i18n.Text {
 	all := omittedWarnings(r.Omitted)
 	if r.Mode.ProtectsSource() {
-		all = append(all, copiesCluster.text())
+		all = append(all, i18n.New(copiesCluster,
+			"This is a copy, with the source's Secrets: its pods can reach the same external services."))
 	}
 	if r.Mode == recreate.Replacement {
-		all = append(all, replacesCluster.text())
+		all = append(all, i18n.New(replacesCluster,
+			"Salvor has not checked that the source is gone. If its nodes still run, both clusters use the same volumes and cloud resources."))
 	}
 	if r.EmptyVolumes > 0 {
-		all = append(all, emptiesVolumes.text(r.EmptyVolumes))
+		all = append(all, i18n.New(emptiesVolumes, "PVCs with a new, EMPTY volume: %d.", r.EmptyVolumes))
 	}
 	if len(r.Rebindings) > 0 {
-		all = append(all, rebindsClaims.text())
+		all = append(all, i18n.New(rebindsClaims,
+			"Data written since the PVCs were recreated stays on their current volumes, which are detached."))
 	}
 	if r.Overwritten > 0 {
-		all = append(all, overwritesObjects.text(r.Overwritten))
+		all = append(all, i18n.New(overwritesObjects, "Existing objects that are changed: %d. A rollback reverts them.", r.Overwritten))
 	}
 	return all
 }
@@ -83,7 +86,7 @@ func omittedWarnings(omitted []string) []i18n.Text {
 	if len(omitted) > shown {
 		names += ", …"
 	}
-	return []i18n.Text{omitsObjects.text(len(omitted), names)}
+	return []i18n.Text{i18n.New(omitsObjects, "Requested objects that are NOT restored (%d): %s.", len(omitted), names)}
 }
 
 // operatorWarnings lists the kinds of custom resources that steps delete, because Salvor cannot
@@ -102,5 +105,7 @@ func operatorWarnings(steps []Step) []i18n.Text {
 		return nil
 	}
 	slices.Sort(kinds)
-	return []i18n.Text{upsetsOperators.text(strings.Join(slices.Compact(kinds), ", "))}
+	return []i18n.Text{i18n.New(upsetsOperators,
+		"Custom resources will be deleted (%s). Their operator may then delete the volumes and databases it manages for them, with all their old and new DATA. Back that data up first.",
+		strings.Join(slices.Compact(kinds), ", "))}
 }

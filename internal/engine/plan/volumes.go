@@ -37,13 +37,15 @@ func RebindToSnapshot(cfg cluster.Config, through string, to volumes.Disk, handl
 	create.Volume.If = slices.DeleteFunc(slices.Clone(create.Volume.If), func(f edit.Field) bool { return slices.Equal(f.Path, handlePath) })
 	var s sequence
 	s.then(host, "disk", create)
-	return rebindAfter(s, cfg, through, slices.Concat(edits[:i], edits[i+1:]), caseName, restoresDisk.text(to.Snapshot, to.Zone))
+	return rebindAfter(s, cfg, through, slices.Concat(edits[:i], edits[i+1:]), caseName, i18n.New(restoresDisk,
+		"The new disk in %[2]s lacks everything written after %[1]s. Salvor never deletes either disk.", to.Snapshot, to.Zone))
 }
 
 func rebindAfter(s sequence, cfg cluster.Config, through string, edits []edit.Edit, caseName string, notes ...i18n.Text) (Plan, error) {
 	s.then(through, "claim", action.EditObjects{Edits: edits})
 	s.then(through, "claim", action.AwaitField{Object: edits[len(edits)-1].Object, Path: []string{"status", "phase"}, Value: "Bound"})
-	return Compose(TaskRebind, cfg, caseName, s.steps, append(notes, i18n.New("warning.rebind"))...)
+	return Compose(TaskRebind, cfg, caseName, s.steps, append(notes, i18n.New("warning.rebind",
+		"Salvor has not checked the contents of that disk. Afterwards, scale the workload up and check it with `salvor apps`."))...)
 }
 
 // VeleroRestore returns a plan that creates Velero Restore objects, each once the previous one has
@@ -56,5 +58,6 @@ func VeleroRestore(cfg cluster.Config, through string, restores []edit.Edit, cas
 			Final: []string{"PartiallyFailed", "Failed", "FailedValidation"}})
 	}
 	notes = slices.Concat(notes, omittedWarnings(volumes.NotRestored(notes)))
-	return Compose(TaskVelero, cfg, caseName, s.steps, append(notes, i18n.New("warning.velero"))...)
+	return Compose(TaskVelero, cfg, caseName, s.steps, append(notes, i18n.New("warning.velero",
+		"Salvor stops waiting after two minutes, but Velero continues; run `salvor resume` to keep waiting. A rollback does not remove what Velero has restored."))...)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -121,16 +122,17 @@ func TestCrowdedPlanKeepsLossAndWarnings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Warnings = append(p.Warnings, i18n.New("warning.quarantine"), i18n.New("warning.rewind", "today"), i18n.New("quarantine.unasked", 3))
+	p.Warnings = append(p.Warnings, i18n.Stored("warning.quarantine"), i18n.Stored("warning.rewind", "today"), i18n.Stored("quarantine.unasked", 3))
 	p.Loss.UnknownPods = slices.Grow(p.Loss.UnknownPods, 500)[:500]
 	for i := range 500 {
 		p.Loss.UnknownPods[i].Namespace, p.Loss.UnknownPods[i].Name = "shop", fmt.Sprint("web-", i)
-		p.Warnings = append(p.Warnings, i18n.New("quarantine.new-node", fmt.Sprint("node-", i)))
+		p.Warnings = append(p.Warnings, i18n.Stored("quarantine.new-node", fmt.Sprint("node-", i)))
 	}
 	for _, lang := range languages() {
 		o := Options{Lang: lang}
-		wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30-questionRows, o.lossText(p.Loss), o.say("brief.pods", 500),
-			"shop/web-0", o.say("warning.quarantine"), o.say("warning.rewind", "today"), o.say("quarantine.new-node", "node-0"), "493")
+		wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30-questionRows, o.lossText(p.Loss),
+			o.sayf("%d running {pod|pods} that {is|are} not in this data will be TERMINATED:", 500),
+			"shop/web-0", o.text(i18n.Stored("warning.quarantine")), o.text(i18n.Stored("warning.rewind", "today")), o.text(i18n.Stored("quarantine.new-node", "node-0")), "493")
 	}
 }
 
@@ -201,5 +203,5 @@ func TestVerdictLines(t *testing.T) {
 func TestPlanNamesHazardsOfASelectedSource(t *testing.T) {
 	p, o := *allLost().Plan, Options{}
 	p.Source.Chosen, p.Source.Hazards = false, []i18n.Text{{Key: "finding.hazard-gitops-acts"}}
-	wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30, o.word("title", "hazard-gitops-acts"))
+	wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30, o.text(rules.Code("hazard-gitops-acts").Title()))
 }

@@ -49,11 +49,11 @@ func prodFacts() cluster.Facts {
 
 func finding(code rules.Code, s rules.Severity, subject string, evidence string, causes []rules.Code, args ...any) rules.Finding {
 	return rules.Finding{Code: code, Severity: s, Subject: subject, Evidence: []string{evidence}, CausedBy: causes,
-		Text: i18n.New("finding."+string(code), append([]any{subject}, args...)...)}
+		Text: i18n.Stored("finding."+string(code), append([]any{subject}, args...)...)}
 }
 
 func advice(action, key string, args ...any) diagnose.Advice {
-	return diagnose.Advice{Action: action, Text: i18n.New(key, args...)}
+	return diagnose.Advice{Action: action, Text: i18n.Stored(key, args...)}
 }
 
 func noLoss() selection.Loss {
@@ -61,12 +61,13 @@ func noLoss() selection.Loss {
 }
 
 func majorityDiagnosis() diagnose.Diagnosis {
-	doubt := i18n.New("candidate.unproven", 1, 3)
+	doubt := i18n.Stored("candidate.unproven", 1, 3)
 	unproven := noLoss()
 	unproven.Proven, unproven.Doubt = false, &doubt
 	lost := []rules.Code{rules.DataDirLost}
 	return diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.T2, Data: diagnose.D1}, Scenario: diagnose.MajorityLost,
-		Summary: i18n.New("scenario.majority-lost", "cp-2, cp-3"), ClusterID: cluster.Is(prodID), HighestRevision: cluster.Is(int64(20431)), Next: "salvor recover",
+		Summary: i18n.Stored("scenario.majority-lost", "cp-2, cp-3"), ClusterID: cluster.Is(prodID),
+		HighestRevision: cluster.Is(int64(20431)), Next: "salvor recover",
 		Members: []diagnose.MemberState{{Name: "cp-1", Host: "cp-1", State: cluster.StateNoQuorum},
 			{Name: "cp-2", Host: "cp-2", State: cluster.StateLost}, {Name: "cp-3", Host: "cp-3", State: cluster.StateLost}},
 		Findings: []rules.Finding{
@@ -77,12 +78,13 @@ func majorityDiagnosis() diagnose.Diagnosis {
 		Candidates: []selection.Candidate{
 			{ID: "survivor:cp-1", Kind: selection.FromSurvivor, Host: "cp-1", Member: "cp-1", Path: "/var/lib/etcd", Revision: cluster.Is(int64(20431)),
 				LastTerm: 7, LastIndex: 24518, At: caseTime(-3 * time.Second), Integrity: selection.Intact, Loss: unproven, Chosen: true,
-				Why: i18n.New("candidate.chosen.survivor"), Log: "cp-1", DB: "cp-1"},
+				Why: i18n.Stored("candidate.chosen.survivor"), Log: "cp-1", DB: "cp-1"},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0300.db", Kind: selection.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0300.db",
-				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: selection.Intact, Why: i18n.New("candidate.loses-more", "survivor:cp-1"),
+				Revision: cluster.Is(int64(19000)), At: caseTime(-15 * time.Minute), Integrity: selection.Intact,
+				Why:  i18n.Stored("candidate.loses-more", "survivor:cp-1"),
 				Loss: selection.Loss{Revisions: cluster.Is(int64(1431)), Objects: cluster.Is(int64(312)), Since: caseTime(-15 * time.Minute)}},
 			{ID: "snapshot:cp-1:/var/backups/etcd-0200.db", Kind: selection.FromSnapshot, Host: "cp-1", Path: "/var/backups/etcd-0200.db",
-				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: selection.Unusable, Why: i18n.New("candidate.digest-wrong")},
+				Revision: cluster.Is(int64(17200)), At: caseTime(-75 * time.Minute), Integrity: selection.Unusable, Why: i18n.Stored("candidate.digest-wrong")},
 		},
 		Allowed: []diagnose.Advice{advice(diagnose.ActRebuild, "allow.rebuild-from-survivor", "cp-1", 7, 24518)},
 		Forbidden: []diagnose.Advice{advice(diagnose.ActRestore, "forbid.restore-snapshot.survivor"),
@@ -95,7 +97,7 @@ func rebuildPlan(d diagnose.Diagnosis, name string) plan.Plan {
 	c, _ := d.Chosen()
 	image := "/var/lib/salvor/cases/" + name + "/image.db"
 	p := plan.Plan{ID: "5be1c09a77d2e314", Basis: d.Fingerprint(), Case: name, Scenario: d.Scenario, Source: c, Loss: c.Loss, Config: prodConfig(),
-		Expect: plan.Expect{Members: []string{"cp-1", "cp-2", "cp-3"}}, Warnings: []i18n.Text{i18n.New("warning.watchers-relist")}}
+		Expect: plan.Expect{Members: []string{"cp-1", "cp-2", "cp-3"}}, Warnings: []i18n.Text{i18n.Stored("warning.watchers-relist")}}
 	if c.Loss.Doubt != nil {
 		p.Warnings = append(p.Warnings, *c.Loss.Doubt)
 	}
@@ -169,7 +171,7 @@ func (j *journal) end(err string) { j.add(casefile.Entry{Event: casefile.EventEn
 
 func passedVerdict(at time.Time) *casefile.Verdict {
 	check := func(name, key string, args ...any) casefile.Check {
-		return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.New(key, args...)}
+		return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.Stored(key, args...)}
 	}
 	return &casefile.Verdict{At: at, Passed: true, Checks: []casefile.Check{
 		check("one-leader", "verify.one-leader", "cp-2"),
@@ -198,14 +200,14 @@ func majorityPassed() casefile.Case {
 func allLost() casefile.Case {
 	f, d := prodFacts(), majorityDiagnosis()
 	f.Hosts[0].Members[0] = cluster.MemberFacts{Name: "cp-1", Disk: cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirEmpty})}
-	doubt := i18n.New("candidate.witnessed", 20431, "2026-11-21T03:14:40Z")
+	doubt := i18n.Stored("candidate.witnessed", 20431, "2026-11-21T03:14:40Z")
 	d.Level, d.Scenario = diagnose.Level{Availability: diagnose.T3, Data: diagnose.D2}, diagnose.AllLost
-	d.Summary, d.Next = i18n.New("scenario.all-lost", 3), "salvor plan"
+	d.Summary, d.Next = i18n.Stored("scenario.all-lost", 3), "salvor plan"
 	d.ClusterID = cluster.Unknown[cluster.ID]("no member shows an identity")
 	d.Members[0].State = cluster.StateLost
 	d.Findings = append([]rules.Finding{finding(rules.DataDirLost, rules.Critical, "cp-1", "/var/lib/etcd is empty", nil, "/var/lib/etcd", "empty")}, d.Findings...)
 	d.Candidates = d.Candidates[1:]
-	d.Candidates[0].Chosen, d.Candidates[0].Why, d.Candidates[0].Loss.Doubt = true, i18n.New("candidate.chosen.snapshot"), &doubt
+	d.Candidates[0].Chosen, d.Candidates[0].Why, d.Candidates[0].Loss.Doubt = true, i18n.Stored("candidate.chosen.snapshot"), &doubt
 	d.Allowed = []diagnose.Advice{advice(diagnose.ActRestore, "allow.restore-snapshot", "/var/backups/etcd-0300.db")}
 	d.Forbidden = nil
 	p := rebuildPlan(d, "20261121-031502-prod-w7qd")
@@ -220,11 +222,12 @@ func allLost() casefile.Case {
 func certsExpired() casefile.Case {
 	f := prodFacts()
 	d := diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.T3, Data: diagnose.D0}, Scenario: diagnose.CertsExpired,
-		Summary: i18n.New("scenario.certs-expired"), ClusterID: cluster.Is(prodID), HighestRevision: cluster.Is(int64(20431)), Next: "salvor diagnose -o json",
+		Summary: i18n.Stored("scenario.certs-expired"), ClusterID: cluster.Is(prodID),
+		HighestRevision: cluster.Is(int64(20431)), Next: "salvor diagnose -o json",
 		Allowed: []diagnose.Advice{advice(diagnose.ActRenewCerts, "allow.renew-certificates")},
 		Forbidden: []diagnose.Advice{advice(diagnose.ActRestore, "forbid.restore-snapshot.certs"),
 			advice(diagnose.ActForceNew, "forbid.force-new-cluster.tail"), advice(diagnose.ActWipe, "forbid.wipe-data-dir.evidence")},
-		Unknown: []i18n.Text{i18n.New("unknown.process-rights", "cp-3", "permission denied")}}
+		Unknown: []i18n.Text{i18n.Stored("unknown.process-rights", "cp-3", "permission denied")}}
 	const from, to, now = "2025-11-21T03:00:00Z", "2026-11-21T03:00:00Z", "2026-11-21T03:15:02Z"
 	for i, n := range []string{"cp-1", "cp-2", "cp-3"} {
 		f.Hosts[i].Members[0] = cluster.MemberFacts{Name: n, Disk: cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirData, ClusterID: cluster.Is(prodID),
@@ -236,7 +239,7 @@ func certsExpired() casefile.Case {
 	}
 	d.Findings = append(d.Findings, finding(rules.QuorumLost, rules.Critical, "etcd", "0 of 3 members answer", []rules.Code{rules.CertExpired}, 0, 3, 2))
 	d.Candidates = []selection.Candidate{{ID: "disks", Kind: selection.FromDisks, Member: "cp-1", Host: "cp-1", Revision: cluster.Is(int64(20431)), LastTerm: 7, LastIndex: 24518,
-		At: caseTime(-10 * time.Minute), Integrity: selection.Intact, Loss: noLoss(), Chosen: true, Why: i18n.New("candidate.chosen.disks")}}
+		At: caseTime(-10 * time.Minute), Integrity: selection.Intact, Loss: noLoss(), Chosen: true, Why: i18n.Stored("candidate.chosen.disks")}}
 	return casefile.Case{Name: "20261121-031502-prod-c2aa", Facts: &f, Diagnosis: &d}
 }
 

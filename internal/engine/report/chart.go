@@ -127,7 +127,7 @@ func (o Options) lanes(hosts []HostSpans) []HostSpans {
 	for _, h := range rest {
 		spans = append(spans, h.Spans...)
 	}
-	merged := HostSpans{Host: o.sayf("%d other hosts", len(rest))}
+	merged := HostSpans{Host: o.sayf("%d other {host|hosts}", len(rest))}
 	for _, same := range groupBy(spans, func(s Span) Span { return Span{Phase: s.Phase, Run: s.Run, State: s.State} }) {
 		for _, s := range same {
 			same[0].include(s.Period)
@@ -152,7 +152,7 @@ func (c *chart) addLane(o Options, line Timeline, h HostSpans, runs []shape) {
 		scale := (track.Width - minBar) / percent(max(period.Duration(), 1))
 		bar := shape{X: track.X + scale*percent(s.Start.Sub(period.Start)), Width: max(minBar, scale*percent(s.Duration())),
 			Y: c.Height + row*rowHeight, Height: rowHeight, Class: phaseClass(s.Phase), Label: strconv.Itoa(s.Phase + 1),
-			Title: o.labelled(o.text(line.Phases[s.Phase].Title), o.word("step", string(s.State))) + o.bracketSuffix(o.formatDuration(s.Duration()))}
+			Title: o.labelled(o.text(line.Phases[s.Phase].Title), o.text(Result(s.State).Text())) + o.bracketSuffix(o.formatDuration(s.Duration()))}
 		if mark := Result(s.State).mark(); mark != MarkGood {
 			bar.Class, bar.Label = string(mark), bar.Label+" "+mark.sign()
 		}

@@ -32,7 +32,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	o := s.o
 	s.title(d, f)
 	if len(d.Members) > 0 {
-		s.heading("screen.members")
+		s.heading(i18n.Textf("MEMBERS"))
 		s.grid(o.memberTable(d, f))
 	}
 	if len(d.Chain) > 0 {
@@ -42,12 +42,12 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	}
 	s.findings(d)
 	s.candidates(d)
-	s.textList("screen.unknown", MarkOpen, o.unknowns(d))
+	s.textList(i18n.Textf("UNKNOWN"), MarkOpen, o.unknowns(d))
 	s.unjudged(d)
-	s.textList("screen.allowed", MarkGood, o.advice(d.Allowed))
-	s.textList("screen.forbidden", MarkBad, o.advice(d.Forbidden))
+	s.textList(i18n.Textf("DO"), MarkGood, o.advice(d.Allowed))
+	s.textList(i18n.Textf("DO NOT"), MarkBad, o.advice(d.Forbidden))
 	if d.Next != "" {
-		s.heading("screen.next")
+		s.heading(i18n.Textf("NEXT"))
 		s.line("    " + s.paint(bold, d.Next))
 	}
 }
@@ -68,7 +68,7 @@ func (s *screen) title(d diagnose.Diagnosis, f cluster.Facts) {
 	m := levelMark(d)
 	s.line(s.paint(bold+";"+m.ansi(), m.sign()+" "+d.Level.String()) + "  " + s.o.incidentName(d))
 	s.item(MarkNone, s.o.diagnosisSubtitle(d, f))
-	s.item(m, s.o.labelled(s.o.say("screen.cause"), s.o.text(d.Summary)))
+	s.item(m, s.o.labelled(s.o.sayf("Cause"), s.o.text(d.Summary)))
 }
 
 func (o Options) diagnosisSubtitle(d diagnose.Diagnosis, f cluster.Facts) string {
@@ -81,14 +81,14 @@ func (o Options) diagnosisSubtitle(d diagnose.Diagnosis, f cluster.Facts) string
 
 // levelWords describes both axes of a level: availability and data.
 func (o Options) levelWords(l diagnose.Level) string {
-	return o.joinWithCommas([]string{o.word("availability", string(l.Availability)), o.word("data", string(l.Data))})
+	return o.joinWithCommas([]string{o.text(l.Availability.Text()), o.text(l.Data.Text())})
 }
 
 func (s *screen) candidates(d diagnose.Diagnosis) {
 	if len(d.Candidates) == 0 {
 		return
 	}
-	s.heading("screen.candidates")
+	s.heading(i18n.Textf("POSSIBLE DATA SOURCES"))
 	for _, c := range d.DisplayedCandidates() {
 		s.item(candidateMark(c), c.ID)
 		s.detail(s.o.candidateSummary(c, d.At))
@@ -109,10 +109,10 @@ func (s *screen) candidates(d diagnose.Diagnosis) {
 func (o Options) candidateSummary(c selection.Candidate, at time.Time) string {
 	cells := o.candidateCells(c, at)
 	if cells[0] != "" {
-		cells[0] = o.say("screen.revision", cells[0])
+		cells[0] = o.say("screen.revision", "revision %s", cells[0])
 	}
 	if cells[1] != "" && c.Kind != selection.FromQuorum {
-		cells[1] = o.say("screen.age", cells[1])
+		cells[1] = o.sayf("%s old", cells[1])
 	}
 	return joinCells(cells)
 }
@@ -123,7 +123,7 @@ func joinCells(cells []string) string {
 }
 
 // textList writes a list under the heading with the message ID head, unless the list is empty.
-func (s *screen) textList(head string, m Mark, texts []string) {
+func (s *screen) textList(head i18n.Text, m Mark, texts []string) {
 	if len(texts) == 0 {
 		return
 	}
@@ -136,13 +136,14 @@ func (s *screen) textList(head string, m Mark, texts []string) {
 // unjudged lists the facts that could not be read, with the failures that could not be checked.
 func (s *screen) unjudged(d diagnose.Diagnosis) {
 	if len(d.Unjudged) > 0 && len(d.Unknown) == 0 { // otherwise the heading is already there
-		s.heading("screen.unknown")
+		s.heading(i18n.Textf("UNKNOWN"))
 	}
 	for _, u := range d.Unjudged {
-		key := "screen.unjudged-one"
+		fact, codes := u.Fact.Text(), joinCodes(u.Codes)
 		if u.Skipped {
-			key = "screen.unjudged-skipped"
+			s.item(MarkOpen, s.o.sayf("%s: %s: %s; not checked: %s", u.Subject, fact, u.Explain(), codes))
+		} else {
+			s.item(MarkOpen, s.o.sayf("%s: could not read %s (%s); not checked: %s", u.Subject, fact, u.Explain(), codes))
 		}
-		s.item(MarkOpen, s.o.say(key, u.Subject, s.o.word("need", string(u.Fact)), u.Explain(), joinCodes(u.Codes)))
 	}
 }

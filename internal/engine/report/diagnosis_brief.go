@@ -76,9 +76,9 @@ func (b *briefDiagnosis) draw(s *screen) {
 		b.drawForbidden(s)
 	}
 	s.gap()
-	s.detailsHint(s.o.count("brief.findings", len(b.d.Findings)))
+	s.detailsHint(s.o.count("%d {finding|findings}", len(b.d.Findings)))
 	if b.d.Next != "" {
-		s.line(s.o.labelled(s.o.say("brief.next"), s.paint(bold, oneLine(b.d.Next))))
+		s.line(s.o.labelled(s.o.sayf("Next"), s.paint(bold, oneLine(b.d.Next))))
 	}
 }
 
@@ -167,7 +167,7 @@ func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
 	for i, group := range groups {
 		first := group[0]
 		if i >= b.findings {
-			titles = append(titles, s.o.word("title", string(first.Code)))
+			titles = append(titles, s.o.text(first.Code.Title()))
 			continue
 		}
 		var subjects []string
@@ -177,7 +177,7 @@ func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
 		s.item(severityMark(first.Severity), s.o.withSimilar(s.o.abridged(first.Text)+s.o.confidence(first), distinct(subjects)[1:]))
 	}
 	if len(titles) > 0 {
-		s.item(severityMark(groups[b.findings][0].Severity), s.o.say("brief.also", s.o.joinWithSemicolons(titles)))
+		s.item(severityMark(groups[b.findings][0].Severity), s.o.sayf("Also found: %s", s.o.joinWithSemicolons(titles)))
 	}
 }
 
@@ -186,7 +186,7 @@ func (b *briefDiagnosis) drawUnknown(s *screen) {
 		return // a broken link makes those behind it unreadable
 	}
 	if n := len(b.d.Unknown) + b.d.Unread(); b.unknowns == 0 && n > 0 {
-		s.item(MarkOpen, s.o.say("screen.unjudged", n))
+		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
 		return
 	}
 	render := s.o.abridged
@@ -194,10 +194,10 @@ func (b *briefDiagnosis) drawUnknown(s *screen) {
 		render = s.o.unknown
 	}
 	for _, text := range s.o.condensed(b.d.Unknown, b.unknowns, render) {
-		s.item(MarkOpen, s.o.say("brief.unknown", text))
+		s.item(MarkOpen, s.o.sayf("Unknown: %s", text))
 	}
 	if n := b.d.Unread(); n > 0 {
-		s.item(MarkOpen, s.o.say("screen.unjudged", n))
+		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
 	}
 }
 
@@ -230,7 +230,7 @@ func (b *briefDiagnosis) drawSources(s *screen) {
 		return
 	}
 	s.gap()
-	s.line(s.paint(bold, s.o.say("brief.sources")))
+	s.line(s.paint(bold, s.o.sayf("DATA SOURCES (choose with --source)")))
 	for _, c := range shown {
 		text := c.ID + " · " + s.o.candidateSummary(c, b.d.At)
 		if c.Integrity == selection.Unusable && b.hints {
@@ -242,7 +242,7 @@ func (b *briefDiagnosis) drawSources(s *screen) {
 		}
 	}
 	if more := len(all) - len(shown); more > 0 {
-		s.detail(s.o.say("brief.more-sources", more))
+		s.detail(s.o.sayf("and %d more {source|sources}", more))
 	}
 }
 
@@ -273,12 +273,12 @@ func (b *briefDiagnosis) forbidden(o Options) []string {
 			continue
 		}
 		text := o.text(a.Text)
-		prohibition, _, hasReason := strings.Cut(text, o.punctuation(": ", "："))
+		prohibition, _, hasReason := strings.Cut(text, o.colon())
 		switch {
 		case strings.HasPrefix(a.Text.Key, "wrong."):
-			text = o.say("brief.avoid", text)
+			text = o.sayf("Avoid: %s", text)
 		case hasReason && !b.reasons:
-			text = prohibition + o.punctuation(".", "。")
+			text = prohibition + o.period()
 		}
 		texts = append(texts, text)
 	}

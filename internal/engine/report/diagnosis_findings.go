@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
@@ -23,9 +24,9 @@ func (s *screen) findings(d diagnose.Diagnosis) {
 	if len(d.Findings) == 0 {
 		return
 	}
-	s.heading("screen.findings")
+	s.heading(i18n.Textf("FINDINGS"))
 	for _, f := range SortedBySeverity(d.Findings) {
-		s.item(severityMark(f.Severity), s.o.word("severity", string(f.Severity))+" · "+s.o.text(f.Text)+s.o.confidence(f))
+		s.item(severityMark(f.Severity), s.o.text(f.Severity.Text())+" · "+s.o.text(f.Text)+s.o.confidence(f))
 		s.evidence(f)
 	}
 }
@@ -35,7 +36,7 @@ func (o Options) confidence(f rules.Finding) string {
 	if f.Confidence == "" || f.Confidence == rules.Certain {
 		return ""
 	}
-	return " " + o.bracket(o.word("confidence", string(f.Confidence)))
+	return " " + o.bracket(o.text(f.Confidence.Text()))
 }
 
 // evidence writes a finding's code, the evidence for and against it, and its causes.
@@ -48,6 +49,6 @@ func (s *screen) evidence(f rules.Finding) {
 		s.detail("≠ " + s.o.text(e))
 	}
 	if len(f.CausedBy) > 0 {
-		s.detail(s.o.say("screen.silent", joinCodes(f.CausedBy)))
+		s.detail(s.o.sayf("caused by %s", joinCodes(f.CausedBy)))
 	}
 }

@@ -15,28 +15,28 @@ import (
 func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Options) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s %s\n\n%s\n\n**%s**\n", d.Level, o.incidentName(d),
-		o.diagnosisSubtitle(d, f), escapeInline(o.labelled(o.say("screen.cause"), o.text(d.Summary))))
-	section := func(key string, lines []string) {
+		o.diagnosisSubtitle(d, f), escapeInline(o.labelled(o.sayf("Cause"), o.text(d.Summary))))
+	section := func(title i18n.Text, lines []string) {
 		if len(lines) == 0 {
 			return
 		}
-		fmt.Fprintf(&b, "\n## %s\n\n", o.say(key))
+		fmt.Fprintf(&b, "\n## %s\n\n", o.text(title))
 		for _, l := range lines {
 			b.WriteString("- " + escapeInline(l) + "\n")
 		}
 	}
 	if t := o.memberTable(d, f).withoutEmptyColumns(); len(t.Rows) > 0 {
-		fmt.Fprintf(&b, "\n## %s\n\n| %s |\n|%s\n", o.say("screen.members"), strings.Join(t.Head, " | "), strings.Repeat("---|", len(t.Head)))
+		fmt.Fprintf(&b, "\n## %s\n\n| %s |\n|%s\n", o.sayf("MEMBERS"), strings.Join(t.Head, " | "), strings.Repeat("---|", len(t.Head)))
 		for _, r := range t.Rows {
 			b.WriteString("| " + escapeInline(strings.Join(r.Cells, " | ")) + " |\n")
 		}
 	}
 	if len(d.Findings) > 0 {
-		fmt.Fprintf(&b, "\n## %s\n\n", o.say("screen.findings"))
+		fmt.Fprintf(&b, "\n## %s\n\n", o.sayf("FINDINGS"))
 		for _, x := range SortedBySeverity(d.Findings) {
-			note := o.word("severity", string(x.Severity)) + ", " + o.word("confidence", string(x.Confidence))
+			note := o.text(x.Severity.Text()) + ", " + o.text(x.Confidence.Text())
 			if len(x.CausedBy) > 0 {
-				note += ", " + o.say("screen.silent", joinCodes(x.CausedBy))
+				note += ", " + o.sayf("caused by %s", joinCodes(x.CausedBy))
 			}
 			fmt.Fprintf(&b, "- `%s` %s %s\n", x.Code, o.bracket(note), escapeInline(o.text(x.Text)))
 			for _, e := range append(x.ExplainEvidence(), x.ExplainAgainst()...) {
@@ -57,14 +57,14 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 		}
 	}
 	if more > 0 {
-		candidates = append(candidates, o.say("screen.more", more))
+		candidates = append(candidates, o.sayf("%d more {source is|sources are} older or unusable. --verbose shows all, and --source can select any of them.", more))
 	}
-	section("screen.candidates", candidates)
-	section("screen.unknown", o.unknowns(d))
-	section("screen.allowed", o.advice(d.Allowed))
-	section("screen.forbidden", o.advice(d.Forbidden))
+	section(i18n.Textf("POSSIBLE DATA SOURCES"), candidates)
+	section(i18n.Textf("UNKNOWN"), o.unknowns(d))
+	section(i18n.Textf("DO"), o.advice(d.Allowed))
+	section(i18n.Textf("DO NOT"), o.advice(d.Forbidden))
 	if d.Next != "" {
-		fmt.Fprintf(&b, "\n## %s\n\n`%s`\n", o.say("screen.next"), d.Next)
+		fmt.Fprintf(&b, "\n## %s\n\n`%s`\n", o.sayf("NEXT"), d.Next)
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return i18n.Errorf("write diagnosis: %w", err)

@@ -66,7 +66,7 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
 		revision, _, _ := memberPosition(facts)
-		out.Members = append(out.Members, MemberOutline{stateMark(m.State), m.Name, m.Host, o.word("state", string(m.State)), revision})
+		out.Members = append(out.Members, MemberOutline{stateMark(m.State), m.Name, m.Host, o.text(m.State.Text()), revision})
 	}
 	for _, g := range o.causesWithSymptoms(d) {
 		switch {
@@ -84,7 +84,7 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 		}
 		out.MoreSources = len(d.Candidates) - len(out.Sources)
 	}
-	out.Unknown = append(out.Unknown, o.count("screen.unjudged", d.Unread())...)
+	out.Unknown = append(out.Unknown, o.count("%d {fact|facts} could not be read, so some failures could not be checked.", d.Unread())...)
 	for _, a := range d.Allowed {
 		out.Allowed = append(out.Allowed, o.abridged(a.Text))
 	}
@@ -127,7 +127,7 @@ func (o Options) findingGroup(same []rules.Finding) FindingGroup {
 	}
 	subjects, evidence = distinct(subjects), distinct(evidence)
 	first, shown := same[0], min(len(evidence), maxOutlineEvidence)
-	return FindingGroup{Mark: severityMark(first.Severity), Code: first.Code, Title: o.word("title", string(first.Code)), Subjects: o.shortList(subjects),
+	return FindingGroup{Mark: severityMark(first.Severity), Code: first.Code, Title: o.text(first.Code.Title()), Subjects: o.shortList(subjects),
 		Text:     o.withSimilar(o.abridged(first.Text)+o.confidence(first), subjects[1:]),
 		Evidence: evidence[:shown], MoreEvidence: len(evidence) - shown, Against: o.renderAll(first.ExplainAgainst())}
 }

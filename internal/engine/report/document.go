@@ -117,7 +117,7 @@ func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
 	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
 	for i, s := range append(main, t.findingsSection(), t.decisionSection(), t.editsSection(), t.runsSection(), t.verificationSection(), t.timesSection()) {
 		if len(s.Blocks) > 0 {
-			s.Title, s.Detail = cmp.Or(s.Title, o.word("section", s.ID)), i >= len(main)
+			s.Detail = i >= len(main)
 			d.Sections = append(d.Sections, s)
 		}
 	}

@@ -3,6 +3,7 @@ package report
 import (
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
@@ -22,7 +23,7 @@ func (s *screen) edits(p plan.Plan, limit int) {
 		byReason[why] = append(byReason[why], e)
 	}
 	if len(reasons) > 0 {
-		s.heading("screen.edits")
+		s.heading(i18n.Textf("OBJECTS TO BE EDITED"))
 	}
 	for _, why := range reasons {
 		s.item(MarkNone, why)
@@ -30,7 +31,7 @@ func (s *screen) edits(p plan.Plan, limit int) {
 			s.detail(diffOf(e))
 		}
 		if more := len(byReason[why]) - limit; more > 0 {
-			s.detail(s.o.say("screen.edits-more", more))
+			s.detail(s.o.sayf("… and %d more; see -o json or the report for the full list", more))
 		}
 	}
 }
@@ -51,11 +52,11 @@ func diffOf(e edit.Edit) string {
 
 // editsSection lists all object edits.
 func (t builder) editsSection() Section {
-	s := Section{ID: "edited"}
+	s := Section{ID: "edited", Title: t.o.sayf("Object edits in the plan")}
 	if t.c.Plan == nil {
 		return s
 	}
-	tab := Table{Head: t.o.columnHeads("edit", "why")}
+	tab := Table{Head: []string{t.o.sayf("edit"), t.o.sayf("reason")}}
 	for _, e := range t.c.Plan.Edits() {
 		tab.Rows = append(tab.Rows, Row{Cells: []string{diffOf(e), t.o.text(e.Why)}})
 	}

@@ -72,7 +72,7 @@ func (o Options) abridge(t i18n.Text) i18n.Text {
 	for i, arg := range t.Args {
 		names := strings.Split(arg, ", ")
 		if onlyNames := strings.Count(arg, " ") == len(names)-1; onlyNames && len(names) > 2*maxInLine {
-			nested[i] = i18n.New("screen.more-names", o.joinWithCommas(names[:maxInLine]), len(names)-maxInLine)
+			nested[i] = i18n.Textf("%s and %d more", o.joinWithCommas(names[:maxInLine]), len(names)-maxInLine)
 			t.Args[i] = nested[i].String()
 		}
 	}
@@ -106,19 +106,19 @@ func (o Options) withSimilar(text string, subjects []string) string {
 	if len(subjects) == 0 {
 		return text
 	}
-	stop := o.punctuation(".", "。")
-	return o.joinSentences(strings.TrimSuffix(text, stop)+stop, o.say("brief.similar", o.shortList(subjects)))
+	stop := o.period()
+	return o.joinSentences(strings.TrimSuffix(text, stop)+stop, o.sayf("Similar: %s.", o.shortList(subjects)))
 }
 
-// count renders a message about n things, or nothing if there are none.
-func (o Options) count(key string, n int) []string {
-	if n == 0 {
+// count renders a message whose first argument is a count, or nothing if that is 0.
+func (o Options) count(format string, args ...any) []string {
+	if args[0] == 0 {
 		return nil
 	}
-	return []string{o.say(key, n)}
+	return []string{o.sayf(format, args...)}
 }
 
 // detailsHint writes how to see the full output, and what it has.
 func (s *screen) detailsHint(counts ...[]string) {
-	s.paragraph("", dim, s.o.say("brief.details", s.o.joinWithCommas(slices.Concat(counts...))))
+	s.paragraph("", dim, s.o.sayf("Details: add --verbose{ (%[1]s)}", s.o.joinWithCommas(slices.Concat(counts...))))
 }

@@ -89,7 +89,7 @@ func TestGoldenScreens(t *testing.T) {
 	golden(t, "verbose.plan.txt", render(t, func(w io.Writer) error { return Plan(w, *c.Plan, Options{Verbose: true}) }))
 	golden(t, "nothing-seen.diagnosis.txt", render(t, func(w io.Writer) error {
 		d := diagnose.Diagnosis{At: caseTime(0), Level: diagnose.Level{Availability: diagnose.TUnknown, Data: diagnose.DUnknown}, Scenario: diagnose.Unreachable,
-			Summary: i18n.New("scenario.unreachable", "cp-1, cp-2, cp-3"), Unknown: []i18n.Text{i18n.New("unknown.host", "cp-1", "no route to host")},
+			Summary: i18n.Stored("scenario.unreachable", "cp-1, cp-2, cp-3"), Unknown: []i18n.Text{i18n.Stored("unknown.host", "cp-1", "no route to host")},
 			ClusterID: cluster.Unknown[cluster.ID]("nobody answered"), HighestRevision: cluster.Unknown[int64]("nobody answered")}
 		return Diagnosis(w, d, cluster.Facts{}, Options{})
 	}))

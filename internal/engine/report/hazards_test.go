@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
@@ -23,7 +22,7 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 	}
 	w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b1", Created: w.Facts.At, Revision: 10, OnlineTargets: []string{"disk"}}})
 	d := diagnose.Diagnose(w.Facts)
-	const gitOps = "They may overwrite what was restored"
+	const gitOps = "It may overwrite what was restored"
 	wanted := map[string]string{"snapshot:hm1:/b/s.db": gitOps, "snapshot:hm1:/b/older.db": gitOps, "snapshot:hm1:/b/unread.db": "no time was left",
 		"snapshot:hm1:/b/unasked.db": "were not checked", "vault:b1": "when it is fetched"}
 	var text, md bytes.Buffer
@@ -38,7 +37,7 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 			t.Errorf("%s lacks %q:\n%s", id, want, got)
 		}
 	}
-	if n := strings.Count(md.String(), "They may overwrite what was restored"); n < 3 || !strings.Contains(md.String(), "no time was left") {
+	if n := strings.Count(md.String(), "It may overwrite what was restored"); n < 3 || !strings.Contains(md.String(), "no time was left") {
 		t.Errorf("Markdown shows the hazard %d times, want at least 3 and the unknown reason", n)
 	}
 	for _, c := range d.Candidates {
@@ -49,7 +48,7 @@ func TestHazardsOfEveryCandidate(t *testing.T) {
 		if !strings.Contains(string(b), `"hazards":[`) && !strings.Contains(string(b), `"hazardsUnknown":{`) {
 			t.Errorf("%s has neither hazards nor hazardsUnknown: %s", c.ID, b)
 		}
-		if c.HazardsUnknown != nil && !i18n.Has(c.HazardsUnknown.Key) {
+		if c.HazardsUnknown != nil && c.HazardsUnknown.Format == "" {
 			t.Errorf("%s: %s", c.ID, c.HazardsUnknown.Key)
 		}
 	}

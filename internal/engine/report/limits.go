@@ -45,7 +45,7 @@ func (o Options) shortList(names []string) string { return o.firstNames(names, m
 // firstNames joins the first n names, and counts the rest if there are several.
 func (o Options) firstNames(names []string, n int) string {
 	if more := len(names) - n; more > 1 {
-		return o.say("screen.more-names", o.joinWithCommas(names[:n]), more)
+		return o.sayf("%s and %d more", o.joinWithCommas(names[:n]), more)
 	}
 	return o.joinWithCommas(names)
 }

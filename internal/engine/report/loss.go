@@ -34,36 +34,39 @@ func (o Options) lossText(l selection.Loss) string {
 	var parts []string
 	switch {
 	case !l.Revisions.OK:
-		parts = append(parts, o.say("loss.unknown", l.Revisions.Explain()))
+		parts = append(parts, o.sayf("The amount of data lost is unknown (%s).", l.Revisions.Explain()))
 	case l.None() && (l.SeparateWrites > 0 || l.SeparateSQLite):
-		parts = append(parts, o.say("loss.none-of-cluster"))
+		parts = append(parts, o.sayf("No writes to this cluster are lost."))
 	case l.None():
-		return o.say("loss.none")
+		return o.sayf("Nothing is lost: all acknowledged writes are kept.")
 	case l.NoneKnown():
-		parts = append(parts, o.say("loss.none-known"))
+		parts = append(parts, o.sayf("No data loss was detected, but it cannot be ruled out."))
 	case l.Objects.OK:
-		parts = append(parts, o.say("loss.objects", l.Revisions.Value, l.Objects.Value))
+		parts = append(parts, o.sayf("LOSS: at least %d {revision|revisions}, affecting at least %d {object|objects}.",
+			l.Revisions.Value, l.Objects.Value))
 	default:
-		parts = append(parts, o.say("loss.revisions", l.Revisions.Value))
+		parts = append(parts, o.sayf("LOSS: at least %d {revision|revisions}.", l.Revisions.Value))
 	}
 	if l.PossibleRevisions > 0 {
 		parts = append(parts, o.sayf("With the WAL entries whose effect is unknown, the count is %d.", l.PossibleRevisions))
 	}
 	if !l.NoneKnown() && !l.Since.IsZero() {
-		key := "loss.since"
+		since := o.sayf("You lose everything written since %s.", timestamp(l.Since))
 		if l.SinceIsFileTime {
-			key = "loss.since-file-time"
+			since = o.sayf("You lose everything written since %s, the file's modification time. If the file is a copy, its data is older.",
+				timestamp(l.Since))
 		}
-		parts = append(parts, o.say(key, timestamp(l.Since)))
+		parts = append(parts, since)
 		if l.Forked {
-			parts = append(parts, o.say("loss.forked"))
+			parts = append(parts, o.sayf("Earlier writes that exist only in another history are also lost."))
 		}
 	}
 	if l.SeparateWrites > 0 {
-		parts = append(parts, o.say("loss.separate", l.SeparateWrites))
+		parts = append(parts, o.sayf("Up to %d {write|writes} that a member accepted as a separate cluster {is|are} moved aside with its data.",
+			l.SeparateWrites))
 	}
 	if l.SeparateSQLite {
-		parts = append(parts, o.say("loss.sqlite"))
+		parts = append(parts, o.sayf("Any writes to the separate cluster on SQLite are moved aside with its file."))
 	}
 	if l.Doubt != nil && !l.Proven {
 		parts = append(parts, o.text(*l.Doubt))
@@ -75,30 +78,36 @@ func (o Options) lossText(l selection.Loss) string {
 func (o Options) lossShort(l selection.Loss) string {
 	switch {
 	case !l.Revisions.OK:
-		return o.say("loss.short.what")
+		return o.sayf("loss unknown")
 	case l.NoneKnown() && l.Proven:
-		return o.say("loss.short.none")
+		return o.sayf("loses nothing")
 	case l.NoneKnown():
-		return o.say("loss.short.known")
+		return o.sayf("no known loss")
 	case l.Objects.OK:
-		return o.joinWithCommas([]string{o.say("loss.short.revs", l.Revisions.Value), o.say("loss.short.objs", l.Objects.Value)})
+		return o.joinWithCommas([]string{o.sayf("loses at least %d {revision|revisions}", l.Revisions.Value),
+			o.sayf("%d {object|objects}", l.Objects.Value)})
 	}
-	return o.say("loss.short.revs", l.Revisions.Value)
+	return o.sayf("loses at least %d {revision|revisions}", l.Revisions.Value)
 }
 
 // lossSample returns a heading and one line per lost object, or nothing if no objects are known.
 func (o Options) lossSample(l selection.Loss) (heading string, lines []string) {
 	for _, x := range l.Sample {
 		line := x.Key
-		if key := "loss." + x.Change; i18n.Has(key) {
-			line = o.say(key, x.Key)
+		switch x.Change {
+		case "created":
+			line = o.sayf("created: %s", x.Key)
+		case "changed":
+			line = o.sayf("changed: %s", x.Key)
+		case "deleted":
+			line = o.sayf("deleted: %s", x.Key)
 		}
 		lines = append(lines, line+o.lossDetail(x))
 	}
 	if len(lines) == 0 {
 		return "", nil
 	}
-	return o.say("loss.sample", len(lines), l.Objects.Value), lines
+	return o.sayf("Objects whose changes are lost (%d of %d):", len(lines), l.Objects.Value), lines
 }
 
 // lossDetail returns details that help to recreate a lost object: when it was written, and its
@@ -106,10 +115,10 @@ func (o Options) lossSample(l selection.Loss) (heading string, lines []string) {
 func (o Options) lossDetail(x cluster.ChangedObject) string {
 	var parts []string
 	if !x.Written.IsZero() {
-		parts = append(parts, o.say("loss.written", timestamp(x.Written)))
+		parts = append(parts, o.sayf("written %s", timestamp(x.Written)))
 	}
 	if len(x.Images) > 0 {
-		parts = append(parts, o.say("loss.images", strings.Join(x.Images, " ")))
+		parts = append(parts, o.sayf("images %s", strings.Join(x.Images, " ")))
 	}
 	if len(parts) == 0 {
 		return ""
@@ -124,16 +133,16 @@ const podsOnScreen = 10
 // nothing if there are none.
 func (o Options) lossRunning(l selection.Loss, limit int) (heading string, lines []string) {
 	for _, p := range l.UnknownPods[:min(limit, len(l.UnknownPods))] {
-		parts := []string{o.say("loss.started", timestamp(p.Created))}
+		parts := []string{o.sayf("started %s", timestamp(p.Created))}
 		if len(p.Images) > 0 {
-			parts = append(parts, o.say("loss.images", strings.Join(p.Images, " ")))
+			parts = append(parts, o.sayf("images %s", strings.Join(p.Images, " ")))
 		}
-		lines = append(lines, o.say("loss.pod", p.Namespace+"/"+p.Name, p.Host)+o.bracketSuffix(o.joinWithCommas(parts)))
+		lines = append(lines, o.sayf("%s on %s", p.Namespace+"/"+p.Name, p.Host)+o.bracketSuffix(o.joinWithCommas(parts)))
 	}
 	if len(lines) == 0 {
 		return "", nil
 	}
-	return o.say("loss.running", len(lines), len(l.UnknownPods)), lines
+	return o.sayf("Running pods that are not in this data (%d of %d):", len(lines), len(l.UnknownPods)), lines
 }
 
 // otherHistories writes what only the discarded histories have, with up to limit names for each.
@@ -141,11 +150,12 @@ func (s *screen) otherHistories(l selection.Loss, limit int) {
 	for _, other := range l.OtherHistories {
 		if other.Created.Count > 0 {
 			s.item(MarkBad, s.o.onlyElsewhere(other, limit))
-			s.detail(s.o.say("loss.undelete"))
+			s.detail(s.o.sayf("To add them after the recovery, and before any cleanup:"))
 			s.line("    " + oneLine(other.Undelete)) // not wrapped, so that it can be copied
 		}
 		if n := other.Changed + other.Deleted; n > 0 {
-			s.item(MarkBad, s.o.say("loss.elsewhere-edits", other.Source, n))
+			s.item(MarkBad, s.o.sayf("Changes to %[2]d {object|objects} that {was|were} edited or deleted only in %[1]s are lost.",
+				other.Source, n))
 		}
 	}
 }
@@ -158,7 +168,7 @@ func (o Options) onlyElsewhere(other selection.OtherHistory, limit int) string {
 	}
 	list := o.joinWithCommas(names)
 	if more := other.Created.Count - int64(len(names)); more > 0 {
-		list = o.say("screen.more-names", list, more)
+		list = o.sayf("%s and %d more", list, more)
 	}
-	return o.say("loss.elsewhere", other.Source, other.Created.Count, list)
+	return o.sayf("Only %s has %d {object|objects}: %s", other.Source, other.Created.Count, list)
 }

@@ -78,12 +78,14 @@ func (t builder) addLossEvidence(s *Section) {
 	if heading, lines := t.o.lossRunning(p.Loss, len(p.Loss.UnknownPods)); heading != "" {
 		s.addText(MarkNone, heading)
 		s.addItems(lines)
-		s.addText(MarkNone, t.o.say("lost.pods", diffCommand(source, "containers:"+t.c.Name, "")))
+		s.addText(MarkNone, t.o.sayf("To list all pods that differ, run this on a host that can read the source: `%s`",
+			diffCommand(source, "containers:"+t.c.Name, "")))
 	}
 	for _, c := range all { // the newest comes first
 		isBackup := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
 		if isBackup && c.Integrity != selection.Unusable && c.Revision.Value > p.Source.Revision.Value {
-			s.addText(MarkNone, t.o.say("lost.newer", codeSpan(c.ID), diffCommand(source, sourceName(c, all), "")))
+			s.addText(MarkNone, t.o.sayf("%s is newer than the source. To list what only it contains, run this on a host that can read both: `%s`",
+				codeSpan(c.ID), diffCommand(source, sourceName(c, all), "")))
 			return
 		}
 	}

@@ -90,7 +90,7 @@ func TestLossEvidenceFromPodsAndBackups(t *testing.T) {
 
 func TestOverwrittenFilesAreReportedAsLost(t *testing.T) {
 	c := majorityPassed()
-	c.Plan.Loss, c.Plan.Warnings = noLoss(), []i18n.Text{i18n.New("velero.overwrites", "shop/data", "monday")}
+	c.Plan.Loss, c.Plan.Warnings = noLoss(), []i18n.Text{i18n.Stored("velero.overwrites", "shop/data", "monday")}
 	for name, write := range map[string]func(io.Writer) error{
 		"plan":         func(w io.Writer) error { return Plan(w, *c.Plan, Options{}) },
 		"verbose plan": func(w io.Writer) error { return Plan(w, *c.Plan, Options{Verbose: true}) },

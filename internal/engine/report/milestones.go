@@ -138,7 +138,7 @@ func (t builder) timelineSection() Section {
 	if len(all) < 2 {
 		return s
 	}
-	tab := Table{Head: []string{"", o.say("column.time"), o.sayf("event"), o.sayf("interval")}}
+	tab := Table{Head: []string{"", o.sayf("time (UTC)"), o.sayf("event"), o.sayf("interval")}}
 	for i, m := range all {
 		interval := ""
 		if i > 0 {

@@ -30,61 +30,56 @@ func (o Options) width() int {
 	return max(o.Width, 40)
 }
 
-// punctuation returns the form of a punctuation mark for the language.
-func (o Options) punctuation(english, chinese string) string {
+// space returns what separates two sentences. Chinese punctuation includes its own space.
+func (o Options) space() string {
 	if o.Lang == i18n.Chinese {
-		return chinese
+		return ""
 	}
-	return english
+	return " "
 }
+
+func (o Options) period() string { return o.say("punctuation.period", ".") }
+func (o Options) colon() string  { return o.say("punctuation.colon", ": ") }
 
 // text renders a message.
 func (o Options) text(t i18n.Text) string { return t.In(cmp.Or(o.Lang, i18n.English)) }
 
-// say renders the message with the given ID.
-func (o Options) say(key string, args ...any) string { return o.text(i18n.New(key, args...)) }
+// say is like sayf for a message with an ID.
+func (o Options) say(id, format string, args ...any) string {
+	return o.text(i18n.New(id, format, args...))
+}
 
 // sayf renders the message with the given English format.
 func (o Options) sayf(format string, args ...any) string { return o.text(i18n.Textf(format, args...)) }
 
-// word returns the display name of an enum value, such as ("state", "lost"). A value that is not in
-// the catalog is returned unchanged.
-func (o Options) word(table, word string) string {
-	key := table + "." + word
-	if !i18n.Has(key) {
-		return word
-	}
-	return o.text(i18n.New(key))
-}
-
 // labelled joins a label and its value.
 func (o Options) labelled(label, value string) string {
-	return label + o.punctuation(": ", "：") + value
+	return label + o.colon() + value
 }
 
 // joinSentences joins whole sentences.
 func (o Options) joinSentences(parts ...string) string {
-	return strings.Join(parts, o.punctuation(" ", ""))
+	return strings.Join(parts, o.space())
 }
 
 // bracket puts text in parentheses.
 func (o Options) bracket(text string) string {
-	return o.punctuation("(", "（") + text + o.punctuation(")", "）")
+	return o.say("punctuation.parentheses", "(%s)", text)
 }
 
 // bracketSuffix is like bracket, with the leading space needed to follow other text.
 func (o Options) bracketSuffix(text string) string {
-	return o.punctuation(" ", "") + o.bracket(text)
+	return o.space() + o.bracket(text)
 }
 
 // joinWithSemicolons joins items with semicolons.
 func (o Options) joinWithSemicolons(items []string) string {
-	return strings.Join(items, o.punctuation("; ", "；"))
+	return strings.Join(items, o.say("punctuation.semicolon", "; "))
 }
 
 // joinWithCommas joins items with commas.
 func (o Options) joinWithCommas(items []string) string {
-	return strings.Join(items, o.punctuation(", ", "、"))
+	return strings.Join(items, o.say("punctuation.list-comma", ", "))
 }
 
 // formatDuration formats a duration with at most two units.
@@ -94,27 +89,27 @@ func (o Options) formatDuration(d time.Duration) string {
 	case d < 0:
 		return "-" + o.formatDuration(-d)
 	case d < time.Second:
-		return o.say("span.ms", n(d.Round(time.Millisecond)/time.Millisecond))
+		return o.sayf("%s ms", n(d.Round(time.Millisecond)/time.Millisecond))
 	case d < 10*time.Second:
-		return o.say("span.second", strconv.FormatFloat(d.Seconds(), 'f', 1, 64))
+		return o.sayf("%s s", strconv.FormatFloat(d.Seconds(), 'f', 1, 64))
 	}
 	d = d.Round(time.Second)
 	const day = 24 * time.Hour
 	switch {
 	case d < time.Minute:
-		return o.say("span.second", n(d/time.Second))
+		return o.sayf("%s s", n(d/time.Second))
 	case d < time.Hour && d%time.Minute == 0:
-		return o.say("span.minutes", n(d/time.Minute))
+		return o.sayf("%s min", n(d/time.Minute))
 	case d < time.Hour:
-		return o.say("span.minute", n(d/time.Minute), n(d%time.Minute/time.Second))
+		return o.sayf("%s min %s s", n(d/time.Minute), n(d%time.Minute/time.Second))
 	case d < day && d%time.Hour < time.Minute:
-		return o.say("span.hours", n(d/time.Hour))
+		return o.sayf("%s h", n(d/time.Hour))
 	case d < day:
-		return o.say("span.hour", n(d/time.Hour), n(d%time.Hour/time.Minute))
+		return o.sayf("%s h %s min", n(d/time.Hour), n(d%time.Hour/time.Minute))
 	case d%day < time.Hour:
-		return o.say("span.days", n(d/day))
+		return o.sayf("%s d", n(d/day))
 	}
-	return o.say("span.day", n(d/day), n(d%day/time.Hour))
+	return o.sayf("%s d %s h", n(d/day), n(d%day/time.Hour))
 }
 
 const (

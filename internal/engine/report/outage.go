@@ -20,7 +20,7 @@ func (o Options) incidentName(d diagnose.Diagnosis) string {
 	if name := d.Name(); !name.IsZero() {
 		return o.text(name)
 	}
-	return o.word("name", string(d.Scenario))
+	return o.text(d.Scenario.Text())
 }
 
 // chainTable has a row for each control plane node and each failing worker, and a column for each link.
@@ -97,7 +97,7 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int) {
 			others = append(others, x.Host)
 		}
 		first := same[0]
-		s.paragraph("  ", "", s.o.withSimilar(s.o.say("scenario.outage", first.Host, first.Link.Why), others))
+		s.paragraph("  ", "", s.o.withSimilar(s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why), others))
 		h, _ := f.Host(first.Host)
 		for _, c := range first.Changes[:min(len(first.Changes), limit)] {
 			s.change(s.o.outlineChange(c, h.Reached.Value.Clock, max(1, 2*limit/len(first.Changes))))

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
@@ -25,6 +26,41 @@ const (
 	OutcomeRolledBack Outcome = "rolled-back" // the plan rolled back another case
 	OutcomeCleanedUp  Outcome = "cleaned-up"  // the plan deleted the old data that another case had kept
 )
+
+// Text describes the outcome.
+func (o Outcome) Text() i18n.Text {
+	switch o {
+	case OutcomeEmpty:
+		return i18n.Textf("The case directory has no diagnosis yet.")
+	case OutcomeHealthy:
+		return i18n.Textf("Healthy: no recovery was needed.")
+	case OutcomeDiagnosed:
+		return i18n.Textf("Diagnosed. There is no plan yet, and nothing was changed.")
+	case OutcomeRefused:
+		return i18n.Textf("Refused: a recovery would not help here. Nothing was changed.")
+	case OutcomeUndecided:
+		return i18n.Textf("Undecided: there was not enough information. Nothing was changed.")
+	case OutcomePlanned:
+		return i18n.Textf("Planned, not started. Nothing was changed.")
+	case OutcomeUnfinished:
+		return i18n.Textf("Unfinished: the run was interrupted. It can be resumed.")
+	case OutcomeStopped:
+		return i18n.Textf("Stopped by a failed step. It can be resumed.")
+	case OutcomeUnverified:
+		return i18n.Textf("All steps are done, but verification has not run yet.")
+	case OutcomeNotProven:
+		return i18n.Textf("All steps are done, but verification did NOT pass.")
+	case OutcomeRecovered:
+		return i18n.Textf("Recovered and verified.")
+	case OutcomeIncomplete:
+		return i18n.Textf("Only partly done.")
+	case OutcomeRolledBack:
+		return i18n.Textf("Rolled back: the old directories were restored.")
+	case OutcomeCleanedUp:
+		return i18n.Textf("Cleaned up: the old data kept by an earlier case was deleted.")
+	}
+	return i18n.Verbatim(string(o))
+}
 
 // OutcomeOf derives a case's outcome from its files. It returns OutcomeRecovered only if
 // verification passed.

@@ -79,8 +79,8 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 			titles[i] = title
 			continue
 		}
-		if name := phaseName(p, i, names); name != "" {
-			titles[i] = i18n.New("phase." + name)
+		if name := phaseName(p, i, names); !name.IsZero() {
+			titles[i] = name
 			continue
 		}
 		titles[i], unnamed = o.abridge(p.Steps[i].Action.Text()), append(unnamed, i)
@@ -90,7 +90,7 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	}
 	for _, group := range groupBy(unnamed, func(i int) string { return p.Steps[i].Action.Text().Key }) {
 		if n := len(groupBy(group, func(i int) string { return titles[i].String() })); n > maxSimilarPhases {
-			title := i18n.New("phase.similar", titles[group[0]], n-1)
+			title := i18n.Textf("%s (and %d similar)", titles[group[0]], n-1)
 			for _, i := range group {
 				titles[i] = title
 			}
@@ -99,20 +99,20 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 	return titles
 }
 
-// phaseName returns the name of the phase of step i, or "" if its action has none.
-func phaseName(p plan.Plan, i int, names map[action.Kind]string) string {
+// phaseName returns the name of the phase of step i, or the zero Text if its action has none.
+func phaseName(p plan.Plan, i int, names map[action.Kind]i18n.Text) i18n.Text {
 	switch a := p.Steps[i].Action.(type) {
 	case action.StopMember:
 		if a.Enabled { // it only enables a unit again
-			return ""
+			return i18n.Text{}
 		}
 	case action.StartMember:
 		if len(a.Clients) > 0 && p.ServesFirst() {
-			return "join"
+			return names[action.KindAddLearner]
 		}
 	case action.EnableComponent:
 		if later := (plan.Plan{Steps: p.Steps[i:]}); later.HasStep(action.KindAddLearner) && p.ServesFirst() {
-			return "start-first"
+			return i18n.Textf("Start one API server")
 		}
 	case action.CopyFiles:
 		if slices.ContainsFunc(p.Steps[i].Needs, func(id plan.StepID) bool { return id.Kind() == action.KindExportToken }) {
@@ -120,54 +120,58 @@ func phaseName(p plan.Plan, i int, names map[action.Kind]string) string {
 		}
 	case action.RestartKubelet:
 		if a.OnlyIfPodsStuck {
-			return "verify"
+			return names[action.KindStartCanary]
 		}
 		if later := (plan.Plan{Steps: p.Steps[i:]}); p.Task == "" && later.HasStep(action.KindStartMember) {
-			return "start-etcd"
+			return i18n.Textf("Start etcd")
 		}
 	default:
 	}
 	return names[p.Steps[i].Action.Kind()]
 }
 
-// phaseNames returns the phase of each kind of action. Its title is the message "phase.NAME".
-func phaseNames(p plan.Plan) map[action.Kind]string {
-	names := map[action.Kind]string{}
-	add := func(name string, kinds ...action.Kind) {
+// phaseNames returns the phase of each kind of action.
+func phaseNames(p plan.Plan) map[action.Kind]i18n.Text {
+	names := map[action.Kind]i18n.Text{}
+	add := func(name i18n.Text, kinds ...action.Kind) {
 		for _, k := range kinds {
 			names[k] = name
 		}
 	}
-	add("check", action.KindCheckImage)
-	add("stop-etcd", action.KindStopMember)
-	add("copy", action.KindCopyFiles)
-	add("swap", action.KindSetAside, action.KindPutInPlace)
-	add("start-etcd", action.KindStartMember)
-	add("start", action.KindEnableComponent)
-	add("restart", action.KindRestartComponent)
-	add("verify", action.KindStartCanary, action.KindWalkCanary, action.KindEndCanary)
-	add("defragment", action.KindDefragment)
-	add("certificates", action.KindRenewCertificates, action.KindIssueCertificates, action.KindSetCertificatesAside, action.KindRenewServingSecret)
-	add("files", action.KindPutFiles, action.KindReplaceFiles)
-	add("files-back", action.KindTakeFilesBack, action.KindReturnCertificates, action.KindPutCertificatesBack, action.KindRestoreAddresses, action.KindRestoreServerFiles)
-	add("addresses", action.KindReaddressFiles)
-	add("edit", action.KindEditObjects, action.KindReaddressObjects)
-	add("restart-pods", action.KindRestartPods)
-	add("stop-pods", action.KindHaltPods)
-	add("discard", action.KindDiscard)
-	add("token-check", action.KindExportToken, action.KindCheckToken)
-	add("prepare", action.KindPrepareServer)
+	add(i18n.Textf("Check the snapshot"), action.KindCheckImage)
+	add(i18n.Textf("Stop etcd"), action.KindStopMember)
+	add(i18n.Textf("Copy files between hosts"), action.KindCopyFiles)
+	add(i18n.Textf("Replace the data dirs; the old ones are kept"), action.KindSetAside, action.KindPutInPlace)
+	add(i18n.Textf("Start etcd"), action.KindStartMember)
+	add(i18n.Textf("Start any stopped control plane components"), action.KindEnableComponent)
+	add(i18n.Textf("Restart control plane components"), action.KindRestartComponent)
+	add(i18n.Textf("Check nodes and pods; restart what is stuck"),
+		action.KindStartCanary, action.KindWalkCanary, action.KindEndCanary)
+	add(i18n.Textf("Defragment the members, one at a time"), action.KindDefragment)
+	add(i18n.Textf("Renew certificates; the old files are kept"),
+		action.KindRenewCertificates, action.KindIssueCertificates, action.KindSetCertificatesAside, action.KindRenewServingSecret)
+	add(i18n.Textf("Write files; the old ones are kept"), action.KindPutFiles, action.KindReplaceFiles)
+	add(i18n.Textf("Restore the old files"),
+		action.KindTakeFilesBack, action.KindReturnCertificates, action.KindPutCertificatesBack, action.KindRestoreAddresses, action.KindRestoreServerFiles)
+	add(i18n.Textf("Write the new addresses; the old files are kept"), action.KindReaddressFiles)
+	add(i18n.Textf("Edit objects through the API"), action.KindEditObjects, action.KindReaddressObjects)
+	add(i18n.Textf("Restart the affected pods"), action.KindRestartPods)
+	add(i18n.Textf("Stop the pods"), action.KindHaltPods)
+	add(i18n.Textf("DELETE the files that the case has kept"), action.KindDiscard)
+	add(i18n.Textf("Check that the server token opens the data"), action.KindExportToken, action.KindCheckToken)
+	add(i18n.Textf("Prepare the server files; the old ones are kept"), action.KindPrepareServer)
 	if p.Config.Embedded() {
-		add("start-server", action.KindStartMember)
+		add(i18n.Textf("Start the control plane"), action.KindStartMember)
 	}
 	if p.HasStep(action.KindDisableComponent) || p.Config.Embedded() {
-		add("stop", action.KindDisableComponent, action.KindStopMember)
+		add(i18n.Textf("Stop the control plane"), action.KindDisableComponent, action.KindStopMember)
 	}
 	if p.HasStep(action.KindBuildMember) {
-		add("build", action.KindSalvage, action.KindCopyFiles, action.KindBuildMember)
+		add(i18n.Textf("Build new data dirs"),
+			action.KindSalvage, action.KindCopyFiles, action.KindBuildMember)
 	}
 	if p.ServesFirst() {
-		add("join", action.KindAddLearner, action.KindPromoteLearner)
+		add(i18n.Textf("Join the other members"), action.KindAddLearner, action.KindPromoteLearner)
 	}
 	return names
 }
@@ -179,7 +183,7 @@ const hostsWidth = 26
 func (x Phase) Where(o Options) string {
 	list := oneLine(o.joinWithCommas(x.Hosts))
 	if len(x.Hosts) > 2 && columns(list) > hostsWidth {
-		return o.say("brief.hosts", len(x.Hosts))
+		return o.sayf("%d {host|hosts}", len(x.Hosts))
 	}
 	return list
 }

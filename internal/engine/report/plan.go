@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -31,8 +30,8 @@ func Plan(w io.Writer, p plan.Plan, o Options) error {
 
 func (s *screen) fullPlan(p plan.Plan) {
 	o := s.o
-	s.line(s.paint(bold, o.say("screen.plan")+" "+p.ID) + "  " + o.word("name", nameOf(p)))
-	s.item(MarkNone, o.say("screen.case", p.Case))
+	s.line(s.paint(bold, o.sayf("PLAN")+" "+p.ID) + "  " + o.text(p.Name()))
+	s.item(MarkNone, o.sayf("case %s", p.Case))
 	if !p.MayLoseIndirectly() || p.OverwritesFiles() {
 		s.item(o.planLoss(p))
 	}
@@ -40,19 +39,19 @@ func (s *screen) fullPlan(p plan.Plan) {
 	s.lostItems(o.lossSample(p.Loss))
 	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {
-		s.item(MarkNone, o.say("screen.source", p.Source.ID))
+		s.item(MarkNone, o.sayf("from %s", p.Source.ID))
 	}
 	s.undoes(p)
-	s.textList("screen.warnings", MarkWarn, o.renderAll(warnings(p)))
+	s.textList(i18n.Textf("BEFORE YOU CONTINUE"), MarkWarn, o.renderAll(warnings(p)))
 	s.edits(p, editsOnScreen)
 	s.fileChanges(p, maxDiffLines)
-	s.heading("screen.steps")
+	s.heading(i18n.Textf("STEPS"))
 	paths := PathsOf(p)
 	if paths.Below != "" {
-		s.item(MarkNone, o.say("screen.below", paths.Below))
+		s.item(MarkNone, o.sayf("… stands for %s", paths.Below))
 	}
 	s.steps(p, paths)
-	s.textList("screen.asked", MarkNone, o.renderAll(ApprovalQuestions(p)))
+	s.textList(i18n.Textf("YOU WILL BE ASKED"), MarkNone, o.renderAll(ApprovalQuestions(p)))
 }
 
 // undoes writes what a rollback or cleanup does to the earlier case.
@@ -60,23 +59,14 @@ func (s *screen) undoes(p plan.Plan) {
 	o := s.o
 	switch {
 	case p.Undoes != "" && p.Basis == "": // a plan from plan.Forget
-		s.item(MarkNone, o.say("screen.forgets", p.Undoes))
+		s.item(MarkNone, o.sayf("This plan deletes the copy of the backup that was fetched for case %s. That case changed nothing, and the backup stays in the vault.", p.Undoes))
 	case p.Undoes != "" && isCleanup(p):
-		s.item(MarkBad, o.say("screen.cleans", p.Undoes))
+		s.item(MarkBad, o.sayf("This plan DELETES the old data kept by case %s. Afterwards the case cannot be rolled back.", p.Undoes))
 	case p.Undoes != "" && p.Task != "":
-		s.item(MarkWarn, o.say("screen.undoes-task", p.Undoes))
+		s.item(MarkWarn, o.sayf("This plan undoes the changes of case %s.", p.Undoes))
 	case p.Undoes != "":
-		s.item(MarkWarn, o.say("screen.undoes", p.Undoes))
+		s.item(MarkWarn, o.sayf("This plan rolls back case %s and restores the old directories.", p.Undoes))
 	}
-}
-
-// nameOf returns the key of a plan's display name. A takeover is not named after its scenario,
-// because nothing is wrong with the standby.
-func nameOf(p plan.Plan) string {
-	if p.TakesOver() {
-		return "takeover"
-	}
-	return cmp.Or(string(p.Task), string(p.Scenario))
 }
 
 // lostItems writes a list of lost items under a heading, if there are any.
@@ -109,18 +99,23 @@ func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	var out []i18n.Text
 	switch {
 	case !p.Loss.Revisions.OK:
-		out = append(out, i18n.New("ask.loss-unknown"))
+		out = append(out, i18n.New("ask.loss-unknown",
+			"To accept an unknown amount of data loss, type unknown or pass --accept-loss unknown. --yes does not answer this."))
 	case !p.Loss.NoneKnown():
-		out = append(out, i18n.New("ask.loss", p.Loss.ToAccept()))
+		out = append(out, i18n.New("ask.loss",
+			"To accept the counted loss of %[1]d {revision|revisions}, type %[1]d or pass --accept-loss %[1]d. --yes does not answer this.",
+			p.Loss.ToAccept()))
 	case !p.Loss.Proven:
-		out = append(out, i18n.New("ask.unproven"))
+		out = append(out, i18n.New("ask.unproven",
+			"No data loss was detected, but it cannot be ruled out. To accept, type unknown or pass --accept-loss unknown. --yes does not answer this."))
 	case p.MayLoseIndirectly():
-		out = append(out, i18n.New("ask.plain"))
+		out = append(out, i18n.New("ask.plain", "To start the plan, type yes or pass --yes."))
 	default:
-		out = append(out, i18n.New("ask.once"))
+		out = append(out, i18n.New("ask.once", "To start the plan, type yes or pass --yes. Salvor has verified that no data is lost."))
 	}
 	if len(p.Loss.UnknownPods) > 0 {
-		out = append(out, i18n.New("ask.pods"))
+		out = append(out, i18n.New("ask.pods",
+			"To accept that the pods above are terminated, type end. --accept-loss also answers this, unless --keep-pods is set."))
 	}
 	var high []int
 	for i, s := range p.Steps {
@@ -129,7 +124,7 @@ func ApprovalQuestions(p plan.Plan) []i18n.Text {
 		}
 	}
 	if len(high) > 0 {
-		out = append(out, i18n.New("ask.irreversible", formatRanges(high)))
+		out = append(out, i18n.New("ask.irreversible", "Your approval includes steps that Salvor cannot undo: %s.", formatRanges(high)))
 	}
 	return out
 }
@@ -155,7 +150,7 @@ func (s *screen) steps(p plan.Plan, paths Paths) {
 	digits := len(strconv.Itoa(len(p.Steps)))
 	for i, st := range p.Steps {
 		lead := fmt.Sprintf("  %*d  %s  ", digits, i+1, padRight(oneLine(st.Host), hostWidth))
-		notes := []string{s.o.word("risk", string(st.Action.Risk()))}
+		notes := []string{s.o.text(st.Action.Risk().Text())}
 		if n := s.o.startNote(p, i, number); n != "" {
 			notes = append(notes, n)
 		}
@@ -184,13 +179,13 @@ func (o Options) startNote(p plan.Plan, i int, number map[plan.StepID]int) strin
 	mine := neededNumbers(p.Steps[i], number)
 	for k := range i {
 		if slices.Equal(mine, neededNumbers(p.Steps[k], number)) {
-			return o.say("screen.with", k+1)
+			return o.sayf("together with %d", k+1)
 		}
 	}
 	if len(mine) == 0 || slices.Contains(mine, i) { // numbers start at 1, so i is the previous step
 		return ""
 	}
-	return o.say("screen.after", formatRanges(mine))
+	return o.sayf("after %s", formatRanges(mine))
 }
 
 // neededNumbers returns the sorted numbers of the steps that s waits for.

@@ -42,7 +42,7 @@ func (s *screen) briefPlan(p plan.Plan) {
 
 func (b *briefPlan) draw(s *screen) {
 	o, p := s.o, b.p
-	s.paragraph("", bold, o.labelled(o.say("screen.plan")+" "+p.ID, o.goal(p)))
+	s.paragraph("", bold, o.labelled(o.sayf("PLAN")+" "+p.ID, o.goal(p)))
 	b.drawPhases(s)
 	s.fileChanges(p, max(b.edits, 6))
 	if b.edits > 0 {
@@ -58,27 +58,27 @@ func (b *briefPlan) draw(s *screen) {
 		s.item(MarkWarn, text)
 	}
 	s.gap()
-	s.detailsHint(o.count("brief.steps", len(p.Steps)), o.count("brief.edits", len(p.Edits())),
-		o.count("brief.notices", len(warnings(p))-len(important)))
+	s.detailsHint(o.count("%d {step|steps}", len(p.Steps)), o.count("%d {object|objects} edited", len(p.Edits())),
+		o.count("%d {notice|notices}", len(warnings(p))-len(important)))
 	if canRollBack(p) && p.Task.Traits().KeptByRollback.IsZero() {
-		s.line(o.labelled(o.say("brief.undo"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
+		s.line(o.labelled(o.sayf("To undo it afterwards"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
 	}
 }
 
 // goal says in a few words what a plan is for.
 func (o Options) goal(p plan.Plan) string {
-	name := o.word("name", nameOf(p))
+	name := o.text(p.Name())
 	switch {
 	case isCleanup(p):
-		return o.say("brief.cleanup")
+		return o.sayf("cleanup")
 	case p.Undoes != "":
-		return o.say("brief.rollback")
+		return o.sayf("rollback")
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver() && isFetched(p.Source, p.Config):
-		return o.say("brief.rebuild", path.Base(p.Source.Path))
+		return o.sayf("rebuild etcd from %s", path.Base(p.Source.Path))
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver():
-		return o.say("brief.rebuild", p.Source.ID)
+		return o.sayf("rebuild etcd from %s", p.Source.ID)
 	case p.Source.ID != "":
-		return name + " · " + o.say("screen.source", p.Source.ID)
+		return name + " · " + o.sayf("from %s", p.Source.ID)
 	}
 	return name
 }
@@ -127,7 +127,7 @@ func (b *briefPlan) drawLoss(s *screen) {
 	if len(loss.UnknownPods) == 0 {
 		return
 	}
-	s.item(MarkBad, o.say("brief.pods", len(loss.UnknownPods)))
+	s.item(MarkBad, o.sayf("%d running {pod|pods} that {is|are} not in this data will be TERMINATED:", len(loss.UnknownPods)))
 	_, lines := o.lossRunning(loss, b.examples)
 	if len(loss.UnknownPods) > b.examples {
 		var names []string
@@ -150,9 +150,9 @@ func (b *briefPlan) drawIrreversible(s *screen) {
 	}
 	switch {
 	case len(numbers) == 1:
-		s.item(MarkBad, s.o.say("brief.irreversible", numbers[0]))
+		s.item(MarkBad, s.o.sayf("CANNOT BE UNDONE: phase %d.", numbers[0]))
 	case len(numbers) > 1:
-		s.item(MarkBad, s.o.say("brief.irreversibles", formatRanges(numbers)))
+		s.item(MarkBad, s.o.sayf("CANNOT BE UNDONE: phases %s.", formatRanges(numbers)))
 	}
 }
 
@@ -161,13 +161,13 @@ func (b *briefPlan) drawIrreversible(s *screen) {
 func (b *briefPlan) drawHazards(s *screen) {
 	var titles []string
 	for _, code := range distinct(rules.HazardCodes(b.p.Source)) {
-		titles = append(titles, s.o.word("title", string(code)))
+		titles = append(titles, s.o.text(code.Title()))
 	}
 	if why := b.p.Source.HazardsUnknown; why != nil && b.p.RestoresOldData() {
 		s.item(MarkOpen, s.o.text(*why))
 	}
 	if len(titles) > 0 && !b.p.Source.Chosen {
-		s.item(MarkWarn, s.o.say("brief.hazards", s.o.joinWithSemicolons(titles)))
+		s.item(MarkWarn, s.o.sayf("Risks in this data: %s", s.o.joinWithSemicolons(titles)))
 	}
 }
 
@@ -198,7 +198,7 @@ func (b *briefPlan) drawPhases(s *screen) {
 		b.drawPhaseTable(s)
 	}
 	if b.alternates() {
-		s.paragraph("  ", dim, s.o.say("brief.alternate"))
+		s.paragraph("  ", dim, s.o.sayf("Some phases alternate; --verbose shows the exact order."))
 	}
 }
 

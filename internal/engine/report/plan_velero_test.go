@@ -13,9 +13,9 @@ import (
 func TestVeleroPlanNamesTheRestoreAndOffersNoRollback(t *testing.T) {
 	cfg := majorityPassed().Plan.Config
 	restore := edit.Edit{Op: edit.Add, Object: edit.Ref{Group: "velero.io", Resource: "restores", Namespace: "velero", Name: "r"},
-		Why: i18n.New("edit.restore", "monday"), Body: edit.Object{"kind": "Restore"}}
+		Why: i18n.Stored("edit.restore", "monday"), Body: edit.Object{"kind": "Restore"}}
 	for _, note := range []string{"velero.brings", "velero.overwrites"} {
-		p, err := plan.VeleroRestore(cfg, cfg.Hosts[0].Name, []edit.Edit{restore}, "case", []i18n.Text{i18n.New(note, "shop/data", "monday")})
+		p, err := plan.VeleroRestore(cfg, cfg.Hosts[0].Name, []edit.Edit{restore}, "case", []i18n.Text{i18n.Stored(note, "shop/data", "monday")})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -111,7 +111,7 @@ func TestRootCauseHasNoInstructions(t *testing.T) {
 	instruction := regexp.MustCompile("(?im)`(salvor|kill|etcdctl|kubectl) |\\byou\\b|(^|[.;:] |, (so|then|or) )" +
 		`(run|check|do not|never|fix|start|stop|restart|renew|remove|restore|rebuild|replace|look|wait|set|use|pass|add|copy|free|upgrade|try) `)
 	for _, code := range rules.Codes() {
-		if title := (Options{}).word("title", string(code)); instruction.MatchString(title) {
+		if title := (Options{}).text(code.Title()); instruction.MatchString(title) {
 			t.Errorf("the title of %s is an instruction: %s", code, title)
 		}
 	}

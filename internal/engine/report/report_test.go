@@ -59,7 +59,8 @@ func TestIncompleteCases(t *testing.T) {
 	whole := majorityPassed()
 	bad := *whole.Verdict
 	bad.Passed = false
-	bad.Checks = append([]casefile.Check{{Name: "hash-equal", Result: casefile.Failed, Text: i18n.New("verify.hash-differs", "cp-1 1, cp-2 2")}}, bad.Checks...)
+	bad.Checks = append([]casefile.Check{{Name: "hash-equal", Result: casefile.Failed,
+		Text: i18n.Stored("verify.hash-differs", "cp-1 1, cp-2 2")}}, bad.Checks...)
 	running := whole.Journal[:5]
 	undo := *whole.Plan
 	undo.Undoes = "another"
@@ -137,12 +138,12 @@ func TestHostileNames(t *testing.T) {
 	c.Facts.Config.Cluster = evil
 	c.Diagnosis.Members[1].Name, c.Diagnosis.Members[1].Host = evil, evil
 	c.Diagnosis.Findings[0].Evidence = []string{evil}
-	c.Diagnosis.Findings[0].Text = i18n.New("finding.etcd-data-dir-lost", evil, evil, evil)
+	c.Diagnosis.Findings[0].Text = i18n.Stored("finding.etcd-data-dir-lost", evil, evil, evil)
 	c.Diagnosis.Candidates[1].ID = evil
 	c.Plan.Source.ID = evil
 	c.Plan.Steps[0].Host = evil
 	c.Journal[1].By, c.Journal[0].Note = evil, evil
-	c.Verdict.Checks[0].Text = i18n.New("verify.one-leader", evil)
+	c.Verdict.Checks[0].Text = i18n.Stored("verify.one-leader", evil)
 	d := Report(c, Options{})
 	page := render(t, d.HTML)
 	wellFormed(t, page)

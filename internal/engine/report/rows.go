@@ -64,7 +64,10 @@ func stateMark(s cluster.State) Mark {
 // memberTable returns the table of configured members. The cluster ID is shown only for a member whose ID
 // differs from the cluster's.
 func (o Options) memberTable(d diagnose.Diagnosis, f cluster.Facts) Table {
-	t := Table{Head: o.columnHeads("member", "host", "state", "revision", "position", "cluster")}
+	t := Table{Head: []string{
+		o.sayf("member"), o.sayf("host"), o.sayf("state"),
+		o.sayf("revision"), o.sayf("term/index"), o.sayf("cluster ID"),
+	}}
 	for _, m := range d.Members {
 		facts, _ := f.Member(m.Name)
 		revision, position, id := memberPosition(facts)
@@ -72,17 +75,9 @@ func (o Options) memberTable(d diagnose.Diagnosis, f cluster.Facts) Table {
 		if id.OK && (!d.ClusterID.OK || id.Value != d.ClusterID.Value) {
 			foreign = id.Value.String()
 		}
-		t.Rows = append(t.Rows, Row{stateMark(m.State), []string{m.Name, m.Host, o.word("state", string(m.State)), revision, position, foreign}})
+		t.Rows = append(t.Rows, Row{stateMark(m.State), []string{m.Name, m.Host, o.text(m.State.Text()), revision, position, foreign}})
 	}
 	return t
-}
-
-func (o Options) columnHeads(names ...string) []string {
-	var out []string
-	for _, n := range names {
-		out = append(out, o.say("column."+n))
-	}
-	return out
 }
 
 // unknownCell is shown for a value that could not be observed.
@@ -136,20 +131,23 @@ func (o Options) candidateCells(c selection.Candidate, at time.Time) []string {
 	}
 	switch {
 	case c.Kind == selection.FromQuorum:
-		age = o.say("screen.age-now")
+		age = o.sayf("current")
 	case !c.At.IsZero():
 		age = o.formatDuration(max(0, at.Sub(c.At)))
 	}
 	if c.Integrity != selection.Unusable {
 		loss = o.lossShort(c.Loss)
 	}
-	return []string{revision, age, o.word("integrity", string(c.Integrity)), loss}
+	return []string{revision, age, o.text(c.Integrity.Text()), loss}
 }
 
 // candidateTable returns the table of possible data sources, and the number of candidates omitted from
 // it.
 func (o Options) candidateTable(d diagnose.Diagnosis) (t Table, more int) {
-	t = Table{Head: o.columnHeads("candidate", "revision", "age", "integrity", "loss", "why")}
+	t = Table{Head: []string{
+		o.sayf("candidate"), o.sayf("revision"), o.sayf("age"),
+		o.sayf("integrity"), o.sayf("loss"), o.sayf("reason"),
+	}}
 	shown, more := limitCandidates(d.DisplayedCandidates(), maxOnPage)
 	for _, c := range shown {
 		cells := append([]string{c.ID}, o.candidateCells(c, d.At)...)
@@ -186,8 +184,8 @@ func (o Options) unknowns(d diagnose.Diagnosis) []string {
 }
 
 func (o Options) unknown(u i18n.Text) string {
-	if tell := (i18n.Text{Key: "tell." + u.Key, Args: u.Args}); i18n.Has(tell.Key) {
-		return o.say("screen.tells", o.text(u), o.text(tell))
+	if how := diagnose.HowToObserve(u); !how.IsZero() {
+		return o.sayf("%s. To find out: %s.", u, how)
 	}
 	return o.text(u)
 }

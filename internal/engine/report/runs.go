@@ -40,6 +40,23 @@ const (
 	ResultInterrupted Result = "interrupted"
 )
 
+// Text returns the display name of the result.
+func (r Result) Text() i18n.Text {
+	switch r {
+	case ResultDone:
+		return i18n.Textf("done")
+	case ResultFound:
+		return i18n.Textf("already done")
+	case ResultFailed:
+		return i18n.Textf("FAILED")
+	case ResultSkipped:
+		return i18n.New("step.skipped", "skipped")
+	case ResultInterrupted:
+		return i18n.New("step.interrupted", "interrupted")
+	}
+	return i18n.Verbatim(string(r))
+}
+
 // Attempt is one attempt to run a step.
 type Attempt struct {
 	Step plan.StepID `json:"step"`

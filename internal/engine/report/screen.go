@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"io"
 	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // Mark is a status indicator. It is shown as a symbol, colored if color is enabled, and always next
@@ -80,9 +82,9 @@ func (s *screen) paint(code, text string) string {
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-func (s *screen) heading(key string) {
+func (s *screen) heading(title i18n.Text) {
 	s.line("")
-	s.line(s.paint(bold, s.o.say(key)))
+	s.line(s.paint(bold, s.o.text(title)))
 }
 
 // item writes a mark and a wrapped text with a hanging indent.

@@ -62,7 +62,7 @@ func (t builder) title() string {
 // headline describes the outcome, including any data loss, omitted objects or resumed runs.
 func (t builder) headline() string {
 	o := t.o
-	text := o.say("outcome." + string(t.outcome))
+	text := o.text(t.outcome.Text())
 	switch {
 	case t.wasRolledBack():
 		return o.sayf("This case was rolled back.")
@@ -70,7 +70,7 @@ func (t builder) headline() string {
 		omitted, _ := t.c.Plan.Omitted()
 		text += " " + o.text(omitted)
 	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
-		text = o.say("outcome.done")
+		text = o.sayf("Done and verified.")
 	case t.outcome == OutcomeRolledBack && t.c.Plan.Task != "":
 		text = o.sayf("Rolled back.")
 	case t.outcome.partial() && !t.c.Plan.Task.Resumable(),
@@ -78,43 +78,43 @@ func (t builder) headline() string {
 		text = o.sayf("Stopped before all steps were done.")
 	case !t.outcome.completed() || t.c.Plan.Loss.NoneKnown():
 	case t.c.Plan.Loss.Revisions.OK:
-		text = o.say("outcome.with-loss", text)
+		text = o.sayf("%s Acknowledged writes were lost; see below.", text)
 	default:
-		text = o.say("outcome.with-unknown", text)
+		text = o.sayf("%s The amount of data lost is unknown; see below.", text)
 	}
 	if n := len(t.runs); n > 1 {
-		text = o.say("outcome.with-resumes", text, n)
+		text = o.sayf("%s It took %d runs.", text, n)
 	}
 	return text
 }
 
 // findingsSection describes what the observation found.
 func (t builder) findingsSection() Section {
-	s := Section{ID: "found"}
+	s := Section{ID: "found", Title: t.o.sayf("What was found")}
 	o, d := t.o, t.c.Diagnosis
 	if d == nil {
 		if t.c.Facts != nil {
-			s.addText(MarkNone, o.say("found.began", timestamp(t.c.Facts.At), t.clusterName()))
+			s.addText(MarkNone, o.sayf("Salvor began a read-only inspection of %[2]s at %[1]s.", timestamp(t.c.Facts.At), t.clusterName()))
 		}
 		return s
 	}
-	s.addText(MarkNone, o.say("found.began", timestamp(d.At), t.clusterName()))
+	s.addText(MarkNone, o.sayf("Salvor began a read-only inspection of %[2]s at %[1]s.", timestamp(d.At), t.clusterName()))
 	s.addText(levelMark(*d), o.joinSentences(
-		o.say("found.judged", d.Level, o.levelWords(d.Level), o.incidentName(*d)), o.text(d.Summary)))
-	id, highest := o.say("found.id-unknown"), o.say("found.id-unknown")
+		o.sayf("Result: %s (%s; %s).", d.Level, o.levelWords(d.Level), o.incidentName(*d)), o.text(d.Summary)))
+	id, highest := o.sayf("unknown"), o.sayf("unknown")
 	if d.ClusterID.OK {
 		id = d.ClusterID.Value.String()
 	}
 	if d.HighestRevision.OK {
 		highest = fmt.Sprint(d.HighestRevision.Value)
 	}
-	s.addText(MarkNone, o.say("found.id", id, highest))
+	s.addText(MarkNone, o.sayf("Cluster ID %s; highest known revision: %s.", id, highest))
 	if t.c.Facts != nil {
 		s.addTable(o.memberTable(*d, *t.c.Facts))
 	}
 	t.addFindings(&s)
 	if unknown := o.unknowns(*d); len(unknown) > 0 {
-		s.addText(MarkOpen, o.say("found.unknown"))
+		s.addText(MarkOpen, o.sayf("What could not be checked:"))
 		s.addItems(unknown)
 	}
 	return s
@@ -123,15 +123,15 @@ func (t builder) findingsSection() Section {
 func (t builder) addFindings(s *Section) {
 	o, d := t.o, t.c.Diagnosis
 	if len(d.Findings) == 0 {
-		s.addText(MarkGood, o.say("found.no-findings"))
+		s.addText(MarkGood, o.sayf("No problems were found."))
 		return
 	}
-	s.addText(MarkNone, o.say("found.findings"))
-	tab := Table{Head: o.columnHeads("weight", "finding", "evidence")}
+	s.addText(MarkNone, o.sayf("Findings, causes first:"))
+	tab := Table{Head: []string{o.sayf("severity"), o.sayf("finding"), o.sayf("evidence")}}
 	for _, f := range SortedBySeverity(d.Findings) {
-		weight := o.word("severity", string(f.Severity))
+		weight := o.text(f.Severity.Text())
 		if len(f.CausedBy) > 0 {
-			weight += o.bracketSuffix(o.say("found.silent", joinCodes(f.CausedBy)))
+			weight += o.bracketSuffix(o.sayf("caused by %s", joinCodes(f.CausedBy)))
 		}
 		tab.Rows = append(tab.Rows, Row{severityMark(f.Severity), []string{weight, o.text(f.Text), o.text(i18n.Join(f.ExplainEvidence(), "; "))}})
 	}
@@ -146,21 +146,22 @@ func (t builder) runsSection() Section {
 	s := Section{ID: "did", Title: t.o.sayf("All steps")}
 	o := t.o
 	if len(t.runs) == 0 {
-		s.addText(MarkNone, o.say("did.nothing"))
+		s.addText(MarkNone, o.say("did.nothing", "Nothing was changed."))
 		return s
 	}
 	for i, r := range t.runs {
 		by := o.operator(r.By)
 		if i == 0 {
-			s.addText(MarkNone, o.say("did.run", 1, timestamp(r.Began), by))
+			s.addText(MarkNone, o.sayf("Run %d was started at %s by %s.", 1, timestamp(r.Began), by))
 		} else {
-			s.addText(MarkNone, o.say("did.resumed", i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
+			s.addText(MarkNone, o.sayf("Run %d was started at %s by %s, resuming %s after the previous run.",
+				i+1, timestamp(r.Began), by, o.formatDuration(r.Began.Sub(t.runs[i-1].Last))))
 		}
 		s.addTable(t.attemptTable(r))
 		t.addRunEnd(&s, r)
 	}
 	if t.doc.Steps > 0 {
-		s.addText(MarkNone, o.say("did.counts", t.doc.StepsDone, t.doc.Steps))
+		s.addText(MarkNone, o.sayf("%d of %d {step|steps} {1:2:is|are} done.", t.doc.StepsDone, t.doc.Steps))
 	}
 	return s
 }
@@ -169,17 +170,18 @@ func (t builder) addRunEnd(s *Section, r Run) {
 	o := t.o
 	switch {
 	case r.Ended.IsZero():
-		s.addText(MarkBad, o.say("did.cut", timestamp(r.Last)))
+		s.addText(MarkBad, o.sayf("The journal does not record its end, so the process was killed or its host failed. The last entry is from %s.",
+			timestamp(r.Last)))
 	case r.Error != "":
-		s.addText(MarkBad, o.say("did.ended-error", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), i18n.Recorded(r.Error, r.ErrorText)))
+		s.addText(MarkBad, o.sayf("It stopped at %s after %s: %s", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began)), i18n.Recorded(r.Error, r.ErrorText)))
 	default:
-		s.addText(MarkGood, o.say("did.ended", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
+		s.addText(MarkGood, o.sayf("It ended at %s after %s.", timestamp(r.Ended), o.formatDuration(r.Ended.Sub(r.Began))))
 	}
 }
 
 func (t builder) attemptTable(r Run) Table {
 	o := t.o
-	tab := Table{Head: o.columnHeads("time", "took", "host", "step", "result")}
+	tab := Table{Head: []string{o.sayf("time (UTC)"), o.sayf("took"), o.sayf("host"), o.sayf("step"), o.sayf("result")}}
 	for _, a := range r.Attempts {
 		at, took := a.Started, ""
 		if at.IsZero() {
@@ -193,7 +195,7 @@ func (t builder) attemptTable(r Run) Table {
 				text = o.text(st.Action.Text())
 			}
 		}
-		result := o.word("step", string(a.Result))
+		result := o.text(a.Result.Text())
 		if a.Error != "" {
 			result = o.labelled(result, o.text(i18n.Recorded(a.Error, a.ErrorText)))
 		}

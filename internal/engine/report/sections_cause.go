@@ -40,7 +40,7 @@ func (o Options) findingTitle(same []rules.Finding) string {
 	for _, f := range same {
 		subjects = append(subjects, f.Subject)
 	}
-	title := o.word("title", string(same[0].Code))
+	title := o.text(same[0].Code.Title())
 	if list := o.shortList(distinct(subjects)); list != "" && list != "etcd" { // that subject is the whole cluster
 		title += o.bracketSuffix(list)
 	}
@@ -51,7 +51,7 @@ func (o Options) findingTitle(same []rules.Finding) string {
 // and the diagnosis's summary also tell the operator what to do.
 func (t builder) causeSection() Section {
 	o := t.o
-	s := Section{ID: "cause", Title: o.say("short.cause")}
+	s := Section{ID: "cause", Title: o.sayf("Root cause")}
 	cause, ok := t.rootCause()
 	switch {
 	case ok:
@@ -93,10 +93,13 @@ func (o Options) evidenceLines(same []rules.Finding, explain func(rules.Finding)
 // what to check or run, which it omits.
 func (o Options) withoutHint(evidence i18n.Text) string {
 	text := o.text(evidence)
-	for _, hint := range []struct{ english, chineseSeparator string }{{"; check ", "；"}, {", and `kill ", "，"}} {
+	for _, hint := range []struct{ english, separator string }{
+		{"; check ", o.say("punctuation.semicolon", "; ")},
+		{", and `kill ", o.say("punctuation.comma", ", ")},
+	} {
 		i := strings.LastIndex(text, hint.english)
 		if i < 0 && strings.Contains(evidence.Key, hint.english) {
-			i = strings.LastIndex(text, hint.chineseSeparator)
+			i = strings.LastIndex(text, hint.separator)
 		}
 		if i >= 0 {
 			return text[:i]

@@ -3,7 +3,6 @@ package report
 import (
 	"strings"
 
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -12,22 +11,22 @@ import (
 // decisionSection describes which source was chosen and why, what was ruled out, what loss was
 // announced, and who approved the plan.
 func (t builder) decisionSection() Section {
-	s := Section{ID: "decided"}
+	s := Section{ID: "decided", Title: t.o.sayf("What was decided")}
 	if t.c.Plan == nil && t.c.Diagnosis == nil {
 		return s
 	}
 	t.addSource(&s)
 	if d := t.c.Diagnosis; d != nil && len(d.Candidates) > 0 {
-		s.addText(MarkNone, t.o.say("decided.candidates"))
+		s.addText(MarkNone, t.o.sayf("All possible data sources:"))
 		table, more := t.o.candidateTable(*d)
 		s.addTable(table)
 		if more > 0 {
-			s.addText(MarkNone, t.o.say("decided.more", more))
+			s.addText(MarkNone, t.o.sayf("%d more {is|are} older or unusable: diagnosis.json lists {it|them}.", more))
 		}
 	}
 	if t.c.Plan != nil {
 		mark, loss := t.o.planLoss(*t.c.Plan)
-		s.addText(mark, t.o.say("decided.announced", loss))
+		s.addText(mark, t.o.sayf("Announced before any change: %s", loss))
 		t.addApprovals(&s)
 	}
 	if d := t.c.Diagnosis; d != nil {
@@ -41,24 +40,24 @@ func (t builder) addSource(s *Section) {
 	o := t.o
 	if t.c.Plan != nil {
 		if id := t.c.Plan.Source.ID; id != "" {
-			s.addText(MarkNone, o.say("decided.source", codeSpan(id)))
+			s.addText(MarkNone, o.sayf("The data comes from %s.", codeSpan(id)))
 			t.addOverride(s, id)
 		}
-		s.addText(MarkNone, o.say("decided.plan", codeSpan(t.c.Plan.ID), len(t.c.Plan.Steps), o.joinWithCommas(t.c.Plan.Hosts())))
+		s.addText(MarkNone, o.sayf("Plan %s: %d {step|steps} on %s.", codeSpan(t.c.Plan.ID), len(t.c.Plan.Steps), o.joinWithCommas(t.c.Plan.Hosts())))
 		s.addItems(o.renderAll(warnings(*t.c.Plan)))
 		return
 	}
 	switch t.outcome {
 	case OutcomeRefused:
-		s.addText(MarkWarn, o.say("decided.refused"))
+		s.addText(MarkWarn, o.sayf("Salvor made no plan, because a recovery would not fix the cause."))
 	case OutcomeUndecided:
-		s.addText(MarkOpen, o.say("decided.undecided"))
+		s.addText(MarkOpen, o.sayf("Salvor made no plan, because the missing information could change the decision."))
 	case OutcomeDiagnosed:
 		if _, ok := t.c.Diagnosis.Chosen(); !ok {
-			s.addText(MarkBad, o.say("decided.none"))
+			s.addText(MarkBad, o.sayf("There is nothing usable to recover from."))
 			return
 		}
-		s.addText(MarkNone, o.say("decided.no-plan"))
+		s.addText(MarkNone, o.sayf("No plan has been made yet."))
 	}
 }
 
@@ -68,7 +67,7 @@ func (t builder) addOverride(s *Section, id string) {
 		return
 	}
 	if best, ok := selection.Chosen(t.c.Diagnosis.DisplayedCandidates()); ok && best.ID != id {
-		s.addText(MarkWarn, t.o.say("decided.other", codeSpan(id), codeSpan(best.ID)))
+		s.addText(MarkWarn, t.o.sayf("The operator chose %s instead of the recommended %s.", codeSpan(id), codeSpan(best.ID)))
 	}
 }
 
@@ -78,23 +77,23 @@ func (t builder) addApprovals(s *Section) {
 	for _, a := range t.doc.Accepted {
 		by, note := o.operator(a.By), ""
 		if a.Note != "" {
-			note = o.say("decided.note", a.Note)
+			note = o.say("decided.note", " (%s)", a.Note)
 		}
-		s.addText(MarkNone, o.say("decided.accepted", timestamp(a.At), by, note))
+		s.addText(MarkNone, o.sayf("At %s, %s approved the plan%s.", timestamp(a.At), by, note))
 	}
 	if len(t.doc.Accepted) == 0 && len(t.runs) > 0 {
-		s.addText(MarkNone, o.say("decided.unaccepted"))
+		s.addText(MarkNone, o.sayf("The journal records no approval."))
 	}
 }
 
 func (t builder) addAdvice(s *Section, d diagnose.Diagnosis) {
 	o := t.o
 	if len(d.Allowed) > 0 && t.outcome == OutcomeDiagnosed {
-		s.addText(MarkNone, o.say("decided.allowed"))
+		s.addText(MarkNone, o.sayf("What you can do:"))
 		s.addItems(o.advice(d.Allowed))
 	}
 	if len(d.Forbidden) > 0 {
-		s.addText(MarkNone, o.say("decided.forbidden"))
+		s.addText(MarkNone, o.sayf("What not to do, and why:"))
 		s.addItems(o.advice(d.Forbidden))
 	}
 }
@@ -114,10 +113,11 @@ func (t builder) lossLine() (Mark, string) {
 	case t.c.Plan == nil && t.outcome == OutcomeEmpty:
 		return MarkNone, ""
 	case t.c.Plan == nil:
-		return MarkNone, o.joinSentences(o.sayf("At the diagnosis: %s.", o.word("data", string(t.doc.Level.Data))), o.say("lost.untouched"))
+		return MarkNone, o.joinSentences(o.sayf("At the diagnosis: %s.", o.text(t.doc.Level.Data.Text())),
+			o.sayf("Nothing was changed, so Salvor caused no data loss."))
 	case !t.outcome.begun():
 		mark, loss := t.plannedLoss()
-		return mark, o.say("lost.announced", loss)
+		return mark, o.sayf("The plan has not run, so Salvor caused no data loss. If it runs: %s", loss)
 	case t.outcome.partial():
 		_, loss := t.plannedLoss()
 		return MarkOpen, o.sayf("The plan is not complete. If it completes: %s", loss)
@@ -139,13 +139,13 @@ func (t builder) plannedLoss() (Mark, string) {
 }
 
 func (t builder) lossSection() Section {
-	s := Section{ID: "lost", Title: t.o.say("short.loss")}
+	s := Section{ID: "lost", Title: t.o.sayf("Data lost")}
 	if m, text := t.lossLine(); text != "" {
 		s.addText(m, text)
 	}
 	if times := t.doc.Times; t.outcome == OutcomeRecovered && t.c.Plan.Task == "" && !t.c.Plan.Loss.NoneKnown() {
 		achieved := t.rpoAchieved()
-		s.addText(MarkNone, t.o.joinSentences(achieved, t.o.describeObjective("rpo", times.RPO, times.RPOMet)))
+		s.addText(MarkNone, t.o.joinSentences(achieved, t.o.describeRPO(times.RPO, times.RPOMet)))
 	}
 	if t.c.Plan != nil {
 		if heading, lines := t.o.lossSample(t.c.Plan.Loss); heading != "" {
@@ -155,38 +155,38 @@ func (t builder) lossSection() Section {
 		t.addLossEvidence(&s)
 	}
 	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" && !t.wasRolledBack() {
-		s.addText(MarkNone, t.o.say("lost.aside"))
+		s.addText(MarkNone, t.o.sayf("The old data dirs were renamed, not deleted. They are kept until you run `salvor cleanup`."))
 	}
 	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() {
-		s.addText(MarkNone, t.o.say("lost.list", host, command))
+		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))
 	}
 	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {
-		s.addText(MarkNone, t.o.say("lost.list", host, command))
+		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))
 	}
 	return s
 }
 
 // verificationSection lists every check of the verdict.
 func (t builder) verificationSection() Section {
-	s := Section{ID: "proven"}
+	s := Section{ID: "proven", Title: t.o.sayf("What was verified")}
 	o, v := t.o, t.c.Verdict
 	switch {
 	case v == nil && t.outcome.begun() && t.c.Plan.Undoes == "":
-		s.addText(MarkWarn, o.say("proven.none"))
+		s.addText(MarkWarn, o.sayf("Verification has not run. Until it passes, do not rely on the cluster."))
 	case v == nil && t.outcome != OutcomeEmpty:
-		s.addText(MarkNone, o.say("proven.nothing"))
+		s.addText(MarkNone, o.sayf("There was nothing to verify."))
 	}
 	if v == nil {
 		return s
 	}
 	if v.Passed {
-		s.addText(MarkGood, o.say("proven.passed", timestamp(v.At)))
+		s.addText(MarkGood, o.sayf("Verification PASSED at %s.", timestamp(v.At)))
 	} else {
-		s.addText(MarkBad, o.say("proven.failed", timestamp(v.At)))
+		s.addText(MarkBad, o.sayf("Verification did NOT pass at %s.", timestamp(v.At)))
 	}
-	tab := Table{Head: o.columnHeads("check", "result", "found")}
+	tab := Table{Head: []string{o.sayf("check"), o.sayf("result"), o.say("column.found", "found")}}
 	for _, c := range distinctChecks(*v) {
-		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.word("check", c.Name), o.word("result", string(c.Result)), o.text(c.Text)}})
+		tab.Rows = append(tab.Rows, Row{checkMark(c.Result), []string{o.text(checkName(c.Name)), o.text(c.Result.Text()), o.text(c.Text)}})
 	}
 	s.addTable(tab)
 	return s
@@ -194,7 +194,7 @@ func (t builder) verificationSection() Section {
 
 // timesSection compares the durations with the objectives.
 func (t builder) timesSection() Section {
-	s := Section{ID: "times"}
+	s := Section{ID: "times", Title: t.o.sayf("Recovery objectives (RTO, RPO)")}
 	if t.c.Plan == nil || t.c.Plan.Undoes != "" || !t.outcome.begun() {
 		return s
 	}
@@ -204,36 +204,56 @@ func (t builder) timesSection() Section {
 		return s
 	}
 	if !times.From.IsZero() {
-		s.addText(MarkNone, o.say("times.basis", timestamp(times.From)))
+		s.addText(MarkNone, o.sayf("All durations are measured from %s, when the observation began. Salvor cannot know when the outage itself began.",
+			timestamp(times.From)))
 	}
 	reached := func(v *float64) string {
 		if v == nil {
-			return o.say("times.never")
+			return o.sayf("not reached")
 		}
 		return o.formatDuration(fromSeconds(*v))
 	}
 	var lines []string
 	if d := t.c.Diagnosis; d != nil && d.Level.Availability == diagnose.T1 && d.Scenario != diagnose.NoSpace && !t.stopsServingCluster() {
-		lines = append(lines, o.say("times.serving"))
+		lines = append(lines, o.sayf("etcd had quorum throughout."))
 	}
-	lines = append(lines, o.say("times.quorum", reached(times.ToQuorum)), o.say("times.canary", reached(times.ToCanary)),
-		o.say("times.verdict", reached(times.ToVerdict)), o.describeObjective("rto", times.RTO, times.RTOMet))
+	lines = append(lines, o.sayf("Time to the first quorum read: %s.", reached(times.ToQuorum)),
+		o.sayf("Time to the first write read back from every member: %s.",
+			reached(times.ToCanary)),
+		o.sayf("Time to successful verification: %s.", reached(times.ToVerdict)), o.describeRTO(times.RTO, times.RTOMet))
 	achieved := t.rpoAchieved()
-	s.addItems(append(lines, achieved, o.describeObjective("rpo", times.RPO, times.RPOMet)))
+	s.addItems(append(lines, achieved, o.describeRPO(times.RPO, times.RPOMet)))
 	return s
 }
 
-// describeObjective says whether the objective "rto" or "rpo" is set, in seconds, and whether it was met.
-func (o Options) describeObjective(name string, want *float64, met *bool) string {
-	switch {
-	case want == nil:
-		return o.text(i18n.New("times.no-" + name))
-	case met == nil:
-		return o.say("times."+name+"-open", o.formatDuration(fromSeconds(*want)))
-	case *met:
-		return o.say("times."+name+"-met", o.formatDuration(fromSeconds(*want)))
+// describeRTO says whether an RTO is set, in seconds, and whether it was met.
+func (o Options) describeRTO(want *float64, met *bool) string {
+	if want == nil {
+		return o.sayf("No RTO objective is configured.")
 	}
-	return o.say("times."+name+"-missed", o.formatDuration(fromSeconds(*want)))
+	objective := o.formatDuration(fromSeconds(*want))
+	switch {
+	case met == nil:
+		return o.sayf("RTO objective %s: cannot be evaluated yet.", objective)
+	case *met:
+		return o.sayf("RTO objective %s: met.", objective)
+	}
+	return o.sayf("RTO objective %s: MISSED.", objective)
+}
+
+// describeRPO says whether an RPO is set, in seconds, and whether it was met.
+func (o Options) describeRPO(want *float64, met *bool) string {
+	if want == nil {
+		return o.sayf("No RPO objective is configured.")
+	}
+	objective := o.formatDuration(fromSeconds(*want))
+	switch {
+	case met == nil:
+		return o.sayf("RPO objective %s: cannot be evaluated.", objective)
+	case *met:
+		return o.sayf("RPO objective %s: met.", objective)
+	}
+	return o.sayf("RPO objective %s: MISSED, or not shown to be met.", objective)
 }
 
 // rpoAchieved describes the period whose writes were lost.
@@ -241,15 +261,16 @@ func (t builder) rpoAchieved() string {
 	o, times := t.o, t.doc.Times
 	switch {
 	case !t.outcome.completed():
-		return o.say("times.rpo-untested")
+		return o.sayf("RPO: nothing was recovered, so there is nothing to measure.")
 	case t.c.Plan.OverwritesFiles():
-		return o.say("times.rpo-unknown")
+		return o.sayf("RPO achieved: unknown.")
 	case t.c.Plan.Loss.NoneKnown() && t.c.Plan.Loss.Proven:
-		return o.say("times.rpo-zero")
+		return o.sayf("RPO achieved: 0. No acknowledged write is lost.")
 	case t.c.Plan.Loss.NoneKnown():
-		return o.say("times.rpo-known")
+		return o.sayf("RPO achieved: 0 as far as is known, but not verified.")
 	case times.RPOAtMost == nil:
-		return o.say("times.rpo-unknown")
+		return o.sayf("RPO achieved: unknown.")
 	}
-	return o.say("times.rpo-most", o.formatDuration(fromSeconds(*times.RPOAtMost)))
+	return o.sayf("RPO achieved: at most %s (from the source's last write to the start of the observation).",
+		o.formatDuration(fromSeconds(*times.RPOAtMost)))
 }

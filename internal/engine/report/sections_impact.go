@@ -84,14 +84,14 @@ func (t builder) impactSection() Section {
 		for _, m := range same {
 			names = append(names, m.Name)
 		}
-		states = append(states, o.shortList(names)+o.bracketSuffix(o.word("state", string(same[0].State))))
+		states = append(states, o.shortList(names)+o.bracketSuffix(o.text(same[0].State.Text())))
 	}
 	if len(states) > 0 {
 		lines = append(lines, o.sayf("etcd members: %s.", o.joinWithSemicolons(states)))
 	}
 	for _, code := range []rules.Code{rules.CorruptAlarm, rules.APIDown, rules.APIHangs, rules.APINotReady, rules.ManagedNotReady, rules.BalancerDown, rules.NodesNotReady} {
 		if same := t.findingsWith(code); len(same) > 0 {
-			lines = append(lines, o.findingTitle(same)+o.punctuation(".", "。"))
+			lines = append(lines, o.findingTitle(same)+o.period())
 		}
 	}
 	s.addItems(append(lines, t.durations()...))
@@ -148,7 +148,7 @@ func (t builder) durations() (lines []string) {
 func (t builder) rtoResult() string {
 	o, times := t.o, t.doc.Times
 	if times.RTOMet == nil || !*times.RTOMet || !t.wasDown() {
-		return o.describeObjective("rto", times.RTO, times.RTOMet)
+		return o.describeRTO(times.RTO, times.RTOMet)
 	}
 	rto := fromSeconds(*times.RTO)
 	if early := t.earlyEvidence(); len(early) > 0 && t.c.Verdict.At.Sub(early[0].at) > rto {

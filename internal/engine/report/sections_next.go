@@ -43,19 +43,19 @@ func (t builder) nextSection() Section {
 func (t builder) nextSteps() []string {
 	o := t.o
 	if t.wasRolledBack() {
-		return []string{o.say("next.command", "salvor diagnose")}
+		return []string{o.sayf("Run `%s`.", "salvor diagnose")}
 	}
 	switch t.outcome {
 	case OutcomeHealthy, OutcomeDiagnosed:
-		return []string{o.say("next.command", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
+		return []string{o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
 	case OutcomeRefused, OutcomeUndecided:
-		return append(o.advice(t.c.Diagnosis.Allowed), o.say("next.command", cmp.Or(t.c.Diagnosis.Next, "salvor diagnose")))
+		return append(o.advice(t.c.Diagnosis.Allowed), o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor diagnose")))
 	case OutcomePlanned:
-		return []string{o.say("next.apply", t.c.Name)}
+		return []string{o.sayf("Review the plan, then run `salvor apply %s`.", t.c.Name)}
 	case OutcomeStopped, OutcomeUnfinished:
 		return []string{t.stepAfterStop()}
 	case OutcomeUnverified:
-		return []string{o.say("next.verify", t.c.Name)}
+		return []string{o.sayf("Verify the result: `salvor verify %s`.", t.c.Name)}
 	case OutcomeNotProven:
 		return t.stepsAfterFailure()
 	case OutcomeIncomplete:
@@ -63,7 +63,7 @@ func (t builder) nextSteps() []string {
 	case OutcomeRecovered:
 		return t.stepsAfterRecovery()
 	}
-	return []string{o.say("next.command", "salvor diagnose")}
+	return []string{o.sayf("Run `%s`.", "salvor diagnose")}
 }
 
 func (t builder) stepAfterStop() string {
@@ -74,7 +74,7 @@ func (t builder) stepAfterStop() string {
 	if !canRollBack(p) {
 		return t.o.sayf("Fix the cause, then run `salvor resume %s`.", t.c.Name)
 	}
-	return t.o.say("next.resume", t.c.Name)
+	return t.o.sayf("Fix the cause, then run `salvor resume %[1]s`. To undo the changes instead, run `salvor rollback %[1]s`.", t.c.Name)
 }
 
 // firstStepAfterSuccess asks for a backup if the existing ones lack the new data or keys.
@@ -94,16 +94,17 @@ func (t builder) stepAfterOmission() string {
 	if next := t.c.Plan.Task.Traits().AfterOmission; !next.IsZero() {
 		return t.o.text(next)
 	}
-	return t.o.say("next.omitted")
+	return t.o.sayf("Fix the cause, then run the same `salvor undelete` command again.")
 }
 
 func (t builder) stepsAfterFailure() []string {
-	out := []string{t.o.say("next.verify-again", t.c.Name)}
+	out := []string{t.o.sayf("Some checks only need more time. Verify again: `salvor verify %s`.", t.c.Name)}
 	if t.c.Verdict.DataDiffers() {
-		out = []string{t.o.say("next.watch"), t.o.say("next.command", "salvor diagnose --hash")}
+		out = []string{t.o.sayf("The failed check may mean that there are two histories. Keep clients disconnected until you know the cause."),
+			t.o.sayf("Run `%s`.", "salvor diagnose --hash")}
 	}
 	if t.c.Plan.HasStep(action.KindSetAside) {
-		out = append(out, t.o.say("next.failed", t.c.Name))
+		out = append(out, t.o.sayf("Investigate the failing checks before you let clients reconnect. Roll back only if they show that the new data is wrong: `salvor rollback %s` restores the old data dirs.", t.c.Name))
 	}
 	return out
 }
@@ -113,26 +114,26 @@ func (t builder) stepsAfterRecovery() []string {
 	out := []string{t.firstStepAfterSuccess()}
 	out = append(out, o.renderAll(p.UndeleteAdvice())...)
 	if p.Quarantines() {
-		out = append(out, o.say("next.quarantine"))
+		out = append(out, o.sayf("The cluster is in QUARANTINE until you lift it. See `salvor quarantine show`."))
 	}
 	if !p.Loss.NoneKnown() {
-		out = append(out, o.say("next.external"))
+		out = append(out, o.sayf("Check external resources: nodes, volumes and load balancers created after the source was taken may still exist, although the cluster no longer knows them."))
 	}
 	switch p.Scenario {
 	case diagnose.NoSpace:
-		out = append(out, o.say("next.quota"))
+		out = append(out, o.sayf("Find what filled the db, or raise the quota, before it happens again."))
 	case diagnose.Stopped:
-		out = append(out, o.say("next.restarts"))
+		out = append(out, o.sayf("Find out why the members stopped, or they may stop again."))
 	}
 	for _, m := range p.LeftOut() {
 		if m.Reset {
-			out = append(out, o.say("next.reset", m.Host))
+			out = append(out, o.sayf("Rejoin %s as a control plane node (`kubeadm join`, or install k3s again), or restore its files (`salvor vault put-back`) and run `salvor recover`.", m.Host))
 		} else {
-			out = append(out, o.say("next.left-out", m.Member))
+			out = append(out, o.sayf("Keep %s stopped until it has rejoined.", m.Member))
 		}
 	}
 	if p.HasStep(action.KindSetAside) {
-		out = append(out, o.say("next.cleanup", t.c.Name))
+		out = append(out, o.sayf("When you no longer need the old data dirs, run `salvor cleanup %s`.", t.c.Name))
 	} else if keepsOldFiles(p) {
 		out = append(out, o.sayf("When you no longer need the replaced files, run `salvor cleanup %s`.", t.c.Name))
 	}

@@ -12,20 +12,20 @@ import (
 // maxObjects is how many recreated objects are listed. The plan has all of them.
 const maxObjects = 20
 
-func (o Options) operator(by string) string { return cmp.Or(by, o.say("decided.anonymous")) }
+func (o Options) operator(by string) string { return cmp.Or(by, o.sayf("an unnamed operator")) }
 
 // phasesSection says who approved the plan, and how far each phase got.
 func (t builder) phasesSection() Section {
 	o := t.o
-	s := Section{ID: "phases", Title: o.say("section.did")}
+	s := Section{ID: "phases", Title: o.sayf("What was done")}
 	if len(t.runs) == 0 {
-		s.addText(MarkNone, o.say("did.nothing"))
+		s.addText(MarkNone, o.say("did.nothing", "Nothing was changed."))
 	}
 	if t.c.Plan == nil {
 		return s
 	}
 	t.addApprovals(&s)
-	tab := Table{Head: append([]string{o.sayf("phase")}, o.columnHeads("host", "took", "result")...)}
+	tab := Table{Head: []string{o.sayf("phase"), o.sayf("host"), o.sayf("took"), o.sayf("result")}}
 	for i, x := range t.line.Phases {
 		mark, result := o.phaseResult(x)
 		took := ""
@@ -54,7 +54,7 @@ func (t Timeline) phaseTime(phase int) time.Duration {
 }
 
 func (o Options) phaseResult(x PhaseProgress) (Mark, string) {
-	word := o.word("step", string(x.State))
+	word := o.text(Result(x.State).Text())
 	switch x.State {
 	case StatePending:
 		return MarkNone, o.sayf("not started")
@@ -81,7 +81,7 @@ func (t builder) problems() (lines []string) {
 	if v := t.c.Verdict; v != nil {
 		for _, c := range v.Checks {
 			if m := checkMark(c.Result); m == MarkBad || m == MarkOpen {
-				lines = append(lines, o.labelled(o.word("check", c.Name), o.text(c.Text)))
+				lines = append(lines, o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
 			}
 		}
 	}
@@ -93,7 +93,8 @@ func (t builder) problems() (lines []string) {
 			}
 		}
 		if r.Ended.IsZero() {
-			failures = append(failures, o.say("did.cut", timestamp(r.Last)))
+			failures = append(failures, o.sayf("The journal does not record its end, so the process was killed or its host failed. The last entry is from %s.",
+				timestamp(r.Last)))
 		} else if r.Error != "" && len(failures) == 0 {
 			failures = append(failures, o.text(i18n.Recorded(r.Error, r.ErrorText)))
 		}

@@ -9,7 +9,7 @@ import (
 
 // summarySection says in one paragraph what happened, followed by the key figures.
 func (t builder) summarySection() Section {
-	o, s := t.o, Section{ID: "short"}
+	o, s := t.o, Section{ID: "short", Title: t.o.sayf("Summary")}
 	var sentences []string
 	if d := t.c.Diagnosis; t.isIncident() {
 		sentences = append(sentences, o.sayf("At %s, Salvor diagnosed %s: %s.", timestamp(d.At), t.clusterName(), o.incidentName(*d)))
@@ -81,14 +81,14 @@ func (t builder) lossFigure() Row {
 	mark, value, remark := lossMark(l), "", ""
 	switch {
 	case !l.Revisions.OK:
-		value = o.say("found.id-unknown")
+		value = o.sayf("unknown")
 	case !l.NoneKnown():
-		value = o.sayf("%d revisions", l.Revisions.Value)
+		value = o.sayf("%d {revision|revisions}", l.Revisions.Value)
 		if !l.Proven {
 			remark = o.sayf("or more")
 		}
 	case l.SeparateSQLite:
-		mark, value, remark = MarkWarn, o.say("found.id-unknown"), o.sayf("writes to a separate cluster")
+		mark, value, remark = MarkWarn, o.sayf("unknown"), o.sayf("writes to a separate cluster")
 	case l.SeparateWrites > 0:
 		mark, value, remark = MarkWarn, fmt.Sprint("≤ ", l.SeparateWrites), o.sayf("writes to a separate cluster")
 	case l.Proven && t.outcome == OutcomeRecovered:
@@ -96,5 +96,5 @@ func (t builder) lossFigure() Row {
 	default:
 		mark, value, remark = MarkWarn, o.sayf("none found"), o.sayf("loss cannot be ruled out")
 	}
-	return Row{mark, []string{o.say("short.loss"), value, remark}}
+	return Row{mark, []string{o.sayf("Data lost"), value, remark}}
 }

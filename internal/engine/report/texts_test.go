@@ -113,11 +113,7 @@ func textsOf(v reflect.Value) []i18n.Text {
 // findGap describes what is missing from a message, or returns "". Arguments can contain arbitrary
 // output from other programs, so it replaces each non-empty one with a single letter.
 func findGap(x i18n.Text) string {
-	isFormat := strings.ContainsAny(x.Key, " %") // the key is the English text rather than an ID
-	if !isFormat && !i18n.Has(x.Key) {
-		return "unknown message ID"
-	}
-	plain := i18n.Text{Key: x.Key}
+	plain := i18n.Text{Key: x.Key, Format: x.Format}
 	for _, a := range x.Args {
 		if list := ", " + a + ", "; a != "" && strings.Contains(list, ", , ") {
 			return "an empty name in a list"
@@ -127,7 +123,7 @@ func findGap(x i18n.Text) string {
 		}
 		plain.Args = append(plain.Args, a)
 	}
-	more := i18n.Text{Key: x.Key, Args: append(slices.Clone(plain.Args), slices.Repeat([]string{"\x01"}, 12)...)}
+	more := i18n.Text{Key: x.Key, Format: x.Format, Args: append(slices.Clone(plain.Args), slices.Repeat([]string{"\x01"}, 12)...)}
 	for _, l := range []i18n.Language{i18n.English, i18n.Chinese} {
 		if strings.Contains(more.In(l), "\x01") {
 			return "an unfilled placeholder"

@@ -12,14 +12,14 @@ import (
 func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	s := &screen{w: w, o: o}
 	checks := distinctChecks(v)
-	mark, text := MarkBad, o.say("proven.failed", timestamp(v.At))
+	mark, text := MarkBad, o.sayf("Verification did NOT pass at %s.", timestamp(v.At))
 	if v.Passed {
-		mark, text = MarkGood, o.say("proven.passed", timestamp(v.At))
+		mark, text = MarkGood, o.sayf("Verification PASSED at %s.", timestamp(v.At))
 	}
 	s.line("  " + s.paint(mark.ansi(), mark.sign()) + " " + o.joinSentences(text, o.checkCounts(checks)))
 	for _, c := range checks {
 		if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
-			s.item(checkMark(c.Result), o.labelled(o.word("check", c.Name), o.text(c.Text)))
+			s.item(checkMark(c.Result), o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
 		}
 	}
 	if s.err != nil {
@@ -35,9 +35,9 @@ func (o Options) checkCounts(checks []casefile.Check) string {
 		counts[c.Result]++
 	}
 	if counts[casefile.NotApplicable] == 0 {
-		return o.say("brief.checks", counts[casefile.Passed], "")
+		return o.sayf("%[1]d {check|checks} passed{, %[2]v not applicable}.", counts[casefile.Passed], "")
 	}
-	return o.say("brief.checks", counts[casefile.Passed], counts[casefile.NotApplicable])
+	return o.sayf("%[1]d {check|checks} passed{, %[2]v not applicable}.", counts[casefile.Passed], counts[casefile.NotApplicable])
 }
 
 // distinctChecks omits the checks that read the same as an earlier one, as those of similar steps do.

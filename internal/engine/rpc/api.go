@@ -75,7 +75,7 @@ func (f *Fleet) API(ctx context.Context, except ...string) (*Host, error) {
 			found <- h
 		}()
 	}
-	err := i18n.Errorf("none of the %d API servers in salvor.yaml responds; run `salvor diagnose` to find out why", len(servers))
+	err := i18n.Errorf("none of the %d API {server|servers} in salvor.yaml responds; run `salvor diagnose` to find out why", len(servers))
 	for range servers {
 		select {
 		case h := <-found:

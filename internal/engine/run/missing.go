@@ -124,7 +124,7 @@ func (sc *schedule) checkQuorumWithout(s plan.Step, done map[plan.StepID]bool, w
 	}
 	missing := sc.missingMembers(s)
 	if left := len(sc.plan.Expect.Members) - len(missing); left < voters/2+1 {
-		return i18n.Errorf("%w; without %s, only %d of %d members would remain, so there would be no quorum", why, strings.Join(missing, ", "), left, voters)
+		return i18n.Errorf("%w; without %s, only %d of %d {member|members} would remain, so there would be no quorum", why, strings.Join(missing, ", "), left, voters)
 	}
 	if s.Action.Traits().Stops.Member == "" {
 		return nil
@@ -137,7 +137,7 @@ func (sc *schedule) checkQuorumWithout(s plan.Step, done map[plan.StepID]bool, w
 		}
 	}
 	if all := len(sc.plan.Config.Members); len(maybeRunning) >= all/2+1 {
-		return i18n.Errorf("%w; %s may still be running, so %d of %d members could keep serving the old data", why, strings.Join(maybeRunning, ", "), len(maybeRunning), all)
+		return i18n.Errorf("%w; %s may still be running, so %d of %d {member|members} could keep serving the old data", why, strings.Join(maybeRunning, ", "), len(maybeRunning), all)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		case s.Action.Kind() != action.KindWalkCanary:
 			continue
 		case v.decodeResult(s.ID, &r) != nil:
-			return failed(name, "canary-stuck", s.Host, v.stepError(s.ID))
+			return failed(name, "verify.canary-stuck", "The canary failed on %s: %s", s.Host, v.stepError(s.ID))
 		case r.Untried != "":
 			untried = append(untried, i18n.Textf("%s: %s", s.Host, i18n.Recorded(r.Untried, r.UntriedText)))
 			continue
@@ -49,7 +49,8 @@ func (v verifier) dataPlane(context.Context) casefile.Check {
 		if len(untried) == 0 {
 			untried = append(untried, i18n.Verbatim("–"))
 		}
-		return passed(name, "canary-walked", route, shortList(nodes), cmp.Or(shortList(restarted), "–"), shortTexts(untried))
+		return passed(name, "verify.canary-walked", "%s works from %s. Restarted: %s. Not tested: %s.",
+			route, shortList(nodes), cmp.Or(shortList(restarted), "–"), shortTexts(untried))
 	case v.Plan.Task == plan.TaskCanary:
 		return unknown(name, shortTexts(untried))
 	}
@@ -74,7 +75,7 @@ func (v verifier) hooks(context.Context) casefile.Check {
 			return unknown(name, v.stepError(s.ID))
 		}
 	}
-	return passed(name, "hooks")
+	return passed(name, "verify.hooks", "The hook exited with status 0.")
 }
 
 // applications runs the application checks, but only if all earlier checks passed, because they can
@@ -82,7 +83,8 @@ func (v verifier) hooks(context.Context) casefile.Check {
 func (v verifier) applications(ctx context.Context, found []casefile.Check) []casefile.Check {
 	const name = string(plan.CheckApplications)
 	if slices.ContainsFunc(found, blocksVerdict) {
-		return []casefile.Check{skipped(name, "applications-later")}
+		return []casefile.Check{skipped(name, "verify.applications-later",
+			"Skipped because other checks fail. Run `salvor apps` to check applications.")}
 	}
 	all, err := v.Fleet.Applications(ctx, v.Plan.Config.ApplicationsByPriority())
 	if err != nil {
@@ -124,5 +126,5 @@ func (v verifier) finished(context.Context) casefile.Check {
 			return unknown(name, v.stepError(s.ID))
 		}
 	}
-	return passed(name, "finished")
+	return passed(name, "verify.finished", "All steps completed.")
 }

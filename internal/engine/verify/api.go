@@ -96,11 +96,11 @@ func apiReady(all []apiResult) casefile.Check {
 		case !server.Ready.OK:
 			return unknown("api-ready", about(server.node.Host, server.Ready.Explain()))
 		case !server.Ready.Value:
-			return failed("api-ready", "api-not-ready", server.node.API, server.Ready.Explain())
+			return failed("api-ready", "verify.api-not-ready", "The API server %s is not ready: %s.", server.node.API, server.Ready.Explain())
 		}
 		good = append(good, server.node.Host)
 	}
-	return passed("api-ready", "api-ready", strings.Join(good, ", "))
+	return passed("api-ready", "verify.api-ready", "Every API server is ready: %s.", strings.Join(good, ", "))
 }
 
 // apiIdentity checks that all API servers report the same kube-system UID, and that it matches the
@@ -121,11 +121,13 @@ func apiIdentity(all []apiResult) casefile.Check {
 	case len(all) == 0:
 		return unknown("api-identity", noAPIServerQueried)
 	case len(uids) > 1 || source != "" && uid != source:
-		return failed("api-identity", "api-identity-differs", fmt.Sprint(len(uids)), source)
+		return failed("api-identity", "verify.api-identity-differs",
+			"The API servers do not all serve the expected cluster (distinct kube-system UIDs: %[1]s{; expected UID: %[2]s}).",
+			fmt.Sprint(len(uids)), source)
 	case source == "":
-		return passed("api-identity", "api-identity-same", uid)
+		return passed("api-identity", "verify.api-identity-same", "All API servers report the same kube-system UID: %s.", uid)
 	}
-	return passed("api-identity", "api-identity", uid)
+	return passed("api-identity", "verify.api-identity", "kube-system is the same as before: UID %s.", uid)
 }
 
 // apiObjects checks that the API has the objects of the source: the same number of each kind, apart
@@ -139,13 +141,20 @@ func apiObjects(all []apiResult) casefile.Check {
 		}
 		switch {
 		case len(server.Missing) > 0:
-			return failed("api-objects", "api-objects-fewer", strings.Join(server.Missing, "; "))
+			return failed("api-objects", "verify.api-objects-fewer",
+				"Objects in the source are missing from the API: %s.", strings.Join(server.Missing, "; "))
 		case len(server.Unexpected) > 0:
-			return failed("api-objects", "api-objects-strange", strings.Join(server.Unexpected, "; "))
+			return failed("api-objects", "verify.api-objects-strange",
+				"The API has objects that predate the recovery but are not in the source: %s. It is serving different data.",
+				strings.Join(server.Unexpected, "; "))
 		case len(server.More)+len(server.Gone) > 0:
-			return passed("api-objects", "api-objects-since", server.Objects.Value, orNone(server.More), orNone(server.Gone))
+			return passed("api-objects", "verify.api-objects-since",
+				"Object counts match the source for every stable kind (%d {object|objects}), with these exceptions. Created since the recovery began: %s. Deleted while the cluster was serving, or expired: %s.",
+				server.Objects.Value, orNone(server.More), orNone(server.Gone))
 		}
-		return passed("api-objects", "api-objects", server.Objects.Value)
+		return passed("api-objects", "verify.api-objects",
+			"Object counts match the source for every stable kind: %d (namespaces, configmaps, secrets, workloads, RBAC and similar). Pods, leases, events and endpoints change constantly and are not counted.",
+			server.Objects.Value)
 	}
 	return notApplicable("api-objects", why)
 }
@@ -159,7 +168,7 @@ func apiToken(all []apiResult) casefile.Check {
 	var refused i18n.Text
 	for _, server := range all {
 		if server.Token.OK {
-			return passed("api-token", "api-token", server.Token.Value)
+			return passed("api-token", "verify.api-token", "An old token is still accepted, as %s.", server.Token.Value)
 		}
 		why = server.Token.Explain()
 		if server.Token.Reason == cluster.ReasonLogin {
@@ -167,7 +176,8 @@ func apiToken(all []apiResult) casefile.Check {
 		}
 	}
 	if !refused.IsZero() {
-		return failed("api-token", "api-token-refused", refused)
+		return failed("api-token", "verify.api-token-refused",
+			"An old ServiceAccount token is rejected: %s. The ServiceAccount keys have changed.", refused)
 	}
 	return notApplicable("api-token", why)
 }
@@ -177,15 +187,17 @@ func apiToken(all []apiResult) casefile.Check {
 func (v verifier) apiWatch(all []apiResult) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {
-		return skipped("api-watch", "old-watch-living")
+		return watchesStayValid("api-watch")
 	}
 	for _, server := range all {
 		switch {
 		case !server.TooOld.OK:
 			return unknown("api-watch", about(server.node.Host, server.TooOld.Explain()))
 		case !server.TooOld.Value:
-			return failed("api-watch", "api-watch-open", from, server.node.API)
+			return failed("api-watch", "verify.api-watch-open",
+				"The API server %[2]s keeps an old watch (revision %[1]d) open, so its clients miss events. Restart it.", from, server.node.API)
 		}
 	}
-	return passed("api-watch", "api-watch", from)
+	return passed("api-watch", "verify.api-watch",
+		"Every API server rejects an old watch (revision %d) as too old, so clients relist.", from)
 }

@@ -31,14 +31,17 @@ func (v verifier) contentAfterCompaction(ctx context.Context, built int64) casef
 		case !a.OK:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s could not be compared with its image: %s", built, name, a.Explain()))
 		case a.Value.Different > 0:
-			return failed("content", "content-altered", name, a.Value.Different)
+			return failed("content", "verify.content-altered",
+				"The content of %s differs from the source in %d {key|keys}.", name, a.Value.Different)
 		case a.Value.Equal == 0 && a.Value.Absent > 0:
 			return unknown("content", i18n.Textf("revision %d was compacted, and %s has no key left to compare", built, name))
 		case a.Value.Equal < least.Equal:
 			least = a.Value
 		}
 	}
-	return passed("content", "content-unchanged", least.Equal, least.Rewritten, least.Absent)
+	return passed("content", "verify.content-unchanged",
+		"Unchanged data matches the source: %d {key|keys}. etcd has compacted its history, so the rest could not be compared (%d written since, %d no longer present).",
+		least.Equal, least.Rewritten, least.Absent)
 }
 
 func (v verifier) compareWithImage(ctx context.Context, m liveMember, built int64) (etcd.Comparison, error) {

@@ -19,7 +19,8 @@ func (v verifier) seedContent() casefile.Check {
 	case h.Revision == 0:
 		return notApplicable("content", i18n.Textf("etcd had compacted the data before it could be compared with the source"))
 	}
-	return passed("content", "content-hash", h.Keys, h.Revision, h.Hash)
+	return passed("content", "verify.content-hash",
+		"All keys matched the source when etcd started: %d {key|keys} at revision %d, hash %d.", h.Keys, h.Revision, h.Hash)
 }
 
 // lateWorkers returns the unlisted workers whose kubelets the run has restarted, and a notice about the others.

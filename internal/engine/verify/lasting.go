@@ -31,7 +31,7 @@ func (v verifier) checkLastingEffect(ctx context.Context, s plan.Step) casefile.
 	case err != nil:
 		return unknown(name, about(s.Host, err))
 	case state != action.Yes:
-		return failed(name, "lasts-not", s.Host)
+		return failed(name, "verify.lasts-not", "%s: does not match the plan, or was changed afterwards.", s.Host)
 	}
-	return passed(name, "lasts", s.Host)
+	return passed(name, "verify.lasts", "%s: as planned.", s.Host)
 }

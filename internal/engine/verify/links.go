@@ -35,7 +35,9 @@ func (v verifier) links(context.Context) casefile.Check {
 	if stale := v.leaseFromBefore(); stale != "" {
 		return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.Textf("%s does not renew its lease", stale)}
 	}
-	return passed(name, "links", strings.Join(v.Plan.Hosts(), ", "))
+	return passed(name, "verify.links",
+		"All components work on %s, clients can read and write, and the controllers renew their leases.",
+		strings.Join(v.Plan.Hosts(), ", "))
 }
 
 // leaseFromBefore returns a controller whose lease is not abandoned yet, but was not renewed lately either.

@@ -21,13 +21,18 @@ func podsCheck(all []apiResult) casefile.Check {
 	p := all[0].Pods.Value
 	switch {
 	case len(p.HeldUp) > 0:
-		return failed("pods", "pods-held-up", shortList(p.HeldUp))
+		return failed("pods", "verify.pods-held-up",
+			"Pods are NotReady although their containers are ready, so Services do not use them: %s. Run `systemctl restart kubelet` on these nodes; pods keep running.",
+			shortList(p.HeldUp))
 	case len(p.Missing) > 0:
-		return failed("pods", "pods-missing", shortList(p.Missing))
+		return failed("pods", "verify.pods-missing",
+			"Pods that were ready before are not ready: %s. Run `kubectl describe pod` to see why.", shortList(p.Missing))
 	case len(p.Before) > 0:
-		return passed("pods", "pods-before", p.Ready, shortList(p.Before))
+		return passed("pods", "verify.pods-before",
+			"All pods that were ready before are ready again: %d. These were already not ready before the recovery: %s.",
+			p.Ready, shortList(p.Before))
 	}
-	return passed("pods", "pods", p.Ready)
+	return passed("pods", "verify.pods", "All pods that were ready before are ready again: %d.", p.Ready)
 }
 
 // shortList joins items, truncating a long list.

@@ -70,13 +70,19 @@ func nodesCheck(s action.Service) casefile.Check {
 	case !s.Nodes.OK:
 		return unknown("nodes", s.Nodes.Explain())
 	case len(s.DeletedServers) > 0:
-		return failed("nodes", "nodes-deleted", strings.Join(s.DeletedServers, ", "))
+		return failed("nodes", "verify.nodes-deleted",
+			"These servers' Nodes are being deleted, which will remove their etcd members: %s. Run `salvor recover` again.",
+			strings.Join(s.DeletedServers, ", "))
 	case len(nodes.Missing) > 0:
-		return failed("nodes", "nodes-missing", i18n.Join(i18n.RecordedAll(nodes.Missing, nodes.MissingText), "; "))
+		return failed("nodes", "verify.nodes-missing",
+			"Some nodes have not come back: %s. Check `journalctl -u kubelet` on them.",
+			i18n.Join(i18n.RecordedAll(nodes.Missing, nodes.MissingText), "; "))
 	case len(nodes.Before) > 0:
-		return passed("nodes", "nodes-before", strings.Join(nodes.Ready, ", "), i18n.Join(i18n.RecordedAll(nodes.Before, nodes.BeforeText), "; "))
+		return passed("nodes", "verify.nodes-before",
+			"Ready and renewing their leases: %s. These problems existed before the recovery: %s.",
+			strings.Join(nodes.Ready, ", "), i18n.Join(i18n.RecordedAll(nodes.Before, nodes.BeforeText), "; "))
 	}
-	return passed("nodes", "nodes", strings.Join(nodes.Ready, ", "))
+	return passed("nodes", "verify.nodes", "All nodes are Ready and renew their leases: %s.", strings.Join(nodes.Ready, ", "))
 }
 
 // endpointsCheck checks that the endpoints of the service "kubernetes" are exactly the API servers.
@@ -89,11 +95,16 @@ func endpointsCheck(s action.Service) casefile.Check {
 		return casefile.Check{Name: "endpoints", Result: casefile.Failed,
 			Text: i18n.Textf("the API server at %s was not restarted, so it may serve the old data: restart it, with its controller manager and scheduler", strings.Join(s.NotRestarted, ", "))}
 	case len(e.Missing) > 0:
-		return failed("endpoints", "endpoints-missing", strings.Join(e.Missing, ", "), strings.Join(e.Addresses, ", "))
+		return failed("endpoints", "verify.endpoints-missing",
+			"The Service \"kubernetes\" is missing the endpoint %s (it has %s), so pods cannot use that API server.",
+			strings.Join(e.Missing, ", "), strings.Join(e.Addresses, ", "))
 	case len(e.Stale) > 0:
-		return failed("endpoints", "endpoints-stale", strings.Join(e.Stale, ", "))
+		return failed("endpoints", "verify.endpoints-stale",
+			"The Service \"kubernetes\" has endpoints that do not respond: %s. Connections to them fail. API servers remove stale endpoints within seconds, unless --endpoint-reconciler-type disables that.",
+			strings.Join(e.Stale, ", "))
 	}
-	return passed("endpoints", "endpoints", strings.Join(e.Addresses, ", "))
+	return passed("endpoints", "verify.endpoints",
+		"The endpoints of the Service \"kubernetes\" are exactly the API servers: %s.", strings.Join(e.Addresses, ", "))
 }
 
 // balancerCheck checks that the API is ready behind the load balancer.
@@ -101,15 +112,20 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	b := s.Balancer.Value
 	switch {
 	case !s.Balancer.OK:
-		return failed("load-balancer", "balancer-not-ready", url, s.Balancer.Explain())
+		return failed("load-balancer", "verify.balancer-not-ready",
+			"The API is not ready behind the load balancer %s: %s.", url, s.Balancer.Explain())
 	case b.SharedCertificate:
-		return passed("load-balancer", "balancer-shared", url)
+		return passed("load-balancer", "verify.balancer-shared",
+			"The API is ready behind the load balancer %s. The servers share one certificate, so Salvor cannot tell which of them it reaches.", url)
 	case b.EndsTLS && b.Seen < b.Of:
-		return passed("load-balancer", "balancer-ends-tls", url)
+		return passed("load-balancer", "verify.balancer-ends-tls",
+			"The API is ready behind the load balancer %s. It terminates TLS, so Salvor cannot tell which API servers it reaches.", url)
 	case b.Seen < b.Of:
-		return passed("load-balancer", "balancer-some", url, b.Seen, b.Of)
+		return passed("load-balancer", "verify.balancer-some",
+			"The API is ready behind the load balancer %s, but requests from this host reached only %d of %d API {server|servers}. The load balancer may pin each client to one server, or consider the others down.",
+			url, b.Seen, b.Of)
 	}
-	return passed("load-balancer", "balancer", url, b.Of)
+	return passed("load-balancer", "verify.balancer", "The load balancer %s reaches {2:|all }%d API {server|servers}.", url, b.Of)
 }
 
 // coveredByChecks reports whether the other checks show that a step's goal was reached although the

@@ -39,11 +39,13 @@ func (v verifier) nextStart() []casefile.Check {
 	}
 	switch {
 	case len(wrong) > 0:
-		return []casefile.Check{failed("next-start", "next-start-wrong", i18n.Join(wrong, "; "))}
+		return []casefile.Check{failed("next-start", "verify.next-start-wrong", "Restarting a member would undo the recovery: %s.",
+			i18n.Join(wrong, "; "))}
 	case len(unknowns) > 0:
 		return []casefile.Check{unknown("next-start", i18n.Join(unknowns, "; "))}
 	case observed:
-		return []casefile.Check{passed("next-start", "next-start")}
+		return []casefile.Check{passed("next-start", "verify.next-start",
+			"Every member will next start with its current data dir and without --force-new-cluster.")}
 	}
 	return nil
 }

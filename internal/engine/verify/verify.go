@@ -135,24 +135,25 @@ func blocksVerdict(c casefile.Check) bool {
 	return c.Result != casefile.Passed && c.Result != casefile.NotApplicable
 }
 
-func passed(name, key string, args ...any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.New("verify."+key, args...)}
+func passed(name, id, format string, args ...any) casefile.Check {
+	return casefile.Check{Name: name, Result: casefile.Passed, Text: i18n.New(id, format, args...)}
 }
 
-func failed(name, key string, args ...any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.New("verify."+key, args...)}
+func failed(name, id, format string, args ...any) casefile.Check {
+	return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.New(id, format, args...)}
 }
 
 func unknown(name string, why any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotKnown, Text: i18n.New("verify.unknown", why)}
+	return casefile.Check{Name: name, Result: casefile.NotKnown, Text: i18n.New("verify.unknown", "Unknown: %v.", why)}
 }
 
 // notApplicable is like unknown, but does not block the verdict.
 func notApplicable(name string, why any) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify.unknown", why)}
+	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify.unknown", "Unknown: %v.", why)}
 }
-func skipped(name, key string) casefile.Check {
-	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New("verify." + key)}
+
+func skipped(name, id, format string, args ...any) casefile.Check {
+	return casefile.Check{Name: name, Result: casefile.NotApplicable, Text: i18n.New(id, format, args...)}
 }
 
 // leader checks that all members agree on one leader.
@@ -162,31 +163,32 @@ func (v verifier) leader(context.Context) casefile.Check {
 		leaders[m.Leader] = true
 	}
 	if len(leaders) != 1 || leaders[0] { // a member without a leader reports the ID 0
-		return failed("one-leader", "no-leader", i18n.Textf("%d of %d members respond, and they report %d distinct leader IDs", len(v.live), len(v.Plan.Expect.Members), len(leaders)))
+		return failed("one-leader", "verify.no-leader", "There is no single leader: %s.",
+			i18n.Textf("%d of %d {member|members} {1:2:responds|respond}, and they report %d distinct leader {ID|IDs}", len(v.live), len(v.Plan.Expect.Members), len(leaders)))
 	}
 	for _, m := range v.live {
 		if m.MemberID == m.Leader {
-			return passed("one-leader", "one-leader", m.Name)
+			return passed("one-leader", "verify.one-leader", "One leader: %s.", m.Name)
 		}
 	}
-	return failed("one-leader", "no-leader", i18n.Textf("the leader is not one of the responding members"))
+	return failed("one-leader", "verify.no-leader", "There is no single leader: %s.", i18n.Textf("the leader is not one of the responding members"))
 }
 
 // members checks that every member lists exactly the planned voting members.
 func (v verifier) members(context.Context) casefile.Check {
 	want := slices.Sorted(slices.Values(v.Plan.Expect.Members))
 	if len(v.live) != len(want) {
-		return failed("members", "members-differ", strings.Join(want, ", "), i18n.Textf("only %d responding", len(v.live)))
+		return membersDiffer(want, i18n.Textf("only %d responding", len(v.live)))
 	}
 	for _, m := range v.live {
 		if !m.Members.OK {
 			return unknown("members", m.Members.Explain())
 		}
 		if got := voterNames(m.Members.Value, v.Plan.Config.Members); got != strings.Join(want, ", ") {
-			return failed("members", "members-differ", strings.Join(want, ", "), m.Name+": "+got)
+			return membersDiffer(want, m.Name+": "+got)
 		}
 	}
-	return passed("members", "members", strings.Join(want, ", "))
+	return passed("members", "verify.members", "The members are as planned: %s.", strings.Join(want, ", "))
 }
 
 // voterNames lists the entries under their configured names.
@@ -223,13 +225,14 @@ func (v verifier) clusterID(context.Context) casefile.Check {
 	}
 	for _, m := range v.live {
 		if m.ClusterID != want {
-			return failed("cluster-id", "cluster-id-differs", want, m.Name+": "+m.ClusterID.String())
+			return failed("cluster-id", "verify.cluster-id-differs",
+				"The cluster ID is wrong: expected %s, found %s. A member of another cluster is running.", want, m.Name+": "+m.ClusterID.String())
 		}
 	}
 	if len(v.live) == 0 {
 		return unknown("cluster-id", noMemberResponds)
 	}
-	return passed("cluster-id", "cluster-id", want)
+	return passed("cluster-id", "verify.cluster-id", "Every member reports cluster ID %s.", want)
 }
 
 func (v verifier) alarms(context.Context) casefile.Check {
@@ -246,9 +249,9 @@ func (v verifier) alarms(context.Context) casefile.Check {
 	case len(v.live) == 0:
 		return unknown("alarms", noMemberResponds)
 	case len(found) > 0:
-		return failed("alarms", "alarms", strings.Join(found, ", "))
+		return failed("alarms", "verify.alarms", "Active alarms: %s.", strings.Join(found, ", "))
 	}
-	return passed("alarms", "alarms-none")
+	return passed("alarms", "verify.alarms-none", "No alarms are active.")
 }
 
 // revision checks that no client can have seen a higher revision than the members have now.
@@ -263,17 +266,20 @@ func (v verifier) revision(context.Context) casefile.Check {
 	case low < 0:
 		return unknown("revision", noMemberResponds)
 	case low < v.Plan.Expect.MinRevision:
-		return failed("revision", "revision-low", low, v.Plan.Expect.MinRevision)
+		return failed("revision", "verify.revision-low",
+			"Revision %d is below the highest seen before (%d), so old watches would silently miss events.", low, v.Plan.Expect.MinRevision)
 	case v.Plan.KeepsRevision():
-		return passed("revision", "revision-own", low)
+		return passed("revision", "verify.revision-own",
+			"Revision %d continues the chosen history. Clients that saw the other history may be ahead of it.", low)
 	}
-	return passed("revision", "revision", low, v.Plan.Expect.MinRevision)
+	return passed("revision", "verify.revision",
+		"Revision %d is at least the highest seen before (%d), so no client is ahead of it.", low, v.Plan.Expect.MinRevision)
 }
 
 // hash checks that all members have the same HashKV at a revision that they all have.
 func (v verifier) hash(ctx context.Context) casefile.Check {
 	if len(v.live) != len(v.Plan.Expect.Members) {
-		return unknown("hash-equal", i18n.Textf("only %d of %d members respond", len(v.live), len(v.Plan.Expect.Members)))
+		return unknown("hash-equal", i18n.Textf("only %d of %d {member|members} {1:2:responds|respond}", len(v.live), len(v.Plan.Expect.Members)))
 	}
 	if len(v.live) == 0 {
 		return unknown("hash-equal", noMemberResponds)
@@ -301,16 +307,19 @@ func (v verifier) hash(ctx context.Context) casefile.Check {
 		return unknown("hash-equal", i18n.Textf("a compaction came between the hashes: %s", strings.Join(list, ", ")))
 	}
 	if len(hashes) != 1 {
-		return failed("hash-equal", "hash-differs", strings.Join(list, ", "))
+		return failed("hash-equal", "verify.hash-differs",
+			"The members have different data: %s. Do not let clients reconnect.", strings.Join(list, ", "))
 	}
-	return passed("hash-equal", "hash-equal", at, h.Value.Hash, len(v.live))
+	return passed("hash-equal", "verify.hash-equal",
+		"{3:|All }%[3]d {member has|members have} the same data: HashKV %[2]d at revision %[1]d.", at, h.Value.Hash, len(v.live))
 }
 
 // content checks that the members have exactly the live keys of the source.
 func (v verifier) content(ctx context.Context) casefile.Check {
 	from := v.Plan.Expect.ContentFrom
 	if from == "" {
-		return skipped("content", "content-living")
+		return skipped("content", "verify.content-living",
+			"The data stayed in the running cluster, so there is no source to compare it with.")
 	}
 	if v.Plan.ServesFirst() {
 		return v.seedContent()
@@ -343,13 +352,17 @@ func (v verifier) content(ctx context.Context) casefile.Check {
 		case !a.Content.OK:
 			return unknown("content", about(v.live[i].Name, a.Content.Explain()))
 		case a.Content.Value.SHA256 != image.Content.SHA256 || a.Content.Value.Keys != image.Content.Keys:
-			return failed("content", "content-differs", image.Content.Keys, fmt.Sprintf("%s: %d", v.live[i].Name, a.Content.Value.Keys))
+			return failed("content", "verify.content-differs",
+				"The content differs from the source: expected %d {key|keys}, found %s.",
+				image.Content.Keys, fmt.Sprintf("%s: %d", v.live[i].Name, a.Content.Value.Keys))
 		}
 	}
 	if compacted {
 		return v.contentAfterCompaction(ctx, built.Revision)
 	}
-	return passed("content", "content-equal", image.Content.Keys, built.Revision, shortDigest(image.Content.SHA256))
+	return passed("content", "verify.content-equal",
+		"All keys match the source: %d {key|keys} at revision %d, sha256 %s.",
+		image.Content.Keys, built.Revision, shortDigest(image.Content.SHA256))
 }
 
 // source reports how much of the data is verified, if it was recovered from a damaged db. No check
@@ -368,7 +381,9 @@ func (v verifier) source() []casefile.Check {
 		return []casefile.Check{unknown("source", err)}
 	}
 	return []casefile.Check{{Name: "source", Result: casefile.NotApplicable,
-		Text: i18n.New("verify.source", image.Proven, image.Probable, image.Missing, image.Image+".json")}}
+		Text: i18n.New("verify.source",
+			"The data comes from a damaged db: %d {object is|objects are} verified, %d {is|are} only probably correct, and %d {revision is|revisions are} known to be missing. See %s for details. Check important objects before you rely on them.",
+			image.Proven, image.Probable, image.Missing, image.Image+".json")}}
 }
 
 // passedIn returns a verdict's check with the given name, if it passed.
@@ -394,13 +409,15 @@ func (v verifier) canary(context.Context) casefile.Check {
 			Revision int64 `json:"revision"`
 		}
 		if err := json.Unmarshal(e.Result, &r); err == nil && r.Revision > 0 {
-			return passed("canary", "canary", r.Revision)
+			return passed("canary", "verify.canary",
+				"A new key was written, read from every member and seen by a watch, at revision %d.", r.Revision)
 		}
 	}
 	if v.Plan.HasStep(action.KindCanary) {
-		return failed("canary", "canary-missing")
+		return failed("canary", "verify.canary-missing",
+			"No test write was recorded, so it is unconfirmed that the cluster accepts writes.")
 	}
-	return skipped("canary", "canary-none")
+	return skipped("canary", "verify.canary-none", "No test key was written, because this verification is read-only.")
 }
 
 // oldWatch checks that a watch from before a rebuild is rejected. A watch that stayed open would
@@ -408,7 +425,7 @@ func (v verifier) canary(context.Context) casefile.Check {
 func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 	from := v.Plan.Expect.WatchRefusedFrom
 	if from == 0 {
-		return skipped("old-watch", "old-watch-living")
+		return watchesStayValid("old-watch")
 	}
 	if len(v.live) == 0 {
 		return unknown("old-watch", noMemberResponds)
@@ -418,10 +435,12 @@ func (v verifier) oldWatch(ctx context.Context) casefile.Check {
 		case !a.Compacted.OK:
 			return unknown("old-watch", about(v.live[i].Name, a.Compacted.Explain()))
 		case !a.Compacted.Value:
-			return failed("old-watch", "old-watch-open", from)
+			return failed("old-watch", "verify.old-watch-open",
+				"An old watch (revision %d) stays open without an error, so clients miss events. Restart kube-apiserver and the node agents.", from)
 		}
 	}
-	return passed("old-watch", "old-watch", from)
+	return passed("old-watch", "verify.old-watch",
+		"An old watch (revision %d) is rejected as compacted, so clients relist and miss no events.", from)
 }
 
 // probe queries all responding members concurrently. If a request fails, every part of its answer
@@ -445,4 +464,14 @@ func (v verifier) probe(ctx context.Context, r rpc.ProbeRequest) []rpc.ProbeAnsw
 // decodeResult decodes what a step reported. It returns an error if the step is not done.
 func (v verifier) decodeResult(id plan.StepID, into any) error {
 	return casefile.Result(v.Journal, id, into)
+}
+
+func watchesStayValid(name string) casefile.Check {
+	return skipped(name, "verify.old-watch-living",
+		"The cluster ID and revision are unchanged, so old watches remain valid.")
+}
+
+func membersDiffer(want []string, found any) casefile.Check {
+	return failed("members", "verify.members-differ",
+		"The members are not as planned: expected %s, found %s.", strings.Join(want, ", "), found)
 }

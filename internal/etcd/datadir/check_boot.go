@@ -51,7 +51,7 @@ func (c *levelChecker) checkBoot(ctx context.Context) error {
 		damage = append(damage, cluster.NewDamage(cluster.DamageDB, c.report.DB, -1,
 			i18n.Textf("HashKV mismatch: etcd returns %+v, but the file has %+v", got, want)))
 	}
-	c.addResult(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d keys", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
+	c.addResult(L4, i18n.Textf("HashKV %08x at revision %d (compacted %d), %d {key|keys}", want.Hash, want.Revision, want.CompactRevision, want.Keys), damage)
 	return nil
 }
 

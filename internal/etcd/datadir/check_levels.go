@@ -85,6 +85,19 @@ const (
 	LevelSkipped LevelState = "skipped"
 )
 
+// Text returns the display name of the state.
+func (l LevelState) Text() i18n.Text {
+	switch l {
+	case LevelPassed:
+		return i18n.Textf("passed")
+	case LevelFailed:
+		return i18n.Textf("failed")
+	case LevelSkipped:
+		return i18n.New("rung.skipped", "skipped")
+	}
+	return i18n.Verbatim(string(l))
+}
+
 // LevelResult is the result of one level of a check.
 type LevelResult struct {
 	Level Level `json:"-"`
@@ -248,9 +261,9 @@ func (c *levelChecker) checkFormat(ctx context.Context, dbFile *bolt.File) error
 		}
 	}
 	pages := dbFile.Meta.Bytes()
-	note := i18n.Textf("%d bytes, %d pages of %d bytes", dbFile.Size, dbFile.Meta.End, dbFile.Meta.PageSize)
+	note := i18n.Textf("%d {byte|bytes}, %d {page|pages} of %d {byte|bytes}", dbFile.Size, dbFile.Meta.End, dbFile.Meta.PageSize)
 	if extra := dbFile.Size - pages; extra > 0 && !c.isMemberDB && extra != trailerSize {
-		note = joinNotes(note, i18n.Textf("%d extra bytes after the last page", extra))
+		note = joinNotes(note, i18n.Textf("%d extra {byte|bytes} after the last page", extra))
 	}
 	c.addResult(L0, note, damage)
 	return nil
@@ -346,7 +359,7 @@ func (c *levelChecker) checkChecksum(scan fileScan) {
 // checkStructure runs level L2. applied is the db's consistent index.
 func (c *levelChecker) checkStructure(found checkResult, applied uint64) {
 	damage := append(defectsToDamage(c.report.DB, found.pageDefects), found.freeListDamage(c.report.DB)...)
-	note := i18n.Textf("%d bytes in use, %d in free pages", found.bytesInUse, c.report.Free)
+	note := i18n.Textf("%d {byte|bytes} in use, %d in free pages", found.bytesInUse, c.report.Free)
 	if c.log != nil {
 		for _, d := range c.log.Damage {
 			if d.Kind != cluster.DamageWALMissing {
@@ -376,7 +389,7 @@ func (c *levelChecker) checkContent(ctx context.Context, dbFile *bolt.File, foun
 		}
 		defects, tooNew = slices.Concat(defects, referenceDefects, startupDefects), why
 	}
-	note := i18n.Textf("%d revisions, %d live keys", found.records, found.liveKeys)
+	note := i18n.Textf("%d {revision|revisions}, %d live {key|keys}", found.records, found.liveKeys)
 	if c.opts.Decode == nil {
 		note = joinNotes(note, i18n.Textf("values were not decoded"))
 	} else if c.report.Encrypted > 0 {

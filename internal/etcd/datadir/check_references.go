@@ -36,7 +36,7 @@ func checkReferences(ctx context.Context, dbFile *bolt.File, buckets map[string]
 		return defects, err
 	}
 	if checker.orphans > 0 {
-		defects = append(defects, bolt.NewDefect(-1, "%d live keys are attached to leases that do not exist, so they will never expire", checker.orphans))
+		defects = append(defects, bolt.NewDefect(-1, "%d live {key is|keys are} attached to {a lease that does|leases that do} not exist, so {it|they} will never expire", checker.orphans))
 	}
 	more, err := checkAuth(ctx, dbFile, buckets)
 	return append(defects, more...), err

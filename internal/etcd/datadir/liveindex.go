@@ -104,7 +104,7 @@ func (s *liveIndex) visitor(withEmptyKey bool) bolt.Visitor {
 			return bolt.NewDefect(s.file.Offset(at), "revision %d cannot be decoded: %v", r.main, err)
 		}
 		if at.Page > math.MaxUint32 || s.records == math.MaxUint32-1 {
-			return i18n.Errorf("the db is too large: page %d, %d records", at.Page, s.records)
+			return i18n.Errorf("the db is too large: page %d, %d {record|records}", at.Page, s.records)
 		}
 		if n := len(s.leaves); n == 0 || s.leaves[n-1].page != uint32(at.Page) { // the first element may be damaged
 			s.leaves = append(s.leaves, leafSpan{page: uint32(at.Page)})

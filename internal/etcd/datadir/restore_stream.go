@@ -127,7 +127,7 @@ func (w *restorer) copyStream(ctx context.Context, scan *fileScan) (err error) {
 	}
 	writer.finish()
 	if writer.offset != stream.Size || scan.sum != strings.ToLower(stream.SHA256) {
-		return i18n.Errorf("%s: received %d bytes with SHA-256 %s, expected %d bytes with %s: %w", stream.Name, writer.offset, scan.sum, stream.Size, stream.SHA256, ErrStreamMismatch)
+		return i18n.Errorf("%s: received %d {byte|bytes} with SHA-256 %s, expected %d {byte|bytes} with %s: %w", stream.Name, writer.offset, scan.sum, stream.Size, stream.SHA256, ErrStreamMismatch)
 	}
 	if !w.opts.SkipHashCheck {
 		if scan.trailer != cluster.TrailerGood {
@@ -165,7 +165,7 @@ func (s *streamWriter) write(b []byte) error {
 		return err
 	}
 	if s.offset+int64(len(b)) > s.size {
-		return i18n.Errorf("%s: received more than the expected %d bytes: %w", s.path, s.size, ErrStreamMismatch)
+		return i18n.Errorf("%s: received more than the expected %d {byte|bytes}: %w", s.path, s.size, ErrStreamMismatch)
 	}
 	done := make(chan struct{})
 	go func() {

@@ -427,7 +427,7 @@ func (w *restorer) verify(ctx context.Context, meter *progressMeter) error {
 	w.result.Bytes = db.Size
 	if db.Revision != w.result.Revision || db.CompactRevision != w.result.CompactRevision ||
 		db.ConsistentIndex != uint64(len(db.Members)) || len(db.Members) != len(w.group.MemberIDs()) {
-		return i18n.Errorf("the new db failed verification: revision %d, compacted at %d, %d members, applied index %d",
+		return i18n.Errorf("the new db failed verification: revision %d, compacted at %d, %d {member|members}, applied index %d",
 			db.Revision, db.CompactRevision, len(db.Members), db.ConsistentIndex)
 	}
 	meter.add(meter.total)

@@ -137,7 +137,7 @@ func InScratch(scratch string, write func(dir string) (string, error)) (path str
 // leaves no file after an error.
 func SaveStream(ctx context.Context, r io.Reader, size int64, modified time.Time, path string) error {
 	if size < 0 || size > maxSnapshotBytes {
-		return i18n.Errorf("its size of %d bytes is too large for a snapshot", uint64(size))
+		return i18n.Errorf("its size of %d {byte|bytes} is too large for a snapshot", uint64(size))
 	}
 	if err := diskspace.CheckForRecovery(filepath.Dir(path), size); err != nil {
 		return err
@@ -149,7 +149,7 @@ func SaveStream(ctx context.Context, r io.Reader, size int64, modified time.Time
 	defer context.AfterFunc(ctx, func() { _ = f.Close() })() // makes the next write fail
 	n, err := io.Copy(f, io.LimitReader(r, size+1))
 	if err == nil && n != size {
-		err = i18n.Errorf("expected %d bytes, but read %d", size, n)
+		err = i18n.Errorf("expected %d {byte|bytes}, but read %d", size, n)
 	}
 	if err = errors.Join(err, f.Close(), os.Chtimes(path, modified, modified)); ctx.Err() != nil {
 		err = ctx.Err()

@@ -265,5 +265,5 @@ func (k *Keys) unlock(l *lockedKey) (ssh.Signer, error) {
 			return nil, i18n.Errorf("read SSH key %s: %w", l.path, err)
 		}
 	}
-	return nil, i18n.Errorf("incorrect passphrase for %s after %d attempts", l.path, passphraseAttempts)
+	return nil, i18n.Errorf("incorrect passphrase for %s after %d {attempt|attempts}", l.path, passphraseAttempts)
 }

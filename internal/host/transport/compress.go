@@ -85,7 +85,7 @@ func (d *decompressor) decompress(f frame) ([]byte, error) {
 		return nil, i18n.Errorf("decompress data frame: %w", err)
 	}
 	if int64(len(d.buf)) != want {
-		return nil, i18n.Errorf("decompress data frame: got %d bytes, want %d", len(d.buf), want)
+		return nil, i18n.Errorf("decompress data frame: got %d {byte|bytes}, want %d", len(d.buf), want)
 	}
 	return d.buf, nil
 }

@@ -82,7 +82,7 @@ func (c Content) sendData(ctx context.Context, w *frameWriter, o offer, compress
 	defer in.Close()
 	n, err := io.CopyBuffer(to, in, make([]byte, chunkSize))
 	if err == nil && n != c.Size {
-		err = i18n.Errorf("read %d bytes, want %d", n, c.Size)
+		err = i18n.Errorf("read %d {byte|bytes}, want %d", n, c.Size)
 	}
 	return err
 }

@@ -115,7 +115,7 @@ func (f *frameReader) next() (frame, error) {
 		return frame{}, i18n.Errorf("unexpected output %q: another program is writing to the remote side's standard output", append(head[:], rest...))
 	}
 	if size > maxFrame {
-		return frame{}, i18n.Errorf("frame too large: %d bytes", size)
+		return frame{}, i18n.Errorf("frame too large: %d {byte|bytes}", size)
 	}
 	if cap(f.buf) < int(size) {
 		f.buf = make([]byte, size)
@@ -174,7 +174,7 @@ func (f frame) uncompressedSize() (int64, error) {
 	}
 	n := binary.BigEndian.Uint32(f.payload)
 	if n == 0 || n > chunkSize {
-		return 0, i18n.Errorf("data frame has an invalid length of %d bytes", n)
+		return 0, i18n.Errorf("data frame has an invalid length of %d {byte|bytes}", n)
 	}
 	return int64(n), nil
 }
@@ -188,7 +188,7 @@ type frameWriter struct {
 
 func (f *frameWriter) write(kind frameType, payload []byte) error {
 	if len(payload) > maxFrame {
-		return i18n.Errorf("write frame %q: %d bytes is too large", kind, len(payload))
+		return i18n.Errorf("write frame %q: %d {byte|bytes} is too large", kind, len(payload))
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -94,7 +94,7 @@ func (r *receiver) run(ctx context.Context) error {
 		return err
 	}
 	if len(r.received) != s.Files {
-		return i18n.Errorf("received %d files, want %d", len(r.received), s.Files)
+		return i18n.Errorf("received %d {file|files}, want %d", len(r.received), s.Files)
 	}
 	return r.finish()
 }
@@ -217,7 +217,7 @@ func (r *receiver) receiveData(ctx context.Context, f *os.File, h header, sum ha
 			}
 		}
 		if offset+int64(len(plain)) > h.Size {
-			return i18n.Errorf("received more than the announced %d bytes", h.Size)
+			return i18n.Errorf("received more than the announced %d {byte|bytes}", h.Size)
 		}
 		digested := make(chan struct{}) // hash and write in parallel
 		go func() {
@@ -247,7 +247,8 @@ func (r *receiver) verifyTrailer(fr frame, received fileDigest, size int64) erro
 		return err
 	}
 	if received.Size != size || sent != received {
-		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer; if it fails again, the source file is damaged"), Err: i18n.Errorf("checksum mismatch: received %d bytes with SHA-256 %s, but %d bytes with SHA-256 %s were sent", received.Size, received.SHA256, sent.Size, sent.SHA256)}
+		return &Failure{Code: CodeCorrupt, Hint: i18n.Textf("retry the transfer; if it fails again, the source file is damaged"),
+			Err: i18n.Errorf("checksum mismatch: received %d {byte|bytes} with SHA-256 %s, but %d {byte|bytes} with SHA-256 %s were sent", received.Size, received.SHA256, sent.Size, sent.SHA256)}
 	}
 	r.received = append(r.received, received)
 	return nil

@@ -151,7 +151,7 @@ func (s *server) run(ctx context.Context, name string, m Method, req *jrpc2.Requ
 		return nil, i18n.Errorf("encode result: %w", err)
 	}
 	if len(b) > maxMessage/2 {
-		return nil, i18n.Errorf("encode result: %d bytes is too large for one message", len(b))
+		return nil, i18n.Errorf("encode result: %d {byte|bytes} is too large for one message", len(b))
 	}
 	return b, nil
 }

@@ -37,7 +37,7 @@ func (l *lineChannel) Send(msg []byte) error {
 		return i18n.Errorf("%w: %w", errWrite, io.ErrClosedPipe)
 	}
 	if len(msg) > maxMessage {
-		return i18n.Errorf("send message: %d bytes exceed the limit of %d", len(msg), maxMessage)
+		return i18n.Errorf("send message: %d {byte exceeds|bytes exceed} the limit of %d", len(msg), maxMessage)
 	}
 	if _, err := l.w.Write(append(msg, '\n')); err != nil {
 		return i18n.Errorf("%w: %w", errWrite, err)
@@ -73,9 +73,9 @@ func (l *lineChannel) readLine() ([]byte, error) {
 		case err == nil:
 			return line[:len(line)-1], nil
 		case len(line) > maxMessage:
-			return nil, i18n.Errorf("read message: longer than %d bytes", maxMessage)
+			return nil, i18n.Errorf("read message: longer than %d {byte|bytes}", maxMessage)
 		case errors.Is(err, io.EOF) && len(line) > 0:
-			return nil, i18n.Errorf("read message: truncated after %d bytes (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
+			return nil, i18n.Errorf("read message: truncated after %d {byte|bytes} (%.80q): %w", len(line), line, io.ErrUnexpectedEOF)
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}

@@ -118,7 +118,7 @@ func (e Edit) Apply(o Object) (changed bool, conflicts []string) {
 func Reverse(all []Edit) []Edit {
 	var out []Edit
 	for _, e := range slices.Backward(all) {
-		e.Why = i18n.New("edit.back")
+		e.Why = i18n.New("edit.back", "Restores the previous state.")
 		switch e.Op {
 		case Add:
 			e.Op = Park

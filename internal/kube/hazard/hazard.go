@@ -132,7 +132,7 @@ func isCompared(resource string) bool { return resource == namespaces || resourc
 func (s *Scan) listNames(resource string) cluster.Known[[]string] {
 	all := s.namesByResource[resource]
 	if len(all) > cluster.MaxListed {
-		return cluster.Unknown[[]string]("the data has %d such objects, more than the %d that can be listed", len(all), cluster.MaxListed)
+		return cluster.Unknown[[]string]("the data has %d such {object|objects}, more than the %d that can be listed", len(all), cluster.MaxListed)
 	}
 	sort.Strings(all)
 	return cluster.Is(append([]string{}, all...))

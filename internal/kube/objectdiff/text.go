@@ -143,8 +143,8 @@ func (s Side) label() i18n.Text {
 func (t *Text) Summary(s Summary) error {
 	var b strings.Builder
 	line := func(text i18n.Text) { b.WriteString(text.In(t.lang) + "\n") }
-	line(i18n.Textf("A: %s, %d keys", s.A.label(), s.KeysA))
-	line(i18n.Textf("B: %s, %d keys", s.B.label(), s.KeysB))
+	line(i18n.Textf("A: %s, %d {key|keys}", s.A.label(), s.KeysA))
+	line(i18n.Textf("B: %s, %d {key|keys}", s.B.label(), s.KeysB))
 	if len(s.Resources) > 0 {
 		b.WriteString("\n")
 		line(i18n.Textf("  RESOURCE                                       CREATED   CHANGED   DELETED"))
@@ -154,10 +154,10 @@ func (t *Text) Summary(s Summary) error {
 	}
 	b.WriteString("\n")
 	if s.Rewritten > 0 {
-		line(i18n.Textf("From A to B: %d keys created, %d deleted, %d changed, %d unchanged (%d of them rewritten with the same value).",
+		line(i18n.Textf("From A to B: %d {key|keys} created, %d deleted, %d changed, %d unchanged (%d of them rewritten with the same value).",
 			s.Created, s.Deleted, s.Changed, s.Same, s.Rewritten))
 	} else {
-		line(i18n.Textf("From A to B: %d keys created, %d deleted, %d changed, %d unchanged.", s.Created, s.Deleted, s.Changed, s.Same))
+		line(i18n.Textf("From A to B: %d {key|keys} created, %d deleted, %d changed, %d unchanged.", s.Created, s.Deleted, s.Changed, s.Same))
 	}
 	if s.Routine > 0 {
 		line(i18n.Textf("%d of the changes are routine: Kubernetes will make them again on its own.", s.Routine))

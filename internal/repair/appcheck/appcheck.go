@@ -46,7 +46,7 @@ func (r Result) Text() i18n.Text {
 		priority = strconv.Itoa(r.Priority)
 	}
 	said := i18n.Recorded(strings.Join(r.Said, "; "), r.SaidText)
-	return i18n.New("verify.application", r.Name, priority, cmp.Or(r.Owner, "–"), said)
+	return i18n.New("verify.application", "%s (priority %s, owner %s): %s", r.Name, priority, cmp.Or(r.Owner, "–"), said)
 }
 
 // Check runs the application's check in each of its pods.

@@ -53,7 +53,7 @@ type Task struct {
 // Reason is why a renewal is refused or a file is skipped.
 type Reason string
 
-// The reasons. Package i18n has their messages, which say what to do instead.
+// The reasons. Their messages say what to do instead.
 const (
 	// WrongClock means that a host's clock is off. Argument: by how much.
 	WrongClock Reason = "clock"
@@ -97,7 +97,35 @@ func (r Refusal) Text() i18n.Text {
 	if !r.Cause.IsZero() {
 		args[len(args)-1] = r.Cause
 	}
-	return i18n.New("certs.refused."+string(r.Reason), args...)
+	switch r.Reason {
+	case WrongClock:
+		return i18n.New("certs.refused.clock",
+			"The clock of %[1]s differs from this host's by %[2]s, so expiry cannot be checked reliably. Compare both with a third clock (date -u), correct the wrong one, then try again.", args...)
+	case NotYet:
+		return i18n.New("certs.refused.not-yet-valid",
+			"%[2]s on %[1]s is not valid before %[3]s. Check the clock first (date -u). If it is correct, the certificate was issued with a wrong clock; reissue it with `kubeadm certs renew`.", args...)
+	case CAExpired:
+		return i18n.New("certs.refused.ca-expired",
+			"The CA %[2]s on %[1]s expired on %[3]s, so new certificates signed by it would also be rejected. Replace the CA on every host first: `salvor certs new-ca`.", args...)
+	case CANotYet:
+		return i18n.New("certs.refused.ca-not-yet-valid",
+			"The CA %[2]s on %[1]s is not valid before %[3]s, so the clock is wrong. Correct it (check with date -u), then try again.", args...)
+	case NoKey:
+		return i18n.New("certs.refused.ca-without-key",
+			"%[2]s on %[1]s was signed by %[3]s, and no host in salvor.yaml has that CA's private key. Sign it where the key is kept (on kubeadm, `kubeadm certs generate-csr` writes the requests), or restore the key from a backup (`salvor vault put-back`).", args...)
+	case Denied:
+		return i18n.New("certs.refused.denied",
+			"Permission denied reading %[2]s on %[1]s. Run salvor as root on that host (`sudo: true` in salvor.yaml).", args...)
+	case Missing:
+		return i18n.New("certs.refused.missing",
+			"%[2]s on %[1]s cannot be read (%[3]s), so it cannot be renewed. Restore it with `salvor vault put-back` or, on kubeadm, create it with `kubeadm init phase certs`.", args...)
+	case Foreign:
+		return i18n.New("certs.refused.foreign", "%[2]s on %[1]s is skipped: no control plane component uses it.", args...)
+	case Keyless:
+		return i18n.New("certs.refused.keyless",
+			"%[2]s on %[1]s is skipped: its private key is not on that host, so nothing uses it.", args...)
+	}
+	return i18n.Textf("%s: %s", r.Host, r.Reason)
 }
 
 // Decision is what a renewal would do. If there is any refusal, there are no tasks.

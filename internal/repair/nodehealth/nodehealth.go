@@ -36,6 +36,25 @@ const (
 	Dead State = "dead"
 )
 
+// Text returns the display name of the state.
+func (s State) Text() i18n.Text {
+	switch s {
+	case Ready:
+		return i18n.Textf("ready")
+	case Unseen:
+		return i18n.Textf("running, not reporting")
+	case CutOff:
+		return i18n.Textf("running, network cut off")
+	case Stopped:
+		return i18n.Textf("no pods running")
+	case Silent:
+		return i18n.Textf("down or unreachable")
+	case Dead:
+		return i18n.Textf("down")
+	}
+	return i18n.Verbatim(string(s))
+}
+
 // NodeStatus is the status of one node.
 type NodeStatus struct {
 	Name  string `json:"name"`

@@ -133,7 +133,8 @@ func (o HostFacts) CheckIdle() error {
 // Taint returns the edit that adds or removes a node's out-of-service taint.
 func Taint(name string, on bool) edit.Edit {
 	path := []string{"spec", "taints", "key=" + OutOfService}
-	e := edit.Edit{Op: edit.Change, Object: edit.Ref{Resource: "nodes", Name: name}, Why: i18n.New("edit.in-service"), Fields: []edit.Field{edit.Force(nil, path...)}}
+	e := edit.Edit{Op: edit.Change, Object: edit.Ref{Resource: "nodes", Name: name},
+		Why: i18n.New("edit.in-service", "Allows pods on the node again."), Fields: []edit.Field{edit.Force(nil, path...)}}
 	if on {
 		e.Fields[0] = edit.Set(nil, edit.Object{"key": OutOfService, "value": "nodeshutdown", "effect": "NoExecute"}, path...)
 	}

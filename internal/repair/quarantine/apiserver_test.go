@@ -166,7 +166,7 @@ func testControllersAreHeld(t *testing.T, v apiserver.Version) {
 		}
 	}
 	c.change(func(s store) {
-		expectMessage(t, s.lift(t, "all"), i18n.New("would.scale", "default/web", "Deployment/web", 0, 3))
+		expectMessage(t, s.lift(t, "all"), i18n.Stored("would.scale", "default/web", "Deployment/web", 0, 3))
 	})
 	expect(false)
 	c.expectHelmJobs(false)

@@ -46,7 +46,8 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 			}
 			losesDisk := m.Resource == "persistentvolumes" && abandoned[m.Name]
 			if losesDisk && namedItself {
-				notes = append(notes, i18n.New("would.delete-disk", m.Name))
+				notes = append(notes, i18n.New("would.delete-disk",
+					"The disk of volume %s will be DELETED once the storage quarantine is lifted.", m.Name))
 			}
 			e, err := release(m, losesDisk && !namedItself)
 			if err != nil {
@@ -70,14 +71,17 @@ func Lift(in *inventory.Inventory, names []string, now time.Time) (out []Lifting
 func reasonToStay(in *inventory.Inventory, m inventory.FullObject) (why i18n.Text, stays bool) {
 	for _, owner := range m.Owners { // a StatefulSet does not replace a Pending pod
 		if newest := in.Revisions[owner]; newest != "" && newest != edit.Text(m.Object, "metadata", "labels", "controller-revision-hash") {
-			return i18n.New("quarantine.outdated", m.Namespace, m.Name), true
+			return i18n.New("quarantine.outdated",
+				"Pod %[1]s/%[2]s stays suspended because its StatefulSet has a newer template. Run `kubectl -n %[1]s delete pod %[2]s` to start it from that template.",
+				m.Namespace, m.Name), true
 		}
 	}
 	for _, w := range in.Webhooks {
 		for _, h := range w.Hooks {
 			bypassed := w.Ref == m.Ref && strings.Contains(annotation(m, annotationUndo), `"name=`+h.Name+`"`)
 			if bypassed && h.Service != "" && len(in.Backends[h.Service]) == 0 {
-				return i18n.New("quarantine.stays", m, h.Service), true
+				return i18n.New("quarantine.stays",
+					"%[1]s stays bypassed because service %[2]s has no ready pod. Start the service, or run `kubectl delete %[1]s`.", m, h.Service), true
 			}
 		}
 	}
@@ -87,14 +91,14 @@ func reasonToStay(in *inventory.Inventory, m inventory.FullObject) (why i18n.Tex
 // release returns the edit that removes an object's quarantine label and annotations and, unless
 // keepChanges is true, undoes the quarantine's changes.
 func release(m inventory.FullObject, keepChanges bool) (edit.Edit, error) {
-	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", labeledWave(m))}
+	e := edit.Edit{Op: edit.Change, Object: m.Ref, Why: i18n.New("edit.lifts", "Lifts the %s quarantine.", labeledWave(m))}
 	if isPolicy(m) {
 		e.Op, e.Body = edit.Park, edit.WithoutServerFields(m.Object)
 		return e, nil
 	}
 	switch {
 	case keepChanges:
-		e.Why = i18n.New("edit.keeps-retain")
+		e.Why = i18n.New("edit.keeps-retain", "Keeps the Retain policy, because Delete would delete its disk immediately.")
 	case m.Resource == "pods":
 		e.Fields = []edit.Field{edit.Force(nil, "spec", "schedulingGates", "name="+inventory.QuarantineLabel)}
 	case m.Namespace != "" && m.Resource != "rolebindings": // a quarantine changes no such object, so the label was copied from elsewhere

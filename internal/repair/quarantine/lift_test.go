@@ -44,7 +44,7 @@ func TestLiftAllUndoesTheQuarantine(t *testing.T) {
 func TestLiftReleasesOnlyTheNamedWave(t *testing.T) {
 	s := restored(36)
 	s.quarantine(t, present())
-	expectMessage(t, s.lift(t, string(Jobs)), i18n.New("would.start", "shop/invoice"))
+	expectMessage(t, s.lift(t, string(Jobs)), i18n.Stored("would.start", "shop/invoice"))
 	s.expectWaves(t, Storage, Webhooks, Autoscaling, GitOps, Cleanup)
 	s.expect(t, gated, oldWriter, "spec", "schedulingGates")
 }
@@ -56,7 +56,7 @@ func TestOrphanedDiskIsDeletedOnlyIfLiftedByName(t *testing.T) {
 		notes := s.lift(t, name)
 		s.expect(t, want, orphanVolume, "spec", "persistentVolumeReclaimPolicy")
 		if want == "Delete" {
-			expectMessage(t, notes, i18n.New("would.delete-disk", "orphan"))
+			expectMessage(t, notes, i18n.Stored("would.delete-disk", "orphan"))
 		}
 	}
 }
@@ -64,7 +64,7 @@ func TestOrphanedDiskIsDeletedOnlyIfLiftedByName(t *testing.T) {
 func TestWebhookWithoutBackendStaysBypassed(t *testing.T) {
 	s := restored(36)
 	s.quarantine(t, present())
-	expectMessage(t, s.lift(t, "all"), i18n.New("quarantine.stays", "validatingwebhookconfigurations/policy", "shop/hook"))
+	expectMessage(t, s.lift(t, "all"), i18n.Stored("quarantine.stays", "validatingwebhookconfigurations/policy", "shop/hook"))
 	s.expectWaves(t, Webhooks)
 	s.lift(t, "validatingwebhookconfigurations/policy")
 	s.expectWaves(t)
@@ -79,7 +79,7 @@ func TestPodOfAnOlderTemplateStaysGated(t *testing.T) {
 	s.quarantine(t, present())
 	notes := s.lift(t, string(Storage))
 	s.expect(t, gated, oldWriter, "spec", "schedulingGates")
-	expectMessage(t, notes, i18n.New("quarantine.outdated", "shop", "db-0"))
+	expectMessage(t, notes, i18n.Stored("quarantine.outdated", "shop", "db-0"))
 	if slices.ContainsFunc(notes, func(n i18n.Text) bool { return n.Key == "would.start" }) {
 		t.Errorf("got %q, want no note that the pod starts", notes)
 	}

@@ -28,17 +28,23 @@ func (p *proposer) gatePods(held map[Wave][]string) {
 				continue
 			}
 			warned[claim] = true
-			p.warn("quarantine.newer-writer", restored.ID()+" @ "+restored.Node, claim, newerPod.Name, strings.Join(restored.Images, ", "), strings.Join(newerPod.Images, ", "))
+			p.warn("quarantine.newer-writer",
+				"The newer pod %[3]s (%[5]s) has written to PVC %[2]s. In this data, the old pod %[1]s (%[4]s) uses that PVC.",
+				restored.ID()+" @ "+restored.Node, claim, newerPod.Name, strings.Join(restored.Images, ", "), strings.Join(newerPod.Images, ", "))
 			// The newer pod needs time to terminate, and may have written data in a newer format.
-			p.gate(Storage, restored, i18n.New("edit.gate-volume"))
+			p.gate(Storage, restored, i18n.New("edit.gate-volume",
+				"A newer pod has written to its volume, so it waits until the storage quarantine is lifted."))
 		}
 		if _, asked := p.Running[restored.Node]; restored.RunsToCompletion && (asked || restored.Node == "") { // known not to be running, so it would start again
-			p.gate(Jobs, restored, i18n.New("edit.gate-job"))
+			p.gate(Jobs, restored, i18n.New("edit.gate-job",
+				"It may have finished already and would run again, so it waits until the jobs quarantine is lifted."))
 		}
 	}
 	for _, claim := range slices.Sorted(maps.Keys(newer)) {
 		if !warned[claim] {
-			p.warn("quarantine.newer-alone", claim, newer[claim].Name, strings.Join(newer[claim].Images, ", "))
+			p.warn("quarantine.newer-alone",
+				"The newer pod %[2]s (%[3]s) has written to PVC %[1]s. A controller may start an older pod on it, and that pod is NOT suspended.",
+				claim, newer[claim].Name, strings.Join(newer[claim].Images, ", "))
 		}
 	}
 }
@@ -73,7 +79,7 @@ func (p *proposer) newerOnClaims() map[string]cluster.RunningPod {
 // volume gets a node selector, so that it returns to the node that has its data.
 func (p *proposer) gate(w Wave, pod inventory.Pod, why i18n.Text) {
 	if minor := p.in.Minor(); minor > 0 && minor < 27 {
-		p.warn("quarantine.no-gates", pod.ID())
+		p.warn("quarantine.no-gates", "Pod %s WILL start again: pods cannot be suspended before Kubernetes 1.27.", pod.ID())
 		return
 	}
 	const hostname = "kubernetes.io/hostname"
@@ -104,7 +110,8 @@ func (p *proposer) removeStrandedPods() {
 		}
 		p.Excused = append(p.Excused, old.ID())
 		if len(old.Claims) == 0 && strings.HasPrefix(old.Controller, "ReplicaSet/") {
-			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: old.Ref, Why: i18n.New("edit.stranded")})
+			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: old.Ref, Why: i18n.New("edit.stranded",
+				"Its node is fenced, so it is recreated on another node.")})
 		}
 	}
 }

@@ -141,7 +141,8 @@ func (b admissionPolicy) edits() []edit.Edit {
 	}
 	object := func(resource, kind string, spec edit.Object) edit.Edit {
 		sum := sha256.Sum256([]byte(b.caseName + kind + b.wave.Name()))
-		return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: admission, Resource: resource, Name: b.wave.Name()}, Why: i18n.New("edit.holds", b.wave, held),
+		return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: admission, Resource: resource, Name: b.wave.Name()},
+			Why: i18n.New("edit.holds", "Suspends %s: %s.", b.wave, held),
 			Body: edit.Object{"apiVersion": admission + "/v1", "kind": kind, "spec": spec, "metadata": edit.Object{
 				"name": b.wave.Name(), "uid": fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16]), "generation": 1,
 				"creationTimestamp": b.now.UTC().Format(time.RFC3339),

@@ -84,14 +84,14 @@ func Propose(in *inventory.Inventory, present Present) Proposal {
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
 		if resource != "secrets" && resource != "configmaps" {
 			p.Incomplete = true
-			p.warn("quarantine.unread", in.Unread[resource], resource)
+			p.warn("quarantine.unread", "%d %s are encrypted or damaged, so the quarantine does not cover them.", in.Unread[resource], resource)
 		}
 	}
 	return p.Proposal
 }
 
-func (p *proposer) warn(key string, args ...any) {
-	p.Warnings = append(p.Warnings, i18n.New(key, args...))
+func (p *proposer) warn(id, format string, args ...any) {
+	p.Warnings = append(p.Warnings, i18n.New(id, format, args...))
 }
 
 // change edits an object, and records in an annotation how to undo the edit.
@@ -122,7 +122,8 @@ func HasPolicies(in *inventory.Inventory) bool {
 // addPolicies adds an admission policy for each wave that suspends controllers or accounts.
 func (p *proposer) addPolicies(held map[Wave][]string) {
 	if !HasPolicies(p.in) {
-		p.warn("quarantine.no-policies")
+		p.warn("quarantine.no-policies",
+			"Admission policies cannot be added to this data, because it predates Kubernetes 1.30 or is encrypted. Controllers and operators lose their roles instead; controllers that share one identity are NOT suspended.")
 		p.Warnings = append(p.Warnings, i18n.Textf("Without admission policies, storage drivers and evictions from failed nodes are NOT suspended. New Jobs and volumes wait until their waves are lifted."))
 		return
 	}
@@ -180,7 +181,8 @@ func (p *proposer) removeBindings(held map[Wave][]string) map[string]Wave {
 		if was, has := b.Annotations[inventory.AutoUpdate]; has {
 			fields = append(fields, edit.Set(was, "false", "metadata", "annotations", inventory.AutoUpdate))
 		}
-		p.change(wave, b.Ref, i18n.New("edit.unbinds"), fields...)
+		p.change(wave, b.Ref, i18n.New("edit.unbinds",
+			"Revokes the permissions of controllers that delete objects or act outside the cluster."), fields...)
 	}
 	return waves
 }
@@ -200,7 +202,7 @@ func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 				fields = append(fields, edit.Set("Fail", "Ignore", "webhooks", at, "failurePolicy"), edit.Set(h.Timeout, 2, "webhooks", at, "timeoutSeconds"))
 			}
 		}
-		p.change(Webhooks, w.Ref, i18n.New("edit.webhook"), fields...)
+		p.change(Webhooks, w.Ref, whyEditWebhook(), fields...)
 	}
 }
 
@@ -208,13 +210,14 @@ func (p *proposer) bypassWebhooks(unbound map[string]Wave) {
 func (p *proposer) retainAbandonedVolumes() {
 	for _, m := range p.in.All {
 		if m.Deleting && (m.Resource == "volumeattachments" || m.Resource == "volumesnapshotcontents") {
-			p.warn("quarantine.in-flight", m)
+			p.warn("quarantine.in-flight", "%s was being deleted. Its driver will delete it again, regardless of the quarantine.", m)
 		}
 	}
 	abandoned := p.in.Abandoned()
 	for _, v := range p.in.Volumes {
 		if abandoned[v.Name] && v.Reclaim != "Retain" {
-			p.change(Storage, v.Ref, i18n.New("edit.retain"), edit.Set(v.Reclaim, "Retain", "spec", "persistentVolumeReclaimPolicy"))
+			p.change(Storage, v.Ref, i18n.New("edit.retain",
+				"Its PVC is missing from this data or is being deleted, so the disk would otherwise be deleted."), edit.Set(v.Reclaim, "Retain", "spec", "persistentVolumeReclaimPolicy"))
 		}
 	}
 }
@@ -228,15 +231,17 @@ func (p *proposer) cordonUnreachableNodes() {
 			unasked++
 		}
 		if slices.Contains(p.Silent, n.Name) && !n.Cordoned {
-			p.change(Cleanup, n.Ref, i18n.New("edit.cordon"), edit.Set(nil, true, "spec", "unschedulable"))
+			p.change(Cleanup, n.Ref, i18n.New("edit.cordon", "Its kubelet does not respond, so no new pods are scheduled there."), edit.Set(nil, true, "spec", "unschedulable"))
 		}
 	}
 	if unasked > 0 {
-		p.warn("quarantine.unasked", unasked)
+		p.warn("quarantine.unasked",
+			"The running pods of %d {node|nodes} could not be listed. Newer pods there are terminated without being recorded, old pods start without being suspended, and webhooks there are treated as down. Add nodes with `salvor init --host`.", unasked)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Running)) {
 		if _, known := p.in.Node(name); !known {
-			p.warn("quarantine.new-node", name)
+			p.warn("quarantine.new-node",
+				"Node %s is not in this data. It will register again, without its manually added labels and taints.", name)
 		}
 	}
 }
@@ -245,11 +250,11 @@ func (p *proposer) cordonUnreachableNodes() {
 // processes would wait for them to expire.
 func (p *proposer) removeLeases() {
 	for _, address := range p.in.APIServers {
-		p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: edit.Ref{Resource: "masterleases", Name: address}, Why: i18n.New("edit.lease")})
+		p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: edit.Ref{Resource: "masterleases", Name: address}, Why: whyEditLease()})
 	}
 	for _, l := range p.in.Leases {
 		if l.Namespace == "kube-system" && cluster.IsComponent(l.Name) {
-			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: l.Ref, Why: i18n.New("edit.lease")})
+			p.Edits = append(p.Edits, edit.Edit{Op: edit.Park, Object: l.Ref, Why: whyEditLease()})
 		}
 	}
 }
@@ -273,4 +278,13 @@ func (p *proposer) updateCA() {
 			p.Restart[pod.Node] = append(p.Restart[pod.Node], pod.ID())
 		}
 	}
+}
+
+func whyEditWebhook() i18n.Text {
+	return i18n.New("edit.webhook",
+		"Its backend does not appear to be running, so requests are allowed when the webhook does not respond.")
+}
+
+func whyEditLease() i18n.Text {
+	return i18n.New("edit.lease", "Its holder no longer exists, so there is no need to wait for it to expire.")
 }

@@ -70,13 +70,13 @@ func TestWithoutAdmissionPoliciesControllersLoseTheirRoles(t *testing.T) {
 	if len(p.Policies) > 0 {
 		t.Errorf("got policies %v, want none", p.Policies)
 	}
-	expectMessage(t, p.Warnings, i18n.New("quarantine.no-policies"))
+	expectMessage(t, p.Warnings, i18n.Stored("quarantine.no-policies"))
 	s.expect(t, unset, argoBinding, "subjects")
 }
 
 func TestWithoutSchedulingGatesTheOperatorIsWarned(t *testing.T) {
 	s := restored(26)
-	expectMessage(t, s.quarantine(t, present()).Warnings, i18n.New("quarantine.no-gates", "shop/invoice"))
+	expectMessage(t, s.quarantine(t, present()).Warnings, i18n.Stored("quarantine.no-gates", "shop/invoice"))
 	s.expect(t, "w-1", jobPod, "spec", "nodeName")
 }
 

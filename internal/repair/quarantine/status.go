@@ -85,10 +85,10 @@ func StatusOf(in *inventory.Inventory, now time.Time) Status {
 
 // predictEffects describes what happens when the wave is lifted and h.Objects are released.
 func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.Text) {
-	add := func(key string, args ...any) { out = append(out, i18n.New(key, args...)) }
+	add := func(id, format string, args ...any) { out = append(out, i18n.New(id, format, args...)) }
 	for _, m := range in.Marked {
 		if m.Resource == "pods" && slices.Contains(h.Objects, m.String()) {
-			add("would.start", m.ID())
+			add("would.start", "Pod %s would start as it was in the old data.", m.ID())
 		}
 	}
 	switch h.Wave {
@@ -96,37 +96,40 @@ func predictEffects(in *inventory.Inventory, h Held, now time.Time) (out []i18n.
 		abandoned := in.Abandoned()
 		for _, v := range in.Volumes {
 			if abandoned[v.Name] && v.Reclaim != "Retain" {
-				add("would.delete-volume", v.Name, v.Handle)
+				add("would.delete-volume", "Volume %s has lost its PVC, so its disk %s would be DELETED.", v.Name, v.Handle)
 			} else if abandoned[v.Name] && slices.Contains(h.Objects, v.String()) {
-				add("would.keep-volume", v.Name, v.Handle)
+				add("would.keep-volume", "Volume %s (%s) has no valid PVC. It keeps the Retain policy.", v.Name, v.Handle)
 			}
 		}
 	case Jobs:
 		for _, c := range in.CronJobs {
 			if missedRun(c, now) {
-				add("would.cron", c.ID(), c.Last.UTC().Format(time.RFC3339))
+				add("would.cron", "CronJob %s is due; according to this data it last ran at %s.", c.ID(), c.Last.UTC().Format(time.RFC3339))
 			}
 		}
 		for _, j := range in.Jobs {
-			add("would.job", j.ID())
+			add("would.job", "Job %s has not finished and may start pods.", j.ID())
 		}
 	case Autoscaling:
 		for _, a := range in.Autoscalers {
 			if a.CurrentReplicas != a.DesiredReplicas {
-				add("would.scale", a.ID(), a.Target, a.CurrentReplicas, a.DesiredReplicas)
+				add("would.scale", "Autoscaler %s would scale %s from %d to %d.", a.ID(), a.Target, a.CurrentReplicas, a.DesiredReplicas)
 			} else if a.Refused {
-				add("would.rescale", a.Namespace, a.Name, a.CurrentReplicas)
+				add("would.rescale",
+					"Autoscaler %[1]s/%[2]s would scale away from %[3]d {replica|replicas}. Run `kubectl -n %[1]s describe hpa %[2]s` to see its target.",
+					a.Namespace, a.Name, a.CurrentReplicas)
 			}
 		}
 	case Operators:
-		add("would.operate")
+		add("would.operate",
+			"Operators would reconcile to their old resources, including outside the cluster. Apply the current definitions first.")
 	case GitOps:
-		add("would.sync")
+		add("would.sync", "GitOps would sync and prune using the sources and revisions in the old data. Check those first.")
 		if mentions(strings.Join(slices.Concat(h.Who, h.Objects), " "), "argocd", "argo-cd") {
 			out = append(out, i18n.Textf("Argo CD does not repeat a sync that ran out of retries during the quarantine. After the lift, run argocd app sync for each application whose last sync failed."))
 		}
 	case Webhooks:
-		add("would.refuse")
+		add("would.refuse", "These webhooks would again reject requests whenever they do not respond.")
 	case Cleanup:
 		out = append(out, predictGarbage(in)...)
 		fallthrough
@@ -153,7 +156,7 @@ func predictGarbage(in *inventory.Inventory) (out []i18n.Text) {
 	doomed := in.PendingDeletion()
 	for _, m := range in.All {
 		if doomed[m.UID] {
-			out = append(out, i18n.New("would.collect", m))
+			out = append(out, i18n.New("would.collect", "%s would be deleted: it has no owner, or was being deleted.", m))
 		}
 	}
 	return out
@@ -169,7 +172,7 @@ func predictEvictions(in *inventory.Inventory) (out []i18n.Text) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(pods)) {
 		if n, _ := in.Node(name); !n.Ready {
-			out = append(out, i18n.New("would.evict", pods[name], name))
+			out = append(out, i18n.New("would.evict", "%d {pod|pods} would be evicted from %s, which is not Ready.", pods[name], name))
 		}
 	}
 	return out

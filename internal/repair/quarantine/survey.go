@@ -42,7 +42,9 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 	otherPrefixes := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
 	unsupported := len(otherPrefixes) > 0 && !present.NoQuarantine
 	if unsupported && len(otherPrefixes) == len(prefixes) {
-		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix", strings.Join(otherPrefixes, ", "))}}, nil
+		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix",
+			"NOTHING IS SUSPENDED: the Kubernetes data is stored under --etcd-prefix=%s, and the quarantine supports only /registry. Controllers will act on the old data as soon as they start.",
+			strings.Join(otherPrefixes, ", "))}}, nil
 	}
 	if len(in.All)+len(in.Unread) == 0 && !unsupported {
 		return Proposal{}, nil
@@ -52,7 +54,9 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 	}
 	p := Propose(in, present)
 	if unsupported {
-		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes", strings.Join(otherPrefixes, ", ")))
+		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes",
+			"NOT SUSPENDED: this etcd also has Kubernetes data under --etcd-prefix=%s. The quarantine covers only /registry.",
+			strings.Join(otherPrefixes, ", ")))
 	}
 	return p, p.dropFailingEdits(ctx, db)
 }
@@ -86,7 +90,7 @@ func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
 	err := datadir.EachLive(ctx, db, func(key, value []byte) error {
 		if e, ok := edits[string(key)]; ok {
 			if _, err := e.ApplyToStored(value); err != nil {
-				failed[e.Object], p.Warnings = true, append(p.Warnings, i18n.New("quarantine.not-held", err))
+				failed[e.Object], p.Warnings = true, append(p.Warnings, i18n.New("quarantine.not-held", "Not suspended: %s.", err))
 			}
 		}
 		return nil

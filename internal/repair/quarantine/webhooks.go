@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -22,7 +21,7 @@ func IgnoreWebhooks(hooks []cluster.Webhook, now time.Time) []edit.Edit {
 	for _, object := range slices.Sorted(maps.Keys(fields)) {
 		kind, name, _ := strings.Cut(object, "/")
 		ref := edit.Ref{Group: "admissionregistration.k8s.io", Resource: strings.ToLower(kind) + "s", Name: name}
-		p.change(Webhooks, ref, i18n.New("edit.webhook"), fields[object]...)
+		p.change(Webhooks, ref, whyEditWebhook(), fields[object]...)
 	}
 	return p.Edits
 }

@@ -66,7 +66,8 @@ func (t *dryRun) checkClaimVolume(ctx context.Context, out *Tried, o Object) (Wh
 		out.Data = DataKept
 		isPrepared := edit.Text(live, "spec", "claimRef", "uid") == "" && edit.Text(live, "spec", "persistentVolumeReclaimPolicy") == "Retain"
 		if live != nil && !isPrepared {
-			out.related = append(out.related, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept")}})
+			out.related = append(out.related, Tried{Ref: volume, Change: Kept, Notes: []i18n.Text{i18n.New("undelete.note.kept",
+				"waits for its PVC again, and will no longer be deleted with it (Retain)")}})
 		}
 	case o.Hold != "" && t.Mode == Copy:
 		t.requestNewVolume(out, o)
@@ -74,7 +75,8 @@ func (t *dryRun) checkClaimVolume(ctx context.Context, out *Tried, o Object) (Wh
 		return WhyHeld, nil
 	case o.Named:
 		drop(out.Body, "spec", "volumeName")
-		out.Data, out.Notes = DataEmpty, append(out.Notes, i18n.New("undelete.note.empty-volume", volume.Name))
+		out.Data, out.Notes = DataEmpty, append(out.Notes, i18n.New("undelete.note.empty-volume",
+			"gets a new, EMPTY volume: the old one (%s) is not available", volume.Name))
 	case t.Mode.Relocates():
 		return WhyNoVolume, nil
 	default:

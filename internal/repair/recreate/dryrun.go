@@ -223,7 +223,8 @@ func (t *dryRun) try(ctx context.Context, o Object) (Tried, error) {
 	case !known && isBoundSnapshot && !t.coming[content.ID()]:
 		return skipped(WhyNoContent, ""), nil
 	case !known && t.coming[o.Definition().ID()]:
-		return Tried{Change: Created, Body: o.Body, Notes: []i18n.Text{i18n.New("undelete.note.untried-kind", o.Kind)}}, nil
+		return Tried{Change: Created, Body: o.Body, Notes: []i18n.Text{i18n.New("undelete.note.untried-kind",
+			"could not be tested with a dry run, because the CRD of %s must be restored first", o.Kind)}}, nil
 	case !known:
 		versions, err := t.versions(ctx, o.Group)
 		return skipped(WhyNotServed, strings.Join(versions, ", ")), err
@@ -293,7 +294,9 @@ func (t *dryRun) tryCreate(ctx context.Context, o Object, state namespaceState) 
 		out.Notes = append(out.Notes, note)
 	}
 	if o.Dependency && o.IsClusterBinding() {
-		out.Notes = append(out.Notes, i18n.New("undelete.note.rights", edit.Text(o.Body, "roleRef", "name")))
+		out.Notes = append(out.Notes, i18n.New("undelete.note.rights",
+			"is also restored, because it grants the cluster-wide role %s to service accounts of the namespace",
+			edit.Text(o.Body, "roleRef", "name")))
 	}
 	if isAccountToken(o) {
 		out.Notes = append(out.Notes, i18n.Textf("gets a new token: update the clients that have a copy of the old one"))
@@ -362,7 +365,8 @@ func (t *dryRun) post(ctx context.Context, o Object, namespace string, out Tried
 		return out, err
 	}
 	if len(gone) > 0 {
-		out.Notes = append(out.Notes, i18n.New("undelete.note.owner-gone", strings.Join(gone, ", ")))
+		out.Notes = append(out.Notes, i18n.New("undelete.note.owner-gone", "is restored without its owner %s, which is gone",
+			strings.Join(gone, ", ")))
 	}
 	if out.Untested {
 		return out, nil
@@ -379,11 +383,11 @@ func (t *dryRun) post(ctx context.Context, o Object, namespace string, out Tried
 				continue
 			}
 			DropAllocated(out.Body, err)
-			out.Notes = append(out.Notes, i18n.New("undelete.note.taken", strings.Join(slices.Compact(fields), ", ")))
+			out.Notes = append(out.Notes, takenNote(strings.Join(slices.Compact(fields), ", ")))
 			continue
 		}
 		for _, w := range warnings {
-			out.Notes = append(out.Notes, i18n.New("undelete.note.warning", w))
+			out.Notes = append(out.Notes, i18n.New("undelete.note.warning", "the API server warns: %s", w))
 			if strings.HasPrefix(w, "unknown field") {
 				out.Invalid = w
 			}
@@ -415,7 +419,8 @@ func interpret(out Tried, err error, inOwnNamespace bool) (Tried, error) {
 		out.Invalid = status.Message
 	}
 	if strings.Contains(status.Message, noDryRun) || !inOwnNamespace {
-		out.Notes = append(out.Notes, i18n.New("undelete.note.untried", status.Message))
+		out.Notes = append(out.Notes, i18n.New("undelete.note.untried",
+			"could not be tested with a dry run in its own location, and may be rejected: %s", status.Message))
 		return out, nil
 	}
 	return Tried{Why: WhyRefused, Detail: status.Message, Invalid: out.Invalid}, nil

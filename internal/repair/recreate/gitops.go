@@ -23,11 +23,11 @@ func GitOpsNote(body map[string]any) (i18n.Text, bool) {
 		{"Fleet", "objectset.rio.cattle.io/id"},
 	} {
 		if by := mark(t.mark); by != "" {
-			return i18n.New("undelete.note.managed", t.tool, by), true
+			return managedNote(t.tool, by), true
 		}
 	}
 	if app := argoAppByLabel(body); app != "" {
-		return i18n.New("undelete.note.managed", "Argo CD", app), true
+		return managedNote("Argo CD", app), true
 	}
 	return i18n.Text{}, false
 }
@@ -39,4 +39,9 @@ func argoAppByLabel(body map[string]any) string {
 		return ""
 	}
 	return edit.Text(body, "metadata", "labels", "app.kubernetes.io/instance")
+}
+
+func managedNote(tool, owner string) i18n.Text {
+	return i18n.New("undelete.note.managed",
+		"is managed by %s (%s), which may delete or revert it unless Git has the same content", tool, owner)
 }

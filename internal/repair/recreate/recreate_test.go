@@ -160,7 +160,7 @@ func TestSuspend(t *testing.T) {
 		t.Error("suspended because of another workload's PVCs")
 	}
 	note, held := Suspend(set, []string{"data-db-1"})
-	if d := cmp.Diff(i18n.New("undelete.note.held", "data-db-1", "statefulsets", "db", "a", 3), note); !held || d != "" {
+	if d := cmp.Diff(i18n.Stored("undelete.note.held", "data-db-1", "statefulsets", "db", "a", 3), note); !held || d != "" {
 		t.Errorf("suspended=%v, want true; note: %s", held, d)
 	}
 	if n, ok := number(edit.Get(set.Body, "spec", "replicas")); !ok || n != 0 {

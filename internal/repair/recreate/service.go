@@ -98,8 +98,12 @@ func (t *dryRun) releaseTaken(out *Tried) error {
 	own := allocations(out.Body)
 	for _, field := range slices.Sorted(maps.Keys(own)) {
 		if used[own[field]] && release(edit.Map(out.Body, "spec"), field) {
-			out.Notes = append(out.Notes, i18n.New("undelete.note.taken", field))
+			out.Notes = append(out.Notes, takenNote(field))
 		}
 	}
 	return err
+}
+
+func takenNote(fields string) i18n.Text {
+	return i18n.New("undelete.note.taken", "gets a new %s, because the old one is now in use", fields)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -177,4 +178,63 @@ func IsBootstrapped(body map[string]any) bool {
 		}
 	}
 	return len(writers) > 0
+}
+
+// ExplainWhy says why the object is not restored.
+func (t Tried) ExplainWhy() i18n.Text {
+	switch t.Why {
+	case WhyEphemeral:
+		return i18n.Textf("the components they describe recreate them")
+	case WhyNode:
+		return i18n.Textf("they belong to a node, whose kubelet recreates them")
+	case WhyToken:
+		return i18n.Textf("tokens of a deleted service account; create a new one with: kubectl create token")
+	case WhyExpired:
+		return i18n.Textf("expired bootstrap tokens; create a new one with: kubeadm token create")
+	case WhyChild:
+		return i18n.Textf("their controllers recreate them")
+	case WhyAutomatic:
+		return i18n.Textf("the control plane creates them automatically")
+	case WhyFinished:
+		return i18n.Textf("they had finished and would run again; specify one by name to restore it")
+	case WhyCanary:
+		return i18n.Textf("Salvor created them to test the cluster, and then deleted them")
+	case WhyUnreadable:
+		return i18n.Textf("their content cannot be read{: %[1]s}", t.ExplainDetail())
+	case WhyVolumeGone:
+		return i18n.Textf("the PersistentVolume{ %[1]s} was deleted or serves another PVC; if its disk still exists, restore pv/NAME first, or else specify the PVC by name to get a new, empty volume",
+			t.ExplainDetail())
+	case WhyClaim:
+		return i18n.Textf("the PVC %s must be restored first, or an empty one would be created in its place", t.ExplainDetail())
+	case WhySame:
+		return i18n.Textf("they already exist and are identical")
+	case WhyExists:
+		return i18n.Textf("they already exist but differ; use --conflict merge or replace to change them")
+	case WhyTerminating:
+		return i18n.Textf("they{, or the namespace %[1]s,} are still being deleted; run this again when that has finished", t.ExplainDetail())
+	case WhyNotServed:
+		return i18n.Textf("this API server does not serve that kind or version{; in that group it serves %[1]s}", t.ExplainDetail())
+	case WhyMissing:
+		return i18n.Textf("%s cannot start without them, and they are neither in the cluster nor in the source", t.ExplainDetail())
+	case WhyRefused:
+		return i18n.Textf("the API server rejects them: %s", t.ExplainDetail())
+	case WhyHeld:
+		return i18n.Textf("held back, because the source may still use the volume or resource")
+	case WhyTarget:
+		return i18n.Textf("the target cluster keeps its own")
+	case WhyExcluded:
+		return i18n.Textf("you excluded them")
+	case WhyNoVolume:
+		return i18n.Textf("the PersistentVolume %s is not restored or serves another PVC; whether its disk exists is unknown", t.ExplainDetail())
+	case WhyRebind:
+		return i18n.Textf("it exists, but its former data is on the released volume %s; to bind it to that again, add --rebind",
+			t.ExplainDetail())
+	case WhyOtherVolume:
+		return i18n.Textf("it exists, but not on its former volume %s, which is not available in this cluster", t.ExplainDetail())
+	case WhyInUse:
+		return i18n.Textf("it cannot be rebound: %s", t.ExplainDetail())
+	case WhyNoContent:
+		return i18n.Textf("their VolumeSnapshotContent is not available; if the snapshot still exists, restore the content by name first")
+	}
+	return i18n.Verbatim(string(t.Why))
 }

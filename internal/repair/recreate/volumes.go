@@ -47,11 +47,13 @@ func Suspend(o Object, gone []string) (i18n.Text, bool) {
 	pause(o)
 	switch {
 	case o.hasReplicas():
-		return i18n.New("undelete.note.held", names, o.Resource, o.Name, o.Namespace, max(replicas, 1)), true
+		return i18n.New("undelete.note.held",
+			"starts with zero replicas, because the volume of %s is not restored and an empty one would look like data loss. To start it anyway: kubectl scale %s/%s -n %s --replicas=%d",
+			names, o.Resource, o.Name, o.Namespace, max(replicas, 1)), true
 	case o.isJob():
-		return i18n.New("undelete.note.suspended", names), true
+		return i18n.New("undelete.note.suspended", "is suspended, because the volume of %s is not restored", names), true
 	}
-	return i18n.New("undelete.note.waits", names), true
+	return i18n.New("undelete.note.waits", "waits for the PVC %s, whose volume is not restored", names), true
 }
 
 func number(v any) (int, bool) {

@@ -20,11 +20,12 @@ import (
 func Edits(in *inventory.Inventory, old []*x509.Certificate, with []byte, withRootCA bool) (out []edit.Edit) {
 	for _, t := range in.CAConfigMaps {
 		if now := string(swapEmbedded(Swap([]byte(t.Text), old, with), old, with)); now != t.Text && (withRootCA || t.Name == "cluster-info") {
-			out = append(out, edit.Edit{Op: edit.Change, Object: t.Ref, Why: i18n.New("edit.trust"), Fields: []edit.Field{edit.Set(t.Text, now, "data", t.Field)}})
+			out = append(out, edit.Edit{Op: edit.Change, Object: t.Ref, Why: i18n.New("edit.trust", "Trusts the new CA."),
+				Fields: []edit.Field{edit.Set(t.Text, now, "data", t.Field)}})
 		}
 	}
 	for _, w := range in.Webhooks {
-		e := edit.Edit{Op: edit.Change, Object: w.Ref, Why: i18n.New("edit.trust")}
+		e := edit.Edit{Op: edit.Change, Object: w.Ref, Why: i18n.New("edit.trust", "Trusts the new CA.")}
 		for _, h := range w.Hooks {
 			now, has := bytes.TrimSpace(h.CABundle), parseCAs(h.CABundle)
 			for _, c := range parseCAs(with) {
@@ -56,9 +57,13 @@ func Outdated(in *inventory.Inventory, today []byte) []*x509.Certificate {
 
 // InvalidatedSecrets returns warnings about the Secrets that become unusable without the old keys.
 func InvalidatedSecrets(in *inventory.Inventory) []i18n.Text {
-	out := []i18n.Text{i18n.New("warning.tokens-dead", len(in.Tokens), cmp.Or(strings.Join(in.Tokens[:min(len(in.Tokens), 20)], ", "), "–"))}
+	out := []i18n.Text{i18n.New("warning.tokens-dead",
+		"Tokens signed by the old service account key will stop working. Pods get new ones, but restart workloads that read or copy their token only once, as some CNIs do. Recreate these token Secrets (%d) if you have not already: %s",
+		len(in.Tokens), cmp.Or(strings.Join(in.Tokens[:min(len(in.Tokens), 20)], ", "), "–"))}
 	for _, resource := range slices.Sorted(maps.Keys(in.Unread)) {
-		out = append(out, i18n.New("warning.encrypted-dead", in.Unread[resource], resource))
+		out = append(out, i18n.New("warning.encrypted-dead",
+			"%d %s are encrypted with a key that is missing. Without the key they are lost, and they may keep API servers from becoming ready. `salvor snapshot ls` lists them.",
+			in.Unread[resource], resource))
 	}
 	return out
 }

@@ -83,7 +83,8 @@ func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err erro
 		} else if ca == nil {
 			continue
 		}
-		c.Warnings = append(c.Warnings, i18n.New("warning.ca-replaced", r.paths[0]))
+		c.Warnings = append(c.Warnings, i18n.New("warning.ca-replaced",
+			"%s will be replaced by a new CA. Every certificate signed by the old one stops working, including on hosts that are not in salvor.yaml. If the old key is stored somewhere else, do not continue.", r.paths[0]))
 		if slices.Contains(r.paths, first.CA) {
 			c.Old, c.Bundle = r.old, ca
 		}
@@ -102,7 +103,9 @@ func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err erro
 			m.changedPaths = append(m.changedPaths, f.Path)
 		}
 		if len(m.Missing) > 0 {
-			c.Warnings = append(c.Warnings, i18n.New("warning.files-missing", m.Host, strings.Join(m.Missing, ", ")))
+			c.Warnings = append(c.Warnings, i18n.New("warning.files-missing",
+				"The API server on %s will not start without these files, which you must restore manually: %s",
+				m.Host, strings.Join(m.Missing, ", ")))
 		}
 		return nil
 	})

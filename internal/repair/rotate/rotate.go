@@ -82,7 +82,7 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	if c.Old = parseCAs(first.file(first.CA).Data); len(c.Old) != 1 {
-		return c, i18n.Errorf("%s contains %d CAs, expected one; if a rotation is already prepared, run `salvor certs rotate-ca complete`", first.CA, len(c.Old))
+		return c, i18n.Errorf("%s contains %d {CA|CAs}, expected one; if a rotation is already prepared, run `salvor certs rotate-ca complete`", first.CA, len(c.Old))
 	}
 	ca, err := certs.NewCA(c.Old[0], now)
 	if err != nil {
@@ -92,7 +92,8 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	if err != nil {
 		return c, err
 	}
-	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared")}
+	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared",
+		"Afterwards, issue certificates from the new CA to users and pipelines; admin.conf already has one. Then run `salvor certs rotate-ca complete`. Do not run `kubeadm upgrade` or `kubeadm join --control-plane` in between.")}
 	err = c.addStages(all, func(m *HostFiles) error {
 		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(parseCAs(m.file(path).Data), c.Old[0]) }) {
 			return i18n.Errorf("etcd uses the same CA and cannot reload it while running")
@@ -121,10 +122,12 @@ func CompleteCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	if err != nil || len(oldAndNew) != 2 || !oldAndNew[1].Equal(signer.Certificate) {
 		return c, i18n.Errorf("no rotation is prepared: run `salvor certs rotate-ca prepare` first")
 	}
-	c = Change{Old: oldAndNew[:1], Bundle: certs.PEM(oldAndNew[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed")}}
+	c = Change{Old: oldAndNew[:1], Bundle: certs.PEM(oldAndNew[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed",
+		"Every client certificate signed by the old CA will stop working, and Salvor cannot tell who still has one. Restart pods that predate the rotation before the old CA expires or kubeadm renews apiserver.crt.")}}
 	servers := reissuer{old: c.Old, signer: signer, now: now}
 	if old, noOldKey := certs.NewSigner(certs.PEM(oldAndNew[0].Raw), first.file(first.keyOf(oldAndNew[0], first.CA)).Data); noOldKey != nil {
-		c.Warnings = append(c.Warnings, i18n.New("warning.ca-no-bridge"))
+		c.Warnings = append(c.Warnings, i18n.New("warning.ca-no-bridge",
+			"The old CA's key is missing, so it cannot cross-sign the new CA. Pods that have not reloaded ca.crt since the prepare phase will lose access to the API. Restart them first."))
 	} else if servers.serverChain, err = old.CrossSign(oldAndNew[1]); err != nil {
 		return c, err
 	}
@@ -159,7 +162,8 @@ func PrepareSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 		return c, err
 	}
 	public, err := certs.PublicKey(private)
-	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared")}
+	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared",
+		"Afterwards, issue new tokens to every client that uses one outside a pod. Then run `salvor certs rotate-sa-key complete`.")}
 	err = cmp.Or(err, c.addStages(all, setOnControlPlanes(saPub, append(public, first.file(first.SAPub).Data...)), setOnControlPlanes(saKey, private)))
 	return c, err
 }
@@ -189,7 +193,7 @@ func saKeys(all []*HostFiles, want int, hint i18n.Text) (first *HostFiles, publi
 		return nil, nil, cmp.Or(err, pubErr)
 	}
 	if n := bytes.Count(first.file(first.SAPub).Data, []byte("BEGIN PUBLIC KEY")); n != want || first.SAPub == first.SAKey {
-		return nil, nil, i18n.Errorf("%s contains %d public keys, expected %d; %s", first.SAPub, n, want, hint)
+		return nil, nil, i18n.Errorf("%s contains %d public {key|keys}, expected %d; %s", first.SAPub, n, want, hint)
 	}
 	public, err = certs.PublicKey(first.file(first.SAKey).Data)
 	return first, public, err

@@ -72,11 +72,12 @@ func Rebind(c inventory.Claim, v inventory.Volume, claim, volume edit.Object, to
 		edit.Force(nil, "metadata", "annotations", "volume.kubernetes.io/selected-node"), edit.Force(nil, "metadata", "finalizers"))
 	boundTo := func(name string) []edit.Field { return []edit.Field{edit.Force(name, "spec", "volumeName")} }
 	return []edit.Edit{
-		{Op: edit.Change, Object: v.Ref, Fields: []edit.Field{retain}, Why: i18n.New("edit.old-disk")},
-		{Op: edit.Add, Object: newVolume, Body: volume, If: []edit.Field{edit.Force(to.Handle, v.HandlePath...), retain}, Why: i18n.New("edit.new-disk")},
-		{Op: edit.Park, Object: c.Ref, Body: claim, If: boundTo(v.Name), Why: i18n.New("edit.claim")},
-		{Op: edit.Change, Object: v.Ref, Fields: unbind, Why: i18n.New("edit.old-disk")},
-		{Op: edit.Add, Object: c.Ref, Body: copyWithFields(claim, boundTo(newVolume.Name)...), If: boundTo(newVolume.Name), Why: i18n.New("edit.claim")},
+		{Op: edit.Change, Object: v.Ref, Fields: []edit.Field{retain}, Why: whyKeepOldDisk()},
+		{Op: edit.Add, Object: newVolume, Body: volume, If: []edit.Field{edit.Force(to.Handle, v.HandlePath...), retain},
+			Why: i18n.New("edit.new-disk", "Creates a PV for the new disk.")},
+		{Op: edit.Park, Object: c.Ref, Body: claim, If: boundTo(v.Name), Why: whyEditClaim()},
+		{Op: edit.Change, Object: v.Ref, Fields: unbind, Why: whyKeepOldDisk()},
+		{Op: edit.Add, Object: c.Ref, Body: copyWithFields(claim, boundTo(newVolume.Name)...), If: boundTo(newVolume.Name), Why: whyEditClaim()},
 	}, nil
 }
 
@@ -128,4 +129,12 @@ func setAttributes(volume edit.Object, old inventory.Volume, to Disk) error {
 		edit.Edit{Fields: []edit.Field{edit.Force(value, "spec", "csi", "volumeAttributes", name)}}.Apply(volume)
 	}
 	return nil
+}
+
+func whyKeepOldDisk() i18n.Text {
+	return i18n.New("edit.old-disk", "Keeps the old disk, reserved for this PVC.")
+}
+
+func whyEditClaim() i18n.Text {
+	return i18n.New("edit.claim", "Recreates the PVC, because a PVC cannot be bound to a different PV.")
 }

@@ -35,7 +35,7 @@ func (b VeleroBackup) Usable() bool { return b.Phase == "Completed" || b.Phase =
 
 // Text returns the backup's name, phase and age.
 func (b VeleroBackup) Text(now time.Time) i18n.Text {
-	return i18n.New("verify.velero", b.Name, b.Phase, i18n.Ago(now.Sub(b.At)))
+	return i18n.New("verify.velero", "Velero backup %s: %s, %s old.", b.Name, b.Phase, i18n.Ago(now.Sub(b.At)))
 }
 
 // Newest returns the newest backup of each schedule and, if that one is not completed, also the
@@ -120,7 +120,7 @@ func NotRestored(notes []i18n.Text) (claims []string) {
 func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup string) ([]i18n.Text, error) {
 	i := slices.IndexFunc(copies, func(c Copy) bool { return c.By == "velero" && c.Name == backup })
 	if i < 0 {
-		return []i18n.Text{i18n.New(lacksKey, claim, backup)}, nil
+		return []i18n.Text{i18n.New(lacksKey, "The data of PVC %s is not in %s.", claim, backup)}, nil
 	}
 	pod := copies[i].pod
 	_, claimExists := in.Claims[claim]
@@ -129,16 +129,20 @@ func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup
 	case live >= 0 && in.All[live].Deleting:
 		return nil, i18n.Errorf("cannot tell whether Velero would restore the files of PVC %s, because pod %s is still terminating: run the command again when the pod is gone", claim, pod)
 	case live >= 0:
-		return []i18n.Text{i18n.New(podExistsKey, claim, pod)}, nil
+		return []i18n.Text{i18n.New(podExistsKey,
+			"Velero will NOT restore the files of PVC %s while pod %s exists. Delete the pod and its workload first.", claim, pod)}, nil
 	case pod != "" && claimExists:
-		return []i18n.Text{i18n.New(OverwritesKey, claim, backup)}, nil
+		return []i18n.Text{i18n.New(OverwritesKey,
+			"Velero will OVERWRITE files in the existing PVC %[1]s with those in %[2]s, even if a pod is using them.", claim, backup)}, nil
 	case claimExists:
-		return []i18n.Text{i18n.New(skipsKey, claim, backup)}, nil
+		return []i18n.Text{i18n.New(skipsKey,
+			"PVC %s is in %s, but still exists. Velero will NOT restore its data while the PVC and its pods exist.", claim, backup)}, nil
 	}
-	notes := []i18n.Text{i18n.New("velero.brings", claim, backup)}
+	notes := []i18n.Text{i18n.New("velero.brings", "PVC %s and its data will be restored from %s.", claim, backup)}
 	for _, v := range in.Volumes {
 		if v.Claim == claim && v.Phase == "Released" {
-			notes = append(notes, i18n.New("velero.released", claim, v.Name))
+			notes = append(notes, i18n.New("velero.released",
+				"PVC %s will not reuse its released volume %s. It needs a free volume or a provisioner.", claim, v.Name))
 		}
 	}
 	return notes, nil
@@ -146,6 +150,7 @@ func predictRestore(in *inventory.Inventory, claim string, copies []Copy, backup
 
 func restoreEdit(from Copy, name string, spec edit.Object) edit.Edit {
 	spec["backupName"] = from.Name
-	return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: "velero.io", Resource: "restores", Namespace: from.Namespace, Name: name}, Why: i18n.New("edit.restore", from.Name),
+	return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: "velero.io", Resource: "restores", Namespace: from.Namespace, Name: name},
+		Why:  i18n.New("edit.restore", "Velero restores from %s.", from.Name),
 		Body: edit.Object{"apiVersion": "velero.io/v1", "kind": "Restore", "metadata": edit.Object{"name": name, "namespace": from.Namespace}, "spec": spec}}
 }

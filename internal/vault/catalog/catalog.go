@@ -367,7 +367,7 @@ func (p Part) check() error {
 		return i18n.Errorf("invalid sizes")
 	}
 	if want := (p.Sealed.Size + p.Chunk - 1) / p.Chunk; int64(len(p.Chunks)) != want {
-		return i18n.Errorf("got %d digests for %d chunks", len(p.Chunks), want)
+		return i18n.Errorf("got %d {digest|digests} for %d {chunk|chunks}", len(p.Chunks), want)
 	}
 	return nil
 }

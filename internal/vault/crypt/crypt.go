@@ -266,11 +266,11 @@ func (r *reader) Read(p []byte) (int, error) {
 	n, err := r.src.Read(p)
 	_, _ = r.sum.Write(p[:n]) // cannot fail: it writes to io.Discard
 	if r.sum.n > r.part.Plain.Size {
-		return 0, i18n.Errorf("read %s: %w: longer than %d bytes", r.part.Name, ErrDigest, r.part.Plain.Size)
+		return 0, i18n.Errorf("read %s: %w: longer than %d {byte|bytes}", r.part.Name, ErrDigest, r.part.Plain.Size)
 	}
 	if errors.Is(err, io.EOF) {
 		if got := r.sum.digest(); got != r.part.Plain {
-			return n, i18n.Errorf("read %s: %w: got %d bytes with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
+			return n, i18n.Errorf("read %s: %w: got %d {byte|bytes} with SHA-256 %s", r.part.Name, ErrDigest, got.Size, got.SHA256)
 		}
 		return n, io.EOF
 	}

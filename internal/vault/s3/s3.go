@@ -94,7 +94,7 @@ func New(name string, o Options, props target.Properties) (*Target, error) {
 		t.prefix += "/"
 	}
 	if t.partSize < minPart {
-		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d bytes", name, t.partSize, minPart)
+		return nil, i18n.Errorf("target %s: part size %d is below the S3 minimum of %d {byte|bytes}", name, t.partSize, minPart)
 	}
 	var err error
 	if t.client, err = o.Pool.client(o); err != nil {

@@ -148,7 +148,7 @@ func ReadAll(ctx context.Context, t Target, key string, limit int64) ([]byte, er
 	case err != nil:
 		return nil, i18n.Errorf("read %s on target %s: %w", key, t.Name(), err)
 	case int64(len(b)) > limit:
-		return nil, i18n.Errorf("read %s on target %s: object is larger than %d bytes", key, t.Name(), limit)
+		return nil, i18n.Errorf("read %s on target %s: object is larger than %d {byte|bytes}", key, t.Name(), limit)
 	}
 	return b, nil
 }

@@ -100,5 +100,5 @@ func Duration(d time.Duration) i18n.Text {
 	case d < 48*time.Hour:
 		return i18n.Textf("%d hours", int(d.Hours()))
 	}
-	return i18n.Textf("%d days", int(d.Hours()/24))
+	return i18n.Textf("%d {day|days}", int(d.Hours()/24))
 }

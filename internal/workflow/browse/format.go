@@ -88,7 +88,7 @@ func (f format) encodeItem(q request, obj runtime.Object) ([]byte, error) {
 func (f format) encodeRow(q request, obj runtime.Object) ([]byte, error) {
 	t := q.Table.Of([]runtime.Object{obj}, table.Options{Now: f.now, Include: f.include})
 	if len(t.Rows) != 1 {
-		return nil, i18n.Errorf("the table for one %s has %d rows", q.Kind, len(t.Rows))
+		return nil, i18n.Errorf("the table for one %s has %d {row|rows}", q.Kind, len(t.Rows))
 	}
 	return json.Marshal(t.Rows[0])
 }

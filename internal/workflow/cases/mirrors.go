@@ -123,7 +123,7 @@ func onlyInterrupted(lines []Line) (string, error) {
 	if len(names) <= 1 {
 		return cmp.Or(names...), nil
 	}
-	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d cases were interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
+	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d {case was|cases were} interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
 }
 
 func configuredFleet(w *workflow.Workflow) (*rpc.Fleet, error) {

@@ -58,7 +58,7 @@ func Run(ctx context.Context, w *workflow.Workflow, v *backup.Vault, cfg cluster
 	if err := cmp.Or(keyErr, drill.CheckMemory(c.Bytes), diskspace.Check(scratch, room+256<<20)); err != nil {
 		return r, err
 	}
-	w.Progress.Print("%s", i18n.New("drill.begins", c.ID))
+	w.Progress.Print("%s", i18n.New("drill.begins", "Restoring %s into a control plane isolated from the network …", c.ID))
 	if spec.Dir, err = filepath.Abs(dir); err != nil {
 		return r, err
 	}
@@ -96,7 +96,8 @@ func replayCopy(ctx context.Context, out progress.Reporter, v *backup.Vault, c b
 		log.Remark = out.Print
 		log.OnlyBackup(c.ID)
 		if _, err = log.End(ctx); errors.Is(err, pitr.ErrOutOfRange) {
-			out.Print("%s", i18n.New("drill.no-log"))
+			out.Print("%s", i18n.New("drill.no-log",
+				"No shipped log continues from this backup, so the RPO is the backup's age. See `salvor vault status`."))
 			return ""
 		}
 	}
@@ -192,7 +193,8 @@ func History(ctx context.Context, out progress.Reporter, v *backup.Vault, name s
 func readRecords(ctx context.Context, v *backup.Vault, name string, limit int) (_ []drill.Record, skipped []i18n.Text, _ error) {
 	found, doubtful, err := v.Drills(ctx, name, limit)
 	for _, key := range doubtful {
-		skipped = append(skipped, i18n.New("drill.doubtful", cluster.PrintableLine(key)))
+		skipped = append(skipped, i18n.New("drill.doubtful",
+			"%s is skipped: it is unreadable or not signed by a trusted key.", cluster.PrintableLine(key)))
 	}
 	all := make([]drill.Record, len(found))
 	for i, raw := range found {

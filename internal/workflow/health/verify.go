@@ -62,13 +62,13 @@ func Bake(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, duration,
 			stillFailing[key] = c
 			if _, sent := alerted[key]; !sent {
 				alerts.Send(ctx, notify.Event{Event: "verify-failure", Subject: key}, c.Text)
-				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", v.At.UTC().Format(time.RFC3339), c.Text)
+				c.Result, c.Text = casefile.Failed, i18n.New("verify.then", "At %s: %s", v.At.UTC().Format(time.RFC3339), c.Text)
 				pastFailures = append(pastFailures, c)
 			}
 		}
 		for _, key := range slices.Sorted(maps.Keys(alerted)) {
 			if failing[key].Name == "" {
-				alerts.Send(ctx, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", key))
+				alerts.Send(ctx, notify.Event{Event: "verify-recovery", Subject: key}, i18n.New("verify.over", "Recovered: %s.", key))
 			}
 		}
 		failedBefore, alerted = failing, stillFailing

@@ -169,7 +169,7 @@ func PlanRelease(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, na
 		notes = append(notes, all.Cause())
 	}
 	if len(all.Together) > 0 && quarantine.HasPolicies(all.objects) {
-		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, i18n.New("warning.hold"))
+		hold, notes = quarantine.HoldEvictions(caseName, time.Now()), append(notes, plan.HoldWarning())
 	}
 	return plan.Release(fleet.Config, d, hold, caseName, notes)
 }
@@ -187,14 +187,16 @@ func checkQuorumWithout(ctx context.Context, fleet *rpc.Fleet, d plan.FailedNode
 		}
 	}
 	if others <= len(members)/2 {
-		return i18n.Errorf("%w: without node %s only %d of %d etcd members are serving; run `salvor diagnose` first", plan.ErrRefused, d.Name, others, len(members))
+		return i18n.Errorf("%w: without node %s only %d of %d etcd {member|members} {3:4:is|are} serving; run `salvor diagnose` first", plan.ErrRefused, d.Name, others, len(members))
 	}
 	return nil
 }
 
 // Cause reports that many nodes failed at once, and what they have in common.
 func (n Observation) Cause() i18n.Text {
-	return i18n.New("nodes.together", len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
+	return i18n.New("nodes.together",
+		"%d of %d {node|nodes} failed within ten minutes, so look for a common cause first. Unlike most other nodes, they share: %s",
+		len(n.Together), len(n.Nodes), cmp.Or(strings.Join(n.Shared, ", "), "–"))
 }
 
 // PlanHold plans the suspension of evictions.

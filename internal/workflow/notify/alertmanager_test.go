@@ -94,11 +94,11 @@ func TestIntegrationAlertmanagerReplicas(t *testing.T) {
 		return alerts
 	}
 
-	arrives(Event{Event: "power"}, i18n.New("ups.battery", "5m"), "firing warning")
-	arrives(Power(StageStopping), i18n.New("ups.stopping"), "firing critical")
-	arrives(Power(StageGivenUp), i18n.New("ups.given-up"), "firing critical")
+	arrives(Event{Event: "power"}, i18n.Stored("ups.battery", "5m"), "firing warning")
+	arrives(Power(StageStopping), i18n.Stored("ups.stopping"), "firing critical")
+	arrives(Power(StageGivenUp), i18n.Stored("ups.given-up"), "firing critical")
 	firingOnBoth(3)
-	arrives(Event{Event: "power-recovery"}, i18n.New("ups.back"), "resolved critical")
+	arrives(Event{Event: "power-recovery"}, i18n.Stored("ups.back"), "resolved critical")
 	firingOnBoth(0)
 
 	arrives(Event{Event: "finding", RepeatEvery: time.Minute}, i18n.Verbatim("disk full"), "firing warning")

@@ -64,7 +64,7 @@ func (n Notifier) Test(ctx context.Context) error {
 	if n.Post == nil {
 		return i18n.Errorf("salvor.yaml has no backup.webhookFile (docs/guides/monitoring.md)")
 	}
-	return n.deliver(ctx, Event{Event: "test"}, i18n.New("watch.test"))
+	return n.deliver(ctx, Event{Event: "test"}, i18n.New("watch.test", "This is a test: the webhook works."))
 }
 
 func (n Notifier) deliver(ctx context.Context, e Event, text i18n.Text) error {

@@ -44,7 +44,7 @@ func (s *Source) openFiles(ctx context.Context, path string, o Options) (err err
 		}
 		defer remove() // the open file stays readable
 		if applied > 0 {
-			o.remark("%s: replayed %d WAL entries that were not in the db yet", path, applied)
+			o.remark("%s: replayed %d WAL {entry|entries} that {was|were} not in the db yet", path, applied)
 		}
 		db = image
 		s.info.describe(i18n.Textf("data dir %s", path))

@@ -60,18 +60,20 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	in, err := w.Inventory(ctx, cfg)
 	wg.Wait()
 	if err != nil {
-		in, objections = inventory.New(), append(objections, i18n.New("power.no-pods", err))
+		in, objections = inventory.New(), append(objections, i18n.New("power.no-pods",
+			"Cannot determine the order in which to stop pods: %s", err))
 	}
 	var nodes []string
 	for _, h := range hosts {
 		n, _ := cfg.Node(h)
 		nodes = append(nodes, n.NodeName())
 		if s.BootSessions[h].Boot == "" {
-			objections = append(objections, i18n.New("power.away", h))
+			objections = append(objections, i18n.New("power.away", "%s does not respond, so it cannot be stopped.", h))
 		}
 	}
 	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Process != nil }) {
-		objections = append(objections, i18n.New("power.process"))
+		objections = append(objections, i18n.New("power.process",
+			"etcd will not start at boot, because it is neither a systemd unit nor a static pod."))
 	}
 	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.Run.Docker != "" }) {
 		objections = append(objections, i18n.Textf("etcd runs in a Docker container that no unit starts, which this command cannot stop in order."))
@@ -89,7 +91,7 @@ func StartBlockers(d diagnose.Diagnosis) (out []i18n.Text) {
 	}
 	for _, m := range d.Members {
 		if m.State != cluster.StateServing {
-			out = append(out, i18n.New("power.member", m.Name))
+			out = append(out, i18n.New("power.member", "Member %s is not serving. Run `salvor diagnose`.", m.Name))
 		}
 	}
 	return out
@@ -105,7 +107,9 @@ func expiringBefore(all []certs.HostReport, restart time.Time) (out []i18n.Text)
 			return len(c.Users) > 0 && c.NotAfter.After(time.Now()) && c.NotAfter.Before(restart) // the diagnosis reports those already expired
 		})
 		if i >= 0 {
-			out = append(out, i18n.New("power.certificate", m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(restart).Hours()/24)+1))
+			out = append(out, i18n.New("power.certificate",
+				"%s: %s expires on %s, before the planned power-on. Run `salvor certs renew --within %dd`.",
+				m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(restart).Hours()/24)+1))
 		}
 	}
 	return out
@@ -117,7 +121,8 @@ func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, systemNamespace
 	systemNamespaces = append([]string{"kube-system"}, systemNamespaces...)
 	for _, p := range pods {
 		if strings.Contains(strings.Join(p.Images, " "), "node-driver-registrar") {
-			systemNamespaces, s.Notes = append(systemNamespaces, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts")}
+			systemNamespaces, s.Notes = append(systemNamespaces, p.Namespace), []i18n.Text{i18n.New("warning.power-mounts",
+				"Volumes stay mounted. If their storage runs in this cluster, a host may hang during shutdown.")}
 		}
 	}
 	s.StatefulPods, s.SystemPods, s.ReadyPods = map[string][]string{}, map[string][]string{}, map[string][]string{}
@@ -132,7 +137,8 @@ func classifyPods(s *plan.Shutdown, pods []inventory.Pod, nodes, systemNamespace
 			s.StatefulPods[p.Node] = append(s.StatefulPods[p.Node], p.UID)
 		}
 		if p.RunsToCompletion && p.Phase == "Running" {
-			wontRestart = append(wontRestart, i18n.New("warning.power-once", p.Namespace+"/"+p.Name))
+			wontRestart = append(wontRestart, i18n.New("warning.power-once", "Pod %s may not run again once it is stopped.",
+				p.Namespace+"/"+p.Name))
 		} else if p.Ready && !strings.HasPrefix(p.Controller, "Node/") {
 			s.ReadyPods[p.Node] = append(s.ReadyPods[p.Node], p.UID)
 		}
@@ -145,10 +151,11 @@ func PlanOff(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o Stop
 	cfg := fleet.Config
 	s, in, objections := observeForStop(ctx, w, fleet, o, cfg.ClusterHosts())
 	for _, name := range UnlistedNodes(cfg, in) {
-		objections = append(objections, i18n.New("power.stranger", name))
+		objections = append(objections, i18n.New("power.stranger",
+			"Node %s is not in salvor.yaml and could not be reached, so it would keep running. Check SSH access to it, or add it to the file.", name))
 	}
 	if cfg.Vault == nil {
-		objections = append(objections, i18n.New("audit.no-vault"))
+		objections = append(objections, i18n.New("audit.no-vault", "salvor.yaml has no vault: see `salvor vault init --help`."))
 	}
 	switch {
 	case len(s.BootSessions) == 0:
@@ -156,7 +163,8 @@ func PlanOff(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, o Stop
 	case len(objections) > 0 && !o.Force:
 		return plan.Plan{}, i18n.WithHint(workflow.Refuse(objections), "pass --force to stop the cluster anyway")
 	case len(cfg.Hooks.PowerOn) == 0:
-		objections = append(objections, i18n.New("warning.power-no-hook"))
+		objections = append(objections, i18n.New("warning.power-no-hook",
+			"hooks.powerOn is not set, so you will have to power the hosts on manually."))
 	}
 	s.Notes = append(objections, s.Notes...)
 	return plan.PowerOff(cfg, s, caseName)
@@ -217,7 +225,7 @@ func FinalBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) 
 	defer v.Close()
 	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v})
 	if err == nil {
-		w.Progress.Print("%s", i18n.New("power.backup", done.Manifest.ID))
+		w.Progress.Print("%s", i18n.New("power.backup", "Backup %s is complete.", done.Manifest.ID))
 	}
 	return err
 }
@@ -228,13 +236,13 @@ func AwaitOff(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, case
 	for _, e := range entries {
 		var k action.Killed
 		if json.Unmarshal(e.Result, &k) == nil && len(k.Pods) > 0 {
-			out.Print("%s", i18n.New("power.killed", strings.Join(k.Pods, ", ")))
+			out.Print("%s", i18n.New("power.killed", "Killed after their grace period: %s.", strings.Join(k.Pods, ", ")))
 		}
 	}
 	for end := time.Now().Add(3 * time.Minute); err == nil && wait.Sleep(ctx, time.Second) == nil; {
 		up := remoteHostsStillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
-			out.Print("%s", i18n.New("power.off"))
+			out.Print("%s", i18n.New("power.off", "The hosts are shutting down. Run `salvor power on` to start them again."))
 			break
 		} else if time.Now().After(end) {
 			return i18n.Errorf("%w: hosts still running: %s", workflow.ErrVerdict, strings.Join(up, ", "))

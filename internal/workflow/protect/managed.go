@@ -180,7 +180,9 @@ func (s *Setup) planManaged(caseName string) (plan.Plan, error) {
 	case cluster.AgentSystemd:
 		_, err := queryAgent(s.Config, "/readyz")
 		a.Verified = a.Verified && err == nil
-		s.warnings = append(s.warnings, i18n.New("warning.plugin-as-root", s.Config.Managed.Kubeconfig))
+		s.warnings = append(s.warnings, i18n.New("warning.plugin-as-root",
+			"The unit uses %s as root. Whoever can change that file or its credential plugin can run commands as root.",
+			s.Config.Managed.Kubeconfig))
 	}
 	return plan.ProtectManaged(s.Config, a, caseName, s.warnings...)
 }

@@ -43,11 +43,14 @@ func (s *Setup) prepareDeployment(a *plan.ManagedAgent, want agentsetup.Deployme
 		}
 	}
 	if s.Config.Drill.Schedule != "" {
-		s.warnings = append(s.warnings, i18n.New("warning.no-drills-in-pod"))
+		s.warnings = append(s.warnings, i18n.New("warning.no-drills-in-pod",
+			"The Deployment runs no drills. Run `salvor drill` on this machine."))
 	}
 	if isServiceURL(s.secrets[webhookFile]) {
 		a.TestAlert = false
-		s.warnings = append(s.warnings, i18n.New("warning.webhook-in-cluster", "kubectl -n salvor exec deployment/salvor-agent -- /salvor agent --test-webhook"))
+		s.warnings = append(s.warnings, i18n.New("warning.webhook-in-cluster",
+			"The webhook is inside the cluster, so no test alert is sent. To send one: %s",
+			"kubectl -n salvor exec deployment/salvor-agent -- /salvor agent --test-webhook"))
 	}
 	staged := []bundle.File{{Data: want.Encode()}}
 	if len(s.deployed.Files) > 0 {

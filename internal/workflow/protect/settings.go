@@ -182,12 +182,16 @@ func (s *Setup) warnAboutReplaced() {
 		return slices.Contains(next.Recipients, key) || slices.Contains(next.Trusted, key)
 	})
 	if len(manual) > 0 {
-		s.warnings = append(s.warnings, i18n.New("warning.other-agent", strings.Join(manual, ", ")))
+		s.warnings = append(s.warnings, i18n.New("warning.other-agent",
+			"This replaces the manually installed agent on %s. To keep its vault and keys, pass its salvor.yaml with --config.",
+			strings.Join(manual, ", ")))
 	}
 	if len(targets) > 0 {
-		s.warnings = append(s.warnings, i18n.New("warning.target-dropped", strings.Join(targets, ", ")))
+		s.warnings = append(s.warnings, i18n.New("warning.target-dropped",
+			"Backups no longer go to %s. Those already there are kept.", strings.Join(targets, ", ")))
 	}
 	if len(keys) > 0 {
-		s.warnings = append(s.warnings, i18n.New("warning.key-dropped", strings.Join(keys, ", ")))
+		s.warnings = append(s.warnings, i18n.New("warning.key-dropped",
+			"The agents stop using these keys, which are not in salvor.yaml: %s", strings.Join(keys, ", ")))
 	}
 }

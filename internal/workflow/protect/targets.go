@@ -216,12 +216,15 @@ func (s *Setup) checkDirectories(ctx context.Context, named bool) error {
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(withEtcd)) {
-		s.warnings = append(s.warnings, i18n.New("warning.target-with-etcd", dir, strings.Join(withEtcd[dir], ", ")))
+		s.warnings = append(s.warnings, i18n.New("warning.target-with-etcd",
+			"%s is on etcd's file system on %s. A failed disk loses both.", dir, strings.Join(withEtcd[dir], ", ")))
 	}
 	if !outlivesNodes && s.Config.Managed != nil {
-		s.warnings = append(s.warnings, i18n.New("warning.only-on-machine"))
+		s.warnings = append(s.warnings, i18n.New("warning.only-on-machine",
+			"Backups are stored only on this machine, and are lost with it. Add an s3:// or sftp:// target."))
 	} else if !outlivesNodes {
-		s.warnings = append(s.warnings, i18n.New("warning.only-on-nodes"))
+		s.warnings = append(s.warnings, i18n.New("warning.only-on-nodes",
+			"Backups are stored only on the nodes, and are lost with them. Add an s3:// or sftp:// target."))
 	}
 	return nil
 }

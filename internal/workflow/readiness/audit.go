@@ -73,9 +73,10 @@ func auditHealers(ctx context.Context, fleet *rpc.Fleet) map[string]cluster.Know
 			out[name] = cluster.Unknown[[]i18n.Text]("%s", s.Explain())
 		case s.Value.Busy:
 		case s.Value.Off != "":
-			out[name] = cluster.Is([]i18n.Text{i18n.New("heal.is-off", name, s.Value.OffReason())})
+			out[name] = cluster.Is([]i18n.Text{heal.OffText(name, s.Value.OffReason())})
 		case time.Since(s.Value.Last.At) > heal.MaxObservationGap(fleet.Config.Heal):
-			out[name] = cluster.Is([]i18n.Text{i18n.New("audit.no-healer", name)})
+			out[name] = cluster.Is([]i18n.Text{i18n.New("audit.no-healer",
+				"No healer is running on %s. Check `systemctl status salvor-heal`.", name)})
 		}
 	}
 	return out

@@ -44,16 +44,17 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err == nil && !serves:
-			report(i18n.New("standby.gate-open"))
+			report(i18n.New("standby.gate-open", "The standby has not taken over, so the control plane on this host may start."))
 			return nil
 		case err == nil && !closed:
 			closed = true
-			report(i18n.New("standby.gate-shut", at))
+			report(i18n.New("standby.gate-shut",
+				"The standby at %s is serving this cluster's data, so the control plane on this host is blocked from starting. To join this host to the standby, run `systemctl disable --now salvor-gate`.", at))
 		case closed || time.Now().Before(end): // an API server that is still starting rejects all clients
 		case isAuthError(err):
 			return gateFailed(err)
 		default:
-			report(i18n.New("standby.gate-unsure", err))
+			report(i18n.New("standby.gate-unsure", "The standby did not respond, so the control plane on this host is starting: %s", err))
 			return nil
 		}
 	}

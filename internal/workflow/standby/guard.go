@@ -38,9 +38,10 @@ func (s *Standby) guard(ctx context.Context, h cluster.Host) {
 			if alerted {
 				e, alerted = notify.Critical("fenced-recovery", h.Name), false
 			}
-			s.alerts.Send(ctx, e, i18n.New("standby.disabled", h.Name))
+			s.alerts.Send(ctx, e, i18n.New("standby.disabled", "%s has come back, and its control plane is disabled.", h.Name))
 		} else if wait.Sleep(ctx, 2*time.Second) == nil && !alerted && !stillOff {
-			alerted = s.alerts.Send(ctx, notify.Critical("fenced", h.Name), i18n.New("standby.undisabled", h.Name, err))
+			alerted = s.alerts.Send(ctx, notify.Critical("fenced", h.Name),
+				i18n.New("standby.undisabled", "%s may be back, but is not disabled yet: %s", h.Name, err))
 		}
 	}
 }
@@ -119,7 +120,7 @@ func (s *Standby) members(ctx context.Context) (all []cluster.MemberEntry, known
 func (s *Standby) GateUnit() (string, error) {
 	state, err := s.stateDir.Read()
 	if err != nil || state.KubeSystemUID == "" {
-		return "", cmp.Or(err, workflow.Refuse([]i18n.Text{i18n.New("standby.no-copy")}))
+		return "", cmp.Or(err, workflow.Refuse([]i18n.Text{noCopyText()}))
 	}
 	g := Gate{KubeSystemUID: state.KubeSystemUID}
 	for _, n := range s.Own.APIServers() {

@@ -137,7 +137,7 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 		return out, err
 	}
 	if !s.stateDir.Intact(out.State) {
-		out.Obstacles = []i18n.Text{i18n.New("standby.no-copy")}
+		out.Obstacles = []i18n.Text{noCopyText()}
 		return out, nil
 	}
 	fleet, err := s.w.Fleet(s.Own)
@@ -178,7 +178,8 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 
 // Text describes how far the copy is behind the primary.
 func (s Status) Text() i18n.Text {
-	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
+	return i18n.New("standby.behind",
+		"The standby's copy is %s behind: revision %d, from backup %s.", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
 func (s *Standby) refreshInterval() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
@@ -205,11 +206,20 @@ func (s *Standby) Follow(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			alerted = alerted || s.alerts.Send(ctx, notify.Event{Event: "standby"}, i18n.New("standby.unready", err))
+			alerted = alerted || s.alerts.Send(ctx, notify.Event{Event: "standby"}, i18n.New("standby.unready", "The standby is not ready: %s", err))
 		case alerted:
 			alerted = !s.alerts.Send(ctx, notify.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.w.Progress.Log.Info("%s", now.Text())
 		}
 	}
+}
+
+// ServingText says that the standby has taken over.
+func ServingText() i18n.Text {
+	return i18n.New("standby.serves", "The standby is already serving the primary's data.")
+}
+
+func noCopyText() i18n.Text {
+	return i18n.New("standby.no-copy", "This host has no copy. Run `salvor standby follow` to maintain one.")
 }

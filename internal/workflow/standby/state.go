@@ -154,11 +154,11 @@ func Differing(a, b map[string]string) []string {
 // URL.
 func (s State) Mismatches(host string, c bundle.Command, primaryURL string) (out []i18n.Text) {
 	for _, name := range Differing(Settings(c), s.Settings) {
-		out = append(out, i18n.New("standby.differs", host, name))
+		out = append(out, i18n.New("standby.differs", "%s: the API server's --%s differs from the primary's.", host, name))
 	}
 	chain, _ := pki.ParsePEM(c.File(cmdline.Flags(c.Argv)["tls-cert-file"]))
 	if u, err := url.Parse(primaryURL); err == nil && (len(chain) == 0 || chain[0].VerifyHostname(u.Hostname()) != nil) {
-		out = append(out, i18n.New("standby.name", host, u.Hostname()))
+		out = append(out, i18n.New("standby.name", "%s: the API server's certificate is not valid for %s.", host, u.Hostname()))
 	}
 	return out
 }
@@ -170,7 +170,8 @@ func (s State) SpaceProblems(f cluster.Facts) (out []i18n.Text) {
 	for _, h := range f.Hosts {
 		for _, m := range h.Members {
 			if free := int64(m.Space.Value.FreeBytes); m.Space.OK && free < need {
-				out = append(out, i18n.New("standby.room", h.Name, m.Space.Value.Path, free>>20, need>>20))
+				out = append(out, i18n.New("standby.room",
+					"%s: %s has %d MiB free, but a takeover needs %d MiB.", h.Name, m.Space.Value.Path, free>>20, need>>20))
 			}
 		}
 	}

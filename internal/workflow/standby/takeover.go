@@ -29,7 +29,7 @@ func (s *Standby) Ready(ctx context.Context) (Status, error) {
 	s.tryRefresh(ctx)
 	now, err := s.Status(ctx)
 	if now.Serves {
-		now.Obstacles = append(now.Obstacles, i18n.New("standby.serves"))
+		now.Obstacles = append(now.Obstacles, ServingText())
 	}
 	if err != nil || len(now.Obstacles) > 0 {
 		return now, cmp.Or(err, workflow.Refuse(now.Obstacles))
@@ -51,7 +51,9 @@ func (s *Standby) Ready(ctx context.Context) (Status, error) {
 			continue
 		}
 		if pool, err := balancer.PoolOn(ctx, h, fleet.Config); err != nil || pool.Refused != "" {
-			return now, cmp.Or(err, workflow.Refuse([]i18n.Text{i18n.New("standby.haproxy", h.Name, i18n.Recorded(pool.Refused, pool.RefusedText))}))
+			return now, cmp.Or(err, workflow.Refuse([]i18n.Text{i18n.New("standby.haproxy",
+				"%s: HAProxy rejects its current configuration file, so it could not be switched to the standby: %s",
+				h.Name, i18n.Recorded(pool.Refused, pool.RefusedText))}))
 		}
 	}
 	return now, nil
@@ -60,7 +62,7 @@ func (s *Standby) Ready(ctx context.Context) (Status, error) {
 // tryRefresh refreshes the copy if it can. The vault may have been lost along with the primary.
 func (s *Standby) tryRefresh(ctx context.Context) {
 	if err := s.Refresh(ctx); err != nil {
-		s.w.Progress.Print("%s", i18n.New("standby.unrefreshed", err))
+		s.w.Progress.Print("%s", i18n.New("standby.unrefreshed", "The vault may have newer data than the copy: %s", err))
 	}
 }
 
@@ -102,13 +104,15 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Status, c
 		ports := nodes.Ports(cfg, h)
 		switch {
 		case answering[h.Name].Boot != "":
-			up, notes = append(up, h.Name), append(notes, i18n.New("warning.first-answers", h.Name, s.Own.Standby.Of))
+			up, notes = append(up, h.Name), append(notes, i18n.New("warning.first-answers",
+				"%s still responds and may have newer data. `salvor diagnose --config %s` may find a better option.", h.Name, s.Own.Standby.Of))
 			continue
 		case h.Gone && len(nodehealth.Probe(ctx, ports)) > 0:
-			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.not-gone", h.Name)})
+			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.not-gone", "%s is declared gone, but it still responds.", h.Name)})
 		case h.Gone: // nothing to fence
 		case len(cfg.Hooks.Fence) == 0 || hookHost == "":
-			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.silent", h.Name)})
+			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.silent",
+				"%[1]s does not respond, which does not prove that it is powered off. Configure hooks.fence and hooks.host for the primary, or power it off and add --gone %[1]s.", h.Name)})
 		default:
 			command, err := nodes.Hook(cfg, h, cfg.Hooks.Fence)
 			if err != nil {
@@ -155,7 +159,7 @@ func (s *Standby) PlanTakeover(ctx context.Context, fleet *rpc.Fleet, caseName s
 		return plan.Plan{}, err
 	}
 	if identity, err := backup.Identity(ctx, fleet); err != nil || identity.KubeSystemUID == have.KubeSystemUID { // check again, now that the hosts are locked
-		return plan.Plan{}, cmp.Or(err, workflow.Refuse([]i18n.Text{i18n.New("standby.serves")}))
+		return plan.Plan{}, cmp.Or(err, workflow.Refuse([]i18n.Text{ServingText()}))
 	}
 	pools, err := balancer.Pools(ctx, fleet)
 	if err != nil {
@@ -189,7 +193,7 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 	case !now.identified:
 		return plan.Plan{}, workflow.Refuse(now.Obstacles)
 	case now.Serves:
-		return plan.Plan{}, i18n.WithHint(workflow.Refuse([]i18n.Text{i18n.New("standby.serves")}), "two control planes must never serve the same cluster: undo the takeover with `salvor rollback` first")
+		return plan.Plan{}, i18n.WithHint(workflow.Refuse([]i18n.Text{ServingText()}), "two control planes must never serve the same cluster: undo the takeover with `salvor rollback` first")
 	}
 	return plan.Unfence(s.Primary, caseName)
 }

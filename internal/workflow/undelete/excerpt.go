@@ -66,7 +66,7 @@ func (p Pool) subset(ctx context.Context, w Wanted) (Pool, error) {
 			return Pool{}, err
 		}
 		if size += d.Bytes; size > maxExcerptBytes || len(picked.Objects) > maxExcerptObjects {
-			return Pool{}, i18n.Errorf("this restore of %d objects is too large to preview here: run the dry run in a terminal", len(picked.Objects))
+			return Pool{}, i18n.Errorf("this restore of %d {object|objects} is too large to preview here: run the dry run in a terminal", len(picked.Objects))
 		}
 		entries = append(entries, entry{Ref: e.Ref, decoded: &d})
 	}

@@ -96,7 +96,7 @@ func withholdValues(all []recreate.Tried) {
 		}
 		for j, note := range t.Notes {
 			if note.Key == "undelete.note.warning" || note.Key == "undelete.note.untried" {
-				t.Notes[j] = i18n.New(note.Key, safeMessage(t.Kind, strings.Join(note.Args, " ")))
+				t.Notes[j] = i18n.Stored(note.Key, safeMessage(t.Kind, strings.Join(note.Args, " ")))
 			}
 		}
 	}

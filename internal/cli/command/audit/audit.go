@@ -39,7 +39,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
 				err = showAudit(sess.UI, found)
 			}
 			if err == nil && golden != "" {
-				sess.UI.Noticef("%s", sess.UI.Message("audit.golden", golden))
+				sess.UI.Noticef("Writing images and binaries to %s …", golden)
 				err = readiness.Golden(c.Context(), fleet, golden)
 			}
 			return exit.IfFindings(found.Grade.AtLeast(audit.Grade(failOn)), err)

@@ -100,7 +100,7 @@ func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, op
 	} else {
 		sess.UI.SurviveHangup()
 		interval := min(opts.every, opts.duration/4) // check at least four times
-		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", opts.duration, interval))
+		sess.UI.Noticef("Monitoring for %s, every %s. Only changes are shown.", opts.duration, interval)
 		v, err = health.Bake(ctx, sess.Workflow(), fleet, opts.duration, interval)
 	}
 	switch {

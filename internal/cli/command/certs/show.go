@@ -28,8 +28,8 @@ type certRow struct {
 func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn string) error {
 	rows := certRows(ui, reports, failOn)
 	for _, ca := range []bool{false, true} { // the CAs have a table of their own
-		t := report.Table{Head: []string{ui.Message("certs.column.left"), ui.Message("certs.column.source"), ui.Message("certs.column.users"),
-			ui.Message("certs.column.signer"), ui.Message("certs.column.hosts")}}
+		t := report.Table{Head: []string{ui.Sprintf("days left"), ui.Sprintf("certificate"), ui.Sprintf("used by"),
+			ui.Sprintf("signed by"), ui.Sprintf("host")}}
 		for _, r := range rows {
 			if r.isCA == ca {
 				r.row.Cells = append(r.row.Cells, strings.Join(r.hosts, " "))
@@ -40,7 +40,7 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 			continue
 		}
 		if ca {
-			ui.Printf("\n%s\n", ui.Message("certs.head.cas"))
+			ui.Printf("\n%s\n", ui.Sprintf("CAs"))
 		}
 		ui.Table(t)
 	}
@@ -50,9 +50,9 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 			ui.Items(head, mark, texts)
 		}
 	}
-	showSection(ui.Message("certs.head.unread"), report.MarkOpen, unread)
-	showSection(ui.Message("certs.head.clock"), report.MarkBad, clocks)
-	showSection(ui.Message("certs.head.restart"), report.MarkWarn, restart)
+	showSection(ui.Sprintf("NOT CHECKED"), report.MarkOpen, unread)
+	showSection(ui.Sprintf("CLOCKS"), report.MarkBad, clocks)
+	showSection(ui.Sprintf("RESTART"), report.MarkWarn, restart)
 	ui.Printf("\n")
 	for _, l := range certSummary(ui, sum, failOn) {
 		ui.Items("", l.mark, []string{l.text})
@@ -61,7 +61,7 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 		ui.Printf("For the CA that is due: %s\n", next)
 	}
 	if sum.Untrusted > 0 || needsRenewal(reports, failOn) {
-		return ui.Printf("%s\n", ui.Message("certs.next"))
+		return ui.Linef("Next: salvor certs renew")
 	}
 	return nil
 }
@@ -94,26 +94,30 @@ type markedLine struct {
 func certSummary(ui *console.UI, s Summary, failOn string) []markedLine {
 	var out []markedLine
 	if s.Expired > 0 {
-		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.expired", s.Expired, s.Certificates)})
+		out = append(out, markedLine{report.MarkBad, ui.Sprintf("EXPIRED: %d of %d {certificate|certificates}.", s.Expired, s.Certificates)})
 	}
 	if s.NotYetValid > 0 {
-		out = append(out, markedLine{report.MarkBad, ui.Message("certs.sum.future", s.NotYetValid, s.Certificates)})
+		out = append(out, markedLine{report.MarkBad,
+			ui.Sprintf("NOT YET VALID: %d of %d {certificate|certificates}. A clock is wrong, or was wrong when they were issued.",
+				s.NotYetValid, s.Certificates)})
 	}
 	if s.Untrusted > 0 {
 		out = append(out, markedLine{report.MarkBad, ui.Sprintf("UNTRUSTED: the API's certificate is not signed by the cluster's CA.")})
 	}
 	if s.Ending > 0 {
-		out = append(out, markedLine{report.MarkWarn, ui.Message("certs.sum.ending", s.Ending, s.Certificates, failOn)})
+		out = append(out, markedLine{report.MarkWarn, ui.Sprintf("%d of %d {certificate|certificates} {1:2:expires|expire} within %s.",
+			s.Ending, s.Certificates, failOn)})
 	}
 	switch {
 	case s.Certificates == 0:
-		out = append(out, markedLine{report.MarkOpen, ui.Message("certs.sum.none")})
+		out = append(out, markedLine{report.MarkOpen, ui.Sprintf("No certificates were found.")})
 	case len(out) == 0:
 		mark := report.MarkGood
 		if time.Until(s.First) < cluster.RenewWithin {
 			mark = report.MarkWarn
 		}
-		out = append(out, markedLine{mark, ui.Message("certs.sum.well", s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
+		out = append(out, markedLine{mark, ui.Sprintf("{1:|All }%d {certificate is|certificates are} valid. The first expires on %s.",
+			s.Certificates, s.First.Format("2006-01-02 15:04 UTC"))})
 	}
 	return out
 }
@@ -123,7 +127,7 @@ func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, un
 	for _, m := range hosts {
 		switch {
 		case m.List == nil && m.Gone:
-			unread = append(unread, ui.Message("certs.gone", m.Host))
+			unread = append(unread, ui.Sprintf("%s: marked as gone in salvor.yaml", m.Host))
 			continue
 		case m.List == nil:
 			unread = append(unread, ui.Sprintf("%s: %s", m.Host, m.Explain()))
@@ -133,13 +137,15 @@ func certProblems(ui *console.UI, hosts []certs.HostReport) (restart, clocks, un
 			unread = append(unread, ui.Sprintf("%s: %s: %s", m.Host, u.Path, u.Explain()))
 		}
 		for _, p := range m.ProgramsToRestart() {
-			restart = append(restart, ui.Message("certs.restart", m.Host, p))
+			restart = append(restart, ui.Sprintf("%s: restart %s. It is using an older certificate than the one on disk.", m.Host, p))
 		}
 		switch d := time.Duration(m.Behind); {
 		case d > certs.MaxClockSkew:
-			clocks = append(clocks, ui.Message("certs.clock", m.Host, i18n.Ago(d)))
+			clocks = append(clocks, ui.Sprintf("%s: its clock is %s behind this host's. Correct it before you renew anything.",
+				m.Host, i18n.Ago(d)))
 		case d < -certs.MaxClockSkew:
-			clocks = append(clocks, ui.Message("certs.ahead", m.Host, i18n.Ago(-d)))
+			clocks = append(clocks, ui.Sprintf("%s: its clock is %s ahead of this host's. Correct it before you renew anything.",
+				m.Host, i18n.Ago(-d)))
 		}
 	}
 	return restart, clocks, unread
@@ -189,9 +195,9 @@ func newCertRow(ui *console.UI, host certs.HostReport, c cluster.Certificate, wi
 	}
 	switch host.State(c, cmp.Or(within, cluster.NoticePeriod(c))) {
 	case pki.Expired:
-		r.row.Mark, text = report.MarkBad, ui.Message("certs.expired", c.NotAfter.Format(time.DateOnly))
+		r.row.Mark, text = report.MarkBad, ui.Sprintf("expired (%s)", c.NotAfter.Format(time.DateOnly))
 	case pki.NotYetValid:
-		r.row.Mark, text = report.MarkBad, ui.Message("certs.future", c.NotBefore.Format(time.DateOnly))
+		r.row.Mark, text = report.MarkBad, ui.Sprintf("not valid before %s", c.NotBefore.Format(time.DateOnly))
 	case pki.Expiring:
 		r.row.Mark = report.MarkWarn
 	default:
@@ -200,7 +206,7 @@ func newCertRow(ui *console.UI, host certs.HostReport, c cluster.Certificate, wi
 	signer := commonName(c.Issuer)
 	switch {
 	case selfSigned:
-		signer = ui.Message("certs.itself")
+		signer = ui.Sprintf("self-signed")
 	case r.isCA && c.Issuer == c.Subject:
 		signer = ""
 	}
@@ -229,9 +235,9 @@ func certUsers(ui *console.UI, c certs.Certificate) string {
 		slices.Sort(out)
 		return strings.Join(out, ", ")
 	case c.Embedded:
-		return ui.Message("certs.people")
+		return ui.Sprintf("users (kubectl)")
 	case c.CA():
 		return ""
 	}
-	return ui.Message("certs.nobody")
+	return ui.Sprintf("unused on this host")
 }

@@ -80,7 +80,7 @@ func (s *demoRunner) causeIncident(ctx context.Context, c *demo.Cluster, agent *
 	if err != nil {
 		return err
 	}
-	s.progressf("  deleted the namespace %s with %d objects\n", demo.TeamNamespace, deleted)
+	s.progressf("  deleted the namespace %s with %d {object|objects}\n", demo.TeamNamespace, deleted)
 	if err := writer.WaitAcked(ctx, 2*warmUp); err != nil {
 		return err
 	}

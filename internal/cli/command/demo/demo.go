@@ -173,7 +173,7 @@ func showDemoResult(ui *console.UI, result Result) error {
 	}
 	ui.JSON("DemoResult", result)
 	for _, r := range result.Scenarios {
-		ui.Printf("\n%s: %s. Diagnosed %s %s.\n  %d writes acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
+		ui.Printf("\n%s: %s. Diagnosed %s %s.\n  %d {write|writes} acknowledged, %d lost. Recovery and verification took %.1f s.\n  case: %s\n",
 			r.Name, r.outcomeText, r.Level, r.Scenario, r.Acknowledged, r.Lost, r.RTOSeconds, r.Case)
 	}
 	if len(failed) > 0 {

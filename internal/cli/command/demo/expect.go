@@ -131,7 +131,7 @@ func (p *scenarioRun) checkLedger(ctx context.Context, want Expectation) []i18n.
 		wantLost = p.aftermath.Newer
 	}
 	if r.Lost != wantLost || r.Mismatched > 0 {
-		problems = append(problems, i18n.Textf("lost %d writes instead of %d (%d mismatched)", r.Lost, wantLost, r.Mismatched))
+		problems = append(problems, i18n.Textf("lost %d {write|writes} instead of %d (%d mismatched)", r.Lost, wantLost, r.Mismatched))
 	}
 	return problems
 }

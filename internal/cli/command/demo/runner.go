@@ -54,7 +54,7 @@ func newRunner(ctx context.Context, sess *session.Session, dir string, o options
 		return nil, i18n.Errorf("locate the salvor binary: %w", err)
 	}
 	s := &demoRunner{sess: sess, dir: dir, cases: o.cases, quiet: o.scenario == "all" || sess.UI.IsJSON()}
-	s.progressf("creating three etcd members in %s with %d objects and %d revisions …\n", dir, o.objects, 4*o.objects)
+	s.progressf("creating three etcd members in %s with %d {object|objects} and %d {revision|revisions} …\n", dir, o.objects, 4*o.objects)
 	s.template, err = demo.NewTemplate(ctx, filepath.Join(dir, "template"), []string{self, "demo-member"}, o.objects, 4*o.objects)
 	if err != nil {
 		return nil, err

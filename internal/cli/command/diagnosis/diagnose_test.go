@@ -16,7 +16,7 @@ import (
 func TestDiagnosisErrorAtCritical(t *testing.T) {
 	warning := []rules.Finding{{Severity: rules.Warning}}
 	critical := append([]rules.Finding{{Severity: rules.Critical}}, warning...)
-	unknown := []i18n.Text{i18n.New("unknown.hidden", "cp-1")}
+	unknown := []i18n.Text{i18n.Stored("unknown.hidden", "cp-1")}
 	for name, c := range map[string]struct {
 		d    diagnose.Diagnosis
 		want error

@@ -70,7 +70,8 @@ func explain(ui *console.UI, query string) error {
 		return showMatches(ui, matches)
 	}
 	if near := similarCodes(string(code)); len(near) > 0 {
-		return i18n.WithHint(exit.UsageError(i18n.New("page.unknown", query).Err()), "%s", i18n.New("page.near", strings.Join(near, ", ")))
+		return i18n.WithHint(exit.UsageError(i18n.Textf("unknown failure code %s; run `salvor explain` to list the codes", query).Err()), "%s",
+			i18n.Textf("did you mean %s?", strings.Join(near, ", ")))
 	}
 	return i18n.WithHint(exit.Usagef("no known failure matches %q", query), "try fewer words, list the codes with `salvor explain`, or run `salvor diagnose`")
 }
@@ -96,7 +97,7 @@ func showMatches(ui *console.UI, matches []rules.Code) error {
 
 func listCodes(ui *console.UI, codes []rules.Code) {
 	for _, c := range codes {
-		ui.Printf("%-42s %s\n", c, i18n.New("title."+string(c)).In(ui.Language()))
+		ui.Printf("%-42s %s\n", c, c.Title().In(ui.Language()))
 	}
 }
 
@@ -137,9 +138,9 @@ func explainID(text string) (i18n.Text, bool) {
 	case !ok:
 		return i18n.Text{}, false
 	case rounded != nil:
-		return i18n.New("page.id-rounded", text), true
+		return i18n.Textf("%s looks like a member ID that was rounded to a floating-point number, as jq does. No member has the rounded ID, so etcd returns \"member not found\". Use the hexadecimal ID from `etcdctl member list -w table`", text), true
 	}
-	return i18n.New("page.id-decimal", text, id), true
+	return i18n.Textf("%s is not a failure code. As a member ID it is %s in hexadecimal, the form that etcdctl and Salvor accept", text, id), true
 }
 
 func explainAll(ui *console.UI, lang i18n.Language) error {

@@ -154,25 +154,30 @@ func showDrill(ui *console.UI, r drill.Record) error {
 	if ui.IsJSON() {
 		return ui.JSON("Drill", r)
 	}
-	t := ui.NewTable("step", "took")
+	t := report.Table{Head: []string{ui.Sprintf("step"), ui.Sprintf("took")}}
 	for i, p := range slices.Concat(r.Phases, r.Wrecks) {
 		row := report.Row{Mark: console.MarkOf(p.Error == ""), Cells: []string{p.Name, i18n.Took(p.Took())}}
 		if p.Skipped {
-			row = report.Row{Cells: []string{ui.Message("drill.no-token"), ""}}
+			row = report.Row{Cells: []string{ui.Sprintf("No token was tested: production did not issue one, and no Secret contains one"), ""}}
 		} else if i < len(r.Phases) { // a scenario's name is not translated
-			row.Cells[0] = ui.Message("phase." + p.Name)
+			row.Cells[0] = p.Title().In(ui.Language())
 		}
 		t.Rows = append(t.Rows, row)
 	}
 	var notes []i18n.Text
 	if r.Succeeded() {
-		notes = append(notes, i18n.New("drill.sum", i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
+		notes = append(notes, i18n.New("drill.sum",
+			"RTO %s, RPO %s. %d {object|objects} of %d {kind|kinds}, %s of memory, Kubernetes %s.",
+			i18n.Took(r.RTO()), r.Lost(), r.Total(), len(r.Objects), i18n.Size(r.Memory), r.Version))
 	}
 	if r.Log != nil {
-		notes = append(notes, i18n.New("drill.log", r.Log.Revision, time.Duration(r.RPO)*time.Second))
+		notes = append(notes, i18n.New("drill.log",
+			"The shipped log was replayed to revision %d; the backup alone would lose %s of writes.",
+			r.Log.Revision, time.Duration(r.RPO)*time.Second))
 	}
 	for _, kind := range r.Uncounted() {
-		notes = append(notes, i18n.New("drill.uncounted", kind))
+		notes = append(notes, i18n.New("drill.uncounted",
+			"Skipped because it needs a conversion webhook or an API that the drill does not have: %s.", kind))
 	}
 	for _, f := range r.Findings {
 		notes = append(notes, f.Text)
@@ -186,9 +191,12 @@ func showDrills(ui *console.UI, all []drill.Record) error {
 	case ui.IsJSON():
 		return ui.JSON("Drills", Drills{all})
 	case len(all) == 0:
-		return ui.Printf("%s\n", ui.Message("drill.none"))
+		return ui.Linef("No drill has run yet. Run `salvor drill`.")
 	}
-	t := ui.NewTable("time", "machine", "rto", "rpo", "objects", "finding")
+	t := report.Table{Head: []string{
+		ui.Sprintf("time (UTC)"), ui.Sprintf("host"), ui.Sprintf("RTO"),
+		ui.Sprintf("RPO"), ui.Sprintf("Objects"), ui.Sprintf("finding"),
+	}}
 	for _, r := range all {
 		var codes []string
 		for _, f := range r.Findings {

@@ -31,9 +31,9 @@ type previewScreen struct {
 // showPreview prints what would happen to the volumes, and then to the other objects. Without --verbose,
 // it summarizes until that fits the given number of lines.
 func showPreview(ui *console.UI, w io.Writer, from undelete.Pool, p undelete.Preview, lines int) error {
-	source := ui.Message("undelete.source", from.What)
+	source := ui.Sprintf("From %s", from.What)
 	if !from.At.IsZero() {
-		source = ui.Message("undelete.source-at", from.What, from.At.Local().Format(time.DateTime))
+		source = ui.Sprintf("From %s, as it was at %s", from.What, from.At.Local().Format(time.DateTime))
 	}
 	var text strings.Builder
 	for attempt, limit := range []int{0, 0, 6, 3, 2, 1} {
@@ -62,11 +62,11 @@ func (s previewScreen) draw(w io.Writer, source string) error {
 			changed = append(changed, t)
 		}
 	}
-	toCreate := section{head: ui.Message("undelete.head.create", len(created))}
+	toCreate := section{head: ui.Sprintf("TO CREATE: %d", len(created))}
 	toCreate.add(report.MarkGood, s.names(created)...)
-	toChange := section{head: ui.Message("undelete.head.change", len(changed))}
+	toChange := section{head: ui.Sprintf("TO CHANGE: %d", len(changed))}
 	toChange.add(report.MarkWarn, describeDifferences(ui, changed)...)
-	notes := section{head: ui.Message("undelete.head.notes")}
+	notes := section{head: ui.Sprintf("NOTES")}
 	notes.add(report.MarkWarn, describeNotes(ui, s.Preview)...)
 	for _, part := range []section{toCreate, toChange, effectsSection(ui, s.Effects), s.skipped(), notes} {
 		errs = append(errs, part.write(ui, w, s.limit, s.dense))
@@ -140,7 +140,7 @@ func (s previewScreen) names(all []recreate.Ref) []string {
 }
 
 func (s previewScreen) reason(t recreate.Tried) string {
-	return s.ui.Message("undelete.why."+string(t.Why), t.ExplainDetail())
+	return t.ExplainWhy().In(s.ui.Language())
 }
 
 func lacksData(t recreate.Tried) bool { return t.IsClaim() && undelete.IsBlocked(t.Why) }
@@ -220,7 +220,7 @@ func (s previewScreen) skipped() section {
 		}
 		return item{report.MarkNone, s.reason(t)}
 	}, s.Skipped)
-	out := s.sectionOf(s.ui.Message("undelete.head.left", count+routine), groups)
+	out := s.sectionOf(s.ui.Sprintf("SKIPPED: %d", count+routine), groups)
 	if routine > 0 {
 		out.add(report.MarkNone, s.ui.Sprintf("Present, generated or obsolete: %d (--verbose lists them)", routine))
 	}

@@ -87,27 +87,27 @@ func listDeleted(ctx context.Context, sess *session.Session, opts undeleteOption
 
 func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenChildren int, targetFlags string) error {
 	since := r.Since.Local().Format(time.TimeOnly)
-	notes := []string{ui.Message("undelete.reach", since)}
+	notes := []string{ui.Sprintf("etcd's own history goes back to about %s. It is compacted every few minutes, so restore what you need soon.", since)}
 	if len(lines) == 0 {
-		notes = []string{ui.Message("undelete.none", since)}
+		notes = []string{ui.Sprintf("No user-created objects were deleted since about %s. For earlier deletions, use a backup: salvor undelete --source vault:newest KIND/NAME", since)}
 	} else {
-		t := report.Table{Head: []string{ui.Message("undelete.column.when"), ui.Message("undelete.column.object"), ui.Message("undelete.column.by"), ui.Message("undelete.column.size")}}
+		t := report.Table{Head: []string{ui.Sprintf("deleted"), ui.Sprintf("object"), ui.Sprintf("by"), ui.Sprintf("bytes")}}
 		for _, l := range lines {
 			t.Rows = append(t.Rows, report.Row{Cells: []string{deletionTime(ui, l.Between), l.String(), requester(l.By), strconv.Itoa(l.Bytes)}})
 		}
 		ui.Table(t)
-		notes = append(notes, ui.Message("undelete.times"))
+		notes = append(notes, ui.Sprintf("Times marked \"about\" are estimates, because etcd stores no timestamps."))
 		if r.Managed {
 			notes = append(notes, ui.Sprintf("The provider's audit log shows who deleted them."))
 		} else if !r.Audited {
-			notes = append(notes, ui.Message("undelete.no-audit"))
+			notes = append(notes, ui.Sprintf("Who deleted them is unknown, because no API server writes an audit log."))
 		}
 	}
 	if r.Since.IsZero() {
 		notes[0] = ui.Sprintf("Deletions in etcd's history: %d. It is unknown how far back it goes. For earlier ones, add --source vault:newest.", len(lines))
 	}
 	if hiddenChildren > 0 {
-		notes = append(notes, ui.Message("undelete.children", hiddenChildren))
+		notes = append(notes, ui.Sprintf("%d more {is|are} not shown: controllers recreate them, or they are obsolete. --with-children shows them.", hiddenChildren))
 	}
 	if i := slices.IndexFunc(lines, func(l deletedLine) bool { return l.Why != "" }); i >= 0 {
 		notes = append(notes, ui.Sprintf("Some objects cannot be read, such as %s: %s", lines[i].String(), lines[i].Why))
@@ -116,12 +116,12 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenC
 		notes = append(notes, ui.Sprintf("%s", u))
 	}
 	for _, u := range r.AuditErrors {
-		notes = append(notes, ui.Message("undelete.unasked", u))
+		notes = append(notes, ui.Sprintf("The audit log could not be read: %s", u))
 	}
 	if err := ui.Items("", report.MarkNone, notes); err != nil || len(lines) == 0 {
 		return err
 	}
-	return ui.Printf("%s\n", ui.Message("undelete.next", undeleteArgs(lines[0].Ref)+targetFlags))
+	return ui.Linef("Next: salvor undelete %s", undeleteArgs(lines[0].Ref)+targetFlags)
 }
 
 // undeleteArgs returns the arguments of `salvor undelete` that select an object.
@@ -141,9 +141,9 @@ func deletionTime(ui *console.UI, s deletions.Span) string {
 	case s.After.IsZero() && s.Before.IsZero():
 		return ui.Sprintf("unknown")
 	case s.After.IsZero():
-		return ui.Message("undelete.before", s.Before.Local().Format(time.TimeOnly))
+		return ui.Sprintf("before %s", s.Before.Local().Format(time.TimeOnly))
 	}
-	return ui.Message("undelete.about", s.Middle().Local().Format(time.TimeOnly))
+	return ui.Sprintf("about %s", s.Middle().Local().Format(time.TimeOnly))
 }
 
 // requester returns a short description of who requested a deletion.
@@ -235,7 +235,7 @@ func describeNotes(ui *console.UI, p undelete.Preview) (out []string) {
 	for _, note := range notes {
 		names := subjects[note]
 		if len(names) > 3 && !ui.Style().Verbose {
-			names = []string{ui.Sprintf("%s, like %d others,", names[0], len(names)-1)}
+			names = []string{ui.Sprintf("%s, like %d {other|others},", names[0], len(names)-1)}
 		}
 		for _, name := range names {
 			out = append(out, name+" "+note)
@@ -261,7 +261,7 @@ func countsByKind(ui *console.UI, all []recreate.Ref, limit int) string {
 		others += counts[kind]
 		delete(counts, kind)
 	}
-	return formatCounts(counts) + " " + ui.Message("undelete.more", others)
+	return formatCounts(counts) + " " + ui.Sprintf("… and %d more", others)
 }
 
 func formatCounts(counts map[string]int) string {
@@ -288,7 +288,7 @@ func namesByKind(ui *console.UI, all []recreate.Ref) []string {
 			names = append(names, sorted[i].Name)
 		}
 		if more := len(names) - namesShown; more > 0 && !ui.Style().Verbose {
-			names = append(names[:namesShown], ui.Message("undelete.more", more))
+			names = append(names[:namesShown], ui.Sprintf("… and %d more", more))
 		}
 		first.Name = strings.Join(names, ", ")
 		out = append(out, first.String())
@@ -311,16 +311,16 @@ func describeDifferences(ui *console.UI, all []recreate.Tried) []string {
 func describeFields(ui *console.UI, all []recreate.Difference) (lines []string) {
 	for i, d := range all {
 		if i == fieldsShown {
-			lines = append(lines, ui.Message("undelete.more", len(all)-i))
+			lines = append(lines, ui.Sprintf("… and %d more", len(all)-i))
 			break
 		}
 		switch {
 		case d.Before == "":
-			lines = append(lines, ui.Message("undelete.field.new", d.Path, d.After))
+			lines = append(lines, ui.Sprintf("%s: new: %s", d.Path, d.After))
 		case d.After == "":
-			lines = append(lines, ui.Message("undelete.field.gone", d.Path, d.Before))
+			lines = append(lines, ui.Sprintf("%s: removed, was %s", d.Path, d.Before))
 		default:
-			lines = append(lines, ui.Message("undelete.field.change", d.Path, d.Before, d.After))
+			lines = append(lines, ui.Message("undelete.field.change", "%s: %s → %s", d.Path, d.Before, d.After))
 		}
 	}
 	return lines

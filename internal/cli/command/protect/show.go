@@ -75,7 +75,7 @@ func showForecast(ui *console.UI, v cluster.Vault, f protect.Forecast) {
 	}
 	ui.Printf("Kept      %s\n", i18n.Join(tiers, "; "))
 	if f.Bytes > 0 {
-		ui.Printf("Space     about %s on each target, for %d backups of a %s db\n", i18n.Size(f.Bytes), f.Backups, i18n.Size(f.DBBytes))
+		ui.Printf("Space     about %s on each target, for %d {backup|backups} of a %s db\n", i18n.Size(f.Bytes), f.Backups, i18n.Size(f.DBBytes))
 	}
 	if f.Tightest != "" {
 		ui.Printf("          %s has %s available, apart from a reserve for etcd and the kubelet\n", cluster.PrintableLine(f.Tightest), i18n.Size(f.Room))

@@ -134,9 +134,9 @@ func TestRefusalListsHundredsOfHostsOnlyIfVerbose(t *testing.T) {
 	var hosts []string
 	for i := range 500 {
 		hosts = append(hosts, fmt.Sprint("worker-", i))
-		d.Unknown = append(d.Unknown, i18n.New("unknown.host", hosts[i], "no route to host"))
+		d.Unknown = append(d.Unknown, i18n.Stored("unknown.host", hosts[i], "no route to host"))
 	}
-	d.Summary = i18n.New("scenario.hidden", strings.Join(hosts, ", "))
+	d.Summary = i18n.Stored("scenario.hidden", strings.Join(hosts, ", "))
 	for _, verbose := range []bool{false, true} {
 		text, rows := refusalScreen(t, &console.UI{Lang: "en", Verbose: verbose}, plan.ErrInsufficientFacts, d, f)
 		if (rows > 30) != verbose || strings.Contains(text, "worker-499") != verbose {

@@ -86,7 +86,7 @@ func sendTestAlert(ctx context.Context, sess *session.Session) error {
 	if err := notify.New(sess.Workflow(), cfg).Test(ctx); err != nil {
 		return err
 	}
-	return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
+	return sess.UI.Linef("The webhook accepted the test message.")
 }
 
 // loadAgentConfig reads salvor.yaml, and checks that it has what an agent needs.

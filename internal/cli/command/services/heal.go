@@ -141,13 +141,13 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 		return err
 	}
 	defer fleet.Close()
-	statuses, t := fleet.Healers(ctx), sess.UI.NewTable("host", "state")
+	statuses, t := fleet.Healers(ctx), report.Table{Head: []string{sess.UI.Sprintf("host"), sess.UI.Sprintf("state")}}
 	bad := false
 	for _, h := range cfg.Hosts {
 		text := healerProblem(h.Name, statuses[h.Name], cfg.Heal)
 		healthy := text.IsZero()
 		if healthy {
-			text = i18n.New("heal.watches")
+			text = i18n.New("heal.watches", "Monitoring; no repair is needed.")
 		}
 		t.Rows = append(t.Rows, report.Row{Mark: console.MarkOf(healthy), Cells: []string{h.Name, text.In(sess.UI.Language())}})
 		bad = bad || !healthy
@@ -160,15 +160,15 @@ func showHealers(ctx context.Context, sess *session.Session, cfg cluster.Config)
 func healerProblem(host string, status cluster.Known[heal.Status], c cluster.Heal) i18n.Text {
 	switch s := status.Value; {
 	case !status.OK:
-		return i18n.New("heal.failed", status.Explain())
+		return i18n.New("heal.failed", "Failed: %s", status.Explain())
 	case s.Off != "":
-		return i18n.New("heal.is-off", host, s.OffReason())
+		return heal.OffText(host, s.OffReason())
 	case time.Since(s.Last.At) > heal.MaxObservationGap(c):
-		return i18n.New("heal.absent")
+		return i18n.New("heal.absent", "No healer is running. Check `systemctl status salvor-heal`.")
 	case !s.Last.Doubt.IsZero():
 		return s.Last.Doubt
 	case s.Last.Repair != "":
-		return i18n.New("heal.need", s.Last.Repair, s.Last.Host)
+		return i18n.New("heal.need", "Detected that %[2]s needs %[1]s.", s.Last.Repair, s.Last.Host)
 	}
 	return i18n.Text{}
 }
@@ -186,11 +186,12 @@ func replayHealing(ui *console.UI, c cluster.Heal, store heal.Store, span time.D
 		return ui.JSON("HealReplay", r)
 	}
 	for _, d := range r.Decisions {
-		text := ui.Message("heal.call", d.Call.In(ui.Language()))
+		text := ui.Message("heal.call", "Self-healing needs an operator. %s", d.Call.In(ui.Language()))
 		if d.Act {
-			text = ui.Message("heal.would", d.Repair, d.Host)
+			text = ui.Sprintf("Would have tried %s for %s.", d.Repair, d.Host)
 		}
 		ui.Printf("%s  %s\n", d.At.UTC().Format(time.RFC3339), cluster.PrintableLine(text))
 	}
-	return ui.Paragraphs(i18n.New("heal.replayed", r.Looks, observations[0].At.UTC().Format(time.RFC3339)))
+	return ui.Paragraphs(i18n.New("heal.replayed", "Replayed %d {observation|observations} since %s.",
+		r.Looks, observations[0].At.UTC().Format(time.RFC3339)))
 }

@@ -84,10 +84,12 @@ func acceptCluster(ctx context.Context, sess *session.Session, path string) erro
 		return err
 	}
 	if cfg.Vault != nil {
-		sess.UI.Noticef("%s", sess.UI.Message("next.accept-cluster", cfg.AcceptCommand()))
+		sess.UI.Noticef("Next: run `%s`, so that later recoveries restore this cluster and not the previous one.",
+			cfg.AcceptCommand())
 	}
 	sess.UI.JSON("Init", InitResult{Path: path, Members: []discover.FoundMember{}})
-	return sess.UI.Printf("%s\n", sess.UI.Message("next.identity-recorded", path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision))
+	return sess.UI.Linef("%s now records the cluster with the kube-system UID %s, at revision %d.",
+		path, cfg.Identity.KubeSystemUID, cfg.Identity.Revision)
 }
 
 // UpdateIdentity updates the identity in salvor.yaml after `salvor backup --new-cluster`. The
@@ -97,6 +99,6 @@ func UpdateIdentity(ctx context.Context, sess *session.Session, cfg cluster.Conf
 		return
 	}
 	if _, err := recordIdentity(ctx, sess, sess.ConfigFile()); err != nil {
-		sess.UI.Noticef("%s", sess.UI.Message("next.identity-stale", err))
+		sess.UI.Noticef("Warning: the identity in salvor.yaml was not updated: %s. Run `salvor init --new-cluster` to retry.", err)
 	}
 }

@@ -88,15 +88,15 @@ func acceptHost(sess *session.Session, c *cobra.Command, name, fingerprint strin
 	}
 	accepted, err := t.Accept(c.Context(), func(k *ssh.HostKeyError) (bool, error) { return acceptKey(c.Context(), sess.UI, k, fingerprint) })
 	for _, k := range accepted {
-		sess.UI.Printf("%s\n", i18n.New("host-key.accepted", k.Address, k.Type, k.Fingerprint))
+		sess.UI.Printf("%s\n", i18n.New("host-key.accepted", "%s: accepted %s %s", k.Address, k.Type, k.Fingerprint))
 	}
 	switch {
 	case errors.Is(err, ssh.ErrAuth): // the host keys were verified before authentication failed
-		fmt.Fprintln(sess.UI.Err, i18n.New("host-key.known-but", name, err).In(sess.UI.Language()))
+		fmt.Fprintln(sess.UI.Err, i18n.New("host-key.known-but", "%s: its host key is known, but %s", name, err).In(sess.UI.Language()))
 	case err != nil:
 		return err
 	case len(accepted) == 0:
-		return sess.UI.Printf("%s\n", i18n.New("host-key.known", name))
+		return sess.UI.Printf("%s\n", i18n.New("host-key.known", "%s: its host key is already known", name))
 	}
 	return nil
 }
@@ -113,6 +113,6 @@ func acceptKey(ctx context.Context, ui *console.UI, k *ssh.HostKeyError, fingerp
 	if !ui.Interactive() {
 		return false, i18n.WithHint(console.ErrDeclined, "cannot prompt without a terminal: verify the key, then add --fingerprint %s", k.Fingerprint)
 	}
-	err := ui.Confirm(ctx, "yes", i18n.New("ask.type-host-key"))
+	err := ui.Confirm(ctx, "yes", flags.HostKeyQuestion())
 	return err == nil, err
 }

@@ -101,7 +101,7 @@ func decodeObject(key, value []byte) (encrypted bool, err error) {
 func showCheck(ui *console.UI, r datadir.CheckReport) {
 	ui.JSON("SnapshotCheck", r)
 	for _, x := range r.Levels {
-		line := fmt.Sprintf("%s  %-8s %s", x.Name, ui.Message("rung."+string(x.State)), ui.Message("rung."+x.Name, i18n.Recorded(x.What, x.WhatText)))
+		line := fmt.Sprintf("%s  %-8s %s", x.Name, x.State.Text().In(ui.Language()), levelTitle(x.Name, i18n.Recorded(x.What, x.WhatText)).In(ui.Language()))
 		if x.Note != "" {
 			line = ui.Sprintf("%s: %s", line, i18n.Recorded(x.Note, x.NoteText))
 		}
@@ -109,17 +109,34 @@ func showCheck(ui *console.UI, r datadir.CheckReport) {
 		for _, d := range x.Damage {
 			at := ""
 			if d.Offset >= 0 {
-				at = ui.Message("rung.at", d.Offset)
+				at = ui.Sprintf(" at byte %d", d.Offset)
 			}
 			ui.Linef("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain())
 		}
 	}
 	switch {
 	case r.Passed:
-		ui.Linef("%s", ui.Message("rung.whole", r.Path, r.Levels[len(r.Levels)-1].Name))
+		ui.Linef("%s: intact (verified to level %s)", r.Path, r.Levels[len(r.Levels)-1].Name)
 	case r.Damaged():
-		ui.Linef("%s", ui.Message("rung.not-whole", r.Path))
+		ui.Linef("%s: NOT intact", r.Path)
 	default:
-		ui.Linef("%s", ui.Message("rung.not-proven", r.Path))
+		ui.Linef("%s: no damage found, but NOT verified as intact", r.Path)
 	}
+}
+
+// levelTitle returns what a level checks. The IDs let a translation use a short name instead.
+func levelTitle(name string, what i18n.Text) i18n.Text {
+	switch name {
+	case "L0":
+		return i18n.New("rung.L0", "%s", what)
+	case "L1":
+		return i18n.New("rung.L1", "%s", what)
+	case "L2":
+		return i18n.New("rung.L2", "%s", what)
+	case "L3":
+		return i18n.New("rung.L3", "%s", what)
+	case "L4":
+		return i18n.New("rung.L4", "%s", what)
+	}
+	return what
 }

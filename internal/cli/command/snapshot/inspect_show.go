@@ -45,9 +45,9 @@ func dbRows(s *console.Sheet, k cluster.Known[cluster.DB]) {
 		s.Row(i18n.Textf("applied entry"), "%d (etcd 3.4 and older do not record its term)", db.ConsistentIndex)
 	}
 	if db.InUse > 0 {
-		s.Row(i18n.Verbatim("db"), "%s, %s in use, pages of %d bytes", i18n.Size(db.Size), i18n.Size(db.InUse), db.PageSize)
+		s.Row(i18n.Verbatim("db"), "%s, %s in use, pages of %d {byte|bytes}", i18n.Size(db.Size), i18n.Size(db.InUse), db.PageSize)
 	} else {
-		s.Row(i18n.Verbatim("db"), "%s, pages of %d bytes", i18n.Size(db.Size), db.PageSize)
+		s.Row(i18n.Verbatim("db"), "%s, pages of %d {byte|bytes}", i18n.Size(db.Size), db.PageSize)
 	}
 	s.Row(i18n.Textf("versions"), "cluster %s, storage %s", console.NameOrNone(db.ClusterVersion), console.NameOrNone(db.StorageVersion))
 	for _, m := range db.Members {
@@ -75,11 +75,11 @@ func walRows(s *console.Sheet, d cluster.DataDir) {
 	}
 	l := d.Log.Value
 	s.Row(i18n.Textf("hard state"), "term %d, vote %s, commit %d", l.Term, l.Vote, l.Commit)
-	s.Row(i18n.Verbatim("WAL"), "entries %d to %d (term %d) in %d files", l.FirstIndex, l.LastIndex, l.LastTerm, len(l.Segments))
+	s.Row(i18n.Verbatim("WAL"), "entries %d to %d (term %d) in %d {file|files}", l.FirstIndex, l.LastIndex, l.LastTerm, len(l.Segments))
 	for _, g := range l.Segments {
-		s.Row(i18n.Text{}, "%s %s, %d entries", g.Name, i18n.Size(g.Size), g.Entries)
+		s.Row(i18n.Text{}, "%s %s, %d {entry|entries}", g.Name, i18n.Size(g.Size), g.Entries)
 	}
-	s.Row(i18n.Textf("replays to"), "entry %d of term %d; up to %d revisions beyond the db", l.ReachIndex, l.ReachTerm, l.RevisionsBeyondDB)
+	s.Row(i18n.Textf("replays to"), "entry %d of term %d; up to %d {revision|revisions} beyond the db", l.ReachIndex, l.ReachTerm, l.RevisionsBeyondDB)
 }
 
 func damageRows(s *console.Sheet, list []cluster.Damage) {
@@ -99,7 +99,7 @@ func inventoryRows(s *console.Sheet, v *inventory) {
 	if v == nil {
 		return
 	}
-	s.Row(i18n.Textf("live"), "%d keys, %s; %d with a lease, %d unreadable", v.Keys, i18n.Size(v.LiveBytes), v.Leased, v.Unreadable)
+	s.Row(i18n.Textf("live"), "%d {key|keys}, %s; %d with a lease, %d unreadable", v.Keys, i18n.Size(v.LiveBytes), v.Leased, v.Unreadable)
 	for _, part := range []struct {
 		title i18n.Text
 		list  []prefixUsage

@@ -168,7 +168,7 @@ func restore(ctx context.Context, ui *console.UI, input etcdInput, o restoreOpti
 		return err
 	}
 	if len(r.SameIDs) > 0 {
-		ui.Noticef("warning: %d members of the new cluster have the same IDs as old members, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
+		ui.Noticef("warning: %d {member|members} of the new cluster {has the same ID as an old member|have the same IDs as old members}, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
 	}
 	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token})
 }
@@ -258,7 +258,7 @@ func showRestored(ui *console.UI, r RestoreDocument) error {
 	sheet.Row(i18n.Textf("cluster ID"), "%s", r.ClusterID)
 	sheet.Row(i18n.Textf("token"), "%s", r.Token)
 	sheet.Row(i18n.Verbatim("revision"), "%d, compacted at %d", r.Revision, r.CompactRevision)
-	sheet.Row(i18n.Textf("content"), "%d live keys, %d revisions, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
+	sheet.Row(i18n.Textf("content"), "%d live {key|keys}, %d {revision|revisions}, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
 	for _, m := range r.Members {
 		sheet.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
 	}

@@ -173,7 +173,7 @@ func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error
 	sheet.Row(i18n.Textf("snapshot"), "%s", s.Image)
 	sheet.Row(i18n.Verbatim("sha256"), "%s", s.SHA256)
 	sheet.Row(i18n.Textf("size"), "%s", i18n.Size(s.Bytes))
-	sheet.Row(i18n.Verbatim("revision"), "%d, %d keys", s.Revision, s.Keys)
+	sheet.Row(i18n.Verbatim("revision"), "%d, %d {key|keys}", s.Revision, s.Keys)
 	if s.LogAlone != "" {
 		sheet.Row(i18n.Textf("from"), "%s alone, which starts at the first entry", s.WAL)
 		sheet.Row(i18n.Textf("not used"), "%s: %s", s.DB, i18n.Recorded(s.LogAlone, s.LogAloneText))
@@ -183,7 +183,7 @@ func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error
 	sheet.Row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
 	sheet.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
 	if s.AboveCommit > 0 {
-		sheet.Row(i18n.Textf("probable"), "%d later entries, which may have been acknowledged", s.AboveCommit)
+		sheet.Row(i18n.Textf("probable"), "%d later {entry|entries}, which may have been acknowledged", s.AboveCommit)
 	}
 	if s.Membership > 0 || s.V2 > 0 {
 		sheet.Row(i18n.Textf("skipped"), "%d membership or version entries, %d v2 API entries", s.Membership, s.V2)

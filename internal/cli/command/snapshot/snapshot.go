@@ -114,7 +114,7 @@ func completeDB(ctx context.Context, ui *console.UI, input etcdInput, scratch st
 		return "", done, i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", input.path)
 	}
 	if applied > 0 {
-		ui.Noticef("%s: including %d WAL entries that its db had not applied yet", input.path, applied)
+		ui.Noticef("%s: including %d WAL {entry|entries} that its db had not applied yet", input.path, applied)
 	}
 	return path, func() { _ = remove() }, nil
 }
@@ -130,6 +130,6 @@ func warnIfWALAhead(ctx context.Context, ui *console.UI, input etcdInput) {
 	if err != nil || !d.DB.OK || !d.Log.OK || d.Log.Value.ReachIndex <= d.DB.Value.ConsistentIndex {
 		return
 	}
-	ui.Noticef("warning: %s lacks %d entries that are in the WAL next to it, which can include acknowledged writes: pass the data dir %s instead",
+	ui.Noticef("warning: %s lacks %d {entry|entries} that {is|are} in the WAL next to it, which can include acknowledged writes: pass the data dir %s instead",
 		input.path, d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex, dir)
 }

@@ -88,14 +88,14 @@ func showStandby(ctx context.Context, ui *console.UI, s *standby.Standby) error 
 	case ui.IsJSON():
 		return exit.IfFindings(bad, ui.JSON("Standby", status))
 	case status.Serves:
-		lines = append(lines, i18n.New("standby.serves"))
+		lines = append(lines, standby.ServingText())
 	case !status.Fenced.IsZero():
-		lines = append(lines, i18n.New("standby.halfway"))
+		lines = append(lines, unfinishedText())
 	case status.Backup != "" && (status.Behind > 0 || len(lines) == 0):
 		lines = append(lines, status.Text())
 	}
 	if len(status.Pending) > 0 {
-		lines = append(lines, i18n.New("standby.pending", strings.Join(status.Pending, ", ")))
+		lines = append(lines, pendingText(strings.Join(status.Pending, ", ")))
 	}
 	return exit.IfFindings(bad, ui.Paragraphs(lines...))
 }
@@ -158,9 +158,19 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 		return s.PlanTakeover(ctx, r.Fleet, r.CaseName)
 	})
 	if fenced && (errors.Is(err, console.ErrDeclined) || errors.Is(err, plan.ErrRefused)) {
-		sess.UI.Noticef("%s", sess.UI.Message("standby.halfway"))
+		sess.UI.Noticef("%s", unfinishedText())
 	} else if err == nil && len(poweredOff) > 0 {
-		sess.UI.Noticef("%s", sess.UI.Message("standby.pending", strings.Join(poweredOff, ", ")))
+		sess.UI.Noticef("%s", pendingText(strings.Join(poweredOff, ", ")))
 	}
 	return err
+}
+
+func unfinishedText() i18n.Text {
+	return i18n.New("standby.halfway",
+		"The takeover is not finished. Run `salvor standby takeover` to continue, or `salvor standby unfence` to abort.")
+}
+
+func pendingText(hosts string) i18n.Text {
+	return i18n.New("standby.pending",
+		"Powered off but not disabled: %s. Keep `salvor standby follow` running on this host; it disables them when they come back.", hosts)
 }

@@ -291,13 +291,13 @@ func logFailed(c backup.LogCheck) bool { return !c.OK }
 func showLogChecks(ui *console.UI, all []backup.LogCheck) {
 	for _, c := range all {
 		if c.OK {
-			ui.Linef("%s", ui.Message("log.checked", c.Target, c.First, c.Last))
+			ui.Linef("The shipped log on target %s is readable from entry %d to %d.", c.Target, c.First, c.Last)
 		}
 		for _, problem := range i18n.RecordedAll(c.Problems, c.ProblemTexts) {
-			ui.Linef("%s", ui.Message("log.check-failed", c.Target, problem))
+			ui.Linef("The shipped log on target %s CANNOT BE REPLAYED: %s", c.Target, problem)
 		}
 	}
 	if slices.ContainsFunc(all, logFailed) {
-		ui.Linef("%s", ui.Message("log.check-advice"))
+		ui.Linef("If these entries follow the newest backup, run `salvor backup`, so that a recovery does not need them.")
 	}
 }

@@ -84,7 +84,8 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, opts initO
 	}
 	if c := cfg.Vault; len(c.Recipients) == 0 && c.PassphraseFile == "" && !c.Plain {
 		recipient := cmp.Or(result.Recipient, "age1…")
-		ui.Printf("%s\n  recipients: [%s]\n", ui.Message("vault.no-recipient"), recipient)
+		ui.Printf("%s\n  recipients: [%s]\n",
+			ui.Sprintf("NO RECIPIENT  backups could not be decrypted, so none are taken. Add this under vault:"), recipient)
 	}
 	if cfg.Vault.SigningKey == "" {
 		return i18n.WithHint(i18n.Errorf("no signing key file is configured"), "set vault.signingKey, for example to /etc/salvor/vault.sign, or pass --signing-key")

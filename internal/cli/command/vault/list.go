@@ -137,7 +137,7 @@ func runList(ctx context.Context, ui *console.UI, v *backup.Vault) error {
 			fmt.Sprint(len(l.Missing)), describeCopies(ui, l))
 	}
 	if len(lines) > 10 && !severalClusters(lines) { // the first lines have probably scrolled off the screen
-		ui.Printf("%d backups; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), newestProven(ui, lines))
+		ui.Printf("%d {backup|backups}; the newest %s (%s ago), %s\n", len(lines), lines[0].ID, i18n.Ago(max(0, time.Since(lines[0].Created))), newestProven(ui, lines))
 	}
 	printVaultProblems(ui, cat.Problems)
 	return catalogError(cat)

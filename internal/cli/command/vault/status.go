@@ -110,7 +110,7 @@ func veleroBackups(ctx context.Context, sess *session.Session, cfg cluster.Confi
 	defer cancel()
 	all, err := fleet.Velero(ctx)
 	if err != nil && sess.UI.Format == "text" {
-		sess.UI.Printf("%s\n", sess.UI.Message("velero.unknown"))
+		sess.UI.Linef("Cannot tell whether Velero has backups: no API server responded in time.")
 	}
 	return all
 }
@@ -163,11 +163,11 @@ func backupRows(t *console.Sheet, what i18n.Text, s retention.BackupStatus) {
 		return
 	}
 	t.Row(what, "%s, %s old", s.Backup, i18n.Ago(s.Age))
-	t.Row(i18n.Text{}, "%d copies on %d media (%s); offsite %d, offline %d, locked %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
+	t.Row(i18n.Text{}, "%d {copy|copies} on %d {medium|media} (%s); offsite %d, offline %d, locked %d", len(s.Copies), len(s.Media), strings.Join(s.Copies, ", "),
 		s.Offsite, s.Offline, s.Immutable)
 }
 
 func describeObjectives(o retention.Objectives) i18n.Text {
-	return i18n.Textf("objectives: %d copies, %d media, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
+	return i18n.Textf("objectives: %d {copy|copies}, %d {medium|media}, %d offsite, %d offline; newest within %s, proven within %s", o.Copies, o.Media, o.Offsite, o.Offline,
 		i18n.Ago(o.RPO), i18n.Ago(o.ProofAge))
 }

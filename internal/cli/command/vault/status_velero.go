@@ -56,7 +56,7 @@ func showVelero(ui *console.UI, s velero.Status, now time.Time) {
 		ui.Linef("%s: %s, %s old", b.Name, b.Phase, i18n.Ago(now.Sub(b.At)))
 		problems := ui.TranslateAll(b.Problems)
 		if more := len(problems) - maxVeleroProblems; more > 1 && !ui.Verbose {
-			problems = append(problems[:maxVeleroProblems], ui.Sprintf("%d more problems: --verbose shows them.", more))
+			problems = append(problems[:maxVeleroProblems], ui.Sprintf("%d more {problem|problems}: --verbose shows {it|them}.", more))
 		}
 		ui.Items("", report.MarkBad, problems)
 		if len(problems) == 0 && b.Finished() {

@@ -99,14 +99,15 @@ func readTimeline(ctx context.Context, ui *console.UI, v *backup.Vault, name str
 func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 	local := func(eventTable time.Time) string { return eventTable.Local().Format(time.DateTime) }
 	for _, r := range d.Reaches {
-		ui.Printf("%s\n", ui.Message("timeline.reach", local(r.From), local(r.To), r.To.Local().Format("MST")))
+		ui.Linef("You can recover to any point in time from %s to %s %s.",
+			local(r.From), local(r.To), r.To.Local().Format("MST"))
 	}
-	ui.Printf("%s\n\n", ui.Message("timeline.read", d.Writes, local(d.Since)))
+	ui.Printf("%s\n\n", ui.Sprintf("Writes since %[2]s: %[1]d.", d.Writes, local(d.Since)))
 	events := d.Events
 	if !all {
 		events = notableEvents(events)
 	}
-	eventTable := report.Table{Head: []string{ui.Message("timeline.column.when"), ui.Message("timeline.column.before"), ui.Message("timeline.column.what")}}
+	eventTable := report.Table{Head: []string{ui.Sprintf("when"), ui.Sprintf("revision before"), ui.Sprintf("event")}}
 	for _, e := range events {
 		before := "?"
 		if e.RevisionBefore > 0 {
@@ -114,7 +115,7 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 		}
 		eventTable.Rows = append(eventTable.Rows, report.Row{Cells: []string{local(e.At), before, eventText(ui, e)}})
 	}
-	writerTable := report.Table{Head: []string{ui.Message("timeline.column.writes"), ui.Message("timeline.column.writer")}}
+	writerTable := report.Table{Head: []string{ui.Sprintf("writes"), ui.Sprintf("resource (field manager)")}}
 	for _, one := range d.Writers {
 		writerTable.Rows = append(writerTable.Rows, report.Row{Cells: []string{strconv.Itoa(one.Writes), cluster.PrintableLine(one.String())}})
 	}
@@ -125,12 +126,12 @@ func showTimeline(ui *console.UI, d TimelineDocument, all bool) error {
 		}
 	}
 	if hidden := len(d.Events) - len(events); hidden > 0 {
-		ui.Printf("%s\n", ui.Message("timeline.hidden", hidden))
+		ui.Linef("Smaller events hidden: %d. Use --all to show them.", hidden)
 	}
 	if len(events) == 0 {
-		return ui.Printf("%s\n", ui.Message("timeline.none"))
+		return ui.Linef("No deletions or write bursts were found. Use --since to search further back.")
 	}
-	return ui.Printf("%s\n", ui.Message("timeline.next"))
+	return ui.Printf("%s\n", ui.Sprintf("Restore objects:     salvor undelete --source vault:newest@REVISION --all-in NAMESPACE\nRewind the cluster:  salvor recover --revision REVISION"))
 }
 
 // notableEvents trims the events to one screen. It first drops small routine events, such as pod
@@ -158,13 +159,13 @@ func eventText(ui *console.UI, e timeline.Event) string {
 	subject := cluster.PrintableLine(e.Subject)
 	switch {
 	case e.Kind == timeline.RangeDeleted:
-		return ui.Message("timeline.range-deleted", subject)
+		return ui.Sprintf("key range starting at %s deleted directly in etcd", subject)
 	case e.Kind == timeline.Burst:
-		return ui.Message("timeline.burst", e.Count, max(time.Second, e.Until.Sub(e.At).Round(time.Second)), subject)
+		return ui.Sprintf("%d {write|writes} in %s, mostly %s", e.Count, max(time.Second, e.Until.Sub(e.At).Round(time.Second)), subject)
 	case e.Kind == timeline.NamespaceDeleted:
-		return ui.Message("timeline.namespace-deleted", subject, e.Count)
+		return ui.Sprintf("delete/%s, with its objects: %d", subject, e.Count)
 	case e.Count > 1:
-		return ui.Message("timeline.deleted-many", subject, e.Count-1)
+		return ui.Sprintf("delete/%s and %d more", subject, e.Count-1)
 	}
-	return ui.Message("timeline.deleted", subject)
+	return ui.Sprintf("delete/%s", subject)
 }

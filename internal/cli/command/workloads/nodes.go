@@ -129,10 +129,15 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, man
 			return readErr
 		}
 	}
-	t := sess.UI.NewTable("node", "state", "age", "pods", "claim", "zone", "machine")
+	t := report.Table{Head: []string{
+		sess.UI.Sprintf("node"), sess.UI.Sprintf("state"), sess.UI.Sprintf("age"),
+		sess.UI.Sprintf("pods"), sess.UI.Sprintf("PVC"), sess.UI.Sprintf("zone"),
+		sess.UI.Sprintf("host"),
+	}}
 	var nextSteps []string
 	if len(observed.Together) > 0 {
-		nextSteps = append(nextSteps, observed.Cause().In(sess.UI.Language()), sess.UI.Message("nodes.hold"))
+		nextSteps = append(nextSteps, observed.Cause().In(sess.UI.Language()),
+			sess.UI.Sprintf("To keep their pods from overloading the remaining nodes, run `salvor nodes hold`."))
 	}
 	advised := map[string]bool{}
 	for _, node := range observed.Nodes {
@@ -142,15 +147,12 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, man
 		}
 		if node.State != nodehealth.Ready || node.Released {
 			mark, claims, machine = report.MarkBad, strings.Join(node.Claims, " "), cmp.Or(node.Machine, node.ProviderID)
-			advice := "nodes.if-" + string(node.State)
-			if node.Released {
-				advice = "nodes.if-released"
-			}
-			if !advised[advice] { // give each advice once, for the first node that needs it
-				advised[advice], nextSteps = true, append(nextSteps, sess.UI.Message(advice, node.Name))
+			if advice := nodeAdvice(node); !advised[advice.Key] { // give each advice once, for the first node that needs it
+				advised[advice.Key], nextSteps = true, append(nextSteps, advice.In(sess.UI.Language()))
 			}
 		}
-		t.Rows = append(t.Rows, report.Row{Mark: mark, Cells: []string{node.Name, sess.UI.Message("node." + string(node.State)), age, strconv.Itoa(node.Pods), claims, node.Zone, machine}})
+		t.Rows = append(t.Rows, report.Row{Mark: mark,
+			Cells: []string{node.Name, node.State.Text().In(sess.UI.Language()), age, strconv.Itoa(node.Pods), claims, node.Zone, machine}})
 	}
 	sess.UI.JSON("Nodes", observed.Outage)
 	sess.UI.Table(t)
@@ -159,7 +161,7 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, man
 			nextSteps = append(nextSteps, sess.UI.Sprintf("These commands act on the cluster in salvor.yaml, which may be a different one. To write that file for this cluster, run `salvor init %s`.",
 				strings.Join(managed.Args(), " ")))
 		}
-		sess.UI.Items(sess.UI.Message("nodes.next"), report.MarkWarn, nextSteps)
+		sess.UI.Items(sess.UI.Sprintf("NEXT"), report.MarkWarn, nextSteps)
 	}
 	return exit.IfFindings(len(nextSteps) > 0, readErr)
 }
@@ -181,4 +183,24 @@ cannot start an empty cluster. Run "salvor recover" afterwards.`,
 		p, r.Files, err = nodes.PlanRepair(ctx, r.Workflow, r.Fleet, r.Args[0], r.CaseName)
 		return p, err
 	})
+}
+
+// nodeAdvice says what to do about a node that has failed or was released.
+func nodeAdvice(node nodehealth.NodeStatus) i18n.Text {
+	if node.Released {
+		return i18n.Textf("%[1]s is out of service. Run `salvor nodes return %[1]s` when it is back, or `salvor nodes replace %[1]s` if it is lost.", node.Name)
+	}
+	switch node.State {
+	case nodehealth.Unseen:
+		return i18n.Textf("%s is running, and its pods may be too. Do not delete them. Run `salvor diagnose` to check its kubelet.", node.Name)
+	case nodehealth.CutOff:
+		return i18n.Textf("%s is running but cannot reach any API server. Fix the network; its pods may still be writing.", node.Name)
+	case nodehealth.Stopped:
+		return i18n.Textf("Start the kubelet on %[1]s, or run `salvor nodes release %[1]s`.", node.Name)
+	case nodehealth.Silent:
+		return i18n.Textf("%[1]s does not respond, but may still be writing. `salvor nodes release %[1]s` first requires confirmation that it is powered off.", node.Name)
+	case nodehealth.Dead:
+		return i18n.Textf("To move its pods and volumes to other nodes, run `salvor nodes release %s`.", node.Name)
+	}
+	return i18n.Text{}
 }

@@ -63,19 +63,20 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 	case sess.UI.IsJSON():
 		return sess.UI.JSON("Quarantine", s)
 	case len(s.Waves) == 0:
-		return sess.UI.Printf("%s\n", sess.UI.Message("quarantine.nothing"))
+		return sess.UI.Linef("Nothing is suspended.")
 	}
-	sess.UI.Printf("%s\n", sess.UI.Message("quarantine.since", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since))))
+	sess.UI.Linef("In quarantine since %s (%s).", s.Since.UTC().Format(time.RFC3339), i18n.Ago(time.Since(s.Since)))
 	for _, wave := range s.Waves {
 		var lines []i18n.Text
 		if len(wave.Who) > 0 {
-			lines = append(lines, i18n.New("quarantine.who", strings.Join(wave.Who, ", ")))
+			lines = append(lines, i18n.New("quarantine.who", "Suspended: %s", strings.Join(wave.Who, ", ")))
 		}
 		for _, o := range wave.Objects {
-			lines = append(lines, i18n.New("quarantine.object", o))
+			lines = append(lines, i18n.New("quarantine.object", "Changed: %s", o))
 		}
 		sess.UI.Items(string(wave.Wave), report.MarkNone, sess.UI.TranslateAll(workflow.LimitNotes(append(lines, wave.Would...))))
 	}
-	sess.UI.Items(sess.UI.Message("quarantine.free"), report.MarkNone, []string{sess.UI.Message("quarantine.workloads", cmp.Or(strings.Join(s.Free, ", "), "–"))})
-	return sess.UI.Printf("\n%s\n", sess.UI.Message("quarantine.next", s.Waves[0].Wave))
+	sess.UI.Items(sess.UI.Sprintf("not suspended"), report.MarkNone, []string{sess.UI.Sprintf("Users, kubelets, workload and service controllers, and these accounts: %s",
+		cmp.Or(strings.Join(s.Free, ", "), "–"))})
+	return sess.UI.Printf("\n%s\n", sess.UI.Sprintf("Next: salvor quarantine lift %s", s.Waves[0].Wave))
 }

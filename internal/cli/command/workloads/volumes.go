@@ -95,10 +95,14 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 	if ui.IsJSON() {
 		return ui.JSON("Volumes", d)
 	}
-	t := ui.NewTable("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
+	t := report.Table{Head: []string{
+		ui.Sprintf("PVC"), ui.Sprintf("volume"), ui.Sprintf("state"),
+		ui.Sprintf("driver"), ui.Sprintf("handle"), ui.Sprintf("node"),
+		ui.Sprintf("zone"), ui.Sprintf("reclaim"), ui.Sprintf("protected by"),
+	}}
 	withoutCopy, endangered := 0, 0
 	for _, v := range d.Volumes {
-		mark, copied := report.MarkWarn, ui.Message("volumes.no-copy")
+		mark, copied := report.MarkWarn, ui.Sprintf("none")
 		if len(v.Copies) > 0 {
 			c := v.Copies[0]
 			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
@@ -116,7 +120,8 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 	if len(d.Unlisted) > 0 {
 		return ui.Linef("Volumes or backups may be missing here, because these resources are unknown: %s", strings.Join(d.Unlisted, ", "))
 	}
-	return ui.Printf("%s\n", ui.Message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread))
+	return ui.Linef("Volumes: %d. Without a backup known to the cluster: %d. About to be deleted (✗): %d. Unreadable: %d.",
+		len(d.Volumes), withoutCopy, endangered, d.Unread)
 }
 
 func rebindCommand(sess *session.Session) *cobra.Command {

@@ -23,56 +23,29 @@ func addressRules() []rule {
 			code: AddressOnTwoHosts, severity: Critical, needs: []Need{NeedAddresses, NeedNeighbours},
 			find: findDuplicateAddresses, params: []string{"hosts"},
 			rate: rateDuplicateAddress, transient: true,
-			title: text{"Same IP address on two hosts", "两台主机使用同一 IP 地址"},
-			finding: text{
-				"The address {subject} is on {hosts} at the same time, so clients alternate between them.",
-				"地址 {subject} 同时出现在 {hosts} 上：客户端一会儿连到这台，一会儿连到那台。",
-			},
-			repair: text{
-				"Find out why both hosts claim it (VRRP blocked, kube-vip without a leader), and remove the address from one of them.",
-				"查明为何两台都持有它（VRRP 被阻断、kube-vip 选不出 leader），并从其中一台移除。",
-			},
-			wrong: text{
-				"Restarting API servers or etcd: they are healthy, and only the network path to them keeps changing.",
-				"重启 API server 或 etcd：它们没有问题，变来变去的只是通路。",
-			},
+			title:      "Same IP address on two hosts",
+			finding:    "The address {subject} is on {hosts} at the same time, so clients alternate between them.",
+			repair:     "Find out why both hosts claim it (VRRP blocked, kube-vip without a leader), and remove the address from one of them.",
+			wrong:      "Restarting API servers or etcd: they are healthy, and only the network path to them keeps changing.",
 			references: []string{"kube-vip/kube-vip#665"},
 		},
 		{
 			code: AddressNotHere, severity: Critical, needs: []Need{NeedAddresses},
 			find: findLostAddress, params: []string{"address", "where"},
-			title: text{"Host has lost its IP address", "主机的 IP 地址变了"},
-			finding: text{
-				"{subject} does not have the address {address}, which is set in {where}. Processes that listen on it cannot start.",
-				"{subject} 上没有地址 {address}，而 {where} 用的是它：监听该地址的进程无法启动。",
-			},
-			repair: text{
-				"If the address has changed permanently, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
-				"如果地址已永久变更，执行 `salvor recover --readdress 旧=新`。如果是意外丢失，把它加回来：`ip addr add 地址/32 dev 网卡`。",
-			},
-			wrong: text{
-				"`kubeadm reset` or `kubeadm init`: that creates a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
-				"执行 `kubeadm reset` 或 `kubeadm init`：那会生成带新 CA 的新集群。peer URL 保存在数据里，不只在启动参数中。",
-			},
+			title:      "Host has lost its IP address",
+			finding:    "{subject} does not have the address {address}, which is set in {where}. Processes that listen on it cannot start.",
+			repair:     "If the address has changed permanently, run `salvor recover --readdress OLD=NEW`. If it was lost by accident, add it again: `ip addr add ADDRESS/32 dev DEVICE`.",
+			wrong:      "`kubeadm reset` or `kubeadm init`: that creates a new cluster with new CAs. Peer URLs are stored in the data, not only in flags.",
 			messages:   []string{"bind: cannot assign requested address"},
 			references: []string{"kubernetes/kubeadm#338", "kubernetes/kubernetes#88648"},
 		},
 		{
 			code: AddressOutdated, severity: Critical, needs: []Need{NeedAddresses},
 			find: findOutdatedAddresses, params: []string{"files"},
-			title: text{"Files have a host's old address or name", "文件中仍是主机的旧地址或旧主机名"},
-			finding: text{
-				"{subject} has files that lack the new address or name: {files}.",
-				"{subject} 上有文件尚未使用新地址或新主机名：{files}。",
-			},
-			repair: text{
-				"`salvor recover`, with the same `--readdress`, updates the files and certificates and restarts what uses them.",
-				"`salvor recover`（带相同的 `--readdress`）会更新这些文件和证书，并重启使用它们的组件。",
-			},
-			wrong: text{
-				"Editing only the manifests: certificates, kubeconfigs and etcd's member list have the address too.",
-				"只修改 manifest：证书、kubeconfig 和 etcd 成员列表中也有该地址。",
-			},
+			title:      "Files have a host's old address or name",
+			finding:    "{subject} has files that lack the new address or name: {files}.",
+			repair:     "`salvor recover`, with the same `--readdress`, updates the files and certificates and restarts what uses them.",
+			wrong:      "Editing only the manifests: certificates, kubeconfigs and etcd's member list have the address too.",
 			references: []string{"kubernetes/kubeadm#338"},
 		},
 	}

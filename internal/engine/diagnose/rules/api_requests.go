@@ -24,19 +24,10 @@ func apiRequestRules() []rule {
 			causes: []Code{OutOfMemory, APICannotDecrypt, APIEtcdUnreachable},
 			find:   findOverloaded, params: []string{"who", "line"},
 			rate: rateOverloaded, transient: true,
-			title: text{"API server rejects requests (429)", "API server 过载，拒绝请求（429）"},
-			finding: text{
-				"{subject}: the API server rejects requests from {who} with status 429 ({line}). It receives more requests than its concurrency limits allow.",
-				"{subject}：API server 以 429 拒绝了 {who} 的请求（{line}）：请求量超过了它允许的并发。",
-			},
-			repair: text{
-				"Find the client: check apiserver_flowcontrol_rejected_requests_total by flow schema (`kubectl get --raw /metrics`), or the audit log by user agent. It is often an operator that lists everything, a crash-looping agent or a script. Pause it, and give it its own flow schema and a priority level with few seats (API Priority and Fairness). After an outage, or if API servers run out of memory, take them out of the load balancer and give them more memory for a while. Add them back one at a time, waiting until each is ready and stable, because every start makes clients list everything again.",
-				"先找出是谁在请求：按 flow schema 查看 apiserver_flowcontrol_rejected_requests_total（`kubectl get --raw /metrics`），或按 user agent 查审计日志。暂停该客户端：全量 LIST 的 operator、不断崩溃重启的 agent、脚本。为它单独设置 flow schema 和并发较小的优先级（API Priority and Fairness）。如果是故障之后，或 API server 因内存不足退出：先关闭负载均衡，再逐台放入，前一台就绪并平稳后再放下一台，并暂时增加内存；每次启动都会重新全量 LIST。",
-			},
-			wrong: text{
-				"Restarting all API servers at once: every client lists everything again. Restoring a snapshot: no data is missing, and it also makes every client list again. Raising --max-requests-inflight without enough memory, or disabling Priority and Fairness: the control plane's own requests then fail too.",
-				"同时重启所有 API server：所有客户端都会重新全量 LIST。恢复快照：数据没有丢，而且同样会让所有客户端重新 LIST。内存不够就调高 --max-requests-inflight，或关闭 Priority and Fairness：控制平面自己的请求也会被拒绝。",
-			},
+			title:      "API server rejects requests (429)",
+			finding:    "{subject}: the API server rejects requests from {who} with status 429 ({line}). It receives more requests than its concurrency limits allow.",
+			repair:     "Find the client: check apiserver_flowcontrol_rejected_requests_total by flow schema (`kubectl get --raw /metrics`), or the audit log by user agent. It is often an operator that lists everything, a crash-looping agent or a script. Pause it, and give it its own flow schema and a priority level with few seats (API Priority and Fairness). After an outage, or if API servers run out of memory, take them out of the load balancer and give them more memory for a while. Add them back one at a time, waiting until each is ready and stable, because every start makes clients list everything again.",
+			wrong:      "Restarting all API servers at once: every client lists everything again. Restoring a snapshot: no data is missing, and it also makes every client list again. Raising --max-requests-inflight without enough memory, or disabling Priority and Fairness: the control plane's own requests then fail too.",
 			messages:   []string{"the server has received too many requests and has asked us to try again later", "429 Too Many Requests", "Too many requests, please try again later."},
 			references: []string{"kubernetes/kubernetes#65954", "kubernetes/kubernetes#96082"},
 		},
@@ -45,19 +36,10 @@ func apiRequestRules() []rule {
 			causes: []Code{SAKeyDiffers, SAKeyPairBroken, ClockSkew},
 			find:   findTokensRefused(keysMayHaveChanged), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"ServiceAccount tokens are rejected", "ServiceAccount token 被拒绝"},
-			finding: text{
-				"{subject}: {component} rejects ServiceAccount tokens: {line}. CNI, CoreDNS and kube-proxy fail first.",
-				"{subject}：{component} 拒绝 ServiceAccount token：{line}。CNI、CoreDNS、kube-proxy 会最先失败。",
-			},
-			repair: text{
-				"Put the old sa.key and sa.pub back, or give the API servers the old sa.pub as a second --service-account-key-file.",
-				"放回旧的 sa.key 和 sa.pub，或把旧的 sa.pub 作为第二个 --service-account-key-file 传给 API server。",
-			},
-			wrong: text{
-				"Deleting all token Secrets.",
-				"删除所有 token Secret。",
-			},
+			title:    "ServiceAccount tokens are rejected",
+			finding:  "{subject}: {component} rejects ServiceAccount tokens: {line}. CNI, CoreDNS and kube-proxy fail first.",
+			repair:   "Put the old sa.key and sa.pub back, or give the API servers the old sa.pub as a second --service-account-key-file.",
+			wrong:    "Deleting all token Secrets.",
 			messages: []string{"invalid bearer token, invalid signature, no keys found", "go-jose: error in cryptographic primitive"},
 		},
 		{
@@ -65,19 +47,10 @@ func apiRequestRules() []rule {
 			causes: []Code{SAKeyDiffers, SAKeyPairBroken},
 			find:   findTokensRefused(keysAreStable), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"A client still uses a token signed by another key", "有客户端仍在使用其他密钥签发的 token"},
-			finding: text{
-				"{subject}: {component} repeatedly rejects a ServiceAccount token: {line}. The API servers' keys have not changed for hours, so this is not a token that a kubelet renews.",
-				"{subject}：{component} 反复拒绝某个 ServiceAccount token：{line}。API server 的密钥已数小时未变，因此它不是由 kubelet 自动续期的 token。",
-			},
-			repair: text{
-				"Issue a new token to the client that stores one in a Secret or a kubeconfig, such as a CI runner, a dashboard, or a pod from before Kubernetes 1.21. Its address is in the API server's audit log, with status 401.",
-				"为把 token 存在 Secret 或 kubeconfig 里的客户端换新 token：CI runner、dashboard、Kubernetes 1.21 之前的 Pod。API server 的审计日志中状态为 401 的记录有它的地址。",
-			},
-			wrong: text{
-				"Changing sa.key or sa.pub: every pod's token is then rejected.",
-				"更换 sa.key 或 sa.pub：那样所有 Pod 的 token 都会被拒绝。",
-			},
+			title:    "A client still uses a token signed by another key",
+			finding:  "{subject}: {component} repeatedly rejects a ServiceAccount token: {line}. The API servers' keys have not changed for hours, so this is not a token that a kubelet renews.",
+			repair:   "Issue a new token to the client that stores one in a Secret or a kubeconfig, such as a CI runner, a dashboard, or a pod from before Kubernetes 1.21. Its address is in the API server's audit log, with status 401.",
+			wrong:    "Changing sa.key or sa.pub: every pod's token is then rejected.",
 			messages: []string{"invalid bearer token, invalid signature, no keys found"},
 		},
 	}

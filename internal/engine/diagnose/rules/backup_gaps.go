@@ -24,19 +24,10 @@ func backupGapRules() []rule {
 		{
 			code: BackupIncomplete, severity: Warning, needs: []Need{NeedPlaces, NeedSnapshots},
 			find: findBackupIncomplete, params: []string{"missing"},
-			title: text{"Backup lacks keys that a new control plane needs", "备份缺少重建控制平面所需的密钥"},
-			finding: text{
-				"{subject}: the backup has the data, but lacks {missing}. After a restore on new hosts, the data could not be decrypted or clients could not authenticate.",
-				"{subject}：数据有备份，但缺少：{missing}。在新主机上，数据将无法读取，或无人能够登录。",
-			},
-			repair: text{
-				"Store the CA keys, the ServiceAccount key and the encryption configuration with the snapshots, in encrypted form. `salvor backup` does this and reports anything that is missing.",
-				"把各 CA 的私钥、ServiceAccount 密钥和加密配置与快照一起加密保存。`salvor backup` 会这样做，并指出缺少什么。",
-			},
-			wrong: text{
-				"Finding out during the outage.",
-				"故障当天才发现。",
-			},
+			title:      "Backup lacks keys that a new control plane needs",
+			finding:    "{subject}: the backup has the data, but lacks {missing}. After a restore on new hosts, the data could not be decrypted or clients could not authenticate.",
+			repair:     "Store the CA keys, the ServiceAccount key and the encryption configuration with the snapshots, in encrypted form. `salvor backup` does this and reports anything that is missing.",
+			wrong:      "Finding out during the outage.",
 			messages:   []string{"bootstrap data already found and encrypted with different token"},
 			references: []string{"rancher/rke2#6281", "k3s-io/k3s#8824", "kubernetes/kubeadm#2027"},
 		},
@@ -44,37 +35,19 @@ func backupGapRules() []rule {
 			code: BackupNeverProven, severity: Info, needs: []Need{NeedSnapshots, NeedVault},
 			find: findNeverProven, params: []string{"count"},
 			rate: rateNeverProven, transient: true,
-			title: text{"No backup has ever been test-restored", "备份从未做过恢复验证"},
-			finding: text{
-				"{count} backups look restorable (the newest: {subject}), but none has ever been restored as a test.",
-				"有 {count} 份备份看起来可以恢复（最新：{subject}），但没有一份实际做过恢复验证。",
-			},
-			repair: text{
-				"`salvor vault prove` restores the vault's newest backup into a scratch directory, starts etcd on it, checks keys and certificates against the data, and stores the signed result with the backup. The agent does this after each scheduled backup, unless backup.unproven is set. `salvor snapshot check FILE --level L4` also starts etcd on a snapshot file, but checks no keys and keeps no record. From time to time, restore a whole control plane on spare hosts (`salvor vault put-back`, `salvor recover`).",
-				"`salvor vault prove` 会把备份库中最新的一份恢复到临时目录，在上面启动 etcd，用数据核对密钥和证书，并把签名的结果与备份存放在一起。除非设置了 backup.unproven，agent 会在每次定时备份后自动执行。快照文件可用 `salvor snapshot check 文件 --level L4` 检查，同样会启动 etcd，但不核对密钥，也不保留记录。还应定期用备份在备用主机上重建整个控制平面（`salvor vault put-back`、`salvor recover`）。",
-			},
-			wrong: text{
-				"Treating a successful job, a file's size or `etcdutl snapshot status` as verification: that command accepts truncated and corrupted files. Trying a restore for the first time during an outage, or on the running cluster.",
-				"把任务成功、文件大小或 `etcdutl snapshot status` 当作验证：被截断或有字节出错的文件它也会通过。等到故障时、或在运行中的集群上才第一次恢复。",
-			},
+			title:      "No backup has ever been test-restored",
+			finding:    "{count} {backup looks|backups look} restorable (the newest: {subject}), but none has ever been restored as a test.",
+			repair:     "`salvor vault prove` restores the vault's newest backup into a scratch directory, starts etcd on it, checks keys and certificates against the data, and stores the signed result with the backup. The agent does this after each scheduled backup, unless backup.unproven is set. `salvor snapshot check FILE --level L4` also starts etcd on a snapshot file, but checks no keys and keeps no record. From time to time, restore a whole control plane on spare hosts (`salvor vault put-back`, `salvor recover`).",
+			wrong:      "Treating a successful job, a file's size or `etcdutl snapshot status` as verification: that command accepts truncated and corrupted files. Trying a restore for the first time during an outage, or on the running cluster.",
 			references: []string{"etcd-io/etcd#18340"},
 		},
 		{
 			code: BackupSameDisk, severity: Info, needs: []Need{NeedFileSystems},
 			find: findBackupSameDisk, params: []string{"snapshots", "data"},
-			title: text{"Backups are on the same disk as the data", "备份与数据在同一块磁盘上"},
-			finding: text{
-				"{subject}: the snapshots in {snapshots} are on the same file system as the data dir {data}, so one disk failure destroys both.",
-				"{subject}：{snapshots} 中的快照与数据目录 {data} 在同一文件系统上：坏了会一起丢失。",
-			},
-			repair: text{
-				"Keep copies on another host, and at another site.",
-				"在另一台主机、另一个机房各保留一份副本。",
-			},
-			wrong: text{
-				"Relying on them.",
-				"把它们当成备份。",
-			},
+			title:   "Backups are on the same disk as the data",
+			finding: "{subject}: the snapshots in {snapshots} are on the same file system as the data dir {data}, so one disk failure destroys both.",
+			repair:  "Keep copies on another host, and at another site.",
+			wrong:   "Relying on them.",
 		},
 	}
 }

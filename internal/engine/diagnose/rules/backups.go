@@ -31,93 +31,48 @@ func backupRules() []rule {
 		{
 			code: BackupUnusable, severity: Warning, needs: []Need{NeedSnapshots},
 			find: findBackupUnusable, params: []string{"why"},
-			title: text{"Backup cannot be restored", "备份无法恢复"},
-			finding: text{
-				"{subject} cannot be restored: {why}.",
-				"{subject} 无法用于恢复：{why}。",
-			},
-			repair: text{
-				"Take a new snapshot. Rely on this file only if there is no other backup.",
-				"重新保存一份。除非没有别的备份，否则不要依赖这个文件。",
-			},
-			wrong: text{
-				"Using --skip-hash-check, which also restores corrupted data. Trusting `etcdutl snapshot status`, which accepts truncated files.",
-				"--skip-hash-check 会把出错的字节也恢复进去；`etcdutl snapshot status` 查不出被截断的文件。",
-			},
+			title:      "Backup cannot be restored",
+			finding:    "{subject} cannot be restored: {why}.",
+			repair:     "Take a new snapshot. Rely on this file only if there is no other backup.",
+			wrong:      "Using --skip-hash-check, which also restores corrupted data. Trusting `etcdutl snapshot status`, which accepts truncated files.",
 			messages:   []string{"snapshot missing hash but --skip-hash-check=false", "expected sha256 […], got […]", "seek …: invalid argument"},
 			references: []string{"etcd-io/etcd#18340", "gardener/etcd-backup-restore#749"},
 		},
 		{
 			code: BackupNoDigest, severity: Info, needs: []Need{NeedSnapshots},
-			find:  findBackupNoDigest,
-			title: text{"Backup has no checksum", "备份没有校验和"},
-			finding: text{
-				"{subject} does not end with a checksum. It is a copied db file, or was truncated just before the checksum, so its integrity cannot be verified.",
-				"{subject} 末尾没有校验和：它是直接拷贝的 db 文件，或恰好在那里被截断。无法确认它是完整的。",
-			},
-			repair: text{
-				"Save snapshots through etcd (`etcdctl snapshot save`), not by copying member/snap/db.",
-				"通过 etcd 保存快照（`etcdctl snapshot save`），不要拷贝 member/snap/db。",
-			},
-			wrong: text{
-				"Choosing among such files by size or name.",
-				"按大小或文件名在这类文件中挑选。",
-			},
+			find:     findBackupNoDigest,
+			title:    "Backup has no checksum",
+			finding:  "{subject} does not end with a checksum. It is a copied db file, or was truncated just before the checksum, so its integrity cannot be verified.",
+			repair:   "Save snapshots through etcd (`etcdctl snapshot save`), not by copying member/snap/db.",
+			wrong:    "Choosing among such files by size or name.",
 			messages: []string{"snapshot missing hash but --skip-hash-check=false"},
 		},
 		{
 			code: BackupOtherCluster, severity: Warning, needs: []Need{NeedSnapshots},
 			find: findBackupOfOtherCluster, params: []string{"member", "members"},
-			title: text{"Backup of another cluster", "备份属于另一个集群"},
-			finding: text{
-				"{subject} lists member {member} ({members} members), which is not in salvor.yaml. It is a backup of another cluster.",
-				"{subject} 中的成员 {member}（共 {members} 个）不在 salvor.yaml 中：它是另一个集群的备份。",
-			},
-			repair: text{
-				"Move it to where it belongs, and look for this cluster's own backups.",
-				"把它移到该放的地方，再找本集群自己的备份。",
-			},
-			wrong: text{
-				"Restoring it because it is the newest.",
-				"因为它最新就用它恢复。",
-			},
+			title:   "Backup of another cluster",
+			finding: "{subject} lists member {member} ({members} {member|members}), which is not in salvor.yaml. It is a backup of another cluster.",
+			repair:  "Move it to where it belongs, and look for this cluster's own backups.",
+			wrong:   "Restoring it because it is the newest.",
 		},
 		{
 			code: BackupNone, severity: Warning, needs: []Need{NeedPlaces, NeedSnapshots},
 			causes: []Code{BackupUnusable, BackupOtherCluster},
 			find:   findBackupNone, params: []string{"places", "files"},
-			title: text{"No usable backup", "没有可用的备份"},
-			finding: text{
-				"{places} snapshot locations hold {files} files, and none of them can be restored.",
-				"{places} 个快照目录中共有 {files} 个文件，没有一个能用于恢复。",
-			},
-			repair: text{
-				"Save a snapshot to another host now: `salvor backup`, or `etcdctl snapshot save` on any member that responds.",
-				"现在就把快照保存到另一台主机：执行 `salvor backup`，或在任一有应答的成员上执行 `etcdctl snapshot save`。",
-			},
-			wrong: text{
-				"Waiting until a disk fails.",
-				"等到磁盘坏了再说。",
-			},
+			title:   "No usable backup",
+			finding: "{places} snapshot {location holds|locations hold} {files} {file|files}, and none of them can be restored.",
+			repair:  "Save a snapshot to another host now: `salvor backup`, or `etcdctl snapshot save` on any member that responds.",
+			wrong:   "Waiting until a disk fails.",
 		},
 		{
 			code: BackupStale, severity: Warning, needs: []Need{NeedSnapshots},
 			causes: []Code{BackupUnusable, BackupOtherCluster},
 			find:   findBackupStale, params: []string{"age", "limit"},
 			transient: true,
-			title:     text{"Newest backup is too old", "最新备份过旧"},
-			finding: text{
-				"The newest intact snapshot {subject} is {age} old; the limit is {limit}.",
-				"最新的完好快照 {subject} 距今 {age}，上限为 {limit}。",
-			},
-			repair: text{
-				"Save a snapshot now, then find out why the backup job stopped.",
-				"立即保存快照，再查明备份任务为何停了。",
-			},
-			wrong: text{
-				"Counting files without reading them.",
-				"只数文件个数，不看内容。",
-			},
+			title:     "Newest backup is too old",
+			finding:   "The newest intact snapshot {subject} is {age} old; the limit is {limit}.",
+			repair:    "Save a snapshot now, then find out why the backup job stopped.",
+			wrong:     "Counting files without reading them.",
 		},
 	}
 }
@@ -148,7 +103,7 @@ func findBackupUnusable(v view.Cluster) []occurrence {
 			why = b.Damage[0].Explain()
 		}
 		if !why.IsZero() {
-			out = append(out, occurrenceOf(b.Place(), []any{why}, i18n.Textf("%s: %d bytes, trailer %s: %s", b.Path, b.Size, b.Trailer, why)))
+			out = append(out, occurrenceOf(b.Place(), []any{why}, i18n.Textf("%s: %d {byte|bytes}, trailer %s: %s", b.Path, b.Size, b.Trailer, why)))
 		}
 	}
 	return out
@@ -158,7 +113,7 @@ func findBackupNoDigest(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, b := range v.Snapshots() {
 		if b.DB.OK && len(b.Damage) == 0 && b.Trailer == cluster.TrailerMissing {
-			out = append(out, occurrenceOf(b.Place(), nil, i18n.Textf("%s: %d bytes, no checksum at the end", b.Path, b.Size)))
+			out = append(out, occurrenceOf(b.Place(), nil, i18n.Textf("%s: %d {byte|bytes}, no checksum at the end", b.Path, b.Size)))
 		}
 	}
 	return out
@@ -208,7 +163,8 @@ func findBackupNone(v view.Cluster) []occurrence {
 			return nil
 		}
 	}
-	return []occurrence{occurrenceOf("snapshots", []any{read, len(v.Snapshots())}, i18n.Textf("%d locations, %d files, none restorable", read, len(v.Snapshots())))}
+	return []occurrence{occurrenceOf("snapshots", []any{read, len(v.Snapshots())},
+		i18n.Textf("%d {location|locations}, %d {file|files}, none restorable", read, len(v.Snapshots())))}
 }
 
 // findBackupStale reports that the newest intact snapshot is older than the RPO, unless an unread one may be recent.

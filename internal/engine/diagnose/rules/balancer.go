@@ -24,19 +24,10 @@ func balancerRules() []rule {
 			code: BalancerDown, severity: Critical, needs: []Need{NeedAPIServers, NeedOutside},
 			causes: []Code{AddressOnTwoHosts},
 			find:   findBalancerDown, params: []string{"from", "layer", "why", "ready"},
-			title: text{"Load balancer does not reach any API server", "负载均衡到不了任何 API server"},
-			finding: text{
-				"No API server is reachable through {subject} (from {from}; {layer}: {why}), but {ready} are ready when queried directly. Only the network path to them is broken.",
-				"通过 {subject} 访问不到任何 API server（从 {from}；{layer}：{why}），而直接访问时有 {ready} 台就绪。有问题的只是通路。",
-			},
-			repair: text{
-				"Repair the load balancer or the virtual IP. Meanwhile use an API server directly.",
-				"修复负载均衡或 VIP。期间可以直接访问某台 API server。",
-			},
-			wrong: text{
-				"Touching etcd or the API servers.",
-				"去动 etcd 或 API server。",
-			},
+			title:      "Load balancer does not reach any API server",
+			finding:    "No API server is reachable through {subject} (from {from}; {layer}: {why}), but {ready} {is|are} ready when queried directly. Only the network path to them is broken.",
+			repair:     "Repair the load balancer or the virtual IP. Meanwhile use an API server directly.",
+			wrong:      "Touching etcd or the API servers.",
 			references: []string{"kubernetes/kubeadm#2614", "lablabs/ansible-role-rke2#60"},
 		},
 		{
@@ -44,57 +35,30 @@ func balancerRules() []rule {
 			causes: []Code{BalancerDown},
 			find:   findBalancerNotFromUs, params: []string{"layer", "why"},
 			transient: true,
-			title:     text{"Load balancer cannot be reached from this host", "从本机访问不到负载均衡"},
-			finding: text{
-				"{subject}: from the host that Salvor runs on, the connection fails after the {layer} layer: {why}. The control plane nodes can reach it.",
-				"{subject}：从运行 Salvor 的主机访问，{layer} 正常，之后：{why}。控制平面节点自己可以访问。",
-			},
-			repair: text{
-				"Check name resolution, routes and firewalls between this host and the address. The cluster itself is not affected.",
-				"检查本机到该地址的域名解析、路由和防火墙。集群本身没有问题。",
-			},
-			wrong: text{
-				"Repairing the load balancer.",
-				"去修负载均衡。",
-			},
+			title:     "Load balancer cannot be reached from this host",
+			finding:   "{subject}: from the host that Salvor runs on, the connection fails after the {layer} layer: {why}. The control plane nodes can reach it.",
+			repair:    "Check name resolution, routes and firewalls between this host and the address. The cluster itself is not affected.",
+			wrong:     "Repairing the load balancer.",
 		},
 		{
 			code: BalancerUnready, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside},
 			causes: []Code{BalancerDown, APIOverloaded},
 			find:   findBalancerUnready, params: []string{"from", "ready"},
-			transient: true,
-			title:     text{"Load balancer uses API servers that are not ready", "负载均衡把请求转发给未就绪的 API server"},
-			finding: text{
-				"{subject} forwarded a request from {from} to an API server that is not ready, although {ready} others are.",
-				"{subject}（从 {from}）转发到了未就绪的 API server，而另有 {ready} 台就绪。",
-			},
-			repair: text{
-				"Configure it to check /readyz over HTTPS on each API server, not only the TCP port.",
-				"让它检查每台 API server 的 HTTPS /readyz，而不只是 TCP 端口。",
-			},
-			wrong: text{
-				"Shortening its check intervals until it flaps.",
-				"不断缩短检查间隔，直到反复切换。",
-			},
+			transient:  true,
+			title:      "Load balancer uses API servers that are not ready",
+			finding:    "{subject} forwarded a request from {from} to an API server that is not ready, although {ready} {other is|others are}.",
+			repair:     "Configure it to check /readyz over HTTPS on each API server, not only the TCP port.",
+			wrong:      "Shortening its check intervals until it flaps.",
 			references: []string{"openshift/machine-config-operator#3339"},
 		},
 		{
 			code: BalancerOther, severity: Warning, needs: []Need{NeedAPIServers, NeedOutside, NeedIdentity},
 			causes: []Code{CADiffers},
 			find:   findBalancerOfOtherCluster, params: []string{"certificate", "issuer"},
-			title: text{"Load balancer leads to another control plane", "负载均衡指向了另一个控制平面"},
-			finding: text{
-				"{subject} presents a certificate from another CA: {certificate}, issued by {issuer}.",
-				"{subject} 使用的是另一个 CA 的证书：{certificate}，由 {issuer} 签发。",
-			},
-			repair: text{
-				"Check its backends, and whether another host has this address.",
-				"检查它的后端，以及是否有其他主机使用了该地址。",
-			},
-			wrong: text{
-				"Making clients trust the other CA.",
-				"让客户端信任那个 CA。",
-			},
+			title:   "Load balancer leads to another control plane",
+			finding: "{subject} presents a certificate from another CA: {certificate}, issued by {issuer}.",
+			repair:  "Check its backends, and whether another host has this address.",
+			wrong:   "Making clients trust the other CA.",
 		},
 	}
 }

@@ -21,56 +21,29 @@ func caRules() []rule {
 		{
 			code: CADiffers, severity: Critical, needs: []Need{NeedIdentity},
 			find: findDifferingFile("ca"), params: []string{"file", "groups"},
-			title: text{"Control plane nodes have different CAs", "各控制平面节点的 CA 不一致"},
-			finding: text{
-				"The control plane nodes do not have the same CA {file}: {groups}. Each rejects the certificates that the other has signed.",
-				"各控制平面节点的 CA {file} 不一致：{groups}。一个节点签发的证书，另一个会拒绝。",
-			},
-			repair: text{
-				"Find the CA that kubelets and kubeconfigs trust (ConfigMap kube-root-ca.crt). Copy it to every control plane node, and reissue that node's certificates.",
-				"找出 kubelet 和 kubeconfig 信任的 CA（ConfigMap kube-root-ca.crt），拷贝到每个控制平面节点，并在那里重签证书。",
-			},
-			wrong: text{
-				"`kubeadm init phase certs all` on each node: every run creates another CA.",
-				"在每个节点上执行 `kubeadm init phase certs all`：每执行一次就多一个 CA。",
-			},
+			title:      "Control plane nodes have different CAs",
+			finding:    "The control plane nodes do not have the same CA {file}: {groups}. Each rejects the certificates that the other has signed.",
+			repair:     "Find the CA that kubelets and kubeconfigs trust (ConfigMap kube-root-ca.crt). Copy it to every control plane node, and reissue that node's certificates.",
+			wrong:      "`kubeadm init phase certs all` on each node: every run creates another CA.",
 			messages:   []string{"x509: certificate signed by unknown authority"},
 			references: []string{"kubernetes/kubernetes#72026"},
 		},
 		{
 			code: EtcdCADiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
 			find: findEtcdCADiffers, params: []string{"file", "groups"},
-			title: text{"etcd members trust different CAs", "各 etcd 成员信任的 CA 不一致"},
-			finding: text{
-				"The etcd CA {file} is not the same everywhere: {groups}. The members reject each other.",
-				"各节点的 etcd CA {file} 不一致：{groups}。成员之间会互相拒绝。",
-			},
-			repair: text{
-				"Copy the CA of the majority to the others, and reissue their server and peer certificates.",
-				"把多数节点使用的 CA 拷贝到其余节点，并重签它们的 server 和 peer 证书。",
-			},
-			wrong: text{
-				"Restoring a snapshot: the members would still reject each other.",
-				"恢复快照：恢复之后成员仍然互相拒绝。",
-			},
+			title:    "etcd members trust different CAs",
+			finding:  "The etcd CA {file} is not the same everywhere: {groups}. The members reject each other.",
+			repair:   "Copy the CA of the majority to the others, and reissue their server and peer certificates.",
+			wrong:    "Restoring a snapshot: the members would still reject each other.",
 			messages: []string{"x509: certificate signed by unknown authority", "remote error: tls: bad certificate"},
 		},
 		{
 			code: FrontProxyDiffers, severity: Warning, needs: []Need{NeedIdentity},
 			find: findDifferingFile("front-proxy-ca"), params: []string{"file", "groups"},
-			title: text{"Control plane nodes have different front-proxy CAs", "各控制平面节点的 front-proxy CA 不一致"},
-			finding: text{
-				"The control plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that handles the request.",
-				"各控制平面节点的 front-proxy CA {file} 不一致：{groups}。聚合 API 能否访问，取决于请求落到哪个节点。",
-			},
-			repair: text{
-				"Copy one CA with its key to all control plane nodes, reissue front-proxy-client, and restart the API servers and the pods behind the aggregated APIs.",
-				"把同一个 CA 及其私钥拷贝到所有控制平面节点，重签 front-proxy-client，重启 API server 和聚合 API 后端的 Pod。",
-			},
-			wrong: text{
-				"Looking for the fault in the pod behind the aggregated API.",
-				"一直在聚合 API 后端的 Pod 里找原因。",
-			},
+			title:      "Control plane nodes have different front-proxy CAs",
+			finding:    "The control plane nodes do not have the same front-proxy CA {file}: {groups}. Whether an aggregated API works depends on the node that handles the request.",
+			repair:     "Copy one CA with its key to all control plane nodes, reissue front-proxy-client, and restart the API servers and the pods behind the aggregated APIs.",
+			wrong:      "Looking for the fault in the pod behind the aggregated API.",
 			messages:   []string{"x509: certificate signed by unknown authority (… \"front-proxy-ca\")"},
 			references: []string{"digitalrebar/provision-content#296"},
 		},

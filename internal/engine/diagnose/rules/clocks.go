@@ -21,19 +21,10 @@ func clockRules() []rule {
 		{
 			code: ClockSkew, severity: Warning, needs: []Need{NeedHost},
 			find: findSkew, params: []string{"off"},
-			title: text{"Clock is wrong", "时钟不准"},
-			finding: text{
-				"The clock of {subject} differs from this host's by {off}. That alone can make valid certificates appear expired or not yet valid, so set the clock first.",
-				"{subject} 的时钟与本机相差 {off}。仅此一点就会让有效的证书显示为过期或尚未生效：先校时。",
-			},
-			repair: text{
-				"Set the clock of that host from a source that you trust (`chronyc makestep`, `timedatectl`). Check the certificates only after that.",
-				"用可信的时间源校准该主机的时钟（`chronyc makestep`、`timedatectl`），然后再看证书。",
-			},
-			wrong: text{
-				"Renewing certificates while the clock is wrong: the new ones get the wrong validity period and fail once the clock is right. Note that TLS reports \"expired\" for a certificate that is not yet valid, too.",
-				"时钟不准时续签证书：新证书的有效期也是错的，时钟修正后照样失效。另外，证书尚未生效时，TLS 报的也是 expired。",
-			},
+			title:      "Clock is wrong",
+			finding:    "The clock of {subject} differs from this host's by {off}. That alone can make valid certificates appear expired or not yet valid, so set the clock first.",
+			repair:     "Set the clock of that host from a source that you trust (`chronyc makestep`, `timedatectl`). Check the certificates only after that.",
+			wrong:      "Renewing certificates while the clock is wrong: the new ones get the wrong validity period and fail once the clock is right. Note that TLS reports \"expired\" for a certificate that is not yet valid, too.",
 			messages:   []string{"prober found high clock drift", "the clock difference against peer … is too high", "certificate has expired or is not yet valid: current time … is before …"},
 			references: []string{"kubernetes-sigs/cluster-api#4304"},
 		},
@@ -41,37 +32,19 @@ func clockRules() []rule {
 			code: HardwareClock, severity: Warning, needs: []Need{NeedClock},
 			find: findHardwareClock, params: []string{"off"},
 			transient: true,
-			title:     text{"Hardware clock is wrong", "硬件时钟不准"},
-			finding: text{
-				"The hardware clock of {subject} differs from its system clock by {off}. After the next power cut the host boots with that time, and valid certificates look invalid.",
-				"{subject} 的硬件时钟与系统时钟相差 {off}。下次断电后主机会以这个时间启动，有效的证书会显示为无效。",
-			},
-			repair: text{
-				"Once the system clock is right, write it to the hardware clock: `hwclock --systohc`.",
-				"确认系统时钟正确后，写入硬件时钟：`hwclock --systohc`。",
-			},
-			wrong: text{
-				"Ignoring it because everything works now: after the next power cut it appears as expired certificates on all hosts.",
-				"因为现在一切正常就不处理：下次断电后，表现出来的会是所有主机证书“过期”。",
-			},
+			title:     "Hardware clock is wrong",
+			finding:   "The hardware clock of {subject} differs from its system clock by {off}. After the next power cut the host boots with that time, and valid certificates look invalid.",
+			repair:    "Once the system clock is right, write it to the hardware clock: `hwclock --systohc`.",
+			wrong:     "Ignoring it because everything works now: after the next power cut it appears as expired certificates on all hosts.",
 		},
 		{
 			code: ClockUnsynced, severity: Info, needs: []Need{NeedClock},
 			find:      findUnsyncedClocks,
 			transient: true,
-			title:     text{"Clock not synchronized", "时钟未同步"},
-			finding: text{
-				"{subject}: the kernel reports that the clock is not synchronized. It may drift far enough to break certificates and leader elections.",
-				"{subject}：内核报告时钟未同步。时钟可能逐渐漂移，最终影响证书和选举。",
-			},
-			repair: text{
-				"Start a time service (chrony, systemd-timesyncd) and check that it reaches its servers.",
-				"启动时间同步服务（chrony、systemd-timesyncd），并确认它能连上时间服务器。",
-			},
-			wrong: text{
-				"Setting the clock of one host by hand: then the hosts disagree with one another.",
-				"只手工改一台主机的时间：各主机之间反而不一致。",
-			},
+			title:     "Clock not synchronized",
+			finding:   "{subject}: the kernel reports that the clock is not synchronized. It may drift far enough to break certificates and leader elections.",
+			repair:    "Start a time service (chrony, systemd-timesyncd) and check that it reaches its servers.",
+			wrong:     "Setting the clock of one host by hand: then the hosts disagree with one another.",
 		},
 	}
 }
@@ -130,7 +103,7 @@ func findSkew(v view.Cluster) []occurrence {
 	if hostsAgree {
 		offset := (-skewed[0].offset).Round(time.Second)
 		return []occurrence{occurrenceOf("coordinator", []any{offset},
-			i18n.Textf("all %d hosts agree with each other, and the local clock differs from theirs by %s", total, offset))}
+			i18n.Textf("all %d {host|hosts} agree with each other, and the local clock differs from theirs by %s", total, offset))}
 	}
 	var out []occurrence
 	for _, h := range skewed {

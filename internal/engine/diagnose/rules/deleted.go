@@ -24,19 +24,10 @@ func deletedRules() []rule {
 			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, DataLeftBehind, Diverged},
 			find:   findDeleted(definitionList()), params: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, transient: true,
-			title: text{"CustomResourceDefinition in the newest backup is missing in the cluster", "最新备份中的 CRD 在集群里已不存在"},
-			finding: text{
-				"{count} CustomResourceDefinitions in the backup {backup} (written {written}) are no longer in the API: {names}. All their custom resources are gone, too. That may be intended.",
-				"备份 {backup}（写于 {written}）中有 {count} 个 CRD 在 API 中已不存在：{names}。它们的所有自定义资源也一起没了。也可能是有意删除的。",
-			},
-			repair: text{
-				"First stop the operators for these kinds, and whatever deploys them (GitOps). Copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, `salvor undelete PLURAL.GROUP --source FILE` recreates the CRD and all its resources. It shows its plan first, and `salvor rollback` undoes it. Status fields are not restored, but `salvor browse FILE` shows them. Compare the resources with what really exists, then start the operator. Salvor cannot detect a CRD that was created and deleted after that backup, or one that was recreated with the same name.",
-				"先停掉这些类型的 operator，以及部署它们的工具（GitOps）。把备份复制到 salvor.yaml 所在的主机：以后的备份里不会再有已删除的内容。然后在集群照常运行的情况下，在那里执行 `salvor undelete 复数名.GROUP --source 文件`，恢复该类型的全部资源及其 CRD；它会先显示将要做什么，`salvor rollback` 可以撤销。status 不会恢复，需要时用 `salvor browse 文件` 查看。与实际存在的资源核对之后，再启动 operator。备份之后创建又删除的 CRD 看不到，以同名重建的也看不到。",
-			},
-			wrong: text{
-				"Restoring the whole cluster: everything that was written since the backup is lost. Installing the operator again, or leaving it running, before the resources are back: it may delete real databases, hosts and volumes whose resource is missing or being deleted. Putting the stored bytes back with etcdctl: if they contain a deletionTimestamp, the deletion continues.",
-				"恢复整个集群：备份之后的写入全部丢失。资源恢复之前就重装 operator 或让它继续运行：它可能把找不到对应资源、或资源正在删除的真实数据库、主机、卷删掉。用 etcdctl 写回原始字节：如果其中有 deletionTimestamp，删除会继续进行。",
-			},
+			title:      "CustomResourceDefinition in the newest backup is missing in the cluster",
+			finding:    "{count} {CustomResourceDefinition|CustomResourceDefinitions} in the backup {backup} (written {written}) {count:is|are} no longer in the API: {names}. All {count:its|their} custom resources are gone, too. That may be intended.",
+			repair:     "First stop the operators for these kinds, and whatever deploys them (GitOps). Copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, `salvor undelete PLURAL.GROUP --source FILE` recreates the CRD and all its resources. It shows its plan first, and `salvor rollback` undoes it. Status fields are not restored, but `salvor browse FILE` shows them. Compare the resources with what really exists, then start the operator. Salvor cannot detect a CRD that was created and deleted after that backup, or one that was recreated with the same name.",
+			wrong:      "Restoring the whole cluster: everything that was written since the backup is lost. Installing the operator again, or leaving it running, before the resources are back: it may delete real databases, hosts and volumes whose resource is missing or being deleted. Putting the stored bytes back with etcdctl: if they contain a deletionTimestamp, the deletion continues.",
 			messages:   []string{"the server could not find the requested resource", "no matches for kind", "error: the server doesn't have a resource type"},
 			references: []string{"crossplane-contrib/provider-azure#215"},
 		},
@@ -45,19 +36,10 @@ func deletedRules() []rule {
 			causes: []Code{RestoredAlone, SingleMemberBoot, HistoryRewound, DataLeftBehind, Diverged},
 			find:   findDeleted(namespaceList()), params: []string{"count", "names", "backup", "written"},
 			rate: rateDeleted, transient: true,
-			title: text{"Namespace in the newest backup is missing in the cluster", "最新备份中的命名空间在集群里已不存在"},
-			finding: text{
-				"{count} namespaces in the backup {backup} (written {written}) are no longer in the API: {names}. That may be intended.",
-				"备份 {backup}（写于 {written}）中有 {count} 个命名空间在 API 中已不存在：{names}。也可能是有意删除的。",
-			},
-			repair: text{
-				"If it was deleted minutes ago, run `salvor undelete --all-in NAMESPACE`. Otherwise copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, run `salvor undelete --all-in NAMESPACE --source FILE`. Both commands show their plan first, and `salvor rollback` undoes them. Salvor cannot detect a namespace that was created and deleted after that backup, or one that was recreated with the same name.",
-				"如果是几分钟前删除的：`salvor undelete --all-in 命名空间`。否则把备份复制到 salvor.yaml 所在的主机（以后的备份里不会再有已删除的内容），然后在集群照常运行的情况下，在那里执行 `salvor undelete --all-in 命名空间 --source 文件`。两者都会先显示将要做什么，`salvor rollback` 可以撤销。只有备份里有的才能发现缺失：备份之后创建又删除的命名空间看不到，以同名重建的也看不到。",
-			},
-			wrong: text{
-				"Restoring the whole cluster for one namespace: everything that was written since the backup is lost, volumes and addresses go back in time, and every API server and kubelet has to be restarted. Putting the stored bytes back with etcdctl: the owners now have different UIDs, so the garbage collector deletes the objects again.",
-				"为一个命名空间恢复整个集群：备份之后的写入全部丢失，卷和地址也退回到过去，所有 API server 和 kubelet 都得重启。用 etcdctl 写回原始字节：属主的 uid 已经变了，垃圾回收会再次删除这些对象。",
-			},
+			title:    "Namespace in the newest backup is missing in the cluster",
+			finding:  "{count} {namespace|namespaces} in the backup {backup} (written {written}) {count:is|are} no longer in the API: {names}. That may be intended.",
+			repair:   "If it was deleted minutes ago, run `salvor undelete --all-in NAMESPACE`. Otherwise copy the backup to the host with salvor.yaml, because later backups will lack the deleted objects. On that host, with the cluster running, run `salvor undelete --all-in NAMESPACE --source FILE`. Both commands show their plan first, and `salvor rollback` undoes them. Salvor cannot detect a namespace that was created and deleted after that backup, or one that was recreated with the same name.",
+			wrong:    "Restoring the whole cluster for one namespace: everything that was written since the backup is lost, volumes and addresses go back in time, and every API server and kubelet has to be restarted. Putting the stored bytes back with etcdctl: the owners now have different UIDs, so the garbage collector deletes the objects again.",
 			messages: []string{"namespaces \"…\" not found"},
 		},
 	}

@@ -14,19 +14,10 @@ func deletedFileRules() []rule {
 		{
 			code: FilesDeleted, severity: Critical, needs: []Need{NeedProcess, NeedDisk, NeedLive},
 			find: findDeletedFiles, params: []string{"dir"},
-			title: text{"Member runs on deleted files", "成员依靠已删除的文件运行"},
-			finding: text{
-				"{subject} is still running, but its db or WAL in {dir} was deleted. Do not restart it: those files exist only as long as its process.",
-				"{subject} 仍在运行，但它在 {dir} 中的 db 或 WAL 已被删除。不要重启它：进程一退出，这些文件就不复存在。",
-			},
-			repair: text{
-				"Run `salvor recover` at once. It first saves the data from the running process. If a whole directory was deleted, etcd exits within 30 seconds.",
-				"立即执行 `salvor recover`，它会先从运行中的进程保存数据。如果整个目录被删除，etcd 会在 30 秒内退出。",
-			},
-			wrong: text{
-				"Restarting etcd or its host, or restoring a backup: each discards the open files.",
-				"重启 etcd 或主机，或恢复备份：都会丢掉仍然打开着的文件。",
-			},
+			title:      "Member runs on deleted files",
+			finding:    "{subject} is still running, but its db or WAL in {dir} was deleted. Do not restart it: those files exist only as long as its process.",
+			repair:     "Run `salvor recover` at once. It first saves the data from the running process. If a whole directory was deleted, etcd exits within 30 seconds.",
+			wrong:      "Restarting etcd or its host, or restoring a backup: each discards the open files.",
 			references: []string{"etcd-io/etcd#13521"},
 		},
 	}

@@ -21,19 +21,10 @@ func etcdRequestRules() []rule {
 		{
 			code: AuthLockout, severity: Critical, needs: []Need{NeedLive, NeedLinearizable, NeedDB},
 			find: findAuthLockout, params: []string{"why", "user", "file"},
-			title: text{"etcd authentication rejects Salvor", "etcd 认证拒绝了 Salvor"},
-			finding: text{
-				"{subject}: etcd's own authentication is enabled and rejects Salvor: {why}. Salvor needs a user with the role root (`client.user` and `client.passwordFile` in salvor.yaml).{ It tried {user}: check that name, its role, and the contents of {file} on that host.}",
-				"{subject}：etcd 启用了自身的认证，拒绝了 Salvor：{why}。Salvor 需要拥有 root 角色的用户（salvor.yaml 中的 `client.user` 和 `client.passwordFile`）。{已尝试用户 {user}：请检查用户名、角色，以及该主机上 {file} 的内容。}",
-			},
-			repair: text{
-				"Set a user with the role root in salvor.yaml (`client.user`, `client.passwordFile`), then run `salvor diagnose` again. If no password is known, sign a client certificate for CN=root with etcd's CA and run `etcdctl auth disable` with it.",
-				"在 salvor.yaml 中配置拥有 root 角色的用户（`client.user`、`client.passwordFile`），再运行 `salvor diagnose`。如果没人知道密码：用 etcd 的 CA 签发 CN=root 的客户端证书，并用它执行 `etcdctl auth disable`。",
-			},
-			wrong: text{
-				"Restoring a snapshot: it contains the same authentication settings. Wiping the cluster.",
-				"恢复快照：认证设置也在快照里；清空集群。",
-			},
+			title:      "etcd authentication rejects Salvor",
+			finding:    "{subject}: etcd's own authentication is enabled and rejects Salvor: {why}. Salvor needs a user with the role root (`client.user` and `client.passwordFile` in salvor.yaml).{ It tried {user}: check that name, its role, and the contents of {file} on that host.}",
+			repair:     "Set a user with the role root in salvor.yaml (`client.user`, `client.passwordFile`), then run `salvor diagnose` again. If no password is known, sign a client certificate for CN=root with etcd's CA and run `etcdctl auth disable` with it.",
+			wrong:      "Restoring a snapshot: it contains the same authentication settings. Wiping the cluster.",
 			messages:   []string{"etcdserver: user name is empty"},
 			references: []string{"etcd-io/etcd#8458"},
 		},
@@ -41,19 +32,10 @@ func etcdRequestRules() []rule {
 			code: Defragmenting, severity: Warning, needs: []Need{NeedMetrics, NeedLogs},
 			find: findDefragmenting,
 			rate: rateByLogAge, transient: true,
-			title: text{"Member is being defragmented", "成员正在 defrag"},
-			finding: text{
-				"{subject} is rewriting its db, and cannot serve requests that need the db until it is done. Nothing is broken, so wait for it to finish.",
-				"{subject} 正在重写 db，完成之前不会响应需要 db 的请求。它没有故障：请等待。",
-			},
-			repair: text{
-				"Wait: it takes a few seconds per GB. Next time, defragment the followers first, one at a time, and the leader last after `etcdctl move-leader`, with a long timeout and disk space for a second db.",
-				"等待即可：每 GB 约需数秒。下次先逐个处理 follower，最后在 `etcdctl move-leader` 之后处理原 leader；超时要设得够长，磁盘要放得下两份 db。",
-			},
-			wrong: text{
-				"Restarting or replacing it now, or restoring a snapshot: nothing is lost. Defragmenting all members at once with `etcdctl defrag --cluster`.",
-				"此时重启或替换它，或恢复快照：数据并没有丢。用 `etcdctl defrag --cluster` 一次处理全部成员。",
-			},
+			title:      "Member is being defragmented",
+			finding:    "{subject} is rewriting its db, and cannot serve requests that need the db until it is done. Nothing is broken, so wait for it to finish.",
+			repair:     "Wait: it takes a few seconds per GB. Next time, defragment the followers first, one at a time, and the leader last after `etcdctl move-leader`, with a long timeout and disk space for a second db.",
+			wrong:      "Restarting or replacing it now, or restoring a snapshot: nothing is lost. Defragmenting all members at once with `etcdctl defrag --cluster`.",
 			messages:   []string{"defragmenting", "etcdserver: too many requests", "leaderelection lost"},
 			versions:   "etcd ≥3.5.14 can refuse requests meanwhile (--experimental-stop-grpc-service-on-defrag)",
 			references: []string{"gardener/etcd-backup-restore#1061", "kubernetes/kubernetes#93280"},
@@ -62,19 +44,10 @@ func etcdRequestRules() []rule {
 			code: RequestTooLarge, severity: Warning, needs: []Need{NeedLogs},
 			find: findInLogs(cluster.CauseTooLarge), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"Requests are too large for etcd", "请求超过 etcd 的大小限制"},
-			finding: text{
-				"{subject}: a request from {component} was rejected: {line}.",
-				"{subject}：{component} 的请求被拒绝：{line}。",
-			},
-			repair: text{
-				"Find the object that has grown beyond 1.5 MiB, and make it smaller.",
-				"找出超过 1.5 MiB 的对象，并减小它。",
-			},
-			wrong: text{
-				"Raising --max-request-bytes permanently.",
-				"长期调高 --max-request-bytes。",
-			},
+			title:    "Requests are too large for etcd",
+			finding:  "{subject}: a request from {component} was rejected: {line}.",
+			repair:   "Find the object that has grown beyond 1.5 MiB, and make it smaller.",
+			wrong:    "Raising --max-request-bytes permanently.",
 			messages: []string{"etcdserver: request is too large"},
 		},
 	}

@@ -24,19 +24,10 @@ func startIdentityRules() []rule {
 			causes: []Code{DataDirUnmounted},
 			find:   findStartupErrors(cluster.CauseWiped), params: []string{"component", "line"},
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
-			title: text{"Wiped member started with its old identity", "数据被清空的成员以旧身份启动"},
-			finding: text{
-				"{subject} was started on an empty data dir with its old member ID: {line}.",
-				"{subject} 在空数据目录上以旧的成员 ID 启动：{line}。",
-			},
-			repair: text{
-				"`salvor recover` removes the member, moves its data dir aside, and adds it back as a learner.",
-				"`salvor recover` 会移除该成员，保留它的数据目录，再让它以 learner 加入。",
-			},
-			wrong: text{
-				"Restarting it, or emptying the data dir again: it panics again.",
-				"重启它，或再清空一次数据目录：还是同样的 panic。",
-			},
+			title:    "Wiped member started with its old identity",
+			finding:  "{subject} was started on an empty data dir with its old member ID: {line}.",
+			repair:   "`salvor recover` removes the member, moves its data dir aside, and adds it back as a learner.",
+			wrong:    "Restarting it, or emptying the data dir again: it panics again.",
 			messages: []string{"tocommit(…) is out of range [lastIndex(0)]. Was the raft log corrupted, truncated, or lost?"},
 		},
 		{
@@ -44,19 +35,10 @@ func startIdentityRules() []rule {
 			causes: []Code{ClusterIDMismatch},
 			find:   findStartupErrors(cluster.CauseLogLost), params: []string{"component", "line"},
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
-			title: text{"WAL has lost acknowledged entries", "WAL 丢失了已确认的记录"},
-			finding: text{
-				"{subject}: its WAL lacks entries that it once had: {line}. Either the disk confirmed writes that it had not stored, or the host was rolled back to an old image.",
-				"{subject}：它的 WAL 缺少曾经写入过的记录：{line}。可能是磁盘没有真正落盘就返回成功，或主机被回滚到了旧镜像。",
-			},
-			repair: text{
-				"`salvor recover` replaces the member. Then find the cause, such as a disk write cache or a VM snapshot.",
-				"`salvor recover` 会替换该成员。然后查明原因：磁盘写缓存、虚拟机快照回滚。",
-			},
-			wrong: text{
-				"Copying another member's data dir to it.",
-				"把其他成员的数据目录拷贝过来。",
-			},
+			title:    "WAL has lost acknowledged entries",
+			finding:  "{subject}: its WAL lacks entries that it once had: {line}. Either the disk confirmed writes that it had not stored, or the host was rolled back to an old image.",
+			repair:   "`salvor recover` replaces the member. Then find the cause, such as a disk write cache or a VM snapshot.",
+			wrong:    "Copying another member's data dir to it.",
 			messages: []string{"tocommit(…) is out of range [lastIndex(…)]", "state.commit … is out of range"},
 		},
 		{
@@ -64,38 +46,20 @@ func startIdentityRules() []rule {
 			causes: []Code{DataDirUnmounted, DataDirLost},
 			find:   findBootstrapped, params: []string{"component", "line"},
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
-			title: text{"etcd refuses to bootstrap with an old identity", "etcd 拒绝以旧身份重新引导"},
-			finding: text{
-				"{subject}: the other members report that this member has already been bootstrapped: {line}. Its data dir is new, but its identity is old. The error comes from a safety check in etcd and is not the underlying fault.",
-				"{subject}：其他成员说它已经引导过：{line}。数据目录是新的，身份却是旧的。这是 etcd 的安全检查，不是故障本身。",
-			},
-			repair: text{
-				"Look for the previous data dir, which may be on a volume that is not mounted. If the data is gone, `salvor recover` removes the member and adds it back as a learner.",
-				"先找原来的数据目录：是不是卷没有挂载？如果数据确实没了，`salvor recover` 会移除该成员，再让它以 learner 加入。",
-			},
-			wrong: text{
-				"Setting --initial-cluster-state=existing, which makes etcd panic. Listing only this member in --initial-cluster, which creates a second cluster.",
-				"使用 --initial-cluster-state=existing（etcd 会 panic），或在 --initial-cluster 中只写自己（会产生第二个集群）。",
-			},
+			title:    "etcd refuses to bootstrap with an old identity",
+			finding:  "{subject}: the other members report that this member has already been bootstrapped: {line}. Its data dir is new, but its identity is old. The error comes from a safety check in etcd and is not the underlying fault.",
+			repair:   "Look for the previous data dir, which may be on a volume that is not mounted. If the data is gone, `salvor recover` removes the member and adds it back as a learner.",
+			wrong:    "Setting --initial-cluster-state=existing, which makes etcd panic. Listing only this member in --initial-cluster, which creates a second cluster.",
 			messages: []string{"discovery failed … member … has already been bootstrapped"},
 		},
 		{
 			code: MemberNameUnknown, severity: Critical, needs: []Need{NeedLogs},
 			find: findStartupErrors(cluster.CauseNameUnknown), params: []string{"component", "line"},
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
-			title: text{"etcd's name is missing from --initial-cluster", "--initial-cluster 中没有 etcd 自己的名称"},
-			finding: text{
-				"{subject}: etcd's own name is missing from --initial-cluster: {line}.",
-				"{subject}：--initial-cluster 中没有 etcd 自己的名称：{line}。",
-			},
-			repair: text{
-				"Make --name and --initial-cluster agree. A restore needs both.",
-				"让 --name 与 --initial-cluster 一致；恢复快照时两者都要指定。",
-			},
-			wrong: text{
-				"Omitting --name: etcd then calls itself \"default\".",
-				"不写 --name：etcd 的名称会变成 default。",
-			},
+			title:    "etcd's name is missing from --initial-cluster",
+			finding:  "{subject}: etcd's own name is missing from --initial-cluster: {line}.",
+			repair:   "Make --name and --initial-cluster agree. A restore needs both.",
+			wrong:    "Omitting --name: etcd then calls itself \"default\".",
 			messages: []string{"couldn't find local name \"default\" in the initial cluster configuration"},
 		},
 	}

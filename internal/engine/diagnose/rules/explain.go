@@ -35,7 +35,8 @@ func Explain(code Code, lang i18n.Language) (string, bool) {
 func Pages(lang i18n.Language) string {
 	var b strings.Builder
 	all := table()
-	b.WriteString("# " + i18n.New("page.title").In(lang) + "\n\n" + i18n.New("page.about").In(lang) + "\n\n")
+	b.WriteString("# " + i18n.Textf("Failures that Salvor recognizes").In(lang) + "\n\n")
+	b.WriteString(i18n.Textf("`salvor diagnose` reports these failures, and `salvor explain CODE` describes one. Codes never change.").In(lang) + "\n\n")
 	writeIndex(&b, all, lang)
 	for _, r := range all {
 		b.WriteString("\n<a id=\"" + string(r.code) + "\"></a>\n\n") // titles change, codes do not
@@ -46,35 +47,34 @@ func Pages(lang i18n.Language) string {
 
 // writePage writes the rule's Markdown section. all is the rule table, which shows what this failure can cause.
 func (r rule) writePage(b *strings.Builder, all []rule, lang i18n.Language) {
-	word := func(key string) string { return i18n.New(key).In(lang) }
-	item := func(head, text string) {
+	item := func(head i18n.Text, text string) {
 		if text != "" {
-			b.WriteString("- **" + head + "**: " + text + "\n")
+			b.WriteString("- **" + head.In(lang) + "**: " + text + "\n")
 		}
 	}
-	b.WriteString("## `" + string(r.code) + "` " + word("title."+string(r.code)) + "\n\n")
-	item(word("page.severity"), word("severity."+string(r.severity)))
-	item(word("page.shows"), quoted(r.messages))
+	b.WriteString("## `" + string(r.code) + "` " + r.code.Title().In(lang) + "\n\n")
+	item(i18n.Textf("Severity"), r.severity.Text().In(lang))
+	item(i18n.Textf("Error messages"), quoted(r.messages))
 	var needs []string
 	for _, n := range r.needs {
-		needs = append(needs, word("need."+string(n)))
+		needs = append(needs, n.Text().In(lang))
 	}
-	item(word("page.decides"), strings.Join(needs, "; "))
-	item(word("page.repair"), word("repair."+string(r.code)))
-	if key := "repair." + string(r.code) + serverSuffix; i18n.Has(key) {
-		item(word("page.repair-k3s"), word(key))
+	item(i18n.Textf("What Salvor checks"), strings.Join(needs, "; "))
+	item(i18n.New("page.repair", "What to do"), r.code.Repair().In(lang))
+	if variant := ServerVariant(r.code.Repair()); strings.HasSuffix(variant.Key, serverSuffix) {
+		item(i18n.Textf("What to do on k3s"), variant.In(lang))
 	}
-	item(word("page.wrong"), word("wrong."+string(r.code)))
-	item(word("page.caused"), codeList(r.causes))
+	item(i18n.Textf("What makes it worse"), r.code.WrongRepair().In(lang))
+	item(i18n.Textf("May be caused by"), codeList(r.causes))
 	var explains []Code
 	for _, o := range all {
 		if slices.Contains(o.causes, r.code) {
 			explains = append(explains, o.code)
 		}
 	}
-	item(word("page.causes"), codeList(explains))
-	item(word("page.versions"), r.versions)
-	item(word("page.references"), strings.Join(r.references, ", "))
+	item(i18n.Textf("May cause"), codeList(explains))
+	item(i18n.Textf("Versions"), r.versions)
+	item(i18n.Textf("References"), strings.Join(r.references, ", "))
 }
 
 func quoted(list []string) string {
@@ -110,10 +110,7 @@ func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 	answers := map[string][]string{}
 	var messages []string
 	for _, r := range all {
-		title := r.title.en
-		if lang == i18n.Chinese {
-			title = r.title.zh
-		}
+		title := r.code.Title().In(lang)
 		for _, m := range r.messages {
 			if answers[m] == nil {
 				messages = append(messages, m)
@@ -122,8 +119,8 @@ func writeIndex(b *strings.Builder, all []rule, lang i18n.Language) {
 		}
 	}
 	slices.SortFunc(messages, func(x, y string) int { return cmp.Or(strings.Compare(sortKey(x), sortKey(y)), strings.Compare(x, y)) })
-	word := func(key string) string { return i18n.New(key).In(lang) }
-	b.WriteString("## " + word("page.index") + "\n\n| " + word("page.message") + " | " + word("page.answer") + " |\n|---|---|\n")
+	b.WriteString("## " + i18n.Textf("Find a failure by its error message").In(lang) + "\n\n")
+	b.WriteString("| " + i18n.Textf("Message").In(lang) + " | " + i18n.Textf("What is wrong").In(lang) + " |\n|---|---|\n")
 	for _, m := range messages {
 		b.WriteString("| " + strings.ReplaceAll(quote(m), "|", "\\|") + " | " + strings.Join(answers[m], "<br>") + " |\n")
 	}

@@ -18,19 +18,10 @@ func failedStartRules() []rule {
 		{
 			code: DBLocked, severity: Critical, needs: []Need{NeedProcess},
 			find: findLockedFiles, params: []string{"pid", "program", "file"},
-			title: text{"Another process has locked etcd's files", "etcd 的文件被另一个进程锁住"},
-			finding: text{
-				"{subject}: process {pid} ({program}) holds the lock on {file}, so etcd cannot open it.",
-				"{subject}：进程 {pid}（{program}）持有 {file} 的锁，etcd 无法打开它。",
-			},
-			repair: text{
-				"Check what that process is doing, and let it finish or stop it. An etcd that waits for the lock then continues by itself.",
-				"确认该进程在做什么，等它结束或把它停掉。正在等锁的 etcd 随后会自动继续。",
-			},
-			wrong: text{
-				"Restarting etcd, or deleting the locked file.",
-				"重启 etcd，或删除被锁住的文件。",
-			},
+			title:      "Another process has locked etcd's files",
+			finding:    "{subject}: process {pid} ({program}) holds the lock on {file}, so etcd cannot open it.",
+			repair:     "Check what that process is doing, and let it finish or stop it. An etcd that waits for the lock then continues by itself.",
+			wrong:      "Restarting etcd, or deleting the locked file.",
 			messages:   []string{"db file is flocked by another process, or taking too long", "fileutil: file already locked"},
 			references: []string{"etcd-io/etcd#14061"},
 		},
@@ -39,19 +30,10 @@ func failedStartRules() []rule {
 			causes: noResponseCauses(),
 			find:   findFailedStarts, params: []string{"line"},
 			extraEvidence: lastExitEvidence("etcd"), transient: true,
-			title: text{"etcd has just failed to start", "etcd 刚刚启动失败"},
-			finding: text{
-				"{subject} has just failed to start, with this error: {line}.",
-				"{subject} 刚刚启动失败，错误为：{line}。",
-			},
-			repair: text{
-				"Fix what the error names, and start the member. `salvor recover` starts it once its files or its unit have changed, or two minutes after the failure.",
-				"修复错误所指的问题，然后启动该成员。它的文件或 unit 有变化之后，或失败两分钟之后，`salvor recover` 会启动它。",
-			},
-			wrong: text{
-				"Deleting its data dir, in which no damage was found.",
-				"删除它的数据目录：其中没有发现损坏。",
-			},
+			title:   "etcd has just failed to start",
+			finding: "{subject} has just failed to start, with this error: {line}.",
+			repair:  "Fix what the error names, and start the member. `salvor recover` starts it once its files or its unit have changed, or two minutes after the failure.",
+			wrong:   "Deleting its data dir, in which no damage was found.",
 		},
 	}
 }

@@ -20,6 +20,19 @@ const (
 	Info     Severity = "info"
 )
 
+// Text returns the display name of the severity.
+func (s Severity) Text() i18n.Text {
+	switch s {
+	case Critical:
+		return i18n.Textf("critical")
+	case Warning:
+		return i18n.Textf("warning")
+	case Info:
+		return i18n.Textf("info")
+	}
+	return i18n.Verbatim(string(s))
+}
+
 // Finding is one detected problem, with its evidence.
 type Finding struct {
 	// Code identifies the kind of failure. Codes never change.
@@ -63,6 +76,19 @@ const (
 	// Possible findings are based on old log lines, or are contradicted by other evidence.
 	Possible Confidence = "possible"
 )
+
+// Text returns the display name of the confidence.
+func (c Confidence) Text() i18n.Text {
+	switch c {
+	case Certain:
+		return i18n.Textf("certain")
+	case Likely:
+		return i18n.Textf("likely")
+	case Possible:
+		return i18n.Textf("possible")
+	}
+	return i18n.Verbatim(string(c))
+}
 
 // Has reports whether any finding has one of the codes.
 func Has(findings []Finding, cs ...Code) bool {

@@ -21,58 +21,31 @@ func hazardAccessRules() []rule {
 		{
 			code: HazardCA, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardCA, params: []string{"file", "host"},
-			transient: true,
-			title:     text{"Data belongs to another CA", "数据对应的是另一个 CA"},
-			finding: text{
-				"{subject}: the data records a different CA than {file} on {host}. Kubelets and kubeconfigs from that time would not trust this API server.",
-				"{subject}：数据中记录的 CA 与 {host} 上的 {file} 不同：当时的 kubelet 和 kubeconfig 不会信任这个 API server。",
-			},
-			repair: text{
-				"Restore the PKI directory from the time of the backup.",
-				"放回当时的 PKI 目录。",
-			},
-			wrong: text{
-				"Running `kubeadm init` before the restore.",
-				"恢复之前先执行 `kubeadm init`。",
-			},
+			transient:  true,
+			title:      "Data belongs to another CA",
+			finding:    "{subject}: the data records a different CA than {file} on {host}. Kubelets and kubeconfigs from that time would not trust this API server.",
+			repair:     "Restore the PKI directory from the time of the backup.",
+			wrong:      "Running `kubeadm init` before the restore.",
 			references: []string{"k0sproject/k0sctl#971", "kubernetes/kubeadm#2027"},
 		},
 		{
 			code: HazardTokens, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardTokens, params: []string{"why"},
-			transient: true,
-			title:     text{"Tokens in the data were signed with another key", "数据中的 token 由另一个密钥签发"},
-			finding: text{
-				"{subject}: the ServiceAccount tokens in the data do not match the key on the hosts: {why}. Pods would get 401.",
-				"{subject}：数据中的 ServiceAccount token 与主机上的密钥不匹配：{why}。Pod 会得到 401。",
-			},
-			repair: text{
-				"Restore sa.key and sa.pub from the time of the backup.",
-				"放回当时的 sa.key 和 sa.pub。",
-			},
-			wrong: text{
-				"Deleting all token Secrets afterwards.",
-				"恢复后删除所有 token Secret。",
-			},
+			transient:  true,
+			title:      "Tokens in the data were signed with another key",
+			finding:    "{subject}: the ServiceAccount tokens in the data do not match the key on the hosts: {why}. Pods would get 401.",
+			repair:     "Restore sa.key and sa.pub from the time of the backup.",
+			wrong:      "Deleting all token Secrets afterwards.",
 			references: []string{"kubernetes/kops#7054"},
 		},
 		{
 			code: HazardAdmin, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardAdmin, params: []string{"file", "groups"},
 			transient: true,
-			title:     text{"admin.conf would have no permissions", "admin.conf 将没有任何权限"},
-			finding: text{
-				"{subject}: {file} belongs to the group {groups}, which has no permissions in this data: kubectl would get Forbidden for everything.",
-				"{subject}：{file} 属于组 {groups}，而该组在这份数据中没有任何权限：kubectl 做什么都会得到 Forbidden。",
-			},
-			repair: text{
-				"Keep super-admin.conf available, because its group system:masters needs no binding. If you do not have it, create it after the restore with `kubeadm init phase kubeconfig super-admin`. Then bind the group again.",
-				"备好 super-admin.conf：system:masters 组不需要绑定。如果没有，恢复后用 `kubeadm init phase kubeconfig super-admin` 生成，再重新绑定该组。",
-			},
-			wrong: text{
-				"Mistaking Forbidden for a broken API server.",
-				"把 Forbidden 当成 API server 的故障。",
-			},
+			title:     "admin.conf would have no permissions",
+			finding:   "{subject}: {file} belongs to the group {groups}, which has no permissions in this data: kubectl would get Forbidden for everything.",
+			repair:    "Keep super-admin.conf available, because its group system:masters needs no binding. If you do not have it, create it after the restore with `kubeadm init phase kubeconfig super-admin`. Then bind the group again.",
+			wrong:     "Mistaking Forbidden for a broken API server.",
 		},
 	}
 }

@@ -24,75 +24,39 @@ func hazardIdentityRules() []rule {
 			code: HazardOtherCluster, severity: Critical, needs: []Need{NeedHazards},
 			hazard: hazardOtherCluster, params: []string{"uid", "others"},
 			rate: rateOtherCluster, transient: true,
-			title: text{"Data belongs to another cluster", "数据属于另一个集群"},
-			finding: text{
-				"{subject}: its kube-system namespace has the UID {uid}, but other data has {others}. It belongs to another cluster, or the cluster has been recreated since.",
-				"{subject}：其中 kube-system 的 uid 为 {uid}，而其他数据中是 {others}。它属于另一个集群，或集群后来重建过。",
-			},
-			repair: text{
-				"Look for a backup of this cluster. `salvor snapshot inspect` shows which cluster a file belongs to.",
-				"找本集群的备份。`salvor snapshot inspect` 会显示文件属于哪个集群。",
-			},
-			wrong: text{
-				"Restoring it because the member names match.",
-				"因为成员名称对得上就用它恢复。",
-			},
+			title:   "Data belongs to another cluster",
+			finding: "{subject}: its kube-system namespace has the UID {uid}, but other data has {others}. It belongs to another cluster, or the cluster has been recreated since.",
+			repair:  "Look for a backup of this cluster. `salvor snapshot inspect` shows which cluster a file belongs to.",
+			wrong:   "Restoring it because the member names match.",
 		},
 		{
 			code: HazardEncryption, severity: Critical, needs: []Need{NeedHazards},
 			hazard: hazardEncryption, params: []string{"count", "key", "why"},
-			transient: true,
-			title:     text{"Encryption key for the data is missing", "缺少解密数据所需的密钥"},
-			finding: text{
-				"{subject}: {count} values are encrypted with {key}: {why}. After a restore no API server becomes ready.",
-				"{subject}：{count} 个值用 {key} 加密：{why}。恢复后，没有 API server 能够就绪。",
-			},
-			repair: text{
-				"Find the encryption configuration from the time of the backup (in a copy of /etc/kubernetes) before you restore.",
-				"恢复之前，先找到当时的加密配置（/etc/kubernetes 的备份）。",
-			},
-			wrong: text{
-				"Restoring first: without the key these values can never be read.",
-				"先恢复再说：没有密钥，这些值永远读不出来。",
-			},
+			transient:  true,
+			title:      "Encryption key for the data is missing",
+			finding:    "{subject}: {count} {value is|values are} encrypted with {key}: {why}. After a restore no API server becomes ready.",
+			repair:     "Find the encryption configuration from the time of the backup (in a copy of /etc/kubernetes) before you restore.",
+			wrong:      "Restoring first: without the key these values can never be read.",
 			references: []string{"rancher/rke#2559", "kubernetes/kubernetes#66844"},
 		},
 		{
 			code: HazardNewer, severity: Critical, needs: []Need{NeedHazards},
 			hazard: hazardNewer, params: []string{"data", "oldest"},
-			transient: true,
-			title:     text{"Data was written by a newer etcd", "数据由更新版本的 etcd 写入"},
-			finding: text{
-				"{subject}: the data was written by etcd {data}, but a member runs the older version {oldest}, which refuses to start with this data.",
-				"{subject}：数据由 etcd {data} 写入，而版本最低的成员是 {oldest}：它会拒绝用这份数据启动。",
-			},
-			repair: text{
-				"Upgrade the members to that version of etcd (image or binary) before the data is restored.",
-				"恢复数据之前，先让各成员使用该版本的 etcd（镜像或二进制）。",
-			},
-			wrong: text{
-				"Changing version numbers in the db by hand.",
-				"手工修改 db 中的版本号。",
-			},
+			transient:  true,
+			title:      "Data was written by a newer etcd",
+			finding:    "{subject}: the data was written by etcd {data}, but a member runs the older version {oldest}, which refuses to start with this data.",
+			repair:     "Upgrade the members to that version of etcd (image or binary) before the data is restored.",
+			wrong:      "Changing version numbers in the db by hand.",
 			references: []string{"kubernetes/kubernetes#65580"},
 		},
 		{
 			code: HazardEssentials, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardNames(func(h cluster.Hazards) cluster.Names { return toNames(h.Missing) }), params: []string{"count", "names"},
 			transient: true,
-			title:     text{"Data lacks objects that every cluster has", "数据中缺少集群必有的对象"},
-			finding: text{
-				"{subject}: {count} objects that every cluster has are missing: {names}. It may be the snapshot of an empty cluster, or of another one.",
-				"{subject}：缺少 {count} 个集群必有的对象：{names}。它可能是空集群或其他集群的快照。",
-			},
-			repair: text{
-				"Look for another candidate; `salvor snapshot diff` compares them.",
-				"找其他候选；可用 `salvor snapshot diff` 对比。",
-			},
-			wrong: text{
-				"Restoring it because it is the newest.",
-				"因为它最新就用它恢复。",
-			},
+			title:     "Data lacks objects that every cluster has",
+			finding:   "{subject}: {count} {object|objects} that every cluster has {is|are} missing: {names}. It may be the snapshot of an empty cluster, or of another one.",
+			repair:    "Look for another candidate; `salvor snapshot diff` compares them.",
+			wrong:     "Restoring it because it is the newest.",
 		},
 	}
 }

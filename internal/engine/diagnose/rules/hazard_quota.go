@@ -19,19 +19,10 @@ func hazardQuotaRules() []rule {
 			code: HazardQuota, severity: Warning, needs: []Need{NeedHazards},
 			hazard: hazardQuota, params: []string{"size", "quota", "from"},
 			rate: rateQuota, transient: true,
-			title: text{"Data nearly fills the quota", "数据几乎占满配额"},
-			finding: text{
-				"{subject}: the db is {size} MiB and the quota is {quota} MiB ({from}). etcd may reject writes soon after the restore.",
-				"{subject}：db 有 {size} MiB，配额为 {quota} MiB（{from}）：恢复后不久，etcd 可能拒绝写入。",
-			},
-			repair: text{
-				"Raise --quota-backend-bytes on all members before they start, or defragment them right after.",
-				"在成员启动之前，调高所有成员的 --quota-backend-bytes，或启动后立即 defrag。",
-			},
-			wrong: text{
-				"Responding to the NOSPACE alarm with another restore.",
-				"出现 NOSPACE 告警后再恢复一次。",
-			},
+			title:      "Data nearly fills the quota",
+			finding:    "{subject}: the db is {size} MiB and the quota is {quota} MiB ({from}). etcd may reject writes soon after the restore.",
+			repair:     "Raise --quota-backend-bytes on all members before they start, or defragment them right after.",
+			wrong:      "Responding to the NOSPACE alarm with another restore.",
 			references: []string{"etcd-io/etcd#16779"},
 		},
 	}
@@ -50,7 +41,7 @@ func hazardQuota(v view.Cluster, data restoreData) []occurrence {
 	quota, from, _ := lowestQuota(v)
 	if data.db.OK && float64(data.db.Value.Size) >= nearQuotaRatio*float64(quota) {
 		return data.report([]any{data.db.Value.Size >> 20, quota >> 20, from},
-			i18n.Textf("the db is %d bytes, %d in use; the quota is %d (%s)", data.db.Value.Size, data.db.Value.InUse, quota, from))
+			i18n.Textf("the db is %d {byte|bytes}, %d in use; the quota is %d (%s)", data.db.Value.Size, data.db.Value.InUse, quota, from))
 	}
 	return nil
 }

@@ -48,12 +48,12 @@ func HazardTexts(v view.Cluster, c selection.Candidate) (texts []i18n.Text, unkn
 	}
 	db, h := selection.ContentsOf(v, c)
 	if !h.OK {
-		why := i18n.New("candidate.hazards-unread", h.Explain())
+		why := i18n.New("candidate.hazards-unread", "its objects could not be checked for risks: %s", h.Explain())
 		switch {
 		case c.Kind == selection.FromVault:
-			why = i18n.New("candidate.hazards-fetch")
+			why = i18n.New("candidate.hazards-fetch", "its objects are checked for risks when it is fetched")
 		case h.Why == "":
-			why = i18n.New("candidate.hazards-unasked")
+			why = i18n.New("candidate.hazards-unasked", "its objects were not checked for risks")
 		}
 		return nil, &why
 	}

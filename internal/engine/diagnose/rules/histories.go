@@ -22,53 +22,26 @@ func historyRules() []rule {
 		{
 			code: HistoryRewound, severity: Critical, needs: []Need{NeedDB, NeedLive, NeedSnapshots},
 			find: findRewound, params: []string{"cluster", "revision", "who", "seen"},
-			title: text{"Data exists that is newer than this cluster's", "存在比该集群更新的数据"},
-			finding: text{
-				"There are two histories: cluster {cluster} has revisions up to {revision}, but {who} has seen {seen}. The cluster was bootstrapped again or restored from old data. You must choose which history to keep.",
-				"存在两段历史：集群 {cluster} 最高到 revision {revision}，而 {who} 见过 {seen}。该集群曾被重新引导，或由旧数据恢复。以哪一段为准，需要由你决定。",
-			},
-			repair: text{
-				"Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose one with `salvor restore SOURCE`, using a source that `salvor diagnose` lists.",
-				"在有新的写入之前做决定，两份都留副本；`salvor snapshot diff` 可以对比。用 `salvor restore 来源` 指定，名称见 `salvor diagnose`。",
-			},
-			wrong: text{
-				"Letting both run.",
-				"让两边同时运行。",
-			},
+			title:   "Data exists that is newer than this cluster's",
+			finding: "There are two histories: cluster {cluster} has revisions up to {revision}, but {who} has seen {seen}. The cluster was bootstrapped again or restored from old data. You must choose which history to keep.",
+			repair:  "Decide before anything is written, and keep a copy of both; `salvor snapshot diff` compares them. Choose one with `salvor restore SOURCE`, using a source that `salvor diagnose` lists.",
+			wrong:   "Letting both run.",
 		},
 		{
 			code: DataLeftBehind, severity: Critical, needs: []Need{NeedDB, NeedLog},
 			find: findDataLeftBehind, params: []string{"revision"},
-			title: text{"The cluster was recreated, and its old data was left behind", "集群被重新建立，旧数据被留在了一边"},
-			finding: text{
-				"{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty, restored by hand or forced to run alone, and may lack those writes even if its own revision is higher.",
-				"{subject} 保存着该集群另一段历史的数据，到 revision {revision} 为止。集群是从空数据启动、手工恢复或被强制单独运行的，无论它自己的 revision 多高，都可能缺少这些写入。",
-			},
-			repair: text{
-				"Compare the two (`salvor snapshot diff`), and choose one with `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
-				"先对比两份数据（`salvor snapshot diff`），再用 `salvor restore 来源` 指定以哪一份为准。如果要保留正在运行的集群，请把旧文件移到其他目录；如果配置了备份库，再执行 `salvor backup --new-cluster`。",
-			},
-			wrong: text{
-				"Assuming that the higher revision is the newer data.",
-				"把 revision 更高的一份当作更新的数据。",
-			},
+			title:   "The cluster was recreated, and its old data was left behind",
+			finding: "{subject} holds data from another history of this cluster, up to revision {revision}. The cluster was started empty, restored by hand or forced to run alone, and may lack those writes even if its own revision is higher.",
+			repair:  "Compare the two (`salvor snapshot diff`), and choose one with `salvor restore SOURCE`. To keep the running cluster instead, move the old files to another directory, and run `salvor backup --new-cluster` if you have a vault.",
+			wrong:   "Assuming that the higher revision is the newer data.",
 		},
 		{
 			code: SameIDOtherHistory, severity: Critical, needs: []Need{NeedLog, NeedLive},
 			find: findOtherHistory, params: []string{"committed", "serving"},
-			title: text{"Two histories under one cluster ID", "同一集群 ID 下有两段历史"},
-			finding: text{
-				"{subject} has committed writes, up to entry {committed}, that the serving members with the same cluster ID do not have. The cluster was restored with its old token, or disks were reverted to an earlier state. This member must not run: its WAL could be replayed onto the others.",
-				"{subject} 有已提交的写入（到 entry {committed}），而集群 ID 相同、正在服务的成员没有：集群是用旧 token 恢复的，或磁盘回退到了旧状态。该成员不得运行：它的 WAL 可能被重放到其他成员上。",
-			},
-			repair: text{
-				"Stop it if it is running, and compare the data (`salvor snapshot diff`), because it has writes that the others lost. To continue with the others' data, `salvor recover --source quorum` moves its data aside and adds it back.",
-				"若它仍在运行，先将其停止，再做对比（`salvor snapshot diff`）：它有其他成员丢失的写入。如果以其他成员的数据为准，`salvor recover --source quorum` 会让它重新加入，并保留它的数据。",
-			},
-			wrong: text{
-				"Starting it to complete the cluster. Every restore needs a new token.",
-				"为了凑齐集群而启动它。每次恢复都需要新的 token。",
-			},
+			title:   "Two histories under one cluster ID",
+			finding: "{subject} has committed writes, up to entry {committed}, that the serving members with the same cluster ID do not have. The cluster was restored with its old token, or disks were reverted to an earlier state. This member must not run: its WAL could be replayed onto the others.",
+			repair:  "Stop it if it is running, and compare the data (`salvor snapshot diff`), because it has writes that the others lost. To continue with the others' data, `salvor recover --source quorum` moves its data aside and adds it back.",
+			wrong:   "Starting it to complete the cluster. Every restore needs a new token.",
 		},
 	}
 }
@@ -102,7 +75,7 @@ func findRewound(v view.Cluster) []occurrence {
 	if more, ok := history.DataBeforeRecreation(v, own); ok && more.DamagedCopyIndex == 0 {
 		note(more.Revision, more.ID)
 	} else if ok {
-		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed entries; cluster %s was recreated without it", more.ID, more.DamagedCopyIndex, v.Lineage.Value))
+		s.evidence = append(s.evidence, i18n.Textf("%s has a damaged db and %d committed {entry|entries}; cluster %s was recreated without it", more.ID, more.DamagedCopyIndex, v.Lineage.Value))
 		if len(s.args) == 0 {
 			s.args = []any{v.Lineage.Value, own, more.ID, i18n.Textf("entry %d", more.DamagedCopyIndex)}
 		}

@@ -22,39 +22,21 @@ func latencyRules() []rule {
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow},
 			find:   findLateHeartbeats, params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"Leader's heartbeats are late", "leader 心跳延迟"},
-			finding: text{
-				"{subject}: the leader's heartbeats are late: {line}. The log blames the disk. If fsyncs are fast, the cause is the CPU, a paused VM, or the network.",
-				"{subject}：leader 的心跳延迟：{line}。日志把原因归结为磁盘；如果 fsync 不慢，原因就是 CPU、虚拟机暂停或网络。",
-			},
-			repair: text{
-				"Compare with the fsync times. Check for CPU steal, paused VMs and packet loss.",
-				"与 fsync 耗时对照；检查 CPU steal、虚拟机暂停、丢包。",
-			},
-			wrong: text{
-				"Blaming the disk because the log does.",
-				"日志说是磁盘，就认定是磁盘。",
-			},
+			title:    "Leader's heartbeats are late",
+			finding:  "{subject}: the leader's heartbeats are late: {line}. The log blames the disk. If fsyncs are fast, the cause is the CPU, a paused VM, or the network.",
+			repair:   "Compare with the fsync times. Check for CPU steal, paused VMs and packet loss.",
+			wrong:    "Blaming the disk because the log does.",
 			messages: []string{"leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk"},
 		},
 		{
 			code: LeaderUnstable, severity: Warning, needs: []Need{NeedMetrics},
 			causes: []Code{CPUStarved, MemoryStarved, Defragmenting, DiskSlow, LateHeartbeats, ClockSkew},
 			find:   findFrequentElections, params: []string{"changes", "hourly"},
-			transient: true,
-			title:     text{"Leader changes too often", "leader 频繁切换"},
-			finding: text{
-				"{subject} has seen {changes} leader changes, {hourly} per hour.",
-				"{subject} 记录到 leader 切换 {changes} 次，每小时 {hourly} 次。",
-			},
-			repair: text{
-				"Find the cause: a slow disk, packet loss or too little CPU. Only then adjust the heartbeat and election timeouts, if at all.",
-				"查明原因：磁盘慢、丢包、CPU 不足。之后如有必要，再调整心跳和选举超时。",
-			},
-			wrong: text{
-				"Restarting members in turn: that causes more elections.",
-				"轮流重启成员：选举只会更多。",
-			},
+			transient:  true,
+			title:      "Leader changes too often",
+			finding:    "{subject} has seen {changes} leader {change|changes}, {hourly} per hour.",
+			repair:     "Find the cause: a slow disk, packet loss or too little CPU. Only then adjust the heartbeat and election timeouts, if at all.",
+			wrong:      "Restarting members in turn: that causes more elections.",
 			messages:   []string{"lost leader", "etcdserver: leader changed", "leaderelection lost"},
 			references: []string{"kubernetes/kubernetes#74340"},
 		},
@@ -84,7 +66,7 @@ func findFrequentElections(v view.Cluster) []occurrence {
 		}
 		if perHour := float64(metrics.Value.LeaderChanges) / hours; perHour >= 8 {
 			out = append(out, occurrenceOf(m.Config.Name, []any{metrics.Value.LeaderChanges, fmt.Sprintf("%.0f", perHour)},
-				i18n.Textf("%d leader changes seen, %.0f per hour", metrics.Value.LeaderChanges, perHour)))
+				i18n.Textf("%d leader {change|changes} seen, %.0f per hour", metrics.Value.LeaderChanges, perHour)))
 		}
 	}
 	return out

@@ -22,55 +22,28 @@ func manifestRules() []rule {
 		{
 			code: ManifestBroken, severity: Critical, needs: []Need{NeedManifests},
 			find: findManifestBroken, params: []string{"file", "why"},
-			title: text{"Static pod manifest cannot be read", "静态 Pod 清单无法解析"},
-			finding: text{
-				"{subject}: the manifest {file} is not a valid pod: {why}. The kubelet ignores it.",
-				"{subject}：清单 {file} 不是有效的 Pod：{why}。kubelet 会忽略它。",
-			},
-			repair: text{
-				"Write the corrected manifest to another directory, then move it into place.",
-				"在别的目录写好正确的清单，再移动到位。",
-			},
-			wrong: text{
-				"Editing it in place: the kubelet reads half-written files, and loads the backup copies that editors leave.",
-				"原地编辑：kubelet 会读到写了一半的文件，编辑器留下的备份文件也会被加载。",
-			},
+			title:    "Static pod manifest cannot be read",
+			finding:  "{subject}: the manifest {file} is not a valid pod: {why}. The kubelet ignores it.",
+			repair:   "Write the corrected manifest to another directory, then move it into place.",
+			wrong:    "Editing it in place: the kubelet reads half-written files, and loads the backup copies that editors leave.",
 			messages: []string{"Could not process manifest file", "couldn't parse as pod"},
 		},
 		{
 			code: ManifestDuplicate, severity: Critical, needs: []Need{NeedManifests},
 			find: findManifestDuplicate, params: []string{"pod", "file", "other"},
-			title: text{"Two manifests for one static pod", "同一静态 Pod 有两个清单"},
-			finding: text{
-				"{subject}: pod {pod} is defined in both {file} and {other}. The kubelet loads every file whose name does not begin with a dot, and the old one may win.",
-				"{subject}：Pod {pod} 同时定义在 {file} 和 {other} 中。kubelet 会加载所有不以点开头的文件，生效的可能是旧的那个。",
-			},
-			repair: text{
-				"Move the copy out of that directory.",
-				"把多余的那个移出该目录。",
-			},
-			wrong: text{
-				"Keeping backups in the manifests directory, whatever their file extension.",
-				"在清单目录里放备份文件，用什么后缀都一样。",
-			},
+			title:      "Two manifests for one static pod",
+			finding:    "{subject}: pod {pod} is defined in both {file} and {other}. The kubelet loads every file whose name does not begin with a dot, and the old one may win.",
+			repair:     "Move the copy out of that directory.",
+			wrong:      "Keeping backups in the manifests directory, whatever their file extension.",
 			references: []string{"kubernetes/kubernetes#55596", "kubernetes/kubernetes#136962"},
 		},
 		{
 			code: LeftDisabled, severity: Critical, needs: []Need{NeedManifests},
 			find: findLeftDisabled, params: []string{"what", "where", "case"},
-			title: text{"Salvor keeps pods or units disabled", "Salvor 停用了一些 Pod 或 unit"},
-			finding: text{
-				"Salvor keeps {what} on {subject} disabled until the case is finished; the files are in {where} (case: {case}).",
-				"在该 case 结束之前，Salvor 停用了 {subject} 上的 {what}；文件在 {where}（case：{case}）。",
-			},
-			repair: text{
-				"`salvor resume` finishes the case, `salvor rollback` undoes it. `salvor cases` lists all cases, including those that are recorded only on the hosts.",
-				"`salvor resume` 继续该 case，`salvor rollback` 撤销它。`salvor cases` 列出全部 case，包括只保存在各主机上的。",
-			},
-			wrong: text{
-				"Moving the manifests back or deleting the unit's drop-in by hand: etcd or an API server would start on data that is being rebuilt.",
-				"手工把清单移回，或删除 unit 的 drop-in：etcd 或 API server 会在正在重建的数据上启动。",
-			},
+			title:   "Salvor keeps pods or units disabled",
+			finding: "Salvor keeps {what} on {subject} disabled until the case is finished; the files are in {where} (case: {case}).",
+			repair:  "`salvor resume` finishes the case, `salvor rollback` undoes it. `salvor cases` lists all cases, including those that are recorded only on the hosts.",
+			wrong:   "Moving the manifests back or deleting the unit's drop-in by hand: etcd or an API server would start on data that is being rebuilt.",
 		},
 	}
 }
@@ -80,7 +53,7 @@ func findManifestBroken(v view.Cluster) []occurrence {
 	for _, k := range kubeHosts(v) {
 		for _, f := range k.facts.Manifests.Value {
 			if !f.Pod.OK {
-				out = append(out, occurrenceOf(k.host, []any{f.Path, f.Pod.Explain()}, i18n.Textf("%s (%d bytes): %s", f.Path, f.Size, f.Pod.Explain())))
+				out = append(out, occurrenceOf(k.host, []any{f.Path, f.Pod.Explain()}, i18n.Textf("%s (%d {byte|bytes}): %s", f.Path, f.Size, f.Pod.Explain())))
 				break
 			}
 		}

@@ -23,38 +23,20 @@ func memberListRules() []rule {
 			code: PeerURLDrift, severity: Warning, needs: []Need{NeedMembers, NeedDB},
 			causes: []Code{SingleMemberBoot, RestoredAlone, DirOfOtherMember},
 			find:   findPeerURLDrift, params: []string{"listed", "configured"},
-			title: text{"Member's peer URL differs from salvor.yaml", "成员的 peer URL 与 salvor.yaml 不一致"},
-			finding: text{
-				"{subject}: the member list has {listed}, but salvor.yaml has {configured}. The member list takes precedence, because etcd ignores the flags once it has a WAL.",
-				"{subject}：成员列表中是 {listed}，salvor.yaml 中是 {configured}。以成员列表为准：有了 WAL 之后，etcd 会忽略启动参数。",
-			},
-			repair: text{
-				"If the member's flags agree with salvor.yaml, `salvor recover` updates the member list. Otherwise correct `peerURLs` in salvor.yaml.",
-				"如果该成员的启动参数与 salvor.yaml 一致，`salvor recover` 会更新成员列表；否则请修正 salvor.yaml 中的 `peerURLs`。",
-			},
-			wrong: text{
-				"Changing only the flags.",
-				"只改启动参数。",
-			},
+			title:    "Member's peer URL differs from salvor.yaml",
+			finding:  "{subject}: the member list has {listed}, but salvor.yaml has {configured}. The member list takes precedence, because etcd ignores the flags once it has a WAL.",
+			repair:   "If the member's flags agree with salvor.yaml, `salvor recover` updates the member list. Otherwise correct `peerURLs` in salvor.yaml.",
+			wrong:    "Changing only the flags.",
 			messages: []string{"PeerURLs: no match found for existing member", "member count is unequal"},
 		},
 		{
 			code: MembersDisagree, severity: Critical, needs: []Need{NeedMembers, NeedLive},
 			causes: []Code{HistoryRewound, DataLeftBehind, SingleMemberBoot, RestoredAlone, MemberRemoved},
 			find:   findDisagreement, params: []string{"what"},
-			title: text{"Responding members do not form one cluster", "有应答的成员不属于同一个集群"},
-			finding: text{
-				"The responding members do not form the single cluster that salvor.yaml describes: {what}.",
-				"有应答的成员与 salvor.yaml 描述的集群不一致：{what}。",
-			},
-			repair: text{
-				"Check clientURLs and dataDir in salvor.yaml first, then the member that differs.",
-				"先核对 salvor.yaml 中的 clientURLs 和 dataDir，再检查不一致的成员。",
-			},
-			wrong: text{
-				"Writing while there are two leaders.",
-				"有两个 leader 时继续写入。",
-			},
+			title:   "Responding members do not form one cluster",
+			finding: "The responding members do not form the single cluster that salvor.yaml describes: {what}.",
+			repair:  "Check clientURLs and dataDir in salvor.yaml first, then the member that differs.",
+			wrong:   "Writing while there are two leaders.",
 		},
 	}
 }

@@ -24,58 +24,31 @@ func memberRules() []rule {
 			causes: append(noResponseCauses(), SameIDOtherHistory, DiskSlow),
 			find:   findStuckMembers, params: []string{"pid", "why"},
 			extraEvidence: exitAndHealthEvidence, rate: rateStuck,
-			title: text{"Member is running but does not respond", "成员在运行，但无应答"},
-			finding: text{
-				"{subject}: its process is running (PID {pid}) but does not respond: {why}.",
-				"{subject}：进程在运行（PID {pid}），但无应答：{why}。",
-			},
-			repair: text{
-				"Read the end of its log to see whether it has panicked or is still replaying its WAL. Restart it only while the other members have a quorum.",
-				"查看日志的最后几行：是 panic，还是仍在重放 WAL？只有其他成员能维持 quorum 时才重启它。",
-			},
-			wrong: text{
-				"Deleting its data.",
-				"删除它的数据。",
-			},
+			title:   "Member is running but does not respond",
+			finding: "{subject}: its process is running (PID {pid}) but does not respond: {why}.",
+			repair:  "Read the end of its log to see whether it has panicked or is still replaying its WAL. Restart it only while the other members have a quorum.",
+			wrong:   "Deleting its data.",
 		},
 		{
 			code: MemberStopped, severity: Critical, needs: []Need{NeedProcess},
 			causes: append(noResponseCauses(), StartFailed),
 			find:   findStoppedMembers, params: []string{"dir"},
 			extraEvidence: exitAndErrorEvidence,
-			title:         text{"Member is stopped", "成员已停止"},
-			finding: text{
-				"{subject} is not running; its files in {dir} are intact.",
-				"{subject} 没有运行；{dir} 中的文件完好。",
-			},
-			repair: text{
-				"Start it, or let `salvor recover` do it.",
-				"启动它，或执行 `salvor recover`。",
-			},
-			wrong: text{
-				"Restoring or replacing a member whose files are intact.",
-				"文件完好，却去恢复或替换该成员。",
-			},
+			title:         "Member is stopped",
+			finding:       "{subject} is not running; its files in {dir} are intact.",
+			repair:        "Start it, or let `salvor recover` do it.",
+			wrong:         "Restoring or replacing a member whose files are intact.",
 		},
 		{
 			code: MemberIsolated, severity: Critical, needs: []Need{NeedLive, NeedLinearizable},
 			causes: partitionCauses(),
 			find:   findIsolated, params: []string{"others"},
 			extraEvidence: healthEvidence,
-			title:         text{"Member cannot reach the other members", "成员与其他成员连不通"},
-			finding: text{
-				"{subject} has no leader, although {others} are serving. Packets between the peer ports are lost, perhaps in one direction only.",
-				"{subject} 在运行，但没有 leader，而 {others} 正常服务：peer 端口之间丢包，可能只是单向。",
-			},
-			repair: text{
-				"Check the network path between the peer ports (2380) in both directions: firewall, routes, MTU, network policy. The member catches up by itself.",
-				"双向检查 peer 端口（2380）之间的通路：防火墙、路由、MTU、网络策略。恢复连通后，该成员会自动追上。",
-			},
-			wrong: text{
-				"Removing the member or wiping its data: the cluster loses its redundancy. Using --force-new-cluster on it: that creates a second cluster.",
-				"移除该成员或清空其数据：会失去冗余；在它那一侧使用 --force-new-cluster：会产生第二个集群。",
-			},
-			messages: []string{"etcdserver: no leader", "is starting a new election at term", "lost TCP streaming connection with remote peer"},
+			title:         "Member cannot reach the other members",
+			finding:       "{subject} has no leader, although {others} are serving. Packets between the peer ports are lost, perhaps in one direction only.",
+			repair:        "Check the network path between the peer ports (2380) in both directions: firewall, routes, MTU, network policy. The member catches up by itself.",
+			wrong:         "Removing the member or wiping its data: the cluster loses its redundancy. Using --force-new-cluster on it: that creates a second cluster.",
+			messages:      []string{"etcdserver: no leader", "is starting a new election at term", "lost TCP streaming connection with remote peer"},
 		},
 	}
 }

@@ -23,92 +23,47 @@ func membershipRules() []rule {
 		{
 			code: VoterNotConfigured, severity: Warning, needs: []Need{NeedMembers, NeedDB},
 			find: findUnconfiguredVoters, params: []string{"urls"},
-			title: text{"Voting member missing from salvor.yaml", "salvor.yaml 中缺少一个投票成员"},
-			finding: text{
-				"{subject} ({urls}) votes in this cluster, but is not in salvor.yaml, so Salvor cannot observe it.",
-				"{subject}（{urls}）在该集群中有投票权，但 salvor.yaml 中没有它：Salvor 对它一无所知。",
-			},
-			repair: text{
-				"Add it to salvor.yaml, or regenerate the file with `salvor init --force`.",
-				"把它写入 salvor.yaml；也可用 `salvor init --force` 重新生成。",
-			},
-			wrong: text{
-				"Counting the quorum without it.",
-				"计算 quorum 时不算它。",
-			},
+			title:   "Voting member missing from salvor.yaml",
+			finding: "{subject} ({urls}) votes in this cluster, but is not in salvor.yaml, so Salvor cannot observe it.",
+			repair:  "Add it to salvor.yaml, or regenerate the file with `salvor init --force`.",
+			wrong:   "Counting the quorum without it.",
 		},
 		{
 			code: VoterUnstarted, severity: Warning, needs: []Need{NeedMembers, NeedDB},
 			find: findUnstartedVoters, params: []string{"id", "quorum", "voters"},
-			title: text{"Voting member was added but never started", "投票成员已添加但从未启动"},
-			finding: text{
-				"{subject} was added as a voting member but has never started, so a quorum now needs {quorum} of {voters} members. Start its etcd, or remove it: `etcdctl member remove {id}`.",
-				"{subject} 已作为投票成员加入，但从未启动：现在 {voters} 个成员中需要 {quorum} 个。启动它的 etcd，或将其移除：`etcdctl member remove {id}`。",
-			},
-			repair: text{
-				"If there is a quorum, `salvor recover` removes it, and you can add it again as a learner (`--learner`). Without a quorum, if the other members are intact, start its etcd with --initial-cluster-state=existing to supply the missing vote. Otherwise run `salvor recover`.",
-				"quorum 还在时，`salvor recover` 会移除它；再以 learner 加入（`--learner`）。quorum 已丢失时：若其余成员完好，用 --initial-cluster-state=existing 启动它的 etcd，即可补上缺的一票；否则执行 `salvor recover`。",
-			},
-			wrong: text{
-				"Replacing a member by adding the new one first; stopping or wiping another member before the new one has started.",
-				"更换成员时先加新的；新成员还没启动，就停掉或清空另一个成员。",
-			},
+			title:      "Voting member was added but never started",
+			finding:    "{subject} was added as a voting member but has never started, so a quorum now needs {quorum} of {voters} {member|members}. Start its etcd, or remove it: `etcdctl member remove {id}`.",
+			repair:     "If there is a quorum, `salvor recover` removes it, and you can add it again as a learner (`--learner`). Without a quorum, if the other members are intact, start its etcd with --initial-cluster-state=existing to supply the missing vote. Otherwise run `salvor recover`.",
+			wrong:      "Replacing a member by adding the new one first; stopping or wiping another member before the new one has started.",
 			messages:   []string{"unstarted", "etcdserver: re-configuration failed due to not enough started members", "etcdserver: unhealthy cluster"},
 			references: []string{"etcd-io/etcd#3505", "etcd-io/etcd#7820"},
 		},
 		{
 			code: MemberRemoved, severity: Critical, needs: []Need{NeedMembers, NeedDB, NeedStart},
 			find: findRemovedMembers, params: []string{"id"},
-			title: text{"Member was removed from the cluster", "成员已被移出集群"},
-			finding: text{
-				"{subject} has the data of member {id}, which was removed from the cluster. That ID cannot be reused, so the member must join again.",
-				"{subject} 的数据属于成员 {id}，它已被移出集群。这个 ID 无法恢复：该成员必须重新加入。",
-			},
-			repair: text{
-				"`salvor recover` moves its data aside and adds it back as a new member.",
-				"`salvor recover` 会保留它的数据，并让它作为新成员加入。",
-			},
-			wrong: text{
-				"Restarting it repeatedly.",
-				"反复启动它。",
-			},
+			title:    "Member was removed from the cluster",
+			finding:  "{subject} has the data of member {id}, which was removed from the cluster. That ID cannot be reused, so the member must join again.",
+			repair:   "`salvor recover` moves its data aside and adds it back as a new member.",
+			wrong:    "Restarting it repeatedly.",
 			messages: []string{"the member has been permanently removed from the cluster", "rejected stream from remote peer because it was removed"},
 		},
 		{
 			code: LearnerUnstarted, severity: Warning, needs: []Need{NeedMembers},
 			find: findUnstartedLearners, params: []string{"id"},
-			title: text{"Learner was added but never started", "learner 已添加但从未启动"},
-			finding: text{
-				"The learner {id} at {subject} has never started. Check its pod or unit.",
-				"位于 {subject} 的 learner {id} 从未启动：请检查它的 Pod 或 unit。",
-			},
-			repair: text{
-				"`salvor recover` removes that learner. Fix what keeps it from starting, then join the node again.",
-				"`salvor recover` 会移除该 learner。解决它无法启动的问题后，再重新加入节点。",
-			},
-			wrong: text{
-				"Running `kubeadm join` repeatedly: it fails with \"too many learner members\".",
-				"反复执行 `kubeadm join`：会报 too many learner members。",
-			},
+			title:      "Learner was added but never started",
+			finding:    "The learner {id} at {subject} has never started. Check its pod or unit.",
+			repair:     "`salvor recover` removes that learner. Fix what keeps it from starting, then join the node again.",
+			wrong:      "Running `kubeadm join` repeatedly: it fails with \"too many learner members\".",
 			messages:   []string{"etcdserver: can only promote a learner member which is in sync with leader", "etcdserver: too many learner members in cluster"},
 			references: []string{"kubernetes/kubeadm#3269"},
 		},
 		{
 			code: LearnerWaiting, severity: Warning, needs: []Need{NeedLive},
-			find:  findLearners,
-			title: text{"Learner not promoted yet", "learner 尚未提升"},
-			finding: text{
-				"{subject} is a learner: it has no vote until it is promoted.",
-				"{subject} 是 learner：提升之前没有投票权。",
-			},
-			repair: text{
-				"`salvor recover` promotes it as soon as it has caught up. Remove it if it never will.",
-				"`salvor recover` 会在它追上后提升它；如果一直追不上，就移除它。",
-			},
-			wrong: text{
-				"Counting it as a voting member.",
-				"把它算作投票成员。",
-			},
+			find:     findLearners,
+			title:    "Learner not promoted yet",
+			finding:  "{subject} is a learner: it has no vote until it is promoted.",
+			repair:   "`salvor recover` promotes it as soon as it has caught up. Remove it if it never will.",
+			wrong:    "Counting it as a voting member.",
 			messages: []string{"etcdserver: rpc not supported for learner", "[-]non_learner failed: not supported for learner"},
 		},
 	}

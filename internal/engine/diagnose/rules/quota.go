@@ -26,75 +26,39 @@ func quotaRules() []rule {
 		{
 			code: NoSpaceAlarm, severity: Critical, needs: []Need{NeedAlarms, NeedHealth},
 			find: findAlarm("NOSPACE"), params: []string{"members"},
-			title: text{"NOSPACE alarm: the db has reached its quota", "NOSPACE 告警：db 达到配额"},
-			finding: text{
-				"etcd rejects writes because of a NOSPACE alarm on {members}. The db has reached its quota. No data is lost, and /readyz may still report ok.",
-				"etcd 拒绝写入：成员 {members} 触发 NOSPACE 告警，db 已达到配额。数据完好；/readyz 可能仍显示 ok。",
-			},
-			repair: text{
-				"`salvor recover` takes a snapshot, compacts, defragments one member at a time (the leader last), and disarms the alarm. Then raise the quota, or delete what fills it.",
-				"`salvor recover` 按此顺序处理：保存快照、compact、逐个成员 defrag（leader 最后）、解除告警。随后调高配额，或清理占用空间的对象。",
-			},
-			wrong: text{
-				"Restoring an old snapshot because of a quota. Disarming first: the next write raises the alarm again.",
-				"因为配额去恢复旧快照；先解除告警：下一次写入又会触发。",
-			},
+			title:      "NOSPACE alarm: the db has reached its quota",
+			finding:    "etcd rejects writes because of a NOSPACE alarm on {members}. The db has reached its quota. No data is lost, and /readyz may still report ok.",
+			repair:     "`salvor recover` takes a snapshot, compacts, defragments one member at a time (the leader last), and disarms the alarm. Then raise the quota, or delete what fills it.",
+			wrong:      "Restoring an old snapshot because of a quota. Disarming first: the next write raises the alarm again.",
 			messages:   []string{"etcdserver: mvcc: database space exceeded", "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}", "unable to sync kubernetes service"},
 			references: []string{"kubernetes/kubernetes#45037", "kubernetes/kubernetes#94029", "etcd-io/etcd#14595"},
 		},
 		{
 			code: QuotaFullOfData, severity: Critical, needs: []Need{NeedAlarms, NeedLive},
 			find: findFullOfData, params: []string{"used", "quota"},
-			title: text{"Quota is full of live data", "配额已被有效数据占满"},
-			finding: text{
-				"{subject}: {used} bytes of a quota of {quota} are in use. Defragmentation frees no space, and compaction frees only what old revisions use.",
-				"{subject}：配额 {quota} 字节，其中 {used} 字节是在用数据。defrag 腾不出空间，compact 也只能清理其中的旧 revision。",
-			},
-			repair: text{
-				"Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
-				"调高 --quota-backend-bytes（etcd 建议不超过 8 GiB），并逐个重启成员。然后找出并清理不断增长的对象：event、Job、自定义资源。告警期间也可以删除。",
-			},
-			wrong: text{
-				"Defragmenting repeatedly.",
-				"反复 defrag。",
-			},
+			title:   "Quota is full of live data",
+			finding: "{subject}: {used} {byte|bytes} of a quota of {quota} are in use. Defragmentation frees no space, and compaction frees only what old revisions use.",
+			repair:  "Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
+			wrong:   "Defragmenting repeatedly.",
 		},
 		{
 			code: NearQuota, severity: Warning, needs: []Need{NeedLive},
 			causes: []Code{NoSpaceAlarm},
 			find:   findNearQuota, params: []string{"size", "quota", "used"},
 			transient: true,
-			title:     text{"db is close to its quota", "db 接近配额"},
-			finding: text{
-				"{subject}: the db is {size} bytes ({used} in use), and its quota is {quota} bytes. At the quota, etcd rejects every write.",
-				"{subject}：db 为 {size} 字节，配额 {quota} 字节（在用 {used}）。达到配额后，etcd 会拒绝所有写入。",
-			},
-			repair: text{
-				"Compact, then defragment one member at a time, or raise the quota before it is reached.",
-				"先 compact，再逐个成员 defrag；或在达到之前调高配额。",
-			},
-			wrong: text{
-				"Waiting for the alarm: Kubernetes' own compaction does not work during the alarm.",
-				"等到告警再处理：告警之后，Kubernetes 自带的 compact 也无法执行。",
-			},
+			title:     "db is close to its quota",
+			finding:   "{subject}: the db is {size} {byte|bytes} ({used} in use), and its quota is {quota} {byte|bytes}. At the quota, etcd rejects every write.",
+			repair:    "Compact, then defragment one member at a time, or raise the quota before it is reached.",
+			wrong:     "Waiting for the alarm: Kubernetes' own compaction does not work during the alarm.",
 		},
 		{
 			code: Fragmented, severity: Info, needs: []Need{NeedLive},
 			find: findFragmented, params: []string{"size", "used"},
-			transient: true,
-			title:     text{"db is mostly free pages", "db 大部分是空闲页"},
-			finding: text{
-				"{subject}: only {used} of the db's {size} bytes are in use.",
-				"{subject}：db 共 {size} 字节，只有 {used} 字节在用。",
-			},
-			repair: text{
-				"Defragment at a quiet time, one member at a time and the leader last.",
-				"在负载低的时段逐个成员 defrag，leader 最后。",
-			},
-			wrong: text{
-				"Running `etcdctl defrag --cluster` under load: each member stops for seconds per GB.",
-				"业务高峰执行 `etcdctl defrag --cluster`：每 GB 数据会让成员停顿数秒。",
-			},
+			transient:  true,
+			title:      "db is mostly free pages",
+			finding:    "{subject}: only {used} of the db's {size} {byte is|bytes are} in use.",
+			repair:     "Defragment at a quiet time, one member at a time and the leader last.",
+			wrong:      "Running `etcdctl defrag --cluster` under load: each member stops for seconds per GB.",
 			references: []string{"etcd-io/etcd#7551"},
 		},
 	}
@@ -136,7 +100,7 @@ func findFullOfData(v view.Cluster) []occurrence {
 		noSpace := slices.ContainsFunc(l.Value.Alarms.Value, func(a cluster.Alarm) bool { return a.Type == "NOSPACE" })
 		if noSpace && float64(l.Value.DBInUse) > fullOfDataRatio*float64(quotaOf(m)) {
 			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBInUse, quotaOf(m)},
-				i18n.Textf("%s: %d bytes in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
+				i18n.Textf("%s: %d {byte|bytes} in use of a quota of %d", m.Config.Name, l.Value.DBInUse, quotaOf(m))))
 		}
 	}
 	return out
@@ -160,7 +124,7 @@ func findFragmented(v view.Cluster) []occurrence {
 	for _, m := range v.Members {
 		if l := m.Facts.Live; l.OK && l.Value.DBSize > 100<<20 && l.Value.DBInUse > 0 && l.Value.DBInUse*2 < l.Value.DBSize {
 			out = append(out, occurrenceOf(m.Config.Name, []any{l.Value.DBSize, l.Value.DBInUse},
-				i18n.Textf("%s: db %d bytes, %d in use", m.Config.Name, l.Value.DBSize, l.Value.DBInUse)))
+				i18n.Textf("%s: db %d {byte|bytes}, %d in use", m.Config.Name, l.Value.DBSize, l.Value.DBInUse)))
 		}
 	}
 	return out
@@ -244,9 +208,9 @@ func alarmsOf(m view.Member) []cluster.Alarm {
 func dbSizes(m view.Member) i18n.Text {
 	l := m.Facts.Live.Value
 	if q := quotaOf(m); q != math.MaxInt64 {
-		return i18n.Textf("%s: db %d bytes, %d in use, quota %d", m.Config.Name, l.DBSize, l.DBInUse, q)
+		return i18n.Textf("%s: db %d {byte|bytes}, %d in use, quota %d", m.Config.Name, l.DBSize, l.DBInUse, q)
 	}
-	return i18n.Textf("%s: db %d bytes, %d in use, no quota", m.Config.Name, l.DBSize, l.DBInUse)
+	return i18n.Textf("%s: db %d {byte|bytes}, %d in use, no quota", m.Config.Name, l.DBSize, l.DBInUse)
 }
 
 // withSizes adds each running member's db sizes, which distinguish real data from fragmentation.

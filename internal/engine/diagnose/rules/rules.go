@@ -40,27 +40,12 @@ type rule struct {
 	embedded bool
 	// title names the failure, and finding describes one occurrence. It can use {subject} and the
 	// names in params. repair says what to do, and wrong says what would make things worse.
-	title, finding, repair, wrong text
+	title, finding, repair, wrong string
 	// messages quotes the errors that operators see and search for. versions lists the affected
 	// versions, and references lists upstream issues and documentation.
 	messages   []string
 	versions   string
 	references []string
-}
-
-// text is one of a rule's messages in English and in Chinese.
-type text struct{ en, zh string }
-
-// Each rule holds its own messages. A stored diagnosis refers to them by ID, so they must be
-// registered before any diagnosis is read.
-func init() { //nolint:gochecknoinits // fills the i18n catalog once, before main runs
-	all := table()
-	for _, r := range all {
-		for part, t := range map[string]text{"title.": r.title, "finding.": r.finding, "repair.": r.repair, "wrong.": r.wrong} {
-			i18n.Add(part+string(r.code), t.en, t.zh, append([]string{"subject"}, r.params...)...)
-		}
-	}
-	addServerVariants(all)
 }
 
 // occurrence is one subject that a rule found to be affected, with the evidence.
@@ -113,7 +98,7 @@ func (r rule) detect(v view.Cluster, restore *restoreData) []occurrence {
 
 // describe returns the finding's message for an occurrence.
 func (r rule) describe(s occurrence) i18n.Text {
-	return i18n.New("finding."+string(r.code), append([]any{s.subject}, s.args...)...)
+	return r.message(partFinding, r.finding).With(append([]any{s.subject}, s.args...)...)
 }
 
 // Run runs all rules. A finding is linked to a cause that was found on the same host or for

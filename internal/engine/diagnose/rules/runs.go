@@ -60,7 +60,7 @@ func describeExit(r cluster.Run) i18n.Text {
 	case e.Exit == 1 && r.Component == "etcd":
 		how = i18n.Textf("exit code %d, a fatal error", e.Exit)
 	}
-	return i18n.Textf("%s: the last run of %s ended at %s after %.1f s with %s (%s); restarted %d times, now %s", r.Source, r.Component, formatTime(e.Ended), e.Seconds, how,
+	return i18n.Textf("%s: the last run of %s ended at %s after %.1f s with %s (%s); restarted %d {time|times}, now %s", r.Source, r.Component, formatTime(e.Ended), e.Seconds, how,
 		e.Reason, r.Restarts, r.State)
 }
 

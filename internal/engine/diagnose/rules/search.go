@@ -21,7 +21,7 @@ func Search(text string) []Code {
 		for _, message := range r.messages {
 			score[r.code] = max(score[r.code], matchLength(query, message))
 		}
-		title := words(string(r.code) + " " + r.title.en)
+		title := words(string(r.code) + " " + r.title)
 		notInTitle := func(word string) bool { return !strings.Contains(title, words(word)) }
 		switch {
 		case score[r.code] > 0:

@@ -24,57 +24,30 @@ func serverFileRules() []rule {
 		{
 			code: TokenMissing, severity: Critical, needs: []Need{NeedStart, NeedHazards}, embedded: true,
 			find: findTokenMissing, params: []string{"id"},
-			title: text{"No server has the k3s token", "没有任何 server 持有 k3s token"},
-			finding: text{
-				"The data of {subject} needs the server token with the hash {id}, which no reachable server has. k3s cannot start on this data without it.",
-				"{subject} 的数据需要哈希为 {id} 的 server token，但可访问的 server 上都没有。没有它，k3s 无法用这份数据启动。",
-			},
-			repair: text{
-				"`salvor vault put-back` restores the token from a backup. Without a vault, look for K3S_TOKEN on the agents and in your provisioning tools, and set it as `token` in /etc/rancher/k3s/config.yaml on one server. Then run `salvor recover`. Even without the token, `salvor export` reads the objects that are not encrypted.",
-				"`salvor vault put-back` 可从备份恢复 token。没有备份库时，请在 agent 节点和部署工具中查找 K3S_TOKEN，并在一台 server 的 /etc/rancher/k3s/config.yaml 中把它设为 `token`，然后运行 `salvor recover`。即使没有 token，`salvor export` 也能读取未加密的对象。",
-			},
-			wrong: text{
-				"Deleting the /bootstrap key from etcd: it holds the CAs and the key for encrypted Secrets.",
-				"从 etcd 删除 /bootstrap 键：其中保存着 CA 和加密 Secret 的密钥。",
-			},
+			title:      "No server has the k3s token",
+			finding:    "The data of {subject} needs the server token with the hash {id}, which no reachable server has. k3s cannot start on this data without it.",
+			repair:     "`salvor vault put-back` restores the token from a backup. Without a vault, look for K3S_TOKEN on the agents and in your provisioning tools, and set it as `token` in /etc/rancher/k3s/config.yaml on one server. Then run `salvor recover`. Even without the token, `salvor export` reads the objects that are not encrypted.",
+			wrong:      "Deleting the /bootstrap key from etcd: it holds the CAs and the key for encrypted Secrets.",
 			messages:   []string{"token does not exist, please pass --token to complete the restoration"},
 			references: []string{"k3s#4640"},
 		},
 		{
 			code: TokenWrong, severity: Critical, needs: []Need{NeedStart, NeedHazards}, embedded: true,
 			find: findOnServers(wrongToken), params: []string{"file", "right"},
-			title: text{"k3s server has the wrong token", "k3s server 的 token 不正确"},
-			finding: text{
-				"{subject} lacks the token that its data is encrypted with{ ({file} has another one)}. The right token is in {right}.",
-				"{subject} 没有使用加密其数据的 token{（{file} 中是另一个）}。正确的 token 在 {right}。",
-			},
-			repair: text{
-				"`salvor recover` puts the right token in place and starts the server. Correct it in your provisioning tools too.",
-				"`salvor recover` 会放好正确的 token 并启动 server。请同时在部署工具中更正。",
-			},
-			wrong: text{
-				"Deleting server/db to get past the error: the data is intact.",
-				"为绕过该错误而删除 server/db：数据是完好的。",
-			},
+			title:      "k3s server has the wrong token",
+			finding:    "{subject} lacks the token that its data is encrypted with{ ({file} has another one)}. The right token is in {right}.",
+			repair:     "`salvor recover` puts the right token in place and starts the server. Correct it in your provisioning tools too.",
+			wrong:      "Deleting server/db to get past the error: the data is intact.",
 			messages:   []string{"bootstrap data already found and encrypted with different token"},
 			references: []string{"k3s#13085"},
 		},
 		{
 			code: NewerFiles, severity: Critical, needs: []Need{NeedStart}, embedded: true,
 			find: findOnServers(obstructedBy(cluster.ObstacleNewerFile)), params: []string{"file", "more"},
-			title: text{"k3s files are newer than the datastore", "k3s 文件比数据存储中的新"},
-			finding: text{
-				"k3s refuses to start on {subject}: {file}{ (and {more} more)} differs from its copy in etcd, and is newer.",
-				"k3s 拒绝在 {subject} 上启动：{file}{（另有 {more} 个）} 与 etcd 中的副本不同，且比副本新。",
-			},
-			repair: text{
-				"`salvor recover` moves the files aside and starts the server, which writes them again from etcd. To change a CA on purpose, use `k3s certificate rotate-ca`.",
-				"`salvor recover` 会移开这些文件并启动 server，server 会从 etcd 重新写出它们。要有意更换 CA，请使用 `k3s certificate rotate-ca`。",
-			},
-			wrong: text{
-				"Deleting server/db: it has the keys that the cluster trusts.",
-				"删除 server/db：其中有集群信任的密钥。",
-			},
+			title:      "k3s files are newer than the datastore",
+			finding:    "k3s refuses to start on {subject}: {file}{ (and {more} more)} differs from its copy in etcd, and is newer.",
+			repair:     "`salvor recover` moves the files aside and starts the server, which writes them again from etcd. To change a CA on purpose, use `k3s certificate rotate-ca`.",
+			wrong:      "Deleting server/db: it has the keys that the cluster trusts.",
 			messages:   []string{"newer than datastore and could cause a cluster outage", "newer than datastore and could cause cluster outage"},
 			references: []string{"k3s#4910"},
 		},
@@ -82,19 +55,10 @@ func serverFileRules() []rule {
 			code: CachedCertStale, severity: Critical, needs: []Need{NeedStart}, embedded: true,
 			causes: []Code{ClockSkew, CAExpired, CertExpired, NewerFiles},
 			find:   findOnServers(obstructedBy(cluster.ObstacleStaleCertificate)), params: []string{"file", "more"},
-			title: text{"k3s's cached serving certificate is invalid", "k3s 缓存的服务证书无效"},
-			finding: text{
-				"{subject}: the certificate cached in {file} has expired or is from another CA, so clients reject the server.",
-				"{subject}：{file} 中缓存的证书已过期或来自另一个 CA，客户端会拒绝该 server。",
-			},
-			repair: text{
-				"Run `salvor certs renew` if the server is running, or `salvor recover` if it is down.",
-				"server 在运行时执行 `salvor certs renew`；已停止时执行 `salvor recover`。",
-			},
-			wrong: text{
-				"Setting the clock back, or deleting all of server/tls.",
-				"把时钟调回去，或删除整个 server/tls。",
-			},
+			title:      "k3s's cached serving certificate is invalid",
+			finding:    "{subject}: the certificate cached in {file} has expired or is from another CA, so clients reject the server.",
+			repair:     "Run `salvor certs renew` if the server is running, or `salvor recover` if it is down.",
+			wrong:      "Setting the clock back, or deleting all of server/tls.",
 			references: []string{"k3s#5163"},
 		},
 	}

@@ -24,20 +24,11 @@ func serviceRules() []rule {
 		{
 			code: RuntimeDBDamaged, severity: Critical, needs: []Need{NeedLogs},
 			find: findRuntimeDB, params: []string{"component", "line"},
-			rate:  rateByLogAge,
-			title: text{"Container runtime's own db is damaged", "容器运行时自己的 db 损坏"},
-			finding: text{
-				"{subject}: the container runtime's own db is damaged: {line}. etcd logs the same error for its own db, but this is a different process, and etcd's data is not affected.",
-				"{subject}：容器运行时自己的 db 损坏：{line}。etcd 的 db 损坏时报错相同，但这是另一个进程：etcd 数据不受影响。",
-			},
-			repair: text{
-				"Stop it, rename /var/lib/containerd, start it, and import the images again.",
-				"停止它，把 /var/lib/containerd 改名，启动后重新导入镜像。",
-			},
-			wrong: text{
-				"Repairing or restoring etcd because of this message.",
-				"因为这条报错去修复或恢复 etcd。",
-			},
+			rate:       rateByLogAge,
+			title:      "Container runtime's own db is damaged",
+			finding:    "{subject}: the container runtime's own db is damaged: {line}. etcd logs the same error for its own db, but this is a different process, and etcd's data is not affected.",
+			repair:     "Stop it, rename /var/lib/containerd, start it, and import the images again.",
+			wrong:      "Repairing or restoring etcd because of this message.",
 			messages:   []string{"freepages: failed to get all reachable pages", "assertion failed: Page expected to be"},
 			references: []string{"containerd/containerd#4838", "etcd-io/bbolt#705", "k3s-io/k3s#5669"},
 		},
@@ -46,38 +37,20 @@ func serviceRules() []rule {
 			causes: []Code{RuntimeDBDamaged, NodeDiskFull, DiskReadOnly},
 			find:   findRuntimeDown, params: []string{"unit", "state", "why"},
 			extraEvidence: lastExitEvidence("containerd"),
-			title:         text{"Container runtime does not respond", "容器运行时无应答"},
-			finding: text{
-				"{subject}: the container runtime ({unit}) does not respond ({state}; {why}). No pod can be started; etcd's data on the host is not affected.",
-				"{subject}：容器运行时（{unit}）无应答（{state}；{why}）。无法启动任何 Pod；主机上的 etcd 数据不受影响。",
-			},
-			repair: text{
-				"Fix the error that the diagnosis quotes, and start it. If its own meta.db is damaged, rename /var/lib/containerd, start it, and import the images again.",
-				"修复诊断中引用的错误，然后启动它。如果它自己的 meta.db 损坏，重命名 /var/lib/containerd，启动它，再重新导入镜像。",
-			},
-			wrong: text{
-				"Deleting /var/lib/etcd: it is unrelated, and nothing is wrong with it.",
-				"删除 /var/lib/etcd：那是另一个目录，没有任何问题。",
-			},
-			messages: []string{"validate CRI v1 runtime API for endpoint … connect: no such file or directory", "container runtime is down"},
+			title:         "Container runtime does not respond",
+			finding:       "{subject}: the container runtime ({unit}) does not respond ({state}; {why}). No pod can be started; etcd's data on the host is not affected.",
+			repair:        "Fix the error that the diagnosis quotes, and start it. If its own meta.db is damaged, rename /var/lib/containerd, start it, and import the images again.",
+			wrong:         "Deleting /var/lib/etcd: it is unrelated, and nothing is wrong with it.",
+			messages:      []string{"validate CRI v1 runtime API for endpoint … connect: no such file or directory", "container runtime is down"},
 		},
 		{
 			code: KubeletRefuses, severity: Critical, needs: []Need{NeedLogs},
 			find: findKubeletRefuses, params: []string{"component", "line"},
-			rate:  rateByLogAge,
-			title: text{"Kubelet refuses to start on this host", "kubelet 拒绝在本机启动"},
-			finding: text{
-				"{subject}: the kubelet refuses to start: {line}.",
-				"{subject}：kubelet 拒绝启动：{line}。",
-			},
-			repair: text{
-				"Follow the log message: disable swap, use the runtime's cgroup driver, use cgroup v2, or remove the flag that it no longer supports.",
-				"按日志提示处理：关闭 swap、使用与容器运行时一致的 cgroup driver、改用 cgroup v2，或去掉已移除的参数。",
-			},
-			wrong: text{
-				"Reinstalling the node.",
-				"重装节点。",
-			},
+			rate:     rateByLogAge,
+			title:    "Kubelet refuses to start on this host",
+			finding:  "{subject}: the kubelet refuses to start: {line}.",
+			repair:   "Follow the log message: disable swap, use the runtime's cgroup driver, use cgroup v2, or remove the flag that it no longer supports.",
+			wrong:    "Reinstalling the node.",
 			messages: []string{"running with swap on is not supported", "kubelet is configured to not run on a host using cgroup v1", "failed to parse kubelet flag", "misconfiguration: kubelet cgroup driver"},
 		},
 		{
@@ -85,38 +58,20 @@ func serviceRules() []rule {
 			causes: []Code{NodeReset, KubeletCertExpired, KubeletRefuses, RuntimeDown, NodeDiskFull, DiskReadOnly, KubeCertNotYetValid},
 			find:   findKubeletDown, params: []string{"unit", "state", "why"},
 			extraEvidence: lastExitEvidence("kubelet"),
-			title:         text{"Kubelet not running", "kubelet 未运行"},
-			finding: text{
-				"{subject}: the kubelet ({unit}) is not running ({state}; {why}). No static pod is started or restarted.",
-				"{subject}：kubelet（{unit}）未运行（{state}；{why}）。静态 Pod 不会被启动，退出后也没人拉起。",
-			},
-			repair: text{
-				"Fix the error that the diagnosis quotes, and start it. Pods and data come back by themselves.",
-				"修复诊断中引用的错误，然后启动它。Pod 和数据会自行恢复。",
-			},
-			wrong: text{
-				"Deleting /var/lib/kubelet or /var/lib/etcd; `kubeadm reset`.",
-				"删除 /var/lib/kubelet 或 /var/lib/etcd；执行 `kubeadm reset`。",
-			},
-			messages: []string{"kubelet.service: Failed with result 'exit-code'"},
+			title:         "Kubelet not running",
+			finding:       "{subject}: the kubelet ({unit}) is not running ({state}; {why}). No static pod is started or restarted.",
+			repair:        "Fix the error that the diagnosis quotes, and start it. Pods and data come back by themselves.",
+			wrong:         "Deleting /var/lib/kubelet or /var/lib/etcd; `kubeadm reset`.",
+			messages:      []string{"kubelet.service: Failed with result 'exit-code'"},
 		},
 		{
 			code: NotEnabled, severity: Warning, needs: []Need{NeedRuns},
 			find: findNotEnabled, params: []string{"units"},
 			rate: rateNotEnabled, transient: true,
-			title: text{"Service not enabled at boot", "服务未设为开机启动"},
-			finding: text{
-				"{subject}: {units} is running but not enabled, so systemd will not start it after the next reboot or power cut.",
-				"{subject}：{units} 正在运行，但未设为开机启动：下次重启或断电后，systemd 不会启动它。",
-			},
-			repair: text{
-				"Run `systemctl enable UNIT` now, while the cluster is healthy. It does not start or stop anything.",
-				"趁现在一切正常，执行 `systemctl enable UNIT`：它不会启动或停止任何东西。",
-			},
-			wrong: text{
-				"Waiting for the reboot to find out. On a host whose data dir is still empty, enabling etcd before the restore: at the next boot it would start a new, empty cluster.",
-				"等到重启才发现。数据目录还是空的就先 enable etcd：下次开机它会启动一个全新的空集群。",
-			},
+			title:   "Service not enabled at boot",
+			finding: "{subject}: {units} is running but not enabled, so systemd will not start it after the next reboot or power cut.",
+			repair:  "Run `systemctl enable UNIT` now, while the cluster is healthy. It does not start or stop anything.",
+			wrong:   "Waiting for the reboot to find out. On a host whose data dir is still empty, enabling etcd before the restore: at the next boot it would start a new, empty cluster.",
 		},
 	}
 }

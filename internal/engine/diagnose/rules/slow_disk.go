@@ -17,20 +17,11 @@ func slowDiskRules() []rule {
 		{
 			code: DiskSlow, severity: Warning, needs: []Need{NeedMetrics, NeedLogs},
 			find: findSlowDisk, params: []string{"fsync", "commit"},
-			transient: true,
-			title:     text{"Disk is too slow for etcd", "磁盘太慢"},
-			finding: text{
-				"{subject}: {the 99th percentile is {fsync} s for WAL fsyncs and {commit} s for db commits. }This disk is too slow for etcd.",
-				"{subject}：{WAL fsync 的 P99 为 {fsync} 秒，db commit 的 P99 为 {commit} 秒。}磁盘对 etcd 来说太慢。",
-			},
-			repair: text{
-				"Move other load, such as a backup job, off that disk, or move the data dir to a faster disk.",
-				"移走该盘上的其他负载（备份任务？），或把数据目录迁到更快的盘。",
-			},
-			wrong: text{
-				"Restoring a backup because etcd seems broken.",
-				"以为 etcd 坏了，去恢复备份。",
-			},
+			transient:  true,
+			title:      "Disk is too slow for etcd",
+			finding:    "{subject}: {the 99th percentile is {fsync} s for WAL fsyncs and {commit} s for db commits. }This disk is too slow for etcd.",
+			repair:     "Move other load, such as a backup job, off that disk, or move the data dir to a faster disk.",
+			wrong:      "Restoring a backup because etcd seems broken.",
 			messages:   []string{"slow fdatasync took", "wal: sync duration of …, expected less than 1s", "apply request took too long"},
 			references: []string{"etcd-io/etcd#13587", "etcd-io/etcd#15247", "k3s-io/k3s#2853"},
 		},

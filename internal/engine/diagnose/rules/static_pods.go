@@ -24,56 +24,29 @@ func staticPodRules() []rule {
 			code: ManifestMissing, severity: Critical, needs: []Need{NeedManifests},
 			causes: []Code{ManifestBroken, NodeReset},
 			find:   findManifestMissing, params: []string{"pod"},
-			title: text{"Static pod manifest missing", "缺少静态 Pod 清单"},
-			finding: text{
-				"{subject} has no manifest for {pod}: the kubelet has nothing to start.",
-				"{subject} 上没有 {pod} 的清单：kubelet 无从启动它。",
-			},
-			repair: text{
-				"If it was moved, move it back. Otherwise create it from another control plane node's manifest. The finding's evidence includes the command, if enough is known. Review the result before you move it into place.",
-				"如果是被移走的，放回即可；否则根据其他控制平面节点的清单生成：信息足够时，诊断证据中会给出命令。移动到位之前先检查内容。",
-			},
-			wrong: text{
-				"Running `kubeadm init`.",
-				"执行 `kubeadm init`。",
-			},
+			title:   "Static pod manifest missing",
+			finding: "{subject} has no manifest for {pod}: the kubelet has nothing to start.",
+			repair:  "If it was moved, move it back. Otherwise create it from another control plane node's manifest. The finding's evidence includes the command, if enough is known. Review the result before you move it into place.",
+			wrong:   "Running `kubeadm init`.",
 		},
 		{
 			code: RunsOtherFlags, severity: Warning, needs: []Need{NeedManifests, NeedKubernetes},
 			causes: []Code{ManifestDuplicate, LeftDisabled, RuntimeDown, KubeletDown, KubeletCertExpired},
 			find:   findOtherFlags, params: []string{"pod", "lacks", "has"},
-			transient: true,
-			title:     text{"Static pod runs with different flags than its manifest", "静态 Pod 的运行参数与清单不一致"},
-			finding: text{
-				"{subject}: {pod} runs without {lacks} and with {has}. This manifest has not taken effect yet, or another one is in use.",
-				"{subject}：{pod} 运行时缺少 {lacks}，却带有 {has}：该清单尚未生效，或生效的是另一个文件。",
-			},
-			repair: text{
-				"After a change, wait a minute. Then check that the kubelet is running and reads this directory. Moving the manifest away for 20 s and back restarts the pod.",
-				"修改后先等一分钟；再检查 kubelet 是否在运行、是否读取这个目录。把清单移走 20 秒再放回，Pod 会重启。",
-			},
-			wrong: text{
-				"Repeatedly editing a file that nothing reads.",
-				"反复修改一个没有组件读取的文件。",
-			},
+			transient:  true,
+			title:      "Static pod runs with different flags than its manifest",
+			finding:    "{subject}: {pod} runs without {lacks} and with {has}. This manifest has not taken effect yet, or another one is in use.",
+			repair:     "After a change, wait a minute. Then check that the kubelet is running and reads this directory. Moving the manifest away for 20 s and back restarts the pod.",
+			wrong:      "Repeatedly editing a file that nothing reads.",
 			references: []string{"kubernetes/kubernetes#55596"},
 		},
 		{
 			code: ManifestFiles, severity: Critical, needs: []Need{NeedManifests},
 			find: findMissingManifestFiles, params: []string{"file", "missing"},
-			title: text{"File of a static pod is missing", "静态 Pod 引用的文件不存在"},
-			finding: text{
-				"{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
-				"{subject}：{file} 引用的 {missing} 不存在：进程一启动就退出。",
-			},
-			repair: text{
-				"On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
-				"在 kubeadm 集群上，`salvor nodes repair HOST` 可根据其他控制平面节点生成该文件；否则请从备份拷贝。",
-			},
-			wrong: text{
-				"Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",
-				"去掉对应的参数：例如，没有加密配置，Secret 就读不出来。",
-			},
+			title:    "File of a static pod is missing",
+			finding:  "{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
+			repair:   "On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
+			wrong:    "Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",
 			messages: []string{"open …: no such file or directory"},
 		},
 	}
@@ -113,7 +86,7 @@ func findManifestMissing(v view.Cluster) []occurrence {
 			}
 			wanted = wanted || isConfiguredPod(v, k.host, name)
 			if wanted && !podsByHost[k.host][name] {
-				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane nodes have one", name, hostsWithPod[name], controlPlaneHosts)}
+				evidence := []i18n.Text{i18n.Textf("no manifest on this host defines pod %s; %d of %d control plane {node|nodes} {2:3:has|have} one", name, hostsWithPod[name], controlPlaneHosts)}
 				if line := adaptManifestCommand(v, k.host, name); line != "" {
 					evidence = append(evidence, i18n.Verbatim(line))
 				}

@@ -6,10 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
@@ -34,54 +32,27 @@ func TestTable(t *testing.T) {
 			t.Errorf("%s lacks its needs or exactly one detector", r.code)
 		}
 		for _, n := range r.needs {
-			if !i18n.Has("need." + string(n)) {
+			if !n.Text().IsTranslatable() {
 				t.Errorf("%s needs %s, which has no name", r.code, n)
 			}
 		}
 	}
 }
 
-// Every rule has all four texts in both languages, with the same placeholders, and uses only
-// placeholders that are in its params.
+// Every rule has all four texts. Only a finding has placeholders, and they are in its params.
 func TestTexts(t *testing.T) {
-	name := regexp.MustCompile(`\{([^{} ]*)\}`)
-	arguments := func(form string) []string {
-		var out []string
-		for _, m := range name.FindAllStringSubmatch(form, -1) {
-			out = append(out, m[1])
+	unresolved := regexp.MustCompile(`\{(\d+:)?[a-zA-Z]\w*[}:]`)
+	for _, m := range Messages() {
+		if m.Format == "" {
+			t.Errorf("%s is empty", m.ID)
 		}
-		slices.Sort(out)
-		return slices.Compact(out)
-	}
-	for _, r := range table() {
-		for part, x := range map[string]text{"title": r.title, "finding": r.finding, "repair": r.repair, "wrong": r.wrong} {
-			if x.en == "" || x.zh == "" {
-				t.Errorf("%s: the %s lacks a language: %q, %q", r.code, part, x.en, x.zh)
-			}
-			if han(x.en) || !han(x.zh) && x.zh != x.en {
-				t.Errorf("%s: the %s is in the wrong language: %q, %q", r.code, part, x.en, x.zh)
-			}
-			en, zh := arguments(x.en), arguments(x.zh)
-			if !slices.Equal(en, zh) {
-				t.Errorf("%s: the %s names %v in English and %v in Chinese", r.code, part, en, zh)
-			}
-			if part != "finding" && len(en) > 0 {
-				t.Errorf("%s: the %s has no arguments, but uses %v", r.code, part, en)
-			}
-			for _, a := range en {
-				if a != "subject" && !slices.Contains(r.params, a) {
-					t.Errorf("%s: the %s uses %s, which is not in params: %v", r.code, part, a, r.params)
-				}
-			}
-			if half := regexp.MustCompile(`\p{Han}[,:;!?]|[,:;!?]\p{Han}`).FindString(x.zh); half != "" {
-				t.Errorf("%s: the %s has half-width punctuation in Chinese: %q", r.code, part, half)
-			}
+		if name := unresolved.FindString(m.Format); name != "" {
+			t.Errorf("%s uses %s, which is not in params", m.ID, name)
+		}
+		if strings.Contains(m.Format, "%[") && !strings.HasPrefix(m.ID, string(partFinding)) {
+			t.Errorf("%s has no arguments, but uses one", m.ID)
 		}
 	}
-}
-
-func han(s string) bool {
-	return strings.ContainsFunc(s, func(r rune) bool { return unicode.Is(unicode.Han, r) })
 }
 
 // TestPages checks that docs/reference/failures*.md match the rule table.

@@ -23,76 +23,40 @@ func versionRules() []rule {
 		{
 			code: VersionHazard, severity: Warning, needs: []Need{NeedLive, NeedProcess},
 			find: findVersionHazard, params: []string{"version"},
-			title: text{"etcd version with a data corruption bug", "该 etcd 版本有损坏数据的缺陷"},
-			finding: text{
-				"{subject} runs etcd {version}. In this version members may hold different data after a crash.",
-				"{subject} 运行 etcd {version}。该版本在崩溃后可能导致各成员数据不一致。",
-			},
-			repair: text{
-				"Compare the members' hashes, then upgrade to the latest patch release of the same minor version.",
-				"先比较各成员的哈希，再升级到同一次版本的最新补丁。",
-			},
-			wrong: text{
-				"Killing members of this version under load.",
-				"在高负载下强杀该版本的成员。",
-			},
+			title:      "etcd version with a data corruption bug",
+			finding:    "{subject} runs etcd {version}. In this version members may hold different data after a crash.",
+			repair:     "Compare the members' hashes, then upgrade to the latest patch release of the same minor version.",
+			wrong:      "Killing members of this version under load.",
 			versions:   "etcd 3.5.0 to 3.5.2 (crash under load), ≤3.5.5 (defragmentation)",
 			references: []string{"etcd-io/etcd#13766", "etcd-io/etcd#14139"},
 		},
 		{
 			code: VersionRace, severity: Info, needs: []Need{NeedLive},
 			find: findVersionRace, params: []string{"version"},
-			title: text{"etcd version whose defragmentation may damage the db", "该 etcd 版本 defrag 时可能损坏 db"},
-			finding: text{
-				"{subject} runs etcd {version}. In this version the db is damaged if the leader sends a snapshot during a defragmentation.",
-				"{subject} 运行 etcd {version}。该版本在 defrag 期间如果收到 leader 发来的快照，db 会损坏。",
-			},
-			repair: text{
-				"Upgrade to 3.5.23, 3.6.5 or later. Until then do not defragment a member that is catching up.",
-				"升级到 3.5.23、3.6.5 或更新的版本。在此之前，不要对正在追赶数据的成员做 defrag。",
-			},
-			wrong: text{
-				"Defragmenting a member that has just joined.",
-				"对刚加入的成员做 defrag。",
-			},
+			title:      "etcd version whose defragmentation may damage the db",
+			finding:    "{subject} runs etcd {version}. In this version the db is damaged if the leader sends a snapshot during a defragmentation.",
+			repair:     "Upgrade to 3.5.23, 3.6.5 or later. Until then do not defragment a member that is catching up.",
+			wrong:      "Defragmenting a member that has just joined.",
 			versions:   "etcd ≤3.4.37, 3.5.6 to 3.5.22, 3.6.0 to 3.6.4",
 			references: []string{"etcd-io/etcd#20653"},
 		},
 		{
 			code: VersionZombies, severity: Info, needs: []Need{NeedLive},
 			find: findVersionsRevivingMembers, params: []string{"version"},
-			title: text{"etcd version that must not be upgraded to 3.6 directly", "该 etcd 版本不能直接升级到 3.6"},
-			finding: text{
-				"{subject} runs etcd {version}. Upgrade to 3.5.26 or later before 3.6, or removed members come back.",
-				"{subject} 运行 etcd {version}。升级到 3.6 之前，先升级到 3.5.26 或更新的版本，否则已移除的成员会重新出现。",
-			},
-			repair: text{
-				"Upgrade to 3.5.26 or later first.",
-				"先升级到 3.5.26 或更新的版本。",
-			},
-			wrong: text{
-				"Upgrading to 3.6 directly.",
-				"直接升级到 3.6。",
-			},
+			title:      "etcd version that must not be upgraded to 3.6 directly",
+			finding:    "{subject} runs etcd {version}. Upgrade to 3.5.26 or later before 3.6, or removed members come back.",
+			repair:     "Upgrade to 3.5.26 or later first.",
+			wrong:      "Upgrading to 3.6 directly.",
 			versions:   "etcd 3.5.0 to 3.5.25 before an upgrade to 3.6",
 			references: []string{"etcd-io/etcd#20793", "etcd-io/etcd#20967"},
 		},
 		{
 			code: VersionsMixed, severity: Warning, needs: []Need{NeedLive},
 			find: findVersionsMixed, params: []string{"versions"},
-			title: text{"Members run different minor versions", "各成员的 etcd 次版本不同"},
-			finding: text{
-				"The members run different minor versions of etcd: {versions}.",
-				"各成员运行的 etcd 次版本不同：{versions}。",
-			},
-			repair: text{
-				"Finish the upgrade. Until then the cluster works at the lowest version.",
-				"完成升级。在此之前，集群按最低的版本工作。",
-			},
-			wrong: text{
-				"Staying between two versions, or skipping a minor version.",
-				"长期停在两个版本之间，或跨次版本升级。",
-			},
+			title:   "Members run different minor versions",
+			finding: "The members run different minor versions of etcd: {versions}.",
+			repair:  "Finish the upgrade. Until then the cluster works at the lowest version.",
+			wrong:   "Staying between two versions, or skipping a minor version.",
 		},
 	}
 }

@@ -26,19 +26,10 @@ func webhookRules() []rule {
 			code: HookBackendDown, severity: Warning, needs: []Need{NeedObjects},
 			find: findHookBackends, params: []string{"count", "names"},
 			rate: rateHooks, transient: true,
-			title: text{"Webhook with failurePolicy Fail has no backend", "failurePolicy 为 Fail 的 webhook 没有后端"},
-			finding: text{
-				"{count} webhooks have failurePolicy Fail, and no endpoint of their Service is ready: {names}. Objects that they match cannot be created or changed.",
-				"{count} 个 webhook 的 failurePolicy 为 Fail，而其 Service 没有就绪的端点：{names}。它们匹配的对象无法创建或修改。",
-			},
-			repair: text{
-				"Save the webhook configuration and set failurePolicy to Ignore. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
-				"保存 webhook 配置，把 failurePolicy 设为 Ignore：这不会被拦截，webhook 配置本身不经过 webhook。启动后端之后，再恢复配置。",
-			},
-			wrong: text{
-				"Installing the operator again while its own webhook blocks it; deleting its CRDs.",
-				"在 operator 被自己的 webhook 阻塞时重装它；删除它的 CRD。",
-			},
+			title:      "Webhook with failurePolicy Fail has no backend",
+			finding:    "{count} {webhook has|webhooks have} failurePolicy Fail, and no endpoint of {its|their} Service is ready: {names}. Objects that {count:it matches|they match} cannot be created or changed.",
+			repair:     "Save the webhook configuration and set failurePolicy to Ignore. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
+			wrong:      "Installing the operator again while its own webhook blocks it; deleting its CRDs.",
 			messages:   []string{"failed calling webhook … no endpoints available for service \"…\""},
 			references: []string{"openkruise/kruise#343", "kyverno/kyverno#16177"},
 		},
@@ -47,19 +38,10 @@ func webhookRules() []rule {
 			causes: []Code{HookBackendDown},
 			find:   findWebhookDeadlock, params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"Unreachable webhook blocks objects", "webhook 无法访问，阻塞了对象创建"},
-			finding: text{
-				"{subject}: {component} rejects objects because a webhook does not respond: {line}. The webhook's own pods may be among them.",
-				"{subject}：webhook 无应答，{component} 因此拒绝创建对象：{line}。被拒绝的可能就包括该 webhook 自己的 Pod。",
-			},
-			repair: text{
-				"Save the webhook configuration, then set its failurePolicy to Ignore or delete it. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
-				"先保存 webhook 配置，再把 failurePolicy 设为 Ignore 或删除该配置：这不会被拦截，webhook 配置本身不经过 webhook。启动后端之后，再恢复配置。",
-			},
-			wrong: text{
-				"Uninstalling the operator or its CRDs while it is blocked: the webhook stays, but the objects are gone.",
-				"在阻塞时卸载 operator 或它的 CRD：webhook 还在，对象却没了。",
-			},
+			title:      "Unreachable webhook blocks objects",
+			finding:    "{subject}: {component} rejects objects because a webhook does not respond: {line}. The webhook's own pods may be among them.",
+			repair:     "Save the webhook configuration, then set its failurePolicy to Ignore or delete it. This works because webhooks are not called for webhook configurations. Start the backend, then put the configuration back.",
+			wrong:      "Uninstalling the operator or its CRDs while it is blocked: the webhook stays, but the objects are gone.",
 			messages:   []string{"failed calling webhook … service \"…\" not found", "failed calling webhook … no endpoints available", "failed calling webhook … context deadline exceeded"},
 			references: []string{"openkruise/kruise#634", "cozystack/cozystack#3125", "kubernetes/kubernetes#112765"},
 		},
@@ -68,19 +50,10 @@ func webhookRules() []rule {
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
 			find:   findAggregatedAPIDown, params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"Aggregated API does not respond", "聚合 API 无应答"},
-			finding: text{
-				"{subject}: an aggregated API does not respond: {line}. Discovery, garbage collection and the deletion of namespaces stop.",
-				"{subject}：聚合 API 无应答：{line}。API 发现、垃圾回收和命名空间删除都会停住。",
-			},
-			repair: text{
-				"Repair its backend, or delete the APIService for now.",
-				"修复它的后端，或暂时删除该 APIService。",
-			},
-			wrong: text{
-				"Removing the finalizers of namespaces.",
-				"去掉命名空间的 finalizer。",
-			},
+			title:    "Aggregated API does not respond",
+			finding:  "{subject}: an aggregated API does not respond: {line}. Discovery, garbage collection and the deletion of namespaces stop.",
+			repair:   "Repair its backend, or delete the APIService for now.",
+			wrong:    "Removing the finalizers of namespaces.",
 			messages: []string{"failing or missing response from https://…", "FailedDiscoveryCheck"},
 		},
 		{
@@ -88,19 +61,10 @@ func webhookRules() []rule {
 			causes: []Code{FrontProxyExpired, FrontProxyDiffers},
 			find:   findRepeated(cluster.CauseFrontProxy), params: []string{"component", "line"},
 			rate: rateByLogAge, transient: true,
-			title: text{"Aggregated API rejects the front-proxy certificate", "聚合 API 拒绝 front-proxy 证书"},
-			finding: text{
-				"{subject}: the front-proxy certificate is rejected: {line}.",
-				"{subject}：front-proxy 证书被拒绝：{line}。",
-			},
-			repair: text{
-				"Use the same front-proxy CA on all control plane nodes, then restart the pods behind the aggregated API.",
-				"让所有控制平面节点使用同一个 front-proxy CA，然后重启聚合 API 后端的 Pod。",
-			},
-			wrong: text{
-				"Restarting only metrics-server.",
-				"只重启 metrics-server。",
-			},
+			title:    "Aggregated API rejects the front-proxy certificate",
+			finding:  "{subject}: the front-proxy certificate is rejected: {line}.",
+			repair:   "Use the same front-proxy CA on all control plane nodes, then restart the pods behind the aggregated API.",
+			wrong:    "Restarting only metrics-server.",
 			messages: []string{"x509: certificate signed by unknown authority (… \"front-proxy-ca\")"},
 		},
 	}
@@ -146,7 +110,7 @@ func rateHooks(view.Cluster, occurrence) (Confidence, []i18n.Text) {
 func webhookEvidence(w cluster.Webhook) i18n.Text {
 	parts := []i18n.Text{i18n.Textf("%s: webhook %s fails closed and calls Service %s for %s", w.Object, w.Name, w.Service, strings.Join(w.Intercepts, ", "))}
 	if w.Namespaces.Count > 0 {
-		parts = append(parts, i18n.Textf("it applies to %d namespaces (%s) with %d stored pods", w.Namespaces.Count, view.FirstFew(w.Namespaces.First), w.Pods))
+		parts = append(parts, i18n.Textf("it applies to %d {namespace|namespaces} (%s) with %d stored {pod|pods}", w.Namespaces.Count, view.FirstFew(w.Namespaces.First), w.Pods))
 	}
 	if w.BlocksOwnBackend {
 		parts = append(parts, i18n.Textf("its own backend's namespace is among them, so the backend cannot start either"))

@@ -43,6 +43,19 @@ const (
 	Unusable Integrity = "unusable"
 )
 
+// Text returns the display name of the integrity.
+func (i Integrity) Text() i18n.Text {
+	switch i {
+	case Intact:
+		return i18n.Textf("intact")
+	case Partial:
+		return i18n.Textf("partial")
+	case Unusable:
+		return i18n.Textf("unusable")
+	}
+	return i18n.Verbatim(string(i))
+}
+
 // Candidate is a source that the data could be recovered from.
 type Candidate struct {
 	// ID is the stable name to pass to --source: "quorum", "disks", "survivor:cp-1",

@@ -71,9 +71,10 @@ func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 		if c.Integrity == Unusable || c.Base != nil || borrowsDB {
 			continue
 		}
-		c.Why = i18n.New("candidate.one-history", c.ID)
+		c.Why = oneOfTwoHistories(c.ID)
 		if v.IsForeign(m) {
-			c.Why = i18n.New("candidate.other-history", c.ID)
+			c.Why = i18n.New("candidate.other-history",
+				"not chosen: it has a different cluster ID. To keep this history instead, use --source %s", c.ID)
 		}
 		candidates = append(candidates, c)
 	}
@@ -87,7 +88,7 @@ func MemberSources(v view.Cluster) []Candidate {
 	for i, c := range members {
 		members[i].Loss = e.loss(c)
 		if v.Member(c.Member).State == cluster.StateServing { // in a conflict, the diagnosis lists it
-			members[i].Why = i18n.New("candidate.chosen.quorum")
+			members[i].Why = whyChosen(FromQuorum)
 		}
 	}
 	return members

@@ -52,11 +52,11 @@ func (e *evidence) revisionsLost(c Candidate) cluster.Known[int64] {
 		// The size of the bump is not known, and that restore may have started from older data than c.
 		return cluster.Unknown[int64]("a restore appears to have bumped the revision since this data was saved")
 	case c.Kind == FromPages && certain > 0:
-		return cluster.Unknown[int64]("at least %d revisions", certain)
+		return cluster.Unknown[int64]("at least %d {revision|revisions}", certain)
 	case c.Kind == FromPages:
 		return cluster.Unknown[int64]("there is no WAL to compare with")
 	case certain == 0 && possible > 0:
-		return cluster.Unknown[int64]("a WAL has up to %d later revisions", possible)
+		return cluster.Unknown[int64]("a WAL has up to %d later {revision|revisions}", possible)
 	case certain == 0 && e.replacesStaleSurvivor(c):
 		return cluster.Unknown[int64]("no up-to-date member is left to compare with")
 	}

@@ -133,10 +133,10 @@ func newEvidence(s *sources, conflicts Conflicts, candidates []Candidate, table 
 	return e
 }
 
-// textIf returns the message with the given ID if found is true, and the zero Text otherwise.
-func textIf(found bool, id string, args ...any) i18n.Text {
+// textIf returns t if found is true, and the zero Text otherwise.
+func textIf(found bool, t i18n.Text) i18n.Text {
 	if !found {
 		return i18n.Text{}
 	}
-	return i18n.New(id, args...)
+	return t
 }

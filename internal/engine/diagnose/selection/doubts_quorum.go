@@ -24,15 +24,23 @@ func (e *evidence) tooFewWALs(c Candidate) i18n.Text {
 	case complete+v.Quorum > v.Voters, e.isBestSurvivor(c) && confirmedByWitness(v, c):
 		return i18n.Text{}
 	case len(reverted) > 0:
-		return i18n.New("candidate.reverted", view.Names(reverted))
+		return i18n.New("candidate.reverted",
+			"The disks of %s were reverted to an earlier state. An unknown number of later writes that only they had acknowledged are lost.",
+			view.Names(reverted))
 	case v.Voters == 1:
-		return i18n.New("candidate.unproven-single")
+		return i18n.New("candidate.unproven-single",
+			"The only WAL could not be read completely, so writes acknowledged after the damaged part may be missing.")
 	case complete == 0:
-		return i18n.New("candidate.unproven-none")
+		return i18n.New("candidate.unproven-none",
+			"No WAL is both intact and has every committed entry, so later acknowledged writes cannot be ruled out.")
 	case slices.ContainsFunc(v.Members, lacksCommittedEntry):
-		return i18n.New("candidate.unproven-short", complete, v.Voters)
+		return i18n.New("candidate.unproven-short",
+			"{2:|Only }%d of %d {WAL|WALs} {1:2:has|have} every committed entry. Another WAL ends earlier, because its member was down or its disk was reverted. Writes acknowledged only by that member and a lost one cannot be ruled out.",
+			complete, v.Voters)
 	}
-	return i18n.New("candidate.unproven", complete, v.Voters)
+	return i18n.New("candidate.unproven",
+		"{2:|Only }%d of %d {WAL|WALs} could be read completely, so other members may have acknowledged later writes.",
+		complete, v.Voters)
 }
 
 func (s *sources) isBestSurvivor(c Candidate) bool {

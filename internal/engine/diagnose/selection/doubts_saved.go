@@ -22,17 +22,21 @@ func (e *evidence) backupOf(c Candidate, match func(*cluster.BackupFacts) bool) 
 
 func (e *evidence) untrusted(c Candidate) i18n.Text {
 	_, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Untrusted })
-	return textIf(found, "candidate.vault-keys")
+	return textIf(found, i18n.New("candidate.vault-keys",
+		"Its signature was checked only against a key stored in the vault (vault.trusted is not set), so anyone with write access to the vault could have forged it."))
 }
 
 func (e *evidence) otherHosts(c Candidate) i18n.Text {
 	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Foreign || b.Contested })
-	return textIf(found, "candidate.vault-machines", b.Machines)
+	return textIf(found, i18n.New("candidate.vault-machines",
+		"It was taken at %s, which may be a rehearsal or a second cluster with this name.", b.Machines))
 }
 
 func (e *evidence) otherClusterID(c Candidate) i18n.Text {
 	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.ClusterID != "" })
-	return textIf(found && e.idNotBackedUp, "candidate.vault-earlier", b.ClusterID, e.v.Lineage.Value)
+	return textIf(found && e.idNotBackedUp, i18n.New("candidate.vault-earlier",
+		"Its etcd cluster ID is %s, but the members' data has %s. It was taken before a restore, or belongs to another cluster.",
+		b.ClusterID, e.v.Lineage.Value))
 }
 
 // hiddenBackup also mentions another cluster's newer backup, because the cluster may have moved to those hosts.
@@ -41,14 +45,16 @@ func (e *evidence) hiddenBackup(c Candidate) i18n.Text {
 		return i18n.Text{}
 	}
 	b := e.newestForeign
-	newerElsewhere := textIf(c.Integrity != Unusable && b.Created.After(c.At), "candidate.vault-newer-elsewhere", b.ID, b.Machines)
+	newerElsewhere := textIf(c.Integrity != Unusable && b.Created.After(c.At), i18n.New("candidate.vault-newer-elsewhere",
+		"Backup %s is newer, but appears to come from a rehearsal or a second cluster (%s). If the cluster had moved there, select that backup.",
+		b.ID, b.Machines))
 	return view.FirstText(e.unreadPlaces, newerElsewhere)
 }
 
 func unreadPlaces(v view.Cluster) i18n.Text {
 	outage, _ := VaultOutage(v)
 	places := v.UnreadLocations()
-	return view.FirstText(outage, textIf(len(places) > 0, "candidate.places-unread", view.FirstFewTexts(places)))
+	return view.FirstText(outage, textIf(len(places) > 0, placesUnread(view.FirstFewTexts(places))))
 }
 
 // danglingLinks lists dangling symlinks. Even an old one may point to a directory of new snapshots.
@@ -59,21 +65,25 @@ func danglingLinks(v view.Cluster) i18n.Text {
 			links = append(links, view.Prefixed(b.Place(), b.DB.Explain()))
 		}
 	}
-	return textIf(len(links) > 0, "candidate.places-unread", view.FirstFewTexts(links))
+	return textIf(len(links) > 0, placesUnread(view.FirstFewTexts(links)))
 }
 
 func (e *evidence) endOfRecords(c Candidate) i18n.Text {
 	end, fromLog := e.backupOf(c, (*cluster.BackupFacts).IsLogEnd)
 	switch witnessed := lastWitnessed(e.v); {
 	case c.Kind == FromPages:
-		return i18n.New(remainsMessage(e.v.Member(c.Member))+"-doubt", c.Member)
+		return remainsDoubt(e.v.Member(c.Member))
 	case !c.Revision.OK:
 	case c.Kind == FromCopy:
-		return i18n.New("candidate.copy-doubt", c.Path)
+		return i18n.New("candidate.copy-doubt",
+			"This data dir was copied or moved to %s. It lacks an unknown number of writes made elsewhere since then.", c.Path)
 	case e.highest.OK && !witnessed.IsZero():
-		return i18n.New("candidate.witnessed", e.highest.Value, witnessed.UTC().Format(time.RFC3339))
+		return i18n.New("candidate.witnessed",
+			"The highest known revision, %d, was recorded at %s; later writes are not counted.",
+			e.highest.Value, witnessed.UTC().Format(time.RFC3339))
 	case fromLog && c.Revision.Value >= end.Revision:
-		return i18n.New("candidate.log-end", end.Created.UTC().Format(time.RFC3339))
+		return i18n.New("candidate.log-end",
+			"The shipped log ends at %s. Writes acknowledged after that are lost.", end.Created.UTC().Format(time.RFC3339))
 	}
 	return e.danglingLinks
 }

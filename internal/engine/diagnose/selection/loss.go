@@ -58,7 +58,7 @@ func (l Loss) ToAccept() int64 { return max(l.Revisions.Value, l.PossibleRevisio
 // WhileServing returns the loss if the cluster accepts more writes before it is stopped.
 func (l Loss) WhileServing() Loss {
 	if l.Revisions.OK {
-		l.discardCount(i18n.Textf("%d revisions so far, and the cluster is still accepting writes", l.Revisions.Value))
+		l.discardCount(i18n.Textf("%d {revision|revisions} so far, and the cluster is still accepting writes", l.Revisions.Value))
 	}
 	l.Objects = cluster.Unknown[int64]("the cluster is still accepting writes")
 	return l

@@ -142,16 +142,20 @@ func (s *sources) chooseRecentData(candidates []Candidate) {
 	recent := s.mostRecent(highest, lower)
 	if recent != highest {
 		for _, c := range lower {
-			c.Why = i18n.New("candidate.older", recent.Location())
+			c.Why = olderThan(recent.Location())
 		}
-		highest.Chosen, highest.Why = false, i18n.New("candidate.earlier-and-more", highest.ID)
-		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later")
+		highest.Chosen, highest.Why = false, i18n.New("candidate.earlier-and-more",
+			"%[1]s is older but has a higher revision, so the cluster was restored in between or a clock was wrong. To keep that history instead, use --source %[1]s", highest.ID)
+		recent.Chosen, recent.Why = true, i18n.New("candidate.chosen.later",
+			"chosen: it has the most recently written data, although not the highest revision")
 		s.passedOver[recent.ID] = highest.Why
 	}
 	if c := possiblyMoreRecent(s.v, *recent, lower); c != nil {
-		c.Why = i18n.New("candidate.later-and-less", c.ID)
+		c.Why = i18n.New("candidate.later-and-less",
+			"%[1]s was written later but has a lower revision. If the cluster was restored in between, it is the newer data; use --source %[1]s", c.ID)
 		if c.Revision.Value >= recent.Revision.Value {
-			c.Why = i18n.New("candidate.later-undated", c.ID)
+			c.Why = i18n.New("candidate.later-undated",
+				"%[1]s was written later, but the age of its data is unknown. If it is the newer data, use --source %[1]s", c.ID)
 		}
 		s.passedOver[recent.ID] = c.Why
 	}

@@ -69,7 +69,7 @@ func (s *sources) chooseDBAhead(candidates []Candidate) {
 		return
 	}
 	db := &candidates[best]
-	winner, why := db, i18n.New("candidate.chosen.db", previous.ID)
+	winner, why := db, i18n.New("candidate.chosen.db", "chosen: its WAL is missing, but its db is intact and newer than %s", previous.ID)
 	for i, c := range candidates {
 		if c.eligible() && s.v.Facts.Compared.Lead(comparedAs(s.v, c), comparedAs(s.v, *winner)) > 0 {
 			winner, why = &candidates[i], i18n.Textf("chosen: it has more changes by users than %s", db.ID)
@@ -77,7 +77,7 @@ func (s *sources) chooseDBAhead(candidates []Candidate) {
 	}
 	for i, c := range candidates {
 		if c.Chosen || s.isDBWithoutWAL(c) {
-			candidates[i].Chosen, candidates[i].Why = false, i18n.New("candidate.loses-more", winner.ID)
+			candidates[i].Chosen, candidates[i].Why = false, LosesMore(winner.ID)
 		}
 	}
 	winner.Chosen, winner.Why = true, why
@@ -116,7 +116,7 @@ func pageRecoveryOf(m view.Member) Candidate {
 	d := m.Facts.Disk.Value
 	c := Candidate{ID: "remains:" + m.Config.Name, Kind: FromPages, Host: m.Config.Host, Member: m.Config.Name, Path: m.Config.DataDir,
 		At: dataDirModTime(m), Revision: cluster.Unknown[int64]("the db is damaged; the revision is known only after page recovery"),
-		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(), Why: i18n.New(remainsMessage(m), "remains:"+m.Config.Name)}
+		Integrity: Partial, DB: m.Config.Name, NeedsPageRecovery: !m.UsableDB(), Why: describeRemains(m)}
 	if d.Log.OK && c.NeedsPageRecovery {
 		c.Log = m.Config.Name // replayed on the recovered db as far as possible
 	}
@@ -129,13 +129,31 @@ func pageRecoveryOf(m view.Member) Candidate {
 	return c
 }
 
-// remainsMessage returns the ID of the message that describes what is left of a member's files.
-func remainsMessage(m view.Member) string {
+// describeRemains says what is left of a member's files.
+func describeRemains(m view.Member) i18n.Text {
+	source := "remains:" + m.Config.Name
 	switch {
 	case !m.UsableDB():
-		return "candidate.remains"
+		return i18n.New("candidate.remains",
+			"never chosen automatically: the db is damaged. Its readable pages can be recovered, but there is no way to tell what is missing. Look for a backup first; --source %s selects it", source)
 	case m.HasMismatchedWAL():
-		return "candidate.remains-alone"
+		return i18n.New("candidate.remains-alone",
+			"never chosen automatically: the db is intact, but its WAL belongs to another history. Look for a newer backup first; --source %s uses the db as it is", source)
 	}
-	return "candidate.remains-whole"
+	return i18n.New("candidate.remains-whole",
+		"not chosen: the db is intact, but the WAL with the last writes is missing. Look for a newer backup first; --source %s selects it", source)
+}
+
+// remainsDoubt says why the remains of a member's files may lack writes.
+func remainsDoubt(m view.Member) i18n.Text {
+	switch {
+	case !m.UsableDB():
+		return i18n.New("candidate.remains-doubt",
+			"This data comes from the readable pages of the damaged db of %s and cannot be verified. Objects may be missing, damaged or outdated, and deleted objects may reappear.", m.Config.Name)
+	case m.HasMismatchedWAL():
+		return i18n.New("candidate.remains-alone-doubt",
+			"The db of %s is used as it is. Its WAL belongs to another history, and only you can decide which of the two has the data you need. Both are kept.", m.Config.Name)
+	}
+	return i18n.New("candidate.remains-whole-doubt",
+		"The db of %s is intact, but its WAL is missing. An unknown number of writes that had not reached the db are lost.", m.Config.Name)
 }

@@ -36,9 +36,10 @@ func selectWith(v view.Cluster, conflicts Conflicts, table []doubt) []Candidate 
 		switch {
 		case !c.Chosen || c.Stored():
 		case conflicts.hasRivalHistory():
-			c.Why = i18n.New("candidate.one-history", c.ID)
+			c.Why = oneOfTwoHistories(c.ID)
 		case c.Kind == FromDisks && !c.Loss.Proven:
-			c.Why = i18n.New("candidate.chosen.disks-unproven")
+			c.Why = i18n.New("candidate.chosen.disks-unproven",
+				"chosen: enough members have intact disks to form a quorum, but data loss cannot be ruled out")
 		}
 	}
 	return candidates
@@ -72,7 +73,8 @@ func (s *sources) decide(candidates []Candidate, table []doubt) {
 	choose(candidates, i)
 	s.chooseRecentData(candidates)
 	if c := &candidates[slices.IndexFunc(candidates, isChosen)]; s.replacesStaleSurvivor(*c) {
-		c.Why = i18n.New("candidate.chosen.further", s.survivors[0].Member, s.survivors[0].Revision.Value)
+		c.Why = i18n.New("candidate.chosen.further",
+			"chosen: it is newer than %s, which has been down since revision %d", s.survivors[0].Member, s.survivors[0].Revision.Value)
 	}
 	s.chooseDBAhead(candidates)
 }
@@ -86,13 +88,18 @@ func deferChoice(candidates []Candidate, unread view.Snapshot) {
 		case !c.eligible():
 			continue
 		case unread.InPieces():
-			c.Why = i18n.New("candidate.newer-in-pieces", id, c.ID)
+			c.Why = i18n.New("candidate.newer-in-pieces",
+				"not recommended: %s is newer, but is split into parts. Concatenate them first, or select this one with --source %s", id, c.ID)
 		case unread.Packed != "":
-			c.Why = i18n.New("candidate.newer-packed", id, c.ID, unread.Packed)
+			c.Why = i18n.New("candidate.newer-packed",
+				"not recommended: %[1]s is newer, but is an archive (%[3]s). Extract it first, or select this one with --source %[2]s",
+				id, c.ID, unread.Packed)
 		case c.ID == id:
-			c.Why = i18n.New("candidate.newest-unread", id)
+			c.Why = i18n.New("candidate.newest-unread",
+				"not recommended yet: reading it timed out. Diagnose again with a larger --budget, or use --source %s, which reads it completely before anything changes", id)
 		default:
-			c.Why = i18n.New("candidate.newer-unread", id, c.ID)
+			c.Why = i18n.New("candidate.newer-unread",
+				"not recommended: %s is newer, but reading it timed out. Diagnose again with a larger --budget, or select this one with --source %s", id, c.ID)
 		}
 		c.Awaits = UnreadSnapshot{id, unread.Packed != ""}
 	}
@@ -105,28 +112,35 @@ func choose(candidates []Candidate, chosen int) {
 		switch {
 		case i == chosen:
 			c.Chosen = true
-			c.Why = i18n.New("candidate.chosen." + string(c.Kind))
+			c.Why = whyChosen(c.Kind)
 			if c.isShippedLog() {
-				c.Why = i18n.New("candidate.chosen.log")
+				c.Why = i18n.New("candidate.chosen.log",
+					"chosen: the newest backup plus the log shipped after it; both are fetched, replayed and checked before anything changes")
 			}
 		case !c.eligible():
 		case c.Kind == FromSurvivor && candidates[chosen].Kind == FromSurvivor:
 			b := candidates[chosen]
 			if c.LastTerm == b.LastTerm && c.LastIndex == b.LastIndex {
-				c.Why = i18n.New("candidate.level", c.LastTerm, c.LastIndex)
+				c.Why = i18n.New("candidate.level",
+					"not chosen: its WAL ends at the same entry as the chosen one (term %d, index %d)", c.LastTerm, c.LastIndex)
 				continue
 			}
 			if b.position().Less(c.position()) { // see preferUnreverted
-				c.Why, candidates[chosen].Why = i18n.New("candidate.reverted-log"), i18n.New("candidate.chosen.unreverted")
+				c.Why, candidates[chosen].Why = i18n.New("candidate.reverted-log",
+					"not chosen: its WAL is ahead by raft's rule, but lacks committed writes"), i18n.New("candidate.chosen.unreverted",
+					"chosen: it has committed writes that other members lack")
 				continue
 			}
-			c.Why = i18n.New("candidate.behind", c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
+			c.Why = i18n.New("candidate.behind",
+				"not chosen: its WAL ends at term %d, index %d, behind the chosen one (term %d, index %d)",
+				c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
 		case c.Stored() && candidates[chosen].Stored():
-			c.Why = i18n.New("candidate.older", candidates[chosen].Location())
+			c.Why = olderThan(candidates[chosen].Location())
 		case c.Stored() && c.Revision.Value > candidates[chosen].Revision.Value:
-			c.Why = i18n.New("candidate.has-more", candidates[chosen].ID, c.ID)
+			c.Why = i18n.New("candidate.has-more",
+				"not chosen, although it is newer than %s. To keep this history instead, use --source %s", candidates[chosen].ID, c.ID)
 		default:
-			c.Why = i18n.New("candidate.loses-more", candidates[chosen].ID)
+			c.Why = LosesMore(candidates[chosen].ID)
 		}
 	}
 }

@@ -58,17 +58,21 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 		Path: s.Path, SHA256: s.SHA256, At: s.Modified, Integrity: Intact}
 	switch {
 	case s.Unfinished:
-		return c.refused(i18n.New("candidate.unfinished", s.Path))
+		return c.refused(i18n.New("candidate.unfinished",
+			"not usable: it is truncated. `etcdctl snapshot save` or a copy was interrupted or is still running; `salvor snapshot check %s` shows what it contains", s.Path))
 	case s.Packed == cluster.PackedSplit:
-		return c.refused(i18n.New("candidate.in-pieces", h.Name, s.Unpack))
+		return c.refused(i18n.New("candidate.in-pieces",
+			"not usable yet: it is split into parts. Concatenate them on %s, then diagnose again: %s", h.Name, s.Unpack))
 	case s.Unpack != "" && view.IsUnread(s):
-		return c.refused(i18n.New("candidate.packed", s.Packed, h.Name, s.Unpack))
+		return c.refused(i18n.New("candidate.packed",
+			"not usable yet: it is an archive (%s). Extract it on %s, then diagnose again: %s", s.Packed, h.Name, s.Unpack))
 	case s.Packed != "" && view.IsUnread(s):
-		return c.refused(i18n.New("candidate.packed-somehow", s.Packed))
+		return c.refused(i18n.New("candidate.packed-somehow",
+			"not usable yet: it is an archive (%s). Extract it, then diagnose again", s.Packed))
 	case view.IsUnread(s):
-		return c.refused(i18n.New("candidate.unread", s.DB.Explain()))
+		return c.refused(history.UnreadText(s.DB.Explain()))
 	case !s.DB.OK:
-		return c.refused(i18n.New("candidate.no-snapshot", s.DB.Explain()))
+		return c.refused(i18n.New("candidate.no-snapshot", "unusable: not an etcd snapshot (%s)", s.DB.Explain()))
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
 	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
@@ -77,15 +81,16 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	}
 	switch {
 	case s.Trailer == cluster.TrailerWrong:
-		return c.refused(i18n.New("candidate.digest-wrong"))
+		return c.refused(i18n.New("candidate.digest-wrong",
+			"unusable: the content does not match its trailing sha256; the file was modified or truncated"))
 	case len(s.Damage) > 0:
-		return c.refused(i18n.New("candidate.damaged", s.Damage[0].Explain()))
+		return c.refused(i18n.New("candidate.damaged", "unusable: damaged (%s)", s.Damage[0].Explain()))
 	case !v.OfThisCluster(s.DB.Value.Members) && !isStandbyCopy(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
-		return c.refused(i18n.New("candidate.other-cluster"))
+		return c.refused(history.OtherClusterText())
 	case isOfReplacement(v, s.Hazards):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
-		return c.refused(i18n.New("candidate.replacement"))
+		return c.refused(fromReplacementCluster())
 	case s.Trailer == cluster.TrailerMissing:
 		return c.refused(explainMissingDigest(v, c))
 	}
@@ -97,10 +102,12 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 func explainMissingDigest(v view.Cluster, c Candidate) i18n.Text {
 	for _, m := range v.Members {
 		if m.Config.Host == c.Host && strings.HasPrefix(c.Path, filepath.Join(m.Config.DataDir, "member")+"/") {
-			return i18n.New("candidate.renamed-db", m.Config.DB())
+			return i18n.New("candidate.renamed-db",
+				"this is a renamed db, not a snapshot. To use it, stop the member, move %s away, rename this file to that name, and diagnose again", m.Config.DB())
 		}
 	}
-	return i18n.New("candidate.no-trailer")
+	return i18n.New("candidate.no-trailer",
+		"it has no trailing sha256, so it is a copied db file or was truncated, and may be incomplete")
 }
 
 // isStandbyCopy reports whether a takeover produced the snapshot. It is expected to list the
@@ -146,7 +153,7 @@ func copyCandidates(v view.Cluster) []Candidate {
 	for _, c := range history.DirCopies(v) {
 		// A server copies and moves its data dir by itself, also after it has started empty.
 		if v.Facts.Config.Embedded() && isOfReplacement(v, c.Hazards) {
-			c.Refusal = i18n.New("candidate.replacement")
+			c.Refusal = fromReplacementCluster()
 		}
 		out = append(out, copyCandidate(c))
 	}

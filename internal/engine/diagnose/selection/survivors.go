@@ -78,7 +78,8 @@ func survivor(v view.Cluster, m view.Member) Candidate {
 		return c
 	case !hasDB:
 		c.Integrity = Unusable
-		c.Why = i18n.New("candidate.no-db", m.Config.Name)
+		c.Why = i18n.New("candidate.no-db",
+			"unusable: no db was found to replay the WAL of %s onto; if the WAL is intact, copy a recent snapshot to that host and list it in salvor.yaml", m.Config.Name)
 		return c
 	case dbMember.Config.Name != m.Config.Name || !m.WALIntact():
 		c.Integrity = Partial

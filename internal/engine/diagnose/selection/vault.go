@@ -25,11 +25,14 @@ func vaultCandidates(v view.Cluster) []Candidate {
 		case foreign:
 			c = c.refused(why)
 		case len(b.OnlineTargets) == 0:
-			c = c.refused(i18n.New("candidate.vault-away", strings.Join(b.OfflineTargets, ", ")))
+			c = c.refused(i18n.New("candidate.vault-away",
+				"not usable now: it is stored only on %s; connect one of these targets", strings.Join(b.OfflineTargets, ", ")))
 		case b.Failed:
-			c = c.refused(i18n.New("candidate.vault-failed"))
+			c = c.refused(i18n.New("candidate.vault-failed", "not usable: its last test restore failed"))
 		case b.Contested:
-			c = c.refused(i18n.New("candidate.vault-contested", b.Machines, RestoreCommand(c.ID)))
+			c = c.refused(i18n.New("candidate.vault-contested",
+				"only used if you select it: several clusters have written backups under this name, and this one ran at %s; `%s` restores it",
+				b.Machines, RestoreCommand(c.ID)))
 			c.OnlyByName = true
 		case !b.Proven.IsZero():
 			c.Integrity = Intact
@@ -68,9 +71,13 @@ func ForeignBackups(v view.Cluster) map[string]i18n.Text {
 	for _, b := range v.Facts.Backups.Value {
 		switch {
 		case b.Foreign:
-			out[b.ID] = i18n.New("candidate.vault-foreign", b.Machines, RestoreCommand(view.VaultID(b)))
+			out[b.ID] = i18n.New("candidate.vault-foreign",
+				"not recommended: it was taken from a rehearsal, a second cluster with this name, or a restore that was rolled back (%s); `%s` restores it anyway",
+				b.Machines, RestoreCommand(view.VaultID(b)))
 		case keys[b.ID] != ownKey && !b.Contested:
-			out[b.ID] = i18n.New("candidate.vault-other", keys[b.ID], ownKey, newest.ID)
+			out[b.ID] = i18n.New("candidate.vault-other",
+				"not chosen automatically: it belongs to another cluster with this name (%s), while the newest belongs to %s (backup %s); --source selects it anyway",
+				keys[b.ID], ownKey, newest.ID)
 		}
 	}
 	return out
@@ -168,9 +175,10 @@ func describeOrigins(v view.Cluster, candidates []Candidate) {
 func VaultOutage(v view.Cluster) (i18n.Text, bool) {
 	switch {
 	case v.VaultUnreadable():
-		return i18n.New("candidate.vault-silent", v.Facts.Backups.Explain()), true
+		return i18n.New("candidate.vault-silent", "The vault did not respond (%s) and may have a newer backup.", v.Facts.Backups.Explain()), true
 	case len(v.Facts.BackupsDown) > 0:
-		return i18n.New("candidate.vault-partly", strings.Join(v.Facts.BackupsDown, ", ")), true
+		return i18n.New("candidate.vault-partly",
+			"The vault target %s did not respond and may have a newer backup.", strings.Join(v.Facts.BackupsDown, ", ")), true
 	}
 	return i18n.Text{}, false
 }

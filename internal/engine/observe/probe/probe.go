@@ -86,7 +86,7 @@ func ExplainTimeout[T any](ctx context.Context, k cluster.Known[T]) cluster.Know
 
 // replaceInText replaces old with replacement in the arguments of t, including nested messages.
 func replaceInText(t i18n.Text, old string, replacement i18n.Text) i18n.Text {
-	out := i18n.Text{Key: t.Key, Args: slices.Clone(t.Args), Nested: maps.Clone(t.Nested)}
+	out := i18n.Text{Key: t.Key, Format: t.Format, Args: slices.Clone(t.Args), Nested: maps.Clone(t.Nested)}
 	for i, arg := range t.Args {
 		if !strings.Contains(arg, old) {
 			continue

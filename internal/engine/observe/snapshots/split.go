@@ -116,7 +116,7 @@ func (f snapshotFile) splitFacts() cluster.SnapshotFacts {
 	}
 	whole := cmdline.QuoteShell("./" + filepath.Base(names[0]))
 	return cluster.SnapshotFacts{Path: f.path, Size: f.size, Modified: f.modified, Packed: cluster.PackedSplit,
-		DB: cluster.Unknown[cluster.DB]("it is split into %d pieces", len(f.pieces)),
+		DB: cluster.Unknown[cluster.DB]("it is split into %d {piece|pieces}", len(f.pieces)),
 		Unpack: "(cd " + cmdline.QuoteShell(filepath.Dir(f.path)) + " && cat " + strings.Join(quoted, " ") + " >" + whole +
 			" && touch -r " + quoted[0] + " " + whole + ")"}
 }

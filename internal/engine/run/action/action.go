@@ -69,6 +69,19 @@ const (
 	RiskHigh Risk = "high"
 )
 
+// Text returns the display name of the risk.
+func (r Risk) Text() i18n.Text {
+	switch r {
+	case RiskNone:
+		return i18n.Textf("no risk")
+	case RiskLow:
+		return i18n.Textf("can be undone")
+	case RiskHigh:
+		return i18n.Textf("cannot be undone")
+	}
+	return i18n.Verbatim(string(r))
+}
+
 // State says whether an action has taken effect.
 type State string
 

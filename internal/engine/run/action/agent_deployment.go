@@ -37,7 +37,10 @@ func (DeployAgent) Risk() Risk { return RiskLow }
 func (DeployAgent) Traits() Traits { return Traits{Persists: true, NonAtomic: true} }
 
 // Text implements Action.
-func (DeployAgent) Text() i18n.Text { return i18n.New("action.deploy-agent") }
+func (DeployAgent) Text() i18n.Text {
+	return i18n.New("action.deploy-agent",
+		"Apply Deployment salvor/salvor-agent, its Secret and read-only RBAC")
+}
 
 func (a DeployAgent) undo() []Action {
 	if a.Previous == "" {
@@ -88,7 +91,10 @@ func (UndeployAgent) Risk() Risk { return RiskLow }
 func (UndeployAgent) Traits() Traits { return Traits{Persists: true} }
 
 // Text implements Action.
-func (UndeployAgent) Text() i18n.Text { return i18n.New("action.undeploy-agent") }
+func (UndeployAgent) Text() i18n.Text {
+	return i18n.New("action.undeploy-agent",
+		"Delete Deployment salvor/salvor-agent, its Secret and RBAC")
+}
 
 func (UndeployAgent) done(ctx context.Context, env Env) (State, any, error) {
 	return env.checkDeployed(ctx, func(d agentsetup.Deployed) bool { return len(d.Owned) == 0 })

@@ -26,9 +26,9 @@ func (InstallAgent) Kind() Kind { return KindInstallAgent }
 func (a InstallAgent) Text() i18n.Text {
 	what := i18n.Verbatim(a.fileNames())
 	if len(a.Files) > 4 {
-		what = i18n.Textf("the agent and its keys (%d files)", len(a.Files))
+		what = i18n.Textf("the agent and its keys (%d {file|files})", len(a.Files))
 	}
-	return i18n.New("action.install-agent", what)
+	return i18n.New("action.install-agent", "Install %s", what)
 }
 
 func (a InstallAgent) do(ctx context.Context, env Env, progress Progress) (any, error) {
@@ -68,7 +68,9 @@ func (RemoveAgent) Risk() Risk { return RiskLow }
 func (RemoveAgent) Traits() Traits { return Traits{Persists: true} }
 
 // Text implements Action.
-func (a RemoveAgent) Text() i18n.Text { return i18n.New("action.remove-agent", a.Aside) }
+func (a RemoveAgent) Text() i18n.Text {
+	return i18n.New("action.remove-agent", "Move the agent's files to %s", a.Aside)
+}
 
 func (a RemoveAgent) done(context.Context, Env) (State, any, error) {
 	for _, path := range a.Paths {

@@ -38,7 +38,9 @@ func (StartAgent) Risk() Risk { return RiskLow }
 func (StartAgent) Traits() Traits { return Traits{Persists: true, NonAtomic: true} }
 
 // Text implements Action.
-func (StartAgent) Text() i18n.Text { return i18n.New("action.start-agent") }
+func (StartAgent) Text() i18n.Text {
+	return i18n.New("action.start-agent", "Enable and restart salvor-agent.service")
+}
 
 func (a StartAgent) undo() []Action {
 	if a.WasRunning {
@@ -77,7 +79,9 @@ func (StopAgent) Risk() Risk { return RiskLow }
 func (StopAgent) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (StopAgent) Text() i18n.Text { return i18n.New("action.stop-agent") }
+func (StopAgent) Text() i18n.Text {
+	return i18n.New("action.stop-agent", "Stop and disable salvor-agent.service")
+}
 
 func (StopAgent) done(ctx context.Context, env Env) (State, any, error) {
 	if s, err := env.agentStatus(ctx); err != nil || s.Running || s.Enabled {
@@ -118,10 +122,21 @@ func (CheckAgent) Traits() Traits { return Traits{} }
 
 // Text implements Action.
 func (a CheckAgent) Text() i18n.Text {
-	if id := "action.check-agent-" + string(a.Check); i18n.Has(id) {
-		return i18n.New(id)
+	switch a.Check {
+	case agentsetup.CheckTargets:
+		return i18n.New("action.check-agent-targets", "Initialize and test the targets")
+	case agentsetup.CheckPeers:
+		return i18n.New("action.check-agent-peers", "Check that the agents reach each other")
+	case agentsetup.CheckLog:
+		return i18n.New("action.check-agent-log", "Wait until the shipped log is current")
+	case agentsetup.CheckBackup:
+		return i18n.New("action.check-agent-backup", "Take a backup and test it")
+	case agentsetup.CheckAlert:
+		return i18n.New("action.check-agent-alert", "Send a test alert")
+	case agentsetup.CheckReady:
+		return i18n.New("action.check-agent-ready", "Wait for the agent's first backup")
 	}
-	return i18n.New("action.check-agent")
+	return i18n.New("action.check-agent", "Check the agent's health")
 }
 
 func (CheckAgent) done(context.Context, Env) (State, any, error) { return No, nil, nil }

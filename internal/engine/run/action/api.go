@@ -74,9 +74,9 @@ func (AwaitAPI) Traits() Traits {
 // Text implements Action.
 func (a AwaitAPI) Text() i18n.Text {
 	if a.Canary != "" {
-		return i18n.New("action.await-api-write")
+		return i18n.New("action.await-api-write", "Wait until the API server on this host is ready and accepts a write")
 	}
-	return i18n.New("action.await-api")
+	return i18n.New("action.await-api", "Wait until the API server on this host is ready")
 }
 
 // adapt moves the test write to the first remaining API server, in case the planned one has failed.

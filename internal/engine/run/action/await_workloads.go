@@ -32,7 +32,8 @@ func (AwaitWorkloads) Traits() Traits { return Traits{Persists: true} }
 
 // Text implements Action.
 func (a AwaitWorkloads) Text() i18n.Text {
-	return i18n.New("action.await-workloads", len(a.Workloads), time.Duration(a.Timeout).String())
+	return i18n.New("action.await-workloads",
+		"Wait up to %[2]s until the workloads (%[1]d) are ready", len(a.Workloads), time.Duration(a.Timeout).String())
 }
 
 func (a AwaitWorkloads) await(ctx context.Context, env Env, limit time.Duration) error {

@@ -57,7 +57,8 @@ func (AwaitBalancer) Traits() Traits {
 
 // Text implements Action.
 func (a AwaitBalancer) Text() i18n.Text {
-	return i18n.New("action.await-balancer", a.URL, len(a.APIServers))
+	return i18n.New("action.await-balancer",
+		"Wait until the load balancer %s reaches {2:|all }%d API {server|servers}", a.URL, len(a.APIServers))
 }
 
 func (a AwaitBalancer) adapt(host string, l Remaining) (Action, string) {
@@ -110,7 +111,7 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 		}
 		out.Seen, out.Of = len(seen), len(want)
 		if out.Seen < out.Of && !out.EndsTLS {
-			return i18n.Errorf("reached only %d of %d API servers", out.Seen, out.Of)
+			return i18n.Errorf("reached only %d of %d API {server|servers}", out.Seen, out.Of)
 		}
 		return checkReadyVia(ctx, c, a.URL)
 	})

@@ -85,7 +85,10 @@ func (a BuildMember) Traits() Traits {
 }
 
 // Text implements Action.
-func (a BuildMember) Text() i18n.Text { return i18n.New("action.build-member", a.Member, a.Dir) }
+func (a BuildMember) Text() i18n.Text {
+	return i18n.New("action.build-member",
+		"Build a new data dir for %s next to the old one: %s", a.Member, a.Dir)
+}
 
 // done looks for the cluster and member IDs that the new token produces: in the built directory or,
 // once that has been renamed into place, in the member's data dir. If the built directory holds

@@ -40,7 +40,7 @@ func (a StartCanary) Traits() Traits {
 
 // Text implements Action.
 func (a StartCanary) Text() i18n.Text {
-	return i18n.New("action.start-canary", a.Name, len(a.Programs))
+	return i18n.New("action.start-canary", "Start the canary %s in kube-system on %d {node|nodes}", a.Name, len(a.Programs))
 }
 
 func (a StartCanary) undo() []Action { return []Action{EndCanary{a.Name}} }
@@ -119,7 +119,9 @@ func (a EndCanary) Traits() Traits {
 }
 
 // Text implements Action.
-func (a EndCanary) Text() i18n.Text { return i18n.New("action.end-canary", a.Name) }
+func (a EndCanary) Text() i18n.Text {
+	return i18n.New("action.end-canary", "Delete the canary %s", a.Name)
+}
 
 func (a EndCanary) adapt(host string, l Remaining) (Action, string) {
 	return a, l.apiHost(host)

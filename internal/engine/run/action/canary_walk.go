@@ -65,7 +65,10 @@ func (a WalkCanary) Traits() Traits {
 }
 
 // Text implements Action.
-func (WalkCanary) Text() i18n.Text { return i18n.New("action.walk-canary") }
+func (WalkCanary) Text() i18n.Text {
+	return i18n.New("action.walk-canary",
+		"Test Service, DNS and ingress from the canary pod; on this host, restart stuck components and pods without a network")
+}
 
 func (WalkCanary) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 

@@ -61,7 +61,9 @@ func (a RenewCertificates) Text() i18n.Text {
 	for _, f := range a.Files {
 		names = append(names, filepath.Base(f.Path))
 	}
-	return i18n.New("action.renew-certificates", len(a.Files), a.Aside, strings.Join(names, ", "))
+	return i18n.New("action.renew-certificates",
+		"Renew %[1]d {certificate|certificates} (%[3]s); the old files are kept in %[2]s",
+		len(a.Files), a.Aside, strings.Join(names, ", "))
 }
 
 // undo restores the old files, and keeps copies of the new ones.
@@ -230,7 +232,9 @@ func (ReturnCertificates) Risk() Risk { return RiskLow }
 func (ReturnCertificates) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (a ReturnCertificates) Text() i18n.Text { return i18n.New("action.return-certificates", a.Aside) }
+func (a ReturnCertificates) Text() i18n.Text {
+	return i18n.New("action.return-certificates", "Restore the old certificates from %s", a.Aside)
+}
 
 // done checks that no new file is installed, or that none was ever generated.
 func (a ReturnCertificates) done(context.Context, Env) (State, any, error) {

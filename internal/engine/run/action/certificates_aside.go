@@ -34,7 +34,8 @@ func (SetCertificatesAside) Traits() Traits {
 
 // Text implements Action.
 func (a SetCertificatesAside) Text() i18n.Text {
-	return i18n.New("action.set-certificates-aside", len(a.Files), a.Aside)
+	return i18n.New("action.set-certificates-aside",
+		"Move %d certificate and key files to %s, so that the server issues new ones", len(a.Files), a.Aside)
 }
 
 func (a SetCertificatesAside) undo() []Action { return []Action{PutCertificatesBack(a)} }
@@ -65,7 +66,7 @@ func (PutCertificatesBack) Traits() Traits { return Traits{Optional: AlwaysOptio
 
 // Text implements Action.
 func (a PutCertificatesBack) Text() i18n.Text {
-	return i18n.New("action.put-certificates-back", a.Aside)
+	return i18n.New("action.put-certificates-back", "Restore the certificates in %s that the server has not yet issued again", a.Aside)
 }
 
 func (a PutCertificatesBack) missing() (out []string) {

@@ -37,7 +37,8 @@ func (IssueCertificates) Traits() Traits { return Traits{Optional: OptionalWithQ
 
 // Text implements Action.
 func (a IssueCertificates) Text() i18n.Text {
-	return i18n.New("action.issue-certificates", len(a.Files), a.For)
+	return i18n.New("action.issue-certificates",
+		"Sign %d new {certificate|certificates} for %s, which has no CA key", len(a.Files), a.For)
 }
 
 func (a IssueCertificates) path(r certs.Renewal) string {

@@ -39,7 +39,10 @@ func (RenewServingSecret) Traits() Traits {
 }
 
 // Text implements Action.
-func (a RenewServingSecret) Text() i18n.Text { return i18n.New("action.renew-serving-secret", a.Aside) }
+func (a RenewServingSecret) Text() i18n.Text {
+	return i18n.New("action.renew-serving-secret",
+		"Renew the API's certificate in its Secret, unless the server has done so; the old Secret is kept in %s", a.Aside)
+}
 
 // done always returns No, because do waits for the API, and leaves a renewed Secret as it is.
 func (RenewServingSecret) done(context.Context, Env) (State, any, error) { return No, nil, nil }

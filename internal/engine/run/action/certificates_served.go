@@ -31,7 +31,9 @@ func (AwaitCertificates) Risk() Risk { return RiskNone }
 func (AwaitCertificates) Traits() Traits { return Traits{Optional: AlwaysOptional, Persists: true} }
 
 // Text implements Action.
-func (AwaitCertificates) Text() i18n.Text { return i18n.New("action.await-certificates") }
+func (AwaitCertificates) Text() i18n.Text {
+	return i18n.New("action.await-certificates", "Wait until every port serves its new certificate")
+}
 
 // ServedCertificates is the result of AwaitCertificates: the certificate that each port serves.
 type ServedCertificates struct {

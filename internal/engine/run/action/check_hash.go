@@ -30,7 +30,9 @@ func (CheckHash) Risk() Risk { return RiskNone }
 func (CheckHash) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a CheckHash) Text() i18n.Text { return i18n.New("action.check-hash", a.Member) }
+func (a CheckHash) Text() i18n.Text {
+	return i18n.New("action.check-hash", "Compare the hash of %s with that of the source", a.Member)
+}
 
 func (CheckHash) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 

@@ -92,7 +92,10 @@ func (a DisableComponent) Traits() Traits {
 }
 
 // Text implements Action.
-func (a DisableComponent) Text() i18n.Text { return i18n.New("action.fence-component", a.Role) }
+func (a DisableComponent) Text() i18n.Text {
+	return i18n.New("action.fence-component",
+		"Disable the manifest or unit of %s, and wait until its process, port and sandbox are gone", a.Role)
+}
 
 func (a DisableComponent) done(ctx context.Context, env Env) (State, any, error) {
 	c, err := env.component(a.Role)
@@ -138,7 +141,9 @@ func (a EnableComponent) Traits() Traits {
 }
 
 // Text implements Action.
-func (a EnableComponent) Text() i18n.Text { return i18n.New("action.release-component", a.Role) }
+func (a EnableComponent) Text() i18n.Text {
+	return i18n.New("action.release-component", "Re-enable %s", a.Role)
+}
 
 // done checks that the component is enabled and has been running for a few seconds, because a process
 // that has just started may be about to crash.

@@ -29,7 +29,9 @@ func (a CopyFiles) Traits() Traits {
 }
 
 // Text implements Action.
-func (a CopyFiles) Text() i18n.Text { return i18n.New("action.copy-files", a.From, a.FromHost) }
+func (a CopyFiles) Text() i18n.Text {
+	return i18n.New("action.copy-files", "Copy %s from %s and compare checksums", a.From, a.FromHost)
+}
 
 func (CopyFiles) done(context.Context, Env) (State, any, error) { return Unsure, nil, errTwoHosts }
 

@@ -41,9 +41,9 @@ func (Cordon) Traits() Traits {
 // Text implements Action.
 func (a Cordon) Text() i18n.Text {
 	if a.Lift {
-		return i18n.New("action.uncordon", strings.Join(a.Nodes, ", "))
+		return i18n.New("action.uncordon", "Uncordon the nodes that Salvor cordoned, among %s", strings.Join(a.Nodes, ", "))
 	}
-	return i18n.New("action.cordon", strings.Join(a.Nodes, ", "))
+	return i18n.New("action.cordon", "Cordon %s", strings.Join(a.Nodes, ", "))
 }
 
 func (a Cordon) adapt(host string, l Remaining) (Action, string) {

@@ -45,12 +45,15 @@ func (a CorrectStartup) Traits() Traits {
 // Text implements Action.
 func (a CorrectStartup) Text() i18n.Text {
 	if a.Original != "" {
-		return i18n.New("action.mend-start-undone", a.Member, strings.Join(a.Files, ", "))
+		return i18n.New("action.mend-start-undone",
+			"Restore %[2]s, which starts %[1]s, including --force-new-cluster", a.Member, strings.Join(a.Files, ", "))
 	}
 	if a.Reset {
-		return i18n.New("action.mend-reset", a.Member, strings.Join(a.Files, ", "))
+		return i18n.New("action.mend-reset", "Remove cluster-reset from the settings of %s (%s)", a.Member, strings.Join(a.Files, ", "))
 	}
-	return i18n.New("action.mend-start", a.Member, strings.Join(a.Files, ", "))
+	return i18n.New("action.mend-start",
+		"Remove --force-new-cluster from %[2]s; otherwise %[1]s would remove all other members the next time it starts",
+		a.Member, strings.Join(a.Files, ", "))
 }
 
 // done checks that no startup file has --force-new-cluster. Restoring the original files is cheap, so

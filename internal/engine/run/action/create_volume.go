@@ -36,7 +36,7 @@ func (CreateVolume) Traits() Traits { return Traits{ChangesCluster: true, NonAto
 
 // Text implements Action.
 func (a CreateVolume) Text() i18n.Text {
-	return i18n.New("action.create-volume", strings.Join(a.Command, " "))
+	return i18n.New("action.create-volume", "Create a disk and its PV: run %s", strings.Join(a.Command, " "))
 }
 
 func (a CreateVolume) add() EditObjects { return EditObjects{Edits: []edit.Edit{a.Volume}} }

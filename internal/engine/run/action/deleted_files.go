@@ -34,7 +34,9 @@ func (RewriteDB) Risk() Risk { return RiskLow }
 func (RewriteDB) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
-func (a RewriteDB) Text() i18n.Text { return i18n.New("action.rewrite-db", a.Member) }
+func (a RewriteDB) Text() i18n.Text {
+	return i18n.New("action.rewrite-db", "Make %s write its deleted db to disk again", a.Member)
+}
 
 func (a RewriteDB) done(_ context.Context, env Env) (State, any, error) {
 	m, err := env.localMember(a.Member)
@@ -101,9 +103,9 @@ func (SaveOpenFiles) Traits() Traits { return Traits{ReadsMemberFiles: true} }
 // Text implements Action.
 func (a SaveOpenFiles) Text() i18n.Text {
 	if a.Earlier != "" {
-		return i18n.New("action.save-open-files-again", a.Member)
+		return i18n.New("action.save-open-files-again", "Copy the files of %s again, with its last writes", a.Member)
 	}
-	return i18n.New("action.save-open-files", a.Member)
+	return i18n.New("action.save-open-files", "Copy the deleted files that %s still has open", a.Member)
 }
 
 // done checks that Out exists. It gets that name only when it is complete.

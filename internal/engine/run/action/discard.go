@@ -33,7 +33,9 @@ func (Discard) Risk() Risk { return RiskHigh }
 func (Discard) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a Discard) Text() i18n.Text { return i18n.New("action.discard", a.Path) }
+func (a Discard) Text() i18n.Text {
+	return i18n.New("action.discard", "DELETE %s, left over from an earlier case", a.Path)
+}
 
 func (a Discard) done(_ context.Context, _ Env) (State, any, error) {
 	_, err := os.Lstat(a.Path)

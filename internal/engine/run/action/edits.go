@@ -39,7 +39,9 @@ func (EditObjects) Traits() Traits {
 }
 
 // Text implements Action.
-func (a EditObjects) Text() i18n.Text { return i18n.New("action.edit-objects", len(a.Edits)) }
+func (a EditObjects) Text() i18n.Text {
+	return i18n.New("action.edit-objects", "Edit objects through the API (%d)", len(a.Edits))
+}
 
 func (a EditObjects) undo() []Action {
 	if back := edit.Reverse(a.Edits); len(back) > 0 {
@@ -173,7 +175,7 @@ func (AwaitField) Traits() Traits { return Traits{Persists: true} }
 
 // Text implements Action.
 func (a AwaitField) Text() i18n.Text {
-	return i18n.New("action.await-field", a.Object, strings.Join(a.Path, "."), a.Value)
+	return i18n.New("action.await-field", "Wait until %[2]s of %[1]s is %[3]s", a.Object, strings.Join(a.Path, "."), a.Value)
 }
 
 func (a AwaitField) await(ctx context.Context, env Env, limit time.Duration) error {

@@ -41,7 +41,9 @@ func (RunHook) Risk() Risk { return RiskHigh }
 func (RunHook) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
-func (a RunHook) Text() i18n.Text { return i18n.New("action.run-hook", strings.Join(a.Command, " ")) }
+func (a RunHook) Text() i18n.Text {
+	return i18n.New("action.run-hook", "Run %s", strings.Join(a.Command, " "))
+}
 
 func (RunHook) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
@@ -82,7 +84,9 @@ func (AwaitNotReady) Risk() Risk { return RiskNone }
 func (AwaitNotReady) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
-func (a AwaitNotReady) Text() i18n.Text { return i18n.New("action.await-not-ready", a.Node) }
+func (a AwaitNotReady) Text() i18n.Text {
+	return i18n.New("action.await-not-ready", "Verify that %s is not Ready", a.Node)
+}
 
 func (AwaitNotReady) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
@@ -112,7 +116,10 @@ func (ProveIdle) Risk() Risk { return RiskNone }
 func (ProveIdle) Traits() Traits { return Traits{Group: fencing} }
 
 // Text implements Action.
-func (ProveIdle) Text() i18n.Text { return i18n.New("action.prove-idle") }
+func (ProveIdle) Text() i18n.Text {
+	return i18n.New("action.prove-idle",
+		"Verify that neither the kubelet nor any pod is running on this host")
+}
 
 func (ProveIdle) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
@@ -151,7 +158,10 @@ func (ReleaseNode) Traits() Traits {
 }
 
 // Text implements Action.
-func (a ReleaseNode) Text() i18n.Text { return i18n.New("action.release-node", a.Node) }
+func (a ReleaseNode) Text() i18n.Text {
+	return i18n.New("action.release-node",
+		"Once %s is not Ready, taint it as out of service, force-delete its pods and wait for its volumes to detach", a.Node)
+}
 
 func (a ReleaseNode) taint() EditObjects {
 	return EditObjects{[]edit.Edit{nodehealth.Taint(a.Node, true)}}

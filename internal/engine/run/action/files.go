@@ -43,7 +43,10 @@ func (PutFiles) Traits() Traits {
 }
 
 // Text implements Action.
-func (a PutFiles) Text() i18n.Text { return i18n.New("action.put-files", len(a.Files), a.Aside) }
+func (a PutFiles) Text() i18n.Text {
+	return i18n.New("action.put-files",
+		"Install %d {file|files}; the {file it replaces is|files they replace are} kept in %s", len(a.Files), a.Aside)
+}
 
 // undo restores the previous files, and keeps copies of the installed ones.
 func (a PutFiles) undo() []Action { return []Action{TakeFilesBack{Files: a.Files, Aside: a.Aside}} }
@@ -130,7 +133,7 @@ func (TakeFilesBack) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a TakeFilesBack) Text() i18n.Text {
-	return i18n.New("action.take-files-back", len(a.Files), a.Aside)
+	return i18n.New("action.take-files-back", "Remove %d installed {file|files} and restore the originals from %s", len(a.Files), a.Aside)
 }
 
 func (a TakeFilesBack) done(context.Context, Env) (State, any, error) {
@@ -170,7 +173,9 @@ func (StopKubelet) Risk() Risk { return RiskLow }
 func (StopKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (StopKubelet) Text() i18n.Text { return i18n.New("action.stop-kubelet") }
+func (StopKubelet) Text() i18n.Text {
+	return i18n.New("action.stop-kubelet", "Stop the kubelet; pods keep running")
+}
 
 func (StopKubelet) undo() []Action { return []Action{StartKubelet{}} }
 
@@ -218,7 +223,7 @@ func (StartKubelet) Risk() Risk { return RiskLow }
 func (StartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet") }
+func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet", "Start the kubelet") }
 
 func (StartKubelet) done(ctx context.Context, env Env) (State, any, error) {
 	stopped, result, err := StopKubelet{}.done(ctx, env)

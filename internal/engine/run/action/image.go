@@ -48,13 +48,15 @@ func (Salvage) Traits() Traits { return Traits{ReadsMemberFiles: true} }
 func (a Salvage) Text() i18n.Text {
 	switch {
 	case a.Scattered:
-		return i18n.New("action.scavenge", a.DB)
+		return i18n.New("action.scavenge", "Recover the readable pages of the damaged db %s into a new image; the db is not modified", a.DB)
 	case a.DB == "" && a.WALDir != "":
-		return i18n.New("action.salvage-log", a.WALDir)
+		return i18n.New("action.salvage-log",
+			"Create a new image by replaying the WAL %s from its first entry; the WAL is not modified", a.WALDir)
 	case a.WALDir == "":
-		return i18n.New("action.salvage-alone", a.DB)
+		return i18n.New("action.salvage-alone", "Create a new image from the db %s, without a WAL; the db is not modified", a.DB)
 	}
-	return i18n.New("action.salvage", a.DB, a.WALDir)
+	return i18n.New("action.salvage",
+		"Replay the WAL %[2]s on the db %[1]s to create a new image; the originals are not modified", a.DB, a.WALDir)
 }
 
 // done checks that the image at Out is complete and matches the report that datadir.Salvage writes to
@@ -158,7 +160,10 @@ func (CheckImage) Risk() Risk { return RiskNone }
 func (CheckImage) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a CheckImage) Text() i18n.Text { return i18n.New("action.check-image", a.Path) }
+func (a CheckImage) Text() i18n.Text {
+	return i18n.New("action.check-image",
+		"Check the snapshot %s: checksum, structure, content", a.Path)
+}
 
 // done always returns No, because the file may have changed since the last check.
 func (CheckImage) done(context.Context, Env) (State, any, error) { return No, nil, nil }
@@ -176,7 +181,7 @@ func (a CheckImage) do(ctx context.Context, _ Env, _ Progress) (any, error) {
 		return nil, i18n.Errorf("check image %s: its sha256 trailer is %s, so it cannot be verified as the file that was saved", a.Path, s.Trailer)
 	case len(s.Damage) > 0:
 		d := s.Damage[0]
-		return nil, i18n.Errorf("check image %s: damaged in %d places, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.Explain())
+		return nil, i18n.Errorf("check image %s: damaged in %d {place|places}, first at byte %d: %s", a.Path, len(s.Damage), d.Offset, d.Explain())
 	case !s.DB.OK:
 		return nil, i18n.Errorf("check image %s: %s", a.Path, s.DB.Explain())
 	case !content.OK:
@@ -217,7 +222,9 @@ func (SaveSnapshot) Risk() Risk { return RiskNone }
 func (SaveSnapshot) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a SaveSnapshot) Text() i18n.Text { return i18n.New("action.save-snapshot", a.Member) }
+func (a SaveSnapshot) Text() i18n.Text {
+	return i18n.New("action.save-snapshot", "Save a snapshot from %s before anything changes", a.Member)
+}
 
 func (a SaveSnapshot) done(ctx context.Context, _ Env) (State, any, error) {
 	s, err := etcd.CheckTrailer(ctx, a.Out)

@@ -32,7 +32,10 @@ func (Compact) Risk() Risk { return RiskHigh }
 func (Compact) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
-func (a Compact) Text() i18n.Text { return i18n.New("action.compact", a.Revision) }
+func (a Compact) Text() i18n.Text {
+	return i18n.New("action.compact",
+		"Compact the history below revision %d; current values are kept", a.Revision)
+}
 
 // done checks that the previous revision can no longer be read.
 func (a Compact) done(ctx context.Context, env Env) (State, any, error) {
@@ -95,7 +98,10 @@ func (Defragment) Risk() Risk { return RiskLow }
 func (Defragment) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
-func (a Defragment) Text() i18n.Text { return i18n.New("action.defragment", a.Member) }
+func (a Defragment) Text() i18n.Text {
+	return i18n.New("action.defragment",
+		"Defragment %s; it does not respond while this runs", a.Member)
+}
 
 // done checks that few free pages are left. A db close to its quota is never done, because a
 // compaction may not have freed its pages yet, and defragmenting again is harmless.
@@ -243,7 +249,9 @@ func (DisarmAlarm) Risk() Risk { return RiskLow }
 func (DisarmAlarm) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a DisarmAlarm) Text() i18n.Text { return i18n.New("action.disarm-alarm", a.Type) }
+func (a DisarmAlarm) Text() i18n.Text {
+	return i18n.New("action.disarm-alarm", "Disarm the %s alarm, now that its cause is fixed", a.Type)
+}
 
 func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {
 	c, alarms, err := env.alarms(ctx, a.Through, a.Type)

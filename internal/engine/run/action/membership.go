@@ -34,7 +34,10 @@ func (RemoveMember) Risk() Risk { return RiskHigh }
 func (RemoveMember) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
-func (a RemoveMember) Text() i18n.Text { return i18n.New("action.remove-member", a.Name, a.ID) }
+func (a RemoveMember) Text() i18n.Text {
+	return i18n.New("action.remove-member",
+		"Remove %s (member ID %s) from the member list of the running cluster", a.Name, a.ID)
+}
 
 func (a RemoveMember) done(ctx context.Context, env Env) (State, any, error) {
 	c, list, err := env.dialQuorum(ctx, a.Through)
@@ -92,7 +95,10 @@ func (a AddLearner) Risk() Risk { return joinRisk(a.Rebuilt) }
 func (a AddLearner) Traits() Traits { return joinTraits(a.Rebuilt) }
 
 // Text implements Action.
-func (a AddLearner) Text() i18n.Text { return i18n.New("action.add-learner", a.Name) }
+func (a AddLearner) Text() i18n.Text {
+	return i18n.New("action.add-learner",
+		"Add %s to the running cluster as a learner (non-voting)", a.Name)
+}
 
 // done checks for a member with these peer URLs, other than the removed one. It may have started or
 // been promoted since.
@@ -155,7 +161,10 @@ func (a PromoteLearner) Risk() Risk { return joinRisk(a.Rebuilt) }
 func (a PromoteLearner) Traits() Traits { return joinTraits(a.Rebuilt) }
 
 // Text implements Action.
-func (a PromoteLearner) Text() i18n.Text { return i18n.New("action.promote-learner", a.Name) }
+func (a PromoteLearner) Text() i18n.Text {
+	return i18n.New("action.promote-learner",
+		"Promote %s to a voting member as soon as it has caught up", a.Name)
+}
 
 func (a PromoteLearner) done(ctx context.Context, env Env) (State, any, error) {
 	c, list, err := env.dialToJoin(ctx, a.Through, a.Rebuilt)

@@ -57,9 +57,9 @@ func (a SetAside) Traits() Traits { return Traits{Empties: a.From, Optional: Opt
 // Text implements Action.
 func (a SetAside) Text() i18n.Text {
 	if a.LogFiles {
-		return i18n.New("action.set-aside-log", a.From, a.To)
+		return i18n.New("action.set-aside-log", "Move the WAL files from %s to %s; nothing is deleted", a.From, a.To)
 	}
-	return i18n.New("action.set-aside", a.From, a.To)
+	return i18n.New("action.set-aside", "Rename %s to %s; nothing is deleted", a.From, a.To)
 }
 
 // done checks that To exists. A rename is atomic and only this case uses To, so if From exists too, it
@@ -147,7 +147,9 @@ func (PutInPlace) Risk() Risk { return RiskLow }
 func (a PutInPlace) Traits() Traits { return Traits{Fills: a.To, Optional: OptionalWithQuorum} }
 
 // Text implements Action.
-func (a PutInPlace) Text() i18n.Text { return i18n.New("action.put-in-place", a.To) }
+func (a PutInPlace) Text() i18n.Text {
+	return i18n.New("action.put-in-place", "Move the new data dir into place: %s", a.To)
+}
 
 // done checks that From is gone and To exists. If both exist, the state is Unsure, unless To is an
 // empty directory, which a service manager may have created.

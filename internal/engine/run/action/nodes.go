@@ -66,7 +66,7 @@ func (AwaitNodes) Traits() Traits {
 
 // Text implements Action.
 func (a AwaitNodes) Text() i18n.Text {
-	return i18n.New("action.await-nodes", strings.Join(a.Nodes, ", "))
+	return i18n.New("action.await-nodes", "Wait until these nodes are Ready and renew their leases: %s", strings.Join(a.Nodes, ", "))
 }
 
 func (a AwaitNodes) adapt(host string, l Remaining) (Action, string) {
@@ -111,7 +111,7 @@ func (a AwaitNodes) do(ctx context.Context, env Env, progress Progress) (any, er
 		}
 		out.Endpoints = e.Addresses
 		if len(a.URLs) == 0 && len(e.Addresses) != a.APIServers {
-			return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, but there are %d API servers", strings.Join(e.Addresses, ", "), a.APIServers)
+			return i18n.Errorf("the service \"kubernetes\" has the endpoints %s, but there are %d API {server|servers}", strings.Join(e.Addresses, ", "), a.APIServers)
 		}
 		return e.err()
 	})

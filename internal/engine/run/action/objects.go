@@ -28,7 +28,7 @@ func (MakeObjects) Traits() Traits {
 
 // Text implements Action.
 func (a MakeObjects) Text() i18n.Text {
-	return i18n.New("action.make-objects", len(a.Objects), a.Aside)
+	return i18n.New("action.make-objects", "Recreate deleted objects (%d); replaced ones are saved in %s", len(a.Objects), a.Aside)
 }
 
 func (a MakeObjects) undo() []Action { return []Action{TakeObjectsBack(a)} }
@@ -77,7 +77,8 @@ func (TakeObjectsBack) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a TakeObjectsBack) Text() i18n.Text {
-	return i18n.New("action.take-objects-back", len(a.Objects))
+	return i18n.New("action.take-objects-back",
+		"Delete the recreated objects (%d) and restore the ones they replaced; objects modified since are kept", len(a.Objects))
 }
 
 func (a TakeObjectsBack) done(ctx context.Context, env Env) (State, any, error) {

@@ -28,7 +28,9 @@ func (MakeListedObjects) Traits() Traits { return MakeObjects{}.Traits() }
 
 // Text implements Action.
 func (a MakeListedObjects) Text() i18n.Text {
-	return i18n.New("action.make-listed-objects", a.List.Count, a.Aside)
+	return i18n.New("action.make-listed-objects",
+		"Recreate deleted objects (%d) in dependency order; their list and the objects they replace are saved in %s",
+		a.List.Count, a.Aside)
 }
 
 func (a MakeListedObjects) undo() []Action { return []Action{RemoveListedObjects(a)} }
@@ -69,7 +71,9 @@ func (RemoveListedObjects) Traits() Traits { return TakeObjectsBack{}.Traits() }
 
 // Text implements Action.
 func (a RemoveListedObjects) Text() i18n.Text {
-	return i18n.New("action.remove-listed-objects", a.List.Count, a.Aside)
+	return i18n.New("action.remove-listed-objects",
+		"Delete the recreated objects (%d) listed in %s and restore the ones they replaced; objects modified since are kept",
+		a.List.Count, a.Aside)
 }
 
 func (a RemoveListedObjects) done(ctx context.Context, env Env) (State, any, error) {

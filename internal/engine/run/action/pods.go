@@ -147,9 +147,10 @@ func (RestartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional, 
 // Text implements Action.
 func (a RestartKubelet) Text() i18n.Text {
 	if a.OnlyIfPodsStuck {
-		return i18n.New("action.restart-kubelet-held-up")
+		return i18n.New("action.restart-kubelet-held-up",
+			"Restart the kubelet if its pods stay NotReady although their containers are ready; pods keep running")
 	}
-	return i18n.New("action.restart-kubelet")
+	return i18n.New("action.restart-kubelet", "Restart the kubelet; pods keep running")
 }
 
 // done always returns No, because another restart is harmless.

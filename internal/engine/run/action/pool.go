@@ -33,7 +33,7 @@ func (SetPool) Traits() Traits { return Traits{NonAtomic: true} }
 
 // Text implements Action.
 func (a SetPool) Text() i18n.Text {
-	return i18n.New("action.set-pool", haproxy.Addresses(a.From), haproxy.Addresses(a.To))
+	return i18n.New("action.set-pool", "Switch HAProxy's backends from %v to %v", haproxy.Addresses(a.From), haproxy.Addresses(a.To))
 }
 
 func (a SetPool) undo() []Action { return []Action{SetPool{From: a.To, To: a.From}} }
@@ -125,9 +125,9 @@ func (SwitchServer) Traits() Traits { return Traits{NonAtomic: true} }
 // Text implements Action.
 func (a SwitchServer) Text() i18n.Text {
 	if a.On {
-		return i18n.New("action.switch-server-on", a.Address)
+		return i18n.New("action.switch-server-on", "Re-enable %s in HAProxy's pool", a.Address)
 	}
-	return i18n.New("action.switch-server", a.Address)
+	return i18n.New("action.switch-server", "Disable %s in HAProxy's pool", a.Address)
 }
 
 func (a SwitchServer) undo() []Action { return []Action{SwitchServer{a.Address, !a.On}} }

@@ -49,7 +49,7 @@ func (Halt) Risk() Risk { return RiskLow }
 func (Halt) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (a Halt) Text() i18n.Text { return i18n.New("action.halt", a.Role) }
+func (a Halt) Text() i18n.Text { return i18n.New("action.halt", "Stop %s", a.Role) }
 
 func (a Halt) do(ctx context.Context, env Env, _ Progress) (_ any, err error) {
 	for _, c := range env.componentsWithRole(a.Role) {
@@ -123,10 +123,13 @@ func (HaltPods) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
 func (a HaltPods) Text() i18n.Text {
-	if a.Wave == "stateful" || a.Wave == "system" {
-		return i18n.New("action.halt-pods-" + a.Wave)
+	switch a.Wave {
+	case "stateful":
+		return i18n.New("action.halt-pods-stateful", "Stop the stateful pods and flush their volumes")
+	case "system":
+		return i18n.New("action.halt-pods-system", "Stop the storage, network and system pods")
 	}
-	return i18n.New("action.halt-pods")
+	return i18n.New("action.halt-pods", "Stop the stateless pods")
 }
 
 // Killed is the result of HaltPods: the pods that did not exit within their grace period.
@@ -175,9 +178,9 @@ func (SwitchOff) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 // Text implements Action.
 func (a SwitchOff) Text() i18n.Text {
 	if a.Reboot {
-		return i18n.New("action.reboot")
+		return i18n.New("action.reboot", "Reboot the host")
 	}
-	return i18n.New("action.switch-off")
+	return i18n.New("action.switch-off", "Power off the host")
 }
 
 func (a SwitchOff) do(ctx context.Context, _ Env, _ Progress) (any, error) {

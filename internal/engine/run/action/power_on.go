@@ -41,7 +41,9 @@ func (SwitchOn) Risk() Risk { return RiskLow }
 func (SwitchOn) Traits() Traits { return Traits{Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (a SwitchOn) Text() i18n.Text { return i18n.New("action.switch-on", strings.Join(a.Command, " ")) }
+func (a SwitchOn) Text() i18n.Text {
+	return i18n.New("action.switch-on", "Power on: %s", strings.Join(a.Command, " "))
+}
 
 func (a SwitchOn) done(ctx context.Context, _ Env) (State, any, error) {
 	return stateOf(a.answers(ctx)), nil, nil
@@ -95,7 +97,9 @@ func (AwaitBoot) Risk() Risk { return RiskNone }
 func (AwaitBoot) Traits() Traits { return Traits{Boots: true, Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (AwaitBoot) Text() i18n.Text { return i18n.New("action.await-boot") }
+func (AwaitBoot) Text() i18n.Text {
+	return i18n.New("action.await-boot", "Wait until the host has booted")
+}
 
 func (a AwaitBoot) done(ctx context.Context, env Env) (State, any, error) {
 	if operate.ShuttingDown(ctx) {
@@ -126,7 +130,9 @@ func (Wake) Traits() Traits {
 }
 
 // Text implements Action.
-func (Wake) Text() i18n.Text { return i18n.New("action.wake") }
+func (Wake) Text() i18n.Text {
+	return i18n.New("action.wake", "Start the kubelet and any stopped control plane components")
+}
 
 func (Wake) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
@@ -163,7 +169,9 @@ func (AwaitPods) Risk() Risk { return RiskNone }
 func (AwaitPods) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a AwaitPods) Text() i18n.Text { return i18n.New("action.await-pods", a.Node) }
+func (a AwaitPods) Text() i18n.Text {
+	return i18n.New("action.await-pods", "Wait until the pods of %s are ready again", a.Node)
+}
 
 func (AwaitPods) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 

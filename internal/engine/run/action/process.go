@@ -64,9 +64,9 @@ func (a StopMember) Traits() Traits {
 // Text implements Action.
 func (a StopMember) Text() i18n.Text {
 	if a.Enabled {
-		return i18n.New("action.stop-member-loose", a.Member)
+		return i18n.New("action.stop-member-loose", "Re-enable the unit of %s without starting it", a.Member)
 	}
-	return i18n.New("action.stop-member", a.Member)
+	return i18n.New("action.stop-member", "Stop %s and make sure that it stays stopped", a.Member)
 }
 
 // done checks that the member is not running and that its unit is disabled, or enabled if that was
@@ -161,7 +161,7 @@ func (a StartMember) Traits() Traits {
 }
 
 // Text implements Action.
-func (a StartMember) Text() i18n.Text { return i18n.New("action.start-member", a.Member) }
+func (a StartMember) Text() i18n.Text { return i18n.New("action.start-member", "Start %s", a.Member) }
 
 // done checks that the member is running and accepts connections on its client port.
 func (a StartMember) done(ctx context.Context, env Env) (State, any, error) {

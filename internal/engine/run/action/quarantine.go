@@ -41,9 +41,9 @@ func (AwaitQuarantine) Traits() Traits {
 func (a AwaitQuarantine) Text() i18n.Text {
 	names := strings.Trim(fmt.Sprint(a.Waves), "[]")
 	if a.Lifted {
-		return i18n.New("action.await-lifted", names)
+		return i18n.New("action.await-lifted", "Verify that the API server no longer enforces the quarantine of %s", names)
 	}
-	return i18n.New("action.await-quarantine", names)
+	return i18n.New("action.await-quarantine", "Verify that the API server enforces the quarantine of: %s", names)
 }
 
 func (AwaitQuarantine) done(context.Context, Env) (State, any, error) { return No, nil, nil }
@@ -89,7 +89,10 @@ func (RecordPods) Risk() Risk { return RiskNone }
 func (RecordPods) Traits() Traits { return Traits{Optional: AlwaysOptional, Minor: true} }
 
 // Text implements Action.
-func (a RecordPods) Text() i18n.Text { return i18n.New("action.record-pods", len(a.UIDs), a.Out) }
+func (a RecordPods) Text() i18n.Text {
+	return i18n.New("action.record-pods",
+		"Record the pods that will be terminated (%d) in %s", len(a.UIDs), a.Out)
+}
 
 func (a RecordPods) done(context.Context, Env) (State, any, error) {
 	recorded, err := exists(a.Out)

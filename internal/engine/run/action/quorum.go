@@ -41,7 +41,10 @@ func (AwaitQuorum) Risk() Risk { return RiskNone }
 func (AwaitQuorum) Traits() Traits { return Traits{Awaits: RoleEtcd} }
 
 // Text implements Action.
-func (a AwaitQuorum) Text() i18n.Text { return i18n.New("action.await-quorum", a.Member, a.Voters) }
+func (a AwaitQuorum) Text() i18n.Text {
+	return i18n.New("action.await-quorum",
+		"Wait until %s serves reads with a quorum of %d voting {member|members}", a.Member, a.Voters)
+}
 
 func (a AwaitQuorum) adapt(host string, l Remaining) (Action, string) {
 	if len(l.Members) > 0 {
@@ -103,7 +106,7 @@ func (env Env) quorum(ctx context.Context, a AwaitQuorum) (Quorum, error) {
 		}
 	}
 	if len(q.Voters) < a.Voters {
-		return q, i18n.Errorf("%d of %d voters have started: %v", len(q.Voters), a.Voters, q.Voters)
+		return q, i18n.Errorf("%d of %d {voter|voters} {1:2:has|have} started: %v", len(q.Voters), a.Voters, q.Voters)
 	}
 	return q, nil
 }
@@ -140,7 +143,10 @@ func (Canary) Risk() Risk { return RiskNone }
 func (Canary) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a Canary) Text() i18n.Text { return i18n.New("action.canary", a.Through) }
+func (a Canary) Text() i18n.Text {
+	return i18n.New("action.canary",
+		"Test the cluster: write a key through %s, read it from every member and receive it in a watch", a.Through)
+}
 
 func (a Canary) adapt(host string, l Remaining) (Action, string) {
 	if len(l.Members) > 0 {

@@ -41,7 +41,7 @@ func (ReaddressFiles) Traits() Traits {
 
 // Text implements Action.
 func (a ReaddressFiles) Text() i18n.Text {
-	return i18n.New("action.readdress-files", strings.Join(a.Files, ", "), a.Aside)
+	return i18n.New("action.readdress-files", "Update %s; the old files are kept in %s", strings.Join(a.Files, ", "), a.Aside)
 }
 
 func (a ReaddressFiles) pending(ctx context.Context, env Env) ([]readdress.Change, error) {
@@ -86,7 +86,9 @@ func (RestoreAddresses) Risk() Risk { return RiskLow }
 func (RestoreAddresses) Traits() Traits { return Traits{Optional: OptionalWithQuorum} }
 
 // Text implements Action.
-func (a RestoreAddresses) Text() i18n.Text { return i18n.New("action.restore-addresses", a.Aside) }
+func (a RestoreAddresses) Text() i18n.Text {
+	return i18n.New("action.restore-addresses", "Restore the files with the old addresses from %s", a.Aside)
+}
 
 // pending returns the files that are missing or differ from their saved versions.
 func (a RestoreAddresses) pending() (out []string, err error) {

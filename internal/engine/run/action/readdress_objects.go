@@ -30,7 +30,10 @@ func (ReaddressObjects) Traits() Traits {
 }
 
 // Text implements Action.
-func (a ReaddressObjects) Text() i18n.Text { return i18n.New("action.readdress-objects", a.Moves) }
+func (a ReaddressObjects) Text() i18n.Text {
+	return i18n.New("action.readdress-objects",
+		"Apply %s to the ConfigMaps kubeadm-config, kube-proxy and cluster-info, and restart the affected kube-proxy pods", a.Moves)
+}
 
 func (a ReaddressObjects) adapt(host string, l Remaining) (Action, string) {
 	return a, l.apiHost(host)

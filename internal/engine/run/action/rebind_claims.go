@@ -30,7 +30,10 @@ func (RebindClaims) Traits() Traits {
 }
 
 // Text implements Action.
-func (a RebindClaims) Text() i18n.Text { return i18n.New("action.rebind-claims", len(a.Claims)) }
+func (a RebindClaims) Text() i18n.Text {
+	return i18n.New("action.rebind-claims",
+		"Rebind PVCs (%d) and restart their pods; all volumes are retained", len(a.Claims))
+}
 
 func (a RebindClaims) undo() []Action {
 	back := RebindClaims{Manager: a.Manager}

@@ -32,7 +32,7 @@ func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Intermediate,
 
 // Text implements Action.
 func (a ReplaceFiles) Text() i18n.Text {
-	return i18n.New("action.replace-files", a.fileNames(), a.Aside)
+	return i18n.New("action.replace-files", "Rewrite %s; the old files are kept in %s", a.fileNames(), a.Aside)
 }
 
 func (a ReplaceFiles) fileNames() string {
@@ -78,7 +78,7 @@ func (RestartPods) Traits() Traits {
 
 // Text implements Action.
 func (a RestartPods) Text() i18n.Text {
-	return i18n.New("action.restart-pods", strings.Join(a.Pods, ", "))
+	return i18n.New("action.restart-pods", "Restart the pods that trust only the old CA: %s", strings.Join(a.Pods, ", "))
 }
 
 func (RestartPods) done(context.Context, Env) (State, any, error) { return No, nil, nil }

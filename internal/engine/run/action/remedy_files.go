@@ -49,9 +49,9 @@ func (a EditFiles) Text() i18n.Text {
 		names = append(names, filepath.Base(e.Change.Name))
 	}
 	if a.Back {
-		return i18n.New("action.edit-files-back", strings.Join(names, ", "))
+		return i18n.New("action.edit-files-back", "Undo the changes to %s", strings.Join(names, ", "))
 	}
-	return i18n.New("action.edit-files", strings.Join(names, ", "))
+	return i18n.New("action.edit-files", "Change %s, and keep a copy", strings.Join(names, ", "))
 }
 
 func (a EditFiles) undo() []Action {

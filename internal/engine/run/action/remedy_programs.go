@@ -34,7 +34,9 @@ func (RunCommand) Risk() Risk { return RiskLow }
 func (RunCommand) Traits() Traits { return Traits{NonAtomic: true} }
 
 // Text implements Action.
-func (a RunCommand) Text() i18n.Text { return i18n.New("action.run-command", strings.Join(a.Run, " ")) }
+func (a RunCommand) Text() i18n.Text {
+	return i18n.New("action.run-command", "Run `%s`", strings.Join(a.Run, " "))
+}
 
 func (a RunCommand) undo() []Action {
 	if len(a.Undo) == 0 {
@@ -82,7 +84,7 @@ func (RestartUnit) Traits() Traits { return Traits{NonAtomic: true} }
 
 // Text implements Action.
 func (a RestartUnit) Text() i18n.Text {
-	return i18n.New("action.restart-unit", strings.Join(append([]string{strings.TrimSuffix(a.Unit, ".service")}, a.Pods...), ", "))
+	return i18n.New("action.restart-unit", "Restart %s", strings.Join(append([]string{strings.TrimSuffix(a.Unit, ".service")}, a.Pods...), ", "))
 }
 
 func (a RestartUnit) undo() []Action { return []Action{a} }
@@ -129,7 +131,9 @@ func (AwaitProgram) Risk() Risk { return RiskNone }
 func (AwaitProgram) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a AwaitProgram) Text() i18n.Text { return i18n.New("action.await-program", a.Name) }
+func (a AwaitProgram) Text() i18n.Text {
+	return i18n.New("action.await-program", "Wait until %s keeps running", a.Name)
+}
 
 func (AwaitProgram) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 

@@ -29,7 +29,9 @@ func (RestartComponent) Risk() Risk { return RiskLow }
 func (RestartComponent) Traits() Traits { return Traits{Optional: AlwaysOptional, NonAtomic: true} }
 
 // Text implements Action.
-func (a RestartComponent) Text() i18n.Text { return i18n.New("action.restart-component", a.Role) }
+func (a RestartComponent) Text() i18n.Text {
+	return i18n.New("action.restart-component", "Restart %s", a.Role)
+}
 
 func (a RestartComponent) undo() []Action { return []Action{a} }
 

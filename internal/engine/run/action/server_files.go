@@ -51,7 +51,10 @@ func (PrepareServer) Risk() Risk { return RiskLow }
 func (PrepareServer) Traits() Traits { return Traits{Optional: OptionalWithQuorum, NonAtomic: true} }
 
 // Text implements Action.
-func (a PrepareServer) Text() i18n.Text { return i18n.New("action.prepare-server", a.Member, a.Aside) }
+func (a PrepareServer) Text() i18n.Text {
+	return i18n.New("action.prepare-server",
+		"Give %s the cluster's token, CAs and keys, and move the files that would keep it from starting to %s", a.Member, a.Aside)
+}
 
 func (a PrepareServer) undo() []Action {
 	return []Action{RestoreServerFiles{Member: a.Member, Aside: a.Aside}}
@@ -127,7 +130,7 @@ func (RestoreServerFiles) Traits() Traits { return Traits{Optional: OptionalWith
 
 // Text implements Action.
 func (a RestoreServerFiles) Text() i18n.Text {
-	return i18n.New("action.restore-server-files", a.Member, a.Aside)
+	return i18n.New("action.restore-server-files", "Restore the files of %s from %s", a.Member, a.Aside)
 }
 
 func (a RestoreServerFiles) done(_ context.Context, env Env) (State, any, error) {

@@ -37,7 +37,10 @@ func (KeepNode) Risk() Risk { return RiskHigh }
 func (KeepNode) Traits() Traits { return Traits{ChangesCluster: true, Optional: AlwaysOptional} }
 
 // Text implements Action.
-func (a KeepNode) Text() i18n.Text { return i18n.New("action.keep-node", a.Node) }
+func (a KeepNode) Text() i18n.Text {
+	return i18n.New("action.keep-node",
+		"Replace the deleted Node %s with a copy, so that its member stays", a.Node)
+}
 
 // done always returns No, because do changes nothing the second time.
 func (KeepNode) done(context.Context, Env) (State, any, error) { return No, nil, nil }

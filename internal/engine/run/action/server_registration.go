@@ -32,7 +32,9 @@ func (ResetRegistration) Traits() Traits {
 }
 
 // Text implements Action.
-func (a ResetRegistration) Text() i18n.Text { return i18n.New("action.reset-registration", a.Node) }
+func (a ResetRegistration) Text() i18n.Text {
+	return i18n.New("action.reset-registration", "Reset the node password of %s", a.Node)
+}
 
 // done always returns No, because do waits for the API server.
 func (ResetRegistration) done(context.Context, Env) (State, any, error) { return No, nil, nil }

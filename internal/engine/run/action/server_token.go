@@ -77,7 +77,10 @@ func (ExportToken) Risk() Risk { return RiskNone }
 func (ExportToken) Traits() Traits { return Traits{} }
 
 // Text implements Action.
-func (a ExportToken) Text() i18n.Text { return i18n.New("action.export-token", a.ID, a.Out) }
+func (a ExportToken) Text() i18n.Text {
+	return i18n.New("action.export-token",
+		"Write the server token %s to %s, for the hosts that lack it", a.ID, a.Out)
+}
 
 func (a ExportToken) done(_ context.Context, env Env) (State, any, error) {
 	_, err := TokenRef{ID: a.ID, File: a.Out}.read(env)
@@ -119,7 +122,7 @@ func (CheckToken) Traits() Traits { return Traits{} }
 
 // Text implements Action.
 func (a CheckToken) Text() i18n.Text {
-	return i18n.New("action.check-token", a.Token.ID, cmp.Or(a.DB, a.Member))
+	return i18n.New("action.check-token", "Check that the server token %s decrypts the data of %s", a.Token.ID, cmp.Or(a.DB, a.Member))
 }
 
 func (CheckToken) done(context.Context, Env) (State, any, error) { return No, nil, nil }

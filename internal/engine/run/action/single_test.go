@@ -54,7 +54,7 @@ func TestAddAndRemoveLearner(t *testing.T) {
 	m.is(add, No)
 	m.refuses(add, "remove it first")
 	m.is(PromoteLearner{Through: "m1", PeerURLs: add.PeerURLs}, No)
-	m.waitsFor(AwaitQuorum{Member: "m1", Voters: 2}, "1 of 2 voters have started")
+	m.waitsFor(AwaitQuorum{Member: "m1", Voters: 2}, "1 of 2 voters has started")
 	stranger := oneEtcd(t)
 	m.is(PromoteLearner{Through: "m1", PeerURLs: stranger.PeerURLs}, Unsure)
 	m.refuses(PromoteLearner{Through: "m1", PeerURLs: stranger.PeerURLs}, "has no member with the peer URLs")

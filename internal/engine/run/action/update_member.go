@@ -35,7 +35,8 @@ func (UpdateMember) Traits() Traits { return Traits{ChangesCluster: true} }
 
 // Text implements Action.
 func (a UpdateMember) Text() i18n.Text {
-	return i18n.New("action.update-member", a.Name, strings.Join(a.Before, ","), strings.Join(a.PeerURLs, ","))
+	return i18n.New("action.update-member",
+		"Change the peer URL of %s in the member list from %s to %s", a.Name, strings.Join(a.Before, ","), strings.Join(a.PeerURLs, ","))
 }
 
 func (a UpdateMember) undo() []Action {

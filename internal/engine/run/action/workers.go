@@ -32,7 +32,7 @@ func (RestartWorkers) Traits() Traits { return Traits{Optional: AlwaysOptional} 
 
 // Text implements Action.
 func (a RestartWorkers) Text() i18n.Text {
-	return i18n.New("action.restart-workers", a.Restart.Text(), strings.Join(a.Workers, ", "))
+	return i18n.New("action.restart-workers", "%s (workers: %s)", a.Restart.Text(), strings.Join(a.Workers, ", "))
 }
 
 func (a RestartWorkers) adapt(host string, l Remaining) (Action, string) { return a, l.apiHost(host) }

@@ -79,7 +79,7 @@ func (d details) Loss() *note {
 		}
 	}
 	// Before a run, the report begins with "no data loss" so far, which an approver could misread.
-	text := strings.TrimPrefix(blocks[0].Text, i18n.New("lost.announced", "").In(d.Report.Lang))
+	text := strings.TrimPrefix(blocks[0].Text, i18n.Textf("The plan has not run, so Salvor caused no data loss. If it runs: %s", "").In(d.Report.Lang))
 	return &note{State: markState(blocks[0].Mark), Text: text, Lines: shorten(lines)}
 }
 
@@ -92,7 +92,7 @@ func (d details) Pods() *note {
 	if len(names) == 0 {
 		return nil
 	}
-	return &note{State: page.Problem, Text: i18n.New("brief.pods", len(names)).In(d.Report.Lang), Lines: shorten(names)}
+	return &note{State: page.Problem, Text: i18n.Textf("%d running {pod|pods} that {is|are} not in this data will be TERMINATED:", len(names)).In(d.Report.Lang), Lines: shorten(names)}
 }
 
 // Warnings returns the plan's warnings, except one that Loss includes.

@@ -56,7 +56,7 @@ func (s summary) Title() i18n.Text {
 	case p.Undoes != "":
 		return i18n.Textf("Rollback")
 	case p.TakesOver():
-		return i18n.New("name.takeover")
+		return p.Name()
 	case p.Rewinds():
 		return i18n.Textf("Restore to an earlier state")
 	}
@@ -65,11 +65,7 @@ func (s summary) Title() i18n.Text {
 			return undeleteTitle(a.Objects)
 		}
 	}
-	name := cmp.Or(string(p.Task), string(p.Scenario))
-	if !i18n.Has("name." + name) {
-		return i18n.Verbatim(name)
-	}
-	return i18n.New("name." + name)
+	return p.Name()
 }
 
 // undeleteTitle names the first namespace, or else the last object, which follows its dependencies.

@@ -41,7 +41,7 @@ func newPlan(preview undelete.Preview, backup string) (p plan) {
 		case recreate.WhyExists:
 			p.Conflicts.add(item)
 		default:
-			item.Remark = i18n.New("undelete.why."+string(t.Why), t.ExplainDetail())
+			item.Remark = t.ExplainWhy()
 			if undelete.IsBlocked(t.Why) {
 				p.Blocked.add(item)
 			} else {

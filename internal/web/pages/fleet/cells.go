@@ -32,8 +32,8 @@ func cellsOf(r fleet.Row, now time.Time) (cells []cell) {
 		case fleet.Code:
 			c.Text = findingName(value)
 		case diagnose.Scenario:
-			if id := "name." + string(value); i18n.Has(id) { // a newer agent may know more scenarios
-				c.Text = i18n.New(id)
+			if name := value.Text(); name.IsTranslatable() { // a newer agent may know more scenarios
+				c.Text = name
 			}
 		}
 		cells = append(cells, c)

@@ -112,7 +112,7 @@ func (b box) withFindings(all []rules.Finding, prefixes ...string) box {
 		concerns := b.Host == "" || f.Subject == b.Name || host == b.Host
 		if b.State == page.OK && concerns && f.Severity != rules.Info &&
 			slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(string(f.Code), p) }) {
-			b.State, b.Remark = page.Warning, i18n.New("title."+string(f.Code))
+			b.State, b.Remark = page.Warning, f.Code.Title()
 		}
 	}
 	return b

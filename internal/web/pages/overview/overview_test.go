@@ -95,17 +95,17 @@ func testAgreesWithDiagnose(t *testing.T, all map[string]cluster.Facts) {
 			d := s.Diagnosis
 			incident := d.Name()
 			if incident.IsZero() {
-				incident = i18n.New("name." + string(d.Scenario))
+				incident = d.Scenario.Text()
 			}
 			for _, lang := range []i18n.Language{i18n.English, i18n.Chinese} {
 				body := render(t, s, lang, true)
 				text := html.UnescapeString(markup.ReplaceAllString(body, ""))
 				want(t, text, "!%!", incident.In(lang), "!"+d.Level.String(), d.Next, strings.ReplaceAll(d.Summary.In(lang), "`", ""))
 				for _, f := range d.Findings {
-					want(t, text, i18n.New("title."+string(f.Code)).In(lang))
+					want(t, text, f.Code.Title().In(lang))
 				}
 				for _, m := range d.Members {
-					want(t, text, m.Name, i18n.New("state."+string(m.State)).In(lang))
+					want(t, text, m.Name, m.State.Text().In(lang))
 				}
 				if d.Cause != nil {
 					want(t, body, `<details id="finding_`+string(d.Cause.Code)+`">`)

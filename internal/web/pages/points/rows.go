@@ -124,7 +124,7 @@ func (d deletionRow) Extent() i18n.Text {
 	case d.Kind == timeline.RangeDeleted:
 		return i18n.Textf("and the keys after it, directly in etcd")
 	case d.Kind == timeline.NamespaceDeleted:
-		return i18n.Textf("with %d objects, counting any that controllers recreate", d.Count)
+		return i18n.Textf("with %d {object|objects}, counting any that controllers recreate", d.Count)
 	case d.Count > 1:
 		return i18n.Textf("and %d more", d.Count-1)
 	}

@@ -36,8 +36,9 @@ func newAuditView(r page.Reading[audit.Audit]) auditView {
 		by[i.Grade] = append(by[i.Grade], check{i.Check, titleOf(i), states[i.Grade], first(5, i.Notes), commandsOf(i)})
 	}
 	return auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning), State: states[r.Value.Grade],
-		Summary: i18n.New("audit.sum", len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
-		Open:    slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
+		Summary: i18n.Textf("%d failed, %d with warnings, %d unknown, %d passed.",
+			len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
+		Open: slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
 }
 
 // titleOf returns what a passed check has confirmed, and only the subject of any other check.
@@ -63,7 +64,7 @@ func titleOf(item audit.Item) i18n.Text {
 	if ok && item.Grade != audit.Pass {
 		return subject
 	}
-	return i18n.New("audited." + item.Check)
+	return item.Title()
 }
 
 // Outdated reports whether the audit is left over from an earlier visit.

@@ -42,7 +42,7 @@ type certificateFile struct {
 
 func newExpiryView(r page.Reading[readiness.Expiries], now time.Time) expiryView {
 	v := expiryView{Reading: r, Unread: first(3, r.Value.Unread), Ticks: []tick{{expiryScale(0), i18n.Textf("now")},
-		{expiryScale(7), i18n.Textf("%d days", 7)}, {expiryScale(30), i18n.Textf("%d days", 30)},
+		{expiryScale(7), i18n.Textf("%d {day|days}", 7)}, {expiryScale(30), i18n.Textf("%d {day|days}", 30)},
 		{expiryScale(365), i18n.Textf("1 year")}, {expiryScale(3650), i18n.Textf("10 years")}}}
 	count := map[bool]int{}
 	for _, g := range r.Value.Groups {

@@ -80,9 +80,9 @@ func weeklyDrills(seconds ...float64) drills.Trend {
 func TestWorstAndSoonestComeFirst(t *testing.T) {
 	a := audit.Audit{Grade: audit.Fail, Items: []audit.Item{
 		{Check: "clocks", Grade: audit.Pass},
-		{Check: "failure-domains", Grade: audit.Unknown, Notes: []i18n.Text{i18n.New("audit.no-zone")}},
-		{Check: "certificates", Grade: audit.Warn, Notes: []i18n.Text{i18n.New("audit.ends", "cp-1", "peer.crt", "2027-01-19", "salvor certs renew")}},
-		{Check: "backups", Grade: audit.Fail, Notes: []i18n.Text{i18n.New("audit.unproven")}},
+		{Check: "failure-domains", Grade: audit.Unknown, Notes: []i18n.Text{i18n.Stored("audit.no-zone")}},
+		{Check: "certificates", Grade: audit.Warn, Notes: []i18n.Text{i18n.Stored("audit.ends", "cp-1", "peer.crt", "2027-01-19", "salvor certs renew")}},
+		{Check: "backups", Grade: audit.Fail, Notes: []i18n.Text{i18n.Stored("audit.unproven")}},
 	}}
 	days := map[string]int{"ca.crt": 2900, "etcd/ca.crt": 2900, "apiserver.crt": 212, "front-proxy-client.crt": 212, "etcd/peer.crt": 18, "etcd/server.crt": 96}
 	e := readiness.GroupExpiries([]certs.HostReport{hostWith("cp-1", days), hostWith("cp-2", days)})

@@ -43,13 +43,13 @@ func whyUnusable(v view.Cluster, f cluster.CopyFacts) i18n.Text {
 	dbDamage := slices.IndexFunc(d.Damage, view.AffectsDB)
 	switch {
 	case !f.Disk.OK:
-		return i18n.New("candidate.unread", f.Disk.Explain())
+		return UnreadText(f.Disk.Explain())
 	case dbDamage >= 0:
-		return i18n.New("candidate.copy-broken", d.Damage[dbDamage].Explain())
+		return brokenCopyText(d.Damage[dbDamage].Explain())
 	case !d.DB.OK:
-		return i18n.New("candidate.copy-broken", d.DB.Explain())
+		return brokenCopyText(d.DB.Explain())
 	case !v.OfThisCluster(d.DB.Value.Members) && !isDefaultMemberList(d.DB.Value.Members):
-		return i18n.New("candidate.other-cluster")
+		return OtherClusterText()
 	}
 	return i18n.Text{}
 }
@@ -167,4 +167,19 @@ func CopiesAsMembers(v view.Cluster) (out []view.Member) {
 		}
 	}
 	return out
+}
+
+// UnreadText says that a copy of the data could not be read.
+func UnreadText(why i18n.Text) i18n.Text {
+	return i18n.New("candidate.unread", "It could not be read (%s), so its contents are unknown.", why)
+}
+
+// OtherClusterText says that a copy of the data belongs to another cluster.
+func OtherClusterText() i18n.Text {
+	return i18n.New("candidate.other-cluster", "unusable: its member list has no member of this cluster")
+}
+
+func brokenCopyText(why i18n.Text) i18n.Text {
+	return i18n.New("candidate.copy-broken",
+		"unusable: the db of this copied data dir cannot be read (%s); `salvor snapshot salvage --last-resort` recovers its readable pages", why)
 }

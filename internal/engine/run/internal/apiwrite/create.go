@@ -67,7 +67,7 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 		for _, warning := range maker.result.ExpiredWaits {
 			refused = append(refused, i18n.Errorf("%s", warning))
 		}
-		return maker.result, i18n.Errorf("%d of %d objects could not be created: %w", len(left), len(w.Objects), errors.Join(refused...))
+		return maker.result, i18n.Errorf("%d of %d {object|objects} could not be created: %w", len(left), len(w.Objects), errors.Join(refused...))
 	}
 	return maker.result, os.RemoveAll(w.From)
 }

@@ -80,7 +80,7 @@ func (e *TruncatedError) Error() string { return e.Text().String() }
 
 // Text returns the translatable message.
 func (e *TruncatedError) Text() i18n.Text {
-	return i18n.Textf("the file is truncated: it has %d bytes, but its meta page requires %d", e.Size, e.want)
+	return i18n.Textf("the file is truncated: it has %d {byte|bytes}, but its meta page requires %d", e.Size, e.want)
 }
 
 // File reads a bbolt file with pread.
@@ -288,7 +288,7 @@ func explainNoMeta(r io.ReaderAt) error {
 	case isText(b):
 		return &NotDBError{i18n.Textf("it is a text file, not an etcd db")}
 	case n < pageHeaderSize+metaSize:
-		return &NotDBError{i18n.Textf("the file has only %d bytes, too few for an etcd db", n)}
+		return &NotDBError{i18n.Textf("the file has only %d {byte|bytes}, too few for an etcd db", n)}
 	}
 	return NewDefect(0, "neither meta page is valid: the file is not an etcd db, or both pages are destroyed")
 }

@@ -103,6 +103,6 @@ func (l *FreeList) Verify(p *File, walkIntact bool) {
 		leaked += bits.OnesCount64(neither)
 	}
 	if walkIntact && leaked > 0 {
-		l.addDefect(int64(first)*int64(p.Meta.PageSize), "%d pages, starting with page %d, are neither in use nor in the freelist", leaked, first)
+		l.addDefect(int64(first)*int64(p.Meta.PageSize), "%d {page|pages}, starting with page %d, {1:is|are} neither in use nor in the freelist", leaked, first)
 	}
 }

@@ -59,7 +59,7 @@ func (p *File) firstPage(n uint64, depth int) (Page, error) {
 		return Page{}, NewDefect(off, "page %d has ID %d in its header", n, id)
 	}
 	if n+uint64(overflow) >= p.Meta.End {
-		return Page{}, NewDefect(off, "page %d has %d overflow pages, which extend past the end of the db", n, overflow)
+		return Page{}, NewDefect(off, "page %d has %d overflow {page|pages}, which extend past the end of the db", n, overflow)
 	}
 	pg := Page{n, flags, count, overflow, buf}
 	if (flags != branchPage && flags != leafPage) || pageHeaderSize+count*elementSize > p.sizeOf(pg) {

@@ -215,7 +215,7 @@ const spillHead = 17
 // add buffers a packed event in its key's partition, and writes that to the file when a block is full.
 func (s *spillFile) add(id KeyID, b []byte) error {
 	if len(b) > maxEvent {
-		return i18n.Errorf("an event of %d bytes is too long", len(b))
+		return i18n.Errorf("an event of %d {byte|bytes} is too long", len(b))
 	}
 	p := &s.parts[id.shard()]
 	if len(p.buf)+spillHead+len(b) > spillBlock {
