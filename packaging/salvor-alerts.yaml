@@ -1,4 +1,4 @@
-# Prometheus alerting rules for salvor agent. Scrape the agents of each cluster as one job.
+# Prometheus alerting rules for salvor setup agent. Scrape the agents of each cluster as one job.
 groups:
   - name: salvor
     rules:
@@ -85,7 +85,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.path }} on {{ $labels.host }} expires within 30 days. Run salvor certs renew."
+          summary: "{{ $labels.path }} on {{ $labels.host }} expires within 30 days. Run salvor cluster certs renew."
           runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/reference/failures.md#kube-cert-expiring"
       - alert: SalvorCAEnds
         expr: min by (job, subject) (salvor_certificate_not_after_seconds{use="ca"}) - time() < 180 * 86400

@@ -13,7 +13,7 @@ import (
 func (c Candidate) ThroughAPI() bool { return c.entry.Manifest.Objects != nil }
 
 func (c Candidate) noSnapshotError() error {
-	return i18n.Errorf("backup %[1]s was taken through the API and has no etcd snapshot: read it with `salvor export vault:%[1]s`, or restore from it with `salvor undelete --source vault:%[1]s`", c.ID)
+	return i18n.Errorf("backup %[1]s was taken through the API and has no etcd snapshot: read it with `salvor backup export vault:%[1]s`, or restore from it with `salvor undelete --source vault:%[1]s`", c.ID)
 }
 
 // EachObject streams the objects of a backup that was taken through the API. They are verified only

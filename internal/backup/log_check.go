@@ -138,7 +138,7 @@ func (c logChecker) check(ctx context.Context, t target.Target) LogCheck {
 		}
 		first := c.bases[0].Index()
 		result := LogCheck{Target: t.Name(), Timeline: c.timeline, First: first, Last: first}
-		return result.withProblem(i18n.Textf("the target has no shipped log: check that `salvor agent` is running"))
+		return result.withProblem(i18n.Textf("the target has no shipped log: check that `salvor setup agent` is running"))
 	}
 	// A recovery needs every entry from the newest backup on. Before that, entries may have
 	// been pruned or never shipped.

@@ -72,7 +72,7 @@ func (e logEvaluator) evaluate(ctx context.Context, t target.Target, waited time
 	}
 	all = withoutOtherClusters(all, e.backups, e.live.Value.ClusterID.String())
 	if len(all) == 0 || e.live.OK && !all.Timelines()[0].Of(e.live.Value.ClusterID.String()) {
-		return s, i18n.Errorf("the target has no shipped log of this cluster: check that `salvor agent` is running on the etcd hosts")
+		return s, i18n.Errorf("the target has no shipped log of this cluster: check that `salvor setup agent` is running on the etcd hosts")
 	}
 	s.Timeline = all.Timelines()[0]
 	all = all.Of(s.Timeline)
@@ -132,7 +132,7 @@ func logStateText(s raftlog.Status) i18n.Text {
 			return i18n.New("log.absent", "Log shipping to target %s has stopped.", s.Target)
 		}
 		return i18n.New("log.stopped",
-			"Log shipping to target %s has stopped and is %s behind. Check the logs of `salvor agent`.", s.Target, behind)
+			"Log shipping to target %s has stopped and is %s behind. Check the logs of `salvor setup agent`.", s.Target, behind)
 	case raftlog.Gapped:
 		return i18n.New("log.gap",
 			"The shipped log on target %s has a gap, so later entries are unusable until the next backup. The agent takes one automatically, or run `salvor backup`.", s.Target)

@@ -115,7 +115,7 @@ func TestRecoveryInChinese(t *testing.T) {
 	inChinese := func(args ...string) {
 		t.Helper()
 		e := k.must(exit.OK, append(args, "--lang", "zh")...)
-		names := regexp.MustCompile(`salvor apply|\S+@\S+|\S*/\S*`).ReplaceAllString(e.out+e.err, "…")
+		names := regexp.MustCompile(`salvor case apply|\S+@\S+|\S*/\S*`).ReplaceAllString(e.out+e.err, "…")
 		wantChinese(t, strings.Join(args, " "), names)
 		if word := regexp.MustCompile(`\b(done|found|planned|passed|none|BACKUP|trailer)\b`).FindString(names); word != "" {
 			t.Errorf("%s: %q is English in: %s", args, word, names)

@@ -110,7 +110,7 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 	c.WaitFor("#progress.running")
 	check(t, os.Remove(pause.Waiting))
 	c.WaitFor("#verdict.ok")
-	c.WaitForText("salvor cleanup")
+	c.WaitForText("salvor case cleanup")
 	c.submitForm(c.base+"/cases/plan", "operation=apply&case="+s.load().Name, http.StatusBadRequest, "has already begun")
 	c.Capture("cases-verdict")
 	s.checkRecovered(was)
@@ -187,7 +187,7 @@ func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
 	finish()
 	for _, c := range []*webConsole{here, elsewhere} {
 		c.WaitForText("the run was interrupted")
-		c.WaitForText("salvor resume " + name)
+		c.WaitForText("salvor case resume " + name)
 	}
 	here.Capture("cases-interrupted")
 

@@ -47,7 +47,7 @@ func TestIntegrationConsoleReadiness(t *testing.T) {
 	for part, want := range map[string]string{
 		"#check-failure-domains":           "Losing one host",
 		"#expiries":                        "server.crt 10 days",
-		"#certificates .command":           "salvor certs renew",
+		"#certificates .command":           "salvor cluster certs renew",
 		"#trend-rpo":                       "Objective: 60 min",
 		"#drills .notice":                  "0-unsigned.json is skipped",
 		"#drill-table tbody tr":            "Passed",

@@ -97,7 +97,7 @@ func TestIntegrationManagedMassNodeFailure(t *testing.T) {
 	s.post("- /apis/apps/v1/namespaces/default/statefulsets: {metadata: {name: db}, spec: {serviceName: db, selector: {matchLabels: {app: db}}, template: " + template + "}}\n" +
 		"- " + pod + "/binding: {metadata: {name: db-0}, target: {name: worker-1}}")
 
-	s.wantScreen(exit.Findings, "diagnose --kubeconfig "+s.kubeconfig, "3 of 4 nodes", "Next: salvor nodes --kubeconfig")
+	s.wantScreen(exit.Findings, "diagnose --kubeconfig "+s.kubeconfig, "3 of 4 nodes", "Next: salvor workloads nodes --kubeconfig")
 	s.wantScreen(exit.Findings, "nodes --kubeconfig "+s.kubeconfig, "worker-1 down or unreachable", "worker-4 ready", "zone=us-west-2a", "act on the cluster in salvor.yaml")
 	s.wantScreen(exit.Findings, "nodes release worker-4 --yes", "is Ready")
 	s.wantScreen(exit.Findings, "nodes replace worker-1 --yes", "nodes release worker-1")

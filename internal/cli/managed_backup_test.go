@@ -44,7 +44,7 @@ func TestIntegrationManagedLostObjects(t *testing.T) {
 	s.post(managedObjects)
 	s.wantOutput(exit.OK, "backup --prove", "the API at "+s.server.URL, "up to L3", "No API server has loaded")
 	s.wantOutput(exit.OK, "vault prove --programs "+filepath.Dir(apiserver.Program(t)), "up to L4", "served by Kubernetes v1.", "!Only decoded")
-	s.wantOutput(exit.Error, "vault get --snapshot "+s.at("snapshot.db"), "has no etcd snapshot", "salvor export")
+	s.wantOutput(exit.Error, "vault get --snapshot "+s.at("snapshot.db"), "has no etcd snapshot", "salvor backup export")
 
 	const settings = "/api/v1/namespaces/production/configmaps/settings"
 	deleteNamespace := func() {

@@ -148,13 +148,13 @@ func (o operator) rejectsInvalidSetups() {
 func (o operator) protectsManually(options string) {
 	const settings = "/api/v1/namespaces/shop/configmaps/settings"
 	o.post("[{/api/v1/namespaces: {metadata: {name: shop}}}, {/api/v1/namespaces/shop/configmaps: {metadata: {name: settings}, data: {mode: old}}}]")
-	agent := "agent --config " + o.at("salvor-keys/agent/salvor.yaml")
+	agent := "setup agent --config " + o.at("salvor-keys/agent/salvor.yaml")
 	o.run(exit.OK, "protect --target /mnt/backup"+options, "salvor "+agent, "Keep a copy of salvor-keys/recovery.key")
 	o.run(exit.OK, "protect --yes", "nothing to do")
 	o.run(exit.Error, "protect --yes --image salvor", "already has an agent (manual)")
 	runUntilCleanup(o.TB, o.command(agent))
 	waitForMatch(o.TB, pageAt(agentAddress+"/readyz"), "^ok")
-	o.run(exit.OK, "protect --remove --yes", "Stop the `salvor agent` process")
+	o.run(exit.OK, "protect --remove --yes", "Stop the `salvor setup agent` process")
 	runScript(o.TB, `test ! -e "$1/agent/agent.key"`, o.at("salvor-keys"))
 
 	// The sheet's last command must work on a machine that has only the key.

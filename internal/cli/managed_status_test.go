@@ -44,7 +44,7 @@ func TestIntegrationManagedStatus(t *testing.T) {
 		deprecated = "podsecuritypolicies is in use"
 	}
 	want(exit.OK, "audit --fail-on fail", "✓ Current health", "✓ The newest backup has all resources", "✓ Every PVC", deprecated)
-	want(exit.OK, "runbook", s.server.URL, "salvor nodes release", "!salvor recover", "!salvor power")
+	want(exit.OK, "runbook", s.server.URL, "salvor workloads nodes release", "!salvor recover", "!salvor cluster power")
 	want(exit.OK, "nodes", "a ready", "!local")
 	want(exit.Verdict, "apps", "app=web")
 
@@ -85,7 +85,7 @@ func TestIntegrationManagedStatus(t *testing.T) {
 	check(t, os.Remove(s.at("salvor.yaml")))
 	want(exit.Unseen, "diagnose --context prod --kubeconfig "+s.kubeconfig, "credentials for prod do not work")
 	want(exit.Error, "diagnose --context other --kubeconfig "+s.kubeconfig, "other")
-	want(exit.Usage, "diagnose --save --kubeconfig "+s.kubeconfig, "salvor init")
+	want(exit.Usage, "diagnose --save --kubeconfig "+s.kubeconfig, "salvor setup init")
 }
 
 func TestIntegrationManagedClusterReplaced(t *testing.T) {

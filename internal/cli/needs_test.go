@@ -27,8 +27,8 @@ func TestProviderOwnedCommands(t *testing.T) {
 	check(t, os.WriteFile(s.at("salvor.yaml"), fmt.Appendf(nil, "cluster: prod\nmanaged: {server: 'https://127.0.0.1:1', kubeconfig: %s, stateDir: %s}\n", s.at("none"), s.at("state")), 0o600))
 	works := strings.Split(strings.ReplaceAll(worksWithoutHosts, "\n", " "), ", ")
 	args := map[string]string{"restore": " vault:newest", "nodes repair": " local", "certs rotate-ca": " prepare", "certs rotate-sa-key": " prepare"}
-	lines := []string{"salvor diagnose --hash", "salvor diagnose --gone local", "salvor audit --golden " + s.at("golden"), "salvor init --add-workers",
-		"salvor verify --canary", "salvor vault put-back --target " + s.dir}
+	lines := []string{"salvor diagnose --hash", "salvor diagnose --gone local", "salvor cluster audit --golden " + s.at("golden"), "salvor setup init --add-workers",
+		"salvor cluster verify --canary", "salvor vault put-back --target " + s.dir}
 	for _, c := range listedBelow(commandTree()) {
 		switch name := strings.TrimPrefix(help.ShortPath(c), "salvor "); {
 		case slices.Contains(works, name):

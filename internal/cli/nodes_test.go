@@ -42,7 +42,7 @@ func TestIntegrationNodes(t *testing.T) {
 	}
 
 	s.appendConfig(fmt.Sprintf(`hooks: {fence: [test, -e, "%s/{node}"], replace: [touch, "%[1]s/new-{node}"]}`, s.dir))
-	s.wantOutput(exit.Findings, "nodes replace alive --yes", "run `salvor nodes release alive` first")
+	s.wantOutput(exit.Findings, "nodes replace alive --yes", "run `salvor workloads nodes release alive` first")
 	stopped := s.wantOutput(exit.Stopped, "nodes release alive --yes", "exit status 1")
 	check(t, os.WriteFile(s.at("alive"), nil, 0o600))
 	s.wantOutput(exit.Stopped, "resume "+stopped, "the host is not powered off")

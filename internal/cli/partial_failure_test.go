@@ -31,7 +31,7 @@ func TestOneMemberDoesNotStart(t *testing.T) {
 	check(t, os.Remove(o.Waiting))
 	e := finish()
 	e.must(t, exit.Verdict)
-	e.wantStderr(t, "start m2", "address already in use", "salvor resume")
+	e.wantStderr(t, "start m2", "address already in use", "salvor case resume")
 	s.checkServing("m1", "m3")
 	s.wantFailedChecks("members", "steps")
 	if id := plan.StepID("start-member@m2"); s.lastEvent(id) != casefile.EventFailed || s.lastEvent("start-member@m3") != casefile.EventDone {

@@ -128,7 +128,7 @@ func TestIntegrationQuarantine(t *testing.T) {
 	s.wantField(twoHooks, "webhooks name=alive.example.com failurePolicy", "Fail")
 	s.wantField("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler", "kind", absent)
 	s.wantOutput(exit.OK, "quarantine show", "CronJob shop/due is due", "!shop/later", "scale Deployment/web from 0 to 3", "configmaps/shop/orphan would be deleted", "!configmaps/shop/old",
-		"accounts: kube-system/calico-node,", "shop/patroni, shop/pipeline Next: salvor quarantine lift storage", "1 pod would be evicted from gone")
+		"accounts: kube-system/calico-node,", "shop/patroni, shop/pipeline Next: salvor workloads quarantine lift storage", "1 pod would be evicted from gone")
 	if long, err := s.api.LongQuarantine(t.Context()); len(long) != 7 {
 		t.Errorf("LongQuarantine after two hours = %v, %v, want 7 items", long, err)
 	}

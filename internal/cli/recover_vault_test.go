@@ -76,7 +76,7 @@ func TestRecoverFromTheVault(t *testing.T) {
 	secrets := filepath.Dir(brought)
 	// Another operator does not have the case, but the host's mirror does.
 	check(t, os.Rename(k.path("cases"), k.path("mine")))
-	k.must(exit.Error, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor resume")
+	k.must(exit.Error, "cleanup", filepath.Base(secrets), "--yes").wantStderr(t, "was started from another host", "salvor case resume")
 	if !exists(brought) {
 		t.Error("cleanup removed a backup that a started case needs")
 	}
@@ -98,7 +98,7 @@ func (k *vaultFixture) declineAndCleanUp() {
 	host := k.cluster.Config().Hosts[0]
 	k.must(exit.Error, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "either as a path or below")
 	for i, want := range []string{"fetched", "planned"} {
-		k.must(exit.Stopped, "recover", "--yes").wantStderr(k.t, "until `salvor cleanup ")
+		k.must(exit.Stopped, "recover", "--yes").wantStderr(k.t, "until `salvor case cleanup ")
 		left, err := filepath.Glob(host.StatePath() + "/fetched/*")
 		if check(k.t, err); len(left) != 1 {
 			k.t.Fatalf("%d fetched backups", len(left))
@@ -122,7 +122,7 @@ func (k *vaultFixture) declineAndCleanUp() {
 	k.must(exit.Error, "cleanup", k.newestCase().Name(), "--yes").wantStderr(k.t, "nothing to clean up")
 }
 
-// caseLine returns a case's entry in `salvor cases`, or the zero value if it is not listed.
+// caseLine returns a case's entry in `salvor case list`, or the zero value if it is not listed.
 func (k *vaultFixture) caseLine(name string) cases.Line {
 	k.t.Helper()
 	var list struct{ Cases []cases.Line }

@@ -82,7 +82,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// savePlan runs `salvor plan` and returns the name of its case.
+// savePlan runs `salvor case plan` and returns the name of its case.
 func (s *fixture) savePlan() string {
 	s.t.Helper()
 	s.must(exit.OK, "plan")
@@ -128,7 +128,7 @@ func TestSecondRun(t *testing.T) {
 	check(t, first.Signal(os.Interrupt))
 	e = finish()
 	e.must(t, exit.Cancelled)
-	e.wantStderr(t, "salvor resume "+s.newestCase().Dir)
+	e.wantStderr(t, "salvor case resume "+s.newestCase().Dir)
 	s.checkLocksReleased()
 	s.holdLock("another case")
 	s.must(exit.Locked, "resume", name)
@@ -167,7 +167,7 @@ func TestIntegrationInterrupt(t *testing.T) {
 	check(t, p.Signal(syscall.SIGINT))
 	e := finish()
 	e.must(t, exit.Cancelled)
-	e.wantStderr(t, "nothing is lost", "salvor resume "+s.newestCase().Dir)
+	e.wantStderr(t, "nothing is lost", "salvor case resume "+s.newestCase().Dir)
 	s.checkLocksReleased()
 	// Remove the case directory too. The hosts' mirrors must be enough to find the case.
 	check(t, os.Rename(s.newestCase().Dir, s.path("gone")))

@@ -97,7 +97,7 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup, c.Witnesses = nil, nil, nil })
 	replaced := func(source string) {
 		t.Helper()
-		k.must(exit.Findings, "diagnose").wantStdout(t, source, "salvor init --new-cluster")
+		k.must(exit.Findings, "diagnose").wantStdout(t, source, "salvor setup init --new-cluster")
 	}
 	k.startEmpty("first")
 	k.must(exit.OK, "recover", "--yes") // leaves a case
@@ -126,7 +126,7 @@ func TestIntegrationIdentityWithoutAVault(t *testing.T) {
 
 	e := k.must(exit.OK, "restore", first, "--accept-loss", "unknown")
 	e.wantStdout(t, "This data belongs to another cluster")
-	e.wantStderr(t, "Next: run `salvor init --new-cluster`")
+	e.wantStderr(t, "Next: run `salvor setup init --new-cluster`")
 	k.must(exit.OK, "init", "--new-cluster").wantStdout(t, "UID first")
 }
 

@@ -111,7 +111,7 @@ func TestIntegrationStartRevealsRevertedDisk(t *testing.T) {
 		k.revertDisk("m3")
 		first = k.salvor(faults{}, "recover", "--yes")
 	}
-	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor resume") {
+	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor case resume") {
 		t.Errorf("want a hint to recover rather than resume, got: %s", first.err)
 	}
 	k.must(exit.OK, "recover", "--yes")

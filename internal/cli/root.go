@@ -94,7 +94,7 @@ During an outage, run "salvor diagnose" and then "salvor recover".`,
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return help.ParseError(err) })
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		setMemoryLimit(c)
-		sess.Need = session.NeedOf(c, help.ShortPath(c))
+		sess.Need = session.NeedOf(c, c.CommandPath())
 		if _, err := i18n.ParseLanguage(sess.UI.Lang); err != nil {
 			return exit.UsageError(err)
 		}

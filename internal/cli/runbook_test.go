@@ -19,7 +19,7 @@ func commandsOf(t *testing.T, cfg cluster.Config, lang i18n.Language) (lines str
 	var page strings.Builder
 	check(t, report.Runbook{Config: cfg}.Page(report.Options{Lang: lang}).Markdown(&page))
 	for _, found := range regexp.MustCompile("`salvor ([^`]+)`").FindAllStringSubmatch(page.String(), -1) {
-		if found[1] == "init --ssh-key" { // only mentions a flag
+		if found[1] == "setup init --ssh-key" { // only mentions a flag
 			continue
 		}
 		out, err := exec.Command("sh", "-c", `printf '%s\n' `+found[1]).Output()

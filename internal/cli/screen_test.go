@@ -23,7 +23,7 @@ func TestDefaultOutputOfARecovery(t *testing.T) {
 		}
 	}
 	want(s.must(exit.Findings, "diagnose").out, 30, "T2 D1", "data lost", "Next: salvor ")
-	want(s.must(exit.OK, "plan").out, 30, "rebuild etcd from survivor:m1", "add --verbose", "salvor apply ")
+	want(s.must(exit.OK, "plan").out, 30, "rebuild etcd from survivor:m1", "add --verbose", "salvor case apply ")
 	details := s.must(exit.Stopped, "recover", "--verbose").out
 	want(details, 300, "FINDINGS", "STEPS")
 	if strings.Contains(details, "warning · survivor:") {
@@ -31,7 +31,7 @@ func TestDefaultOutputOfARecovery(t *testing.T) {
 	}
 	e := s.must(exit.OK, s.recoverArgs()...)
 	_, fromPlan, _ := strings.Cut(e.out, "\nPLAN ")
-	want(fromPlan, 20, "Nothing is lost", "salvor rollback "+s.newestCase().Name(), "Verification PASSED")
+	want(fromPlan, 20, "Nothing is lost", "salvor case rollback "+s.newestCase().Name(), "Verification PASSED")
 	want(e.err, 8, "✓ [1/4] Stop etcd", "✓ [4/4] Start etcd")
 	want(s.must(exit.OK, "verify").out, 1, "Verification PASSED")
 }

@@ -22,7 +22,7 @@ func TestVaultWithoutConfig(t *testing.T) {
 	for _, command := range []string{"put-back", "ls", "status"} {
 		var out, stderr bytes.Buffer
 		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &stderr}, Version: "test"}
-		if code := execute(t.Context(), sess, []string{"vault", command}); code != exit.Error || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor init` to discover") {
+		if code := execute(t.Context(), sess, []string{"vault", command}); code != exit.Error || !strings.Contains(stderr.String(), "--target") || strings.Contains(stderr.String(), "salvor setup init` to discover") {
 			t.Errorf("vault %s: %d %s", command, code, stderr.String())
 		}
 	}

@@ -87,7 +87,7 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	if b, err := os.ReadFile(filepath.Join(aside, pki)); err != nil || string(b) != "another key" {
 		t.Errorf("set aside in %q: %q, %v\n%s", aside, b, err, e.out)
 	}
-	_, rest, _ = strings.Cut(e.out, "`salvor rollback ")
+	_, rest, _ = strings.Cut(e.out, "`salvor case rollback ")
 	caseName, _, _ := strings.Cut(rest, "`")
 	k.must(exit.OK, "verify", caseName)
 	k.must(exit.OK, "rollback", caseName, "--yes")

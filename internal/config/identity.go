@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-const identityComment = "The cluster's identity, as recorded by `salvor init`. `salvor init --new-cluster` records it again."
+const identityComment = "The cluster's identity, as recorded by `salvor setup init`. `salvor setup init --new-cluster` records it again."
 
 // SaveIdentity replaces or adds the identity in a configuration file. All other lines,
 // comments included, stay as they are.
@@ -53,7 +53,7 @@ func rewriteIdentity(path string, updated cluster.Config) error {
 func (v *validator) checkIdentity() {
 	id := v.cfg.Identity
 	if id != (cluster.RecordedIdentity{}) && strings.TrimSpace(id.KubeSystemUID) == "" {
-		v.add([]any{"identity", "kubeSystemUID"}, "is required; remove the section, then run `salvor init --new-cluster`")
+		v.add([]any{"identity", "kubeSystemUID"}, "is required; remove the section, then run `salvor setup init --new-cluster`")
 	}
 	if id.Revision < 0 {
 		v.add([]any{"identity", "revision"}, "must not be negative")

@@ -54,7 +54,7 @@ func parse(path string, b []byte) (cluster.Config, error) {
 		return cfg, withLocation(path, err)
 	}
 	if len(doc.Content) == 0 || doc.Content[0].Tag == "!!null" {
-		return cfg, i18n.Errorf("%s:1: the file is empty: generate one with `salvor init`", path)
+		return cfg, i18n.Errorf("%s:1: the file is empty: generate one with `salvor setup init`", path)
 	}
 	root := doc.Content[0]
 	if decoder.Decode(&second) == nil { // it would be silently ignored

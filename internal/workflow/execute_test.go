@@ -21,7 +21,7 @@ func TestInterruptedVeleroRestoreOffersNoRollback(t *testing.T) {
 	}
 	for task, want := range map[plan.Task]bool{"": true, plan.TaskVelero: false} {
 		hint := i18n.Hint(explainInterruption(ctx, caseDir, plan.Plan{Task: task}, ctx.Err())).String()
-		if !strings.Contains(hint, "salvor resume") || strings.Contains(hint, "salvor rollback") != want {
+		if !strings.Contains(hint, "salvor case resume") || strings.Contains(hint, "salvor case rollback") != want {
 			t.Errorf("task %q: got the hint %q, want a resume, and rollback = %t", task, hint, want)
 		}
 	}

@@ -82,7 +82,7 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 			continue
 		}
 		cfg, corrected = next, true
-		w.Progress.Print("%s is reachable: using its actual settings instead of those assumed in salvor.yaml; run `salvor init` to save them", h.Name)
+		w.Progress.Print("%s is reachable: using its actual settings instead of those assumed in salvor.yaml; run `salvor setup init` to save them", h.Name)
 	}
 	return cfg, corrected
 }

@@ -75,7 +75,7 @@ func LimitNotes(all []i18n.Text) (out []i18n.Text) {
 		}
 	}
 	if more := len(all) - len(out); more > 0 {
-		out = append(out, i18n.New("would.more", "… and %d more: `salvor quarantine show -o json`", more))
+		out = append(out, i18n.New("would.more", "… and %d more: `salvor workloads quarantine show -o json`", more))
 	}
 	return out
 }

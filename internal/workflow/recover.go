@@ -74,7 +74,7 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 		if g.noPlan != nil {
 			return p, &NoPlanError{g.noPlan, seen.Diagnosis, caseDir}
 		}
-		return g.Plan, caseDir.Write(casefile.PlanFile, g.Plan) // `salvor apply` can run it later
+		return g.Plan, caseDir.Write(casefile.PlanFile, g.Plan) // `salvor case apply` can run it later
 	}
 	r.Save = func(plan.Plan) (casefile.Directory, error) { return caseDir, nil }
 	r.Progress = afterRun(r.Progress, saving.Wait)

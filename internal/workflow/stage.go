@@ -109,7 +109,7 @@ func (g *gathering) caseFile(to cluster.Host, name string, origin cluster.Snapsh
 }
 
 func (g *gathering) announceKept(file cluster.StagedFile) {
-	g.w.Progress.Print("the snapshot is kept at %s on %s at most until `salvor cleanup %s`", file.Path, file.Host, g.choices.Case)
+	g.w.Progress.Print("the snapshot is kept at %s on %s at most until `salvor case cleanup %s`", file.Path, file.Host, g.choices.Case)
 }
 
 // copyToHost copies a local file, a recovery point or a backup to a member's host.

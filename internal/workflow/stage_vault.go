@@ -55,7 +55,7 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 	t.Expect(c)
 	begin := time.Now()
 	err = g.w.UploadSnapshot(ctx, g.fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, file.Path, func() {
-		g.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s at most until `salvor cleanup %s`",
+		g.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s at most until `salvor case cleanup %s`",
 			i18n.Size(in.Size), backup.DescribeSources(in.Fetched()), i18n.Took(time.Since(begin)), file.Path, to.Name, g.choices.Case)
 	})
 	if err != nil {

@@ -98,7 +98,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	_, omits := p.Omitted()
 	switch {
 	case v.Passed && omits && p.Task == plan.TaskVelero:
-		return i18n.WithHint(ErrIncomplete, "see the plan's warning about each PVC; if you need its data, fix the cause and run `salvor volumes restore` again")
+		return i18n.WithHint(ErrIncomplete, "see the plan's warning about each PVC; if you need its data, fix the cause and run `salvor workloads volumes restore` again")
 	case v.Passed && omits:
 		return i18n.WithHint(ErrIncomplete, "fix the cause, then run the same `salvor undelete` command again")
 	case v.Passed:
@@ -106,18 +106,18 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case !p.Task.Resumable():
 		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(caseDir.Dir))
 	case p.Task == plan.TaskRepair:
-		return i18n.WithHint(ErrVerdict, "the repair was not enough: run `salvor recover` again for the next cause, or undo it with `salvor rollback %s`", caseDir.Dir)
+		return i18n.WithHint(ErrVerdict, "the repair was not enough: run `salvor recover` again for the next cause, or undo it with `salvor case rollback %s`", caseDir.Dir)
 	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
 	case skippedOptionalSteps(v), p.Task != "":
-		return i18n.WithHint(ErrVerdict, "see %s; fix the cause, then run `salvor resume %s` to complete the remaining steps", report, caseDir.Dir)
+		return i18n.WithHint(ErrVerdict, "see %s; fix the cause, then run `salvor case resume %s` to complete the remaining steps", report, caseDir.Dir)
 	case v.DataDiffers():
-		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor rollback %s` puts the old data back",
+		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor case rollback %s` puts the old data back",
 			report, caseDir.Dir)
 	case FailsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
-		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor verify %s`", report, caseDir.Dir)
+		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor cluster verify %s`", report, caseDir.Dir)
 	}
-	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor verify %s` again\nif they keep failing, `salvor rollback %s` restores the old data, which was moved aside",
+	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor cluster verify %s` again\nif they keep failing, `salvor case rollback %s` restores the old data, which was moved aside",
 		report, caseDir.Dir, caseDir.Dir)
 }
 

@@ -212,7 +212,7 @@ func (b *bench) until(what string, check func() error) {
 	labtest.Until(b.TB, what, check)
 }
 
-// init runs `salvor init` against all machines, as an operator would during an outage. Each
+// init runs `salvor setup init` against all machines, as an operator would during an outage. Each
 // argument is passed as a --snapshots directory.
 func (b *bench) init(snapshotDirs ...string) {
 	b.Helper()
@@ -276,7 +276,7 @@ func (b *bench) nextRepair(intact string) []string {
 	var next string
 	b.until("a repair command", func() error {
 		d := b.diagnose()
-		next = strings.Replace(d.Next, "salvor plan", "salvor recover", 1) // the same plan, with its approval
+		next = strings.Replace(d.Next, "salvor case plan", "salvor recover", 1) // the same plan, with its approval
 		if choice := "salvor restore survivor:" + intact; len(d.Allowed) > 0 && strings.Contains(d.Allowed[0].Text.En, "`"+choice+"`") {
 			next = choice
 		}

@@ -225,7 +225,7 @@ func (b *bench) runFault(f fault) {
 }
 
 // capture saves the current facts as a fixture if SALVOR_CAPTURE is set. It takes them from
-// `salvor evidence`.
+// `salvor case evidence`.
 func (b *bench) capture(f fault) {
 	b.Helper()
 	code, cause := f.want, f.cause

@@ -24,7 +24,7 @@ func TestDrill(t *testing.T) {
 	}
 }
 
-// startHealers starts healers whose SSH key only permits the forced command `salvor heal peer`.
+// startHealers starts healers whose SSH key only permits the forced command `salvor cluster heal peer`.
 func (v *testVault) startHealers(settings string, machines ...machine.Machine) {
 	key := v.dir + "/heal"
 	v.must(proc.Run(v.ctx, "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key))

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -114,12 +115,12 @@ func (b *bench) repairK3s(f k3sFailure) {
 	b.Logf("after %.0f s: %s", time.Since(begin).Seconds(), d)
 	b.capture(fault{want: f.want, cause: d.Cause.Code})
 
-	args := append(strings.Fields(strings.Replace(d.Next, "salvor plan", "salvor recover", 1))[1:], "--yes", "--verbose=false")
-	if len(f.serving) == 0 && args[0] != "certs" { // without a quorum, it may be unproven that nothing is lost
+	args := append(strings.Fields(strings.Replace(d.Next, "salvor case plan", "salvor recover", 1))[1:], "--yes", "--verbose=false")
+	if len(f.serving) == 0 && !slices.Contains(args, "certs") { // without a quorum, it may be unproven that nothing is lost
 		args = append(args, "--accept-loss", "unknown")
 	}
 	if len(d.Moves) > 0 {
-		b.expect(exit.Unseen, strings.Join(args, " "), "salvor known-hosts accept")
+		b.expect(exit.Unseen, strings.Join(args, " "), "salvor setup known-hosts accept")
 		b.knowHosts(d.Moves)
 	}
 	b.expect(0, strings.Join(args, " "))
@@ -138,7 +139,7 @@ func (b *bench) awaitFinding(want rules.Code) (found diagnosisJSON) {
 	b.Helper()
 	b.awaitDiagnosis(func(d diagnosisJSON) error {
 		found = d
-		if words := strings.Fields(d.Next); len(words) < 2 || !slices.Contains([]string{"recover", "restore", "plan", "certs"}, words[1]) {
+		if !regexp.MustCompile(`^salvor (recover|restore|case plan|cluster certs)\b`).MatchString(d.Next) {
 			return fmt.Errorf("the next command is %q, want a repair", d.Next)
 		}
 		for _, f := range d.Findings {

@@ -22,7 +22,7 @@ func TestProtectDeployment(t *testing.T) {
 	b.expect(0, "protect --yes --verbose=false --kubeconfig "+state.Kubeconfig()+" --image "+b.importSalvor(podHost)+
 		" --target s3://plane/prod?endpoint="+b.bucket()+" --webhook "+webhook, "is protected")
 	b.expect(0, "protect --yes", "up to date")
-	b.kubectl("-n salvor exec deployment/salvor-agent -- /salvor agent --test-webhook")
+	b.kubectl("-n salvor exec deployment/salvor-agent -- /salvor setup agent --test-webhook")
 	if got := events(); len(got) != 2 {
 		t.Errorf("got the alerts %q, want one test from protect and one from the pod", got)
 	}

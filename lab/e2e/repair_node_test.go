@@ -20,7 +20,7 @@ func TestRepairNode(t *testing.T) {
 	repair := func(host, damage string) {
 		b.shell(host, damage)
 		b.until("advice to repair "+host, func() error {
-			if out, _, _ := b.try("salvor", "diagnose", "-o", "json"); !strings.Contains(out, `"salvor nodes repair `+host+`"`) {
+			if out, _, _ := b.try("salvor", "diagnose", "-o", "json"); !strings.Contains(out, `"salvor workloads nodes repair `+host+`"`) {
 				return fmt.Errorf("diagnose does not advise it")
 			}
 			return nil

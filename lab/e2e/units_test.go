@@ -22,7 +22,7 @@ func TestStandbyUnit(t *testing.T) {
 	b.shell(standby.Name, "cd /etc/salvor && mv salvor.yaml first.yaml && /opt/salvor/salvor init")
 	b.startUnit(standby, "salvor-standby", "standby: {of: /etc/salvor/first.yaml}", ":")
 	b.awaitLog(standby.Name, "salvor-standby", "copy is .* behind")
-	b.shell(standby.Name, "salvor standby")
+	b.shell(standby.Name, "salvor cluster standby")
 }
 
 // TestUpsUnit runs the shipped unit on a control-plane node. It must shut down all machines,

@@ -107,7 +107,7 @@ create_volume() {
     '' | deleting | deleted | error)
       # EC2 checks the KMS key only after it has returned an ID. It then deletes the volume, and rejects its client token.
       [[ ! $state && $SECONDS -lt 120 ]] ||
-        fail "volume $id has failed or disappeared: check your access to the snapshot's KMS key, then repeat 'salvor volumes rebind' instead of resuming"
+        fail "volume $id has failed or disappeared: check your access to the snapshot's KMS key, then repeat 'salvor workloads volumes rebind' instead of resuming"
       sleep 5
       ;;
     *) fail "volume $id has the state $state, not available" ;;

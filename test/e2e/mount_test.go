@@ -63,7 +63,7 @@ func TestIntegrationFullDisk(t *testing.T) {
 	wantUnchanged(t, before, l.dataTree())
 	enlarge(t, home, 1<<30)
 	fill := func(*os.Process) { enlarge(t, home, 2<<20) } // as if another process had filled the disk
-	l.whenDone("salvage@m1", fill, "recover", "--accept-loss", "unknown").want(t, 20, "build-member@m2 on h-m2", "bytes free, but", "are needed", "salvor resume")
+	l.whenDone("salvage@m1", fill, "recover", "--accept-loss", "unknown").want(t, 20, "build-member@m2 on h-m2", "bytes free, but", "are needed", "salvor case resume")
 	l.wantOldFilesUnchanged(before)
 	enlarge(t, home, 1<<30)
 	l.wantResumed()

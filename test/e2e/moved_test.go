@@ -45,7 +45,7 @@ func TestIntegrationMovedMemberExitsDuringRecovery(t *testing.T) {
 	l.whenDone("remove-member@m2", func(salvor *os.Process) {
 		l.kill("m3")
 		must(t, salvor.Signal(os.Interrupt)) // the quorum cannot return, so an operator would interrupt
-	}, "recover", "--accept-loss", "unknown").want(t, 130, "interrupted", "salvor resume")
+	}, "recover", "--accept-loss", "unknown").want(t, 130, "interrupted", "salvor case resume")
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.wantAllData()
 	if !l.has("m3", "unseen", 2) {

@@ -15,7 +15,7 @@ func TestIntegrationFiveMembersThreeLost(t *testing.T) {
 	if d := l.diagnose(); d.Scenario != "majority-lost" || d.Level.Data != "D1" {
 		t.Errorf("diagnosed %+v", d)
 	}
-	l.brief("recover", "--accept-loss", "unknown").want(t, 0, "rebuild etcd from", "salvor rollback", "Recovered and verified")
+	l.brief("recover", "--accept-loss", "unknown").want(t, 0, "rebuild etcd from", "salvor case rollback", "Recovered and verified")
 	l.wantAllData()
 	if n := len(l.memberList("m5")); n != 5 {
 		t.Errorf("m5 lists %d members, want 5", n)

@@ -16,7 +16,7 @@ func TestIntegrationMemberDiesAtStart(t *testing.T) {
 	n.cert = filepath.Join(l.dir, "broken.crt")
 	must(t, os.WriteFile(n.cert, []byte("broken"), 0o600))
 	l.write()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 13, "start-member@m3", "the process exited", "salvor resume")
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 13, "start-member@m3", "the process exited", "salvor case resume")
 	n.cert = good
 	l.writeEtcd(n)
 	l.wantResumed()

@@ -72,17 +72,14 @@ type action struct{ Action string }
 
 var (
 	hintedCommand = regexp.MustCompile("→ .*?`(salvor [^`]+)`")
-	readOnly      = regexp.MustCompile(`^salvor (diagnose$|explain|verify)`)
+	readOnly      = regexp.MustCompile(`^salvor (diagnose$|explain|cluster verify)`)
 	reportPath    = regexp.MustCompile(`\S+/report\.md`)
 )
 
 // run runs a printed command and approves its plan. If it fails, run returns the command
 // that its error message suggests, unless that command is read-only.
 func (t *trial) run(command string) (hint string) {
-	args := strings.Fields(command)[1:]
-	if args[0] == "plan" { // the same plan, with its approval
-		args[0] = "recover"
-	}
+	args := strings.Fields(strings.Replace(command, "salvor case plan", "salvor recover", 1))[1:] // the same plan, with its approval
 	if args[0] == "recover" || args[0] == "restore" {
 		args = append(args, "--accept-loss", "unknown")
 	}

@@ -172,7 +172,7 @@ func (r *Record) checkSlower(earlier []Record) {
 	if len(times) > 0 {
 		if median := times[len(times)/2]; r.rtoWithoutReplay() > median+max(median/5, 5*time.Second) {
 			r.addFinding("slower", i18n.New("drill.slower",
-				"The drill took %s, but usually takes %s on this host. See `salvor drill --history`.",
+				"The drill took %s, but usually takes %s on this host. See `salvor backup drill --history`.",
 				i18n.Took(r.rtoWithoutReplay()), i18n.Took(median)))
 		}
 	}

@@ -24,7 +24,7 @@ func isolations() []*syscall.SysProcAttr {
 func loopbackOnly() error {
 	all, err := net.Interfaces()
 	if err != nil || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&net.FlagUp != 0 }) {
-		return cmp.Or(err, i18n.Errorf("this process is not isolated from the network: use `salvor drill`"))
+		return cmp.Or(err, i18n.Errorf("this process is not isolated from the network: use `salvor backup drill`"))
 	}
 	lo, err := unix.NewIfreq("lo")
 	if err != nil {

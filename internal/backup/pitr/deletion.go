@@ -83,7 +83,7 @@ func (l *Log) hasLiveObject(ctx context.Context, image, key string, lenient bool
 		deletedAtOnce := strings.HasPrefix(key, kube.Root+"secrets/") || strings.HasPrefix(key, kube.Root+"configmaps/") // normally deleted in one step
 		if kube.IsEncrypted(kv.Value) && !deletedAtOnce {
 			if !lenient {
-				return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor timeline`", key)
+				return i18n.Errorf("%s is encrypted at rest, so the log does not show when its deletion began: choose a time or a revision from `salvor backup timeline`", key)
 			}
 			l.remark("%s is encrypted at rest, so this point is just before its removal. If it had finalizers, its deletion began earlier, and its contents or dependents may already be gone.", key)
 		}

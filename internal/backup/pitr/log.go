@@ -220,9 +220,9 @@ func (l *Log) outOfRange() error {
 		times = append(times, i18n.Textf("%s to %s", formatTime(r.From), formatTime(r.To)))
 	}
 	if len(times) == 0 {
-		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor agent` ships the WAL if vault.log.every is set", ErrOutOfRange)
+		return i18n.Errorf("%w: no shipped log continues from any backup; `salvor setup agent` ships the WAL if vault.log.every is set", ErrOutOfRange)
 	}
-	return i18n.Errorf("%w: its log covers %s; `salvor timeline` shows what happened when", ErrOutOfRange, i18n.Join(times, ", "))
+	return i18n.Errorf("%w: its log covers %s; `salvor backup timeline` shows what happened when", ErrOutOfRange, i18n.Join(times, ", "))
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -61,7 +61,7 @@ func Parse(name string, now time.Time) (m RecoveryPoint, err error) {
 func ParseDeletion(text string) (string, error) {
 	parts := strings.Split(text, "/")
 	if len(parts) < 3 || len(parts) > 4 || parts[0] != "delete" || slices.Contains(parts, "") {
-		return "", i18n.Errorf("invalid deletion %q: expected delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as shown by `salvor timeline`", text)
+		return "", i18n.Errorf("invalid deletion %q: expected delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME, as shown by `salvor backup timeline`", text)
 	}
 	resource, group, _ := strings.Cut(strings.ToLower(parts[1]), ".")
 	if resource == "ns" {

@@ -38,7 +38,7 @@ type Heal struct {
 	// GoneAfter is how long a host must be unreachable before a replacement is requested. The default
 	// is 30m.
 	GoneAfter Duration `json:"goneAfter,omitzero" yaml:"goneAfter,omitempty"`
-	// Identity is an SSH key that the other hosts restrict to the command `salvor heal peer`.
+	// Identity is an SSH key that the other hosts restrict to the command `salvor cluster heal peer`.
 	Identity string `json:"identity,omitempty" yaml:"identity,omitempty"`
 	// DespiteLogins allows repairs while a user has a terminal open on a control plane host.
 	DespiteLogins bool `json:"despiteLogins,omitempty" yaml:"despiteLogins,omitempty"`

@@ -6,7 +6,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// RecordedIdentity is the cluster's identity as recorded by `salvor init`.
+// RecordedIdentity is the cluster's identity as recorded by `salvor setup init`.
 type RecordedIdentity struct {
 	// KubeSystemUID is the UID of the namespace kube-system, which survives a restore.
 	KubeSystemUID string `json:"kubeSystemUID" yaml:"kubeSystemUID"`
@@ -72,7 +72,7 @@ func (c Config) AcceptCommand() string {
 	if c.Vault != nil {
 		return "salvor backup --new-cluster"
 	}
-	return "salvor init --new-cluster"
+	return "salvor setup init --new-cluster"
 }
 
 // PeerURLs returns the peer URLs of all members.

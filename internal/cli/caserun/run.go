@@ -71,7 +71,7 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 		ui.Noticef("%s", warning)
 	}
 	if r.Plan.Quarantines() {
-		ui.Noticef("The cluster is in QUARANTINE until you lift it. See `salvor quarantine show`.")
+		ui.Noticef("The cluster is in QUARANTINE until you lift it. See `salvor workloads quarantine show`.")
 	}
 	if r.Verdict.Passed && r.Plan.RestoresOtherCluster() {
 		ui.Noticef("Next: run `%s`, so that later recoveries restore this cluster and not the previous one.",

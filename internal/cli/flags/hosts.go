@@ -126,7 +126,7 @@ func (o *Hosts) Survey(ctx context.Context, sess *session.Session, r survey.Requ
 	found, err := survey.Cluster(ctx, sess.Workflow(), r)
 	if err != nil && ctx.Err() == nil && len(o.Addresses) == 0 && !errors.As(err, new(discover.UnsupportedError)) {
 		if errors.Is(err, discover.ErrNoMembers) {
-			err = discover.ErrNoMembers // without the advice that is meant for salvor init
+			err = discover.ErrNoMembers // without the advice that is meant for salvor setup init
 		}
 		err = i18n.WithHint(err, "pass --host NAME with a control plane node as ssh knows it, or run salvor as root on such a node")
 	}
@@ -149,7 +149,7 @@ func checkFound(ui *console.UI, found discover.Found, complete bool) error {
 		return nil
 	}
 	return i18n.WithHint(errors.Join(i18n.Errorf("some of the cluster's settings could not be discovered"), err),
-		"pass each control plane node with --host, or run `salvor init` with these hosts and complete salvor.yaml")
+		"pass each control plane node with --host, or run `salvor setup init` with these hosts and complete salvor.yaml")
 }
 
 // HostKeyQuestion asks the operator to confirm an SSH host key.

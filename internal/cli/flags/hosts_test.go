@@ -21,7 +21,7 @@ func TestUnknownHostKeyGivesTheCommand(t *testing.T) {
 	t.Setenv("SSH_AUTH_SOCK", "")
 	o := Hosts{Addresses: []string{s.Address()}, keys: []string{s.Identity}, knownHosts: s.Dir + "/no hosts"}
 	_, err := o.Discover(t.Context(), &session.Session{UI: &console.UI{Out: io.Discard, Err: io.Discard}})
-	want := fmt.Sprintf("`salvor known-hosts accept %s --ssh-key %s --known-hosts '%s'`", s.Address(), s.Identity, o.knownHosts)
+	want := fmt.Sprintf("`salvor setup known-hosts accept %s --ssh-key %s --known-hosts '%s'`", s.Address(), s.Identity, o.knownHosts)
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}

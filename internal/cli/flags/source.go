@@ -80,7 +80,7 @@ func (s *Source) OpenOptions(sess *session.Session) (objects.Options, error) {
 	o.Config = func() (cluster.Config, error) {
 		cfg, err := s.Vault.Config(sess)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = i18n.WithHint(err, "run `salvor init` to create salvor.yaml, or pass --target and --identity to read a backup without it")
+			err = i18n.WithHint(err, "run `salvor setup init` to create salvor.yaml, or pass --target and --identity to read a backup without it")
 		}
 		return cfg, err
 	}

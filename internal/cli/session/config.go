@@ -24,9 +24,9 @@ func (sess *Session) CaseConfig(caseName string) string {
 // explainNoConfig says how to get a configuration.
 func (sess *Session) explainNoConfig(err error) error {
 	if kept, _ := filepath.Glob(sess.CaseConfig("*")); len(kept) > 0 { // case names start with a timestamp
-		return i18n.WithHint(err, "for the cluster of the last recovery, add --config %s; for another, run `salvor init --host NAME`", cmdline.QuoteShell(kept[len(kept)-1]))
+		return i18n.WithHint(err, "for the cluster of the last recovery, add --config %s; for another, run `salvor setup init --host NAME`", cmdline.QuoteShell(kept[len(kept)-1]))
 	}
-	return i18n.WithHint(err, "run `salvor init --host NAME` to discover the cluster and write salvor.yaml, or pass --config with the path of an existing file")
+	return i18n.WithHint(err, "run `salvor setup init --host NAME` to discover the cluster and write salvor.yaml, or pass --config with the path of an existing file")
 }
 
 // LoadConfig reads the file that --config names, or else the first one in the default locations.

@@ -43,7 +43,7 @@ func (d *discovery) chooseCluster() error {
 		for _, g := range groups {
 			each = append(each, "  "+describe(g))
 		}
-		return i18n.Errorf("the members on this host belong to %d {cluster|clusters}, but a configuration describes only one; select it with `salvor init --data-dir`:\n%s",
+		return i18n.Errorf("the members on this host belong to %d {cluster|clusters}, but a configuration describes only one; select it with `salvor setup init --data-dir`:\n%s",
 			len(groups), strings.Join(each, "\n"))
 	}
 	d.members = groups[0]

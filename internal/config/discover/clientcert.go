@@ -141,7 +141,7 @@ func (s *tlsSearch) findClientCert(servers []serverTLS, files []string) (cert, k
 func (s *tlsSearch) noClientCertQuestion(servers []serverTLS, unreadable map[string]bool) i18n.Text {
 	v := servers[0]
 	if len(unreadable) > 0 {
-		return i18n.Textf("client.cert and client.key: %s is suitable, but its key is missing or unreadable: run salvor init as root, or set both fields.",
+		return i18n.Textf("client.cert and client.key: %s is suitable, but its key is missing or unreadable: run salvor setup init as root, or set both fields.",
 			slices.Sorted(maps.Keys(unreadable))[0])
 	}
 	return i18n.Textf("client.cert and client.key: %s requires a client certificate from the CA in %s, but none was found "+

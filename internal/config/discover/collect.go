@@ -80,7 +80,7 @@ func (d *discovery) memberOfProcess(p proc.Process) (*member, bool) {
 	set, err := etcdflags.Read(p.Command[1:], env, dir, os.ReadFile)
 	if err != nil {
 		if confidence == etcdflags.SurelyEtcd {
-			d.warn("process %d (%s) is etcd, but its settings cannot be read (%s): run salvor init as root or as the process's user", p.PID, p.Command[0], err)
+			d.warn("process %d (%s) is etcd, but its settings cannot be read (%s): run salvor setup init as root or as the process's user", p.PID, p.Command[0], err)
 		}
 		return nil, false
 	}
@@ -101,15 +101,15 @@ func (d *discovery) memberOfProcess(p proc.Process) (*member, bool) {
 	if confidence == etcdflags.MaybeEtcd {
 		usesDataDir, err := m.hasFilesOpen()
 		if err != nil {
-			d.warn("process %d (%s) has etcd's flags, but its open files cannot be inspected: run salvor init as root", p.PID, p.Command[0])
+			d.warn("process %d (%s) has etcd's flags, but its open files cannot be inspected: run salvor setup init as root", p.PID, p.Command[0])
 		}
 		return m, usesDataDir
 	}
 	if dir == "" && !filepath.IsAbs(set["data-dir"]) {
-		d.ask("%s: its data dir is relative to the working directory of process %d, which cannot be read: run salvor init as root", m.name, p.PID)
+		d.ask("%s: its data dir is relative to the working directory of process %d, which cannot be read: run salvor setup init as root", m.name, p.PID)
 	}
 	if envErr != nil {
-		d.warn("%s: the environment of process %d cannot be read, so its ETCD_ variables are unknown: run salvor init as root", m.name, p.PID)
+		d.warn("%s: the environment of process %d cannot be read, so its ETCD_ variables are unknown: run salvor setup init as root", m.name, p.PID)
 	}
 	return m, true
 }

@@ -28,7 +28,7 @@ func (d *discovery) mainClusters(groups [][]*member) [][]*member {
 			continue
 		}
 		for _, g := range others {
-			d.warn("ignoring %s: it is not the main etcd of Kubernetes; to select it, run `salvor init --data-dir`", describe(g))
+			d.warn("ignoring %s: it is not the main etcd of Kubernetes; to select it, run `salvor setup init --data-dir`", describe(g))
 		}
 		groups = kept
 	}

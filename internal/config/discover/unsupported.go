@@ -31,7 +31,7 @@ func unsupportedLayouts() []unsupportedLayout {
 func (d *discovery) checkSupported() error {
 	supported := i18n.Textf("this version of Salvor supports k3s, and etcd members that run as static pods (kubeadm), systemd units (kubespray), Docker containers on the host's network or ordinary processes; nothing was written")
 	if isDir(filepath.Join(d.options.Root, rke2Dir)) {
-		supported = i18n.Textf("Salvor does not repair RKE2; use `rke2 server --cluster-reset`. These commands work on the snapshots in %s:\nsalvor snapshot check FILE\nsalvor browse FILE\nsalvor undelete KIND/NAME --source FILE --kubeconfig /etc/rancher/rke2/rke2.yaml", rke2Dir+"/db/snapshots")
+		supported = i18n.Textf("Salvor does not repair RKE2; use `rke2 server --cluster-reset`. These commands work on the snapshots in %s:\nsalvor snapshot check FILE\nsalvor backup browse FILE\nsalvor undelete KIND/NAME --source FILE --kubeconfig /etc/rancher/rke2/rke2.yaml", rke2Dir+"/db/snapshots")
 	}
 	var unsupported []i18n.Text
 	for _, l := range unsupportedLayouts() {

@@ -11,7 +11,7 @@
 # The cluster's name, as shown in reports.
 cluster: prod
 
-# The cluster's identity, as recorded by `salvor init`. `salvor init
+# The cluster's identity, as recorded by `salvor setup init`. `salvor setup init
 # --new-cluster` records it again.
 identity:
   kubeSystemUID: 5b0e-11

@@ -68,7 +68,7 @@ func (h *healer) switchServer(ctx context.Context, host string, enable bool) boo
 	r, failed := h.poolFailures[host]
 	if !failed || r.enable != enable {
 		r = poolFailure{enable: enable, unsent: i18n.New("heal.pool",
-			"Could not update the load balancer's pool for %s: %s. `salvor balancer` resets the pool to all API servers.", host, err)}
+			"Could not update the load balancer's pool for %s: %s. `salvor cluster balancer` resets the pool to all API servers.", host, err)}
 	}
 	r.at = time.Now()
 	h.poolFailures[host] = r

@@ -36,7 +36,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", "Failed: %s", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
 	default:
 		h.alerts.Send(ctx, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done",
-			"Self-healing completed %s for %s. See `salvor report %s`.", need.Repair, need.Host, caseDir.Dir))
+			"Self-healing completed %s for %s. See `salvor case report %s`.", need.Repair, need.Host, caseDir.Dir))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}

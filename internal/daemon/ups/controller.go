@@ -65,7 +65,7 @@ func Follow(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error
 		return err
 	}
 	if b, err := os.ReadFile(u.stateFile()); err == nil && json.Unmarshal(b, &u.saved) != nil {
-		w.Progress.Log.Error("%s is damaged: if the cluster is off, start it with `salvor power on`", u.stateFile())
+		w.Progress.Log.Error("%s is damaged: if the cluster is off, start it with `salvor cluster power on`", u.stateFile())
 	}
 	u.save(u.saved.Stopped, 0) // create the file while the disk has free space
 	w.Progress.Log.Info("monitoring UPS %s: shutdown starts when the battery has %s left", cfg.Power.UPS, u.runtimeNeeded())
@@ -90,7 +90,7 @@ func (u *controller) warnOfUnlistedNodes(ctx context.Context) {
 		return // the cluster may be off
 	}
 	if names := power.UnlistedNodes(u.cfg, in); len(names) > 0 {
-		u.w.Progress.Log.Warn("these nodes will not be shut down: %s; run `salvor init --add-workers` and restart this service", strings.Join(names, ", "))
+		u.w.Progress.Log.Warn("these nodes will not be shut down: %s; run `salvor setup init --add-workers` and restart this service", strings.Join(names, ", "))
 	}
 }
 
@@ -131,7 +131,7 @@ func (u *controller) follow(ctx context.Context) {
 			u.save(false, 0)
 			onBattery, backedUp = false, false
 			u.enqueue(notify.Power(notify.StageGivenUp), i18n.New("ups.given-up",
-				"The cluster did not fully come back and needs an operator. Run `salvor diagnose` and `salvor power on`."))
+				"The cluster did not fully come back and needs an operator. Run `salvor diagnose` and `salvor cluster power on`."))
 		case onBattery:
 			onBattery, backedUp, off, u.lastError = false, false, false, ""
 			u.enqueue(notify.Event{Event: "power-recovery"}, powerBackText())
@@ -160,7 +160,7 @@ func (u *controller) save(stopped bool, took time.Duration) {
 	b, _ := json.Marshal(u.saved)                                                     // cannot fail
 	if err := overwrite(u.stateFile(), fmt.Appendf(nil, "%-127s\n", b)); err != nil { // padded, to cover a longer earlier state
 		u.enqueue(notify.Power(notify.StageUnsaved), i18n.New("ups.unkept",
-			"If this host also loses power, run `salvor power on` manually afterwards: %s", err))
+			"If this host also loses power, run `salvor cluster power on` manually afterwards: %s", err))
 	}
 }
 

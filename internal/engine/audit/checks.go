@@ -109,7 +109,7 @@ func (s Input) certificates(i *Item) {
 		}
 		if n, _ := s.Facts.Config.Node(host.Host); n.API != "" && len(host.Certificates) == 0 {
 			i.note(Unknown, i18n.New("audit.no-certificate",
-				"No certificate was found on %s, although it runs an API server. See `salvor certs`.", host.Host))
+				"No certificate was found on %s, although it runs an API server. See `salvor cluster certs`.", host.Host))
 		}
 		for _, u := range host.Unread {
 			i.unknown(about(host.Host, about(u.Path, u.Explain())))
@@ -225,7 +225,7 @@ func (s Input) volumes(i *Item) {
 	}
 	if len(unprotected) > 0 {
 		i.note(Warn, i18n.New("audit.unprotected",
-			"%d {PVC has|PVCs have} no backup from the last eight days, for example %s. See `salvor volumes`.",
+			"%d {PVC has|PVCs have} no backup from the last eight days, for example %s. See `salvor workloads volumes`.",
 			len(unprotected), strings.Join(unprotected[:min(len(unprotected), 5)], ", ")))
 	}
 }

@@ -29,7 +29,7 @@ func (s Input) drill(i *Item) {
 	d := s.Drill
 	i.addWarnings("", cluster.Known[[]i18n.Text]{OK: d.OK, Why: d.Why, WhyText: d.WhyText, Value: d.Value.Findings})
 	if d.OK && s.Facts.At.Sub(d.Value.At) > 100*24*time.Hour {
-		i.note(Warn, i18n.New("audit.no-drill", "No drill has run in the last 100 days. Run `salvor drill`."))
+		i.note(Warn, i18n.New("audit.no-drill", "No drill has run in the last 100 days. Run `salvor backup drill`."))
 	}
 }
 

@@ -326,7 +326,7 @@ func allowReplace(v view.Cluster, allow, forbid adviseFunc) {
 	}
 	if len(reset) > 0 {
 		allow(ActRejoin, i18n.New("allow.join-anew",
-			"Continue without %s: the files that start it are missing from its host. `salvor recover` removes it from the member list. To rejoin it, restore its files from another host (`salvor nodes repair HOST`) or from a backup (`salvor vault put-back`), then run `salvor recover` again.",
+			"Continue without %s: the files that start it are missing from its host. `salvor recover` removes it from the member list. To rejoin it, restore its files from another host (`salvor workloads nodes repair HOST`) or from a backup (`salvor vault put-back`), then run `salvor recover` again.",
 			view.Names(reset)))
 	}
 }

@@ -120,7 +120,7 @@ func TestReceivedDBIsNotLentToOtherMembers(t *testing.T) {
 
 // The readable pages of a damaged db keep more than a backup that is weeks older.
 func TestPagesOrOldBackup(t *testing.T) {
-	for age, want := range map[time.Duration]string{time.Hour: "salvor plan", 30 * 24 * time.Hour: "salvor recover --source remains:m1"} {
+	for age, want := range map[time.Duration]string{time.Hour: "salvor case plan", 30 * 24 * time.Hour: "salvor recover --source remains:m1"} {
 		w := withoutLogs(stories.Serving().Gone("m2", "m3").Dead("m1")).Snapshot(20)
 		disk := &w.Member("m1").Disk.Value
 		disk.Damage = append(disk.Damage, cluster.Damage{Kind: cluster.DamageDB, What: "a torn page"})

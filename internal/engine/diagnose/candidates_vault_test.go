@@ -98,7 +98,7 @@ func TestUnreachableVaultIsNotEmpty(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m2", "m3")
 	w.Facts.Backups = silent
 	d := diagnose.Diagnose(w.Facts)
-	if d.Level.Data != diagnose.DUnknown || d.Scenario != diagnose.AllLost || d.Next == "salvor plan" || !strings.Contains(d.Summary.String(), "does not respond") {
+	if d.Level.Data != diagnose.DUnknown || d.Scenario != diagnose.AllLost || d.Next == "salvor case plan" || !strings.Contains(d.Summary.String(), "does not respond") {
 		t.Errorf("got level %s, next %q and summary %q, want an unknown data level", d.Level, d.Next, d.Summary)
 	}
 	said := false

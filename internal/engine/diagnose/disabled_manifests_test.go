@@ -62,7 +62,7 @@ func TestOpenCaseComesFirst(t *testing.T) {
 func openCaseFinding(t *testing.T, f cluster.Facts) rules.Finding {
 	t.Helper()
 	d := diagnose.Diagnose(f)
-	if d.Next != "salvor resume" || d.Cause == nil || d.Cause.Code != rules.LeftDisabled || has(d.Findings, rules.ManifestMissing) {
+	if d.Next != "salvor case resume" || d.Cause == nil || d.Cause.Code != rules.LeftDisabled || has(d.Findings, rules.ManifestMissing) {
 		t.Fatalf("got next %q, cause %+v and scenario %s, want to resume the case", d.Next, d.Cause, d.Scenario)
 	}
 	return d.Findings[slices.IndexFunc(d.Findings, func(f rules.Finding) bool { return f.Code == rules.LeftDisabled })]

@@ -39,7 +39,7 @@ func serverCommand(v view.Cluster, d Diagnosis) string {
 	case rules.Has(d.Findings, rules.TokenMissing):
 		return "salvor explain " + string(rules.TokenMissing)
 	case d.Scenario == Degraded && expired && !rules.Has(d.Findings, rules.ClockSkew, rules.CAExpired):
-		return "salvor certs renew"
+		return "salvor cluster certs renew"
 	}
 	return ""
 }

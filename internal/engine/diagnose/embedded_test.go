@@ -48,14 +48,14 @@ func TestServerFailures(t *testing.T) {
 			w.ServerDown("m2").Obstructed("m2", cluster.ObstacleNewerFile).Fingerprint("m2", "ca").Digest.Value = "new"
 		}, diagnose.Stopped, rules.NewerFiles, "quorum", repair},
 		"expired and down":    {func(w W) { expire(w).ServerDown(all...) }, diagnose.Stopped, rules.CertExpired, "disks", repair},
-		"expired and serving": {func(w W) { expire(w) }, diagnose.Degraded, rules.CertExpired, "quorum", "salvor certs renew"},
+		"expired and serving": {func(w W) { expire(w) }, diagnose.Degraded, rules.CertExpired, "quorum", "salvor cluster certs renew"},
 		"no token on one":     {func(w W) { w.ServerDown("m2").Server("m2").Tokens = nil }, diagnose.Stopped, rules.TokenWrong, "quorum", repair},
 		"expired and rejecting clients": {func(w W) {
 			for _, n := range all {
 				expire(w).ServerDown(n).Member(n).Process.Value.Running = true
 				w.Member(n).Live = cluster.Unknown[cluster.LiveMember]("certificate has expired")
 			}
-		}, diagnose.CertsExpired, rules.CertExpired, "disks", "salvor certs renew"},
+		}, diagnose.CertsExpired, rules.CertExpired, "disks", "salvor cluster certs renew"},
 		"no token anywhere": {func(w W) {
 			for _, n := range all {
 				w.ServerDown(n).Server(n).Tokens = nil

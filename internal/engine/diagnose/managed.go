@@ -10,7 +10,7 @@ import (
 )
 
 // NextNodes is the next command if nodes of a managed cluster are not ready.
-const NextNodes = "salvor nodes"
+const NextNodes = "salvor workloads nodes"
 
 // diagnoseManaged diagnoses a cluster of which only the API is visible. It has no members and no
 // data to choose from, so it is healthy, degraded or not fully observed.

@@ -16,7 +16,7 @@ import (
 // makes a recovery plan.
 func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	if rules.Has(d.Findings, rules.LeftDisabled) {
-		return "salvor resume", false // a case is open, and a new one would start from its half-finished state
+		return "salvor case resume", false // a case is open, and a new one would start from its half-finished state
 	}
 	if command := serverCommand(v, d); command != "" {
 		return command, false
@@ -68,7 +68,7 @@ func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
 	case AllLost:
 		return nextAfterTotalLoss(v, d)
 	case CertsExpired:
-		return "salvor certs renew", false
+		return "salvor cluster certs renew", false
 	case Unreachable:
 		return "salvor diagnose --verbose", false
 	}
@@ -96,7 +96,7 @@ func nextAfterTotalLoss(v view.Cluster, d Diagnosis) (command string, plans bool
 	if c, ok := d.sourceOnlyByName(); ok && d.Level.Data == D3 {
 		return selection.RestoreCommand(c.ID), true
 	}
-	return "salvor plan", true
+	return "salvor case plan", true
 }
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
@@ -135,7 +135,7 @@ func nextCommand(v view.Cluster, d Diagnosis) string {
 	h, _ := v.Facts.Host(host)
 	recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0
 	if repairable && !recoverFirst && !caseOpen {
-		command, plans = "salvor nodes repair "+host, false
+		command, plans = "salvor workloads nodes repair "+host, false
 	}
 	moves := d.Moves
 	if len(moves) == 0 {
@@ -278,7 +278,7 @@ const (
 // NextKind parses Next, which cases store as a command line.
 func (d Diagnosis) NextKind() NextKind {
 	command, sudo := strings.CutPrefix(d.Next, "sudo ")
-	words := strings.Fields(command)
+	words := strings.Fields(strings.Replace(command, " case plan", " plan", 1)) // older cases have the short form
 	switch {
 	case len(words) == 0:
 		return NextNone

@@ -42,11 +42,11 @@ func TestReplacementInUseNeedsRestore(t *testing.T) {
 		change   func(*stories.World)
 		want     string
 	}{
-		"just started":           {cluster.YoungClusterLimit - 1, nothing, "salvor plan"},
+		"just started":           {cluster.YoungClusterLimit - 1, nothing, "salvor case plan"},
 		"in use":                 {cluster.YoungClusterLimit, nothing, "salvor restore "},
-		"same CA":                {50, recordCA("digest-ca"), "salvor plan"},
+		"same CA":                {50, recordCA("digest-ca"), "salvor case plan"},
 		"new CA":                 {50, recordCA("an earlier CA"), "salvor restore "},
-		"no CA recorded":         {50, recordCA(""), "salvor plan"},
+		"no CA recorded":         {50, recordCA(""), "salvor case plan"},
 		"a vault target is down": {50, func(w *stories.World) { w.Facts.Identity.Value.Partial = true }, "salvor restore "},
 	} {
 		w := replacement(tc.revision)

@@ -24,7 +24,7 @@ func (s *Observation) ConsultPeers(c cluster.Heal, me string, statuses map[strin
 			// The remaining checks matter only for a repair. A host that is being replaced is expected not
 			// to respond.
 		case !statuses[host].OK:
-			s.Doubt = i18n.New("heal.unasked", "Cannot read the kill switch on %s. See `salvor heal`.", host)
+			s.Doubt = i18n.New("heal.unasked", "Cannot read the kill switch on %s. See `salvor cluster heal`.", host)
 		case other.Off != "":
 			s.Doubt = OffText(host, other.OffReason())
 		case other.Terminals > 0 && !c.DespiteLogins:

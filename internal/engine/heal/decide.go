@@ -65,7 +65,7 @@ func (streak *Streak) Decide(c cluster.Heal, observed Observation, repairs []Dec
 		d.Call = i18n.New("heal.limit", "%[2]s needs %[1]s, but the heal.perDay limit has been reached.", observed.Repair, observed.Host)
 	case !observed.Agreed:
 		d.Call = i18n.New("heal.alone",
-			"%[2]s appears to need %[1]s, but no second healer confirms it. See `salvor heal`.", observed.Repair, observed.Host)
+			"%[2]s appears to need %[1]s, but no second healer confirms it. See `salvor cluster heal`.", observed.Repair, observed.Host)
 	default:
 		d.Act = true
 	}

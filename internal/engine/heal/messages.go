@@ -8,7 +8,7 @@ import (
 // OffText says that self-healing is turned off on a host.
 func OffText(host string, why i18n.Text) i18n.Text {
 	return i18n.New("heal.is-off",
-		"Self-healing is turned off on %s (%s). Run `salvor heal on` on that host to turn it back on.", host, why)
+		"Self-healing is turned off on %s (%s). Run `salvor cluster heal on` on that host to turn it back on.", host, why)
 }
 
 func unsteadyText() i18n.Text {

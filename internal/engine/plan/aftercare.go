@@ -71,10 +71,10 @@ func (b rebuilder) aftercare() {
 	switch {
 	case q.Holds && q.Incomplete:
 		b.mark(partlyQuarantined,
-			"This data is older than the cluster's last state, and the quarantine is INCOMPLETE: controllers can act on the objects listed below. Check them before you continue. The rest is suspended until you run `salvor quarantine lift`.")
+			"This data is older than the cluster's last state, and the quarantine is INCOMPLETE: controllers can act on the objects listed below. Check them before you continue. The rest is suspended until you run `salvor workloads quarantine lift`.")
 	case q.Holds:
 		b.mark(quarantined,
-			"This data is older than the cluster's last state. Jobs, autoscalers, operators, GitOps and controllers that delete things are suspended until you run `salvor quarantine lift`. --no-quarantine skips this.")
+			"This data is older than the cluster's last state. Jobs, autoscalers, operators, GitOps and controllers that delete things are suspended until you run `salvor workloads quarantine lift`. --no-quarantine skips this.")
 	}
 	b.plan.Warnings = append(b.plan.Warnings, q.Warnings...)
 	b.plan.Expect.Excused = q.Excused

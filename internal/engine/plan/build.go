@@ -69,7 +69,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	case source.Kind == selection.FromSurvivor || source.Kind == selection.FromSnapshot || source.Kind == selection.FromCopy || source.Kind == selection.FromPages:
 		err = rebuilder{b}.rebuild()
 	case source.Kind == selection.FromVault:
-		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
+		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor case plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
 		live.repairLive()
 	case d.Scenario == diagnose.NoSpace:

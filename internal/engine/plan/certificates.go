@@ -88,7 +88,7 @@ func unreachedWarnings(cfg cluster.Config, seen []string) []i18n.Text {
 	for _, h := range cfg.Hosts {
 		if !h.Gone && !slices.Contains(seen, h.Name) {
 			out = append(out, i18n.New("warning.certificates-unseen",
-				"%s is unreachable, so its certificates are not renewed. Run `salvor certs renew` again when it is back.", h.Name))
+				"%s is unreachable, so its certificates are not renewed. Run `salvor cluster certs renew` again when it is back.", h.Name))
 		}
 	}
 	return out

@@ -73,7 +73,7 @@ func Release(cfg cluster.Config, n FailedNode, hold []edit.Edit, caseName string
 	}
 	s.then(n.Through, n.Name, release)
 	return Compose(TaskRelease, cfg, caseName, s.steps, append(notes, i18n.New(releasesNode,
-		"%[1]s has %[2]d {pod|pods}, which {uses|use} these PVCs: %[3]s. Their emptyDirs will be lost, and pods without a controller will not be recreated. When the node is back, run `salvor nodes return %[1]s`.",
+		"%[1]s has %[2]d {pod|pods}, which {uses|use} these PVCs: %[3]s. Their emptyDirs will be lost, and pods without a controller will not be recreated. When the node is back, run `salvor workloads nodes return %[1]s`.",
 		n.Name, n.Pods, cmp.Or(strings.Join(n.Claims, ", "), "–")))...)
 }
 
@@ -101,7 +101,7 @@ func Replace(cfg cluster.Config, n FailedNode, caseName string) (Plan, error) {
 	case len(cfg.Hooks.Replace) == 0:
 		return Plan{}, i18n.Errorf("hooks.replace is not set in salvor.yaml (see docs/reference/configuration.md)")
 	case !n.Released || n.State == nodehealth.Ready:
-		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; run `salvor nodes release %[2]s` first", ErrRefused, n.Name)
+		return Plan{}, i18n.Errorf("%w: node %s is Ready or in service; run `salvor workloads nodes release %[2]s` first", ErrRefused, n.Name)
 	}
 	command, err := n.Fill(cfg.Hooks.Replace)
 	if err != nil {
@@ -121,5 +121,5 @@ func SuspendEvictions(cfg cluster.Config, through string, edits []edit.Edit, cas
 
 // HoldWarning returns the warning of a plan that holds evictions.
 func HoldWarning() i18n.Text {
-	return i18n.New("warning.hold", "Pods will not be evicted from lost nodes until you run `salvor quarantine lift evictions`.")
+	return i18n.New("warning.hold", "Pods will not be evicted from lost nodes until you run `salvor workloads quarantine lift evictions`.")
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-// The tasks of `salvor power`.
+// The tasks of `salvor cluster power`.
 const (
 	// TaskPowerOff stops the cluster and powers off its hosts.
 	TaskPowerOff Task = "power-off"

@@ -72,7 +72,7 @@ func UnprotectManaged(cfg cluster.Config, a Agent, caseName string) (Plan, error
 	case mode == cluster.AgentDeployment && len(a.Removable) > 0:
 		steps = []Step{step(a.Host.Name, a.Host.Name, action.UndeployAgent{})}
 	case mode == cluster.AgentManual:
-		warnings = append(warnings, i18n.New("warning.stop-manual-agent", "Stop the `salvor agent` process yourself."))
+		warnings = append(warnings, i18n.New("warning.stop-manual-agent", "Stop the `salvor setup agent` process yourself."))
 	}
 	return Compose(TaskUnprotect, cfg, caseName, steps, warnings...)
 }

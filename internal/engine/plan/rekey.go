@@ -204,7 +204,7 @@ func NewCA(r Rekeying) (Plan, error) {
 	r.restart(cluster.Roles()...)
 	r.onNodes(r.nodes(), "", action.RestartKubelet{})
 	r.Through, r.Warnings = servers[0].Host, append(r.Warnings, i18n.New("warning.ca-pods",
-		"Pods that use the API must be restarted afterwards; `salvor verify --canary` restarts those for networking and DNS. Without --source, run `kubeadm init phase bootstrap-token` to update cluster-info."))
+		"Pods that use the API must be restarted afterwards; `salvor cluster verify --canary` restarts those for networking and DNS. Without --source, run `kubeadm init phase bootstrap-token` to update cluster-info."))
 	return r.finish(TaskNewCA)
 }
 

@@ -18,7 +18,7 @@ import (
 func TestResetHost(t *testing.T) {
 	w := kubeadm(stories.Serving().Gone("m2").Reset("m2"))
 	d := diagnose.Diagnose(w.Facts)
-	if d.Cause == nil || d.Cause.Code != rules.NodeReset || d.Next != "salvor nodes repair hm2" || len(d.Unknown) > 0 {
+	if d.Cause == nil || d.Cause.Code != rules.NodeReset || d.Next != "salvor workloads nodes repair hm2" || len(d.Unknown) > 0 {
 		t.Errorf("got cause %+v, next %q, unknown %v; want a node reset and nodes repair", d.Cause, d.Next, d.Unknown)
 	}
 	p, err := plan.Build(w.Facts, d, choices())
@@ -40,7 +40,7 @@ func TestResetHost(t *testing.T) {
 		l.Value = slices.DeleteFunc(slices.Clone(l.Value), func(e cluster.MemberEntry) bool { return e.Name == "m2" })
 	}
 	d = diagnose.Diagnose(w.Facts)
-	if _, err := plan.Build(w.Facts, d, choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "was reset") || d.Next != "salvor nodes repair hm2" {
+	if _, err := plan.Build(w.Facts, d, choices()); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "was reset") || d.Next != "salvor workloads nodes repair hm2" {
 		t.Errorf("after its removal: got %v and next %q, want a refusal and nodes repair", err, d.Next)
 	}
 

@@ -42,9 +42,9 @@ func TestOnlyAReleasedNodeReturnsOrIsReplaced(t *testing.T) {
 		node              plan.FailedNode
 		returns, replaces string
 	}{
-		{node(nodehealth.Ready, true), "", "run `salvor nodes release w` first"},
+		{node(nodehealth.Ready, true), "", "run `salvor workloads nodes release w` first"},
 		{node(nodehealth.Dead, true), "not Ready", ""},
-		{node(nodehealth.Dead, false), "in service", "run `salvor nodes release w` first"},
+		{node(nodehealth.Dead, false), "in service", "run `salvor workloads nodes release w` first"},
 	} {
 		_, err := plan.Return(cfg, c.node, "c")
 		wantError(t, "return", err, c.returns)

@@ -29,11 +29,11 @@ func (t Task) Traits() (traits TaskTraits) {
 	switch t {
 	case TaskPowerOff:
 		traits = TaskPowerOn.Traits()
-		traits.AfterSuccess = i18n.Textf("To start the cluster again, run `salvor power on`.")
+		traits.AfterSuccess = i18n.Textf("To start the cluster again, run `salvor cluster power on`.")
 	case TaskPowerOn, TaskReboot:
-		traits.InsteadOfResume = i18n.Textf("run `salvor power on` to start whatever is stopped, or `salvor power off --force` to stop the rest")
+		traits.InsteadOfResume = i18n.Textf("run `salvor cluster power on` to start whatever is stopped, or `salvor cluster power off --force` to stop the rest")
 	case TaskFence, TaskUnfence:
-		traits.InsteadOfResume = i18n.Textf("run `salvor standby unfence` to start the primary, or `salvor standby takeover` to start the standby")
+		traits.InsteadOfResume = i18n.Textf("run `salvor cluster standby unfence` to start the primary, or `salvor cluster standby takeover` to start the standby")
 	case TaskHoldBack:
 		traits.InsteadOfResume = i18n.Textf("fix the problem that the healer reported, then run `salvor recover` to join the host")
 	case TaskProtect:
@@ -48,9 +48,9 @@ func (t Task) Traits() (traits TaskTraits) {
 		traits.Prevention = i18n.Textf("Find who deleted the objects in the API server's audit log, and review their permissions: `kubectl auth can-i --list --as USER`.")
 	case TaskVelero: // its steps only create the Restores, which Velero never retries
 		traits.Phase = i18n.Textf("Restore with Velero")
-		traits.BeforeResume = i18n.Textf("if the Restore has failed, see why with `velero restore describe`, then run `salvor volumes restore` again")
+		traits.BeforeResume = i18n.Textf("if the Restore has failed, see why with `velero restore describe`, then run `salvor workloads volumes restore` again")
 		traits.KeptByRollback = i18n.Textf("A rollback does not remove what Velero has restored.")
-		traits.AfterOmission = i18n.Textf("If you need the data of these PVCs, fix the cause and run `salvor volumes restore` again.")
+		traits.AfterOmission = i18n.Textf("If you need the data of these PVCs, fix the cause and run `salvor workloads volumes restore` again.")
 	}
 	return traits
 }
@@ -64,5 +64,5 @@ func (t Task) Advice(caseDir string) i18n.Text {
 	if traits.BeforeResume.IsZero() {
 		return traits.InsteadOfResume
 	}
-	return i18n.Textf("%s; otherwise run `salvor resume %s`", traits.BeforeResume, caseDir)
+	return i18n.Textf("%s; otherwise run `salvor case resume %s`", traits.BeforeResume, caseDir)
 }

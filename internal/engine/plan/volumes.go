@@ -45,7 +45,7 @@ func rebindAfter(s sequence, cfg cluster.Config, through string, edits []edit.Ed
 	s.then(through, "claim", action.EditObjects{Edits: edits})
 	s.then(through, "claim", action.AwaitField{Object: edits[len(edits)-1].Object, Path: []string{"status", "phase"}, Value: "Bound"})
 	return Compose(TaskRebind, cfg, caseName, s.steps, append(notes, i18n.New("warning.rebind",
-		"Salvor has not checked the contents of that disk. Afterwards, scale the workload up and check it with `salvor apps`."))...)
+		"Salvor has not checked the contents of that disk. Afterwards, scale the workload up and check it with `salvor workloads apps`."))...)
 }
 
 // VeleroRestore returns a plan that creates Velero Restore objects, each once the previous one has
@@ -59,5 +59,5 @@ func VeleroRestore(cfg cluster.Config, through string, restores []edit.Edit, cas
 	}
 	notes = slices.Concat(notes, omittedWarnings(volumes.NotRestored(notes)))
 	return Compose(TaskVelero, cfg, caseName, s.steps, append(notes, i18n.New("warning.velero",
-		"Salvor stops waiting after two minutes, but Velero continues; run `salvor resume` to keep waiting. A rollback does not remove what Velero has restored."))...)
+		"Salvor stops waiting after two minutes, but Velero continues; run `salvor case resume` to keep waiting. A rollback does not remove what Velero has restored."))...)
 }

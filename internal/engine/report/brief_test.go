@@ -143,7 +143,7 @@ func TestRecoveryFitsOneScreen(t *testing.T) {
 		out := render(t, func(w io.Writer) error {
 			return errors.Join(Situation(w, *c.Diagnosis, *c.Facts, o), Plan(w, *c.Plan, o))
 		})
-		wantScreen(t, out, 29, "salvor rollback "+c.Plan.Case)
+		wantScreen(t, out, 29, "salvor case rollback "+c.Plan.Case)
 		golden(t, "majority-lost."+string(lang)+".recover.txt", out)
 	}
 }
@@ -161,7 +161,7 @@ func TestRollbackIsOfferedOnlyIfPossible(t *testing.T) {
 		"no change":  {p: plan.Plan{Task: plan.TaskCanary, Steps: on(action.AwaitAPI{})}},
 	} {
 		got := string(render(t, func(w io.Writer) error { return Plan(w, c.p, Options{Width: 200}) }))
-		if strings.Contains(got, "salvor rollback") != c.undo || strings.Contains(got, "CANNOT BE UNDONE") != c.irreversible {
+		if strings.Contains(got, "salvor case rollback") != c.undo || strings.Contains(got, "CANNOT BE UNDONE") != c.irreversible {
 			t.Errorf("%s: want rollback %t and irreversible %t, got:\n%s", name, c.undo, c.irreversible, got)
 		}
 	}

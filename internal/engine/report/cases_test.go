@@ -202,7 +202,7 @@ func allLost() casefile.Case {
 	f.Hosts[0].Members[0] = cluster.MemberFacts{Name: "cp-1", Disk: cluster.Is(cluster.DataDir{Path: "/var/lib/etcd", State: cluster.DirEmpty})}
 	doubt := i18n.Stored("candidate.witnessed", 20431, "2026-11-21T03:14:40Z")
 	d.Level, d.Scenario = diagnose.Level{Availability: diagnose.T3, Data: diagnose.D2}, diagnose.AllLost
-	d.Summary, d.Next = i18n.Stored("scenario.all-lost", 3), "salvor plan"
+	d.Summary, d.Next = i18n.Stored("scenario.all-lost", 3), "salvor case plan"
 	d.ClusterID = cluster.Unknown[cluster.ID]("no member shows an identity")
 	d.Members[0].State = cluster.StateLost
 	d.Findings = append([]rules.Finding{finding(rules.DataDirLost, rules.Critical, "cp-1", "/var/lib/etcd is empty", nil, "/var/lib/etcd", "empty")}, d.Findings...)

@@ -50,7 +50,7 @@ func TestThousandsOfBackupsOnOneScreen(t *testing.T) {
 	if err := Diagnosis(&out, diagnose.Diagnose(w.Facts), w.Facts, Options{Width: 120}); err != nil {
 		t.Fatal(err)
 	}
-	if got := out.String(); strings.Count(got, "\n") > 30 || !strings.Contains(got, "/b/4999.db") || !strings.Contains(got, "salvor plan") {
+	if got := out.String(); strings.Count(got, "\n") > 30 || !strings.Contains(got, "/b/4999.db") || !strings.Contains(got, "salvor case plan") {
 		t.Errorf("%d lines:\n%.6000s", strings.Count(got, "\n"), got)
 	}
 }

@@ -13,7 +13,7 @@ func TestRepeatedBackticksDoNotExposeHTML(t *testing.T) {
 
 func TestRunbookDoesNotBreakCommandWords(t *testing.T) {
 	var page strings.Builder
-	if err := (Runbook{}).Page(Options{}).HTML(&page); err != nil || !strings.Contains(page.String(), `salvor init <span style="display:inline-block">--name</span>`) {
+	if err := (Runbook{}).Page(Options{}).HTML(&page); err != nil || !strings.Contains(page.String(), `salvor setup init <span style="display:inline-block">--name</span>`) {
 		t.Errorf("%v:\n%s", err, &page)
 	}
 }

@@ -61,7 +61,7 @@ func (b *briefPlan) draw(s *screen) {
 	s.detailsHint(o.count("%d {step|steps}", len(p.Steps)), o.count("%d {object|objects} edited", len(p.Edits())),
 		o.count("%d {notice|notices}", len(warnings(p))-len(important)))
 	if canRollBack(p) && p.Task.Traits().KeptByRollback.IsZero() {
-		s.line(o.labelled(o.sayf("To undo it afterwards"), "salvor rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
+		s.line(o.labelled(o.sayf("To undo it afterwards"), "salvor case rollback "+oneLine(cmp.Or(p.Case, "CASE"))))
 	}
 }
 
@@ -95,7 +95,7 @@ func isNotice(t i18n.Text) bool {
 	return slices.Contains([]string{"warning.watchers-relist", "warning.api-down", "warning.node-passwords"}, t.Key)
 }
 
-// canRollBack reports whether `salvor rollback` accepts the case once all its steps have run.
+// canRollBack reports whether `salvor case rollback` accepts the case once all its steps have run.
 func canRollBack(p plan.Plan) bool {
 	if p.Undoes != "" || p.TakesOver() || !p.Task.Resumable() {
 		return false

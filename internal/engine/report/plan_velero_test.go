@@ -20,7 +20,7 @@ func TestVeleroPlanNamesTheRestoreAndOffersNoRollback(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := string(render(t, func(w io.Writer) error { return Plan(w, p, Options{}) }))
-		if !strings.Contains(got, "1. Restore with Velero") || strings.Contains(got, "salvor rollback") {
+		if !strings.Contains(got, "1. Restore with Velero") || strings.Contains(got, "salvor case rollback") {
 			t.Errorf("%s: want the phase Restore with Velero and no rollback command, got:\n%s", note, got)
 		}
 	}

@@ -79,7 +79,7 @@ func TestIncompleteCases(t *testing.T) {
 		OutcomeRecovered:  whole,
 		OutcomeRolledBack: {Name: "x", Plan: &undo, Journal: whole.Journal},
 		OutcomeCleanedUp:  {Name: "x", Plan: &clean, Journal: cleaned},
-		OutcomeHealthy:    {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Healthy, Next: "salvor verify"}},
+		OutcomeHealthy:    {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Healthy, Next: "salvor cluster verify"}},
 		OutcomeUndecided:  {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Unreachable}},
 	} {
 		for _, lang := range languages() {
@@ -357,7 +357,7 @@ func TestWrap(t *testing.T) {
 		{"/a/path/that/is/long x", 8, []string{"/a/path/that/is/long", "x"}},
 		{"数据完好。无需恢复", 8, []string{"数据完", "好。无需", "恢复"}},
 		{"停止 cp-1，再启动", 9, []string{"停止", "cp-1，再", "启动"}},
-		{"run `salvor plan -v` now", 9, []string{"run", "`salvor plan -v`", "now"}},
+		{"run `salvor case plan -v` now", 9, []string{"run", "`salvor case plan -v`", "now"}},
 		{"a `stray tick", 8, []string{"a `stray", "tick"}},
 		{"a\nb\tc", 10, []string{"a b c"}},
 	} {

@@ -43,7 +43,7 @@ func TestReportOfARolledBackCase(t *testing.T) {
 		}
 		text := string(render(t, d.Markdown))
 		for phrase, want := range map[string]bool{"! This case was rolled back": true, rollback.Name: true, "The rollback ended": true,
-			"salvor resume": false, "salvor cleanup": false, "salvor rollback": false} {
+			"salvor case resume": false, "salvor case cleanup": false, "salvor case rollback": false} {
 			if strings.Contains(text, phrase) != want {
 				t.Errorf("want contains(%q) = %t in\n%s", phrase, want, text)
 			}

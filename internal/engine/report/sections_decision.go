@@ -155,7 +155,7 @@ func (t builder) lossSection() Section {
 		t.addLossEvidence(&s)
 	}
 	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" && !t.wasRolledBack() {
-		s.addText(MarkNone, t.o.sayf("The old data dirs were renamed, not deleted. They are kept until you run `salvor cleanup`."))
+		s.addText(MarkNone, t.o.sayf("The old data dirs were renamed, not deleted. They are kept until you run `salvor case cleanup`."))
 	}
 	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() {
 		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))

@@ -51,11 +51,11 @@ func (t builder) nextSteps() []string {
 	case OutcomeRefused, OutcomeUndecided:
 		return append(o.advice(t.c.Diagnosis.Allowed), o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor diagnose")))
 	case OutcomePlanned:
-		return []string{o.sayf("Review the plan, then run `salvor apply %s`.", t.c.Name)}
+		return []string{o.sayf("Review the plan, then run `salvor case apply %s`.", t.c.Name)}
 	case OutcomeStopped, OutcomeUnfinished:
 		return []string{t.stepAfterStop()}
 	case OutcomeUnverified:
-		return []string{o.sayf("Verify the result: `salvor verify %s`.", t.c.Name)}
+		return []string{o.sayf("Verify the result: `salvor cluster verify %s`.", t.c.Name)}
 	case OutcomeNotProven:
 		return t.stepsAfterFailure()
 	case OutcomeIncomplete:
@@ -72,9 +72,9 @@ func (t builder) stepAfterStop() string {
 		return t.o.sayf("To continue: %s.", advice)
 	}
 	if !canRollBack(p) {
-		return t.o.sayf("Fix the cause, then run `salvor resume %s`.", t.c.Name)
+		return t.o.sayf("Fix the cause, then run `salvor case resume %s`.", t.c.Name)
 	}
-	return t.o.sayf("Fix the cause, then run `salvor resume %[1]s`. To undo the changes instead, run `salvor rollback %[1]s`.", t.c.Name)
+	return t.o.sayf("Fix the cause, then run `salvor case resume %[1]s`. To undo the changes instead, run `salvor case rollback %[1]s`.", t.c.Name)
 }
 
 // firstStepAfterSuccess asks for a backup if the existing ones lack the new data or keys.
@@ -98,13 +98,13 @@ func (t builder) stepAfterOmission() string {
 }
 
 func (t builder) stepsAfterFailure() []string {
-	out := []string{t.o.sayf("Some checks only need more time. Verify again: `salvor verify %s`.", t.c.Name)}
+	out := []string{t.o.sayf("Some checks only need more time. Verify again: `salvor cluster verify %s`.", t.c.Name)}
 	if t.c.Verdict.DataDiffers() {
 		out = []string{t.o.sayf("The failed check may mean that there are two histories. Keep clients disconnected until you know the cause."),
 			t.o.sayf("Run `%s`.", "salvor diagnose --hash")}
 	}
 	if t.c.Plan.HasStep(action.KindSetAside) {
-		out = append(out, t.o.sayf("Investigate the failing checks before you let clients reconnect. Roll back only if they show that the new data is wrong: `salvor rollback %s` restores the old data dirs.", t.c.Name))
+		out = append(out, t.o.sayf("Investigate the failing checks before you let clients reconnect. Roll back only if they show that the new data is wrong: `salvor case rollback %s` restores the old data dirs.", t.c.Name))
 	}
 	return out
 }
@@ -114,7 +114,7 @@ func (t builder) stepsAfterRecovery() []string {
 	out := []string{t.firstStepAfterSuccess()}
 	out = append(out, o.renderAll(p.UndeleteAdvice())...)
 	if p.Quarantines() {
-		out = append(out, o.sayf("The cluster is in QUARANTINE until you lift it. See `salvor quarantine show`."))
+		out = append(out, o.sayf("The cluster is in QUARANTINE until you lift it. See `salvor workloads quarantine show`."))
 	}
 	if !p.Loss.NoneKnown() {
 		out = append(out, o.sayf("Check external resources: nodes, volumes and load balancers created after the source was taken may still exist, although the cluster no longer knows them."))
@@ -133,9 +133,9 @@ func (t builder) stepsAfterRecovery() []string {
 		}
 	}
 	if p.HasStep(action.KindSetAside) {
-		out = append(out, o.sayf("When you no longer need the old data dirs, run `salvor cleanup %s`.", t.c.Name))
+		out = append(out, o.sayf("When you no longer need the old data dirs, run `salvor case cleanup %s`.", t.c.Name))
 	} else if keepsOldFiles(p) {
-		out = append(out, o.sayf("When you no longer need the replaced files, run `salvor cleanup %s`.", t.c.Name))
+		out = append(out, o.sayf("When you no longer need the replaced files, run `salvor case cleanup %s`.", t.c.Name))
 	}
 	return out
 }

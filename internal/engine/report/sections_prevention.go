@@ -35,13 +35,13 @@ func (t builder) prevention() (out []string) {
 		out = append(out, o.sayf("To lose less data next time, check with `salvor status` that etcd's log is shipped to the vault. `salvor protect` sets that up."))
 	}
 	if ok {
-		out = append(out, o.sayf("Check how well the cluster is prepared with `salvor audit`, and rehearse a restore with `salvor drill`."))
+		out = append(out, o.sayf("Check how well the cluster is prepared with `salvor cluster audit`, and rehearse a restore with `salvor backup drill`."))
 	}
 	return out
 }
 
 func (o Options) preventExpiry() string {
-	return o.sayf("Schedule the next certificate renewal. `salvor certs` lists the expiry dates.")
+	return o.sayf("Schedule the next certificate renewal. `salvor cluster certs` lists the expiry dates.")
 }
 
 func (o Options) preventCause(code rules.Code) string {

@@ -17,7 +17,7 @@ import (
 const methodDrill = "drill"
 
 // Drill runs a drill on the host with its agent's settings and key, and returns the output of
-// `salvor drill --as-agent`. An empty backup selects the newest.
+// `salvor backup drill --as-agent`. An empty backup selects the newest.
 func (h *Host) Drill(ctx context.Context, cfg cluster.Config, backup string) (json.RawMessage, error) {
 	return callWith[json.RawMessage](ctx, h, cfg, methodDrill, backup)
 }
@@ -30,7 +30,7 @@ func serveDrill(ctx context.Context, p subjectRequest[string], _ func(transport.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets it remove the decrypted data
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, i18n.Errorf("run %s: %w: %s", "salvor drill", err, string(bytes.TrimSpace(stderr.Bytes())))
+		return nil, i18n.Errorf("run %s: %w: %s", "salvor backup drill", err, string(bytes.TrimSpace(stderr.Bytes())))
 	}
 	return json.RawMessage(out), nil
 }

@@ -17,16 +17,16 @@ func TestStoppedTaskHasItsAdvice(t *testing.T) {
 	}{
 		{plan.TaskVelero, "", "velero restore describe"},
 		{plan.TaskVelero, "earlier", "nothing is lost"},
-		{plan.TaskRebind, "", "salvor resume"},
-		{plan.TaskPowerOff, "", "salvor power on"},
-		{plan.TaskFence, "", "salvor standby unfence"},
+		{plan.TaskRebind, "", "salvor case resume"},
+		{plan.TaskPowerOff, "", "salvor cluster power on"},
+		{plan.TaskFence, "", "salvor cluster standby unfence"},
 		{plan.TaskUnprotect, "", "salvor protect --remove"},
 		{plan.TaskHoldBack, "", "salvor recover"},
 	} {
 		r := &Runner{Case: casefile.Directory{Dir: "/cases/a"}}
 		r.plan = plan.Plan{Task: c.task, Undoes: c.undoes}
 		hint := i18n.Hint(r.stopped(plan.Step{}, io.EOF)).String()
-		if !strings.Contains(hint, c.want) || strings.Contains(hint, "salvor resume /cases/a") != c.task.Resumable() {
+		if !strings.Contains(hint, c.want) || strings.Contains(hint, "salvor case resume /cases/a") != c.task.Resumable() {
 			t.Errorf("%s: got %q, want %q and a resume: %t", c.task, hint, c.want, c.task.Resumable())
 		}
 	}

@@ -93,7 +93,7 @@ func TestOnlyPowerOnToleratesUnwritableLock(t *testing.T) {
 }
 
 func TestStoppedHintDependsOnTask(t *testing.T) {
-	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor power on", "": "salvor rollback"} {
+	for task, want := range map[plan.Task]string{plan.TaskPowerOff: "salvor cluster power on", "": "salvor case rollback"} {
 		r := &Runner{schedule: schedule{plan: plan.Plan{Task: task}}}
 		var s *Stopped
 		if !errors.As(r.stopped(plan.Step{}, errTest), &s) || !strings.Contains(s.Hint().String(), want) {

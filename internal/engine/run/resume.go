@@ -44,7 +44,7 @@ func (r *Runner) recheckDoneSteps(ctx context.Context, begun, done map[plan.Step
 		s := risky[0]
 		return &Stopped{Case: r.Case.Dir, Step: s.ID, Host: s.Host, IsUndo: r.plan.Undoes != "",
 			Err: i18n.Errorf("%w (read by step %s)", errRanAgain, r.readerAfter(s.ID, done)),
-			advice: i18n.Textf("the member's files were not replaced: run `salvor rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
+			advice: i18n.Textf("the member's files were not replaced: run `salvor case rollback %s` to return to the previous state, then `salvor recover` to diagnose the cluster again",
 				r.Case.Dir)}
 	}
 	for _, s := range restarted {

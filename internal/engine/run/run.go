@@ -102,9 +102,9 @@ func (s *Stopped) Hint() i18n.Text {
 		return s.advice
 	}
 	if s.IsUndo {
-		return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s`", s.Case)
+		return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s`", s.Case)
 	}
-	return i18n.Textf("nothing is lost: fix the cause, then run `salvor resume %s` (or `salvor rollback %s`)", s.Case, s.Case)
+	return i18n.Textf("nothing is lost: fix the cause, then run `salvor case resume %s` (or `salvor case rollback %s`)", s.Case, s.Case)
 }
 
 // ErrUnsure is returned when only the operator can determine whether a step took effect.
@@ -245,7 +245,7 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	}
 	if joining := slices.IndexFunc(r.plan.Steps, func(x plan.Step) bool { return x.ID.Kind() == action.KindAddLearner }); joining >= 0 && r.plan.ServesFirst() {
 		if _, later := (plan.Plan{Steps: r.plan.Steps[joining:]}).Step(s.ID); later {
-			stopped.advice = i18n.Textf("the new cluster already accepts writes, which a rollback would discard: fix the cause, then run `salvor resume %s`", r.Case.Dir)
+			stopped.advice = i18n.Textf("the new cluster already accepts writes, which a rollback would discard: fix the cause, then run `salvor case resume %s`", r.Case.Dir)
 		}
 	}
 	return stopped

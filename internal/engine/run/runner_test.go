@@ -361,7 +361,7 @@ func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 		err = r.Run(t.Context(), x.p)
 		if read {
 			var stopped *Stopped
-			if !errors.Is(err, errRanAgain) || !errors.As(err, &stopped) || !strings.Contains(stopped.Hint().String(), "salvor rollback") || x.moved() != "" {
+			if !errors.Is(err, errRanAgain) || !errors.As(err, &stopped) || !strings.Contains(stopped.Hint().String(), "salvor case rollback") || x.moved() != "" {
 				t.Errorf("its files were read: got %v, moved %q", err, x.moved())
 			}
 		} else if err != nil || x.moved() != "a" {

@@ -84,7 +84,7 @@ func (v verifier) applications(ctx context.Context, found []casefile.Check) []ca
 	const name = string(plan.CheckApplications)
 	if slices.ContainsFunc(found, blocksVerdict) {
 		return []casefile.Check{skipped(name, "verify.applications-later",
-			"Skipped because other checks fail. Run `salvor apps` to check applications.")}
+			"Skipped because other checks fail. Run `salvor workloads apps` to check applications.")}
 	}
 	all, err := v.Fleet.Applications(ctx, v.Plan.Config.ApplicationsByPriority())
 	if err != nil {

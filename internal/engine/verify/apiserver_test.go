@@ -42,7 +42,7 @@ func TestIntegrationThroughARealAPIServer(t *testing.T) {
 	wantCheck(t, named(got, "api-ready"), casefile.Failed, dead)
 	wantCheck(t, named(got, "load-balancer"), casefile.Passed, s.URL)
 
-	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor apps")
+	wantCheck(t, v.applications(t.Context(), got)[0], casefile.NotApplicable, "salvor workloads apps")
 	wantCheck(t, v.applications(t.Context(), nil)[0], casefile.Failed, "matches app=shop")
 	if got := v.velero(t.Context(), nil); len(got) > 0 {
 		t.Errorf("got %+v without Velero, want no check", got)

@@ -28,11 +28,11 @@ func (v verifier) steps(checks []casefile.Check) []casefile.Check {
 	}
 	if len(missing) > 0 {
 		return []casefile.Check{failed("steps", "verify.steps-missing",
-			"Some steps did not complete; `salvor resume` retries them: %s.", strings.Join(missing, ", "))}
+			"Some steps did not complete; `salvor case resume` retries them: %s.", strings.Join(missing, ", "))}
 	}
 	if left := v.disabledUnits(); len(left) > 0 {
 		return []casefile.Check{failed("steps", "verify.held-back",
-			"Still disabled by Salvor: %s. Run `salvor resume` to re-enable.", strings.Join(left, ", "))}
+			"Still disabled by Salvor: %s. Run `salvor case resume` to re-enable.", strings.Join(left, ", "))}
 	}
 	for _, name := range v.Plan.Hosts() {
 		h, _ := v.Facts.Host(name)

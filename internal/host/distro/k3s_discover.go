@@ -101,7 +101,7 @@ func unsupportedK3sServer(s k3s.Settings) i18n.Text {
 			s.Get("datastore-endpoint").File, s.Paths().Token, s.Kubeconfig())
 	}
 	refuse := func(setting, file string) i18n.Text {
-		return i18n.Textf("k3s servers with %s (set in %s) are not supported: each server must run etcd in its default directory, the API server and a kubelet, as root.\nUse `k3s etcd-snapshot` and `k3s server --cluster-reset`. `salvor snapshot check` and `salvor browse` work on those snapshots",
+		return i18n.Textf("k3s servers with %s (set in %s) are not supported: each server must run etcd in its default directory, the API server and a kubelet, as root.\nUse `k3s etcd-snapshot` and `k3s server --cluster-reset`. `salvor snapshot check` and `salvor backup browse` work on those snapshots",
 			setting, file)
 	}
 	for _, flag := range []string{"disable-etcd", "disable-apiserver", "disable-agent", "rootless"} {

@@ -45,7 +45,7 @@ func withHint(err error, format string, args ...any) error {
 
 // HostKeyError reports a host key that was rejected.
 type HostKeyError struct {
-	// Host is the name to pass to "salvor known-hosts accept". Address is the host and port that
+	// Host is the name to pass to "salvor setup known-hosts accept". Address is the host and port that
 	// presented the key.
 	Host, Address string
 	// Type and Fingerprint describe the key, as "ssh-keygen -l" prints them.
@@ -88,9 +88,9 @@ func (e *HostKeyError) Hint() i18n.Text {
 		return i18n.Textf("nothing was sent; generate a new host key on the host")
 	case e.Line > 0:
 		return i18n.Textf("nothing was sent; either the host was reinstalled or this is a man-in-the-middle attack: "+
-			"find out which, and only then delete that line and run `salvor known-hosts accept %s`", e.Host)
+			"find out which, and only then delete that line and run `salvor setup known-hosts accept %s`", e.Host)
 	}
-	return i18n.Textf("compare it with the output of `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` on the host, then run `salvor known-hosts accept %s`",
+	return i18n.Textf("compare it with the output of `ssh-keygen -lf /etc/ssh/ssh_host_%s_key.pub` on the host, then run `salvor setup known-hosts accept %s`",
 		keyFileType(e.Type), e.Host)
 }
 

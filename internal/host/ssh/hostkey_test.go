@@ -49,7 +49,7 @@ func TestUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
 	o.KnownHosts = []string{known}
 	m := newTransport(t, o)
 	fingerprint := ssh.FingerprintSHA256(s.HostKey)
-	checkError(t, "an unknown key", start(t, m), ErrHostKey, fingerprint, "ssh-ed25519", "salvor known-hosts accept cp-1", s.Address())
+	checkError(t, "an unknown key", start(t, m), ErrHostKey, fingerprint, "ssh-ed25519", "salvor setup known-hosts accept cp-1", s.Address())
 	if _, err := os.Stat(known); err == nil {
 		t.Error("the file was written without consent")
 	}

@@ -55,7 +55,7 @@ func ServeLauncher(in io.Reader, out io.Writer) (io.Reader, error) {
 	for {
 		line, err := r.ReadSlice('\n')
 		if err != nil {
-			return nil, i18n.Errorf("this SSH key is restricted to salvor heal: %w", err)
+			return nil, i18n.Errorf("this SSH key is restricted to salvor cluster heal: %w", err)
 		}
 		if line[0] != '+' {
 			_, err = fmt.Fprintf(out, "%s%d\n", startMarker, os.Getpid())

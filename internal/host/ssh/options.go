@@ -16,7 +16,7 @@ type Options struct {
 	ForcedCommand bool
 	// Name is the host's name in messages and suggested commands. It defaults to the address.
 	Name string
-	// AcceptArgs replaces Name in a suggested "salvor known-hosts accept", for a host that salvor.yaml
+	// AcceptArgs replaces Name in a suggested "salvor setup known-hosts accept", for a host that salvor.yaml
 	// does not list.
 	AcceptArgs string
 	sshconfig.Route

@@ -106,7 +106,7 @@ func (r Refusal) Text() i18n.Text {
 			"%[2]s on %[1]s is not valid before %[3]s. Check the clock first (date -u). If it is correct, the certificate was issued with a wrong clock; reissue it with `kubeadm certs renew`.", args...)
 	case CAExpired:
 		return i18n.New("certs.refused.ca-expired",
-			"The CA %[2]s on %[1]s expired on %[3]s, so new certificates signed by it would also be rejected. Replace the CA on every host first: `salvor certs new-ca`.", args...)
+			"The CA %[2]s on %[1]s expired on %[3]s, so new certificates signed by it would also be rejected. Replace the CA on every host first: `salvor cluster certs new-ca`.", args...)
 	case CANotYet:
 		return i18n.New("certs.refused.ca-not-yet-valid",
 			"The CA %[2]s on %[1]s is not valid before %[3]s, so the clock is wrong. Correct it (check with date -u), then try again.", args...)

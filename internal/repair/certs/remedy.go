@@ -8,7 +8,7 @@ import (
 )
 
 // RenewCommand renews every certificate other than a CA.
-const RenewCommand = "salvor certs renew"
+const RenewCommand = "salvor cluster certs renew"
 
 // Remedy returns the command that replaces one of the host's certificates, or that explains how to.
 func (l List) Remedy(c cluster.Certificate) string {
@@ -19,9 +19,9 @@ func (l List) Remedy(c cluster.Certificate) string {
 	case ownedByDistribution:
 		return "k3s certificate rotate-ca --help"
 	case l.At.After(c.NotAfter):
-		return "salvor certs new-ca --source vault:newest"
+		return "salvor cluster certs new-ca --source vault:newest"
 	case l.isRotatable(c):
-		return "salvor certs rotate-ca prepare"
+		return "salvor cluster certs rotate-ca prepare"
 	}
 	return "salvor explain ca-expired"
 }

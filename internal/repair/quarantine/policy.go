@@ -161,6 +161,7 @@ func HoldEvictions(caseName string, now time.Time) []edit.Edit {
 // every dry run for an object with the policy's own name.
 func Enforced(ctx context.Context, c *client.Client, w Wave) (bool, error) {
 	_, _, err := c.Create(ctx, "/api/v1/namespaces/kube-system/configmaps", edit.Object{"metadata": edit.Object{"name": w.Name()}}, client.WriteOptions{Manager: "salvor", Dry: true})
+	// The policy keeps the short form of the command, so that every version recognizes it.
 	if client.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), "salvor quarantine lift "+string(w)) {
 		return true, nil
 	}

@@ -236,7 +236,7 @@ func (p *proposer) cordonUnreachableNodes() {
 	}
 	if unasked > 0 {
 		p.warn("quarantine.unasked",
-			"The running pods of %d {node|nodes} could not be listed. Newer pods there are terminated without being recorded, old pods start without being suspended, and webhooks there are treated as down. Add nodes with `salvor init --host`.", unasked)
+			"The running pods of %d {node|nodes} could not be listed. Newer pods there are terminated without being recorded, old pods start without being suspended, and webhooks there count as down. Add nodes with `salvor setup init --host`.", unasked)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Running)) {
 		if _, known := p.in.Node(name); !known {

@@ -41,7 +41,7 @@ func checkCertificates(before, after setup.Item, now time.Time) error {
 	}
 	all, _ := pki.ParsePEM(data) // most files have none
 	if len(all) > 0 && now.After(all[0].NotAfter) {
-		return i18n.Errorf("the earlier certificate has expired; run `salvor certs renew`")
+		return i18n.Errorf("the earlier certificate has expired; run `salvor cluster certs renew`")
 	}
 	current, _ := pki.ParsePEM(before.Data)
 	if len(all) > 0 && len(current) > 0 && all[0].IsCA && current[0].IsCA && !bytes.Equal(before.Data, after.Data) {

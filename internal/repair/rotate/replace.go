@@ -90,7 +90,7 @@ func Replace(all []*HostFiles, bare []string, now time.Time) (c Change, err erro
 		}
 	}
 	if len(bare) == 0 && !slices.ContainsFunc(all, func(m *HostFiles) bool { return len(m.changedPaths) > 0 }) {
-		return c, i18n.Errorf("every CA is valid and has its key; `salvor certs renew` renews the certificates that they signed")
+		return c, i18n.Errorf("every CA is valid and has its key; `salvor cluster certs renew` renews the certificates that they signed")
 	}
 	err = c.addStages(all, func(m *HostFiles) error {
 		if !slices.Contains(bare, m.Host) {

@@ -45,7 +45,7 @@ func agreedControlPlane(all []*HostFiles, file func(*HostFiles) string) (first *
 		}
 		first = cmp.Or(first, m)
 		if !bytes.Equal(m.file(file(m)).Data, first.file(file(first)).Data) {
-			return nil, i18n.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor cases`)", file(m), first.Host, m.Host)
+			return nil, i18n.Errorf("%s differs between %s and %s: finish the case that changed it (`salvor case list`)", file(m), first.Host, m.Host)
 		}
 	}
 	if first == nil {
@@ -82,7 +82,7 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	if c.Old = parseCAs(first.file(first.CA).Data); len(c.Old) != 1 {
-		return c, i18n.Errorf("%s contains %d {CA|CAs}, expected one; if a rotation is already prepared, run `salvor certs rotate-ca complete`", first.CA, len(c.Old))
+		return c, i18n.Errorf("%s contains %d {CA|CAs}, expected one; if a rotation is already prepared, run `salvor cluster certs rotate-ca complete`", first.CA, len(c.Old))
 	}
 	ca, err := certs.NewCA(c.Old[0], now)
 	if err != nil {
@@ -93,7 +93,7 @@ func PrepareCA(all []*HostFiles, now time.Time) (c Change, err error) {
 		return c, err
 	}
 	c.Bundle, c.Warnings = append(certs.PEM(c.Old[0].Raw), ca.Cert...), []i18n.Text{i18n.New("warning.ca-prepared",
-		"Afterwards, issue certificates from the new CA to users and pipelines; admin.conf already has one. Then run `salvor certs rotate-ca complete`. Do not run `kubeadm upgrade` or `kubeadm join --control-plane` in between.")}
+		"Afterwards, issue certificates from the new CA to users and pipelines; admin.conf already has one. Then run `salvor cluster certs rotate-ca complete`. Do not run `kubeadm upgrade` or `kubeadm join --control-plane` in between.")}
 	err = c.addStages(all, func(m *HostFiles) error {
 		if slices.ContainsFunc(m.EtcdCAs, func(path string) bool { return containsCA(parseCAs(m.file(path).Data), c.Old[0]) }) {
 			return i18n.Errorf("etcd uses the same CA and cannot reload it while running")
@@ -120,7 +120,7 @@ func CompleteCA(all []*HostFiles, now time.Time) (c Change, err error) {
 	oldAndNew, key := parseCAs(first.file(first.CA).Data), first.file(first.nextCAPath()+".key")
 	signer, err := certs.NewSigner(first.file(first.nextCAPath()+".crt").Data, key.Data)
 	if err != nil || len(oldAndNew) != 2 || !oldAndNew[1].Equal(signer.Certificate) {
-		return c, i18n.Errorf("no rotation is prepared: run `salvor certs rotate-ca prepare` first")
+		return c, i18n.Errorf("no rotation is prepared: run `salvor cluster certs rotate-ca prepare` first")
 	}
 	c = Change{Old: oldAndNew[:1], Bundle: certs.PEM(oldAndNew[1].Raw), Since: key.Modified, Warnings: []i18n.Text{i18n.New("warning.ca-completed",
 		"Every client certificate signed by the old CA will stop working, and Salvor cannot tell who still has one. Restart pods that predate the rotation before the old CA expires or kubeadm renews apiserver.crt.")}}
@@ -153,7 +153,7 @@ func CompleteCA(all []*HostFiles, now time.Time) (c Change, err error) {
 
 // PrepareSAKey makes the API servers accept tokens signed by a new key, and then sign with it.
 func PrepareSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
-	first, _, err := saKeys(all, 1, i18n.Textf("if a rotation is already prepared, run `salvor certs rotate-sa-key complete`"))
+	first, _, err := saKeys(all, 1, i18n.Textf("if a rotation is already prepared, run `salvor cluster certs rotate-sa-key complete`"))
 	if err != nil {
 		return c, err
 	}
@@ -163,14 +163,14 @@ func PrepareSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
 	}
 	public, err := certs.PublicKey(private)
 	c.Warnings = []i18n.Text{i18n.New("warning.sa-prepared",
-		"Afterwards, issue new tokens to every client that uses one outside a pod. Then run `salvor certs rotate-sa-key complete`.")}
+		"Afterwards, issue new tokens to every client that uses one outside a pod. Then run `salvor cluster certs rotate-sa-key complete`.")}
 	err = cmp.Or(err, c.addStages(all, setOnControlPlanes(saPub, append(public, first.file(first.SAPub).Data...)), setOnControlPlanes(saKey, private)))
 	return c, err
 }
 
 // CompleteSAKey makes the API servers accept only the key that they sign with.
 func CompleteSAKey(all []*HostFiles, _ time.Time) (c Change, err error) {
-	first, public, err := saKeys(all, 2, i18n.Textf("run `salvor certs rotate-sa-key prepare` first"))
+	first, public, err := saKeys(all, 2, i18n.Textf("run `salvor cluster certs rotate-sa-key prepare` first"))
 	if err != nil {
 		return c, err
 	}

@@ -27,7 +27,7 @@ type Disk struct {
 func Bound(in *inventory.Inventory, id string, to Disk) (inventory.Claim, inventory.Volume, error) {
 	c, there := in.Claims[id]
 	if !there {
-		return c, inventory.Volume{}, i18n.Errorf("PVC %s not found: `salvor volumes` lists them as NAMESPACE/NAME", id)
+		return c, inventory.Volume{}, i18n.Errorf("PVC %s not found: `salvor workloads volumes` lists them as NAMESPACE/NAME", id)
 	}
 	i := slices.IndexFunc(in.Volumes, func(v inventory.Volume) bool { return v.Name == c.Volume })
 	if i < 0 {

@@ -28,7 +28,7 @@ func ChooseZone(nodes []inventory.Node, wanted, old string) (string, error) {
 	zones := slices.Sorted(maps.Keys(usable))
 	switch preferred := cmp.Or(wanted, old); {
 	case len(zones) == 0:
-		return "", i18n.Errorf("no zone has a Ready, schedulable node that could use the new disk: run `salvor nodes`")
+		return "", i18n.Errorf("no zone has a Ready, schedulable node that could use the new disk: run `salvor workloads nodes`")
 	case usable[preferred] > 0:
 		return preferred, nil
 	case wanted != "":

@@ -49,7 +49,7 @@ func Options(c cluster.VaultSFTP, config sshconfig.Config) (ssh.Options, error) 
 		config = sshconfig.Config{Home: config.Home}
 	}
 	h := cluster.Host{Name: c.Address, Address: c.Address, KnownHosts: c.KnownHosts}
-	if c.KnownHosts != "" { // Name is the argument in a suggested `salvor known-hosts accept`
+	if c.KnownHosts != "" { // Name is the argument in a suggested `salvor setup known-hosts accept`
 		h.Name += " --known-hosts " + c.KnownHosts
 	}
 	if c.Identity != "" {

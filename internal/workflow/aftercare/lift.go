@@ -52,7 +52,7 @@ func QuarantineInventory(ctx context.Context, w *workflow.Workflow, cfg cluster.
 	if slices.ContainsFunc(quarantine.StatusOf(in, time.Now()).Waves, func(h quarantine.Held) bool { return h.Wave != quarantine.Evictions }) {
 		return nil, incomplete
 	}
-	w.Progress.Print("volumes were not checked, because some storage or Velero resources cannot be listed; see `salvor volumes`")
+	w.Progress.Print("volumes were not checked, because some storage or Velero resources cannot be listed; see `salvor workloads volumes`")
 	return in, nil
 }
 
@@ -76,7 +76,7 @@ func controllerLeaderHosts(cfg cluster.Config, in *inventory.Inventory) (hosts [
 func CheckLifted(in *inventory.Inventory, waves ...quarantine.Wave) error {
 	for _, h := range quarantine.StatusOf(in, time.Now()).Waves {
 		if slices.Contains(waves, h.Wave) {
-			return i18n.Errorf("%s is in quarantine: run `salvor quarantine lift %[1]s` first", h.Wave)
+			return i18n.Errorf("%s is in quarantine: run `salvor workloads quarantine lift %[1]s` first", h.Wave)
 		}
 	}
 	return nil

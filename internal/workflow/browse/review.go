@@ -55,7 +55,7 @@ func (s *Server) serveReview(w http.ResponseWriter, r *http.Request, resource st
 			verb = a.Verb
 		}
 		allowed := slices.Contains(reads, verb)
-		status = authorizationv1.SubjectAccessReviewStatus{Allowed: allowed, Denied: !allowed, Reason: "salvor browse is read-only"}
+		status = authorizationv1.SubjectAccessReviewStatus{Allowed: allowed, Denied: !allowed, Reason: "salvor backup browse is read-only"}
 	}
 	document["status"] = status
 	respond(w, http.StatusCreated, document)

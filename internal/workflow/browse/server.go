@@ -49,7 +49,7 @@ func NewServer(ctx context.Context, s *objects.Source, token string) (*Server, e
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if subtle.ConstantTimeCompare([]byte(given), []byte(s.token)) != 1 {
-		fail(w, apierrors.NewUnauthorized("missing or invalid token: use the kubeconfig written by salvor browse"))
+		fail(w, apierrors.NewUnauthorized("missing or invalid token: use the kubeconfig written by salvor backup browse"))
 		return
 	}
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")

@@ -23,7 +23,7 @@ import (
 func PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
 	var v casefile.Verdict
 	if err := caseDir.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
-		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor verify %s` to verify it again", caseDir.Dir)
+		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor cluster verify %s` to verify it again", caseDir.Dir)
 	}
 	if err := verifyBeforeCleanup(ctx, fleet, caseDir, p); err != nil {
 		return plan.Plan{}, err
@@ -40,7 +40,7 @@ func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile
 	}
 	v, err := workflow.VerifyUntilPassed(ctx, fleet, caseDir, p, workflow.SteadyTimeout)
 	if err == nil && !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {
-		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor cluster verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
 	return err
 }
@@ -91,7 +91,7 @@ func PlanForget(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, c 
 	if len(fetchedPaths) == 0 {
 		err := c.missing
 		if err == nil {
-			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor cases` lists all cases")
+			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor case list` lists all cases")
 		}
 		for _, name := range slices.Sorted(maps.Keys(unreachable)) {
 			out.Print("host %s is unreachable and may still hold files of this case: %v", name, unreachable[name])
@@ -121,7 +121,7 @@ func checkUnstarted(ctx context.Context, fleet *rpc.Fleet, name string, fetchedP
 		}
 		if entries, err := casefile.ParseJournal(b); err != nil || casefile.Begun(entries) {
 			return i18n.WithHint(errors.Join(i18n.Errorf("case %s was started from another host, according to the mirror on %s, so nothing was deleted", name, host), err),
-				"continue it with `salvor resume %s`", name)
+				"continue it with `salvor case resume %s`", name)
 		}
 	}
 	return nil

@@ -102,7 +102,7 @@ func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found
 	}
 	i := slices.IndexFunc(lines, func(l Line) bool { return l.Name == found && l.Err == nil })
 	if i < 0 {
-		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor cases` lists all cases; `salvor recover` starts a new one")
+		return "", "", i18n.WithHint(i18n.Errorf("no interrupted case found, locally or on any host"), "`salvor case list` lists all cases; `salvor recover` starts a new one")
 	}
 	return found, lines[i].Mirrors[0], nil
 }
@@ -123,7 +123,7 @@ func onlyInterrupted(lines []Line) (string, error) {
 	if len(names) <= 1 {
 		return cmp.Or(names...), nil
 	}
-	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d {case was|cases were} interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor resume %s`", names[len(names)-1])
+	return "", i18n.WithHint(workflow.Usage(i18n.Errorf("%d {case was|cases were} interrupted: %s", len(names), strings.Join(names, ", "))), "specify one, for example `salvor case resume %s`", names[len(names)-1])
 }
 
 func configuredFleet(w *workflow.Workflow) (*rpc.Fleet, error) {

@@ -34,7 +34,7 @@ func Open(w *workflow.Workflow, arg string) (casefile.Directory, error) {
 	if info, err := os.Stat(filepath.Join(w.Cases, arg)); err == nil && info.IsDir() {
 		return casefile.Open(filepath.Join(w.Cases, arg))
 	}
-	return casefile.Directory{}, i18n.WithHint(i18n.Errorf("case %s: %w, either as a path or below %s", arg, fs.ErrNotExist, w.Cases), "`salvor cases` lists all cases, including those mirrored on the hosts")
+	return casefile.Directory{}, i18n.WithHint(i18n.Errorf("case %s: %w, either as a path or below %s", arg, fs.ErrNotExist, w.Cases), "`salvor case list` lists all cases, including those mirrored on the hosts")
 }
 
 func absolute(path string) string {

@@ -117,7 +117,7 @@ func CheckDeferred(p plan.Plan) error {
 		return err
 	}
 	if state, err := standby.DirOf(p.Config.LocalHost(), primary.Cluster).Read(); err != nil || state.Case != p.Case {
-		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this host has no record of a fence for it", ErrClosed), "run `salvor standby` on the host that stores the copy"))
+		return cmp.Or(err, i18n.WithHint(i18n.Errorf("%w: this host has no record of a fence for it", ErrClosed), "run `salvor cluster standby` on the host that stores the copy"))
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func ToResume(ctx context.Context, w *workflow.Workflow, name, from string) (str
 	_, openErr := Open(w, name)
 	switch {
 	case name == "" && from != "":
-		return "", workflow.Usage(i18n.Errorf("--mirror needs the name of a case: `salvor cases` lists them"))
+		return "", workflow.Usage(i18n.Errorf("--mirror needs the name of a case: `salvor case list` lists them"))
 	case name == "":
 		name, from, err = interruptedCase(ctx, w)
 	case from == "" && errors.Is(openErr, fs.ErrNotExist) && filepath.Base(name) == name:
@@ -100,7 +100,7 @@ func fetchCaseMirror(ctx context.Context, w *workflow.Workflow, from, name strin
 			continue // the case of a task has no facts
 		}
 		if err != nil {
-			return i18n.WithHint(err, "`salvor cases` lists the mirrors on each host")
+			return i18n.WithHint(err, "`salvor case list` lists the mirrors on each host")
 		}
 		docs[doc] = b
 	}
@@ -112,7 +112,7 @@ func fetchCaseMirror(ctx context.Context, w *workflow.Workflow, from, name strin
 func saveMirror(w *workflow.Workflow, name string, docs map[string][]byte) error {
 	final := filepath.Join(w.Cases, name)
 	if _, err := os.Lstat(final); !errors.Is(err, fs.ErrNotExist) {
-		return i18n.WithHint(errors.Join(i18n.Errorf("case directory %s: %w", final, fs.ErrExist), err), "the case already exists locally: run `salvor resume %s` without --mirror", name)
+		return i18n.WithHint(errors.Join(i18n.Errorf("case directory %s: %w", final, fs.ErrExist), err), "the case already exists locally: run `salvor case resume %s` without --mirror", name)
 	}
 	caseDir, err := casefile.Create(w.Cases, partialCasePrefix+name+"-"+workflow.RandomHex(4))
 	if err != nil {

@@ -65,7 +65,7 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 	}
 	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind)})
 	if errors.Is(err, plan.ErrIrreversible) {
-		err = i18n.WithHint(err, "the cluster is running: `salvor resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
+		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
 	}
 	return undo, err
 }
@@ -110,7 +110,7 @@ func checkOldDataExists(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, effe
 		}
 		if gone {
 			return i18n.WithHint(i18n.Errorf("case %s %w: %s on %s no longer exists", p.Case, plan.ErrIrreversible, a.To, s.Host),
-				"`salvor cleanup` may have deleted it; `salvor diagnose` shows what the cluster needs now")
+				"`salvor case cleanup` may have deleted it; `salvor diagnose` shows what the cluster needs now")
 		}
 	}
 	return nil
@@ -130,7 +130,7 @@ func checkWALsComplete(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, unrea
 		}
 		if gone != action.Yes {
 			return i18n.WithHint(i18n.Errorf("case %s %w: only part of the WAL in %s on %s was moved aside", p.Case, plan.ErrIrreversible, a.From, s.Host),
-				"run `salvor resume` to finish the move, then roll the case back")
+				"run `salvor case resume` to finish the move, then roll the case back")
 		}
 	}
 	return nil
@@ -230,7 +230,7 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 		return nil
 	}
 	// A takeover can be undone only once no load balancer routes to the standby any more.
-	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor balancer --force --config %s`", p.Config.Standby.Of))
+	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor cluster balancer --force --config %s`", p.Config.Standby.Of))
 	primary, err := config.Load(backup.Expand(p.Config.Standby.Of))
 	if err != nil {
 		return err

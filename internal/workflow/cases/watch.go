@@ -40,7 +40,7 @@ type Status struct {
 	forTheseHosts bool
 }
 
-// Summary returns the state that `salvor cases` shows, which does not consider Running.
+// Summary returns the state that `salvor case list` shows, which does not consider Running.
 func (s Status) Summary() Line {
 	switch {
 	case s.Err != nil:
@@ -51,7 +51,7 @@ func (s Status) Summary() Line {
 	return Line{Name: s.Name, State: stateOf(s.Case)}
 }
 
-// Applicable reports whether the case has a saved plan that `salvor apply` would run on this cluster.
+// Applicable reports whether the case has a saved plan that `salvor case apply` would run on this cluster.
 // That command takes the hosts from the plan, and not from salvor.yaml.
 func (s Status) Applicable() bool {
 	return s.Summary().State == statePlanned && s.forTheseHosts && !s.Running && s.Plan.Undoes == ""

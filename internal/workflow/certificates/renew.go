@@ -93,7 +93,7 @@ func renewalRefusal(d certs.Decision, now diagnose.Diagnosis) error {
 	}
 	for _, f := range now.Findings {
 		if f.Code == rules.LeftDisabled && len(d.Tasks) > 0 {
-			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text), "find the case with `salvor cases`, resume it or roll it back, then renew")
+			return i18n.WithHint(i18n.Errorf("%w: %s", plan.ErrRefused, f.Text), "find the case with `salvor case list`, resume it or roll it back, then renew")
 		}
 	}
 	return nil
@@ -104,11 +104,11 @@ func renewalRefusal(d certs.Decision, now diagnose.Diagnosis) error {
 func noneDue(unseen, left int) error {
 	switch {
 	case unseen > 0:
-		return i18n.WithHint(i18n.Errorf("%w: no certificate is due on the hosts that responded", workflow.ErrUnobserved), "`salvor certs` lists all certificates")
+		return i18n.WithHint(i18n.Errorf("%w: no certificate is due on the hosts that responded", workflow.ErrUnobserved), "`salvor cluster certs` lists all certificates")
 	case left > 0:
-		return i18n.WithHint(i18n.Errorf("%w: the certificates that are due were skipped for the reasons above", plan.ErrRefused), "`salvor certs` lists all certificates")
+		return i18n.WithHint(i18n.Errorf("%w: the certificates that are due were skipped for the reasons above", plan.ErrRefused), "`salvor cluster certs` lists all certificates")
 	}
-	return i18n.WithHint(ErrNoneDue, "`salvor certs` lists all certificates")
+	return i18n.WithHint(ErrNoneDue, "`salvor cluster certs` lists all certificates")
 }
 
 // restartMode restarts components one by one while an API server is serving, all at once if none is

@@ -79,7 +79,7 @@ func checkAllNodesKnown(ctx context.Context, fleet *rpc.Fleet, in *inventory.Inv
 	for _, n := range in.Nodes {
 		_, isControlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
 		if (kubelets || isControlPlane) && !slices.ContainsFunc(fleet.Config.Kubernetes.Nodes, func(k cluster.Node) bool { return k.NodeName() == n.Name }) {
-			return i18n.Errorf("node %s is not in salvor.yaml and would be locked out: add it (`salvor init --host`), or delete the node", n.Name)
+			return i18n.Errorf("node %s is not in salvor.yaml and would be locked out: add it (`salvor setup init --host`), or delete the node", n.Name)
 		}
 	}
 	for _, h := range fleet.Hosts() {
@@ -166,7 +166,7 @@ func PlanNewCA(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, from
 // them or none.
 func hostsWithoutKeys(ctx context.Context, fleet *rpc.Fleet, all []*rotate.HostFiles, haveSnapshot bool) (keyless []string, err error) {
 	if h, err := fleet.API(ctx); err == nil {
-		return nil, i18n.Errorf("the API server on %s is working: use `salvor certs rotate-ca prepare` to change the CA without an outage", h.Name)
+		return nil, i18n.Errorf("the API server on %s is working: use `salvor cluster certs rotate-ca prepare` to change the CA without an outage", h.Name)
 	}
 	hostWithKeys := ""
 	for _, m := range all {

@@ -136,7 +136,7 @@ func DescribeFailed(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	}
 	i := slices.IndexFunc(all.Nodes, func(m nodehealth.NodeStatus) bool { return m.Name == name })
 	if i < 0 {
-		return plan.FailedNode{}, all, workflow.Usage(i18n.Errorf("the cluster has no node %q: `salvor nodes` lists them", name))
+		return plan.FailedNode{}, all, workflow.Usage(i18n.Errorf("the cluster has no node %q: `salvor workloads nodes` lists them", name))
 	}
 	d := plan.FailedNode{NodeStatus: all.Nodes[i], Kubelet: all.objects.Nodes[i].Kubelet, Gone: all.signs.Gone[name]}
 	for _, n := range fleet.Config.Kubernetes.Nodes {

@@ -108,7 +108,7 @@ func expiringBefore(all []certs.HostReport, restart time.Time) (out []i18n.Text)
 		})
 		if i >= 0 {
 			out = append(out, i18n.New("power.certificate",
-				"%s: %s expires on %s, before the planned power-on. Run `salvor certs renew --within %dd`.",
+				"%s: %s expires on %s, before the planned power-on. Run `salvor cluster certs renew --within %dd`.",
 				m.Host, m.Certificates[i].Source, m.Certificates[i].NotAfter.Format(time.DateOnly), int(time.Until(restart).Hours()/24)+1))
 		}
 	}
@@ -191,7 +191,7 @@ func PlanReboot(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, gra
 		case !cfg.IsRemote(h):
 			return plan.Plan{}, i18n.Errorf("%w: %s is the local host; run the command from another host", plan.ErrRefused, h)
 		case len(others) <= len(cfg.Members)/2:
-			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor power off` and `salvor power on`", plan.ErrRefused, h)
+			return plan.Plan{}, i18n.Errorf("%w: etcd has no quorum without %s; use `salvor cluster power off` and `salvor cluster power on`", plan.ErrRefused, h)
 		}
 	}
 	s, _, objections := observeForStop(ctx, w, fleet, StopOptions{Grace: grace, Until: time.Now().Add(time.Hour)}, hosts)
@@ -242,7 +242,7 @@ func AwaitOff(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, case
 	for end := time.Now().Add(3 * time.Minute); err == nil && wait.Sleep(ctx, time.Second) == nil; {
 		up := remoteHostsStillOn(ctx, fleet)
 		if len(up) == 0 && ctx.Err() == nil {
-			out.Print("%s", i18n.New("power.off", "The hosts are shutting down. Run `salvor power on` to start them again."))
+			out.Print("%s", i18n.New("power.off", "The hosts are shutting down. Run `salvor cluster power on` to start them again."))
 			break
 		} else if time.Now().After(end) {
 			return i18n.Errorf("%w: hosts still running: %s", workflow.ErrVerdict, strings.Join(up, ", "))

@@ -44,13 +44,13 @@ func (s *Setup) prepareDeployment(a *plan.ManagedAgent, want agentsetup.Deployme
 	}
 	if s.Config.Drill.Schedule != "" {
 		s.warnings = append(s.warnings, i18n.New("warning.no-drills-in-pod",
-			"The Deployment runs no drills. Run `salvor drill` on this machine."))
+			"The Deployment runs no drills. Run `salvor backup drill` on this machine."))
 	}
 	if isServiceURL(s.secrets[webhookFile]) {
 		a.TestAlert = false
 		s.warnings = append(s.warnings, i18n.New("warning.webhook-in-cluster",
 			"The webhook is inside the cluster, so no test alert is sent. To send one: %s",
-			"kubectl -n salvor exec deployment/salvor-agent -- /salvor agent --test-webhook"))
+			"kubectl -n salvor exec deployment/salvor-agent -- /salvor setup agent --test-webhook"))
 	}
 	staged := []bundle.File{{Data: want.Encode()}}
 	if len(s.deployed.Files) > 0 {

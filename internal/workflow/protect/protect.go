@@ -114,7 +114,7 @@ func checkOneAgentPerMachine(agents []plan.Agent) error {
 		return i18n.Errorf("all control plane hosts in salvor.yaml are marked as gone")
 	case len(local) > 1:
 		return i18n.WithHint(i18n.Errorf("hosts %s and %s are both this machine, which can have only one installed agent", local[0].Host.Name, local[1].Host.Name),
-			"run `salvor agent` yourself (docs/guides/backups.md)")
+			"run `salvor setup agent` yourself (docs/guides/backups.md)")
 	}
 	return nil
 }

@@ -65,8 +65,8 @@ first set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY):
 
   The nodes were reinstalled:   first salvor vault put-back
   A node is lost for good:      add --gone NAME
-  The recovery was interrupted: salvor resume
-  After the recovery:           salvor quarantine show
+  The recovery was interrupted: salvor case resume
+  After the recovery:           salvor workloads quarantine show
   No salvor binary at hand:     each node has %[8]s
 `, name, key, place,
 		strings.Join(locations, "\n  "), cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
@@ -106,7 +106,7 @@ Otherwise delete nothing. Salvor shows each plan before it asks you.
   Restore a namespace:        salvor undelete --all-in NAMESPACE --source vault:newest --identity KEY
   Use an older backup:        add --at TIME, with a time before the loss
   Replace a lost cluster:     as below, with --all --mode replacement instead of --all-in
-  After an interruption:      salvor resume
+  After an interruption:      salvor case resume
 
 Without that file, or to restore into a new cluster (for S3, first set
 AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add profile=NAME to the target):

@@ -1,4 +1,4 @@
-// Package readiness gathers the input of `salvor audit`, which engine/audit grades, and exports the
+// Package readiness gathers the input of `salvor cluster audit`, which engine/audit grades, and exports the
 // images and binaries that an offline recovery needs.
 package readiness
 

@@ -63,7 +63,7 @@ func (g Gate) Wait(ctx context.Context, report func(i18n.Text)) error {
 
 func gateFailed(err error) error {
 	return i18n.WithHint(i18n.Errorf("the gate cannot query the standby, so this host's control plane is starting unprotected: %w", err),
-		"if the standby has taken over, power off this host now; run `salvor standby` at the standby's site to find out\n"+
+		"if the standby has taken over, power off this host now; run `salvor cluster standby` at the standby's site to find out\n"+
 			"otherwise set --kubeconfig to a file that the standby accepts, and run `systemctl restart salvor-gate`")
 }
 

@@ -149,13 +149,13 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 	out.Behind, out.Stale = age.Seconds(), age > s.Primary.Objectives.RPO.Or(24*time.Hour)+s.refreshInterval()
 	identity, err := backup.Identity(ctx, fleet)
 	if err != nil || identity.KubeSystemUID == "" {
-		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor cases` shows whether a takeover was interrupted")
+		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor case list` shows whether a takeover was interrupted")
 	}
 	out.identified = true
 	out.Serves = identity.KubeSystemUID == out.KubeSystemUID
 	if out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
-			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor resume %s`", out.Case)
+			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor case resume %s`", out.Case)
 		}
 		return out, nil
 	}
@@ -221,5 +221,5 @@ func ServingText() i18n.Text {
 }
 
 func noCopyText() i18n.Text {
-	return i18n.New("standby.no-copy", "This host has no copy. Run `salvor standby follow` to maintain one.")
+	return i18n.New("standby.no-copy", "This host has no copy. Run `salvor cluster standby follow` to maintain one.")
 }

@@ -193,7 +193,7 @@ func (s *Standby) PlanUnfence(ctx context.Context, caseName string) (plan.Plan, 
 	case !now.identified:
 		return plan.Plan{}, workflow.Refuse(now.Obstacles)
 	case now.Serves:
-		return plan.Plan{}, i18n.WithHint(workflow.Refuse([]i18n.Text{ServingText()}), "two control planes must never serve the same cluster: undo the takeover with `salvor rollback` first")
+		return plan.Plan{}, i18n.WithHint(workflow.Refuse([]i18n.Text{ServingText()}), "two control planes must never serve the same cluster: undo the takeover with `salvor case rollback` first")
 	}
 	return plan.Unfence(s.Primary, caseName)
 }

@@ -64,7 +64,7 @@ func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() t
 	case code != 0: // another process has its address
 		return Check{Problem, i18n.ErrorText(err), nextProtect}
 	case cfg.Managed.Agent == cluster.AgentManual:
-		return Check{Problem, stopped, "salvor agent --config " + cmdline.QuoteShell(agentConfig)}
+		return Check{Problem, stopped, "salvor setup agent --config " + cmdline.QuoteShell(agentConfig)}
 	}
 	return Check{Problem, stopped, "systemctl restart salvor-agent"}
 }

@@ -164,7 +164,7 @@ func checkContents(m catalog.Manifest) (all []Check) {
 		if n.Code == bundle.MissingEncryption || n.Code == bundle.WrongEncryption || n.Code == catalog.ResourceUnread {
 			state = Problem
 		}
-		all = append(all, Check{state, backup.NoteText(n), "salvor audit"})
+		all = append(all, Check{state, backup.NoteText(n), "salvor cluster audit"})
 	}
 	return all
 }

@@ -55,7 +55,7 @@ func checkCertificates(hosts []certs.HostReport) Certificates {
 		if !first.Expires.IsZero() {
 			text = i18n.Join([]i18n.Text{text, first.Text}, "; ")
 		}
-		concerns = append(concerns, Check{Unknown, text, "salvor certs"})
+		concerns = append(concerns, Check{Unknown, text, "salvor cluster certs"})
 	}
 	first.Check = worst(append([]Check{first.Check}, concerns...)...)
 	return first
@@ -88,7 +88,7 @@ func checkExpiry(h certs.HostReport, c cluster.Certificate) Check {
 	case state == pki.Expired:
 		return Check{Problem, i18n.Textf("expired %s ago (%s on %s)", i18n.Ago(-left), name, h.Host), renew}
 	case state == pki.NotYetValid:
-		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor certs"}
+		return Check{Problem, i18n.Textf("not valid yet (%s on %s)", name, h.Host), "salvor cluster certs"}
 	case urgency == cluster.Imminent:
 		return Check{Problem, expires, renew}
 	case urgency >= cluster.Due:

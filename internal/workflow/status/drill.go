@@ -28,7 +28,7 @@ func readDrill(ctx context.Context, v *backup.Vault, name string) (last drill.Re
 }
 
 func checkDrill(last cluster.Known[drill.Record], down []string, now time.Time) Drill {
-	const history = "salvor drill --history"
+	const history = "salvor backup drill --history"
 	r := last.Value
 	d, ago := Drill{At: r.At}, age(r.At, now)
 	switch {

@@ -27,7 +27,7 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	case d.Scenario != diagnose.Healthy:
 		h.Check = Check{Problem, d.Summary, nextDiagnose}
 		// A command that chooses a source or an address needs the reasons in the full diagnosis.
-		if d.Next == "salvor recover" || d.Next == "salvor resume" {
+		if d.Next == "salvor recover" || d.Next == "salvor case resume" {
 			h.Next = d.Next
 		}
 	case critical >= 0:

@@ -46,7 +46,7 @@ func readQuarantine(ctx context.Context, fleet *rpc.Fleet, o workflow.Observatio
 
 // checkQuarantine judges the open waves. The zero value means that there is no API server to ask.
 func checkQuarantine(waves cluster.Known[[]string]) Quarantine {
-	const next = "salvor quarantine show"
+	const next = "salvor workloads quarantine show"
 	q := Quarantine{Waves: waves.Value}
 	switch {
 	case waves.Why != "":

@@ -124,7 +124,7 @@ const (
 	nextProtect  = "salvor protect"
 	nextDiagnose = "salvor diagnose"
 	nextBackup   = "salvor backup --prove"
-	nextDrill    = "salvor drill"
+	nextDrill    = "salvor backup drill"
 	nextVault    = "salvor vault status"
 )
 

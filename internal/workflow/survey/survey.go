@@ -1,5 +1,5 @@
 // Package survey finds out what runs on a set of hosts and which cluster they hold, for `salvor
-// init` and the commands that work without salvor.yaml.
+// setup init` and the commands that work without salvor.yaml.
 package survey
 
 import (
@@ -136,7 +136,7 @@ func (s surveyor) inspect(ctx context.Context, from, h cluster.Host) discover.Su
 	return discover.Surveyed{Host: machine.Host, Found: found, Err: err}
 }
 
-// Identify observes a cluster for `salvor init`. It returns the identity that the members hold,
+// Identify observes a cluster for `salvor setup init`. It returns the identity that the members hold,
 // and the observation. Hosts that did not respond during discovery are not waited for again.
 func Identify(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (cluster.RecordedIdentity, workflow.Observation, error) {
 	if cfg.Managed != nil {

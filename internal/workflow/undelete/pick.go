@@ -257,7 +257,7 @@ func (p Pool) notFound(what i18n.Text) *SelectionError {
 	}
 	if p.Since.IsZero() {
 		return &SelectionError{i18n.Textf("no %s in %s", what, p.What),
-			i18n.Textf("`salvor browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
+			i18n.Textf("`salvor backup browse SOURCE` shows the contents of a source; `salvor vault ls` lists other backups")}
 	}
 	return &SelectionError{i18n.Textf("no %s in %s, which goes back to about %s", what, p.What, p.Since.Local().Format("15:04:05")),
 		i18n.Textf("`salvor undelete` lists what was deleted since then; `--source vault:newest` searches the newest backup")}

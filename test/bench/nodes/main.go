@@ -1,4 +1,4 @@
-// Command nodes measures `salvor diagnose` and `salvor plan` on a large cluster that has lost two of
+// Command nodes measures `salvor diagnose` and `salvor case plan` on a large cluster that has lost two of
 // its three etcd disks, and prints the results as JSON. The binary is real. The hosts are simulated
 // by SSH servers on loopback addresses, which already have the binary and answer immediately.
 //

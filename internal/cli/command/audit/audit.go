@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
-// Command returns `salvor audit`.
+// Command returns `salvor cluster audit`.
 func Command(sess *session.Session) *cobra.Command {
 	var golden, failOn string
 	c := &cobra.Command{

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
-// RunbookCommand returns `salvor runbook`.
+// RunbookCommand returns `salvor cluster runbook`.
 func RunbookCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "runbook",

@@ -16,13 +16,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// ApplyCommand returns `salvor apply`.
+// ApplyCommand returns `salvor case apply`.
 func ApplyCommand(sess *session.Session) *cobra.Command {
 	var approval caserun.Approval
 	c := &cobra.Command{
 		Use:   "apply CASE",
 		Short: "Run a saved plan, unless the cluster has changed",
-		Long: `Run the plan that "salvor plan" saved in CASE. The cluster is observed again
+		Long: `Run the plan that "salvor case plan" saved in CASE. The cluster is observed again
 first. If the plan no longer matches it, nothing is changed and the exit code is 12.`,
 		Args: cobra.ExactArgs(1),
 	}
@@ -37,10 +37,10 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 			return err
 		}
 		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil || casefile.Begun(entries) {
-			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", directory.Name()), err), "run `salvor resume %s` to continue it", directory.Dir)
+			return i18n.WithHint(errors.Join(i18n.Errorf("case %s has already been started", directory.Name()), err), "run `salvor case resume %s` to continue it", directory.Dir)
 		}
 		if p.Undoes != "" {
-			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes), "run `salvor rollback %s` to make a new plan", p.Undoes)
+			return i18n.WithHint(i18n.Errorf("case %s is itself the rollback or cleanup of %s", directory.Name(), p.Undoes), "run `salvor case rollback %s` to make a new plan", p.Undoes)
 		}
 		fleet, err := sess.Workflow().Fleet(p.Config)
 		if err != nil {

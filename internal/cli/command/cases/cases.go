@@ -17,13 +17,13 @@ type ListDocument struct {
 	Cases []cases.Line `json:"cases"`
 }
 
-// ListCommand returns `salvor cases`.
+// ListCommand returns `salvor case list`.
 func ListCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "cases",
 		Short: "List local cases and their mirrors on the hosts",
 		Long: `List every case with its state. The list also shows the hosts that still store a
-backup that was fetched for a case. Run "salvor cleanup CASE" to remove it.`,
+backup that was fetched for a case. Run "salvor case cleanup CASE" to remove it.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			lines, err := cases.List(c.Context(), sess.Workflow())

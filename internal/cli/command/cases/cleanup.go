@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// CleanupCommand returns `salvor cleanup`.
+// CleanupCommand returns `salvor case cleanup`.
 func CleanupCommand(sess *session.Session) *cobra.Command {
 	var approval caserun.Approval
 	c := &cobra.Command{

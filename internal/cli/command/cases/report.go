@@ -8,7 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// ReportCommand returns `salvor report`.
+// ReportCommand returns `salvor case report`.
 func ReportCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "report CASE",

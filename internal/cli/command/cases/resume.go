@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// ResumeCommand returns `salvor resume`.
+// ResumeCommand returns `salvor case resume`.
 func ResumeCommand(sess *session.Session) *cobra.Command {
 	var from string
 	c := &cobra.Command{
@@ -50,7 +50,7 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
 			return err
 		} else if !casefile.Accepted(entries) {
-			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor apply %s` to approve and run it", directory.Dir)
+			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor case apply %s` to approve and run it", directory.Dir)
 		}
 		fleet, err := w.Fleet(p.Config)
 		if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// RollbackCommand returns `salvor rollback`.
+// RollbackCommand returns `salvor case rollback`.
 func RollbackCommand(sess *session.Session) *cobra.Command {
 	var approval caserun.Approval
 	c := &cobra.Command{

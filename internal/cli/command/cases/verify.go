@@ -21,14 +21,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/health"
 )
 
-// verifyOptions holds the flags of `salvor verify`.
+// verifyOptions holds the flags of `salvor cluster verify`.
 type verifyOptions struct {
 	duration, every time.Duration
 	canary          bool
 	caserun.TaskFlags
 }
 
-// VerifyCommand returns `salvor verify`.
+// VerifyCommand returns `salvor cluster verify`.
 func VerifyCommand(sess *session.Session) *cobra.Command {
 	var opts verifyOptions
 	c := &cobra.Command{

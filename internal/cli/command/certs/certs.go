@@ -1,4 +1,4 @@
-// Package certs implements `salvor certs`, which lists, renews and rotates certificates.
+// Package certs implements `salvor cluster certs`, which lists, renews and rotates certificates.
 package certs
 
 import (
@@ -17,13 +17,13 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// listOptions holds the flags of `salvor certs`.
+// listOptions holds the flags of `salvor cluster certs`.
 type listOptions struct {
 	failOn  string
 	timeout time.Duration
 }
 
-// Command returns `salvor certs`.
+// Command returns `salvor cluster certs`.
 func Command(sess *session.Session) *cobra.Command {
 	var opts listOptions
 	c := &cobra.Command{
@@ -39,7 +39,7 @@ The exit code is 3 if a certificate is invalid, unreadable, not loaded, or expir
 within --within. Use -o prometheus to get metrics.`,
 		Args: cobra.NoArgs,
 	}
-	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor certs\")", Long: c.Long, Args: cobra.NoArgs}
+	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor cluster certs\")", Long: c.Long, Args: cobra.NoArgs}
 	for _, each := range []*cobra.Command{c, list} {
 		each.Flags().StringVar(&opts.failOn, "within", "", "also exit with 3 if a certificate expires within this `DURATION`, such as 30d or 12h")
 		flags.Alias(each, "within", "fail-on")

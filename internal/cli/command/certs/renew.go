@@ -29,7 +29,7 @@ needed. CAs are never renewed, and etcd's data is not touched.
 
 The old files are moved aside, and only components that do not reload certificates
 are restarted. The plan is shown for approval and saved as a case, so
-"salvor resume" and "salvor rollback" work on it.
+"salvor case resume" and "salvor case rollback" work on it.
 
 k3s issues its own certificates, so its servers and agents are restarted: the
 servers one at a time if they have a quorum, and otherwise all at once.`,

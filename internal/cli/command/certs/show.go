@@ -61,7 +61,7 @@ func showCerts(ui *console.UI, reports []certs.HostReport, sum Summary, failOn s
 		ui.Printf("For the CA that is due: %s\n", next)
 	}
 	if sum.Untrusted > 0 || needsRenewal(reports, failOn) {
-		return ui.Linef("Next: salvor certs renew")
+		return ui.Linef("Next: salvor cluster certs renew")
 	}
 	return nil
 }

@@ -116,11 +116,11 @@ func (opts diagnoseOptions) validate(sess *session.Session) error {
 	case opts.from != "" && opts.observe.Discovers():
 		return exit.Usagef("--case reads saved observations and cannot be combined with --host, --name or SSH flags")
 	case opts.observe.Managed.IsSet() && (opts.save || opts.from != ""):
-		return exit.Usagef("--kubeconfig and --context cannot be combined with --case or --save; `salvor init --kubeconfig FILE` writes salvor.yaml")
+		return exit.Usagef("--kubeconfig and --context cannot be combined with --case or --save; `salvor setup init --kubeconfig FILE` writes salvor.yaml")
 	case opts.save && (opts.watch || opts.from != ""):
 		return exit.Usagef("--save cannot be combined with --watch or --case")
 	case opts.save && sess.ConfigFile() != "":
-		return exit.Usagef("--save: %s is already the configuration; use `salvor init --to FILE` to write another", sess.ConfigFile())
+		return exit.Usagef("--save: %s is already the configuration; use `salvor setup init --to FILE` to write another", sess.ConfigFile())
 	case opts.watch && sess.UI.Format != "text":
 		return exit.Usagef("--watch supports only text output")
 	case opts.every < time.Second:

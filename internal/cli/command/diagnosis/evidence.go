@@ -21,7 +21,7 @@ type EvidenceDocument struct {
 	Pack string `json:"pack"`
 }
 
-// EvidenceCommand returns `salvor evidence`.
+// EvidenceCommand returns `salvor case evidence`.
 func EvidenceCommand(sess *session.Session) *cobra.Command {
 	var out string
 	c := &cobra.Command{

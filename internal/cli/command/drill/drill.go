@@ -1,4 +1,4 @@
-// Package drill implements `salvor drill`, which times the restore of a backup.
+// Package drill implements `salvor backup drill`, which times the restore of a backup.
 package drill
 
 import (
@@ -35,7 +35,7 @@ type Drills struct {
 	Drills []drill.Record `json:"drills"`
 }
 
-// options holds the flags of `salvor drill`.
+// options holds the flags of `salvor backup drill`.
 type options struct {
 	programs  string
 	scenarios []string
@@ -44,7 +44,7 @@ type options struct {
 	vault     flags.Vault
 }
 
-// Command returns `salvor drill`.
+// Command returns `salvor backup drill`.
 func Command(sess *session.Session) *cobra.Command {
 	var o options
 	c := &cobra.Command{
@@ -191,7 +191,7 @@ func showDrills(ui *console.UI, all []drill.Record) error {
 	case ui.IsJSON():
 		return ui.JSON("Drills", Drills{all})
 	case len(all) == 0:
-		return ui.Linef("No drill has run yet. Run `salvor drill`.")
+		return ui.Linef("No drill has run yet. Run `salvor backup drill`.")
 	}
 	t := report.Table{Head: []string{
 		ui.Sprintf("time (UTC)"), ui.Sprintf("host"), ui.Sprintf("RTO"),

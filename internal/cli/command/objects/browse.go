@@ -23,7 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// BrowseCommand returns `salvor browse`.
+// BrowseCommand returns `salvor backup browse`.
 func BrowseCommand(sess *session.Session) *cobra.Command {
 	var s flags.Source
 	c := &cobra.Command{
@@ -42,7 +42,7 @@ setting and wait. Object ages are relative to the source's point in time.
 	c.RunE = func(c *cobra.Command, args []string) error {
 		command := args[1:]
 		if len(command) > 0 && c.ArgsLenAtDash() != 1 {
-			return i18n.WithHint(exit.Usagef("the command must come after --"), "for example: `salvor browse vault:newest -- kubectl get pods -A`")
+			return i18n.WithHint(exit.Usagef("the command must come after --"), "for example: `salvor backup browse vault:newest -- kubectl get pods -A`")
 		}
 		if len(command) > 0 {
 			path, err := exec.LookPath(command[0])

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
-// exportOptions holds the flags of `salvor export`.
+// exportOptions holds the flags of `salvor backup export`.
 type exportOptions struct {
 	source     flags.Source
 	export     export.Options
@@ -25,7 +25,7 @@ type exportOptions struct {
 	recipients []string
 }
 
-// ExportCommand returns `salvor export`.
+// ExportCommand returns `salvor backup export`.
 func ExportCommand(sess *session.Session) *cobra.Command {
 	var o exportOptions
 	c := &cobra.Command{

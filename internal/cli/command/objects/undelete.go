@@ -59,7 +59,7 @@ With KIND/NAME, KIND, -l, --all-in or --all, restore objects together with every
 they refer to, such as their namespace, CRD, Secrets and PVCs. Owner references are
 relinked, volumes are bound again, and objects that controllers create are left to the
 controllers. The plan comes from a server-side dry run. It is shown for approval and
-saved as a case, so "salvor resume" and "salvor rollback" work on it.
+saved as a case, so "salvor case resume" and "salvor case rollback" work on it.
 
 In another cluster, objects that could act on the source's volumes, addresses or cloud
 resources are held back. --mode copy also gives the PVCs new volumes. --mode replacement

@@ -1,4 +1,4 @@
-// Package power implements `salvor power`, which shuts down, starts and reboots the cluster.
+// Package power implements `salvor cluster power`, which shuts down, starts and reboots the cluster.
 package power
 
 import (
@@ -23,7 +23,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/power"
 )
 
-// Command returns `salvor power`.
+// Command returns `salvor cluster power`.
 func Command(sess *session.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "power",
@@ -68,7 +68,7 @@ planned restart.`,
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		foundWorkers := r.AddWorkers(ctx, r.Fleet, r.CaseName) > 0
 		if foundWorkers {
-			sess.UI.Noticef("The workers that were found will be added to %s, because `salvor power on` cannot find them while the cluster is off.", sess.ConfigFile())
+			sess.UI.Noticef("The workers that were found will be added to %s, because `salvor cluster power on` cannot find them while the cluster is off.", sess.ConfigFile())
 		}
 		r.BeforeRun = func() error {
 			err := power.FinalBackup(ctx, r.Workflow, r.Fleet.Config)

@@ -105,7 +105,7 @@ func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan b
 		return err
 	}
 	if s.Mode() == cluster.AgentManual {
-		ui.Printf("\nThe newest backup is %s. Scheduled backups and alerts need this command to keep running:\n  salvor agent --config %s\n\n", newest.ID, cmdline.QuoteShell(s.AgentConfigPath()))
+		ui.Printf("\nThe newest backup is %s. Scheduled backups and alerts need this command to keep running:\n  salvor setup agent --config %s\n\n", newest.ID, cmdline.QuoteShell(s.AgentConfigPath()))
 	} else if planRan {
 		ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
 	} else {

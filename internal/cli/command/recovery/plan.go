@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// PlanCommand returns `salvor plan`.
+// PlanCommand returns `salvor case plan`.
 func PlanCommand(sess *session.Session) *cobra.Command {
 	var from recoveryPointFlags
 	var observe flags.Observe
@@ -18,7 +18,7 @@ func PlanCommand(sess *session.Session) *cobra.Command {
 		Use:         "plan",
 		Short:       "Show what recover would do, and save the plan as a case",
 		Annotations: session.Needs(cluster.FeatureHosts),
-		Long: `Do a dry run of "salvor recover". "salvor apply CASE" runs exactly the plan that is
+		Long: `Do a dry run of "salvor recover". "salvor case apply CASE" runs exactly the plan that is
 printed. The cluster is not changed. Only the case directory is written and, if the
 plan uses a backup from the vault, that backup is fetched to a member's host.`,
 		Args: cobra.NoArgs,
@@ -59,7 +59,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.`,
 		if fetchedTo != "" {
 			changed = sess.UI.Sprintf("Nothing was changed, except that the backup was fetched to %s.", fetchedTo)
 		}
-		return sess.UI.Printf("\n%s To run this plan:\n  salvor apply %s\n", changed, r.CaseDir.Dir)
+		return sess.UI.Printf("\n%s To run this plan:\n  salvor case apply %s\n", changed, r.CaseDir.Dir)
 	}
 	return c
 }

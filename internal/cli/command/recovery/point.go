@@ -22,7 +22,7 @@ func (m *recoveryPointFlags) addFlags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&m.source, "source", "", "recover from this `SOURCE` instead of the recommended one (see salvor diagnose)")
 	f.StringVar(&m.at, "at", "", "restore the whole cluster to this `TIME`: 15:04, \"yesterday 15:04\", \"2026-01-02 15:04 UTC\", 2h or \"10 minutes ago\"")
-	f.Int64Var(&m.revision, "revision", 0, "restore the whole cluster to this revision (see salvor timeline)")
+	f.Int64Var(&m.revision, "revision", 0, "restore the whole cluster to this revision (see salvor backup timeline)")
 	f.StringVar(&m.before, "before", "", "restore the whole cluster to just before a deletion: delete/namespaces/NAME or delete/RESOURCE/NAMESPACE/NAME")
 }
 

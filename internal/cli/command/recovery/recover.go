@@ -34,16 +34,16 @@ func RecoverCommand(sess *session.Session) *cobra.Command {
 		Long: `Diagnose the cluster, show a recovery plan, and run it after you approve. Then
 verify the result and write a report.
 
-Nothing is deleted: replaced data is moved aside, and "salvor rollback" restores it.
-You can interrupt the recovery at any time and continue with "salvor resume". Once
+Nothing is deleted: replaced data is moved aside, and "salvor case rollback" restores it.
+You can interrupt the recovery at any time and continue with "salvor case resume". Once
 the repair has started, a closed terminal or a broken connection does not stop it.
 
 If the agents ship etcd's WAL, lost data is recovered up to the last second. For a
 point-in-time recovery, pass --at, --revision or --before. These restore the whole
-cluster, even a healthy one. Use "salvor timeline" to find the recovery point.
+cluster, even a healthy one. Use "salvor backup timeline" to find the recovery point.
 
 If the recovered data is older than what the cluster had, controllers are suspended
-until you resume them. See "salvor quarantine --help".`,
+until you resume them. See "salvor workloads quarantine --help".`,
 		Args: cobra.NoArgs,
 	}
 	approval.AddFlags(c)

@@ -25,8 +25,8 @@ import (
 // each language.
 func TestRefusalSuggestsNextStep(t *testing.T) {
 	for lang, want := range map[string][]string{
-		"en": {"salvor refuses to act", "not currently valid", "→ Check the clock, then renew", "`salvor certs renew`", "/c/x"},
-		"zh": {"Salvor 拒绝执行", "证书", "→ 先核对时钟", "`salvor certs renew`", "诊断结果保存在 /c/x"},
+		"en": {"salvor refuses to act", "not currently valid", "→ Check the clock, then renew", "`salvor cluster certs renew`", "/c/x"},
+		"zh": {"Salvor 拒绝执行", "证书", "→ 先核对时钟", "`salvor cluster certs renew`", "诊断结果保存在 /c/x"},
 	} {
 		w := stories.Named("certs-expired").World
 		d := diagnose.Diagnose(w.Facts)
@@ -46,7 +46,7 @@ func TestRefusalSuggestsNextStep(t *testing.T) {
 }
 
 func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
-	for _, next := range []string{"salvor plan", "salvor recover"} {
+	for _, next := range []string{"salvor case plan", "salvor recover"} {
 		var advice interface{ Hint() i18n.Text }
 		err := explainRefusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {

@@ -21,7 +21,7 @@ func RestoreCommand(sess *session.Session) *cobra.Command {
 		Annotations: session.Needs(cluster.FeatureHosts),
 		Long: `Replace the data of all etcd members with SOURCE. Salvor shows what will be lost
 and asks for approval, then stops the API servers and the members itself. The old
-data dirs are renamed, so "salvor rollback CASE" undoes the restore.
+data dirs are renamed, so "salvor case rollback CASE" undoes the restore.
 
 SOURCE is one of:
   FILE                  a snapshot file on this host, plain or zip

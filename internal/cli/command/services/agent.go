@@ -20,7 +20,7 @@ import (
 // which are cheap to collect. A fixed memory limit would slow down the test restore of a large db.
 const agentGCPercent = 50
 
-// AgentCommand returns `salvor agent`.
+// AgentCommand returns `salvor setup agent`.
 func AgentCommand(sess *session.Session) *cobra.Command {
 	once, testWebhook := false, false
 	rank := -1

@@ -36,7 +36,7 @@ type HealReplay struct {
 	Decisions []heal.Decision `json:"decisions"`
 }
 
-// HealCommand returns `salvor heal`.
+// HealCommand returns `salvor cluster heal`.
 func HealCommand(sess *session.Session) *cobra.Command {
 	var replay cluster.Span
 	c := &cobra.Command{
@@ -104,7 +104,7 @@ func healerCommand(sess *session.Session, use, short string, do func(context.Con
 	}}
 }
 
-// peerCommand returns `salvor heal peer`, which also works on a host that only runs the load balancer.
+// peerCommand returns `salvor cluster heal peer`, which also works on a host that only runs the load balancer.
 func peerCommand(sess *session.Session) *cobra.Command {
 	const short = "Serve requests from another host's healer (the SSH forced command for heal.identity)"
 	return &cobra.Command{Use: "peer", Short: short, Long: short + ".", Args: cobra.NoArgs, PreRunE: sess.Formats("text"), RunE: func(c *cobra.Command, _ []string) error {
@@ -176,7 +176,7 @@ func healerProblem(host string, status cluster.Known[heal.Status], c cluster.Hea
 func replayHealing(ui *console.UI, c cluster.Heal, store heal.Store, span time.Duration) error {
 	observations, err := store.Observations(time.Now().Add(-span))
 	if err != nil || len(observations) == 0 {
-		return cmp.Or(err, i18n.Errorf("no healer has run on this host in that period: start one with `salvor heal run`, which only observes unless heal.may is set"))
+		return cmp.Or(err, i18n.Errorf("no healer has run on this host in that period: start one with `salvor cluster heal run`, which only observes unless heal.may is set"))
 	}
 	if len(c.May) == 0 {
 		c.May = cluster.Repairs()

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/survey"
 )
 
-// InitResult is what `salvor init` discovered.
+// InitResult is what `salvor setup init` discovered.
 type InitResult struct {
 	// Path is the file that was written.
 	Path string `json:"path,omitempty"`
@@ -34,7 +34,7 @@ type InitResult struct {
 	Warnings  []string `json:"warnings,omitempty"`
 }
 
-// initOptions holds the flags of `salvor init`.
+// initOptions holds the flags of `salvor setup init`.
 type initOptions struct {
 	discovery                     discover.Options
 	ssh                           flags.Hosts
@@ -43,7 +43,7 @@ type initOptions struct {
 	force, newCluster, addWorkers bool
 }
 
-// InitCommand returns `salvor init`.
+// InitCommand returns `salvor setup init`.
 func InitCommand(sess *session.Session) *cobra.Command {
 	var o initOptions
 	c := &cobra.Command{
@@ -62,13 +62,13 @@ an empty cluster replaces it.
 
 For a managed cluster such as EKS, GKE or AKS, pass --kubeconfig or --context.`,
 		Example: `  # Discover a three-node control plane over SSH
-  salvor init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
+  salvor setup init --host root@10.0.0.11 --host root@10.0.0.12 --host root@10.0.0.13
 
   # Discover this host, and record where existing snapshots are stored
-  salvor init --snapshots /backup/etcd
+  salvor setup init --snapshots /backup/etcd
 
   # Describe a managed cluster
-  salvor init --kubeconfig ~/.kube/config --context prod`,
+  salvor setup init --kubeconfig ~/.kube/config --context prod`,
 		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&o.path, "to", "salvor.yaml", "file to write, or - for standard output")

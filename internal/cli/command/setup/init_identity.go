@@ -27,7 +27,7 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 	found.Config.Identity = cfg.Identity
 	id, observation, err := survey.Identify(ctx, sess.Workflow(), cfg)
 	if err != nil {
-		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor init --new-cluster` later to record it", err))
+		found.Warn(i18n.Textf("cannot read the cluster's identity (%v); run `salvor setup init --new-cluster` later to record it", err))
 		return ctx.Err()
 	}
 	rival, disputed := diagnose.RivalCopy(observation.Facts)
@@ -36,12 +36,12 @@ func AddIdentity(ctx context.Context, sess *session.Session, found *discover.Fou
 	case accept:
 		found.Config.Identity = id
 	case contradictsRecord(observation):
-		found.Warn(i18n.Textf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor init --new-cluster` if you rebuilt it on purpose"))
+		found.Warn(i18n.Textf("the members hold a different cluster than before, so its identity was not recorded: run `salvor diagnose`, or `salvor setup init --new-cluster` if you rebuilt it on purpose"))
 		if expectedUID := observation.Facts.ExpectedIdentity().KubeSystemUID; expectedUID != cfg.Identity.KubeSystemUID {
 			found.Config.Identity = cluster.RecordedIdentity{KubeSystemUID: expectedUID}
 		}
 	case disputed && !confirmed:
-		found.Warn(i18n.Textf("%s may hold a different cluster, so no identity was recorded: run `salvor diagnose`, or `salvor init --new-cluster` if the members hold the right one", cluster.PrintableLine(rival)))
+		found.Warn(i18n.Textf("%s may hold a different cluster, so no identity was recorded: run `salvor diagnose`, or `salvor setup init --new-cluster` if the members hold the right one", cluster.PrintableLine(rival)))
 	case id.KubeSystemUID != "":
 		if id.KubeSystemUID == cfg.Identity.KubeSystemUID {
 			id.Revision = max(id.Revision, cfg.Identity.Revision)
@@ -77,7 +77,7 @@ func recordIdentity(ctx context.Context, sess *session.Session, path string) (cl
 	return cfg, config.SaveIdentity(path, cfg.Identity)
 }
 
-// acceptCluster implements `salvor init --new-cluster` for an existing salvor.yaml.
+// acceptCluster implements `salvor setup init --new-cluster` for an existing salvor.yaml.
 func acceptCluster(ctx context.Context, sess *session.Session, path string) error {
 	cfg, err := recordIdentity(ctx, sess, path)
 	if err != nil {
@@ -99,6 +99,6 @@ func UpdateIdentity(ctx context.Context, sess *session.Session, cfg cluster.Conf
 		return
 	}
 	if _, err := recordIdentity(ctx, sess, sess.ConfigFile()); err != nil {
-		sess.UI.Noticef("Warning: the identity in salvor.yaml was not updated: %s. Run `salvor init --new-cluster` to retry.", err)
+		sess.UI.Noticef("Warning: the identity in salvor.yaml was not updated: %s. Run `salvor setup init --new-cluster` to retry.", err)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// addWorkers implements `salvor init --add-workers`.
+// addWorkers implements `salvor setup init --add-workers`.
 func addWorkers(ctx context.Context, sess *session.Session) error {
 	ctx, cancel := limitWorkerSearch(ctx, sess)
 	defer cancel()
@@ -44,5 +44,5 @@ func addWorkers(ctx context.Context, sess *session.Session) error {
 func limitWorkerSearch(ctx context.Context, sess *session.Session) (context.Context, context.CancelFunc) {
 	const limit = 15 * time.Minute // there is no outage, and the binary may go to hundreds of hosts
 	sess.Timeout = limit / 3       // a search may take as long as three observations
-	return context.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; run `salvor init --add-workers` again to add the rest", limit))
+	return context.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; run `salvor setup init --add-workers` again to add the rest", limit))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 )
 
-// KnownHostsCommand returns `salvor known-hosts`.
+// KnownHostsCommand returns `salvor setup known-hosts`.
 func KnownHostsCommand(sess *session.Session) *cobra.Command {
 	group := &cobra.Command{
 		Use:   "known-hosts",

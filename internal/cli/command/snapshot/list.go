@@ -208,7 +208,7 @@ func getCommand(sess *session.Session) *cobra.Command {
 		Long: `Print the metadata of a key, and its value if that is text. With --raw, print only
 the bytes of the value, suitable for "etcdctl put". A KEY that does not start with /
 is relative to /registry. To see an object as YAML, use
-"salvor browse SOURCE -- kubectl get".
+"salvor backup browse SOURCE -- kubectl get".
 
 ` + flags.SourceHelp,
 		Args: cobra.ExactArgs(2),

@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/balancer"
 )
 
-// BalancerCommand returns `salvor balancer`.
+// BalancerCommand returns `salvor cluster balancer`.
 func BalancerCommand(sess *session.Session) *cobra.Command {
 	force := false
 	c := caserun.Task(sess, &cobra.Command{

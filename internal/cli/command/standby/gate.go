@@ -41,7 +41,7 @@ changes nothing and needs no salvor.yaml. To let the host start anyway, run
 		PreRunE: sess.Formats("text"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if len(g.APIs) == 0 || g.KubeSystemUID == "" {
-				return exit.Usagef("--api and --kube-system-uid are required: `salvor standby gate-unit` prints a unit that sets them")
+				return exit.Usagef("--api and --kube-system-uid are required: `salvor cluster standby gate-unit` prints a unit that sets them")
 			}
 			return g.Wait(c.Context(), func(t i18n.Text) { sess.UI.Noticef("%s", t) })
 		},

@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/standby"
 )
 
-// Command returns `salvor standby`.
+// Command returns `salvor cluster standby`.
 func Command(sess *session.Session) *cobra.Command {
 	c := onStandby(sess, &cobra.Command{
 		Use:         "standby",
@@ -167,10 +167,10 @@ func takeOver(ctx context.Context, sess *session.Session, s *standby.Standby, f 
 
 func unfinishedText() i18n.Text {
 	return i18n.New("standby.halfway",
-		"The takeover is not finished. Run `salvor standby takeover` to continue, or `salvor standby unfence` to abort.")
+		"The takeover is not finished. Run `salvor cluster standby takeover` to continue, or `salvor cluster standby unfence` to abort.")
 }
 
 func pendingText(hosts string) i18n.Text {
 	return i18n.New("standby.pending",
-		"Powered off but not disabled: %s. Keep `salvor standby follow` running on this host; it disables them when they come back.", hosts)
+		"Powered off but not disabled: %s. Keep `salvor cluster standby follow` running on this host; it disables them when they come back.", hosts)
 }

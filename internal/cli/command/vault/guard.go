@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
-// GuardCommand returns `salvor guard`.
+// GuardCommand returns `salvor backup guard`.
 func GuardCommand(sess *session.Session) *cobra.Command {
 	within := time.Duration(0)
 	var o flags.Vault

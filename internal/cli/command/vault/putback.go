@@ -52,7 +52,7 @@ func putBackCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Comma
 Show the differences and, after approval, write the missing files with their owners and
 modes. A file that exists and differs is kept, unless --replace names it. Then it is
 first moved to replaced/ in the host's state directory. This is saved as a case, so
-"salvor resume" and "salvor rollback" work on it.
+"salvor case resume" and "salvor case rollback" work on it.
 
 The kubelet is stopped before anything is written, so that it cannot start an empty
 etcd. A host on which etcd is running is skipped. etcd's data is not touched: run
@@ -100,7 +100,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 	useBackupConfig := len(cfg.Hosts) == 0
 	if useBackupConfig {
 		if cfg, err = config.Parse(sess.UI.Sprintf("salvor.yaml of backup %s", chosen.ID), files.Config); err != nil {
-			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor init --host …`, and try again")
+			return i18n.WithHint(err, "create a salvor.yaml, for example with `salvor setup init --host …`, and try again")
 		}
 	}
 	if err := putback.OverrideAddresses(&cfg, opts.addresses); err != nil {

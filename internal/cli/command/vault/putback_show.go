@@ -116,7 +116,7 @@ func showPutBackResult(ui *console.UI, lines []*putback.Line, configFile, caseNa
 		return
 	}
 	if caseName != "" {
-		ui.Printf("To undo this, run `salvor rollback %s`.\n", caseName)
+		ui.Printf("To undo this, run `salvor case rollback %s`.\n", caseName)
 	}
 	if slices.ContainsFunc(lines, (*putback.Line).IsServer) {
 		ui.Printf("Do not start k3s or reboot: k3s could create an empty cluster. Run `salvor recover` with the same --target and --identity. Then, on reinstalled hosts, run `systemctl enable` for k3s.\n")

@@ -32,14 +32,14 @@ type TimelineDocument struct {
 // timelineRows is how many events fit on a screen.
 const timelineRows = 30
 
-// timelineOptions holds the flags of `salvor timeline`.
+// timelineOptions holds the flags of `salvor backup timeline`.
 type timelineOptions struct {
 	vault        flags.Vault
 	since, until string
 	all          bool
 }
 
-// TimelineCommand returns `salvor timeline`.
+// TimelineCommand returns `salvor backup timeline`.
 func TimelineCommand(sess *session.Session) *cobra.Command {
 	var o timelineOptions
 	c := &cobra.Command{

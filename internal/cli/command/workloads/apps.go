@@ -26,7 +26,7 @@ type AppsDocument struct {
 	Applications []appcheck.Result `json:"applications"`
 }
 
-// AppsCommand returns `salvor apps`.
+// AppsCommand returns `salvor workloads apps`.
 func AppsCommand(sess *session.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:   "apps [NAME …]",

@@ -26,7 +26,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/nodes"
 )
 
-// NodesCommand returns `salvor nodes`.
+// NodesCommand returns `salvor workloads nodes`.
 func NodesCommand(sess *session.Session) *cobra.Command {
 	var managed flags.Managed
 	c := &cobra.Command{
@@ -52,7 +52,7 @@ On a managed cluster, the only evidence is what the nodes report to the API.`,
 		Use:   "hold",
 		Short: "Suspend pod eviction from nodes that are down",
 		Long: `Suspend pod eviction, so that the pods of many lost nodes do not overload the
-remaining ones. Run "salvor quarantine lift evictions" to resume it.`,
+remaining ones. Run "salvor workloads quarantine lift evictions" to resume it.`,
 		Args: cobra.NoArgs,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return nodes.PlanHold(ctx, r.Workflow, r.Fleet, r.CaseName)
@@ -137,7 +137,7 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, man
 	var nextSteps []string
 	if len(observed.Together) > 0 {
 		nextSteps = append(nextSteps, observed.Cause().In(sess.UI.Language()),
-			sess.UI.Sprintf("To keep their pods from overloading the remaining nodes, run `salvor nodes hold`."))
+			sess.UI.Sprintf("To keep their pods from overloading the remaining nodes, run `salvor workloads nodes hold`."))
 	}
 	advised := map[string]bool{}
 	for _, node := range observed.Nodes {
@@ -158,7 +158,7 @@ func showNodes(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, man
 	sess.UI.Table(t)
 	if readErr == nil && len(nextSteps) > 0 {
 		if managed.IsSet() {
-			nextSteps = append(nextSteps, sess.UI.Sprintf("These commands act on the cluster in salvor.yaml, which may be a different one. To write that file for this cluster, run `salvor init %s`.",
+			nextSteps = append(nextSteps, sess.UI.Sprintf("These commands act on the cluster in salvor.yaml, which may be a different one. To write that file for this cluster, run `salvor setup init %s`.",
 				strings.Join(managed.Args(), " ")))
 		}
 		sess.UI.Items(sess.UI.Sprintf("NEXT"), report.MarkWarn, nextSteps)
@@ -188,7 +188,7 @@ cannot start an empty cluster. Run "salvor recover" afterwards.`,
 // nodeAdvice says what to do about a node that has failed or was released.
 func nodeAdvice(node nodehealth.NodeStatus) i18n.Text {
 	if node.Released {
-		return i18n.Textf("%[1]s is out of service. Run `salvor nodes return %[1]s` when it is back, or `salvor nodes replace %[1]s` if it is lost.", node.Name)
+		return i18n.Textf("%[1]s is out of service. Run `salvor workloads nodes return %[1]s` when it is back, or `salvor workloads nodes replace %[1]s` if it is lost.", node.Name)
 	}
 	switch node.State {
 	case nodehealth.Unseen:
@@ -196,11 +196,11 @@ func nodeAdvice(node nodehealth.NodeStatus) i18n.Text {
 	case nodehealth.CutOff:
 		return i18n.Textf("%s is running but cannot reach any API server. Fix the network; its pods may still be writing.", node.Name)
 	case nodehealth.Stopped:
-		return i18n.Textf("Start the kubelet on %[1]s, or run `salvor nodes release %[1]s`.", node.Name)
+		return i18n.Textf("Start the kubelet on %[1]s, or run `salvor workloads nodes release %[1]s`.", node.Name)
 	case nodehealth.Silent:
-		return i18n.Textf("%[1]s does not respond, but may still be writing. `salvor nodes release %[1]s` first requires confirmation that it is powered off.", node.Name)
+		return i18n.Textf("%[1]s does not respond, but may still be writing. `salvor workloads nodes release %[1]s` first requires confirmation that it is powered off.", node.Name)
 	case nodehealth.Dead:
-		return i18n.Textf("To move its pods and volumes to other nodes, run `salvor nodes release %s`.", node.Name)
+		return i18n.Textf("To move its pods and volumes to other nodes, run `salvor workloads nodes release %s`.", node.Name)
 	}
 	return i18n.Text{}
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/aftercare"
 )
 
-// QuarantineCommand returns `salvor quarantine`.
+// QuarantineCommand returns `salvor workloads quarantine`.
 func QuarantineCommand(sess *session.Session) *cobra.Command {
 	show := func(c *cobra.Command, _ []string) error {
 		return sess.WithFleet(func(fleet *rpc.Fleet) error { return showQuarantine(c.Context(), sess, fleet) })
@@ -30,7 +30,7 @@ func QuarantineCommand(sess *session.Session) *cobra.Command {
 		Long: `When a recovery restores older data than the cluster had, Salvor suspends the
 controllers and operators that would delete, scale or sync resources based on it.
 The API stays usable, and Deployments keep running. Review what each controller would
-do, fix outdated objects, and then run "salvor quarantine lift".`,
+do, fix outdated objects, and then run "salvor workloads quarantine lift".`,
 		Args: cobra.NoArgs, RunE: show,
 	}
 	c.AddCommand(&cobra.Command{
@@ -44,8 +44,8 @@ do, fix outdated objects, and then run "salvor quarantine lift".`,
 		Long: `The waves, in the recommended order, are storage, operators, webhooks, jobs,
 autoscaling, gitops, cleanup and evictions. Pass "all" to lift every wave. A webhook
 without a backend stays disabled, and a volume without a PVC keeps the Retain policy.
-An OBJECT, named as in "salvor quarantine show", is reverted without these checks.
-"salvor rollback CASE" suspends again what was lifted.`,
+An OBJECT, named as in "salvor workloads quarantine show", is reverted without these checks.
+"salvor case rollback CASE" suspends again what was lifted.`,
 		Args: cobra.MinimumNArgs(1),
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		return aftercare.PlanLift(ctx, r.Workflow, r.Fleet, r.Args, r.CaseName)
@@ -78,5 +78,5 @@ func showQuarantine(ctx context.Context, sess *session.Session, fleet *rpc.Fleet
 	}
 	sess.UI.Items(sess.UI.Sprintf("not suspended"), report.MarkNone, []string{sess.UI.Sprintf("Users, kubelets, workload and service controllers, and these accounts: %s",
 		cmp.Or(strings.Join(s.Free, ", "), "–"))})
-	return sess.UI.Printf("\n%s\n", sess.UI.Sprintf("Next: salvor quarantine lift %s", s.Waves[0].Wave))
+	return sess.UI.Printf("\n%s\n", sess.UI.Sprintf("Next: salvor workloads quarantine lift %s", s.Waves[0].Wave))
 }

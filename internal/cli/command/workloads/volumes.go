@@ -34,7 +34,7 @@ type VolumesDocument struct {
 	Unlisted []string `json:"unlisted,omitempty"`
 }
 
-// VolumesCommand returns `salvor volumes`.
+// VolumesCommand returns `salvor workloads volumes`.
 func VolumesCommand(sess *session.Session) *cobra.Command {
 	var source flags.Source
 	c := &cobra.Command{
@@ -131,7 +131,7 @@ func rebindCommand(sess *session.Session) *cobra.Command {
 		Short: "Bind a PVC to a disk that was restored elsewhere",
 		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
 the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
-"salvor rollback CASE" binds the PVC to the old one again.
+"salvor case rollback CASE" binds the PVC to the old one again.
 
 With --snapshot, hooks.createVolume from salvor.yaml first creates the disk, in a zone
 that has Ready nodes.`,
@@ -139,7 +139,7 @@ that has Ready nodes.`,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		switch {
 		case (to.Handle == "") == (to.Snapshot == ""):
-			return plan.Plan{}, exit.Usagef("pass either --handle HANDLE, in the form that `salvor volumes` shows, or --snapshot ID")
+			return plan.Plan{}, exit.Usagef("pass either --handle HANDLE, in the form that `salvor workloads volumes` shows, or --snapshot ID")
 		case to.Snapshot != "" && !volumes.IsID(to.Snapshot):
 			return plan.Plan{}, exit.Usagef("invalid --snapshot %q: pass the provider's ID of the snapshot", to.Snapshot)
 		case to.Snapshot != "" && len(r.Fleet.Config.Hooks.CreateVolume) == 0:

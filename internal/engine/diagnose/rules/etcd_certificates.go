@@ -39,7 +39,7 @@ func etcdCertificateRules() []rule {
 			find:   findCerts(view.Expired), params: []string{"file", "from", "to", "clock"},
 			title:      "etcd certificate has expired",
 			finding:    "{subject}: certificate {file} expired at {to} (the host's clock says {clock}). The data is not the problem.",
-			repair:     "Check the clock, then run `salvor certs renew`. It issues new certificates from the same CA on all hosts, and restarts only the components that do not reload them.",
+			repair:     "Check the clock, then run `salvor cluster certs renew`. It issues new certificates from the same CA on all hosts, and restarts only the components that do not reload them.",
 			wrong:      "Restoring a snapshot: restored members fail on the same certificate. Restarting members that still serve on old connections: a warning becomes an outage.",
 			messages:   []string{"remote error: tls: expired certificate", "remote error: tls: bad certificate", "rejected connection on peer endpoint", "transport: authentication handshake failed: … certificate has expired or is not yet valid"},
 			references: []string{"kubernetes/kubeadm#581", "kubernetes/kubernetes#78382"},
@@ -59,7 +59,7 @@ func etcdCertificateRules() []rule {
 			find: findCerts(expiresSoon), params: []string{"file", "from", "to", "clock"},
 			title:   "etcd certificate expires soon",
 			finding: "{subject}: certificate {file} expires at {to}. A running etcd may hide this until its next restart, so renew it in advance.",
-			repair:  "Run `salvor certs renew` before it expires. It also checks that the new certificate is served. It renews no CA: for one, see `salvor explain ca-expired`.",
+			repair:  "Run `salvor cluster certs renew` before it expires. It also checks that the new certificate is served. It renews no CA: for one, see `salvor explain ca-expired`.",
 			wrong:   "Waiting because the cluster is healthy: open connections hide an expired peer certificate until the next restart.",
 		},
 		{

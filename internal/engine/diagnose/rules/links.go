@@ -24,7 +24,7 @@ func linkRules() []rule {
 			transient: true, fallback: true,
 			title:    "Part of the control plane does not work",
 			finding:  "{subject}: {why}.",
-			repair:   "`salvor changes` lists what has changed since the node last worked. `salvor recover` repairs it if the cause is clear.",
+			repair:   "`salvor cluster changes` lists what has changed since the node last worked. `salvor recover` repairs it if the cause is clear.",
 			wrong:    "Restoring etcd, or reinstalling the node.",
 			messages: []string{"User \"kubernetes-admin\" cannot list resource", "Startup probe failed: HTTP probe failed with statuscode: 401"},
 		},

@@ -64,7 +64,7 @@ func managedRules() []rule {
 			}), params: []string{"why"},
 			title:   "Managed cluster's API is not ready",
 			finding: "The API of {subject} is not ready ({why}). The provider owns the control plane.",
-			repair:  "Check the provider's console for a running upgrade or a disabled KMS key. Otherwise, open a support case and name the failed checks. `salvor browse vault:newest` shows the objects in the meantime.",
+			repair:  "Check the provider's console for a running upgrade or a disabled KMS key. Otherwise, open a support case and name the failed checks. `salvor backup browse vault:newest` shows the objects in the meantime.",
 			wrong:   "Deleting the cluster before its workloads run elsewhere.",
 		},
 	}

@@ -42,7 +42,7 @@ func manifestRules() []rule {
 			find: findLeftDisabled, params: []string{"what", "where", "case"},
 			title:   "Salvor keeps pods or units disabled",
 			finding: "Salvor keeps {what} on {subject} disabled until the case is finished; the files are in {where} (case: {case}).",
-			repair:  "`salvor resume` finishes the case, `salvor rollback` undoes it. `salvor cases` lists all cases, including those that are recorded only on the hosts.",
+			repair:  "`salvor case resume` finishes the case, `salvor case rollback` undoes it. `salvor case list` lists all cases, including those that are recorded only on the hosts.",
 			wrong:   "Moving the manifests back or deleting the unit's drop-in by hand: etcd or an API server would start on data that is being rebuilt.",
 		},
 	}

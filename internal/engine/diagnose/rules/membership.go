@@ -25,7 +25,7 @@ func membershipRules() []rule {
 			find: findUnconfiguredVoters, params: []string{"urls"},
 			title:   "Voting member missing from salvor.yaml",
 			finding: "{subject} ({urls}) votes in this cluster, but is not in salvor.yaml, so Salvor cannot observe it.",
-			repair:  "Add it to salvor.yaml, or regenerate the file with `salvor init --force`.",
+			repair:  "Add it to salvor.yaml, or regenerate the file with `salvor setup init --force`.",
 			wrong:   "Counting the quorum without it.",
 		},
 		{

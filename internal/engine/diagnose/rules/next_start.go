@@ -59,7 +59,7 @@ func nextStartRules() []rule {
 			find: findNotMounted, params: []string{"dir", "manifest"},
 			title:      "etcd's data is inside its container",
 			finding:    "{subject}: no volume in {manifest} covers {dir}. What etcd writes there is lost together with the container.",
-			repair:     "While it is still running, save its data with `etcdctl snapshot save FILE`. Then point volumeMounts (mountPath) and volumes (hostPath) at the directory in --data-dir or --wal-dir, and run `salvor init` again. If a snapshot was already restored to that directory on the host, etcd then finds it. Otherwise restore the snapshot there first.",
+			repair:     "While it is still running, save its data with `etcdctl snapshot save FILE`. Then point volumeMounts (mountPath) and volumes (hostPath) at the directory in --data-dir or --wal-dir, and run `salvor setup init` again. If a snapshot was already restored to that directory on the host, etcd then finds it. Otherwise restore the snapshot there first.",
 			wrong:      "Deleting the pod or restarting the kubelet first: the data is lost with the container.",
 			references: []string{"theplatformlab/CKA-Certified-Kubernetes-Administrator#5", "kubernetes-sigs/kubespray#1376"},
 		},
@@ -69,7 +69,7 @@ func nextStartRules() []rule {
 			find:   findStartsElsewhere, params: []string{"other", "dir"},
 			title:   "Member would start on another data dir",
 			finding: "{subject} would start on {other}, but salvor.yaml has {dir}. Only one of them holds the current data, and repairing the other would not help.",
-			repair:  "Find out which directory has the newest data: `salvor snapshot inspect DIR`. Then correct the member's manifest or unit, or run `salvor init` again.",
+			repair:  "Find out which directory has the newest data: `salvor snapshot inspect DIR`. Then correct the member's manifest or unit, or run `salvor setup init` again.",
 			wrong:   "Starting the member to see what happens: on an empty directory it may bootstrap a cluster of its own.",
 		},
 		{

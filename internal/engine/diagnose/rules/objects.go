@@ -59,7 +59,7 @@ func objectRules() []rule {
 			transient: true,
 			title:     "Quarantine not lifted",
 			finding:   "{count} {wave|waves} of Salvor's quarantine {has|have} been in effect for over an hour: {names}.",
-			repair:    "`salvor quarantine show` shows what lifting each wave would do, and `salvor quarantine lift WAVE` lifts it.",
+			repair:    "`salvor workloads quarantine show` shows what lifting each wave would do, and `salvor workloads quarantine lift WAVE` lifts it.",
 			wrong:     "Deleting its policies by hand: its changes to role bindings, webhooks and pods are not undone.",
 			messages:  []string{"held by Salvor since case"},
 		},

@@ -35,7 +35,7 @@ func renewalRules() []rule {
 			find: findKubeCerts(certExpiring()), params: []string{"file", "from", "to", "clock"},
 			title:   "Kubernetes certificate expires soon",
 			finding: "{subject}: certificate {file} expires at {to}.",
-			repair:  "`salvor certs renew` renews all of them on all control plane nodes and restarts what needs it. Or run `kubeadm certs renew all` on each node, restart the static pods, and check which certificates the ports serve. That command does not renew kubelet.conf. Neither renews a CA: `salvor certs` names the command for one.",
+			repair:  "`salvor cluster certs renew` renews all of them on all control plane nodes and restarts what needs it. Or run `kubeadm certs renew all` on each node, restart the static pods, and check which certificates the ports serve. That command does not renew kubelet.conf. Neither renews a CA: `salvor cluster certs` names the command for one.",
 			wrong:   "Renewing on one node only.",
 		},
 		{
@@ -53,7 +53,7 @@ func renewalRules() []rule {
 			find: findPartialRenewal, params: []string{"roles"},
 			title:   "Certificates renewed on some nodes only",
 			finding: "Certificates ({roles}) were renewed on some control plane nodes but not on others, so whether a request fails depends on the node that handles it.",
-			repair:  "`salvor certs renew` renews them on the other nodes too, and restarts what needs it.",
+			repair:  "`salvor cluster certs renew` renews them on the other nodes too, and restarts what needs it.",
 			wrong:   "Checking one node only.",
 		},
 	}

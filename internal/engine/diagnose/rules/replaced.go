@@ -16,14 +16,14 @@ func replacedRules() []rule {
 		find: findReplaced, params: []string{"members", "uid", "expected", "source", "accept"},
 		title:   "The cluster was replaced by an empty or different one",
 		finding: "The data on {members} is not this cluster's: its kube-system UID is {uid}, but {source} shows {expected}. This happens when etcd starts on empty data dirs. If you rebuilt the cluster on purpose, run `{accept}`.",
-		repair:  "`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. If one member still serves the real data, run `salvor restore survivor:MEMBER` instead. To keep the new cluster, run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
+		repair:  "`salvor recover` stops the API servers and restores the real cluster. If the new cluster has been in use for a while, name the backup with `salvor restore SOURCE`. If one member still serves the real data, run `salvor restore survivor:MEMBER` instead. To keep the new cluster, run `salvor backup --new-cluster`, or without a vault `salvor setup init --new-cluster`.",
 		wrong:   "Joining the other members to it because it is healthy.",
 	}, {
 		code: ManagedReplaced, severity: Critical, needs: []Need{NeedObjects, NeedVault},
 		find: findManagedReplaced, params: []string{"uid", "expected", "source", "accept"},
 		title:   "A managed cluster was replaced by a different one",
 		finding: "The API of {subject} serves a different cluster: its kube-system UID is {uid}, but {source} shows {expected}. If you recreated it, restore its objects, then run `{accept}`.",
-		repair:  "Check that the kubeconfig and any tunnel lead to the right cluster. If it was recreated, restore it with `salvor undelete --source vault:ID --all --mode replacement --kubeconfig FILE`, using the backup that the finding names. Then run `salvor backup --new-cluster`, or without a vault `salvor init --new-cluster`.",
+		repair:  "Check that the kubeconfig and any tunnel lead to the right cluster. If it was recreated, restore it with `salvor undelete --source vault:ID --all --mode replacement --kubeconfig FILE`, using the backup that the finding names. Then run `salvor backup --new-cluster`, or without a vault `salvor setup init --new-cluster`.",
 		wrong:   "Accepting the new cluster before its objects are restored: backups of the empty cluster then count as good.",
 	}}
 }

@@ -52,7 +52,7 @@ func serverVariants(all []rule) (out []i18n.Message) {
 func serverRepairs() []variant {
 	return []variant{
 		{partRepair, []Code{CertExpired, CertExpiring, APIEtcdClientExpired, APICertExpired, APIClientExpired, KubeletCertExpired, KubeconfigExpired, FrontProxyExpired, KubeCertExpiring, ComponentCertExpired},
-			"Check the clock, then run `salvor certs renew`. k3s renews its certificates when it restarts. If servers are down, run `salvor recover`."},
+			"Check the clock, then run `salvor cluster certs renew`. k3s renews its certificates when it restarts. If servers are down, run `salvor recover`."},
 		{partRepair, []Code{CAExpired},
 			"Follow k3s's procedure for `k3s certificate rotate-ca`. Do not edit the CA files in place: k3s then refuses to start."},
 		{partRepair, []Code{CADiffers, EtcdCADiffers, FrontProxyDiffers, SAKeyDiffers, EncryptionDiffers, CertNotIssuedByCA, KubeconfigOtherCA, TokenRejected, APICannotDecrypt},

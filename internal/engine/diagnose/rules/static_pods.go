@@ -45,7 +45,7 @@ func staticPodRules() []rule {
 			find: findMissingManifestFiles, params: []string{"file", "missing"},
 			title:    "File of a static pod is missing",
 			finding:  "{subject}: {file} refers to {missing}, which does not exist: the process exits immediately.",
-			repair:   "On kubeadm, `salvor nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
+			repair:   "On kubeadm, `salvor workloads nodes repair HOST` derives it from another control plane node. Otherwise, copy it from a backup.",
 			wrong:    "Removing the flag: without the encryption configuration, for example, Secrets become unreadable.",
 			messages: []string{"open …: no such file or directory"},
 		},

@@ -137,7 +137,7 @@ func (p casePage) nextSteps() []string {
 	case p.Mirror != "" && !stopped:
 		return nil
 	case p.Mirror != "" && p.Plan.Task.Advice(p.Name).IsZero(): // a mirror cannot be rolled back from here
-		return []string{i18n.Textf("Run `%s`.", "salvor resume "+p.Name).In(p.Report.Lang)}
+		return []string{i18n.Textf("Run `%s`.", "salvor case resume "+p.Name).In(p.Report.Lang)}
 	}
 	return blocks[0].Items // the other blocks are about prevention
 }

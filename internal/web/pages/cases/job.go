@@ -61,7 +61,7 @@ func requestedCommand(r *page.Request) ([]string, error) {
 	if err == nil && !c.Applicable() {
 		err = workflow.Usage(i18n.Errorf("case %s has already begun, or has no plan for this cluster's hosts", c.Name))
 	}
-	return []string{"apply", c.Dir}, err
+	return []string{"case", "apply", c.Dir}, err
 }
 
 func redirectTo(r *page.Request, j *jobs.Job) page.Response {

@@ -70,5 +70,5 @@ func named(all []cases.Status, name string) (cases.Status, error) {
 	if i := slices.IndexFunc(all, func(c cases.Status) bool { return c.Name == name }); i >= 0 {
 		return all[i], all[i].Err
 	}
-	return cases.Status{}, i18n.WithHint(i18n.Errorf("case %s: %w", name, fs.ErrNotExist), "`salvor cases` lists all cases, including those mirrored on the hosts")
+	return cases.Status{}, i18n.WithHint(i18n.Errorf("case %s: %w", name, fs.ErrNotExist), "`salvor case list` lists all cases, including those mirrored on the hosts")
 }

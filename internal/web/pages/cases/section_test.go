@@ -106,7 +106,7 @@ func TestFailedStepShowsItsErrorButNoResults(t *testing.T) {
 		{Event: casefile.EventFailed, Step: p.Steps[1].ID, Error: "<b>disk full</b> password=hunter2"},
 		{Event: casefile.EventEnded, Error: "stopped"},
 	})
-	html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "banner problem", "&lt;b&gt;disk full", "salvor resume", "salvor rollback")
+	html := wantPage(t, dir, p.Config, "cases/"+releasedCase, http.StatusOK, "banner problem", "&lt;b&gt;disk full", "salvor case resume", "salvor case rollback")
 	html += wantPage(t, dir, p.Config, "cases/"+releasedCase+"/report", http.StatusOK, "disk full")
 	if strings.Contains(html, "hunter2") || strings.Contains(html, `id="checks"`) {
 		t.Errorf("the page shows a secret, or the verdict of an earlier run:\n%s", html)

@@ -113,7 +113,7 @@ func testAgreesWithDiagnose(t *testing.T, all map[string]cluster.Facts) {
 				if d.Scenario != diagnose.Healthy || len(d.Unknown)+len(d.Alarms()) > 0 {
 					want(t, body, "!overview-headline ok")
 				}
-				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor plan" && offered != (d.Next == "salvor recover") {
+				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor case plan" && offered != (d.Next == "salvor recover") {
 					t.Errorf("recovery offered: %t, but the next command is %q", offered, d.Next)
 				}
 				want(t, body, "!ZgotmplZ", "!%!", "! style=")

@@ -59,9 +59,9 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 	if command, ok := strings.CutPrefix(d.Next, "sudo "); ok {
 		v.Next = "sudo " + r.Cluster.WithFlags(command)
 	}
-	v.Plannable = d.Next == "salvor recover" || d.Next == "salvor plan" && d.Level.Data == diagnose.D2
+	v.Plannable = d.Next == "salvor recover" || d.Next == "salvor case plan" && d.Level.Data == diagnose.D2
 	if v.Plannable {
-		v.Next = r.Cluster.KeyCommand(strings.TrimPrefix(d.Next, "salvor "))
+		v.Next = r.Cluster.KeyCommand(strings.Fields(d.Next)[1:]...)
 	}
 	return v
 }

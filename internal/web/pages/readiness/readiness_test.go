@@ -81,7 +81,7 @@ func TestWorstAndSoonestComeFirst(t *testing.T) {
 	a := audit.Audit{Grade: audit.Fail, Items: []audit.Item{
 		{Check: "clocks", Grade: audit.Pass},
 		{Check: "failure-domains", Grade: audit.Unknown, Notes: []i18n.Text{i18n.Stored("audit.no-zone")}},
-		{Check: "certificates", Grade: audit.Warn, Notes: []i18n.Text{i18n.Stored("audit.ends", "cp-1", "peer.crt", "2027-01-19", "salvor certs renew")}},
+		{Check: "certificates", Grade: audit.Warn, Notes: []i18n.Text{i18n.Stored("audit.ends", "cp-1", "peer.crt", "2027-01-19", "salvor cluster certs renew")}},
 		{Check: "backups", Grade: audit.Fail, Notes: []i18n.Text{i18n.Stored("audit.unproven")}},
 	}}
 	days := map[string]int{"ca.crt": 2900, "etcd/ca.crt": 2900, "apiserver.crt": 212, "front-proxy-client.crt": 212, "etcd/peer.crt": 18, "etcd/server.crt": 96}
@@ -89,7 +89,7 @@ func TestWorstAndSoonestComeFirst(t *testing.T) {
 	wantInOrder(t, sectionOf(loaded(a, nil), loaded(e, nil), loaded(weeklyDrills(31, 33, 32, 36, 0, 38, 41, 72, 44, 40, 42, 39), nil)),
 		"could lose data", "1 failed, 1 with warnings, 1 unknown, 1 passed", "check-backups", `"command"><code>salvor backup <span>--prove</span>`, "check-certificates",
 		"check-failure-domains", "Failure domains", "!etcd survives the loss", "Passed checks (1)", "Clocks are synchronized",
-		"expiry warning", "etcd/peer.crt", "cp-1, cp-2", "expiry ok", "apiserver.crt", "and 1 more", ">CA<", "salvor certs renew",
+		"expiry warning", "etcd/peer.crt", "cp-1, cp-2", "expiry ok", "apiserver.crt", "and 1 more", ">CA<", "salvor cluster certs renew",
 		"Objective: 60 sec", "39 sec", "trend-point problem", "trend-point warning", "Objective: 15 min", "<table", "exceeds objectives.rto", "no &lt;response&gt;")
 }
 
@@ -97,7 +97,7 @@ func TestPartsAreIndependent(t *testing.T) {
 	unreachable := readiness.GroupExpiries([]certs.HostReport{{Host: "cp-1", Why: "no route"}})
 	wantInOrder(t, sectionOf(loading, loaded(unreachable, nil), loaded(weeklyDrills(5), nil)), "Loading", "cp-1: no route", "!No certificates", `cx="50.0%"`, `!id="headline"`)
 	wantInOrder(t, sectionOf(loaded(audit.Audit{}, monitor.ErrCaseRunning), loaded(readiness.Expiries{Managed: true}, nil), loaded(drills.Trend{}, nil)),
-		"The audit waits", "The provider manages", "!salvor certs", "has no vault")
+		"The audit waits", "The provider manages", "!salvor cluster certs", "has no vault")
 	wantInOrder(t, sectionOf(loaded(audit.Audit{Grade: audit.Pass}, nil), loading, loaded(drills.Trend{}, http.ErrHandlerTimeout)), "Every check", "Loading", "timeout", "!has no vault")
 	wantInOrder(t, sectionOf(loading, loaded(readiness.Expiries{}, nil), loaded(weeklyDrills(), nil)), "No certificates", "No drill was found")
 }

@@ -67,7 +67,7 @@ func writeDisableDropIn(paths []string) error {
 // gone, even without daemon-reload.
 func disableDropIn(path string) string {
 	return "# Salvor has disabled this unit while a case is in progress.\n" +
-		"# `salvor resume` continues the case and `salvor rollback` undoes it; both\n" +
+		"# `salvor case resume` continues the case and `salvor case rollback` undoes it; both\n" +
 		"# remove this file. To do that manually, delete it and run systemctl daemon-reload.\n" +
 		"[Unit]\nAssertPathExists=!" + strings.ReplaceAll(path, "%", "%%") + "\n"
 }
