@@ -134,7 +134,7 @@ func TestListDeleted(t *testing.T) {
 		}
 	}
 	text := r.salvor(exit.OK, "undelete")
-	for _, want := range []string{"about " + noon.Add(5*time.Second).Local().Format(time.TimeOnly), "Deployment shop/web", "1 more are not shown", "salvor undelete deployments/web -n shop"} {
+	for _, want := range []string{"about " + noon.Add(5*time.Second).Local().Format(time.TimeOnly), "Deployment shop/web", "1 more is not shown", "salvor undelete deployments/web -n shop"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the list lacks %q:\n%s", want, text)
 		}

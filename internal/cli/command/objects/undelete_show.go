@@ -107,7 +107,7 @@ func showDeleted(ui *console.UI, r undelete.Recent, lines []deletedLine, hiddenC
 		notes[0] = ui.Sprintf("Deletions in etcd's history: %d. It is unknown how far back it goes. For earlier ones, add --source vault:newest.", len(lines))
 	}
 	if hiddenChildren > 0 {
-		notes = append(notes, ui.Sprintf("%d more {is|are} not shown: controllers recreate them, or they are obsolete. --with-children shows them.", hiddenChildren))
+		notes = append(notes, ui.Sprintf("%d more {is|are} not shown: controllers recreate {it, or it is|them, or they are} obsolete. --with-children shows {it|them}.", hiddenChildren))
 	}
 	if i := slices.IndexFunc(lines, func(l deletedLine) bool { return l.Why != "" }); i >= 0 {
 		notes = append(notes, ui.Sprintf("Some objects cannot be read, such as %s: %s", lines[i].String(), lines[i].Why))
