@@ -69,7 +69,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	case source.Kind == selection.FromSurvivor || source.Kind == selection.FromSnapshot || source.Kind == selection.FromCopy || source.Kind == selection.FromPages:
 		err = rebuilder{b}.rebuild()
 	case source.Kind == selection.FromVault:
-		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor plan`, which fetch it first", ErrNoCandidate, source.ID)
+		return Plan{}, i18n.Errorf("%w: %s has not been fetched; use `salvor recover` or `salvor case plan`, which fetch it first", ErrNoCandidate, source.ID)
 	case slices.Contains([]diagnose.Scenario{diagnose.Healthy, diagnose.Degraded, diagnose.Rewound, diagnose.Stopped, diagnose.MemberLost, diagnose.OtherCluster, diagnose.Readdressed}, d.Scenario):
 		live.repairLive()
 	case d.Scenario == diagnose.NoSpace:
@@ -191,7 +191,8 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 			s = c.Takeover.adopt(s)
 		}
 		if s.OnlyByName && s.Integrity == selection.Unusable { // naming such a source accepts its risk
-			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named")
+			s.Integrity, s.Why = selection.Partial, i18n.New("candidate.named",
+				"selected by the operator, although it may belong to another cluster")
 		}
 		if s.Integrity == selection.Unusable {
 			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrNoCandidate, s.ID, s.Why)
@@ -299,9 +300,9 @@ func (in *inputs) membersIn(states ...cluster.State) []cluster.Member {
 	return out
 }
 
-// warn adds the warning with the message ID "warning.KEY" to the plan.
-func (b *builder) warn(key string, args ...any) {
-	b.plan.Warnings = append(b.plan.Warnings, i18n.New("warning."+key, args...))
+// warn adds a warning to the plan.
+func (b *builder) warn(id, format string, args ...any) {
+	b.plan.Warnings = append(b.plan.Warnings, i18n.New(id, format, args...))
 }
 
 func (in *inputs) clientURLs() []string {

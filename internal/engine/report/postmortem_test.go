@@ -74,16 +74,16 @@ func wordingCases() map[string]wordingCase {
 	return map[string]wordingCase{
 		"replaced":     {replaced, []string{"taken the place of", "!could not create", "!()"}},
 		"unreachable":  {unreachable, []string{"Too little could be observed", "!could not create"}},
-		"velero":       {velero, []string{"velero restore describe", "!salvor rollback", "!can be resumed"}},
+		"velero":       {velero, []string{"velero restore describe", "!salvor case rollback", "!can be resumed"}},
 		"undo velero":  {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
 		"long":         {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
 		"skewed":       {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
 		"healthy":      {healthy, []string{"found no failure", "at least 7.6 s", "The plan stopped etcd", "!unknown time"}},
 		"unwatched":    {unwatched, []string{"at least 46 s", "The result is not verified"}},
 		"failed":       {failedCase(), []string{"does not record a verified recovery", "If it completes", "!were renamed"}},
-		"diagnosis":    {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor certs`", "!lasted"}},
+		"diagnosis":    {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor cluster certs`", "!lasted"}},
 		"rollback":     {rollback, []string{"case `earlier`", "!utage", "!Root cause", "!Prevention"}},
-		"shutdown":     {shutdown, []string{"salvor power on", "!resume", "!rollback"}},
+		"shutdown":     {shutdown, []string{"salvor cluster power on", "!resume", "!rollback"}},
 		"undelete":     {taskCase(plan.TaskUndelete, undelete), []string{"settings`", "audit log", "!utage", "does not measure other losses", "!not reached"}},
 		"certificates": {taskCase(plan.TaskCertificates, action.RenewCertificates{}), []string{"replaced files", "!utage", "!data dirs", "!Incident"}},
 	}
@@ -111,7 +111,7 @@ func TestRootCauseHasNoInstructions(t *testing.T) {
 	instruction := regexp.MustCompile("(?im)`(salvor|kill|etcdctl|kubectl) |\\byou\\b|(^|[.;:] |, (so|then|or) )" +
 		`(run|check|do not|never|fix|start|stop|restart|renew|remove|restore|rebuild|replace|look|wait|set|use|pass|add|copy|free|upgrade|try) `)
 	for _, code := range rules.Codes() {
-		if title := (Options{}).word("title", string(code)); instruction.MatchString(title) {
+		if title := (Options{}).text(code.Title()); instruction.MatchString(title) {
 			t.Errorf("the title of %s is an instruction: %s", code, title)
 		}
 	}

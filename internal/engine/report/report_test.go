@@ -59,7 +59,8 @@ func TestIncompleteCases(t *testing.T) {
 	whole := majorityPassed()
 	bad := *whole.Verdict
 	bad.Passed = false
-	bad.Checks = append([]casefile.Check{{Name: "hash-equal", Result: casefile.Failed, Text: i18n.New("verify.hash-differs", "cp-1 1, cp-2 2")}}, bad.Checks...)
+	bad.Checks = append([]casefile.Check{{Name: "hash-equal", Result: casefile.Failed,
+		Text: i18n.Stored("verify.hash-differs", "cp-1 1, cp-2 2")}}, bad.Checks...)
 	running := whole.Journal[:5]
 	undo := *whole.Plan
 	undo.Undoes = "another"
@@ -78,7 +79,7 @@ func TestIncompleteCases(t *testing.T) {
 		OutcomeRecovered:  whole,
 		OutcomeRolledBack: {Name: "x", Plan: &undo, Journal: whole.Journal},
 		OutcomeCleanedUp:  {Name: "x", Plan: &clean, Journal: cleaned},
-		OutcomeHealthy:    {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Healthy, Next: "salvor verify"}},
+		OutcomeHealthy:    {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Healthy, Next: "salvor cluster verify"}},
 		OutcomeUndecided:  {Name: "x", Diagnosis: &diagnose.Diagnosis{Scenario: diagnose.Unreachable}},
 	} {
 		for _, lang := range languages() {
@@ -137,12 +138,12 @@ func TestHostileNames(t *testing.T) {
 	c.Facts.Config.Cluster = evil
 	c.Diagnosis.Members[1].Name, c.Diagnosis.Members[1].Host = evil, evil
 	c.Diagnosis.Findings[0].Evidence = []string{evil}
-	c.Diagnosis.Findings[0].Text = i18n.New("finding.etcd-data-dir-lost", evil, evil, evil)
+	c.Diagnosis.Findings[0].Text = i18n.Stored("finding.etcd-data-dir-lost", evil, evil, evil)
 	c.Diagnosis.Candidates[1].ID = evil
 	c.Plan.Source.ID = evil
 	c.Plan.Steps[0].Host = evil
 	c.Journal[1].By, c.Journal[0].Note = evil, evil
-	c.Verdict.Checks[0].Text = i18n.New("verify.one-leader", evil)
+	c.Verdict.Checks[0].Text = i18n.Stored("verify.one-leader", evil)
 	d := Report(c, Options{})
 	page := render(t, d.HTML)
 	wellFormed(t, page)
@@ -356,7 +357,7 @@ func TestWrap(t *testing.T) {
 		{"/a/path/that/is/long x", 8, []string{"/a/path/that/is/long", "x"}},
 		{"数据完好。无需恢复", 8, []string{"数据完", "好。无需", "恢复"}},
 		{"停止 cp-1，再启动", 9, []string{"停止", "cp-1，再", "启动"}},
-		{"run `salvor plan -v` now", 9, []string{"run", "`salvor plan -v`", "now"}},
+		{"run `salvor case plan -v` now", 9, []string{"run", "`salvor case plan -v`", "now"}},
 		{"a `stray tick", 8, []string{"a `stray", "tick"}},
 		{"a\nb\tc", 10, []string{"a b c"}},
 	} {

@@ -137,7 +137,7 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 		return out, err
 	}
 	if !s.stateDir.Intact(out.State) {
-		out.Obstacles = []i18n.Text{i18n.New("standby.no-copy")}
+		out.Obstacles = []i18n.Text{noCopyText()}
 		return out, nil
 	}
 	fleet, err := s.w.Fleet(s.Own)
@@ -149,13 +149,13 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 	out.Behind, out.Stale = age.Seconds(), age > s.Primary.Objectives.RPO.Or(24*time.Hour)+s.refreshInterval()
 	identity, err := backup.Identity(ctx, fleet)
 	if err != nil || identity.KubeSystemUID == "" {
-		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor cases` shows whether a takeover was interrupted")
+		return out, i18n.WithHint(errors.Join(i18n.Errorf("cannot determine which cluster's data the standby holds"), err), "run `salvor diagnose`; `salvor case list` shows whether a takeover was interrupted")
 	}
 	out.identified = true
 	out.Serves = identity.KubeSystemUID == out.KubeSystemUID
 	if out.Serves {
 		if _, err := fleet.API(ctx); err != nil {
-			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor resume %s`", out.Case)
+			return out, i18n.WithHint(err, "the standby has the primary's data; if the takeover was interrupted, run `salvor case resume %s`", out.Case)
 		}
 		return out, nil
 	}
@@ -178,7 +178,8 @@ func (s *Standby) Status(ctx context.Context) (out Status, err error) {
 
 // Text describes how far the copy is behind the primary.
 func (s Status) Text() i18n.Text {
-	return i18n.New("standby.behind", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
+	return i18n.New("standby.behind",
+		"The standby's copy is %s behind: revision %d, from backup %s.", time.Duration(s.Behind)*time.Second, s.Revision, s.Backup)
 }
 
 func (s *Standby) refreshInterval() time.Duration { return s.Own.Standby.Every.Or(5 * time.Minute) }
@@ -205,11 +206,20 @@ func (s *Standby) Follow(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			alerted = alerted || s.alerts.Send(ctx, notify.Event{Event: "standby"}, i18n.New("standby.unready", err))
+			alerted = alerted || s.alerts.Send(ctx, notify.Event{Event: "standby"}, i18n.New("standby.unready", "The standby is not ready: %s", err))
 		case alerted:
 			alerted = !s.alerts.Send(ctx, notify.Event{Event: "standby-recovery"}, now.Text())
 		default:
 			s.w.Progress.Log.Info("%s", now.Text())
 		}
 	}
+}
+
+// ServingText says that the standby has taken over.
+func ServingText() i18n.Text {
+	return i18n.New("standby.serves", "The standby is already serving the primary's data.")
+}
+
+func noCopyText() i18n.Text {
+	return i18n.New("standby.no-copy", "This host has no copy. Run `salvor cluster standby follow` to maintain one.")
 }

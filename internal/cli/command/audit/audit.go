@@ -13,7 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
-// Command returns `salvor audit`.
+// Command returns `salvor cluster audit`.
 func Command(sess *session.Session) *cobra.Command {
 	var golden, failOn string
 	c := &cobra.Command{
@@ -39,7 +39,7 @@ a check reaches the grade in --fail-on. Use -o md or -o html to get a report.`,
 				err = showAudit(sess.UI, found)
 			}
 			if err == nil && golden != "" {
-				sess.UI.Noticef("%s", sess.UI.Message("audit.golden", golden))
+				sess.UI.Noticef("Writing images and binaries to %s …", golden)
 				err = readiness.Golden(c.Context(), fleet, golden)
 			}
 			return exit.IfFindings(found.Grade.AtLeast(audit.Grade(failOn)), err)

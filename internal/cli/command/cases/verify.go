@@ -21,14 +21,14 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/health"
 )
 
-// verifyOptions holds the flags of `salvor verify`.
+// verifyOptions holds the flags of `salvor cluster verify`.
 type verifyOptions struct {
 	duration, every time.Duration
 	canary          bool
 	caserun.TaskFlags
 }
 
-// VerifyCommand returns `salvor verify`.
+// VerifyCommand returns `salvor cluster verify`.
 func VerifyCommand(sess *session.Session) *cobra.Command {
 	var opts verifyOptions
 	c := &cobra.Command{
@@ -100,7 +100,7 @@ func verifyLive(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, op
 	} else {
 		sess.UI.SurviveHangup()
 		interval := min(opts.every, opts.duration/4) // check at least four times
-		sess.UI.Noticef("%s", sess.UI.Message("verify.baking", opts.duration, interval))
+		sess.UI.Noticef("Monitoring for %s, every %s. Only changes are shown.", opts.duration, interval)
 		v, err = health.Bake(ctx, sess.Workflow(), fleet, opts.duration, interval)
 	}
 	switch {

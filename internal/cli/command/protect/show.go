@@ -75,7 +75,7 @@ func showForecast(ui *console.UI, v cluster.Vault, f protect.Forecast) {
 	}
 	ui.Printf("Kept      %s\n", i18n.Join(tiers, "; "))
 	if f.Bytes > 0 {
-		ui.Printf("Space     about %s on each target, for %d backups of a %s db\n", i18n.Size(f.Bytes), f.Backups, i18n.Size(f.DBBytes))
+		ui.Printf("Space     about %s on each target, for %d {backup|backups} of a %s db\n", i18n.Size(f.Bytes), f.Backups, i18n.Size(f.DBBytes))
 	}
 	if f.Tightest != "" {
 		ui.Printf("          %s has %s available, apart from a reserve for etcd and the kubelet\n", cluster.PrintableLine(f.Tightest), i18n.Size(f.Room))
@@ -105,7 +105,7 @@ func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan b
 		return err
 	}
 	if s.Mode() == cluster.AgentManual {
-		ui.Printf("\nThe newest backup is %s. Scheduled backups and alerts need this command to keep running:\n  salvor agent --config %s\n\n", newest.ID, cmdline.QuoteShell(s.AgentConfigPath()))
+		ui.Printf("\nThe newest backup is %s. Scheduled backups and alerts need this command to keep running:\n  salvor setup agent --config %s\n\n", newest.ID, cmdline.QuoteShell(s.AgentConfigPath()))
 	} else if planRan {
 		ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
 	} else {

@@ -20,7 +20,7 @@ import (
 // which are cheap to collect. A fixed memory limit would slow down the test restore of a large db.
 const agentGCPercent = 50
 
-// AgentCommand returns `salvor agent`.
+// AgentCommand returns `salvor setup agent`.
 func AgentCommand(sess *session.Session) *cobra.Command {
 	once, testWebhook := false, false
 	rank := -1
@@ -86,7 +86,7 @@ func sendTestAlert(ctx context.Context, sess *session.Session) error {
 	if err := notify.New(sess.Workflow(), cfg).Test(ctx); err != nil {
 		return err
 	}
-	return sess.UI.Printf("%s\n", sess.UI.Message("watch.sent"))
+	return sess.UI.Linef("The webhook accepted the test message.")
 }
 
 // loadAgentConfig reads salvor.yaml, and checks that it has what an agent needs.

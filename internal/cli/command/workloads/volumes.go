@@ -34,7 +34,7 @@ type VolumesDocument struct {
 	Unlisted []string `json:"unlisted,omitempty"`
 }
 
-// VolumesCommand returns `salvor volumes`.
+// VolumesCommand returns `salvor workloads volumes`.
 func VolumesCommand(sess *session.Session) *cobra.Command {
 	var source flags.Source
 	c := &cobra.Command{
@@ -95,10 +95,14 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 	if ui.IsJSON() {
 		return ui.JSON("Volumes", d)
 	}
-	t := ui.NewTable("claim", "volume", "state", "driver", "handle", "node", "zone", "reclaim", "copy")
+	t := report.Table{Head: []string{
+		ui.Sprintf("PVC"), ui.Sprintf("volume"), ui.Sprintf("state"),
+		ui.Sprintf("driver"), ui.Sprintf("handle"), ui.Sprintf("node"),
+		ui.Sprintf("zone"), ui.Sprintf("reclaim"), ui.Sprintf("protected by"),
+	}}
 	withoutCopy, endangered := 0, 0
 	for _, v := range d.Volumes {
-		mark, copied := report.MarkWarn, ui.Message("volumes.no-copy")
+		mark, copied := report.MarkWarn, ui.Sprintf("none")
 		if len(v.Copies) > 0 {
 			c := v.Copies[0]
 			mark, copied = report.MarkGood, fmt.Sprintf("%s %s, %s", c.By, c.Name, i18n.Ago(time.Since(c.At)))
@@ -116,7 +120,8 @@ func showVolumes(ui *console.UI, d VolumesDocument) error {
 	if len(d.Unlisted) > 0 {
 		return ui.Linef("Volumes or backups may be missing here, because these resources are unknown: %s", strings.Join(d.Unlisted, ", "))
 	}
-	return ui.Printf("%s\n", ui.Message("volumes.sum", len(d.Volumes), withoutCopy, endangered, d.Unread))
+	return ui.Linef("Volumes: %d. Without a backup known to the cluster: %d. About to be deleted (✗): %d. Unreadable: %d.",
+		len(d.Volumes), withoutCopy, endangered, d.Unread)
 }
 
 func rebindCommand(sess *session.Session) *cobra.Command {
@@ -126,7 +131,7 @@ func rebindCommand(sess *session.Session) *cobra.Command {
 		Short: "Bind a PVC to a disk that was restored elsewhere",
 		Long: `Create a copy of the PVC's PersistentVolume that points to the other disk, and recreate
 the PVC on it. No pod may use the PVC in the meantime. Both disks are retained, and
-"salvor rollback CASE" binds the PVC to the old one again.
+"salvor case rollback CASE" binds the PVC to the old one again.
 
 With --snapshot, hooks.createVolume from salvor.yaml first creates the disk, in a zone
 that has Ready nodes.`,
@@ -134,7 +139,7 @@ that has Ready nodes.`,
 	}, func(ctx context.Context, r *caserun.Request) (plan.Plan, error) {
 		switch {
 		case (to.Handle == "") == (to.Snapshot == ""):
-			return plan.Plan{}, exit.Usagef("pass either --handle HANDLE, in the form that `salvor volumes` shows, or --snapshot ID")
+			return plan.Plan{}, exit.Usagef("pass either --handle HANDLE, in the form that `salvor workloads volumes` shows, or --snapshot ID")
 		case to.Snapshot != "" && !volumes.IsID(to.Snapshot):
 			return plan.Plan{}, exit.Usagef("invalid --snapshot %q: pass the provider's ID of the snapshot", to.Snapshot)
 		case to.Snapshot != "" && len(r.Fleet.Config.Hooks.CreateVolume) == 0:
