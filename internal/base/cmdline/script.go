@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -48,6 +49,9 @@ func splitCommands(script string) (all []simpleCommand) {
 	return all
 }
 
+// commentOrQuoted captures a comment. It also matches escapes and quoted text, to skip any # in them.
+var commentOrQuoted = regexp.MustCompile(`\\.|'.*?'|"(?:\\.|[^"\\\n])*"|\x60.*?\x60|[\s;](#.*)`)
+
 // maskForParser hides what the parser would reject in a working script, and keeps all offsets. A script
 // need not be UTF-8, and a pod's manifest escapes $ as $$. A carriage return counts as a blank.
 func maskForParser(script string) string {
@@ -55,6 +59,12 @@ func maskForParser(script string) string {
 	for i, c := range masked {
 		if c >= utf8.RuneSelf {
 			masked[i] = '_'
+		}
+	}
+	// Unlike a shell, the parser continues a command after a comment that ends in a backslash.
+	for _, match := range commentOrQuoted.FindAllSubmatchIndex(masked, -1) {
+		if end := match[3]; end > 0 && masked[end-1] == '\\' {
+			masked[end-1] = ' '
 		}
 	}
 	return string(masked)

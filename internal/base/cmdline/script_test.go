@@ -16,6 +16,9 @@ func TestEditShellKeepsTheRestOfTheScript(t *testing.T) {
 		"etcd --a\\\n && true":                "etcd --a\\\n --new && true",
 		"etcd --a=$A\\\n && true":             "etcd --a=$A\\\n --new && true",
 		"true\r\netcd --a\r\n":                "true\r\netcd --a --new\r\n",
+		"etcd --a \\\n #--b \\\n --c":         "etcd --a --new \\\n #--b \\\n --c",
+		"true # it's \\\netcd --x":            "true # it's \\\netcd --new",
+		"etcd ' #' \" #\" ` #` \\\n --x":      "etcd ' #' \" #\" ` #` \\\n --new",
 		"etcd --x\nif":                        "etcd --new\nif",
 		"etcd --x 'unfinished":                "etcd --x 'unfinished",
 	} {
