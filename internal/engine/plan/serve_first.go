@@ -66,6 +66,10 @@ func (b rebuilder) findSeed(members []cluster.Member) (seed cluster.Member, obst
 	nearQuota := func(m cluster.Member) bool { return b.quota(m) > 0 && db.Size > b.quota(m)/10*9 }
 	fixedWAL := func(m cluster.Member) bool { return b.memberFacts(m.Name).Disk.Value.WALFixed }
 	i := slices.IndexFunc(members, func(m cluster.Member) bool { return m.Host == host })
+	cannotJoin := func(m cluster.Member) bool {
+		start := b.memberFacts(m.Name).Start.Value
+		return m.Name != members[i].Name && (start.Refuses != "" || len(start.MissingFiles) > 0)
+	}
 	switch {
 	case len(db.Alarms) > 0 || slices.ContainsFunc(members, nearQuota): // the seed keeps the source's free pages
 		return seed, i18n.Textf("the db has an alarm or is near its quota")
@@ -75,6 +79,8 @@ func (b rebuilder) findSeed(members []cluster.Member) (seed cluster.Member, obst
 		return seed, i18n.Textf("the cluster is a standby")
 	case i < 0:
 		return seed, i18n.Textf("the source's host has no member")
+	case slices.ContainsFunc(members, cannotJoin): // checkStartup would refuse the plan
+		return seed, i18n.Textf("a member cannot be configured to join")
 	}
 	return members[i], i18n.Text{}
 }

@@ -133,3 +133,13 @@ func TestSmallDBIsServedFirstIfKubeletsAreSlow(t *testing.T) {
 		}
 	}
 }
+
+func TestAllMembersAreBuiltIfOneCannotJoin(t *testing.T) {
+	for member, servesFirst := range map[string]bool{"m1": false, "m3": true} {
+		w, c := onlyM3Survives(), choices()
+		w.Member(member).Start.Value.Refuses, c.Rebuild = "its script sets ETCD_INITIAL_CLUSTER", plan.RebuildOne
+		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
+			t.Errorf("%s cannot join: got %s, %v; want to serve first: %t", member, stepsInOrder(p), err, servesFirst)
+		}
+	}
+}
