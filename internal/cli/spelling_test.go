@@ -3,6 +3,7 @@ package cli
 import (
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -35,6 +36,9 @@ func TestOneSpellingOfEachCommand(t *testing.T) {
 			t.Errorf("no file matches %s", pattern)
 		}
 		for _, path := range paths {
+			if filepath.Base(path) == "retired.po" { // the messages of earlier versions
+				continue
+			}
 			text, err := fs.ReadFile(repository, path)
 			check(t, err)
 			for _, used := range command.FindAllString(exempt.ReplaceAllString(string(text), ""), -1) {

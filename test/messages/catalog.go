@@ -95,16 +95,18 @@ func wording(m i18n.Message) i18n.Message {
 	return m
 }
 
-// Retired returns the messages in dir that have an ID and are no longer among the used ones, which
-// are given by key. They stay in the catalog, because stored cases may contain them.
+// Retired returns the messages in dir that are no longer among the used ones, which are given by key,
+// and that have an ID or are already in retired.po. They stay, because stored cases may contain them.
 func Retired(dir string, used map[string]i18n.Message) (retired []i18n.Message, err error) {
 	entries, err := readAll(dir)
+	data, _ := os.ReadFile(filepath.Join(dir, "retired.po")) // readAll reports these errors
+	kept, _ := i18n.ParsePO(string(data))
 	for _, e := range entries {
-		if _, ok := used[e.ID]; !ok && e.ID != "" {
+		if _, ok := used[e.Key()]; !ok && (e.ID != "" || slices.Contains(kept, e)) {
 			retired = append(retired, e.Message)
 		}
 	}
-	slices.SortFunc(retired, func(a, b i18n.Message) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(retired, func(a, b i18n.Message) int { return strings.Compare(a.Key(), b.Key()) })
 	return slices.Compact(retired), err
 }
 

@@ -51,6 +51,13 @@ func TestDecodingRestoresEveryMessage(t *testing.T) {
 	}
 }
 
+func TestRewordedHintKeepsItsChinese(t *testing.T) {
+	text := Text{Key: "nothing is lost: fix the cause, then run `salvor resume %s`", Args: []string{"a"}}
+	if text.In(Chinese) == text.String() {
+		t.Errorf("%q is not translated", text)
+	}
+}
+
 func TestUnknownIDKeepsItsEnglish(t *testing.T) {
 	text := decode(t, `{"key": "newer.message", "args": ["a"], "en": "a is 100%sure"}`)
 	for _, l := range []Language{English, Chinese} {
