@@ -440,7 +440,7 @@ func TestFenceHolds(t *testing.T) {
 	b.ledger.close()
 	b.init()
 	b.awaitScenario("majority-lost")
-	b.killAt("salvage", "recover", "--yes", "--accept-loss", "unknown")
+	b.killAt("salvage", "recover", "--rebuild", "all", "--yes", "--accept-loss", "unknown")
 	b.checkFenced(p[0])
 	b.inject("power-cut", p[1])
 	b.run("lab", "power", "on", p[1])
