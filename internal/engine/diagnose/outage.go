@@ -97,9 +97,27 @@ func withOutages(v view.Cluster, d Diagnosis) Diagnosis {
 		with.Summary = i18n.New("scenario.outage", "%s: %s.", all[0].Host, all[0].Link.Why)
 	}
 	if len(all[0].Manual) > 0 && len(with.Repairs()) == 0 && (startWouldFail || d.Cause == nil || rules.IsSymptom(d.Cause.Code)) {
-		with.Next, with.Allowed = "salvor diagnose", nil // after the manual step
+		with.Next, with.Allowed = "salvor diagnose", manualAdvice(d.Allowed, all[0])
 	}
 	return with
+}
+
+// manualAdvice replaces general advice with the steps that a person must take. Advice to wait still holds.
+func manualAdvice(general []Advice, o Outage) []Advice {
+	allowed := slices.DeleteFunc(slices.Clone(general), func(a Advice) bool { return a.Action != ActWait })
+	for _, step := range o.Manual {
+		allowed = append(allowed, Advice{ActRepair, step})
+	}
+	return allowed
+}
+
+// FurtherAdvice returns Allowed without the manual steps, for a screen that shows those with their outage.
+func (d Diagnosis) FurtherAdvice() []Advice {
+	if len(d.Outages) == 0 {
+		return d.Allowed
+	}
+	shown := i18n.Strings(d.Outages[0].Manual)
+	return slices.DeleteFunc(slices.Clone(d.Allowed), func(a Advice) bool { return slices.Contains(shown, a.Text.String()) })
 }
 
 // onlySetupIsBroken reports whether all members can start on their own data, and no case is open.

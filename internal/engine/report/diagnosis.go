@@ -44,7 +44,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	s.candidates(d)
 	s.textList(i18n.Textf("UNKNOWN"), MarkOpen, o.unknowns(d))
 	s.unjudged(d)
-	s.textList(i18n.Textf("DO"), MarkGood, o.advice(d.Allowed))
+	s.textList(i18n.Textf("DO"), MarkGood, o.advice(d.FurtherAdvice()))
 	s.textList(i18n.Textf("DO NOT"), MarkBad, o.advice(d.Forbidden))
 	if d.Next != "" {
 		s.heading(i18n.Textf("NEXT"))

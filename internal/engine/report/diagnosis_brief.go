@@ -71,7 +71,7 @@ func (b *briefDiagnosis) draw(s *screen) {
 		b.drawSources(s)
 	}
 	s.gap()
-	b.drawAllowed(s, b.d.Allowed)
+	b.drawAllowed(s, b.d.FurtherAdvice())
 	if b.d.Scenario != diagnose.Healthy {
 		b.drawForbidden(s)
 	}
@@ -105,9 +105,9 @@ func (b *briefDiagnosis) drawSituation(s *screen) {
 	if survivorSuffices := b.d.Level.Data == diagnose.D1 && chosen.Loss.NoneKnown(); b.hasChoice() && !survivorSuffices && !onlyTheVault {
 		b.drawSources(s)
 	}
-	if len(b.d.Allowed) > 1 { // there are alternatives to the plan
+	if len(b.d.FurtherAdvice()) > 1 { // there are alternatives to the plan
 		s.gap()
-		b.drawAllowed(s, b.d.Allowed)
+		b.drawAllowed(s, b.d.FurtherAdvice())
 	}
 }
 

@@ -38,7 +38,7 @@ func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, dire
 		return i18n.WithHint(err, "%s", savedIn)
 	}
 	var lines []i18n.Text
-	for i, advice := range d.Allowed {
+	for i, advice := range d.FurtherAdvice() {
 		if i == 0 || advice.Action == diagnose.ActGiveUp { // the best advice, and the last resort
 			lines = append(lines, advice.Text)
 		}
