@@ -26,7 +26,7 @@ func wantChinese(t *testing.T, what, output string) {
 		t.Logf("%s: not checked, because translations are missing (make translations)", what)
 		return
 	}
-	commands := regexp.MustCompile("`[^`]*`|--[a-z-]+|\"salvor [^\"]*\"|standby\\.of|\\S*/\\S*|SHA256:\\S+")
+	commands := regexp.MustCompile("`[^`]*`|--[a-z-]+|\"salvor [^\"]*\"|salvor case [a-z]+|standby\\.of|\\S*/\\S*|SHA256:\\S+")
 	english := regexp.MustCompile(`(?i)\b(the|an?|is|are|was|not|no [a-z]+|it|its|of|to|in|on|at|as|and|or|with|has|does|give|use|read|write)\b|\b[a-z]+ [a-z]+ [a-z]+\b`)
 	for line := range strings.Lines(output) {
 		if word := english.FindString(commands.ReplaceAllString(line, "…")); word != "" {

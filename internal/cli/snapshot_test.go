@@ -274,7 +274,7 @@ func TestSnapshotRestoreWarns(t *testing.T) {
 		args  []string
 		warns string
 	}{
-		{append([]string{"snap.db", "--initial-cluster-token", "etcd-cluster"}, same...), "same IDs as old members"},
+		{append([]string{"snap.db", "--initial-cluster-token", "etcd-cluster"}, same...), "1 member of the new cluster has the same ID as an old member"},
 		{append([]string{"snap.db", "--new-token"}, same...), ""},
 		{[]string{"etcd/member/snap/db", "--skip-hash-check", "--new-token"}, " in the WAL next to it, which can include acknowledged writes"},
 		{[]string{"bare.db", "--skip-hash-check", "--new-token"}, ""},

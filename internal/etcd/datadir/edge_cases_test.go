@@ -295,9 +295,9 @@ func (c crashed) inconsistent(t *testing.T) {
 	}
 	user := must(proto.Marshal(&authpb.User{Name: []byte("u"), Roles: []string{"nowhere"}}))(t)
 	for says, change := range map[string]map[string]map[string][]byte{
-		"1 live key is attached to leases that do not exist": {"lease": gone},
-		"which does not exist":                               {"authUsers": {"u": user}},
-		"cannot be administered":                             {"auth": {"authEnabled": {1}}},
+		"1 live key is attached to a lease that does not exist": {"lease": gone},
+		"which does not exist":   {"authUsers": {"u": user}},
+		"cannot be administered": {"auth": {"authEnabled": {1}}},
 	} {
 		r := check(t, c.altered(t, change), datadir.L3)
 		if failedLevels(r) != "L3" || !strings.Contains(fmt.Sprint(r.Levels), says) {
