@@ -59,6 +59,8 @@ type lab struct {
 	password string
 	// etcdDefaults makes etcd use fsync and its default heartbeat and election timing.
 	etcdDefaults bool
+	// noPurge turns off the purge that makes etcd exit within 30 seconds of losing its data dir.
+	noPurge bool
 }
 
 // newLab prepares a cluster of n members. Nothing is started, and there is no data yet.
@@ -196,6 +198,9 @@ func (l *lab) writeEtcd(n *node) {
 	}
 	if n.corruptCheck {
 		doc["feature-gates"] = "InitialCorruptCheck=true"
+	}
+	if l.noPurge {
+		doc["max-wals"], doc["max-snapshots"] = 0, 0
 	}
 	if l.etcdDefaults {
 		for _, own := range []string{"heartbeat-interval", "election-timeout", "unsafe-no-fsync"} {

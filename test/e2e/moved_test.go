@@ -15,6 +15,7 @@ import (
 func TestIntegrationMovedWhileRunning(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
+	l.noPurge = true
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
@@ -37,6 +38,7 @@ func TestIntegrationMovedWhileRunning(t *testing.T) {
 func TestIntegrationMovedMemberExitsDuringRecovery(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
+	l.noPurge = true
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
