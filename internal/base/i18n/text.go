@@ -64,6 +64,8 @@ func (t Text) As(m Message) Text {
 
 // New is like [Textf] for a message with a stable ID, which must also be a constant. The only
 // verbs are %s, %d and %v, and the format need not use every argument.
+//
+//go:noinline
 func New[ID ~string](id ID, format string, args ...any) Text {
 	return Message{string(id), format}.With(args...)
 }
@@ -76,6 +78,10 @@ func Stored(id string, args ...any) Text {
 // Textf returns a message whose key is its English format, which must be a constant. The format
 // takes fmt's verbs, except for a width or precision of "*", and plurals: "%d {pod is|pods are}".
 // An argument that is a Text or an error is translated along with the message.
+//
+// The constructors are not inlined, because their thousands of calls would enlarge the binary.
+//
+//go:noinline
 func Textf(format string, args ...any) Text {
 	if false {
 		_ = fmt.Sprintf(format, args...) // makes go vet check the callers' verbs
@@ -114,6 +120,8 @@ const verbatimKey = "%s"
 
 // Verbatim returns a message that is the same in every language, such as a name or the output of
 // another program.
+//
+//go:noinline
 func Verbatim(s string) Text {
 	if s == "" {
 		return Text{}
