@@ -74,3 +74,18 @@ func (p Plan) StartsAbove(revision int64) bool {
 	const margin = DefaultBump / 4
 	return !rebuilds || p.Source.Revision.Value+build.Bump > revision+margin
 }
+
+// MostAdvancedMember returns the member whose files have the highest revision above the given one,
+// or "" if there is none.
+func MostAdvancedMember(f cluster.Facts, revision int64) string {
+	name := ""
+	for _, h := range f.Hosts {
+		for _, m := range h.Members {
+			d := m.Disk.Value
+			if reached := d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB; m.Disk.OK && d.DB.OK && reached > revision {
+				name, revision = m.Name, reached
+			}
+		}
+	}
+	return name
+}

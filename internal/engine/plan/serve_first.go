@@ -42,6 +42,10 @@ func (b rebuilder) seedMember(members []cluster.Member) (cluster.Member, bool) {
 // avoidsSlowStarts reports whether a small db is served first too, so that the outage does not last
 // until several slow kubelets have started their members in turn.
 func (b rebuilder) avoidsSlowStarts(members []cluster.Member) bool {
+	src := b.plan.Source
+	if newer := MostAdvancedMember(b.facts, src.Revision.Value); newer != "" && newer != src.DB {
+		return false // listing the lost writes needs the image on that member's host
+	}
 	return b.choices.Rebuild == "" && b.plan.quorumIsLost() && len(members) > 1 && slices.ContainsFunc(members, b.startsSlowlyWithoutAPI)
 }
 

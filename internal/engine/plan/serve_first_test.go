@@ -107,8 +107,18 @@ func TestIneffectiveRebuildFlagIsExplained(t *testing.T) {
 	}
 }
 
+const balancer = "https://10.0.0.100:6443"
+
+// setKubelet gives the node of m1 a Kubernetes version, and the address at which its kubelet reaches the API.
+func setKubelet(w *stories.World, tag, server string) {
+	w.Facts.Config.Kubernetes.LoadBalancer = balancer
+	n, _ := w.Facts.Config.Node("hm1")
+	k := w.Kube("m1")
+	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is(server)}}
+	k.Manifests.Value = []cluster.Manifest{{Path: n.APIServer.StaticPod, Pod: cluster.Is(cluster.StaticPod{Image: "kube-apiserver:" + tag})}}
+}
+
 func TestSmallDBIsServedFirstIfKubeletsAreSlow(t *testing.T) {
-	const balancer = "https://10.0.0.100:6443"
 	for _, tc := range []struct {
 		tag, server string
 		rebuild     plan.Rebuild
@@ -123,11 +133,8 @@ func TestSmallDBIsServedFirstIfKubeletsAreSlow(t *testing.T) {
 		{"v1.31.4", balancer, plan.RebuildAll, false},
 	} {
 		w, c := onlyM3Survives(), choices()
-		w.Facts.Config.Kubernetes.LoadBalancer, c.Rebuild = balancer, tc.rebuild
-		n, _ := w.Facts.Config.Node("hm1")
-		k := w.Kube("m1")
-		k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is(tc.server)}}
-		k.Manifests.Value = []cluster.Manifest{{Path: n.APIServer.StaticPod, Pod: cluster.Is(cluster.StaticPod{Image: "kube-apiserver:" + tc.tag})}}
+		setKubelet(w, tc.tag, tc.server)
+		c.Rebuild = tc.rebuild
 		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != tc.want {
 			t.Errorf("%+v: got %s, %v", tc, stepsInOrder(p), err)
 		}
@@ -140,6 +147,17 @@ func TestAllMembersAreBuiltIfOneCannotJoin(t *testing.T) {
 		w.Member(member).Start.Value.Refuses, c.Rebuild = "its script sets ETCD_INITIAL_CLUSTER", plan.RebuildOne
 		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
 			t.Errorf("%s cannot join: got %s, %v; want to serve first: %t", member, stepsInOrder(p), err, servesFirst)
+		}
+	}
+}
+
+func TestSmallImageReachesTheHostWithNewerData(t *testing.T) {
+	for w, servesFirst := range map[*stories.World]bool{onlyM3Survives(): false, kubeadm(stories.Serving().Gone("m1", "m2", "m3")): true} {
+		setKubelet(w.Snapshot(50), "v1.31.4", balancer)
+		c := choices()
+		c.Source = "snapshot:hm1:" + w.Facts.Hosts[0].Snapshots[0].Path
+		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
+			t.Errorf("got %s, %v; want to serve first: %t", stepsInOrder(p), err, servesFirst)
 		}
 	}
 }

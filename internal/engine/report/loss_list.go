@@ -3,10 +3,10 @@ package report
 import (
 	"path/filepath"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -18,7 +18,7 @@ func lossDiffCommand(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || !c.Plan.Source.Revision.OK {
 		return "", ""
 	}
-	m, ok := c.Plan.Config.Member(mostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
+	m, ok := c.Plan.Config.Member(plan.MostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
 	if !ok {
 		return "", ""
 	}
@@ -51,7 +51,7 @@ func lossDiffCommandBeforeRun(c casefile.Case) (host, command string) {
 	if c.Plan == nil || c.Facts == nil || c.Plan.Source.Kind != selection.FromSnapshot {
 		return "", ""
 	}
-	m, ok := c.Plan.Config.Member(mostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
+	m, ok := c.Plan.Config.Member(plan.MostAdvancedMember(*c.Facts, c.Plan.Source.Revision.Value))
 	if !ok || m.Host != c.Plan.Source.Host {
 		return "", ""
 	}
@@ -100,19 +100,4 @@ func sourceName(c selection.Candidate, all []selection.Candidate) string {
 		}
 	}
 	return c.Path
-}
-
-// mostAdvancedMember returns the member whose files have the highest revision above the given one,
-// or "" if there is none.
-func mostAdvancedMember(f cluster.Facts, revision int64) string {
-	name := ""
-	for _, h := range f.Hosts {
-		for _, m := range h.Members {
-			d := m.Disk.Value
-			if reached := d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB; m.Disk.OK && d.DB.OK && reached > revision {
-				name, revision = m.Name, reached
-			}
-		}
-	}
-	return name
 }
