@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,8 +24,8 @@ type simpleCommand struct {
 	conditional bool
 }
 
-// splitCommands returns the commands of a script, apart from those in substitutions. Like a shell, it
-// stops at a syntax error.
+// splitCommands returns the commands of a script, apart from those in substitutions. Shells accept some
+// syntax that the parser does not, so it skips such a statement and continues on the next line.
 func splitCommands(script string) (all []simpleCommand) {
 	conditional := false
 	visit := func(node syntax.Node) bool {
@@ -41,12 +42,31 @@ func splitCommands(script string) (all []simpleCommand) {
 		}
 		return true
 	}
-	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(maskForParser(script))) {
-		if err == nil {
-			syntax.Walk(statement, visit)
-		}
+	for rest := maskForParser(script); rest != ""; {
+		rest = walkUntilError(rest, visit)
+		conditional = true // the skipped statement may have begun a conditional
 	}
 	return all
+}
+
+// lineEnd matches a newline that no backslash continues.
+var lineEnd = regexp.MustCompile(`[^\\]\n`)
+
+// walkUntilError visits the statements before the first syntax error. It returns the lines after that
+// error at their original offsets, or "" if there are none.
+func walkUntilError(script string, visit func(syntax.Node) bool) (rest string) {
+	for statement, err := range syntax.NewParser().StmtsSeq(strings.NewReader(script)) {
+		var invalid syntax.ParseError
+		if err == nil {
+			syntax.Walk(statement, visit)
+		} else if errors.As(err, &invalid) {
+			at := min(int(invalid.Pos.Offset()), len(script))
+			if end := lineEnd.FindStringIndex(script[at:]); end != nil {
+				rest = strings.Repeat(" ", at+end[1]) + script[at+end[1]:]
+			}
+		}
+	}
+	return rest
 }
 
 // commentOrQuoted captures a comment. It also matches escapes and quoted text, to skip any # in them.

@@ -41,3 +41,15 @@ func TestUnconditionalCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestEtcdIsFoundAfterSyntaxThatTheParserRejects(t *testing.T) {
+	for _, before := range []string{"((a); b)", "N=$((a) | b)", "export A-B=1", "if ((a); b); then\n rm -rf /d\nfi"} {
+		script := before + "\nexec etcd --data-dir=/d\n"
+		if got := fmt.Sprint(InsideShell([]string{"sh", "-c", script}, nil)); got != "[etcd --data-dir=/d]" {
+			t.Errorf("%q: got %s, want etcd with its flag", script, got)
+		}
+		if got := UnconditionalCommands(script, nil); len(got) > 0 {
+			t.Errorf("%q: got the unconditional commands %v, want none", script, got)
+		}
+	}
+}
