@@ -109,7 +109,7 @@ func TestIneffectiveRebuildFlagIsExplained(t *testing.T) {
 
 const balancer = "https://10.0.0.100:6443"
 
-// setKubelet gives the node of m1 a Kubernetes version, and the address at which its kubelet reaches the API.
+// setKubelet sets the Kubernetes version of m1's node, and the address at which its kubelet reaches the API.
 func setKubelet(w *stories.World, tag, server string) {
 	w.Facts.Config.Kubernetes.LoadBalancer = balancer
 	n, _ := w.Facts.Config.Node("hm1")
