@@ -54,7 +54,12 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 			"%s has data from another history, which this cluster may lack. To keep that data, run `salvor restore SOURCE`. To discard it, move a copy elsewhere, supersede a backup with `salvor backup --new-cluster`, or replace a member with `salvor recover --source quorum` (`disks` if no member is serving).",
 			d.Findings[i].Subject)
 	}
-	switch scenario {
+	return summaryOfScenario(v, d)
+}
+
+// summaryOfScenario describes a scenario to which no special case applies.
+func summaryOfScenario(v view.Cluster, d Diagnosis) i18n.Text {
+	switch d.Scenario {
 	case Healthy:
 		return i18n.New("scenario.healthy", "{1:|All }%d {member is|members are} serving. There is nothing to recover.", len(v.Members))
 	case AllLost:
@@ -72,7 +77,7 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	case Stopped:
 		return summaryOfStopped(v)
 	case MajorityLost, MemberLost:
-		return summaryOfLost(v, scenario)
+		return summaryOfLost(v, d.Scenario)
 	case DataDamaged:
 		if broken := damagedMembers(v); len(broken) > 0 {
 			return i18n.New("scenario.data-damaged",
@@ -91,20 +96,31 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 			"%s is a member of another cluster. Stop and replace it before any client writes to it.",
 			view.Names(v.InState(cluster.StateOtherCluster)))
 	case Unreachable:
-		if v.QuorumServing && len(rules.PartlyObserved(v)) > 0 {
-			return i18n.New("scenario.hidden",
-				"All members are serving, but important information on %s could not be read, so a fault may be undetected.",
-				strings.Join(rules.PartlyObserved(v), ", "))
-		}
-		if away := unreachableMembers(v); len(away) > 0 && v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing {
-			return i18n.New("scenario.quorum-needs",
-				"etcd has no quorum without %s, which is unreachable. Its data may be intact, so Salvor rebuilds nothing unless you declare it permanently gone.",
-				strings.Join(away, ", "))
-		}
-		return i18n.New("scenario.unreachable",
-			"There is not enough information: %s may still have quorum. Do not rebuild anything until it is known whether data is lost.",
-			strings.Join(possibleQuorum(v), ", "))
+		return summaryOfUnreachable(v)
 	}
+	return summaryOfOtherFault(v, d)
+}
+
+// summaryOfUnreachable says what could not be observed, and what that may hide.
+func summaryOfUnreachable(v view.Cluster) i18n.Text {
+	if v.QuorumServing && len(rules.PartlyObserved(v)) > 0 {
+		return i18n.New("scenario.hidden",
+			"All members are serving, but important information on %s could not be read, so a fault may be undetected.",
+			strings.Join(rules.PartlyObserved(v), ", "))
+	}
+	if away := unreachableMembers(v); len(away) > 0 && v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing {
+		return i18n.New("scenario.quorum-needs",
+			"etcd has no quorum without %s, which is unreachable. Its data may be intact, so Salvor rebuilds nothing unless you declare it permanently gone.",
+			strings.Join(away, ", "))
+	}
+	return i18n.New("scenario.unreachable",
+		"There is not enough information: %s may still have quorum. Do not rebuild anything until it is known whether data is lost.",
+		strings.Join(possibleQuorum(v), ", "))
+}
+
+// summaryOfOtherFault describes a fault that is not in etcd's data, by its root cause if that is serious.
+func summaryOfOtherFault(v view.Cluster, d Diagnosis) i18n.Text {
+	scenario := d.Scenario
 	if f, ok := rules.RootCause(d.Findings); ok && (scenario == Degraded || scenario == Blocked) && (f.Severity == rules.Critical || rules.ExplainsCritical(d.Findings, f) || onlyLearners(v)) {
 		return f.Text
 	}
