@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"unicode"
 
@@ -16,13 +18,16 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-// translationsPending is read before any test changes the working directory.
-var translationsPending = messages.AnyUntranslated("../base/i18n/zh")
+// translationsDir is resolved before any test changes the working directory.
+var translationsDir, _ = filepath.Abs("../base/i18n/zh")
+
+// translationsPending reads the files on first use, because the tests start this binary thousands of times.
+var translationsPending = sync.OnceValue(func() bool { return messages.AnyUntranslated(translationsDir) })
 
 // wantChinese fails if a line contains English outside of commands, flags and paths.
 func wantChinese(t *testing.T, what, output string) {
 	t.Helper()
-	if translationsPending {
+	if translationsPending() {
 		t.Logf("%s: not checked, because translations are missing (make translations)", what)
 		return
 	}

@@ -10,8 +10,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-
-	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // worker writes objects one at a time. No two workers write the same object.
@@ -47,7 +45,7 @@ func (k *worker) run(ctx context.Context) error {
 		if err := k.write(ctx, o); err != nil {
 			return err
 		}
-		_ = wait.Sleep(ctx, writeInterval)
+		k.writer.sleep(ctx, writeInterval)
 	}
 	return nil
 }
@@ -104,7 +102,7 @@ func (k *worker) write(ctx context.Context, o *workerObject) error {
 		if err != nil || done {
 			return err
 		}
-		_ = wait.Sleep(ctx, retryAfter)
+		k.writer.sleep(ctx, retryAfter)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -55,7 +57,12 @@ func unpackReleased(t *testing.T, archive string) {
 		must(t, os.RemoveAll(releasedRoot))
 	})
 	must(t, os.MkdirAll(filepath.Join(releasedRoot, "bin"), 0o700))
-	if out, err := exec.Command("tar", "-C", releasedRoot, "-xzf", archive).CombinedOutput(); err != nil {
+	compressed, err := os.ReadFile(archive)
+	must(t, err)
+	tar := exec.Command("tar", "-C", releasedRoot, "-xf", "-")
+	tar.Stdin, err = gzip.NewReader(bytes.NewReader(compressed)) // gzip(1) is slow on the zeros of preallocated WALs
+	must(t, err)
+	if out, err := tar.CombinedOutput(); err != nil {
 		t.Fatalf("unpack %s: %v\n%s", archive, err, out)
 	}
 	must(t, os.Symlink(etcds.Path(t, etcds.V3_7), filepath.Join(releasedRoot, "bin", "etcd")))
