@@ -152,7 +152,8 @@ func (s *fixture) holdLock(caseName string) (release func()) {
 		check(s.t, s.lock.Close())
 	}
 	s.lock = f
-	check(s.t, syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB))
+	// A child of a parallel test keeps the lock of a closed file from its fork until its exec.
+	wait.Until(s.t, "the host's lock", func() error { return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) })
 	check(s.t, f.Truncate(0))
 	_, err = f.WriteAt(text, 0)
 	check(s.t, err)
