@@ -18,7 +18,7 @@ import (
 // For every failure, with any fact missing, no message in any language may have an empty name, an
 // unfilled placeholder or a double space.
 func TestMessagesHaveNoGaps(t *testing.T) {
-	reported := map[string]bool{}
+	checked, reported := map[string]bool{}, map[string]bool{}
 	texts := 0
 	checkWorld := func(name string, w *stories.World) {
 		d := diagnose.Diagnose(w.Facts)
@@ -32,6 +32,11 @@ func TestMessagesHaveNoGaps(t *testing.T) {
 		}
 		texts += len(all)
 		for _, x := range all {
+			id := x.Key + "\x00" + strings.Join(x.Args, "\x00")
+			if checked[id] {
+				continue
+			}
+			checked[id] = true
 			why := findGap(x)
 			if why == "" || reported[x.Key+why] {
 				continue
