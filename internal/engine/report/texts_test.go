@@ -32,7 +32,7 @@ func TestMessagesHaveNoGaps(t *testing.T) {
 		}
 		texts += len(all)
 		for _, x := range all {
-			id := x.Key + "\x00" + strings.Join(x.Args, "\x00")
+			id := strings.Join(append([]string{x.Key, x.Format}, x.Args...), "\x00")
 			if checked[id] {
 				continue
 			}
@@ -79,7 +79,7 @@ func TestMessagesHaveNoGaps(t *testing.T) {
 		checkWorld(name, &stories.World{Facts: f.Facts})
 	}
 	if texts < 10_000 {
-		t.Errorf("checked only %d messages, want at least 10000", texts)
+		t.Errorf("found only %d messages, want at least 10000", texts)
 	}
 }
 
