@@ -92,7 +92,8 @@ test-integration: setup-integration ## Run the long scenarios, and the tests tha
 RACE_PKGS = $(addprefix ./internal/,daemon/... vault/crypt vault/raftlog vault/remote vault/s3 host/transport engine/run web/access web/jobs web/page)
 # The other tests of package vault repeat these code paths for each kind of damage, which would take minutes.
 RACE_VAULT_TESTS = Fanout|Stream|Watchdog|Slow|Hang|Fence|Throttle|ReadOnce
-GO_TEST_RACE = CGO_ENABLED=1 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -exec 'env -u GOGC' -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration'
+# By default, the detector delays the exit of every child process by a second.
+GO_TEST_RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -exec 'env -u GOGC' -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration'
 
 .PHONY: test-race
 test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)
