@@ -18,7 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/test/child"
-	"github.com/salvor-project/salvor/test/sample"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -96,9 +95,6 @@ func (s *fixture) setUp(template *demo.Template, w demo.Scenario) error {
 	}
 	if s.after, err = w.Do(ctx, s.cluster, s.writer); err != nil {
 		return err
-	}
-	if !sample.Exhaustive() {
-		s.writer.SlowDown() // the demo recovers from every scenario under the full load
 	}
 	_, err = config.Save(s.path("salvor.yaml"), s.cluster.Config(), config.SaveOptions{})
 	return err

@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // worker writes objects one at a time. No two workers write the same object.
@@ -45,7 +47,7 @@ func (k *worker) run(ctx context.Context) error {
 		if err := k.write(ctx, o); err != nil {
 			return err
 		}
-		k.writer.sleep(ctx, writeInterval)
+		_ = wait.Sleep(ctx, writeInterval)
 	}
 	return nil
 }
@@ -102,7 +104,7 @@ func (k *worker) write(ctx context.Context, o *workerObject) error {
 		if err != nil || done {
 			return err
 		}
-		k.writer.sleep(ctx, retryAfter)
+		_ = wait.Sleep(ctx, retryAfter)
 	}
 	return nil
 }

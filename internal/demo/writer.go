@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,7 +18,6 @@ import (
 const (
 	writeWorkers  = 4
 	writeInterval = 10 * time.Millisecond
-	slowInterval  = 200 * time.Millisecond
 	writeTimeout  = 2 * time.Second
 	retryAfter    = 25 * time.Millisecond
 )
@@ -38,7 +36,6 @@ type Writer struct {
 	witnessPath string
 	stop        context.CancelFunc
 	group       sync.WaitGroup
-	slow        atomic.Bool
 
 	mu     sync.Mutex
 	wake   *sync.Cond
@@ -131,17 +128,6 @@ func (w *Writer) Resume() {
 	w.paused = false
 	w.stats.LastAck = time.Now()
 	w.wake.Broadcast()
-}
-
-// SlowDown limits the writer to about 20 attempts per second, for tests that run many clusters at once.
-func (w *Writer) SlowDown() { w.slow.Store(true) }
-
-// sleep pauses a worker between two attempts.
-func (w *Writer) sleep(ctx context.Context, d time.Duration) {
-	if w.slow.Load() {
-		d = slowInterval
-	}
-	_ = wait.Sleep(ctx, d)
 }
 
 // Stop stops the writer and closes its ledger. It returns any error that prevented the writer from

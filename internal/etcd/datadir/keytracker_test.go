@@ -17,7 +17,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/spill"
-	"github.com/salvor-project/salvor/test/sample"
 )
 
 // writeLargeDB writes a db with n revisions of random keys, at about a million records per second.
@@ -111,7 +110,7 @@ func TestSpilledCheckMatchesInMemory(t *testing.T) {
 	if len(said) < 3 || len(bound) != 3 || bound[1] < 500 || want.checker.orphans < 1000 {
 		t.Fatalf("%q, %v, %d orphans: the test proves nothing", said, bound, want.checker.orphans)
 	}
-	for _, slots := range sample.First(2, 1, 3_000, 6_000) {
+	for _, slots := range []int{1, 3_000, 6_000} {
 		got, also, boundAlso := judge(slots)
 		if !got.checker.keys.Spilled() {
 			t.Errorf("%d slots: nothing was spilled: the test proves nothing", slots)
