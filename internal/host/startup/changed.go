@@ -13,7 +13,11 @@ import (
 // lastChange returns when anything that a start depends on was last changed. It uses inode
 // change times, so that chown and chmod count.
 func (s Start) lastChange(m cluster.Member) (last time.Time) {
-	paths := append(s.Files(), m.DataDir, filepath.Dir(m.DB()), m.DB(), m.WAL())
+	paths := append(s.Files(), m.DataDir, filepath.Dir(m.DB()), m.WAL())
+	// A write to the db is no change: etcd can still commit between logging a fatal error and exiting.
+	if id, err := durable.Identify(m.DB()); err == nil && id.Changed != id.Modified {
+		paths = append(paths, m.DB())
+	}
 	if len(s.etcdArgv) > 0 && m.Run.StaticPod == "" {
 		paths = append(paths, s.etcdArgv[0])
 	}

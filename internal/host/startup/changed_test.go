@@ -40,3 +40,22 @@ func TestLastChangeIgnoresALogBesideTheCertificates(t *testing.T) {
 		t.Errorf("the last change moved from %s to %s", before, got)
 	}
 }
+
+func TestLastChangeIgnoresWritesToTheDB(t *testing.T) {
+	m := cluster.Member{Name: "a", DataDir: t.TempDir()}
+	write := func() error { return os.WriteFile(m.DB(), []byte("page"), 0o600) }
+	if err := errors.Join(os.MkdirAll(filepath.Dir(m.DB()), 0o700), write()); err != nil {
+		t.Fatal(err)
+	}
+	before := Start{}.lastChange(m)
+	wait.For(t, "a later write to the db", func() bool {
+		info, err := os.Stat(m.DB())
+		return write() == nil && err == nil && info.ModTime().After(before)
+	})
+	if got := (Start{}).lastChange(m); !got.Equal(before) {
+		t.Errorf("the last change moved from %s to %s", before, got)
+	}
+	wait.For(t, "a chmod of the db to count", func() bool {
+		return os.Chmod(m.DB(), 0o640) == nil && Start{}.lastChange(m).After(before)
+	})
+}
