@@ -43,7 +43,9 @@ func k3sFailures() []k3sFailure {
 		{"wrong-token", l{"wrong-token cp-1"}, "cp-1", "level=fatal.*token", rules.TokenWrong, others},
 		{"node-password", l{"reinstall worker-1"}, "worker-1", "Node password rejected", rules.NodePassword, l{"cp-1", "cp-2", "cp-3"}},
 		{"sqlite", l{"start-on-sqlite cp-1"}, "cp-1", up, rules.ServerOnSQLite, others},
-		{"tombstone", l{"delete-node cp-1"}, "cp-1", "tombstone file has been detected", rules.MemberRemoved, others},
+		// A removed server keeps running without etcd, unless it loses a lease.
+		{"removed", l{"delete-node cp-1"}, "cp-1", "permanently removed from the cluster", rules.MemberRemoved, others},
+		{"tombstone", l{"delete-node cp-1 restart=true"}, "cp-1", "tombstone file has been detected", rules.MemberRemoved, others},
 		// etcd refuses to remove cp-3 until cp-2 is back.
 		{"pending-removal", l{"stop-unit cp-2", "delete-node cp-3"}, "", "", rules.ServerNodeDeleted, l{"cp-1", "cp-3"}},
 		{"reinstalled", l{"reinstall cp-1"}, "cp-1", up, rules.SingleMemberBoot, others},
@@ -52,6 +54,7 @@ func k3sFailures() []k3sFailure {
 		{"reset-flag", l{"stop-unit cp-2 cp-3", "leave-reset-flag cp-1"}, "cp-1", "remove the cluster-reset flag", rules.ResetUnfinished, nil},
 		{"reset-one", l{"cluster-reset cp-3"}, "cp-3", up, rules.ResetUnfinished, nil},
 		{"failed-restore", l{"stop-unit all", "wipe-data-dir cp-2 cp-3", "fail-restore cp-1"}, "cp-1", "Failed to start k3s", rules.DBTruncated, nil},
+		// Since serving-cert, the Secret is static, so k3s does not add the new address to it.
 		{"address", l{"change-node-ip cp-2"}, "cp-2", "not a member of the etcd cluster", rules.NotAMember, l{"cp-1", "cp-3"}},
 	}
 }

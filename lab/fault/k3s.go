@@ -73,9 +73,14 @@ func deleteNode() Fault {
 	return Fault{
 		Name:         "delete-node",
 		Description:  "delete the Node object; k3s removes the server's member, which leaves a tombstone that the first server cannot start with",
+		Options:      []Option{{"restart", "false", "restart the server once it has left the tombstone"}},
 		Irreversible: "the member is removed; recover it",
 		Inject: func(ctx context.Context, s *Env, m machine.Machine) (map[string]string, error) {
 			_, err := s.k3sKubectl(ctx, m, "delete", "node", m.Name, "--wait=false")
+			if err == nil && s.Options["restart"] == "true" {
+				const restart = `until [ -e "$0" ]; do sleep 0.2; done; systemctl restart --no-block ` + k3sServer
+				_, err = machine.Exec(ctx, m, "timeout", "120", "sh", "-c", restart, k3s.ServerDir+"/db/etcd/tombstone")
+			}
 			return nil, err
 		},
 	}
