@@ -203,16 +203,17 @@ func (in *inputs) certificatesAside(host, caseName string) string {
 	return replacedDir(h, caseName) + "-certificates"
 }
 
-// renewStaleSecret renews the serving Secret in a recovery, if a server's cached certificate is stale.
-// The servers would load it again. It returns the step after which clients accept them.
+// renewStaleSecret renews the serving Secret in a recovery, if a server's cached certificate is stale
+// or addresses have changed. The servers would load it again. It returns the step after which clients accept them.
 func (b *builder) renewStaleSecret(host string, up StepID) StepID {
 	stale := slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool {
 		return len(b.serverStart(m).PathsOf(cluster.ObstacleStaleCertificate)) > 0
 	})
-	if !stale {
+	moves := b.facts.Config.Moves
+	if moved := len(moves) > 0 && embeds(b.facts.Config, host); !stale && !moved {
 		return up
 	}
-	return b.addOptional(host, host, action.RenewServingSecret{Aside: b.certificatesAside(host, b.choices.Case)}, up)
+	return b.addOptional(host, host, action.RenewServingSecret{Moves: moves, Aside: b.certificatesAside(host, b.choices.Case)}, up)
 }
 
 // warnOfKubeconfig says where to get the admin kubeconfig, if a server renews it.

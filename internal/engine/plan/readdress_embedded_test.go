@@ -1,10 +1,12 @@
 package plan_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // movedServers gives servers new addresses. The settings of all hosts name one of them.
@@ -39,6 +41,10 @@ func TestReaddressServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := kubePlan(t, c.world)
 			checkChain(t, p, c.chain)
+			checkChain(t, p, "renew-serving-secret@hm1 await-api@hm1")
+			if s, ok := p.Step("renew-serving-secret@hm1"); ok && !slices.Equal(s.Action.(action.RenewServingSecret).Moves, c.world.Facts.Config.Moves) {
+				t.Errorf("got %+v, want the new addresses", s.Action)
+			}
 			checkChain(t, undone(t, p, c.world), "restore-addresses@agent restart-kubelet@agent")
 		})
 	}

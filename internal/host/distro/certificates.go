@@ -48,6 +48,8 @@ type SharedCertificate struct {
 	Secret, Cache string
 	// Fingerprint is the annotation that has the certificate's SHA-1.
 	Fingerprint string
+	// Static is the annotation that, if it is "true", stops the servers from changing the certificate.
+	Static string
 	// CA and CAKey are the files of the CA that clients trust.
 	CA, CAKey string
 	// Kubeconfig reaches the API server on a port that has another certificate.

@@ -41,7 +41,8 @@ func (k3sServer) Certificates(root string, n cluster.Node) (Certificates, error)
 	c.Kept = slices.DeleteFunc(Glob(root, p.TLS, "client-*.crt", "serving-*.crt", "etcd/*client.crt", "kube-*/kube-*.crt"),
 		func(path string) bool { return strings.HasPrefix(filepath.Base(path), "client-ca.") })
 	c.Kubeconfigs = Glob(root, "/", s.Kubeconfig())
-	c.Shared = SharedCertificate{Secret: "k3s-serving", Cache: p.DynamicCert, Fingerprint: "listener.cattle.io/fingerprint",
+	c.Shared = SharedCertificate{Secret: "k3s-serving", Cache: p.DynamicCert,
+		Fingerprint: "listener.cattle.io/fingerprint", Static: "listener.cattle.io/static",
 		CA: p.TLS + "/server-ca.crt", CAKey: p.TLS + "/server-ca.key", Kubeconfig: p.AdminKubeconfig}
 	address := cmp.Or(s.Address(), "127.0.0.1")
 	c.Ports = append(c.Ports, Port{string(cluster.RoleAPIServer), s.API(address), p.DynamicCert},

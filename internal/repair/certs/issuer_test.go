@@ -1,6 +1,8 @@
 package certs
 
 import (
+	"bytes"
+	"crypto/sha1"
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
@@ -112,7 +114,7 @@ func TestRenewSecret(t *testing.T) {
 	valid := m.secret(k3sCA, now.Add(time.Hour))
 	due, _ := secretChain(valid)
 	for name, secret := range map[string][]byte{"expired": m.secret(k3sCA, now.Add(-time.Hour)), "other CA": m.secret("other", now.Add(year)), "due": valid} {
-		renewed, err := RenewSecret(shared, secret, digest(due[0].Raw), now)
+		renewed, err := RenewSecret(shared, secret, digest(due[0].Raw), nil, now)
 		if err != nil || renewed == nil {
 			t.Fatalf("%s: not renewed: %v", name, err)
 		}
@@ -125,9 +127,42 @@ func TestRenewSecret(t *testing.T) {
 			t.Errorf("%s: got %s, want the old annotations with a new fingerprint", name, got)
 		}
 		stored, _ := json.Marshal(renewed)
-		if again, err := RenewSecret(shared, stored, digest(due[0].Raw), now); again != nil || err != nil {
+		if again, err := RenewSecret(shared, stored, digest(due[0].Raw), nil, now); again != nil || err != nil {
 			t.Errorf("%s: renewed twice: %v", name, err)
 		}
+	}
+}
+
+func TestRenewSecretAddsNewAddressesIfStatic(t *testing.T) {
+	now := time.Now()
+	m := newServer(t, now)
+	shared := distro.SharedCertificate{CA: m.root + k3sTLS + "server-ca.crt", CAKey: m.root + k3sTLS + "server-ca.key", Fingerprint: "print", Static: "static"}
+	moves := cluster.Moves{{From: "10.0.0.1", To: "10.0.1.1"}, {From: "10.0.0.99", To: "10.0.1.99"}}
+	dynamic := m.secret(k3sCA, now.Add(time.Hour))
+	if renewed, err := RenewSecret(shared, dynamic, "", moves, now); renewed != nil || err != nil {
+		t.Errorf("changed a Secret that the servers update themselves: %v", err)
+	}
+	static := bytes.Replace(dynamic, []byte(`"name": "cp-1"`), []byte(`"static": "true"`), 1)
+	renewed, err := RenewSecret(shared, static, "", moves, now)
+	if err != nil || renewed == nil {
+		t.Fatalf("not renewed: %v", err)
+	}
+	data := renewed["data"].(map[string][]byte)
+	pair, err := tls.X509KeyPair(data["tls.crt"], data["tls.key"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for address, want := range map[string]bool{"10.0.0.1": true, "10.0.1.1": true, "10.0.1.99": false} {
+		if got := pair.Leaf.VerifyHostname(address) == nil; got != want {
+			t.Errorf("valid for %s: %t, want %t", address, got, want)
+		}
+	}
+	if got, want := fmt.Sprint(renewed["metadata"]), fmt.Sprintf("print:SHA1=%X static:true", sha1.Sum(pair.Leaf.Raw)); !strings.Contains(got, want) {
+		t.Errorf("got %s, want the annotations %s", got, want)
+	}
+	stored, _ := json.Marshal(renewed)
+	if again, err := RenewSecret(shared, stored, "", moves, now); again != nil || err != nil {
+		t.Errorf("renewed twice: %v", err)
 	}
 }
 

@@ -12,9 +12,23 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 )
+
+// MissingNames returns the new addresses that a certificate lacks although it has the old ones.
+func MissingNames(c *x509.Certificate, moves cluster.Moves) (out []string) {
+	has := func(name string) bool {
+		return slices.Contains(c.DNSNames, name) || slices.ContainsFunc(c.IPAddresses, func(ip net.IP) bool { return ip.String() == name })
+	}
+	for _, m := range moves {
+		if has(m.From) && !has(m.To) {
+			out = append(out, m.To)
+		}
+	}
+	return out
+}
 
 // AddNames returns a PEM file whose first certificate has more subject alternative names. Its
 // key, subject, usages and validity stay the same, as does the rest of the file.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/distro"
@@ -24,8 +25,9 @@ func secretChain(secret []byte) ([]*x509.Certificate, error) {
 }
 
 // RenewSecret returns the shared Secret with a new key and a certificate for the same names. It
-// returns nil if the current certificate is valid and trusted, unless its SHA-256 is due.
-func RenewSecret(shared distro.SharedCertificate, secret []byte, due string, now time.Time) (map[string]any, error) {
+// returns nil if the current certificate is valid and trusted, unless its SHA-256 is due. A static Secret
+// also gets the new addresses of moves, because the servers do not add them to it.
+func RenewSecret(shared distro.SharedCertificate, secret []byte, due string, moves cluster.Moves, now time.Time) (map[string]any, error) {
 	chain, err := secretChain(secret)
 	if err != nil {
 		return nil, err
@@ -39,22 +41,32 @@ func RenewSecret(shared distro.SharedCertificate, secret []byte, due string, now
 	if err != nil {
 		return nil, err
 	}
+	var out map[string]any
+	_ = json.Unmarshal(secret, &out) // secretChain has parsed it
+	metadata, _ := out["metadata"].(map[string]any)
+	annotations, _ := metadata["annotations"].(map[string]any)
+	var missing []string
+	if annotations[shared.Static] == "true" {
+		missing = MissingNames(chain[0], moves)
+	}
 	trusted, _ := pki.ParsePEM(ca) // NewSigner has parsed it
-	if old := pki.Describe(chain[0], "", useServer); old.SHA256 != due && pki.ValidityAt(old, now, 0) == pki.Valid && pki.SignedBy(chain, trusted) {
+	old := pki.Describe(chain[0], "", useServer)
+	if len(missing) == 0 && old.SHA256 != due && pki.ValidityAt(old, now, 0) == pki.Valid && pki.SignedBy(chain, trusted) {
 		return nil, nil
 	}
 	pair, err := signer.Successor(chain[0], now, year)
+	if err == nil && len(missing) > 0 {
+		pair.Cert, err = signer.AddNames(pair.Cert, missing)
+	}
 	if err != nil {
 		return nil, err
 	}
-	var out map[string]any
 	issued, err := pki.ParsePEM(pair.Cert)
-	if err := errors.Join(err, json.Unmarshal(secret, &out)); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	out["data"] = map[string][]byte{"tls.crt": append(pair.Cert, ca...), "tls.key": pair.Key}
-	metadata, _ := out["metadata"].(map[string]any)
-	if annotations, ok := metadata["annotations"].(map[string]any); ok {
+	if annotations != nil {
 		annotations[shared.Fingerprint] = fmt.Sprintf("SHA1=%X", sha1.Sum(issued[0].Raw)) // factory/gen.go in rancher/dynamiclistener
 	}
 	return out, nil

@@ -2,13 +2,11 @@ package readdress
 
 import (
 	"crypto/x509"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 )
@@ -26,7 +24,7 @@ func (h Host) reissueCertificates() (changes []Change, unsignable []string, err 
 		if err != nil {
 			continue // the certificate rules report it
 		}
-		names := missingNames(all[0], h.Config.Moves)
+		names := certs.MissingNames(all[0], h.Config.Moves)
 		if len(names) == 0 {
 			continue
 		}
@@ -59,19 +57,6 @@ func (h Host) certificateFiles() (serving, cas []string) {
 	}
 	unset := func(path string) bool { return path == "" }
 	return slices.DeleteFunc(serving, unset), slices.DeleteFunc(cas, unset)
-}
-
-// missingNames returns the new addresses that a certificate lacks although it has the old ones.
-func missingNames(c *x509.Certificate, moves cluster.Moves) (out []string) {
-	has := func(name string) bool {
-		return slices.Contains(c.DNSNames, name) || slices.ContainsFunc(c.IPAddresses, func(ip net.IP) bool { return ip.String() == name })
-	}
-	for _, m := range moves {
-		if has(m.From) && !has(m.To) {
-			out = append(out, m.To)
-		}
-	}
-	return out
 }
 
 // signerOf looks for the CA of a certificate, with its key, in the directories of some files.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/distro"
@@ -23,6 +24,8 @@ const KindRenewServingSecret Kind = "renew-serving-secret"
 type RenewServingSecret struct {
 	// Due is the SHA-256 of a certificate that is replaced even if it is valid.
 	Due string `json:"due,omitempty"`
+	// Moves are the changed addresses, which are added if the Secret is marked as static.
+	Moves cluster.Moves `json:"moves,omitempty"`
 	// Aside is the directory in which the old Secret is kept.
 	Aside string `json:"aside"`
 }
@@ -40,6 +43,9 @@ func (RenewServingSecret) Traits() Traits {
 
 // Text implements Action.
 func (a RenewServingSecret) Text() i18n.Text {
+	if len(a.Moves) > 0 {
+		return i18n.Textf("Renew the API's certificate in its Secret for the addresses %s, unless the server does so; the old Secret is kept in %s", a.Moves, a.Aside)
+	}
 	return i18n.New("action.renew-serving-secret",
 		"Renew the API's certificate in its Secret, unless the server has done so; the old Secret is kept in %s", a.Aside)
 }
@@ -77,7 +83,7 @@ func (a RenewServingSecret) renew(ctx context.Context, shared distro.SharedCerti
 		return "the server creates the Secret", err
 	}
 	old, _ := json.Marshal(secret) // it was decoded from JSON
-	renewed, err := certs.RenewSecret(shared, old, a.Due, time.Now())
+	renewed, err := certs.RenewSecret(shared, old, a.Due, a.Moves, time.Now())
 	if err != nil || renewed == nil {
 		return "the certificate is valid", err
 	}
