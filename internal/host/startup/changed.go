@@ -14,10 +14,6 @@ import (
 // change times, so that chown and chmod count.
 func (s Start) lastChange(m cluster.Member) (last time.Time) {
 	paths := append(s.Files(), m.DataDir, filepath.Dir(m.DB()), m.WAL())
-	// A write to the db is no change: etcd can still commit between logging a fatal error and exiting.
-	if id, err := durable.Identify(m.DB()); err == nil && id.Changed != id.Modified {
-		paths = append(paths, m.DB())
-	}
 	if len(s.etcdArgv) > 0 && m.Run.StaticPod == "" {
 		paths = append(paths, s.etcdArgv[0])
 	}
@@ -33,10 +29,28 @@ func (s Start) lastChange(m cluster.Member) (last time.Time) {
 			}
 		}
 	}
+	last = dbChanged(m)
 	for _, path := range paths {
 		if id, err := durable.Identify(path); err == nil && time.Unix(0, id.Changed).After(last) {
 			last = time.Unix(0, id.Changed).UTC()
 		}
 	}
 	return last
+}
+
+// exitTime is how long etcd may go on writing to its db after it has logged a fatal error.
+const exitTime = 10 * time.Second
+
+// dbChanged returns when the db was last changed. It backdates a write by exitTime, so that
+// etcd's last commit is not taken for a repair of the error that it has just logged.
+func dbChanged(m cluster.Member) time.Time {
+	id, err := durable.Identify(m.DB())
+	if err != nil {
+		return time.Time{}
+	}
+	changed := time.Unix(0, id.Changed).UTC()
+	if id.Changed == id.Modified { // chown and chmod leave the modification time as it is
+		return changed.Add(-exitTime)
+	}
+	return changed
 }

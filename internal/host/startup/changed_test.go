@@ -5,8 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -41,21 +43,24 @@ func TestLastChangeIgnoresALogBesideTheCertificates(t *testing.T) {
 	}
 }
 
-func TestLastChangeIgnoresWritesToTheDB(t *testing.T) {
+func TestLastChangeBackdatesAWriteToTheDB(t *testing.T) {
 	m := cluster.Member{Name: "a", DataDir: t.TempDir()}
 	write := func() error { return os.WriteFile(m.DB(), []byte("page"), 0o600) }
 	if err := errors.Join(os.MkdirAll(filepath.Dir(m.DB()), 0o700), write()); err != nil {
 		t.Fatal(err)
 	}
-	before := Start{}.lastChange(m)
+	created := Start{}.lastChange(m)
+	var written time.Time
 	wait.For(t, "a later write to the db", func() bool {
-		info, err := os.Stat(m.DB())
-		return write() == nil && err == nil && info.ModTime().After(before)
+		err := write()
+		id, statErr := durable.Identify(m.DB())
+		written = time.Unix(0, id.Modified)
+		return err == nil && statErr == nil && written.After(created)
 	})
-	if got := (Start{}).lastChange(m); !got.Equal(before) {
-		t.Errorf("the last change moved from %s to %s", before, got)
+	if got := (Start{}).lastChange(m); !got.Before(written) || !dbChanged(m).Equal(written.Add(-exitTime)) {
+		t.Errorf("after a write at %s, the last change is %s, and that of the db %s", written, got, dbChanged(m))
 	}
-	wait.For(t, "a chmod of the db to count", func() bool {
-		return os.Chmod(m.DB(), 0o640) == nil && Start{}.lastChange(m).After(before)
+	wait.For(t, "a chmod of the db to count at once", func() bool {
+		return os.Chmod(m.DB(), 0o640) == nil && Start{}.lastChange(m).After(written)
 	})
 }
