@@ -54,7 +54,7 @@ func k3sFailures() []k3sFailure {
 		{"reset-flag", l{"stop-unit cp-2 cp-3", "leave-reset-flag cp-1"}, "cp-1", "remove the cluster-reset flag", rules.ResetUnfinished, nil},
 		{"reset-one", l{"cluster-reset cp-3"}, "cp-3", up, rules.ResetUnfinished, nil},
 		{"failed-restore", l{"stop-unit all", "wipe-data-dir cp-2 cp-3", "fail-restore cp-1"}, "cp-1", "Failed to start k3s", rules.DBTruncated, nil},
-		// Since serving-cert, the Secret is static, so k3s does not add the new address to it.
+		// If serving-cert has run in this cluster, the Secret is static, and Salvor must add the new address.
 		{"address", l{"change-node-ip cp-2"}, "cp-2", "not a member of the etcd cluster", rules.NotAMember, l{"cp-1", "cp-3"}},
 	}
 }

@@ -150,7 +150,7 @@ func (b *builder) enableRest(apis []cluster.Node, first, quarantined StepID, wit
 	last := []StepID{b.readdressObjects(apis[0].Host, quarantined)}
 	for _, n := range apis[1:] {
 		up := b.enableAPIServer(n, first)
-		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, up)))
+		last = append(last, b.awaitQuarantine(n.Host, b.addOptional(n.Host, n.Host, action.AwaitAPI{}, b.renewStaleSecret(n.Host, up))))
 	}
 	for _, n := range b.reachableNodes() {
 		for _, r := range []cluster.Role{cluster.RoleControllerManager, cluster.RoleScheduler} {

@@ -204,7 +204,8 @@ func (in *inputs) certificatesAside(host, caseName string) string {
 }
 
 // renewStaleSecret renews the serving Secret in a recovery, if a server's cached certificate is stale
-// or addresses have changed. The servers would load it again. It returns the step after which clients accept them.
+// or addresses have changed. Every server gets the step, since any of them may fail to start, and only
+// the first to run it changes the Secret. It returns the step after which clients accept the server.
 func (b *builder) renewStaleSecret(host string, up StepID) StepID {
 	stale := slices.ContainsFunc(b.facts.Config.Members, func(m cluster.Member) bool {
 		return len(b.serverStart(m).PathsOf(cluster.ObstacleStaleCertificate)) > 0

@@ -41,7 +41,7 @@ func TestReaddressServers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := kubePlan(t, c.world)
 			checkChain(t, p, c.chain)
-			checkChain(t, p, "renew-serving-secret@hm1 await-api@hm1")
+			checkChain(t, p, "renew-serving-secret@hm1 await-api@hm1 renew-serving-secret@hm2 await-api@hm2")
 			if s, ok := p.Step("renew-serving-secret@hm1"); ok && !slices.Equal(s.Action.(action.RenewServingSecret).Moves, c.world.Facts.Config.Moves) {
 				t.Errorf("got %+v, want the new addresses", s.Action)
 			}

@@ -138,7 +138,8 @@ func TestRenewSecretAddsNewAddressesIfStatic(t *testing.T) {
 	m := newServer(t, now)
 	shared := distro.SharedCertificate{CA: m.root + k3sTLS + "server-ca.crt", CAKey: m.root + k3sTLS + "server-ca.key", Fingerprint: "print", Static: "static"}
 	moves := cluster.Moves{{From: "10.0.0.1", To: "10.0.1.1"}, {From: "10.0.0.99", To: "10.0.1.99"}}
-	dynamic := m.secret(k3sCA, now.Add(time.Hour))
+	expires := now.Add(2 * year).Truncate(time.Second)
+	dynamic := m.secret(k3sCA, expires)
 	if renewed, err := RenewSecret(shared, dynamic, "", moves, now); renewed != nil || err != nil {
 		t.Errorf("changed a Secret that the servers update themselves: %v", err)
 	}
@@ -151,6 +152,9 @@ func TestRenewSecretAddsNewAddressesIfStatic(t *testing.T) {
 	pair, err := tls.X509KeyPair(data["tls.crt"], data["tls.key"])
 	if err != nil {
 		t.Fatal(err)
+	}
+	if pair.Leaf.NotAfter.Before(expires) {
+		t.Errorf("it expires at %s, before the old one at %s", pair.Leaf.NotAfter, expires)
 	}
 	for address, want := range map[string]bool{"10.0.0.1": true, "10.0.1.1": true, "10.0.1.99": false} {
 		if got := pair.Leaf.VerifyHostname(address) == nil; got != want {

@@ -54,7 +54,7 @@ func RenewSecret(shared distro.SharedCertificate, secret []byte, due string, mov
 	if len(missing) == 0 && old.SHA256 != due && pki.ValidityAt(old, now, 0) == pki.Valid && pki.SignedBy(chain, trusted) {
 		return nil, nil
 	}
-	pair, err := signer.Successor(chain[0], now, year)
+	pair, err := signer.Successor(chain[0], now, max(year, chain[0].NotAfter.Sub(now)))
 	if err == nil && len(missing) > 0 {
 		pair.Cert, err = signer.AddNames(pair.Cert, missing)
 	}

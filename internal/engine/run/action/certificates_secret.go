@@ -19,8 +19,8 @@ import (
 // KindRenewServingSecret is the Kind of RenewServingSecret.
 const KindRenewServingSecret Kind = "renew-serving-secret"
 
-// RenewServingSecret replaces an invalid certificate in the Secret from which all servers with embedded
-// members serve the API. Deleting the Secret would not do, because a running server writes it back.
+// RenewServingSecret replaces an invalid or outdated certificate in the Secret from which all servers with
+// embedded members serve the API. Deleting the Secret would not do, because a running server writes it back.
 type RenewServingSecret struct {
 	// Due is the SHA-256 of a certificate that is replaced even if it is valid.
 	Due string `json:"due,omitempty"`
@@ -44,7 +44,7 @@ func (RenewServingSecret) Traits() Traits {
 // Text implements Action.
 func (a RenewServingSecret) Text() i18n.Text {
 	if len(a.Moves) > 0 {
-		return i18n.Textf("Renew the API's certificate in its Secret for the addresses %s, unless the server does so; the old Secret is kept in %s", a.Moves, a.Aside)
+		return i18n.Textf("Renew the API's certificate if it is invalid, or if its Secret is static and lacks a new address (%s); a replaced Secret is kept in %s", a.Moves, a.Aside)
 	}
 	return i18n.New("action.renew-serving-secret",
 		"Renew the API's certificate in its Secret, unless the server has done so; the old Secret is kept in %s", a.Aside)
@@ -60,7 +60,7 @@ func (a RenewServingSecret) do(ctx context.Context, env Env, _ Progress) (any, e
 		return nil, err
 	}
 	var out note
-	err = retry(ctx, apiTimeout, func(ctx context.Context) (err error) {
+	err = retry(ctx, apiTimeout+env.localLoadTime(), func(ctx context.Context) (err error) {
 		out.Note, err = a.renew(ctx, found.Shared)
 		return err
 	})
