@@ -70,7 +70,7 @@ func TestIntegrationBackupsNeverFillEtcdsDisk(t *testing.T) {
 	}
 	s.grow(4)
 	s.run(0)
-	s.waitCurrent()
+	s.waitIdle()
 	held, before, stop := s.backUp(exit.OK), pids(), s.write(5)
 	s.must(exit.OK, "vault", "hold", held, "--why", "audit")
 	cycles := sample.Size(12, 200)

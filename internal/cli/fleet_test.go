@@ -58,7 +58,7 @@ func TestIntegrationFleet(t *testing.T) {
 		c.Watch.Every, c.Vault.Targets[1] = cluster.Duration(2*time.Second), bucket
 	})
 	s.run(0)
-	s.waitCurrent()
+	s.waitIdle()
 	s.must(exit.OK, "backup", "--prove")
 	clusters := waitForFleet(t, s.path("salvor.yaml"), func(r fleet.Row) bool { return r.State.Safe() })
 	var direct status.Report

@@ -1,11 +1,12 @@
 package cli
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"testing"
 
 	"filippo.io/age"
@@ -16,32 +17,40 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
 // shipped writes a key and waits until it is on every target. It returns the key's revision and the
-// index of the last shipped entry.
+// index of the first new entry, which is the write unless an agent wrote just before it.
 func (s *shippingFixture) shipped(key string) (revision int64, index uint64) {
+	index = s.committedIndex() + 1
 	revision = s.put(key, "x")
-	return revision, s.caughtUp()[0].Last
+	s.caughtUp()
+	return revision, index
 }
 
-// damage flips a bit in every block on a target whose last entry is index.
-func (s *shippingFixture) damage(target string, index uint64) {
+var blockRange = regexp.MustCompile(`"first": \d+,\s+"last": \d+,`)
+
+// damage flips a bit in every block on a target that holds an entry. It returns the block's last entry.
+func (s *shippingFixture) damage(target string, index uint64) (end uint64) {
 	s.t.Helper()
 	s.eventually(func() error {
 		files, _ := filepath.Glob(s.path(target, "log", "*", "*", "*", "[0-9]*"))
-		failed := fmt.Errorf("no block on %s ends with entry %d", target, index)
+		failed := fmt.Errorf("no block on %s holds entry %d", target, index)
 		for _, file := range files {
-			b, err := os.ReadFile(file)
-			if i := strings.Index(string(b), fmt.Sprintf(`"last": %d,`, index)); err == nil && i >= 0 {
-				b[i+1] ^= 1
-				failed = errors.Join(os.Chmod(file, 0o600), os.WriteFile(file, b, 0o600))
+			b, _ := os.ReadFile(file) // a merge may have removed it
+			for _, at := range blockRange.FindAllIndex(b, -1) {
+				var h raftlog.Header
+				check(s.t, json.Unmarshal(fmt.Appendf(nil, "{%s}", b[at[0]:at[1]-1]), &h))
+				if h.First <= index && index <= h.Last {
+					b[at[0]+1] ^= 1
+					end, failed = h.Last, errors.Join(os.Chmod(file, 0o600), os.WriteFile(file, b, 0o600))
+				}
 			}
 		}
 		return failed
 	})
+	return end
 }
 
 // TestIntegrationDamagedLog damages the middle of the log on one target and then on both.
@@ -50,6 +59,7 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	s.run(0)
 	s.waitIdle()
 	before, _ := s.shipped("before")
+	s.shipped(agentPrefix + "in-between")
 	_, damaged := s.shipped("damaged")
 	end, _ := s.shipped("after")
 	s.kill(0)
@@ -63,23 +73,24 @@ func TestIntegrationDamagedLog(t *testing.T) {
 	check(t, os.Remove(s.path("disk1", "log")))
 	check(t, os.Rename(s.path("log-away"), s.path("disk1", "log")))
 
-	s.damage("disk1", damaged)
+	gapEnd := s.damage("disk1", damaged)
 	s.must(exit.Findings, "vault", "check").wantStdout(t, "target disk1 CANNOT BE REPLAYED", "target disk2 is readable")
-	s.wantRestoredRevision("newest@end", end)
+	s.wantSameData(s.restoredRevision("newest@end"), end)
 
 	s.damage("disk2", damaged)
 	s.must(exit.Verdict, "vault", "prove").wantStdout(t, "target disk2 CANNOT BE REPLAYED", "salvor backup")
 	var d vaultcmd.StatusDocument
-	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != damaged {
-		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], damaged)
+	if s.document(exit.Findings, &d, "vault", "status"); d.Log[0].Gap == nil || d.Log[0].Gap.To != gapEnd {
+		t.Errorf("the status is %+v, want a gap up to entry %d", d.Log[0], gapEnd)
 	}
-	s.wantRestoredRevision("newest@end", before)
+	s.wantSameData(s.restoredRevision("newest@end"), before)
 	s.must(exit.OK, "timeline")
 
 	s.lose(allMembers...)
 	_, e := s.recoverFromLog()
 	e.wantStderr(t, "part of the log is damaged")
 	s.wantValue("before", "x")
+	s.wantValue("damaged", "")
 	s.wantValue("after", "")
 }
 
@@ -92,8 +103,12 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	revision, damaged := s.shipped("damaged")
 	s.shipped("after")
 	s.eventually(func() error { // a merge would find the damage too
-		if small, _ := filepath.Glob(s.path("disk1", "log", "*", "*", "0", fmt.Sprintf("*-%012d.*", damaged))); len(small) > 0 {
-			return errors.New("the segment is not merged yet")
+		small, _ := filepath.Glob(s.path("disk1", "log", "*", "*", "0", "[0-9]*"))
+		for _, file := range small {
+			var first, last uint64
+			if _, err := fmt.Sscanf(filepath.Base(file), "%d-%d", &first, &last); err != nil || first <= damaged && damaged <= last {
+				return fmt.Errorf("%s is not merged yet", file)
+			}
 		}
 		return nil
 	})
@@ -124,11 +139,7 @@ func TestIntegrationAgentKeepsTheLogUsable(t *testing.T) {
 	s.configure(func(*cluster.Config) {})
 	s.waitIdle()
 	written, _ := s.shipped("for the new key")
-	// The agent may have written its own keys since.
-	var r datadir.Restored
-	if s.document(exit.OK, &r, "snapshot", "restore", "vault:newest@end", "--data-dir", s.path("restored")); r.Revision < written {
-		t.Errorf("newest@end has revision %d, want at least %d", r.Revision, written)
-	}
+	s.wantSameData(s.restoredRevision("newest@end"), written)
 }
 
 // loseBackups deletes the backups. Until the next one, even an agent that does not ship must report that

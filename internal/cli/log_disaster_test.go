@@ -143,10 +143,9 @@ func (s *shippingFixture) takeover() {
 	}
 }
 
-// caughtUp waits until every target holds all entries that are committed now.
-func (s *shippingFixture) caughtUp() (all []raftlog.Status) {
+// committedIndex returns the index of the last committed entry.
+func (s *shippingFixture) committedIndex() (committed uint64) {
 	s.t.Helper()
-	var committed uint64
 	s.eventually(func() error {
 		for _, endpoint := range s.client.Endpoints() {
 			status, err := s.client.Status(s.t.Context(), endpoint)
@@ -157,6 +156,13 @@ func (s *shippingFixture) caughtUp() (all []raftlog.Status) {
 		}
 		return nil
 	})
+	return committed
+}
+
+// caughtUp waits until every target holds all entries that are committed now.
+func (s *shippingFixture) caughtUp() (all []raftlog.Status) {
+	s.t.Helper()
+	committed := s.committedIndex()
 	wait.Poller{Interval: 200 * time.Millisecond}.Until(s.t, "the log to be shipped", func() error {
 		all = s.waitCurrent()
 		for _, one := range all {

@@ -18,7 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/etcd"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 )
 
@@ -32,7 +31,7 @@ type shippingFixture struct {
 }
 
 func newShippingFixture(k *vaultFixture, more ...func(*cluster.Config)) *shippingFixture {
-	s := &shippingFixture{vaultFixture: k, notifications: k.webhook(), faults: faults{LogRound: 3 * time.Second, TurnTTL: 4 * time.Second, ClockBack: k.path("clock-back")}}
+	s := &shippingFixture{vaultFixture: k, notifications: k.webhook(), faults: faults{LogRound: 3 * time.Second, TurnTTL: 15 * time.Second, ClockBack: k.path("clock-back")}}
 	k.always = func(c *cluster.Config) {
 		c.Vault.Log.Every, c.Witnesses = cluster.Span(time.Second), nil
 		for _, change := range more {
@@ -176,16 +175,6 @@ func (s *shippingFixture) recoverFromLog(flags ...string) (image string, e proce
 	}
 	s.connect()
 	return found[0], e
-}
-
-// wantRestoredRevision restores a point in time and checks its revision.
-func (s *shippingFixture) wantRestoredRevision(moment string, want int64, flags ...string) {
-	s.t.Helper()
-	var r datadir.Restored
-	s.document(exit.OK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
-	if r.Revision != want {
-		s.t.Errorf("%s has revision %d, want %d", moment, r.Revision, want)
-	}
 }
 
 func (s *shippingFixture) waitForEvent(event string) {

@@ -27,14 +27,17 @@ func (s *shippingFixture) deleteNamespace() (before int64, at time.Time) {
 	const key, namespace = "/registry/namespaces/till", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"till"%s}}`
 	made := s.put(key, fmt.Sprintf(namespace, ""))
 	for i := range 3 {
-		before = s.put(fmt.Sprint("/registry/configmaps/till/c", i), fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"till","name":"c%d",`+
+		s.put(fmt.Sprint("/registry/configmaps/till/c", i), fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"till","name":"c%d",`+
 			`"managedFields":[{"manager":"helm","time":"2026-01-01T00:00:00Z"}]}}`, i))
 	}
 	s.waitCurrent()
 	at = time.Now()
 	for _, more := range []string{`,"deletionTimestamp":"2026-01-01T00:00:00Z"`, ""} {
-		_, err := s.client.Txn(s.t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", made)).Then(clientv3.OpPut(key, fmt.Sprintf(namespace, more))).Commit()
+		r, err := s.client.Txn(s.t.Context()).If(clientv3.Compare(clientv3.ModRevision(key), "=", made)).Then(clientv3.OpPut(key, fmt.Sprintf(namespace, more))).Commit()
 		check(s.t, err)
+		if r.Succeeded {
+			before = r.Header.Revision - 1
+		}
 	}
 	for _, gone := range []string{"/registry/configmaps/till/c0", "/registry/configmaps/till/c1", "/registry/configmaps/till/c2", key} {
 		_, err := s.client.Delete(s.t.Context(), gone)
@@ -43,7 +46,8 @@ func (s *shippingFixture) deleteNamespace() (before int64, at time.Time) {
 	return before, at
 }
 
-// waitIdle waits until the agent has finished its first backups and stopped writing to etcd.
+// waitIdle waits until the agent has finished its first backups. It may still write to etcd, for example
+// to resolve an alert.
 func (s *shippingFixture) waitIdle() {
 	s.waitCurrent()
 	s.eventually(func() error {
@@ -73,17 +77,23 @@ func TestIntegrationPointInTimeRecovery(t *testing.T) {
 		t.Errorf("the timeline is %+v, want one deletion after revision %d", d, before)
 	}
 	s.must(exit.OK, "timeline").wantStdout(t, fmt.Sprint(before, " delete/namespaces/till"))
-	s.wantRestoredRevision("newest@"+at.Format(time.RFC3339Nano), before)
+	s.wantSameData(s.restoredRevision("newest@"+at.Format(time.RFC3339Nano)), before)
 	s.wantRestoredRevision(fmt.Sprint("newest@", before-1), before-1)
-	s.wantRestoredRevision("newest@delete/configmaps/till/c1", before+2)
-	s.wantRestoredRevision("newest@end", end)
+	s.wantRestoredRevision("newest@delete/configmaps/till/c1", s.revisionOfChange("/registry/configmaps/till/c1", before, end)-1)
+	s.wantSameData(s.restoredRevision("newest@end"), end)
 	s.must(exit.OK, "snapshot", "ls", "vault:newest@delete/ns/till", "/registry/configmaps/till/").wantStdout(t, "c0", "c2")
 
 	s.must(exit.Usage, "recover", "--at", "noon").wantStderr(t, "15:04")
 	s.must(exit.Usage, "recover", "--at", "1m", "--revision", "5").wantStderr(t, "mutually exclusive")
 	s.must(exit.Usage, "recover", "--before", "delete/pods/web").wantStderr(t, "delete/pods/NAMESPACE/NAME")
 	s.must(exit.NoCandidate, "recover", "--at", "2h").wantStderr(t, "its log covers")
-	s.must(exit.NoCandidate, "recover", "--revision", "99999999").wantStderr(t, fmt.Sprint("is ", end))
+	var nearest int64
+	refusal := strings.Join(strings.Fields(s.must(exit.NoCandidate, "recover", "--revision", "99999999").err), " ")
+	_, rest, _ := strings.Cut(refusal, "the nearest revision before 99999999 is ")
+	if _, err := fmt.Sscanf(rest, "%d", &nearest); err != nil {
+		t.Fatalf("the refusal names no revision: %s", refusal)
+	}
+	s.wantSameData(nearest, end)
 	s.must(exit.NoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
 	s.must(exit.Stopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound")
 	rewind := s.newestCase().Dir
@@ -201,7 +211,7 @@ func TestIntegrationUnmountedTargetAndClockChange(t *testing.T) {
 	check(t, os.WriteFile(s.faults.ClockBack, nil, 0o600))
 	back := s.put("an hour", "ago")
 	s.waitCurrent("disk1")
-	s.wantRestoredRevision("newest@end", back)
+	s.wantSameData(s.restoredRevision("newest@end"), back)
 	s.waitForEvent("log-behind disk2")
 	check(t, s.agents[0].hasMetric(`salvor_log_state{state="behind",target="disk2"} 1`))
 	s.must(exit.Findings, "vault", "status").wantStdout(t, "target disk1 is up to date", "target disk2 has stopped")
@@ -268,5 +278,5 @@ func TestIntegrationRevertedDisksStartNewTimeline(t *testing.T) {
 	if !kept || exists(s.path("disk1", "log", "demo", string(old))) {
 		t.Errorf("want the old timeline kept during its retention (got %v) and removed afterwards", kept)
 	}
-	s.wantRestoredRevision("newest@end", end)
+	s.wantSameData(s.restoredRevision("newest@end"), end)
 }

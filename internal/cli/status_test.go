@@ -29,7 +29,7 @@ func TestStatus(t *testing.T) {
 	shows(exit.Findings, "is NOT safe", "Next: salvor protect")
 
 	s.run(0)
-	s.waitCurrent()
+	s.waitIdle()
 	s.must(exit.OK, "backup", "--prove")
 	check(t, os.Remove(s.path("key.txt")))
 	shows(exit.OK, "is only partly protected", "NOT the loss of its disk", "2 copies", "current", "next expiry in", "none yet")
