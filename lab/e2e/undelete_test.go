@@ -150,7 +150,15 @@ func TestUndeleteSystem(t *testing.T) {
 	b.must(err)
 	b.until("DNS", func() error { return b.resolves("meanwhile") })
 	b.logMeasurement("undelete of kube-system: %.1f s, DNS answers after %.1f s", took.Seconds(), time.Since(begin).Seconds())
-	b.checkSame(objects, b.userFields(inside))
+	if strings.Contains(said+out, "--conflict") || strings.Contains(said+out, "without its owner") {
+		t.Error("the plan reports a conflict or restores an orphan")
+	}
+	// The API server has created this one again, with today's date.
+	const tracking = "ConfigMap/kube-apiserver-legacy-service-account-token-tracking"
+	restored := b.userFields(inside)
+	delete(objects[tracking], "data")
+	delete(restored[tracking], "data")
+	b.checkSame(objects, restored)
 	b.checkSame(granted, b.userFields(rights))
 }
 

@@ -91,6 +91,9 @@ func TestSkipReason(t *testing.T) {
 		{"", bootstrapToken("2020-01-01T00:00:00Z"), false, WhyExpired},
 		{"", bootstrapToken("2999-01-01T00:00:00Z"), false, ""},
 		{"", bootstrapToken(""), false, ""},
+		{"", `{"kind":"Secret","metadata":{"name":"kubeadm-certs","namespace":"kube-system"}}`, false, WhyUploadedKeys},
+		{"", `{"kind":"Secret","metadata":{"name":"kubeadm-certs","namespace":"shop"}}`, false, ""},
+		{"", `{"kind":"ConfigMap","metadata":{"name":"kube-apiserver-legacy-service-account-token-tracking","namespace":"kube-system"}}`, false, WhyAutomatic},
 		{"", `{"kind":"Endpoints","metadata":{"name":"web","managedFields":[{"manager":"kube-controller-manager"}]},"subsets":[{}]}`, false, WhyEphemeral},
 		{"", `{"kind":"Endpoints","metadata":{"name":"outside","managedFields":[{"manager":"kubectl-create"}]},"subsets":[{}]}`, false, ""},
 		{"", `{"kind":"Event","metadata":{"name":"e"}}`, false, WhyEphemeral},
@@ -101,6 +104,14 @@ func TestSkipReason(t *testing.T) {
 		if got := SkipReason(parseObject(t, x.group, x.text), x.children); got != x.want {
 			t.Errorf("%s: %q, want %q", x.text, got, x.want)
 		}
+	}
+}
+
+func TestUploadedKeysAreRestoredByName(t *testing.T) {
+	o := parseObject(t, "", `{"kind":"Secret","metadata":{"name":"kubeadm-certs","namespace":"kube-system"}}`)
+	o.Named = true
+	if why := SkipReason(o, false); why != "" {
+		t.Errorf("it is skipped as %q", why)
 	}
 }
 

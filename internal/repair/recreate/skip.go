@@ -23,6 +23,9 @@ const (
 	WhyToken Why = "token"
 	// WhyExpired is for expired bootstrap tokens, which the cluster would delete again.
 	WhyExpired Why = "expired"
+	// WhyUploadedKeys is for kubeadm's temporary copy of the CA keys. It expires only with the bootstrap
+	// token that owns it.
+	WhyUploadedKeys Why = "uploaded-keys"
 	// WhyChild is for objects that their controller recreates.
 	WhyChild Why = "child"
 	// WhyAutomatic is for objects that the control plane creates in each namespace or for itself.
@@ -87,8 +90,11 @@ func SkipReason(o Object, withChildren bool) Why {
 		return WhyToken
 	case expiredBootstrapToken(o):
 		return WhyExpired
+	case o.is("/Secret") && o.Namespace == "kube-system" && o.Name == "kubeadm-certs" && !o.Named:
+		return WhyUploadedKeys
 	case o.is("/ConfigMap") && o.Name == "kube-root-ca.crt", o.is("networking.k8s.io/IPAddress"), isDefaultAccount(o) && isUnmodifiedAccount(o.Body),
-		edit.Get(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil, isGeneratedProfile(o.Ref):
+		edit.Get(o.Body, "metadata", "labels", "kube-aggregator.kubernetes.io/automanaged") != nil, isGeneratedProfile(o.Ref),
+		isTokenTracking(o) && !o.Named:
 		return WhyAutomatic
 	case o.Namespace == "kube-system" && (edit.Get(o.Body, "metadata", "labels", "salvor-canary") != nil || strings.HasPrefix(o.Name, "salvor-canary-")):
 		return WhyCanary
@@ -111,6 +117,11 @@ func isRecreatedByController(o Object) bool {
 		builtIn := slices.Contains([]string{"apps", "batch", ""}, w.Group)
 		return w.controller && (builtIn || o.is("/Pod"))
 	})
+}
+
+// isTokenTracking reports whether o is the API server's record of when it began to track legacy tokens.
+func isTokenTracking(o Object) bool {
+	return o.is("/ConfigMap") && o.Namespace == "kube-system" && o.Name == "kube-apiserver-legacy-service-account-token-tracking"
 }
 
 // isManualEndpoints reports whether Endpoints were written by a user, for a Service without a
@@ -191,6 +202,8 @@ func (t Tried) ExplainWhy() i18n.Text {
 		return i18n.Textf("tokens of a deleted service account; create a new one with: kubectl create token")
 	case WhyExpired:
 		return i18n.Textf("expired bootstrap tokens; create a new one with: kubeadm token create")
+	case WhyUploadedKeys:
+		return i18n.Textf("a temporary copy of the CA keys; to join a control plane node, run: kubeadm init phase upload-certs --upload-certs")
 	case WhyChild:
 		return i18n.Textf("their controllers recreate them")
 	case WhyAutomatic:
