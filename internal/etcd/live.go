@@ -90,12 +90,16 @@ func queryLive(ctx context.Context, m cluster.Member, files cluster.TLS, peers [
 }
 
 // kubeSystem reads the UID and the creation time of the namespace kube-system from the member's
-// own data. The UID is absent if the value cannot be read or is encrypted.
+// own data. The UID is unknown if the value cannot be read or is encrypted. A read that times out has
+// the reason ReasonSilent.
 func (c *Client) kubeSystem(ctx context.Context) (uid cluster.Known[string], created time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout/4)
 	defer cancel()
 	const key = kube.Root + "namespaces/kube-system"
 	value, found, err := c.Get(ctx, key)
+	if err != nil && Expired(ctx) {
+		return cluster.From("", err).WithReason(cluster.ReasonSilent), created
+	}
 	if err != nil {
 		return uid, created
 	}

@@ -27,18 +27,20 @@ const (
 // alone can make etcd miss its deadlines.
 const overloadThreshold = 50
 
-// settle queries the members again until none appears unhealthy, or the retries are used up.
+// settle queries the members again until none appears unhealthy and their Kubernetes cluster is known, or
+// the retries are used up.
 func settle(ctx context.Context, cfg cluster.Config, hosts []Target, f *cluster.Facts) {
 	for round := 1; ; round++ {
 		notServing, filesAhead := reasonsToRetry(cfg, *f)
+		unanswered := notServing || identityTimedOut(*f)
 		// Files that are ahead of the serving members are explained by a status taken after they were read.
-		settled := !notServing && (!filesAhead || f.AskedLast)
+		settled := !unanswered && (!filesAhead || f.AskedLast)
 		// An overloaded host gets extra rounds, unless no plan could follow whatever it answers.
-		extraRound := notServing && round <= settleWhileBusy && anyOverloaded(*f) && !isUndecidable(cfg, *f)
+		extraRound := unanswered && round <= settleWhileBusy && anyOverloaded(*f) && !isUndecidable(cfg, *f)
 		if settled || round > settleRounds && !extraRound {
 			return
 		}
-		if notServing && wait.Sleep(ctx, settlePause) != nil {
+		if unanswered && wait.Sleep(ctx, settlePause) != nil {
 			return
 		}
 		if !hasTimeToRetry(ctx) {
@@ -129,6 +131,18 @@ func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (notServing, filesAhead
 		}
 	}
 	return anyNotServing, filesAhead || restoredMemberIsFarBehind(f)
+}
+
+// identityTimedOut reports whether it is unknown which Kubernetes cluster the members serve, only because
+// they were too slow to say. An etcd that has just started on an empty data dir can be.
+func identityTimedOut(f cluster.Facts) bool {
+	known, timedOut := false, false
+	eachMember(&f, func(_ int, m *cluster.MemberFacts) {
+		if uid := m.Live.Value.KubeSystemUID; probe.Serving(m.Live) {
+			known, timedOut = known || uid.OK, timedOut || uid.Reason == cluster.ReasonSilent
+		}
+	})
+	return timedOut && !known
 }
 
 // restoredMemberIsFarBehind reports whether a restored member serves at less than half the commit

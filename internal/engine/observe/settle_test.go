@@ -130,3 +130,31 @@ func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestIdentityThatTimedOutIsAskedAgain(t *testing.T) {
+	t.Parallel()
+	c := newThreeMembers(t)
+	c.ready()
+	timedOut := cluster.From("", context.DeadlineExceeded).WithReason(cluster.ReasonSilent)
+	for name, x := range map[string]struct {
+		uids [3]cluster.Known[string]
+		want bool
+	}{
+		"every read timed out":       {[3]cluster.Known[string]{timedOut, timedOut, timedOut}, true},
+		"one member answered":        {[3]cluster.Known[string]{timedOut, timedOut, cluster.Is("")}, false},
+		"the namespace is encrypted": {[3]cluster.Known[string]{}, false},
+	} {
+		var asked atomic.Int32
+		var hosts []Target
+		var f cluster.Facts
+		for i, m := range c.cfg.Members {
+			live := cluster.Is(cluster.LiveMember{Index: 1, Linearizable: cluster.Is(true), KubeSystemUID: x.uids[i]})
+			hosts = append(hosts, Target{Asker: localAsker{m.Host, nil, &asked}})
+			f.Hosts = append(f.Hosts, cluster.HostFacts{Name: m.Host, Members: []cluster.MemberFacts{{Name: m.Name, Live: live}}})
+		}
+		settle(t.Context(), c.cfg, hosts, &f)
+		if got := asked.Load() > 0; got != x.want {
+			t.Errorf("%s: asked again is %t, want %t", name, got, x.want)
+		}
+	}
+}
