@@ -94,8 +94,11 @@ func rateStuck(v view.Cluster, s occurrence) (Confidence, []i18n.Text) {
 func findStoppedMembers(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateStopped) {
-		out = append(out, occurrenceOf(m.Config.Name, []any{m.Config.DataDir},
-			i18n.Textf("no process is using %s", m.Config.DataDir), i18n.Textf("its files are intact")))
+		evidence := []i18n.Text{i18n.Textf("no process is using %s", m.Config.DataDir)}
+		if m.HasData() {
+			evidence = append(evidence, i18n.Textf("its files are intact"))
+		}
+		out = append(out, occurrenceOf(m.Config.Name, []any{m.Config.DataDir}, evidence...))
 	}
 	return out
 }

@@ -58,7 +58,7 @@ func offerMembers(v view.Cluster, candidates []Candidate) []Candidate {
 		listed := slices.ContainsFunc(candidates, func(c Candidate) bool {
 			return c.Member == m.Config.Name && (c.Kind == FromSurvivor || c.Kind == FromPages)
 		})
-		if listed || m.Replaced || m.Facts.Disk.Value.State != cluster.DirData {
+		if listed || m.Replaced || !m.HasData() {
 			continue
 		}
 		if v.HasDBWithoutWAL(m) {

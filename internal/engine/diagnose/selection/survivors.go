@@ -16,7 +16,7 @@ import (
 func survivors(v view.Cluster) []Candidate {
 	var out []Candidate
 	for _, m := range v.Members {
-		if v.SameLineage(m) && m.Facts.Disk.OK && m.Facts.Disk.Value.State == cluster.DirData {
+		if v.SameLineage(m) && m.HasData() {
 			out = append(out, survivor(v, m))
 		}
 	}

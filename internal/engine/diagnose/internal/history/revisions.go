@@ -24,7 +24,7 @@ func HighestRevision(v view.Cluster) cluster.Known[int64] {
 	// most advanced WAL's bound counts: a shorter WAL cannot really lead to a higher revision.
 	var furthest view.Member
 	for _, m := range v.Members {
-		if !v.SameLineage(m) || !m.Revision().OK {
+		if !v.SameLineage(m) || !m.Revision().OK || m.JoinedWithoutData() {
 			continue
 		}
 		note(m.AppliedRevision())

@@ -78,6 +78,18 @@ func (m Member) neverWritten() bool {
 	return m.Facts.Disk.OK && !m.Facts.Live.OK && d.State == cluster.DirData && d.DB.OK && d.DB.Value.ConsistentIndex == 0 && d.DB.Value.Revision <= 1
 }
 
+// JoinedWithoutData reports whether a member has the cluster's ID, but never received an entry. etcd
+// leaves such a data dir when it starts on an empty one, asks a peer for the ID, and then crashes.
+func (m Member) JoinedWithoutData() bool {
+	d := m.Facts.Disk.Value
+	return m.neverWritten() && d.Log.OK && d.Log.Value.Intact && d.Log.Value.LastIndex == 0 && d.Received == ""
+}
+
+// HasData reports whether a member's data dir is known to hold files that may be worth recovering.
+func (m Member) HasData() bool {
+	return m.Facts.Disk.OK && m.Facts.Disk.Value.State == cluster.DirData && !m.JoinedWithoutData()
+}
+
 // mayBeUnmounted reports whether a data dir is missing on a host whose mounts could not be read.
 func (m Member) mayBeUnmounted() bool {
 	return m.DirGone() && !m.Facts.Mount.OK && m.Facts.Mount.Why != ""

@@ -78,7 +78,8 @@ func markReplaced(v *Cluster) {
 	for i, m := range v.Members {
 		uid, _ := DataUID(m)
 		// A peer of the replacement may not report its UID, for example while it is starting.
-		peerOfReplacement := v.SameLineage(m) && m.etcdRuns() && (uid == "" || uid != expected) && !servesExpected(*v)
+		mayFollowIt := m.etcdRuns() || m.JoinedWithoutData()
+		peerOfReplacement := v.SameLineage(m) && mayFollowIt && (uid == "" || uid != expected) && !servesExpected(*v)
 		v.Members[i].Replaced = differs(m) || peerOfReplacement
 	}
 	v.Lineage = lineageOf(slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return m.Replaced }))
@@ -218,7 +219,7 @@ func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
 // its cluster ID, or the ID was lost with the WAL and the db's member list does not rule it out.
 func (v Cluster) MayBeOurs(m Member) bool {
 	d := m.Facts.Disk
-	if !d.OK || d.Value.State != cluster.DirData || v.IsForeign(m) || m.Facts.Live.OK {
+	if !m.HasData() || v.IsForeign(m) || m.Facts.Live.OK {
 		return false
 	}
 	if _, shown := m.ClusterID(); shown {

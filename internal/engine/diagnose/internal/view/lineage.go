@@ -23,7 +23,7 @@ func lineageOf(members []Member) cluster.Known[cluster.ID] {
 	byID := map[cluster.ID]*lineage{}
 	for _, m := range members {
 		id, ok := m.ClusterID()
-		if !ok {
+		if !ok || m.JoinedWithoutData() {
 			continue
 		}
 		l := byID[id]

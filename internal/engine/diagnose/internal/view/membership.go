@@ -81,7 +81,7 @@ func (v Cluster) IntactVoters() []Member {
 // IsIntactVoter reports whether a member votes in the lineage and has files that etcd can start from.
 func (v Cluster) IsIntactVoter(m Member) bool {
 	stateKnownAndCurrent := m.State != cluster.StateUnknown && m.State != cluster.StateReverted
-	filesUsable := m.StartBlocker.Reason == NotBlocked && !m.DirGone() && !m.HasFatalDamage()
+	filesUsable := m.StartBlocker.Reason == NotBlocked && !m.DirGone() && !m.JoinedWithoutData() && !m.HasFatalDamage()
 	observed := m.Facts.Disk.OK || m.Facts.Live.OK // a response shows that the files work
 	return v.SameLineage(m) && v.IsVoter(m) && stateKnownAndCurrent && filesUsable && observed
 }
