@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -50,6 +51,9 @@ func TestMemberThatJoinedWithoutDataDoesNotBoundTheLoss(t *testing.T) {
 // The wiped members may have acknowledged writes that the survivor lacks.
 func TestMembersThatJoinedWithoutDataMakeNoQuorum(t *testing.T) {
 	d, c := chosen(joinedWithoutData(stories.Serving().Dead("m1"), "m2", "m3"))
+	if d.Scenario != diagnose.MajorityLost || !strings.Contains(d.Summary.String(), "m2, m3") {
+		t.Errorf("got %s (%s), want the loss of m2 and m3", d.Scenario, d.Summary.String())
+	}
 	if c.ID != "survivor:m1" || c.Loss.Proven {
 		t.Errorf("got %s from %s with the loss %+v, want a rebuild from m1 with an unproven loss", d.Scenario, c.ID, c.Loss)
 	}

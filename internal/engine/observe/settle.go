@@ -133,8 +133,8 @@ func reasonsToRetry(cfg cluster.Config, f cluster.Facts) (notServing, filesAhead
 	return anyNotServing, filesAhead || restoredMemberIsFarBehind(f)
 }
 
-// identityTimedOut reports whether it is unknown which Kubernetes cluster the members serve, only because
-// they were too slow to say. An etcd that has just started on an empty data dir can be.
+// identityTimedOut reports whether a read of the kube-system UID timed out, and no serving member
+// returned one. Without the UID, a cluster that has just started empty looks like a second history.
 func identityTimedOut(f cluster.Facts) bool {
 	known, timedOut := false, false
 	eachMember(&f, func(_ int, m *cluster.MemberFacts) {
