@@ -33,6 +33,8 @@ func stoppedSources(ctx context.Context, fleet *rpc.Fleet, problems []i18n.Text)
 					continue
 				case !d.Data.Value.DB.OK:
 					problems = append(problems, i18n.Textf("db of %s: %s", d.Member, d.Data.Value.DB.Explain()))
+				case d.Data.Value.DB.Value.Blank():
+					problems = append(problems, i18n.Textf("the db of %s is blank", d.Member))
 				}
 				m, _ := fleet.Config.Member(d.Member)
 				dirs = append(dirs, source{host: h, member: m, disk: d.Data.Value, salvage: true})
@@ -57,7 +59,9 @@ func pairDBsWithWALs(dirs []source) []source {
 		if !db.disk.DB.OK {
 			continue
 		}
-		all = append(all, db)
+		if !db.disk.DB.Value.Blank() || db.disk.Log.Value.LastIndex > 0 { // otherwise the member never had any data
+			all = append(all, db)
+		}
 		applied := db.disk.DB.Value.ConsistentIndex
 		for _, wal := range dirs {
 			log := wal.disk.Log

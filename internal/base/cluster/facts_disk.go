@@ -137,6 +137,9 @@ type DB struct {
 	RootUsers []string `json:"rootUsers,omitempty"`
 }
 
+// Blank reports whether nothing was ever applied to the db or restored into it.
+func (d DB) Blank() bool { return d.ConsistentIndex == 0 && d.Revision <= 1 }
+
 // MemberEntry is one entry of a member list.
 type MemberEntry struct {
 	ID         ID       `json:"id"`

@@ -28,7 +28,10 @@ func (l Log) StartsAfter(applied uint64) bool {
 }
 
 // Continues reports whether the WAL covers the range from an applied index to its own end.
-func (l Log) Continues(applied uint64) bool { return !l.StartsAfter(applied) && applied <= l.LastIndex }
+// After a restore it starts at entry 1, but does not continue a db that lacks the restored data.
+func (l Log) Continues(applied uint64) bool {
+	return !l.StartsAfter(applied) && l.Restored <= applied && applied <= l.LastIndex
+}
 
 // End returns the last raft entry that the result of the replay contains.
 func (r Replay) End() (term, index uint64) {

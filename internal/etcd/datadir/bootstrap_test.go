@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
 
@@ -84,7 +85,16 @@ func TestRestoredWALIsNotSalvagedAlone(t *testing.T) {
 		t.Errorf("got %+v, %v; want an error about the missing db", r, err)
 	}
 	if d, err := Inspect(t.Context(), dir, ""); err != nil || !d.Log.OK || d.Log.Value.FromBootstrap {
-		t.Errorf("got WAL %+v, %v; want FromBirth = false", d.Log, err)
+		t.Errorf("got WAL %+v, %v; want FromBootstrap = false", d.Log, err)
+	}
+	if err := writeEmptyDB(t.Context(), restored.DB); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Salvage(t.Context(), restored, filepath.Join(t.TempDir(), "x"), nil); err == nil || !strings.Contains(err.Error(), "restored data") {
+		t.Errorf("with a blank db: got %+v, %v; want an error about the restored data", r, err)
+	}
+	if d, err := Inspect(t.Context(), dir, ""); err != nil || d.DB.OK || len(d.Damage) != 1 || d.Damage[0].Kind != cluster.DamageDBMissing {
+		t.Errorf("with a blank db: got the db %+v and the damage %+v, %v; want the db to count as missing", d.DB, d.Damage, err)
 	}
 }
 

@@ -248,6 +248,9 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 		}
 		d.Damage = append(d.Damage, mismatch...)
 	}
+	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageDBMissing {
+		d.DB, predicted = cluster.Unknown[cluster.DB]("%s", mismatch[0].WhatText), nil
+	}
 	log := walLog.Facts(d.DB)
 	log.Exact = log.RevisionsBeyondDB == 0
 	if predicted != nil && predicted.exact {

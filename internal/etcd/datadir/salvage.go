@@ -310,6 +310,9 @@ func tailOf(ctx context.Context, src Source, dbFile *bolt.File) (walTail, error)
 	if len(mismatch) == 0 {
 		mismatch = checkCopiedSnapshot(ctx, walLog, src.DB, db)
 	}
+	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageDBMissing {
+		return t, i18n.Errorf("%s: use another member's db with this WAL", mismatch[0].WhatText)
+	}
 	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageOtherLog && !src.Served {
 		return t, i18n.Errorf("the WAL belongs to another history: %s", mismatch[0].WhatText)
 	}

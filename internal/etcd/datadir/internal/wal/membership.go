@@ -78,6 +78,9 @@ func (l *Log) CheckAgainstDB(db *cluster.DB, walMember cluster.Known[cluster.ID]
 		return []cluster.Damage{cluster.NewDamage(kind, l.Dir, -1, what)}
 	}
 	restoredAt := l.RestoredAt()
+	if restoredAt > 0 && db.Blank() {
+		return mismatch(cluster.DamageDBMissing, i18n.Textf("the member was restored from a snapshot, but a blank file has taken the place of the restored data"))
+	}
 	// The WAL has only the entries that a restore wrote, and the db has applied nothing after them.
 	if restoredAt > 0 && applied <= restoredAt && firstRun.last() == restoredAt {
 		db.ConsistentIndex, db.Term = restoredAt, firstRun.at(restoredAt).Term
