@@ -48,16 +48,7 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 
 // countVotersWithoutData returns the number of voters without data, because they lost it or never started.
 func countVotersWithoutData(v view.Cluster) int {
-	return len(emptiedMembers(v)) + len(v.Unstarted)
-}
-
-// emptiedMembers returns the members that have lost their data, and those in any of the other states.
-func emptiedMembers(v view.Cluster, others ...cluster.State) []view.Member {
-	states := slices.Concat(v.Facts.Config.Profile().EmptiedStates, others)
-	return slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool {
-		emptyVoter := !v.QuorumServing && v.IsVoter(m) && m.JoinedWithoutData() // with a quorum, it may be catching up
-		return !emptyVoter && !slices.Contains(states, m.State)
-	})
+	return len(v.InState(v.Facts.Config.Profile().EmptiedStates...)) + len(v.Unstarted)
 }
 
 func scenarioWithQuorum(v view.Cluster, findings []rules.Finding) Scenario {

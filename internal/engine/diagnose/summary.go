@@ -138,7 +138,8 @@ func summaryOfOtherFault(v view.Cluster, d Diagnosis) i18n.Text {
 
 // summaryOfLost names the members that no longer have the cluster's data.
 func summaryOfLost(v view.Cluster, scenario Scenario) i18n.Text {
-	lost := view.Names(emptiedMembers(v, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted))
+	states := append(v.Facts.Config.Profile().EmptiedStates, cluster.StateDamaged, cluster.StateRemoved, cluster.StateReverted)
+	lost := view.Names(v.InState(states...))
 	if scenario == MajorityLost && len(v.Unstarted) > 0 {
 		return i18n.New("scenario.never-started",
 			"etcd has lost quorum: %[1]s was added as a voting member and never started{, and the data of %[2]s is lost or damaged}. The acknowledged writes are on the remaining disks.",

@@ -81,6 +81,9 @@ func findLostDataDirs(v view.Cluster) []occurrence {
 		case m.HasOnlyBlankDB():
 			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, cluster.DirEmpty},
 				i18n.Textf("%s has no WAL and an unused db, which a failed start leaves behind", d.Value.Path)))
+		case m.State == cluster.StateLost && m.JoinedWithoutData():
+			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, cluster.DirEmpty},
+				i18n.Textf("%s has an empty WAL and an unused db, which a start on an empty data dir leaves behind", d.Value.Path)))
 		case d.OK && (d.Value.State == cluster.DirAbsent || d.Value.State == cluster.DirEmpty):
 			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, d.Value.State},
 				i18n.Textf("%s is %s", d.Value.Path, d.Value.State)))
@@ -99,7 +102,11 @@ func findAllLost(v view.Cluster) []occurrence {
 		if m.Facts.Live.OK {
 			return nil
 		}
-		s.evidence = append(s.evidence, i18n.Textf("%s: %s is %s", m.Config.Name, m.Facts.Disk.Value.Path, m.Facts.Disk.Value.State))
+		d := m.Facts.Disk.Value
+		if m.HasOnlyBlankDB() || m.JoinedWithoutData() {
+			d.State = cluster.DirEmpty
+		}
+		s.evidence = append(s.evidence, i18n.Textf("%s: %s is %s", m.Config.Name, d.Path, d.State))
 	}
 	return []occurrence{s}
 }

@@ -15,7 +15,8 @@ func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
 			continue
 		}
 		for _, o := range v.Members {
-			if o.Config.Name != m.Config.Name && !v.IsForeign(o) && !o.DirGone() && !o.HostGone {
+			empty := (o.DirGone() || o.JoinedWithoutData()) && !o.Unmounted()
+			if o.Config.Name != m.Config.Name && !v.IsForeign(o) && !empty && !o.HostGone {
 				others = append(others, o)
 			}
 		}

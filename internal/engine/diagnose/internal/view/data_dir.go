@@ -75,11 +75,11 @@ func (m Member) Unmounted() bool {
 // such a db when it starts on an empty directory.
 func (m Member) neverWritten() bool {
 	d := m.Facts.Disk.Value
-	return m.Facts.Disk.OK && !m.Facts.Live.OK && d.State == cluster.DirData && d.DB.OK && d.DB.Value.ConsistentIndex == 0 && d.DB.Value.Revision <= 1
+	return m.Facts.Disk.OK && !m.Facts.Live.OK && d.State == cluster.DirData && d.DB.OK && d.DB.Value.Blank()
 }
 
-// JoinedWithoutData reports whether a member has the cluster's ID, but never received an entry. etcd
-// leaves such a data dir when it starts on an empty one, asks a peer for the ID, and then crashes.
+// JoinedWithoutData reports whether a member has created its WAL, but never received an entry. etcd
+// leaves such a data dir when it starts on an empty one, asks a peer for the cluster ID, and then crashes.
 func (m Member) JoinedWithoutData() bool {
 	d := m.Facts.Disk.Value
 	return m.neverWritten() && d.Log.OK && d.Log.Value.Intact && d.Log.Value.LastIndex == 0 && d.Received == ""
@@ -90,9 +90,9 @@ func (m Member) HasData() bool {
 	return m.Facts.Disk.OK && m.Facts.Disk.Value.State == cluster.DirData && !m.JoinedWithoutData()
 }
 
-// mayBeUnmounted reports whether a data dir is missing on a host whose mounts could not be read.
+// mayBeUnmounted reports whether a member's data is missing on a host whose mounts could not be read.
 func (m Member) mayBeUnmounted() bool {
-	return m.DirGone() && !m.Facts.Mount.OK && m.Facts.Mount.Why != ""
+	return (m.DirGone() || m.JoinedWithoutData()) && !m.Facts.Mount.OK && m.Facts.Mount.Why != ""
 }
 
 // UsableDB reports whether a member's db is fully readable. The db of a running member is locked,

@@ -81,9 +81,18 @@ func (v Cluster) IntactVoters() []Member {
 // IsIntactVoter reports whether a member votes in the lineage and has files that etcd can start from.
 func (v Cluster) IsIntactVoter(m Member) bool {
 	stateKnownAndCurrent := m.State != cluster.StateUnknown && m.State != cluster.StateReverted
-	filesUsable := m.StartBlocker.Reason == NotBlocked && !m.DirGone() && !m.JoinedWithoutData() && !m.HasFatalDamage()
+	filesUsable := m.StartBlocker.Reason == NotBlocked && !m.DirGone() && !v.rejoinedEmpty(m) && !m.HasFatalDamage()
 	observed := m.Facts.Disk.OK || m.Facts.Live.OK // a response shows that the files work
 	return v.SameLineage(m) && v.IsVoter(m) && stateKnownAndCurrent && filesUsable && observed
+}
+
+// rejoinedEmpty reports whether a member that once had data has joined again without any. A member
+// that was only just added has no name in the member list yet. Some etcd 3.5 releases never store the
+// name in the db, so that is trusted only with two voters, where the other has every acknowledged write.
+func (v Cluster) rejoinedEmpty(m Member) bool {
+	unnamed := slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool { return e.ID == m.ID().Value && e.Name == "" })
+	justAdded := unnamed && v.Voters == 2
+	return m.JoinedWithoutData() && !justAdded
 }
 
 // UnobservedVoters returns the number of voters about which nothing is known. A voter that never
