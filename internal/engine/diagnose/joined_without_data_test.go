@@ -52,7 +52,7 @@ func TestMemberThatJoinedWithoutDataDoesNotBoundTheLoss(t *testing.T) {
 // The wiped members may have acknowledged writes that the survivor lacks.
 func TestMembersThatJoinedWithoutDataMakeNoQuorum(t *testing.T) {
 	w := joinedWithoutData(stories.Serving().Dead("m1"), "m2", "m3")
-	w.Member("m1").Disk.Value.DB.Value.Members[1].Name = "" // as etcd 3.5.4 stores a member that was added later
+	w.Member("m1").Disk.Value.DB.Value.Members[1].Name = "" // as some etcd 3.5 releases store a member that was added later
 	d, c := chosen(w)
 	if d.Scenario != diagnose.MajorityLost || !strings.Contains(d.Summary.String(), "m2, m3") {
 		t.Errorf("got %s (%s), want the loss of m2 and m3", d.Scenario, d.Summary.String())
@@ -118,8 +118,13 @@ func TestForcedMemberHasNoRivalThatJoinedWithoutData(t *testing.T) {
 	if d := diagnose.Diagnose(w.Facts); d.Level.Data != diagnose.D0 {
 		t.Errorf("got the data level %v, want %v", d.Level.Data, diagnose.D0)
 	}
-	w.Member("m2").Mount = cluster.Is(cluster.FileSystem{Expected: "/d"})
-	if d := diagnose.Diagnose(w.Facts); d.Level.Data != diagnose.DUnknown {
-		t.Errorf("with m2's volume unmounted: got the data level %v, want it to be unknown", d.Level.Data)
+	for name, mount := range map[string]cluster.Known[cluster.FileSystem]{
+		"is unmounted":     cluster.Is(cluster.FileSystem{Expected: "/d"}),
+		"may be unmounted": cluster.Unknown[cluster.FileSystem]("timed out"),
+	} {
+		w.Member("m2").Mount = mount
+		if d := diagnose.Diagnose(w.Facts); d.Level.Data != diagnose.DUnknown {
+			t.Errorf("m2's volume %s: got the data level %v, want it to be unknown", name, d.Level.Data)
+		}
 	}
 }

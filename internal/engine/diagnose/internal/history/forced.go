@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -15,7 +16,7 @@ func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
 			continue
 		}
 		for _, o := range v.Members {
-			empty := (o.DirGone() || o.JoinedWithoutData()) && !o.Unmounted()
+			empty := (o.DirGone() || o.JoinedWithoutData()) && o.State != cluster.StateUnknown // its volume may be unmounted
 			if o.Config.Name != m.Config.Name && !v.IsForeign(o) && !empty && !o.HostGone {
 				others = append(others, o)
 			}
