@@ -34,7 +34,7 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 		return Stopped
 	case len(v.IntactVoters())+v.UnobservedVoters() >= v.Quorum:
 		return Unreachable // the unobserved members could form a quorum, so the loss may not be permanent
-	case len(selection.UsableSurvivors(v)) > 0 && countVotersWithoutData(v) >= len(v.InState(cluster.StateDamaged)) && countVotersWithoutData(v) > 0:
+	case len(selection.UsableSurvivors(v)) > 0 && mostlyWithoutData(v):
 		return MajorityLost
 	case len(selection.UsableSurvivors(v)) > 0:
 		return DataDamaged
@@ -46,9 +46,14 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 	return AllLost
 }
 
-// countVotersWithoutData returns the number of voters without data, because they lost it or never started.
-func countVotersWithoutData(v view.Cluster) int {
-	return len(v.InState(v.Facts.Config.Profile().EmptiedStates...)) + len(v.Unstarted)
+// mostlyWithoutData reports whether some voters have lost their data or never started, and no more
+// than that have damaged data.
+func mostlyWithoutData(v view.Cluster) bool {
+	voters := func(states ...cluster.State) int {
+		return len(slices.DeleteFunc(v.InState(states...), v.IsListedLearner))
+	}
+	without := voters(v.Facts.Config.Profile().EmptiedStates...) + len(v.Unstarted)
+	return without > 0 && without >= voters(cluster.StateDamaged)
 }
 
 func scenarioWithQuorum(v view.Cluster, findings []rules.Finding) Scenario {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 )
 
@@ -45,3 +46,33 @@ func TestVotersDetermineScenario(t *testing.T) {
 }
 
 func removedLive() *stories.World { return stories.Named("removed").World }
+
+func TestLossOfALearnerCostsNoVote(t *testing.T) {
+	stopped := func() *stories.World {
+		names := []string{"m1", "m2", "m3", "m4"}
+		w := stories.ServingMembers(names...).Dead(names...)
+		for _, n := range names {
+			w.Member(n).Disk.Value.DB.Value.Members[3].Learner = true
+		}
+		return w
+	}
+	twoLearners := stopped()
+	for _, n := range []string{"m1", "m2"} {
+		twoLearners.Member(n).Disk.Value.DB.Value.Members[2].Learner = true
+	}
+	for name, x := range map[string]struct {
+		w    *stories.World
+		want diagnose.Scenario
+		gone bool
+	}{
+		"one voter is lost too":     {stopped().Gone("m3", "m4"), diagnose.Stopped, false},
+		"two voters are lost too":   {stopped().Gone("m2", "m3", "m4"), diagnose.MajorityLost, true},
+		"a voter is only damaged":   {twoLearners.Gone("m3", "m4").Damaged("m2", cluster.DamageDB), diagnose.DataDamaged, true},
+		"it may have been promoted": {stopped().Gone("m2", "m3").Unreached("m4"), diagnose.Unreachable, true},
+	} {
+		d := diagnose.Diagnose(x.w.Facts)
+		if gone := rules.Has(d.Findings, rules.QuorumGone); d.Scenario != x.want || gone != x.gone {
+			t.Errorf("%s: got %s (quorum gone: %t), want %s (%t)", name, d.Scenario, gone, x.want, x.gone)
+		}
+	}
+}

@@ -52,12 +52,18 @@ func isConfigured(v Cluster, e cluster.MemberEntry) bool {
 	})
 }
 
-// IsVoter reports whether a member can vote. Learners and removed members cannot. A member is
-// assumed to be a voter if its ID or the member list is unknown.
+// IsListedLearner reports whether the member list has a learner at a member's address. Unlike the
+// member's ID, the address outlives its data dir.
+func (v Cluster) IsListedLearner(m Member) bool {
+	return slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool { return e.Learner && cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) })
+}
+
+// IsVoter reports whether a member can vote. Learners and removed members cannot. A member that
+// shows no ID and is in an unknown state counts as a voter: its files may record a promotion.
 func (v Cluster) IsVoter(m Member) bool {
 	id := m.ID()
 	if !id.OK || len(v.MemberList) == 0 {
-		return true
+		return m.State == cluster.StateUnknown || !v.IsListedLearner(m)
 	}
 	for _, e := range v.MemberList {
 		if e.ID == id.Value {
