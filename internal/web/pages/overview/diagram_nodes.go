@@ -29,12 +29,12 @@ type nodeCount struct {
 }
 
 // nodeBoxes returns the nodes in salvor.yaml and in the API, by name. Only the API can tell that a
-// node is ready.
+// node is ready. A status must read well after any number.
 func nodeBoxes(o workflow.Observation) map[string]box {
 	nodes, cfg := map[string]box{}, o.Facts.Config
 	for _, n := range cluster.WithKubelet(cfg.Kubernetes.Nodes) {
 		if cfg.Managed == nil { // a managed cluster's only entry stands for its API
-			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("readiness unknown")}
+			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("with readiness unknown")}
 		}
 	}
 	for _, h := range o.Facts.Hosts {
@@ -47,7 +47,7 @@ func nodeBoxes(o workflow.Observation) map[string]box {
 		}
 	}
 	// The API learns of these failures late, or not at all.
-	failures := map[rules.Code]i18n.Text{rules.KubeletDown: i18n.Textf("kubelet down"), rules.RuntimeDown: i18n.Textf("container runtime down")}
+	failures := map[rules.Code]i18n.Text{rules.KubeletDown: i18n.Textf("with the kubelet down"), rules.RuntimeDown: i18n.Textf("with the container runtime down")}
 	for _, f := range o.Diagnosis.Findings {
 		if n, ok := cfg.Node(f.Subject); ok && !failures[f.Code].IsZero() {
 			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Problem, Status: failures[f.Code]}
@@ -55,7 +55,7 @@ func nodeBoxes(o workflow.Observation) map[string]box {
 	}
 	for _, h := range o.Facts.Hosts {
 		if n, _ := cfg.Node(h.Name); n.HasKubelet() && cfg.Managed == nil && !h.Reached.OK && nodes[n.NodeName()].State != page.Problem {
-			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("host not reached")}
+			nodes[n.NodeName()] = box{Name: n.NodeName(), State: page.Unknown, Status: i18n.Textf("unreachable")}
 		}
 	}
 	return nodes
