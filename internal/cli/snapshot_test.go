@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.etcd.io/bbolt"
+
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -210,6 +212,24 @@ func TestSnapshotSalvagePairsDBAndWAL(t *testing.T) {
 	}
 	if code, text, _ := r.run("inspect", "only-wal"); code != exit.Findings || !strings.Contains(text, "db-missing") {
 		t.Errorf("WAL without a db: %d %s", code, text)
+	}
+}
+
+// etcd leaves a blank db when it fails to start on a wiped data dir.
+func TestSnapshotSalvageRefusesBlankDB(t *testing.T) {
+	r := newEtcdFiles(t)
+	check(t, os.MkdirAll(r.path("wiped/member/snap"), 0o700))
+	db, err := bbolt.Open(r.path("wiped/member/snap/db"), 0o600, nil)
+	check(t, err)
+	check(t, db.Close())
+	out := filepath.Join(t.TempDir(), "x")
+	for _, flag := range []string{"--last-resort=false", "--last-resort"} {
+		if code, text, stderr := r.run("salvage", "wiped", "--to", out, flag); code != exit.Error || !strings.Contains(stderr, "is blank") {
+			t.Errorf("%s: exit code %d: %s%s", flag, code, text, stderr)
+		}
+	}
+	if code, text, stderr := r.run("salvage", "wiped", "etcd", "--to", out); code != exit.OK || !strings.Contains(text, "13, 10 keys") {
+		t.Errorf("beside an intact member: exit code %d: %s%s", code, text, stderr)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 // salvageInput is a data dir or snapshot file from the command line.
 type salvageInput struct {
 	etcdInput
+	blank bool // its db was never written to
 	facts cluster.DataDir
 }
 
@@ -104,7 +105,7 @@ func salvage(ctx context.Context, ui *console.UI, dirs []string, o salvageOption
 	for _, r := range rejected {
 		ui.Noticef("rejected: %s", r)
 	}
-	if o.lastResort {
+	if o.lastResort && len(pairs) > 0 {
 		return recoverPages(ctx, ui, pairs, o.out, i18n.Strings(rejected))
 	}
 	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
@@ -123,6 +124,10 @@ func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []sa
 		} else if in.facts, err = datadir.InspectCopy(ctx, in.path, in.wal, false); err != nil {
 			return nil, nil, err
 		}
+		if db, err := datadir.ReadMetadata(ctx, in.db); err == nil && db.Blank() && in.facts.Received == "" {
+			in.blank = true
+			damage = append(damage, i18n.Textf("the db of %s is blank", in.path))
+		}
 		for _, x := range in.facts.Damage {
 			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.Explain()))
 		}
@@ -139,7 +144,7 @@ func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
 	return cluster.DataDir{Path: path, DB: cluster.From(db, err)}
 }
 
-// pairings combines every db with every WAL.
+// pairings combines every db with every WAL, unless both are empty.
 func pairings(inputs []salvageInput) []pairing {
 	var out []pairing
 	for i, walInput := range inputs {
@@ -147,6 +152,9 @@ func pairings(inputs []salvageInput) []pairing {
 			walInput.wal = "" // salvage the db alone
 		}
 		for j, db := range inputs {
+			if db.blank && walInput.facts.Log.Value.LastIndex == 0 {
+				continue
+			}
 			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: walInput.wal}, cluster.Replay{DB: db.facts, WAL: walInput.facts, SameDataDir: i == j}})
 		}
 	}
