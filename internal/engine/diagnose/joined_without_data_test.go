@@ -80,6 +80,10 @@ func TestStateOfSecondMemberWithBlankDB(t *testing.T) {
 		"its WAL has entries":    {func(m1, m2 *cluster.MemberFacts) { m2.Disk.Value.Log = m1.Disk.Value.Log }, cluster.StateStopped},
 		"it received a snapshot": {func(_, m2 *cluster.MemberFacts) { m2.Disk.Value.Received = "1.snap.db" }, cluster.StateStopped},
 		"its mounts are unknown": {func(_, m2 *cluster.MemberFacts) { m2.Mount = cluster.Unknown[cluster.FileSystem]("timed out") }, cluster.StateUnknown},
+		"only its WAL's volume is mounted": {func(m1, m2 *cluster.MemberFacts) {
+			m2.Mount, m2.Disk.Value.Log = cluster.Is(cluster.FileSystem{Expected: "/d"}), m1.Disk.Value.Log
+			m2.Disk.Value.DB, m2.Disk.Value.Damage = cluster.Unknown[cluster.DB]("blank"), []cluster.Damage{{Kind: cluster.DamageDBMissing}}
+		}, cluster.StateUnknown},
 		"its WAL is damaged": {func(_, m2 *cluster.MemberFacts) {
 			m2.Disk.Value.Log.Value.Intact, m2.Disk.Value.Damage = false, []cluster.Damage{{Kind: cluster.DamageWAL}}
 		}, cluster.StateDamaged},

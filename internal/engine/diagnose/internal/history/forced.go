@@ -16,7 +16,8 @@ func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
 			continue
 		}
 		for _, o := range v.Members {
-			empty := (o.DirGone() || o.JoinedWithoutData()) && o.State != cluster.StateUnknown // its volume may be unmounted
+			dataMayExist := o.State == cluster.StateUnknown || o.Facts.Live.OK // on an unmounted volume, or in deleted files
+			empty := (o.DirGone() || o.JoinedWithoutData()) && !dataMayExist
 			if o.Config.Name != m.Config.Name && !v.IsForeign(o) && !empty && !o.HostGone {
 				others = append(others, o)
 			}

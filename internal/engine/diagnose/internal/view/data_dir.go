@@ -68,7 +68,8 @@ func (m Member) Unmounted() bool {
 	if f.OK && f.Value.ExpectedFor != "" { // the volume is for a separate WAL dir
 		return m.HasDamage(cluster.DamageWALMissing)
 	}
-	return f.OK && f.Value.Expected != "" && (m.DirGone() || m.neverWritten())
+	dbGone := !m.Facts.Live.OK && m.HasDamage(cluster.DamageDBMissing) // the WAL is on another volume
+	return f.OK && f.Value.Expected != "" && (m.DirGone() || m.neverWritten() || dbGone)
 }
 
 // neverWritten reports whether a member does not respond and its db was never written to. etcd leaves
