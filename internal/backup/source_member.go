@@ -203,7 +203,7 @@ func (s source) countConfiguredMembers(cfg cluster.Config) int {
 	}
 	n := 0
 	for _, e := range list {
-		if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.IsNamed(e.Name) }) {
+		if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.IsListedAs(e) }) {
 			n++
 		}
 	}

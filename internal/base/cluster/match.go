@@ -27,6 +27,11 @@ func FindEntry(list []MemberEntry, m Member, id Known[ID], configured []Member) 
 	return MemberEntry{}, false
 }
 
+// IsListedAs reports whether e has the name or a peer URL of m. An entry may lack a name.
+func (m Member) IsListedAs(e MemberEntry) bool {
+	return m.IsNamed(e.Name) || SharesURL(e.PeerURLs, m.PeerURLs)
+}
+
 // usedByOtherMember reports whether a configured member other than m has one of the entry's URLs.
 func usedByOtherMember(e MemberEntry, m Member, configured []Member) bool {
 	return slices.ContainsFunc(configured, func(o Member) bool { return o.Name != m.Name && SharesURL(e.PeerURLs, o.PeerURLs) })

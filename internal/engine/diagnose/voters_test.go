@@ -76,3 +76,27 @@ func TestLossOfALearnerCostsNoVote(t *testing.T) {
 		}
 	}
 }
+
+func TestUnnamedVotersInTheDB(t *testing.T) {
+	for name, x := range map[string]struct {
+		listed, configured int
+		published          []string
+		want               diagnose.Scenario
+	}{
+		"the db records starts":        {3, 1, []string{"https://m1:2379"}, diagnose.MajorityLost},
+		"the others may have a quorum": {3, 1, nil, diagnose.Unreachable},
+		"the other has no quorum":      {2, 1, nil, diagnose.MajorityLost},
+		"the other has data":           {2, 2, nil, diagnose.Stopped},
+	} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		f, db := &w.Facts, &w.Member("m1").Disk.Value.DB.Value
+		db.Members[0].ClientURLs, db.Members[1].Name, db.Members[2].Name = x.published, "", ""
+		db.Members = db.Members[:x.listed]
+		w.Member("m2").Disk.Value.DB.Value.Members = db.Members
+		f.Config.Members, f.Config.Hosts, f.Hosts = f.Config.Members[:x.configured], f.Config.Hosts[:x.configured], f.Hosts[:x.configured]
+		d := diagnose.Diagnose(*f)
+		if unstarted := rules.Has(d.Findings, rules.VoterUnstarted); d.Scenario != x.want || unstarted != (x.want == diagnose.MajorityLost) {
+			t.Errorf("%s: got %s (never started: %t), want %s", name, d.Scenario, unstarted, x.want)
+		}
+	}
+}

@@ -114,13 +114,10 @@ func anyMemberList(f cluster.Facts, serving []diagnose.MemberState) bool {
 // A member that was added but never started is listed by its peer URLs only.
 func isRemoved(f cluster.Facts, name string, serving []diagnose.MemberState) bool {
 	m, _ := f.Config.Member(name)
-	isMember := func(e cluster.MemberEntry) bool {
-		return m.IsNamed(e.Name) || cluster.SharesURL(e.PeerURLs, m.PeerURLs)
-	}
 	return slices.ContainsFunc(serving, func(other diagnose.MemberState) bool {
 		facts, _ := f.Member(other.Name)
 		list := facts.Live.Value.Members
-		return list.OK && !slices.ContainsFunc(list.Value, isMember)
+		return list.OK && !slices.ContainsFunc(list.Value, m.IsListedAs)
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -28,7 +29,7 @@ func dbFacts(ctx context.Context, dbFile *bolt.File) (cluster.DB, error) {
 		return db, err
 	}
 	for _, read := range []func(context.Context, *bolt.File, map[string]bolt.Bucket, *cluster.DB) error{
-		readMetaBucket, readMembers, readAlarms, readRevision, readRootUsers,
+		readMetaBucket, readMembers, readRoles, readAlarms, readRevision, readRootUsers,
 	} {
 		if err := read(ctx, dbFile, buckets, &db); err != nil {
 			return db, err
@@ -125,6 +126,20 @@ func readMembers(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt
 	}
 	slices.Sort(db.RemovedMembers)
 	return nil
+}
+
+// readRoles corrects the members' roles from raft's ConfState, which decides who votes. etcd 3.5.1 to
+// 3.5.19 never update a member's own record, so it stays that of a learner after a promotion
+// (etcd-io/etcd#19557). etcd 3.4 stores no ConfState, and etcdutl's restore keeps the old members'.
+func readRoles(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
+	meta, err := readBucket(ctx, dbFile, buckets, schema.Meta.Name())
+	var conf raftpb.ConfState
+	if json.Unmarshal(meta[string(schema.MetaConfStateName)], &conf) == nil {
+		for i, m := range db.Members {
+			db.Members[i].Learner = m.Learner && !slices.Contains(conf.Voters, uint64(m.ID))
+		}
+	}
+	return err
 }
 
 func readAlarms(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {

@@ -83,7 +83,7 @@ func findUnconfiguredVoters(v view.Cluster) []occurrence {
 func findUnstartedVoters(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, e := range v.MemberList {
-		if !e.Learner && e.Name == "" {
+		if !e.Learner && v.NeverStarted(e) {
 			out = append(out, occurrenceOf(view.EntryNames(e)[0], []any{e.ID, v.Quorum, v.Voters},
 				i18n.Textf("member %s (%s) is a voter without a name", e.ID, strings.Join(e.PeerURLs, ","))))
 		}
@@ -104,7 +104,7 @@ func findRemovedMembers(v view.Cluster) []occurrence {
 func findUnstartedLearners(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, e := range v.MemberList {
-		if e.Learner && e.Name == "" {
+		if e.Learner && v.NeverStarted(e) {
 			urls := strings.Join(e.PeerURLs, ",")
 			out = append(out, occurrenceOf(urls, []any{e.ID}, i18n.Textf("member %s (%s) is a learner without a name", e.ID, urls)))
 		}

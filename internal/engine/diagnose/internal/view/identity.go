@@ -207,7 +207,7 @@ func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
 			// An ID counts only in a list of several members. Unrelated single-member clusters with
 			// default flags all have the same member ID.
 			sameID := cluster.Equal(m.ID(), cluster.Is(e.ID)) && len(list) > 1
-			if m.Config.IsNamed(e.Name) || sameID || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs) {
+			if sameID || m.Config.IsListedAs(e) {
 				return true
 			}
 		}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -87,10 +88,8 @@ func (l *lineage) outranks(o *lineage) bool {
 func countListedMembers(m Member, all []Member) int {
 	n := 0
 	for _, e := range m.MemberList() {
-		for _, c := range all {
-			if c.Config.IsNamed(e.Name) {
-				n++
-			}
+		if slices.ContainsFunc(all, func(c Member) bool { return c.Config.IsListedAs(e) }) {
+			n++
 		}
 	}
 	return n

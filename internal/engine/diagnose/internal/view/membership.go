@@ -23,6 +23,7 @@ func readMembership(v *Cluster) {
 		}
 		if list := m.MemberList(); len(list) > 0 && (v.MemberList == nil || m.appliedIndex() > highestApplied) {
 			v.MemberList, highestApplied = list, m.appliedIndex()
+			v.listsStarts = m.Facts.Live.Value.Members.OK || slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return len(e.ClientURLs) > 0 })
 		}
 	}
 	for _, e := range v.MemberList {
@@ -32,7 +33,7 @@ func readMembership(v *Cluster) {
 		v.Voters++
 		switch {
 		case isConfigured(*v, e):
-		case e.Name == "":
+		case v.NeverStarted(e):
 			v.Unstarted = append(v.Unstarted, e)
 		default:
 			v.Unconfigured = append(v.Unconfigured, e)
@@ -44,11 +45,18 @@ func readMembership(v *Cluster) {
 	v.Quorum = v.Voters/2 + 1
 }
 
+// NeverStarted reports whether a member was added but never started, and so has not published its
+// name. If the list does not record that, it is assumed only of an unconfigured second member: the
+// first then has every acknowledged write anyway.
+func (v Cluster) NeverStarted(e cluster.MemberEntry) bool {
+	return e.Name == "" && (v.listsStarts || len(v.MemberList) == 2 && !isConfigured(v, e))
+}
+
 // isConfigured reports whether salvor.yaml has a member with the ID, name or a peer URL of e.
 func isConfigured(v Cluster, e cluster.MemberEntry) bool {
 	return slices.ContainsFunc(v.Members, func(m Member) bool {
 		id := m.ID()
-		return id.OK && id.Value == e.ID || m.Config.IsNamed(e.Name) || cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
+		return id.OK && id.Value == e.ID || m.Config.IsListedAs(e)
 	})
 }
 

@@ -18,13 +18,15 @@ type Cluster struct {
 	Lineage cluster.Known[cluster.ID]
 	// MemberList is the lineage's most recent member list. It is empty if none could be read.
 	MemberList []cluster.MemberEntry
+	// listsStarts is whether MemberList has what members publish when they start: their names and
+	// client URLs. etcd 3.5.1 to 3.5.19 do not store these in the db.
+	listsStarts bool
 	// removed holds the IDs of members that were removed from the lineage.
 	removed map[cluster.ID]bool
 	// Voters and Quorum are counted from MemberList, or from the configuration if that is empty.
 	Voters, Quorum int
 	// Unconfigured are the voters in MemberList that are missing from salvor.yaml, so nothing is known
-	// about them. Unstarted are such voters that were added but never started. They have no name,
-	// because a member publishes its name when it starts.
+	// about them. Unstarted are such voters that were added but never started.
 	Unconfigured, Unstarted []cluster.MemberEntry
 	// SnapshotFiles holds the snapshot files by candidate ID.
 	SnapshotFiles map[string]cluster.SnapshotFacts

@@ -1,0 +1,58 @@
+package failures
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/test/etcds"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+// upAsLearners starts m1 alone, and then adds and promotes the others, as `kubeadm join` does.
+func (l *lab) upAsLearners() *lab {
+	l.start("m1", "--initial-cluster="+cluster.InitialCluster(l.cfg.Members[:1]), "--strict-reconfig-check=false")
+	l.await("m1")
+	for i, m := range l.cfg.Members[1:] {
+		l.mustCtl("m1", "member", "add", m.Name, "--learner", "--peer-urls="+m.PeerURLs[0])
+		l.start(m.Name, "--initial-cluster="+cluster.InitialCluster(l.cfg.Members[:i+2]), "--initial-cluster-state=existing")
+		wait.For(l.t, "the learner to start", func() bool { return hasFinding(l.diagnose(), rules.LearnerWaiting) })
+		wait.For(l.t, "the promotion", func() bool {
+			_, err := l.ctl("m1", "member", "promote", l.idOf(m.Name))
+			return err == nil
+		})
+		l.await(m.Name)
+	}
+	return l
+}
+
+// The db of etcd 3.5.1 to 3.5.19 lists promoted members as learners without a name.
+func TestIntegrationStoppedMembersWerePromoted(t *testing.T) {
+	t.Parallel()
+	names := []string{"m1", "m2", "m3"}
+	l := newLab(t).useVersion(etcds.V3_5_4, names...).upAsLearners()
+	l.put("m1", 3)
+	for _, n := range names {
+		l.awaitFlush(n)
+	}
+	l.kill(names...)
+	want := func(when string, scenario diagnose.Scenario, proven bool) {
+		t.Helper()
+		d := l.diagnose()
+		if c, _ := d.Chosen(); d.Scenario != scenario || c.Loss.Proven != proven {
+			t.Errorf("%s: got %s (loss proven: %t), want %s (%t)", when, d.Scenario, c.Loss.Proven, scenario, proven)
+		}
+		if rules.Has(d.Findings, rules.VoterUnstarted, rules.LearnerUnstarted) {
+			t.Errorf("%s: got %v, but all members have started", when, codesOf(d))
+		}
+	}
+	want("all are intact", diagnose.Stopped, true)
+	all := l.cfg
+	l.cfg.Members, l.cfg.Hosts = all.Members[:1], all.Hosts[:1]
+	want("only m1 is configured", diagnose.Unreachable, false)
+	l.cfg = all
+	l.wipe("m2")
+	l.wipe("m3")
+	want("two are wiped", diagnose.MajorityLost, false)
+}
