@@ -51,7 +51,7 @@ func guarded() []subject {
 		{dir: "internal/repair/remedy", files: []string{"safety.go"}},
 		{dir: "internal/vault/retention"}, {dir: "internal/vault"},
 		{dir: datadir, files: []string{"salvage.go", "received.go", "seed.go"}},
-		{dir: datadir + "/internal/wal", files: []string{"tail.go"}, alsoTestedBy: datadir},
+		{dir: datadir + "/internal/wal", files: []string{"tail.go", "member_updates.go"}, alsoTestedBy: datadir},
 		{dir: datadir + "/internal/wire", files: []string{"request.go"}, alsoTestedBy: datadir},
 	}
 }

@@ -132,3 +132,16 @@ func TestMovedMajorityIsRebuilt(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotOfUnnamedMembersIsKnownByTheOldAddress(t *testing.T) {
+	w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(50)
+	w.Facts.Hosts[0].Snapshots[0].DB.Value.Members = []cluster.MemberEntry{{ID: 7, PeerURLs: peerURLs("10.0.0.2")}}
+	w.Facts.Config.Members[1].PeerURLs = peerURLs("10.0.1.2")
+	if _, c := chosen(w); c.ID != "" {
+		t.Errorf("without a move: got %s, want no source", c.ID)
+	}
+	w.Facts.Config.Moves = cluster.Moves{{From: "10.0.0.2", To: "10.0.1.2"}}
+	if _, c := chosen(w); c.Revision.Value != 50 {
+		t.Errorf("got %q, want the snapshot", c.ID)
+	}
+}

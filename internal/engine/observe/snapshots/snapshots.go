@@ -346,7 +346,7 @@ func (r *snapshotReader) readingOrder() []int {
 func (h Host) isThisCluster(list []cluster.MemberEntry) bool {
 	for _, e := range list {
 		for _, c := range h.Config.Members {
-			if c.IsListedAs(e) {
+			if c.IsListedAs(e) || cluster.SharesURL(e.PeerURLs, h.Config.KnownPeerURLs()) {
 				return true
 			}
 		}

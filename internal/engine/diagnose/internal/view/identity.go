@@ -202,12 +202,13 @@ func (v Cluster) OfThisCluster(list []cluster.MemberEntry) bool {
 	if len(list) == 0 {
 		return true
 	}
+	known := v.Facts.Config.KnownPeerURLs()
 	for _, e := range list {
 		for _, m := range v.Members {
 			// An ID counts only in a list of several members. Unrelated single-member clusters with
 			// default flags all have the same member ID.
 			sameID := cluster.Equal(m.ID(), cluster.Is(e.ID)) && len(list) > 1
-			if sameID || m.Config.IsListedAs(e) {
+			if sameID || m.Config.IsListedAs(e) || cluster.SharesURL(e.PeerURLs, known) {
 				return true
 			}
 		}

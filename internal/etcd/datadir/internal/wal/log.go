@@ -35,6 +35,8 @@ type Log struct {
 	snapshots []uint64
 	// joins holds the entries that added members, in WAL order.
 	joins []memberJoin
+	// updates holds the entries that changed members, in WAL order.
+	updates []memberUpdate
 	// forced holds the indexes of the member removals written by --force-new-cluster.
 	forced []uint64
 	// beforeSnapshot is the run that a leader's snapshot record replaced. It is kept until something
@@ -308,6 +310,12 @@ func (l *Log) addEntry(f Frame) error {
 	l.forced = slices.DeleteFunc(l.forced, func(old uint64) bool { return old >= ref.Index })
 	if isForcedRemoval(e) {
 		l.forced = append(l.forced, ref.Index)
+	}
+	for len(l.updates) > 0 && l.updates[len(l.updates)-1].index >= ref.Index {
+		l.updates = l.updates[:len(l.updates)-1]
+	}
+	if u, ok := parseUpdate(ref.Index, e); ok {
+		l.updates = append(l.updates, u)
 	}
 	if c, ok := parseJoin(ref.Index, e); ok {
 		l.joins = append(slices.DeleteFunc(l.joins, func(old memberJoin) bool { return old.index >= c.index }), memberJoin{c.index, c.id, bytes.Clone(c.context)})

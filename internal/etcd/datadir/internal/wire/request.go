@@ -88,6 +88,21 @@ func isV2(b []byte) bool {
 	return false
 }
 
+// V2Put returns the key and value of a bare v2 PUT request, and empty strings for any other request.
+func V2Put(b []byte) (key, value string) {
+	const method, path, val = 2, 3, 4
+	var fields [val + 1][]byte
+	err := eachField(b, func(field protowire.Number, data []byte) {
+		if method <= field && field <= val {
+			fields[field] = data
+		}
+	})
+	if err != nil || string(fields[method]) != "PUT" {
+		return "", ""
+	}
+	return string(fields[path]), string(fields[val])
+}
+
 // Writes reports whether a request may create a revision. It returns false if b cannot be
 // decoded.
 func Writes(b []byte) bool {

@@ -1,0 +1,79 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"go.etcd.io/etcd/server/v3/etcdserver/api/snap"
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+// logOfUpdates returns a WAL of five entries with a snapshot record at 2. All but entry 4 change the
+// peer URL of member a: a later leader has overwritten that one.
+func logOfUpdates(t *testing.T) *Log {
+	t.Helper()
+	update := func(index uint64, url string) *raftpb.Entry {
+		data, err := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeUpdateNode.Enum(), NodeId: new(uint64(0xa)), Context: fmt.Appendf(nil, `{"peerURLs":[%q]}`, url)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &raftpb.Entry{Index: &index, Term: new(uint64(2)), Type: raftpb.EntryConfChange.Enum(), Data: data}
+	}
+	dir := filepath.Join(t.TempDir(), "wal")
+	w, err := etcdwal.Create(zap.NewNop(), dir, []byte{8, 0xa})
+	if err != nil {
+		t.Fatal(err)
+	}
+	two := new(uint64(2))
+	entries := []*raftpb.Entry{
+		update(1, "http://first"), update(2, "http://second"), update(3, "http://third"), update(4, "http://overwritten"),
+		{Index: new(uint64(4)), Term: two}, update(5, "http://taken"),
+	}
+	err = errors.Join(w.Save(&raftpb.HardState{Term: two, Commit: new(uint64(5))}, entries),
+		w.SaveSnapshot(&walpb.Snapshot{Index: two, Term: two, ConfState: &raftpb.ConfState{}}), w.Close())
+	l, readErr := Read(t.Context(), dir, false)
+	if err = errors.Join(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestUpdateMembers(t *testing.T) {
+	const store = `{"Root":{"Children":{"0":{"Children":{"members":{"Children":{"a":{"Children":{
+		"attributes":{"Value":"{\"name\":\"m1\"}"},"raftAttributes":{"Value":"{\"peerURLs\":[\"http://stored\"]}"}}},
+		"c":{"Children":{"attributes":{"Value":"{\"name\":\"removed\"}"}}}}}}}}}}`
+	l := logOfUpdates(t)
+	for name, x := range map[string]struct {
+		store   string
+		applied uint64
+		want    string
+	}{
+		"at the snapshot":        {store, 2, "m1[http://stored]"},
+		"after an update":        {store, 3, "m1[http://third]"},
+		"an overwritten update":  {store, 4, "m1[http://third]"},
+		"a rejected update":      {store, 5, "m1[http://third]"},
+		"the WAL ends too early": {store, 6, "[http://old]"},
+		"no snapshot file":       {"", 3, "[http://old]"},
+		"a damaged v2 store":     {"{", 3, "[http://old]"},
+	} {
+		dir, two := t.TempDir(), new(uint64(2))
+		if x.store != "" {
+			if err := snap.New(zap.NewNop(), dir).SaveSnap(&raftpb.Snapshot{Data: []byte(x.store), Metadata: &raftpb.SnapshotMetadata{Index: two, Term: two}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		db := cluster.DB{ConsistentIndex: x.applied, Members: []cluster.MemberEntry{{ID: 0xa, PeerURLs: []string{"http://old"}}, {ID: 0xb, PeerURLs: []string{"http://taken"}}}}
+		l.UpdateMembers(&db, dir)
+		if got := fmt.Sprint(db.Members[0].Name, db.Members[0].PeerURLs); got != x.want {
+			t.Errorf("%s: got %s, want %s", name, got, x.want)
+		}
+	}
+}
