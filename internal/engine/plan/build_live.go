@@ -289,11 +289,9 @@ func (b *liveRepair) snapshotFirst(needs []StepID) []StepID {
 // They have no data. As a voter, such a member raises the quorum size; as a learner, it prevents any
 // other member from joining.
 func (in *inputs) failedJoins() []cluster.MemberEntry {
-	if !in.diag.FailedJoin() {
-		return nil // a db may lack the names of members that did start
-	}
 	return slices.DeleteFunc(slices.Clone(in.memberList()), func(e cluster.MemberEntry) bool {
-		return e.Name != "" || slices.ContainsFunc(in.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
+		mayHaveStarted := e.Name != "" || !e.Learner && !in.diag.FailedJoin() // a db may lack the names
+		return mayHaveStarted || slices.ContainsFunc(in.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
 	})
 }
 

@@ -1,11 +1,14 @@
 package wal
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"go.etcd.io/etcd/server/v3/etcdserver/api/snap"
 	"go.etcd.io/raft/v3/raftpb"
@@ -16,65 +19,91 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wire"
 )
 
-// memberUpdate sets a member's peer URLs, or the name and client URLs that it publishes at each start.
+// memberUpdate adds, changes or removes a member.
 type memberUpdate struct {
 	index uint64
-	// id is the member's ID in hexadecimal, and fields is a JSON object.
-	id, fields string
+	id    cluster.ID
+	// fields is part of a v2Member, in JSON.
+	fields  string
+	removes bool
 }
 
-// parseUpdate parses the entry of `etcdctl member update`, or of a member's start before etcd 3.6
-// (server/etcdserver/server.go, UpdateMember and publish).
+// parseUpdate parses a configuration change, or the entry with which a member before etcd 3.6
+// publishes its name and client URLs (server/etcdserver/server.go, configure and publish).
 func parseUpdate(index uint64, e Entry) (memberUpdate, bool) {
 	if e.Type == raftpb.EntryConfChange {
 		var cc raftpb.ConfChange
-		ok := proto.Unmarshal(e.Data, &cc) == nil && cc.GetType() == raftpb.ConfChangeUpdateNode
-		return memberUpdate{index, fmt.Sprintf("%x", cc.GetNodeId()), string(cc.GetContext())}, ok
+		err := proto.Unmarshal(e.Data, &cc)
+		return memberUpdate{index, cluster.ID(cc.GetNodeId()), string(cc.GetContext()), cc.GetType() == raftpb.ConfChangeRemoveNode}, err == nil
 	}
 	key, value := wire.V2Put(e.Data)
 	if ok, _ := path.Match("/0/members/*/attributes", key); !ok { // the pattern is valid
 		return memberUpdate{}, false
 	}
-	return memberUpdate{index, path.Base(path.Dir(key)), value}, true
+	return memberUpdate{index: index, id: hexID(path.Base(path.Dir(key))), fields: value}, true
 }
 
-// UpdateMembers gives db's members the names and URLs that etcd 3.5 would start with: those in the v2
-// store of the latest snapshot in snapDir, and in the entries after it. It changes nothing unless
-// all of these can be read.
+// UpdateMembers completes db's members from the list that etcd 3.5 would start with: that in the v2
+// store of the latest snapshot in snapDir, changed by the committed entries after it. It does nothing
+// unless the snapshot and all applied entries can be read.
 func (l *Log) UpdateMembers(db *cluster.DB, snapDir string) {
 	from := l.Snapshot()
-	updates, read := storedMembers(snapDir, from)
-	if r, ok := l.runFrom(from); !read || from < db.ConsistentIndex && (!ok || r.last() < db.ConsistentIndex) {
+	members, ok := storedMembers(snapDir, from)
+	r, _ := l.runFrom(from) // it is empty if no entry follows the snapshot
+	if !ok || max(from, r.last()) < db.ConsistentIndex {
 		return
 	}
-	for _, u := range updates {
-		u.apply(db.Members)
-	}
+	// These entries write nothing to the db, so its index may not include them.
+	until := max(db.ConsistentIndex, min(l.Commit(), r.last()))
 	for _, u := range l.updates {
-		if from < u.index && u.index <= db.ConsistentIndex {
-			u.apply(db.Members)
+		admitted := slices.Contains(db.RemovedMembers, u.id) || slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == u.id })
+		if admitted && from < u.index && u.index <= until {
+			members.apply(u)
+		}
+	}
+	for i := range db.Members {
+		e := &db.Members[i]
+		m := members[e.ID]
+		if len(m.PeerURLs) > 0 {
+			e.PeerURLs = m.PeerURLs
+		}
+		if len(e.ClientURLs) == 0 {
+			e.Name, e.ClientURLs = cmp.Or(e.Name, m.Name), m.ClientURLs
 		}
 	}
 }
 
-func (u memberUpdate) apply(list []cluster.MemberEntry) {
-	var set struct {
-		Name       string   `json:"name"`
-		PeerURLs   []string `json:"peerURLs"`
-		ClientURLs []string `json:"clientURLs"`
-	}
-	i := slices.IndexFunc(list, func(e cluster.MemberEntry) bool { return fmt.Sprintf("%x", uint64(e.ID)) == u.id })
-	if i < 0 || json.Unmarshal([]byte(u.fields), &set) != nil {
+// v2Member is a member in the v2 store (server/etcdserver/api/membership/member.go).
+type v2Member struct {
+	Name       string   `json:"name"`
+	PeerURLs   []string `json:"peerURLs"`
+	ClientURLs []string `json:"clientURLs"`
+}
+
+type v2Members map[cluster.ID]v2Member
+
+func (members v2Members) apply(u memberUpdate) {
+	if u.removes {
+		delete(members, u.id)
 		return
 	}
+	var set v2Member
+	if json.Unmarshal([]byte(u.fields), &set) != nil {
+		return
+	}
+	for id, other := range members {
+		if id != u.id && cluster.SharesURL(other.PeerURLs, set.PeerURLs) {
+			return // etcd logs an update before it rejects a URL that is in use
+		}
+	}
+	m := members[u.id]
 	if set.Name != "" {
-		list[i].Name, list[i].ClientURLs = set.Name, set.ClientURLs
+		m.Name, m.ClientURLs = set.Name, set.ClientURLs
 	}
-	// etcd logs an update before it rejects a URL that is in use.
-	rejected := u.index > 0 && slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return e.ID != list[i].ID && cluster.SharesURL(e.PeerURLs, set.PeerURLs) })
-	if len(set.PeerURLs) > 0 && !rejected {
-		list[i].PeerURLs = set.PeerURLs
+	if len(set.PeerURLs) > 0 {
+		m.PeerURLs = set.PeerURLs
 	}
+	members[u.id] = m
 }
 
 // v2Node is a key or directory of the v2 store (server/etcdserver/api/v2store/node.go).
@@ -83,11 +112,18 @@ type v2Node struct {
 	Children map[string]v2Node
 }
 
+// maxSnapSize limits memory use. Unless clients use the v2 API, a .snap file has a few kilobytes.
+const maxSnapSize = 16 << 20
+
 // storedMembers reads the members in the .snap file with the given index. There is no file for index 0.
-func storedMembers(snapDir string, index uint64) (updates []memberUpdate, ok bool) {
+func storedMembers(snapDir string, index uint64) (v2Members, bool) {
+	members := v2Members{}
 	files, _ := filepath.Glob(filepath.Join(snapDir, fmt.Sprintf("*-%016x.snap", index)))
 	if len(files) != 1 {
-		return nil, index == 0
+		return members, index == 0
+	}
+	if info, err := os.Stat(files[0]); err != nil || !info.Mode().IsRegular() || info.Size() > maxSnapSize {
+		return nil, false
 	}
 	var store struct{ Root v2Node }
 	if s, err := snap.Read(zap.NewNop(), files[0]); err != nil || json.Unmarshal(s.Data, &store) != nil {
@@ -95,8 +131,14 @@ func storedMembers(snapDir string, index uint64) (updates []memberUpdate, ok boo
 	}
 	for id, member := range store.Root.Children["0"].Children["members"].Children {
 		for _, key := range member.Children {
-			updates = append(updates, memberUpdate{id: id, fields: key.Value})
+			members.apply(memberUpdate{id: hexID(id), fields: key.Value})
 		}
 	}
-	return updates, true
+	return members, true
+}
+
+// hexID parses an ID in a v2 key. An invalid one matches no member.
+func hexID(s string) cluster.ID {
+	id, _ := strconv.ParseUint(s, 16, 64)
+	return cluster.ID(id)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"go.etcd.io/etcd/server/v3/etcdserver/api/snap"
@@ -16,16 +17,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 )
 
-// logOfUpdates returns a WAL of five entries with a snapshot record at 2. All but entry 4 change the
-// peer URL of member a: a later leader has overwritten that one.
-func logOfUpdates(t *testing.T) *Log {
+// logOfUpdates returns a WAL with a snapshot record at 2, whose entries change the peer URL of member a.
+// Entry 4 was overwritten, and entry 6 removes member b.
+func logOfUpdates(t *testing.T, commit uint64) *Log {
 	t.Helper()
-	update := func(index uint64, url string) *raftpb.Entry {
-		data, err := proto.Marshal(&raftpb.ConfChange{Type: raftpb.ConfChangeUpdateNode.Enum(), NodeId: new(uint64(0xa)), Context: fmt.Appendf(nil, `{"peerURLs":[%q]}`, url)})
+	change := func(index uint64, kind raftpb.ConfChangeType, id uint64, url string) *raftpb.Entry {
+		data, err := proto.Marshal(&raftpb.ConfChange{Type: &kind, NodeId: &id, Context: fmt.Appendf(nil, `{"peerURLs":[%q]}`, url)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return &raftpb.Entry{Index: &index, Term: new(uint64(2)), Type: raftpb.EntryConfChange.Enum(), Data: data}
+	}
+	update := func(index uint64, url string) *raftpb.Entry {
+		return change(index, raftpb.ConfChangeUpdateNode, 0xa, url)
 	}
 	dir := filepath.Join(t.TempDir(), "wal")
 	w, err := etcdwal.Create(zap.NewNop(), dir, []byte{8, 0xa})
@@ -35,9 +39,10 @@ func logOfUpdates(t *testing.T) *Log {
 	two := new(uint64(2))
 	entries := []*raftpb.Entry{
 		update(1, "http://first"), update(2, "http://second"), update(3, "http://third"), update(4, "http://overwritten"),
-		{Index: new(uint64(4)), Term: two}, update(5, "http://taken"),
+		{Index: new(uint64(4)), Term: two}, update(5, "http://taken"), change(6, raftpb.ConfChangeRemoveNode, 0xb, ""),
+		change(7, raftpb.ConfChangeAddLearnerNode, 0xc, "http://taken"), update(8, "http://taken"), // etcd rejects c
 	}
-	err = errors.Join(w.Save(&raftpb.HardState{Term: two, Commit: new(uint64(5))}, entries),
+	err = errors.Join(w.Save(&raftpb.HardState{Term: two, Commit: &commit}, entries),
 		w.SaveSnapshot(&walpb.Snapshot{Index: two, Term: two, ConfState: &raftpb.ConfState{}}), w.Close())
 	l, readErr := Read(t.Context(), dir, false)
 	if err = errors.Join(err, readErr); err != nil {
@@ -49,20 +54,22 @@ func logOfUpdates(t *testing.T) *Log {
 func TestUpdateMembers(t *testing.T) {
 	const store = `{"Root":{"Children":{"0":{"Children":{"members":{"Children":{"a":{"Children":{
 		"attributes":{"Value":"{\"name\":\"m1\"}"},"raftAttributes":{"Value":"{\"peerURLs\":[\"http://stored\"]}"}}},
-		"c":{"Children":{"attributes":{"Value":"{\"name\":\"removed\"}"}}}}}}}}}}`
-	l := logOfUpdates(t)
+		"b":{"Children":{"raftAttributes":{"Value":"{\"peerURLs\":[\"http://taken\"]}"}}}}}}}}}}`
 	for name, x := range map[string]struct {
-		store   string
-		applied uint64
-		want    string
+		store           string
+		applied, commit uint64
+		want            string
 	}{
-		"at the snapshot":        {store, 2, "m1[http://stored]"},
-		"after an update":        {store, 3, "m1[http://third]"},
-		"an overwritten update":  {store, 4, "m1[http://third]"},
-		"a rejected update":      {store, 5, "m1[http://third]"},
-		"the WAL ends too early": {store, 6, "[http://old]"},
-		"no snapshot file":       {"", 3, "[http://old]"},
-		"a damaged v2 store":     {"{", 3, "[http://old]"},
+		"at the snapshot":         {store, 2, 2, "m1[http://stored]"},
+		"an applied update":       {store, 3, 2, "m1[http://third]"},
+		"a committed update":      {store, 2, 3, "m1[http://third]"},
+		"an overwritten update":   {store, 4, 4, "m1[http://third]"},
+		"the URL was in use":      {store, 6, 6, "m1[http://third]"},
+		"the URL has become free": {store, 8, 8, "m1[http://taken]"},
+		"the WAL ends too early":  {store, 9, 8, "[http://old]"},
+		"no snapshot file":        {"", 3, 3, "[http://old]"},
+		"a damaged v2 store":      {"{", 3, 3, "[http://old]"},
+		"a large v2 store":        {store + strings.Repeat(" ", maxSnapSize), 3, 3, "[http://old]"},
 	} {
 		dir, two := t.TempDir(), new(uint64(2))
 		if x.store != "" {
@@ -70,8 +77,8 @@ func TestUpdateMembers(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		db := cluster.DB{ConsistentIndex: x.applied, Members: []cluster.MemberEntry{{ID: 0xa, PeerURLs: []string{"http://old"}}, {ID: 0xb, PeerURLs: []string{"http://taken"}}}}
-		l.UpdateMembers(&db, dir)
+		db := cluster.DB{ConsistentIndex: x.applied, Members: []cluster.MemberEntry{{ID: 0xa, PeerURLs: []string{"http://old"}}}, RemovedMembers: []cluster.ID{0xb}}
+		logOfUpdates(t, x.commit).UpdateMembers(&db, dir)
 		if got := fmt.Sprint(db.Members[0].Name, db.Members[0].PeerURLs); got != x.want {
 			t.Errorf("%s: got %s, want %s", name, got, x.want)
 		}
