@@ -115,7 +115,7 @@ type v2Node struct {
 // maxSnapSize limits memory use. Unless clients use the v2 API, a .snap file has a few kilobytes.
 const maxSnapSize = 16 << 20
 
-// storedMembers reads the members in the .snap file with the given index. There is no file for index 0.
+// storedMembers reads the members in the .snap file with the given index. Index 0 needs none.
 func storedMembers(snapDir string, index uint64) (v2Members, bool) {
 	members := v2Members{}
 	files, _ := filepath.Glob(filepath.Join(snapDir, fmt.Sprintf("*-%016x.snap", index)))

@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -68,6 +69,7 @@ func TestUpdateMembers(t *testing.T) {
 		"the URL has become free": {store, 8, 8, "m1[http://taken]"},
 		"the WAL ends too early":  {store, 9, 8, "[http://old]"},
 		"no snapshot file":        {"", 3, 3, "[http://old]"},
+		"an empty v2 store":       {"{}", 2, 2, "[http://old]"},
 		"a damaged v2 store":      {"{", 3, 3, "[http://old]"},
 		"a large v2 store":        {store + strings.Repeat(" ", maxSnapSize), 3, 3, "[http://old]"},
 	} {
@@ -82,5 +84,15 @@ func TestUpdateMembers(t *testing.T) {
 		if got := fmt.Sprint(db.Members[0].Name, db.Members[0].PeerURLs); got != x.want {
 			t.Errorf("%s: got %s, want %s", name, got, x.want)
 		}
+	}
+}
+
+func TestSnapFileIsABrokenLink(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Symlink("missing", filepath.Join(dir, "0000000000000002-0000000000000002.snap")); err != nil {
+		t.Fatal(err)
+	}
+	if members, ok := storedMembers(dir, 2); ok {
+		t.Errorf("got %v, want the file to be unreadable", members)
 	}
 }
