@@ -203,7 +203,7 @@ func (s source) countConfiguredMembers(cfg cluster.Config) int {
 	}
 	n := 0
 	for _, e := range list {
-		if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.IsListedAs(e) }) {
+		if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return m.HasJoinedAs(e) }) {
 			n++
 		}
 	}

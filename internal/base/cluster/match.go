@@ -32,6 +32,13 @@ func (m Member) IsListedAs(e MemberEntry) bool {
 	return m.IsNamed(e.Name) || SharesURL(e.PeerURLs, m.PeerURLs)
 }
 
+// HasJoinedAs is IsListedAs without the learners that have no name. Those may never have started,
+// and a member that was bootstrapped on its own can add them without losing its quorum.
+func (m Member) HasJoinedAs(e MemberEntry) bool {
+	neverStarted := e.Learner && e.Name == ""
+	return m.IsListedAs(e) && !neverStarted
+}
+
 // usedByOtherMember reports whether a configured member other than m has one of the entry's URLs.
 func usedByOtherMember(e MemberEntry, m Member, configured []Member) bool {
 	return slices.ContainsFunc(configured, func(o Member) bool { return o.Name != m.Name && SharesURL(e.PeerURLs, o.PeerURLs) })

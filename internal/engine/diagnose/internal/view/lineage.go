@@ -88,7 +88,7 @@ func (l *lineage) outranks(o *lineage) bool {
 func countListedMembers(m Member, all []Member) int {
 	n := 0
 	for _, e := range m.MemberList() {
-		if slices.ContainsFunc(all, func(c Member) bool { return c.Config.IsListedAs(e) }) {
+		if slices.ContainsFunc(all, func(c Member) bool { return c.Config.HasJoinedAs(e) }) {
 			n++
 		}
 	}
