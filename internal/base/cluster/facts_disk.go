@@ -135,6 +135,9 @@ type DB struct {
 	AuthEnabled    bool          `json:"authEnabled,omitempty"`
 	// RootUsers lists the users with the root role, if authentication is enabled.
 	RootUsers []string `json:"rootUsers,omitempty"`
+	// NamesUnknown is true if a member without a name may have started nevertheless. etcd 3.5.1 to
+	// 3.5.19 record names only in the WAL and the .snap file, which were not available.
+	NamesUnknown bool `json:"namesUnknown,omitempty"`
 }
 
 // Blank reports whether nothing was ever applied to the db or restored into it.

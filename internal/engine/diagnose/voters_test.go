@@ -24,6 +24,11 @@ func TestVotersDetermineScenario(t *testing.T) {
 		w.Member("m3").Live.Value.Revision, w.Member("m3").Disk.Value.DB.Value.Revision, w.Member("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
 		return w
 	}
+	addedLearner := func(w *stories.World) *stories.World {
+		list := &w.Member("m3").Live.Value.Members.Value
+		*list = append(slices.Clone(*list), cluster.MemberEntry{ID: 0x99, PeerURLs: w.Facts.Config.Members[0].PeerURLs, Learner: true})
+		return w
+	}
 	for name, x := range map[string]struct {
 		world    *stories.World
 		scenario diagnose.Scenario
@@ -35,6 +40,7 @@ func TestVotersDetermineScenario(t *testing.T) {
 		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, cluster.StateRemoved},
 		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, cluster.StateStopped},
 		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, cluster.StateOtherCluster},
+		"one re-bootstrapped, with an unstarted learner": {addedLearner(rebootstrapped(stories.Serving().Dead("m1", "m2"))), diagnose.Stopped, cluster.StateOtherCluster},
 		"one re-bootstrapped, the others serving":        {rebootstrapped(stories.Serving()), diagnose.OtherCluster, cluster.StateOtherCluster},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
@@ -80,19 +86,20 @@ func TestLossOfALearnerCostsNoVote(t *testing.T) {
 func TestUnnamedVotersInTheDB(t *testing.T) {
 	for name, x := range map[string]struct {
 		listed, configured int
-		published          []string
+		namesUnknown       bool
 		want               diagnose.Scenario
 	}{
-		"the db records starts":        {3, 1, []string{"https://m1:2379"}, diagnose.MajorityLost},
-		"the others may have a quorum": {3, 1, nil, diagnose.Unreachable},
-		"the other has no quorum":      {2, 1, nil, diagnose.MajorityLost},
-		"the other has data":           {2, 2, nil, diagnose.Stopped},
+		"the db records starts":        {3, 1, false, diagnose.MajorityLost},
+		"the others may have a quorum": {3, 1, true, diagnose.Unreachable},
+		"the other has no quorum":      {2, 1, true, diagnose.MajorityLost},
+		"the other has data":           {2, 2, true, diagnose.Stopped},
 	} {
 		w := stories.Serving().Dead("m1", "m2", "m3")
 		f, db := &w.Facts, &w.Member("m1").Disk.Value.DB.Value
-		db.Members[0].ClientURLs, db.Members[1].Name, db.Members[2].Name = x.published, "", ""
+		db.NamesUnknown, db.Members[1].Name, db.Members[2].Name = x.namesUnknown, "", ""
 		db.Members = db.Members[:x.listed]
-		w.Member("m2").Disk.Value.DB.Value.Members = db.Members
+		other := &w.Member("m2").Disk.Value.DB.Value
+		other.Members, other.NamesUnknown = db.Members, db.NamesUnknown
 		f.Config.Members, f.Config.Hosts, f.Hosts = f.Config.Members[:x.configured], f.Config.Hosts[:x.configured], f.Hosts[:x.configured]
 		d := diagnose.Diagnose(*f)
 		if unstarted := rules.Has(d.Findings, rules.VoterUnstarted); d.Scenario != x.want || unstarted != (x.want == diagnose.MajorityLost) {

@@ -113,6 +113,7 @@ func readMembers(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt
 		})
 	}
 	slices.SortFunc(db.Members, func(a, b cluster.MemberEntry) int { return cmp.Compare(a.ID, b.ID) })
+	db.NamesUnknown = mayHaveStaleMembers(*db) && slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.Name == "" })
 	removed, err := readBucket(ctx, dbFile, buckets, schema.MembersRemoved.Name())
 	if err != nil {
 		return err
@@ -128,9 +129,12 @@ func readMembers(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt
 	return nil
 }
 
-// readRoles corrects the members' roles from raft's ConfState, which decides who votes. etcd 3.5.1 to
-// 3.5.19 never update a member's own record, so it stays that of a learner after a promotion
-// (etcd-io/etcd#19557). etcd 3.4 stores no ConfState, and etcdutl's restore keeps the old members'.
+// mayHaveStaleMembers reports whether a db may be from etcd 3.5.1 to 3.5.19, which never update a
+// member's record (etcd-io/etcd#19557). The cluster version does not include the patch release.
+func mayHaveStaleMembers(db cluster.DB) bool { return db.ClusterVersion == "3.5.0" }
+
+// readRoles corrects the members' roles from raft's ConfState, which decides who votes. A stale record
+// stays that of a learner after a promotion. etcd 3.4 stores no ConfState, and etcdutl's restore keeps the old members'.
 func readRoles(ctx context.Context, dbFile *bolt.File, buckets map[string]bolt.Bucket, db *cluster.DB) error {
 	meta, err := readBucket(ctx, dbFile, buckets, schema.Meta.Name())
 	var conf raftpb.ConfState

@@ -251,7 +251,7 @@ func inspectWAL(ctx context.Context, d *cluster.DataDir, dbPath string, live boo
 	if len(mismatch) > 0 && mismatch[0].Kind == cluster.DamageDBMissing {
 		d.DB, predicted = cluster.Unknown[cluster.DB]("%s", mismatch[0].WhatText), nil
 	}
-	if len(mismatch) == 0 && d.DB.Value.ClusterVersion == "3.5.0" { // see readRoles
+	if len(mismatch) == 0 && mayHaveStaleMembers(d.DB.Value) {
 		walLog.UpdateMembers(&d.DB.Value, filepath.Dir(dbPath))
 	}
 	log := walLog.Facts(d.DB)

@@ -23,7 +23,7 @@ func readMembership(v *Cluster) {
 		}
 		if list := m.MemberList(); len(list) > 0 && (v.MemberList == nil || m.appliedIndex() > highestApplied) {
 			v.MemberList, highestApplied = list, m.appliedIndex()
-			v.listsStarts = m.Facts.Live.Value.Members.OK || slices.ContainsFunc(list, func(e cluster.MemberEntry) bool { return len(e.ClientURLs) > 0 })
+			v.listsStarts = m.Facts.Live.Value.Members.OK || !m.Facts.Disk.Value.DB.Value.NamesUnknown
 		}
 	}
 	for _, e := range v.MemberList {

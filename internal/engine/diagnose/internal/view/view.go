@@ -18,8 +18,7 @@ type Cluster struct {
 	Lineage cluster.Known[cluster.ID]
 	// MemberList is the lineage's most recent member list. It is empty if none could be read.
 	MemberList []cluster.MemberEntry
-	// listsStarts is whether MemberList has what members publish when they start: their names and
-	// client URLs. With etcd 3.5.1 to 3.5.19, these are lost if the WAL is damaged.
+	// listsStarts is whether MemberList has the name of every member that has started. See cluster.DB.NamesUnknown.
 	listsStarts bool
 	// removed holds the IDs of members that were removed from the lineage.
 	removed map[cluster.ID]bool

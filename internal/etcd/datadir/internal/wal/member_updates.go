@@ -67,10 +67,13 @@ func (l *Log) UpdateMembers(db *cluster.DB, snapDir string) {
 		if len(m.PeerURLs) > 0 {
 			e.PeerURLs = m.PeerURLs
 		}
-		if len(e.ClientURLs) == 0 {
-			e.Name, e.ClientURLs = cmp.Or(e.Name, m.Name), m.ClientURLs
+		if len(m.ClientURLs) > 0 {
+			e.ClientURLs = m.ClientURLs
 		}
+		e.Name = cmp.Or(m.Name, e.Name)
+		e.Learner = e.Learner && !m.Promoted
 	}
+	db.NamesUnknown = false
 }
 
 // v2Member is a member in the v2 store (server/etcdserver/api/membership/member.go).
@@ -78,6 +81,8 @@ type v2Member struct {
 	Name       string   `json:"name"`
 	PeerURLs   []string `json:"peerURLs"`
 	ClientURLs []string `json:"clientURLs"`
+	// Promoted is set only in a configuration change (ConfigChangeContext in cluster.go).
+	Promoted bool `json:"isPromote"`
 }
 
 type v2Members map[cluster.ID]v2Member
@@ -103,6 +108,7 @@ func (members v2Members) apply(u memberUpdate) {
 	if len(set.PeerURLs) > 0 {
 		m.PeerURLs = set.PeerURLs
 	}
+	m.Promoted = m.Promoted || set.Promoted
 	members[u.id] = m
 }
 
