@@ -61,7 +61,7 @@ func TestIntegrationManagedStatus(t *testing.T) {
 	useToken(edit.Text(token, "status", "token"))
 	want(exit.Unseen, "diagnose", "nodes is forbidden")
 	want(exit.Findings, "status", "not known to be safe")
-	want(exit.Findings, "audit", "? Current health", "? Every PVC")
+	want(exit.Findings, "audit", "? Current health", "? PVC backups")
 	want(exit.Error, "nodes -o json", "nodes is forbidden", `!"nodes":`)
 	want(exit.Unseen, "volumes", "unknown: persistentvolumeclaims, persistentvolumes", "!Volumes: 0", "!secrets")
 

@@ -92,6 +92,19 @@ func TestGrades(t *testing.T) {
 	}
 }
 
+func TestOnlyAPassedCheckIsTitledWithTheGoodState(t *testing.T) {
+	for grade, want := range map[Grade]string{Pass: "Every PVC has a backup", Unknown: "PVC backups", Warn: "PVC backups", Fail: "PVC backups"} {
+		if got := (Item{Check: "volumes", Grade: grade}).Title().String(); got != want {
+			t.Errorf("%s: got %q, want %q", grade, got, want)
+		}
+	}
+	for _, item := range Evaluate(passingInput()).Items {
+		if title := item.Title(); title.IsZero() || title.String() == item.Check {
+			t.Errorf("%s has no title", item.Check)
+		}
+	}
+}
+
 func TestHAProxy(t *testing.T) {
 	got := backends(`defaults
   default-server check

@@ -33,38 +33,12 @@ func newAuditView(r page.Reading[audit.Audit]) auditView {
 	states := map[audit.Grade]page.State{audit.Pass: page.OK, audit.Unknown: page.Unknown, audit.Warn: page.Warning, audit.Fail: page.Problem}
 	by := map[audit.Grade][]check{}
 	for _, i := range r.Value.Items {
-		by[i.Grade] = append(by[i.Grade], check{i.Check, titleOf(i), states[i.Grade], first(5, i.Notes), commandsOf(i)})
+		by[i.Grade] = append(by[i.Grade], check{i.Check, i.Title(), states[i.Grade], first(5, i.Notes), commandsOf(i)})
 	}
 	return auditView{Reading: r, Postponed: errors.Is(r.Err, monitor.ErrCaseRunning), State: states[r.Value.Grade],
 		Summary: i18n.Textf("%d failed, %d with warnings, %d unknown, %d passed.",
 			len(by[audit.Fail]), len(by[audit.Warn]), len(by[audit.Unknown]), len(by[audit.Pass])),
 		Open: slices.Concat(by[audit.Fail], by[audit.Warn], by[audit.Unknown]), Passed: by[audit.Pass]}
-}
-
-// titleOf returns what a passed check has confirmed, and only the subject of any other check.
-func titleOf(item audit.Item) i18n.Text {
-	subject, ok := map[string]i18n.Text{
-		"backups":         i18n.Textf("Backups"),
-		"keys":            i18n.Textf("Keys in the newest backup"),
-		"complete":        i18n.Textf("Resources in the newest backup"),
-		"drill":           i18n.Textf("Drills"),
-		"heal":            i18n.Textf("Self-healing"),
-		"standby":         i18n.Textf("Standby control plane"),
-		"power":           i18n.Textf("Power-on after a UPS shutdown"),
-		"alarm":           i18n.Textf("Backup schedule, alerts and contacts"),
-		"certificates":    i18n.Textf("Certificates"),
-		"failure-domains": i18n.Textf("Failure domains"),
-		"clocks":          i18n.Textf("Clock synchronization"),
-		"write-caches":    i18n.Textf("Disk write caches"),
-		"load-balancer":   i18n.Textf("Load balancer health checks"),
-		"rebuild":         i18n.Textf("Starting without a registry"),
-		"volumes":         i18n.Textf("PVC backups"),
-		"api-versions":    i18n.Textf("APIs scheduled for removal"),
-	}[item.Check]
-	if ok && item.Grade != audit.Pass {
-		return subject
-	}
-	return item.Title()
 }
 
 // Outdated reports whether the audit is left over from an earlier visit.
