@@ -215,13 +215,18 @@ func TestSnapshotSalvagePairsDBAndWAL(t *testing.T) {
 	}
 }
 
-// etcd leaves a blank db when it fails to start on a wiped data dir.
-func TestSnapshotSalvageRefusesBlankDB(t *testing.T) {
-	r := newEtcdFiles(t)
-	check(t, os.MkdirAll(r.path("wiped/member/snap"), 0o700))
-	db, err := bbolt.Open(r.path("wiped/member/snap/db"), 0o600, nil)
+// writeBlankDB creates what etcd leaves when it fails to start on a wiped data dir.
+func writeBlankDB(t *testing.T, dataDir string) {
+	t.Helper()
+	check(t, os.MkdirAll(filepath.Join(dataDir, "member/snap"), 0o700))
+	db, err := bbolt.Open(filepath.Join(dataDir, "member/snap/db"), 0o600, nil)
 	check(t, err)
 	check(t, db.Close())
+}
+
+func TestSnapshotSalvageRefusesBlankDB(t *testing.T) {
+	r := newEtcdFiles(t)
+	writeBlankDB(t, r.path("wiped"))
 	out := filepath.Join(t.TempDir(), "x")
 	for _, flag := range []string{"--last-resort=false", "--last-resort"} {
 		if code, text, stderr := r.run("salvage", "wiped", "--to", out, flag); code != exit.Error || !strings.Contains(stderr, "is blank") {
@@ -330,6 +335,11 @@ func TestSnapshotLastResort(t *testing.T) {
 	code, text, stderr := r.run("salvage", "broken", "--to", out, "--last-resort")
 	if code != 0 || !strings.Contains(text, "root: stale") || !strings.Contains(text, "proven             9 objects") {
 		t.Errorf("%d %s%s", code, text, stderr)
+	}
+	writeBlankDB(t, r.path("wiped"))
+	code, text, stderr = r.run("salvage", "wiped", "broken", "--to", out+"1", "--last-resort")
+	if code != 0 || !strings.Contains(text, "proven             9 objects") {
+		t.Errorf("beside a blank db: %d %s%s", code, text, stderr)
 	}
 	clear(b[len(b)/3:])
 	r.write("broken/member/snap/db", b)

@@ -114,6 +114,18 @@ func TestRestoredWALIsNotReplayedOnABlankDB(t *testing.T) {
 	}
 }
 
+// A running member serves from its open files after they are deleted.
+func TestForcedMemberHasARivalThatRunsOnDeletedFiles(t *testing.T) {
+	w := stories.Serving().Gone("m3").NoQuorum("m2")
+	w.Member("m2").Disk = cluster.Is(cluster.DataDir{Path: "/d/m2", State: cluster.DirAbsent})
+	m1 := w.Member("m1")
+	m1.Process.Value.Command = []string{"etcd", "--force-new-cluster"}
+	m1.Live.Value.Members.Value = m1.Live.Value.Members.Value[:1]
+	if d := diagnose.Diagnose(w.Facts); d.Level.Data == diagnose.D0 {
+		t.Errorf("got the data level %v, although m2 may have writes that m1 lacks", d.Level.Data)
+	}
+}
+
 func TestForcedMemberHasNoRivalThatJoinedWithoutData(t *testing.T) {
 	w := joinedWithoutData(stories.Serving().Gone("m3"), "m2")
 	m1 := w.Member("m1")
