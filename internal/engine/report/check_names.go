@@ -19,7 +19,7 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("hook")
 	case "release-node":
 		return i18n.Textf("node released")
-	case "replace-files":
+	case "replace-files", "readdress-files":
 		return i18n.Textf("files written")
 	case "finished":
 		return i18n.Textf("all steps")

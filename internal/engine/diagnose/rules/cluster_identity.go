@@ -46,7 +46,7 @@ func clusterIdentityRules() []rule {
 			causes: []Code{ClusterReplaced, SingleMemberBoot, RestoredAlone},
 			find:   findClusterIDMismatch, params: []string{"id", "members", "revision", "cluster", "voters", "highest"},
 			title:      "Member of another cluster",
-			finding:    "{subject} belongs to another cluster: ID {id}, {members} member(s), revision {revision}. The others are {cluster} with {voters} {member|members}, revision {highest} or higher.",
+			finding:    "{subject} belongs to another cluster: ID {id}, {members} {member|members}, revision {revision}. The others are {cluster} with {voters} {member|members}, revision {highest} or higher.",
 			repair:     "Find out which cluster has the quorum and the newer term and index. Keep a copy of the other, and let its members join again.",
 			wrong:      "Wiping the member that the log complains about: the log names the minority, which is not necessarily the wrong side.",
 			messages:   []string{"request cluster ID mismatch", "request sent was ignored by remote peer due to cluster ID mismatch"},
