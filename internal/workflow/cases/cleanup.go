@@ -87,14 +87,14 @@ func PlanForget(ctx context.Context, out progress.Reporter, fleet *rpc.Fleet, c 
 	if err != nil {
 		return plan.Plan{}, err
 	}
+	for _, name := range slices.Sorted(maps.Keys(unreachable)) {
+		out.Print("host %s is unreachable and may still hold files of this case: %v", name, unreachable[name])
+	}
 	fetchedPaths := fetchedBackups(ctx, fleet)[c.Name()]
 	if len(fetchedPaths) == 0 {
 		err := c.missing
 		if err == nil {
 			err = i18n.WithHint(i18n.Errorf("case %s has nothing to clean up: it never ran, and no backup was fetched for it", c.Name()), "`salvor case list` lists all cases")
-		}
-		for _, name := range slices.Sorted(maps.Keys(unreachable)) {
-			out.Print("host %s is unreachable and may still hold files of this case: %v", name, unreachable[name])
 		}
 		return plan.Plan{}, err
 	}

@@ -125,7 +125,6 @@ func TestPlanForget(t *testing.T) {
 		"no mirrors":               {change: func(*fixture) {}},
 		"approved but not started": {change: func(f *fixture) { f.mirror("hm2", caseName, casefile.Entry{Event: casefile.EventAccepted}) }},
 		"another case was started": {change: func(f *fixture) { f.mirror("hm2", "other", began()) }},
-		"host unreachable":         {change: func(f *fixture) { f.disconnect("hm3") }},
 		"host refuses":             {func(f *fixture) { f.upgrade("hm3") }, transport.ErrVersion, "hm3"},
 		"started elsewhere":        {func(f *fixture) { f.mirror("hm2", caseName, began()) }, nil, "according to the mirror on hm2"},
 		"damaged mirror":           {func(f *fixture) { f.damage(f.mirror("hm2", caseName), casefile.JournalFile) }, nil, "according to the mirror on hm2"},
@@ -149,6 +148,20 @@ func TestPlanForget(t *testing.T) {
 				t.Errorf("the plan deletes %q, want %q", got, want)
 			}
 		})
+	}
+}
+
+// A fetched backup is decrypted, so the operator must learn that a copy may remain.
+func TestPlanForgetWarnsOfAnUnreachableHost(t *testing.T) {
+	f := newFixture(t)
+	want := []string{f.fetchBackup("hm1", caseName)}
+	f.disconnect("hm3")
+	var printed strings.Builder
+	out := progress.Reporter{Write: func(format string, args ...any) { fmt.Fprintf(&printed, format, args...) }}
+	p, err := PlanForget(t.Context(), out, f.fleet(), Unstarted{Directory: f.dir, Config: f.plan.Config})
+	checkFollowUp(t, p, err, "cleanup")
+	if got := deleted(p); !slices.Equal(got, want) || !strings.HasPrefix(printed.String(), "host hm3 is unreachable") {
+		t.Errorf("the plan deletes %q and prints %q, want %q and a warning about hm3", got, printed.String(), want)
 	}
 }
 
