@@ -290,7 +290,7 @@ func (b *liveRepair) snapshotFirst(needs []StepID) []StepID {
 // other member from joining.
 func (in *inputs) failedJoins() []cluster.MemberEntry {
 	return slices.DeleteFunc(slices.Clone(in.memberList()), func(e cluster.MemberEntry) bool {
-		mayHaveStarted := e.Name != "" || !e.Learner && !in.diag.FailedJoin() // a db may lack the names
+		mayHaveStarted := e.Name != "" || !in.diag.FailedJoin() // a db may lack the names
 		return mayHaveStarted || slices.ContainsFunc(in.facts.Config.Members, func(m cluster.Member) bool { return cluster.SharesURL(e.PeerURLs, m.PeerURLs) })
 	})
 }

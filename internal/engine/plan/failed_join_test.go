@@ -42,3 +42,21 @@ func TestFailedJoinIsRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestUnnamedLearnerIsKeptIfTheDBLacksNames(t *testing.T) {
+	for _, namesUnknown := range []bool{true, false} {
+		w := stories.Serving().Dead("m1", "m2", "m3")
+		for _, name := range []string{"m1", "m2", "m3"} {
+			db := &w.Member(name).Disk.Value.DB.Value
+			db.Members = append(db.Members, cluster.MemberEntry{ID: 0x44, PeerURLs: []string{"https://m4:2380"}, Learner: true})
+			db.NamesUnknown = namesUnknown
+		}
+		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), choices())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if removes := p.HasStep(action.KindRemoveMember); removes == namesUnknown {
+			t.Errorf("names unknown: %t, but the learner is removed: %t", namesUnknown, removes)
+		}
+	}
+}
