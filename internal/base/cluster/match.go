@@ -32,12 +32,12 @@ func (m Member) IsListedAs(e MemberEntry) bool {
 	return m.IsNamed(e.Name) || SharesURL(e.PeerURLs, m.PeerURLs)
 }
 
-// HasJoinedAs is IsListedAs without the learners that have no name. Those may never have started,
-// and a member that was bootstrapped on its own can add them without losing its quorum.
-func (m Member) HasJoinedAs(e MemberEntry) bool {
-	neverStarted := e.Learner && e.Name == ""
-	return m.IsListedAs(e) && !neverStarted
-}
+// HasJoined is false for a learner without a name. It may never have started, and a member that is
+// on its own can add one without losing its quorum.
+func (e MemberEntry) HasJoined() bool { return e.Name != "" || !e.Learner }
+
+// HasJoinedAs reports whether e is the entry of m, and has joined.
+func (m Member) HasJoinedAs(e MemberEntry) bool { return e.HasJoined() && m.IsListedAs(e) }
 
 // usedByOtherMember reports whether a configured member other than m has one of the entry's URLs.
 func usedByOtherMember(e MemberEntry, m Member, configured []Member) bool {

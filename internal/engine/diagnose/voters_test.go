@@ -24,11 +24,6 @@ func TestVotersDetermineScenario(t *testing.T) {
 		w.Member("m3").Live.Value.Revision, w.Member("m3").Disk.Value.DB.Value.Revision, w.Member("m3").Disk.Value.Log.Value.RevisionsBeyondDB = 5, 5, 0
 		return w
 	}
-	addedLearner := func(w *stories.World) *stories.World {
-		list := &w.Member("m3").Live.Value.Members.Value
-		*list = append(slices.Clone(*list), cluster.MemberEntry{ID: 0x99, PeerURLs: w.Facts.Config.Members[0].PeerURLs, Learner: true})
-		return w
-	}
 	for name, x := range map[string]struct {
 		world    *stories.World
 		scenario diagnose.Scenario
@@ -40,7 +35,7 @@ func TestVotersDetermineScenario(t *testing.T) {
 		"the newest list lacks one, and a quorum serves": {removedLive(), diagnose.MemberLost, cluster.StateRemoved},
 		"the newest list lacks one, and nobody serves":   {without(stories.Serving().Dead("m1", "m2", "m3"), "m3", "m1", "m2"), diagnose.Stopped, cluster.StateStopped},
 		"one re-bootstrapped, the others stopped":        {rebootstrapped(stories.Serving().Dead("m1", "m2")), diagnose.Stopped, cluster.StateOtherCluster},
-		"one re-bootstrapped, with an unstarted learner": {addedLearner(rebootstrapped(stories.Serving().Dead("m1", "m2"))), diagnose.Stopped, cluster.StateOtherCluster},
+		"one re-bootstrapped, with an unstarted learner": {addLearner(rebootstrapped(stories.Serving().Dead("m1", "m2")), "m3", "m1"), diagnose.Stopped, cluster.StateOtherCluster},
 		"one re-bootstrapped, the others serving":        {rebootstrapped(stories.Serving()), diagnose.OtherCluster, cluster.StateOtherCluster},
 	} {
 		d := diagnose.Diagnose(x.world.Facts)
@@ -48,6 +43,39 @@ func TestVotersDetermineScenario(t *testing.T) {
 		if d.Scenario != x.scenario || state != x.m3 {
 			t.Errorf("%s: %s, m3 is %s; want %s and %s (%v)", name, d.Scenario, state, x.scenario, x.m3, codesOf(d))
 		}
+	}
+}
+
+// addLearner makes a running member list another one as a learner that has not started.
+func addLearner(w *stories.World, to, learner string) *stories.World {
+	m, _ := w.Facts.Config.Member(learner)
+	list := &w.Member(to).Live.Value.Members.Value
+	*list = append(slices.Clone(*list), cluster.MemberEntry{ID: 0x99, PeerURLs: m.PeerURLs, Learner: true})
+	return w
+}
+
+func TestRebootstrappedMemberStaysAloneAfterAddingALearner(t *testing.T) {
+	w := stories.Serving()
+	stories.OwnCluster(w, "m3")
+	m3 := w.Member("m3")
+	m3.Live.Value.Revision, m3.Disk.Value.DB.Value.Revision, m3.Disk.Value.Log.Value.Writes = 8, 8, 7
+	d, c := chosen(addLearner(w, "m3", "m1"))
+	if c.Loss.SeparateWrites != 7 {
+		t.Errorf("%s loses %+v, want 7 separate writes", c.ID, c.Loss)
+	}
+	if !rules.Has(d.Findings, rules.SingleMemberBoot) {
+		t.Errorf("got %v, want the bootstrap to be reported", codesOf(d))
+	}
+}
+
+func TestForcedMemberStaysAloneAfterAddingALearner(t *testing.T) {
+	w := stories.Serving().Dead("m2").Gone("m3")
+	m1 := w.Member("m1")
+	m1.Process.Value.Command = []string{"etcd", "--force-new-cluster"}
+	m1.Live.Value.Members.Value = m1.Live.Value.Members.Value[:1]
+	want := diagnose.Diagnose(w.Facts).Level.Data
+	if got := diagnose.Diagnose(addLearner(w, "m1", "m3").Facts).Level.Data; got != want || got == diagnose.D0 {
+		t.Errorf("got the data level %v, want %v: m2 may have writes that m1 lacks", got, want)
 	}
 }
 

@@ -60,8 +60,8 @@ func clusterIdentityRules() []rule {
 func findRebootstrap(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.InState(cluster.StateOtherCluster) {
-		if list := m.MemberList(); len(list) == 1 && v.Voters > 1 {
-			out = append(out, otherClusterOccurrence(v, m, len(list)))
+		if m.IsAlone() && v.Voters > 1 {
+			out = append(out, otherClusterOccurrence(v, m, 1))
 		}
 	}
 	return out

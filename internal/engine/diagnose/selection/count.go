@@ -25,7 +25,7 @@ func (e *evidence) count(c Candidate) Loss {
 	l.Forked = mayHaveSplit && !l.Since.IsZero() && len(e.replaced) == 0
 	for _, m := range e.v.Members {
 		l.SeparateSQLite = l.SeparateSQLite || m.OnSQLite()
-		if m.State == cluster.StateOtherCluster && len(m.MemberList()) == 1 && c.Member != m.Config.Name {
+		if m.State == cluster.StateOtherCluster && m.IsAlone() && c.Member != m.Config.Name {
 			l.SeparateWrites += writesAlone(m)
 		}
 	}

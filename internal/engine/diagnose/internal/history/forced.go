@@ -12,7 +12,7 @@ import (
 // have acknowledged writes that it lacks.
 func ForcedAlone(v view.Cluster) (alone view.Member, others []view.Member) {
 	for _, m := range v.Members {
-		if !m.Linearizable() || !v.SameLineage(m) || len(v.Members) < 2 || len(m.MemberList()) != 1 || !m.WasForced() {
+		if !m.Linearizable() || !v.SameLineage(m) || len(v.Members) < 2 || !m.IsAlone() || !m.WasForced() {
 			continue
 		}
 		for _, o := range v.Members {

@@ -167,7 +167,7 @@ func forcedRemovalConflict(forced, m view.Member) i18n.Text {
 		hasOtherEntry := log.FirstIndex > 0 && log.FirstIndex <= i && i <= log.LastIndex && !slices.Contains(log.Forced, i)
 		// m's WAL may no longer reach back that far, but it has continued under the ID that was removed.
 		removed := slices.Contains(forced.Facts.Disk.Value.DB.Value.RemovedMembers, m.ID().Value)
-		continuedAfterRemoval := log.FirstIndex > i && removed && len(forced.MemberList()) == 1
+		continuedAfterRemoval := log.FirstIndex > i && removed && forced.IsAlone()
 		// m's own db shows the fork too, unless the forced member's db did not record the removal either.
 		missedRemoval := log.FirstIndex > i && passedWithoutRemoval(m, i) && !passedWithoutRemoval(forced, i)
 		if hasOtherEntry || continuedAfterRemoval || missedRemoval {

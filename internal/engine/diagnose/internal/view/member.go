@@ -107,6 +107,17 @@ func (m Member) MemberList() []cluster.MemberEntry {
 	return nil
 }
 
+// IsAlone reports whether no other member has joined the cluster that this member lists.
+func (m Member) IsAlone() bool {
+	joined := 0
+	for _, e := range m.MemberList() {
+		if e.HasJoined() {
+			joined++
+		}
+	}
+	return joined == 1
+}
+
 // appliedIndex returns the applied index of the state that MemberList reads.
 func (m Member) appliedIndex() uint64 {
 	if m.Facts.Live.OK {
