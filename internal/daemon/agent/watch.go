@@ -85,7 +85,7 @@ func (x *watcher) run(ctx context.Context, fleet *rpc.Fleet, publishStatus func(
 	var certificates metrics.Set
 	var lastSlowCheck time.Time
 	var seen workflow.Observation
-	for range wait.Every(ctx, x.every) {
+	for pause := time.Duration(0); wait.Sleep(ctx, pause) == nil; pause = pauseUntilTurn(x.cfg, time.Now()) {
 		identity := seen.Facts.Identity // listing a vault is too slow to repeat each time
 		if time.Since(lastSlowCheck) > slowInterval || seen.Diagnosis.Replaced() {
 			identity = x.w.ExpectedIdentity(ctx, x.cfg)
