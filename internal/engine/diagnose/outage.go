@@ -26,12 +26,6 @@ type Outage struct {
 	Images []ImageCopy `json:"images,omitempty"`
 }
 
-// ImageCopy is a container image, and a host that has it.
-type ImageCopy struct {
-	Name string `json:"name"`
-	From string `json:"from"`
-}
-
 // Repairs returns the outages that `salvor recover` repairs, in order.
 func (d Diagnosis) Repairs() []Outage {
 	return slices.DeleteFunc(slices.Clone(d.Outages), func(o Outage) bool { return len(o.Repair) == 0 })
@@ -146,29 +140,5 @@ func outageOf(f cluster.Facts, host string, l chain.Link) Outage {
 		}
 		return o
 	}
-	var unavailable []i18n.Text
-	for _, image := range h.Node.Kubernetes.Value.Images.Value {
-		needed := slices.Contains(image.For, l.Program) || slices.Contains(image.For, cluster.SandboxImage) || len(o.Images) > 0
-		if from := hostWithImage(f, h, image.Name); !image.Present && needed && from != "" && cluster.LinkKubelet.Before(l.Name) {
-			o.Images, o.Repair = append(o.Images, ImageCopy{image.Name, from}), append(o.Repair, i18n.Textf("copy the image %s from %s", image.Name, from))
-		} else if !image.Present && needed && cluster.LinkEtcd.Before(l.Name) {
-			unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
-		}
-	}
-	if len(o.Images) > 0 || len(o.Manual) == 0 { // the host's own advice does not know of the copies
-		o.Manual = unavailable
-	}
-	return o
-}
-
-// hostWithImage returns a host whose containerd can export an image for another's, or "".
-func hostWithImage(f cluster.Facts, to cluster.HostFacts, name string) string {
-	usesContainerd := func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.Runtime.Value.Unit == "containerd" }
-	for _, h := range f.Hosts {
-		has := slices.ContainsFunc(h.Node.Kubernetes.Value.Images.Value, func(i cluster.Image) bool { return i.Name == name && i.Present })
-		if has && usesContainerd(h) && usesContainerd(to) && h.Reached.Value.OS == to.Reached.Value.OS {
-			return h.Name
-		}
-	}
-	return ""
+	return withImages(f, h, o)
 }

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -155,25 +154,6 @@ func (r *repairer) startControllers(repaired []string) {
 				r.then(h.Name, p.Name+"."+h.Name, action.EnableComponent{Role: cluster.Role(p.Name)})
 			}
 		}
-	}
-}
-
-func (r *repairer) copyImages(to cluster.Host, images []diagnose.ImageCopy) {
-	ctr := func(host string, args ...string) action.RunCommand {
-		n, _ := r.facts.Config.Node(host)
-		return action.RunCommand{Run: append([]string{"ctr", "-a", n.Socket(), "-n", "k8s.io", "images"}, args...)}
-	}
-	for i, image := range images {
-		from, _ := r.facts.Config.Host(image.From)
-		subject := fmt.Sprintf("image-%d.%s", i+1, to.Name)
-		archive := func(h cluster.Host) string {
-			return filepath.Join(h.StatePath(), "cases", r.choices.Case, subject+".tar")
-		}
-		export := ctr(from.Name, "export", archive(from), image.Name)
-		export.Output = archive(from)
-		r.then(from.Name, "export-"+subject, export)
-		r.then(to.Name, subject, action.CopyFiles{FromHost: from.Name, From: archive(from), To: archive(to)})
-		r.then(to.Name, "import-"+subject, ctr(to.Name, "import", archive(to)))
 	}
 }
 

@@ -1,0 +1,44 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+)
+
+// ImageCopy is a container image, and a host that has it.
+type ImageCopy struct {
+	Name string `json:"name"`
+	From string `json:"from"`
+}
+
+// withImages adds the missing images of the broken program to an outage: as copies, or else as advice.
+func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
+	l := o.Link
+	var unavailable []i18n.Text
+	for _, image := range h.Node.Kubernetes.Value.Images.Value {
+		needed := slices.Contains(image.For, l.Program) || slices.Contains(image.For, cluster.SandboxImage) || len(o.Images) > 0
+		if from := hostWithImage(f, h, image.Name); !image.Present && needed && from != "" && cluster.LinkKubelet.Before(l.Name) {
+			o.Images, o.Repair = append(o.Images, ImageCopy{image.Name, from}), append(o.Repair, i18n.Textf("copy the image %s from %s", image.Name, from))
+		} else if !image.Present && needed && cluster.LinkEtcd.Before(l.Name) {
+			unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
+		}
+	}
+	if len(o.Images) > 0 || len(o.Manual) == 0 { // the host's own advice does not know of the copies
+		o.Manual = unavailable
+	}
+	return o
+}
+
+// hostWithImage returns a host whose containerd can export an image for another's, or "".
+func hostWithImage(f cluster.Facts, to cluster.HostFacts, name string) string {
+	usesContainerd := func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.Runtime.Value.Unit == "containerd" }
+	for _, h := range f.Hosts {
+		has := slices.ContainsFunc(h.Node.Kubernetes.Value.Images.Value, func(i cluster.Image) bool { return i.Name == name && i.Present })
+		if has && usesContainerd(h) && usesContainerd(to) && h.Reached.Value.OS == to.Reached.Value.OS {
+			return h.Name
+		}
+	}
+	return ""
+}
