@@ -66,7 +66,10 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 			return r, err
 		}
 	}
-	if r.Plan, err = c.Plan(ctx, c.Name); err != nil || c.DryRun {
+	if r.Plan, err = c.Plan(ctx, c.Name); err != nil {
+		return r, err
+	}
+	if err := w.checkStarts(ctx, fleet, r.Plan); err != nil || c.DryRun {
 		return r, err
 	}
 	approval, err := c.Approve(ctx, r.Plan)

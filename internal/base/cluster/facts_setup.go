@@ -135,6 +135,12 @@ type Trouble struct {
 	NodeName string `json:"nodeName,omitempty"`
 	// EtcdMinor is the minor version of etcd that the host's data needs, or 0 if that is unknown.
 	EtcdMinor int `json:"etcdMinor,omitempty"`
+	// UnsafeStart is the harm that the next start of the host's member would do, if any.
+	UnsafeStart i18n.Text `json:"unsafeStart,omitzero"`
+	// OtherData is true if that start uses a directory that may hold wanted data.
+	OtherData bool `json:"otherData,omitempty"`
+	// ReplacedCAs lists the files whose CA was replaced while the cluster still depends on it.
+	ReplacedCAs []string `json:"replacedCAs,omitempty"`
 }
 
 // Remedy is a proposed repair of one host's setup. The host derives the files' contents from Trouble.

@@ -23,6 +23,9 @@ type NextStart struct {
 	Unmounted bool `json:"unmounted,omitempty"`
 	// WALUnmounted is its separate WAL directory, if no volume covers that.
 	WALUnmounted string `json:"walUnmounted,omitempty"`
+	// Astray is true if it would start, or has started, as a new cluster in another directory, while its own
+	// data dir has the Kubernetes cluster's data.
+	Astray bool `json:"astray,omitempty"`
 	// Uses lists other paths inside the data dir that etcd needs in order to start.
 	Uses []string `json:"uses,omitempty"`
 	// Forced lists the files that start it with --force-new-cluster, which would remove all other

@@ -114,17 +114,32 @@ func (d Diagnosis) FurtherAdvice() []Advice {
 	return slices.DeleteFunc(slices.Clone(d.Allowed), func(a Advice) bool { return slices.Contains(shown, a.Text.String()) })
 }
 
-// onlySetupIsBroken reports whether all members can start on their own data, and no case is open.
+// onlySetupIsBroken reports whether all members have their data, and no other plan or person must act first.
 func onlySetupIsBroken(v view.Cluster, d Diagnosis) bool {
 	hasNewAddresses := len(d.Moves)+len(v.Facts.Config.Moves) > 0 || slices.ContainsFunc(v.Members, v.HasMoved)
 	needsNewData := len(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateReverted, cluster.StateRemoved, cluster.StateOtherCluster)) > 0
-	unsafeToStart := rules.Has(d.Findings, rules.LeftDisabled, rules.ForceLeft, rules.FilesDeleted, rules.DataDirUnmounted, rules.NodeReset, rules.DiskFull, rules.DiskReadOnly)
-	return slices.Contains([]Scenario{Degraded, Blocked, Stopped, Readdressed}, d.Scenario) && d.Level.Data == D0 && !hasNewAddresses && !needsNewData && !unsafeToStart
+	repairedOtherwise := rules.Has(d.Findings, rules.LeftDisabled, rules.ForceLeft, rules.FilesDeleted, rules.DataDirUnmounted, rules.NodeReset, rules.DiskFull, rules.DiskReadOnly)
+	return slices.Contains([]Scenario{Degraded, Blocked, Stopped, Readdressed}, d.Scenario) && d.Level.Data == D0 && !hasNewAddresses && !needsNewData && !repairedOtherwise
 }
 
+// outageOf returns a host's outage. It has no repair if that could start a member whose settings would harm the data.
 func outageOf(f cluster.Facts, host string, l chain.Link) Outage {
 	h, _ := f.Host(host)
-	o := Outage{Host: host, Link: l}
+	o, r := proposedOutage(f, h, l), h.Node.Setup.Value.Remedy
+	if correctsStart := len(r.Edits) > 0 && !r.Trouble.UnsafeStart.IsZero(); correctsStart || len(o.Repair) == 0 {
+		return o
+	}
+	for _, m := range h.Members {
+		if err := f.Config.CheckStart(m.Name, m.Start.Value); err != nil {
+			o.Repair, o.Images, o.Manual = nil, nil, append(slices.Clone(o.Manual), i18n.Textf("Salvor starts nothing on this host, because %v.", err))
+		}
+	}
+	return o
+}
+
+// proposedOutage returns a host's outage with the repair that fits its broken link.
+func proposedOutage(f cluster.Facts, h cluster.HostFacts, l chain.Link) Outage {
+	o := Outage{Host: h.Name, Link: l}
 	if r := h.Node.Setup.Value.Remedy; r.Trouble.Link == l.Name {
 		o.Changes, o.Repair, o.Manual = r.Blamed, r.Steps, r.Manual
 	}

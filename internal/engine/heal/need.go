@@ -194,7 +194,7 @@ func vetoes(x rules.Finding, n Need, onHost bool) bool {
 	if is(rules.DataDirUnmounted, rules.DiskIOError, rules.DiskReadOnly, rules.DiskFull, rules.ClockSkew, rules.LeftDisabled,
 		rules.NodeReset, rules.RestoredAlone, rules.DataDirForeign, rules.Diverged, rules.CorruptAlarm,
 		rules.VersionsMixed, rules.VoterNotConfigured, rules.VoterUnstarted, rules.LearnerUnstarted, rules.LearnerWaiting,
-		rules.KubeletDown, rules.ManifestMissing, rules.RunsOtherFlags, rules.ManifestFiles, rules.DataNotMounted,
+		rules.KubeletDown, rules.ManifestMissing, rules.RunsOtherFlags, rules.ManifestFiles,
 		rules.ManifestBroken, rules.ManifestDuplicate) {
 		return true
 	}

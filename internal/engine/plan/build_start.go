@@ -88,6 +88,9 @@ func (in *inputs) startAction(m cluster.Member, initialCluster string) action.St
 // checkStartup refuses a plan if a member's startup configuration would defeat it, for example
 // because etcd would never read the data dir that the plan installs.
 func (p Plan) checkStartup(f cluster.Facts) error {
+	if err := p.CheckStarts(observedStarts(f)); err != nil {
+		return err
+	}
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && slices.Contains(a.Files, cluster.OwnCommand) {
 			return i18n.Errorf("%w: the command of %s in salvor.yaml sets --force-new-cluster, which would remove all other members; delete the flag from salvor.yaml", ErrRefused, a.Member)
@@ -106,16 +109,6 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			return i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, a.Member, m.Start.Explain())
 		case configured.Embedded() && len(start.MissingFiles) > 0:
 			return i18n.Errorf("%w: %s cannot start without %s; install its server again, or restore that file with `salvor vault put-back`", ErrRefused, a.Member, start.MissingFiles[0])
-		case start.Server.Datastore == cluster.DatastoreExternal:
-			return i18n.Errorf("%w: %s is set to use an external datastore instead of its embedded etcd; remove datastore-endpoint from its settings", ErrRefused, a.Member)
-		case start.Unmounted:
-			return i18n.Errorf("%w: the static pod of %s has no mount for its --data-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.DataDir, rules.DataNotMounted)
-		case start.WALUnmounted != "":
-			return i18n.Errorf("%w: the static pod of %s has no mount for its --wal-dir %s, so etcd would write inside the container; see `salvor explain %s`", ErrRefused, a.Member, start.WALUnmounted, rules.DataNotMounted)
-		case start.UnexpectedDir != "":
-			return i18n.Errorf("%w: %s would start with %s, which does not match salvor.yaml; see `salvor explain %s`", ErrRefused, a.Member, start.UnexpectedDir, rules.StartsElsewhere)
-		case len(start.Deletes) > 0:
-			return i18n.Errorf("%w: every start of %s would remove its data with `%s`; see `salvor explain %s`", ErrRefused, a.Member, start.Deletes[0], rules.StartDeletes)
 		case len(start.MissingFiles) > 0 && rejoins:
 			return i18n.Errorf("%w: %s must rejoin the cluster, but cannot start without %s; restore that file from a backup (`salvor vault put-back`), or copy it from another host and change the names and addresses in it",
 				ErrRefused, a.Member, start.MissingFiles[0])

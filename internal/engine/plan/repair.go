@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -25,14 +27,15 @@ func repair(in inputs) (Plan, error) {
 	r := &repairer{inputs: in}
 	var hosts []string
 	awaited := 0
-	for _, o := range in.diag.Repairs() {
+	for i, o := range in.diag.Repairs() {
 		h, _ := in.facts.Host(o.Host)
 		if c := h.Node.Client.Value; o.Link.Name == cluster.LinkEndpoint && (c.Unbound || len(c.Webhooks) > 0) {
 			r.repairObjects(o.Host, c)
 			break
 		}
 		r.repairNode(h, o)
-		if hosts = append(hosts, o.Host); r.hasQuorumWith(hosts) { // no API server works before that
+		// No API server works without a quorum, and members with different CAs cannot form one.
+		if hosts = append(hosts, o.Host); r.hasQuorumWith(hosts) && !slices.ContainsFunc(in.diag.Repairs()[i+1:], r.restoresCA) {
 			r.awaitNodes(hosts[awaited:])
 			awaited = len(hosts)
 		}
@@ -42,8 +45,8 @@ func repair(in inputs) (Plan, error) {
 	}
 	r.startControllers(hosts)
 	p, err := Compose(TaskRepair, r.facts.Config, in.choices.Case, r.steps, r.warnings...)
-	if err != nil {
-		return p, err
+	if err := cmp.Or(err, p.CheckStarts(observedStarts(in.facts))); err != nil {
+		return Plan{}, err
 	}
 	p.Scenario, p.Expect.Checks = in.diag.Scenario, []Check{CheckLinks, CheckLasting, CheckSteps}
 	for _, m := range in.membersIn(cluster.StateServing) {
@@ -59,6 +62,7 @@ func (r *repairer) repairNode(h cluster.HostFacts, o diagnose.Outage) {
 		remedy = cluster.Remedy{Restart: []string{o.Link.Program}}
 		r.copyImages(host, o.Images)
 	}
+	r.keepStrayData(h, host)
 	if len(remedy.Edits) > 0 {
 		r.then(h.Name, h.Name, action.EditFiles{Trouble: remedy.Trouble, Edits: remedy.Edits, Aside: replacedDir(host, r.choices.Case)})
 	}
@@ -71,12 +75,48 @@ func (r *repairer) repairNode(h cluster.HostFacts, o diagnose.Outage) {
 	r.restart(h, o.Link, remedy)
 }
 
+// keepStrayData preserves what was written to an etcd that started empty in a member's place.
+func (r *repairer) keepStrayData(h cluster.HostFacts, host cluster.Host) {
+	for _, m := range h.Members {
+		if !m.RunsAstray() {
+			continue
+		}
+		kept := m.Start.Value.DataDir
+		if m.Start.Value.Unmounted { // it goes with the container
+			kept = filepath.Join(replacedDir(host, r.choices.Case), m.Name+"-started-empty.db")
+			r.then(h.Name, m.Name, action.SaveSnapshot{Member: m.Name, Out: kept})
+		}
+		r.warnings = append(r.warnings, i18n.New("warning.stray-data",
+			"An etcd that started empty has been serving in place of %[1]s. What was written to it is not merged into the cluster's data, but is kept in %[2]s on %[3]s.", m.Name, kept, h.Name))
+	}
+}
+
+func (r *repairer) restoresCA(o diagnose.Outage) bool {
+	h, _ := r.facts.Host(o.Host)
+	remedy := h.Node.Setup.Value.Remedy
+	return replacesCA(action.EditFiles{Trouble: remedy.Trouble, Edits: remedy.Edits})
+}
+
+func replacesCA(a action.EditFiles) bool {
+	return !a.Back && slices.ContainsFunc(a.Edits, func(e cluster.FileEdit) bool { return slices.Contains(a.Trouble.ReplacedCAs, e.Change.Name) })
+}
+
+// RestoresCA reports whether the plan brings back a CA that was replaced, which needs a confirmation of its own.
+func (p Plan) RestoresCA() bool {
+	return slices.ContainsFunc(p.Steps, func(s Step) bool {
+		a, ok := s.Action.(action.EditFiles)
+		return ok && replacesCA(a)
+	})
+}
+
 // restart restarts what reads the changed files, and waits for each program up to etcd.
 func (r *repairer) restart(h cluster.HostFacts, broken chain.Link, remedy cluster.Remedy) {
 	programs := h.Node.Setup.Value.Programs
 	restarts := func(p cluster.Program) bool {
 		hasWrongName := p.Manifest != "" && remedy.Trouble.NodeName != ""
-		return slices.Contains(remedy.Restart, p.Name) || hasWrongName
+		// The caches of the Kubernetes programs hold the objects of the etcd that started empty.
+		hasWrongData := slices.ContainsFunc(h.Members, cluster.MemberFacts.RunsAstray) && p.Link != cluster.LinkRuntime && p.Link != cluster.LinkEndpoint
+		return slices.Contains(remedy.Restart, p.Name) || hasWrongName || hasWrongData
 	}
 	var pods []string
 	resetsBackoff := false

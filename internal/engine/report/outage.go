@@ -2,6 +2,7 @@ package report
 
 import (
 	"io"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,6 +161,9 @@ func Changes(w io.Writer, f cluster.Facts, o Options) error {
 	return s.err
 }
 
+// filesWithDiffs is how many files of a plan get a diff if the lines are limited.
+const filesWithDiffs = 4
+
 // fileChanges writes the diffs of a plan's files, each in at most about limit lines.
 func (s *screen) fileChanges(p plan.Plan, limit int) {
 	hosts, changes := p.FileChanges()
@@ -167,9 +171,16 @@ func (s *screen) fileChanges(p plan.Plan, limit int) {
 	for i := range changes {
 		indexes = append(indexes, i)
 	}
-	for _, same := range groupBy(indexes, func(i int) string {
+	groups := groupBy(indexes, func(i int) string {
 		return changes[i].Name + strings.Join(s.o.diffLines(changes[i], maxDiffLines), "\n")
-	}) {
+	})
+	var others []string
+	for n, same := range groups {
+		// Only a whole PKI has so many files, and its CAs come first.
+		if limit < maxDiffLines && len(groups) > 3*filesWithDiffs && n >= filesWithDiffs {
+			others = append(others, filepath.Base(changes[same[0]].Name))
+			continue
+		}
 		var on []string
 		for _, i := range same {
 			on = append(on, hosts[i])
@@ -181,6 +192,10 @@ func (s *screen) fileChanges(p plan.Plan, limit int) {
 		}
 		s.gap()
 		s.change(outline)
+	}
+	if slices.Sort(others); len(others) > 0 {
+		s.gap()
+		s.paragraph("  ", "", s.o.sayf("Also changed (--verbose shows how): %s", s.o.joinWithCommas(slices.Compact(others))))
 	}
 }
 

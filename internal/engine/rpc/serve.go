@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -114,6 +115,9 @@ func serveProbe(ctx context.Context, p probeParams, _ func(transport.Progress)) 
 	}
 	if p.Files {
 		return ProbeAnswer{Files: cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir))}, nil
+	}
+	if p.Start {
+		return ProbeAnswer{Start: cluster.From(distro.NextStart(ctx, m))}, nil
 	}
 	if p.HashDB {
 		h, err := datadir.HashKVOf(ctx, m.DB(), 0)

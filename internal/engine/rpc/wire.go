@@ -78,6 +78,8 @@ type ProbeRequest struct {
 	Live bool `json:"live,omitempty"`
 	// Files requests a quick inspection of the member's data dir.
 	Files bool `json:"files,omitempty"`
+	// Start requests the settings of the member's next start.
+	Start bool `json:"start,omitempty"`
 }
 
 // ProbeAnswer holds the results for a ProbeRequest.
@@ -92,6 +94,8 @@ type ProbeAnswer struct {
 	Live cluster.Known[cluster.LiveMember] `json:"live,omitzero"`
 	// Files is the result of inspecting the data dir.
 	Files cluster.Known[cluster.DataDir] `json:"files,omitzero"`
+	// Start describes the member's next start.
+	Start cluster.Known[cluster.NextStart] `json:"start,omitzero"`
 }
 
 type probeParams struct {

@@ -20,9 +20,14 @@ type Starter interface {
 	WithoutForce(m cluster.Member, file, text string) (string, error)
 }
 
+// NextStart predicts a local member's next start from its settings alone, without reading its data.
+func NextStart(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
+	return OfMember(m).NextStart(ctx, "", m, func() bootstrap.Entries { return nil })
+}
+
 // Forced returns the files that would make a member remove all others at its next start.
 func Forced(ctx context.Context, m cluster.Member) ([]string, error) {
-	next, err := OfMember(m).NextStart(ctx, "", m, func() bootstrap.Entries { return nil })
+	next, err := NextStart(ctx, m)
 	return next.Forced, err
 }
 

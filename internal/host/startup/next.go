@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
 // Next predicts what the member's next start would do.
@@ -30,6 +31,19 @@ func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 	next, err := s.Next(m)
 	next.Changed = s.lastChange(m)
 	return next, err
+}
+
+// NextWithManifest predicts what a static pod's start would do with another manifest. One that is invalid
+// starts nothing.
+func NextWithManifest(m cluster.Member, manifest []byte) cluster.NextStart {
+	pod, err := staticpod.Read(manifest)
+	if err != nil {
+		return cluster.NextStart{}
+	}
+	s := ofPod(pod)
+	s.files = []string{m.Run.StaticPod}
+	next, _ := s.Next(m)
+	return next
 }
 
 // withoutStartFiles describes a member whose unit or manifest is missing. If all of its certificates

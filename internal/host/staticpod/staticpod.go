@@ -30,13 +30,10 @@ type Container struct {
 	// Command and Args are unexpanded. If Command is empty, the image's entrypoint is used.
 	Command, Args []string
 	// Env holds NAME=value entries. The value is empty for a variable that uses valueFrom.
-	Env []string
-	Dir string
-	// mounts map container paths to host paths. The host path is empty unless the volume is a hostPath.
-	mounts []mount
+	Env    []string
+	Dir    string
+	mounts []Mount
 }
-
-type mount struct{ inside, host string }
 
 // maxSize is larger than any real manifest.
 const maxSize = 1 << 20
@@ -179,10 +176,10 @@ func (c container) resolveMounts(volumes []volume) Container {
 		out.Env = append(out.Env, e.Name+"="+e.Value)
 	}
 	for _, m := range c.Mounts {
-		at := mount{inside: filepath.Clean(m.Path)}
+		at := Mount{Volume: m.Name, Inside: filepath.Clean(m.Path)}
 		for _, v := range volumes {
 			if v.Name == m.Name && v.Host.Path != "" {
-				at.host = filepath.Join(v.Host.Path, m.Sub)
+				at.Host = filepath.Join(v.Host.Path, m.Sub)
 			}
 		}
 		out.mounts = append(out.mounts, at)
@@ -206,16 +203,16 @@ func (c Container) Argv() []string { return cmdline.PodVariables(c.Words(), c.En
 // volume, it returns the path unchanged and false.
 func (c Container) OnHost(path string) (on string, ok bool) {
 	path = filepath.Clean(path)
-	var best mount
+	var best Mount
 	for _, m := range c.mounts {
-		if len(m.inside) > len(best.inside) && (path == m.inside || strings.HasPrefix(path, strings.TrimSuffix(m.inside, "/")+"/")) {
+		if len(m.Inside) > len(best.Inside) && (path == m.Inside || strings.HasPrefix(path, strings.TrimSuffix(m.Inside, "/")+"/")) {
 			best = m
 		}
 	}
-	if best.host == "" {
+	if best.Host == "" {
 		return path, false
 	}
-	return filepath.Join(best.host, strings.TrimPrefix(path, best.inside)), true
+	return filepath.Join(best.Host, strings.TrimPrefix(path, best.Inside)), true
 }
 
 // FileFlags returns the values of the flags that name an input file, such as

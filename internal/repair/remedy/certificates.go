@@ -57,7 +57,7 @@ func (d *draft) reissueOne(p cluster.Program, dir string, c distro.CertificateFi
 	file := func(name string) setup.Item { return d.file(filepath.Join(dir, name)) }
 	certificate, key, ca := file(c.File), file(c.Key), file(c.Authority)
 	signer, err := d.signer(ca.Name)
-	if err != nil {
+	if err != nil || d.edits(certificate.Name) {
 		return
 	}
 	old, _ := pki.ParsePEM(certificate.Data)
@@ -74,7 +74,7 @@ func (d *draft) reissueOne(p cluster.Program, dir string, c distro.CertificateFi
 		}
 	case len(old) == 0 || key.Unknown:
 	case issued && !fits, !issued && wrongIssuer.MatchString(d.evidence(p)):
-		pair, err = signer.Successor(old[0], d.Trouble.At, certs.Lifetime(old[0], signer.Certificate, 0))
+		pair, err = signer.Successor(old[0], d.Trouble.At, d.lifetime(signer, old[0], old[0]))
 	case issued && missingName != nil && c.Role == "apiserver" && d.Trouble.Link == cluster.LinkEndpoint && old[0].VerifyHostname(missingName[1]) != nil:
 		pair.Cert, err = signer.AddNames(pair.Cert, missingName[1:])
 	}
@@ -143,5 +143,5 @@ func (d *draft) issueKubeletCertificate(p cluster.Program) {
 }
 
 func (d *draft) signer(ca string) (certs.Signer, error) {
-	return certs.NewSigner(d.file(ca).Data, d.file(strings.TrimSuffix(ca, ".crt")+".key").Data)
+	return certs.NewSigner(d.file(ca).Data, d.file(keyOf(ca)).Data)
 }

@@ -25,9 +25,7 @@ func (d *draft) correct(ctx context.Context, p cluster.Program) {
 	d.reissue(p)
 	switch p.Name {
 	case "containerd":
-		if d.Trouble.Link == cluster.LinkRuntime && p.Running() {
-			d.replace(p, i18n.Textf("enable containerd's CRI plugin"), `(?m)^(\s*disabled_plugins\s*=\s*\[[^\]]*?)["'](?:io\.containerd\.grpc\.v1\.)?cri["'],? *`, "$1")
-		}
+		d.enableCRI(p)
 	case "kubelet":
 		d.turnSwapOff(p)
 		d.keepNodeName(p)
@@ -52,7 +50,7 @@ func (d *draft) rewrite(p cluster.Program, step i18n.Text, change func(string) s
 	var files []setup.Item
 	for _, f := range d.host.Files(p) {
 		f = d.file(f.Name)
-		if text := change(string(f.Data)); text != string(f.Data) && !isCredential(f) {
+		if text := change(string(f.Data)); text != string(f.Data) && !f.IsPEM() {
 			files = append(files, f.With([]byte(text)))
 		}
 	}
@@ -80,20 +78,6 @@ func (d *draft) moveBack(p cluster.Program) {
 			copies[0].Name = f.Name
 			d.write(p, step, copies[0])
 		}
-	}
-}
-
-func (d *draft) turnSwapOff(p cluster.Program) {
-	devices := d.host.SwapDevices()
-	if len(devices) == 0 || !p.Fatal || !strings.Contains(p.Errors[0], "swap on is not supported") {
-		return
-	}
-	d.run(p, i18n.Textf("turn swap off"), cluster.HostCommand{Run: []string{"swapoff", "-a"}, Undo: append([]string{"swapon"}, devices...)})
-	fstab := d.file("/etc/fstab")
-	if text := regexp.MustCompile(`(?m)^[ \t]*[^#\s]\S*[ \t]+\S+[ \t]+swap\b`).ReplaceAll(fstab.Data, []byte("#$0")); !bytes.Equal(text, fstab.Data) {
-		d.write(p, i18n.Textf("keep it off in /etc/fstab"), fstab.With(text))
-	} else {
-		d.Warnings = append(d.Warnings, i18n.Textf("/etc/fstab does not list the swap space, so it may return at the next boot. See `systemctl --all --type swap`."))
 	}
 }
 

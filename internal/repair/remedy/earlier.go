@@ -1,7 +1,7 @@
 package remedy
 
 import (
-	"bytes"
+	"cmp"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -17,33 +17,64 @@ import (
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
-// earlierManifest finds a working version of a manifest on a host without a record. It prefers the pod
-// that last ran here, then that of a healthy peer, and then a copy on the disk.
-func (d *draft) earlierManifest(p cluster.Program) baseline {
+// earlierManifest returns the best inexact source of a manifest, if there is any: the pod that last ran
+// here, then the given ones, the pod of a healthy peer, and a copy on the disk.
+func (d *draft) earlierManifest(p cluster.Program, recorded ...inexactSource) []inexactSource {
 	now := d.file(p.Manifest)
-	from := func(data []byte, approximate bool, source i18n.Text) baseline {
-		return baseline{changed: []setup.Versions{{Good: now.With(data), Now: now}}, approximate: approximate, source: source}
+	from := func(data []byte, name i18n.Text) inexactSource {
+		return inexactSource{Versions: setup.Versions{Good: now.With(data), Now: now}, name: name}
 	}
-	copies := slices.DeleteFunc(d.copiesOf(p.Manifest), func(c setup.Item) bool {
-		pod, err := staticpod.Read(c.Data)
-		return err != nil || pod.Name != p.Name
-	})
-	if model, peer := d.mirrorOf(p); model != nil {
-		_, invalid := staticpod.Read(now.Data)
-		for _, c := range copies {
-			if invalid != nil && bytes.Equal(staticpod.Like(c.Data, model), c.Data) {
-				return from(c.Data, false, i18n.Verbatim(c.Name))
-			}
+	var copies []inexactSource
+	for _, c := range d.copiesOf(p.Manifest) {
+		if pod, err := staticpod.Read(c.Data); err == nil && pod.Name == p.Name {
+			copies = append(copies, from(c.Data, i18n.Verbatim(c.Name)))
 		}
-		if peer != "" {
-			return from(staticpod.Like(now.Data, model), true, i18n.Textf("the pod that runs on %s", peer))
+	}
+	all := slices.Concat(recorded, copies)
+	switch mirror, peer := d.mirrorOf(p); {
+	case mirror == nil:
+	case peer != "":
+		all = slices.Insert(all, len(recorded), from(mirror, i18n.Textf("the pod that runs on %s", peer)))
+	default:
+		own := from(mirror, i18n.Textf("the pod that last ran"))
+		// A file with the same settings has not been through admission, and has its comments.
+		if i := slices.IndexFunc(all, func(s inexactSource) bool { return len(podDifferences(s.Good.Data, mirror)) == 0 }); i >= 0 {
+			own = all[i]
+			own.Good.Data = staticpod.WithImage(own.Good.Data, staticpod.Image(mirror))
 		}
-		return from(staticpod.Like(now.Data, model), false, i18n.Textf("the pod that last ran"))
+		own.lastRan = true
+		all = []inexactSource{own}
 	}
-	if len(copies) > 0 {
-		return from(copies[0].Data, true, i18n.Verbatim(copies[0].Name))
+	if len(all) == 0 {
+		return nil
 	}
-	return baseline{}
+	best := all[0]
+	best.Good.Data = staticpod.WithImage(best.Good.Data, d.currentImage(p, best))
+	return []inexactSource{best}
+}
+
+// currentImage returns the image that a program has on this node, whichever its source has.
+func (d *draft) currentImage(p cluster.Program, s inexactSource) string {
+	inSource, ofNeighbor := staticpod.Image(s.Good.Data), d.imageOfNeighbor(p)
+	if s.lastRan && staticpod.Tag(ofNeighbor) != staticpod.Tag(inSource) { // an upgrade is half done
+		ofNeighbor = ""
+	}
+	return cmp.Or(staticpod.Image(s.Now.Data), ofNeighbor, inSource)
+}
+
+// imageOfNeighbor derives a Kubernetes component's image from that of another one on the node, or returns "".
+func (d *draft) imageOfNeighbor(p cluster.Program) string {
+	if !slices.Contains(cluster.Roles(), cluster.Role(p.Name)) {
+		return ""
+	}
+	n, _ := d.host.Config.Node(d.host.Name)
+	for _, role := range cluster.Roles() {
+		image := staticpod.Image(d.file(n.Component(role).StaticPod).Data)
+		if repository, tag, ok := strings.Cut(image, "/"+string(role)+":"); ok && !strings.Contains(tag, "@") {
+			return repository + "/" + p.Name + ":" + tag
+		}
+	}
+	return ""
 }
 
 // mirrorOf returns a manifest for the program's pod as it was last reported ready. If that is another
@@ -91,21 +122,25 @@ func (d *draft) copiesOf(name string) (copies []setup.Item) {
 
 var runtimeEndpoint = regexp.MustCompile(`(?m)^containerRuntimeEndpoint:.*$`)
 
-// kubeletConfigMap compares the kubelet's configuration with the one from which kubeadm wrote it.
-func (d *draft) kubeletConfigMap(p cluster.Program) baseline {
-	name := d.kubelet(p).Flags["config"]
-	if name == "" {
-		return baseline{}
+// kubeadmKubeletConfig is the file that kubeadm writes from its ConfigMap. Other installers, such as
+// kubespray, give the kubelet a file of their own, of which the ConfigMap has only a few settings.
+const kubeadmKubeletConfig = "/var/lib/kubelet/config.yaml"
+
+// kubeletConfigMap returns the source from which kubeadm wrote the kubelet's configuration, if that may be at fault.
+func (d *draft) kubeletConfigMap(p cluster.Program) []inexactSource {
+	now := d.file(kubeadmKubeletConfig)
+	if mayBeAtFault := now.Lost() || d.Trouble.Link == p.Link; !mayBeAtFault || d.kubelet(p).Flags["config"] != kubeadmKubeletConfig {
+		return nil
 	}
 	data, _ := d.stored(kubeletConfigMap)
 	if data.kubeletConfig == "" {
-		return baseline{}
+		return nil
 	}
-	now, text := d.file(name), []byte(data.kubeletConfig)
-	if own := runtimeEndpoint.Find(d.file(filepath.Dir(name) + "/instance-config.yaml").Data); own != nil {
+	text := []byte(data.kubeletConfig)
+	if own := runtimeEndpoint.Find(d.file(filepath.Dir(kubeadmKubeletConfig) + "/instance-config.yaml").Data); own != nil {
 		text = runtimeEndpoint.ReplaceAllLiteral(text, own)
 	}
-	return baseline{changed: []setup.Versions{{Good: now.With(text), Now: now}}, approximate: true, source: i18n.Textf("the ConfigMap kubelet-config")}
+	return []inexactSource{{Versions: setup.Versions{Good: now.With(text), Now: now}, name: i18n.Textf("the ConfigMap kubelet-config")}}
 }
 
 func (d *draft) kubelet(p cluster.Program) node.KubeletSettings {

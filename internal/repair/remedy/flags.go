@@ -34,6 +34,7 @@ func (d *draft) dropRejected(ctx context.Context, p cluster.Program) {
 		d.rewrite(p, i18n.Textf("remove %s, which %s rejects", name, p.Name), func(text string) string { return withoutValue(text, name) })
 	}
 	if m := unknownFlag.FindStringSubmatch(p.Errors[0]); m != nil {
+		d.translateExperimental(p, m[1])
 		for _, flag := range d.unknownFlags(ctx, p, m[1]) {
 			if !vitalFlag.MatchString(flag) {
 				d.dropFlag(p, flag)

@@ -99,7 +99,7 @@ func (d *draft) networkAdvice(ctx context.Context) i18n.Text {
 
 // locate returns the command for the file that an error names, or for the line that has most of its rare words.
 func (d *draft) locate(p cluster.Program, message string) (advice i18n.Text) {
-	named, best := words(strings.ReplaceAll(message, "://", " ")), 0
+	named, best := addressWords(message), 0
 	for _, f := range d.host.Files(p) {
 		isNamed := slices.Contains(named, strings.ToLower(f.Name))
 		if isNamed && f.Lost() {
@@ -117,7 +117,7 @@ func (d *draft) locate(p cluster.Program, message string) (advice i18n.Text) {
 				}
 			}
 			const commonWord = 10 // a single word up to this length may match by chance
-			if score > max(best, commonWord) && !isCredential(f) {
+			if score > max(best, commonWord) && !f.IsPEM() {
 				advice, best = editLine(p, f.Name, strconv.Itoa(i+1)), score
 			}
 		}

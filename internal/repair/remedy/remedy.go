@@ -15,8 +15,11 @@ import (
 // draft is a remedy in the making. It sees the host's files with its own edits applied.
 type draft struct {
 	cluster.Remedy
-	host  setup.Host
-	files []setup.Item
+	host   setup.Host
+	record setup.Record
+	files  []setup.Item
+	// restoresPKI is true while the files of an earlier PKI are put back.
+	restoresPKI bool
 	// issued lists the files that are different each time they are drafted.
 	issued []string
 	stored func(prefix string) (stored, error)
@@ -30,33 +33,50 @@ func Propose(ctx context.Context, h setup.Host, t cluster.Trouble) (cluster.Reme
 
 func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(prefix string) (stored, error)) (cluster.Remedy, []setup.Item) {
 	d := &draft{Remedy: cluster.Remedy{Trouble: t}, host: h, stored: data}
+	d.record, _ = h.Load() // the facts say why there is none
 	var all []baseline
 	for _, p := range t.Suspects {
 		all = append(all, d.baselineOf(ctx, p))
 	}
-	for _, b := range all {
-		d.revert(b, d.implicated(b))
-	}
-	for _, p := range t.Suspects {
-		d.correct(ctx, p)
-	}
-	d.startStopped()
-	for _, b := range all {
-		// Neither controller needs the other, so repairing one does not explain the other's failure.
-		failsByItself := t.Link == cluster.LinkControllers && b.program.Link == t.Link && !slices.Contains(d.Restart, b.program.Name)
-		if len(d.Manual) == 0 && (len(d.Steps) == 0 || failsByItself) {
-			d.revert(b, d.unexplained(b))
-		}
-		d.blameCorrected(b)
-		d.blameSettings(b)
-	}
-	if len(d.Steps) == 0 {
-		d.adviseOperator(ctx)
+	mayStart := t.UnsafeStart.IsZero() || d.correctStart(all)
+	if mayStart && len(t.ReplacedCAs) > 0 && d.restorePKI() {
+		d.startStopped() // the errors are those of the other PKI, so they explain nothing else
+	} else if mayStart {
+		d.repair(ctx, all)
 	}
 	for _, after := range d.files {
 		d.addEdit(after)
 	}
 	return d.Remedy, d.files
+}
+
+// repair drafts the steps, from the most certain to the least.
+func (d *draft) repair(ctx context.Context, all []baseline) {
+	for _, b := range all {
+		d.restoreCredentials(b.program, d.record.Programs[b.program.Name])
+		d.revert(b.program, d.implicated(b))
+		for _, s := range b.inexact {
+			d.useInexact(b.program, s)
+		}
+	}
+	for _, b := range all {
+		d.correct(ctx, b.program)
+	}
+	d.startStopped()
+	for _, b := range all {
+		// Neither controller needs the other, so repairing one does not explain the other's failure.
+		failsByItself := d.Trouble.Link == cluster.LinkControllers && b.program.Link == d.Trouble.Link && !slices.Contains(d.Restart, b.program.Name)
+		if len(d.Manual) == 0 && (len(d.Steps) == 0 || failsByItself) {
+			d.revert(b.program, d.unexplained(b))
+		}
+		d.blameCorrected(b)
+		d.blameSettings(b)
+	}
+	d.keepOneCgroupDriver()
+	if len(d.Steps) == 0 {
+		d.adviseOperator(ctx)
+		d.adviseDifferences(all[0])
+	}
 }
 
 func (d *draft) addEdit(after setup.Item) {
@@ -65,7 +85,7 @@ func (d *draft) addEdit(after setup.Item) {
 	if slices.Contains(d.issued, after.Name) {
 		e.After = ""
 	}
-	d.Edits, d.Warnings = append(d.Edits, e), append(d.Warnings, warnings(before, after)...)
+	d.Edits, d.Warnings = append(d.Edits, e), append(d.Warnings, warnings(before, after, d.Trouble.At)...)
 }
 
 // file returns a file as it will be after the remedy. It follows symbolic links.
@@ -84,19 +104,42 @@ func (d *draft) file(name string) (item setup.Item) {
 	return item
 }
 
+// edits reports whether the remedy writes a file.
+func (d *draft) edits(name string) bool {
+	return slices.ContainsFunc(d.files, func(x setup.Item) bool { return x.Name == name })
+}
+
+// with returns a copy of the draft that also writes the given files.
+func (d *draft) with(files []setup.Item) *draft {
+	next := *d
+	for _, f := range files {
+		next.files = append(slices.DeleteFunc(slices.Clone(next.files), func(x setup.Item) bool { return x.Name == f.Name }), f)
+	}
+	return &next
+}
+
+// firstUnsafe returns the index of a file that must not be written together with the others, and the reason.
+func (d *draft) firstUnsafe(p cluster.Program, files []setup.Item) (int, error) {
+	next := d.with(files)
+	for i, f := range files {
+		if err := next.checkSafe(p, d.host.File(f.Name), f); err != nil {
+			return i, err
+		}
+	}
+	return -1, nil
+}
+
 // write adds a step that writes files and restarts p. If any of the files is unsafe, it adds the reason
 // to the manual advice instead, and returns false.
 func (d *draft) write(p cluster.Program, step i18n.Text, files ...setup.Item) bool {
-	earlier := d.files
-	for _, f := range files {
-		d.files = append(slices.DeleteFunc(slices.Clone(d.files), func(x setup.Item) bool { return x.Name == f.Name }), f)
-	}
-	for _, f := range files {
-		if err := d.checkSafe(p, d.host.File(f.Name), f); err != nil {
-			d.files, d.Manual = earlier, append(d.Manual, i18n.Textf("Salvor does not change %s: %v.", f.Name, err))
-			return false
+	if i, err := d.firstUnsafe(p, files); err != nil {
+		refusal := i18n.Textf("Salvor does not change %s: %v.", files[i].Name, err)
+		if !slices.Contains(i18n.Strings(d.Manual), refusal.String()) { // programs share files
+			d.Manual = append(d.Manual, refusal)
 		}
+		return false
 	}
+	d.files = d.with(files).files
 	d.run(p, step)
 	return true
 }
@@ -104,22 +147,31 @@ func (d *draft) write(p cluster.Program, step i18n.Text, files ...setup.Item) bo
 // run adds a step that runs commands and restarts p.
 func (d *draft) run(p cluster.Program, step i18n.Text, commands ...cluster.HostCommand) {
 	d.Steps, d.Commands = append(d.Steps, step), append(d.Commands, commands...)
-	if !slices.Contains(d.Restart, p.Name) {
-		d.Restart = append(d.Restart, p.Name)
+	d.restart(p.Name)
+}
+
+func (d *draft) restart(program string) {
+	if !slices.Contains(d.Restart, program) {
+		d.Restart = append(d.Restart, program)
 	}
 }
 
-// evidence returns the errors that can point at p's setup: its own and those of the broken link.
-func (d *draft) evidence(p cluster.Program) string {
-	var lines []string
+// errorsAbout returns the errors that can point at p's setup: its own, the most telling first, and then
+// those of the broken link and of the kubelet that runs it.
+func (d *draft) errorsAbout(p cluster.Program) []string {
+	var own, others []string
 	for i, s := range d.Trouble.Suspects {
-		supervises := s.Link == cluster.LinkKubelet && p.Link != cluster.LinkEndpoint
-		if i == 0 || s.Name == p.Name || supervises {
-			lines = append(append(lines, s.Problem.String()), s.Errors...)
+		errs := append(slices.Clone(s.Errors), s.Problem.String())
+		if supervises := s.Link == cluster.LinkKubelet && p.Link != cluster.LinkEndpoint; s.Name == p.Name {
+			own = errs
+		} else if i == 0 || supervises {
+			others = append(others, errs...)
 		}
 	}
-	return strings.Join(lines, "\n")
+	return slices.DeleteFunc(append(own, others...), func(e string) bool { return e == "" })
 }
+
+func (d *draft) evidence(p cluster.Program) string { return strings.Join(d.errorsAbout(p), "\n") }
 
 // startStopped starts the services that are not running, unless they would fail as before.
 func (d *draft) startStopped() {
@@ -139,6 +191,9 @@ func (d *draft) startStopped() {
 			d.run(p, i18n.Textf("enable and start %s", p.Unit), systemctl("enable", "disable"))
 		case merelyStopped && !repaired:
 			d.run(p, i18n.Textf("start %s", p.Unit))
+		}
+		if p.Boot == "disabled" && p.Link == cluster.LinkEtcd && slices.Contains(d.Restart, p.Name) {
+			d.Warnings = append(d.Warnings, i18n.Textf("%s is disabled, so it will not start after a reboot. If that is not intended, run `systemctl enable %[1]s`.", p.Unit))
 		}
 	}
 }

@@ -58,7 +58,7 @@ type testNode struct {
 }
 
 func newNode(t *testing.T) *testNode {
-	n := &testNode{T: t, Host: setup.Host{Root: t.TempDir(), Name: "cp-1"}, data: stored{encrypted: map[string]sample{}}}
+	n := &testNode{T: t, Host: setup.Host{Root: t.TempDir(), Name: "cp-1"}, data: stored{encrypted: map[string]storedObject{}}}
 	n.Config.Members = []cluster.Member{{Name: "cp-1", Host: "cp-1", DataDir: "/var/lib/etcd", Run: cluster.Supervisor{StaticPod: etcdManifest}}}
 	n.Config.Kubernetes.Nodes = []cluster.Node{{Host: "cp-1", API: "https://10.0.0.1:6443", APIServer: cluster.Component{StaticPod: apiManifest}}}
 	n.write(apiManifest, manifestOf("kube-apiserver", "v1.31.4", "/etc/kubernetes/pki", "--advertise-address=10.0.0.1", "--etcd-servers=https://127.0.0.1:2379",
@@ -157,9 +157,9 @@ func TestManifestWithoutARecord(t *testing.T) {
 		on, address, message string
 		damage               func(*testNode)
 	}{
-		"unexplained":    {"cp-1", "10.0.0.1", "context deadline exceeded", func(n *testNode) { n.edit(apiManifest, ":2379", ":2399") }},
+		"own pod":        {"cp-1", "10.0.0.1", "dial tcp 127.0.0.1:2399: connection refused", func(n *testNode) { n.edit(apiManifest, ":2379", ":2399") }},
 		"unlike a peer":  {"cp-2", "10.0.0.2", "dial tcp 127.0.0.1:2399: connection refused", func(n *testNode) { n.edit(apiManifest, ":2379", ":2399") }},
-		"wrong hostPath": {"cp-1", "10.0.0.1", "no such file", func(n *testNode) { n.edit(apiManifest, " path: /etc/kubernetes/pki", " path: /etc/pki") }},
+		"wrong hostPath": {"cp-1", "10.0.0.1", "open /etc/kubernetes/pki/apiserver.crt: no such file or directory", func(n *testNode) { n.edit(apiManifest, " path: /etc/kubernetes/pki", " path: /etc/pki") }},
 		"deleted":        {"cp-2", "10.0.0.2", "", func(n *testNode) { n.must(os.Remove(n.Path(apiManifest))) }},
 	} {
 		n := newNode(t)
@@ -174,21 +174,21 @@ func TestManifestWithoutARecord(t *testing.T) {
 	}
 }
 
+// A mirror pod may be outdated, as it is after a restore of older data.
+func TestUnnamedDifferenceIsLeftToTheOperator(t *testing.T) {
+	n := newNode(t)
+	n.mirror("cp-1", "10.0.0.1")
+	n.edit(apiManifest, ":2379", ":2399")
+	if r := n.repair("kube-apiserver", "context deadline exceeded"); len(r.Steps) > 0 || !strings.Contains(fmt.Sprint(r.Manual), "last ran in etcd-servers") {
+		t.Errorf("got %v and %v, want only advice that names the flag", r.Steps, r.Manual)
+	}
+}
+
 func TestStrayManifestIsMovedOut(t *testing.T) {
 	n := newNode(t)
 	n.write(apiManifest+".bak", n.read(apiManifest))
 	if r := n.repair("kube-apiserver", ""); len(r.Edits) != 1 || !n.File(apiManifest+".bak").Absent {
 		t.Errorf("got %v, want only the copy moved", r.Steps)
-	}
-}
-
-func TestSwapStaysOff(t *testing.T) {
-	n := newNode(t)
-	n.write("/proc/swaps", "Filename\n/swap.img file\n")
-	n.write("/etc/fstab", "/dev/vda / ext4 defaults\n/swap.img\tnone\tswap\tsw\n")
-	r := n.repair("kubelet", "running with swap on is not supported")
-	if fmt.Sprint(r.Commands) != "[{[swapoff -a] [swapon /swap.img] }]" || n.read("/etc/fstab") != "/dev/vda / ext4 defaults\n#/swap.img\tnone\tswap\tsw\n" {
-		t.Errorf("got %v and %q, want swapoff and a comment", r.Commands, n.read("/etc/fstab"))
 	}
 }
 

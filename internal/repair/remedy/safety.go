@@ -11,11 +11,8 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
-	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -24,7 +21,7 @@ func (d *draft) checkSafe(p cluster.Program, before, after setup.Item) error {
 	if before.Unknown {
 		return i18n.Errorf("it is not a regular file, or cannot be read")
 	}
-	err := checkCertificates(before, after, d.Trouble.At)
+	err := d.checkCertificates(before, after)
 	if p.Link == cluster.LinkEtcd {
 		err = cmp.Or(err, d.checkEtcd(p, before, after))
 	}
@@ -34,20 +31,23 @@ func (d *draft) checkSafe(p cluster.Program, before, after setup.Item) error {
 	return err
 }
 
-func checkCertificates(before, after setup.Item, now time.Time) error {
-	data := after.Data
-	if access, err := kubeconfig.Read(after.Name, data); err == nil {
-		data = access.Client
-	}
-	all, _ := pki.ParsePEM(data) // most files have none
-	if len(all) > 0 && now.After(all[0].NotAfter) {
+func (d *draft) checkCertificates(before, after setup.Item) error {
+	current, next := before.Certificate(), after.Certificate()
+	switch {
+	case next == nil:
+	case d.Trouble.At.After(next.NotAfter):
 		return i18n.Errorf("the earlier certificate has expired; run `salvor cluster certs renew`")
-	}
-	current, _ := pki.ParsePEM(before.Data)
-	if len(all) > 0 && len(current) > 0 && all[0].IsCA && current[0].IsCA && !bytes.Equal(before.Data, after.Data) {
+	case before.IsCA() && after.IsCA() && !bytes.Equal(before.Data, after.Data) && !(d.restoresPKI && slices.Contains(d.Trouble.ReplacedCAs, after.Name)):
 		return i18n.Errorf("the CA was replaced, and other nodes may depend on the new one; see `salvor vault put-back --help`")
+	case current != nil && next.NotAfter.Before(current.NotAfter) && setup.SameIssuer(current, next) && d.hasKey(before):
+		return i18n.Errorf("its certificate is valid until %s, and the earlier one expires sooner", current.NotAfter.Format(time.DateOnly))
 	}
 	return nil
+}
+
+// hasKey reports whether a certificate's private key is in the file itself, or in the file for its key.
+func (d *draft) hasKey(certificate setup.Item) bool {
+	return certificate.Fits(certificate) || certificate.Fits(d.host.File(keyOf(certificate.Name)))
 }
 
 var (
@@ -71,18 +71,14 @@ func (d *draft) checkEtcd(p cluster.Program, before, after setup.Item) error {
 	case before.Lost():
 		before = after
 	}
-	if !slices.Equal(settings(before), settings(after)) || forcesReset.MatchString(strings.Join(settings(after), " ")) {
+	// Settings that only lead etcd away from its data may go. Any others may select the data that is wanted.
+	leadAway := !d.Trouble.UnsafeStart.IsZero() && !d.Trouble.OtherData
+	keepsData := slices.Equal(settings(before), settings(after)) && d.checkManifest(before) == nil
+	if !leadAway && !keepsData || forcesReset.MatchString(strings.Join(settings(after), " ")) {
 		return otherData
 	}
-	for _, version := range []setup.Item{before, after} {
-		pod, err := staticpod.Read(version.Data)
-		if err != nil {
-			continue
-		}
-		dir, _ := pod.Main().OnHost(cmdline.Flags(pod.Main().Argv())["data-dir"])
-		if !slices.ContainsFunc(d.host.Config.Members, func(m cluster.Member) bool { return m.Host == d.host.Name && filepath.Clean(m.DataDir) == dir }) {
-			return otherData
-		}
+	if err := d.checkManifest(after); err != nil {
+		return i18n.Errorf("%w: %w", otherData, err)
 	}
 	if minor := minorOf(after); minor > 0 && minor < max(minorOf(before), d.Trouble.EtcdMinor) {
 		return i18n.Errorf("that would downgrade etcd")
@@ -127,7 +123,7 @@ func (d *draft) checkEncryption(p cluster.Program, before, after setup.Item) err
 var securitySetting = regexp.MustCompile(`(?i)[\w-]*(anonymous|authoriz|authentic|admission|audit|encryption|oidc|tls-?(min|cipher)|profiling|client-ca|cert-auth|protect-?kernel|read-?only-?port|seccomp|selinux)[\w-]*`)
 
 // warnings returns what the operator must know about replacing a file.
-func warnings(before, after setup.Item) (all []i18n.Text) {
+func warnings(before, after setup.Item, now time.Time) (all []i18n.Text) {
 	var undone []string
 	for line := range strings.Lines(string(comment.ReplaceAll(before.Data, nil))) {
 		for _, setting := range strings.Split(line, " --") {
@@ -138,11 +134,15 @@ func warnings(before, after setup.Item) (all []i18n.Text) {
 		}
 	}
 	_, err := staticpod.Read(before.Data)
-	if isStray := after.Absent && err == nil; len(undone) > 0 && !isStray && !isCredential(before) {
+	if isStray := after.Absent && err == nil; len(undone) > 0 && !isStray && !before.IsPEM() {
 		all = append(all, i18n.Textf("This undoes a security setting in %s: %s.", after.Name, strings.Join(slices.Compact(undone), ", ")))
 	}
 	if minor := minorOf(after); minor > 0 && minor < minorOf(before) {
 		all = append(all, i18n.Textf("%s goes back to an older minor version.", after.Name))
+	}
+	const soon = 30 * 24 * time.Hour
+	if c := after.Certificate(); c != nil && c.NotAfter.Before(now.Add(soon)) {
+		all = append(all, i18n.Textf("The certificate in %s expires on %s. Run `salvor cluster certs renew` afterwards.", after.Name, c.NotAfter.Format(time.DateOnly)))
 	}
 	return all
 }

@@ -40,7 +40,6 @@ func TestHarmfulRevertsAreRefused(t *testing.T) {
 		program, why  string
 		before, after func(*testNode)
 	}{
-		{"etcd", "downgrade etcd", nothing, func(n *testNode) { n.edit(etcdManifest, "3.5.21", "3.6.5") }},
 		{"etcd", "other data", nothing, func(n *testNode) { n.edit(etcdManifest, " path: /var/lib/etcd", " path: /var/lib/restored") }},
 		{"etcd", "other data", func(n *testNode) { n.edit(etcdManifest, "--name=cp-1", "--force-new-cluster") }, func(n *testNode) { n.write(etcdManifest, "") }},
 		{"kube-apiserver", "aesgcm/first", nothing, func(n *testNode) { n.encrypt("first"); n.addFlag(useKeys) }},
@@ -57,6 +56,29 @@ func TestHarmfulRevertsAreRefused(t *testing.T) {
 		if r := n.repair(c.program, "x509: something is wrong"); len(r.Edits) > 0 || !strings.Contains(fmt.Sprint(r.Manual), c.why) {
 			t.Errorf("got %v and the advice %v, want a refusal with %q", r.Steps, r.Manual, c.why)
 		}
+	}
+}
+
+// A newer etcd may have upgraded the data, even if its image is gone now.
+func TestEtcdIsNotDowngraded(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	n.edit(etcdManifest, "3.5.15", "3.6.5")
+	if r := n.recover(failure{"etcd", "x509: something is wrong"}); len(r.Edits) > 0 {
+		t.Errorf("got %v, want no change", r.Steps)
+	}
+	trouble := n.trouble(failure{program: "etcd"}, failure{"kubelet", `Back-off pulling image "example.invalid/etcd:3.6.5-0"`})
+	if r := n.apply(trouble); len(r.Edits) > 0 || !strings.Contains(fmt.Sprint(r.Manual), "downgrade etcd") {
+		t.Errorf("got %v and the advice %v, want a refusal to downgrade", r.Steps, r.Manual)
+	}
+}
+
+func TestMistypedImageIsUndone(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	want := n.read(apiManifest)
+	n.edit(apiManifest, "v1.31.4", "v1.31.44")
+	r := n.recover(failure{program: "kube-apiserver"}, failure{"kubelet", `Back-off pulling image "example.invalid/kube-apiserver:v1.31.44"`})
+	if n.read(apiManifest) != want {
+		t.Errorf("got %v and %v, want the image that last ran", r.Steps, r.Manual)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
@@ -28,10 +29,10 @@ type stored struct {
 	// kubeletConfig is the kubelet's configuration in kubeadm's ConfigMap.
 	kubeletConfig string
 	// encrypted has one object for each resource and encryption key in use.
-	encrypted map[string]sample
+	encrypted map[string]storedObject
 }
 
-type sample struct {
+type storedObject struct {
 	key   string
 	value []byte
 }
@@ -51,7 +52,7 @@ const storedTimeout = 8 * time.Second
 func each(ctx context.Context, cfg cluster.Config, m cluster.Member, prefix string, visit func(key, value []byte) error) error {
 	ctx, cancel := context.WithTimeout(ctx, storedTimeout)
 	defer cancel()
-	if node.Accepts(ctx, m) {
+	if next, _ := distro.NextStart(ctx, m); !next.Elsewhere() && node.Accepts(ctx, m) { // otherwise an empty etcd may respond
 		if c, err := etcd.DialMember(ctx, m, cfg.ForHost(m.Host).Client); err == nil {
 			defer c.Close()
 			if c.Linearizable(ctx).Value {
@@ -78,7 +79,7 @@ func readStored(ctx context.Context, h setup.Host, prefix string) (stored, error
 	if i < 0 {
 		return stored{}, i18n.Errorf("this host has no etcd member")
 	}
-	s := stored{encrypted: map[string]sample{}}
+	s := stored{encrypted: map[string]storedObject{}}
 	if err := each(ctx, h.Config, h.Config.Members[i], prefix, s.add); err != nil {
 		return stored{}, err
 	}
@@ -98,7 +99,7 @@ func (s *stored) add(key, value []byte) error {
 	case kube.IsEncrypted(value):
 		m, _ := kube.Decode(string(key), value) // a malformed value is a sample of its own
 		if name := k.Resource + " " + m.Provider + "/" + m.KeyName; s.encrypted[name].key == "" {
-			s.encrypted[name] = sample{string(key), bytes.Clone(value)}
+			s.encrypted[name] = storedObject{string(key), bytes.Clone(value)}
 		}
 	case k.Namespace != "kube-system":
 	case k.Resource == "pods" && bytes.Contains(value, []byte("kubernetes.io/config.mirror")):

@@ -3,6 +3,8 @@ package setup
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"regexp"
 	"slices"
@@ -49,18 +51,50 @@ func Diff(from, to Item) cluster.SetupChange {
 	case from.permissions() != to.permissions():
 		c.Lines = []cluster.DiffLine{{Op: "-", Text: from.permissions()}, {Op: "+", Text: to.permissions()}}
 	}
-	secret, number := isSecret(from) || isSecret(to), 1
-	for _, l := range objectdiff.Align(publicLines(from, secret), publicLines(to, secret)) {
+	secret := isSecret(from) || isSecret(to)
+	lines := diffEntries(publicEntries(from, secret, Entries), publicEntries(to, secret, Entries))
+	if len(lines) == 0 { // only the spaces between flags may differ
+		lines = diffEntries(publicEntries(from, secret, wholeLines), publicEntries(to, secret, wholeLines))
+	}
+	c.Lines = append(c.Lines, lines...)
+	return c
+}
+
+func diffEntries(from, to []Entry) (lines []cluster.DiffLine) {
+	next := 0 // the index in to
+	for _, l := range Align(from, to) {
+		number := 1
+		if len(to) > 0 {
+			number = to[min(next, len(to)-1)].Line + max(0, next+1-len(to))
+		}
 		if l.Kind == objectdiff.Deleted {
-			c.Lines = append(c.Lines, cluster.DiffLine{Op: "-", Number: number, Text: l.Text})
+			lines = append(lines, cluster.DiffLine{Op: "-", Number: number, Text: l.Text})
 			continue
 		}
 		if l.Kind == objectdiff.Created {
-			c.Lines = append(c.Lines, cluster.DiffLine{Op: "+", Number: number, Text: l.Text})
+			lines = append(lines, cluster.DiffLine{Op: "+", Number: number, Text: l.Text})
 		}
-		number++
+		next++
 	}
-	return c
+	return lines
+}
+
+// Align returns the texts of both lists, with their longest common subsequence unchanged.
+func Align(from, to []Entry) []objectdiff.Line {
+	texts := func(entries []Entry) (all []string) {
+		for _, e := range entries {
+			all = append(all, e.Text)
+		}
+		return all
+	}
+	return objectdiff.Align(texts(from), texts(to))
+}
+
+func wholeLines(text string) (all []Entry) {
+	for line := range strings.Lines(text) {
+		all = append(all, Entry{Text: strings.TrimRight(line, "\r\n"), Line: len(all) + 1})
+	}
+	return all
 }
 
 var (
@@ -77,21 +111,37 @@ func isSecret(i Item) bool {
 	return i.IsFile() && (holdsKeys || !configurationName.MatchString(i.Name))
 }
 
-// publicLines returns what may be shown of a version.
-func publicLines(i Item, secret bool) (lines []string) {
-	if i.Link != "" {
-		return []string{"→ " + i.Link}
+// publicEntries returns what may be shown of a version.
+func publicEntries(i Item, secret bool, split func(string) []Entry) []Entry {
+	switch {
+	case i.Link != "":
+		return []Entry{{Text: "→ " + i.Link, Line: 1}}
+	case secret:
+		return wholeLines(describe(i.Data))
 	}
-	if secret {
-		certificates, _ := pki.ParsePEM(i.Data) // most such files have none
-		for _, c := range certificates {
-			lines = append(lines, fmt.Sprintf("subject=%s issuer=%s notAfter=%s", c.Subject, c.Issuer, c.NotAfter.Format(time.DateOnly)))
-		}
-		return lines
-	}
+	var text strings.Builder
 	for line := range strings.Lines(string(redact.Secrets(i.Data))) {
 		line = secretValue.ReplaceAllString(strings.TrimRight(line, "\r\n"), "$1 …")
-		lines = append(lines, strings.ToValidUTF8(bareKey.ReplaceAllString(line, "…"), "?"))
+		text.WriteString(strings.ToValidUTF8(bareKey.ReplaceAllString(line, "…"), "?") + "\n")
+	}
+	return split(text.String() + describe(i.embedded("certificate-authority")) + describe(i.embedded("client-certificate")))
+}
+
+// describe returns a line for each certificate in PEM data, or else for its key. All of that is public.
+func describe(data []byte) (lines string) {
+	const keyIDLength = 8
+	certificates, _ := pki.ParsePEM(data) // most files have none
+	for _, c := range certificates {
+		names := slices.Clone(c.DNSNames)
+		for _, ip := range c.IPAddresses {
+			names = append(names, ip.String())
+		}
+		id := sha256.Sum256(c.RawSubjectPublicKeyInfo)
+		lines += fmt.Sprintf("subject=%q names=%q issuer=%q expires=%s key=%s\n", c.Subject, strings.Join(names, ","), c.Issuer,
+			c.NotAfter.UTC().Format(time.RFC3339), hex.EncodeToString(id[:])[:keyIDLength])
+	}
+	if digest, err := pki.PublicDigest(data); err == nil && lines == "" {
+		return "key=" + digest[:keyIDLength] + "\n"
 	}
 	return lines
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/host/unitfile"
@@ -56,9 +57,33 @@ func (h Host) definitions(p cluster.Program) (names []string) {
 		cluster.Kubectl: {AdminKubeconfig, HostsFile},
 	}
 	if p.Name == "kubelet" {
-		names = append(names, node.ReadKubelet(h.Path("/"), h.Name, p.Unit).Files...)
+		names = append(names, h.kubeletFiles(p)...)
 	}
 	return append(names, h.Glob(patterns[p.Name]...)...)
+}
+
+// kubeletFiles returns the kubelet's configuration files that no flag names. If one does and is invalid,
+// ReadKubelet falls back to the usual files, which the kubelet does not.
+func (h Host) kubeletFiles(p cluster.Program) []string {
+	k := node.ReadKubelet(h.Path("/"), h.Name, p.Unit)
+	return slices.DeleteFunc(k.Files, func(name string) bool {
+		isDropIn := k.Flags["config-dir"] != "" && hostfiles.Covered(name, []string{k.Flags["config-dir"]})
+		return k.Flags["config"] != "" && !isDropIn
+	})
+}
+
+// pkiFiles returns the certificates, keys and kubeconfigs that kubeadm generates on a control plane node.
+func (h Host) pkiFiles() (names []string) {
+	n, _ := h.Config.Node(h.Name)
+	layout := distro.OfNode(n).Layout(h.Root, n)
+	i := slices.IndexFunc(layout.PKIDirs, func(dir string) bool { return !h.File(filepath.Join(dir, layout.ServerCA)).Absent })
+	if i < 0 || n.API == "" || layout.Combined != nil {
+		return nil
+	}
+	for _, c := range layout.Certificates {
+		names = append(names, filepath.Join(layout.PKIDirs[i], c.File), filepath.Join(layout.PKIDirs[i], c.Key))
+	}
+	return append(names, AdminKubeconfig, filepath.Join(layout.ConfigDir, "super-admin.conf"))
 }
 
 // isState reports whether a path belongs to the kernel, to a running program or to Salvor.
@@ -78,6 +103,9 @@ func references(item Item) (names []string) {
 	if item.Link != "" {
 		return []string{item.Target()}
 	}
+	if item.IsPEM() {
+		return nil
+	}
 	if pod, err := staticpod.Read(item.Data); err == nil {
 		for _, inside := range pod.Main().FileFlags() {
 			if name, mounted := pod.Main().OnHost(inside); mounted {
@@ -86,7 +114,7 @@ func references(item Item) (names []string) {
 		}
 		return names
 	}
-	if strings.HasPrefix(item.Name, "/etc/cni/") { // its plugin keeps rewriting the files that it names
+	if IsNetworkConfig(item) { // its plugin keeps rewriting the files that it names
 		return nil
 	}
 	for line := range strings.Lines(string(item.Data)) {

@@ -32,6 +32,8 @@ type Item struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Changed is the latest time at which this version can have appeared. It is zero if that is unknown.
 	Changed time.Time `json:"changed,omitzero"`
+	// AtStart is the version with which the program last started, if it has only reloaded this one.
+	AtStart *Item `json:"atStart,omitempty"`
 }
 
 // IsFile reports whether the item is a file rather than a setting.

@@ -1,12 +1,14 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -40,8 +42,9 @@ func (h Host) Programs(runtime string) (all []cluster.Program) {
 	}
 	if n.API != "" {
 		all = append(all, cluster.Program{Name: cluster.Kubectl, Link: cluster.LinkEndpoint})
+		record, _ := h.Load() // the facts say why there is none
 		for _, name := range []string{"haproxy", "keepalived", "kube-vip"} {
-			if manifest := filepath.Join(node.DefaultManifestDir, name+".yaml"); !h.File(manifest).Absent {
+			if manifest := h.manifestOf(name, record); manifest != "" {
 				add(name, cluster.LinkEndpoint, "", manifest)
 			} else if len(h.Glob("/etc/systemd/system/*.wants/"+name+".service")) > 0 {
 				add(name, cluster.LinkEndpoint, name, "")
@@ -51,6 +54,28 @@ func (h Host) Programs(runtime string) (all []cluster.Program) {
 	order := cluster.Links()
 	slices.SortStableFunc(all, func(a, b cluster.Program) int { return slices.Index(order, a.Link) - slices.Index(order, b.Link) })
 	return all
+}
+
+// manifestOf returns the manifest of a static pod that salvor.yaml does not list, or "". The file need not
+// be named after its pod. If it is gone or invalid, the record still knows it.
+func (h Host) manifestOf(pod string, r Record) string {
+	recorded := ""
+	if items := r.Programs[pod]; len(items) > 0 && filepath.Dir(items[0].Name) == node.DefaultManifestDir {
+		recorded = items[0].Name
+	}
+	if recorded != "" && !h.File(recorded).Absent {
+		return recorded
+	}
+	for _, name := range h.Glob(node.DefaultManifestDir + "/*") {
+		text := h.File(name).Data
+		if !staticpod.IsManifestName(name) || !bytes.Contains(text, []byte(pod)) {
+			continue
+		}
+		if found, ok := staticpod.Identify(text); found.Name == pod || !ok && strings.HasPrefix(filepath.Base(name), pod+".") {
+			return name
+		}
+	}
+	return recorded
 }
 
 // Inspect returns a program with the state of its process and its definition.

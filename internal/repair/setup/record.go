@@ -10,13 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"syscall"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
 // Record is a node's last known good state. It contains private keys.
@@ -29,14 +28,10 @@ type Record struct {
 	Pending []Item `json:"pending,omitempty"`
 }
 
-const (
-	format = 1
-	// startError is by how much a process's start time can be too early: the kernel gives the boot time in seconds.
-	startError = time.Second
-	// trialPeriod is how long a program must run with a change before that counts as good. It exceeds
-	// the four minutes after which kubeadm's startup probe ends a container.
-	trialPeriod = 5 * time.Minute
-)
+const format = 1
+
+// PKI is the name under which a Record has the node's whole PKI, including the keys that no program reads.
+const PKI = "pki"
 
 var (
 	// ErrNoRecord means that no agent has seen the node work.
@@ -63,6 +58,22 @@ func (h Host) Load() (r Record, err error) {
 		return Record{}, i18n.Errorf("read %s: format %d needs a newer version of Salvor", h.recordPath(), r.Format)
 	}
 	return r, nil
+}
+
+// Files returns the good version of each recorded file. If programs differ, it is the newest.
+func (r Record) Files() (files []Item) {
+	for _, name := range slices.Sorted(maps.Keys(r.Programs)) {
+		for _, item := range r.Programs[name] {
+			switch i := slices.IndexFunc(files, func(x Item) bool { return x.Name == item.Name }); {
+			case !item.IsFile() || item.Unknown:
+			case i < 0:
+				files = append(files, item)
+			case item.Changed.After(files[i].Changed):
+				files[i] = item
+			}
+		}
+	}
+	return files
 }
 
 // Versions is a file or setting as it was when it worked, and as it is now.
@@ -104,30 +115,67 @@ func (h Host) pair(ctx context.Context, good []Item, p cluster.Program) (all []V
 }
 
 // Update records the setup of programs that were working at the time now. A file or setting counts
-// only if its program has started since it changed, because many edits break only the next start.
+// only if its program has read it, because many edits break only the next start.
 func (h Host) Update(ctx context.Context, working []cluster.Program, now time.Time) error {
-	old, err := h.Load()
-	if err != nil && !errors.Is(err, ErrNoRecord) && !errors.Is(err, errDamaged) {
-		return err
-	}
-	next := Record{Format: format, Updated: old.Updated, Programs: map[string][]Item{}}
-	maps.Copy(next.Programs, old.Programs)
-	for _, p := range working {
-		if p.Running() {
-			all, inUse := h.pair(ctx, old.Programs[p.Name], p)
-			next.Pending = append(next.Pending, dateSettings(all, old.Pending, now)...)
-			next.Programs[p.Name] = proven(p, all, inUse, now)
+	return h.edit(now, func(r *Record) {
+		var pending []Item
+		for _, p := range working {
+			if p.Running() {
+				all, inUse := h.pair(ctx, r.Programs[p.Name], p)
+				pending = append(pending, dateSettings(all, r.Pending, now)...)
+				r.Programs[p.Name] = proven(p, all, inUse, now)
+			} else if manifest := h.File(p.Manifest); p.Link == cluster.LinkEndpoint && manifest.Absent && now.Sub(manifest.Changed) >= TrialPeriod {
+				delete(r.Programs, p.Name) // the endpoint works without it
+			}
 		}
+		r.Pending = pending
+		if items := h.provenPKI(r.Programs[PKI], now); items != nil {
+			r.Programs[PKI] = items
+		}
+	})
+}
+
+// provenPKI returns the good versions of a control plane node's certificates and keys. A key that was
+// taken off the host on purpose also leaves the record.
+func (h Host) provenPKI(good []Item, now time.Time) (items []Item) {
+	for _, name := range h.pkiFiles() {
+		old, recorded := find(good, name)
+		current := h.File(name)
+		if v := (Versions{old, current}); !recorded || v.Differ() && isSettled(v, now) {
+			old = current
+		}
+		items = append(items, old)
 	}
-	before, _ := json.Marshal(old) // plain data always encodes
-	if after, _ := json.Marshal(next); bytes.Equal(before, after) {
-		return nil
-	}
-	next.Updated = now.UTC()
-	b, _ := json.Marshal(next)
+	return items
+}
+
+// edit changes the record, or creates it. The agent and a running case take turns.
+func (h Host) edit(now time.Time, change func(*Record)) error {
 	if err := durable.MakeDir(filepath.Dir(h.recordPath())); err != nil {
 		return err
 	}
+	dir, err := os.Open(filepath.Dir(h.recordPath()))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX); err != nil {
+		return i18n.Errorf("lock %s: %w", dir.Name(), err)
+	}
+	r, err := h.Load()
+	if err != nil && !errors.Is(err, ErrNoRecord) && !errors.Is(err, errDamaged) {
+		return err
+	}
+	before, _ := json.Marshal(r) // plain data always encodes
+	if r.Format = format; r.Programs == nil {
+		r.Programs = map[string][]Item{}
+	}
+	change(&r)
+	if after, _ := json.Marshal(r); bytes.Equal(before, after) {
+		return nil
+	}
+	r.Updated = now.UTC()
+	b, _ := json.Marshal(r)
 	return durable.WriteFile(h.recordPath(), b, 0o600)
 }
 
@@ -145,37 +193,6 @@ func dateSettings(all []Versions, seen []Item, now time.Time) (pending []Item) {
 		pending = append(pending, all[i].Now)
 	}
 	return pending
-}
-
-// proven returns the versions that a program is known to work with.
-func proven(p cluster.Program, all []Versions, inUse int, now time.Time) (items []Item) {
-	passedTrial := now.Sub(p.Since) >= trialPeriod || p.Name == cluster.Kubectl
-	allProven := true
-	for i, v := range all {
-		if p.NeedsReload && strings.Contains(v.Now.Name, "/systemd/") {
-			v.Now.Changed = now
-		}
-		wasRead := v.Now.Changed.Before(p.Since.Add(startError)) || isRotated(v.Now)
-		switch {
-		case v.Good.Unknown && wasRead, v.Differ() && wasRead && passedTrial:
-			items = append(items, all[i].Now)
-		default:
-			items, allProven = append(items, v.Good), allProven && !v.Differ()
-		}
-	}
-	if allProven { // no recorded file refers to the others any more
-		return items[:inUse]
-	}
-	return items
-}
-
-// isRotated reports whether a file is a client certificate that the kubelet has issued and loaded by itself.
-func isRotated(i Item) bool {
-	if !strings.HasPrefix(filepath.Base(i.Name), "kubelet-client-") {
-		return false
-	}
-	complete, _ := pki.KeyMatches(i.Data, i.Data)
-	return complete || i.Link != ""
 }
 
 func find(items []Item, name string) (Item, bool) {

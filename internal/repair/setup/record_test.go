@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/pki"
 )
 
 const kubeletConfig = "/var/lib/kubelet/config.yaml"
@@ -91,6 +93,67 @@ func TestDiffHasNoSecrets(t *testing.T) {
 	} {
 		if c := Diff(Item{Name: name}, Item{Name: name, Data: []byte(text)}); strings.Contains(fmt.Sprint(c), secret) {
 			t.Errorf("%s: the diff shows the secret: %v", name, c)
+		}
+	}
+}
+
+func TestDiffShowsWhatChanged(t *testing.T) {
+	ca, err := pki.NewAuthority("kubernetes", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := ca.Issue(pki.Request{Use: pki.Server, CommonName: "kube-apiserver", Hosts: []string{"lb", "10.0.0.1"}, NotAfter: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const certificate = `+ subject="CN=kube-apiserver" names="lb,10.0.0.1" issuer="CN=kubernetes" expires=2030-01-02T03:04:05Z key=`
+	for _, c := range []struct{ name, from, to, want string }{
+		{"/flags.env", "# a\nARGS=\"--v=2 --node-ip=a\"\n", "# a\nARGS=\"--v=2 --cni a --node-ip=a\"\n", "2 + --cni a;"},
+		{"/flags.env", `ARGS="--v=2 --x=1"`, `ARGS="--v=3 --x=1"`, "1 - --v=2;1 + --v=3;"},
+		{"/pod.yaml", "- --v=2\n", "  - --v=2\n", "1 - - --v=2;1 +   - --v=2;"},
+		{"/apiserver.crt", "", string(pair.Cert), "1 " + certificate},
+		{"/apiserver.key", "", string(pair.Key), "1 + key="},
+		{"/admin.conf", " client-certificate-data: a\n", " client-certificate-data: " + base64.StdEncoding.EncodeToString(pair.Cert) + "\n", "2 " + certificate},
+	} {
+		got := ""
+		for _, l := range Diff(Item{Name: c.name, Data: []byte(c.from)}, Item{Name: c.name, Data: []byte(c.to)}).Lines {
+			got += fmt.Sprintf("%d %s %s;", l.Number, l.Op, l.Text)
+		}
+		if !strings.HasPrefix(got, c.want) || strings.Count(got, ";") != max(1, strings.Count(c.want, ";")) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// A program that cannot load a new certificate goes on with the old one.
+func TestReloadedCertificateIsGoodOnceItHasWorked(t *testing.T) {
+	const certificate, key = "/pki/server.crt", "/pki/server.key"
+	h := Host{Root: t.TempDir()}
+	ca, err := pki.NewAuthority("etcd", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	issue := func(files ...string) {
+		pair, err := ca.Issue(pki.Request{Use: pki.Server, CommonName: "etcd", NotAfter: time.Now().AddDate(1, 0, 0)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range files {
+			write(t, h, name, string(map[string][]byte{certificate: pair.Cert, key: pair.Key}[name]))
+		}
+	}
+	write(t, h, "/etc/systemd/system/etcd.service", "[Service]\nExecStart=/usr/bin/etcd --cert-file="+certificate+" --key-file="+key+"\n")
+	programs := []cluster.Program{{Name: "etcd", Unit: "etcd", Since: time.Now().Add(-time.Hour)}}
+	for _, c := range []struct {
+		files   []string
+		after   time.Duration
+		changes int
+	}{{[]string{certificate, key}, 0, 0}, {[]string{certificate, key}, time.Minute, 2}, {nil, TrialPeriod, 0}, {[]string{certificate}, time.Hour, 1}} {
+		issue(c.files...)
+		updateErr := h.Update(t.Context(), programs, time.Now().Add(c.after))
+		r, err := h.Load()
+		if got := h.Changes(t.Context(), r, programs); errors.Join(updateErr, err) != nil || len(got) != c.changes {
+			t.Fatalf("%s after writing %q: got the changes %v, %v; want %d", c.after, c.files, got, errors.Join(updateErr, err), c.changes)
 		}
 	}
 }

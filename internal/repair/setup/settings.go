@@ -83,6 +83,8 @@ func (h Host) Command(p cluster.Program) []string {
 	return u.Command()
 }
 
+func versionName(p cluster.Program) string { return p.Name + " version" }
+
 // version returns the version of a unit's executable. It runs the executable only if that has changed.
 func (h Host) version(ctx context.Context, p cluster.Program, known []Item) (Item, bool) {
 	command := h.Command(p)
@@ -90,7 +92,7 @@ func (h Host) version(ctx context.Context, p cluster.Program, known []Item) (Ite
 		return Item{}, false
 	}
 	path := node.Resolve(h.Path(command[0]))
-	item := Item{Name: p.Name + " version", Changed: h.File(h.withoutRoot(path)).Changed}
+	item := Item{Name: versionName(p), Changed: h.File(h.withoutRoot(path)).Changed}
 	if old, ok := find(known, item.Name); ok && old.Changed.Equal(item.Changed) {
 		return old, true
 	}

@@ -112,7 +112,7 @@ func findPermissionDenied(v view.Cluster) []occurrence {
 // findTakenPorts finds the members at whose address another etcd listens, or that have logged a conflict.
 func findTakenPorts(v view.Cluster) (out []occurrence) {
 	for _, m := range v.Members {
-		if live := m.Facts.Live; live.Reason == cluster.ReasonOtherEtcd {
+		if live := m.Facts.Live; live.Reason == cluster.ReasonOtherEtcd && !m.Facts.Start.Value.Astray { // that etcd is from its own settings
 			out = append(out, occurrenceOf(m.Config.Name, []any{"etcd", live.Explain()}, live.Explain()).rated(Certain))
 		}
 	}

@@ -68,3 +68,13 @@ func (w *World) BadManifest(members ...string) *World {
 	}
 	return w
 }
+
+// ReplacedCA turns the remedies of BadManifest into ones that bring back an earlier CA.
+func (w *World) ReplacedCA(members ...string) *World {
+	const ca = "/etc/kubernetes/pki/ca.crt"
+	for _, n := range members {
+		r := &w.Node(n).Setup.Value.Remedy
+		r.Trouble.ReplacedCAs, r.Edits[0].Change.Name = []string{ca}, ca
+	}
+	return w
+}

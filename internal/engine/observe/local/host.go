@@ -137,6 +137,9 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 		f.Process.Value.LockedBy = probe.InTime(ctx, nil, func() []cluster.FileLock { return node.BlockingLocks(m) })
 	}
 	wg.Wait()
+	if seen := f; f.Start.Value.Elsewhere() && h.observesSetup() && !m.Embedded() {
+		f = probe.InTime(ctx, seen, func() cluster.MemberFacts { return markAstray(ctx, m, seen) })
+	}
 	f = withoutForwardedStatus(f)
 	if m.Embedded() {
 		return probe.InTime(ctx, f, func() cluster.MemberFacts { return h.completeServerFacts(f) })

@@ -50,9 +50,16 @@ func (h localHost) observeSetup(ctx context.Context) (cluster.SetupFacts, error)
 func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster.SetupFacts {
 	s := &f.Node.Setup.Value
 	s.Programs = slices.Clone(s.Programs)
+	t := cluster.Trouble{At: f.Reached.Value.Clock, NodeName: f.Node.AddressUse.Value.NodeName}
+	for _, m := range f.Members {
+		if start := m.Start.Value; !start.Harm(m.Name).IsZero() {
+			t.UnsafeStart, t.OtherData = start.Harm(m.Name), start.Elsewhere() && !start.Astray || start.Server.Datastore == cluster.DatastoreExternal
+		}
+	}
+	t.ReplacedCAs = h.neededCAs(f)
 	for i, p := range s.Programs {
-		if p.Link == cluster.LinkAPIServer && p.Problem.IsZero() {
-			s.Programs[i].Problem = h.rejectedProbe(p)
+		if p.Problem.IsZero() {
+			s.Programs[i].Problem = h.hiddenProblem(p, t)
 		}
 	}
 	link, _ := chain.OfHost(h.cfg, f).Broken()
@@ -65,7 +72,7 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 	if broken.Name == cluster.Kubectl {
 		broken.Errors = []string{f.Node.Client.Value.Error}
 	}
-	t := cluster.Trouble{Link: link.Name, At: f.Reached.Value.Clock, Suspects: []cluster.Program{broken}, NodeName: f.Node.AddressUse.Value.NodeName}
+	t.Link, t.Suspects = link.Name, []cluster.Program{broken}
 	for i, p := range slices.Backward(s.Programs) {
 		alsoIdle := link.Name == cluster.LinkControllers && leaseIsStale(f.Node.Objects.Value, p.Name)
 		if i != first && (alsoIdle || isSuspect(p, broken)) {
@@ -83,6 +90,41 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 		s.Remedy, _ = remedy.Propose(ctx, h.setup(), t)
 	}
 	return *s
+}
+
+// hiddenProblem returns a defect that breaks a program's link although the program may be working.
+func (h localHost) hiddenProblem(p cluster.Program, t cluster.Trouble) i18n.Text {
+	if p.Link != cluster.LinkEtcd && p.Link != cluster.LinkAPIServer {
+		return i18n.Text{}
+	}
+	if p.Link == cluster.LinkEtcd && !t.UnsafeStart.IsZero() {
+		return t.UnsafeStart
+	}
+	for _, ca := range t.ReplacedCAs {
+		if slices.ContainsFunc(h.setup().Files(p), func(i setup.Item) bool { return i.Name == ca }) {
+			return i18n.Textf("the CA in %s was replaced, so whatever the earlier one issued is rejected", ca)
+		}
+	}
+	if p.Link == cluster.LinkAPIServer {
+		return h.rejectedProbe(p)
+	}
+	return i18n.Text{}
+}
+
+// adoptionTime is how long a cluster can have lived with another CA before that counts as its own.
+const adoptionTime = 7 * 24 * time.Hour
+
+// neededCAs returns the files whose CA was replaced, unless the cluster has shown that it works without the earlier one.
+func (h localHost) neededCAs(f cluster.HostFacts) (names []string) {
+	record, _ := h.setup().Load() // the facts say why there is none
+	_, broken := chain.OfHost(h.cfg, f).Broken()
+	works := !broken && !slices.ContainsFunc(f.Node.Objects.Value.Nodes.Value, func(n cluster.NodeState) bool { return !n.Ready })
+	for _, v := range h.setup().ReplacedCAs(record) {
+		if age := f.Reached.Value.Clock.Sub(v.Now.Changed); age < setup.TrialPeriod || !works && age < adoptionTime {
+			names = append(names, v.Now.Name)
+		}
+	}
+	return names
 }
 
 func leaseIsStale(o cluster.APIObjects, name string) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
 // Action is the operation that one step performs. Its fields are plain data, which a plan stores as
@@ -144,6 +145,14 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 	}
 	if progress == nil {
 		progress = func(int64, int64, transport.Unit) {}
+	}
+	if err := env.checkStart(ctx, a); err != nil {
+		return nil, err
+	}
+	if a.Traits().WritesSetup {
+		// Without the update, the record only takes longer to follow, as it does for anyone else's change.
+		adopt := setup.Host{Config: env.Config, Name: env.Host}.WatchOwnChanges()
+		defer func() { _ = adopt() }()
 	}
 	result, err := a.do(ctx, env, progress)
 	if err != nil {

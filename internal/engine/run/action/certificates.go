@@ -52,7 +52,7 @@ func (RenewCertificates) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (RenewCertificates) Traits() Traits {
-	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true}
+	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true, WritesSetup: true}
 }
 
 // Text implements Action.
@@ -229,7 +229,9 @@ func (ReturnCertificates) Kind() Kind { return KindReturnCertificates }
 func (ReturnCertificates) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (ReturnCertificates) Traits() Traits { return Traits{Optional: AlwaysOptional} }
+func (ReturnCertificates) Traits() Traits {
+	return Traits{Optional: AlwaysOptional, WritesSetup: true}
+}
 
 // Text implements Action.
 func (a ReturnCertificates) Text() i18n.Text {

@@ -137,7 +137,7 @@ func (EnableComponent) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a EnableComponent) Traits() Traits {
-	return Traits{Enables: Process{Role: a.Role}, Starts: true, Optional: AlwaysOptional}
+	return Traits{Enables: Process{Role: a.Role}, Starts: true, Optional: AlwaysOptional, MayStart: KubeletMembers}
 }
 
 // Text implements Action.

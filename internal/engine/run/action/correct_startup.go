@@ -39,7 +39,7 @@ func (CorrectStartup) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a CorrectStartup) Traits() Traits {
-	return Traits{Optional: OptionalWithQuorum, OnceStopped: memberProcess(a.Member), NonAtomic: true}
+	return Traits{Optional: OptionalWithQuorum, OnceStopped: memberProcess(a.Member), NonAtomic: true, WritesSetup: true}
 }
 
 // Text implements Action.

@@ -39,7 +39,7 @@ func (PutFiles) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (PutFiles) Traits() Traits {
-	return Traits{Completes: KindStopKubelet, Optional: AlwaysOptional, Persists: true, NonAtomic: true}
+	return Traits{Completes: KindStopKubelet, Optional: AlwaysOptional, Persists: true, NonAtomic: true, WritesSetup: true}
 }
 
 // Text implements Action.
@@ -129,7 +129,9 @@ func (TakeFilesBack) Kind() Kind { return KindTakeFilesBack }
 func (TakeFilesBack) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (TakeFilesBack) Traits() Traits { return Traits{Optional: AlwaysOptional} }
+func (TakeFilesBack) Traits() Traits {
+	return Traits{Optional: AlwaysOptional, WritesSetup: true}
+}
 
 // Text implements Action.
 func (a TakeFilesBack) Text() i18n.Text {
@@ -220,7 +222,9 @@ func (StartKubelet) Kind() Kind { return KindStartKubelet }
 func (StartKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (StartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional} }
+func (StartKubelet) Traits() Traits {
+	return Traits{Optional: AlwaysOptional, MayStart: KubeletMembers}
+}
 
 // Text implements Action.
 func (StartKubelet) Text() i18n.Text { return i18n.New("action.start-kubelet", "Start the kubelet") }

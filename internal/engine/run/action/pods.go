@@ -142,7 +142,9 @@ func (RestartKubelet) Kind() Kind { return KindRestartKubelet }
 func (RestartKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartKubelet) Traits() Traits { return Traits{Optional: AlwaysOptional, Minor: true} }
+func (RestartKubelet) Traits() Traits {
+	return Traits{Optional: AlwaysOptional, Minor: true, MayStart: KubeletMembers}
+}
 
 // Text implements Action.
 func (a RestartKubelet) Text() i18n.Text {

@@ -173,7 +173,12 @@ func (SwitchOff) Kind() Kind { return KindSwitchOff }
 func (SwitchOff) Risk() Risk { return RiskHigh }
 
 // Traits implements Action.
-func (SwitchOff) Traits() Traits { return Traits{Optional: AlwaysOptional} }
+func (a SwitchOff) Traits() Traits {
+	if a.Reboot {
+		return Traits{Optional: AlwaysOptional, MayStart: AllMembers}
+	}
+	return Traits{Optional: AlwaysOptional}
+}
 
 // Text implements Action.
 func (a SwitchOff) Text() i18n.Text {

@@ -126,7 +126,7 @@ func (Wake) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (Wake) Traits() Traits {
-	return Traits{Completes: KindAwaitBoot, Optional: AlwaysOptional}
+	return Traits{Completes: KindAwaitBoot, Optional: AlwaysOptional, MayStart: AllMembers}
 }
 
 // Text implements Action.

@@ -157,7 +157,8 @@ func (StartMember) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a StartMember) Traits() Traits {
-	return Traits{Enables: memberProcess(a.Member), Starts: true, Completes: KindRestartKubelet, Optional: OptionalWithQuorum}
+	return Traits{Enables: memberProcess(a.Member), Starts: true, Completes: KindRestartKubelet, Optional: OptionalWithQuorum,
+		WritesSetup: a.InitialCluster != "" || len(a.Clients) > 0 || a.Original != ""}
 }
 
 // Text implements Action.

@@ -36,7 +36,7 @@ func (ReaddressFiles) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (ReaddressFiles) Traits() Traits {
-	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true}
+	return Traits{Optional: OptionalWithQuorum, Persists: true, NonAtomic: true, WritesSetup: true}
 }
 
 // Text implements Action.
@@ -83,7 +83,9 @@ func (RestoreAddresses) Kind() Kind { return KindRestoreAddresses }
 func (RestoreAddresses) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestoreAddresses) Traits() Traits { return Traits{Optional: OptionalWithQuorum} }
+func (RestoreAddresses) Traits() Traits {
+	return Traits{Optional: OptionalWithQuorum, WritesSetup: true}
+}
 
 // Text implements Action.
 func (a RestoreAddresses) Text() i18n.Text {

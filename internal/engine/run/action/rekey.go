@@ -28,7 +28,9 @@ type ReplaceFiles struct {
 func (ReplaceFiles) Kind() Kind { return KindReplaceFiles }
 
 // Traits implements Action.
-func (a ReplaceFiles) Traits() Traits { return Traits{Persists: !a.Intermediate, NonAtomic: true} }
+func (a ReplaceFiles) Traits() Traits {
+	return Traits{Persists: !a.Intermediate, NonAtomic: true, WritesSetup: true}
+}
 
 // Text implements Action.
 func (a ReplaceFiles) Text() i18n.Text {

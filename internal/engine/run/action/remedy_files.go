@@ -39,8 +39,10 @@ func (EditFiles) Kind() Kind { return KindEditFiles }
 // Risk implements Action.
 func (EditFiles) Risk() Risk { return RiskLow }
 
-// Traits implements Action.
-func (EditFiles) Traits() Traits { return Traits{NonAtomic: true} }
+// Traits implements Action. The files that an undo brings back did not work, so they must not be recorded.
+func (a EditFiles) Traits() Traits {
+	return Traits{NonAtomic: true, MayStart: AllMembers, WritesSetup: !a.Back}
+}
 
 // Text implements Action.
 func (a EditFiles) Text() i18n.Text {
@@ -107,12 +109,15 @@ func (a EditFiles) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		}
 	}
 	files, err := a.pending()
-	for _, f := range slices.Backward(files) { // a manifest comes before the files that it needs
+	if err := cmp.Or(err, env.checkStartWith(ctx, files)); err != nil {
+		return nil, err
+	}
+	for _, f := range env.inWritingOrder(ctx, files) {
 		if err := install.SetVersion(f, aside); err != nil {
 			return nil, i18n.Errorf("write %s: %w", f.Name, err)
 		}
 	}
-	return nil, err
+	return nil, nil
 }
 
 // stage derives the new files and stores them, unless an earlier attempt has.

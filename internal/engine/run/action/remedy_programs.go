@@ -31,7 +31,9 @@ func (RunCommand) Kind() Kind { return KindRunCommand }
 func (RunCommand) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RunCommand) Traits() Traits { return Traits{NonAtomic: true} }
+func (RunCommand) Traits() Traits {
+	return Traits{NonAtomic: true, MayStart: AllMembers}
+}
 
 // Text implements Action.
 func (a RunCommand) Text() i18n.Text {
@@ -80,7 +82,9 @@ func (RestartUnit) Kind() Kind { return KindRestartUnit }
 func (RestartUnit) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartUnit) Traits() Traits { return Traits{NonAtomic: true} }
+func (RestartUnit) Traits() Traits {
+	return Traits{NonAtomic: true, MayStart: AllMembers}
+}
 
 // Text implements Action.
 func (a RestartUnit) Text() i18n.Text {

@@ -26,7 +26,9 @@ func (RestartComponent) Kind() Kind { return KindRestartComponent }
 func (RestartComponent) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartComponent) Traits() Traits { return Traits{Optional: AlwaysOptional, NonAtomic: true} }
+func (RestartComponent) Traits() Traits {
+	return Traits{Optional: AlwaysOptional, NonAtomic: true, MayStart: KubeletMembers}
+}
 
 // Text implements Action.
 func (a RestartComponent) Text() i18n.Text {

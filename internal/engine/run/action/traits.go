@@ -13,6 +13,10 @@ type Traits struct {
 	// to run again, and Starts is true if that process is running when the action is done.
 	Stops, Enables Process
 	Starts         bool
+	// MayStart says which other members it can start, for example by restarting their kubelet.
+	MayStart Reach
+	// WritesSetup is true if it changes files that the node's programs read.
+	WritesSetup bool
 	// ReadsMemberFiles is true if the action reads the files of a member that was stopped for this purpose.
 	ReadsMemberFiles bool
 	// Empties is the path that the action moves a directory away from. Fills is the path that it

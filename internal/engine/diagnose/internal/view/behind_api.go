@@ -20,7 +20,7 @@ func servingBehindAPI(v Cluster) map[string]bool {
 			continue
 		}
 		behind := membersUsedBy(v, a.Host)
-		anyResponded := slices.ContainsFunc(behind, func(m Member) bool { return m.Facts.Live.OK })
+		anyResponded := slices.ContainsFunc(behind, func(m Member) bool { return m.Facts.Live.OK || m.Facts.RunsAstray() })
 		for _, m := range behind {
 			if !anyResponded && m.Reached && !v.IsForeign(m) {
 				out[m.Config.Name] = true

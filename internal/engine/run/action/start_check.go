@@ -1,0 +1,130 @@
+package action
+
+import (
+	"context"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
+	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/startup"
+	"github.com/salvor-project/salvor/internal/repair/setup"
+)
+
+// Reach says which members on its host an action can start as a side effect, unless they are disabled.
+type Reach int
+
+// The values of Reach.
+const (
+	// NoMembers is for an action that starts neither a kubelet nor any other supervisor of etcd.
+	NoMembers Reach = iota
+	// KubeletMembers are those that start with the kubelet: static pods and embedded members.
+	KubeletMembers
+	// AllMembers includes those that systemd or Docker supervises.
+	AllMembers
+)
+
+// CanStart reports whether an action on a member's host can start that member.
+func CanStart(a Action, m cluster.Member, disabled bool) bool {
+	if start, ok := a.(StartMember); ok && start.Member == m.Name {
+		return true
+	}
+	reach := a.Traits().MayStart
+	startsWithKubelet := m.Run.StaticPod != "" || m.Embedded()
+	return !disabled && (reach == AllMembers || reach == KubeletMembers && startsWithKubelet)
+}
+
+// SettingsFor returns the settings with which an action starts a member whose files have those in next.
+func SettingsFor(a Action, next cluster.NextStart) cluster.NextStart {
+	if start, ok := a.(StartMember); ok && (start.InitialCluster != "" || len(start.Clients) > 0) {
+		next.Forced = nil // the member list replaces all bootstrap flags
+	}
+	return next
+}
+
+// checkStart refuses an action that can start a member of this host with settings that would harm the data.
+// The files may have changed since the plan was checked.
+func (env Env) checkStart(ctx context.Context, a Action) error {
+	if _, editsSettings := a.(EditFiles); editsSettings {
+		return nil // it calls checkStartWith once it knows the new files
+	}
+	for _, m := range env.Config.Members {
+		if m.Host != env.Host || !CanStart(a, m, isDisabled(m)) {
+			continue
+		}
+		if _, reloads := a.(RestartUnit); reloads && m.Run.Systemd != "" { // the check must see what the restart will use
+			if err := operate.ReloadUnits(ctx); err != nil {
+				return err
+			}
+		}
+		next, _ := distro.NextStart(ctx, m) // settings that cannot be read are reported by the start itself
+		if err := env.Config.CheckStart(m.Name, SettingsFor(a, next)); err != nil {
+			return i18n.Errorf("this step can start etcd, but %w", err)
+		}
+	}
+	return nil
+}
+
+// checkStartWith is checkStart for writing files. A kubelet acts on a manifest at once, and one in a crash
+// loop starts as soon as its files allow it.
+func (env Env) checkStartWith(ctx context.Context, files []setup.Item) error {
+	for _, m := range env.Config.Members {
+		if m.Host != env.Host {
+			continue
+		}
+		var next cluster.NextStart
+		i := slices.IndexFunc(files, startFileOf(ctx, m))
+		switch {
+		case i >= 0 && m.Run.StaticPod != "":
+			next = startup.NextWithManifest(m, files[i].Data)
+		case i < 0 && !isDisabled(m): // the new files of a unit are checked before it is restarted
+			next, _ = distro.NextStart(ctx, m)
+		}
+		if err := env.Config.CheckStart(m.Name, next); err != nil {
+			return i18n.Errorf("this step can start etcd, but %w", err)
+		}
+	}
+	return nil
+}
+
+// inWritingOrder sorts files so that etcd's own settings are safe before any other file lets it start.
+// Otherwise the last comes first, because a program's definition is listed before the files that it needs.
+func (env Env) inWritingOrder(ctx context.Context, files []setup.Item) []setup.Item {
+	rest := slices.Clone(files)
+	slices.Reverse(rest)
+	var first []setup.Item
+	for _, m := range env.Config.Members {
+		if m.Host != env.Host {
+			continue
+		}
+		if next, _ := distro.NextStart(ctx, m); env.Config.CheckStart(m.Name, next) != nil {
+			isStartFile := startFileOf(ctx, m)
+			first = append(first, slices.DeleteFunc(slices.Clone(rest), func(f setup.Item) bool { return !isStartFile(f) })...)
+			rest = slices.DeleteFunc(rest, isStartFile)
+		}
+	}
+	return append(first, rest...)
+}
+
+// startFileOf returns a test for the files that define a member's start.
+func startFileOf(ctx context.Context, m cluster.Member) func(setup.Item) bool {
+	names := []string{m.Run.StaticPod}
+	if m.Run.StaticPod == "" {
+		s, _ := startup.Read(ctx, m) // an unreadable unit has no known files
+		names = s.Files()
+	}
+	return func(f setup.Item) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return node.Resolve(name) == node.Resolve(f.Name) })
+	}
+}
+
+// isDisabled reports whether nothing but a StartMember can start a member.
+func isDisabled(m cluster.Member) bool {
+	if m.Run.StaticPod == "" {
+		return node.MemberDisabled(m)
+	}
+	enabled, err := exists(m.Run.StaticPod)
+	return err == nil && !enabled
+}

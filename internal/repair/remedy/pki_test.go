@@ -1,0 +1,73 @@
+package remedy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/repair/setup"
+)
+
+func TestRegeneratedPKIIsUndone(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	n.renew()
+	n.work()
+	healthy := n.files()
+	n.generatePKI()
+	r := n.recover(failure{program: "etcd"})
+	if differ := n.changedSince(healthy); len(differ) > 0 || len(r.Steps) != 1 || len(r.Trouble.ReplacedCAs) != 3 {
+		t.Errorf("after %v and %v, these differ: %q; want one step that restores all three CAs and their files", r.Steps, r.Manual, differ)
+	}
+	for _, program := range []string{"etcd", "kubelet", "kube-apiserver", "kube-controller-manager", "kube-scheduler"} {
+		if !slices.Contains(r.Restart, program) {
+			t.Errorf("%s is not restarted", program)
+		}
+	}
+}
+
+// Expired certificates are the usual reason for generating a PKI again.
+func TestEarlierPKIIsRenewed(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	ca := n.File(pkiDir + "ca.crt")
+	n.validity = 400 * day
+	n.generatePKI()
+	trouble := n.trouble(failure{program: "etcd"})
+	trouble.At = trouble.At.Add(100 * day)
+	r := n.apply(trouble)
+	for _, name := range []string{pkiDir + "apiserver.crt", setup.AdminKubeconfig, schedulerConfig} {
+		file := n.File(name)
+		issued, _ := pki.Issued(file.Credential(), ca.Data)
+		if !issued || file.Certificate().NotAfter.Before(trouble.At) || !file.Fits(file) && !file.Fits(n.File(keyOf(name))) {
+			t.Errorf("after %v and %v, %s is not a valid certificate of the earlier CA", r.Steps, r.Manual, name)
+		}
+	}
+}
+
+// Agents of earlier releases recorded only the keys that a program reads.
+func TestPKIIsNotRestoredInPart(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", false)
+	n.Config.Kubernetes.Nodes[0].API = ""
+	n.protect()
+	n.generatePKI()
+	broken := n.files()
+	r := n.recover(failure{program: "etcd"})
+	if changed := n.changedSince(broken); len(changed) > 0 || !strings.Contains(fmt.Sprint(r.Manual), "salvor vault put-back") {
+		t.Errorf("got changes to %q and the advice %v, want only advice to use a backup", changed, r.Manual)
+	}
+}
+
+func TestRotatedCAIsNotReplaced(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	old := n.read(pkiDir + "ca.crt")
+	n.writeCA(pkiDir+"ca.crt", n.File(pkiDir+"ca.crt").Changed)
+	next := n.read(pkiDir + "ca.crt")
+	for _, bundle := range []string{old + next, next + old, next} {
+		n.write(pkiDir+"ca.crt", bundle)
+		if r := n.recover(failure{"kube-apiserver", "x509: something else"}); len(r.Trouble.ReplacedCAs) > 0 || n.read(pkiDir+"ca.crt") != bundle {
+			t.Fatalf("got %v for the replaced CAs %q, want the rotation to be kept", r.Steps, r.Trouble.ReplacedCAs)
+		}
+		n.work()
+	}
+}

@@ -1,0 +1,27 @@
+package workflow
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/rpc"
+)
+
+// checkStarts applies the start check to a plan that was made without a diagnosis, so that it is refused
+// before it has stopped anything. A host that cannot tell now checks each step when it runs.
+func (w *Workflow) checkStarts(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
+	if p.Task.IsIncident() || p.Task == plan.TaskPowerOn { // the hosts of the latter are off, and start etcd when they boot
+		return nil
+	}
+	return p.CheckStarts(func(m cluster.Member) cluster.NextStart {
+		h, err := fleet.Host(m.Host)
+		if err != nil {
+			return cluster.NextStart{}
+		}
+		ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+		defer cancel()
+		answer, _ := h.Probe(ctx, fleet.Config, rpc.ProbeRequest{Member: m.Name, Start: true})
+		return answer.Start.Value
+	})
+}
