@@ -22,11 +22,17 @@ type Approval struct {
 	Yes        bool
 	AcceptLoss string
 	keepPods   bool
+	restoreCA  bool
 }
 
 // AddKeepPods adds --keep-pods, for commands that can restore older data.
 func (a *Approval) AddKeepPods(c *cobra.Command) {
 	c.Flags().BoolVar(&a.keepPods, "keep-pods", false, "stop if running pods are missing from the recovered data; otherwise --accept-loss also accepts their termination")
+}
+
+// AddRestoreCA adds --restore-ca, for commands that can run a repair.
+func (a *Approval) AddRestoreCA(c *cobra.Command) {
+	c.Flags().BoolVar(&a.restoreCA, "restore-ca", false, "with --yes, also approve a repair that brings back a CA that was replaced")
 }
 
 // AddFlags adds --yes and --accept-loss.
@@ -89,16 +95,23 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	if why := p.WhyPodsUnknown(); approval.keepPods && !why.IsZero() {
 		return "", i18n.WithHint(console.ErrDeclined, "whether the plan terminates running pods is unknown (%s); to accept that, omit --keep-pods", why)
 	}
-	if approval.acceptsLoss(p.Loss) {
+	if p.RestoresCA() {
+		accepted += ", the earlier CA"
+	}
+	lacksCAFlag := p.RestoresCA() && !approval.restoreCA
+	if approval.acceptsLoss(p.Loss) && !lacksCAFlag {
 		return "accepted by flag: " + accepted, nil
 	}
 	if prompt := jobs.PromptOf(ctx); prompt != nil {
 		return "accepted in the web console: " + accepted, confirmInBrowser(ctx, prompt, p)
 	}
 	if !ui.Interactive() || approval.Preapproved() {
+		if p.RestoresCA() {
+			return "", i18n.WithHint(console.ErrDeclined, "the plan brings back a CA that was replaced: to run it without a prompt, pass --yes --restore-ca")
+		}
 		return "", i18n.WithHint(console.ErrDeclined, "%s", approvalHint(p.Loss))
 	}
-	for _, c := range confirmations(p.Loss) {
+	for _, c := range confirmations(p) {
 		if err := ui.Confirm(ctx, c.want, c.question); err != nil {
 			return "", err
 		}
@@ -112,11 +125,14 @@ type confirmation struct {
 	question i18n.Text
 }
 
-// confirmations returns what the operator must confirm to accept a loss.
-func confirmations(l selection.Loss) []confirmation {
-	want, question := lossPrompt(l)
+// confirmations returns what the operator must confirm to run a plan.
+func confirmations(p plan.Plan) []confirmation {
+	want, question := lossPrompt(p.Loss)
 	all := []confirmation{{want, question}}
-	if pods := len(l.UnknownPods); pods > 0 {
+	if p.RestoresCA() {
+		all = append(all, confirmation{"restore-ca", i18n.New("ask.type-ca", "Everything that the current CA has issued will stop working. To accept, type restore-ca: ")})
+	}
+	if pods := len(p.Loss.UnknownPods); pods > 0 {
 		all = append(all, confirmation{"end", i18n.New("ask.type-pods",
 			"Kubelets will terminate %d running {pod|pods} that {is|are} not in this data, and delete {its|their} emptyDirs. To accept, type end: ", pods)})
 	}

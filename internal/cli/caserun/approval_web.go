@@ -11,7 +11,7 @@ import (
 
 // confirmInBrowser asks the terminal's questions through the web console that started this process.
 func confirmInBrowser(ctx context.Context, prompt *jobs.Prompt, p plan.Plan) error {
-	proposal, all := jobs.Proposal{Plan: p}, confirmations(p.Loss)
+	proposal, all := jobs.Proposal{Plan: p}, confirmations(p)
 	for _, c := range all {
 		proposal.Questions = append(proposal.Questions, c.question)
 	}

@@ -28,6 +28,7 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 	}
 	approval.AddFlags(c)
 	approval.AddKeepPods(c)
+	approval.AddRestoreCA(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := approval.Begin(sess.UI); err != nil {
 			return err

@@ -48,6 +48,7 @@ until you resume them. See "salvor workloads quarantine --help".`,
 	}
 	approval.AddFlags(c)
 	approval.AddKeepPods(c)
+	approval.AddRestoreCA(c)
 	observe.AddFlags(c)
 	from.addFlags(c)
 	flags.AddPostRestore(sess, c)
