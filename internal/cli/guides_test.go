@@ -87,17 +87,7 @@ func TestIntegrationGuideLostQuorum(t *testing.T) {
 }
 
 func TestIntegrationGuideExpiredCertificates(t *testing.T) {
-	s := newFixture(t, "certs-expired")
-	check(t, s.cluster.KillAll())
-	s.putCAKeyOnDisk()
-	check(t, s.cluster.Launch())
-	for _, m := range s.cluster.Config().Members {
-		(&vaultFixture{fixture: s}).eventually(func() error {
-			_, err := pki.Served(t.Context(), m.PeerURLs[0], "peer")
-			return err
-		})
-	}
-	s.guideShell().Run(t, "certificates-expired")
+	newRenewableFixture(t).guideShell().Run(t, "certificates-expired")
 }
 
 // putCAKeyOnDisk signs all certificates again with a new CA key, and stores it as kubeadm does. The demo

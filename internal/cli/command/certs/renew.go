@@ -45,20 +45,22 @@ servers one at a time if they have a quorum, and otherwise all at once.`,
 		if err != nil {
 			return exit.Usagef("--within: %w", err)
 		}
-		return sess.WithFleet(func(fleet *rpc.Fleet) error { return Renew(c.Context(), sess, fleet, "", d, approval) })
+		return sess.WithFleet(func(fleet *rpc.Fleet) error {
+			_, err := Renew(c.Context(), sess, fleet, "", d, caserun.Approver(sess.UI, sess.UI.Err, approval))
+			return err
+		})
 	}
 	return c
 }
 
 // Renew runs a renewal as a case. name is set if a recovery has opened the case.
-func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name string, within time.Duration, approval caserun.Approval) error {
-	_, err := caserun.Run(ctx, sess, fleet, workflow.Case{
+func Renew(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, name string, within time.Duration, approve workflow.Approver) (workflow.Result, error) {
+	return caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name: name,
 		Plan: func(ctx context.Context, name string) (plan.Plan, error) {
 			sess.Workflow().AddWorkers(ctx, fleet, name)
 			return certificates.PlanRenewal(ctx, sess.Workflow(), fleet, within, "", name)
 		},
-		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),
+		Approve: approve,
 	})
-	return err
 }

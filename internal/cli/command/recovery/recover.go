@@ -120,14 +120,32 @@ func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, a
 	if !errors.As(err, &refused) {
 		return errors.Join(show(report.Diagnosis), caserun.ShowResult(sess.UI, result), err)
 	}
-	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
-	interactive := sess.UI.Interactive() && !approval.Preapproved() && sess.UI.Format == "text"
-	if interactive && refused.Diagnosis.Scenario == diagnose.CertsExpired && errors.Is(err, plan.ErrRefused) {
-		if writeErr := show(report.Diagnosis); writeErr != nil {
-			return errors.Join(err, writeErr)
+	canAsk := sess.UI.Interactive() && sess.UI.Format == "text"
+	if renewsInstead(err, refused.Diagnosis, r.Source, approval, canAsk) {
+		renewal, renewErr := certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, r.Approve)
+		if renewal.CaseDir.Dir != "" { // the renewal has started to run
+			return renewErr
 		}
-		return certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, approval)
+		if !errors.Is(renewErr, certificates.ErrNoneDue) { // that would exit with 0, although nothing is repaired
+			sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis))
+			return errors.Join(renewErr, show(report.Diagnosis))
+		}
 	}
+	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
 	err = explainNoPlan(sess, err, r.Source)
 	return errors.Join(err, show(diagnosisAbove(err)))
+}
+
+// renewsInstead reports whether a recovery that was refused because of expired certificates continues
+// with their renewal.
+func renewsInstead(refusal error, d diagnose.Diagnosis, source cluster.Source, approval caserun.Approval, canAsk bool) bool {
+	if d.Scenario != diagnose.CertsExpired || !errors.Is(refusal, plan.ErrRefused) {
+		return false
+	}
+	if !approval.Preapproved() {
+		return canAsk
+	}
+	// A script takes exit code 0 to mean that the cluster is recovered, from the source that it named.
+	// A renewal restores no data and changes no address.
+	return source == cluster.Source{} && d.Level.Data == diagnose.D0 && len(d.Moves) == 0
 }
