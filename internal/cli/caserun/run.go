@@ -112,7 +112,7 @@ func ShowVerdict(ui *console.UI, directory casefile.Directory, v casefile.Verdic
 	if ui.Verbose {
 		ui.Printf("\n")
 	}
-	return cmp.Or(report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Headline, directory.Path("report.md")))
+	return cmp.Or(report.Verdict(ui.Out, v, ui.Style()), ui.Printf("\n%s\n  %s\n", doc.Conclusion, directory.Path("report.md")))
 }
 
 // ShowRenewalFollowUp prints how to get the new kubeconfig, and how to deliver certificates to

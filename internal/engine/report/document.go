@@ -23,6 +23,8 @@ type Document struct {
 	Outcome  Outcome `json:"outcome"`
 	Title    string  `json:"title"`
 	Headline string  `json:"headline"`
+	// Conclusion is the headline for use without the sections, so it does not refer to them.
+	Conclusion string `json:"-"`
 	// RolledBackBy names the case that later rolled back this one. Outcome stays what it was before.
 	RolledBackBy string `json:"rolledBackBy,omitempty"`
 	// Level and Scenario are empty while there is no diagnosis.
@@ -113,7 +115,7 @@ func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
 	}
 	d.RolledBackBy, t.rolledBackAt = finishedRollback(c, followUps)
 	t.doc = &d
-	d.Title, d.Headline = t.title(), t.headline()
+	d.Title, d.Headline, d.Conclusion = t.title(), t.headline(t.withLossBelow), t.headline(t.withLoss)
 	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}
 	for i, s := range append(main, t.findingsSection(), t.decisionSection(), t.editsSection(), t.runsSection(), t.verificationSection(), t.timesSection()) {
 		if len(s.Blocks) > 0 {

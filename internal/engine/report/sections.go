@@ -60,7 +60,8 @@ func (t builder) title() string {
 }
 
 // headline describes the outcome, including any data loss, omitted objects or resumed runs.
-func (t builder) headline() string {
+// addLoss appends the sentence about a loss.
+func (t builder) headline(addLoss func(string) string) string {
 	o := t.o
 	text := o.text(t.outcome.Text())
 	switch {
@@ -76,16 +77,28 @@ func (t builder) headline() string {
 	case t.outcome.partial() && !t.c.Plan.Task.Resumable(),
 		t.outcome == OutcomeStopped && !t.c.Plan.Task.Traits().BeforeResume.IsZero():
 		text = o.sayf("Stopped before all steps were done.")
-	case !t.outcome.completed() || t.c.Plan.Loss.NoneKnown():
-	case t.c.Plan.Loss.Revisions.OK:
-		text = o.sayf("%s Acknowledged writes were lost; see below.", text)
-	default:
-		text = o.sayf("%s The amount of data lost is unknown; see below.", text)
+	case t.outcome.completed() && !t.c.Plan.Loss.NoneKnown():
+		text = addLoss(text)
 	}
 	if n := len(t.runs); n > 1 {
 		text = o.sayf("%s It took %d runs.", text, n)
 	}
 	return text
+}
+
+func (t builder) withLoss(text string) string {
+	if t.c.Plan.Loss.Revisions.OK {
+		return t.o.sayf("%s Acknowledged writes were lost.", text)
+	}
+	return t.o.sayf("%s The amount of data lost is unknown.", text)
+}
+
+// withLossBelow is like withLoss, and refers to the report's section on the loss.
+func (t builder) withLossBelow(text string) string {
+	if t.c.Plan.Loss.Revisions.OK {
+		return t.o.sayf("%s Acknowledged writes were lost; see below.", text)
+	}
+	return t.o.sayf("%s The amount of data lost is unknown; see below.", text)
 }
 
 // findingsSection describes what the observation found.

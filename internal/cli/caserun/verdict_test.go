@@ -1,0 +1,34 @@
+package caserun
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// TestVerdictStatesTheLoss checks that the terminal does not refer to a section that only the report has.
+func TestVerdictStatesTheLoss(t *testing.T) {
+	for want, loss := range map[string]selection.Loss{
+		"Recovered and verified.":                                     {Revisions: cluster.Is(int64(0)), Proven: true},
+		"Recovered and verified. Acknowledged writes were lost.":      {Revisions: cluster.Is(int64(7))},
+		"Recovered and verified. The amount of data lost is unknown.": {},
+	} {
+		dir, verdict := casefile.Directory{Dir: t.TempDir()}, casefile.Verdict{Passed: true}
+		journal := `{"seq":1,"event":"` + string(casefile.EventBegan) + `"}` + "\n"
+		var out strings.Builder
+		if err := errors.Join(dir.Write(casefile.PlanFile, plan.Plan{Loss: loss}), dir.Write(casefile.VerdictFile, verdict),
+			dir.WriteBytes(casefile.JournalFile, []byte(journal)),
+			ShowVerdict(&console.UI{Out: &out, Lang: "en", Format: "text"}, dir, verdict)); err != nil {
+			t.Fatal(err)
+		}
+		if want += "\n  " + dir.Path("report.md") + "\n"; !strings.HasSuffix(out.String(), want) {
+			t.Errorf("got %q, want it to end in %q", out.String(), want)
+		}
+	}
+}
