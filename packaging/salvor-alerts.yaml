@@ -71,7 +71,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The shipped log on {{ $labels.target }} is lagging. Run salvor vault status."
-          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/guides/point-in-time-recovery.md"
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/reference/wal-shipping.md#monitor-wal-shipping"
       # Only the agent that ships the log reads it back, so the others still report "current".
       - alert: SalvorLogNotReplayable
         expr: max by (job, target) (salvor_log_state{state=~"gap|unreadable"}) == 1
@@ -79,7 +79,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The shipped log on {{ $labels.target }} cannot be replayed on any backup. Run salvor vault status."
-          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/guides/point-in-time-recovery.md"
+          runbook_url: "https://github.com/salvor-project/salvor/blob/main/docs/reference/wal-shipping.md#monitor-wal-shipping"
       - alert: SalvorCertificateEnds
         expr: min by (job, host, path) (salvor_certificate_not_after_seconds{use!="ca"}) - time() < 30 * 86400
         for: 1h
