@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"regexp"
 	"slices"
@@ -60,6 +61,36 @@ func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 		for _, imported := range imports {
 			if !slices.Contains(pure, imported) {
 				t.Errorf("%s imports %s, which can do I/O", pkg, imported)
+			}
+		}
+	}
+}
+
+// TestHeavyLibrariesStayOut keeps the libraries that take longest to compile and link out of packages
+// that do not need them, and out of those packages' tests.
+func TestHeavyLibrariesStayOut(t *testing.T) {
+	const (
+		etcdServer      = "go.etcd.io/etcd/server/"
+		embeddedEtcd    = "go.etcd.io/etcd/server/v3/embed"
+		kubernetesTypes = "k8s.io/api/"
+		allAPIVersions  = module + "internal/kube/api"
+	)
+	for _, rule := range []struct{ packages, without []string }{
+		{[]string{"./base/...", "./engine/diagnose/...", "./config", "./vault"}, []string{etcdServer, kubernetesTypes}},
+		{[]string{"./engine/plan", "./engine/needs", "./engine/casefile", "./engine/report"}, []string{embeddedEtcd}},
+		{[]string{"./kube/edit", "./host/distro", "./vault/bundle"}, []string{etcdServer, allAPIVersions}},
+	} {
+		list := exec.Command("go", append([]string{"list", "-test", "-deps", "-f", "{{range .Imports}}{{$.ImportPath}} imports {{.}}\n{{end}}"}, rule.packages...)...)
+		list.Stderr = os.Stderr
+		out, err := list.Output()
+		if err != nil {
+			t.Fatalf("list the dependencies of %s: %v", rule.packages, err)
+		}
+		for line := range strings.Lines(string(out)) {
+			for _, library := range rule.without {
+				if strings.HasPrefix(line, module) && strings.Contains(line, " imports "+library) {
+					t.Errorf("%s must not depend on %s, but %s", rule.packages, library, strings.TrimSpace(line))
+				}
 			}
 		}
 	}

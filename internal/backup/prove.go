@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
@@ -161,7 +162,7 @@ func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
 func (t *testRestore) checkSnapshot(ctx context.Context, image string) error {
 	t.options.Say("checking the snapshot and starting etcd on it")
 	part, _ := t.entry.Manifest.Part(SnapshotPart)
-	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, SHA256: part.Plain.SHA256, Scratch: t.scratch.dir, ForRestore: true, Disposable: true,
+	r, err := datadir.Check(ctx, image, datadir.CheckOptions{Level: datadir.L4, Boot: boot.HashKV, SHA256: part.Plain.SHA256, Scratch: t.scratch.dir, ForRestore: true, Disposable: true,
 		Decode: func(key, value []byte) (bool, error) {
 			o, err := kube.Decode(string(key), value)
 			return o.Encoding == kube.Encrypted, err

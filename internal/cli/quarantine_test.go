@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
@@ -49,7 +50,7 @@ func restoredInQuarantine(t *testing.T) (apiFixture, quarantine.Proposal) {
 	check(t, err)
 	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
 	for _, e := range p.Edits {
-		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: e.ApplyToStored})
+		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: api.StoredEdit(e).Apply})
 	}
 	built, err := datadir.BuildMember(t.Context(), b, nil)
 	check(t, err)

@@ -22,7 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
@@ -96,7 +96,7 @@ func (p *controlPlane) startEtcd(ctx context.Context) (err error) {
 	if p.FromObjects {
 		return p.loadObjects(ctx)
 	}
-	p.etcdURL, err = datadir.ServeCopy(ctx, p.Member())
+	p.etcdURL, err = boot.ServeCopy(ctx, p.Member())
 	return err
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/dump"
 )
@@ -27,7 +27,7 @@ func (p *controlPlane) loadObjects(ctx context.Context) error {
 	}
 	defer f.Close()
 	var put func(key string, value []byte)
-	if p.etcdURL, put, err = datadir.ServeEmpty(ctx, p.Member()); err != nil {
+	if p.etcdURL, put, err = boot.ServeEmpty(ctx, p.Member()); err != nil {
 		return err
 	}
 	p.loaded = map[string]int{}

@@ -69,7 +69,7 @@ func ParseDeletion(text string) (string, error) {
 	}
 	for _, plural := range []string{resource, resource + "s", resource + "es"} {
 		for _, g := range []string{group, "networking.k8s.io", "apiextensions.k8s.io"} { // these two groups may be omitted
-			if r, ok := api.ByPath(api.Path(g, plural)); ok && (r.Kind != "" || g == group) { // only built-in resources have a Kind
+			if r, ok := api.ByPath(kube.ResourcePath(g, plural)); ok && (r.Kind != "" || g == group) { // only built-in resources have a Kind
 				if r.Kind != "" && r.Namespaced != (len(parts) == 4) {
 					return "", i18n.Errorf("invalid deletion %q: expected delete/%s/%s", text, r.Name, map[bool]string{true: "NAMESPACE/NAME", false: "NAME"}[r.Namespaced])
 				}

@@ -1,6 +1,7 @@
 package diagnose_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -9,15 +10,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
-	"github.com/salvor-project/salvor/internal/kube/client"
 )
+
+// statusError stands for client.StatusError, whose package would link Kubernetes' types into these tests.
+type statusError struct {
+	status          int
+	reason, message string
+}
+
+func (e statusError) Error() string { return fmt.Sprintf("status %d: %s", e.status, e.message) }
+
+func (e statusError) Answered() (status int, reason string) { return e.status, e.reason }
 
 // Overload is reported only for current rejections by a responding API server's concurrency limit.
 // Other 429 responses belong to other findings.
 func TestAPIServerOverload(t *testing.T) {
 	answered := func(status int, reason, why string) func(*stories.World) {
 		return func(w *stories.World) {
-			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("%v", &client.StatusError{Code: status, Reason: reason, Message: why})
+			w.Objects("m2").Nodes = cluster.Unknown[[]cluster.NodeState]("%v", statusError{status, reason, why})
 		}
 	}
 	for name, c := range map[string]struct {

@@ -73,6 +73,9 @@ type CheckOptions struct {
 	Scratch string
 	// Disposable lets L4 use up the snapshot file instead of copying it. It must be in Scratch.
 	Disposable bool
+	// Boot starts etcd on L4's copy and returns its HashKV at revision, or a *BootError. L4 requires
+	// it: pass boot.HashKV.
+	Boot func(ctx context.Context, member RestoreMember, peer string, revision int64) (KVHash, error)
 }
 
 // LevelState is the outcome of one level of a check.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 )
 
 // failedLevels returns the names of the levels that failed.
@@ -27,7 +28,7 @@ func failedLevels(r datadir.CheckReport) string {
 func check(t *testing.T, path string, level datadir.Level) datadir.CheckReport {
 	t.Helper()
 	return must(datadir.Check(t.Context(), path, datadir.CheckOptions{
-		Level: level, Scratch: t.TempDir(),
+		Level: level, Boot: boot.HashKV, Scratch: t.TempDir(),
 		Decode: func(key, value []byte) (bool, error) {
 			if strings.HasPrefix(string(key), "/registry/") && (len(value) == 0 || value[0] < '0' || value[0] > '9') {
 				return false, errors.New(string(key) + " holds no number")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 )
 
 // setValue changes one value in a db, as bit rot would, leaving all pages valid.
@@ -32,7 +33,7 @@ func (c crashed) withValue(t *testing.T, bucket, key, value string) string {
 
 func checkCopy(t *testing.T, path string, level datadir.Level, forRestore bool) datadir.CheckReport {
 	t.Helper()
-	return must(datadir.Check(t.Context(), path, datadir.CheckOptions{Level: level, SkipHashCheck: true, ForRestore: forRestore, Scratch: t.TempDir()}))(t)
+	return must(datadir.Check(t.Context(), path, datadir.CheckOptions{Level: level, Boot: boot.HashKV, SkipHashCheck: true, ForRestore: forRestore, Scratch: t.TempDir()}))(t)
 }
 
 const badMark = "\x00\x00\x00\x00\x00\x00\x00\x05x\x00\x00\x00\x00\x00\x00\x00\x00"

@@ -15,6 +15,8 @@ import (
 	policyv1beta1 "k8s.io/api/policy/v1beta1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // TestBuiltinResources compares the table of stored resources with Kubernetes' published discovery
@@ -32,7 +34,7 @@ func TestBuiltinResources(t *testing.T) {
 					continue
 				}
 				n++
-				got, ok := ByPath(Path(g.Name, r.Resource))
+				got, ok := ByPath(kube.ResourcePath(g.Name, r.Resource))
 				if !ok || got.Name != r.Resource || got.Kind != r.ResponseKind.Kind || got.Namespaced != (r.Scope == "Namespaced") || got.Group != g.Name && g.Name != "events.k8s.io" {
 					t.Errorf("%s of %s is %+v, %v", r.Resource, g.Name, got, ok)
 				}

@@ -78,7 +78,7 @@ func Describe(ctx context.Context, get getter) ([]byte, error) {
 
 // servedByKubernetes reports whether an API group is part of Kubernetes itself.
 func servedByKubernetes(group string) bool {
-	return !strings.Contains(group, ".") || isBuiltinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
+	return !strings.Contains(group, ".") || kube.IsBuiltinGroup(group) || group == "apiextensions.k8s.io" || group == "apiregistration.k8s.io"
 }
 
 // window is the zstd window size. The documents have much in common, so it spans several of them.

@@ -25,6 +25,14 @@ func mustOpen(t *testing.T, path, url string) *Client {
 	return c
 }
 
+func TestOnlyA429WithoutAStatusMeansOverload(t *testing.T) {
+	for reason, want := range map[string]cluster.Reason{"": cluster.ReasonTooMany, "TooManyRequests": ""} {
+		if got := cluster.ReasonOf(&StatusError{Code: http.StatusTooManyRequests, Reason: reason}); got != want {
+			t.Errorf("429 with the reason %q: got %q, want %q", reason, got, want)
+		}
+	}
+}
+
 func TestFailuresAreClassifiedAndNotRetried(t *testing.T) {
 	var asked atomic.Int32
 	path, closes := apiServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {

@@ -44,7 +44,7 @@ func (r resource) record(item json.RawMessage) (Record, error) {
 	for line := range bytes.SplitSeq(item[1:], []byte("\n")) { // JSON has line breaks only between tokens
 		object = append(object, line...)
 	}
-	key := kube.ObjectKey{Resource: api.Path(r.group, r.plural), Namespace: head.Metadata.Namespace, Name: head.Metadata.Name}
+	key := kube.ObjectKey{Resource: kube.ResourcePath(r.group, r.plural), Namespace: head.Metadata.Namespace, Name: head.Metadata.Name}
 	return Record{key.String(), parseRevision(head.Metadata.ResourceVersion), object, head.Metadata.UID}, nil
 }
 

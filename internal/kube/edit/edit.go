@@ -5,7 +5,6 @@ package edit
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
 // Ref identifies an object.
@@ -38,7 +36,7 @@ func (r Ref) String() string {
 
 // Key returns the object's key in etcd.
 func (r Ref) Key() string {
-	return kube.ObjectKey{Resource: api.Path(r.Group, r.Resource), Namespace: r.Namespace, Name: r.Name}.String()
+	return kube.ObjectKey{Resource: kube.ResourcePath(r.Group, r.Resource), Namespace: r.Namespace, Name: r.Name}.String()
 }
 
 // Collection returns the API path at which such objects are created.
@@ -143,24 +141,4 @@ func WithoutServerFields(o Object) Object {
 		set(out, []string{"metadata", name}, nil)
 	}
 	return out
-}
-
-// ApplyToStored applies the edit to a value stored in etcd and returns the new value. A nil value
-// means that the object does not exist, and a change does not recreate it. The result is JSON,
-// which API servers accept wherever they store protobuf.
-func (e Edit) ApplyToStored(value []byte) ([]byte, error) {
-	switch {
-	case e.Op == Add:
-		return json.Marshal(e.Body)
-	case e.Op == Park || value == nil:
-		return nil, nil
-	}
-	o, err := api.DecodeLossless(value)
-	if err != nil {
-		return nil, i18n.Errorf("edit %s: %w", e.Object, err)
-	}
-	if changed, _ := e.Apply(o); !changed {
-		return value, nil
-	}
-	return json.Marshal(o)
 }

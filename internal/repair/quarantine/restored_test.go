@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -95,7 +96,7 @@ func (s store) apply(t *testing.T, edits []edit.Edit) {
 	t.Helper()
 	for _, e := range edits {
 		key := e.Object.Key()
-		value, err := e.ApplyToStored(s[key])
+		value, err := api.StoredEdit(e).Apply(s[key])
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
@@ -89,7 +90,7 @@ func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
 	}
 	err := datadir.EachLive(ctx, db, func(key, value []byte) error {
 		if e, ok := edits[string(key)]; ok {
-			if _, err := e.ApplyToStored(value); err != nil {
+			if _, err := api.StoredEdit(e).Apply(value); err != nil {
 				failed[e.Object], p.Warnings = true, append(p.Warnings, i18n.New("quarantine.not-held", "Not suspended: %s.", err))
 			}
 		}

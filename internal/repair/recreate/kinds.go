@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
@@ -34,7 +35,7 @@ func (k KindName) plurals() []string {
 func (k KindName) Builtin() (api.Resource, bool) {
 	for _, plural := range k.plurals() {
 		for _, group := range []string{"", "networking.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io"} { // the others do not affect the path
-			if r, _ := api.ByPath(api.Path(group, plural)); r.Kind != "" && k.Matches(Ref{Group: r.Group, Resource: r.Name, Kind: r.Kind}) {
+			if r, _ := api.ByPath(kube.ResourcePath(group, plural)); r.Kind != "" && k.Matches(Ref{Group: r.Group, Resource: r.Name, Kind: r.Kind}) {
 				return r, true
 			}
 		}

@@ -38,7 +38,7 @@ func (r Ref) String() string {
 // Custom reports whether r is a custom resource. The group alone does not show this: volume
 // snapshots and gateways are custom resources under k8s.io.
 func (r Ref) Custom() bool {
-	known, _ := api.ByPath(api.Path(r.Group, r.Resource))
+	known, _ := api.ByPath(kube.ResourcePath(r.Group, r.Resource))
 	return strings.Contains(r.Group, ".") && (known.Kind == "" || known.Group != r.Group)
 }
 

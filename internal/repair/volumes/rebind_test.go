@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
@@ -65,7 +66,7 @@ func TestRebindMovesTheClaimAndNeverEndangersADisk(t *testing.T) {
 	}
 	for i, e := range edits {
 		key := e.Object.Key()
-		value, err := e.ApplyToStored([]byte(all[key]))
+		value, err := api.StoredEdit(e).Apply([]byte(all[key]))
 		if err != nil {
 			t.Fatal(err)
 		}

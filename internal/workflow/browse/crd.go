@@ -12,7 +12,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/table"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -47,14 +46,14 @@ type crdVersion struct {
 func loadCRDs(ctx context.Context, s *objects.Source, unserved map[string]bool) ([]crd, error) {
 	var all []crd
 	known := map[string]bool{}
-	err := s.Each(ctx, kube.Root+api.Path("apiextensions.k8s.io", "customresourcedefinitions")+"/", func(o objects.Object) error {
+	err := s.Each(ctx, kube.Root+kube.ResourcePath("apiextensions.k8s.io", "customresourcedefinitions")+"/", func(o objects.Object) error {
 		b, err := o.JSON()
 		if err != nil {
 			return nil // an unreadable CRD is only listed by name
 		}
 		if d, err := parseCRD(b); err == nil && len(d.versions) > 0 {
 			all = append(all, d)
-			known[api.Path(d.group, d.names.Plural)] = true
+			known[kube.ResourcePath(d.group, d.names.Plural)] = true
 		}
 		return nil
 	})

@@ -56,7 +56,7 @@ func inferDiscovery(s *objects.Source, minor int, stored map[string]bool) ([]api
 // registeredVersions returns the versions of each group, with the preferred one first. An API server
 // stores an APIService named VERSION.GROUP for each one that it serves.
 func registeredVersions(s *objects.Source) map[string][]string {
-	prefix, all := kube.Root+api.Path("apiregistration.k8s.io", "apiservices")+"/", map[string][]string{"apiregistration.k8s.io": {"v1"}}
+	prefix, all := kube.Root+kube.ResourcePath("apiregistration.k8s.io", "apiservices")+"/", map[string][]string{"apiregistration.k8s.io": {"v1"}}
 	s.Keys(prefix, func(key []byte) bool {
 		version, group, _ := strings.Cut(string(key[len(prefix):]), ".")
 		all[group] = append(all[group], version)
@@ -98,7 +98,7 @@ func dropUnusedPrereleases(g apidiscoveryv2.APIGroupDiscovery, stored map[string
 				stable[r.Resource] = true
 				return false
 			}
-			return stable[r.Resource] || !stored[api.Path(g.Name, r.Resource)]
+			return stable[r.Resource] || !stored[kube.ResourcePath(g.Name, r.Resource)]
 		})
 	}
 }

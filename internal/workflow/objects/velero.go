@@ -15,7 +15,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
-	"github.com/salvor-project/salvor/internal/kube/api"
 )
 
 // openVelero reads the tarball of a Velero backup, which has a JSON file for each object below
@@ -104,7 +103,7 @@ func veleroKey(name string) (key string, rank int, ok bool) {
 		}
 		rest = rest[1:]
 	}
-	p := kube.ObjectKey{Resource: api.Path(group, resource)}
+	p := kube.ObjectKey{Resource: kube.ResourcePath(group, resource)}
 	switch {
 	case len(rest) == 2 && rest[0] == "cluster":
 	case len(rest) == 3 && rest[0] == "namespaces":

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -137,7 +138,7 @@ func startEtcd(dir string, quotaMiB int64) (*embed.Etcd, error) {
 
 func checkTask(level datadir.Level) func(context.Context, []string) (string, error) {
 	return func(ctx context.Context, a []string) (string, error) {
-		r, err := datadir.Check(ctx, a[0], datadir.CheckOptions{Level: level, Scratch: filepath.Dir(a[0]), Decode: decode})
+		r, err := datadir.Check(ctx, a[0], datadir.CheckOptions{Level: level, Boot: boot.HashKV, Scratch: filepath.Dir(a[0]), Decode: decode})
 		if err == nil && !r.Passed {
 			err = fmt.Errorf("check failed: %+v", r.Levels)
 		}

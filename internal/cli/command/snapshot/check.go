@@ -12,12 +12,13 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 func checkCommand(sess *session.Session) *cobra.Command {
-	o := datadir.CheckOptions{Decode: decodeObject}
+	o := datadir.CheckOptions{Decode: decodeObject, Boot: boot.HashKV}
 	var level, tokenFile string
 	c := &cobra.Command{
 		Use:   "check PATH",

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -156,7 +157,7 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	}
 	var edits []datadir.Edit
 	for _, e := range a.Edits {
-		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: e.ApplyToStored})
+		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: api.StoredEdit(e).Apply})
 	}
 	b, err := a.write(ctx, datadir.Build{
 		Image: a.Image, Dir: a.Dir, WALDir: a.WALDir, Name: a.Name, PeerURLs: a.PeerURLs,

@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -59,7 +60,7 @@ func (a BuildMember) registrationEdits(cfg cluster.Config) []datadir.Edit {
 	edits := []datadir.Edit{{Key: embedder.APIAddressesKey(), Value: func([]byte) ([]byte, error) { return nil, nil }}}
 	for _, name := range a.Reregister {
 		e := embedder.ForgetNodePassword(name)
-		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: e.ApplyToStored})
+		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: api.StoredEdit(e).Apply})
 	}
 	for _, m := range cfg.Members {
 		n, _ := cfg.Node(m.Host)
@@ -70,7 +71,7 @@ func (a BuildMember) registrationEdits(cfg cluster.Config) []datadir.Edit {
 			}
 		}
 		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: func(old []byte) ([]byte, error) {
-			if edited, err := e.ApplyToStored(old); err == nil {
+			if edited, err := api.StoredEdit(e).Apply(old); err == nil {
 				return edited, nil
 			}
 			return old, nil // a Node of a newer version must not prevent the recovery
