@@ -25,7 +25,7 @@ func Is[T any](v T) Known[T] { return Known[T]{Value: v, OK: true} }
 // Unknown returns a fact that could not be read. The format gives the cause as a short phrase, such
 // as "connection refused". An error among the arguments sets the Reason.
 func Unknown[T any](format string, args ...any) Known[T] {
-	k := Known[T]{}.withWhy(i18n.Textf(format, args...))
+	k := unknown[T](i18n.Textf(format, args...), "")
 	for _, a := range args {
 		if err, is := a.(error); is && k.Reason == "" {
 			k.Reason = ReasonOf(err)
@@ -37,7 +37,7 @@ func Unknown[T any](format string, args ...any) Known[T] {
 // From converts a (value, error) pair to a fact.
 func From[T any](v T, err error) Known[T] {
 	if err != nil {
-		return Known[T]{Reason: ReasonOf(err)}.withWhy(i18n.ErrorText(err))
+		return unknown[T](i18n.ErrorText(err), ReasonOf(err))
 	}
 	return Is(v)
 }
@@ -52,7 +52,10 @@ func UnknownLike[T, U any](k Known[U]) Known[T] {
 	return Known[T]{Why: k.Why, WhyText: k.WhyText, Reason: k.Reason}
 }
 
-func (k Known[T]) withWhy(why i18n.Text) Known[T] {
+// unknown is not a method, because Go compiles each method of Known again for every T in Facts, in
+// every package that uses Facts.
+func unknown[T any](why i18n.Text, reason Reason) Known[T] {
+	k := Known[T]{Reason: reason}
 	k.Why, k.WhyText = i18n.Record(why)
 	return k
 }
