@@ -25,8 +25,9 @@ CPUS         := $(shell getconf _NPROCESSORS_ONLN)
 test:             TEST_FLAGS ?= -p $(shell expr $(CPUS) + 2) -parallel 3
 test-integration: TEST_FLAGS ?= -p $(shell expr $(CPUS) + 1) -parallel 4
 # The slowest packages start first.
-SLOW_PKGS    := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/observe/local ./internal/engine/run/action
-PKGS         ?= $(SLOW_PKGS) ./...
+SLOW_PKGS             := ./internal/cli ./internal/etcd/datadir ./internal/engine/diagnose ./internal/vault
+SLOW_INTEGRATION_PKGS := ./internal/cli ./test/e2e ./test/failures ./internal/etcd/datadir ./internal/engine/observe ./internal/engine/observe/local ./internal/engine/run/action
+PKGS         ?= ./...
 FUZZTIME     ?= 20s
 DEMO_FLAGS   ?=
 # -sample 0 tries every mutation. -base REF sets the commit to compare with.
@@ -77,23 +78,28 @@ else
 GO_TEST = $(GO) test $(GO_TEST_FLAGS)
 endif
 
-.PHONY: test
-test: ## Run the tests that need only Go (PKGS=./internal/engine/plan selects packages)
-	$(GO) run ./test/setup
-	$(GO_TEST) -skip '^TestIntegration' $(PKGS)
+# Linking a test binary takes seconds, so each suite gets only the packages that have tests for it.
+# test_pkgs lists the packages with a test whose declaration passes grep with the given arguments.
+test_pkgs = $(patsubst %/,%,$(sort $(dir $(shell grep -rE --include='*_test.go' --exclude-dir=tools --exclude-dir=testdata --exclude-dir='.?*' \
+  '^func (Test|Fuzz|Example)' . | grep $(1) | cut -d: -f1))))
+UNIT_PKGS        = $(SLOW_PKGS) $(call test_pkgs,-v -e ':func TestIntegration' -e ' \*testing\.M')
+INTEGRATION_PKGS = $(filter-out $(SKIP_PKGS),$(SLOW_INTEGRATION_PKGS) $(call test_pkgs,':func TestIntegration'))
 
-INTEGRATION_PKGS = $(SLOW_PKGS) $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestIntegration' ./internal ./test)))
+.PHONY: test
+test: ## Run the unit tests, one recovery and one point-in-time restore (PKGS=./internal/engine/plan selects packages)
+	$(GO_TEST) -skip '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(UNIT_PKGS),$(PKGS))
 
 .PHONY: test-integration
-test-integration: setup-integration ## Run the long scenarios, and the tests that need Kubernetes, databases or older etcd versions
+test-integration: setup-integration ## Run the slow tests, and those that start servers such as etcd, S3, sshd, systemd or Kubernetes
 	SALVOR_INTEGRATION=1 $(GO_TEST) -run '^TestIntegration' $(if $(findstring ./...,$(PKGS)),$(INTEGRATION_PKGS),$(PKGS))
 
 # The packages that start most goroutines. The race detector needs cgo, and compiles everything again.
 RACE_PKGS = $(addprefix ./internal/,daemon/... vault/crypt vault/raftlog vault/remote vault/s3 host/transport engine/run web/access web/jobs web/page)
 # The other tests of package vault repeat these code paths for each kind of damage, which would take minutes.
 RACE_VAULT_TESTS = Fanout|Stream|Watchdog|Slow|Hang|Fence|Throttle|ReadOnce
+# It includes the integration tests that need only etcd or S3. The others skip themselves.
 # By default, the detector delays the exit of every child process by a second.
-GO_TEST_RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -exec 'env -u GOGC' -short -count=1 $(GO_TEST_FLAGS) -skip '^TestIntegration'
+GO_TEST_RACE = SALVOR_INTEGRATION= CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 GOGC=400 $(GO) test -race -gcflags=all=-dwarf=false -exec 'env -u GOGC' -short -count=1 $(GO_TEST_FLAGS)
 
 .PHONY: test-race
 test-race: ## Run the tests of the concurrent packages with the race detector (a C compiler)

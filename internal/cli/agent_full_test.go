@@ -13,9 +13,9 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
-// TestAgentFreesSpaceOnFullTarget checks that an agent whose only target is full deletes its older
+// TestIntegrationAgentFreesSpaceOnFullTarget checks that an agent whose only target is full deletes its older
 // backups by itself, and takes no backup until the reserve is free again.
-func TestAgentFreesSpaceOnFullTarget(t *testing.T) {
+func TestIntegrationAgentFreesSpaceOnFullTarget(t *testing.T) {
 	k := newVaultFixture(t)
 	disk := k.path("disk1")
 	mountSmallDisk(t, disk, "64m")

@@ -107,7 +107,7 @@ func TestIntegrationBackupsNeverFillEtcdsDisk(t *testing.T) {
 	s.wantValue("/last", "acknowledged")
 }
 
-func TestFullTargetIsSkipped(t *testing.T) {
+func TestIntegrationFullTargetIsSkipped(t *testing.T) {
 	k := newVaultFixture(t)
 	mountSmallDisk(t, k.path("disk1"), "20m")
 	s := newShippingFixture(k, func(c *cluster.Config) { c.Backup.WebhookFile = k.path("hook") })
@@ -125,7 +125,7 @@ func TestFullTargetIsSkipped(t *testing.T) {
 }
 
 // The previous backup says nothing about the size of this one.
-func TestBackupThatOutgrewItsEstimate(t *testing.T) {
+func TestIntegrationBackupThatOutgrewItsEstimate(t *testing.T) {
 	k := newVaultFixture(t)
 	mountSmallDisk(t, k.path("disk1"), "20m")
 	s := newShippingFixture(k, func(c *cluster.Config) { c.Vault.Targets = c.Vault.Targets[:1] })

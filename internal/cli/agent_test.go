@@ -27,9 +27,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestTwoAgents runs two agents whose first backup is due immediately. Only one must take it, and
+// TestIntegrationTwoAgents runs two agents whose first backup is due immediately. Only one must take it, and
 // both must be healthy.
-func TestTwoAgents(t *testing.T) {
+func TestIntegrationTwoAgents(t *testing.T) {
 	k := newVaultFixture(t)
 	told := k.webhook()
 	k.must(exit.OK, "vault", "init")
@@ -235,9 +235,9 @@ func (k *vaultFixture) tree(dir string) map[string]string {
 	return all
 }
 
-// TestAgentTestsUnprovenBackup leaves a backup without a test restore, as a kill between the two
+// TestIntegrationAgentTestsUnprovenBackup leaves a backup without a test restore, as a kill between the two
 // would. The agent must test it rather than take another backup.
-func TestAgentTestsUnprovenBackup(t *testing.T) {
+func TestIntegrationAgentTestsUnprovenBackup(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	k.configure(func(c *cluster.Config) { c.Backup.Schedule, c.Backup.StateDir = "0 0 1 1 *", k.path("agent") })
@@ -289,8 +289,8 @@ func (k *vaultFixture) eventually(ok func() error) {
 	}
 }
 
-// TestGuard checks that the command runs only after a proven backup.
-func TestGuard(t *testing.T) {
+// TestIntegrationGuard checks that the command runs only after a proven backup.
+func TestIntegrationGuard(t *testing.T) {
 	k := newVaultFixture(t)
 	mark := k.path("ran")
 	dangerous := []string{"--", "sh", "-c", "echo done; touch " + mark + "; exit 7"}
@@ -323,9 +323,9 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// TestGuardedCommandIsNotKilled sends SIGINT and SIGTERM to salvor while the command runs. The
+// TestIntegrationGuardedCommandIsNotKilled sends SIGINT and SIGTERM to salvor while the command runs. The
 // command must be able to finish, and salvor must exit with its exit code.
-func TestGuardedCommandIsNotKilled(t *testing.T) {
+func TestIntegrationGuardedCommandIsNotKilled(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	self, err := os.Executable()

@@ -107,9 +107,9 @@ func invalidCommandLines() []string {
 	}
 }
 
-// TestRecoveryInChinese loses all disks, and checks that no output on the way from the vault to a
+// TestIntegrationRecoveryInChinese loses all disks, and checks that no output on the way from the vault to a
 // running cluster is in English.
-func TestRecoveryInChinese(t *testing.T) {
+func TestIntegrationRecoveryInChinese(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	k.backUp(exit.OK)

@@ -34,9 +34,9 @@ func document(t *testing.T, text string) map[string]any {
 	return doc
 }
 
-// TestEvidencePack collects evidence from a broken cluster. Diagnosing the archive, the case or the
+// TestIntegrationEvidencePack collects evidence from a broken cluster. Diagnosing the archive, the case or the
 // facts file must give exactly the same result as the live run.
-func TestEvidencePack(t *testing.T) {
+func TestIntegrationEvidencePack(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	pack := s.path("pack.tgz")
 	s.must(0, "evidence", "--out", pack)
@@ -109,8 +109,8 @@ func unpack(t *testing.T, file string) (sums string, files map[string][]byte) {
 	}
 }
 
-// TestDiagnoseFlags checks --fail-on, --prometheus, Markdown output and --watch.
-func TestDiagnoseFlags(t *testing.T) {
+// TestIntegrationDiagnoseFlags checks --fail-on, --prometheus, Markdown output and --watch.
+func TestIntegrationDiagnoseFlags(t *testing.T) {
 	s := newFixture(t, "stopped")
 	metrics := s.path("salvor.prom")
 	s.must(3, "diagnose", "--prometheus", metrics, "--fail-on", "critical")

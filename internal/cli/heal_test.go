@@ -47,7 +47,7 @@ func (s *fixture) healers(c cluster.Heal, changes ...func(*cluster.Config)) func
 	}
 }
 
-func TestHealMember(t *testing.T) {
+func TestIntegrationHealMember(t *testing.T) {
 	k := newVaultFixture(t)
 	awaits, onM2 := k.events(), k.healers(cluster.Heal{May: []cluster.Repair{cluster.ReplaceMember}})
 	wipe := func(name string) { check(t, errors.Join(k.cluster.Kill(name), os.RemoveAll(k.cluster.DataDir(name)))) }

@@ -160,9 +160,9 @@ func neverFound(kind action.Kind) bool {
 	return true
 }
 
-// TestKilledHost kills the host process in the middle of every action. The run must reconnect,
+// TestIntegrationKilledHost kills the host process in the middle of every action. The run must reconnect,
 // check what was done, and finish without a resume.
-func TestKilledHost(t *testing.T) {
+func TestIntegrationKilledHost(t *testing.T) {
 	for _, scenario := range killScenarios() {
 		t.Run(scenario, func(t *testing.T) {
 			s := newFixture(t, scenario)

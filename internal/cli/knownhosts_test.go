@@ -17,7 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-func TestKnownHostsAccept(t *testing.T) {
+func TestIntegrationKnownHostsAccept(t *testing.T) {
 	s := sshtest.Start(t)
 	dir := t.TempDir()
 	known := filepath.Join(dir, "known_hosts")
@@ -60,7 +60,7 @@ members:
 	}
 }
 
-func TestAcceptUsesTheSSHConfiguration(t *testing.T) {
+func TestIntegrationAcceptUsesTheSSHConfiguration(t *testing.T) {
 	s, dir := sshtest.Start(t), t.TempDir()
 	t.Setenv("HOME", dir)
 	t.Setenv("SSH_AUTH_SOCK", "")
@@ -84,9 +84,9 @@ func TestAcceptUsesTheSSHConfiguration(t *testing.T) {
 	}
 }
 
-// TestAcceptWithoutConfig checks that the key, jump hosts and known_hosts file can be passed with
+// TestIntegrationAcceptWithoutConfig checks that the key, jump hosts and known_hosts file can be passed with
 // the same flags as for init.
-func TestAcceptWithoutConfig(t *testing.T) {
+func TestIntegrationAcceptWithoutConfig(t *testing.T) {
 	between, s := sshtest.Start(t), sshtest.Start(t)
 	for _, one := range []*sshtest.Server{between, s} { // both accept one key, which is not in a default location
 		key, err := os.ReadFile(between.Identity)

@@ -84,8 +84,8 @@ func runTotalLosses(t testing.TB, rounds int) (losses []time.Duration) {
 	return losses
 }
 
-// TestLongOutages stops all agents for one minute, and removes a target for ten.
-func TestLongOutages(t *testing.T) {
+// TestIntegrationLongOutages stops all agents for one minute, and removes a target for ten.
+func TestIntegrationLongOutages(t *testing.T) {
 	if !sample.Exhaustive() {
 		t.Skip("takes ten minutes: run it with make exhaustive")
 	}

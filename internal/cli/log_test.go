@@ -59,9 +59,9 @@ func (s *shippingFixture) waitIdle() {
 	})
 }
 
-// TestIntegrationPointInTimeRecovery finds the point before a mistake, selects it in every supported
+// TestPointInTimeRecovery finds the point before a mistake, selects it in every supported
 // way, and restores a healthy cluster to it. It then rolls that back and recovers from a total loss.
-func TestIntegrationPointInTimeRecovery(t *testing.T) {
+func TestPointInTimeRecovery(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	s.must(exit.NoCandidate, "recover", "--at", "1m").wantStderr(t, "it has no backups")
 	s.run(0)

@@ -13,8 +13,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
-// TestDebug checks that --debug only adds traces to standard error.
-func TestDebug(t *testing.T) {
+// TestIntegrationDebug checks that --debug only adds traces to standard error.
+func TestIntegrationDebug(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	if e := k.must(exit.OK, "backup"); strings.Contains(e.err, "DEBUG") {
@@ -27,8 +27,8 @@ func TestDebug(t *testing.T) {
 	}
 }
 
-// TestServiceLog checks --log-level and --log-format, and that the webhook's URL is never logged.
-func TestServiceLog(t *testing.T) {
+// TestIntegrationServiceLog checks --log-level and --log-format, and that the webhook's URL is never logged.
+func TestIntegrationServiceLog(t *testing.T) {
 	k := newVaultFixture(t)
 	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer hook.Close()

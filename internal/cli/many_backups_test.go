@@ -16,8 +16,8 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestPlanAmongManySources checks that the plan fits on one screen, however many backups there are.
-func TestPlanAmongManySources(t *testing.T) {
+// TestIntegrationPlanAmongManySources checks that the plan fits on one screen, however many backups there are.
+func TestIntegrationPlanAmongManySources(t *testing.T) {
 	t.Parallel()
 	t.Run("snapshots", func(t *testing.T) { amongSnapshots(t, 150)() })
 	t.Run("backups", func(t *testing.T) { amongBackups(t, 150)() })

@@ -21,9 +21,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestOneMemberDoesNotStart blocks a rebuilt member's port. The others must still serve, the verdict
+// TestIntegrationOneMemberDoesNotStart blocks a rebuilt member's port. The others must still serve, the verdict
 // must report the missing member, and a resume must start it once the port is free.
-func TestOneMemberDoesNotStart(t *testing.T) {
+func TestIntegrationOneMemberDoesNotStart(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	o := faults{WaitAt: string(action.KindStartMember), Waiting: s.path("waiting")}
 	_, finish := s.startPaused(o, s.recoverArgs()...)

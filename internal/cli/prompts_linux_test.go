@@ -44,7 +44,7 @@ func checkPrompt(t *testing.T, question map[string]string, do func(sess *session
 	}
 }
 
-func TestHostKeyPrompt(t *testing.T) {
+func TestIntegrationHostKeyPrompt(t *testing.T) {
 	s := sshtest.Start(t)
 	t.Chdir(t.TempDir())
 	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(sess *session.Session) bool {

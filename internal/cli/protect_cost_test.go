@@ -36,7 +36,7 @@ func (k *vaultFixture) withWatchedBucket(server *s3server.Server, see func(http.
 	return k.withBucket(server.Proxy(k.t, see))
 }
 
-func TestSnapshotIsDownloadedOnce(t *testing.T) {
+func TestIntegrationSnapshotIsDownloadedOnce(t *testing.T) {
 	k := newVaultFixture(t)
 	var downloads atomic.Int64
 	withBucket := k.withWatchedBucket(s3server.Start(t), func(_ http.ResponseWriter, r *http.Request) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestAPlanKeepsItsReaddress(t *testing.T) {
+func TestIntegrationAPlanKeepsItsReaddress(t *testing.T) {
 	k := newVaultFixture(t)
 	const moves = "192.0.2.1=192.0.2.2"
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = []string{"/srv/192.0.2.1"} })

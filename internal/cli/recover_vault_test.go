@@ -16,9 +16,9 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/cases"
 )
 
-// TestRecoverFromTheVault loses every disk and one of two targets. recover must find the backup by
+// TestIntegrationRecoverFromTheVault loses every disk and one of two targets. recover must find the backup by
 // itself, report the loss, and use the remaining copy.
-func TestRecoverFromTheVault(t *testing.T) {
+func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()

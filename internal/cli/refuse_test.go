@@ -35,8 +35,8 @@ func (s *fixture) hostFiles() map[string]string {
 	return out
 }
 
-// TestRefusals checks that refused and unapproved commands change nothing on the hosts.
-func TestRefusals(t *testing.T) {
+// TestIntegrationRefusals checks that refused and unapproved commands change nothing on the hosts.
+func TestIntegrationRefusals(t *testing.T) {
 	s := newFixture(t, "all-lost")
 	before := s.hostFiles()
 	unchanged := func(what string) {
@@ -112,8 +112,8 @@ func (s *fixture) checkEditedPlansRefused(unchanged func(string)) {
 	}
 }
 
-// TestSecondRun starts a second recovery while one is running, then interrupts and resumes the first.
-func TestSecondRun(t *testing.T) {
+// TestIntegrationSecondRun starts a second recovery while one is running, then interrupts and resumes the first.
+func TestIntegrationSecondRun(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	o := faults{WaitAt: string(action.KindSalvage), Waiting: s.path("waiting")}
 	first, finish := s.startPaused(o, s.recoverArgs()...)

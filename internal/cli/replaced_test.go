@@ -39,7 +39,7 @@ func (k *vaultFixture) startEmpty(uid string) {
 	check(k.t, err)
 }
 
-func TestAnEmptyReplacementIsDataLoss(t *testing.T) {
+func TestIntegrationAnEmptyReplacementIsDataLoss(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	k.startEmpty("first")

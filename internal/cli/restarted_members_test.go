@@ -74,9 +74,9 @@ func TestIntegrationLateMemberJoins(t *testing.T) {
 	s.checkVerified(s.load())
 }
 
-// TestResumeRestartsDeadMembers kills the coordinator and members that it had already started. The
+// TestIntegrationResumeRestartsDeadMembers kills the coordinator and members that it had already started. The
 // resume must start them again and wait for a quorum again.
-func TestResumeRestartsDeadMembers(t *testing.T) {
+func TestIntegrationResumeRestartsDeadMembers(t *testing.T) {
 	for _, c := range []struct {
 		scenario string
 		at       action.Kind

@@ -24,7 +24,7 @@ func (k *vaultFixture) marker(value string) string {
 	return value
 }
 
-func TestRestoreAHealthyCluster(t *testing.T) {
+func TestIntegrationRestoreAHealthyCluster(t *testing.T) {
 	k := newVaultFixture(t)
 	want := func(value, after string) {
 		t.Helper()

@@ -19,9 +19,9 @@ import (
 	"github.com/salvor-project/salvor/test/sample"
 )
 
-// TestRecoverRollBackAndCleanUp recovers a cluster, rolls it back to its broken state, recovers it
+// TestIntegrationRecoverRollBackAndCleanUp recovers a cluster, rolls it back to its broken state, recovers it
 // again, and cleans up the second case.
-func TestRecoverRollBackAndCleanUp(t *testing.T) {
+func TestIntegrationRecoverRollBackAndCleanUp(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	s.must(exit.Stopped, "recover") // creates an unapproved case
 	s.must(exit.Error, "cleanup", s.newestCase().Name(), "--yes").wantStderr(t, "it never ran")

@@ -18,7 +18,7 @@ func startSnapshotBucket(t *testing.T) (dir, url string) {
 	return store.Root + "/backups/prod", "s3://backups/prod/?endpoint=http://" + store.Endpoint + "&credentials=" + keys
 }
 
-func TestZippedSnapshotCommands(t *testing.T) {
+func TestIntegrationZippedSnapshotCommands(t *testing.T) {
 	files := newEtcdFiles(t)
 	dir, url := startSnapshotBucket(t)
 	plain := files.dir + "/snap.db"
@@ -42,7 +42,7 @@ func TestZippedSnapshotCommands(t *testing.T) {
 	expect(exit.Findings, "NOT intact", "check", objectstest.Corrupt(t, zipped))
 }
 
-func TestRestoreAZippedSnapshot(t *testing.T) {
+func TestIntegrationRestoreAZippedSnapshot(t *testing.T) {
 	k := newVaultFixture(t)
 	dir, url := startSnapshotBucket(t)
 	k.must(exit.OK, "vault", "init")

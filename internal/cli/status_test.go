@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
-// TestStatus follows a cluster from unprotected to protected, and then to the loss of all its data.
-func TestStatus(t *testing.T) {
+// TestIntegrationStatus follows a cluster from unprotected to protected, and then to the loss of all its data.
+func TestIntegrationStatus(t *testing.T) {
 	s := newShippingFixture(newVaultFixture(t))
 	shows := func(code int, texts ...string) {
 		t.Helper()

@@ -92,9 +92,9 @@ func (r etcdFixture) salvor(code int, args ...string) string {
 	return out.String() + stderr.String()
 }
 
-// TestListDeleted checks that deleted objects are listed newest first with estimated times, without
+// TestIntegrationListDeleted checks that deleted objects are listed newest first with estimated times, without
 // those that a controller recreates.
-func TestListDeleted(t *testing.T) {
+func TestIntegrationListDeleted(t *testing.T) {
 	r := newEtcdFixture(t)
 	noon := time.Now().Truncate(time.Second).Add(-2 * time.Minute)
 	yes := true

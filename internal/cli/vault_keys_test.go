@@ -11,8 +11,8 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 )
 
-// TestVaultKeys checks the errors for a wrong key, a world-readable key, and another cluster's backup.
-func TestVaultKeys(t *testing.T) {
+// TestIntegrationVaultKeys checks the errors for a wrong key, a world-readable key, and another cluster's backup.
+func TestIntegrationVaultKeys(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.Error, "backup").wantStderr(t, "salvor vault init")
 	k.must(exit.OK, "vault", "init")
@@ -30,9 +30,9 @@ func TestVaultKeys(t *testing.T) {
 	}
 }
 
-// TestVaultKeysOfSeveralHosts uses two hosts with separate signing keys. One trusts the other's
+// TestIntegrationVaultKeysOfSeveralHosts uses two hosts with separate signing keys. One trusts the other's
 // backups only once it is configured to, and vault init must print how.
-func TestVaultKeysOfSeveralHosts(t *testing.T) {
+func TestIntegrationVaultKeysOfSeveralHosts(t *testing.T) {
 	k := newVaultFixture(t)
 	var first, second struct {
 		Verify string

@@ -105,7 +105,7 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	}
 }
 
-func TestPutBackContinuesAfterAFailedCopy(t *testing.T) {
+func TestIntegrationPutBackContinuesAfterAFailedCopy(t *testing.T) {
 	k := newVaultFixture(t)
 	key := k.path("plane", "ca.key")
 	check(t, os.Mkdir(k.path("plane"), 0o755))

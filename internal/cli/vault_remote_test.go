@@ -18,9 +18,9 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestVaultRemoteTargets stores backups in a bucket, on an SFTP server and on a tape (3-2-1). The
+// TestIntegrationVaultRemoteTargets stores backups in a bucket, on an SFTP server and on a tape (3-2-1). The
 // credentials expire, the tape is removed, and finally only the bucket is left.
-func TestVaultRemoteTargets(t *testing.T) {
+func TestIntegrationVaultRemoteTargets(t *testing.T) {
 	s3 := s3server.Start(t)
 	ssh := sshtest.Start(t, "Subsystem sftp internal-sftp")
 	k := newVaultFixture(t)

@@ -38,9 +38,9 @@ func TestIntegrationVaultWithoutQuorum(t *testing.T) {
 	k.must(exit.Error, "backup").wantStderr(t, "no member responded, and no data dir can be salvaged")
 }
 
-// TestVaultSalvagesFromTwoMembers backs up while every member is down. One has only a usable WAL, one
+// TestIntegrationVaultSalvagesFromTwoMembers backs up while every member is down. One has only a usable WAL, one
 // has an outdated db, and the third has nothing.
-func TestVaultSalvagesFromTwoMembers(t *testing.T) {
+func TestIntegrationVaultSalvagesFromTwoMembers(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	m := k.cluster.Config().Members

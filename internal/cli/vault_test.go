@@ -120,9 +120,9 @@ func (k *vaultFixture) hash() (int64, uint32) {
 	return h.Revision, h.Hash
 }
 
-// TestVaultAllLost backs up a cluster, loses every member and salvor.yaml, and recovers the data on
+// TestIntegrationVaultAllLost backs up a cluster, loses every member and salvor.yaml, and recovers the data on
 // a fresh host from one target.
-func TestVaultAllLost(t *testing.T) {
+func TestIntegrationVaultAllLost(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	revision, hash := k.hash()
@@ -214,9 +214,9 @@ func (k *vaultFixture) execWithoutConfig(args []string) processResult {
 	return processResult{code: cmd.ProcessState.ExitCode(), out: out.String(), err: stderr.String()}
 }
 
-// TestVaultMissingFiles backs up a cluster whose control plane files are missing. The backup must
+// TestIntegrationVaultMissingFiles backs up a cluster whose control plane files are missing. The backup must
 // succeed, list them, and exit with 3.
-func TestVaultMissingFiles(t *testing.T) {
+func TestIntegrationVaultMissingFiles(t *testing.T) {
 	k := newVaultFixture(t)
 	k.configure(func(c *cluster.Config) { c.Backup.Absent = nil; c.Backup.Files = []string{"/nowhere/at-all"} })
 	k.must(exit.OK, "vault", "init")
@@ -230,8 +230,8 @@ func TestVaultMissingFiles(t *testing.T) {
 	k.must(exit.OK, "vault", "prove")
 }
 
-// TestVaultUnmounted replaces a target with an empty mount point. Salvor must not write to it.
-func TestVaultUnmounted(t *testing.T) {
+// TestIntegrationVaultUnmounted replaces a target with an empty mount point. Salvor must not write to it.
+func TestIntegrationVaultUnmounted(t *testing.T) {
 	k := newVaultFixture(t)
 	if e := k.must(exit.OK, "vault", "init"); strings.Contains(e.out, "NO RECIPIENT") {
 		t.Errorf("the configured recipients are reported as missing:\n%s", e.out)
@@ -266,9 +266,9 @@ func TestVaultUnmounted(t *testing.T) {
 	}
 }
 
-// TestVaultDamage damages one object after another. Each damage must be reported, and the backup
+// TestIntegrationVaultDamage damages one object after another. Each damage must be reported, and the backup
 // must stay readable as long as every byte has one intact copy.
-func TestVaultDamage(t *testing.T) {
+func TestIntegrationVaultDamage(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	old := k.backUp(exit.OK)
@@ -370,8 +370,8 @@ func TestIntegrationVaultReadableWithStandardTools(t *testing.T) {
 	}
 }
 
-// TestVaultTargets loses a target and then a copy, and checks that vault complete restores both.
-func TestVaultTargets(t *testing.T) {
+// TestIntegrationVaultTargets loses a target and then a copy, and checks that vault complete restores both.
+func TestIntegrationVaultTargets(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	check(t, os.Rename(k.path("disk2"), k.path("away")))

@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
-// TestVaultTiers checks that a backup is copied to the archive tier's target once that tier keeps
+// TestIntegrationVaultTiers checks that a backup is copied to the archive tier's target once that tier keeps
 // it, and is locked there for the tier's retention.
-func TestVaultTiers(t *testing.T) {
+func TestIntegrationVaultTiers(t *testing.T) {
 	s3 := s3server.Start(t)
 	k := newVaultFixture(t)
 	client, err := minio.New(s3.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})

@@ -49,8 +49,8 @@ func (k *vaultFixture) events() func(event, subject string) int {
 	}
 }
 
-// TestWatch stops a member while an agent watches the cluster, and runs verify --for.
-func TestWatch(t *testing.T) {
+// TestIntegrationWatch stops a member while an agent watches the cluster, and runs verify --for.
+func TestIntegrationWatch(t *testing.T) {
 	k := newVaultFixture(t)
 	came := k.events()
 	k.always = func(c *cluster.Config) {
@@ -101,9 +101,9 @@ func (r *agentProcess) servesPackagedMetrics() error {
 	return nil
 }
 
-// TestChatWebhookDescribesFailure checks that a chat message, which has no event field, says what
+// TestIntegrationChatWebhookDescribesFailure checks that a chat message, which has no event field, says what
 // failed, in the selected language.
-func TestChatWebhookDescribesFailure(t *testing.T) {
+func TestIntegrationChatWebhookDescribesFailure(t *testing.T) {
 	k := newVaultFixture(t)
 	heard := make(chan string, 8)
 	chat := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -43,7 +43,7 @@ func lockedBucket(t *testing.T, s *s3server.Server) (*minio.Client, *s3.Target) 
 
 // A locked backup is kept by the policy, survives manual deletion, and is protected by the bucket
 // even if the policy drops it.
-func TestLockedBucket(t *testing.T) {
+func TestIntegrationLockedBucket(t *testing.T) {
 	s := s3server.Start(t)
 	c, bucket := lockedBucket(t, s)
 	w := newWorld(t, 1)
@@ -123,7 +123,7 @@ func TestLockedBucket(t *testing.T) {
 
 // A bucket's default retention must not prevent pruning the disk, and the pruned disk copy must not
 // be reported as lost.
-func TestPruneWithBucketDefaultRetention(t *testing.T) {
+func TestIntegrationPruneWithBucketDefaultRetention(t *testing.T) {
 	t.Parallel()
 	s := s3server.Start(t)
 	c, _ := lockedBucket(t, s)
@@ -154,7 +154,7 @@ func TestPruneWithBucketDefaultRetention(t *testing.T) {
 }
 
 // The backup succeeds while the bucket is down, and its copy is completed later.
-func TestBucketGoesAwayAndComesBack(t *testing.T) {
+func TestIntegrationBucketGoesAwayAndComesBack(t *testing.T) {
 	t.Parallel()
 	s := s3server.Start(t)
 	_, bucket := lockedBucket(t, s)

@@ -21,7 +21,7 @@ import (
 
 // The bucket's key is revoked during an upload. The other target gets the backup, the error says
 // what to do, the bucket lists no incomplete backup, and the upload resumes with a new key.
-func TestAccessKeyExpiresDuringUpload(t *testing.T) {
+func TestIntegrationAccessKeyExpiresDuringUpload(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
 	w.bucket(s)
@@ -91,7 +91,7 @@ func TestAccessKeyExpiresDuringUpload(t *testing.T) {
 }
 
 // The server's response to a part with an expired key can be lost in a connection reset.
-func TestExpiredKeyIsNamedAfterAConnectionReset(t *testing.T) {
+func TestIntegrationExpiredKeyIsNamedAfterAConnectionReset(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 1)
 	w.bucket(s)

@@ -231,10 +231,10 @@ func bucketOptions(endpoint string) s3.Options {
 		AccessKey: s3server.AccessKey, SecretKey: s3server.SecretKey, PartSize: 5 << 20}
 }
 
-// TestKill kills, at random times, a process that backs up to and prunes a directory and a bucket.
+// TestIntegrationKill kills, at random times, a process that backs up to and prunes a directory and a bucket.
 // Every backup that it reported must be complete, every listed one must be readable from each target
 // alone, and later runs must clean up.
-func TestKill(t *testing.T) {
+func TestIntegrationKill(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	s := s3server.Start(t)

@@ -18,7 +18,7 @@ import (
 // This test corrupts, truncates, deletes and swaps each proof, hold and receipt on one target. The
 // damage is reported, nothing is pruned, the other target's documents still count, and Complete
 // repairs it.
-func TestEveryDocumentDamaged(t *testing.T) {
+func TestIntegrationEveryDocumentDamaged(t *testing.T) {
 	s := s3server.Start(t)
 	for _, where := range []string{"disk1", "bucket"} {
 		w := newWorld(t, 2)

@@ -18,7 +18,7 @@ import (
 )
 
 // MinIO lists an unfinished upload only under its exact key. Such uploads must be cleaned up too.
-func TestCleansUpUploadsListedOnlyByExactKey(t *testing.T) {
+func TestIntegrationCleansUpUploadsListedOnlyByExactKey(t *testing.T) {
 	s := s3server.Start(t)
 	w := newWorld(t, 0)
 	direct := w.bucket(s)

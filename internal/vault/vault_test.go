@@ -218,7 +218,7 @@ func change(t *testing.T, path string, how func([]byte) []byte) {
 
 // This test corrupts, deletes, truncates and swaps each object of a backup on one target. The damage
 // is reported, the other copy provides the data, and Complete repairs the copy.
-func TestEveryObjectDamaged(t *testing.T) {
+func TestIntegrationEveryObjectDamaged(t *testing.T) {
 	s := s3server.Start(t)
 	flip := func(b []byte) []byte { c := bytes.Clone(b); c[len(c)/2] ^= 1; return c }
 	for _, c := range []struct {

@@ -107,7 +107,7 @@ func TestIntegrationStateDirIsAFile(t *testing.T) {
 }
 
 // An error in salvor.yaml is reported with its location, and nothing on the hosts is touched.
-func TestBadConfiguration(t *testing.T) {
+func TestIntegrationBadConfiguration(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, t.TempDir(), 3, ports.Several(t, 6))
 	l.write()

@@ -14,7 +14,7 @@ import (
 
 // A backup that a released version took of k3s can be read with only the recovery key. Its token
 // opens the encrypted Secrets. released/k3s/keep.sh adds a version.
-func TestReleasedK3sBackup(t *testing.T) {
+func TestIntegrationReleasedK3sBackup(t *testing.T) {
 	eachArchive(t, "released/k3s", func(t *testing.T, a unpackedArchive) {
 		key, err := age.GenerateX25519Identity()
 		must(t, err)

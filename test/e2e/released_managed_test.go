@@ -12,7 +12,7 @@ import (
 
 // A backup that a released version took through the API can be read completely, without an API server
 // or a kubeconfig. released/managed/keep.sh adds a version.
-func TestReleasedManagedBackup(t *testing.T) {
+func TestIntegrationReleasedManagedBackup(t *testing.T) {
 	eachArchive(t, "released/managed", readManagedBackup)
 }
 

@@ -101,9 +101,9 @@ func releasedCases(t *testing.T) (finished, interrupted string) {
 	return list[0].Name(), list[1].Name()
 }
 
-// TestReleasedCommands checks that every released command and flag is still accepted. For a flag
+// TestIntegrationReleasedCommands checks that every released command and flag is still accepted. For a flag
 // that the help hides or shows differently, TestReleasedFlagTypes in internal/cli compares the type.
-func TestReleasedCommands(t *testing.T) {
+func TestIntegrationReleasedCommands(t *testing.T) {
 	usageOf := regexp.MustCompile(`(?m)^  salvor(( [a-z][a-z-]*)*)`)
 	flag := regexp.MustCompile(`(?m)^ +(?:(-\w), )?(--[\w-]+)(?: ([a-zA-Z]+))?  `)
 	eachReleased(t, func(t *testing.T, archive string) {
@@ -136,9 +136,9 @@ func TestReleasedCommands(t *testing.T) {
 	})
 }
 
-// TestReleasedDocuments checks that the same commands on the same data still print every released
+// TestIntegrationReleasedDocuments checks that the same commands on the same data still print every released
 // JSON field, with the same type.
-func TestReleasedDocuments(t *testing.T) {
+func TestIntegrationReleasedDocuments(t *testing.T) {
 	eachReleased(t, func(t *testing.T, archive string) {
 		pages, err := filepath.Glob(filepath.Join(releasedRoot, "json", "*.json"))
 		must(t, err)
@@ -193,7 +193,7 @@ func fieldsOf(t *testing.T, doc []byte) map[string]string {
 
 // An interrupted run of a released version is resumed and cleaned up. Data that another case moved
 // aside is kept.
-func TestReleasedCaseResumes(t *testing.T) {
+func TestIntegrationReleasedCaseResumes(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		finished, interrupted := releasedCases(t)
 		onReleased(t, "resume", interrupted).want(t, 0, "Recovered and verified")
@@ -211,7 +211,7 @@ func TestReleasedCaseResumes(t *testing.T) {
 }
 
 // An interrupted run of a released version is rolled back.
-func TestReleasedCaseRollsBack(t *testing.T) {
+func TestIntegrationReleasedCaseRollsBack(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		_, interrupted := releasedCases(t)
 		was := tree(t, filepath.Join(releasedRoot, "m1/etcd.salvor-"+interrupted, "member/snap"))
@@ -229,7 +229,7 @@ func TestReleasedCaseRollsBack(t *testing.T) {
 }
 
 // A vault written by a released version can be read completely.
-func TestReleasedVault(t *testing.T) {
+func TestIntegrationReleasedVault(t *testing.T) {
 	eachReleased(t, func(t *testing.T, _ string) {
 		identity := []string{"--identity", filepath.Join(releasedRoot, "identity.txt")}
 		onReleased(t, append(identity, "vault", "check")...).want(t, 0)

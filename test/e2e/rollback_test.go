@@ -57,7 +57,7 @@ func (l *lab) compact(name string) {
 }
 
 // On a healthy cluster, recover changes nothing and says so.
-func TestHealthy(t *testing.T) {
+func TestIntegrationHealthy(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 1)
 	l.write()

@@ -1,7 +1,6 @@
 // Package etcds provides tests with real binaries of etcd 3.4 to 3.7. Versions 3.5 and later are
 // built from the Go modules next to this file, which pin their dependencies separately from
-// Salvor's. Version 3.4 comes from Debian's package. Only integration tests may use a version other
-// than the newest.
+// Salvor's. Version 3.4 comes from Debian's package. Only integration tests may use them.
 package etcds
 
 import (
@@ -38,6 +37,7 @@ func Path(t testing.TB, version string) string {
 // Program returns the path of "etcd", "etcdctl" or "etcdutl". etcd 3.4 has no etcdutl.
 func Program(t testing.TB, version, name string) string {
 	t.Helper()
+	integration.RequireName(t)
 	if version != V3_7 {
 		integration.Require(t)
 	}

@@ -14,7 +14,7 @@ import (
 
 // A plan that restores data with authentication enabled needs an etcd user, identified by password
 // or by certificate.
-func TestNoPlanWithoutAUser(t *testing.T) {
+func TestIntegrationNoPlanWithoutAUser(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	before, after := filepath.Join(l.dir, "before.db"), filepath.Join(l.dir, "after.db")

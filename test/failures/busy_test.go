@@ -47,7 +47,7 @@ func (l *lab) divergedUnderWrites() bool {
 	return false
 }
 
-func TestBusyMembersThatWereRestoredAtDifferentRevisions(t *testing.T) {
+func TestIntegrationBusyMembersThatWereRestoredAtDifferentRevisions(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	snapshot := l.saveSnapshot("s.db", 1)

@@ -18,7 +18,7 @@ import (
 )
 
 // All members were restored from an old snapshot. A newer snapshot of the same cluster reveals it.
-func TestRewound(t *testing.T) {
+func TestIntegrationRewound(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	first, place := filepath.Join(l.dir, "first.db"), filepath.Join(l.dir, "backups")
@@ -36,7 +36,7 @@ func TestRewound(t *testing.T) {
 }
 
 // A member's files were replaced with an older copy.
-func TestOldFiles(t *testing.T) {
+func TestIntegrationOldFiles(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up("--snapshot-count=10")
 	old := filepath.Join(l.dir, "old")
@@ -72,7 +72,7 @@ func TestOldFiles(t *testing.T) {
 }
 
 // A member's process exists but is suspended.
-func TestSuspendedProcess(t *testing.T) {
+func TestIntegrationSuspendedProcess(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
@@ -116,7 +116,7 @@ func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
 
 // The members differ, and etcd's periodic corruption check is enabled. That check only detects
 // differences at the same revision.
-func TestCorruptAlarm(t *testing.T) {
+func TestIntegrationCorruptAlarm(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	base, one, other := filepath.Join(l.dir, "base.db"), filepath.Join(l.dir, "one.db"), filepath.Join(l.dir, "other.db")

@@ -20,7 +20,7 @@ import (
 )
 
 // Each case damages a fresh copy of one stopped member's files in a different way.
-func TestDamagedFilesOfStoppedMember(t *testing.T) {
+func TestIntegrationDamagedFilesOfStoppedMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 30)
@@ -89,7 +89,7 @@ func TestDamagedFilesOfStoppedMember(t *testing.T) {
 }
 
 // The disks show whether a loss of quorum is temporary or permanent.
-func TestQuorum(t *testing.T) {
+func TestIntegrationQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m2", "m3")
@@ -111,7 +111,7 @@ func TestQuorum(t *testing.T) {
 }
 
 // A wiped member is started in the three wrong ways that operators try.
-func TestWipedMember(t *testing.T) {
+func TestIntegrationWipedMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -185,7 +185,7 @@ func TestIntegrationMembership(t *testing.T) {
 }
 
 // etcd exits at startup because of a bad flag, a port in use, or an unknown member name.
-func TestRefusesToStart(t *testing.T) {
+func TestIntegrationRefusesToStart(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	again := func(flags ...string) {
@@ -203,7 +203,7 @@ func TestRefusesToStart(t *testing.T) {
 }
 
 // Old revisions of one key fill a small quota.
-func TestQuota(t *testing.T) {
+func TestIntegrationQuota(t *testing.T) {
 	l := newLab(t)
 	for i := range l.cfg.Members {
 		l.start(l.cfg.Members[i].Name, "--quota-backend-bytes=4194304")
@@ -224,7 +224,7 @@ func TestQuota(t *testing.T) {
 }
 
 // Enabling authentication locks out all clients, while every health check still passes.
-func TestAuth(t *testing.T) {
+func TestIntegrationAuth(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	for _, args := range [][]string{{"user", "add", "root", "--no-password"}, {"user", "grant-role", "root", "root"}, {"auth", "enable"}} {
@@ -254,7 +254,7 @@ func (l *lab) restoreFlags(n string) []string {
 }
 
 // A snapshot is restored by hand in three wrong ways.
-func TestWrongRestores(t *testing.T) {
+func TestIntegrationWrongRestores(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 3)
@@ -302,7 +302,7 @@ func TestWrongRestores(t *testing.T) {
 }
 
 // A member's file system is first full and then read-only. The test mounts a tmpfs for it.
-func TestDisks(t *testing.T) {
+func TestIntegrationDisks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t)
 	dir := l.member("m3").DataDir
@@ -340,7 +340,7 @@ func TestDisks(t *testing.T) {
 }
 
 // A healthy cluster has no finding above info level.
-func TestHealthy(t *testing.T) {
+func TestIntegrationHealthy(t *testing.T) {
 	l := newLab(t).up()
 	facts := l.facts()
 	d := diagnose.Diagnose(facts)

@@ -13,7 +13,7 @@ import (
 
 // One member is started with --force-new-cluster. It lacks the last write that the others
 // acknowledged, but soon has a higher revision than they do.
-func TestForceNewClusterOnOneMember(t *testing.T) {
+func TestIntegrationForceNewClusterOnOneMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -43,7 +43,7 @@ func TestForceNewClusterOnOneMember(t *testing.T) {
 }
 
 // The other members still list three voters, but are replaced anyway.
-func TestForcedAndStopped(t *testing.T) {
+func TestIntegrationForcedAndStopped(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.await("m2")
@@ -65,7 +65,7 @@ func TestForcedAndStopped(t *testing.T) {
 
 // Another member has writes that the forced member lacks. Choosing a history comes before replacing
 // the lost data dir, and the advised source must yield a plan.
-func TestForcedOnAStaleMember(t *testing.T) {
+func TestIntegrationForcedOnAStaleMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.await("m3")

@@ -39,7 +39,7 @@ func (l *lab) saveSnapshot(name string, more int) string {
 }
 
 // Two members start empty and reach a higher revision than the third, which has the only real data.
-func TestTwoEmptyMembersOvertakeTheThird(t *testing.T) {
+func TestIntegrationTwoEmptyMembersOvertakeTheThird(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 4)
@@ -60,7 +60,7 @@ func TestTwoEmptyMembersOvertakeTheThird(t *testing.T) {
 }
 
 // After a restore with a revision bump, the higher revision belongs to the older data.
-func TestRestoredByHandWithABump(t *testing.T) {
+func TestIntegrationRestoredByHandWithABump(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	snapshot := l.saveSnapshot("s.db", 8)
@@ -87,7 +87,7 @@ func TestRestoredByHandWithABump(t *testing.T) {
 }
 
 // A production cluster has a high revision, which a restore keeps.
-func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
+func TestIntegrationOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	restoreAll := func(snapshot string, flags ...string) {
@@ -113,7 +113,7 @@ func TestOldDataDirsAreFoundAfterARestoreAtAHighRevision(t *testing.T) {
 
 // Members that started empty are not healthy, even at a higher revision than a copy of their old
 // data dir. A copy from the current history causes no finding.
-func TestEmptyMembersOvertakeTheirOldCopy(t *testing.T) {
+func TestIntegrationEmptyMembersOvertakeTheirOldCopy(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 4)
@@ -139,7 +139,7 @@ func TestEmptyMembersOvertakeTheirOldCopy(t *testing.T) {
 
 // Members were restored from two snapshots and then ran together. Their raft logs match, but their
 // data differs.
-func TestRestoredFromTwoSnapshots(t *testing.T) {
+func TestIntegrationRestoredFromTwoSnapshots(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	first, second := l.saveSnapshot("1.db", 3), l.saveSnapshot("2.db", 0)
@@ -159,7 +159,7 @@ func TestRestoredFromTwoSnapshots(t *testing.T) {
 
 // A snapshot is newer than the survivor, which had been down. Nothing shows that they share a
 // history, so the snapshot is offered but not chosen.
-func TestSnapshotNewerThanSurvivor(t *testing.T) {
+func TestIntegrationSnapshotNewerThanSurvivor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)
@@ -178,7 +178,7 @@ func TestSnapshotNewerThanSurvivor(t *testing.T) {
 
 // A snapshot of an abandoned history neither prevents replacing a member nor raises the revision
 // that verification expects.
-func TestSnapshotOfAbandonedHistory(t *testing.T) {
+func TestIntegrationSnapshotOfAbandonedHistory(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	monday, tuesday := l.saveSnapshot("monday.db", 20), l.saveSnapshot("tuesday.db", 0)

@@ -14,7 +14,7 @@ import (
 
 // A data dir behind a dangling symbolic link does not count as lost until the operator creates the
 // link's target.
-func TestDanglingDataDirLinks(t *testing.T) {
+func TestIntegrationDanglingDataDirLinks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)
@@ -41,7 +41,7 @@ func TestDanglingDataDirLinks(t *testing.T) {
 }
 
 // A WAL on an unmounted disk does not count as lost, and no plan is made without it.
-func TestDanglingWALLinks(t *testing.T) {
+func TestIntegrationDanglingWALLinks(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m3", 3)

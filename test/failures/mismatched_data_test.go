@@ -20,7 +20,7 @@ import (
 
 // A copy of another member's data dir counts neither as a second vote nor as independent evidence,
 // and the plan must not remove the member that it was copied from.
-func TestADataDirCopiedToAnotherMember(t *testing.T) {
+func TestIntegrationADataDirCopiedToAnotherMember(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -51,7 +51,7 @@ func TestADataDirCopiedToAnotherMember(t *testing.T) {
 
 // A member that was restored with the old token is started only together with members that were
 // restored from the same snapshot.
-func TestRestoredWithTheOldToken(t *testing.T) {
+func TestIntegrationRestoredWithTheOldToken(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	first, second := filepath.Join(l.dir, "first.db"), filepath.Join(l.dir, "second.db")
@@ -103,7 +103,7 @@ func TestIntegrationSkippedVersion(t *testing.T) {
 }
 
 // Damaged data dirs were moved away, and the members started empty.
-func TestDamagedDataWasMovedAway(t *testing.T) {
+func TestIntegrationDamagedDataWasMovedAway(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 60)
@@ -126,7 +126,7 @@ func TestDamagedDataWasMovedAway(t *testing.T) {
 
 // salvor.yaml names the parent of the real data dir, and a wrapper script hides etcd's flags. The
 // real data dir must not be mistaken for a copy to rebuild from.
-func TestConfiguredDataDirIsParentOfRealOne(t *testing.T) {
+func TestIntegrationConfiguredDataDirIsParentOfRealOne(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

@@ -16,7 +16,7 @@ import (
 )
 
 // Another etcd takes a member's ports. It has the member's flags and IDs, but its own data dir.
-func TestOtherEtcdOnMembersPorts(t *testing.T) {
+func TestIntegrationOtherEtcdOnMembersPorts(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.put("m1", 3)
@@ -38,7 +38,7 @@ func TestOtherEtcdOnMembersPorts(t *testing.T) {
 	l.wantFinding(rules.MemberStopped, rules.PortInUse, rules.StartFailed)
 }
 
-func TestLockedDB(t *testing.T) {
+func TestIntegrationLockedDB(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.kill("m1")
@@ -54,7 +54,7 @@ func TestLockedDB(t *testing.T) {
 	}
 }
 
-func TestUnknownStartFailure(t *testing.T) {
+func TestIntegrationUnknownStartFailure(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.kill("m1")
@@ -66,7 +66,7 @@ func TestUnknownStartFailure(t *testing.T) {
 	}
 }
 
-func TestDBDeletedWhileRunning(t *testing.T) {
+func TestIntegrationDBDeletedWhileRunning(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.must(os.Remove(l.member("m1").DB()))

@@ -11,7 +11,7 @@ import (
 
 // A db and a WAL that were renamed inside the data dir are reported, but etcd's own temporary files
 // are not.
-func TestRenamedInTheDataDir(t *testing.T) {
+func TestIntegrationRenamedInTheDataDir(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 3)

@@ -109,7 +109,7 @@ func TestIntegrationRevertedDisks(t *testing.T) {
 }
 
 // All disks are reverted together and agree with each other. Only a later snapshot shows the loss.
-func TestAllDisksRevertedTogether(t *testing.T) {
+func TestIntegrationAllDisksRevertedTogether(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)
@@ -145,7 +145,7 @@ func TestAllDisksRevertedTogether(t *testing.T) {
 }
 
 // A reverted member exits when the leader refers to entries that it no longer has. It is replaced.
-func TestRevertedMemberWithLiveQuorum(t *testing.T) {
+func TestIntegrationRevertedMemberWithLiveQuorum(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 5)

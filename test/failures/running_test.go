@@ -165,7 +165,7 @@ func TestIntegrationFragmentedDB(t *testing.T) {
 }
 
 // A host refuses all connections, and is then declared gone.
-func TestUnreachable(t *testing.T) {
+func TestIntegrationUnreachable(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.kill("m3")
@@ -198,7 +198,7 @@ func TestIntegrationOlderEtcdBinary(t *testing.T) {
 }
 
 // A snapshot is older than the revision that a watcher has seen.
-func TestSnapshotOlderThanWatcher(t *testing.T) {
+func TestIntegrationSnapshotOlderThanWatcher(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).singleMember().up()
 	place := l.file("backups")

@@ -23,7 +23,7 @@ func newLabOf(t *testing.T, members int) *lab {
 }
 
 // Without --data-dir, etcdutl restores into default.etcd, and etcd starts empty beside that.
-func TestRestoredIntoASubdirectory(t *testing.T) {
+func TestIntegrationRestoredIntoASubdirectory(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.put("m1", 20)
@@ -40,7 +40,7 @@ func TestRestoredIntoASubdirectory(t *testing.T) {
 	}
 }
 
-func TestOneOfTwoMembersIsGone(t *testing.T) {
+func TestIntegrationOneOfTwoMembersIsGone(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 2)
 	l.put("m1", 3)

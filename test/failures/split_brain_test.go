@@ -13,7 +13,7 @@ import (
 )
 
 // m1 was forced to run alone and has mostly renewed a Lease, while users changed objects on the others.
-func TestUsersChangesOutrankLeaseRenewals(t *testing.T) {
+func TestIntegrationUsersChangesOutrankLeaseRenewals(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	const prefix = "/registry/configmaps/default/"

@@ -222,7 +222,7 @@ func TestIntegrationCertificateNames(t *testing.T) {
 }
 
 // A real snapshot is damaged in each way that has been seen in practice.
-func TestBackups(t *testing.T) {
+func TestIntegrationBackups(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.put("m1", 20)

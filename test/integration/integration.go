@@ -1,7 +1,6 @@
-// Package integration guards the fixtures that Go alone does not provide: Kubernetes,
-// databases, old etcds and other servers. Only a test whose name starts with
-// TestIntegration may use them. `make test-integration` installs the servers and runs
-// those tests; `make test` runs all others.
+// Package integration guards the fixtures that run another program as a server: etcd, S3, sshd,
+// systemd, Kubernetes and databases. Only a test whose name starts with TestIntegration may use
+// them. `make test-integration` installs the servers and runs those tests; `make test` runs all others.
 package integration
 
 import (
@@ -15,21 +14,27 @@ import (
 	"github.com/salvor-project/salvor/lab/tell"
 )
 
-// Require is called by every fixture that only integration tests may use. It skips
-// the test unless SALVOR_INTEGRATION=1, so that a plain `go test ./...` needs only
-// Go. It fails a test without the prefix, which neither make target would run.
-func Require(t testing.TB) {
+// RequireName fails a test whose name does not start with TestIntegration. It is called by the
+// fixtures that are slow, but need no setup.
+func RequireName(t testing.TB) {
 	t.Helper()
-	if os.Getenv("SALVOR_LAB") == "1" {
-		return // lab tests have a runner of their own
-	}
-	if name := t.Name(); strings.HasPrefix(name, "Test") && !strings.HasPrefix(name, "TestIntegration") {
+	if name := t.Name(); !inLab() && strings.HasPrefix(name, "Test") && !strings.HasPrefix(name, "TestIntegration") {
 		t.Fatalf("%s uses an integration fixture: rename it to start with TestIntegration", name)
 	}
-	if os.Getenv("SALVOR_INTEGRATION") != "1" {
+}
+
+// Require is RequireName for the fixtures that `make setup-integration` provides. It also skips
+// the test unless SALVOR_INTEGRATION=1, so that a plain `go test ./...` needs only Go.
+func Require(t testing.TB) {
+	t.Helper()
+	RequireName(t)
+	if !inLab() && os.Getenv("SALVOR_INTEGRATION") != "1" {
 		t.Skip("integration test: run it with make test-integration")
 	}
 }
+
+// inLab reports whether this is a lab test. Those have a runner of their own.
+func inLab() bool { return os.Getenv("SALVOR_LAB") == "1" }
 
 // Installed returns the path of a program from a Debian package. A name that is not
 // an absolute path is looked up in PATH.

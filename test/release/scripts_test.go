@@ -8,8 +8,8 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// TestPackageScripts runs the scripts of the deb and rpm packages as an upgrade and a removal do.
-func TestPackageScripts(t *testing.T) {
+// TestIntegrationPackageScripts runs the scripts of the deb and rpm packages as an upgrade and a removal do.
+func TestIntegrationPackageScripts(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/lab/build"
 	"github.com/salvor-project/salvor/lab/tell"
 	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -70,6 +71,7 @@ func StartInMemory(t testing.TB) *Server {
 
 func start(t testing.TB, address, region, dir string) *Server {
 	t.Helper()
+	integration.RequireName(t)
 	b, err := build.New(tell.New(io.Discard))
 	if err != nil {
 		t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package sample sizes the tests that repeat one check over many cases, such as random
-// seeds or crash points. `make test` runs a few; `make exhaustive` runs them all.
+// seeds or crash points. An ordinary run takes a few; `make exhaustive` runs them all.
 package sample
 
 import "os"

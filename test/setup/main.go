@@ -1,6 +1,7 @@
 // Command setup builds the servers that the tests run, so that no test waits for a
-// compiler. With -integration it also builds Kubernetes and the old etcds, and
-// installs Debian and conda-forge packages. Cached binaries are not rebuilt.
+// compiler: the newest etcd and an S3 server. With -integration it also
+// builds Kubernetes and the old etcds, and installs Debian and conda-forge
+// packages. Cached binaries are not rebuilt.
 package main
 
 import (

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/integration"
 )
 
 const (
@@ -45,6 +47,7 @@ func Inside(t *testing.T) bool {
 // has a network, and passes the environment variables that it returns to the inner one.
 func InsideFor(t *testing.T, timeout time.Duration, prepare func() []string) bool {
 	t.Helper()
+	integration.RequireName(t)
 	if os.Getenv(inside) != "" {
 		return true
 	}

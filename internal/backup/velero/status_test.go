@@ -130,7 +130,7 @@ func TestNewest(t *testing.T) {
 }
 
 // Velero replaces files when it finalizes a backup, and deletes expired backups.
-func TestVersionedBucket(t *testing.T) {
+func TestIntegrationVersionedBucket(t *testing.T) {
 	server, ctx := s3server.Start(t), t.Context()
 	t.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
 	t.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)

@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
 )
 
-func TestUnknownHostKeyGivesTheCommand(t *testing.T) {
+func TestIntegrationUnknownHostKeyGivesTheCommand(t *testing.T) {
 	s := sshtest.Start(t)
 	t.Setenv("SSH_AUTH_SOCK", "")
 	o := Hosts{Addresses: []string{s.Address()}, keys: []string{s.Identity}, knownHosts: s.Dir + "/no hosts"}

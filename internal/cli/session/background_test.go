@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestBackgroundUsesOnlyKeysUnlockedAtStart(t *testing.T) {
+func TestIntegrationBackgroundUsesOnlyKeysUnlockedAtStart(t *testing.T) {
 	t.Setenv(sshconfig.Variable, "none")
 	t.Setenv("SSH_AUTH_SOCK", "")
 	server := sshtest.Start(t)

@@ -96,7 +96,7 @@ func TestProvisionalProbeStandsOnlyIfEtcdIsDown(t *testing.T) {
 	}
 }
 
-func TestQuorumIsAwaitedUnlessPeersRefuse(t *testing.T) {
+func TestIntegrationQuorumIsAwaitedUnlessPeersRefuse(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	await := func(ok func(cluster.LiveMember) bool) (m cluster.MemberFacts) {

@@ -78,9 +78,9 @@ func (c *threeMembers) observe() cluster.MemberFacts {
 	return local.Observe(ctx, c.cfg, "h3", "test").Members[0]
 }
 
-// TestRunningWithoutQuorum checks that only the db header of a serving member is read. If a running
+// TestIntegrationRunningWithoutQuorum checks that only the db header of a serving member is read. If a running
 // member has lost quorum or never found one, its db is checked for damage and hazards as if it were stopped.
-func TestRunningWithoutQuorum(t *testing.T) {
+func TestIntegrationRunningWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.cfg.Members[2].ClientURLs, Logger: zap.NewNop()})

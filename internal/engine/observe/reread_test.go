@@ -21,9 +21,9 @@ func (l delayed) Observe(ctx context.Context, cfg cluster.Config) (cluster.HostF
 	return l.localAsker.Observe(ctx, cfg)
 }
 
-// TestCrashLoopIsNotMistakenForRevertedDisks reads crash-looping members at different times. Entries
+// TestIntegrationCrashLoopIsNotMistakenForRevertedDisks reads crash-looping members at different times. Entries
 // that one member did not have yet when it was read are no sign of a reverted disk.
-func TestCrashLoopIsNotMistakenForRevertedDisks(t *testing.T) {
+func TestIntegrationCrashLoopIsNotMistakenForRevertedDisks(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	goOn := func() {

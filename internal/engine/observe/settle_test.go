@@ -55,9 +55,9 @@ func (h localAsker) Glance(ctx context.Context, cfg cluster.Config, member strin
 	return cluster.From(datadir.QuickInspect(ctx, m.DataDir, m.WALDir)), nil
 }
 
-// TestTransientFailureIsNotReported checks that a member that briefly does not respond or has no leader,
+// TestIntegrationTransientFailureIsNotReported checks that a member that briefly does not respond or has no leader,
 // and a WAL that grows between two reads, are not failures. A lasting problem is still found.
-func TestTransientFailureIsNotReported(t *testing.T) {
+func TestIntegrationTransientFailureIsNotReported(t *testing.T) {
 	t.Parallel()
 	for name, x := range map[string]struct {
 		before, between func(*threeMembers)
@@ -131,7 +131,7 @@ func TestRestoredMemberFarBehindIsAskedAgain(t *testing.T) {
 	}
 }
 
-func TestIdentityThatTimedOutIsAskedAgain(t *testing.T) {
+func TestIntegrationIdentityThatTimedOutIsAskedAgain(t *testing.T) {
 	t.Parallel()
 	c := newThreeMembers(t)
 	c.ready()

@@ -14,7 +14,7 @@ import (
 )
 
 // Resuming a plan that only starts members cannot help if one of them keeps exiting.
-func TestAdviceWhenAStartedMemberExits(t *testing.T) {
+func TestIntegrationAdviceWhenAStartedMemberExits(t *testing.T) {
 	for name, tc := range map[string]struct {
 		exits       bool
 		change      func(*fixture)

@@ -334,7 +334,7 @@ func (x *fixture) serves() string {
 
 // If its files were already read, the resume fails instead, because the image would lack its newer
 // writes.
-func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
+func TestIntegrationAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 	for _, read := range []bool{true, false} {
 		x := twoHosts(t)
 		dir := x.serves()
@@ -372,7 +372,7 @@ func TestAMemberThatCameBackIsStoppedAgain(t *testing.T) {
 }
 
 // A resume starts the member again, and waits for it again.
-func TestAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
+func TestIntegrationAMemberThatDiedSinceIsStartedAgain(t *testing.T) {
 	x := twoHosts(t)
 	x.cfg.Members = nil
 	x.serves()

@@ -31,7 +31,7 @@ func symlink(t *testing.T, target, link string) {
 	}
 }
 
-func TestHostGetsTheNodeBinary(t *testing.T) {
+func TestIntegrationHostGetsTheNodeBinary(t *testing.T) {
 	t.Parallel()
 	const name = "salvor-linux-" + runtime.GOARCH
 	b, root := macInstallation(t)

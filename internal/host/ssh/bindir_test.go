@@ -12,7 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-func TestUnusableStateDirectory(t *testing.T) {
+func TestIntegrationUnusableStateDirectory(t *testing.T) {
 	t.Parallel()
 	for option, want := range map[string]string{"size=16m": "not enough free space", "ro": "cannot create", "noexec": "noexec", "nr_inodes=2": "cannot write"} {
 		state, tmp, target := t.TempDir(), t.TempDir(), t.TempDir()
@@ -38,7 +38,7 @@ func TestUnusableStateDirectory(t *testing.T) {
 	}
 }
 
-func TestUploadRemovesUnusedBinaries(t *testing.T) {
+func TestIntegrationUploadRemovesUnusedBinaries(t *testing.T) {
 	t.Parallel()
 	o := smallOptions(t, sshtest.Start(t), nil)
 	const old, busy = "salvor-000000000000", "salvor-111111111111"
@@ -72,7 +72,7 @@ func backdate(t *testing.T, pattern string) {
 	}
 }
 
-func TestUploadBetweenTheSessionsOfAnotherVersion(t *testing.T) {
+func TestIntegrationUploadBetweenTheSessionsOfAnotherVersion(t *testing.T) {
 	t.Parallel()
 	o := smallOptions(t, sshtest.Start(t), nil)
 	o.Limits.Linger = time.Hour
@@ -108,7 +108,7 @@ func TestUploadBetweenTheSessionsOfAnotherVersion(t *testing.T) {
 	}
 }
 
-func TestLockOnUnusableDiskSaysWhatToDo(t *testing.T) {
+func TestIntegrationLockOnUnusableDiskSaysWhatToDo(t *testing.T) {
 	t.Parallel()
 	spare := t.TempDir() + "/spare"
 	for option, want := range map[string]string{"size=64k": "is full: free at least", "ro": "is read-only", "nr_inodes=2": "has no free inodes"} {

@@ -32,9 +32,9 @@ func writeKnownHosts(t *testing.T, o *Options, lines ...string) {
 	}
 }
 
-// TestHostCertificates checks that a host is trusted through the CA that signed its key. Otherwise its
+// TestIntegrationHostCertificates checks that a host is trusted through the CA that signed its key. Otherwise its
 // plain key is checked, as ssh does. A CA line must never make a host's key appear to have changed.
-func TestHostCertificates(t *testing.T) {
+func TestIntegrationHostCertificates(t *testing.T) {
 	t.Parallel()
 	ca, stranger := sshtest.NewCA(t), sshtest.NewCA(t)
 	tomorrow := time.Now().Add(24 * time.Hour)
@@ -87,8 +87,8 @@ func TestHostCertificates(t *testing.T) {
 	}
 }
 
-// TestUserCertificates checks that the certificate next to a key is offered, and those in the agent.
-func TestUserCertificates(t *testing.T) {
+// TestIntegrationUserCertificates checks that the certificate next to a key is offered, and those in the agent.
+func TestIntegrationUserCertificates(t *testing.T) {
 	t.Parallel()
 	ca := sshtest.NewCA(t)
 	trusted := filepath.Join(t.TempDir(), "users")

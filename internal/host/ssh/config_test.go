@@ -37,7 +37,7 @@ func alias(name string, s *sshtest.Server) string {
 	return fmt.Sprintf("Host %s\n HostName %s\n Port %d\n User %s\n IdentityFile %s\n UserKnownHostsFile %s\n", name, s.Host, s.Port, s.User, s.Identity, s.KnownHosts)
 }
 
-func TestAliasesAndProxyJump(t *testing.T) {
+func TestIntegrationAliasesAndProxyJump(t *testing.T) {
 	t.Parallel()
 	outer, inner, last := sshtest.Start(t), sshtest.Start(t), sshtest.Start(t)
 	text := alias("outer", outer) + alias("inner", inner) + alias("cp", last) + " ProxyJump outer,inner\n"
@@ -53,7 +53,7 @@ func TestAliasesAndProxyJump(t *testing.T) {
 	}
 }
 
-func TestExplicitSettingsSurviveTheConfiguration(t *testing.T) {
+func TestIntegrationExplicitSettingsSurviveTheConfiguration(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	h := cluster.Host{Address: s.User + "@" + s.Address(), Identities: []string{s.Identity}, KnownHosts: s.KnownHosts}
@@ -65,7 +65,7 @@ func TestExplicitSettingsSurviveTheConfiguration(t *testing.T) {
 	checkError(t, "a failed connection", connects(t, configured(t, t.TempDir(), h, text)), ErrAuth, "its ProxyCommand failed")
 }
 
-func TestConfigurationCannotDisableHostKeyChecking(t *testing.T) {
+func TestIntegrationConfigurationCannotDisableHostKeyChecking(t *testing.T) {
 	t.Parallel()
 	s, home := sshtest.Start(t), t.TempDir()
 	const lax = "StrictHostKeyChecking no\nNoHostAuthenticationForLocalhost yes\nUserKnownHostsFile /dev/null\nHostKeyAlias first\n"
@@ -81,7 +81,7 @@ func TestConfigurationCannotDisableHostKeyChecking(t *testing.T) {
 	checkError(t, "another key under the same alias", connects(t, other), ErrHostKey, "does not match")
 }
 
-func TestHostKeyAliasDoesNotApplyToKnownHosts(t *testing.T) {
+func TestIntegrationHostKeyAliasDoesNotApplyToKnownHosts(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	h := cluster.Host{Address: s.User + "@" + s.Address(), Identities: []string{s.Identity}, KnownHosts: s.KnownHosts}
@@ -90,7 +90,7 @@ func TestHostKeyAliasDoesNotApplyToKnownHosts(t *testing.T) {
 	}
 }
 
-func TestIdentityFilesAndTheAgent(t *testing.T) {
+func TestIntegrationIdentityFilesAndTheAgent(t *testing.T) {
 	t.Parallel()
 	s, home := sshtest.Start(t, "MaxAuthTries 3"), t.TempDir()
 	var held []any

@@ -41,7 +41,7 @@ func checkError(t *testing.T, what string, err, kind error, words ...string) {
 	}
 }
 
-func TestUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
+func TestIntegrationUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -74,7 +74,7 @@ func TestUnknownHostKeyIsRefusedAndAccepted(t *testing.T) {
 	}
 }
 
-func TestChangedHostKeyIsRefused(t *testing.T) {
+func TestIntegrationChangedHostKeyIsRefused(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -106,7 +106,7 @@ func TestChangedHostKeyIsRefused(t *testing.T) {
 }
 
 // A host has several types of key. The known type must be requested, or the key would appear changed.
-func TestKnownHostKeyTypeIsRequested(t *testing.T) {
+func TestIntegrationKnownHostKeyTypeIsRequested(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	private, public := ecdsaKey(t)

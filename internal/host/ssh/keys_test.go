@@ -48,7 +48,7 @@ func connects(t *testing.T, o Options) error {
 	return nil
 }
 
-func TestKeysOfEveryKind(t *testing.T) {
+func TestIntegrationKeysOfEveryKind(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -73,7 +73,7 @@ func TestKeysOfEveryKind(t *testing.T) {
 	}
 }
 
-func TestWrongKey(t *testing.T) {
+func TestIntegrationWrongKey(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, "Banner "+banner(t))
 	o := optionsFor(s, t.TempDir())
@@ -101,7 +101,7 @@ func banner(t *testing.T) string {
 	return path
 }
 
-func TestEncryptedKey(t *testing.T) {
+func TestIntegrationEncryptedKey(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -144,7 +144,7 @@ func TestEncryptedKey(t *testing.T) {
 }
 
 // The time spent typing a passphrase does not count against the handshake timeout.
-func TestPassphrasePromptPausesTimeout(t *testing.T) {
+func TestIntegrationPassphrasePromptPausesTimeout(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -157,7 +157,7 @@ func TestPassphrasePromptPausesTimeout(t *testing.T) {
 	}
 }
 
-func TestAgent(t *testing.T) {
+func TestIntegrationAgent(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())

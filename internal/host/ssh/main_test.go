@@ -63,9 +63,9 @@ func dial(t *testing.T, m *Transport, dir string) *transport.Client {
 	return c
 }
 
-// TestConformance runs the suite over one connection, which carries the
+// TestIntegrationConformance runs the suite over one connection, which carries the
 // sessions of all its tests.
-func TestConformance(t *testing.T) {
+func TestIntegrationConformance(t *testing.T) {
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
 	o.Limits.Linger = time.Minute

@@ -15,7 +15,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestProxyCommand(t *testing.T) {
+func TestIntegrationProxyCommand(t *testing.T) {
 	t.Parallel()
 	gateway, s, home := sshtest.Start(t), sshtest.Start(t), t.TempDir()
 	text := alias("gw", gateway) + alias("cp", s) + "Match originalhost cp exec true\n ProxyCommand ssh -F " + home + "/config -W '%h:%p' gw\n"
@@ -32,7 +32,7 @@ func TestProxyCommand(t *testing.T) {
 }
 
 // Only the system's ssh reads IdentityAgent.
-func TestLoginThroughOpenSSH(t *testing.T) {
+func TestIntegrationLoginThroughOpenSSH(t *testing.T) {
 	s, home, ring := sshtest.Start(t), t.TempDir(), agent.NewKeyring()
 	public, private, err := ed25519.GenerateKey(nil)
 	if err = errors.Join(err, ring.Add(agent.AddedKey{PrivateKey: private})); err != nil {

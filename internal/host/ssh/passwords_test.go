@@ -55,7 +55,7 @@ func checkRunsAsRoot(t *testing.T, m *Transport) {
 
 const withPasswords = "PasswordAuthentication yes"
 
-func TestOnePasswordServesAllHostsAndSudo(t *testing.T) {
+func TestIntegrationOnePasswordServesAllHostsAndSudo(t *testing.T) {
 	t.Parallel()
 	servers := []*sshtest.Server{
 		sshtest.StartWithAccount(t, "Defaults use_pty", withPasswords),
@@ -75,7 +75,7 @@ func TestOnePasswordServesAllHostsAndSudo(t *testing.T) {
 	}
 }
 
-func TestPasswordFailures(t *testing.T) {
+func TestIntegrationPasswordFailures(t *testing.T) {
 	t.Parallel()
 	s := sshtest.StartWithAccount(t, "Defaults rootpw", withPasswords)
 	checkError(t, "no terminal", connects(t, smallOptions(t, s, &Keys{})), ErrAuth, "SSH_ASKPASS")
@@ -97,7 +97,7 @@ func TestPasswordFailures(t *testing.T) {
 	checkError(t, "requiretty", err, ErrSudo, "Defaults:ops !requiretty")
 }
 
-func TestAskpass(t *testing.T) {
+func TestIntegrationAskpass(t *testing.T) {
 	s, program := sshtest.StartWithAccount(t, "", withPasswords), t.TempDir()+"/askpass"
 	t.Setenv("SSH_ASKPASS", program)
 	t.Setenv("SSH_ASKPASS_REQUIRE", "")
@@ -145,7 +145,7 @@ func TestTimeAtAPromptDoesNotCount(t *testing.T) {
 	})
 }
 
-func TestWrongPasswordDoesNotReachAllHosts(t *testing.T) {
+func TestIntegrationWrongPasswordDoesNotReachAllHosts(t *testing.T) {
 	t.Parallel()
 	program := t.TempDir() + "/askpass"
 	fakeProgram(t, program, "echo wrong")

@@ -47,7 +47,7 @@ func (h loggingHost) connect(t *testing.T) (Upload, string) {
 	return m.Stats().Upload, oneLine(string(log))
 }
 
-func TestBinaryIsHashedOnlyAfterAChange(t *testing.T) {
+func TestIntegrationBinaryIsHashedOnlyAfterAChange(t *testing.T) {
 	t.Parallel()
 	if exec.Command("cksum", "-a", "crc").Run() != nil {
 		t.Skip("cksum is older than coreutils 9")
@@ -74,7 +74,7 @@ func TestBinaryIsHashedOnlyAfterAChange(t *testing.T) {
 }
 
 // Bit rot changes the content, but nothing that stat shows.
-func TestBitRotIsRepaired(t *testing.T) {
+func TestIntegrationBitRotIsRepaired(t *testing.T) {
 	t.Parallel()
 	for _, cksum := range []string{`exec /usr/bin/cksum "$@"`, "exit 1"} {
 		h := newLoggingHost(t)
@@ -88,7 +88,7 @@ func TestBitRotIsRepaired(t *testing.T) {
 	}
 }
 
-func TestIdenticalBinaryIsReused(t *testing.T) {
+func TestIntegrationIdenticalBinaryIsReused(t *testing.T) {
 	t.Parallel()
 	for _, content := range []string{smallSalvor, strings.Replace(smallSalvor, "# a", "# c", 1)} {
 		h := newLoggingHost(t)
@@ -100,7 +100,7 @@ func TestIdenticalBinaryIsReused(t *testing.T) {
 }
 
 // The session that verifies the binary and then runs it must behave like any other.
-func TestFirstSession(t *testing.T) {
+func TestIntegrationFirstSession(t *testing.T) {
 	t.Parallel()
 	h := newLoggingHost(t)
 	h.connect(t)

@@ -86,7 +86,7 @@ func TestUnresponsiveHosts(t *testing.T) {
 	}
 }
 
-func TestSilentHostIsDetected(t *testing.T) {
+func TestIntegrationSilentHostIsDetected(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -110,7 +110,7 @@ func TestSilentHostIsDetected(t *testing.T) {
 	}
 }
 
-func TestDisconnectDuringCall(t *testing.T) {
+func TestIntegrationDisconnectDuringCall(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	m := newTransport(t, optionsFor(s, t.TempDir()))
@@ -141,7 +141,7 @@ func TestDisconnectDuringCall(t *testing.T) {
 	}
 }
 
-func TestBulkTransferResumesAfterDisconnect(t *testing.T) {
+func TestIntegrationBulkTransferResumesAfterDisconnect(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	dir := t.TempDir()
@@ -180,7 +180,7 @@ func TestBulkTransferResumesAfterDisconnect(t *testing.T) {
 	}
 }
 
-func TestJumpHosts(t *testing.T) {
+func TestIntegrationJumpHosts(t *testing.T) {
 	t.Parallel()
 	last := sshtest.Start(t)
 	first, second := sshtest.Start(t), sshtest.Start(t)
@@ -228,7 +228,7 @@ func authorize(t *testing.T, s *sshtest.Server) {
 }
 
 // If a host allows only one session per connection, more connections are opened.
-func TestOneSessionPerConnection(t *testing.T) {
+func TestIntegrationOneSessionPerConnection(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, "MaxSessions 1")
 	o := optionsFor(s, t.TempDir())
@@ -257,7 +257,7 @@ func TestOneSessionPerConnection(t *testing.T) {
 	checkError(t, "no session at all", start(t, newTransport(t, optionsFor(none, dir))), nil, "increase MaxSessions")
 }
 
-func TestFrozenSessionIsKilled(t *testing.T) {
+func TestIntegrationFrozenSessionIsKilled(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -275,7 +275,7 @@ func TestFrozenSessionIsKilled(t *testing.T) {
 	}
 }
 
-func TestIdleConnectionIsClosed(t *testing.T) {
+func TestIntegrationIdleConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -287,7 +287,7 @@ func TestIdleConnectionIsClosed(t *testing.T) {
 	wait.For(t, "the connection to close", func() bool { return len(s.Sessions()) == 0 })
 }
 
-func TestSudo(t *testing.T) {
+func TestIntegrationSudo(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("sudo"); err != nil {
 		t.Skip("sudo is not installed")
@@ -318,7 +318,7 @@ func TestSudo(t *testing.T) {
 }
 
 // sudo asks for a password, refuses the user, or is not installed.
-func TestSudoFailures(t *testing.T) {
+func TestIntegrationSudoFailures(t *testing.T) {
 	t.Parallel()
 	for said, program := range map[string]string{
 		"sudo: a password is required":    "#!/bin/sh\necho 'sudo: a password is required' >&2\nexit 1\n",
@@ -342,7 +342,7 @@ func TestSudoFailures(t *testing.T) {
 	}
 }
 
-func TestLoginShellOutputIsSkipped(t *testing.T) {
+func TestIntegrationLoginShellOutputIsSkipped(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t, `ForceCommand echo "Welcome aboard"; printf "no line break: "; sh -c "$SSH_ORIGINAL_COMMAND"`)
 	m := newTransport(t, optionsFor(s, t.TempDir()))

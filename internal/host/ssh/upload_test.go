@@ -27,7 +27,7 @@ func fileNames(t *testing.T, dir string) string {
 	return strings.Join(out, " ")
 }
 
-func TestUpload(t *testing.T) {
+func TestIntegrationUpload(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	state := filepath.Join(t.TempDir(), "new", "state")
@@ -104,7 +104,7 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-func TestUploadResumes(t *testing.T) {
+func TestIntegrationUploadResumes(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
@@ -142,7 +142,7 @@ func TestUploadResumes(t *testing.T) {
 	}
 }
 
-func TestUploadIgnoresCorruptPartialFile(t *testing.T) {
+func TestIntegrationUploadIgnoresCorruptPartialFile(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	whole, err := os.ReadFile("/proc/self/exe")
@@ -170,7 +170,7 @@ func TestUploadIgnoresCorruptPartialFile(t *testing.T) {
 	}
 }
 
-func TestUploadRejectsWorldWritableDir(t *testing.T) {
+func TestIntegrationUploadRejectsWorldWritableDir(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	for name, mode := range map[string]fs.FileMode{"open": 0o777, "sticky is enough above": 0o777 | fs.ModeSticky} {
@@ -192,7 +192,7 @@ func TestUploadRejectsWorldWritableDir(t *testing.T) {
 	}
 }
 
-func TestUploadErrors(t *testing.T) {
+func TestIntegrationUploadErrors(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())

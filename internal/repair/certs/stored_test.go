@@ -16,7 +16,7 @@ import (
 )
 
 // kubeadm's configuration is read from a running etcd, and from the data dir of a stopped one.
-func TestStoredValidity(t *testing.T) {
+func TestIntegrationStoredValidity(t *testing.T) {
 	t.Parallel()
 	url, dir := "http://127.0.0.1:"+strconv.Itoa(ports.Free(t)), filepath.Join(t.TempDir(), "data")
 	cmd := exec.Command(etcds.Path(t, etcds.V3_7), "--data-dir="+dir, "--listen-client-urls="+url, "--advertise-client-urls="+url,

@@ -78,7 +78,7 @@ func TestTargetDecidesWhoseClockIsWrong(t *testing.T) {
 	}
 }
 
-func TestNoVersionsPileUpUnderDefaultRetention(t *testing.T) {
+func TestIntegrationNoVersionsPileUpUnderDefaultRetention(t *testing.T) {
 	s := s3server.Start(t)
 	admin, err := minio.New(s.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	must(t, err)

@@ -198,8 +198,8 @@ func TestPassphraseIsUsedOnce(t *testing.T) {
 	must(0, s.read(s.list(), 1, 4))
 }
 
-// TestBucketWithLocks counts the requests per segment, and makes the bucket lose a merged segment.
-func TestBucketWithLocks(t *testing.T) {
+// TestIntegrationBucketWithLocks counts the requests per segment, and makes the bucket lose a merged segment.
+func TestIntegrationBucketWithLocks(t *testing.T) {
 	server := s3server.Start(t)
 	client := must(minio.New(server.Endpoint, &minio.Options{Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")}))
 	must(0, client.MakeBucket(t.Context(), "plane", minio.MakeBucketOptions{ObjectLocking: true}))

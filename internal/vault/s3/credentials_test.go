@@ -13,7 +13,7 @@ import (
 )
 
 // A file's only profile is used. If there are several, one must be selected.
-func TestProfiles(t *testing.T) {
+func TestIntegrationProfiles(t *testing.T) {
 	s3server.IsolateAWS(t)
 	s := s3server.Start(t)
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {

@@ -41,8 +41,8 @@ func open(t *testing.T, o s3.Options) *s3.Target {
 	return one
 }
 
-// TestTarget runs the suite on a plain bucket and on a versioned one.
-func TestTarget(t *testing.T) {
+// TestIntegrationTarget runs the suite on a plain bucket and on a versioned one.
+func TestIntegrationTarget(t *testing.T) {
 	s := s3server.Start(t)
 	n := 0
 	for _, versioned := range []bool{false, true} {
@@ -65,7 +65,7 @@ func TestTarget(t *testing.T) {
 }
 
 // Overwriting or deleting an object in a versioned bucket does not hide the original.
-func TestReadsOldestVersion(t *testing.T) {
+func TestIntegrationReadsOldestVersion(t *testing.T) {
 	s := s3server.Start(t)
 	c := admin(t, s)
 	if err := c.MakeBucket(t.Context(), "b", minio.MakeBucketOptions{}); err == nil {
@@ -112,7 +112,7 @@ func TestReadsOldestVersion(t *testing.T) {
 
 // A locked object cannot be deleted, whether it was uploaded in one request or in parts, and its
 // lock can be extended.
-func TestLock(t *testing.T) {
+func TestIntegrationLock(t *testing.T) {
 	s := s3server.Start(t)
 	c := admin(t, s)
 	if err := c.MakeBucket(t.Context(), "locked", minio.MakeBucketOptions{ObjectLocking: true}); err != nil {
@@ -156,7 +156,7 @@ func TestLock(t *testing.T) {
 	}
 }
 
-func TestErrorsSayWhatToDo(t *testing.T) {
+func TestIntegrationErrorsSayWhatToDo(t *testing.T) {
 	s := s3server.Start(t)
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func TestErrorsSayWhatToDo(t *testing.T) {
 }
 
 // The upload resumes after the server restarts.
-func TestServerDiesInPut(t *testing.T) {
+func TestIntegrationServerDiesInPut(t *testing.T) {
 	s := s3server.Start(t)
 	if err := admin(t, s).MakeBucket(t.Context(), "vault", minio.MakeBucketOptions{}); err != nil {
 		t.Fatal(err)

@@ -59,7 +59,7 @@ func putAndRead(t *testing.T, one *s3.Target, key string, size int) {
 }
 
 // An omitted region is discovered from the server, whichever request comes first.
-func TestRegionIsFound(t *testing.T) {
+func TestIntegrationRegionIsFound(t *testing.T) {
 	s := s3server.StartIn(t, "eu-north-9")
 	c, err := minio.New(s.Endpoint, &minio.Options{Region: "eu-north-9", Creds: credentials.NewStaticV4(s3server.AccessKey, s3server.SecretKey, "")})
 	if err == nil {
@@ -86,7 +86,7 @@ func TestRegionIsFound(t *testing.T) {
 }
 
 // Backblaze returns 501 for If-None-Match.
-func TestServerWithoutConditionalWrites(t *testing.T) {
+func TestIntegrationServerWithoutConditionalWrites(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, r *http.Request) bool {
@@ -103,7 +103,7 @@ func TestServerWithoutConditionalWrites(t *testing.T) {
 
 // AWS returns 409 while another write to the same key is in progress. That does not mean that the
 // object exists.
-func TestConflictsAreRetried(t *testing.T) {
+func TestIntegrationConflictsAreRetried(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	var left atomic.Int32
@@ -126,7 +126,7 @@ func TestConflictsAreRetried(t *testing.T) {
 }
 
 // An access key that may not read the bucket's versioning setting still reads the oldest version.
-func TestVersionsWithoutVersioningPermission(t *testing.T) {
+func TestIntegrationVersionsWithoutVersioningPermission(t *testing.T) {
 	s := s3server.Start(t)
 	denied := func(w http.ResponseWriter, r *http.Request) bool {
 		if !isQuery(r, "versioning") {
@@ -169,7 +169,7 @@ func TestVersionsWithoutVersioningPermission(t *testing.T) {
 }
 
 // The error lists all permissions at once, so that the operator need not find them one by one.
-func TestDeniedNamesAllPermissions(t *testing.T) {
+func TestIntegrationDeniedNamesAllPermissions(t *testing.T) {
 	s := s3server.Start(t)
 	bucket(t, s, "vault", minio.MakeBucketOptions{})
 	one := viaProxy(t, s, "vault", func(w http.ResponseWriter, _ *http.Request) bool {
@@ -189,7 +189,7 @@ func TestDeniedNamesAllPermissions(t *testing.T) {
 }
 
 // In a bucket with default retention, temporary objects can be deleted and backups cannot.
-func TestDefaultRetention(t *testing.T) {
+func TestIntegrationDefaultRetention(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "locked", minio.MakeBucketOptions{ObjectLocking: true})
 	mode, days, unit := minio.Compliance, uint(1), minio.Days
@@ -212,7 +212,7 @@ func TestDefaultRetention(t *testing.T) {
 }
 
 // Objects written before versioning was enabled have no version ID.
-func TestVersioningEnabledLater(t *testing.T) {
+func TestIntegrationVersioningEnabledLater(t *testing.T) {
 	s := s3server.Start(t)
 	c := bucket(t, s, "vault", minio.MakeBucketOptions{})
 	pass := func(http.ResponseWriter, *http.Request) bool { return false }

@@ -18,7 +18,7 @@ import (
 )
 
 // The server's host key and its users are signed by SSH CAs, as is common at larger sites.
-func TestCertificates(t *testing.T) {
+func TestIntegrationCertificates(t *testing.T) {
 	hosts, users, dir := sshtest.NewCA(t), sshtest.NewCA(t), t.TempDir()
 	tomorrow := time.Now().Add(24 * time.Hour)
 	write := func(name, text string) string {

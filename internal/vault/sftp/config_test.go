@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
-func TestSSHConfiguration(t *testing.T) {
+func TestIntegrationSSHConfiguration(t *testing.T) {
 	gateway, nas, home := sshtest.Start(t), sshtest.Start(t, "Subsystem sftp internal-sftp"), t.TempDir()
 	config := sshconfig.Config{Home: home, User: filepath.Join(home, "config")}
 	text := "GlobalKnownHostsFile none\nHost nas\n ProxyJump gateway\n"

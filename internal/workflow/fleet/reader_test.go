@@ -186,7 +186,7 @@ func TestFileWithOnlyAVault(t *testing.T) {
 	}
 }
 
-func TestSFTPAndMountedDirectory(t *testing.T) {
+func TestIntegrationSFTPAndMountedDirectory(t *testing.T) {
 	t.Setenv(sshconfig.Variable, "none")
 	t.Setenv("SSH_AUTH_SOCK", "")
 	f, s := fixture{fleets.New(t), t}, sshtest.Start(t, "Subsystem sftp internal-sftp")

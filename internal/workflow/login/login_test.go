@@ -58,7 +58,7 @@ Host *
 	}
 }
 
-func TestDialAsksForTheHostKeyAndDetectsSudo(t *testing.T) {
+func TestIntegrationDialAsksForTheHostKeyAndDetectsSudo(t *testing.T) {
 	bin := t.TempDir()
 	s := sshtest.Start(t, "SetEnv PATH="+bin+":/usr/bin:/bin")
 	h := cluster.Host{Via: cluster.ViaSSH, Address: s.User + "@" + s.Address(), Identities: []string{s.Identity}, KnownHosts: bin + "/known"}

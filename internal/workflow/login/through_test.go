@@ -16,7 +16,7 @@ import (
 	"github.com/salvor-project/salvor/test/ports"
 )
 
-func TestDialFrom(t *testing.T) {
+func TestIntegrationDialFrom(t *testing.T) {
 	s, home := sshtest.Start(t), t.TempDir()
 	text := fmt.Sprintf("Host hidden\n ProxyJump down\nHost down\n Port %d\nHost *\n HostName %s\n Port %d\n IdentityFile %s\n UserKnownHostsFile %s\n",
 		ports.Free(t), s.Host, s.Port, s.Identity, s.KnownHosts)

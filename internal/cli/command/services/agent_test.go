@@ -122,7 +122,7 @@ func startNode(t *testing.T, cfg cluster.Config, i int) node {
 	return n
 }
 
-func TestAgentsWithoutSSH(t *testing.T) {
+func TestIntegrationAgentsWithoutSSH(t *testing.T) {
 	cfg := protected(t)
 	member, store := startNode(t, cfg, 0), startNode(t, cfg, 1)
 	member.await(t, "completed in") // the base of the shipped log, stored through the other agent

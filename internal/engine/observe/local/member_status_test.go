@@ -12,7 +12,7 @@ import (
 )
 
 // A server exits when it loses the quorum, so a survivor has usually restarted without one.
-func TestMemberWithoutAFirstLeaderIsNotAwaited(t *testing.T) {
+func TestIntegrationMemberWithoutAFirstLeaderIsNotAwaited(t *testing.T) {
 	ports, err := loopback.Reserve(6)
 	if err != nil {
 		t.Fatal(err)

@@ -22,9 +22,9 @@ func sh(t *testing.T, dir, line string) {
 	}
 }
 
-// TestArchivedSnapshots checks that a snapshot in an archive is reported as such, that no older one is
+// TestIntegrationArchivedSnapshots checks that a snapshot in an archive is reported as such, that no older one is
 // chosen instead, and that it is chosen after the suggested command has extracted it.
-func TestArchivedSnapshots(t *testing.T) {
+func TestIntegrationArchivedSnapshots(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("old/old.db", 48*time.Hour)
@@ -83,9 +83,9 @@ func TestArchivedSnapshots(t *testing.T) {
 	}
 }
 
-// TestIrrelevantArchivesAreIgnored checks that an archive does not block a recovery if it contains no
+// TestIntegrationIrrelevantArchivesAreIgnored checks that an archive does not block a recovery if it contains no
 // snapshot, or one that is also present unpacked.
-func TestIrrelevantArchivesAreIgnored(t *testing.T) {
+func TestIntegrationIrrelevantArchivesAreIgnored(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("b/snap.db", time.Hour)

@@ -16,9 +16,9 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-// TestDataDirCopiesAreFound checks that, when no member has its data dir, a recovery uses the most
+// TestIntegrationDataDirCopiesAreFound checks that, when no member has its data dir, a recovery uses the most
 // advanced copy that an operator moved aside or kubeadm made, even if salvor.yaml lists no location.
-func TestDataDirCopiesAreFound(t *testing.T) {
+func TestIntegrationDataDirCopiesAreFound(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	data := s.cfg.Members[0].DataDir
@@ -76,7 +76,7 @@ func TestDataDirCopiesAreFound(t *testing.T) {
 	}
 }
 
-func TestACopyIsDatedByItsData(t *testing.T) {
+func TestIntegrationACopyIsDatedByItsData(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	renewed := time.Now().Add(-30 * 24 * time.Hour).Truncate(time.Second)
@@ -99,9 +99,9 @@ func TestACopyIsDatedByItsData(t *testing.T) {
 	}
 }
 
-// TestRenamedMemberDirIsFound covers a data dir that is a mount point, where operators move the "member"
+// TestIntegrationRenamedMemberDirIsFound covers a data dir that is a mount point, where operators move the "member"
 // directory instead.
-func TestRenamedMemberDirIsFound(t *testing.T) {
+func TestIntegrationRenamedMemberDirIsFound(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("x.db", time.Hour)

@@ -112,7 +112,7 @@ func TestServerDataThatWasMovedAsideIsFound(t *testing.T) {
 	}
 }
 
-func TestServerSnapshotsInS3(t *testing.T) {
+func TestIntegrationServerSnapshotsInS3(t *testing.T) {
 	s3server.IsolateAWS(t)
 	s, store, ctx := newServer(t), s3server.Start(t), wait.Context(t)
 	flags, secret := "--etcd-s3", map[string][]byte{}

@@ -113,9 +113,9 @@ func (s *snapshotSource) facts(budget time.Duration) (cluster.HostFacts, map[str
 	return f, out
 }
 
-// TestSnapshotSearch checks that each snapshot is found once, behind links, in dated directories and in
+// TestIntegrationSnapshotSearch checks that each snapshot is found once, behind links, in dated directories and in
 // link cycles, and that unrelated files are not reported as broken snapshots.
-func TestSnapshotSearch(t *testing.T) {
+func TestIntegrationSnapshotSearch(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("volume/a.db", time.Hour)
@@ -155,9 +155,9 @@ func TestSnapshotSearch(t *testing.T) {
 	}
 }
 
-// TestNewestSnapshotIsReadFirst checks that the observation finishes in time and has read the newest
+// TestIntegrationNewestSnapshotIsReadFirst checks that the observation finishes in time and has read the newest
 // snapshot, even with many snapshots and a file that hangs.
-func TestNewestSnapshotIsReadFirst(t *testing.T) {
+func TestIntegrationNewestSnapshotIsReadFirst(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	old := s.save("b/old.db", 3*time.Hour)

@@ -31,9 +31,9 @@ func lostWithTwoSnapshots(t *testing.T) (fill func(line string), look func() (di
 	}
 }
 
-// TestSplitSnapshots checks that the pieces of a snapshot are reported as one, that no older snapshot is
+// TestIntegrationSplitSnapshots checks that the pieces of a snapshot are reported as one, that no older snapshot is
 // chosen instead, and that the suggested commands reassemble it.
-func TestSplitSnapshots(t *testing.T) {
+func TestIntegrationSplitSnapshots(t *testing.T) {
 	t.Parallel()
 	fill, look := lostWithTwoSnapshots(t)
 	for line, commands := range map[string]int{
@@ -64,9 +64,9 @@ func TestSplitSnapshots(t *testing.T) {
 	}
 }
 
-// TestSnapshotsNamedPart checks that a complete *.part file is an ordinary snapshot. An incomplete one
+// TestIntegrationSnapshotsNamedPart checks that a complete *.part file is an ordinary snapshot. An incomplete one
 // neither blocks a recovery nor causes a finding, because it may still be being written.
-func TestSnapshotsNamedPart(t *testing.T) {
+func TestIntegrationSnapshotsNamedPart(t *testing.T) {
 	t.Parallel()
 	fill, look := lostWithTwoSnapshots(t)
 	fill("cp snap.db b/snap.db.part; echo x >b/notes.tar.part")

@@ -15,9 +15,9 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
-// TestBackupPathThatIsNotUTF8 checks that such a backup is not skipped in favor of an older one, and that
+// TestIntegrationBackupPathThatIsNotUTF8 checks that such a backup is not skipped in favor of an older one, and that
 // the command in the refusal renames it to a path that a plan can use.
-func TestBackupPathThatIsNotUTF8(t *testing.T) {
+func TestIntegrationBackupPathThatIsNotUTF8(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("b/older.db", time.Hour)

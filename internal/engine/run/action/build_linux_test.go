@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
-func TestBuildMember(t *testing.T) {
+func TestIntegrationBuildMember(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	image, _ := m.saved()

@@ -47,7 +47,7 @@ func slowLink(t *testing.T, to string, fast *atomic.Bool) string {
 	return "http://" + l.Addr().String()
 }
 
-func TestReceivingASnapshotIsProgress(t *testing.T) {
+func TestIntegrationReceivingASnapshotIsProgress(t *testing.T) {
 	t.Parallel()
 	var sawBytes atomic.Bool
 	leader, learner := oneEtcd(t), oneEtcd(t)

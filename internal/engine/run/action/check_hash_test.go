@@ -10,7 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
-func TestCheckHashRefusesOtherData(t *testing.T) {
+func TestIntegrationCheckHashRefusesOtherData(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	image, _ := m.saved()

@@ -110,7 +110,7 @@ func TestFenceHookMustPowerOffHost(t *testing.T) {
 	})
 }
 
-func TestProveIdle(t *testing.T) {
+func TestIntegrationProveIdle(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -83,7 +83,7 @@ func TestPutFilesAndUndo(t *testing.T) {
 }
 
 // This applies to both PutFiles and TakeFilesBack.
-func TestNoFileIsMovedUnderARunningEtcd(t *testing.T) {
+func TestIntegrationNoFileIsMovedUnderARunningEtcd(t *testing.T) {
 	s := newStory(t)
 	a, key := putting(t)
 	for _, x := range []Action{a, Undo(a)[0]} {

@@ -178,7 +178,7 @@ func (m testHost) becomesDone(a Action) {
 	m.is(a, Yes)
 }
 
-func TestAComponentIsEnabledRestartedAndDisabled(t *testing.T) {
+func TestIntegrationAComponentIsEnabledRestartedAndDisabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -204,7 +204,7 @@ func TestOnlyTheAPIServersManifestHasToExist(t *testing.T) {
 	m.refuses(EnableComponent{Role: cluster.RoleAPIServer}, "static pod manifest not found")
 }
 
-func TestPutFilesStopsKubelet(t *testing.T) {
+func TestIntegrationPutFilesStopsKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -224,7 +224,7 @@ func TestPutFilesStopsKubelet(t *testing.T) {
 	m.once(Undo(files)[0])
 }
 
-func TestMemberUnitIsCorrectedStartedAndDisabled(t *testing.T) {
+func TestIntegrationMemberUnitIsCorrectedStartedAndDisabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -25,7 +25,7 @@ func (m testHost) saved() (path string, content []byte) {
 	return path, content
 }
 
-func TestIncompleteImageIsNeitherUsedNorReplaced(t *testing.T) {
+func TestIntegrationIncompleteImageIsNeitherUsedNorReplaced(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	path, whole := m.saved()

@@ -106,7 +106,7 @@ func TestUsesAnyPath(t *testing.T) {
 }
 
 // The check covers the members on the action's own host.
-func TestNothingIsMovedUnderARunningMember(t *testing.T) {
+func TestIntegrationNothingIsMovedUnderARunningMember(t *testing.T) {
 	s := newStory(t)
 	m := s.member("m1")
 	a := SetAside{From: m.DataDir, To: m.DataDir + ".aside"}

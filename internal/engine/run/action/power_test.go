@@ -57,7 +57,7 @@ func (r realAPI) testAwaitPods() {
 }
 
 // A host that has not rebooted yet is waited for.
-func TestRebootedHostIsNotStoppedAgain(t *testing.T) {
+func TestIntegrationRebootedHostIsNotStoppedAgain(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -73,7 +73,7 @@ func TestRebootedHostIsNotStoppedAgain(t *testing.T) {
 }
 
 // The test's systemd has no target that would power anything off.
-func TestUnitsAreHaltedAndWoken(t *testing.T) {
+func TestIntegrationUnitsAreHaltedAndWoken(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -57,7 +57,7 @@ func TestIntegrationFilesAreReaddressedAndRestored(t *testing.T) {
 	m.same("mode of the deleted file", m.shell("stat -c %a "+kubeconfig), "400")
 }
 
-func TestUpdateMember(t *testing.T) {
+func TestIntegrationUpdateMember(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	learner := m.once(AddLearner{Through: "m1", Name: "m2", PeerURLs: oneEtcd(t).PeerURLs}).(cluster.MemberEntry)

@@ -8,7 +8,7 @@ import (
 )
 
 // Unlike PutFiles, ReplaceFiles works while etcd is running.
-func TestFilesAreReplacedUnderARunningEtcd(t *testing.T) {
+func TestIntegrationFilesAreReplacedUnderARunningEtcd(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	put, key := putting(t)

@@ -87,7 +87,7 @@ func (s serverHost) prepare(a PrepareServer, check func(changed []string, now k3
 	s.same("files after the undo", s.files(), before)
 }
 
-func TestServerTokenAndData(t *testing.T) {
+func TestIntegrationServerTokenAndData(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -128,7 +128,7 @@ func TestServerTokenAndData(t *testing.T) {
 	}
 }
 
-func TestServerFilesArePreparedAndRestored(t *testing.T) {
+func TestIntegrationServerFilesArePreparedAndRestored(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -174,7 +174,7 @@ func TestServerFilesArePreparedAndRestored(t *testing.T) {
 	wantContent(t, s.config+".salvor-case", "cluster-reset: true\n")
 }
 
-func TestServerUnitKeepsItsChildrenAndMayRestart(t *testing.T) {
+func TestIntegrationServerUnitKeepsItsChildrenAndMayRestart(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -46,7 +46,7 @@ func serving(t *testing.T) testHost {
 	return m
 }
 
-func TestAddAndRemoveLearner(t *testing.T) {
+func TestIntegrationAddAndRemoveLearner(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	add := AddLearner{Through: "m1", Name: "m2", PeerURLs: oneEtcd(t).PeerURLs}
@@ -73,7 +73,7 @@ func TestAddAndRemoveLearner(t *testing.T) {
 }
 
 // After a restore with only --data-dir, the member list has a different peer URL from salvor.yaml.
-func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
+func TestIntegrationSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	m.env.Config.Members[0].PeerURLs = []string{"http://127.0.0.1:1"}
@@ -82,7 +82,7 @@ func TestSoleMemberIsReachedUnderAnyPeerURL(t *testing.T) {
 }
 
 // A running learner is not counted as a voter, and does not become the leader, until it is promoted.
-func TestRunningLearnerIsNotAVoter(t *testing.T) {
+func TestIntegrationRunningLearnerIsNotAVoter(t *testing.T) {
 	t.Parallel()
 	m, e := serving(t), oneEtcd(t)
 	e.Name = "m2"
@@ -106,7 +106,7 @@ func TestRunningLearnerIsNotAVoter(t *testing.T) {
 	m.do(AwaitQuorum{Member: "m1", Voters: 2})
 }
 
-func TestMaintenanceOfOneMember(t *testing.T) {
+func TestIntegrationMaintenanceOfOneMember(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	m.is(Compact{Through: "m1", Revision: 1}, Yes)
@@ -133,7 +133,7 @@ func TestMaintenanceOfOneMember(t *testing.T) {
 }
 
 // A read that succeeds must end the retries, or every recovery would wait out the limit.
-func TestCanaryIsReadOnce(t *testing.T) {
+func TestIntegrationCanaryIsReadOnce(t *testing.T) {
 	t.Parallel()
 	m := serving(t)
 	before := m.rangeRequests()
@@ -160,7 +160,7 @@ func (m testHost) rangeRequests() (n int) {
 	return n
 }
 
-func TestCanaryFailsThroughAnotherCluster(t *testing.T) {
+func TestIntegrationCanaryFailsThroughAnotherCluster(t *testing.T) {
 	t.Parallel()
 	m, other := serving(t), serving(t).env.Config.Members[0]
 	other.Name = "m2"
@@ -172,7 +172,7 @@ func TestCanaryFailsThroughAnotherCluster(t *testing.T) {
 }
 
 // synctest skips the timeouts.
-func TestUnresponsiveClusterTimesOut(t *testing.T) {
+func TestIntegrationUnresponsiveClusterTimesOut(t *testing.T) {
 	for words, x := range map[string]struct {
 		a     Action
 		limit time.Duration
@@ -194,7 +194,7 @@ func TestUnresponsiveClusterTimesOut(t *testing.T) {
 	}
 }
 
-func TestCanaryReadTimesOut(t *testing.T) {
+func TestIntegrationCanaryReadTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, begin := newTestHost(t, cluster.Node{}, oneEtcd(t)), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
@@ -205,7 +205,7 @@ func TestCanaryReadTimesOut(t *testing.T) {
 	})
 }
 
-func TestBuildMemberDoneChecksIdentityAndOwner(t *testing.T) {
+func TestIntegrationBuildMemberDoneChecksIdentityAndOwner(t *testing.T) {
 	t.Parallel()
 	m, dir := serving(t), t.TempDir()
 	m.once(SaveSnapshot{Member: "m1", Out: dir + "/saved.db"})

@@ -25,7 +25,7 @@ import (
 
 // The test runs each action twice on one cluster: it replaces a lost member, clears a quota alarm, and
 // rebuilds the cluster from one survivor. It is a single test because starting a cluster is slow.
-func TestActionsOnRealCluster(t *testing.T) {
+func TestIntegrationActionsOnRealCluster(t *testing.T) {
 	s := newStory(t)
 	s.replaceLost()
 	s.clearQuotaAlarm()

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
+	"github.com/salvor-project/salvor/test/integration"
 	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -57,6 +58,7 @@ func Start(t testing.TB, lines ...string) *Server {
 // start runs sshd through a wrapper, which must replace itself with sshd.
 func start(t testing.TB, wrapper, lines []string) *Server {
 	t.Helper()
+	integration.RequireName(t)
 	binary, err := exec.LookPath("sshd")
 	if err != nil {
 		binary = "/usr/sbin/sshd"

@@ -19,7 +19,7 @@ import (
 	"github.com/salvor-project/salvor/test/wait"
 )
 
-func TestAwaitKubelet(t *testing.T) {
+func TestIntegrationAwaitKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -66,7 +66,7 @@ func podMember(t *testing.T, script string) node.Component {
 	return c
 }
 
-func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
+func TestIntegrationAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -83,7 +83,7 @@ func TestAStaticPodIsAwaitedUntilItsPortAccepts(t *testing.T) {
 	wantError(t, err, "the container runtime does not respond")
 }
 
-func TestEnableRestartsExitedKubelet(t *testing.T) {
+func TestIntegrationEnableRestartsExitedKubelet(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -95,7 +95,7 @@ func TestEnableRestartsExitedKubelet(t *testing.T) {
 	}
 }
 
-func TestEnableFailsForCrashLoop(t *testing.T) {
+func TestIntegrationEnableFailsForCrashLoop(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -105,7 +105,7 @@ func TestEnableFailsForCrashLoop(t *testing.T) {
 	wantError(t, err, "keeps crashing")
 }
 
-func TestEnableFailsEarlyOnFatalDataError(t *testing.T) {
+func TestIntegrationEnableFailsEarlyOnFatalDataError(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-func TestHaltedUnitStaysEnabled(t *testing.T) {
+func TestIntegrationHaltedUnitStaysEnabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -22,7 +22,7 @@ func TestHaltedUnitStaysEnabled(t *testing.T) {
 	wantError(t, WakeUnit(t.Context(), "absent"), "absent.service")
 }
 
-func TestSwitchOffIsDelayedAndCancelable(t *testing.T) {
+func TestIntegrationSwitchOffIsDelayedAndCancelable(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -42,7 +42,7 @@ func TestSwitchOffIsDelayedAndCancelable(t *testing.T) {
 	}
 }
 
-func TestReloadUnits(t *testing.T) {
+func TestIntegrationReloadUnits(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

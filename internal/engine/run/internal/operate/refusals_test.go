@@ -14,7 +14,7 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
+func TestIntegrationWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -24,7 +24,7 @@ func TestWithoutAKubeletNoPodIsWaitedFor(t *testing.T) {
 	wantError(t, err, "as not-found")
 }
 
-func TestRemoveForceReportsComputedFlag(t *testing.T) {
+func TestIntegrationRemoveForceReportsComputedFlag(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

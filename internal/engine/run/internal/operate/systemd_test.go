@@ -15,8 +15,8 @@ import (
 	"github.com/salvor-project/salvor/test/systemd"
 )
 
-// TestSystemd runs a real unit.
-func TestSystemd(t *testing.T) {
+// TestIntegrationSystemd runs a real unit.
+func TestIntegrationSystemd(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}

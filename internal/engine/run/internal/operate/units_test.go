@@ -49,7 +49,7 @@ func unitMember(t *testing.T, flags string, lines ...string) cluster.Member {
 	return m
 }
 
-func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
+func TestIntegrationAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -70,7 +70,7 @@ func TestAUnitJoinsOnceAndIsKilledIfItDoesNotStop(t *testing.T) {
 	}
 }
 
-func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
+func TestIntegrationAUnitThatCannotStartSaysWhy(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -99,7 +99,7 @@ func TestAUnitThatCannotStartSaysWhy(t *testing.T) {
 	wantError(t, systemctl(t.Context(), "start", "absent"), "absent.service")
 }
 
-func TestAUnitIsNotStartedUntilItsPortAccepts(t *testing.T) {
+func TestIntegrationAUnitIsNotStartedUntilItsPortAccepts(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -111,7 +111,7 @@ func TestAUnitIsNotStartedUntilItsPortAccepts(t *testing.T) {
 	}
 }
 
-func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
+func TestIntegrationAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -129,7 +129,7 @@ func TestAComponentsUnitIsDisabledAndEnabled(t *testing.T) {
 	}
 }
 
-func TestUnitFileEditsAreReloaded(t *testing.T) {
+func TestIntegrationUnitFileEditsAreReloaded(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -159,7 +159,7 @@ func TestUnitFileEditsAreReloaded(t *testing.T) {
 	}
 }
 
-func TestAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
+func TestIntegrationAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -171,7 +171,7 @@ func TestAUnitIsNotStoppedWhileItCleansUp(t *testing.T) {
 }
 
 // The data dir is the unit's working directory, and its user lacks the permission to create it.
-func TestUnitJoinsWithoutDataDir(t *testing.T) {
+func TestIntegrationUnitJoinsWithoutDataDir(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
@@ -185,7 +185,7 @@ func TestUnitJoinsWithoutDataDir(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsAChildOfItsUnitIsStopped(t *testing.T) {
+func TestIntegrationAServerThatIsAChildOfItsUnitIsStopped(t *testing.T) {
 	if !systemd.Inside(t) {
 		return
 	}
