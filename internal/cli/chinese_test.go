@@ -28,7 +28,8 @@ var translationsPending = sync.OnceValue(func() bool { return messages.AnyUntran
 func wantChinese(t *testing.T, what, output string) {
 	t.Helper()
 	if translationsPending() {
-		t.Logf("%s: not checked, because translations are missing (make translations)", what)
+		// Only this check is skipped, not the rest of the test.
+		t.Run("Chinese", func(t *testing.T) { t.Skip("translations are missing: list them with make translations") })
 		return
 	}
 	commands := regexp.MustCompile("`[^`]*`|--[a-z-]+|\"salvor [^\"]*\"|salvor case [a-z]+|standby\\.of|\\S*/\\S*|SHA256:\\S+")
