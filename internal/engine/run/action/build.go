@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
@@ -198,7 +199,7 @@ func ownerOf(ctx context.Context, m cluster.Member, a BuildMember) (owner, bool)
 			continue
 		}
 		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			return owner{int(st.Uid), int(st.Gid), info.Mode().Perm(), labelOf(path)}, true
+			return owner{int(st.Uid), int(st.Gid), info.Mode().Perm(), selinux.Label(path)}, true
 		}
 	}
 	uid, gid, ok := node.User(ctx, m)
@@ -230,7 +231,7 @@ func hasOwner(ctx context.Context, m cluster.Member, a BuildMember) bool {
 				return err
 			}
 			st, ok := info.Sys().(*syscall.Stat_t)
-			same = same && ok && int(st.Uid) == o.uid && int(st.Gid) == o.gid && (o.label == nil || bytes.Equal(labelOf(path), o.label))
+			same = same && ok && int(st.Uid) == o.uid && int(st.Gid) == o.gid && (o.label == nil || bytes.Equal(selinux.Label(path), o.label))
 			return nil
 		})
 		same = same && err == nil
@@ -261,7 +262,7 @@ func setOwner(ctx context.Context, m cluster.Member, a BuildMember) error {
 
 func chown(dir string, o owner) error {
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-		return errors.Join(err, os.Lchown(path, o.uid, o.gid), setLabel(path, o.label))
+		return errors.Join(err, os.Lchown(path, o.uid, o.gid), selinux.SetLabel(path, o.label))
 	})
 	if err != nil {
 		return i18n.Errorf("set the owner of %s: %w", dir, err)

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube/edit"
@@ -111,9 +112,9 @@ func (m testHost) checkBuiltLabel(a BuildMember) {
 	const label = "system_u:object_r:container_file_t:s0\x00"
 	a.OwnerFrom = m.TempDir()
 	m.once(a)
-	if os.Geteuid() != 0 || unix.Lsetxattr(a.OwnerFrom, labelName, []byte(label), 0) != nil {
+	if os.Geteuid() != 0 || unix.Lsetxattr(a.OwnerFrom, "security.selinux", []byte(label), 0) != nil {
 		m.Skip("only root may give files away, and a context where the file system keeps one")
 	}
 	m.once(a)
-	m.same("context", string(labelOf(filepath.Join(a.Dir, "member", "snap", "db"))), label)
+	m.same("context", string(selinux.Label(filepath.Join(a.Dir, "member", "snap", "db"))), label)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/permit"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
@@ -287,12 +288,12 @@ func (s story) buildAndCheckOwner(m cluster.Member, b BuildMember) {
 		s.Fatal(err)
 	}
 	label := []byte("system_u:object_r:etcd_var_lib_t:s0\x00")
-	if err := setLabel(m.DataDir, label); err != nil {
+	if err := selinux.SetLabel(m.DataDir, label); err != nil {
 		s.Fatal(err)
 	}
 	s.twice(m.Name, b)
-	if got := labelOf(filepath.Join(b.Dir, "member", "wal")); !bytes.Equal(got, labelOf(m.DataDir)) {
-		s.Errorf("the SELinux context of the WAL is %q, want %q", got, labelOf(m.DataDir))
+	if got := selinux.Label(filepath.Join(b.Dir, "member", "wal")); !bytes.Equal(got, selinux.Label(m.DataDir)) {
+		s.Errorf("the SELinux context of the WAL is %q, want %q", got, selinux.Label(m.DataDir))
 	}
 	info, err := os.Stat(filepath.Join(b.Dir, "member", "snap", "db"))
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 )
@@ -268,7 +269,7 @@ func writeLink(p, link string, uid, gid int) error {
 	if err := os.Symlink(link, temp); err != nil {
 		return err
 	}
-	if err := errors.Join(os.Lchown(temp, uid, gid), os.Rename(temp, p)); err != nil {
+	if err := errors.Join(os.Lchown(temp, uid, gid), selinux.Rename(temp, p)); err != nil {
 		return errors.Join(err, os.Remove(temp))
 	}
 	return durable.SyncDir(filepath.Dir(p))
@@ -299,7 +300,7 @@ func writeFile(p string, b []byte, mode fs.FileMode, uid, gid int) error {
 		err = f.Chown(uid, gid)
 	}
 	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err == nil {
-		err = os.Rename(temp, p)
+		err = selinux.Rename(temp, p)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))

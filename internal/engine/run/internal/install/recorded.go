@@ -13,7 +13,7 @@ import (
 
 // Replace writes a file, or removes it if content is nil. It first records
 // the file, or that there is none, under aside. Only the first record of a path is kept. A zero time
-// stands for now. A file keeps its mode, and only its owner can read a new one, unless it is public.
+// stands for now. A file keeps its mode and owner, and only its owner can read a new one, unless it is public.
 func Replace(path string, content []byte, modified time.Time, public bool, aside string) error {
 	if content == nil && !present(path) {
 		return nil
@@ -24,7 +24,7 @@ func Replace(path string, content []byte, modified time.Time, public bool, aside
 	if content == nil {
 		return errors.Join(os.Remove(path), durable.SyncDir(filepath.Dir(path)))
 	}
-	mode := fs.FileMode(0o600)
+	mode, uid, gid := fs.FileMode(0o600), os.Geteuid(), os.Getegid()
 	if err := makeParent(path, public); err != nil {
 		return err
 	}
@@ -33,8 +33,9 @@ func Replace(path string, content []byte, modified time.Time, public bool, aside
 	}
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()
+		uid, gid = ownerOf(info)
 	}
-	if err := writeFile(path, content, mode, os.Geteuid(), os.Getegid()); err != nil {
+	if err := writeFile(path, content, mode, uid, gid); err != nil {
 		return err
 	}
 	return os.Chtimes(path, modified, modified)

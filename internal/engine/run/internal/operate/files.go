@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 )
 
 func savedPath(path, caseName string) string { return path + ".salvor-" + filepath.Base(caseName) }
@@ -34,7 +35,7 @@ func editFile(path, caseName string, edit func(string) string) (bool, error) {
 	return true, replace(filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".salvor-new"), path, []byte(next))
 }
 
-// replace atomically replaces a file by way of the path temp, and preserves its owner and mode.
+// replace atomically replaces a file by way of the path temp, and preserves its owner, mode and SELinux context.
 func replace(temp, path string, content []byte) error {
 	var st unix.Stat_t
 	if err := unix.Stat(path, &st); err != nil {
@@ -44,7 +45,7 @@ func replace(temp, path string, content []byte) error {
 		return err
 	}
 	_ = os.Chown(temp, int(st.Uid), int(st.Gid)) // fails only without root, which cannot change owners anyway
-	if err := os.Rename(temp, path); err != nil {
+	if err := selinux.Rename(temp, path); err != nil {
 		return err
 	}
 	return durable.SyncDir(filepath.Dir(path))

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
+	"github.com/salvor-project/salvor/internal/engine/run/internal/selinux"
 )
 
 // ConfigureHAProxy validates a configuration with HAProxy, and only then replaces the file with it.
@@ -29,7 +30,7 @@ func ConfigureHAProxy(ctx context.Context, file, text string) error {
 	if err := CheckHAProxy(ctx, next); err != nil {
 		return err
 	}
-	return cmp.Or(os.Rename(next, file), durable.SyncDir(filepath.Dir(file)))
+	return cmp.Or(selinux.Rename(next, file), durable.SyncDir(filepath.Dir(file)))
 }
 
 // CheckHAProxy validates a configuration file with HAProxy.

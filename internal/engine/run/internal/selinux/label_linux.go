@@ -1,4 +1,4 @@
-package action
+package selinux
 
 import (
 	"bytes"
@@ -12,9 +12,8 @@ import (
 // labelName is the extended attribute that stores a file's SELinux context (xattr(7)).
 const labelName = "security.selinux"
 
-// labelOf returns a file's SELinux context, or nil if it has none. A new data dir inherits the context
-// of its parent directory, which a confined etcd may not be allowed to read.
-func labelOf(path string) []byte {
+// Label returns a file's SELinux context, or nil if it has none.
+func Label(path string) []byte {
 	b := make([]byte, 512)
 	n, err := unix.Lgetxattr(path, labelName, b)
 	if err != nil || n == 0 {
@@ -23,9 +22,9 @@ func labelOf(path string) []byte {
 	return b[:n]
 }
 
-// setLabel sets a file's SELinux context. It does nothing if the file system does not support that.
-func setLabel(path string, label []byte) error {
-	if label == nil || bytes.Equal(labelOf(path), label) {
+// SetLabel sets a file's SELinux context. It does nothing if the file system does not support that.
+func SetLabel(path string, label []byte) error {
+	if label == nil || bytes.Equal(Label(path), label) {
 		return nil
 	}
 	if err := unix.Lsetxattr(path, labelName, label, 0); err != nil && !errors.Is(err, unix.ENOTSUP) {
