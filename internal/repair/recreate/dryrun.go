@@ -191,6 +191,9 @@ func (t *dryRun) evaluate(ctx context.Context, o *Object) (Tried, error) {
 	if wasDefault && out.Change != "" {
 		out.Notes = append(out.Notes, i18n.Textf("was the source's default, but does not become this cluster's"))
 	}
+	if out.Change != "" && NeedsPause(*o) {
+		out.Notes = append(out.Notes, i18n.Textf("is paused until all objects have been restored"))
+	}
 	if out.Why == WhyHeld {
 		out.Held = o.Hold
 	}

@@ -23,6 +23,11 @@ func (t *dryRun) tryUpdate(ctx context.Context, o Object, live map[string]any) (
 	if isPaused(o.Ref, live) {
 		return t.tryPaused(ctx, o, live, conflict)
 	}
+	if conflict == Skip && IsPausedUntilRestored(live) && !o.Dependency && !o.KeepExisting {
+		// An earlier restore did not finish. This one lifts its pause, and keeps everything else.
+		o.Body, conflict = copyOf(live), Replace
+		Prepare(o)
+	}
 	out, err := t.tryChange(ctx, o, live, conflict)
 	switch {
 	case out.Why == WhyExists && o.KeepExisting:

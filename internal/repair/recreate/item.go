@@ -38,9 +38,9 @@ func Encode(body map[string]any) ([]byte, error) {
 	return b, nil
 }
 
-// Fingerprint returns the digest of an object's UserFields.
+// Fingerprint returns the digest of an object's UserFields. Lifting the pause of a restore does not change it.
 func Fingerprint(r Ref, body map[string]any) (string, error) {
-	b, err := Encode(UserFields(r, body))
+	b, err := Encode(UserFields(r, withoutRestorePause(r, body)))
 	return Digest(b), err
 }
 

@@ -13,6 +13,7 @@ import (
 // server-side apply relies on (see TakeManagers).
 func Prepare(o Object) {
 	importSnapshot(o)
+	removeRestorePause(o) // the source may be from the middle of another restore
 	status, managers := o.Body["status"], managersToRestore(o.Body)
 	Clean(o)
 	adapt(o)

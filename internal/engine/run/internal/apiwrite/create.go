@@ -29,6 +29,7 @@ type CreateResult struct {
 
 // Create recreates all objects, in order. Objects that the API server rejects are retried after the
 // others, because they may depend on them. It returns an error for those that are still rejected.
+// Objects that need it (recreate.NeedsPause) stay paused until all objects exist.
 func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(int)) (CreateResult, error) {
 	log, err := readWriteLog(w.Aside)
 	if err != nil {
@@ -59,17 +60,32 @@ func Create(ctx context.Context, c *client.Client, w recreate.Work, count func(i
 	if err := errors.Join(err, log.close()); err != nil {
 		return maker.result, err
 	}
+	paused, err := maker.pausedItems()
 	if len(refused) > 0 {
-		refused = refused[:min(len(refused), 10)]
-		if advice := maker.api.WebhookAdvice(ctx, errors.Join(refused...).Error()); !advice.IsZero() {
-			refused = append(refused, i18n.Errorf("%s", advice))
-		}
-		for _, warning := range maker.result.ExpiredWaits {
-			refused = append(refused, i18n.Errorf("%s", warning))
-		}
-		return maker.result, i18n.Errorf("%d of %d {object|objects} could not be created: %w", len(left), len(w.Objects), errors.Join(refused...))
+		return maker.result, i18n.Errorf("%d of %d {object|objects} could not be created: %w", len(left), len(w.Objects), maker.explain(ctx, refused, paused))
+	}
+	if err == nil {
+		err = maker.unpauseAll(ctx, paused)
+	}
+	if err != nil {
+		return maker.result, err
 	}
 	return maker.result, os.RemoveAll(w.From)
+}
+
+// explain returns the first rejections, followed by their possible causes and their consequences.
+func (m *creator) explain(ctx context.Context, refused []error, paused []recreate.Item) error {
+	refused = refused[:min(len(refused), 10)]
+	if advice := m.api.WebhookAdvice(ctx, errors.Join(refused...).Error()); !advice.IsZero() {
+		refused = append(refused, i18n.Errorf("%s", advice))
+	}
+	for _, warning := range m.result.ExpiredWaits {
+		refused = append(refused, i18n.Errorf("%s", warning))
+	}
+	if len(paused) > 0 {
+		refused = append(refused, i18n.Errorf("%d {object stays|objects stay} paused until the restore is complete, such as %s", len(paused), paused[0].Ref))
+	}
+	return errors.Join(refused...)
 }
 
 const maxAttempts = 5
@@ -253,7 +269,12 @@ func (m *creator) load(ctx context.Context, i recreate.Item, inOrder bool) (stag
 
 // write creates an object, or saves the live one and changes it. It then records the write.
 func (m *creator) write(ctx context.Context, o staged, live map[string]any, found bool) (err error) {
-	i, body := o.Item, o.body
+	i := o.Item
+	var mergedInto map[string]any
+	if i.Change == recreate.Merged {
+		mergedInto = live
+	}
+	body := recreate.PauseUntilRestored(recreate.Object{Ref: i.Ref, Body: o.body}, mergedInto)
 	if found {
 		if err := m.log.save(i, live); err != nil {
 			return err

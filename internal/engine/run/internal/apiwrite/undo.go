@@ -86,8 +86,11 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 	}
 	for range maxConflicts {
 		live, there, err := b.api.Live(ctx, i.Ref)
-		if err != nil || !there || recreate.Terminating(live) {
+		if err != nil || !there {
 			return err
+		}
+		if recreate.Terminating(live) {
+			return b.unblockDeletion(ctx, i.Ref, live)
 		}
 		record, recorded := b.log.records[i.Ref]
 		if !recorded && b.wrote(live) && !b.dryRun { // Create was interrupted before it recorded the object
@@ -104,10 +107,8 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 			return err
 		}
 		why, err := b.reasonToKeep(ctx, record, live)
-		if !why.IsZero() {
-			b.result.leave(i18n.Textf("%s: %s", i.String(), why))
-		}
 		if err != nil || !why.IsZero() {
+			b.keep(i.Ref, live, why)
 			return err
 		}
 		b.foundWork = true
@@ -119,6 +120,29 @@ func (b *undoer) undoOne(ctx context.Context, i recreate.Item) error {
 		}
 	}
 	return i18n.Errorf("the object keeps changing")
+}
+
+// keep records why an object is left as it is. A pause is left too, because its dependents may be gone now.
+func (b *undoer) keep(r recreate.Ref, live map[string]any, why i18n.Text) {
+	switch {
+	case why.IsZero():
+	case recreate.IsPausedUntilRestored(live):
+		b.result.leave(i18n.Textf("%s: %s, and it is still paused", r.String(), why))
+	default:
+		b.result.leave(i18n.Textf("%s: %s", r.String(), why))
+	}
+}
+
+// unblockDeletion unpauses a deleted object of this restore. Its controller would never remove its finalizer.
+func (b *undoer) unblockDeletion(ctx context.Context, r recreate.Ref, live map[string]any) error {
+	uid, _ := recreate.Identity(live)
+	if b.log.records[r].UID != uid || !recreate.IsPausedUntilRestored(live) {
+		return nil
+	}
+	if b.foundWork = true; b.dryRun {
+		return nil
+	}
+	return b.unpause(ctx, r, live)
 }
 
 // isRestored reports whether the object is back in the state from before Create.
@@ -176,11 +200,11 @@ func (b *undoer) undo(ctx context.Context, n Record, live map[string]any) error 
 		return err
 	}
 	uid, version := recreate.Identity(live)
-	err := b.api.Delete(ctx, n.Path(), uid, version)
-	if err == nil {
-		b.result.Removed++
+	if err := b.api.Delete(ctx, n.Path(), uid, version); err != nil {
+		return err
 	}
-	return err
+	b.result.Removed++
+	return b.unpause(ctx, n.Ref, live) // only now, so that its controller finalizes it instead of repairing it
 }
 
 // retainVolume keeps the volume of a PVC that is about to be deleted, because it may have new data.
