@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"net/http"
 	"net/url"
@@ -25,13 +26,60 @@ func (h localHost) checkClient(ctx context.Context) cluster.Known[cluster.Client
 	if !n.HasAPIAccess() {
 		return cluster.Unknown[cluster.ClientCheck]("the host has no credential for the API")
 	}
+	ownAPI := n.API
 	n.API = cmp.Or(h.cfg.Kubernetes.LoadBalancer, n.API)
 	admin, _ := h.read(setup.AdminKubeconfig)
 	access, err := kubeconfig.Read(setup.AdminKubeconfig, admin)
 	isAdmin := err == nil && slices.Contains([]string{"admin.conf", "super-admin.conf"}, filepath.Base(n.Kubeconfig))
 	if isAdmin {
-		n.Kubeconfig, n.API = setup.AdminKubeconfig, access.Server
+		n.Kubeconfig, n.API = h.underRoot(setup.AdminKubeconfig), access.Server
 	}
+	var admins []*x509.Certificate
+	if isAdmin {
+		admins, _ = pki.ParsePEM(access.Client)
+	}
+	if len(admins) == 0 || !slices.Contains(admins[0].Subject.Organization, cluster.KubeadmAdmins) {
+		return checkAs(ctx, n, isAdmin, "")
+	}
+	// kube-vip uses admin.conf too, and drops the endpoint's address when that loses its permissions. Then
+	// only the host's own API server shows the cause. It is asked meanwhile, because the endpoint may hang.
+	user, own := admins[0].Subject.CommonName, n
+	own.API = ownAPI
+	direct := make(chan cluster.ClientCheck, 1)
+	go func() { direct <- readAs(ctx, own, user) }()
+	check := checkAs(ctx, n, isAdmin, user)
+	if check.OK && (check.Value.Error == "" || check.Value.Unbound || len(check.Value.Webhooks) > 0) {
+		return check
+	}
+	if local := <-direct; local.Unbound {
+		return cluster.Is(local)
+	}
+	return check
+}
+
+// readAs only reads from n.API. boundUser is as in checkAs.
+func readAs(ctx context.Context, n cluster.Node, boundUser string) cluster.ClientCheck {
+	check := cluster.ClientCheck{URL: n.API, Kubeconfig: n.Kubeconfig}
+	c, err := client.ForNode(n)
+	if err != nil {
+		return check
+	}
+	defer c.Close()
+	var status *client.StatusError
+	if err := c.WithoutRetries().TryRead(ctx); errors.As(err, &status) {
+		check.Error, check.Unbound = status.Message, isUnbound(err, boundUser)
+	}
+	return check
+}
+
+// isUnbound reports whether err is RBAC's rejection of boundUser.
+func isUnbound(err error, boundUser string) bool {
+	return boundUser != "" && client.HasStatus(err, http.StatusForbidden) && strings.Contains(err.Error(), boundUser)
+}
+
+// checkAs reads and writes through n.API. boundUser is the user in n's kubeconfig if it depends on kubeadm's
+// binding for administrators, and otherwise empty.
+func checkAs(ctx context.Context, n cluster.Node, isAdmin bool, boundUser string) cluster.Known[cluster.ClientCheck] {
 	c, err := client.ForNode(n)
 	if err != nil {
 		return cluster.Unknown[cluster.ClientCheck]("%v", err)
@@ -44,9 +92,7 @@ func (h localHost) checkClient(ctx context.Context) cluster.Known[cluster.Client
 	if err != nil && len(check.Webhooks) == 0 && (timedOut || forbidden && !isAdmin) {
 		return cluster.Unknown[cluster.ClientCheck]("%v", err)
 	}
-	if certificates, _ := pki.ParsePEM(access.Client); forbidden && len(certificates) > 0 {
-		check.Unbound = slices.Contains(certificates[0].Subject.Organization, cluster.KubeadmAdmins) && strings.Contains(check.Error, certificates[0].Subject.CommonName)
-	}
+	check.Unbound = isUnbound(err, boundUser)
 	return cluster.Is(check)
 }
 
