@@ -57,6 +57,10 @@ func (g *gathering) fetchMissing(ctx context.Context) error {
 		}
 		if g.Goal != needs.ForDiagnosis {
 			g.Plan, g.noPlan = plan.Build(g.Facts, g.Diagnosis, g.currentChoices())
+			if err := checkKeepsConnections(g.Facts, g.Plan); err != nil {
+				g.Plan, g.noPlan = plan.Plan{}, err
+				return nil
+			}
 		}
 		need, missing := needs.Next(g.State)
 		if !missing {

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
@@ -67,6 +68,8 @@ type Found struct {
 	// Addresses are the host's IP addresses. EtcdAddresses has each IP:PORT that its API server
 	// connects to, and is set only with OnlyNode.
 	Addresses, EtcdAddresses []string `json:",omitempty"`
+	// VirtualIPs are the addresses that kube-vip or keepalived on this host manages.
+	VirtualIPs []string `json:",omitempty"`
 	// Sole is set if nothing leads to another host, and the data has no other control plane node.
 	Sole bool `json:",omitempty"`
 	// Joins is the host name or address through which a distribution's server or agent joins its cluster.
@@ -308,6 +311,9 @@ func (d *discovery) result(ctx context.Context) Found {
 		f.EtcdAddresses = resolveAll(ctx, d.etcdServers())
 	}
 	f.Addresses, _ = localAddresses() // without them, a host is known by its URLs
+	for _, v := range node.VirtualIPs(d.options.Root, d.processes) {
+		f.VirtualIPs = append(f.VirtualIPs, v.Address)
+	}
 	if f.mayLackMembers() && len(f.Leads) == 0 {
 		f.Sole = isSoleControlPlane(ctx, cfg, f.Members[0].PID != 0)
 	}

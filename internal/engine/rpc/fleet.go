@@ -33,6 +33,9 @@ func NewFleet(cfg cluster.Config, version string, dial func(cluster.Host) (trans
 			return nil, i18n.Errorf("host %s: %w", h.Name, err)
 		}
 		r := New(h, t, version)
+		if cfg.IsReachedAtEndpoint(h) {
+			r.atEndpointOf = &cfg
+		}
 		f.hosts = append(f.hosts, r)
 		f.byName[h.Name] = r
 	}

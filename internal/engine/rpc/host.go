@@ -20,6 +20,8 @@ type Host struct {
 	cluster.Host
 	transport transport.Transport
 	options   transport.DialOptions
+	// atEndpointOf is the host's configuration if its SSH address is the API's endpoint, and otherwise nil.
+	atEndpointOf *cluster.Config
 
 	mu     sync.Mutex
 	client *transport.Client
@@ -48,7 +50,7 @@ func (h *Host) Client(ctx context.Context) (*transport.Client, error) {
 			return h.client, nil
 		}
 	}
-	c, err := transport.Dial(ctx, h.transport, h.options)
+	c, err := h.dial(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,8 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 	}
 	backups.addMembers(all)
 	all, warnings := s.followAPIServers(ctx, s.followAll(ctx, all, true))
-	if err := ctx.Err(); err != nil {
+	all, moved, err := s.avoidVirtualIPs(ctx, all)
+	if err := cmp.Or(ctx.Err(), err); err != nil {
 		return discover.Found{}, err
 	}
 	for i, x := range all {
@@ -50,7 +51,7 @@ func Cluster(ctx context.Context, w *workflow.Workflow, r Request) (discover.Fou
 		}
 	}
 	found, err := discover.Merge(all, name)
-	found.Warn(warnings...)
+	found.Warn(slices.Concat(warnings, moved)...)
 	for _, h := range found.Config.Hosts {
 		if relay, ok := login.Relay(found.Config, h); ok {
 			found.Warn(i18n.Textf("%s is reached through %s (hosts[].jump), so it is unreachable while that host is down", h.Name, relay.Name))
