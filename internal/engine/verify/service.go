@@ -120,6 +120,9 @@ func balancerCheck(s action.Service, url string) casefile.Check {
 	case b.EndsTLS && b.Seen < b.Of:
 		return passed("load-balancer", "verify.balancer-ends-tls",
 			"The API is ready behind the load balancer %s. It terminates TLS, so Salvor cannot tell which API servers it reaches.", url)
+	case b.Floating && b.Seen < b.Of:
+		return passed("load-balancer", "verify.balancer-floating",
+			"The API is ready at %s. That is a virtual IP, which leads to one API server at a time.", url)
 	case b.Seen < b.Of:
 		return passed("load-balancer", "verify.balancer-some",
 			"The API is ready behind the load balancer %s, but requests from this host reached only %d of %d API {server|servers}. The load balancer may pin each client to one server, or consider the others down.",

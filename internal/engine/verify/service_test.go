@@ -79,6 +79,7 @@ func TestServiceChecks(t *testing.T) {
 		{ends(action.EndpointStatus{Missing: []string{"https://b"}}), casefile.Failed, "https://b"},
 		{lb(action.BalancerStatus{Seen: 3, Of: 3}), casefile.Passed, "all 3"},
 		{lb(action.BalancerStatus{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
+		{lb(action.BalancerStatus{Seen: 1, Of: 3, Floating: true}), casefile.Passed, "virtual IP"},
 		{lb(action.BalancerStatus{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
 		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.BalancerStatus]("status 503")}, "https://lb"), casefile.Failed, "503"},
 	} {

@@ -1,6 +1,7 @@
 package action
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -9,12 +10,17 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/kube/client"
 )
 
@@ -31,6 +37,8 @@ type BalancerStatus struct {
 	Note    string `json:"note,omitempty"`
 	// SharedCertificate is true if the API servers cannot be told apart, because they have one certificate.
 	SharedCertificate bool `json:"sharedCertificate,omitempty"`
+	// Floating is true if the address is a virtual IP that leads only to the API server of the host that holds it.
+	Floating bool `json:"floating,omitempty"`
 }
 
 // KindAwaitBalancer is the Kind of AwaitBalancer.
@@ -74,7 +82,8 @@ func (a AwaitBalancer) do(ctx context.Context, env Env, _ Progress) (any, error)
 
 // checkBalancer opens connections until it has reached every API server. That is impossible if the
 // load balancer uses source affinity or terminates TLS. The result then has a note, and the check
-// passes as long as the API responds through the load balancer.
+// passes as long as the API responds through the load balancer. A floating address leads to one API
+// server, so the others are not waited for.
 func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Duration) (BalancerStatus, error) {
 	n, err := env.node()
 	if err != nil {
@@ -111,7 +120,9 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 		}
 		out.Seen, out.Of = len(seen), len(want)
 		if out.Seen < out.Of && !out.EndsTLS {
-			return i18n.Errorf("reached only %d of %d API {server|servers}", out.Seen, out.Of)
+			if out.Floating = isFloating(ctx, n, a.URL); !out.Floating {
+				return i18n.Errorf("reached only %d of %d API {server|servers}", out.Seen, out.Of)
+			}
 		}
 		return checkReadyVia(ctx, c, a.URL)
 	})
@@ -124,6 +135,33 @@ func (env Env) checkBalancer(ctx context.Context, a AwaitBalancer, limit time.Du
 		out.Note = "the load balancer terminates TLS, so the API servers behind it cannot be identified"
 	}
 	return out, nil
+}
+
+// isFloating reports whether kube-vip or keepalived on this host moves the address of a URL without
+// balancing it, so that the API server of the holder answers there itself.
+func isFloating(ctx context.Context, n cluster.Node, address string) bool {
+	shared, sharedErr := url.Parse(address)
+	own, ownErr := url.Parse(n.API)
+	processes, err := proc.List(proc.Root)
+	if cmp.Or(sharedErr, ownErr, err) != nil || shared.Port() != own.Port() || leavesPortToProxy(processes, own.Port()) {
+		return false
+	}
+	addresses, _ := net.DefaultResolver.LookupHost(ctx, shared.Hostname()) // the name itself may still match
+	return slices.ContainsFunc(node.VirtualIPs("", processes), func(v node.VirtualIP) bool {
+		return !v.Balances && (v.Address == shared.Hostname() || slices.Contains(addresses, v.Address))
+	})
+}
+
+// leavesPortToProxy reports whether an API server binds a port on a single address. A proxy can then listen
+// on the same port of the virtual IP.
+func leavesPortToProxy(processes []proc.Process, port string) bool {
+	return slices.ContainsFunc(processes, func(p proc.Process) bool {
+		if p.Name() != string(cluster.RoleAPIServer) {
+			return false
+		}
+		flags := cmdline.Flags(p.Command[1:])
+		return cmp.Or(flags["secure-port"], "6443") == port && !net.ParseIP(cmp.Or(flags["bind-address"], "::")).IsUnspecified()
+	})
 }
 
 // checkReadyVia checks that the API is ready behind a load balancer. If the load balancer's
