@@ -270,6 +270,8 @@ type Image struct {
 	For []string `json:"for"`
 	// Present is true if the container runtime reports that it has the image.
 	Present bool `json:"present"`
+	// Exportable is true if containerd also has its layers, so that ctr can export it for another host.
+	Exportable bool `json:"exportable,omitempty"`
 }
 
 // SandboxImage is the value in Image.For that marks the pod sandbox image.

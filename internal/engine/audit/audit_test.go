@@ -73,6 +73,12 @@ func TestGrades(t *testing.T) {
 		{"fail failure-domains", first(HostFacts{Boot: "hm2"})},
 		{"warn load-balancer", first(HostFacts{Backends: map[string]bool{"api": false}})},
 		{"warn rebuild", first(HostFacts{Stock: OfflineSet{Absent: []string{"pause"}}})},
+		{"warn rebuild", first(HostFacts{Stock: OfflineSet{WithoutLayers: []string{"pause"}}})},
+		{"warn load-balancer", func(s *Input) {
+			k := &s.Facts.Config.Kubernetes
+			k.Nodes = append(k.Nodes, cluster.Node{Host: "hm2", API: "https://b:6443", APIServer: cluster.Component{Systemd: "b"}})
+			s.Facts.Config.Hosts[1].Address, s.Certificates = "root@lb", nil
+		}},
 		{"warn api-versions", first(HostFacts{Dropped: cluster.Is(map[string]string{"old": "1.40"})})},
 		{"warn volumes", func(s *Input) { s.Objects.Value.Volumes = []inventory.Volume{{Phase: "Bound"}} }},
 		{"unknown write-caches load-balancer rebuild api-versions", func(s *Input) { s.Hosts["hm1"] = cluster.Unknown[HostFacts]("away") }},

@@ -181,7 +181,8 @@ func (s Input) checkWriteCaches(i *Item) {
 	})
 }
 
-// balancer checks that there is a load balancer, and that its HAProxy backends probe /readyz.
+// balancer checks that there is a load balancer, that its HAProxy backends probe /readyz, and that
+// Salvor does not depend on its address.
 func (s Input) balancer(i *Item) {
 	cfg, foundBackend := s.Facts.Config, false
 	s.forEachHost(i, func(name string, m HostFacts) {
@@ -193,6 +194,12 @@ func (s Input) balancer(i *Item) {
 			}
 		}
 	})
+	for _, h := range cfg.Hosts {
+		if cfg.IsReachedAtEndpoint(h) {
+			i.note(Warn, i18n.New("audit.ssh-at-endpoint",
+				"The SSH address of %s is the API's endpoint, which can move or disappear during an outage. Set its hosts[].address to %s.", h.Name, cfg.OwnAddress(h.Name)))
+		}
+	}
 	if cfg.Kubernetes.LoadBalancer == "" && !foundBackend {
 		i.note(Warn, i18n.New("audit.no-balancer", "No load balancer was found, so clients may depend on a single API server."))
 	} else if !foundBackend {
@@ -207,6 +214,9 @@ func (s Input) rebuild(i *Item) {
 	s.forEachHost(i, func(name string, m HostFacts) {
 		if len(m.Stock.Absent) > 0 {
 			i.note(Warn, i18n.New("audit.absent", "%s is missing %s.", name, strings.Join(m.Stock.Absent, ", ")))
+		}
+		if len(m.Stock.WithoutLayers) > 0 {
+			i.note(Warn, m.Stock.explainLayers(name))
 		}
 	})
 }

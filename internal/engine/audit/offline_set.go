@@ -26,6 +26,8 @@ type OfflineSet struct {
 	Programs []string `json:"programs,omitempty"`
 	Images   []string `json:"images,omitempty"`
 	Absent   []string `json:"absent,omitempty"`
+	// WithoutLayers lists those of Images that run, but cannot be exported.
+	WithoutLayers []string `json:"withoutLayers,omitempty"`
 }
 
 func findOfflineSet(ctx context.Context, cfg cluster.Config, n cluster.Node) (s OfflineSet) {
@@ -85,7 +87,20 @@ func (s *OfflineSet) findImages(ctx context.Context, cfg cluster.Config, n clust
 			s.Images = append(s.Images, full)
 		}
 	}
+	for name, exportable := range c.Exportable(ctx, s.Images) {
+		if !exportable {
+			s.WithoutLayers = append(s.WithoutLayers, name)
+		}
+	}
+	slices.Sort(s.WithoutLayers)
 	return nil
+}
+
+// explainLayers says why a host cannot export the images in WithoutLayers, and what to do.
+func (s *OfflineSet) explainLayers(host string) i18n.Text {
+	return i18n.New("audit.no-layers",
+		"%s cannot export %s: containerd lacks the layers, usually because of discard_unpacked_layers. Download them with `ctr -n k8s.io content fetch IMAGE`.",
+		host, strings.Join(s.WithoutLayers, ", "))
 }
 
 // The files of an offline set.
@@ -105,6 +120,9 @@ func Export(ctx context.Context, cfg cluster.Config, name, file string, w io.Wri
 	}
 	if len(s.Absent) > 0 {
 		return s, i18n.Errorf("%s is missing %s", name, strings.Join(s.Absent, ", "))
+	}
+	if len(s.WithoutLayers) > 0 {
+		return s, s.explainLayers(name).Err()
 	}
 	cmd := exec.CommandContext(ctx, "tar", append([]string{"-chf", "-", "--"}, s.Programs...)...)
 	if file == ImagesFile {

@@ -16,17 +16,32 @@ type ImageCopy struct {
 // withImages adds the missing images of the broken program to an outage: as copies, or else as advice.
 func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 	l := o.Link
-	var unavailable []i18n.Text
-	for _, image := range h.Node.Kubernetes.Value.Images.Value {
-		needed := slices.Contains(image.For, l.Program) || slices.Contains(image.For, cluster.SandboxImage) || len(o.Images) > 0
-		if from := hostWithImage(f, h, image.Name); !image.Present && needed && from != "" && cluster.LinkKubelet.Before(l.Name) {
-			o.Images, o.Repair = append(o.Images, ImageCopy{image.Name, from}), append(o.Repair, i18n.Textf("copy the image %s from %s", image.Name, from))
-		} else if !image.Present && needed && cluster.LinkEtcd.Before(l.Name) {
-			unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
-		}
+	if !cluster.LinkKubelet.Before(l.Name) {
+		return o
 	}
-	if len(o.Images) > 0 || len(o.Manual) == 0 { // the host's own advice does not know of the copies
-		o.Manual = unavailable
+	var copies []ImageCopy
+	var unavailable []i18n.Text
+	cannotStart := false
+	for _, image := range h.Node.Kubernetes.Value.Images.Value {
+		required := slices.Contains(image.For, l.Program) || slices.Contains(image.For, cluster.SandboxImage)
+		if image.Present || !required && len(copies) == 0 {
+			continue
+		}
+		if from := hostWithImage(f, h, image.Name); from != "" {
+			copies = append(copies, ImageCopy{image.Name, from})
+			continue
+		}
+		cannotStart = cannotStart || required
+		unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
+	}
+	switch {
+	case cannotStart: // copying the other images would not help yet
+		o.Manual = slices.Concat(o.Manual, unavailable)
+	case len(copies) > 0: // the host's own advice does not know of the copies
+		o.Images, o.Manual = copies, unavailable
+		for _, c := range copies {
+			o.Repair = append(o.Repair, i18n.Textf("copy the image %s from %s", c.Name, c.From))
+		}
 	}
 	return o
 }
@@ -35,7 +50,7 @@ func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 func hostWithImage(f cluster.Facts, to cluster.HostFacts, name string) string {
 	usesContainerd := func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.Runtime.Value.Unit == "containerd" }
 	for _, h := range f.Hosts {
-		has := slices.ContainsFunc(h.Node.Kubernetes.Value.Images.Value, func(i cluster.Image) bool { return i.Name == name && i.Present })
+		has := slices.ContainsFunc(h.Node.Kubernetes.Value.Images.Value, func(i cluster.Image) bool { return i.Name == name && i.Exportable })
 		if has && usesContainerd(h) && usesContainerd(to) && h.Reached.Value.OS == to.Reached.Value.OS {
 			return h.Name
 		}

@@ -64,7 +64,7 @@ func TestIntegrationContainerExitStatus(t *testing.T) {
 	manifests := []cluster.Manifest{{Pod: cluster.Is(cluster.StaticPod{Name: "etcd", Image: c.image})},
 		{Pod: cluster.Is(cluster.StaticPod{Name: "kube-apiserver", Image: "salvor.test/absent:1"})}, {Pod: cluster.Unknown[cluster.StaticPod]("broken")}}
 	images, err := localHost{root: c.dir}.imagesAt(t.Context(), c.socket, manifests)
-	if err != nil || fmt.Sprint(images) != fmt.Sprintf("[{%s [etcd sandbox] true} {salvor.test/absent:1 [kube-apiserver] false}]", c.image) {
+	if err != nil || fmt.Sprint(images) != fmt.Sprintf("[{%s [etcd sandbox] true true} {salvor.test/absent:1 [kube-apiserver] false false}]", c.image) {
 		t.Errorf("images %v, %v", images, err)
 	}
 }
@@ -117,6 +117,7 @@ func programs(t *testing.T) (bin, runc string) {
 func startContainerd(t *testing.T) *containerd {
 	t.Helper()
 	bin, runc := programs(t)
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	dir := t.TempDir()
 	c := &containerd{t: t, dir: dir, socket: filepath.Join(dir, "sock"), image: "salvor.test/ends:1", configs: map[string]*cri.PodSandboxConfig{}}
 	config := fmt.Sprintf("version = 3\nroot = '%[1]s/root'\nstate = '%[1]s/state'\n[grpc]\n  address = '%[2]s'\n[ttrpc]\n  address = '%[2]s.ttrpc'\n"+

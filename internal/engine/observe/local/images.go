@@ -19,7 +19,8 @@ func (h localHost) images(ctx context.Context, manifests cluster.Known[[]cluster
 	return cluster.From(h.imagesAt(ctx, socket, manifests.Value))
 }
 
-// imagesAt asks the runtime at socket which of the manifests' images and the sandbox image it has.
+// imagesAt asks the runtime at socket which of the manifests' images and the sandbox image it has,
+// and which of them it can export.
 func (h localHost) imagesAt(ctx context.Context, socket string, manifests []cluster.Manifest) ([]cluster.Image, error) {
 	c, err := cri.Dial(ctx, socket)
 	if err != nil {
@@ -42,10 +43,16 @@ func (h localHost) imagesAt(ctx context.Context, socket string, manifests []clus
 		sandbox = h.configuredSandbox()
 	}
 	add(sandbox, cluster.SandboxImage)
+	var names []string
 	for i := range out {
 		if out[i].Present, err = c.HasImage(ctx, out[i].Name); err != nil {
 			return nil, err
 		}
+		names = append(names, out[i].Name)
+	}
+	exportable := c.Exportable(ctx, names)
+	for i := range out {
+		out[i].Exportable = exportable[out[i].Name]
 	}
 	return out, nil
 }
