@@ -186,6 +186,11 @@ func power(ctx context.Context, args []string, _, stderr io.Writer) error {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	site, t := state.Site(), tell.New(stderr)
+	if args[0] == "cut" {
+		if err := site.Cut(ctx, hosts...); err != nil {
+			return err
+		}
+	}
 	for _, m := range hosts {
 		switch args[0] {
 		case "on":
@@ -198,8 +203,7 @@ func power(ctx context.Context, args []string, _, stderr io.Writer) error {
 			lab.Faults = slices.DeleteFunc(lab.Faults, func(a state.Applied) bool { return a.Fault == "power-cut" && a.Host == m.Name })
 		case "off":
 			err = site.Stop(ctx, m)
-		case "cut":
-			err = site.Cut(ctx, m)
+		case "cut": // done above, for all machines at once
 		default:
 			return fmt.Errorf("%w: power on|off|cut HOST…", errUsage)
 		}

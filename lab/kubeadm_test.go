@@ -221,11 +221,16 @@ func testReadOnlyDisk(b bench) {
 
 func testPower(b bench) {
 	before := b.on("cp-3", "cat /proc/sys/kernel/random/boot_id; stat -c %Y /proc/1")
+	b.on("cp-3", "echo data >/root/synced && sync /root/synced /root && echo data >/root/unsynced")
 	b.lab("break", "power-cut", "cp-3")
 	if listening("10.77.0.13:22") || !strings.Contains(b.lab("status"), "off") {
 		b.Error("cp-3 is still on")
 	}
 	b.lab("power", "on", "cp-3")
+	// Another process's fsync can commit the name of the unsynced file, but not its content.
+	if got := b.on("cp-3", "grep -ls data /root/synced /root/unsynced; true"); got != "/root/synced" {
+		b.Errorf("the files that kept their content: got %q, want only /root/synced", got)
+	}
 	if b.on("cp-3", "cat /proc/sys/kernel/random/boot_id; stat -c %Y /proc/1") == before {
 		b.Error("cp-3 did not reboot")
 	}

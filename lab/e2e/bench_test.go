@@ -185,6 +185,15 @@ func (b *bench) on(host, line string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
+// syncDisks writes everything to the machines' disks, so that a power cut does not undo what the test
+// has prepared.
+func (b *bench) syncDisks(machines ...string) {
+	b.Helper()
+	for _, m := range machines {
+		b.shell(m, "sync --file-system /")
+	}
+}
+
 // controlPlanes returns the names of the control plane machines.
 func (b *bench) controlPlanes() []string {
 	var out []string

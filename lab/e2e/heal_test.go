@@ -121,6 +121,7 @@ func (v *testVault) orderReplacement(may string) {
 	v.must(err)
 	_, err = v.on("cp-3", "systemctl enable salvor-heal")
 	v.must(err)
+	v.syncDisks("cp-3")
 	v.ledger = newLedger(v.bench)
 	v.run("lab", "power", "cut", "cp-3")
 	v.must(machine.Link(v.ctx, v.lab.Machines[2], false)) // otherwise the shared kernel would refuse connections instead of dropping them
@@ -132,6 +133,7 @@ func (v *testVault) orderReplacement(may string) {
 // deliverReplacement boots cp-3 without any cluster files or data.
 func (v *testVault) deliverReplacement() {
 	v.must(proc.Run(v.ctx, "sh", "-c", "cd $0 && rm -rf var/lib/etcd/* var/lib/salvor etc/kubernetes etc/etcd.env etc/ssl/etcd var/lib/kubelet/*", state.Site().Root(v.lab.Machines[2])))
+	v.must(proc.Run(v.ctx, "sync", "--file-system", state.Site().Disk(v.lab.Machines[2])))
 	v.must(machine.Link(v.ctx, v.lab.Machines[2], true))
 	v.run("lab", "power", "on", "cp-3")
 }

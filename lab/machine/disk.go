@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
@@ -26,9 +28,9 @@ func (s Site) FailDisk(m Machine) error {
 	return nil
 }
 
-// RepairDisk cuts a machine's power, runs fsck on its disk and mounts it again.
+// RepairDisk kills a machine, runs fsck on its disk and mounts it again.
 func (s Site) RepairDisk(ctx context.Context, m Machine) error {
-	if err := s.Cut(ctx, m); err != nil {
+	if err := kill(ctx, m); err != nil {
 		return err
 	}
 	if err := s.detachDisk(ctx, m); err != nil {
@@ -40,6 +42,57 @@ func (s Site) RepairDisk(ctx context.Context, m Machine) error {
 		return fmt.Errorf("repair disk of %s: %w", m.Name, err)
 	}
 	return s.Mount(ctx, m)
+}
+
+// openDisk opens the mount point of a machine's disk. It fails unless the open directory is on a loop
+// device that is backed by the machine's disk image. Anything else could be the host's own file system.
+func (s Site) openDisk(m Machine) (*os.File, error) {
+	dir, err := os.Open(s.Disk(m))
+	if err != nil {
+		return nil, err
+	}
+	if err := checkBackedBy(dir, s.Image(m)); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s is not a mount of %s: %w", s.Disk(m), s.Image(m), err), dir.Close())
+	}
+	return dir, nil
+}
+
+// checkBackedBy returns an error unless an open file is on a loop device that is backed by image.
+func checkBackedBy(f *os.File, image string) error {
+	var stat unix.Stat_t
+	if err := unix.Fstat(int(f.Fd()), &stat); err != nil {
+		return err
+	}
+	name, err := os.ReadFile(fmt.Sprintf("/sys/dev/block/%d:%d/loop/backing_file", unix.Major(uint64(stat.Dev)), unix.Minor(uint64(stat.Dev))))
+	if err != nil {
+		return err
+	}
+	backing := strings.TrimSuffix(string(name), "\n")
+	got, err := os.Stat(backing)
+	if err != nil {
+		return err
+	}
+	want, err := os.Stat(image)
+	if err != nil {
+		return err
+	}
+	if !os.SameFile(got, want) {
+		return fmt.Errorf("it is on %s", backing)
+	}
+	return nil
+}
+
+// dropUnsynced shuts down the file system of a disk that openDisk has opened, without writing its
+// journal or its dirty pages. The constants are from include/uapi/linux/ext4.h in Linux.
+func dropUnsynced(disk *os.File) error {
+	const (
+		shutdown   = 0x8004587d // EXT4_IOC_SHUTDOWN
+		noLogFlush = 2          // EXT4_GOING_FLAGS_NOLOGFLUSH
+	)
+	if err := unix.IoctlSetPointerInt(int(disk.Fd()), shutdown, noLogFlush); err != nil {
+		return fmt.Errorf("shut down the file system: %w", err)
+	}
+	return nil
 }
 
 // detachDisk unmounts the disk of a machine that is off. When it returns, nothing

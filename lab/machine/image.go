@@ -9,10 +9,10 @@ import (
 	"github.com/salvor-project/salvor/lab/proc"
 )
 
-// SaveDisk cuts a machine's power and copies its disk image to a file. The copy has
+// SaveDisk kills a machine and copies its disk image to a file. The copy has
 // no logs and no state of containers, so that it boots with a fresh containerd store.
 func (s Site) SaveDisk(ctx context.Context, m Machine, file string) error {
-	if err := s.Cut(ctx, m); err != nil {
+	if err := kill(ctx, m); err != nil {
 		return err
 	}
 	for _, pattern := range []string{"var/lib/cni/*", "var/log/pods/*", "var/log/containers/*", "var/log/journal/*"} {

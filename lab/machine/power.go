@@ -177,17 +177,79 @@ func pidsOf(pid int) []string {
 	return nil
 }
 
-// Cut cuts a machine's power by killing all its processes at once. Unlike in a real power cut,
-// writes that were not yet synced are kept.
-func (s Site) Cut(ctx context.Context, m Machine) error {
+// Cut cuts the power of machines at the same moment. All their processes are killed, and their disks
+// lose the writes that were not yet synced. The disks are then mounted again, so that their files can
+// be read and damaged while the machines are off. A machine that is already off is left alone.
+func (s Site) Cut(ctx context.Context, machines ...Machine) error {
+	running, err := s.interrupt(ctx, machines)
+	for _, m := range running {
+		if remountErr := s.remount(ctx, m); remountErr != nil {
+			err = errors.Join(err, fmt.Errorf("cut power of %s: %w", m.Name, remountErr))
+		}
+	}
+	return err
+}
+
+// interrupt kills the machines that are running, shuts their file systems down, and returns them.
+// It looks everything up first, so that no machine outlives another by more than a few system calls.
+func (s Site) interrupt(ctx context.Context, machines []Machine) (running []Machine, err error) {
+	pids, disks := map[Machine]int{}, map[Machine]*os.File{}
+	for _, m := range machines {
+		pid, err := InitPID(ctx, m)
+		if err != nil {
+			return nil, err
+		}
+		if pid == 0 || pids[m] != 0 {
+			continue
+		}
+		disk, err := s.openDisk(m)
+		if err != nil {
+			return nil, fmt.Errorf("cut power of %s: %w", m.Name, err)
+		}
+		defer disk.Close()
+		running, pids[m], disks[m] = append(running, m), pid, disk
+	}
+	for _, m := range running {
+		if cutErr := errors.Join(killInit(pids[m]), dropUnsynced(disks[m])); cutErr != nil {
+			err = errors.Join(err, fmt.Errorf("cut power of %s: %w", m.Name, cutErr))
+		}
+	}
+	return running, err
+}
+
+// remount waits for a killed machine to be off, and mounts its disk again. That empties the disk's
+// page cache and replays its journal.
+func (s Site) remount(ctx context.Context, m Machine) error {
+	if err := awaitOff(ctx, m, killLimit); err != nil {
+		return err
+	}
+	if err := s.detachDisk(ctx, m); err != nil {
+		return err
+	}
+	return s.Mount(ctx, m)
+}
+
+// killLimit is how long the processes of a killed machine may take to exit.
+const killLimit = time.Minute
+
+// kill kills all processes of a machine at once. Unlike Cut, it keeps the writes that were not synced.
+func kill(ctx context.Context, m Machine) error {
 	pid, err := InitPID(ctx, m)
 	if err != nil || pid == 0 {
 		return err
 	}
-	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {
-		return fmt.Errorf("cut power of %s: %w", m.Name, err)
+	if err := killInit(pid); err != nil {
+		return fmt.Errorf("kill %s: %w", m.Name, err)
 	}
-	return awaitOff(ctx, m, 10*time.Second)
+	return awaitOff(ctx, m, killLimit)
+}
+
+// killInit kills the init process of a machine. The kernel then kills all its other processes.
+func killInit(pid int) error {
+	if err := syscall.Kill(pid, syscall.SIGKILL); !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	return nil
 }
 
 // Stop shuts a machine down cleanly, like poweroff.
