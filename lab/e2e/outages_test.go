@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,6 +46,41 @@ func outages() []outage {
 	}
 }
 
+// misnameKubeletFlag is a script that makes the kubelet exit. Only an earlier version of the file has the
+// right name, so a repair needs the last known good state.
+const misnameKubeletFlag = "sed -i s/--node-ip=/--node-address=/ " + kubeletFlags + " && systemctl restart kubelet"
+
+const kubeletFlags = "/var/lib/kubelet/kubeadm-flags.env"
+
+// TestRepairSetup is one whole repair, short enough for CI: the agents record the good state, a node's
+// kubelet gets a wrong flag, and `salvor recover` puts the file back.
+func TestRepairSetup(t *testing.T) {
+	labtest.Only(t, "kubeadm")
+	b := newBench(t)
+	b.protectAndRecord("cp-2")
+	checkRestored := b.rememberFiles("cp-2", kubeletFlags)
+	b.shell("cp-2", misnameKubeletFlag)
+	b.awaitRepair(nil, "--node-address")
+	b.expect(0, "recover --yes --verbose=false", "Done and verified")
+	checkRestored()
+	b.ledger.close()
+	b.checkRecovered()
+}
+
+// rememberFiles returns a function that fails the test unless some files on a machine have the content
+// that they have now. paths may have shell patterns.
+func (b *bench) rememberFiles(host, paths string) (check func()) {
+	b.Helper()
+	before, err := b.on(host, "sha256sum "+paths)
+	b.must(err)
+	return func() {
+		b.Helper()
+		if now, err := b.on(host, "sha256sum "+paths); now != before {
+			b.Errorf("files on %s: got (error: %v)\n%s\nwant\n%s", host, err, now, before)
+		}
+	}
+}
+
 // TestOutages breaks the setup of a protected cluster's only control plane node in many ways. One
 // `salvor recover` repairs each.
 func TestOutages(t *testing.T) { repairOutages(t, true) }
@@ -52,21 +88,66 @@ func TestOutages(t *testing.T) { repairOutages(t, true) }
 // TestOutagesUnprotected is like TestOutages, without agents or salvor.yaml.
 func TestOutagesUnprotected(t *testing.T) { repairOutages(t, false) }
 
-func repairOutages(t *testing.T, protected bool) {
+// singleControlPlane is like cleanLab, with only one control plane node.
+func singleControlPlane(t *testing.T) *bench {
+	t.Helper()
 	b := emptyBench(t)
-	if b.layout != "kubeadm" {
-		t.Skip("the outages are those of stacked kubeadm nodes")
-	}
-	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	b.run("lab", "up", "--layout", b.layout, "--kubernetes", labtest.Kubernetes(), "--control-planes", "1")
 	var err error
 	b.lab, err = state.Load()
 	b.must(err)
-	where := []string{"--verbose=false", "--host", "cp-1"}
+	return b
+}
+
+// protect installs the agents, with a directory on the nodes as the target.
+func (b *bench) protect() {
+	b.Helper()
+	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
+	b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", backupDir, "--yes")
+}
+
+// protectAndRecord is like protect, and waits until the agents of some nodes have recorded the last known good state.
+func (b *bench) protectAndRecord(hosts ...string) {
+	b.Helper()
+	b.protect()
+	// An agent checks its node when it starts. If a probe times out then, its next turn is minutes away.
+	const await = `for _ in $(seq 30); do find /var/lib/salvor -name last-known-good | grep . && exit; sleep 1; done
+		systemctl restart salvor-agent; false`
+	for _, host := range hosts {
+		b.until("the last known good state of "+host, func() error { _, err := b.on(host, await); return err })
+	}
+}
+
+// backupDir is the vault target that protect sets up.
+const backupDir = "/mnt/backup"
+
+// awaitRepair waits until the diagnosis proposes a repair and has all the phrases.
+func (b *bench) awaitRepair(flags []string, phrases ...string) {
+	b.Helper()
+	b.awaitPhrases(flags, append([]string{"Repair: "}, phrases...)...)
+}
+
+// awaitPhrases waits until the diagnosis has all the phrases.
+func (b *bench) awaitPhrases(flags []string, phrases ...string) {
+	b.Helper()
+	b.until("the diagnosis to name the cause", func() error {
+		out, _, _ := b.try("salvor", append([]string{"diagnose", "--verbose=false"}, flags...)...)
+		text := strings.Join(strings.Fields(out), " ")
+		if slices.ContainsFunc(phrases, func(p string) bool { return !strings.Contains(text, p) }) {
+			return errors.New(out)
+		}
+		return nil
+	})
+}
+
+func repairOutages(t *testing.T, protected bool) {
+	labtest.Only(t, "kubeadm") // the outages are those of stacked kubeadm nodes
+	b := singleControlPlane(t)
+	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
+	where := []string{"--host", "cp-1"}
 	if protected {
-		b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", "/mnt/backup", "--yes")
-		b.until("the last known good state", func() error { _, _, err := b.try("salvor", "changes"); return err })
-		where = where[:1]
+		b.protectAndRecord("cp-1")
+		where = nil
 	}
 	for _, o := range outages() {
 		passed := t.Run(o.name, func(t *testing.T) {
@@ -74,17 +155,11 @@ func repairOutages(t *testing.T, protected bool) {
 			b.TB = t
 			_, err := b.on("cp-1", outageFunctions+o.script)
 			b.must(err)
-			b.until("the diagnosis to name the cause", func() error {
-				out, _, _ := b.try("salvor", append([]string{"diagnose"}, where...)...)
-				if text := strings.Join(strings.Fields(out), " "); !strings.Contains(text, o.cause) || !strings.Contains(text, "Repair: ") {
-					return errors.New(out)
-				}
-				return nil
-			})
+			b.awaitRepair(where, o.cause)
 			if protected && o.name == "kubelet-flag" {
 				b.guideShell().Run(t, "lab-kubelet-flag")
 			} else {
-				t.Log(b.run("salvor", append([]string{"recover", "--yes"}, where...)...))
+				t.Log(b.run("salvor", append([]string{"recover", "--yes", "--verbose=false"}, where...)...))
 			}
 			b.kubectl("create deployment " + o.name + " --image=lab.salvor.invalid/web:1")
 			b.kubectl("rollout status deployment/" + o.name + " --timeout=3m")
