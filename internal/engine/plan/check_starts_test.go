@@ -38,8 +38,12 @@ func TestRepairDoesNotStartAHarmfulMember(t *testing.T) {
 			}
 		}
 		w.Node("m1").Setup.Value.Remedy.Trouble.UnsafeStart = start.Harm("m1")
-		if p, err := repairOf(w, true); err != nil || p.Steps[0].Action.Kind() != action.KindEditFiles {
-			t.Errorf("%s: got %s, %v; want the remedy that removes the harm", code, stepsInOrder(p), err)
+		p, err := repairOf(w, true)
+		if err != nil || p.Steps[0].Action.Kind() != action.KindEditFiles {
+			t.Fatalf("%s: got %s, %v; want the remedy that removes the harm", code, stepsInOrder(p), err)
+		}
+		if _, err := plan.Rollback(p, w.Facts, map[plan.StepID]plan.Effect{p.Steps[0].ID: plan.EffectApplied}, plan.Choices{Case: "back"}); !errors.Is(err, plan.ErrIrreversible) {
+			t.Errorf("%s: got %v, want no rollback that brings the harm back", code, err)
 		}
 	}
 }

@@ -90,6 +90,9 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	}
 	b.enableRestoredManifests(startsTried)
 	b.restartReaddressedAgents(action.KindRestoreAddresses, startsTried)
+	if err := b.plan.CheckStarts(observedStarts(f)); err != nil {
+		return Plan{}, err
+	}
 	return b.plan.sealed()
 }
 

@@ -81,6 +81,9 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		if effects[s.ID] != EffectApplied {
 			continue
 		}
+		if a, ok := s.Action.(action.EditFiles); ok && !a.Trouble.UnsafeStart.IsZero() {
+			return Plan{}, i18n.Errorf("case %s %w: with the earlier files, %s", p.Case, ErrIrreversible, a.Trouble.UnsafeStart)
+		}
 		for _, a := range p.undo(s.Action) {
 			isRestart := reflect.DeepEqual(a, s.Action) // a restart is undone by repeating it
 			if !isRestart {

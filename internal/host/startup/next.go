@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/etcdflags"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // Next predicts what the member's next start would do.
@@ -44,6 +45,20 @@ func NextWithManifest(m cluster.Member, manifest []byte) cluster.NextStart {
 	s.files = []string{m.Run.StaticPod}
 	next, _ := s.Next(m)
 	return next
+}
+
+// NextAfterReload is like Next for a unit whose files systemd has yet to load.
+func NextAfterReload(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
+	name := node.UnitName(m.Run.Systemd)
+	files := unitfile.Files("", name)
+	if len(files) == 0 {
+		return Next(ctx, m)
+	}
+	s, err := OfUnit(node.Unit{Name: name, File: files[0], DropIns: files[1:]})
+	if err != nil {
+		return cluster.NextStart{}, err
+	}
+	return s.Next(m)
 }
 
 // withoutStartFiles describes a member whose unit or manifest is missing. If all of its certificates

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -180,7 +181,8 @@ func ofManifest(path string) (Start, error) {
 		return Start{}, i18n.Errorf("%s: %w", m.Path(), err)
 	}
 	s := ofPod(p)
-	s.files, s.forcingDuplicates = []string{m.Path()}, forcingDuplicates(m, p)
+	s.files = []string{m.Path()}
+	s.addDuplicates(m, p)
 	return s, nil
 }
 
@@ -199,16 +201,15 @@ func ofPod(p staticpod.Pod) Start {
 	return s
 }
 
-// forcingDuplicates returns the other files in the manifest directory that define the same pod with
-// --force-new-cluster.
-func forcingDuplicates(m node.Manifest, pod staticpod.Pod) []string {
+// addDuplicates adds what the other files in the manifest directory do that define the same pod,
+// since the kubelet can run any of them.
+func (s *Start) addDuplicates(m node.Manifest, pod staticpod.Pod) {
 	duplicates, _ := m.Duplicates(pod) // none are known if the directory is unreadable
-	var out []string
-	for name, p := range duplicates {
-		if set, err := ofPod(p).settings(); err == nil && truthy(set[cmdline.ForceNewCluster]) {
-			out = append(out, filepath.Join(m.Dir, name))
+	for _, name := range slices.Sorted(maps.Keys(duplicates)) {
+		other := ofPod(duplicates[name])
+		s.sideCommands = append(s.sideCommands, other.sideCommands...)
+		if set, err := other.settings(); err == nil && truthy(set[cmdline.ForceNewCluster]) {
+			s.forcingDuplicates = append(s.forcingDuplicates, filepath.Join(m.Dir, name))
 		}
 	}
-	slices.Sort(out)
-	return out
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -62,7 +63,7 @@ func (d *draft) moveStrays(p cluster.Program) {
 	if _, err := staticpod.Read(d.file(p.Manifest).Data); err != nil {
 		return
 	}
-	for _, name := range d.host.Strays(p) {
+	for _, name := range slices.DeleteFunc(d.host.Strays(p), d.edits) {
 		d.write(p, i18n.Textf("move %s out of the manifest directory", filepath.Base(name)), setup.Item{Name: name, Absent: true})
 	}
 }

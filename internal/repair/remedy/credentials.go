@@ -84,7 +84,7 @@ func (d *draft) restorePair(p cluster.Program, certificate, key setup.Item) {
 	}
 	// What is left of a newer pair shows a renewal, which the recorded pair would undo.
 	model, renewed := good, now == nil && nowKey.IsIntact() && !certificate.Fits(nowKey)
-	if now != nil && now.NotAfter.After(good.NotAfter) && setup.SameIssuer(good, now) {
+	if now != nil && now.NotAfter.After(good.NotAfter) && d.sameIssuer(good, now) {
 		renewed = true
 		if accepted && now.Subject.CommonName == good.Subject.CommonName {
 			model = now
@@ -121,6 +121,16 @@ func (d *draft) restoreAccess(p cluster.Program, changed []setup.Versions) {
 			d.revert(p, []setup.Versions{v})
 		}
 	}
+}
+
+// sameIssuer reports whether the CA of a recorded certificate has also signed another.
+func (d *draft) sameIssuer(recorded, other *x509.Certificate) bool {
+	ca, known := d.recordedIssuer(recorded)
+	if !known {
+		return setup.SameIssuer(recorded, other)
+	}
+	trusted, _ := pki.ParsePEM(ca.Data)
+	return pki.SignedBy([]*x509.Certificate{other}, trusted)
 }
 
 // recordedIssuer returns the recorded CA that signed a certificate.

@@ -276,6 +276,33 @@ func TestUpgradeBackupSuppliesOneThing(t *testing.T) {
 	}
 }
 
+func TestOwnChangeDoesNotProveAnothersEdit(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	failures := allFaults()["wrong server"].inject(n)
+	adopt := n.WatchOwnChanges()
+	renewed := n.File(schedulerConfig).WithClient(n.issue(pkiDir+"ca.crt", "scheduler.conf"))
+	n.write(schedulerConfig, string(renewed.Data))
+	n.must(adopt())
+	if r := n.recover(failures...); n.read(schedulerConfig) != strings.Replace(string(renewed.Data), ":6444", ":6443", 1) {
+		t.Errorf("got %v and %v, want the earlier server with the renewed certificate", r.Steps, r.Manual)
+	}
+}
+
+// The kubelet can run either file.
+func TestHarmfulCopyOfEtcdsManifestNeverStarts(t *testing.T) {
+	for _, c := range []struct {
+		old, text string
+		repaired  bool
+	}{{"  containers:", deletingInitContainer, true}, {" path: /var/lib/etcd", " path: /var/lib/restored", false}} {
+		n := newLivedNode(t, "kubeadm", true)
+		n.write(etcdManifest+".bak", strings.Replace(n.read(etcdManifest), c.old, c.text, 1))
+		r := n.recover(append(allFaults()["kubelet flag"].inject(n), failure{program: "etcd"})...)
+		if moved := n.File(etcdManifest + ".bak").Absent; moved != c.repaired || len(r.Steps) > 0 != c.repaired {
+			t.Errorf("%s: got %v and %v, want a repair: %t", c.text, r.Steps, r.Manual, c.repaired)
+		}
+	}
+}
+
 func TestRejectedReloadIsUndone(t *testing.T) {
 	n := newLivedNode(t, "kubeadm", true)
 	want := n.read(authentication)

@@ -1,12 +1,23 @@
 package remedy
 
 import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -24,6 +35,28 @@ func TestRegeneratedPKIIsUndone(t *testing.T) {
 		if !slices.Contains(r.Restart, program) {
 			t.Errorf("%s is not restarted", program)
 		}
+	}
+}
+
+// Before Go 1.15, kubeadm's CAs had no key ID, so only a signature tells two of them apart.
+func TestCertificateOfAnotherCAIsNoRenewal(t *testing.T) {
+	n := newNode(t)
+	var versions []setup.Item
+	for serial := range int64(2) {
+		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+		n.must(err)
+		ca := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "kubernetes"}, IsCA: true, BasicConstraintsValid: true}
+		leaf := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: pkix.Name{CommonName: "admin"}, NotAfter: time.Now().AddDate(int(serial), 0, 0)}
+		caDER, caErr := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key)
+		leafDER, leafErr := x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), key)
+		keyDER, err := x509.MarshalECPrivateKey(key)
+		n.must(errors.Join(caErr, leafErr, err))
+		text := " certificate-authority-data: " + base64.StdEncoding.EncodeToString(certs.PEM(caDER)) + "\n client-certificate-data: a\n client-key-data: a\n"
+		pair := pki.Pair{Cert: certs.PEM(leafDER), Key: pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: keyDER})}
+		versions = append(versions, setup.Item{Name: setup.AdminKubeconfig, Data: []byte(text)}.WithClient(pair))
+	}
+	if v := (setup.Versions{Good: versions[0], Now: versions[1]}); v.Renewed().Digest() != v.Good.Digest() {
+		t.Error("the new CA's certificate was taken for a renewal")
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -28,7 +29,13 @@ type draft struct {
 // Propose returns the remedy for a trouble, and the new files, which may contain secrets. The result is
 // the same for as long as the host does not change, apart from new certificates.
 func Propose(ctx context.Context, h setup.Host, t cluster.Trouble) (cluster.Remedy, []setup.Item) {
-	return propose(ctx, h, t, func(prefix string) (stored, error) { return readStored(ctx, h, prefix) })
+	reads := map[string]func() (stored, error){} // each can take seconds, and a second one could give another answer
+	return propose(ctx, h, t, func(prefix string) (stored, error) {
+		if reads[prefix] == nil {
+			reads[prefix] = sync.OnceValues(func() (stored, error) { return readStored(ctx, h, prefix) })
+		}
+		return reads[prefix]()
+	})
 }
 
 func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(prefix string) (stored, error)) (cluster.Remedy, []setup.Item) {
@@ -43,6 +50,9 @@ func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(pre
 		d.startStopped() // the errors are those of the other PKI, so they explain nothing else
 	} else if mayStart {
 		d.repair(ctx, all)
+	}
+	if err := d.checkPodStart(); err != nil && len(d.Steps) > 0 { // a duplicate of the manifest may have had to stay
+		d.startNothing(i18n.ErrorText(err))
 	}
 	for _, after := range d.files {
 		d.addEdit(after)

@@ -76,8 +76,11 @@ func (d *draft) revert(p cluster.Program, changed []setup.Versions) {
 		for _, f := range files {
 			names = append(names, filepath.Base(f.Name))
 		}
-		unsafe, _ := d.firstUnsafe(p, files)
-		if d.write(p, i18n.Textf("restore %s from %s", strings.Join(names, ", "), lastKnownGood()), files...) || files[unsafe].IsPEM() {
+		if d.write(p, i18n.Textf("restore %s from %s", strings.Join(names, ", "), lastKnownGood()), files...) {
+			return
+		}
+		unsafe, err := d.firstUnsafe(p, files)
+		if err == nil || files[unsafe].IsPEM() {
 			return
 		}
 		files = slices.Delete(files, unsafe, unsafe+1)

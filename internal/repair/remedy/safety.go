@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/startup"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -39,7 +40,7 @@ func (d *draft) checkCertificates(before, after setup.Item) error {
 		return i18n.Errorf("the earlier certificate has expired; run `salvor cluster certs renew`")
 	case before.IsCA() && after.IsCA() && !bytes.Equal(before.Data, after.Data) && !(d.restoresPKI && slices.Contains(d.Trouble.ReplacedCAs, after.Name)):
 		return i18n.Errorf("the CA was replaced, and other nodes may depend on the new one; see `salvor vault put-back --help`")
-	case current != nil && next.NotAfter.Before(current.NotAfter) && setup.SameIssuer(current, next) && d.hasKey(before):
+	case current != nil && next.NotAfter.Before(current.NotAfter) && d.sameIssuer(next, current) && d.hasKey(before):
 		return i18n.Errorf("its certificate is valid until %s, and the earlier one expires sooner", current.NotAfter.Format(time.DateOnly))
 	}
 	return nil
@@ -73,12 +74,14 @@ func (d *draft) checkEtcd(p cluster.Program, before, after setup.Item) error {
 	}
 	// Settings that only lead etcd away from its data may go. Any others may select the data that is wanted.
 	leadAway := !d.Trouble.UnsafeStart.IsZero() && !d.Trouble.OtherData
-	keepsData := slices.Equal(settings(before), settings(after)) && d.checkManifest(before) == nil
+	keepsData := slices.Equal(settings(before), settings(after)) && !d.startsElsewhere(before)
 	if !leadAway && !keepsData || forcesReset.MatchString(strings.Join(settings(after), " ")) {
 		return otherData
 	}
-	if err := d.checkManifest(after); err != nil {
-		return i18n.Errorf("%w: %w", otherData, err)
+	if m, isPod := d.podMember(); isPod {
+		if err := d.host.Config.CheckStart(m.Name, startup.NextWithManifest(m, after.Data)); err != nil {
+			return i18n.Errorf("%w: %w", otherData, err)
+		}
 	}
 	if minor := minorOf(after); minor > 0 && minor < max(minorOf(before), d.Trouble.EtcdMinor) {
 		return i18n.Errorf("that would downgrade etcd")

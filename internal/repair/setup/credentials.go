@@ -91,18 +91,21 @@ func (v Versions) Renewed() Item {
 	if v.Good.IsPEM() || good == nil || now == nil || !v.Now.Fits(v.Now) {
 		return v.Good
 	}
-	if !SameIssuer(good, now) || good.Subject.CommonName != now.Subject.CommonName || now.NotAfter.Before(good.NotAfter) {
+	sameIssuer := SameIssuer(good, now)
+	if trusted, err := pki.ParsePEM(v.Good.embedded("certificate-authority")); err == nil && pki.SignedBy([]*x509.Certificate{good}, trusted) {
+		sameIssuer = pki.SignedBy([]*x509.Certificate{now}, trusted)
+	}
+	if !sameIssuer || good.Subject.CommonName != now.Subject.CommonName || now.NotAfter.Before(good.NotAfter) {
 		return v.Good
 	}
 	decoded := func(field string) []byte { return bytes.TrimSuffix(v.Now.embedded(field), []byte("\n")) }
 	return v.Good.WithClient(pki.Pair{Cert: decoded("client-certificate"), Key: decoded("client-key")})
 }
 
-// SameIssuer reports whether two certificates name the same CA. A CA that was generated again has the
-// same name, but another key ID.
+// SameIssuer reports whether two certificates name the same CA, for use if its certificate is not at hand.
+// A CA that was generated again has the same name, but another key ID. Old ones have none.
 func SameIssuer(a, b *x509.Certificate) bool {
-	idUnknown := len(a.AuthorityKeyId) == 0 || len(b.AuthorityKeyId) == 0
-	return bytes.Equal(a.RawIssuer, b.RawIssuer) && (idUnknown || bytes.Equal(a.AuthorityKeyId, b.AuthorityKeyId))
+	return bytes.Equal(a.RawIssuer, b.RawIssuer) && bytes.Equal(a.AuthorityKeyId, b.AuthorityKeyId)
 }
 
 // ReplacesCA reports whether a CA's file now trusts none of the keys that it did. A renewal keeps the

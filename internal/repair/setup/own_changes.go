@@ -29,15 +29,20 @@ func (h Host) WatchOwnChanges() (adopt func() error) {
 	}
 }
 
-// adopt replaces the items whose files no longer have the given digests. A file that was only moved away keeps its item.
+// adopt replaces the items whose files no longer have the given digests. It leaves out a file that is only
+// moved away, and one that already had someone else's edit, which is still unproven.
 func (h Host) adopt(items []Item, before map[string]string) {
-	for i, item := range items {
-		digest, watched := before[item.Name]
+	for i, good := range items {
+		digest, watched := before[good.Name]
 		if !watched {
 			continue
 		}
-		if now := h.File(item.Name); now.Digest() != digest && !now.Lost() && !now.Unknown {
+		switch now := h.File(good.Name); {
+		case now.Digest() == digest || now.Lost() || now.Unknown:
+		case digest == good.Digest() || digest == (Item{Absent: true}).Digest() || now.IsPEM():
 			items[i] = now
+		default:
+			items[i] = Versions{good, now}.Renewed()
 		}
 	}
 }

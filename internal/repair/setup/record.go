@@ -60,7 +60,7 @@ func (h Host) Load() (r Record, err error) {
 	return r, nil
 }
 
-// Files returns the good version of each recorded file. If programs differ, it is the newest.
+// Files returns the good version of each recorded file. If programs differ, it is the newest that is not lost.
 func (r Record) Files() (files []Item) {
 	for _, name := range slices.Sorted(maps.Keys(r.Programs)) {
 		for _, item := range r.Programs[name] {
@@ -68,7 +68,7 @@ func (r Record) Files() (files []Item) {
 			case !item.IsFile() || item.Unknown:
 			case i < 0:
 				files = append(files, item)
-			case item.Changed.After(files[i].Changed):
+			case !item.Lost() && (files[i].Lost() || item.Changed.After(files[i].Changed)):
 				files[i] = item
 			}
 		}
@@ -141,7 +141,8 @@ func (h Host) provenPKI(good []Item, now time.Time) (items []Item) {
 	for _, name := range h.pkiFiles() {
 		old, recorded := find(good, name)
 		current := h.File(name)
-		if v := (Versions{old, current}); !recorded || v.Differ() && isSettled(v, now) {
+		damaged := !current.Absent && !current.IsIntact() && !current.IsKubeconfig()
+		if v := (Versions{old, current}); !recorded || v.Differ() && isSettled(v, now) && !damaged {
 			old = current
 		}
 		items = append(items, old)

@@ -23,7 +23,7 @@ func markAstray(ctx context.Context, m cluster.Member, f cluster.MemberFacts) cl
 	servesOwn := f.Live.OK && live.KubeSystemUID.Value == own
 	servesNew := f.Live.OK && live.KubeSystemUID.OK && !servesOwn && live.Revision < cluster.YoungClusterLimit
 	if start.Unmounted { // its container's files can only be seen through the running etcd
-		f.Start.Value.Astray = !f.Live.OK || servesNew || servesOwn && f.Process.Value.Running
+		f.Start.Value.Astray = f.Live.Reason == cluster.ReasonRefused || servesNew || servesOwn && f.Process.Value.Running
 	} else {
 		other, isNew, err := clusterIn(ctx, start.DataDir, "")
 		f.Start.Value.Astray = err == nil && isNew && other != own

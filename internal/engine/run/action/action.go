@@ -149,15 +149,15 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 	if err := env.checkStart(ctx, a); err != nil {
 		return nil, err
 	}
+	adopt := func() error { return nil }
 	if a.Traits().WritesSetup {
-		// Without the update, the record only takes longer to follow, as it does for anyone else's change.
-		adopt := setup.Host{Config: env.Config, Name: env.Host}.WatchOwnChanges()
-		defer func() { _ = adopt() }()
+		adopt = setup.Host{Config: env.Config, Name: env.Host}.WatchOwnChanges()
 	}
 	result, err := a.do(ctx, env, progress)
 	if err != nil {
 		return nil, err
 	}
+	_ = adopt() // the record then only takes longer to follow, as it does for anyone else's change
 	return encode(result)
 }
 

@@ -2,11 +2,11 @@ package action
 
 import (
 	"context"
+	"path/filepath"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/startup"
@@ -54,12 +54,11 @@ func (env Env) checkStart(ctx context.Context, a Action) error {
 		if m.Host != env.Host || !CanStart(a, m, isDisabled(m)) {
 			continue
 		}
-		if _, reloads := a.(RestartUnit); reloads && m.Run.Systemd != "" { // the check must see what the restart will use
-			if err := operate.ReloadUnits(ctx); err != nil {
-				return err
-			}
+		predict := distro.NextStart
+		if reloads := a.Traits().MayStart == AllMembers && a.Kind() != KindWake; reloads && m.Run.Systemd != "" && !m.Embedded() {
+			predict = startup.NextAfterReload
 		}
-		next, _ := distro.NextStart(ctx, m) // settings that cannot be read are reported by the start itself
+		next, _ := predict(ctx, m) // settings that cannot be read are reported by the start itself
 		if err := env.Config.CheckStart(m.Name, SettingsFor(a, next)); err != nil {
 			return i18n.Errorf("this step can start etcd, but %w", err)
 		}
@@ -74,15 +73,15 @@ func (env Env) checkStartWith(ctx context.Context, files []setup.Item) error {
 		if m.Host != env.Host {
 			continue
 		}
-		var next cluster.NextStart
-		i := slices.IndexFunc(files, startFileOf(ctx, m))
+		var err error
 		switch {
-		case i >= 0 && m.Run.StaticPod != "":
-			next = startup.NextWithManifest(m, files[i].Data)
-		case i < 0 && !isDisabled(m): // the new files of a unit are checked before it is restarted
-			next, _ = distro.NextStart(ctx, m)
+		case m.Run.StaticPod != "":
+			err = setup.Host{Config: env.Config, Name: env.Host}.CheckPodStart(m, files)
+		case !slices.ContainsFunc(files, startFileOf(ctx, m)) && !isDisabled(m): // a unit's new files are checked before its restart
+			next, _ := distro.NextStart(ctx, m)
+			err = env.Config.CheckStart(m.Name, next)
 		}
-		if err := env.Config.CheckStart(m.Name, next); err != nil {
+		if err != nil {
 			return i18n.Errorf("this step can start etcd, but %w", err)
 		}
 	}
@@ -110,13 +109,12 @@ func (env Env) inWritingOrder(ctx context.Context, files []setup.Item) []setup.I
 
 // startFileOf returns a test for the files that define a member's start.
 func startFileOf(ctx context.Context, m cluster.Member) func(setup.Item) bool {
-	names := []string{m.Run.StaticPod}
-	if m.Run.StaticPod == "" {
-		s, _ := startup.Read(ctx, m) // an unreadable unit has no known files
-		names = s.Files()
+	if m.Run.StaticPod != "" { // any file beside the manifest can define the same pod
+		return func(f setup.Item) bool { return filepath.Dir(f.Name) == filepath.Dir(m.Run.StaticPod) }
 	}
+	s, _ := startup.Read(ctx, m) // an unreadable unit has no known files
 	return func(f setup.Item) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return node.Resolve(name) == node.Resolve(f.Name) })
+		return slices.ContainsFunc(s.Files(), func(name string) bool { return node.Resolve(name) == node.Resolve(f.Name) })
 	}
 }
 

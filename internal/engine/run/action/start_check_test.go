@@ -40,6 +40,9 @@ func TestNoStepStartsAMemberThatDeletesItsData(t *testing.T) {
 	}
 	nodetest.Write(t, safe.Name, string(safe.Data))
 	check("<nil>", starting...)
+	duplicate := nodetest.Write(t, safe.Name+".bak", string(deleting.Data))
+	check("rm -rf /data/member", starting...)
+	nodetest.Write(t, duplicate, "")
 	nodetest.Write(t, safe.Name, string(deleting.Data))
 	check("rm -rf /data/member", starting...)
 	check("<nil>", StopMember{Member: "m1"}, StopKubelet{}, SwitchOff{})
@@ -68,6 +71,7 @@ func TestEditsPassTheStartCheck(t *testing.T) {
 		{"the kubelet is repaired, and the deletion stays", deleting, []setup.Item{flags}, true},
 		{"both are repaired", deleting, []setup.Item{safe, flags}, false},
 		{"a rollback brings the deletion back", safe, []setup.Item{deleting, flags}, true},
+		{"a copy with the deletion returns", safe, []setup.Item{{Name: safe.Name + ".bak", Data: deleting.Data}}, true},
 	} {
 		nodetest.Write(t, safe.Name, string(c.current.Data))
 		if err := env.checkStartWith(t.Context(), c.files); (err != nil) != c.refused {
