@@ -88,9 +88,6 @@ func (in *inputs) startAction(m cluster.Member, initialCluster string) action.St
 // checkStartup refuses a plan if a member's startup configuration would defeat it, for example
 // because etcd would never read the data dir that the plan installs.
 func (p Plan) checkStartup(f cluster.Facts) error {
-	if err := p.CheckStarts(observedStarts(f)); err != nil {
-		return err
-	}
 	for _, s := range p.Steps {
 		if a, ok := s.Action.(action.CorrectStartup); ok && slices.Contains(a.Files, cluster.OwnCommand) {
 			return i18n.Errorf("%w: the command of %s in salvor.yaml sets --force-new-cluster, which would remove all other members; delete the flag from salvor.yaml", ErrRefused, a.Member)
@@ -116,5 +113,5 @@ func (p Plan) checkStartup(f cluster.Facts) error {
 			return i18n.Errorf("%w: %s must rejoin the cluster, but Salvor cannot configure it to join: %s", ErrRefused, a.Member, start.ExplainRefuses())
 		}
 	}
-	return nil
+	return p.CheckStarts(observedStarts(f))
 }

@@ -90,7 +90,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	}
 	b.enableRestoredManifests(startsTried)
 	b.restartReaddressedAgents(action.KindRestoreAddresses, startsTried)
-	if err := b.plan.CheckStarts(observedStarts(f)); err != nil {
+	if err := b.plan.CheckStarts(p.startsAfter(f, effects)); err != nil {
 		return Plan{}, err
 	}
 	return b.plan.sealed()

@@ -8,10 +8,10 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// Startable reports whether a member with intact files could be started: its disk is writable, its
-// settings would do no harm, and no finding on its host prevents the start.
+// Startable reports whether a member with intact files could be started: its disk is writable, and
+// no finding on its host prevents the start. Whether that is safe is for cluster.Config.CheckStart to say.
 func Startable(v view.Cluster, m view.Member, findings []Finding) bool {
-	if DiskBlocksStart(m) || !m.Facts.Start.Value.Harm(m.Config.Name).IsZero() {
+	if DiskBlocksStart(m) {
 		return false
 	}
 	for _, f := range findings {
