@@ -179,9 +179,9 @@ func TestCommandPlaceholders(t *testing.T) {
 	}
 }
 
-// TestReleasedFlagTypes checks that each released flag keeps its shorthand and its type, even if
+// TestIntegrationReleasedFlagTypes checks that each released flag keeps its shorthand and its type, even if
 // the help no longer shows them.
-func TestReleasedFlagTypes(t *testing.T) {
+func TestIntegrationReleasedFlagTypes(t *testing.T) {
 	archives, err := filepath.Glob("../../test/e2e/released/*.tar.gz")
 	check(t, err)
 	usageOrFlag := regexp.MustCompile(`(?m)^Usage:\n  (salvor(?: [a-z][a-z-]*)*)|^ +(?:-(\w), )?--([\w-]+)(?: ([a-zA-Z]+))?  `)

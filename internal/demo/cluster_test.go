@@ -37,7 +37,7 @@ func startEmptyCluster(t *testing.T) *Cluster {
 
 // Writes that are lost without the writer's knowledge must each be counted once, and a watch must be
 // notified of a compaction.
-func TestLedgerDetectsLostWrites(t *testing.T) {
+func TestIntegrationLedgerDetectsLostWrites(t *testing.T) {
 	c := startEmptyCluster(t)
 	w, err := c.StartWriter(testContext(t))
 	if err != nil {
@@ -157,7 +157,7 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	}
 }
 
-func TestMembersAreFoundAndExitWithDemo(t *testing.T) {
+func TestIntegrationMembersAreFoundAndExitWithDemo(t *testing.T) {
 	c := startEmptyCluster(t)
 	m, _ := c.Config().Member("m2")
 	if err := c.Kill("m2"); err != nil {
@@ -199,7 +199,7 @@ func TestMembersAreFoundAndExitWithDemo(t *testing.T) {
 
 // A member's ports must be free when Kill returns, although a dying process loses its command line
 // before it closes its ports.
-func TestKillFreesThePorts(t *testing.T) {
+func TestIntegrationKillFreesThePorts(t *testing.T) {
 	c := startEmptyCluster(t)
 	m, _ := c.member("m3")
 	for range 8 {

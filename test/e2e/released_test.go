@@ -102,7 +102,8 @@ func releasedCases(t *testing.T) (finished, interrupted string) {
 }
 
 // TestIntegrationReleasedCommands checks that every released command and flag is still accepted. For a flag
-// that the help hides or shows differently, TestReleasedFlagTypes in internal/cli compares the type.
+// that the help hides or shows differently, TestIntegrationReleasedFlagTypes in internal/cli
+// compares the type.
 func TestIntegrationReleasedCommands(t *testing.T) {
 	usageOf := regexp.MustCompile(`(?m)^  salvor(( [a-z][a-z-]*)*)`)
 	flag := regexp.MustCompile(`(?m)^ +(?:(-\w), )?(--[\w-]+)(?: ([a-zA-Z]+))?  `)

@@ -70,7 +70,7 @@ func (f fixture) want(r *fleet.Reader, want map[string]string) fleet.Overview {
 	return o
 }
 
-func TestFindings(t *testing.T) {
+func TestIntegrationFindings(t *testing.T) {
 	f, want := fixture{fleets.New(t), t}, map[string]string{}
 	bucket := f.Bucket("vault", "")
 	stored := func(name, result string, encode func(fleet.Document) []byte) {
@@ -129,7 +129,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestReaderRemembers(t *testing.T) {
+func TestIntegrationReaderRemembers(t *testing.T) {
 	f := fixture{fleets.New(t), t}
 	a, b, r := f.Bucket("first", ""), f.Bucket("second", ""), f.reader()
 	f.Configure("prod", a, b)
@@ -147,7 +147,7 @@ func TestReaderRemembers(t *testing.T) {
 	f.want(r, map[string]string{"prod": "problem current replayed"})
 }
 
-func TestCopiedConfigurationAndRedaction(t *testing.T) {
+func TestIntegrationCopiedConfigurationAndRedaction(t *testing.T) {
 	f := fixture{fleets.New(t), t}
 	bucket, d := f.Bucket("vault", "prod"), fleets.Healthy("prod", 0)
 	d.Report.Health.Text = i18n.Textf("unknown: %s", i18n.Textf("get %s", "https://admin:hunter2secret@example.com/"))
@@ -164,7 +164,7 @@ func TestCopiedConfigurationAndRedaction(t *testing.T) {
 	f.want(f.reader(), map[string]string{"prod": "ok current"})
 }
 
-func TestFileWithOnlyAVault(t *testing.T) {
+func TestIntegrationFileWithOnlyAVault(t *testing.T) {
 	f := fixture{fleets.New(t), t}
 	bucket := f.Bucket("vault", "")
 	f.Add(fleets.Healthy("prod", 0), bucket)
@@ -196,7 +196,7 @@ func TestIntegrationSFTPAndMountedDirectory(t *testing.T) {
 	f.want(f.reader(), map[string]string{"sftp": "ok current", "nfs": "ok current"})
 }
 
-func TestHangingBucketDelaysOnlyItsRows(t *testing.T) {
+func TestIntegrationHangingBucketDelaysOnlyItsRows(t *testing.T) {
 	const hanging = 300
 	f := fixture{fleets.New(t), t}
 	var requests atomic.Int32

@@ -14,7 +14,7 @@ import (
 )
 
 // The slow bucket responds only after the other cluster's row has appeared on the terminal.
-func TestTerminalShowsRowsWhileABucketHangs(t *testing.T) {
+func TestIntegrationTerminalShowsRowsWhileABucketHangs(t *testing.T) {
 	t.Setenv("TERM", "xterm")
 	f, shown := fleets.New(t), make(chan struct{})
 	slow := f.Bucket("slow", "")
