@@ -91,7 +91,7 @@ func (c *fullTarget) Delete(ctx context.Context, key string) error {
 
 // The prune of a full target is interrupted after each possible number of deletions. Kept backups
 // stay complete, nothing becomes an orphan, and the next prune finishes the job.
-func TestPruneOfAFullTargetKilled(t *testing.T) {
+func TestIntegrationPruneOfAFullTargetKilled(t *testing.T) {
 	for name, full := range map[string]fullTarget{
 		"an empty marker fits":   {empty: true, until: -1},
 		"deletions free space":   {until: 1},

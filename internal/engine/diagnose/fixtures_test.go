@@ -156,7 +156,7 @@ func worlds(t *testing.T) []world {
 // For every incident, each kind of fact is made unknown on one host, and on all hosts. A broken
 // cluster must not become healthy, a forbidden action must not become allowed, intact data must not be
 // given up, and every finding must have evidence.
-func TestUnknownFacts(t *testing.T) {
+func TestIntegrationUnknownFacts(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800))
 	all := make(chan world)
 	var done sync.WaitGroup
@@ -246,7 +246,7 @@ func TestDiagnosisSurvivesFactsRoundTrip(t *testing.T) {
 }
 
 // Two simultaneous faults are both reported as causes.
-func TestTwoFaults(t *testing.T) {
+func TestIntegrationTwoFaults(t *testing.T) {
 	// These faults are independent of each other.
 	roots := map[rules.Code]bool{rules.ClockSkew: true, rules.DiskFull: true, rules.KubeletCertExpired: true, rules.SAKeyDiffers: true,
 		rules.EncryptionDiffers: true, rules.ManifestDuplicate: true, rules.BalancerDown: true, rules.BackupStale: true, rules.NoSpaceAlarm: true,

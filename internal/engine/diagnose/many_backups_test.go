@@ -23,7 +23,7 @@ func threadCPUTime(t *testing.T) time.Duration {
 }
 
 // The time of a diagnosis grows at most linearly with the number of snapshots and backups.
-func TestThousandsOfBackups(t *testing.T) {
+func TestIntegrationThousandsOfBackups(t *testing.T) {
 	world := func(n int) cluster.Facts {
 		w := onlyVault()
 		for i := range n {

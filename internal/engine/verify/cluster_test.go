@@ -165,7 +165,7 @@ func (w *world) editMember(member int, change func(*cluster.LiveMember)) {
 
 // A healthy cluster passes every check. Each fault fails the corresponding check, and with it the
 // verdict.
-func TestEtcdChecksDetectFaults(t *testing.T) {
+func TestIntegrationEtcdChecksDetectFaults(t *testing.T) {
 	w := recovered(t)
 	if v := Verify(t.Context(), w.Subject, time.Now()); !v.Passed {
 		t.Fatalf("a healthy cluster did not pass: %+v", v.Checks)

@@ -21,10 +21,10 @@ import (
 // releases are tested with 10000.
 const damagesEnv = "SALVOR_DAMAGES"
 
-// TestRandomDamage corrupts a real data dir in one place at a time and salvages it. Nothing may
+// TestIntegrationRandomDamage corrupts a real data dir in one place at a time and salvages it. Nothing may
 // panic, no result may contain unacknowledged data, any loss must be reported as damage, and every
 // entry before the damage must be in the result.
-func TestRandomDamage(t *testing.T) {
+func TestIntegrationRandomDamage(t *testing.T) {
 	n := 250
 	if s := os.Getenv(damagesEnv); s != "" {
 		n = must(strconv.Atoi(s))(t)

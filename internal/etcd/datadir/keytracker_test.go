@@ -80,8 +80,8 @@ func writeLargeDB(t testing.TB, path string, n, keys int, wrong bool) {
 	}
 }
 
-// TestSpilledCheckMatchesInMemory checks that spilling to disk does not change the result of a check.
-func TestSpilledCheckMatchesInMemory(t *testing.T) {
+// TestIntegrationSpilledCheckMatchesInMemory checks that spilling to disk does not change the result of a check.
+func TestIntegrationSpilledCheckMatchesInMemory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	writeLargeDB(t, path, 30_000, 5_000, true)
 	p, err := bolt.Open(path)

@@ -63,7 +63,7 @@ func sameInOnePass(t *testing.T, what, dir string, want cluster.DataDir) int {
 	return 1
 }
 
-// snapshotsInOnePass is like TestRandomDamage, for a snapshot file.
+// snapshotsInOnePass is like TestIntegrationRandomDamage, for a snapshot file.
 func (c crashed) snapshotsInOnePass(t *testing.T) {
 	path := filepath.Join(scratch(t), "s.db")
 	sound, damaged := 0, 0

@@ -198,8 +198,8 @@ func TestPageRecovery(t *testing.T) {
 	})
 }
 
-// TestPageRecoveryRandom zeroes ranges of random sizes at random offsets.
-func TestPageRecoveryRandom(t *testing.T) {
+// TestIntegrationPageRecoveryRandom zeroes ranges of random sizes at random offsets.
+func TestIntegrationPageRecoveryRandom(t *testing.T) {
 	w := newRandomDB(t, 2)
 	random := rand.New(rand.NewPCG(5, 6))
 	proven := int64(0)
