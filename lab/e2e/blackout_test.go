@@ -52,7 +52,7 @@ func TestBlackoutRepair(t *testing.T) {
 	b.shell("cp-2", misnameKubeletFlag)
 	b.shell("cp-3", outageFunctions+"flag --feature-gates=RemoveSelfLink=false; rm /root/edited; kill -9 $(pidof kube-apiserver)")
 	b.syncDisks("cp-2", "cp-3")
-	b.awaitRepair([]string{"--verbose"}, "--node-address", "unrecognized feature gate")
+	b.awaitPlan("kubeadm-flags.env", "kube-apiserver.yaml")
 	b.runCaseThroughBlackouts([]action.Kind{action.KindEditFiles, action.KindRestartUnit, action.KindAwaitAPI}, "recover", "--yes")
 	checkFlags()
 	checkManifest()
@@ -186,16 +186,24 @@ func TestBlackoutBackup(t *testing.T) {
 		}
 		t.Logf("power cut after %s, with %d writes acknowledged", file, len(b.ledger.acknowledged()))
 		b.checkStored(stored)
-		b.awaitScenario("healthy")
+		b.awaitHealthy()
 	}
 	stored = append(stored, b.backUp()...)
 	b.blackout()
 	b.checkStored(stored)
-	b.awaitScenario("healthy")
+	b.awaitHealthy()
 	b.run("salvor", "vault", "prove", stored[len(stored)-1].Backup)
 	b.checkStored(append(stored, b.backUp()...))
 	b.ledger.close()
 	b.checkRecovered()
+}
+
+// awaitHealthy waits until the diagnosis finds nothing wrong. It waits for the nodes first, because repeated
+// diagnoses would slow down the machines that are booting.
+func (b *bench) awaitHealthy() {
+	b.Helper()
+	b.nodesReady()
+	b.awaitScenario("healthy")
 }
 
 // storedCopy is one backup on one target.

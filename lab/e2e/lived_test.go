@@ -16,9 +16,8 @@ func TestStartDeletes(t *testing.T) {
 	b.protectAndRecord("cp-2")
 	checkRestored := b.rememberFiles("cp-2", etcdManifest+" "+kubeletFlags)
 	b.leaveDeletion("cp-2")
-	out, said, _ := b.try("salvor", "recover", "--verbose=false") // not approved
-	if _, plan, _ := strings.Cut(out+said, "\nPLAN"); !strings.Contains(plan, "etcd.yaml") {
-		t.Fatalf("want a plan that restores etcd.yaml, got:\n%s%s", out, said)
+	if plan, output := b.proposedPlan(); !strings.Contains(plan, "etcd.yaml") {
+		t.Fatalf("want a plan that restores etcd.yaml, got:\n%s", output)
 	}
 	b.expect(0, "recover --yes")
 	checkRestored()

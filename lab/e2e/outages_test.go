@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -126,6 +128,29 @@ func (b *bench) awaitRepair(flags []string, phrases ...string) {
 	b.Helper()
 	b.awaitPhrases(flags, append([]string{"Repair: "}, phrases...)...)
 }
+
+// proposedPlan runs `salvor recover` without approving anything. It returns the plan, if any, and the whole output.
+func (b *bench) proposedPlan() (plan, output string) {
+	b.Helper()
+	out, said, _ := b.try("salvor", "recover", "--verbose=false")
+	_, plan, _ = strings.Cut(out, "\nPLAN")
+	return plan, out + said
+}
+
+// awaitPlan waits until `salvor recover` proposes a plan that names all the files.
+func (b *bench) awaitPlan(files ...string) {
+	b.Helper()
+	b.until("a plan for "+strings.Join(files, " and "), func() error {
+		plan, _ := b.proposedPlan()
+		if slices.ContainsFunc(files, func(name string) bool { return !strings.Contains(plan, name) }) {
+			return fmt.Errorf("got the plan %q", planID.ReplaceAllString(plan, ""))
+		}
+		return nil
+	})
+}
+
+// planID matches the IDs of a plan and its case, whose change is no progress.
+var planID = regexp.MustCompile(`\b[0-9a-f]{16}\b|\d{8}-\d{6}-\S+`)
 
 // awaitPhrases waits until the diagnosis has all the phrases.
 func (b *bench) awaitPhrases(flags []string, phrases ...string) {
