@@ -84,7 +84,7 @@ func (r *repairer) keepStrayData(h cluster.HostFacts, host cluster.Host) {
 		kept := m.Start.Value.DataDir
 		if m.Start.Value.Unmounted { // it goes with the container
 			kept = filepath.Join(replacedDir(host, r.choices.Case), m.Name+"-started-empty.db")
-			r.then(h.Name, m.Name, action.SaveSnapshot{Member: m.Name, Out: kept})
+			r.then(h.Name, m.Name, action.SaveSnapshot{Member: m.Name, Out: kept, DataDir: m.Start.Value.DataDir})
 		}
 		r.warnings = append(r.warnings, i18n.New("warning.stray-data",
 			"An etcd that started empty has been serving in place of %[1]s. What was written to it is not merged into the cluster's data, but is kept in %[2]s on %[3]s.", m.Name, kept, h.Name))

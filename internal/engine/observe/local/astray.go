@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
 )
@@ -11,8 +12,8 @@ import (
 // markAstray recognizes a member whose settings lead etcd to an empty directory, while its data dir has
 // the cluster's data. The etcd that runs there has the member's name and address, and often its IDs,
 // but says nothing about the member.
-func markAstray(ctx context.Context, m cluster.Member, f cluster.MemberFacts) cluster.MemberFacts {
-	start, live := f.Start.Value, f.Live.Value
+func markAstray(ctx context.Context, m cluster.Member, tls cluster.TLS, f cluster.MemberFacts) cluster.MemberFacts {
+	start, live := f.Start.Value, f.Live
 	if dataDirDiffers := start.Unmounted || start.UnexpectedDir != "" && start.UnexpectedDir == start.DataDir; !dataDirDiffers {
 		return f
 	}
@@ -20,16 +21,20 @@ func markAstray(ctx context.Context, m cluster.Member, f cluster.MemberFacts) cl
 	if err != nil || own == "" {
 		return f
 	}
-	servesOwn := f.Live.OK && live.KubeSystemUID.Value == own
-	servesNew := f.Live.OK && live.KubeSystemUID.OK && !servesOwn && live.Revision < cluster.YoungClusterLimit
+	if stray := m; live.Reason == cluster.ReasonOtherEtcd { // it was not asked, because its process did not look like the member's
+		stray.DataDir = start.DataDir
+		live = etcd.Live(ctx, stray, tls)
+	}
+	servesOwn := live.OK && live.Value.KubeSystemUID.Value == own
+	servesNew := live.OK && live.Value.KubeSystemUID.OK && !servesOwn && live.Value.Revision < cluster.YoungClusterLimit
 	if start.Unmounted { // its container's files can only be seen through the running etcd
-		f.Start.Value.Astray = f.Live.Reason == cluster.ReasonRefused || servesNew || servesOwn && f.Process.Value.Running
+		f.Start.Value.Astray = live.Reason == cluster.ReasonRefused || servesNew || servesOwn && f.Process.Value.Running
 	} else {
 		other, isNew, err := clusterIn(ctx, start.DataDir, "")
 		f.Start.Value.Astray = err == nil && isNew && other != own
 	}
 	if f.Start.Value.Astray && servesNew {
-		f.Live = cluster.Unknown[cluster.LiveMember]("the etcd at %s started empty in %s, and does not use %s", live.Endpoint, start.DataDir, m.DataDir).WithReason(cluster.ReasonOtherEtcd)
+		f.Live = cluster.Unknown[cluster.LiveMember]("the etcd at %s started empty in %s, and does not use %s", live.Value.Endpoint, start.DataDir, m.DataDir).WithReason(cluster.ReasonOtherEtcd)
 		f.Process, f.Health = cluster.Is(cluster.ProcessFacts{Unit: f.Process.Value.Unit}), nil
 		f.Metrics = cluster.Unknown[cluster.EtcdMetrics]("%s", f.Live.Explain())
 	}

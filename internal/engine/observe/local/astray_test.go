@@ -27,7 +27,7 @@ func TestIntegrationEtcdThatStartedEmptyIsNotTheMember(t *testing.T) {
 	onHost := func(dir string) cluster.NextStart { return cluster.NextStart{DataDir: dir, UnexpectedDir: dir} }
 	inContainer := cluster.NextStart{DataDir: "/var/lib/etcd-from-backup", Unmounted: true}
 	silent := cluster.MemberFacts{Start: cluster.Is(inContainer), Live: cluster.Unknown[cluster.LiveMember]("no response").WithReason(cluster.ReasonSilent)}
-	if markAstray(wait.Context(t), own, silent).Start.Value.Astray {
+	if markAstray(wait.Context(t), own, cluster.TLS{}, silent).Start.Value.Astray {
 		t.Error("an etcd in its container counts as empty, although it has not said what it holds")
 	}
 	for name, c := range map[string]struct {
@@ -41,8 +41,14 @@ func TestIntegrationEtcdThatStartedEmptyIsNotTheMember(t *testing.T) {
 		"restored on purpose":                {onHost(restored.DataDir), restored, false, false},
 		"this cluster's data in a container": {inContainer, restored, false, false},
 	} {
-		f := cluster.MemberFacts{Start: cluster.Is(c.start), Live: etcd.Live(wait.Context(t), c.serving, cluster.TLS{})}
-		f = markAstray(wait.Context(t), own, f)
+		m := own // the other etcd has taken its address
+		m.ClientURLs = c.serving.ClientURLs
+		asked := c.serving
+		if c.start.UnexpectedDir == empty.DataDir { // its process is not taken for the member's
+			asked = m
+		}
+		f := cluster.MemberFacts{Start: cluster.Is(c.start), Live: etcd.Live(wait.Context(t), asked, cluster.TLS{})}
+		f = markAstray(wait.Context(t), m, cluster.TLS{}, f)
 		if f.Start.Value.Astray != c.astray || f.RunsAstray() != c.runsAstray || f.Live.OK == c.runsAstray {
 			t.Errorf("%s: got astray %t, running astray %t and the status %+v; want %t and %t", name, f.Start.Value.Astray, f.RunsAstray(), f.Live, c.astray, c.runsAstray)
 		}

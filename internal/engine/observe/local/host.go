@@ -138,7 +138,7 @@ func (h localHost) observeMember(ctx context.Context, m cluster.Member, tls clus
 	}
 	wg.Wait()
 	if seen := f; f.Start.Value.Elsewhere() && h.observesSetup() && !m.Embedded() {
-		f = probe.InTime(ctx, seen, func() cluster.MemberFacts { return markAstray(ctx, m, seen) })
+		f = probe.InTime(ctx, seen, func() cluster.MemberFacts { return markAstray(ctx, m, tls, seen) })
 	}
 	f = withoutForwardedStatus(f)
 	if m.Embedded() {

@@ -210,6 +210,8 @@ type SaveSnapshot struct {
 	Member string `json:"member"`
 	// Out is the snapshot file that is written.
 	Out string `json:"out"`
+	// DataDir is set if the etcd at the member's address runs on this data dir instead of the member's.
+	DataDir string `json:"dataDir,omitempty"`
 }
 
 // Kind implements Action.
@@ -245,7 +247,12 @@ func (a SaveSnapshot) do(ctx context.Context, env Env, progress Progress) (any, 
 	if err != nil || state == Yes {
 		return result, err
 	}
-	c, err := env.dial(ctx, a.Member)
+	m, err := env.member(a.Member)
+	if err != nil {
+		return nil, i18n.Errorf("save snapshot: %w", err)
+	}
+	m.DataDir = cmp.Or(a.DataDir, m.DataDir)
+	c, err := etcd.DialMember(ctx, m, env.Config.Client)
 	if err != nil {
 		return nil, i18n.Errorf("save snapshot: %w", err)
 	}
