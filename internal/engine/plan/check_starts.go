@@ -52,16 +52,3 @@ func observedStarts(f cluster.Facts) func(cluster.Member) cluster.NextStart {
 		return seen.Start.Value
 	}
 }
-
-// startsAfter is like observedStarts once the steps with an effect have run.
-func (p Plan) startsAfter(f cluster.Facts, effects map[StepID]Effect) func(cluster.Member) cluster.NextStart {
-	return func(m cluster.Member) cluster.NextStart {
-		next := observedStarts(f)(m)
-		for _, s := range p.Steps {
-			if a, ok := s.Action.(action.CorrectStartup); ok && a.Member == m.Name && effects[s.ID] != EffectNone {
-				next.Forced = nil
-			}
-		}
-		return next
-	}
-}

@@ -90,9 +90,6 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	}
 	b.enableRestoredManifests(startsTried)
 	b.restartReaddressedAgents(action.KindRestoreAddresses, startsTried)
-	if err := b.plan.CheckStarts(p.startsAfter(f, effects)); err != nil {
-		return Plan{}, err
-	}
 	return b.plan.sealed()
 }
 

@@ -113,6 +113,9 @@ func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	default:
 		out = append(out, i18n.New("ask.once", "To start the plan, type yes or pass --yes. Salvor has verified that no data is lost."))
 	}
+	if p.RestoresCA() {
+		out = append(out, i18n.New("ask.ca", "To bring back the earlier CA, type restore-ca or also pass --restore-ca."))
+	}
 	if len(p.Loss.UnknownPods) > 0 {
 		out = append(out, i18n.New("ask.pods",
 			"To accept that the pods above are terminated, type end. --accept-loss also answers this, unless --keep-pods is set."))

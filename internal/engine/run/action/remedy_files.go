@@ -44,11 +44,16 @@ func (a EditFiles) Traits() Traits {
 	return Traits{NonAtomic: true, MayStart: AllMembers, WritesSetup: !a.Back}
 }
 
+const maxNamedFiles = 4
+
 // Text implements Action.
 func (a EditFiles) Text() i18n.Text {
 	var names []string
 	for _, e := range a.Edits {
 		names = append(names, filepath.Base(e.Change.Name))
+	}
+	if len(names) > maxNamedFiles { // the plan's diffs name them all
+		names = append(names[:maxNamedFiles], "…")
 	}
 	if a.Back {
 		return i18n.New("action.edit-files-back", "Undo the changes to %s", strings.Join(names, ", "))

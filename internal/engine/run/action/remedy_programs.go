@@ -31,7 +31,10 @@ func (RunCommand) Kind() Kind { return KindRunCommand }
 func (RunCommand) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RunCommand) Traits() Traits {
+func (a RunCommand) Traits() Traits {
+	if a.Output != "" { // it only exports something
+		return Traits{NonAtomic: true}
+	}
 	return Traits{NonAtomic: true, MayStart: AllMembers}
 }
 

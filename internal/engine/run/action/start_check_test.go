@@ -45,7 +45,7 @@ func TestNoStepStartsAMemberThatDeletesItsData(t *testing.T) {
 	nodetest.Write(t, duplicate, "")
 	nodetest.Write(t, safe.Name, string(deleting.Data))
 	check("rm -rf /data/member", starting...)
-	check("<nil>", StopMember{Member: "m1"}, StopKubelet{}, SwitchOff{})
+	check("<nil>", StopMember{Member: "m1"}, StopKubelet{}, SwitchOff{}, RunCommand{Run: []string{"ctr", "images", "export"}, Output: "image.tar"})
 	if _, err := Do(t.Context(), permit.Grant(), env, StartKubelet{}, nil); !strings.Contains(fmt.Sprint(err), "rm -rf") {
 		t.Errorf("got %v, want Do to refuse", err)
 	}

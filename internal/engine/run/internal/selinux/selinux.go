@@ -13,16 +13,14 @@ import (
 const restoreconTimeout = 10 * time.Second
 
 // Rename is like os.Rename, but the file gets the context of the one that it replaces. If there is none,
-// it gets the policy's default for its new path, provided that restorecon is installed.
+// or the policy rejects it, it gets the policy's default for its new path, provided that restorecon is installed.
 func Rename(from, to string) error {
 	label := Label(to)
-	if err := SetLabel(from, label); err != nil {
-		return err
-	}
+	kept := label != nil && SetLabel(from, label) == nil
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	if label == nil && Label(to) != nil {
+	if !kept && Label(to) != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), restoreconTimeout)
 		defer cancel()
 		_ = exec.CommandContext(ctx, "restorecon", "--", to).Run() // otherwise it is labeled like any new file there
