@@ -41,6 +41,9 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 		Hostname: cmp.Or(name, host), OS: runtime.GOOS + "/" + runtime.GOARCH, Clock: time.Now(), Version: version})}
 	here, isRealHost := localHostOf(cfg, host)
 	here = here.readingOnce()
+	whole := ctx
+	ctx, cancelProbes := here.beforeInvestigation(ctx)
+	defer cancelProbes()
 	var wg sync.WaitGroup
 	members := here.members()
 	for _, m := range members {
@@ -84,7 +87,7 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
 	if seen := f; f.Node.Setup.OK {
-		f.Node.Setup.Value = probe.InTime(ctx, seen.Node.Setup.Value, func() cluster.SetupFacts { return here.investigate(ctx, seen) })
+		f.Node.Setup.Value = probe.InTime(whole, seen.Node.Setup.Value, func() cluster.SetupFacts { return here.investigate(whole, seen) })
 	}
 	return f
 }

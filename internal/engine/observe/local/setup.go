@@ -46,6 +46,17 @@ func (h localHost) observeSetup(ctx context.Context) (cluster.SetupFacts, error)
 	return s, nil
 }
 
+// beforeInvestigation returns a context for the probes that leaves time for investigate. Otherwise one slow
+// probe would cost the host its remedy.
+func (h localHost) beforeInvestigation(ctx context.Context) (context.Context, context.CancelFunc) {
+	const share, most = 5, 4 * time.Second
+	end, limited := ctx.Deadline()
+	if !limited || !h.observesSetup() {
+		return context.WithCancel(ctx)
+	}
+	return context.WithDeadline(ctx, end.Add(-min(time.Until(end)/share, most)))
+}
+
 // investigate returns the setup facts with the errors behind the host's broken link, and a remedy.
 func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster.SetupFacts {
 	s := &f.Node.Setup.Value
