@@ -41,9 +41,9 @@ func (d *draft) useInexact(p cluster.Program, s inexactSource) {
 }
 
 func (d *draft) undoSetting(p cluster.Program, s inexactSource, x difference) {
-	mended := s.Now.With(x.undone)
-	if d.write(p, i18n.Textf("set %s in %s as in %s", x.key(), filepath.Base(s.Now.Name), s.name), mended) {
-		d.Blamed = append(d.Blamed, setup.Versions{Good: mended, Now: s.Now}.Change())
+	corrected := s.Now.With(x.undone)
+	if d.write(p, i18n.Textf("set %s in %s as in %s", x.key(), filepath.Base(s.Now.Name), s.name), corrected) {
+		d.Blamed = append(d.Blamed, setup.Versions{Good: corrected, Now: s.Now}.Change())
 	}
 }
 
