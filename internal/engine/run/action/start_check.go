@@ -2,6 +2,7 @@ package action
 
 import (
 	"context"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -59,6 +60,9 @@ func (env Env) checkStart(ctx context.Context, a Action) error {
 			predict = startup.NextAfterReload
 		}
 		next, _ := predict(ctx, m) // settings that cannot be read are reported by the start itself
+		if linksTo(next.UnexpectedDir, m.DataDir) {
+			next.UnexpectedDir = ""
+		}
 		if err := env.Config.CheckStart(m.Name, SettingsFor(a, next)); err != nil {
 			return i18n.Errorf("this step can start etcd, but %w", err)
 		}
@@ -116,6 +120,12 @@ func startFileOf(ctx context.Context, m cluster.Member) func(setup.Item) bool {
 	return func(f setup.Item) bool {
 		return slices.ContainsFunc(s.Files(), func(name string) bool { return node.Resolve(name) == node.Resolve(f.Name) })
 	}
+}
+
+// linksTo reports whether link is a symbolic link to dir, even while a plan has moved dir aside.
+func linksTo(link, dir string) bool {
+	target, err := os.Readlink(link)
+	return err == nil && node.Resolve(setup.Item{Name: link, Link: target}.Target()) == node.Resolve(dir)
 }
 
 // isDisabled reports whether nothing but a StartMember can start a member.

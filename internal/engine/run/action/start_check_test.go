@@ -59,6 +59,22 @@ func TestNoStepStartsAMemberThatDeletesItsData(t *testing.T) {
 	check("rm -rf", starting[0])
 }
 
+// The data dir of a member that rejoins has been moved aside.
+func TestMemberMayStartThroughALinkToItsDataDir(t *testing.T) {
+	env, manifest, _ := podMember(t)
+	dataDir := env.Config.Members[0].DataDir
+	for target, refused := range map[string]bool{dataDir: false, dataDir + "-other": true} {
+		link := filepath.Join(t.TempDir(), "link")
+		if err := os.Symlink(target, link); err != nil {
+			t.Fatal(err)
+		}
+		nodetest.Write(t, manifest.Name, strings.Replace(string(manifest.Data), dataDir, link, 1))
+		if err := env.checkStart(t.Context(), StartMember{Member: "m1"}); (err != nil) != refused {
+			t.Errorf("a link to %s: got %v, want a refusal: %t", target, err, refused)
+		}
+	}
+}
+
 func TestEditsPassTheStartCheck(t *testing.T) {
 	env, safe, deleting := podMember(t)
 	flags := setup.Item{Name: "/var/lib/kubelet/kubeadm-flags.env"}
