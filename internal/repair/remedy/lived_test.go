@@ -303,6 +303,16 @@ func TestHarmfulCopyOfEtcdsManifestNeverStarts(t *testing.T) {
 	}
 }
 
+func TestHarmfulCopyOfALostManifestNeverStarts(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", false)
+	n.write(etcdManifest+".bak", strings.Replace(n.read(etcdManifest), "  containers:", deletingInitContainer, 1))
+	n.remove(etcdManifest)
+	n.data.mirrors = nil
+	if r := n.recover(allFaults()["kubelet flag"].inject(n)...); len(r.Steps) > 0 || !strings.Contains(fmt.Sprint(r.Manual), "rm -rf") {
+		t.Errorf("got %v and %v, want only advice that names the deletion", r.Steps, r.Manual)
+	}
+}
+
 func TestRejectedReloadIsUndone(t *testing.T) {
 	n := newLivedNode(t, "kubeadm", true)
 	want := n.read(authentication)

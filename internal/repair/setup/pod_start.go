@@ -23,9 +23,12 @@ func (h Host) CheckPodStart(m cluster.Member, written []Item) error {
 	}
 	own, _ := find(files, m.Run.StaticPod)
 	pod, known := staticpod.Identify(own.Data)
+	if !known { // a copy can run although the manifest itself is lost
+		pod = staticpod.Pod{Namespace: "kube-system", Name: "etcd"}
+	}
 	for _, f := range files {
 		other, _ := staticpod.Identify(f.Data)
-		isDuplicate := known && other.Is(pod) && !strings.HasPrefix(filepath.Base(f.Name), ".")
+		isDuplicate := other.Is(pod) && !strings.HasPrefix(filepath.Base(f.Name), ".")
 		if f.Name != m.Run.StaticPod && !isDuplicate {
 			continue
 		}
