@@ -23,6 +23,11 @@ import (
 // Next predicts what the member's next start would do.
 func Next(ctx context.Context, m cluster.Member) (cluster.NextStart, error) {
 	s, err := Read(ctx, m)
+	if err != nil && m.Run.StaticPod != "" {
+		if next, harmful := harmfulCopy(m); harmful {
+			return next, nil
+		}
+	}
 	if errors.Is(err, node.ErrNoManifest) || errors.Is(err, fs.ErrNotExist) {
 		return withoutStartFiles(m), nil
 	}

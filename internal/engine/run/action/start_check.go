@@ -134,5 +134,5 @@ func isDisabled(m cluster.Member) bool {
 		return node.MemberDisabled(m)
 	}
 	enabled, err := exists(m.Run.StaticPod)
-	return err == nil && !enabled
+	return err == nil && !enabled && len(startup.Copies(m)) == 0
 }
