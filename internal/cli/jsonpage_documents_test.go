@@ -186,6 +186,8 @@ func names() map[reflect.Type]string {
 	return map[reflect.Type]string{
 		reflect.TypeFor[textForm]():                "Text",
 		reflect.TypeFor[stepForm]():                "Step",
+		reflect.TypeFor[diagnose.Step]():           "Next step",
+		reflect.TypeFor[diagnose.Command]():        "Salvor command",
 		reflect.TypeFor[status.Agent]():            "Agent status",
 		reflect.TypeFor[fleet.Finding]():           "Fleet finding",
 		reflect.TypeFor[fleet.Code]():              "Fleet finding code",

@@ -102,6 +102,9 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		g.addWorkers(ctx)
 	case needs.RecordedRevision:
 		g.Facts.RecordedRevision = max(g.recordedRevision(g.choices.Case), g.shippedRevision(ctx))
+	case needs.DeletedObjects:
+		g.choices.Earlier = g.findDeleted(ctx, plan.DeletedObjects(g.Facts, g.Diagnosis))
+		return ctx.Err()
 	case needs.Quarantine:
 		g.choices.Quarantine = g.w.proposeQuarantine(ctx, g.fleet, g.observation(), g.Plan)
 		return ctx.Err()

@@ -2,9 +2,11 @@ package workflow
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/needs"
@@ -22,9 +24,14 @@ type Recovery struct {
 	Source cluster.Source
 	// Restore puts the cluster at Source even if it is healthy.
 	Restore bool
+	// Tried lists the problems whose plans have just failed. Recover makes no plan for one of them again.
+	Tried []string
 	// Diagnosed is given the diagnosis before the plan is shown. It may be nil.
 	Diagnosed func(Observation) error
 }
+
+// ErrSameProblem is why Recover makes no plan for a problem in Recovery.Tried.
+var ErrSameProblem = i18n.Errorf("the same problem is still there")
 
 // NoPlanError reports that a diagnosis led to no plan. The evidence is kept in CaseDir.
 type NoPlanError struct {
@@ -71,6 +78,9 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 			return p, err
 		}
 		saving.Go(func() { journalsErr = collection.SaveJournals(ctx) })
+		if g.noPlan == nil && slices.Contains(r.Tried, seen.Diagnosis.Problem()) {
+			g.noPlan = ErrSameProblem
+		}
 		if g.noPlan != nil {
 			return p, &NoPlanError{g.noPlan, seen.Diagnosis, caseDir}
 		}

@@ -106,11 +106,13 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case !p.Task.Resumable():
 		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(caseDir.Dir))
 	case p.Task == plan.TaskRepair:
-		return i18n.WithHint(ErrVerdict, "the repair was not enough: run `salvor recover` again for the next cause, or undo it with `salvor case rollback %s`", caseDir.Dir)
+		return i18n.WithHint(ErrVerdict, "the repair was not enough: `salvor diagnose` shows what is left, and `salvor case rollback %s` undoes it", caseDir.Dir)
 	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)
 	case skippedOptionalSteps(v), p.Task != "":
 		return i18n.WithHint(ErrVerdict, "see %s; fix the cause, then run `salvor case resume %s` to complete the remaining steps", report, caseDir.Dir)
+	case FailsOnly(v, "quota", "alarms") && !FailsOnly(v, "alarms"):
+		return i18n.WithHint(ErrVerdict, "raise --quota-backend-bytes and restart the members one at a time, or delete the objects that fill the db; then run `salvor recover` again")
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor case rollback %s` puts the old data back",
 			report, caseDir.Dir)

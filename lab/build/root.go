@@ -16,7 +16,7 @@ import (
 const (
 	suite   = "bookworm"
 	include = "systemd,systemd-sysv,dbus,openssh-server,sudo,iproute2,procps,ca-certificates,runc,conntrack," +
-		"iptables,nftables,ethtool,socat,mount,util-linux,kmod,containernetworking-plugins,e2fsprogs"
+		"iptables,nftables,ethtool,socat,mount,util-linux,kmod,containernetworking-plugins,e2fsprogs,keepalived"
 )
 
 // system returns the path of the base root file system, which debootstrap creates.
@@ -94,6 +94,7 @@ func prepareRoot(ctx context.Context, root string, units []string) error {
 	for _, args := range [][]string{
 		{"useradd", "--create-home", "--shell", "/bin/bash", "ops"},
 		append([]string{"systemctl", "enable"}, units...),
+		{"systemctl", "disable", "keepalived.service"}, // only one test uses it
 		{"systemctl", "mask", "systemd-resolved.service", "systemd-timesyncd.service", "apt-daily.timer", "apt-daily-upgrade.timer",
 			"console-getty.service", "getty@tty1.service"},
 	} {

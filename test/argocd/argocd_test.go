@@ -92,7 +92,7 @@ const restore = "restore old.db --accept-loss unknown --no-canary --budget 2m"
 // prunesWithoutQuarantine is the control. It also checks that each Application uses the intended identity.
 func (f *fixture) prunesWithoutQuarantine(impersonates bool) {
 	start := len(f.writes())
-	f.salvor(command.AnyCode, restore+" --no-quarantine", "checks passed") // the verification fails if Argo CD prunes first
+	f.salvor(command.AnyCode, restore+" --no-quarantine", "Passed: ") // the verification fails if Argo CD prunes first
 	f.awaitSynced(current, f.all...)
 	for app, user := range map[string]string{local: "argocd-application-controller", token: "argocd-manager", remote: "argocd-manager", notKnown: "deployer"} {
 		want := request{app, "delete", user, impersonates}

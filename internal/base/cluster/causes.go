@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // Cause is the cause of a failure as identified from a log line. Its values never change.
 type Cause string
 
@@ -80,3 +82,8 @@ const (
 	CauseNewerFiles       Cause = "newer-than-datastore"
 	CauseWrongToken       Cause = "wrong-token"
 )
+
+// InSetup reports whether the cause is in etcd's flags, binary or environment, so that a change to those may remove it.
+func (c Cause) InSetup() bool {
+	return slices.Contains([]Cause{CausePermission, CauseTLSFile, CauseBadFlag, CauseDowngrade, CauseOldStore, CausePortInUse}, c)
+}

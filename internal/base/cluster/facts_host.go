@@ -39,6 +39,10 @@ type NodeFacts struct {
 	Client Known[ClientCheck] `json:"client,omitzero"`
 	// Setup describes the node's programs, and what has changed since they last worked.
 	Setup Known[SetupFacts] `json:"setup,omitzero"`
+	// Network is present only if something fails on the host.
+	Network Known[NetworkFacts] `json:"network,omitzero"`
+	// Usage describes each of FileSystems that is full.
+	Usage []DiskUsage `json:"usage,omitempty"`
 	// Pods lists the pods that are running in the container runtime.
 	Pods Known[[]RunningPod] `json:"pods,omitzero"`
 	// Places describes the snapshot locations on this host.
@@ -123,6 +127,8 @@ type LogError struct {
 	Fatal bool `json:"fatal,omitempty"`
 	// AfterServing is true if that run of etcd had served clients.
 	AfterServing bool `json:"afterServing,omitempty"`
+	// InData is true if the error is about the content of etcd's data dir.
+	InData bool `json:"inData,omitempty"`
 }
 
 // RecentWindow is the period before the last line of a LogMatch in which lines count as one incident.

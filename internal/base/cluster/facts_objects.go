@@ -40,6 +40,8 @@ type APIObjects struct {
 	// Missing lists the kubeadm objects that are missing from kube-system and kube-public. It is queried
 	// only on hosts set up by kubeadm.
 	Missing Known[Names] `json:"missing,omitzero"`
+	// LostBindings lists the missing ClusterRoleBindings that Kubernetes, kubeadm or an add-on needs.
+	LostBindings Known[[]Binding] `json:"lostBindings,omitzero"`
 	// KubeadmForces is true if the ConfigMap kubeadm-config passes --force-new-cluster to etcd. It is
 	// queried only on hosts set up by kubeadm.
 	KubeadmForces Known[bool] `json:"kubeadmForces,omitzero"`
@@ -76,4 +78,16 @@ type NodeState struct {
 	Renewed time.Time `json:"renewed,omitzero"`
 	// Deleting is true if the Node was deleted, and waits for its finalizers.
 	Deleting bool `json:"deleting,omitempty"`
+}
+
+// Binding is a ClusterRoleBinding with one subject.
+type Binding struct {
+	Name string `json:"name"`
+	Role string `json:"role"`
+	// Subject is a group, or a service account if Namespace is set. It is absent for a default
+	// binding, which an API server creates whenever it starts.
+	Subject   string `json:"subject,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
+	// ForJoins is true if only joins and renewals need it. An operator may have deleted it to harden the cluster.
+	ForJoins bool `json:"forJoins,omitempty"`
 }

@@ -40,6 +40,8 @@ type SetupFacts struct {
 	Recorded Known[time.Time] `json:"recorded"`
 	// Changes lists the differences from that state, newest first.
 	Changes []SetupChange `json:"changes,omitempty"`
+	// NodeName is the name under which the kubelet registers its Node. It is absent if that is unknown.
+	NodeName string `json:"nodeName,omitempty"`
 	// Remedy is what the host proposes for its first broken link.
 	Remedy Remedy `json:"remedy,omitzero"`
 }
@@ -91,6 +93,8 @@ type Program struct {
 	Errors []string `json:"errors,omitempty"`
 	// Fatal is true if it exited with the first of Errors.
 	Fatal bool `json:"fatal,omitempty"`
+	// Refused is true if the kubelet keeps failing to start its pod, with the first of Errors.
+	Refused bool `json:"refused,omitempty"`
 }
 
 // Running reports whether the program has a process.
@@ -157,6 +161,8 @@ type Remedy struct {
 	Warnings []i18n.Text `json:"warnings,omitempty"`
 	// Manual says what a person has to do or decide.
 	Manual []i18n.Text `json:"manual,omitempty"`
+	// ManualCommand is the shell command in Manual, if there is one.
+	ManualCommand string `json:"manualCommand,omitempty"`
 }
 
 // OnlyRestarts reports whether the remedy changes no file and no setting.
@@ -189,6 +195,8 @@ type ClientCheck struct {
 	Webhooks []Webhook `json:"webhooks,omitempty"`
 	// Unbound is true if RBAC rejects kubeadm's administrators.
 	Unbound bool `json:"unbound,omitempty"`
+	// WorksLocally is true if a check failed, but the same credential can read from the host's own API server.
+	WorksLocally bool `json:"worksLocally,omitempty"`
 }
 
 // LastGoodFile is the name of a host's last known good state in its state directory.

@@ -129,8 +129,5 @@ func (sess *Session) WithFleet(do func(*rpc.Fleet) error) error {
 
 // RepeatFlagsIn returns a diagnosis whose next command repeats the flags of the current one.
 func (sess *Session) RepeatFlagsIn(d diagnose.Diagnosis) diagnose.Diagnosis {
-	if kind := d.NextKind(); kind == diagnose.NextPlain || kind == diagnose.NextSpecific {
-		d.Next = strings.Join(append([]string{d.Next}, sess.RepeatFlags...), " ")
-	}
-	return d
+	return d.WithFlags(sess.RepeatFlags, diagnose.Command.Observes)
 }

@@ -21,7 +21,8 @@ type Check struct {
 	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With
 	// Kubernetes there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch",
 	// "nodes", "pods", "endpoints" and "load-balancer". "steps" appears only if some steps did not
-	// complete, and "source" only if the data was recovered from a damaged db.
+	// complete, "source" only if the data was recovered from a damaged db, and "quota" only after
+	// a NOSPACE alarm.
 	Name   string  `json:"name"`
 	Result Outcome `json:"result"`
 	// Text describes what was found, or why the check could not be made.

@@ -72,7 +72,7 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	case AllLost:
 		allowSearch(v, d, allow)
 	case NoSpace:
-		allowed = append(allowed, quotaAlarmAdvice(d))
+		allowed = append(allowed, quotaAlarmAdvice(v, d))
 		forbid(ActDisarmFirst, i18n.New("forbid.disarm-alarm-first.rearms",
 			"Do not disarm the alarm first: while the db is above its quota, the next put raises it again."))
 	case CertsExpired:
@@ -81,12 +81,12 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 				"Check the clock, then renew the listed certificates with the same CA. etcd reads new files without a restart."))
 		}
 	case Blocked:
-		if rules.Has(d.Findings, rules.DiskFull, rules.DiskReadOnly, rules.NoQuorumThoughLive) {
-			allowed = append(allowed, freeSpaceAdvice())
+		if rules.Has(d.Findings, rules.DiskFull, rules.DiskReadOnly) {
+			allowed = append(allowed, freeSpaceAdvice(v, d))
 		}
 	case Degraded:
 		if rules.Has(d.Findings, rules.DiskFull) {
-			allowed = append(allowed, freeSpaceAdvice())
+			allowed = append(allowed, freeSpaceAdvice(v, d))
 		}
 		if mayBeReconnecting(v, d) {
 			allow(ActWait, i18n.New("allow.wait-for-reconnect",
@@ -115,7 +115,7 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 			"Do not rebuild while a volume is not mounted: it may have newer data than the mounted disks."))
 	}
 	if c := d.Cause; c != nil && (d.Scenario == Blocked || d.Scenario == Degraded) {
-		allowed = append(allowed, Advice{ActRepair, c.Code.Repair()})
+		allowed = append(allowed, causeAdvice(v, d)...)
 		forbidden = append(forbidden, Advice{ActWrong, c.Code.WrongRepair()})
 	}
 	forbidRestore(v, d, forbid)
@@ -144,7 +144,8 @@ func disksMatter(d Diagnosis) bool {
 
 // sourceAdvice returns the advice on which data to continue with.
 func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
-	if command, source, ok := resolution(v, d); ok {
+	if r, ok := resolution(v, d); ok {
+		command, source := resolvingStep(r).Salvor.String(), r.Source
 		text := i18n.New("allow.choose-source",
 			"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]d). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
 			source.ID, source.Revision.Value, command)
@@ -165,6 +166,10 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 	if member, ok := rebuildSource(v, d); ok {
 		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.incomplete-wal",
 			"Rebuild all members from %s. Replacing one member is not safe: it may receive only the raft log, which lacks data because a WAL was deleted or replaced.", member)})
+	}
+	if c, ok := sourceOfRejectedData(v, d); ok {
+		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.rejected",
+			"Rebuild the cluster from %s. Salvor can read the files that etcd rejects, and builds new ones from them. Only the v3 data is kept, which is all that Kubernetes uses.", c.Member)})
 	}
 	if d.rebuilds() {
 		out = append(out, withNewerPages(v, d, d.rebuildAdvice())...)
@@ -210,21 +215,40 @@ func withNewerPages(v view.Cluster, d Diagnosis, advice []Advice) []Advice {
 }
 
 // quotaAlarmAdvice says how to resolve a NOSPACE alarm.
-func quotaAlarmAdvice(d Diagnosis) Advice {
+func quotaAlarmAdvice(v view.Cluster, d Diagnosis) Advice {
 	switch {
 	case rules.Has(d.Findings, rules.DiskFull): // a defragmentation writes a second db
-		return freeSpaceAdvice()
+		return freeSpaceAdvice(v, d)
 	case rules.Has(d.Findings, rules.QuotaFullOfData):
 		return Advice{ActRaiseQuota, i18n.New("allow.raise-quota",
-			"Raise the quota and restart the members one at a time, or delete the objects that fill the db. Compaction and defragmentation cannot free space that live data uses.")}
+			"Raise --quota-backend-bytes and restart the members one at a time, or delete the objects that fill the db. Compaction and defragmentation cannot free space that live data uses.")}
 	}
 	return Advice{ActCompact, i18n.New("allow.compact-defragment-disarm",
 		"Save a snapshot, compact, defragment the members one at a time (the leader last), and disarm the alarm, in that order. Then raise the quota or delete the objects that fill the db.")}
 }
 
-func freeSpaceAdvice() Advice {
-	return Advice{ActFreeSpace, i18n.New("allow.free-disk-space",
-		"Remove the cause (free space or inodes, make the disk writable, repair the network), then start the members again.")}
+// freeSpaceAdvice names what fills a member's disk, if that is known.
+func freeSpaceAdvice(v view.Cluster, d Diagnosis) Advice {
+	if f, full := d.finding(rules.DiskFull); full {
+		if observed := rules.ManualStep(v, f).Advice; !observed.IsZero() {
+			return Advice{ActFreeSpace, observed}
+		}
+	}
+	return Advice{ActFreeSpace, i18n.New("allow.free-disk-space", "Free space or inodes, or make the disk writable. Then start the members again.")}
+}
+
+// causeAdvice returns the advice of the root cause's rule, or what was observed about that cause instead.
+func causeAdvice(v view.Cluster, d Diagnosis) []Advice {
+	f, _ := d.finding(d.Cause.Code)
+	_, rebuilds := sourceOfRejectedData(v, d)
+	observed := rules.ManualStep(v, f).Advice
+	switch {
+	case rebuilds && f.Code == rules.StartFailed, f.Code == rules.DiskFull && !observed.IsZero(): // other advice has said it
+		return nil
+	case !observed.IsZero():
+		return []Advice{{ActRepair, observed}}
+	}
+	return []Advice{{ActRepair, f.Code.Repair()}}
 }
 
 // allowSearch advises how to read the backups that could not be inspected.
@@ -260,7 +284,7 @@ func allowSearch(v view.Cluster, d Diagnosis, allow adviseFunc) {
 
 // allowObserving advises how to observe the hosts and members that could not be observed.
 func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
-	unreachable, unreadable := slices.Concat(unreachableMembers(v), view.EntryNames(v.Unconfigured...)), unreadableMembers(v)
+	unreachable, unreadable := unreachableMembers(v), unreadableMembers(v)
 	if hidden := rules.PartlyObserved(v); v.QuorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
 		unreadable = hidden // all members are serving
 	}
@@ -272,6 +296,11 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 				"If %s will never come back, make sure that it stays off, and recover without it: `salvor recover %s`.",
 				strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone ")))
 		}
+	}
+	if len(v.Unconfigured) > 0 && d.Scenario == Unreachable {
+		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts.unlisted",
+			"Add the member %s and its host to salvor.yaml, so that Salvor can check it. If that host will never come back, add it all the same, and pass it to `salvor recover --gone`.",
+			strings.Join(view.EntryNames(v.Unconfigured...), ", ")))
 	}
 	if len(unreadable) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		allow(ActReadRest, readRestText(strings.Join(unreadable, ", ")))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -19,9 +18,9 @@ func Diagnose(f cluster.Facts) Diagnosis {
 		return diagnoseManaged(f)
 	}
 	v := newView(f)
-	d := Diagnosis{At: f.At, ClusterID: v.Lineage, HighestRevision: history.ConfirmedRevision(v), Chain: chain.Of(f)}
+	d := Diagnosis{At: f.At, ClusterID: v.Lineage, HighestRevision: history.ConfirmedRevision(v), Chain: v.Chain}
 	d.Findings = rules.Run(v)
-	markRevertedFromFindings(&v, d.Findings)
+	markUnusableFromFindings(&v, d.Findings)
 	conflicts := rules.ConflictsIn(d.Findings)
 	for _, m := range v.Members {
 		state := m.State
@@ -43,14 +42,37 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	}
 	d.Scenario, d.Moves = scenarioWithMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
 	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
-	d = withSourceInProcess(v, d)
-	d.Summary = summary(v, d)
+	return conclude(v, withSourceInProcess(v, d))
+}
+
+// conclude derives the summary, the advice and the next step from the first of these that applies: a
+// broken link that Salvor repairs, the state of etcd, a broken link that only symptoms describe, the root cause.
+func conclude(v view.Cluster, d Diagnosis) Diagnosis {
 	d.Allowed, d.Forbidden = advice(v, d)
-	if f.Config.Embedded() {
+	if v.Facts.Config.Embedded() {
 		d.Allowed, d.Forbidden = forServers(d.Allowed), forServers(d.Forbidden)
 	}
-	d.Next = nextCommand(v, d)
-	return withOutages(v, d)
+	step := withFilesAndAddresses(v, d, etcdStep(v, d))
+	d.Outages = outages(v, d, step)
+	if repairs := d.Repairs(); len(repairs) > 0 {
+		d.Summary, d.Allowed = repairs[0].summary(), []Advice{{ActRepair, i18n.Textf("Repair: %s.", i18n.Join(repairs[0].Repair, "; "))}}
+		return d.WithStep(planStep(VerbRecover))
+	}
+	if o, ok := d.outageForPerson(); ok {
+		d.Summary, d.Allowed = o.summary(), o.advice(d.Allowed)
+		return d.WithStep(d.outageStep(v, o))
+	}
+	d.Summary = summary(v, d)
+	switch {
+	case step.Kind != "":
+	case len(d.Outages) > 0 && d.Outages[0].Command != "":
+		step = d.outageStep(v, d.Outages[0])
+	case d.Cause != nil:
+		step = findingStep(v, d, d.Cause.Code)
+	case d.Scenario != Healthy:
+		step = d.observeStep()
+	}
+	return d.WithStep(step)
 }
 
 // failedObservations lists the failed observations that affect the diagnosis.
@@ -86,7 +108,7 @@ func failedObservations(v view.Cluster, findings []rules.Finding) []i18n.Text {
 			"%s (%s): is a voting member of this cluster, but is not in salvor.yaml", view.EntryNames(e)[0], strings.Join(e.PeerURLs, ",")))
 	}
 	if v.QuorumServing {
-		unchecked, reasons := rules.Unchecked(v.Facts)
+		unchecked, reasons := rules.Unchecked(v)
 		out = append(out, reasons...)
 		authErrors := authErrors(v)
 		for _, name := range rules.PartlyObserved(v) {
@@ -140,20 +162,25 @@ func newView(f cluster.Facts) view.Cluster {
 	return v
 }
 
-// markRevertedFromFindings marks the members whose logs show a reverted disk while a quorum serves. The
-// leader then expects entries that such a member had acknowledged, so it exits and must be replaced.
-func markRevertedFromFindings(v *view.Cluster, findings []rules.Finding) {
+// markUnusableFromFindings marks the members whose logs show that they must be replaced while a quorum
+// serves: etcd rejects their files, or the leader expects entries that they had acknowledged.
+func markUnusableFromFindings(v *view.Cluster, findings []rules.Finding) {
 	if !v.QuorumServing {
 		return
 	}
 	for _, f := range findings {
-		lostEntries := f.Code == rules.LogLostEntries || f.Code == rules.WipedRejoin
-		if !lostEntries || f.Confidence == rules.Possible {
+		state := cluster.StateReverted
+		switch {
+		case f.Confidence == rules.Possible:
+			continue
+		case f.Code == rules.StartFailed && rules.RejectsData(*v, f):
+			state = cluster.StateDamaged
+		case f.Code != rules.LogLostEntries && f.Code != rules.WipedRejoin:
 			continue
 		}
 		for i, m := range v.Members {
 			if m.Config.Name == f.Subject && v.SameLineage(m) && (m.State == cluster.StateStopped || m.State == cluster.StateStuck) {
-				v.Members[i].State = cluster.StateReverted
+				v.Members[i].State = state
 			}
 		}
 	}

@@ -28,20 +28,19 @@ func (d Diagnosis) OnlyRegistrationBroken() bool {
 	return d.Scenario == Degraded && d.Level.Data == D0 && allServe && registration
 }
 
-// serverCommand returns the next command if servers need something other than a recovery plan, or "".
-func serverCommand(v view.Cluster, d Diagnosis) string {
+// serverStep returns the next step if servers need something other than a recovery plan.
+func serverStep(v view.Cluster, d Diagnosis) Step {
 	expired := rules.Has(d.Findings, rules.CachedCertStale, rules.CertExpired, rules.APICertExpired, rules.APIEtcdClientExpired, rules.KubeletCertExpired, rules.KubeconfigExpired)
 	switch {
 	case !v.Facts.Config.Embedded():
-		return ""
 	case rules.Has(d.Findings, rules.ManagedByRancher) && (d.rebuilds() || d.Scenario == Rewound):
-		return "salvor explain " + string(rules.ManagedByRancher)
+		return findingStep(v, d, rules.ManagedByRancher)
 	case rules.Has(d.Findings, rules.TokenMissing):
-		return "salvor explain " + string(rules.TokenMissing)
+		return findingStep(v, d, rules.TokenMissing)
 	case d.Scenario == Degraded && expired && !rules.Has(d.Findings, rules.ClockSkew, rules.CAExpired):
-		return "salvor cluster certs renew"
+		return planStep(VerbRenew)
 	}
-	return ""
+	return Step{}
 }
 
 // withoutRestarts hides the difference between the states that a restarting server cycles through,

@@ -9,9 +9,6 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 )
 
-// NextNodes is the next command if nodes of a managed cluster are not ready.
-const NextNodes = "salvor workloads nodes"
-
 // diagnoseManaged diagnoses a cluster of which only the API is visible. It has no members and no
 // data to choose from, so it is healthy, degraded or not fully observed.
 func diagnoseManaged(f cluster.Facts) Diagnosis {
@@ -20,7 +17,7 @@ func diagnoseManaged(f cluster.Facts) Diagnosis {
 	f.Hosts = []cluster.HostFacts{h}
 	v := view.Cluster{Facts: f}
 	d := Diagnosis{At: f.At, Members: []MemberState{}, Findings: rules.Run(v), Unjudged: rules.ListUnjudged(v),
-		Scenario: Unreachable, Level: Level{TUnknown, DUnknown}, Next: "salvor diagnose --verbose"}
+		Scenario: Unreachable, Level: Level{TUnknown, DUnknown}}
 	objects := h.Node.Objects.Value
 	cause, hasCause := rules.RootCause(d.Findings)
 	unread := slices.IndexFunc(d.Unjudged, func(u rules.Unjudged) bool { return u.Fact != rules.NeedVault }) // the vault is not part of the cluster
@@ -35,7 +32,7 @@ func diagnoseManaged(f cluster.Facts) Diagnosis {
 	case unread >= 0:
 		d.Summary = i18n.Textf("Part of the cluster could not be read: %s", d.Unjudged[unread].Explain())
 	default:
-		d.Scenario, d.Level.Availability, d.Next = Healthy, T0, ""
+		d.Scenario, d.Level.Availability = Healthy, T0
 		ready := slices.DeleteFunc(slices.Clone(objects.Nodes.Value), func(n cluster.NodeState) bool { return !n.Ready })
 		d.Summary = i18n.Textf("The API is ready. Ready nodes: %d of %d.", len(ready), len(objects.Nodes.Value))
 	}
@@ -44,10 +41,14 @@ func diagnoseManaged(f cluster.Facts) Diagnosis {
 	}
 	if hasCause {
 		d.Cause = &Cause{Code: cause.Code, Subject: cause.Subject, Confidence: cause.Confidence, Against: cause.Against}
-		d.Next = "salvor explain " + string(cause.Code)
 	}
-	if cause.Code == rules.NodesDown || cause.Code == rules.NodesNotReady {
-		d.Next = NextNodes
+	switch {
+	case cause.Code == rules.NodesDown || cause.Code == rules.NodesNotReady:
+		return d.WithStep(Step{Kind: StepSupply, Supply: i18n.Textf("Find out why the nodes are not ready."), Salvor: Command{Verb: VerbNodes}})
+	case hasCause:
+		return d.WithStep(findingStep(v, d, cause.Code))
+	case d.Scenario != Healthy:
+		return d.WithStep(d.observeStep())
 	}
 	return d
 }

@@ -1,102 +1,122 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
-// baseCommand returns the command to run next, or "" if there is nothing to do. plans is true if the command
-// makes a recovery plan.
-func baseCommand(v view.Cluster, d Diagnosis) (command string, plans bool) {
+// etcdStep returns the step that the state of etcd calls for: a plan, or a missing fact. It is zero if
+// there is neither, so that the cause decides.
+func etcdStep(v view.Cluster, d Diagnosis) Step {
 	if rules.Has(d.Findings, rules.LeftDisabled) {
-		return "salvor case resume", false // a case is open, and a new one would start from its half-finished state
+		return planStep(VerbResume) // a case is open, and a new one would start from its half-finished state
 	}
-	if command := serverCommand(v, d); command != "" {
-		return command, false
+	if s := serverStep(v, d); s.Kind != "" {
+		return s
 	}
-	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
-		return selection.RestoreCommand(c.ID), true
+	if s := sourceStep(v, d); s.Kind != "" {
+		return s
 	}
-	if command, _, ok := resolution(v, d); ok {
-		return command, true
-	}
-	if operatorMustChoose(v, d) {
-		return "salvor explain " + string(rules.Diverged), false
-	}
-	if member, ok := rebuildSource(v, d); ok {
-		return selection.RestoreCommand("survivor:" + member), true
-	}
-	if c, ok := sourceWithMoreData(v, d); ok {
-		return "salvor recover --source " + cmdline.QuoteShell(c.ID), true
-	}
-	if d.Scenario == Healthy && d.FailedJoin() {
-		return "salvor recover", true
-	}
-	if needsRoot(v) && (d.Scenario == Unreachable || d.Scenario == Degraded) {
-		return "sudo salvor diagnose", false
-	}
-	if d.Scenario == NoSpace && rules.Has(d.Findings, rules.DiskFull) {
-		return "salvor explain " + string(rules.DiskFull), false // a plan would be refused
-	}
-	if d.Scenario == Stopped && rules.MayOnlyBeSlow(v) || mayBeReconnecting(v, d) {
-		return "salvor diagnose", false // observe again before anything is restarted
-	}
+	_, waits := d.Waiting()
 	onlyForceFlag := d.Scenario == Degraded && v.QuorumServing && onlyForceFlagLeft(d.Findings)
-	if onlyForceFlag || needsPromotion(v, d) || d.OnlyRegistrationBroken() || d.ServesFromDeletedDB() {
-		return "salvor recover", true
+	switch {
+	case d.Scenario == Healthy && d.FailedJoin():
+		return planStep(VerbRecover)
+	case needsRoot(v) && (d.Scenario == Unreachable || d.Scenario == Degraded):
+		s := supplyStep(i18n.Textf("Run Salvor as root, so that it can read the members' files and processes."))
+		s.Salvor.Sudo = true
+		return s
+	case d.Scenario == NoSpace && rules.Has(d.Findings, rules.DiskFull):
+		return findingStep(v, d, rules.DiskFull) // a plan would be refused
+	case d.Scenario == Stopped && rules.MayOnlyBeSlow(v), mayBeReconnecting(v, d):
+		return supplyStep(d.adviceFor(i18n.Textf("Wait a minute: a member that does not respond may only be slow."), ActWait))
+	case onlyForceFlag, needsPromotion(v, d), d.OnlyRegistrationBroken(), d.ServesFromDeletedDB():
+		return planStep(VerbRecover)
+	case d.Scenario == MemberLost && onlyResetHostsMissing(v):
+		return findingStep(v, d, rules.NodeReset)
+	case waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged):
+		return d.retryStep()
 	}
-	if d.Scenario == MemberLost && onlyResetHostsMissing(v) {
-		return "salvor explain " + string(rules.NodeReset), false
-	}
-	if _, waits := d.Waiting(); waits && (d.Scenario == MajorityLost || d.Scenario == DataDamaged) {
-		return d.retryCommand(), false
-	}
-	switch d.Scenario {
-	case Healthy:
-		if d.Cause == nil {
-			return "", false
-		}
-	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
-		return "salvor recover", true
-	case AllLost:
-		return nextAfterTotalLoss(v, d)
-	case CertsExpired:
-		return "salvor cluster certs renew", false
-	case Unreachable:
-		return "salvor diagnose --verbose", false
-	}
-	if d.Cause == nil {
-		return "salvor diagnose --verbose", false
-	}
-	return "salvor explain " + string(d.Cause.Code), false
+	return scenarioStep(v, d)
 }
 
-// nextAfterTotalLoss returns the next command when no member has usable data.
-func nextAfterTotalLoss(v view.Cluster, d Diagnosis) (command string, plans bool) {
+// sourceStep returns the step that names the data to keep, if the default source would be wrong.
+func sourceStep(v view.Cluster, d Diagnosis) Step {
+	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
+		return restoreStep(c.ID)
+	}
+	if r, ok := resolution(v, d); ok {
+		return resolvingStep(r)
+	}
+	if operatorMustChoose(v, d) {
+		return Step{Kind: StepSupply, Supply: d.adviceFor(rules.Diverged.Repair(), ActChoose), Salvor: explain(rules.Diverged)}
+	}
+	if member, ok := rebuildSource(v, d); ok {
+		return restoreStep("survivor:" + member)
+	}
+	if c, ok := sourceOfRejectedData(v, d); ok {
+		return restoreStep(c.ID)
+	}
+	if c, ok := sourceWithMoreData(v, d); ok {
+		return planStep(VerbRecover, "--source", c.ID)
+	}
+	return Step{}
+}
+
+func resolvingStep(r selection.Resolution) Step {
+	switch {
+	case r.ByHash:
+		return planStep(VerbRecover, "--hash", "--source", "quorum")
+	case r.Replaces:
+		return planStep(VerbRecover, "--source", "quorum")
+	}
+	return restoreStep(r.Source.ID)
+}
+
+func scenarioStep(v view.Cluster, d Diagnosis) Step {
+	switch d.Scenario {
+	case Stopped, MemberLost, MajorityLost, DataDamaged, NoSpace, OtherCluster, Readdressed:
+		return planStep(VerbRecover)
+	case AllLost:
+		return stepAfterTotalLoss(v, d)
+	case CertsExpired:
+		return planStep(VerbRenew)
+	case Unreachable:
+		return d.observeStep()
+	}
+	return Step{}
+}
+
+// stepAfterTotalLoss returns the next step when no member has usable data.
+func stepAfterTotalLoss(v view.Cluster, d Diagnosis) Step {
 	_, waits := d.Waiting()
 	if _, packed := v.NewestPacked(); waits || packed && d.Level.Data == DUnknown {
-		return d.retryCommand(), false
+		return d.retryStep()
 	}
 	if d.Level.Data == DUnknown && selection.VaultMayHideBackups(v) {
-		return "salvor vault ls", false
+		return Step{Kind: StepSupply, Supply: d.adviceFor(d.Summary, ActReachVault), Salvor: Command{Verb: VerbListVault}}
 	}
 	if d.Level.Data == DUnknown {
-		return "salvor diagnose --verbose", false
+		return d.observeStep()
 	}
 	if c, ok := d.PageRecovery(); ok && d.Level.Data == D3 {
-		return "salvor recover --source " + c.ID, true
+		return planStep(VerbRecover, "--source", c.ID)
 	}
 	if c, ok := d.sourceOnlyByName(); ok && d.Level.Data == D3 {
-		return selection.RestoreCommand(c.ID), true
+		return restoreStep(c.ID)
 	}
-	return "salvor case plan", true
+	s := planStep(VerbPlan)
+	if d.Level.Data == D3 {
+		s.Kind, s.Supply = StepSupply, i18n.Textf("Find a backup or an etcd snapshot, and name it with --target or --source.")
+	}
+	return s
 }
 
 // needsPromotion reports whether the cluster's only problem is a learner that was never promoted.
@@ -104,12 +124,28 @@ func needsPromotion(v view.Cluster, d Diagnosis) bool {
 	return d.Scenario == Degraded && v.QuorumServing && onlyLearners(v) && !hasCritical(d.Findings)
 }
 
-// retryCommand returns the command that reads a snapshot which could not be read this time.
-func (d Diagnosis) retryCommand() string {
-	if _, ok := d.snapshotNeedingTime(); ok {
-		return "salvor diagnose --budget 5m"
+// retryStep returns the step that reads a snapshot which could not be read this time.
+func (d Diagnosis) retryStep() Step {
+	if id, ok := d.snapshotNeedingTime(); ok {
+		return supplyStep(i18n.Textf("Give Salvor the time to read %s.", id), "--budget", "5m")
 	}
-	return "salvor diagnose" // after unpacking the snapshot, as the advice describes
+	return supplyStep(d.adviceFor(d.Summary, ActJoinPieces, ActUnpack, ActUnpack+"-somehow"))
+}
+
+// sourceOfRejectedData returns the most advanced data dir, if etcd has no quorum only because it rejects
+// files that Salvor can read.
+func sourceOfRejectedData(v view.Cluster, d Diagnosis) (best selection.Candidate, ok bool) {
+	cause, found := rules.RootCause(d.Findings)
+	if !found || d.Scenario != Blocked || v.UnobservedVoters() > 0 || !rules.RejectsData(v, cause) {
+		return best, false
+	}
+	for _, c := range selection.MemberSources(v) {
+		ahead := cmp.Or(cmp.Compare(c.LastTerm, best.LastTerm), cmp.Compare(c.LastIndex, best.LastIndex)) > 0
+		if c.Integrity != selection.Unusable && (!ok || ahead) {
+			best, ok = c, true
+		}
+	}
+	return best, ok
 }
 
 // sourceWithMoreData returns a source that has more of this cluster's data than the chosen one, but
@@ -124,10 +160,8 @@ func sourceWithMoreData(v view.Cluster, d Diagnosis) (selection.Candidate, bool)
 	return c, ok && rebuilds && !selection.Abandoned(v, c, chosen)
 }
 
-// nextCommand returns the command to run next, and makes it repair lost files and changed addresses,
-// unless another decision comes first.
-func nextCommand(v view.Cluster, d Diagnosis) string {
-	command, plans := baseCommand(v, d)
+// withFilesAndAddresses makes a step repair lost files and changed addresses, unless another decision comes first.
+func withFilesAndAddresses(v view.Cluster, d Diagnosis, s Step) Step {
 	caseOpen := rules.Has(d.Findings, rules.LeftDisabled)
 	// No plan can start a member without its node's files, but a lost quorum can be recovered without
 	// a node that was reset.
@@ -135,19 +169,21 @@ func nextCommand(v view.Cluster, d Diagnosis) string {
 	h, _ := v.Facts.Host(host)
 	recoverFirst := !v.QuorumServing && len(h.ResetFiles()) > 0
 	if repairable && !recoverFirst && !caseOpen {
-		command, plans = "salvor workloads nodes repair "+host, false
+		s = planStep(VerbRepairNode, host)
 	}
 	moves := d.Moves
 	if len(moves) == 0 {
 		moves = v.Facts.Config.Moves
 	}
+	recovers := slices.Contains([]Verb{VerbRecover, VerbRestore, VerbPlan}, s.Salvor.Verb)
 	switch {
-	case plans && len(moves) > 0:
-		return command + " --readdress " + moves.String()
+	case recovers && len(moves) > 0:
+		s.Salvor.Args = append(s.Salvor.Args, "--readdress", moves.String())
+		return s
 	case len(d.Moves) == 0, caseOpen, d.Scenario == Rewound, d.Scenario == CertsExpired:
-		return command
+		return s
 	}
-	return "salvor recover --readdress " + moves.String()
+	return planStep(VerbRecover, "--readdress", moves.String())
 }
 
 // hasLostFiles reports whether a host lacks a manifest, or a file that a manifest names.
@@ -225,8 +261,8 @@ func mayBeReconnecting(v view.Cluster, d Diagnosis) bool {
 // and 20 % of jitter.
 const maxReconnectDelay = 144 * time.Second
 
-// resolution returns the command that ends the diagnosis's conflict, if it has one, and its source.
-func resolution(v view.Cluster, d Diagnosis) (command string, source selection.Candidate, ok bool) {
+// resolution returns what ends the diagnosis's conflict, if it has one.
+func resolution(v view.Cluster, d Diagnosis) (selection.Resolution, bool) {
 	return selection.Resolve(v, d.Candidates, rules.ConflictsIn(d.Findings), onlyReplacements(d))
 }
 
@@ -239,7 +275,7 @@ func onlyReplacements(d Diagnosis) bool {
 
 // operatorMustChoose reports whether a member has to be replaced during a tie that no evidence breaks.
 func operatorMustChoose(v view.Cluster, d Diagnosis) bool {
-	_, _, resolved := resolution(v, d)
+	_, resolved := resolution(v, d)
 	return !resolved && selection.TieBlocksRepair(v)
 }
 
@@ -259,33 +295,4 @@ func newerPages(v view.Cluster, d Diagnosis) (pages selection.Candidate, better 
 		return selection.Candidate{}, false
 	}
 	return selection.PagesAhead(v, d.Candidates)
-}
-
-// NextKind classifies the next command of a diagnosis.
-type NextKind int
-
-const (
-	// NextNone means that there is nothing to do.
-	NextNone NextKind = iota
-	// NextPlain is diagnose, plan or recover without arguments.
-	NextPlain
-	// NextSpecific is restore, or one of the plain commands with arguments or sudo.
-	NextSpecific
-	// NextOther is any other command. Unlike those above, it takes no flags for an observation.
-	NextOther
-)
-
-// NextKind parses Next, which cases store as a command line.
-func (d Diagnosis) NextKind() NextKind {
-	command, sudo := strings.CutPrefix(d.Next, "sudo ")
-	words := strings.Fields(strings.Replace(command, " case plan", " plan", 1)) // older cases have the short form
-	switch {
-	case len(words) == 0:
-		return NextNone
-	case len(words) == 1 || !slices.Contains([]string{"diagnose", "plan", "recover", "restore"}, words[1]):
-		return NextOther
-	case len(words) == 2 && !sudo:
-		return NextPlain
-	}
-	return NextSpecific
 }

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ type Outage struct {
 	Repair []i18n.Text `json:"repair,omitempty"`
 	// Manual says what a person has to do or decide on the host.
 	Manual []i18n.Text `json:"manual,omitempty"`
+	// Command is the shell command in Manual, if there is one.
+	Command string `json:"command,omitempty"`
 	// Images lists the missing images that the repair copies from other hosts.
 	Images []ImageCopy `json:"images,omitempty"`
 }
@@ -45,17 +48,49 @@ func (d Diagnosis) Name() i18n.Text {
 		return i18n.Textf("the API server is down")
 	case chain.NoneWorks(d.Chain, cluster.LinkEndpoint):
 		return i18n.Textf("clients cannot use the API")
+	case d.Outages[0].Link.InAPI:
+		return i18n.Textf("objects that the cluster needs are missing")
 	}
 	return i18n.Textf("a component has failed")
 }
 
-// withOutages adds the broken links, unless the diagnosis already has a better next step.
-func withOutages(v view.Cluster, d Diagnosis) Diagnosis {
-	if !onlySetupIsBroken(v, d) {
-		return d
+// Problem identifies what a diagnosis's plan is meant to fix, so that a plan that has failed is not tried again.
+func (d Diagnosis) Problem() string {
+	var parts []string
+	for _, o := range d.Repairs() {
+		parts = append(append(parts, o.Host), i18n.Strings(o.Repair)...)
 	}
-	var all []Outage
-	for _, n := range d.Chain {
+	if len(parts) > 0 {
+		return strings.Join(parts, "\n")
+	}
+	for _, m := range d.Members {
+		if m.State != cluster.StateServing {
+			parts = append(parts, m.Name)
+		}
+	}
+	return strings.Join(append(parts, string(d.Scenario)), " ")
+}
+
+// outages returns the broken links, unless etcd's data is the problem, or step does all that they need.
+func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
+	if !onlySetupIsBroken(v, d) {
+		return nil
+	}
+	all := brokenLinks(v)
+	changesSetup := slices.ContainsFunc(all, func(o Outage) bool {
+		h, _ := v.Facts.Host(o.Host)
+		return len(o.Repair) > 0 && (!h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0 || o.Link.InAPI)
+	})
+	leftToPerson := step.Kind == "" || step.Salvor.Verb == VerbExplain
+	if leftToPerson || changesSetup || startWouldFail(v, d, all) {
+		return all
+	}
+	return nil
+}
+
+// brokenLinks returns the first broken link of each node at which a program is at fault, in the order of their repair.
+func brokenLinks(v view.Cluster) (all []Outage) {
+	for _, n := range v.Chain {
 		l, broken := n.Broken()
 		if waitsForEtcd := cluster.LinkEtcd.Before(l.Name) && !v.QuorumServing; broken && l.Program != "" && !waitsForEtcd {
 			all = append(all, outageOf(v.Facts, n.Host, l))
@@ -71,33 +106,52 @@ func withOutages(v view.Cluster, d Diagnosis) Diagnosis {
 		return len(slices.DeleteFunc(v.InState(cluster.StateServing), func(m view.Member) bool { return m.Config.Host != o.Host }))
 	}
 	slices.SortStableFunc(all, func(a, b Outage) int { return rank(a) - rank(b) })
-	with := d
-	with.Outages = all
-	changesSetup := slices.ContainsFunc(with.Repairs(), func(o Outage) bool {
-		h, _ := v.Facts.Host(o.Host)
-		return !h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0
-	})
-	hasOtherRepair := !strings.HasPrefix(d.Next, "salvor explain ")
-	startWouldFail := d.Scenario == Stopped && !v.Facts.Config.Embedded() && !slices.ContainsFunc(all, func(o Outage) bool {
-		return len(o.Manual) == 0 || cluster.LinkEtcd.Before(o.Link.Name) || !v.Facts.Config.HasMember(o.Host)
-	})
-	switch {
-	case len(all) == 0, hasOtherRepair && !changesSetup && !startWouldFail:
-		return d
-	case len(with.Repairs()) > 0:
-		with.Next, with.Summary = "salvor recover", i18n.New("scenario.outage", "%s: %s.", with.Repairs()[0].Host, with.Repairs()[0].Link.Why)
-		with.Allowed = []Advice{{ActRepair, i18n.Textf("Repair: %s.", i18n.Join(with.Repairs()[0].Repair, "; "))}}
-	case d.Cause == nil || rules.IsSymptom(d.Cause.Code):
-		with.Summary = i18n.New("scenario.outage", "%s: %s.", all[0].Host, all[0].Link.Why)
-	}
-	if len(all[0].Manual) > 0 && len(with.Repairs()) == 0 && (startWouldFail || d.Cause == nil || rules.IsSymptom(d.Cause.Code)) {
-		with.Next, with.Allowed = "salvor diagnose", manualAdvice(d.Allowed, all[0])
-	}
-	return with
+	return all
 }
 
-// manualAdvice replaces general advice with the steps that a person must take. Advice to wait still holds.
-func manualAdvice(general []Advice, o Outage) []Advice {
+// startWouldFail reports whether a person must act on every stopped member's host before it can start.
+func startWouldFail(v view.Cluster, d Diagnosis, all []Outage) bool {
+	return d.Scenario == Stopped && !v.Facts.Config.Embedded() && !slices.ContainsFunc(all, func(o Outage) bool {
+		return len(o.Manual) == 0 || cluster.LinkEtcd.Before(o.Link.Name) || !v.Facts.Config.HasMember(o.Host)
+	})
+}
+
+// outageForPerson returns the first outage, unless a finding says more about it than its link does.
+func (d Diagnosis) outageForPerson() (Outage, bool) {
+	if len(d.Outages) == 0 {
+		return Outage{}, false
+	}
+	return d.Outages[0], d.Cause == nil || rules.IsSymptom(d.Cause.Code) || d.Scenario == Stopped
+}
+
+func (o Outage) summary() i18n.Text {
+	return i18n.New("scenario.outage", "%s: %s.", o.Host, o.Link.Why)
+}
+
+// outageStep returns the outage's own command, or else the one that shows its program's log.
+func (d Diagnosis) outageStep(v view.Cluster, first Outage) Step {
+	command := func(o Outage) string {
+		h, _ := v.Facts.Host(o.Host)
+		return cmp.Or(o.Command, chain.LogCommandOf(v.Facts.Config, h, o.Link.Name, o.Link.Program))
+	}
+	var hosts []string
+	for _, o := range d.Outages {
+		if command(o) == command(first) {
+			hosts = append(hosts, o.Host)
+		}
+	}
+	code := rules.LinkBroken
+	if d.Cause != nil {
+		code = d.Cause.Code
+	}
+	return d.manualStep(v, code, hosts, command(first))
+}
+
+// advice returns the outage's manual steps in place of general advice, if it has any. Advice to wait still holds.
+func (o Outage) advice(general []Advice) []Advice {
+	if len(o.Manual) == 0 {
+		return general
+	}
 	allowed := slices.DeleteFunc(slices.Clone(general), func(a Advice) bool { return a.Action != ActWait })
 	for _, step := range o.Manual {
 		allowed = append(allowed, Advice{ActRepair, step})
@@ -118,7 +172,8 @@ func (d Diagnosis) FurtherAdvice() []Advice {
 func onlySetupIsBroken(v view.Cluster, d Diagnosis) bool {
 	hasNewAddresses := len(d.Moves)+len(v.Facts.Config.Moves) > 0 || slices.ContainsFunc(v.Members, v.HasMoved)
 	needsNewData := len(v.InState(cluster.StateLost, cluster.StateDamaged, cluster.StateReverted, cluster.StateRemoved, cluster.StateOtherCluster)) > 0
-	repairedOtherwise := rules.Has(d.Findings, rules.LeftDisabled, rules.ForceLeft, rules.FilesDeleted, rules.DataDirUnmounted, rules.NodeReset, rules.DiskFull, rules.DiskReadOnly)
+	repairedOtherwise := rules.Has(d.Findings, rules.LeftDisabled, rules.ForceLeft, rules.FilesDeleted, rules.DataDirUnmounted, rules.NodeReset,
+		rules.DiskFull, rules.NodeDiskFull, rules.DiskReadOnly)
 	return slices.Contains([]Scenario{Degraded, Blocked, Stopped, Readdressed}, d.Scenario) && d.Level.Data == D0 && !hasNewAddresses && !needsNewData && !repairedOtherwise
 }
 
@@ -140,20 +195,39 @@ func outageOf(f cluster.Facts, host string, l chain.Link) Outage {
 // proposedOutage returns a host's outage with the repair that fits its broken link.
 func proposedOutage(f cluster.Facts, h cluster.HostFacts, l chain.Link) Outage {
 	o := Outage{Host: h.Name, Link: l}
+	if l.InAPI {
+		o.Repair = objectRepairs(h, l)
+		return o
+	}
 	if r := h.Node.Setup.Value.Remedy; r.Trouble.Link == l.Name {
-		o.Changes, o.Repair, o.Manual = r.Blamed, r.Steps, r.Manual
+		o.Changes, o.Repair, o.Manual, o.Command = r.Blamed, r.Steps, r.Manual, r.ManualCommand
 	}
-	if len(o.Repair) > 0 {
-		return o
+	switch {
+	case len(o.Repair) > 0:
+	case l.Name != cluster.LinkEndpoint:
+		return withImages(f, h, o)
+	case l.Obstacle.Advice.IsZero():
+		o.Command = cmp.Or(o.Command, l.Obstacle.Command)
+	default:
+		o.Manual, o.Command = []i18n.Text{l.Obstacle.Advice}, l.Obstacle.Command
 	}
-	if c := h.Node.Client.Value; l.Name == cluster.LinkEndpoint {
-		for _, w := range c.Webhooks {
-			o.Repair = append(o.Repair, i18n.Textf("ignore failures of the webhook %s until it is back", w.Name))
-		}
-		if c.Unbound {
-			o.Repair = append(o.Repair, i18n.Textf("recreate the ClusterRoleBinding %s", cluster.KubeadmAdmins))
-		}
-		return o
+	return o
+}
+
+// objectRepairs describes the repair of a link that objects in the API have broken.
+func objectRepairs(h cluster.HostFacts, l chain.Link) (steps []i18n.Text) {
+	switch l.Name {
+	case cluster.LinkKubelet:
+		return []i18n.Text{i18n.Textf("recreate the deleted Nodes")}
+	case cluster.LinkControllers:
+		return []i18n.Text{i18n.Textf("recreate those bindings")}
 	}
-	return withImages(f, h, o)
+	c := h.Node.Client.Value
+	for _, w := range c.Webhooks {
+		steps = append(steps, i18n.Textf("ignore failures of the webhook %s until it is back", w.Name))
+	}
+	if c.Unbound {
+		steps = append(steps, i18n.Textf("recreate the ClusterRoleBinding %s", cluster.KubeadmAdmins))
+	}
+	return steps
 }

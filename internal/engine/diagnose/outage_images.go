@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -31,7 +32,9 @@ func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 			copies = append(copies, ImageCopy{image.Name, from})
 			continue
 		}
-		cannotStart = cannotStart || required
+		if required && !cannotStart {
+			cannotStart, o.Command = true, "crictl pull "+cmdline.QuoteShell(image.Name)
+		}
 		unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
 	}
 	switch {

@@ -34,8 +34,8 @@ func TieBreaker(f cluster.Facts) (string, bool) {
 // data. If that is unknown, it returns the command that lists the sources.
 func RebuildCommand(f cluster.Facts, d Diagnosis) string {
 	v := newView(f)
-	if _, source, ok := resolution(v, d); ok && source.Kind != selection.FromQuorum {
-		return selection.RestoreCommand(source.ID)
+	if r, ok := resolution(v, d); ok && r.Source.Kind != selection.FromQuorum {
+		return selection.RestoreCommand(r.Source.ID)
 	}
 	if member, ok := selection.UpToDateMember(v); ok && !selection.Conflicting(v, rules.ConflictsIn(d.Findings)) {
 		return selection.RestoreCommand("survivor:" + member)

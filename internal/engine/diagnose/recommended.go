@@ -11,9 +11,7 @@ import (
 // DisplayedCandidates returns the candidates with Chosen on the one that Next restores. In a conflict, that
 // can differ from the default source, which plans and the JSON output call chosen.
 func (d Diagnosis) DisplayedCandidates() []selection.Candidate {
-	named, found := selection.First(d.Candidates, func(c selection.Candidate) bool {
-		return strings.HasPrefix(d.Next+" ", selection.RestoreCommand(c.ID)+" ")
-	})
+	named, found := selection.First(d.Candidates, func(c selection.Candidate) bool { return c.ID == d.Step.Source })
 	if _, hasDefault := d.Chosen(); !found || named.Chosen || !hasDefault {
 		return d.Candidates
 	}

@@ -69,8 +69,7 @@ func summaryOfScenario(v view.Cluster, d Diagnosis) i18n.Text {
 		return i18n.New("scenario.rewound",
 			"Newer data exists than this cluster has: it was bootstrapped again or restored from old data. Salvor does not choose between two histories, so select one with `salvor restore SOURCE`. To keep the data being served, move the other files elsewhere, supersede a backup with `salvor backup --new-cluster`, or replace members with `--source quorum`.")
 	case NoSpace:
-		return i18n.New("scenario.no-space",
-			"etcd rejects writes because its db has reached the quota. No data is lost: it needs free space, not a restore.")
+		return summaryOfNoSpace(v)
 	case CertsExpired:
 		return i18n.New("scenario.certs-expired",
 			"The members cannot connect to each other because their certificates are not currently valid. No data is lost: renew the certificates or correct the clock; do not restore.")
@@ -101,6 +100,20 @@ func summaryOfScenario(v view.Cluster, d Diagnosis) i18n.Text {
 	return summaryOfOtherFault(v, d)
 }
 
+// summaryOfNoSpace states the size of the db, because the alarm outlives its cause.
+func summaryOfNoSpace(v view.Cluster) i18n.Text {
+	const nearlyFull = 80
+	percent, known := rules.QuotaPercent(v)
+	switch {
+	case !known:
+		return i18n.New("scenario.no-space-alarm", "etcd rejects writes because of a NOSPACE alarm. No data is lost.")
+	case percent < nearlyFull:
+		return i18n.New("scenario.no-space-left-over", "etcd rejects writes because a NOSPACE alarm is still active, although the db takes only %d%% of its quota. No data is lost.", percent)
+	}
+	return i18n.New("scenario.no-space",
+		"etcd rejects writes because its db has reached the quota. No data is lost: it needs free space, not a restore.")
+}
+
 // summaryOfUnreachable says what could not be observed, and what that may hide.
 func summaryOfUnreachable(v view.Cluster) i18n.Text {
 	if v.QuorumServing && len(rules.PartlyObserved(v)) > 0 {
@@ -108,7 +121,13 @@ func summaryOfUnreachable(v view.Cluster) i18n.Text {
 			"All members are serving, but important information on %s could not be read, so a fault may be undetected.",
 			strings.Join(rules.PartlyObserved(v), ", "))
 	}
-	if away := unreachableMembers(v); len(away) > 0 && v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing {
+	tooFewForQuorum := v.UnobservedVoters() < v.Quorum && len(unreadableMembers(v)) == 0 && !v.QuorumServing
+	if len(v.Unconfigured) > 0 && tooFewForQuorum && len(v.ServesAPIServer) == 0 {
+		return i18n.New("scenario.quorum-needs-unlisted",
+			"etcd has no quorum without %s, which is not in salvor.yaml. Its data may be intact, so Salvor rebuilds nothing until it knows that member.",
+			strings.Join(view.EntryNames(v.Unconfigured...), ", "))
+	}
+	if away := unreachableMembers(v); len(away) > 0 && tooFewForQuorum {
 		return i18n.New("scenario.quorum-needs",
 			"etcd has no quorum without %s, which is unreachable. Its data may be intact, so Salvor rebuilds nothing unless you declare it permanently gone.",
 			strings.Join(away, ", "))
@@ -130,7 +149,7 @@ func summaryOfOtherFault(v view.Cluster, d Diagnosis) i18n.Text {
 	}
 	if scenario == Blocked {
 		return i18n.New("scenario.blocked",
-			"etcd cannot serve because of a disk, mount, host or network problem that a restore would not fix. Fix the cause; the data is not the problem.")
+			"etcd cannot serve, and the cause is unknown. No damage was found in its data, so a restore would not help.")
 	}
 	return i18n.New("scenario.degraded",
 		"etcd has quorum, but there is a problem that Salvor cannot repair automatically. See the findings.")

@@ -148,7 +148,7 @@ func (s Scenario) Text() i18n.Text {
 	case AllLost:
 		return i18n.Textf("all data dirs lost")
 	case NoSpace:
-		return i18n.Textf("quota exceeded (NOSPACE)")
+		return i18n.Textf("writes blocked (NOSPACE)")
 	case CertsExpired:
 		return i18n.Textf("certificates not valid")
 	case OtherCluster:
@@ -156,7 +156,7 @@ func (s Scenario) Text() i18n.Text {
 	case Unreachable:
 		return i18n.Textf("not enough information")
 	case Blocked:
-		return i18n.Textf("blocked by disk or network")
+		return i18n.Textf("etcd cannot serve")
 	case Rewound:
 		return i18n.Textf("two histories")
 	case Degraded:
@@ -229,7 +229,9 @@ type Diagnosis struct {
 	Chain []chain.Node `json:"chain,omitempty"`
 	// Outages lists the broken links, if the nodes' setup is the problem and etcd's data is not.
 	Outages []Outage `json:"outages,omitempty"`
-	// Next is the command to run next. It is empty if there is nothing to do.
+	// Step is what to do next. It is absent if there is nothing to do.
+	Step Step `json:"step,omitzero"`
+	// Next is the command of Salvor in Step, as a command line. It is empty if there is nothing to do.
 	Next string `json:"next"`
 	// Moves are the likely address changes, for --readdress, if a host has lost an address.
 	Moves cluster.Moves `json:"moves,omitempty"`

@@ -51,12 +51,16 @@ const (
 	Workers Kind = "workers"
 	// RecordedRevision looks up the highest revision in the vault and in the earlier cases.
 	RecordedRevision Kind = "recorded-revision"
+	// DeletedObjects looks for the earlier versions of the objects that a repair recreates.
+	DeletedObjects Kind = "deleted-objects"
 	// Quarantine asks the source's host what to suspend after the restore.
 	Quarantine Kind = "quarantine"
 )
 
 // ChangesDiagnosis reports whether the diagnosis depends on what is fetched.
-func (k Kind) ChangesDiagnosis() bool { return k != RecordedRevision && k != Quarantine }
+func (k Kind) ChangesDiagnosis() bool {
+	return k != RecordedRevision && k != Quarantine && k != DeletedObjects
+}
 
 // Need is one thing to fetch. Source is set for the kinds that concern a source.
 type Need struct {
@@ -88,7 +92,7 @@ func Next(s State) (Need, bool) {
 	case ForDiagnosis:
 		checks = []func() Need{s.backups, s.bucket, s.comparison}
 	case ForRecovery:
-		checks = []func() Need{s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.recordedRevision, s.quarantine}
+		checks = []func() Need{s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.recordedRevision, s.quarantine, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
 	}
@@ -146,3 +150,7 @@ func (s State) workers() Need {
 func (s State) recordedRevision() Need { return needIf(s.rebuilds(), RecordedRevision) }
 
 func (s State) quarantine() Need { return needIf(s.Plan.RestoresOldData(), Quarantine) }
+
+func (s State) deletedObjects() Need {
+	return needIf(s.Plan.Task == plan.TaskRepair && len(plan.DeletedObjects(s.Facts, s.Diagnosis)) > 0, DeletedObjects)
+}

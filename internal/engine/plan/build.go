@@ -18,7 +18,7 @@ var (
 	// ErrHealthy is returned when nothing needs to be done.
 	ErrHealthy = i18n.Errorf("nothing to recover: all members are healthy")
 	// ErrRefused is returned when a recovery would not help, or would cause harm.
-	ErrRefused = i18n.Errorf("salvor refuses to act")
+	ErrRefused = i18n.Errorf("refusing to act")
 	// ErrInsufficientFacts is returned when too little was observed to decide on a plan.
 	ErrInsufficientFacts = i18n.Errorf("not enough information to decide")
 	// ErrNoCandidate is returned when there is nothing to recover from.

@@ -117,8 +117,10 @@ func (b *builder) disableLocalAPIServer(m cluster.Member, needs []StepID) []Step
 	id := stepID(action.KindDisableComponent, apiServerSubject(n))
 	if _, planned := b.plan.Step(id); !planned {
 		b.add(n.Host, apiServerSubject(n), action.DisableComponent{Role: cluster.RoleAPIServer}, needs...)
-		b.warn("warning.api-quiet",
-			"The API server on %s is disabled while the etcd member on that host starts. The other API servers keep serving if etcd has quorum.", n.Host)
+		if len(b.facts.Config.APIServers()) > 1 {
+			b.warn("warning.api-quiet",
+				"The API server on %s is disabled while the etcd member on that host starts. The other API servers keep serving if etcd has quorum.", n.Host)
+		}
 	}
 	return append(slices.Clone(needs), id)
 }

@@ -14,6 +14,7 @@ type marker string
 
 const (
 	rewinds           marker = "warning.rewind"
+	replacesRejected  marker = "warning.rewind-rejected"
 	otherIdentity     marker = "warning.other-identity"
 	memberLeftOut     marker = "warning.left-out" // the arguments are the member and its host
 	hostReset         marker = "warning.reset"    // the same arguments
@@ -53,7 +54,7 @@ func (p Plan) has(oneOf ...marker) bool {
 }
 
 // Rewinds reports whether the operator asked to replace the cluster's data with the plan's source.
-func (p Plan) Rewinds() bool { return p.has(rewinds) }
+func (p Plan) Rewinds() bool { return p.has(rewinds) || p.has(replacesRejected) }
 
 // RestoresOtherCluster reports whether the plan's source has a different kube-system UID.
 func (p Plan) RestoresOtherCluster() bool { return p.has(otherIdentity) }

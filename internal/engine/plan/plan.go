@@ -127,6 +127,8 @@ type Choices struct {
 	UnlistedAPIServers []UnlistedAPIServer
 	// Repair allows a TaskRepair. Unattended plans never change a node's setup.
 	Repair bool
+	// Earlier has the last known versions of the objects that DeletedObjects names.
+	Earlier []EarlierObject
 	// NoCanary omits the canary pods after a restore.
 	NoCanary bool
 	// Warnings are added to the plan's own.
@@ -197,6 +199,12 @@ func (p Plan) Hosts() []string {
 		all = append(all, s.Host, s.Action.Traits().SourceHost)
 	}
 	return slices.DeleteFunc(unique(all), func(h string) bool { return h == "" })
+}
+
+// OnlyStarts reports whether the plan starts members on their data, and replaces none of it.
+func (p Plan) OnlyStarts() bool {
+	movesData := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Action.Traits().Empties+s.Action.Traits().Fills != "" })
+	return p.Scenario == diagnose.Stopped && p.Task == "" && p.Undoes == "" && !movesData
 }
 
 // HasStep reports whether any step is of one of the given kinds.

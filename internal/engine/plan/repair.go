@@ -29,9 +29,8 @@ func repair(in inputs) (Plan, error) {
 	awaited := 0
 	for i, o := range in.diag.Repairs() {
 		h, _ := in.facts.Host(o.Host)
-		if c := h.Node.Client.Value; o.Link.Name == cluster.LinkEndpoint && (c.Unbound || len(c.Webhooks) > 0) {
-			r.repairObjects(o.Host, c)
-			break
+		if o.Link.InAPI {
+			continue // below, once all the nodes work
 		}
 		r.repairNode(h, o)
 		// No API server works without a quorum, and members with different CAs cannot form one.
@@ -42,6 +41,9 @@ func repair(in inputs) (Plan, error) {
 	}
 	for _, host := range hosts[awaited:] {
 		r.awaitAPI(host)
+	}
+	if i := slices.IndexFunc(in.diag.Repairs(), func(o diagnose.Outage) bool { return o.Link.InAPI }); i >= 0 {
+		r.repairObjects(in.diag.Repairs()[i].Host)
 	}
 	r.startControllers(hosts)
 	p, err := Compose(TaskRepair, r.facts.Config, in.choices.Case, r.steps, r.warnings...)

@@ -6,22 +6,39 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
-	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
-// repairObjects plans the edits that let clients use a running API server again.
-func (r *repairer) repairObjects(host string, c cluster.ClientCheck) {
+// repairObjects plans the edits that make a running API server usable again.
+func (r *repairer) repairObjects(host string) {
+	h, _ := r.facts.Host(host)
+	c := h.Node.Client.Value
 	edits := quarantine.IgnoreWebhooks(c.Webhooks, r.facts.At)
 	if len(edits) > 0 {
 		r.warnings = append(r.warnings, i18n.Textf("Requests are admitted without these webhooks' checks. Once their backends run again, run `salvor quarantine lift webhooks`."))
 	}
 	if c.Unbound {
-		edits, host = append(edits, adminBinding()), r.useSuperuser(host)
+		admins := cluster.Binding{Name: cluster.KubeadmAdmins, Role: "cluster-admin", Subject: cluster.KubeadmAdmins}
+		edits, host = append(edits, addBinding(admins, i18n.Textf("admin.conf has no permissions without this binding."))), r.useSuperuser(host)
 		r.warnings = append(r.warnings, i18n.Textf("Every copy of admin.conf gets full access again. Do not approve this if the binding was deleted to revoke a leaked one."))
 	}
-	r.then(host, host, action.EditObjects{Edits: edits})
+	nodes, restart := r.recreateNodes()
+	if edits = slices.Concat(edits, r.recreateBindings(), nodes); len(edits) > 0 {
+		r.then(host, host, action.EditObjects{Edits: edits})
+	}
+	lacksDefaults := slices.ContainsFunc(lostBindings(r.facts), func(b cluster.Binding) bool { return b.Subject == "" })
+	if lacksDefaults {
+		r.restart(h, chain.Link{Name: cluster.LinkAPIServer}, cluster.Remedy{Restart: []string{string(cluster.RoleAPIServer)}})
+		r.then(h.Name, "defaults."+h.Name, action.AwaitAPI{})
+		r.warnings = append(r.warnings, i18n.Textf("The API server on %s is restarted, because it creates the default bindings when it starts.", h.Name))
+	}
+	for _, name := range restart {
+		if n, _ := r.facts.Config.Node(name); !lacksDefaults || name != h.Name {
+			r.then(name, "register."+name, action.RestartUnit{Unit: n.Unit()})
+		}
+	}
 }
 
 // useSuperuser switches one node of the plan to a credential that needs no binding, and returns its host.
@@ -40,14 +57,4 @@ func (r *repairer) useSuperuser(fallback string) string {
 	own := &nodes[slices.IndexFunc(nodes, func(n cluster.Node) bool { return n.Host == fallback })]
 	own.Kubeconfig, own.Issuer = "", cluster.Issuer{Cert: "/etc/kubernetes/pki/ca.crt", Key: "/etc/kubernetes/pki/ca.key"}
 	return fallback
-}
-
-// adminBinding creates the binding as kubeadm does (cmd/kubeadm/app/phases/kubeconfig, EnsureAdminClusterRoleBinding).
-func adminBinding() edit.Edit {
-	const rbac = "rbac.authorization.k8s.io"
-	return edit.Edit{Op: edit.Add, Object: edit.Ref{Group: rbac, Resource: "clusterrolebindings", Name: cluster.KubeadmAdmins},
-		Why: i18n.Textf("admin.conf has no permissions without this binding."),
-		Body: edit.Object{"apiVersion": rbac + "/v1", "kind": "ClusterRoleBinding", "metadata": edit.Object{"name": cluster.KubeadmAdmins},
-			"roleRef":  edit.Object{"apiGroup": rbac, "kind": "ClusterRole", "name": "cluster-admin"},
-			"subjects": []any{edit.Object{"apiGroup": rbac, "kind": "Group", "name": cluster.KubeadmAdmins}}}}
 }

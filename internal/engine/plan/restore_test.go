@@ -12,7 +12,7 @@ import (
 
 func TestANamedSourceStopsTheMembers(t *testing.T) {
 	for story, says := range map[string]string{"one-stopped": "", "member-lost": "", "no-space": "", "stopped": "",
-		"healthy": "nothing to recover", "certs-expired": "refuses", "disk-full": "refuses", "not-configured": "not enough information"} {
+		"healthy": "nothing to recover", "certs-expired": "refusing", "disk-full": "refusing", "not-configured": "not enough information"} {
 		p, err := planFrom(stories.Named(story).World.Snapshot(70), theSnapshot)
 		wantError(t, story, err, says)
 		if err != nil {

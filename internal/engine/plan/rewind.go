@@ -70,6 +70,13 @@ func curedByRestore(d diagnose.Diagnosis) bool {
 // warnOfRewind adds the warning for restoring an earlier state. It marks the loss as unknown if the
 // cluster is serving, because writes continue until the cluster is stopped.
 func (b *builder) warnOfRewind() {
+	if rules.Has(b.diag.Findings, rules.EtcdOldStore) {
+		b.warn("warning.v2-keys", "The keys of the v2 API are not carried over. They remain only in the old data dirs.")
+	}
+	if isRepair := b.diag.Scenario == diagnose.Blocked && b.plan.Source.ID == b.diag.Step.Source && b.plan.Loss.None(); isRepair {
+		b.mark(replacesRejected, "etcd rejects its files, so all members get new ones with the same data.")
+		return
+	}
 	b.mark(rewinds,
 		"The whole cluster will be rewound to this source, dated %s. Every write that the source does not contain is undone, in all namespaces. To restore individual objects without undoing anything, use `salvor undelete`.",
 		b.plan.Source.At.UTC().Format(time.RFC3339))

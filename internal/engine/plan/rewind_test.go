@@ -12,7 +12,7 @@ import (
 const theSnapshot = "snapshot:hm1:/b/s.db"
 
 func TestRewind(t *testing.T) {
-	for story, says := range map[string]string{"healthy": "", "stopped": "", "given-up-spare": "", "certs-expired": "refuses", "disk-full": "refuses"} {
+	for story, says := range map[string]string{"healthy": "", "stopped": "", "given-up-spare": "", "certs-expired": "refusing", "disk-full": "refusing"} {
 		p, err := planFrom(stories.Named(story).World.Snapshot(70), theSnapshot, func(c *plan.Choices) { c.Rewind = true })
 		wantError(t, story, err, says)
 		if err == nil && (!warns(p, "warning.rewind") || p.Loss.Revisions.OK != (story == "stopped") || p.TakesOver()) {

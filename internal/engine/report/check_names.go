@@ -49,6 +49,8 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("member data match")
 	case "alarms":
 		return i18n.Textf("alarms")
+	case "quota":
+		return i18n.Textf("free quota")
 	case "content":
 		return i18n.Textf("content")
 	case "source":

@@ -38,7 +38,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	if len(d.Chain) > 0 {
 		s.gap()
 		s.grid(o.chainTable(d, f))
-		s.outages(d, f, maxDiffLines)
+		s.outages(d, f, maxDiffLines, "")
 	}
 	s.findings(d)
 	s.candidates(d)
@@ -48,7 +48,11 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 	s.textList(i18n.Textf("DO NOT"), MarkBad, o.advice(d.Forbidden))
 	if d.Next != "" {
 		s.heading(i18n.Textf("NEXT"))
-		s.line("    " + s.paint(bold, d.Next))
+		if d.Step.Kind == diagnose.StepPlan || d.Step.Kind == "" {
+			s.line("    " + s.paint(bold, d.Next))
+		} else {
+			s.nextStep(d)
+		}
 	}
 }
 

@@ -36,8 +36,10 @@ type briefDiagnosis struct {
 	f cluster.Facts
 	// How many findings, sources and unknown facts of one kind are written in full.
 	findings, sources, unknowns int
-	// reasons adds why an action is forbidden, and hints how to find out what is unknown.
-	reasons, hints bool
+	// hints adds how to find out what is unknown.
+	hints bool
+	// showsStep is true if the next step is drawn, so that its advice need not be.
+	showsStep bool
 	// refusal is the error message that follows the diagnosis, if any. What it says is not repeated.
 	refusal string
 }
@@ -48,13 +50,12 @@ func (s *screen) briefDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 }
 
 func newBriefDiagnosis(d diagnose.Diagnosis, f cluster.Facts) *briefDiagnosis {
-	return &briefDiagnosis{d: d, f: f, findings: 4, sources: 4, unknowns: 3, reasons: true, hints: true}
+	return &briefDiagnosis{d: d, f: f, findings: 4, sources: 4, unknowns: 3, hints: true, showsStep: true}
 }
 
 // cuts returns the ways to shorten the diagnosis, least important content first.
 func (b *briefDiagnosis) cuts(s *screen) []func() {
 	return []func(){
-		func() { b.reasons = false },
 		func() { b.findings, b.sources, b.unknowns = 2, 3, 1 },
 		func() { s.dense = true },
 		func() { b.findings = 1 },
@@ -76,9 +77,13 @@ func (b *briefDiagnosis) draw(s *screen) {
 		b.drawForbidden(s)
 	}
 	s.gap()
-	s.detailsHint(s.o.count("%d {finding|findings}", len(b.d.Findings)))
-	if b.d.Next != "" {
-		s.line(s.o.labelled(s.o.sayf("Next"), s.paint(bold, oneLine(b.d.Next))))
+	if b.d.Step.Then.Verb != "" {
+		s.paragraph("", dim, s.o.sayf("Details: add --verbose, or run `%s`", b.d.Next))
+	} else {
+		s.detailsHint(s.o.count("%d {finding|findings}", len(b.d.Findings)))
+	}
+	if b.showsStep {
+		s.nextStep(b.d)
 	}
 }
 
@@ -181,11 +186,19 @@ func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
 	}
 }
 
+// unread counts the facts that could not be read. A healthy cluster needs none of them.
+func (b *briefDiagnosis) unread() int {
+	if b.d.Scenario == diagnose.Healthy {
+		return 0
+	}
+	return b.d.Unread()
+}
+
 func (b *briefDiagnosis) drawUnknown(s *screen) {
 	if len(b.d.Outages) > 0 && !slices.ContainsFunc(b.d.Unknown, func(t i18n.Text) bool { return t.Key != "unknown.hidden" }) {
 		return // a broken link makes those behind it unreadable
 	}
-	if n := len(b.d.Unknown) + b.d.Unread(); b.unknowns == 0 && n > 0 {
+	if n := len(b.d.Unknown) + b.unread(); b.unknowns == 0 && n > 0 {
 		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
 		return
 	}
@@ -196,7 +209,7 @@ func (b *briefDiagnosis) drawUnknown(s *screen) {
 	for _, text := range s.o.condensed(b.d.Unknown, b.unknowns, render) {
 		s.item(MarkOpen, s.o.sayf("Unknown: %s", text))
 	}
-	if n := b.d.Unread(); n > 0 {
+	if n := b.unread(); n > 0 {
 		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
 	}
 }
@@ -248,39 +261,32 @@ func (b *briefDiagnosis) drawSources(s *screen) {
 
 func (b *briefDiagnosis) drawAllowed(s *screen, allowed []diagnose.Advice) {
 	for _, a := range allowed {
-		if text := s.o.abridged(a.Text); !strings.Contains(b.refusal, text) {
+		isStep := b.showsStep && beginsWithAdvice(b.d.Step) && a.Text.String() == b.d.Step.Supply.String()
+		if text := s.o.abridged(a.Text); !isStep && !strings.Contains(b.refusal, text) {
 			s.hanging(s.paint(MarkGood.ansi(), "→"), text)
 		}
 	}
 }
 
-func (b *briefDiagnosis) drawForbidden(s *screen) {
-	for _, text := range b.forbidden(s.o) {
-		s.item(MarkBad, text)
-	}
+// forbiddenAdvice returns the prohibitions that can matter in this incident.
+func (b *briefDiagnosis) forbiddenAdvice() []diagnose.Advice {
+	allServe := !slices.ContainsFunc(b.d.Members, func(m diagnose.MemberState) bool { return m.State != cluster.StateServing })
+	return slices.DeleteFunc(slices.Clone(b.d.Forbidden), func(a diagnose.Advice) bool {
+		if len(b.d.Outages) > 0 { // the others are about etcd
+			return a.Action != diagnose.ActWrong || !slices.ContainsFunc(b.d.Findings, b.isSummary)
+		}
+		return allServe && b.d.Level.Data == diagnose.D0 && (a.Action == diagnose.ActForceNew || a.Action == diagnose.ActWipe)
+	})
 }
 
-// forbidden returns what not to do. A text is either a rule's description of a mistake, or has the
-// form "prohibition: reason".
-func (b *briefDiagnosis) forbidden(o Options) []string {
-	var texts []string
-	for _, a := range b.d.Forbidden {
-		if len(b.d.Outages) > 0 && (a.Action != diagnose.ActWrong || !slices.ContainsFunc(b.d.Findings, b.isSummary)) {
-			continue // the others are about etcd
+// forbidden returns what not to do, with the reasons.
+func (b *briefDiagnosis) forbidden(o Options) (texts []string) {
+	for _, a := range b.forbiddenAdvice() {
+		if a.Action == diagnose.ActWrong {
+			texts = append(texts, o.sayf("Avoid: %s", o.text(a.Text)))
+		} else {
+			texts = append(texts, o.text(a.Text))
 		}
-		allServe := !slices.ContainsFunc(b.d.Members, func(m diagnose.MemberState) bool { return m.State != cluster.StateServing })
-		if allServe && b.d.Level.Data == diagnose.D0 && (a.Action == diagnose.ActForceNew || a.Action == diagnose.ActWipe) {
-			continue
-		}
-		text := o.text(a.Text)
-		prohibition, _, hasReason := strings.Cut(text, o.colon())
-		switch {
-		case strings.HasPrefix(a.Text.Key, "wrong."):
-			text = o.sayf("Avoid: %s", text)
-		case hasReason && !b.reasons:
-			text = prohibition + o.period()
-		}
-		texts = append(texts, text)
 	}
 	return distinct(texts)
 }

@@ -64,7 +64,11 @@ func DiagnosisMarkdown(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, o Opt
 	section(i18n.Textf("DO"), o.advice(d.Allowed))
 	section(i18n.Textf("DO NOT"), o.advice(d.Forbidden))
 	if d.Next != "" {
-		fmt.Fprintf(&b, "\n## %s\n\n`%s`\n", o.sayf("NEXT"), d.Next)
+		step := o.stepMarkdown(d)
+		if len(step) == 1 {
+			step = []string{codeSpan(d.Next)}
+		}
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n", o.sayf("NEXT"), strings.Join(step, "\n\n"))
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return i18n.Errorf("write diagnosis: %w", err)

@@ -84,7 +84,7 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 		}
 		out.MoreSources = len(d.Candidates) - len(out.Sources)
 	}
-	out.Unknown = append(out.Unknown, o.count("%d {fact|facts} could not be read, so some failures could not be checked.", d.Unread())...)
+	out.Unknown = append(out.Unknown, o.count("%d {fact|facts} could not be read, so some failures could not be checked.", b.unread())...)
 	for _, a := range d.Allowed {
 		out.Allowed = append(out.Allowed, o.abridged(a.Text))
 	}

@@ -90,7 +90,8 @@ func (s *screen) change(c ChangeOutline) {
 }
 
 // outages writes each distinct failure, with the changes behind it and what a person must do.
-func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int) {
+// It leaves out what the error message in refusal says.
+func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int, refusal string) {
 	groups := groupBy(d.Outages, func(x diagnose.Outage) string { return x.Link.Program })
 	for _, same := range groups {
 		var others []string
@@ -98,7 +99,9 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int) {
 			others = append(others, x.Host)
 		}
 		first := same[0]
-		s.paragraph("  ", "", s.o.withSimilar(s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why), others))
+		if why := s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why); len(others) > 0 || !strings.Contains(refusal, why) {
+			s.paragraph("  ", "", s.o.withSimilar(why, others))
+		}
 		h, _ := f.Host(first.Host)
 		for _, c := range first.Changes[:min(len(first.Changes), limit)] {
 			s.change(s.o.outlineChange(c, h.Reached.Value.Clock, max(1, 2*limit/len(first.Changes))))
@@ -112,8 +115,9 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int) {
 // drawOutage is the brief diagnosis of a control plane whose data is intact.
 func (b *briefDiagnosis) drawOutage(s *screen) {
 	s.paragraph("  ", "", s.o.sayf("etcd's data is intact, so do not restore a backup."))
-	s.outages(b.d, b.f, max(1, b.findings))
-	if slices.ContainsFunc(b.d.Findings, b.isSummary) && !strings.Contains(b.refusal, b.summary(s.o)) {
+	s.outages(b.d, b.f, max(1, b.findings), b.refusal)
+	repeatsLink := b.d.Outages[0].Link.Obstacle.Firewall
+	if slices.ContainsFunc(b.d.Findings, b.isSummary) && !repeatsLink && !strings.Contains(b.refusal, b.summary(s.o)) {
 		s.paragraph("  ", "", b.summary(s.o))
 	}
 	s.gap()

@@ -16,10 +16,7 @@ func Refusal(w io.Writer, d diagnose.Diagnosis, f cluster.Facts, message string,
 		return Diagnosis(w, d, f, o)
 	}
 	s, b := &screen{w: w, o: o}, newBriefDiagnosis(d, f)
-	b.refusal = message
-	if d.NextKind() == diagnose.NextPlain || strings.Contains(message, d.Next) { // a plain command would be refused again
-		b.d.Next = ""
-	}
+	b.refusal, b.showsStep = message, false // the message has the next step
 	s.fit(diagnosisLines-height(message, o.width()), b.draw, append(b.cuts(s),
 		func() { b.d.Candidates = nil },
 		func() { b.unknowns = 0 },

@@ -49,6 +49,9 @@ func (t builder) nextSteps() []string {
 	case OutcomeHealthy, OutcomeDiagnosed:
 		return []string{o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor status"))}
 	case OutcomeRefused, OutcomeUndecided:
+		if t.c.Diagnosis.Step.Kind == diagnose.StepManual {
+			return append(o.advice(t.c.Diagnosis.Allowed), o.stepMarkdown(*t.c.Diagnosis)...)
+		}
 		return append(o.advice(t.c.Diagnosis.Allowed), o.sayf("Run `%s`.", cmp.Or(t.c.Diagnosis.Next, "salvor diagnose")))
 	case OutcomePlanned:
 		return []string{o.sayf("Review the plan, then run `salvor case apply %s`.", t.c.Name)}

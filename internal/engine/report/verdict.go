@@ -2,12 +2,13 @@ package report
 
 import (
 	"io"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 )
 
-// Verdict writes the result of a verification in one line, followed by the checks that did not pass.
+// Verdict writes the result of a verification with the names of the checks that passed, followed by the others.
 // With Verbose it lists every check.
 func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	s := &screen{w: w, o: o}
@@ -16,7 +17,10 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	if v.Passed {
 		mark, text = MarkGood, o.sayf("Verification PASSED at %s.", timestamp(v.At))
 	}
-	s.line("  " + s.paint(mark.ansi(), mark.sign()) + " " + o.joinSentences(text, o.checkCounts(checks)))
+	if names := o.passedChecks(checks); len(names) > 0 {
+		text = o.joinSentences(text, o.sayf("Passed: %s.", o.joinWithCommas(names)))
+	}
+	s.item(mark, text)
 	for _, c := range checks {
 		if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
 			s.item(checkMark(c.Result), o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
@@ -28,16 +32,17 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	return nil
 }
 
-// checkCounts says how many checks passed, and how many had nothing to check.
-func (o Options) checkCounts(checks []casefile.Check) string {
-	counts := map[casefile.Outcome]int{}
-	for _, c := range checks {
-		counts[c.Result]++
+// passedChecks names the checks that passed wherever they were made.
+func (o Options) passedChecks(checks []casefile.Check) (names []string) {
+	for _, same := range groupBy(checks, func(c casefile.Check) string { return o.text(checkName(c.Name)) }) {
+		has := func(results ...casefile.Outcome) bool {
+			return slices.ContainsFunc(same, func(c casefile.Check) bool { return slices.Contains(results, c.Result) })
+		}
+		if has(casefile.Passed) && !has(casefile.Failed, casefile.NotKnown) {
+			names = append(names, o.text(checkName(same[0].Name)))
+		}
 	}
-	if counts[casefile.NotApplicable] == 0 {
-		return o.sayf("%[1]d {check|checks} passed{, %[2]v not applicable}.", counts[casefile.Passed], "")
-	}
-	return o.sayf("%[1]d {check|checks} passed{, %[2]v not applicable}.", counts[casefile.Passed], counts[casefile.NotApplicable])
+	return names
 }
 
 // distinctChecks omits the checks that read the same as an earlier one, as those of similar steps do.

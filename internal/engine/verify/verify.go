@@ -60,10 +60,12 @@ func single(check func(verifier, context.Context) casefile.Check) checkFunc {
 // checkFuncs returns every check that a plan can request.
 func checkFuncs() map[plan.Check]checkFunc {
 	return map[plan.Check]checkFunc{
-		plan.CheckLeader:       single(verifier.leader),
-		plan.CheckMembers:      single(verifier.members),
-		plan.CheckClusterID:    single(verifier.clusterID),
-		plan.CheckAlarms:       single(verifier.alarms),
+		plan.CheckLeader:    single(verifier.leader),
+		plan.CheckMembers:   single(verifier.members),
+		plan.CheckClusterID: single(verifier.clusterID),
+		plan.CheckAlarms: func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check {
+			return append([]casefile.Check{v.alarms(ctx)}, v.quota()...)
+		},
 		plan.CheckRevision:     single(verifier.revision),
 		plan.CheckHash:         single(verifier.hash),
 		plan.CheckContent:      single(verifier.content),

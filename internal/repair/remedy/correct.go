@@ -22,6 +22,7 @@ import (
 func (d *draft) correct(ctx context.Context, p cluster.Program) {
 	d.moveStrays(p)
 	d.moveBack(p)
+	d.makeExecutable(p)
 	d.dropRejected(ctx, p)
 	d.reissue(p)
 	switch p.Name {

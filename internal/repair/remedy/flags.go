@@ -1,7 +1,6 @@
 package remedy
 
 import (
-	"cmp"
 	"context"
 	"os/exec"
 	"regexp"
@@ -11,13 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
-)
-
-// The messages of spf13/pflag, of package flag, and of k8s.io/component-base/featuregate and k8s.io/apiserver.
-var (
-	unknownFlag  = regexp.MustCompile(`(?:unknown flag: --|flag provided but not defined: --?)([\w.-]+)`)
-	unknownValue = regexp.MustCompile(`unrecognized feature gate: (\w+)|cannot set feature gate (\w+) to|admission-plugins plugin \\?"(\w+)\\?" is unknown`)
 )
 
 // vitalFlag matches the unknown flags that may be misspellings of those that protect or locate the data.
@@ -29,13 +23,12 @@ func (d *draft) dropRejected(ctx context.Context, p cluster.Program) {
 	if !p.Fatal {
 		return
 	}
-	for _, m := range unknownValue.FindAllStringSubmatch(p.Errors[0], -1) {
-		name := cmp.Or(m[1:]...)
+	for _, name := range logscan.RejectedValues(p.Errors[0]) {
 		d.rewrite(p, i18n.Textf("remove %s, which %s rejects", name, p.Name), func(text string) string { return withoutValue(text, name) })
 	}
-	if m := unknownFlag.FindStringSubmatch(p.Errors[0]); m != nil {
-		d.translateExperimental(p, m[1])
-		for _, flag := range d.unknownFlags(ctx, p, m[1]) {
+	if first := logscan.RejectedFlag(p.Errors[0]); first != "" {
+		d.translateExperimental(p, first)
+		for _, flag := range d.unknownFlags(ctx, p, first) {
 			if !vitalFlag.MatchString(flag) {
 				d.dropFlag(p, flag)
 			}
@@ -50,11 +43,11 @@ func (d *draft) unknownFlags(ctx context.Context, p cluster.Program, first strin
 	for len(command) > 0 && strings.HasPrefix(p.Name, "kube") {
 		command, _ = cmdline.RemoveFlags(command, func(flag string) bool { return slices.Contains(all, flag) })
 		out, _ := exec.CommandContext(ctx, d.host.Path(command[0]), append([]string{"--help"}, command[1:]...)...).CombinedOutput()
-		m := unknownFlag.FindSubmatch(out)
-		if m == nil || slices.Contains(all, string(m[1])) {
+		next := logscan.RejectedFlag(string(out))
+		if next == "" || slices.Contains(all, next) {
 			break
 		}
-		all = append(all, string(m[1]))
+		all = append(all, next)
 	}
 	return all
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -88,7 +89,7 @@ func (s inexactSource) malformedSetting(evidence string) (difference, bool) {
 func (s inexactSource) namedSetting(errs []string) (best difference, found bool) {
 	all := s.differences()
 	for i, message := range errs {
-		if unknownValue.MatchString(message) { // dropRejected keeps the other items of that list
+		if len(logscan.RejectedValues(message)) > 0 { // dropRejected keeps the other items of that list
 			break
 		}
 		longest := 0
@@ -111,7 +112,7 @@ func (s inexactSource) mayUndo(x difference, message string) bool {
 	if !isWellFormed(s.Now.With(x.undone)) {
 		return false
 	}
-	if unknownFlag.MatchString(message) && x.good.Key == "" { // dropRejected knows which flags may go
+	if logscan.RejectedFlag(message) != "" && x.good.Key == "" { // dropRejected knows which flags may go
 		return false
 	}
 	// The setting may be newer than the source, and its file may be what was lost.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -55,7 +56,7 @@ var swapLine = regexp.MustCompile(`(?m)^([ \t]*[^#\s]\S*[ \t]+\S+[ \t]+swap)\b(?
 // swap partitions of the root disk if there are none (systemd-gpt-auto-generator(8)).
 func (d *draft) turnSwapOff(p cluster.Program) {
 	devices := d.host.SwapDevices()
-	if len(devices) == 0 || !p.Fatal || !strings.Contains(p.Errors[0], "swap on is not supported") {
+	if len(devices) == 0 || !p.Fatal || !logscan.Proves(cluster.CauseSwap, p.Name, p.Errors[0]) {
 		return
 	}
 	d.run(p, i18n.Textf("turn swap off"), cluster.HostCommand{Run: []string{"swapoff", "-a"}, Undo: append([]string{"swapon"}, devices...)})

@@ -84,7 +84,7 @@ func (d *draft) repair(ctx context.Context, all []baseline) {
 	}
 	d.keepOneCgroupDriver()
 	if len(d.Steps) == 0 {
-		d.adviseOperator(ctx)
+		d.adviseOperator()
 		d.adviseDifferences(all[0])
 	}
 }

@@ -9,11 +9,10 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/kube/objectdiff"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
-
-var lookupError = regexp.MustCompile(`\blookup ([\w.-]+)`)
 
 // implicated returns the changed files that are lost, or that the errors point at.
 func (d *draft) implicated(b baseline) (files []setup.Versions) {
@@ -57,7 +56,7 @@ func (d *draft) unexplained(b baseline) []setup.Versions {
 	}
 	return slices.DeleteFunc(slices.Clone(b.exact), func(v setup.Versions) bool {
 		unread := v.Now.Name != p.Manifest && p.Running() && v.Now.Changed.After(p.Since.Add(time.Second))
-		unrelatedHosts := v.Now.Name == setup.HostsFile && !lookupError.MatchString(d.evidence(p))
+		unrelatedHosts := v.Now.Name == setup.HostsFile && logscan.UnresolvedName(d.evidence(p)) == ""
 		return setup.IsNetworkConfig(v.Now) || setup.IsResolvConf(v.Now) || unread || unrelatedHosts
 	})
 }
@@ -121,7 +120,7 @@ func namesDifference(evidence, a, b string) bool {
 // revertNamedLines undoes only the groups of changed lines in a hosts file that the evidence points at.
 func revertNamedLines(v setup.Versions, evidence string) []byte {
 	var out, good, now string
-	unresolved := lookupError.FindStringSubmatch(evidence)
+	unresolved := logscan.UnresolvedName(evidence)
 	lines := func(i setup.Item) []string { return slices.Collect(strings.Lines(string(i.Data))) }
 	for _, l := range append(objectdiff.Align(lines(v.Good), lines(v.Now)), objectdiff.Line{}) {
 		switch l.Kind {
@@ -130,7 +129,7 @@ func revertNamedLines(v setup.Versions, evidence string) []byte {
 		case objectdiff.Created:
 			now += l.Text
 		default:
-			if namesDifference(evidence, good, now) || unresolved != nil && slices.Contains(strings.Fields(good), unresolved[1]) {
+			if namesDifference(evidence, good, now) || slices.Contains(strings.Fields(good), unresolved) {
 				now = good
 			}
 			out, good, now = out+now+l.Text, "", ""

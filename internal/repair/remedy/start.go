@@ -30,9 +30,7 @@ func (d *draft) correctStart(all []baseline) bool {
 	}
 	d.startNothing(d.Trouble.UnsafeStart)
 	if i >= 0 && !d.Trouble.OtherData {
-		if advice := d.locate(all[i].program, d.Trouble.UnsafeStart.String()); !advice.IsZero() {
-			d.Manual = append(d.Manual, advice)
-		}
+		d.advise(d.locate(all[i].program, d.Trouble.UnsafeStart.String()))
 	}
 	return false
 }

@@ -20,6 +20,8 @@ const HostsFile = "/etc/hosts"
 // AdminKubeconfig is the kubeconfig that kubeadm writes for administrators.
 const AdminKubeconfig = "/etc/kubernetes/admin.conf"
 
+const keepalivedConfig = "/etc/keepalived/keepalived.conf"
+
 // maxFiles limits how many files are read for one program.
 const maxFiles = 100
 
@@ -51,7 +53,7 @@ func (h Host) definitions(p cluster.Program) (names []string) {
 		"crio":          {"/etc/crio/crio.conf", "/etc/crio/crio.conf.d/*"},
 		"docker":        {"/etc/docker/daemon.json"},
 		"haproxy":       {"/etc/haproxy/haproxy.cfg"},
-		"keepalived":    {"/etc/keepalived/keepalived.conf"},
+		"keepalived":    {keepalivedConfig},
 		"k3s":           {"/etc/rancher/k3s/config.yaml", "/etc/rancher/k3s/config.yaml.d/*", "/etc/rancher/k3s/registries.yaml", HostsFile},
 		"kubelet":       {HostsFile, "/etc/cni/net.d/*.conf*"},
 		cluster.Kubectl: {AdminKubeconfig, HostsFile},

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
+	"github.com/salvor-project/salvor/internal/host/unitfile"
 )
 
 // Programs lists the programs that the configuration puts on the host, in the order of their links.
@@ -46,7 +48,7 @@ func (h Host) Programs(runtime string) (all []cluster.Program) {
 		for _, name := range []string{"haproxy", "keepalived", "kube-vip"} {
 			if manifest := h.manifestOf(name, record); manifest != "" {
 				add(name, cluster.LinkEndpoint, "", manifest)
-			} else if len(h.Glob("/etc/systemd/system/*.wants/"+name+".service")) > 0 {
+			} else if h.servesEndpoint(name, record) {
 				add(name, cluster.LinkEndpoint, name, "")
 			}
 		}
@@ -54,6 +56,24 @@ func (h Host) Programs(runtime string) (all []cluster.Program) {
 	order := cluster.Links()
 	slices.SortStableFunc(all, func(a, b cluster.Program) int { return slices.Index(order, a.Link) - slices.Index(order, b.Link) })
 	return all
+}
+
+// servesEndpoint reports whether a service is part of the endpoint on this host. Debian enables keepalived
+// before it is configured, and an operator may have started it without enabling it, or replaced it.
+func (h Host) servesEndpoint(service string, r Record) bool {
+	enabled := len(h.Glob("/etc/systemd/system/*.wants/"+service+".service")) > 0
+	if service != "keepalived" {
+		return enabled
+	}
+	config := h.File(keepalivedConfig)
+	endpoint, err := url.Parse(h.Config.Kubernetes.LoadBalancer)
+	hasAddress := err == nil && slices.ContainsFunc(strings.Fields(string(config.Data)), func(word string) bool {
+		address, _, _ := strings.Cut(word, "/")
+		return address != "" && address == endpoint.Hostname()
+	})
+	runs, hasRun := !h.File("/run/keepalived.pid").Absent, len(r.Programs[service]) > 0
+	mayHaveRun := len(r.Programs) == 0 && h.manifestOf("kube-vip", r) == "" && len(unitfile.Files(h.Root, "keepalived.service")) > 0
+	return hasRun || enabled && !config.Lost() || hasAddress && (runs || mayHaveRun)
 }
 
 // manifestOf returns the manifest of a static pod that salvor.yaml does not list, or "". The file need not

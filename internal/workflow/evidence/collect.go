@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 const (
@@ -107,7 +108,7 @@ func (c *Collection) SaveJournals(ctx context.Context) error {
 	defer stop()
 	slots := make(chan struct{}, maxWorkerJournals)
 	err := cmp.Or(wait.Parallel(c.responded, func(h *rpc.Host) error {
-		lines := local.JournalLines
+		lines := node.JournalLines
 		if !c.cfg.IsControlPlane(h.Name) {
 			lines = min(lines, workerJournalLines/len(c.responded))
 			slots <- struct{}{}

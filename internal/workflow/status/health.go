@@ -27,7 +27,7 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	case d.Scenario != diagnose.Healthy:
 		h.Check = Check{Problem, d.Summary, nextDiagnose}
 		// A command that chooses a source or an address needs the reasons in the full diagnosis.
-		if d.Next == "salvor recover" || d.Next == "salvor case resume" {
+		if d.Step.Salvor.Is(diagnose.VerbRecover, diagnose.VerbResume) {
 			h.Next = d.Next
 		}
 	case critical >= 0:
@@ -52,7 +52,7 @@ func checkManagedNodes(f cluster.Facts) Check {
 	h, _ := f.Host(cluster.ManagedHost)
 	nodes := h.Node.Objects.Value.Nodes
 	if nodes.OK && !slices.ContainsFunc(nodes.Value, func(n cluster.NodeState) bool { return n.Ready }) {
-		return Check{Problem, i18n.Textf("no node is ready: check the provider's node groups"), diagnose.NextNodes}
+		return Check{Problem, i18n.Textf("no node is ready: check the provider's node groups"), diagnose.Command{Verb: diagnose.VerbNodes}.String()}
 	}
 	return Check{State: OK}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -33,7 +34,7 @@ func (b bench) startCluster(ctx context.Context, dir string, nodes int) error {
 	if err != nil {
 		return err
 	}
-	cfg, files, port := f.Config, evidence(local.JournalLines), 0
+	cfg, files, port := f.Config, evidence(node.JournalLines), 0
 	cfg.Hosts = nil
 	var known []byte
 	for i, h := range f.Hosts {
@@ -72,7 +73,7 @@ func methods(f cluster.Facts, i int, files []local.EvidenceFile) transport.Metho
 			err := json.Unmarshal(raw, &q)
 			journals := slices.Clone(files[:2])
 			for j, f := range journals {
-				journals[j].Data = f.Data[:len(f.Data)*q.Lines/local.JournalLines]
+				journals[j].Data = f.Data[:len(f.Data)*q.Lines/node.JournalLines]
 			}
 			return journals, err
 		},

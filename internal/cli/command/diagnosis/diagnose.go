@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -132,10 +131,8 @@ func (opts diagnoseOptions) validate(sess *session.Session) error {
 // showDiagnosis writes a diagnosis in every requested format, and returns the error that selects
 // the exit code.
 func showDiagnosis(sess *session.Session, observation workflow.Observation, opts diagnoseOptions) error {
-	observation.Diagnosis = sess.RepeatFlagsIn(observation.Diagnosis)
-	if d := &observation.Diagnosis; d.Next == diagnose.NextNodes {
-		d.Next = strings.Join(append([]string{d.Next}, opts.observe.Managed.Args()...), " ")
-	}
+	listsNodes := func(c diagnose.Command) bool { return c.Verb == diagnose.VerbNodes }
+	observation.Diagnosis = sess.RepeatFlagsIn(observation.Diagnosis).WithFlags(opts.observe.Managed.Args(), listsNodes)
 	if opts.metricsFile != "" {
 		if err := durable.WriteFile(opts.metricsFile, []byte(metrics.Diagnosis(observation.Diagnosis).Text()), 0o644); err != nil {
 			return i18n.Errorf("write metrics: %w", err)

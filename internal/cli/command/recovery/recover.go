@@ -10,16 +10,12 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
-	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
-	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/certificates"
 )
 
 // RecoverCommand returns `salvor recover`.
@@ -32,7 +28,8 @@ func RecoverCommand(sess *session.Session) *cobra.Command {
 		Short:       "Diagnose the cluster, repair it after approval, and verify the result",
 		Annotations: session.Needs(cluster.FeatureHosts),
 		Long: `Diagnose the cluster, show a recovery plan, and run it after you approve. Then
-verify the result and write a report.
+verify the result and write a report. If a repair uncovers another cause, the plan for
+that one follows.
 
 Nothing is deleted: replaced data is moved aside, and "salvor case rollback" restores it.
 You can interrupt the recovery at any time and continue with "salvor case resume". Once
@@ -66,24 +63,39 @@ until you resume them. See "salvor workloads quarantine --help".`,
 	return c
 }
 
-// recoverCluster runs a recovery on the cluster that the flags select.
+// recoverCluster runs a recovery on the cluster that the flags select. If a repair uncovers another cause,
+// it goes on with the plan for that one.
 func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Observe, approval caserun.Approval, r workflow.Recovery) error {
 	cfg, err := observe.Load(ctx, sess, flags.ForRepair)
 	if err != nil {
 		return err
 	}
-	fleet, err := sess.Workflow().Fleet(cfg)
-	if err != nil {
-		return err
-	}
 	var kept string
-	r.Name = workflow.NewCase(fleet)
-	r.Prepare = func(context.Context) error {
-		kept = observe.KeepWithCase(sess, r.Name, fleet.Config)
-		return sess.SaveMoves(cfg.Moves)
+	var last *attempt
+	for {
+		fleet, fleetErr := sess.Workflow().Fleet(cfg)
+		if fleetErr != nil {
+			return fleetErr
+		}
+		r.Name = workflow.NewCase(fleet)
+		r.Prepare = func(context.Context) error {
+			kept = observe.KeepWithCase(sess, r.Name, fleet.Config)
+			return sess.SaveMoves(cfg.Moves)
+		}
+		a := newAttempt(sess, approval, r)
+		a.run(ctx, fleet)
+		goesOn := a.mayHaveUncoveredCause(ctx)
+		if goesOn {
+			a.showSetback()
+		} else {
+			err = a.finish(ctx, fleet, last)
+		}
+		_ = fleet.Close() // the hosts must not stay locked during a prompt
+		if !goesOn {
+			break
+		}
+		last, r.Tried = a, append(r.Tried, a.problem)
 	}
-	err = RecoverWith(ctx, sess, fleet, approval, r)
-	_ = fleet.Close() // the hosts must not stay locked during a prompt
 	observe.OfferSave(ctx, sess, exit.Code(err) == exit.OK && !approval.Preapproved(), kept)
 	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
 		return cmp.Or(sess.SaveMoves(cfg.Moves), err)
@@ -91,61 +103,9 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 	return err
 }
 
-// RecoverWith runs a recovery on a fleet and prints it. The demo calls it too.
+// RecoverWith runs one recovery on a fleet and prints it, for the demo.
 func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval, r workflow.Recovery) error {
-	r.Approve, r.Progress = caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval), sess.UI.ShowProgress
-	// The diagnosis is printed once it is known whether a plan follows it.
-	var pending *workflow.Observation
-	show := func(write diagnosisWriter) error {
-		seen := pending
-		if pending = nil; seen == nil || sess.UI.Format != "text" {
-			return nil
-		}
-		return write(sess.UI.Out, sess.RepeatFlagsIn(seen.Diagnosis), seen.Facts, sess.UI.Style())
-	}
-	r.Diagnosed = func(seen workflow.Observation) error { pending = &seen; return nil }
-	approve := r.Approve
-	r.Approve = func(ctx context.Context, p plan.Plan) (string, error) {
-		write := report.Situation
-		if p.Source.ID != "" && !p.Source.Chosen { // the operator must see what Salvor recommends instead
-			write = report.Diagnosis
-		}
-		if err := show(write); err != nil {
-			return "", err
-		}
-		return approve(ctx, p)
-	}
-	result, err := sess.Workflow().Recover(ctx, fleet, r)
-	var refused *workflow.NoPlanError
-	if !errors.As(err, &refused) {
-		return errors.Join(show(report.Diagnosis), caserun.ShowResult(sess.UI, result), err)
-	}
-	canAsk := sess.UI.Interactive() && sess.UI.Format == "text"
-	if renewsInstead(err, refused.Diagnosis, r.Source, approval, canAsk) {
-		renewal, renewErr := certscmd.Renew(ctx, sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, r.Approve)
-		if renewal.CaseDir.Dir != "" { // the renewal has started to run
-			return renewErr
-		}
-		if !errors.Is(renewErr, certificates.ErrNoneDue) { // that would exit with 0, although nothing is repaired
-			sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis))
-			return errors.Join(renewErr, show(report.Diagnosis))
-		}
-	}
-	sess.UI.JSON("Diagnosis", sess.RepeatFlagsIn(refused.Diagnosis)) // without a plan, the diagnosis is the result
-	err = explainNoPlan(sess, err, r.Source)
-	return errors.Join(err, show(diagnosisAbove(err)))
-}
-
-// renewsInstead reports whether a recovery that was refused because of expired certificates continues
-// with their renewal.
-func renewsInstead(refusal error, d diagnose.Diagnosis, source cluster.Source, approval caserun.Approval, canAsk bool) bool {
-	if d.Scenario != diagnose.CertsExpired || !errors.Is(refusal, plan.ErrRefused) {
-		return false
-	}
-	if !approval.Preapproved() {
-		return canAsk
-	}
-	// A script takes exit code 0 to mean that the cluster is recovered, from the source that it named.
-	// A renewal restores no data and changes no address.
-	return source == cluster.Source{} && d.Level.Data == diagnose.D0 && len(d.Moves) == 0
+	a := newAttempt(sess, approval, r)
+	a.run(ctx, fleet)
+	return a.finish(ctx, fleet, nil)
 }

@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -43,14 +44,7 @@ func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, dire
 			lines = append(lines, advice.Text)
 		}
 	}
-	switch kind := d.NextKind(); {
-	case kind == diagnose.NextSpecific || kind == diagnose.NextOther: // a plain command would be refused again
-		lines = append(lines, i18n.Textf("next, run `%s`", sess.RepeatFlagsIn(d).Next))
-	case d.Cause != nil:
-		lines = append(lines, i18n.Textf("run `salvor explain %s` for details, or `salvor diagnose` to check again", d.Cause.Code))
-	default:
-		lines = append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
-	}
+	lines = append(lines, stepHints(sess.RepeatFlagsIn(d), lines)...)
 	err = plan.WithSummary(err, d)
 	hint := i18n.Join(append(lines, savedIn), "\n")
 	if o := sess.UI.Style(); !o.Verbose && !sess.UI.IsJSON() {
@@ -58,6 +52,25 @@ func explainRefusal(sess *session.Session, err error, d diagnose.Diagnosis, dire
 		hint = i18n.Verbatim(report.Abridge(hint, d, o))
 	}
 	return i18n.WithHint(err, "%s", hint)
+}
+
+// stepHints returns the next step after a refusal, without the advice that has been given.
+func stepHints(d diagnose.Diagnosis, given []i18n.Text) (lines []i18n.Text) {
+	step := d.Step
+	if !step.Supply.IsZero() && !slices.Contains(i18n.Strings(given), step.Supply.String()) {
+		lines = append(lines, step.Supply)
+	}
+	switch {
+	case len(step.Hosts) > 0:
+		return append(lines, i18n.Textf("next, run `%s` on %s, and then `%s`", step.Shell, strings.Join(step.Hosts, ", "), step.Then.String()))
+	case step.Shell != "":
+		return append(lines, i18n.Textf("next, run `%s`, and then `%s`", step.Shell, step.Then.String()))
+	case d.Next != "" && !step.Salvor.IsPlain(): // a plain command would be refused again
+		return append(lines, i18n.Textf("next, run `%s`", d.Next))
+	case d.Cause != nil:
+		return append(lines, i18n.Textf("run `salvor explain %s` for details, or `salvor diagnose` to check again", d.Cause.Code))
+	}
+	return append(lines, i18n.Textf("next, run `%s`", "salvor diagnose"))
 }
 
 // abridgedError is an error with a shorter message, which is already translated.

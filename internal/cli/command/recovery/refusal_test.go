@@ -25,8 +25,8 @@ import (
 // each language.
 func TestRefusalSuggestsNextStep(t *testing.T) {
 	for lang, want := range map[string][]string{
-		"en": {"salvor refuses to act", "not currently valid", "→ Check the clock, then renew", "`salvor cluster certs renew`", "/c/x"},
-		"zh": {"Salvor 拒绝执行", "证书", "→ 先核对时钟", "`salvor cluster certs renew`", "诊断结果保存在 /c/x"},
+		"en": {"refusing to act", "not currently valid", "→ Check the clock, then renew", "`salvor cluster certs renew`", "/c/x"},
+		"zh": {"拒绝执行", "证书", "→ 先核对时钟", "`salvor cluster certs renew`", "诊断结果保存在 /c/x"},
 	} {
 		w := stories.Named("certs-expired").World
 		d := diagnose.Diagnose(w.Facts)
@@ -46,9 +46,11 @@ func TestRefusalSuggestsNextStep(t *testing.T) {
 }
 
 func TestRefusalDoesNotSuggestRefusedCommand(t *testing.T) {
-	for _, next := range []string{"salvor case plan", "salvor recover"} {
+	for _, verb := range []diagnose.Verb{diagnose.VerbPlan, diagnose.VerbRecover} {
+		d := diagnose.Diagnosis{}.WithStep(diagnose.Step{Kind: diagnose.StepPlan, Salvor: diagnose.Command{Verb: verb}})
+		next := d.Next
 		var advice interface{ Hint() i18n.Text }
-		err := explainRefusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, diagnose.Diagnosis{Next: next}, casefile.Directory{})
+		err := explainRefusal(&session.Session{UI: &console.UI{Format: "json"}}, plan.ErrRefused, d, casefile.Directory{})
 		if !errors.As(err, &advice) || strings.Contains(advice.Hint().String(), next) || !strings.Contains(advice.Hint().String(), "salvor diagnose") {
 			t.Errorf("with Next = %q: got %#v, want a hint to run salvor diagnose instead", next, err)
 		}
@@ -113,7 +115,7 @@ func TestEveryRefusalFitsOneScreen(t *testing.T) {
 				t.Errorf("%s: got %d rows, want at most 30:\n%s", name, rows, text)
 			}
 			needed := []string{"--verbose", d.Next, report.Abridge(d.Summary, d, ui.Style())}
-			if d.NextKind() == diagnose.NextPlain {
+			if d.Step.Salvor.IsPlain() {
 				needed[1] = "salvor diagnose"
 			}
 			for _, a := range d.Allowed {

@@ -32,6 +32,12 @@ type Link struct {
 	Program string `json:"program,omitempty"`
 	// Why describes the failure, with the program's own error if there is one.
 	Why i18n.Text `json:"why,omitzero"`
+	// Refused is true if the kubelet keeps failing to start the program, so another start would not help.
+	Refused bool `json:"refused,omitempty"`
+	// InAPI is true if objects in the API are at fault, and nothing on the host is.
+	InAPI bool `json:"inAPI,omitempty"`
+	// Obstacle is what stands between the host and the endpoint, if that was observed.
+	Obstacle Obstacle `json:"obstacle,omitzero"`
 }
 
 // Node has the links of one host, in order. It omits those that the host does not have.

@@ -70,10 +70,12 @@ func (h host) broken(p cluster.Program, symptom i18n.Text) Link {
 	case p.Name == "":
 	case !p.Problem.IsZero():
 		l.Why = i18n.Textf("%s: %s", p.Name, p.Problem)
+	case p.Refused:
+		l.Why, l.Refused = i18n.Textf("the kubelet does not start %s: %s", p.Name, lastError(p)), true
 	case p.Fatal:
 		l.Why = i18n.Textf("%s exits: %s", p.Name, lastError(p))
 	case !p.Running() && p.Manifest != "" && len(kubelet.Errors) > 0:
-		l.Why = i18n.Textf("the kubelet does not start %s: %s", p.Name, lastError(kubelet))
+		l.Why = i18n.Textf("%s is not running; the kubelet's last error: %s", p.Name, lastError(kubelet))
 	case !p.Running():
 		l.Why = i18n.Textf("%s is not running", p.Name)
 	case len(p.Errors) > 0:
@@ -88,22 +90,27 @@ func lastError(p cluster.Program) string { return strings.TrimSuffix(p.Errors[0]
 func (h host) runtime() Link {
 	answers := h.Node.Kubernetes.Value.Runtime.Value.Answers
 	switch {
-	case !answers.OK:
-		return Link{State: Unknown}
-	case !answers.Value:
+	case RuntimeIsDown(h.HostFacts):
 		return h.broken(h.program(cluster.LinkRuntime), answers.Explain())
+	case !answers.Value:
+		return Link{State: Unknown}
 	}
 	return Link{State: Working}
 }
 
 func (h host) kubelet() Link {
 	p := h.program(cluster.LinkKubelet)
-	startedOtherwise := !p.Running() && h.Node.Kubernetes.Value.Kubelet.Value.Answers.Value
-	if down := !p.Running() || p.Fatal && h.uptime(p) < CrashTime; down && !startedOtherwise {
+	if KubeletIsDown(h.HostFacts) || p.Running() && !p.Problem.IsZero() {
 		return h.broken(p, i18n.Text{})
+	}
+	if isStarting(h.Node.Kubernetes.Value.Kubelet.Value) && !p.Running() {
+		return Link{State: Unknown}
 	}
 	if name := h.Node.AddressUse.Value.NodeName; name != "" {
 		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is now named %s, but the kubelet's certificate is for the node %s", h.Reached.Value.Hostname, name)}
+	}
+	if name := DeletedNode(h.HostFacts); name != "" && h.endpoint().State == Working {
+		return Link{State: Broken, Program: p.Name, InAPI: true, Why: i18n.Textf("the Node %s does not exist, and a running kubelet does not register it again", name)}
 	}
 	for _, n := range h.Node.Objects.Value.Nodes.Value {
 		switch {
@@ -157,50 +164,47 @@ func (h host) apiServer() Link {
 }
 
 func (h host) endpoint() Link {
-	switch c := h.Node.Client; {
-	case !c.OK:
+	c, obstacle := h.Node.Client, h.endpointObstacle()
+	l := Link{State: Broken, Program: cluster.Kubectl, Obstacle: obstacle}
+	switch {
+	case c.OK && c.Value.Error == "":
+		return Link{State: Working}
+	case !obstacle.Why.IsZero():
+		l.Why = i18n.Textf("the endpoint cannot be reached: %s", obstacle.Why)
+	case c.OK:
+		l.Why, l.InAPI = i18n.Textf("requests to %s fail: %s", c.Value.URL, c.Value.Error), c.Value.Unbound || len(c.Value.Webhooks) > 0
+	default:
 		return Link{State: Unknown, Why: c.Explain()}
-	case c.Value.Error != "":
-		return Link{State: Broken, Program: cluster.Kubectl, Why: i18n.Textf("requests to %s fail: %s", c.Value.URL, c.Value.Error)}
 	}
-	return Link{State: Working}
+	return l
 }
 
 func (h host) controllers() Link {
-	programs := map[string]cluster.Program{}
+	objects := h.Node.Objects.Value
+	if lost := objects.LostBindings.Value; len(lost) > 0 {
+		var names []string
+		for _, b := range lost {
+			names = append(names, b.Name)
+		}
+		return Link{State: Broken, Program: cluster.Kubectl, InAPI: true, Why: i18n.Textf("ClusterRoleBindings that the cluster needs do not exist: %s", strings.Join(names, ", "))}
+	}
 	for _, p := range h.Node.Setup.Value.Programs {
-		if programs[p.Name] = p; p.Link == cluster.LinkControllers && (!p.Running() || !p.Problem.IsZero()) {
+		if p.Link == cluster.LinkControllers && (ControllerIsDown(h.HostFacts, p.Name) || !p.Problem.IsZero()) {
 			return h.broken(p, i18n.Text{})
 		}
 	}
-	objects := h.Node.Objects.Value
 	if !objects.Leases.OK {
 		return Link{State: Unknown, Why: objects.Leases.Explain()}
 	}
 	link := Link{State: Working}
 	for _, l := range objects.Leases.Value {
-		elects := !slices.Contains(h.Node.Kubernetes.Value.Running.Value[l.Name].Command, "--leader-elect=false")
-		age, why := LeaseAge(objects, l, h.all), i18n.Textf("%s does not renew its lease", l.Name)
-		hadTime := min(h.uptime(programs[l.Name]), h.uptime(h.program(cluster.LinkAPIServer))) > TakeoverTime
-		switch {
-		case !elects || l.Renewed.IsZero() || age <= TakeoverTime:
-		case age > AbandonedLeaseAge || hadTime:
-			return h.broken(programs[l.Name], why)
-		default:
+		why := i18n.Textf("%s does not renew its lease", l.Name)
+		switch LeaseState(h.HostFacts, l, h.all) {
+		case Broken:
+			return h.broken(programNamed(h.HostFacts, l.Name), why)
+		case Unknown:
 			link = Link{State: Unknown, Why: why}
 		}
 	}
 	return link
-}
-
-// LeaseAge returns the age of a lease in seen. Clocks may differ, so it prefers what the holder's own host saw.
-func LeaseAge(seen cluster.APIObjects, l cluster.LeaseState, all []cluster.HostFacts) time.Duration {
-	for _, h := range all {
-		own := h.Node.Objects.Value
-		i := slices.IndexFunc(own.Leases.Value, func(o cluster.LeaseState) bool { return o.Name == l.Name && o.Holder == l.Holder })
-		if i >= 0 && strings.HasPrefix(l.Holder, h.Reached.Value.Hostname+"_") {
-			return own.LeasesAt.Sub(own.Leases.Value[i].Renewed)
-		}
-	}
-	return seen.LeasesAt.Sub(l.Renewed)
 }

@@ -60,7 +60,7 @@ func apiServerRules() []rule {
 // MemberStopped covers only a member with intact files, so the other reasons for a
 // member to be down are listed too.
 func etcdCauses() []Code {
-	return append(startCauses(), DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
+	return append(startCauses(), PortUnreachable, DataDirLost, DataDirForeign, QuorumLost, QuorumGone, MemberStopped, MemberStuck, MemberIsolated, NoQuorumThoughLive,
 		CertExpired, CertNotYetValid, APIEtcdClientExpired, AuthLockout, CorruptAlarm, Defragmenting)
 }
 

@@ -22,7 +22,7 @@ func balancerRules() []rule {
 	return []rule{
 		{
 			code: BalancerDown, severity: Critical, needs: []Need{NeedAPIServers, NeedOutside},
-			causes: []Code{AddressOnTwoHosts},
+			causes: []Code{AddressOnTwoHosts, PortUnreachable},
 			find:   findBalancerDown, params: []string{"from", "layer", "why", "ready"},
 			title:      "Load balancer does not reach any API server",
 			finding:    "No API server is reachable through {subject} (from {from}; {layer}: {why}), but {ready} {is|are} ready when queried directly. Only the network path to them is broken.",

@@ -29,7 +29,7 @@ func caRules() []rule {
 			references: []string{"kubernetes/kubernetes#72026"},
 		},
 		{
-			code: EtcdCADiffers, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
+			code: EtcdCADiffers, link: cluster.LinkEtcd, severity: Critical, needs: []Need{NeedIdentity, NeedCertificates},
 			find: findEtcdCADiffers, params: []string{"file", "groups"},
 			title:    "etcd members trust different CAs",
 			finding:  "The etcd CA {file} is not the same everywhere: {groups}. The members reject each other.",

@@ -74,31 +74,12 @@ func diskRules() []rule {
 	}
 }
 
-// spaceNeeded is what etcd needs to start: one preallocated WAL segment.
-const spaceNeeded = 64 << 20
-
-// inodesNeeded is the number of files that etcd must be able to create.
-const inodesNeeded = 16
-
-func isTooFullToStart(s cluster.Space) bool {
-	return s.FreeBytes < spaceNeeded || s.TotalInodes > 0 && s.FreeInodes < inodesNeeded
-}
-
-// minFreeBytes is the free space below which a file system counts as exhausted.
-const minFreeBytes = 10 << 20
-
-// isExhausted reports whether nothing more can be written. A serving etcd then continues only until
-// its preallocated WAL segment is full.
-func isExhausted(s cluster.Space) bool {
-	return s.FreeBytes < minFreeBytes || s.TotalInodes > 0 && s.FreeInodes < inodesNeeded
-}
-
 // isTooFullFor reports whether a file system is too full for a member to keep serving, or to start.
 func isTooFullFor(m view.Member, s cluster.Space) bool {
 	if m.State == cluster.StateServing {
-		return isExhausted(s)
+		return s.Exhausted()
 	}
-	return isTooFullToStart(s)
+	return s.TooFullToStart()
 }
 
 // memberFileSystems returns the file systems of a member's data dir and WAL dir.
@@ -141,7 +122,7 @@ func findReadOnlyDisks(v view.Cluster) []occurrence {
 
 // DiskBlocksStart reports whether a full or read-only disk prevents a member from starting.
 func DiskBlocksStart(m view.Member) bool {
-	return slices.ContainsFunc(memberFileSystems(m), func(s cluster.Space) bool { return s.ReadOnly || isTooFullToStart(s) })
+	return slices.ContainsFunc(memberFileSystems(m), func(s cluster.Space) bool { return s.ReadOnly || s.TooFullToStart() })
 }
 
 // findNodeFull finds full file systems that the kubelet, the container runtime or logs are on. They
@@ -154,7 +135,7 @@ func findNodeFull(v view.Cluster) []occurrence {
 			if !f.OK || s.Role == "snapshots" || s.Role == "etcd-data" || s.Role == "etcd-wal" || s.Role == "kubernetes" {
 				continue
 			}
-			if isExhausted(s.Space) {
+			if s.Exhausted() {
 				out = append(out, occurrenceOf(h.Name, []any{s.Path, s.FreeBytes, s.FreeInodes},
 					i18n.Textf("%s (%s): %d {byte|bytes} and %d {inode|inodes} free", s.Path, s.Role, s.FreeBytes, s.FreeInodes)))
 				break

@@ -78,7 +78,7 @@ func startSetupRules() []rule {
 			extraEvidence: lastExitEvidence("etcd"), rate: rateByLogAge,
 			title:    "etcd refuses to start with v2 data",
 			finding:  "{subject}: this etcd no longer has the v2 API, and the data dir contains v2 keys: {line}.",
-			repair:   "Start etcd 3.5 again on the same files, check whether anything still needs the v2 keys, delete them, then upgrade.",
+			repair:   "`salvor restore survivor:MEMBER` rebuilds the data dirs with all v3 data and without the v2 keys. If anything still needs those, first start etcd 3.5 on the same files and copy them. Deleting them is not enough until etcd has written a new raft snapshot.",
 			wrong:    "Emptying the data dir, or restoring an older backup: the current objects are lost.",
 			messages: []string{"detected disallowed custom content in v2store"},
 		},

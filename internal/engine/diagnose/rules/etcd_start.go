@@ -87,8 +87,7 @@ func findStartupErrors(causes ...cluster.Cause) func(view.Cluster) []occurrence 
 // mayBeFixed reports whether a stopped member's setup has changed since it logged a fault of
 // that setup. Only another start can tell whether the fault is still there.
 func mayBeFixed(m view.Member, s cluster.LogMatch) bool {
-	ofSetup := []cluster.Cause{cluster.CausePermission, cluster.CauseTLSFile, cluster.CauseBadFlag, cluster.CauseDowngrade, cluster.CauseOldStore, cluster.CausePortInUse}
-	return m.State == cluster.StateStopped && slices.Contains(ofSetup, s.Cause) && !s.Last.IsZero() && setupChangedSince(m, s.Last)
+	return m.State == cluster.StateStopped && s.Cause.InSetup() && !s.Last.IsZero() && setupChangedSince(m, s.Last)
 }
 
 // setupChangedSince reports whether a file that a member's start depends on is newer than a log line.

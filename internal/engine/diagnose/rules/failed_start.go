@@ -32,7 +32,7 @@ func failedStartRules() []rule {
 			extraEvidence: lastExitEvidence("etcd"), transient: true,
 			title:   "etcd has just failed to start",
 			finding: "{subject} has just failed to start, with this error: {line}.",
-			repair:  "Fix what the error names, and start the member. `salvor recover` starts it once its files or its unit have changed, or two minutes after the failure.",
+			repair:  "If the error is about its WAL, snapshots or db, rebuild the data dir with the command that the diagnosis prints. Otherwise fix what the error names. `salvor recover` starts the member once its files or its unit have changed, or two minutes after the failure.",
 			wrong:   "Deleting its data dir, in which no damage was found.",
 		},
 	}
@@ -83,4 +83,11 @@ func QuoteLastError(v view.Cluster, m view.Member) []i18n.Text {
 		return nil
 	}
 	return []i18n.Text{i18n.Textf("The last error of %s was: %s.", m.Config.Name, messageOf(e.Line))}
+}
+
+// RejectsData reports whether a finding means that etcd exits on the content of a data dir in which Salvor
+// has found no damage. A data dir that is built from that one does not have the same defect.
+func RejectsData(v view.Cluster, f Finding) bool {
+	e, _ := lastError(v, v.Member(f.Subject))
+	return f.Code == EtcdOldStore || f.Code == StartFailed && len(f.CausedBy) == 0 && e.InData
 }

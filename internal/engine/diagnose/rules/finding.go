@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
@@ -38,6 +39,8 @@ type Finding struct {
 	// Code identifies the kind of failure. Codes never change.
 	Code     Code     `json:"code"`
 	Severity Severity `json:"severity"`
+	// Link is the link of a node that it concerns. It is absent if an older version made the diagnosis.
+	Link cluster.LinkName `json:"link,omitempty"`
 	// Subject is the affected member, host or file.
 	Subject string `json:"subject"`
 	// Text describes the problem.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -117,7 +118,7 @@ func hazardKubelets(v view.Cluster, data restoreData) []occurrence {
 	var evidence []i18n.Text
 	for _, k := range kubeHosts(v) {
 		configured[nodeName(v, k.host)] = true
-		if serviceUp(k.facts.Kubelet.Value) && k.facts.Kubelet.OK {
+		if chain.ServiceRuns(k.facts.Kubelet.Value) && k.facts.Kubelet.OK {
 			running = append(running, k.host)
 			evidence = append(evidence, i18n.Textf("%s: the kubelet is running", k.host))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -56,7 +57,7 @@ func findImageMissing(v view.Cluster) []occurrence {
 	all := groupBySubject(out)
 	for _, k := range kubeHosts(v) {
 		lines, first := absentImages(k)
-		if len(lines) > 0 && (!k.facts.Kubelet.OK || !serviceDown(k.facts.Kubelet.Value)) {
+		if len(lines) > 0 && (!k.facts.Kubelet.OK || !chain.ServiceIsDown(k.facts.Kubelet.Value)) {
 			all = append(all, occurrenceOf(k.host, []any{"kubelet", first}, lines...))
 		}
 	}

@@ -53,7 +53,7 @@ func kubernetesCertificateRules() []rule {
 			messages: []string{"the server has asked for the client to provide credentials"},
 		},
 		{
-			code: KubeletCertExpired, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
+			code: KubeletCertExpired, link: cluster.LinkKubelet, severity: Critical, needs: []Need{NeedKubeCerts, NeedHost},
 			causes: []Code{ClockSkew, CAExpired},
 			find:   findKubeCerts(certExpired("kubelet-client")), params: []string{"file", "from", "to", "clock"},
 			title:    "Kubelet's client certificate has expired",

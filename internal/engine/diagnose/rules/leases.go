@@ -87,7 +87,7 @@ func findControllersDown(v view.Cluster) []occurrence {
 			if !f.Pod.OK || name != "kube-controller-manager" && name != "kube-scheduler" {
 				continue
 			}
-			if _, runs := k.facts.Running.Value[name]; !runs {
+			if h, _ := v.Facts.Host(k.host); chain.ControllerIsDown(h, name) {
 				out = append(out, occurrenceOf(k.host, []any{name}, i18n.Textf("%s exists, but no %s process is running", f.Path, name)))
 				break
 			}
@@ -130,7 +130,9 @@ func findUnrenewedLeases(v view.Cluster) []occurrence {
 			continue
 		}
 		newest := slices.MaxFunc(all, func(a, b leaseView) int { return a.Renewed.Compare(b.Renewed) })
-		if chain.LeaseAge(cluster.APIObjects{LeasesAt: newest.queriedAt}, newest.LeaseState, v.Facts.Hosts) > chain.AbandonedLeaseAge {
+		h, _ := v.Facts.Host(newest.host)
+		h.Node.Objects.Value.LeasesAt = newest.queriedAt
+		if chain.LeaseState(h, newest.LeaseState, v.Facts.Hosts) == chain.Broken {
 			out = append(out, occurrenceOf(c, []any{newest.Holder, newest.age().Round(time.Second)}, newest.evidence()))
 		}
 	}

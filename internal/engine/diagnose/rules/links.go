@@ -21,31 +21,32 @@ func linkRules() []rule {
 		{
 			code: LinkBroken, severity: Critical, needs: []Need{NeedSetup},
 			find: findBrokenLinks, params: []string{"why"},
-			transient: true, fallback: true,
-			title:    "Part of the control plane does not work",
-			finding:  "{subject}: {why}.",
-			repair:   "`salvor cluster changes` lists what has changed since the node last worked. `salvor recover` repairs it if the cause is clear.",
-			wrong:    "Restoring etcd, or reinstalling the node.",
-			messages: []string{"User \"kubernetes-admin\" cannot list resource", "Startup probe failed: HTTP probe failed with statuscode: 401"},
+			transient: true,
+			title:     "Part of the control plane does not work",
+			finding:   "{subject}: {why}.",
+			repair:    "`salvor cluster changes` lists what has changed since the node last worked. `salvor recover` repairs it if the cause is clear.",
+			wrong:     "Restoring etcd, or reinstalling the node.",
+			messages:  []string{"User \"kubernetes-admin\" cannot list resource", "Startup probe failed: HTTP probe failed with statuscode: 401"},
 		},
 		{
 			code: WorkersDown, severity: Critical, needs: []Need{NeedObjects},
 			find: findWorkersDown, params: []string{"names"},
-			transient: true, fallback: true,
-			title:   "No worker node is Ready",
-			finding: "All worker nodes are NotReady ({names}), so their workloads cannot run.",
-			repair:  "Add them to salvor.yaml or pass them with --host, so that `salvor diagnose` can name the cause.",
-			wrong:   "Deleting the Node objects.",
+			transient: true,
+			title:     "No worker node is Ready",
+			finding:   "All worker nodes are NotReady ({names}), so their workloads cannot run.",
+			repair:    "Add them to salvor.yaml or pass them with --host, so that `salvor diagnose` can name the cause.",
+			wrong:     "Deleting the Node objects.",
 		},
 	}
 }
 
-// findBrokenLinks leaves hosts and etcd to their own rules.
+// findBrokenLinks leaves hosts to their own rules, and etcd too unless the kubelet fails to start it.
 func findBrokenLinks(v view.Cluster) (out []occurrence) {
-	for _, n := range chain.Of(v.Facts) {
+	for _, n := range v.Chain {
 		l, broken := n.Broken()
-		if broken && l.Name != cluster.LinkHost && l.Name != cluster.LinkEtcd && v.Facts.Config.IsControlPlane(n.Host) {
-			out = append(out, occurrenceOf(n.Host, []any{l.Why}, l.Why))
+		hasOwnRules := l.Name == cluster.LinkHost || l.Name == cluster.LinkEtcd && !l.Refused
+		if broken && !hasOwnRules && (v.Facts.Config.IsControlPlane(n.Host) || l.Refused) {
+			out = append(out, occurrence{subject: n.Host, link: l.Name, args: []any{l.Why}, evidence: []i18n.Text{l.Why}})
 		}
 	}
 	return out
@@ -70,19 +71,54 @@ func findWorkersDown(v view.Cluster) []occurrence {
 	return nil
 }
 
-// isExplained reports whether a critical finding already covers the host of a subject.
-func isExplained(v view.Cluster, found []Finding, subject string) bool {
-	host := HostOf(v, subject)
+// isExplained reports whether an occurrence of one of linkRules adds nothing to a critical finding about
+// its host. A later link explains no earlier one, and a symptom does not explain the kubelet's refusal.
+func isExplained(v view.Cluster, found []Finding, code Code, s occurrence) bool {
+	if code != LinkBroken && code != WorkersDown {
+		return false
+	}
+	l := brokenLink(v, s.subject)
 	return slices.ContainsFunc(found, func(f Finding) bool {
-		other := HostOf(v, f.Subject)
-		return f.Severity == Critical && f.Confidence != Possible && (other == "" || host == "" || other == host)
+		saysLess := code == LinkBroken && (l.Name.Before(f.Link) || IsSymptom(f.Code) && (l.Refused || l.InAPI))
+		return f.Severity == Critical && f.Confidence != Possible && sharesHost(v, f.Subject, s.subject) && !saysLess
 	})
+}
+
+func brokenLink(v view.Cluster, host string) (l chain.Link) {
+	if i := slices.IndexFunc(v.Chain, func(n chain.Node) bool { return n.Host == host }); i >= 0 {
+		l, _ = v.Chain[i].Broken()
+	}
+	return l
+}
+
+// sharesHost reports whether two subjects are on one host, or either is the whole cluster.
+func sharesHost(v view.Cluster, a, b string) bool {
+	a, b = HostOf(v, a), HostOf(v, b)
+	return a == "" || b == "" || a == b
+}
+
+// withBrokenLinksAsCauses makes each LinkBroken finding the cause of the symptoms at and behind its link,
+// and moves it before them.
+func withBrokenLinksAsCauses(v view.Cluster, all []Finding) []Finding {
+	for at, cause := range slices.Clone(all) {
+		if cause.Code != LinkBroken {
+			continue
+		}
+		first := at
+		for i, f := range all[:at] {
+			if IsSymptom(f.Code) && f.Code != LinkBroken && !f.Link.Before(cause.Link) && sharesHost(v, f.Subject, cause.Subject) {
+				all[i].CausedBy, first = slices.Compact(append(f.CausedBy, LinkBroken)), min(first, i)
+			}
+		}
+		all = slices.Insert(slices.Delete(all, at, at+1), first, cause)
+	}
+	return all
 }
 
 // Unchecked explains why it is unknown whether clients and controllers can work. It returns nothing if
 // that is known.
-func Unchecked(f cluster.Facts) (hosts []string, why []i18n.Text) {
-	nodes := chain.Of(f)
+func Unchecked(v view.Cluster) (hosts []string, why []i18n.Text) {
+	nodes := v.Chain
 	for _, n := range nodes {
 		i := slices.IndexFunc(n.Links, func(l chain.Link) bool {
 			return l.State == chain.Unknown && !l.Why.IsZero() && !chain.AnyWorks(nodes, l.Name)

@@ -62,13 +62,13 @@ func startCauses() []Code {
 
 // noResponseCauses returns the findings that explain why etcd cannot start or respond.
 func noResponseCauses() []Code {
-	return slices.Concat([]Code{Defragmenting}, startCauses(), []Code{LeftDisabled, CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, DiskFull, DiskReadOnly, DiskIOError, KubeletDown,
+	return slices.Concat([]Code{Defragmenting, PortUnreachable}, startCauses(), []Code{LeftDisabled, CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, DiskFull, DiskReadOnly, DiskIOError, KubeletDown,
 		RuntimeDown, ManifestBroken, ManifestMissing, ManifestDuplicate, ManifestFiles, ImageMissing, KubeletCertExpired})
 }
 
 // partitionCauses returns the findings that explain why running members cannot reach each other.
 func partitionCauses() []Code {
-	return []Code{CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift, DiskSlow}
+	return []Code{PortUnreachable, CertExpired, CertNotYetValid, CertWrongName, EtcdCADiffers, CertNotIssuedByCA, ClockSkew, PeerURLDrift, DiskSlow}
 }
 
 func findStuckMembers(v view.Cluster) []occurrence {

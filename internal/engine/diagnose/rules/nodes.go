@@ -18,7 +18,7 @@ func nodeRules() []rule {
 	return []rule{
 		{
 			code: NodesDown, severity: Critical, needs: []Need{NeedObjects},
-			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, APICertExpired, BalancerDown, AddressOnTwoHosts, ClockSkew, RVRegressed, ClientsUnauthorized, APIOverloaded},
+			causes: []Code{PortUnreachable, KubeletCertExpired, KubeletDown, RuntimeDown, APICertExpired, BalancerDown, AddressOnTwoHosts, ClockSkew, RVRegressed, ClientsUnauthorized, APIOverloaded},
 			find:   findNodesDown, params: []string{"down", "all"},
 			transient:  true,
 			title:      "Most nodes became NotReady together",
@@ -30,7 +30,7 @@ func nodeRules() []rule {
 		},
 		{
 			code: NodesNotReady, severity: Warning, needs: []Need{NeedObjects},
-			causes: []Code{KubeletCertExpired, KubeletDown, RuntimeDown, KubeletRefuses, NodeDiskFull, HostUnreachable, HostGivenUp, ClockSkew, BalancerDown, APIOverloaded, NodePassword},
+			causes: []Code{PortUnreachable, KubeletCertExpired, KubeletDown, RuntimeDown, KubeletRefuses, NodeDiskFull, HostUnreachable, HostGivenUp, ClockSkew, BalancerDown, APIOverloaded, NodePassword},
 			find:   findNodesNotReady, params: []string{"node", "why"},
 			transient: true,
 			title:     "Node is NotReady",

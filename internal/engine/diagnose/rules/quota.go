@@ -26,8 +26,8 @@ func quotaRules() []rule {
 		{
 			code: NoSpaceAlarm, severity: Critical, needs: []Need{NeedAlarms, NeedHealth},
 			find: findAlarm("NOSPACE"), params: []string{"members"},
-			title:      "NOSPACE alarm: the db has reached its quota",
-			finding:    "etcd rejects writes because of a NOSPACE alarm on {members}. The db has reached its quota. No data is lost, and /readyz may still report ok.",
+			title:      "A NOSPACE alarm blocks writes",
+			finding:    "etcd rejects writes because of a NOSPACE alarm on {members}. No data is lost, and /readyz may still report ok.",
 			repair:     "`salvor recover` takes a snapshot, compacts, defragments one member at a time (the leader last), and disarms the alarm. Then raise the quota, or delete what fills it.",
 			wrong:      "Restoring an old snapshot because of a quota. Disarming first: the next write raises the alarm again.",
 			messages:   []string{"etcdserver: mvcc: database space exceeded", "{\"health\":\"false\",\"reason\":\"ALARM NOSPACE\"}", "unable to sync kubernetes service"},
@@ -221,4 +221,14 @@ func withSizes(v view.Cluster, s occurrence) occurrence {
 		}
 	}
 	return s
+}
+
+// QuotaPercent returns how much of its quota the fullest db takes. It reports false if no member has responded.
+func QuotaPercent(v view.Cluster) (percent int64, known bool) {
+	for _, m := range v.Members {
+		if size := m.Facts.Live.Value.DBSize; size > 0 && v.SameLineage(m) {
+			percent, known = max(percent, size*100/quotaOf(m)), true
+		}
+	}
+	return percent, known
 }

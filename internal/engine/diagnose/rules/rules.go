@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -15,6 +16,8 @@ import (
 type rule struct {
 	code     Code
 	severity Severity
+	// link is the link that the failure breaks. It defaults to that of the rule's group in the table.
+	link cluster.LinkName
 	// needs lists the facts that the rule requires.
 	needs []Need
 	// causes lists the codes that can explain this failure. They come earlier in the table.
@@ -34,8 +37,6 @@ type rule struct {
 	// transient is true for a failure that can come and go from minute to minute. A plan does not
 	// depend on it.
 	transient bool
-	// fallback is true for a failure that is reported only where no critical one has been found.
-	fallback bool
 	// embedded is true for a failure that only servers with embedded members can have.
 	embedded bool
 	// title names the failure, and finding describes one occurrence. It can use {subject} and the
@@ -53,6 +54,8 @@ type occurrence struct {
 	subject  string
 	args     []any
 	evidence []i18n.Text
+	// link is set by a detector of failures that can break several links.
+	link cluster.LinkName
 	// logs are the log messages among the evidence.
 	logs []logMatch
 	// confidence is set by a detector whose evidence settles it. The rule's rate is then not used.
@@ -72,17 +75,37 @@ func (s occurrence) rated(c Confidence) occurrence {
 // table returns the rule table. Causes come before their effects.
 func table() []rule {
 	return slices.Concat(
-		hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), resetRules(),
-		etcdCertificateRules(), kubernetesCertificateRules(), renewalRules(), serverFileRules(), caRules(), keyRules(),
-		serviceRules(), manifestRules(), staticPodRules(), imageRules(), nextStartRules(), serverDataRules(),
-		deletedFileRules(), dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
-		replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
-		quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
-		startIdentityRules(), startSetupRules(), serverJoinRules(), failedStartRules(), slowDiskRules(), memberRules(), quorumRules(),
-		managedRules(), apiServerRules(), apiRequestRules(), webhookRules(), clientRules(), apiHealthRules(), balancerRules(),
-		latencyRules(), leaseRules(), nodeRules(), linkRules(), objectRules(), deletedRules(),
-		backupRules(), backupGapRules(), hazardRules(),
+		of(cluster.LinkHost, hostRules(), clockRules(), diskRules(), loadRules(), addressRules(), networkRules(), resetRules()),
+		of(cluster.LinkEtcd, etcdCertificateRules()),
+		of(cluster.LinkAPIServer, kubernetesCertificateRules(), renewalRules()),
+		of(cluster.LinkEtcd, serverFileRules()),
+		of(cluster.LinkAPIServer, caRules(), keyRules()),
+		of(cluster.LinkKubelet, serviceRules(), manifestRules(), staticPodRules(), imageRules()),
+		of(cluster.LinkEtcd, nextStartRules(), serverDataRules(),
+			deletedFileRules(), dataDirRules(), walRules(), dbRules(), revertedRules(), unfitRules(),
+			replacedRules(), clusterIdentityRules(), historyRules(), membershipRules(), memberListRules(),
+			quotaRules(), consistencyRules(), etcdRequestRules(), versionRules(),
+			startIdentityRules(), startSetupRules(), serverJoinRules(), failedStartRules(), slowDiskRules(), memberRules(), quorumRules()),
+		of(cluster.LinkAPIServer, managedRules(), apiServerRules(), apiRequestRules()),
+		of(cluster.LinkEndpoint, webhookRules()),
+		of(cluster.LinkControllers, clientRules()),
+		of(cluster.LinkAPIServer, apiHealthRules()),
+		of(cluster.LinkEndpoint, balancerRules()),
+		of(cluster.LinkEtcd, latencyRules()),
+		of(cluster.LinkControllers, leaseRules()),
+		of(cluster.LinkKubelet, nodeRules(), linkRules()),
+		of(cluster.LinkControllers, objectRules(), deletedRules()),
+		of(cluster.LinkEtcd, backupRules(), backupGapRules(), hazardRules()),
 	)
+}
+
+// of assigns a link to the rules that name none.
+func of(link cluster.LinkName, groups ...[]rule) []rule {
+	all := slices.Concat(groups...)
+	for i := range all {
+		all[i].link = cmp.Or(all[i].link, link)
+	}
+	return all
 }
 
 // detect returns the rule's occurrences. A hazard rule inspects the data that would be restored.
@@ -107,13 +130,13 @@ func Run(v view.Cluster) []Finding {
 	out, restore := []Finding{}, dataToRestore(v)
 	for _, r := range rulesFor(v) {
 		for _, s := range r.detect(v, restore) {
-			if r.fallback && isExplained(v, out, s.subject) {
+			if isExplained(v, out, r.code, s) {
 				continue
 			}
 			if r.extraEvidence != nil {
 				s.evidence = append(slices.Clip(s.evidence), r.extraEvidence(v, s)...)
 			}
-			f := Finding{Code: r.code, Severity: r.severity, Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: cmp.Or(s.confidence, Certain), Text: r.describe(s)}
+			f := Finding{Code: r.code, Severity: r.severity, Link: cmp.Or(s.link, r.link), Subject: s.subject, Evidence: i18n.Strings(s.evidence), EvidenceText: s.evidence, Confidence: cmp.Or(s.confidence, Certain), Text: r.describe(s)}
 			if r.rate != nil && s.confidence == "" {
 				f.Confidence, f.AgainstText = r.rate(v, s)
 				f.Against = i18n.Strings(f.AgainstText)
@@ -126,6 +149,7 @@ func Run(v view.Cluster) []Finding {
 			out = append(out, f)
 		}
 	}
+	out = withBrokenLinksAsCauses(v, out)
 	if v.Facts.Config.Embedded() {
 		return foldIntoServers(v, out)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -37,7 +38,7 @@ func serverIsDown(v view.Cluster, host string) bool {
 // endedWithServer reports whether a host's runtime belongs to a server or an agent that is down.
 func endedWithServer(v view.Cluster, k kubeHost) bool {
 	kubelet := k.facts.Kubelet.Value
-	return v.Facts.Config.Embedded() && k.facts.Runtime.Value.Unit == kubelet.Unit && (serverIsDown(v, k.host) || serviceDown(kubelet))
+	return v.Facts.Config.Embedded() && k.facts.Runtime.Value.Unit == kubelet.Unit && (serverIsDown(v, k.host) || chain.ServiceIsDown(kubelet))
 }
 
 // foldIntoServers attributes the failures of a server's other parts to that of its member, because

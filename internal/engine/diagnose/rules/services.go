@@ -6,6 +6,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -22,7 +23,7 @@ const (
 func serviceRules() []rule {
 	return []rule{
 		{
-			code: RuntimeDBDamaged, severity: Critical, needs: []Need{NeedLogs},
+			code: RuntimeDBDamaged, link: cluster.LinkRuntime, severity: Critical, needs: []Need{NeedLogs},
 			find: findRuntimeDB, params: []string{"component", "line"},
 			rate:       rateByLogAge,
 			title:      "Container runtime's own db is damaged",
@@ -33,7 +34,7 @@ func serviceRules() []rule {
 			references: []string{"containerd/containerd#4838", "etcd-io/bbolt#705", "k3s-io/k3s#5669"},
 		},
 		{
-			code: RuntimeDown, severity: Critical, needs: []Need{NeedRuntime},
+			code: RuntimeDown, link: cluster.LinkRuntime, severity: Critical, needs: []Need{NeedRuntime},
 			causes: []Code{RuntimeDBDamaged, NodeDiskFull, DiskReadOnly},
 			find:   findRuntimeDown, params: []string{"unit", "state", "why"},
 			extraEvidence: lastExitEvidence("containerd"),
@@ -65,7 +66,7 @@ func serviceRules() []rule {
 			messages:      []string{"kubelet.service: Failed with result 'exit-code'"},
 		},
 		{
-			code: NotEnabled, severity: Warning, needs: []Need{NeedRuns},
+			code: NotEnabled, link: cluster.LinkHost, severity: Warning, needs: []Need{NeedRuns},
 			find: findNotEnabled, params: []string{"units"},
 			rate: rateNotEnabled, transient: true,
 			title:   "Service not enabled at boot",
@@ -74,16 +75,6 @@ func serviceRules() []rule {
 			wrong:   "Waiting for the reboot to find out. On a host whose data dir is still empty, enabling etcd before the restore: at the next boot it would start a new, empty cluster.",
 		},
 	}
-}
-
-// serviceUp reports whether a service is running or its socket responds.
-func serviceUp(s cluster.ServiceFacts) bool {
-	return s.Process.OK && s.Process.Value || s.Answers.OK && s.Answers.Value || s.Active == "active" && !s.Process.OK
-}
-
-// serviceDown reports whether a service is known to be down.
-func serviceDown(s cluster.ServiceFacts) bool {
-	return !serviceUp(s) && s.Process.OK && (s.Answers.OK || s.Active != "")
 }
 
 func serviceOccurrence(host string, s cluster.ServiceFacts) occurrence {
@@ -111,9 +102,8 @@ func findRuntimeDB(v view.Cluster) []occurrence {
 func findRuntimeDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubeHosts(v) {
-		s := k.facts.Runtime
-		if s.OK && !endedWithServer(v, k) && (serviceDown(s.Value) || s.Value.Answers.OK && !s.Value.Answers.Value) {
-			out = append(out, serviceOccurrence(k.host, s.Value))
+		if h, _ := v.Facts.Host(k.host); k.facts.Runtime.OK && chain.RuntimeIsDown(h) && !endedWithServer(v, k) {
+			out = append(out, serviceOccurrence(k.host, k.facts.Runtime.Value))
 		}
 	}
 	return out
@@ -123,15 +113,16 @@ func findKubeletRefuses(v view.Cluster) []occurrence {
 	refusals := fromComponents(logMatches(v, cluster.CauseSwap, cluster.CauseCgroup, cluster.CauseBadFlag), "kubelet")
 	return groupBySubject(slices.DeleteFunc(refusals, func(s logMatch) bool {
 		k, _ := kubeHostNamed(v, s.host)
-		return k.facts.Kubelet.OK && serviceUp(k.facts.Kubelet.Value)
+		h, _ := v.Facts.Host(s.host)
+		return k.facts.Kubelet.OK && chain.ServiceRuns(k.facts.Kubelet.Value) && !chain.KubeletIsDown(h)
 	}))
 }
 
 func findKubeletDown(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, k := range kubeHosts(v) {
-		if s := k.facts.Kubelet; s.OK && serviceDown(s.Value) && !serverIsDown(v, k.host) {
-			out = append(out, serviceOccurrence(k.host, s.Value))
+		if h, _ := v.Facts.Host(k.host); k.facts.Kubelet.OK && chain.KubeletIsDown(h) && !serverIsDown(v, k.host) {
+			out = append(out, serviceOccurrence(k.host, k.facts.Kubelet.Value))
 		}
 	}
 	return out

@@ -26,6 +26,10 @@ func Startable(v view.Cluster, m view.Member, findings []Finding) bool {
 			if len(f.CausedBy) == 0 { // otherwise its cause decides
 				return false
 			}
+		case PortUnreachable, LinkBroken:
+			if f.Link == cluster.LinkEtcd {
+				return false
+			}
 		case MemberStuck:
 			if slices.Contains(f.CausedBy, DiskSlow) {
 				return false
@@ -98,7 +102,7 @@ func PartlyObserved(v view.Cluster) []string {
 			out = append(out, h.Name)
 		}
 	}
-	unchecked, _ := Unchecked(v.Facts)
+	unchecked, _ := Unchecked(v)
 	for _, host := range unchecked {
 		if !reported[host] {
 			reported[host] = true

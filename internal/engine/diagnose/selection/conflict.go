@@ -94,16 +94,26 @@ func MemberSources(v view.Cluster) []Candidate {
 	return members
 }
 
-// Resolve returns the command that ends a conflict by keeping the most changes by users, and its source.
+// Resolution ends a conflict.
+type Resolution struct {
+	// Source has the data to keep.
+	Source Candidate
+	// Replaces is true if only the members that differ from it are replaced. Otherwise all are rebuilt.
+	Replaces bool
+	// ByHash is true if it takes the members' hashes to tell which differ.
+	ByHash bool
+}
+
+// Resolve ends a conflict by keeping the most changes by users.
 // onlyReplacements says that every member that is not serving has to be replaced.
-func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyReplacements bool) (command string, source Candidate, ok bool) {
+func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyReplacements bool) (Resolution, bool) {
 	// A cluster that was simply replaced is recovered from its backup, with no choice to make.
 	plainReplacement := len(v.Replaced()) > 0 && !MustChooseHistory(v, conflicts)
 	if !Conflicting(v, conflicts) || plainReplacement {
-		return "", source, false
+		return Resolution{}, false
 	}
 	oneLog := history.ShareOneLog(v.InState(cluster.StateServing)) && conflicts.ForkedMember == ""
-	source, ok = mostUserChanges(v, candidates, conflicts)
+	source, ok := mostUserChanges(v, candidates, conflicts)
 	// Replacing the one member that differs needs no outage, and is right if the others have more.
 	majorityHasMost := source.Kind == FromSurvivor && slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) && m.Config.Name != source.Member })
 	hashesDecide := conflicts.membersDiffer() && !MustChooseHistory(v, conflicts) && (oneLog || majorityHasMost)
@@ -111,21 +121,21 @@ func Resolve(v view.Cluster, candidates []Candidate, conflicts Conflicts, onlyRe
 	case hashesDecide:
 		return resolveByMajority(v, candidates, conflicts)
 	case !ok:
-		return "", source, false
+		return Resolution{}, false
 	case source.Kind != FromQuorum:
-		return RestoreCommand(source.ID), source, true
+		return Resolution{Source: source}, true
 	case onlyReplacements && len(v.InState(cluster.StateServing)) >= v.Quorum && canAddMember(v):
-		return "salvor recover --source quorum", source, true
+		return Resolution{Source: source, Replaces: true}, true
 	}
 	return restoreSurvivor(candidates, source.Member)
 }
 
 // resolveByMajority handles members that have applied the same writes and hold different
 // data. Their revisions cannot show which is damaged, but a majority of hashes can.
-func resolveByMajority(v view.Cluster, candidates []Candidate, conflicts Conflicts) (command string, source Candidate, ok bool) {
+func resolveByMajority(v view.Cluster, candidates []Candidate, conflicts Conflicts) (Resolution, bool) {
 	if slices.ContainsFunc(v.Members, func(m view.Member) bool { return Outvoted(v, m, conflicts) }) {
-		source, ok = Chosen(candidates)
-		return "salvor recover --hash --source quorum", source, ok
+		source, ok := Chosen(candidates)
+		return Resolution{Source: source, Replaces: true, ByHash: true}, ok
 	}
 	_, groups := history.HashGroups(v)
 	for _, names := range groups {
@@ -136,7 +146,7 @@ func resolveByMajority(v view.Cluster, candidates []Candidate, conflicts Conflic
 	if m, found := TieBreaker(v); found {
 		return restoreSurvivor(candidates, m.Facts.HashComparison.Same[0])
 	}
-	return "", source, false
+	return Resolution{}, false
 }
 
 // Outvoted reports whether all members serve, and only m's data differs from the others'.
@@ -242,8 +252,8 @@ func revisionWithoutRepeats(v view.Cluster, c Candidate) int64 {
 	return c.Revision.Value
 }
 
-// restoreSurvivor returns the command that rebuilds the cluster from a member, if its data is usable.
-func restoreSurvivor(candidates []Candidate, member string) (command string, source Candidate, ok bool) {
-	source, ok = First(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
-	return RestoreCommand(source.ID), source, ok
+// restoreSurvivor rebuilds the cluster from a member, if its data is usable.
+func restoreSurvivor(candidates []Candidate, member string) (Resolution, bool) {
+	source, ok := First(candidates, func(c Candidate) bool { return c.Kind == FromSurvivor && c.Member == member && c.Integrity != Unusable })
+	return Resolution{Source: source}, ok
 }

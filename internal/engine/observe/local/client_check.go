@@ -38,12 +38,13 @@ func (h localHost) checkClient(ctx context.Context) cluster.Known[cluster.Client
 	if isAdmin {
 		admins, _ = pki.ParsePEM(access.Client)
 	}
-	if len(admins) == 0 || !slices.Contains(admins[0].Subject.Organization, cluster.KubeadmAdmins) {
-		return checkAs(ctx, n, isAdmin, "")
+	user := ""
+	if len(admins) > 0 && slices.Contains(admins[0].Subject.Organization, cluster.KubeadmAdmins) {
+		user = admins[0].Subject.CommonName
 	}
-	// kube-vip uses admin.conf too, and drops the endpoint's address when that loses its permissions. Then
-	// only the host's own API server shows the cause. It is asked meanwhile, because the endpoint may hang.
-	user, own := admins[0].Subject.CommonName, n
+	// The host's own API server shows whether the endpoint is at fault. kube-vip, for example, drops the
+	// endpoint's address when admin.conf loses its permissions. It is asked meanwhile, because the endpoint may hang.
+	own := n
 	own.API = ownAPI
 	direct := make(chan cluster.ClientCheck, 1)
 	go func() { direct <- readAs(ctx, own, user) }()
@@ -51,9 +52,11 @@ func (h localHost) checkClient(ctx context.Context) cluster.Known[cluster.Client
 	if check.OK && (check.Value.Error == "" || check.Value.Unbound || len(check.Value.Webhooks) > 0) {
 		return check
 	}
-	if local := <-direct; local.Unbound {
+	local := <-direct
+	if local.Unbound {
 		return cluster.Is(local)
 	}
+	check.Value.WorksLocally = check.OK && local.WorksLocally
 	return check
 }
 
@@ -66,9 +69,10 @@ func readAs(ctx context.Context, n cluster.Node, boundUser string) cluster.Clien
 	}
 	defer c.Close()
 	var status *client.StatusError
-	if err := c.WithoutRetries().TryRead(ctx); errors.As(err, &status) {
+	if err = c.WithoutRetries().TryRead(ctx); errors.As(err, &status) {
 		check.Error, check.Unbound = status.Message, isUnbound(err, boundUser)
 	}
+	check.WorksLocally = err == nil
 	return check
 }
 

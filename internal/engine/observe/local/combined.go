@@ -17,10 +17,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/endpoint"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/redact"
-	"github.com/salvor-project/salvor/internal/engine/observe/logscan"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/host/unitfile"
@@ -160,7 +160,7 @@ func (h localHost) scanCombinedLogs(ctx context.Context, c *distro.Combined) (ou
 	if c.LogFile != "" {
 		b, err = node.Tail(h.underRoot(c.LogFile), 0, scanTail)
 	} else if h.isLive() {
-		b, err = journalctl(ctx, "--unit="+c.Unit)
+		b, err = node.Journal(ctx, "--unit="+c.Unit)
 	}
 	if err != nil {
 		return append(out, withScanResult(f, nil, err))

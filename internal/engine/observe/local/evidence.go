@@ -91,7 +91,7 @@ func Journals(ctx context.Context, cfg cluster.Config, host string, lines int) [
 		journals = append(journals, journal{"journal-" + u + ".txt", "--unit=" + u})
 	}
 	return wait.Parallel(journals, func(j journal) EvidenceFile {
-		f := h.textFileInTime(ctx, j.file, func() ([]byte, error) { return journalctl(ctx, "--lines="+strconv.Itoa(lines), j.match) })
+		f := h.textFileInTime(ctx, j.file, func() ([]byte, error) { return node.Journal(ctx, "--lines="+strconv.Itoa(lines), j.match) })
 		return EvidenceFile{f.Name, redact.Secrets(f.Data)}
 	})
 }

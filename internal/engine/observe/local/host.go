@@ -70,7 +70,9 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 		}
 	})
 	awaitAPI := func() APIFacts { return APIFacts{} }
+	var network func() cluster.Known[cluster.NetworkFacts]
 	if isRealHost {
+		network = here.startNetwork(whole, states)
 		f.Node, awaitAPI = here.startNode(ctx, states, quickly)
 	}
 	wg.Wait()
@@ -86,6 +88,12 @@ func observe(ctx context.Context, cfg cluster.Config, host, version string, quic
 	f.Copies = slices.DeleteFunc(f.Copies, func(c cluster.CopyFacts) bool { return here.isRedundantScratch(c, f.Members) })
 	compareAllHistories(ctx, cfg, f)
 	awaitAPI().StoreIn(&f.Node)
+	if seen := f; isRealHost && !here.container {
+		f.Node.Usage = probe.InTime(whole, nil, func() []cluster.DiskUsage { return here.usage(whole, seen.Node.FileSystems) })
+		if mayBeCutOff(f) {
+			f.Node.Network = network()
+		}
+	}
 	if seen := f; f.Node.Setup.OK {
 		f.Node.Setup.Value = probe.InTime(whole, seen.Node.Setup.Value, func() cluster.SetupFacts { return here.investigate(whole, seen) })
 	}

@@ -1,25 +1,21 @@
 package local
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"sort"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/observe/logscan"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/docker"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 )
 
@@ -38,7 +34,7 @@ func (h localHost) scanLogs(ctx context.Context, k cluster.Known[cluster.Kuberne
 			out = append(out, scanJournal(ctx, "etcd", c.Name, c.Run.Systemd))
 		}
 		if c.Run.Docker != "" && h.isLive() {
-			log, err := docker.Log(ctx, c.Run.Docker, JournalLines)
+			log, err := docker.Log(ctx, c.Run.Docker, node.JournalLines)
 			out = append(out, withScanResult(cluster.LogFacts{Component: "etcd", Member: c.Name, Source: "docker:" + c.Run.Docker}, log, err))
 		}
 	}
@@ -65,7 +61,9 @@ func withScanResult(f cluster.LogFacts, log []byte, err error) cluster.LogFacts 
 // scanMemberLog scans the log of a member that runs as a plain process.
 func scanMemberLog(m cluster.Member) cluster.LogFacts {
 	b, err := node.Tail(m.Run.Process.Log, 0, scanTail)
-	return withScanResult(cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}, b, err)
+	f := withScanResult(cluster.LogFacts{Component: "etcd", Member: m.Name, Source: m.Run.Process.Log}, b, err)
+	logscan.Expire(&f, b, m.Run.Process.Command)
+	return f
 }
 
 func timedOutLog(component, member, source string) cluster.LogFacts {
@@ -73,36 +71,8 @@ func timedOutLog(component, member, source string) cluster.LogFacts {
 }
 
 func scanJournal(ctx context.Context, component, member, unit string) cluster.LogFacts {
-	b, err := journalctl(ctx, "--unit="+unit)
+	b, err := node.Journal(ctx, "--unit="+unit)
 	return withScanResult(cluster.LogFacts{Component: component, Member: member, Source: "journal:" + unit}, b, err)
-}
-
-// JournalLines is how many lines from the end of a journal are read by default.
-const JournalLines = 4000
-
-// journalTail limits how many bytes of a journal are kept, because its lines can be long.
-const journalTail = 4 << 20
-
-// journalctl returns the last lines of the journal regardless of their age, because an incident may
-// be investigated hours later. It runs no shell. An empty journal is an error, since it proves nothing.
-func journalctl(ctx context.Context, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
-	defer cancel()
-	all := append([]string{"--no-pager", "--quiet", "--output=short-iso", "--lines=" + strconv.Itoa(JournalLines)}, args...)
-	cmd := exec.CommandContext(ctx, "journalctl", all...)
-	var errs bytes.Buffer
-	cmd.Stderr = &errs
-	out, err := cmd.Output()
-	if err != nil {
-		if stderr := strings.TrimSpace(errs.String()); stderr != "" {
-			return nil, i18n.Errorf("journalctl: %s", stderr)
-		}
-		return nil, i18n.Errorf("journalctl: %w", err)
-	}
-	if len(bytes.TrimSpace(out)) == 0 {
-		return nil, i18n.Errorf("journalctl: no entries for %s", strings.Join(args, " "))
-	}
-	return out[max(0, len(out)-journalTail):], nil
 }
 
 // kernelLines selects kernel messages from all boots. --dmesg would return only the current boot.
@@ -112,7 +82,7 @@ const kernelLines = "_TRANSPORT=kernel"
 func (h localHost) scanKernelLog(ctx context.Context) cluster.Known[[]cluster.LogMatch] {
 	f := cluster.LogFacts{Component: "kernel"}
 	if h.isLive() {
-		if b, err := journalctl(ctx, kernelLines); err == nil {
+		if b, err := node.Journal(ctx, kernelLines); err == nil {
 			return withScanResult(f, b, nil).Signs
 		}
 	}

@@ -83,7 +83,7 @@ func (h localHost) servesCRI(ctx context.Context, socket string) cluster.Known[b
 		return probe.WithWhy(cluster.Is(true), i18n.ErrorText(err)) // this containerd only serves Docker
 	}
 	if err != nil {
-		return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
+		return failedAnswer(ctx, err)
 	}
 	_ = c.Close()
 	return cluster.Is(true)
@@ -142,6 +142,14 @@ func (h localHost) acceptsConnections(ctx context.Context, network, address stri
 		return cluster.Unknown[bool]("%v", err)
 	case errors.Is(err, fs.ErrNotExist) && h.container:
 		return cluster.Unknown[bool]("%v", errContainer).WithReason(cluster.ReasonUnavailable)
+	}
+	return failedAnswer(ctx, err)
+}
+
+// failedAnswer returns the result of a failed request. If time ran out, the service may only be slow.
+func failedAnswer(ctx context.Context, err error) cluster.Known[bool] {
+	if ctx.Err() != nil || cluster.ReasonOf(err) == cluster.ReasonSilent {
+		return cluster.Unknown[bool]("%v", err).WithReason(cluster.ReasonSilent)
 	}
 	return probe.WithWhy(cluster.Is(false), i18n.ErrorText(err))
 }

@@ -174,6 +174,11 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 		wg.Go(func() { o.Namespaces, o.System = namespaces(ctx, c) })
 		wg.Go(func() { o.Definitions = probe.Value(ctx, func() ([]string, error) { return c.CRDNames(ctx) }) })
 		wg.Go(func() { o.WebhookNames = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
+		if h.observesSetup() && h.combined() == nil { // k3s applies its own again whenever it starts
+			wg.Go(func() {
+				o.LostBindings = probe.Value(ctx, func() ([]cluster.Binding, error) { return c.LostBindings(ctx, h.isSetUpByKubeadm()) })
+			})
+		}
 		if h.isSetUpByKubeadm() {
 			wg.Go(func() {
 				o.Missing = askNames(ctx, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
@@ -184,6 +189,18 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 		}
 	}
 	wg.Wait()
+	return withJoinBindingsAsMissing(o)
+}
+
+// withJoinBindingsAsMissing reports lost bindings only as missing objects of kubeadm, if the cluster works without them all.
+func withJoinBindingsAsMissing(o cluster.APIObjects) cluster.APIObjects {
+	if slices.ContainsFunc(o.LostBindings.Value, func(b cluster.Binding) bool { return !b.ForJoins }) {
+		return o
+	}
+	for _, b := range o.LostBindings.Value {
+		o.Missing.Value.Add("clusterrolebindings/" + b.Name)
+	}
+	o.LostBindings.Value = o.LostBindings.Value[:0]
 	return o
 }
 

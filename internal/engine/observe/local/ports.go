@@ -2,11 +2,10 @@ package local
 
 import (
 	"context"
-	"net/netip"
-	"regexp"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
@@ -33,9 +32,6 @@ func withoutForwardedStatus(f cluster.MemberFacts) cluster.MemberFacts {
 	return f
 }
 
-// bindError matches the address in the error of Go's net.Listen.
-var bindError = regexp.MustCompile(`listen tcp[46]? (\S+): bind`)
-
 // markFreedPorts clears etcd's logged port conflicts if nothing listens at their address now.
 func markFreedPorts(logs []cluster.LogFacts) {
 	for _, l := range logs {
@@ -48,12 +44,8 @@ func markFreedPorts(logs []cluster.LogFacts) {
 }
 
 func namesFreePort(line string) bool {
-	match := bindError.FindStringSubmatch(line)
-	if match == nil {
-		return false
-	}
-	at, err := netip.ParseAddrPort(match[1])
-	if err != nil {
+	at, named := logscan.BusyAddress(line)
+	if !named {
 		return false
 	}
 	listeners, err := proc.Listeners(at)

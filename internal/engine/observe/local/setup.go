@@ -7,13 +7,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
-	"github.com/salvor-project/salvor/internal/engine/observe/logscan"
-	"github.com/salvor-project/salvor/internal/host/cri"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/remedy"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -60,7 +56,7 @@ func (h localHost) beforeInvestigation(ctx context.Context) (context.Context, co
 // investigate returns the setup facts with the errors behind the host's broken link, and a remedy.
 func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster.SetupFacts {
 	s := &f.Node.Setup.Value
-	s.Programs = slices.Clone(s.Programs)
+	s.Programs, s.NodeName = slices.Clone(s.Programs), h.registeredName(f)
 	t := cluster.Trouble{At: f.Reached.Value.Clock, NodeName: f.Node.AddressUse.Value.NodeName}
 	for _, m := range f.Members {
 		if start := m.Start.Value; !start.Harm(m.Name).IsZero() {
@@ -70,12 +66,12 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 	t.ReplacedCAs = h.neededCAs(f)
 	for i, p := range s.Programs {
 		if p.Problem.IsZero() {
-			s.Programs[i].Problem = h.hiddenProblem(p, t)
+			s.Programs[i].Problem = h.hiddenProblem(p, s.Programs, t)
 		}
 	}
 	link, _ := chain.OfHost(h.cfg, f).Broken()
 	first := slices.IndexFunc(s.Programs, func(p cluster.Program) bool { return p.Name == link.Program })
-	if first < 0 {
+	if first < 0 || link.InAPI {
 		return *s
 	}
 	s.Programs[first] = h.withErrors(ctx, s.Programs[first])
@@ -97,29 +93,25 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 		}
 		_, _ = fmt.Sscanf(m.Disk.Value.DB.Value.ClusterVersion, "3.%d", &t.EtcdMinor) // it stays 0 if the db is unread
 	}
-	if c := f.Node.Client.Value; link.Name != cluster.LinkEndpoint || !c.Unbound && len(c.Webhooks) == 0 {
+	if !link.Obstacle.Firewall { // no file of the node's programs is at fault
 		s.Remedy, _ = remedy.Propose(ctx, h.setup(), t)
+		s.Remedy = h.withStuckControllers(ctx, s.Remedy, s.Programs)
 	}
 	return *s
 }
 
-// hiddenProblem returns a defect that breaks a program's link although the program may be working.
-func (h localHost) hiddenProblem(p cluster.Program, t cluster.Trouble) i18n.Text {
-	if p.Link != cluster.LinkEtcd && p.Link != cluster.LinkAPIServer {
-		return i18n.Text{}
+// withStuckControllers makes a remedy restart the controllers that fail because of an earlier link. A
+// container keeps some of what it started with, such as its copy of /etc/hosts.
+func (h localHost) withStuckControllers(ctx context.Context, r cluster.Remedy, all []cluster.Program) cluster.Remedy {
+	if len(r.Edits) == 0 || r.Trouble.Link != cluster.LinkEndpoint {
+		return r // a repair of an earlier link restarts what it affects
 	}
-	if p.Link == cluster.LinkEtcd && !t.UnsafeStart.IsZero() {
-		return t.UnsafeStart
-	}
-	for _, ca := range t.ReplacedCAs {
-		if slices.ContainsFunc(h.setup().Files(p), func(i setup.Item) bool { return i.Name == ca }) {
-			return i18n.Textf("the CA in %s was replaced, so whatever the earlier one issued is rejected", ca)
+	for _, p := range all {
+		if p.Link == cluster.LinkControllers && !slices.Contains(r.Restart, p.Name) && len(h.withErrors(ctx, p).Errors) > 0 {
+			r.Restart, r.Steps = append(r.Restart, p.Name), append(r.Steps, i18n.Textf("restart %s", p.Name))
 		}
 	}
-	if p.Link == cluster.LinkAPIServer {
-		return h.rejectedProbe(p)
-	}
-	return i18n.Text{}
+	return r
 }
 
 // adoptionTime is how long a cluster can have lived with another CA before that counts as its own.
@@ -160,62 +152,4 @@ func isSuspect(p, broken cluster.Program) bool {
 		return p.Link == cluster.LinkAPIServer
 	}
 	return p.Link == cluster.LinkControllers && broken.Link == p.Link && !p.Running()
-}
-
-// rejectedProbe explains why the kubelet will keep restarting an API server that otherwise works.
-func (h localHost) rejectedProbe(p cluster.Program) i18n.Text {
-	manifest, _ := h.read(p.Manifest)
-	pod, err := staticpod.Read(manifest)
-	if path := staticpod.AnonymousProbe(manifest); err == nil && path != "" && cmdline.Flags(pod.Main().Words())["anonymous-auth"] == "false" {
-		return i18n.Textf("with --anonymous-auth=false it rejects the kubelet's probe of %s, so the kubelet keeps restarting it", path)
-	}
-	return i18n.Text{}
-}
-
-// maxBackoff exceeds the kubelet's longest pause before it restarts a container.
-const maxBackoff = 6 * time.Minute
-
-// withErrors adds a program's last errors. It ignores an exit whose cause may be gone, because the
-// program has run on since, or its files have changed.
-func (h localHost) withErrors(ctx context.Context, p cluster.Program) cluster.Program {
-	var e logscan.Errors
-	switch {
-	case p.Unit != "":
-		log, _ := journalctl(ctx, "--unit="+p.Unit, "--lines=1000") // the log facts report a failure
-		e = logscan.LastErrors(log, time.Now())
-		p.Fatal = e.Ended && p.State != "inactive" || p.Running() && time.Since(p.Since) < chain.CrashTime
-	case p.Manifest != "":
-		e = h.podErrors(p)
-		p.Fatal = e.Ended && time.Since(e.FatalAt) < maxBackoff
-	}
-	changedSince := func(f setup.Item) bool { return !f.Absent && f.Changed.After(e.FatalAt.Add(time.Second)) }
-	p.Fatal, p.Errors = p.Fatal && e.Fatal != "" && !slices.ContainsFunc(h.setup().Files(p), changedSince), nil
-	if p.Fatal {
-		p.Errors = append([]string{e.Fatal}, e.Recent...)
-	} else if p.Running() && !e.Ended {
-		p.Errors = e.Recent
-	}
-	return p
-}
-
-// podErrors reads the newest log of a static pod. While the container is starting again, it reads the one before.
-func (h localHost) podErrors(p cluster.Program) logscan.Errors {
-	logs := h.glob(podLogDir + "/kube-system_" + p.Name + "-*/" + p.Name + "/*.log")
-	written := func(path string) time.Time { return h.setup().File(node.Resolve(path)).Changed }
-	slices.SortFunc(logs, func(a, b string) int { return written(b).Compare(written(a)) })
-	read := func(i int) logscan.Errors {
-		if i >= len(logs) {
-			return logscan.Errors{}
-		}
-		b, _ := node.Tail(logs[i], 0, scanTail) // the log facts report a failure
-		return logscan.LastErrors(cri.NormalizeLog(b), time.Now())
-	}
-	const etcdTimeout = 25 * time.Second // an API server exits by then if it cannot reach etcd
-	newest := read(0)
-	if !newest.Ended && p.Running() && time.Since(p.Since) < etcdTimeout {
-		if previous := read(1); previous.Ended {
-			return previous
-		}
-	}
-	return newest
 }

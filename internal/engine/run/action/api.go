@@ -89,11 +89,19 @@ func (a AwaitAPI) adapt(host string, l Remaining) (Action, string) {
 
 func (AwaitAPI) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (any, error) {
+func (a AwaitAPI) do(ctx context.Context, env Env, _ Progress) (result any, err error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
+	err = env.startWatch(string(cluster.RoleAPIServer), n.APIServer).During(ctx, func(ctx context.Context) (err error) {
+		result, err = a.await(ctx, env, n)
+		return err
+	})
+	return result, err
+}
+
+func (a AwaitAPI) await(ctx context.Context, env Env, n cluster.Node) (any, error) {
 	if n.API != "" && !n.HasAPIAccess() {
 		return awaitAPIPort(ctx, n.API)
 	}

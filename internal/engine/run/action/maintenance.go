@@ -250,7 +250,7 @@ func (DisarmAlarm) Traits() Traits { return Traits{} }
 
 // Text implements Action.
 func (a DisarmAlarm) Text() i18n.Text {
-	return i18n.New("action.disarm-alarm", "Disarm the %s alarm, now that its cause is fixed", a.Type)
+	return i18n.New("action.disarm-alarm", "Disarm the %s alarm", a.Type)
 }
 
 func (a DisarmAlarm) done(ctx context.Context, env Env) (State, any, error) {

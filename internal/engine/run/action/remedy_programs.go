@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -145,11 +146,22 @@ func (a AwaitProgram) Text() i18n.Text {
 func (AwaitProgram) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
 func (a AwaitProgram) do(ctx context.Context, env Env, _ Progress) (any, error) {
-	for range wait.UpTo(ctx, distro.PodStartTimeout, 500*time.Millisecond) {
-		p, err := setup.Host{Config: env.Config, Name: env.Host}.Inspect(ctx, cluster.Program{Name: a.Name, Unit: a.Unit, Manifest: a.Manifest})
-		if err != nil || p.Running() && time.Since(p.Since) > chain.CrashTime {
-			return nil, err
+	return nil, env.startWatch(a.Name, cluster.Component{Systemd: a.Unit, StaticPod: a.Manifest}).During(ctx, func(ctx context.Context) error {
+		for range wait.UpTo(ctx, distro.PodStartTimeout, 500*time.Millisecond) {
+			p, err := setup.Host{Config: env.Config, Name: env.Host}.Inspect(ctx, cluster.Program{Name: a.Name, Unit: a.Unit, Manifest: a.Manifest})
+			if err != nil || p.Running() && time.Since(p.Since) > chain.CrashTime {
+				return err
+			}
 		}
+		return cmp.Or(ctx.Err(), i18n.Errorf("%s still does not keep running; `salvor diagnose` shows its error", a.Name))
+	})
+}
+
+// startWatch returns the watch for a program on this host.
+func (env Env) startWatch(program string, run cluster.Component) node.StartWatch {
+	w := node.StartWatch{Program: program, Unit: run.Systemd}
+	if n, _ := env.Config.Node(env.Host); run.StaticPod != "" {
+		w.Kubelet = n.Unit()
 	}
-	return nil, cmp.Or(ctx.Err(), i18n.Errorf("%s still does not keep running; `salvor diagnose` shows its error", a.Name))
+	return w
 }

@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -24,6 +23,8 @@ type view struct {
 	// Next is the next command. Plannable is true if the console can make the same plan.
 	Next      string
 	Plannable bool
+	// Manual has the command for a person, if the next step is one.
+	Manual diagnose.Step
 	// Vault is set only for a healthy cluster. In an outage, the diagnosis lists the sources.
 	Vault *vaultView
 }
@@ -55,14 +56,16 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 		v.Cause = &findings("finding", *c)[0]
 	}
 	v.Others, v.Notes = findings("finding", v.Outline.Others...), findings("finding", v.Outline.Notes...)
-	v.Next = r.Cluster.WithFlags(d.Next)
-	if command, ok := strings.CutPrefix(d.Next, "sudo "); ok {
-		v.Next = "sudo " + r.Cluster.WithFlags(command)
+	next := d.Step.Salvor
+	v.Plannable = next.Is(diagnose.VerbRecover) || next.Is(diagnose.VerbPlan) && d.Level.Data == diagnose.D2
+	next.Sudo = false
+	switch v.Next = r.Cluster.WithFlags(next.String()); {
+	case v.Plannable:
+		v.Next = r.Cluster.KeyCommand(next.Words()...)
+	case d.Step.Salvor.Sudo:
+		v.Next = "sudo " + v.Next
 	}
-	v.Plannable = d.Next == "salvor recover" || d.Next == "salvor case plan" && d.Level.Data == diagnose.D2
-	if v.Plannable {
-		v.Next = r.Cluster.KeyCommand(strings.Fields(d.Next)[1:]...)
-	}
+	v.Manual = d.Step
 	return v
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 )
 
 // Cluster holds the facts and what is derived from them: the state of each member, the cluster that
@@ -14,6 +15,8 @@ import (
 type Cluster struct {
 	Facts   cluster.Facts
 	Members []Member
+	// Chain has the links of each node. It is empty if the hosts have not reported their programs.
+	Chain []chain.Node
 	// Lineage is the etcd cluster ID that is accepted as the cluster's own.
 	Lineage cluster.Known[cluster.ID]
 	// MemberList is the lineage's most recent member list. It is empty if none could be read.
@@ -51,6 +54,7 @@ func OfMembers(f cluster.Facts) Cluster {
 // New derives the lineage, the membership and each member's state from the facts.
 func New(f cluster.Facts) Cluster {
 	v := OfMembers(f)
+	v.Chain = chain.Of(f)
 	inferIdentity(&v)
 	markReplaced(&v)
 	readMembership(&v)

@@ -97,7 +97,12 @@ func startPod(ctx context.Context, c node.Component, o Override) (cluster.Proces
 			return cluster.ProcessFacts{}, err
 		}
 	}
-	return awaitPod(ctx, c, c.InRuntime(pod))
+	var facts cluster.ProcessFacts
+	err = node.StartWatch{Program: pod.Name, Kubelet: c.Node.Unit()}.During(ctx, func(ctx context.Context) (err error) {
+		facts, err = awaitPod(ctx, c, c.InRuntime(pod))
+		return err
+	})
+	return facts, err
 }
 
 // enableManifest moves the manifest into the kubelet's directory, after rewriting it if the override

@@ -15,6 +15,9 @@ import (
 
 const sampleLength = 300
 
+// commandLine marks the line in which etcd logs its arguments.
+const commandLine = `"msg":"Running: "`
+
 // Scan counts the known causes in the last run of a log, and stores them in f.
 func Scan(f *cluster.LogFacts, b []byte) {
 	text := strings.ToValidUTF8(string(b), "?")
@@ -80,7 +83,7 @@ func scanLines(f *cluster.LogFacts, lines []string, table []pattern) {
 // isStartLine reports whether line is one that a component logs at startup. Everything before the
 // last such line belongs to an earlier run.
 func isStartLine(line string) bool {
-	return containsAny(line, "starting etcd\"", "\"msg\":\"Running: \"", "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service")
+	return containsAny(line, "starting etcd\"", commandLine, "etcd Version:", "Starting kubelet.", "starting containerd", "Started kubelet", "Started kubelet.service")
 }
 
 func containsAny(line string, parts ...string) bool {

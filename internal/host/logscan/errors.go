@@ -29,7 +29,7 @@ var (
 	klogLevel    = regexp.MustCompile(`^([IWEF])\d{4} [\d:.]+ +\d+ \S+:\d+\] `)
 	logrusLine   = regexp.MustCompile(`^time="[^"]*" level=(\w+) msg=`)
 	// exitLine matches what programs print when they exit before, or instead of, logging.
-	exitLine = regexp.MustCompile(`^(?:[Ee]rror|containerd|panic|fatal error|failed to start daemon|Incorrect Usage): |^flag provided but not defined|^unable to configure the Docker|^\[ALERT\]|^(?:stat|open) /|^invalid `)
+	exitLine = regexp.MustCompile(`^(?:[Ee]rror|containerd|panic|fatal error|failed to start daemon|Incorrect Usage): |^` + unknownFlag + `|^unable to configure the Docker|^\[ALERT\]|^(?:stat|open) /|^invalid `)
 	// exitMessage matches the klog errors after which a Kubernetes program exits.
 	exitMessage = regexp.MustCompile(`^"(?:command failed|Failed to (?:run kubelet|load kubelet config file|parse kubelet flag|start ContainerManager|start cAdvisor))"`)
 	errorField  = regexp.MustCompile(`^("(?:[^"\\]|\\.)*")(?:.*? err(?:or)?=("(?:[^"\\]|\\.)*"))?`)
@@ -60,7 +60,7 @@ func LastErrors(log []byte, now time.Time) (e Errors) {
 			e.Fatal, e.FatalAt, e.Ended = shorten(text), at, newest.Sub(at) <= exitTime
 		}
 		current := e.Ended || e.Fatal == "" && now.Sub(at) < time.Minute
-		if level == "error" && current && len(e.Recent) < maxErrors && !noise.MatchString(text) && !slices.Contains(e.Recent, shorten(text)) {
+		if level == "error" && current && len(e.Recent) < maxErrors && !isNoise(text) && !slices.Contains(e.Recent, shorten(text)) {
 			e.Recent = append(e.Recent, shorten(text))
 		}
 	}
@@ -132,3 +132,6 @@ func shorten(text string) string {
 	}
 	return strings.ToValidUTF8(text[:head]+" … "+text[len(text)-tail:], "")
 }
+
+// isNoise reports whether an error is harmless. A failed lookup is not, even if it quotes a refused connection to DNS.
+func isNoise(text string) bool { return noise.MatchString(text) && UnresolvedName(text) == "" }

@@ -60,7 +60,7 @@ func etcdPatterns() []pattern {
 		{cluster.CausePeerURLs, []string{"PeerURLs: no match found for existing member"}, nil, etcd},
 		{cluster.CausePeerURLs, []string{"missing from --initial-advertise-peer-urls"}, nil, etcd},
 		{cluster.CauseNameUnknown, []string{"couldn't find local name"}, nil, etcd},
-		{cluster.CausePortInUse, []string{"bind: address already in use"}, nil, nil},
+		{cluster.CausePortInUse, []string{addressInUse}, nil, nil},
 		{cluster.CauseNoAddress, []string{"cannot assign requested address"}, nil, nil},
 		{cluster.CauseDowngrade, []string{"invalid downgrade; server version is lower"}, nil, etcd},
 		{cluster.CauseDowngrade, []string{"cluster cannot be downgraded"}, nil, etcd},
@@ -83,9 +83,9 @@ func etcdPatterns() []pattern {
 		{cluster.CauseTooLarge, []string{"etcdserver: request is too large"}, nil, nil},
 		{cluster.CauseTooLarge, []string{"trying to send message larger than max"}, nil, on("kube-apiserver")},
 		{cluster.CauseAuthUser, []string{"etcdserver: user name is empty"}, nil, nil},
-		{cluster.CauseBadFlag, []string{"flag provided but not defined"}, nil, etcd},
+		{cluster.CauseBadFlag, []string{unknownFlag}, nil, etcd},
 		{cluster.CauseBadFlag, []string{"failed to verify flags"}, nil, etcd},
-		{cluster.CauseBadFlag, []string{"invalid value ", " for flag -"}, nil, etcd},
+		{cluster.CauseBadFlag, []string{invalidValue, " for flag -"}, nil, etcd},
 		{cluster.CauseBadFlag, []string{"conflicting environment variable", "is shadowed by"}, nil, etcd},
 		{cluster.CauseMemberNotFound, []string{"membership: ID not found"}, nil, etcd},
 	}
@@ -114,10 +114,10 @@ func tlsPatterns() []pattern {
 func apiPatterns() []pattern {
 	components := on("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 	return []pattern{
-		{cluster.CauseBadFlag, []string{"unknown flag: --"}, nil, nil},
+		{cluster.CauseBadFlag, []string{unknownPflag}, nil, nil},
 		{cluster.CauseBadFlag, []string{"unknown shorthand flag"}, nil, nil},
 		{cluster.CauseBadFlag, []string{"Error: invalid argument ", "\" flag: "}, nil, components},
-		{cluster.CauseFeatureGate, []string{"unrecognized feature gate"}, nil, nil},
+		{cluster.CauseFeatureGate, []string{unknownGate}, nil, nil},
 		{cluster.CauseEtcdUnreachable, []string{"error creating storage factory"}, nil, components},
 		{cluster.CauseEtcdUnreachable, []string{"Unable to create storage backend"}, nil, components},
 		{cluster.CauseFileMissing, []string{"command failed", "no such file or directory"}, nil, components},
@@ -157,7 +157,7 @@ func nodePatterns() []pattern {
 		{cluster.CauseKubeletCert, []string{"part of the existing bootstrap client certificate", "is expired"}, nil, kubelet},
 		{cluster.CauseKubeletCert, []string{"unable to load bootstrap kubeconfig"}, nil, kubelet},
 		{cluster.CauseKubeletCert, []string{"currently active client certificate has expired"}, nil, kubelet},
-		{cluster.CauseSwap, []string{"running with swap on is not supported"}, nil, kubelet},
+		{cluster.CauseSwap, []string{"with swap on is not supported"}, nil, kubelet},
 		{cluster.CauseCgroup, []string{"configured to not run on a host using cgroup v1"}, nil, kubelet},
 		{cluster.CauseCgroup, []string{"misconfiguration: kubelet cgroup driver"}, nil, kubelet},
 		{cluster.CauseCRI, []string{"validate CRI v1 runtime API for endpoint"}, nil, kubelet},

@@ -1,0 +1,60 @@
+package plan_test
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+)
+
+func TestDeletedNodesComeBackAsConfigured(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1", "hm2")
+	d := diagnose.Diagnose(w.Facts)
+	w.Facts.Config.Kubernetes.Nodes = append(w.Facts.Config.Kubernetes.Nodes, cluster.Node{Host: "worker-1"})
+	wanted := plan.DeletedObjects(w.Facts, d)
+	if want := []edit.Ref{{Resource: "nodes", Name: "hm1"}, {Resource: "nodes", Name: "hm2"}}; !slices.Equal(wanted, want) {
+		t.Fatalf("looks for %v, want %v", wanted, want)
+	}
+	var stored edit.Object
+	if err := json.Unmarshal([]byte(`{"apiVersion": "v1", "kind": "Node", "status": {"phase": "Running"},
+		"metadata": {"name": "hm1", "uid": "old", "resourceVersion": "7", "labels": {"zone": "a"}},
+		"spec": {"podCIDR": "10.244.1.0/24", "taints": [{"key": "dedicated"}, {"key": "node.kubernetes.io/unreachable"}]}}`), &stored); err != nil {
+		t.Fatal(err)
+	}
+	p, err := plan.Build(w.Facts, d, plan.Choices{Case: "case", Token: "token", Repair: true,
+		Earlier: []plan.EarlierObject{{Ref: wanted[0], Body: stored, From: i18n.Verbatim("vault:b1")}}})
+	if want := "edit-objects@hm1 restart-unit@register.hm2"; err != nil || stepsInOrder(p) != want {
+		t.Fatalf("got %s, %v; want %s", stepsInOrder(p), err, want)
+	}
+	edits := p.Steps[0].Action.(action.EditObjects).Edits
+	got, _ := json.Marshal(edits[0].Body)
+	const want = `{"apiVersion":"v1","kind":"Node","metadata":{"labels":{"zone":"a"},"name":"hm1"},"spec":{"podCIDR":"10.244.1.0/24","taints":[{"key":"dedicated"}]}}`
+	if string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if got, _ := json.Marshal(edits[1].Body); !strings.Contains(string(got), `"taints":[{"effect":"NoSchedule","key":"node-role.kubernetes.io/control-plane"}]`) {
+		t.Errorf("without an earlier version, got %s, want kubeadm's taint", got)
+	}
+}
+
+func TestLostBindingsComeBack(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().EachObjects(func(o *cluster.APIObjects) {
+		o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:kube-scheduler", Role: "system:kube-scheduler"},
+			{Name: "system:coredns", Role: "system:coredns", Namespace: "kube-system", Subject: "coredns"}})
+	})
+	p, err := repairOf(w, true)
+	if want := "edit-objects@hm1 restart-unit@kubelet.hm1 await-api@defaults.hm1"; err != nil || stepsInOrder(p) != want {
+		t.Fatalf("got %s, %v; want %s", stepsInOrder(p), err, want)
+	}
+	if edits := p.Steps[0].Action.(action.EditObjects).Edits; len(edits) != 1 || edits[0].Object.Name != "system:coredns" {
+		t.Errorf("got %v, want only the binding that no API server creates", edits)
+	}
+}
