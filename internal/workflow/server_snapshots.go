@@ -71,7 +71,7 @@ func bucketQuery(s Observation) snapshots.BucketQuery {
 	return q
 }
 
-// extract makes a plain copy of a snapshot that is zipped or in S3, on its host. The copy belongs to the case.
+// extract makes a plain copy of a snapshot that is in an archive or S3, on its host. The copy belongs to the case.
 func (g *gathering) extract(ctx context.Context, source cluster.Source) (cluster.StagedFile, error) {
 	file := cluster.StagedFile{Host: source.Host, Origin: cluster.SnapshotOrigin{Source: source.String()}}
 	h, err := g.hostOf(source)
@@ -81,10 +81,14 @@ func (g *gathering) extract(ctx context.Context, source cluster.Source) (cluster
 	if err := g.createCase(); err != nil {
 		return file, err
 	}
-	if file.Path, err = h.Extract(ctx, g.observer().Config, source.Name, g.choices.Case); err != nil {
+	extracted, err := h.Extract(ctx, g.observer().Config, source.Name, g.choices.Case)
+	if err != nil {
 		return file, i18n.Errorf("read %s: %w", source, err)
 	}
-	if file.Path != source.Name { // otherwise the diagnosis says what is wrong with it
+	for _, remark := range extracted.Remarks {
+		g.w.Progress.Print("%s: %s", source.Host, remark)
+	}
+	if file.Path = extracted.Path; extracted.Copied {
 		g.announceKept(file)
 	}
 	return file, nil

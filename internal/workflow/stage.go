@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/uploaded"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
@@ -63,7 +66,7 @@ func recoveryPointOf(source cluster.Source) (pitr.RecoveryPoint, error) {
 // checkExists fails if a source names a backup or a local file that does not exist, so that no
 // command to restore it is suggested.
 func (g *gathering) checkExists(ctx context.Context, source cluster.Source) error {
-	if source.Kind == cluster.SourceFile && !uploaded.IsURL(source.Name) {
+	if source.Kind == cluster.SourceFile && !uploaded.IsURL(source.Name) && source.Name != opener.StandardInput {
 		if _, err := os.Stat(source.Name); err != nil {
 			return i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
 		}
@@ -132,15 +135,22 @@ func (g *gathering) copyToHost(ctx context.Context, source cluster.Source) (clus
 
 // copyFile copies a local file to a host. It creates the case only if the file can be read.
 func (g *gathering) copyFile(ctx context.Context, to cluster.Host, path string) (file cluster.StagedFile, err error) {
-	plain, remove, err := objects.PlainFile(ctx, path, objects.Options{Fleet: g.w.Fleet,
+	in, err := objects.OpenFile(ctx, path, objects.Options{Fleet: g.w.Fleet, Stdin: g.w.Stdin, ForRecovery: true,
 		Config: func() (cluster.Config, error) { return g.fleet.Config, nil }, Remark: func(t i18n.Text) { g.w.Progress.Print("%s", t) }})
+	if errors.Is(err, fs.ErrNotExist) {
+		return file, i18n.WithHint(i18n.Errorf("read the source: %w", err), "specify a snapshot file, or a candidate that `salvor diagnose` lists")
+	}
 	if err != nil {
 		return file, err
 	}
-	defer remove()
+	defer in.Close()
+	plain, err := in.Snapshot(ctx)
+	if err != nil {
+		return file, err
+	}
 	content, modified, err := fileContent(plain)
 	if err != nil {
-		return file, i18n.WithHint(err, "specify a snapshot file, or a candidate that `salvor diagnose` lists")
+		return file, err
 	}
 	if err := g.createCase(); err != nil {
 		return file, err
@@ -155,9 +165,6 @@ func fileContent(path string) (c transport.Content, modified time.Time, err erro
 	info, err := os.Stat(path)
 	if err != nil {
 		return c, modified, i18n.Errorf("read the source: %w", err)
-	}
-	if !info.Mode().IsRegular() {
-		return c, modified, i18n.Errorf("read the source: %s is not a regular file", path)
 	}
 	f, err := os.Open(path)
 	if err != nil {

@@ -7,6 +7,7 @@
 package workflow
 
 import (
+	"io"
 	"os"
 	"os/user"
 	"time"
@@ -55,6 +56,8 @@ type Workflow struct {
 	// Timeout limits an observation. Hashes selects which members are asked for a hash of their data.
 	Timeout time.Duration
 	Hashes  observe.Hashes
+	// Stdin is read for the source "-". It may be nil.
+	Stdin io.Reader
 	// Progress presents messages and reports.
 	Progress progress.Reporter
 	// NoQuarantine lets controllers act on restored data immediately. NoCanary skips the canary test.

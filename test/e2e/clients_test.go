@@ -98,8 +98,8 @@ func TestIntegrationBadSnapshots(t *testing.T) {
 	}
 }
 
-// A compressed snapshot is the only source left. Salvor must ask the operator to extract it, and
-// must not report that all data is lost.
+// A compressed snapshot is the only source left. Salvor must refuse it while its checksum is
+// wrong, and otherwise recover from it without help.
 func TestIntegrationCompressedSnapshot(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
@@ -111,11 +111,15 @@ func TestIntegrationCompressedSnapshot(t *testing.T) {
 	_, err := w.Write(snapshot(t, 3))
 	must(t, err)
 	must(t, w.Close())
-	must(t, os.WriteFile(path, packed.Bytes(), 0o600))
+	damaged := bytes.Clone(packed.Bytes())
+	damaged[len(damaged)-6] ^= 1 // gzip's CRC
+	must(t, os.WriteFile(path, damaged, 0o600))
 	before := l.dataTree()
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 4, path, "Extract it, then diagnose again")
-	l.salvor("recover", "--accept-loss", "unknown", "--source", "snapshot:h-m1:"+path).want(t, 10, path, "not usable yet", "gzip -dc")
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, path, "gzip data is truncated or damaged")
 	wantUnchanged(t, before, l.dataTree())
+	must(t, os.WriteFile(path, packed.Bytes(), 0o600))
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, path)
+	l.ready(l.names()...)
 }
 
 // The snapshot is intact but has no member in common with the cluster, so the loss cannot be

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -204,7 +205,7 @@ func TestIntegrationRevertedDisksReuseATerm(t *testing.T) {
 	// One more election would have given the fork away by its term, so compare the data too.
 	s, err := datadir.InspectSnapshot(t.Context(), snapshot)
 	l.must(err)
-	if got := datadir.CompareHistories(t.Context(), l.member("m1").WAL(), []cluster.SnapshotFacts{s}); got[0].Value != datadir.Forked {
+	if got := opener.CompareHistories(t.Context(), l.member("m1").WAL(), []cluster.SnapshotFacts{s}); got[0].Value != datadir.Forked {
 		t.Errorf("the relation of the snapshot to the WAL is %v, want %v", got[0], datadir.Forked)
 	}
 }

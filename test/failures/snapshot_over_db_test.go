@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -90,11 +91,11 @@ func TestIntegrationSnapshotOverDB(t *testing.T) {
 				files = append(files, s)
 			}
 			files[1].Path = objectstest.Zip(t, files[1].Path, filepath.Join(t.TempDir(), "s.zip")) // as k3s stores it
-			if got := datadir.CompareHistories(t.Context(), m1.WAL(), files); (got[0].Value == datadir.Forked) != (x.after > x.before) || got[0].Value == datadir.SameHistory || got[1].Value != datadir.SameHistory {
+			if got := opener.CompareHistories(t.Context(), m1.WAL(), files); (got[0].Value == datadir.Forked) != (x.after > x.before) || got[0].Value == datadir.SameHistory || got[1].Value != datadir.SameHistory {
 				t.Errorf("relation to the WAL: the earlier snapshot %v, the later one %v", got[0], got[1])
 			}
 			l.must(os.Truncate(files[1].Path, 100))
-			if got := datadir.CompareHistories(t.Context(), m1.WAL(), files); !got[0].OK || got[1].OK {
+			if got := opener.CompareHistories(t.Context(), m1.WAL(), files); !got[0].OK || got[1].OK {
 				t.Errorf("got %+v, want only the relation of the zip that cannot be extracted to be unknown", got)
 			}
 			salvage := func() (datadir.Report, error) {

@@ -41,7 +41,9 @@ func setUp(ctx context.Context, integration bool) error {
 	}
 	err = b.Install(ctx, []build.Package{
 		{Name: "age", Program: "age"},
+		{Name: "bzip2", Program: "bzip2"},
 		{Name: "chromium", Program: "chromium"},
+		{Name: "gpg", Program: "gpg"},
 		{Name: "haproxy", Program: "/usr/sbin/haproxy"},
 		{Name: "mariadb-server", Program: "/usr/sbin/mariadbd"},
 		{Name: "nut-server", Program: "/lib/nut/upsd"},
@@ -49,6 +51,8 @@ func setUp(ctx context.Context, integration bool) error {
 		{Name: "prometheus", Program: "promtool"},
 		{Name: "prometheus-alertmanager", Program: "prometheus-alertmanager"},
 		{Name: "runc", Program: "runc"},
+		{Name: "xz-utils", Program: "xz"},
+		{Name: "zip", Program: "zip"},
 		{Name: "zstd", Program: "zstd"},
 	})
 	if err != nil {

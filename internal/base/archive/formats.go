@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"bufio"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -13,6 +15,10 @@ type format struct {
 	name   string
 	offset int
 	magic  string
+	// matches recognizes a format that has no single magic string.
+	matches func(head []byte) bool
+	// decompress is set if Salvor has a decompressor of its own.
+	decompress func(*bufio.Reader) (io.ReadCloser, error)
 	// filter is a command that decompresses standard input to standard output, if there is one.
 	filter []string
 	// inPlace is a command that decompresses a file with one of the suffixes and keeps the original.
@@ -24,10 +30,12 @@ type format struct {
 // formats returns the known formats with their magic bytes (file(1), magic/Magdir/compress, archive).
 func formats() []format {
 	return []format{
-		{name: "gzip", magic: "\x1f\x8b\x08", filter: []string{"gzip", "-dc"}, inPlace: "gunzip -k", suffixes: []string{".gz"}},
-		{name: "zstd", magic: "\x28\xb5\x2f\xfd", filter: []string{"zstd", "-dc"}, inPlace: "unzstd", suffixes: []string{".zst"}},
-		{name: "xz", magic: "\xfd7zXZ\x00", filter: []string{"xz", "-dc"}, inPlace: "unxz -k", suffixes: []string{".xz"}},
-		{name: "bzip2", offset: 4, magic: "1AY&SY", filter: []string{"bzip2", "-dc"}, inPlace: "bunzip2 -k", suffixes: []string{".bz2"}},
+		{name: "tar", offset: 257, magic: "ustar"}, // first, because it starts with a file name
+		{name: "gzip", magic: "\x1f\x8b\x08", decompress: newGzipReader, filter: []string{"gzip", "-dc"}, inPlace: "gunzip -k", suffixes: []string{".gz"}},
+		{name: "zstd", matches: isZstd, decompress: newZstdReader, filter: []string{"zstd", "-dc"}, inPlace: "unzstd", suffixes: []string{".zst"}},
+		{name: "xz", magic: "\xfd7zXZ\x00", decompress: newXZReader, filter: []string{"xz", "-dc"}, inPlace: "unxz -k", suffixes: []string{".xz"}},
+		{name: "bzip2", offset: 4, magic: "1AY&SY", decompress: newBzip2Reader, filter: []string{"bzip2", "-dc"}, inPlace: "bunzip2 -k", suffixes: []string{".bz2"}},
+		{name: "zlib", matches: isZlib, decompress: newZlibReader, filter: []string{"pigz", "-dzc"}},
 		{name: "lz4", magic: "\x04\x22\x4d\x18", filter: []string{"lz4", "-dc"}, inPlace: "lz4 -dm", suffixes: []string{".lz4"}},
 		{name: "lzip", magic: "LZIP", filter: []string{"lzip", "-dc"}, inPlace: "lzip -dk", suffixes: []string{".lz"}},
 		{name: "lzop", magic: "\x89LZO\x00\r\n\x1a\n", filter: []string{"lzop", "-dc"}, inPlace: "lzop -d", suffixes: []string{".lzo"}},
@@ -37,12 +45,65 @@ func formats() []format {
 		{name: "zip", magic: "PK\x03\x04"},
 		{name: "7z", magic: "7z\xbc\xaf\x27\x1c"},
 		{name: "rar", magic: "Rar!\x1a\x07"},
-		{name: "tar", offset: 257, magic: "ustar"},
 		{name: "age", magic: "age-encryption.org/", encrypted: true},
 		{name: "age", magic: "-----BEGIN AGE ENCRYPTED FILE-----", encrypted: true},
 		{name: "gpg", magic: "-----BEGIN PGP MESSAGE-----", encrypted: true},
+		{name: "gpg", matches: isOpenPGP, encrypted: true},
 		{name: "openssl", magic: "Salted__", encrypted: true},
+		{name: "openssl", magic: "U2FsdGVkX1", encrypted: true}, // the same in base64
+		{name: "ansible-vault", magic: "$ANSIBLE_VAULT;", encrypted: true},
 	}
+}
+
+// formatOf returns the format of a file that begins with head, or nil for a plain file.
+func formatOf(head []byte) *format {
+	for _, k := range formats() {
+		if k.matches != nil && k.matches(head) || k.matches == nil && hasAt(head, k.offset, k.magic) {
+			return &k
+		}
+	}
+	return nil
+}
+
+// Kind returns the name of the format that a file's first bytes indicate, or "" for a plain file.
+func Kind(head []byte) string {
+	if k := formatOf(head); k != nil {
+		return k.name
+	}
+	return ""
+}
+
+func hasAt(head []byte, offset int, magic string) bool {
+	return len(head) >= offset+len(magic) && string(head[offset:offset+len(magic)]) == magic
+}
+
+// isZstd also accepts a skippable frame, with which pzstd starts its files (RFC 8878, section 3.1).
+func isZstd(head []byte) bool {
+	return hasAt(head, 0, "\x28\xb5\x2f\xfd") || hasAt(head, 1, "\x2a\x4d\x18") && head[0]&0xf0 == 0x50
+}
+
+// isZlib accepts the default window size with each compression level (RFC 1950, section 2.2).
+func isZlib(head []byte) bool {
+	return len(head) > 2 && head[0] == 0x78 && slices.Contains([]byte{0x01, 0x5e, 0x9c, 0xda}, head[1])
+}
+
+// isOpenPGP recognizes the session key packet that starts an encrypted message (RFC 9580, sections 4.2,
+// 5.1 and 5.3). It has no magic string, so several of its fields are checked.
+func isOpenPGP(head []byte) bool {
+	if len(head) < 16 {
+		return false
+	}
+	body := head[2:]
+	if twoLengthBytes := head[0] == 0x85 || head[0] == 0xc1 && head[1] >= 192; twoLengthBytes {
+		body = head[3:]
+	}
+	switch head[0] {
+	case 0x8c, 0xc3: // for a passphrase: the version and the cipher
+		return head[1] < 128 && (body[0] == 4 || body[0] == 5) && body[1] >= 1 && body[1] <= 13 && body[2] <= 4
+	case 0x84, 0x85, 0xc1: // for a public key: the version, the key's ID and its algorithm
+		return body[0] == 3 && slices.Contains([]byte{1, 2, 8, 16, 18, 25, 26}, body[9])
+	}
+	return false
 }
 
 // Command returns a shell command with which a user can extract a file of the given kind. The command

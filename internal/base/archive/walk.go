@@ -1,269 +1,312 @@
-// Package archive detects how a file is compressed or archived, inspects the files in it without
-// extracting them to disk, and suggests the command that extracts it.
+// Package archive recognizes by content how a file is compressed, archived or encrypted, and streams the
+// files in it. It also suggests the command that extracts a file.
 //
-// It writes nothing. A format that needs an external tool can be inspected only if that tool is
-// installed.
+// It writes nothing. A format without a built-in decompressor can be read only if its program is installed.
 package archive
 
 import (
 	"archive/tar"
 	"archive/zip"
 	"bufio"
-	"bytes"
-	"compress/bzip2"
-	"compress/gzip"
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"io/fs"
+	"math"
 	"os"
-	"os/exec"
 	"path"
+	"slices"
+	"strings"
 	"time"
-
-	"github.com/klauspost/compress/zstd"
-
-	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// HeadSize is how much of a file the visitor of Walk can peek at.
+// HeadSize is how much of a file a visitor can peek at.
 const HeadSize = 64<<10 + 512
 
-// The limits of one Walk: decompressed bytes, files visited, and nesting depth.
-const (
-	maxBytes = 256 << 20
-	maxFiles = 5000
-	maxDepth = 4
-)
-
-var (
-	// ErrStop can be returned by a visitor to end a Walk early. Walk then returns no error.
-	ErrStop = i18n.Errorf("walk stopped")
-	// ErrEncrypted means that the content is encrypted and cannot be inspected.
-	ErrEncrypted = i18n.Errorf("it is encrypted")
-	// errTooLarge means that the content exceeds one of the limits.
-	errTooLarge = i18n.Errorf("it is too large to inspect")
-)
+// maxDepth is how many formats can be nested.
+const maxDepth = 4
 
 // File describes a file inside a compressed file or an archive.
 type File struct {
-	// Name is its path in an archive. It is empty for a single compressed file.
+	// Name is its path in an archive, after that of any nested archive. It is relative and has no "..".
+	// It is empty for a single compressed file.
 	Name string
 	// Modified is its modification time, or zero if the container does not record one.
 	Modified time.Time
+	// Size is the size that its archive declares, or 0 if that is unknown.
+	Size int64
 	// In lists the formats that contain it, outermost first, such as gzip, tar.
 	In []string
+	// HasSiblings is set if one of those may contain other files.
+	HasSiblings bool
+}
+
+// Problem is a part of the content that could not be read.
+type Problem struct {
+	// Name is as in File. It is empty for the outermost file.
+	Name string
+	// Err can be a *CorruptError or an *EncryptedError.
+	Err error
+}
+
+// Walker visits the files inside a compressed file or an archive, including nested ones.
+type Walker struct {
+	// MaxBytes limits the decompressed bytes, and MaxFiles the entries of archives.
+	MaxBytes int64
+	MaxFiles int
+	// Visit is called for each plain file. An error from it ends the walk. It need not return an error from
+	// reading r, which becomes a Problem.
+	Visit func(f File, r *bufio.Reader) error
+	// Spool stores a zip archive that is nested or piped, because that format needs random access. If it is
+	// nil, such an archive counts as too large. The walk closes the file.
+	Spool func(r io.Reader) (*os.File, error)
+}
+
+// Result describes a walk.
+type Result struct {
+	// Kind is the outermost format, or "" for a plain file.
+	Kind     string
+	Problems []Problem
+	// Bytes is how much was decompressed.
+	Bytes int64
 }
 
 type walk struct {
-	ctx       context.Context
-	visit     func(f File, r *bufio.Reader) error
-	bytesLeft int64
-	files     int
-	// skipErr is the first error that caused a file to be skipped.
-	skipErr error
+	Walker
+	Result
+	ctx   context.Context
+	files int
 }
 
-// Kind returns the name of the format that a file's first bytes indicate, or "" for a plain file.
-func Kind(head []byte) string {
-	if k := formatOf(head); k != nil {
-		return k.name
-	}
-	return ""
-}
-
-// Walk calls visit with a reader for each file inside a compressed file or an archive, including
-// nested ones. It returns the name of the outermost format. For a plain file it returns "" and does
-// not call visit. An error means that some of the content could not be inspected.
-func Walk(ctx context.Context, path string, visit func(f File, r *bufio.Reader) error) (kind string, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // stops the external decompressors
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	w := &walk{ctx: ctx, visit: visit, bytesLeft: maxBytes}
-	r := bufio.NewReaderSize(f, HeadSize)
-	head, _ := r.Peek(HeadSize)
-	k := formatOf(head)
-	if k == nil {
-		return "", nil
-	}
-	switch k.name {
-	case "zip":
-		err = w.walkZip(f, File{In: []string{"zip"}})
-	case "tar": // use the file directly, so that tar can seek past unread content
-		if _, err = f.Seek(0, io.SeekStart); err == nil {
-			err = w.walkTar(f, File{In: []string{"tar"}}, 0)
-		}
+// Walk reads r from its start. Plain content is visited as it is. An error means that the walk ended early:
+// it was cancelled or exceeded a limit, r could not be read, or a callback failed.
+func (walker Walker) Walk(ctx context.Context, r io.Reader) (Result, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	w := &walk{Walker: walker, ctx: ctx}
+	source := sourceReader{r, stop}
+	buffered := bufio.NewReaderSize(source, HeadSize)
+	head, _ := buffered.Peek(HeadSize)
+	w.Kind = Kind(head)
+	var err error
+	switch file, size := regularFile(r); {
+	case file != nil && w.Kind == "zip":
+		err = w.walkZip(file, size, File{In: []string{"zip"}})
+	case file != nil && w.Kind == "tar": // tar can seek past the content that is not read
+		err = w.walkTar(io.NewSectionReader(file, 0, size), File{In: []string{"tar"}})
 	default:
-		err = w.inspect(r, File{}, 0)
+		err = w.inspect(buffered, File{})
 	}
-	switch {
-	case errors.Is(err, ErrStop):
-		return k.name, nil
-	case err == nil:
-		err = w.skipErr
+	if errors.Is(err, ErrStop) {
+		return w.Result, nil
 	}
-	return k.name, err
+	return w.Result, cmp.Or(context.Cause(ctx), err)
 }
 
-// limitedReader reads from r until the walk is cancelled or reaches its byte limit.
-type limitedReader struct {
+// regularFile returns nil unless r is a regular file.
+func regularFile(r io.Reader) (*os.File, int64) {
+	if f, ok := r.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return f, info.Size()
+		}
+	}
+	return nil, 0
+}
+
+// sourceReader ends the walk if reading fails, because that says nothing about the content.
+type sourceReader struct {
+	r    io.Reader
+	stop context.CancelCauseFunc
+}
+
+func (s sourceReader) Read(p []byte) (int, error) {
+	n, err := s.r.Read(p)
+	if err != nil && !errors.Is(err, io.EOF) {
+		s.stop(err)
+	}
+	return n, err
+}
+
+// content is the output of a format's reader. It remembers the first error.
+type content struct {
+	w      *walk
+	format string
+	r      io.Reader
+	err    error
+}
+
+func (c *content) Read(p []byte) (n int, err error) {
+	if c.err = cmp.Or(c.err, c.w.ctx.Err()); c.err != nil {
+		return 0, c.err
+	}
+	n, c.err = c.r.Read(p)
+	if c.err != nil && c.err != io.EOF { //nolint:errorlint // a wrapped EOF is not a regular end
+		c.err = formatError(c.format, c.err)
+	}
+	return n, c.err
+}
+
+// countedReader counts decompressed bytes, and fails at the limit.
+type countedReader struct {
 	w *walk
 	r io.Reader
 }
 
-func (b limitedReader) Read(p []byte) (int, error) {
-	if err := b.w.ctx.Err(); err != nil {
-		return 0, err
+func (c countedReader) Read(p []byte) (int, error) {
+	left := c.w.MaxBytes - c.w.Bytes
+	if left <= 0 {
+		return 0, ErrTooLarge
 	}
-	if b.w.bytesLeft <= 0 {
-		return 0, errTooLarge
-	}
-	n, err := b.r.Read(p[:min(int64(len(p)), b.w.bytesLeft)])
-	b.w.bytesLeft -= int64(n)
+	n, err := c.r.Read(p[:min(int64(len(p)), left)])
+	c.w.Bytes += int64(n)
 	return n, err
 }
 
-// inspect visits the content of r if it is a plain file, and descends into it otherwise.
-func (w *walk) inspect(r *bufio.Reader, f File, depth int) error {
-	head, err := r.Peek(HeadSize)
-	if err != nil && !errors.Is(err, io.EOF) && len(head) == 0 {
-		return err
+// skip records a problem. It returns an error only if the walk must end.
+func (w *walk) skip(f File, err error) error {
+	if _, ofDisk := errors.AsType[*fs.PathError](err); ofDisk || w.ctx.Err() != nil || errors.Is(err, ErrTooLarge) {
+		return cmp.Or(w.ctx.Err(), err)
 	}
-	k := formatOf(head)
-	if k == nil {
-		w.files++
-		return w.visit(f, r)
-	}
-	f.In = append(f.In[:len(f.In):len(f.In)], k.name)
-	switch {
-	case depth >= maxDepth:
-		return errTooLarge
-	case k.encrypted:
-		return ErrEncrypted
-	case k.name == "tar":
-		return w.walkTar(r, f, depth)
-	case k.name == "gzip":
-		z, err := gzip.NewReader(r)
-		if err != nil {
-			return err
-		}
-		if f.Modified.IsZero() && !z.ModTime.IsZero() {
-			f.Modified = z.ModTime
-		}
-		return w.inspectDecompressed(z, f, depth)
-	case k.name == "bzip2":
-		return w.inspectDecompressed(bzip2.NewReader(r), f, depth)
-	case k.name == "zstd":
-		z, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(128<<20))
-		if err != nil {
-			return err
-		}
-		defer z.Close()
-		return w.inspectDecompressed(z, f, depth)
-	}
-	return w.decompressExternally(r, f, *k, depth)
-}
-
-func (w *walk) inspectDecompressed(r io.Reader, f File, depth int) error {
-	return w.inspect(bufio.NewReaderSize(limitedReader{w, r}, HeadSize), f, depth+1)
-}
-
-// decompressExternally pipes r through the format's external decompressor and inspects the output.
-func (w *walk) decompressExternally(r io.Reader, f File, k format, depth int) error {
-	if len(k.filter) == 0 {
-		return i18n.Errorf("cannot inspect the %s format", k.name)
-	}
-	program, err := exec.LookPath(k.filter[0])
-	if err != nil {
-		return i18n.Errorf("%s is not installed on this host", k.filter[0])
-	}
-	ctx, cancel := context.WithCancel(w.ctx)
-	defer cancel()
-	c := exec.CommandContext(ctx, program, k.filter[1:]...)
-	c.Stdin, c.WaitDelay = r, time.Second
-	out, err := c.StdoutPipe()
-	if err == nil {
-		err = c.Start()
-	}
-	if err != nil {
-		return err
-	}
-	defer func() { cancel(); _ = c.Wait() }()
-	return w.inspectDecompressed(out, f, depth)
-}
-
-// inspectEntry inspects one file of an archive. If that fails, it records the error and lets the walk
-// continue with the other files.
-func (w *walk) inspectEntry(r io.Reader, f File, depth int) error {
-	w.files++
-	if w.files > maxFiles {
-		return errTooLarge
-	}
-	err := w.inspect(bufio.NewReaderSize(r, HeadSize), f, depth+1)
-	if errors.Is(err, ErrStop) || errors.Is(err, errTooLarge) || w.ctx.Err() != nil {
-		return err
-	}
-	if err != nil && w.skipErr == nil {
-		w.skipErr = i18n.Errorf("%s: %w", path.Base(f.Name), err)
+	if !slices.ContainsFunc(w.Problems, func(p Problem) bool { return p.Name == f.Name }) {
+		w.Problems = append(w.Problems, Problem{f.Name, err})
 	}
 	return nil
 }
 
-func (w *walk) walkTar(r io.Reader, f File, depth int) error {
+// inspect visits the content of r if it is a plain file, and descends into it otherwise.
+func (w *walk) inspect(r *bufio.Reader, f File) error {
+	head, _ := r.Peek(HeadSize) // the caller reports an error
+	k := formatOf(head)
+	if k == nil {
+		return w.Visit(f, r)
+	}
+	f.In, f.Size = append(slices.Clip(f.In), k.name), 0
+	switch {
+	case k.encrypted:
+		return w.skip(f, &EncryptedError{k.name})
+	case len(f.In) > maxDepth:
+		return ErrTooLarge
+	case k.name == "zip":
+		return w.spoolZip(r, f)
+	case k.name != "tar":
+		return w.decompress(r, f, *k)
+	}
+	err := w.walkTar(r, f)
+	if err == nil {
+		_, _ = io.Copy(io.Discard, r) // a compressed stream's checksum comes after the end of the archive
+	}
+	return err
+}
+
+// inspectContent inspects what the reader of a format returns, and records any error from reading it.
+func (w *walk) inspectContent(r io.Reader, f File) error {
+	c := &content{w: w, format: f.In[len(f.In)-1], r: r}
+	if err := w.inspect(bufio.NewReaderSize(c, HeadSize), f); err != nil {
+		return err
+	}
+	if c.err != nil && c.err != io.EOF { //nolint:errorlint // as in content.Read
+		return w.skip(f, c.err)
+	}
+	return nil
+}
+
+func (w *walk) decompress(r *bufio.Reader, f File, k format) (err error) {
+	var z io.ReadCloser
+	if k.decompress == nil {
+		z, err = startFilter(w.ctx, r, k)
+	} else if z, err = k.decompress(r); err != nil {
+		err = formatError(k.name, err)
+	}
+	if err != nil {
+		return w.skip(f, err)
+	}
+	defer z.Close()
+	if header, ok := z.(gzipReader); ok && !header.ModTime.IsZero() {
+		f.Modified = header.ModTime
+	}
+	return w.inspectContent(countedReader{w, z}, f)
+}
+
+// entry describes a file in the archive f.
+func (f File) entry(name string, modified time.Time, size int64, hasSiblings bool) File {
+	name = path.Clean("/" + strings.ReplaceAll(name, `\`, "/")) // some Windows programs write backslashes
+	name = strings.TrimPrefix(path.Join(f.Name, name), "/")
+	return File{Name: name, Modified: modified, Size: size, In: f.In, HasSiblings: f.HasSiblings || hasSiblings}
+}
+
+func (w *walk) countFile() error {
+	if w.files++; w.files > w.MaxFiles {
+		return ErrTooLarge
+	}
+	return w.ctx.Err()
+}
+
+func (w *walk) walkTar(r io.Reader, f File) error {
 	for t := tar.NewReader(r); ; {
 		h, err := t.Next()
-		if errors.Is(err, io.EOF) {
+		if err == io.EOF { //nolint:errorlint // as in content.Read
 			return nil
 		}
 		if err != nil {
+			return w.skip(f, formatError("tar", err))
+		}
+		if err := w.countFile(); err != nil {
 			return err
 		}
-		if h.Typeflag == tar.TypeReg {
-			if err := w.inspectEntry(t, File{h.Name, h.ModTime, f.In}, depth); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-func (w *walk) walkZip(file *os.File, f File) error {
-	info, err := file.Stat()
-	if err != nil {
-		return err
-	}
-	z, err := zip.NewReader(file, info.Size())
-	if err != nil {
-		return err
-	}
-	for _, e := range z.File {
-		if !e.Mode().IsRegular() {
+		if h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeGNUSparse {
 			continue
 		}
-		if e.Flags&1 != 0 { // the zip format's encryption flag
-			return ErrEncrypted
-		}
-		r, err := e.Open()
-		if err != nil {
+		if err := w.inspectContent(t, f.entry(h.Name, h.ModTime, h.Size, true)); err != nil {
 			return err
 		}
-		err = w.inspectEntry(limitedReader{w, r}, File{e.Name, e.Modified, f.In}, 0)
-		_ = r.Close()
-		if err != nil {
+	}
+}
+
+func (w *walk) spoolZip(r io.Reader, f File) error {
+	if w.Spool == nil {
+		return ErrTooLarge
+	}
+	file, err := w.Spool(r)
+	if _, corrupt := errors.AsType[*CorruptError](err); corrupt {
+		return w.skip(f, err)
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, size := regularFile(file)
+	return w.walkZip(file, size, f)
+}
+
+func (w *walk) walkZip(file *os.File, size int64, f File) error {
+	z, err := zip.NewReader(file, size)
+	if err != nil {
+		return w.skip(f, formatError("zip", err))
+	}
+	for _, e := range z.File {
+		if err := w.countFile(); err != nil {
+			return err
+		}
+		if !e.Mode().IsRegular() && e.Mode()&os.ModeNamedPipe == 0 { // the zip program records a pipe's mode
+			continue
+		}
+		size := int64(min(e.UncompressedSize64, math.MaxInt64))
+		if err := w.inspectZipEntry(e, f.entry(e.Name, e.Modified, size, len(z.File) > 1)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// formatOf returns the format of a file that begins with head, or nil for a plain file.
-func formatOf(head []byte) *format {
-	for _, k := range formats() {
-		if len(head) >= k.offset+len(k.magic) && bytes.Equal(head[k.offset:k.offset+len(k.magic)], []byte(k.magic)) {
-			return &k
-		}
+func (w *walk) inspectZipEntry(e *zip.File, f File) error {
+	if e.Flags&1 != 0 { // the zip format's encryption flag
+		return w.skip(f, &EncryptedError{"zip"})
 	}
-	return nil
+	r, err := e.Open()
+	if err != nil {
+		return w.skip(f, formatError("zip", err))
+	}
+	defer r.Close()
+	return w.inspectContent(countedReader{w, r}, f)
 }

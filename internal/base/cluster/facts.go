@@ -293,7 +293,7 @@ type SnapshotFacts struct {
 	Stray bool `json:"stray,omitempty"`
 	// Packed is the archive format, such as "gzip" or "gzip + tar", or "split" for the first of
 	// several parts. It is empty for a plain file. As long as Trailer is empty, the archive may
-	// contain a snapshot.
+	// contain a snapshot. Otherwise the other facts describe the best snapshot in it.
 	Packed string `json:"packed,omitempty"`
 	// Unpack is the command that extracts the snapshot, if a single command can.
 	Unpack string `json:"unpack,omitempty"`
@@ -306,10 +306,6 @@ type SnapshotFacts struct {
 // PackedSplit is the value of Packed for a snapshot that is split into several files. Path is the
 // first.
 const PackedSplit = "split"
-
-// PackedZip is the value of Packed for a zip archive. If it contains nothing but a snapshot, the other
-// facts describe that snapshot.
-const PackedZip = "zip"
 
 // ReadWhole reports whether the entire file was read, rather than just its beginning or nothing.
 func (s SnapshotFacts) ReadWhole() bool {

@@ -67,8 +67,10 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 	for _, advice := range r.Plan.UndeleteAdvice() {
 		ui.Noticef("%s", advice)
 	}
-	if warning := r.Plan.EmptyVolumes(); !warning.IsZero() {
-		ui.Noticef("%s", warning)
+	for _, warning := range []i18n.Text{r.Plan.EmptyVolumes(), r.Plan.Unproven()} {
+		if !warning.IsZero() {
+			ui.Noticef("%s", warning)
+		}
 	}
 	if r.Plan.Quarantines() {
 		ui.Noticef("The cluster is in QUARANTINE until you lift it. See `salvor workloads quarantine show`.")

@@ -15,7 +15,8 @@ import (
 
 // SourceHelp is the help paragraph that all commands with a SOURCE argument share.
 const SourceHelp = `SOURCE is one of:
-  PATH                 a snapshot (plain or zip) or a data dir, even one that was moved aside
+  PATH                 a snapshot or a data dir, also compressed, archived or in a directory
+                       of backups; - reads standard input
   s3://BUCKET/KEY      a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   live                 the running etcd cluster
   vault:newest         the newest proven backup in the vault (or vault:ID)
@@ -36,6 +37,8 @@ type Source struct {
 	Scratch Scratch
 	WALDir  string
 	Options objects.Options
+	// writes is false for a command that only shows data, and so only warns of damage.
+	writes bool
 }
 
 // AddFlags adds all flags of a source to c.
@@ -43,6 +46,13 @@ func (s *Source) AddFlags(c *cobra.Command) {
 	s.AddLocationFlags(c)
 	c.Flags().StringVar(&s.Options.EncryptionConfig, "encryption-config", "", EncryptionConfigUsage)
 	AddTokenFile(c, &s.Options.TokenFile)
+}
+
+// AddSkipHashCheck adds --skip-hash-check to a command that writes the source's data. Without that flag, a
+// damaged source is refused.
+func (s *Source) AddSkipHashCheck(c *cobra.Command) {
+	s.writes = true
+	c.Flags().BoolVar(&s.Options.AllowDamage, "skip-hash-check", false, "use a source that fails its checksum; the result is unproven")
 }
 
 // AddTokenFile adds --token-file.
@@ -76,6 +86,7 @@ func (s *Source) OpenOptions(sess *session.Session) (objects.Options, error) {
 	}
 	o := s.Options
 	o.WALDir, o.Scratch, o.Fleet = s.WALDir, s.Scratch.Dir, sess.Workflow().Fleet
+	o.Stdin, o.AllowDamage = sess.UI.In, o.AllowDamage || !s.writes
 	o.Remark = func(line i18n.Text) { sess.UI.Noticef("%s", line) }
 	o.Config = func() (cluster.Config, error) {
 		cfg, err := s.Vault.Config(sess)
@@ -92,7 +103,7 @@ type Scratch struct{ Dir string }
 
 // Add adds the flag to c.
 func (f *Scratch) Add(c *cobra.Command) {
-	c.Flags().StringVar(&f.Dir, "scratch", "", "directory for the temporary copy of a data dir whose WAL is ahead of its db (default: the system's temporary directory)")
+	c.Flags().StringVar(&f.Dir, "scratch", "", "directory for temporary copies, such as an extracted snapshot (default: the system's temporary directory)")
 }
 
 // AddWALDir adds --wal-dir.

@@ -3,6 +3,7 @@
 package session
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"runtime/debug"
@@ -61,6 +62,8 @@ type Session struct {
 
 	ssh    sshState
 	routes routes
+	// command ends when the command is interrupted. It is nil before Context has been called.
+	command context.Context
 }
 
 // Formats returns a PreRunE hook that accepts only the given values of --output.
@@ -104,7 +107,7 @@ func (sess *Session) Workflow() *workflow.Workflow {
 		write = sess.UI.Log.Info // progress must obey --log-format and --log-level too
 	}
 	return &workflow.Workflow{
-		Cases: sess.Cases, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
+		Cases: sess.Cases, Stdin: sess.UI.In, Config: sess.LoadConfig, Transport: sess.transport, Version: sess.BuildID(),
 		Timeout: sess.Timeout, Hashes: sess.Hashes, NoQuarantine: sess.NoQuarantine, NoCanary: sess.NoCanary, Rebuild: sess.Rebuild,
 		Progress: progress.Reporter{
 			Lang: sess.UI.OutputLanguage(), Style: sess.UI.Style(),

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 )
 
 const (
@@ -44,12 +45,12 @@ func (d *discovery) formerPeerURLs(ctx context.Context) (urls []string) {
 		files, _ := filepath.Glob(filepath.Join(d.options.Root, pattern))
 		files = slices.DeleteFunc(files, func(path string) bool { return !isFile(path) })
 		for _, path := range files[max(0, len(files)-maxOldDBs):] { // their names end in the time
-			plain, remove, err := datadir.Unzipped(ctx, path, "")
+			in, err := opener.Open(ctx, path, opener.Options{ForRecovery: true})
 			if err != nil {
 				continue
 			}
-			snapshot, _ := datadir.PeekSnapshot(ctx, plain) // an unreadable file lists no members
-			remove()
+			snapshot, _ := datadir.PeekSnapshot(ctx, in.DB) // an unreadable file lists no members
+			in.Close()
 			for _, e := range snapshot.DB.Value.Members {
 				urls = append(urls, e.PeerURLs...)
 			}

@@ -41,7 +41,7 @@ const (
 	Copy Kind = "copy"
 	// Read reads a snapshot on a host, outside the locations in salvor.yaml.
 	Read Kind = "read"
-	// Extract makes a plain copy of a snapshot that is zipped or in S3.
+	// Extract makes a plain copy of a snapshot that is in an archive, a directory or S3.
 	Extract Kind = "extract"
 	// Comparison compares the objects of the sources that conflict.
 	Comparison Kind = "comparison"

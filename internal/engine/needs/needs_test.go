@@ -38,7 +38,7 @@ func TestNext(t *testing.T) {
 	}
 	backedUp, zipped := allLost(), allLost().Snapshot(70)
 	backedUp.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Revision: 70, OnlineTargets: []string{"disk"}}})
-	zipped.Facts.Hosts[0].Snapshots[0].Packed = cluster.PackedZip
+	zipped.Facts.Hosts[0].Snapshots[0].Packed = "gzip + tar"
 	kubernetes := allLost().Snapshot(70)
 	kubernetes.Facts.Config.Kubernetes.Nodes = []cluster.Node{{Host: "hm1", Kubeconfig: "/admin.conf", API: "https://10.0.0.1:6443",
 		APIServer: cluster.Component{StaticPod: "/manifests/kube-apiserver.yaml"}}}
@@ -56,7 +56,7 @@ func TestNext(t *testing.T) {
 		"a diagnosis copies nothing": {backedUp, State{}, []Kind{AllBackups}},
 		"a backup is chosen":         {backedUp, recovery(""), []Kind{AllBackups, Copy}},
 		"a local file":               {allLost(), recovery("/s.db"), []Kind{AllBackups, Copy}},
-		"an unlisted snapshot":       {allLost(), recovery("snapshot:hm1:/s.db"), []Kind{AllBackups, Read}},
+		"an unlisted snapshot":       {allLost(), recovery("snapshot:hm1:/s.db"), []Kind{AllBackups, Read, Extract}},
 		"a snapshot in S3":           {allLost(), recovery("snapshot:hm1:s3://b/s"), []Kind{AllBackups, Extract}},
 		"a zip is chosen":            {zipped, recovery(""), []Kind{AllBackups, Extract, APIServers, RecordedRevision}},
 		"Kubernetes":                 {kubernetes, recovery(""), []Kind{AllBackups, APIServers, Workers, RecordedRevision, Quarantine}},

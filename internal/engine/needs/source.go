@@ -2,7 +2,6 @@ package needs
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -41,7 +40,7 @@ func (s State) sourceOnHost() Need {
 	return Need{}
 }
 
-// plainSource asks for the snapshot that the source is based on, if that is zipped or in S3.
+// plainSource asks for the snapshot that the source is based on, unless that is known to be a plain file.
 func (s State) plainSource() Need {
 	source, c := s.wantedSource()
 	if c.Base != nil {
@@ -51,8 +50,10 @@ func (s State) plainSource() Need {
 		return Need{}
 	}
 	host, _ := s.Facts.Host(source.Host)
-	zipped := slices.ContainsFunc(host.Snapshots, func(f cluster.SnapshotFacts) bool { return f.Path == source.Name && f.Packed == cluster.PackedZip })
-	if zipped || uploaded.IsURL(source.Name) || strings.HasSuffix(source.Name, ".zip") {
+	isPlain := slices.ContainsFunc(host.Snapshots, func(f cluster.SnapshotFacts) bool {
+		return f.Path == source.Name && (f.Packed == "" && f.Trailer != "" || f.Packed == cluster.PackedSplit)
+	})
+	if host.Reached.OK && !isPlain || uploaded.IsURL(source.Name) {
 		return Need{Extract, source}
 	}
 	return Need{}

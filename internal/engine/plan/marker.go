@@ -33,6 +33,7 @@ const (
 	emptiesVolumes    marker = "undelete.warning.empty"
 	rebindsClaims     marker = "undelete.warning.rebind"
 	overwritesObjects marker = "undelete.warning.overwrites"
+	restoresUnproven  marker = "undelete.warning.unproven"
 	standbyCopy       marker = "standby.copy" // the reason for the source, not a warning
 )
 
@@ -66,7 +67,7 @@ func (p Plan) Quarantines() bool { return p.has(quarantined, partlyQuarantined) 
 // nothing itself. Kubernetes operators, or the plan that follows it, may lose data as a result of it.
 func (p Plan) MayLoseIndirectly() bool {
 	return p.has(upsetsOperators, liftsQuarantine, releasesNode, replacesNode, restoresDisk, overwritesFiles, precedesTakeover,
-		omitsObjects, copiesCluster, replacesCluster, emptiesVolumes, rebindsClaims, overwritesObjects)
+		omitsObjects, copiesCluster, replacesCluster, emptiesVolumes, rebindsClaims, overwritesObjects, restoresUnproven)
 }
 
 // OverwritesFiles reports whether the plan overwrites files in a volume. Loss does not cover them.
@@ -88,9 +89,14 @@ func (p Plan) Omitted() (warning i18n.Text, found bool) {
 }
 
 // EmptyVolumes returns the warning that PVCs are restored without their data, or the zero Text.
-func (p Plan) EmptyVolumes() i18n.Text {
+func (p Plan) EmptyVolumes() i18n.Text { return p.warning(emptiesVolumes) }
+
+// Unproven returns the warning that objects come from a source that has failed its checksum, or the zero Text.
+func (p Plan) Unproven() i18n.Text { return p.warning(restoresUnproven) }
+
+func (p Plan) warning(m marker) i18n.Text {
 	for _, t := range p.Warnings {
-		if markerOf(t) == emptiesVolumes {
+		if markerOf(t) == m {
 			return t
 		}
 	}

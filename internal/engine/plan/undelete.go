@@ -30,6 +30,8 @@ type ObjectRestore struct {
 	Wait      cluster.Duration
 	// Omitted lists the requested objects that cannot be restored.
 	Omitted []string
+	// Unproven says why the objects cannot be trusted, if their source has failed its checksum.
+	Unproven i18n.Text
 	// EmptyVolumes counts the PVCs that get none of their data, and Overwritten the objects that are changed.
 	EmptyVolumes, Overwritten int
 }
@@ -56,6 +58,9 @@ func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string)
 
 func (r ObjectRestore) warnings() []i18n.Text {
 	all := omittedWarnings(r.Omitted)
+	if !r.Unproven.IsZero() {
+		all = append(all, i18n.New(restoresUnproven, "The restored objects are UNPROVEN: %s.", r.Unproven))
+	}
 	if r.Mode.ProtectsSource() {
 		all = append(all, i18n.New(copiesCluster,
 			"This is a copy, with the source's Secrets: its pods can reach the same external services."))

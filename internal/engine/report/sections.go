@@ -70,6 +70,8 @@ func (t builder) headline(addLoss func(string) string) string {
 	case t.outcome == OutcomeIncomplete:
 		omitted, _ := t.c.Plan.Omitted()
 		text += " " + o.text(omitted)
+	case t.outcome == OutcomeRecovered && !t.c.Plan.Unproven().IsZero():
+		text = o.text(t.c.Plan.Unproven())
 	case t.outcome == OutcomeRecovered && t.c.Plan.Task != "":
 		text = o.sayf("Done and verified.")
 	case t.outcome == OutcomeRolledBack && t.c.Plan.Task != "":

@@ -77,10 +77,9 @@ type extractParams struct {
 	Case string `json:"case"`
 }
 
-// Extract makes the host store a plain copy of a zipped or uploaded snapshot with the case's fetched
-// backups, and returns its path. For any other file it returns name.
-func (h *Host) Extract(ctx context.Context, cfg cluster.Config, name, caseName string) (string, error) {
-	return ask[string](ctx, h, methodExtract, extractParams{h.request(cfg), name, caseName})
+// Extract makes the host store a plain copy of an archived or uploaded snapshot with the case's fetched backups.
+func (h *Host) Extract(ctx context.Context, cfg cluster.Config, name, caseName string) (snapshots.Extracted, error) {
+	return ask[snapshots.Extracted](ctx, h, methodExtract, extractParams{h.request(cfg), name, caseName})
 }
 
 func serveExtract(ctx context.Context, p extractParams, _ func(transport.Progress)) (any, error) {

@@ -152,6 +152,21 @@ func (r CheckReport) Damaged() bool {
 	return slices.ContainsFunc(r.Levels, func(x LevelResult) bool { return len(x.Damage) > 0 })
 }
 
+// Fail adds damage that was found elsewhere to the result of a level. The lower levels must have results.
+func (r *CheckReport) Fail(l Level, damage ...cluster.Damage) {
+	if len(damage) == 0 {
+		return
+	}
+	if int(l) == len(r.Levels) {
+		r.Levels = append(r.Levels, LevelResult{Level: l, Name: l.String(), What: l.description().String(), WhatText: l.description()})
+	}
+	level := &r.Levels[l]
+	if level.State == LevelSkipped {
+		level.Note, level.NoteText = "", i18n.Text{}
+	}
+	level.State, level.Damage, r.Passed = LevelFailed, append(level.Damage, damage...), false
+}
+
 // Check verifies a snapshot file, a db file or a stopped member's data dir up to o.Level, without
 // modifying it. Levels L1 to L3 share one sequential read. Damage fails a level and is listed in its
 // result, and levels that depend on a failed one are skipped. An error, such as ErrInUse, means that

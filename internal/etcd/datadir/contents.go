@@ -2,12 +2,15 @@ package datadir
 
 import (
 	"context"
+	"io"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 )
 
 // Each calls fn, in ascending byte order, for every live key in a stopped member's db or a snapshot
@@ -88,4 +91,25 @@ func (s *liveIndex) content(ctx context.Context, revision int64, each func(key, 
 		return cluster.Content{}, err
 	}
 	return h.Sum(revision), nil
+}
+
+// SampleKeys calls visit with the key of each record, oldest first, until it returns false. That includes
+// deleted keys and repeats, but reads only as much of the db as it visits. It stops at any damage.
+func SampleKeys(ctx context.Context, dbPath string, visit func(key []byte) bool) {
+	dbFile, err := openStopped(dbPath)
+	if err != nil {
+		return
+	}
+	defer dbFile.Close()
+	buckets, err := dbFile.Buckets(ctx)
+	if err != nil {
+		return
+	}
+	_ = eachInBucket(ctx, dbFile, buckets, schema.Key.Name(), func(_ bolt.Location, _, value []byte) error {
+		r, err := parseRecord(value)
+		if err == nil && !visit(r.key) {
+			return io.EOF
+		}
+		return err
+	})
 }

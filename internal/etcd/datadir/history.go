@@ -60,21 +60,20 @@ const (
 
 // CompareHistories compares each snapshot's data with the writes in a WAL. Member IDs, terms
 // and indexes cannot tell histories apart: a restore or a reverted disk uses them again.
-// A relation is unknown if the WAL cannot be read, or the snapshot cannot be extracted.
-func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts) []cluster.Known[Relation] {
+// A relation is unknown if the WAL cannot be read, or if open fails. open must call read with the path of
+// the snapshot as a plain file.
+func CompareHistories(ctx context.Context, walDir string, snapshots []cluster.SnapshotFacts, open func(path string, read func(plain string)) error) []cluster.Known[Relation] {
 	l, err := wal.Read(ctx, walDir, false)
 	out := slices.Repeat([]cluster.Known[Relation]{cluster.From(Undecided, err)}, len(snapshots))
 	if err != nil {
 		return out
 	}
 	for i, s := range snapshots {
-		plain, remove, err := Unzipped(ctx, s.Path, "")
-		if err != nil {
+		var writes writeComparison
+		if err := open(s.Path, func(plain string) { writes = compareWrites(ctx, l, plain, s.DB.Value) }); err != nil {
 			out[i] = cluster.From(Undecided, err)
 			continue
 		}
-		writes := compareWrites(ctx, l, plain, s.DB.Value)
-		remove()
 		// The histories differ if the snapshot has a write that the WAL lacks, or lacks one that cannot
 		// have failed. Either is proof only if the WAL reaches the snapshot's applied index.
 		diverges := writes.foreignWrite || writes.firstMissing > 0 && !writes.mayHaveFailed

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 
@@ -52,7 +53,7 @@ func saveEnds(image *os.File) error {
 	if _, err := image.ReadAt(ends.Head, 0); err != nil {
 		return err
 	}
-	if ends.Tail, err = io.ReadAll(io.NewSectionReader(image, ends.TailAt, maxSnapshotBytes)); err != nil {
+	if ends.Tail, err = io.ReadAll(io.NewSectionReader(image, ends.TailAt, math.MaxInt64-ends.TailAt)); err != nil {
 		return err
 	}
 	return writeJSON(endsPath(image.Name()), ends)

@@ -76,6 +76,8 @@ type RecoveredPages struct {
 	// LostBuckets lists the other buckets that could not be read, such as "lease", "members" or
 	// "auth". Their contents are missing from the snapshot.
 	LostBuckets []string `json:"lostBuckets,omitempty"`
+	// Unproven is set if the db had failed a checksum, so that no object is proven. It says why, in English.
+	Unproven string `json:"unproven,omitempty"`
 	// Source identifies the files that were read, by size and time.
 	Source string `json:"source"`
 }
@@ -109,7 +111,7 @@ func recoverPages(ctx context.Context, src Source, out string, progress func(don
 		return RecoveredPages{}, err
 	}
 	var earlier RecoveredPages
-	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source }, &earlier.SHA256)
+	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source && earlier.Unproven == src.Unproven }, &earlier.SHA256)
 	if earlier.Image = out; done || err != nil {
 		return earlier, err
 	}
@@ -138,6 +140,9 @@ func recoverPages(ctx context.Context, src Source, out string, progress func(don
 func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) (RecoveredPages, error) {
 	r := &sc.report
 	r.LastIndex = r.Index
+	if r.Unproven = src.Unproven; r.Unproven != "" {
+		r.Proven, r.Probable = 0, r.Proven+r.Probable
+	}
 	var replayed Report
 	quiet := &progressMeter{total: math.MaxInt64, report: func(int64, int64) {}}
 	if src.WALDir != "" {

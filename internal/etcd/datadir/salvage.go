@@ -31,6 +31,8 @@ type Source struct {
 	Served bool `json:"served,omitempty"`
 	// Until is the revision at which the replay stops. 0 replays everything.
 	Until int64 `json:"until,omitempty"`
+	// Unproven says why the files cannot be trusted, if they have failed a checksum. The report repeats it.
+	Unproven string `json:"unproven,omitempty"`
 }
 
 // Report is the result of a salvage.
@@ -68,6 +70,8 @@ type Report struct {
 	LogAlone string `json:"logAlone,omitempty"`
 	// LogAloneText is LogAlone as a translatable message.
 	LogAloneText i18n.Text `json:"logAloneText,omitzero"`
+	// Unproven is set if the files had failed a checksum, so that any value may be wrong. It says why, in English.
+	Unproven string `json:"unproven,omitempty"`
 	// Source identifies the files that were read, by size and time.
 	Source string `json:"source"`
 }
@@ -111,7 +115,7 @@ func salvage(ctx context.Context, src Source, out string, progress func(done, to
 		return Report{}, err
 	}
 	var earlier Report
-	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source }, &earlier.SHA256)
+	done, err := loadExistingImage(ctx, out, &earlier, func() bool { return earlier.Source == source && earlier.Unproven == src.Unproven }, &earlier.SHA256)
 	if earlier.Image = out; done || err != nil {
 		return earlier, err
 	}
@@ -123,7 +127,7 @@ func salvage(ctx context.Context, src Source, out string, progress func(done, to
 	if err != nil {
 		return Report{}, err
 	}
-	r.Source = source
+	r.Source, r.Unproven = source, src.Unproven
 	if again, err := sourceFingerprint(src); err != nil || again != source {
 		return Report{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err)
 	}

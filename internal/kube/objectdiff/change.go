@@ -42,6 +42,9 @@ type Change struct {
 	// A and B are the key's state on each side. A side that does not have the key is absent.
 	A *Version `json:"a,omitempty"`
 	B *Version `json:"b,omitempty"`
+
+	// standardKey is Key with the default prefix.
+	standardKey string
 }
 
 // Version is a key's state on one side.
@@ -82,9 +85,9 @@ func newChange(kind Kind, a, b *Entry) Change {
 	}
 	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
 	owned := len(c.newest().meta.Owners) > 0
-	sameNode := kind == Changed && strings.HasPrefix(c.Key, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
+	sameNode := kind == Changed && strings.HasPrefix(c.standardKey, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
 	statusOnly := (c.SameSpec || sameNode) && c.sameLabelsAndAnnotations()
-	c.Routine = kube.IsRoutine(c.Key) || owned || statusOnly
+	c.Routine = kube.IsRoutine(c.standardKey) || owned || statusOnly
 	return c
 }
 
@@ -98,7 +101,8 @@ func (c *Change) readSide(o *Entry) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
 	c.KeyBytes = cluster.BytesIfInvalidUTF8(c.Key)
-	place, ok := kube.Split(c.Key)
+	c.standardKey = o.Prefix.Standard(c.Key)
+	place, ok := kube.Split(c.standardKey)
 	if ok {
 		c.Resource, c.Namespace, c.Name = place.Resource, place.Namespace, place.Name
 	}

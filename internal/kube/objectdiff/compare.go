@@ -21,11 +21,14 @@ import (
 	"iter"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 )
 
 // Entry is one etcd key in a stream, usually a Kubernetes object.
 type Entry struct {
 	Key []byte
+	// Prefix is that of the API server's keys.
+	Prefix kube.Prefix
 	// Value is the stored value. Encrypted values are equal only if their bytes are, so decrypt them
 	// if possible.
 	Value []byte

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"os"
-	"path/filepath"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protodelim"
@@ -13,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
@@ -21,6 +21,9 @@ import (
 type Records struct {
 	Revision int64 `json:"revision"`
 	Count    int   `json:"count"`
+	// Damage is set if the source has failed a checksum. Remarks are those from opening it.
+	Damage  *opener.DamageError `json:"damage,omitempty"`
+	Remarks []i18n.Text         `json:"remarks,omitempty"`
 }
 
 // WriteRecords streams Kubernetes' keys in a running member at a revision; 0 selects the newest.
@@ -32,7 +35,12 @@ func WriteRecords(ctx context.Context, cfg cluster.Config, member string, revisi
 	}
 	defer c.Close()
 	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
-		return c.EachAt(ctx, kube.Root, revision, write)
+		found := false
+		at, err := c.EachAt(ctx, kube.Root, revision, func(kv *mvccpb.KeyValue) error { found = true; return write(kv) })
+		if err != nil || found {
+			return at, err
+		}
+		return c.EachAt(ctx, "/", revision, write) // the API server has another --etcd-prefix
 	})
 }
 
@@ -44,51 +52,62 @@ func WriteStoredRecords(ctx context.Context, cfg cluster.Config, stateDir string
 		return Records{}, err
 	}
 	defer keys.Close()
-	return writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
+	r, err := writeRecords(w, func(write func(*mvccpb.KeyValue) error) (int64, error) {
 		return keys.Revision(), keys.Each(ctx, "", "", write)
 	})
+	r.Damage, r.Remarks = keys.damage, keys.remarks
+	return r, err
+}
+
+// storedKeys are the keys of a source, and what opening it has found.
+type storedKeys struct {
+	*datadir.Lookup
+	damage  *opener.DamageError
+	remarks []i18n.Text
 }
 
 // openStored opens the keys of a source on this host, after replaying its WAL if it has a usable one.
-func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64) (*datadir.Lookup, error) {
-	var dataDir, walDir string
-	switch source.Kind {
-	case cluster.SourceSurvivor:
+func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, revision int64) (keys storedKeys, err error) {
+	path, o := source.Name, opener.Options{ForRecovery: true, Remark: func(t i18n.Text) { keys.remarks = append(keys.remarks, t) }}
+	if source.Kind == cluster.SourceSurvivor {
 		m, ok := cfg.Member(source.Name)
 		if !ok {
-			return nil, i18n.Errorf("member %q is not in the configuration", source.Name)
+			return keys, i18n.Errorf("member %q is not in the configuration", source.Name)
 		}
 		if err := checkSelfContained(ctx, m); err != nil {
-			return nil, err
+			return keys, err
 		}
-		dataDir, walDir = m.DataDir, m.WALDir
-	case cluster.SourceCopy:
-		dataDir = source.Name
-		disk, err := datadir.InspectCopy(ctx, dataDir, "", true)
-		if err != nil {
-			return nil, err
-		}
-		// Like a restore, ignore a WAL that is missing or does not continue the db.
-		if !disk.WALMatchesDB() {
-			return datadir.OpenLookup(ctx, filepath.Join(datadir.MemberDir(dataDir), "snap", "db"), revision)
-		}
-	default:
-		plain, remove, err := datadir.Unzipped(ctx, source.Name, "")
-		if err != nil {
-			return nil, err
-		}
-		defer remove() // the open file stays readable
-		return datadir.OpenLookup(ctx, plain, revision)
+		path, o.WALDir = m.DataDir, m.WALDir
 	}
-	if err := os.MkdirAll(stateDir, 0o700); err != nil {
-		return nil, err
+	if source.Kind != cluster.SourceSnapshot {
+		if err := os.MkdirAll(stateDir, 0o700); err != nil {
+			return keys, err
+		}
+		o.Scratch = stateDir
 	}
-	db, _, remove, err := Image(ctx, dataDir, walDir, stateDir)
+	in, err := opener.Open(ctx, path, o)
 	if err != nil {
-		return nil, err
+		return keys, err
 	}
-	defer remove() // the open file stays readable
-	return datadir.OpenLookup(ctx, db, revision)
+	defer in.Close() // the open file stays readable
+	if keys.damage, err = in.Verify(ctx); err != nil {
+		return keys, err
+	}
+	db, err := storedDB(ctx, in, source.Kind)
+	if err == nil {
+		keys.Lookup, err = datadir.OpenLookup(ctx, db, revision)
+	}
+	return keys, in.Explain(err)
+}
+
+// storedDB returns the db to read. Like a restore, it ignores a copy's WAL if that does not continue the db.
+func storedDB(ctx context.Context, in *opener.Input, kind cluster.SourceKind) (string, error) {
+	if kind == cluster.SourceCopy && in.HasWAL() {
+		if disk, err := datadir.InspectCopy(ctx, in.Dir, in.WAL, true); err != nil || !disk.WALMatchesDB() {
+			return in.DB, err
+		}
+	}
+	return in.CompleteDB(ctx)
 }
 
 // checkSelfContained fails unless a member's WAL continues its db. Otherwise a restore replays

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 )
 
 // leaderIndex is beyond the last entry that the test db has applied.
@@ -45,13 +46,18 @@ func afterLeaderSnapshot(t *testing.T, entries ...*raftpb.Entry) cluster.Member 
 	return m
 }
 
-func TestImagePrefersTheDBThatTheLeaderSent(t *testing.T) {
+func TestTheDBThatTheLeaderSentIsPreferred(t *testing.T) {
 	m := afterLeaderSnapshot(t)
 	want := filepath.Join(filepath.Dir(m.DB()), fmt.Sprintf("%016x.snap.db", leaderIndex))
 	if err := os.Link(m.DB(), want); err != nil {
 		t.Fatal(err)
 	}
-	if got, _, _, err := Image(t.Context(), m.DataDir, "", t.TempDir()); got != want || err != nil {
+	in, err := opener.Open(t.Context(), m.DataDir, opener.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	if got, err := storedDB(t.Context(), in, cluster.SourceSurvivor); got != want || err != nil {
 		t.Errorf("got %s, %v; want %s", got, err, want)
 	}
 }

@@ -4,15 +4,15 @@ package uploaded
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/vault/target"
 )
 
@@ -83,16 +83,26 @@ func (f Folder) Open(ctx context.Context, s Snapshot) (io.ReadCloser, error) {
 // Opener starts a download, directly or through a host.
 type Opener func(context.Context, Snapshot) (io.ReadCloser, error)
 
-// Save downloads the snapshot into dir, extracts it if it is zipped, and returns the path of the result.
-func (s Snapshot) Save(ctx context.Context, open Opener, dir string) (string, error) {
+// Download opens the snapshot from a temporary copy.
+func (s Snapshot) Download(ctx context.Context, open Opener, o opener.Options) (*opener.Input, error) {
 	r, err := open(ctx, s)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer r.Close()
-	file := filepath.Join(dir, path.Base(s.URL))
-	if err := datadir.SaveStream(ctx, r, s.Size, s.Modified, file); err != nil {
-		return "", i18n.Errorf("download %s: %w", s.URL, err)
+	return opener.OpenStream(ctx, s.URL, &sizedReader{r: r, size: s.Size}, s.Modified, o)
+}
+
+// sizedReader fails unless a download has the listed size. One that is cut off must not count as damage.
+type sizedReader struct {
+	r          io.Reader
+	size, read int64
+}
+
+func (s *sizedReader) Read(p []byte) (int, error) {
+	n, err := s.r.Read(p)
+	if s.read += int64(n); s.read > s.size || errors.Is(err, io.EOF) && s.read < s.size {
+		err = i18n.Errorf("expected %d {byte|bytes}, but read %d", s.size, s.read)
 	}
-	return datadir.Unzip(ctx, file, dir)
+	return n, err
 }

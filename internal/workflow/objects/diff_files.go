@@ -30,9 +30,10 @@ func DiffFiles(ctx context.Context, a, b objectdiff.Side, visit func(objectdiff.
 
 func dbStream(side objectdiff.Side) objectdiff.Stream {
 	return func(ctx context.Context, visit func(objectdiff.Entry) error) error {
+		prefix := PrefixOf(ctx, side.Path)
 		return datadir.Each(ctx, side.Path, side.Revision, func(kv *mvccpb.KeyValue) error {
 			return visit(objectdiff.Entry{
-				Key: kv.Key, Value: kv.Value, CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
+				Key: kv.Key, Prefix: prefix, Value: kv.Value, CreateRevision: kv.CreateRevision, ModRevision: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
 			})
 		})
 	}

@@ -53,7 +53,7 @@ func (s *Source) openOnHost(ctx context.Context, source cluster.Source, o Option
 	}
 	if err == nil {
 		defer stream.Close()
-		err = s.receive(stream, o.Scratch)
+		err = s.receive(stream, o)
 	}
 	if err != nil {
 		return i18n.Errorf("read %s: %w", s.info.WhatText, err)
@@ -94,15 +94,23 @@ func locate(ctx context.Context, fleet *rpc.Fleet, source cluster.Source, o Opti
 	}
 }
 
-// receive stores a stream of records in a temporary file under scratchDir.
-func (s *Source) receive(stream rpc.Source, scratchDir string) error {
-	spool, err := newSpool(scratchDir)
+// receive stores a stream of records in a temporary file under o.Scratch.
+func (s *Source) receive(stream rpc.Source, o Options) error {
+	spool, err := newSpool(o.Scratch)
 	if err != nil {
 		return err
 	}
 	var summary collect.Records
 	if err = spool.readFrom(stream); err == nil {
 		err = errors.Join(stream.Result(&summary), spool.finish())
+	}
+	for _, remark := range summary.Remarks {
+		o.remark("%s", remark)
+	}
+	if err == nil && summary.Damage != nil {
+		var unproven i18n.Text
+		unproven, err = summary.Damage.Accept(o.AllowDamage, o.Remark)
+		s.info.setUnproven(unproven)
 	}
 	if err != nil {
 		spool.Close()

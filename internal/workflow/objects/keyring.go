@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -13,6 +12,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/userfile"
+	"github.com/salvor-project/salvor/internal/base/yamllimit"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
@@ -35,11 +36,11 @@ type keyring struct {
 	err    error // the error from fetchKeys
 }
 
-func newKeyring(o Options) (*keyring, error) {
+func newKeyring(ctx context.Context, o Options) (*keyring, error) {
 	if o.EncryptionConfig == "" {
 		return &keyring{hosts: o.hosts}, nil
 	}
-	b, err := os.ReadFile(o.EncryptionConfig)
+	b, err := userfile.Read(ctx, o.EncryptionConfig, yamllimit.MaxFile)
 	if err != nil {
 		return nil, i18n.Errorf("read encryption configuration: %w", err)
 	}

@@ -216,7 +216,7 @@ func TestInvalidSources(t *testing.T) {
 		t.Fatal(err)
 	}
 	for source, want := range map[string]string{
-		filepath.Join(t.TempDir(), "absent"): "a source is", t.TempDir(): "no member subdirectory", text: "text file", "velero:" + text: "tarball",
+		filepath.Join(t.TempDir(), "absent"): "a source is", t.TempDir(): "no etcd snapshot and no data dir", text: "text file", "velero:" + text: "tarball",
 		w.Config.Members[0].DataDir: "live", "vault:newest": "no vault is configured",
 	} {
 		if _, err := objects.Open(t.Context(), source, w.Options()); err == nil || !strings.Contains(err.Error(), want) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -15,43 +14,33 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/collect"
 )
 
-// openFiles opens a snapshot file, a db file or a data dir.
-func (s *Source) openFiles(ctx context.Context, path string, o Options) (err error) {
-	db, removeCopy, err := PlainFile(ctx, path, o)
+// openFiles opens anything that OpenFile does.
+func (s *Source) openFiles(ctx context.Context, path string, o Options) error {
+	in, err := OpenFile(ctx, path, o)
+	if errors.Is(err, fs.ErrNotExist) && !isUploaded(cluster.ParseSource(path)) {
+		return i18n.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
+	}
 	if err != nil {
 		return err
 	}
-	defer removeCopy() // the open file stays readable
-	info, err := os.Stat(db)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return i18n.Errorf("%s: %w: a source is a snapshot file, a data dir, vault:newest, vault:ID, live, survivor:MEMBER, snapshot:HOST:PATH, copy:HOST:PATH or velero:FILE", path, fs.ErrNotExist)
-	case err != nil:
+	defer in.Close() // the open file stays readable
+	s.info.describe(i18n.Textf("file %s", in.Name))
+	if in.IsDataDir() {
+		s.info.describe(i18n.Textf("data dir %s", in.Name))
+	}
+	s.info.At, s.info.Estimated = in.Modified.UTC(), true
+	unproven, err := in.Accept(ctx, o.AllowDamage)
+	if err != nil {
 		return err
 	}
-	s.info.describe(i18n.Textf("file %s", path))
-	s.info.At, s.info.Estimated = info.ModTime().UTC(), true
-	if info.IsDir() {
-		if member, err := os.Stat(datadir.MemberDir(path)); err != nil || !member.IsDir() {
-			return i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory; specify etcd's --data-dir, such as /var/lib/etcd, or a directory that a recovery moved aside", path)
-		}
-		image, applied, remove, err := collect.Image(ctx, path, o.WALDir, o.Scratch)
-		if err != nil {
-			return explainInUse(path, err)
-		}
-		defer remove() // the open file stays readable
-		if applied > 0 {
-			o.remark("%s: replayed %d WAL {entry|entries} that {was|were} not in the db yet", path, applied)
-		}
-		db = image
-		s.info.describe(i18n.Textf("data dir %s", path))
-	} else if o.WALDir != "" {
-		return i18n.Errorf("a WAL directory can only be used with a data dir, but %s is a file", path)
+	s.info.setUnproven(unproven)
+	db, err := in.CompleteDB(ctx)
+	if err == nil {
+		err = s.openDB(ctx, db, o.Revision)
 	}
-	return explainInUse(path, s.openDB(ctx, db, o.Revision))
+	return explainInUse(in.Name, in.Explain(err))
 }
 
 func (s *Source) openDB(ctx context.Context, path string, revision int64) error {

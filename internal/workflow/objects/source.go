@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"time"
 
@@ -31,6 +32,11 @@ type Options struct {
 	WALDir string
 	// Scratch is the directory for temporary copies. Empty means the system's temporary directory.
 	Scratch string
+	// AllowDamage opens a source that fails its checksum, with a warning. Info then says that it is unproven.
+	AllowDamage bool
+	// Stdin, ForRecovery and AllDataDirs are as in opener.Options.
+	Stdin                    io.Reader
+	ForRecovery, AllDataDirs bool
 	// EncryptionConfig is the path of the API server's encryption configuration. By default the keys come
 	// from the backup, or else from the hosts.
 	EncryptionConfig string
@@ -58,6 +64,7 @@ type Source struct {
 	records records
 	info    Info
 	keys    *keyring
+	prefix  kube.Prefix
 	// description is the discovery data that api.Describe packed.
 	description []byte
 	served      bool
@@ -80,7 +87,7 @@ func Parse(name string) cluster.Source {
 // and keeps the keys in memory, but not the values. The caller must close the source.
 func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	o.Scratch = durable.LargeTempDir(o.Scratch)
-	keys, err := newKeyring(o)
+	keys, err := newKeyring(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +113,7 @@ func Open(ctx context.Context, name string, o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.findPrefix(o)
 	if err := keys.useBootstrap(ctx, s.records, o.TokenFile); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -139,7 +147,15 @@ type Info struct {
 	Estimated bool      `json:"estimated,omitempty"`
 	// Unread lists the resources that the API server did not return in full, such as "deployments.apps" or "*.apps".
 	Unread []string `json:"unread,omitempty"`
+	// Prefix is the API server's --etcd-prefix, if that is not /registry.
+	Prefix string `json:"etcdPrefix,omitempty"`
+	// Unproven is set if the source has failed its checksum, so that any value may be wrong. It says why, in English.
+	Unproven string `json:"unproven,omitempty"`
+	// UnprovenText is Unproven as a translatable message.
+	UnprovenText i18n.Text `json:"unprovenText,omitzero"`
 }
+
+func (m *Info) setUnproven(why i18n.Text) { m.Unproven, m.UnprovenText = why.String(), why }
 
 func (m *Info) describe(what i18n.Text) { m.What, m.WhatText = what.String(), what }
 
@@ -170,8 +186,11 @@ func (s *Source) EachFrom(ctx context.Context, prefix, from string, visit func(O
 	if prefix == "" {
 		prefix = kube.Root
 	}
-	return s.records.Each(ctx, prefix, from, func(kv *mvccpb.KeyValue) error {
-		o, ok := read(string(kv.Key), kv.Value, kv.CreateRevision, kv.ModRevision, s.keys.decrypter(ctx))
+	decrypt := s.keys.decrypter(ctx)
+	// AES-GCM authenticates the key under which a value is stored.
+	decryptStored := func(key string, value []byte) ([]byte, error) { return decrypt(s.prefix.Stored(key), value) }
+	return s.records.Each(ctx, s.prefix.Stored(prefix), s.prefix.Stored(from), func(kv *mvccpb.KeyValue) error {
+		o, ok := read(s.prefix.Standard(string(kv.Key)), kv.Value, kv.CreateRevision, kv.ModRevision, decryptStored)
 		if !ok {
 			return nil
 		}
@@ -188,7 +207,11 @@ func (s *Source) Records(ctx context.Context, visit func(*mvccpb.KeyValue) error
 // Keys visits the keys that start with prefix in order, without reading the values, until visit
 // returns false. A key is valid only during the call.
 func (s *Source) Keys(prefix string, visit func(key []byte) bool) {
-	s.records.Keys(prefix, "", visit)
+	if s.prefix.IsDefault() {
+		s.records.Keys(prefix, "", visit)
+		return
+	}
+	s.records.Keys(s.prefix.Stored(prefix), "", func(key []byte) bool { return visit([]byte(s.prefix.Standard(string(key)))) })
 }
 
 // Get returns the object with a key, and whether it exists.

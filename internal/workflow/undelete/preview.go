@@ -26,6 +26,8 @@ type Preview struct {
 	Skipped []recreate.Tried
 	// Unread lists the selected resources that the source lacks.
 	Unread []string
+	// Unproven is set if the source has failed its checksum.
+	Unproven i18n.Text
 
 	// digests has the digest of each change's content.
 	digests []string
@@ -114,7 +116,7 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 	if err := p.choice.checkStorageClasses(ctx, fleet, h); err != nil {
 		return Preview{}, err
 	}
-	out := Preview{Host: h.Name, Target: p.choice.wanted.Target, Effects: p.choice.effects, Unread: p.Unread, wait: c.Wait,
+	out := Preview{Host: h.Name, Target: p.choice.wanted.Target, Effects: p.choice.effects, Unread: p.Unread, Unproven: from.unproven, wait: c.Wait,
 		Changes: make([]recreate.Tried, 0, len(p.Objects)), omitted: slices.Clone(p.Unread), missing: map[recreate.Need]bool{}}
 	err = out.add(p, p.Skipped, c.Contents)
 	q := recreate.Question{Conflict: c.Conflict, Mode: out.Mode, Rebind: c.Rebind, Manager: plan.FieldManager(c.Case)}

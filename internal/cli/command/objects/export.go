@@ -40,6 +40,7 @@ each one is encrypted with age.
 		Args: cobra.ExactArgs(1),
 	}
 	o.source.AddFlags(c)
+	o.source.AddSkipHashCheck(c)
 	f := c.Flags()
 	f.StringVar(&o.to, "to", "", "output directory; must be new, or a Git repository without files")
 	f.StringSliceVarP(&o.export.Namespaces, "namespace", "n", nil, "export only these namespaces")
@@ -47,7 +48,7 @@ each one is encrypted with age.
 	f.BoolVar(&o.export.DryRun, "dry-run", false, "show what would be exported without writing it")
 	o.rewrite.add(c)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if o.export.Rules, err = o.rewrite.rules(); err != nil {
+		if o.export.Rules, err = o.rewrite.rules(c.Context()); err != nil {
 			return err
 		}
 		if o.to == "" && !o.export.DryRun {
@@ -88,6 +89,9 @@ func showExport(ui *console.UI, info objects.Info, r export.Result, dryRun bool)
 		ui.Linef("%s would be written from %s", count, describeSource(info))
 	} else {
 		ui.Linef("%s written to %s from %s", count, r.Dir, describeSource(info))
+	}
+	if info.Unproven != "" {
+		ui.Linef("The export is UNPROVEN: %s", info.UnprovenText)
 	}
 	omitted := map[recreate.Why]int{}
 	for _, l := range r.Left {

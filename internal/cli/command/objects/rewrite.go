@@ -2,10 +2,12 @@ package objects
 
 import (
 	"cmp"
-	"os"
+	"context"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/userfile"
+	"github.com/salvor-project/salvor/internal/base/yamllimit"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -32,11 +34,14 @@ func (r *rewriteFlags) add(c *cobra.Command) {
 }
 
 // rules reads the patch files and validates the flags.
-func (r rewriteFlags) rules() (rewrite.Rules, error) {
+func (r rewriteFlags) rules(ctx context.Context) (rewrite.Rules, error) {
 	for _, file := range r.patchFiles {
-		text, readErr := os.ReadFile(file)
-		patches, err := patch.Parse(text)
-		if err = cmp.Or(readErr, err); err != nil {
+		text, err := userfile.Read(ctx, file, yamllimit.MaxFile)
+		if ctx.Err() != nil {
+			return rewrite.Rules{}, ctx.Err()
+		}
+		patches, parseErr := patch.Parse(text)
+		if err = cmp.Or(err, parseErr); err != nil {
 			return rewrite.Rules{}, exit.Usagef("--patch-file %s: %w", file, err)
 		}
 		r.options.Patches = append(r.options.Patches, patches...)

@@ -87,13 +87,14 @@ holds nothing back and reattaches the volumes, so the source must be gone.`,
 	flagSet.DurationVar(&opts.wait, "wait", 0, "how long to wait for the workloads to become ready")
 	opts.rewrite.add(c)
 	opts.source.AddFlags(c)
+	opts.source.AddSkipHashCheck(c)
 	opts.approval.AddFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.Names, opts.Namespace, opts.AllIn = args, strings.Join(opts.namespaces, ","), strings.Join(opts.allIn, ",")
 		if err := rejectEmptyTarget(c); err != nil {
 			return err
 		}
-		if err := opts.parseRules(); err != nil {
+		if err := opts.parseRules(c.Context()); err != nil {
 			return err
 		}
 		if err := opts.validate(sess.UI); err != nil {
@@ -131,11 +132,11 @@ func (opts undeleteOptions) shapesRestore() bool {
 	return opts.Mode != "" || opts.release != nil || opts.rebind || opts.wait != 0 || !reflect.ValueOf(opts.rewrite).IsZero()
 }
 
-func (opts *undeleteOptions) parseRules() (err error) {
+func (opts *undeleteOptions) parseRules(ctx context.Context) (err error) {
 	if opts.Release, err = rewrite.ParsePatterns("--release", opts.release); err != nil {
 		return exit.UsageError(err)
 	}
-	opts.Rules, err = opts.rewrite.rules()
+	opts.Rules, err = opts.rewrite.rules(ctx)
 	return err
 }
 

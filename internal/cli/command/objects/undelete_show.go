@@ -195,6 +195,8 @@ type UndeletePreview struct {
 	Cluster undelete.Relation `json:"cluster"`
 	// Rewritten lists the objects that mappings or patches apply to.
 	Rewritten []rewrite.Effect `json:"rewritten,omitempty"`
+	// Unproven is set if the source has failed its checksum, so that any value may be wrong. It says why, in English.
+	Unproven string `json:"unproven,omitempty"`
 }
 
 // newUndeletePreview returns the JSON document of a preview. It omits the objects' contents.
@@ -210,7 +212,7 @@ func newUndeletePreview(from undelete.Pool, p undelete.Preview) UndeletePreview 
 		}
 		return out
 	}
-	return UndeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Skipped), p.Unread, p.Mode, p.Relation, p.Effects}
+	return UndeletePreview{from.What.String(), from.At, lines(p.Changes), lines(p.Skipped), p.Unread, p.Mode, p.Relation, p.Effects, p.Unproven.String()}
 }
 
 // describeNotes returns the notes on a preview. Many objects with the same note share a line.

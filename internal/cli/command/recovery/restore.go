@@ -24,7 +24,7 @@ and asks for approval, then stops the API servers and the members itself. The ol
 data dirs are renamed, so "salvor case rollback CASE" undoes the restore.
 
 SOURCE is one of:
-  FILE                  a snapshot file on this host, plain or zip
+  FILE                  a snapshot or data dir on this host, also compressed or archived
   s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
   vault:newest          the newest proven backup in the vault (or vault:ID)

@@ -2,10 +2,14 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -13,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/boot"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
@@ -47,18 +52,24 @@ this version of Salvor supports.`,
 		if o.Level, err = datadir.ParseLevel(level); err != nil {
 			return exit.UsageError(err)
 		}
-		input, remove, err := openInput(c.Context(), sess, args[0], o.WALDir, o.Scratch)
-		if datadir.IsDamagedZip(err) {
-			showCheck(sess.UI, datadir.DamagedZipReport(args[0], err))
-			return exit.IfFindings(true, nil)
+		input, err := openInput(c.Context(), sess, args[0], sourceIn(o.WALDir, o.Scratch))
+		if damage, ok := errors.AsType[*opener.DamageError](err); ok {
+			r := datadir.CheckReport{Path: damage.Name, DB: damage.Name}
+			r.Fail(datadir.L0, damage.Damage())
+			showCheck(sess.UI, r)
+			return exit.ErrFindings
 		}
 		if err != nil {
 			return err
 		}
-		defer remove()
+		defer input.Close()
 		r, err := checkInput(c.Context(), input, o)
 		if err != nil {
 			return err
+		}
+		if r.Fail(datadir.L0, input.DamagedOthers...); len(input.DamagedOthers) > 0 {
+			r.Path, _, _ = strings.Cut(args[0], "?") // the verdict is about all that it contains
+			r.PathBytes = cluster.BytesIfInvalidUTF8(r.Path)
 		}
 		if tokenFile != "" && r.Passed {
 			if err := checkToken(c.Context(), input, tokenFile); err != nil {
@@ -72,21 +83,37 @@ this version of Salvor supports.`,
 	return c
 }
 
-func checkInput(ctx context.Context, input etcdInput, o datadir.CheckOptions) (datadir.CheckReport, error) {
-	if input.isDataDir || input.db == input.path {
-		return datadir.Check(ctx, input.path, o)
+func checkInput(ctx context.Context, input *opener.Input, o datadir.CheckOptions) (datadir.CheckReport, error) {
+	r, err := datadir.Check(ctx, input.Path(), o)
+	if err != nil {
+		return r, input.Explain(err)
 	}
-	r, err := datadir.Check(ctx, input.db, o)
-	r.Path, r.DB = input.path, input.path
-	for _, level := range r.Levels {
-		input.rename(level.Damage)
+	r.Path, r.PathBytes, r.DB = input.Name, cluster.BytesIfInvalidUTF8(input.Name), input.Rename(r.DB)
+	for i, level := range r.Levels {
+		level.Note, level.NoteText, level.Damage = input.Rename(level.Note), input.RenameText(level.NoteText), input.RenameDamage(level.Damage)
+		r.Levels[i] = level
 	}
-	return r, err
+	if input.ArchiveDamage != nil {
+		r.Fail(datadir.L0, archiveDamage(input))
+	} else if o.Level >= datadir.L1 && r.Levels[datadir.L1].State != datadir.LevelFailed && r.Trailer != cluster.TrailerGood {
+		damage, err := input.Verify(ctx) // Check does not expect a checksum in a data dir, or a partial one
+		if err != nil {
+			return r, err
+		}
+		if damage != nil {
+			r.Fail(datadir.L1, damage.Damage())
+		}
+	}
+	return r, nil
+}
+
+func archiveDamage(input *opener.Input) cluster.Damage {
+	return cluster.NewDamage(cluster.DamageDB, input.Name, -1, i18n.ErrorText(input.ArchiveDamage))
 }
 
 // checkToken fails unless a token file opens the input's bootstrap data.
-func checkToken(ctx context.Context, input etcdInput, tokenFile string) error {
-	entries, err := datadir.ReadBootstrap(ctx, input.db)
+func checkToken(ctx context.Context, input *opener.Input, tokenFile string) error {
+	entries, err := datadir.ReadBootstrap(ctx, input.DB)
 	if err == nil {
 		_, err = objects.KeysFromToken(entries, tokenFile)
 	}
@@ -115,8 +142,9 @@ func showCheck(ui *console.UI, r datadir.CheckReport) {
 			ui.Linef("    %s: %s%s: %s", d.Kind, d.File, at, d.Explain())
 		}
 	}
+	wasRead := slices.ContainsFunc(r.Levels, func(x datadir.LevelResult) bool { return x.Level > datadir.L0 && x.State == datadir.LevelPassed })
 	switch {
-	case r.Passed:
+	case r.Passed && wasRead:
 		ui.Linef("%s: intact (verified to level %s)", r.Path, r.Levels[len(r.Levels)-1].Name)
 	case r.Damaged():
 		ui.Linef("%s: NOT intact", r.Path)

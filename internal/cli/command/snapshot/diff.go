@@ -1,8 +1,6 @@
 package snapshot
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -98,19 +96,19 @@ func runDiff(sess *session.Session, c *cobra.Command, nameA, nameB string, o dif
 
 // diffFiles compares all keys of two snapshots, db files or data dirs.
 func diffFiles(sess *session.Session, c *cobra.Command, pathA, pathB string, o diffOptions, visit func(objectdiff.Change) error) (objectdiff.Summary, error) {
-	left, doneA, err := openDiffSide(c.Context(), sess, pathA, o.walA, o.revA, o.scratch.Dir)
+	left, dbA, err := openToShow(c.Context(), sess, pathA, *o.source(o.walA, o.revA))
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
-	defer doneA()
-	right, doneB, err := openDiffSide(c.Context(), sess, pathB, o.walB, o.revB, o.scratch.Dir)
+	defer left.Close()
+	right, dbB, err := openToShow(c.Context(), sess, pathB, *o.source(o.walB, o.revB))
 	if err != nil {
 		return objectdiff.Summary{}, err
 	}
-	defer doneB()
-	sum, err := objects.DiffFiles(c.Context(), left, right, visit)
+	defer right.Close()
+	sum, err := objects.DiffFiles(c.Context(), objectdiff.Side{Path: dbA, Revision: o.revA}, objectdiff.Side{Path: dbB, Revision: o.revB}, visit)
 	if err != nil {
-		return sum, i18n.WithHint(err, "run `salvor snapshot check` to see whether the files are intact")
+		return sum, i18n.WithHint(left.Explain(right.Explain(err)), "run `salvor snapshot check` to see whether the files are intact")
 	}
 	return sum, nil
 }
@@ -125,17 +123,4 @@ func newDiffWriter(ui *console.UI, summary bool) diffWriter {
 		return objectdiff.NewCSV(ui.Out)
 	}
 	return objectdiff.NewText(ui.Out).In(ui.OutputLanguage())
-}
-
-// openDiffSide opens one side of a comparison of files. The function that it returns removes any copy.
-func openDiffSide(ctx context.Context, sess *session.Session, path, wal string, revision int64, scratch string) (objectdiff.Side, func(), error) {
-	if revision < 0 {
-		return objectdiff.Side{}, nil, exit.Usagef("a revision must not be negative")
-	}
-	input, remove, err := openInput(ctx, sess, path, wal, scratch)
-	if err != nil || !input.isDataDir {
-		return objectdiff.Side{Path: input.db, Revision: revision}, remove, err
-	}
-	db, done, err := completeDB(ctx, sess.UI, input, scratch)
-	return objectdiff.Side{Path: db, Revision: revision}, done, err
 }

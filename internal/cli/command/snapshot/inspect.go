@@ -3,6 +3,7 @@ package snapshot
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -19,7 +20,9 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // Inspection describes the contents of a data dir or a snapshot file.
@@ -83,18 +86,23 @@ read, which takes less than a second. Use --full to verify every page and record
 	c.Flags().BoolVar(&o.full, "full", false, "read and verify every page and record, even in a large db")
 	c.Flags().BoolVar(&o.content, "content", false, "also count keys and bytes by resource, and list the ten largest prefixes")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		input, remove, err := openInput(c.Context(), sess, args[0], o.wal, "")
+		input, err := openInput(c.Context(), sess, args[0], sourceIn(o.wal, ""))
+		if damage, ok := errors.AsType[*opener.DamageError](err); ok {
+			f := cluster.SnapshotFacts{Path: damage.Name, Trailer: cluster.TrailerUnread, DB: cluster.Unknown[cluster.DB]("%s", damage.Why), Damage: []cluster.Damage{damage.Damage()}}
+			showInspection(sess.UI, Inspection{Path: damage.Name, Snapshot: &f}, f.Damage)
+			return exit.ErrFindings
+		}
 		if err != nil {
 			return err
 		}
-		defer remove()
+		defer input.Close()
 		i, damage, err := inspectInput(c.Context(), input, o.full)
 		if err != nil {
-			return err
+			return input.Explain(err)
 		}
 		if o.content {
-			if i.Content, err = takeInventory(c.Context(), input.db); err != nil {
-				sess.UI.Noticef("cannot count the keys: %v", err)
+			if i.Content, err = takeInventory(c.Context(), input.DB); err != nil {
+				sess.UI.Noticef("cannot count the keys: %v", input.Explain(err))
 			}
 		}
 		showInspection(sess.UI, i, damage)
@@ -107,13 +115,18 @@ read, which takes less than a second. Use --full to verify every page and record
 const largeDBSize = 256 << 20
 
 // inspectInput inspects a data dir or snapshot. Of a large db it reads only the metadata, unless full is set.
-func inspectInput(ctx context.Context, input etcdInput, full bool) (Inspection, []cluster.Damage, error) {
-	if info, err := os.Stat(input.db); err != nil || info.Size() < largeDBSize {
+func inspectInput(ctx context.Context, input *opener.Input, full bool) (Inspection, []cluster.Damage, error) {
+	if info, err := os.Stat(input.DB); err != nil || info.Size() < largeDBSize {
 		full = true
 	}
-	i := Inspection{Path: input.path, PathBytes: cluster.BytesIfInvalidUTF8(input.path), Verified: full}
-	if input.isDataDir {
-		d, err := datadir.InspectCopy(ctx, input.path, input.wal, !full)
+	i := Inspection{Path: input.Name, PathBytes: cluster.BytesIfInvalidUTF8(input.Name), Verified: full}
+	if input.IsDataDir() {
+		d, err := datadir.InspectCopy(ctx, input.Dir, input.WAL, !full)
+		d.Path, d.WALDir, d.Received = input.Name, input.Rename(d.WALDir), input.Rename(d.Received)
+		d.DB.Why, d.DB.WhyText = input.Rename(d.DB.Why), input.RenameText(d.DB.WhyText)
+		if err == nil {
+			d.Damage, err = withChecksumDamage(ctx, input, d.Damage, full)
+		}
 		i.DataDir, i.OpenedBy = &d, compatibleVersions(d.DB).String()
 		return i, d.Damage, err
 	}
@@ -121,11 +134,29 @@ func inspectInput(ctx context.Context, input etcdInput, full bool) (Inspection, 
 	if full {
 		inspect = datadir.InspectSnapshot
 	}
-	f, err := inspect(ctx, input.db)
-	f.Path = input.path
-	input.rename(f.Damage)
+	f, err := inspect(ctx, input.DB)
+	f.Path = input.Name
+	if err == nil {
+		f.Damage, err = withChecksumDamage(ctx, input, f.Damage, full && f.Trailer != cluster.TrailerGood)
+	}
 	i.Snapshot, i.OpenedBy = &f, compatibleVersions(f.DB).String()
 	return i, f.Damage, err
+}
+
+// withChecksumDamage adds the damage of the input's archive, and if verify is set, a wrong checksum.
+func withChecksumDamage(ctx context.Context, input *opener.Input, damage []cluster.Damage, verify bool) ([]cluster.Damage, error) {
+	damage = input.RenameDamage(damage)
+	if input.ArchiveDamage != nil {
+		return append(damage, archiveDamage(input)), nil
+	}
+	if !verify {
+		return damage, nil
+	}
+	wrong, err := input.Verify(ctx)
+	if wrong != nil {
+		damage = append(damage, wrong.Damage())
+	}
+	return damage, err
 }
 
 // isUnusable reports whether the db is unreadable, or the snapshot does not match its checksum.
@@ -178,6 +209,7 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 		s.Bytes += int64(len(kv.Key) + len(kv.Value))
 		s.NewestRevision = max(s.NewestRevision, kv.ModRevision)
 	}
+	root := objects.PrefixOf(ctx, db)
 	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
 		total.Keys++
 		total.LiveBytes += int64(len(kv.Key) + len(kv.Value))
@@ -188,8 +220,8 @@ func takeInventory(ctx context.Context, db string) (*inventory, error) {
 			total.Unreadable++
 		}
 		resource, prefix := "(other)", "(other)"
-		if p, ok := kube.Split(string(kv.Key)); ok {
-			resource, prefix = p.Resource, kube.Root+p.Resource+"/"
+		if p, ok := kube.Split(root.Standard(string(kv.Key))); ok {
+			resource, prefix = p.Resource, root.Stored(kube.Root+p.Resource+"/")
 			if p.Namespace != "" {
 				prefix += p.Namespace + "/"
 			}
@@ -221,7 +253,7 @@ func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) {
 	sheet.Row(i18n.Textf("path"), "%s", i.Path)
 	if i.DataDir != nil {
 		dataDirRows(&sheet, *i.DataDir)
-	} else {
+	} else if !i.Snapshot.Modified.IsZero() { // otherwise nothing could be extracted
 		sheet.Row(i18n.Textf("size"), "%s", i18n.Size(i.Snapshot.Size))
 		sheet.Row(i18n.Verbatim("sha256"), "%s", checksumText(i.Snapshot.SHA256))
 		sheet.Row(i18n.Textf("trailer"), "%s", trailerText(i.Snapshot.Trailer))
@@ -234,8 +266,8 @@ func showInspection(ui *console.UI, i Inspection, damage []cluster.Damage) {
 	if i.OpenedBy != "" {
 		sheet.Row(i18n.Textf("compatible with"), "%s", compatibleVersions(i.db()))
 	}
-	damageRows(&sheet, damage)
-	if !i.Verified {
+	damageRows(&sheet, damage, i.db().Value.InUse > 0)
+	if !i.Verified && i.db().OK {
 		sheet.Row(i18n.Textf("verified"), "no: use --full to read every page and record")
 	}
 	inventoryRows(&sheet, i.Content)

@@ -82,7 +82,8 @@ func walRows(s *console.Sheet, d cluster.DataDir) {
 	s.Row(i18n.Textf("replays to"), "entry %d of term %d; up to %d {revision|revisions} beyond the db", l.ReachIndex, l.ReachTerm, l.RevisionsBeyondDB)
 }
 
-func damageRows(s *console.Sheet, list []cluster.Damage) {
+// damageRows lists the damage. readWhole says whether every page of the db was read.
+func damageRows(s *console.Sheet, list []cluster.Damage, readWhole bool) {
 	for _, d := range list {
 		if d.Offset >= 0 {
 			s.Row(i18n.Textf("DAMAGE"), "%s: %s at byte %d: %s", d.Kind, d.File, d.Offset, d.Explain())
@@ -90,8 +91,12 @@ func damageRows(s *console.Sheet, list []cluster.Damage) {
 			s.Row(i18n.Textf("DAMAGE"), "%s: %s: %s", d.Kind, d.File, d.Explain())
 		}
 	}
-	if len(list) == 0 {
+	switch {
+	case len(list) > 0:
+	case readWhole:
 		s.Row(i18n.Textf("damage"), "none found")
+	default:
+		s.Row(i18n.Textf("damage"), "unknown: the db was not read in full")
 	}
 }
 

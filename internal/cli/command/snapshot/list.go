@@ -22,6 +22,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // readOptions holds the flags of `salvor snapshot ls` and `salvor snapshot get`.
@@ -85,7 +86,8 @@ func listCommand(sess *session.Session) *cobra.Command {
 		Use:   "ls SOURCE [PREFIX]",
 		Short: "List the live keys of a snapshot, data dir or backup",
 		Long: `List keys in byte order, with their modification revision, version, size and kind.
-A PREFIX that does not start with / is relative to /registry.
+A PREFIX that does not start with / is relative to the API server's prefix,
+usually /registry.
 
 ` + flags.SourceHelp,
 		Args: cobra.RangeArgs(1, 2),
@@ -94,7 +96,7 @@ A PREFIX that does not start with / is relative to /registry.
 	c.RunE = func(c *cobra.Command, args []string) error {
 		prefix := ""
 		if len(args) == 2 {
-			prefix = fullKey(args[1])
+			prefix = args[1]
 		}
 		var w interface {
 			line(KeyLine) error
@@ -103,7 +105,7 @@ A PREFIX that does not start with / is relative to /registry.
 		if sess.UI.IsJSON() {
 			w = &jsonList{w: sess.UI.Out}
 		}
-		err := eachKey(sess, c, args[0], &o, func(kv *mvccpb.KeyValue) error {
+		err := eachKey(sess, c, args[0], prefix, &o, func(prefix string, kv *mvccpb.KeyValue) error {
 			if !strings.HasPrefix(string(kv.Key), prefix) {
 				return nil
 			}
@@ -117,35 +119,32 @@ A PREFIX that does not start with / is relative to /registry.
 	return c
 }
 
-// eachKey calls visit for every live key of a source, with its value as stored in etcd.
-func eachKey(sess *session.Session, c *cobra.Command, name string, o *readOptions, visit func(*mvccpb.KeyValue) error) error {
+// eachKey calls visit for every live key of a source, with its value as stored in etcd. It also passes the
+// full form of wanted, a key or prefix that may be relative.
+func eachKey(sess *session.Session, c *cobra.Command, name, wanted string, o *readOptions, visit func(wanted string, kv *mvccpb.KeyValue) error) error {
+	ctx := c.Context()
+	isRelative := wanted != "" && !strings.HasPrefix(wanted, "/") && wanted != "compact_rev_key" // the API server keeps that outside its prefix
+	visitRecord := func(kv *mvccpb.KeyValue) error { return visit(wanted, kv) }
 	if !isFile(name) {
 		source, err := o.Source.Open(sess, c, name)
 		if err != nil {
 			return err
 		}
 		defer source.Close()
-		return source.Records(c.Context(), visit)
+		if isRelative {
+			wanted = source.Prefix().Stored(kube.Root + wanted)
+		}
+		return source.Records(ctx, visitRecord)
 	}
-	input, remove, err := openInput(c.Context(), sess, name, o.WALDir, o.Scratch.Dir)
+	input, db, err := openToShow(ctx, sess, name, o.Source)
 	if err != nil {
 		return err
 	}
-	defer remove()
-	db, done, err := completeDB(c.Context(), sess.UI, input, o.Scratch.Dir)
-	if err != nil {
-		return err
+	defer input.Close()
+	if isRelative {
+		wanted = objects.PrefixOf(ctx, db).Stored(kube.Root + wanted)
 	}
-	defer done()
-	return datadir.Each(c.Context(), db, o.Options.Revision, visit)
-}
-
-// fullKey prepends /registry/ to a relative key. The API server keeps compact_rev_key outside of it.
-func fullKey(s string) string {
-	if s == "" || strings.HasPrefix(s, "/") || s == "compact_rev_key" {
-		return s
-	}
-	return kube.Root + s
+	return input.Explain(datadir.Each(ctx, db, o.Options.Revision, visitRecord))
 }
 
 // textList writes a key list as text, one key per line.
@@ -207,8 +206,8 @@ func getCommand(sess *session.Session) *cobra.Command {
 		Short: "Print one key of a snapshot, data dir or backup",
 		Long: `Print the metadata of a key, and its value if that is text. With --raw, print only
 the bytes of the value, suitable for "etcdctl put". A KEY that does not start with /
-is relative to /registry. To see an object as YAML, use
-"salvor backup browse SOURCE -- kubectl get".
+is relative to the API server's prefix, usually /registry. To see an object as YAML,
+use "salvor backup browse SOURCE -- kubectl get".
 
 ` + flags.SourceHelp,
 		Args: cobra.ExactArgs(2),
@@ -216,10 +215,10 @@ is relative to /registry. To see an object as YAML, use
 	o.AddLocationFlags(c)
 	c.Flags().BoolVar(&o.raw, "raw", false, "print only the bytes of the value")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		key := fullKey(args[1])
+		key := args[1]
 		var found KeyLine
-		err := eachKey(sess, c, args[0], &o, func(kv *mvccpb.KeyValue) error {
-			if string(kv.Key) != key && string(kv.Key) != args[1] {
+		err := eachKey(sess, c, args[0], args[1], &o, func(wanted string, kv *mvccpb.KeyValue) error {
+			if key = wanted; string(kv.Key) != key && string(kv.Key) != args[1] {
 				return nil
 			}
 			found = newKeyLine(kv)

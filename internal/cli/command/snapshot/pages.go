@@ -30,17 +30,18 @@ func recoverPages(ctx context.Context, ui *console.UI, pairs []pairing, out stri
 	for _, p := range pairs {
 		r, err := datadir.RecoverPages(ctx, p.source, out, ui.BytesProgress(i18n.Textf("scanning pages")))
 		if err == nil {
-			return showRecoveredPages(ui, RecoveredPagesDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, rejected})
+			r.Damage = p.db.RenameDamage(r.Damage)
+			return showRecoveredPages(ui, RecoveredPagesDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.dbName(), p.walName(), rejected}, p.unproven())
 		}
 		if ctx.Err() != nil {
 			return err
 		}
-		errs = append(errs, err)
+		errs = append(errs, p.explain(err))
 	}
 	return errors.Join(errs...)
 }
 
-func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
+func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument, unproven i18n.Text) error {
 	ui.JSON("SnapshotScavenge", s)
 	sheet := console.Sheet{Lang: ui.OutputLanguage()}
 	sheet.Row(i18n.Textf("snapshot"), "%s", s.Image)
@@ -50,6 +51,9 @@ func showRecoveredPages(ui *console.UI, s RecoveredPagesDocument) error {
 	sheet.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
 	sheet.Row(i18n.Textf("tree"), "root: %s; %d leaf {page|pages} in the tree, %d outside it, %d damaged {page|pages}", s.Tree, s.Leaves, s.Strays, s.Broken)
 	sheet.Row(i18n.Textf("records"), "%d, of which %d {was|were} found only outside the tree; %d {has|have} conflicting copies", s.Records, s.StrayRecords, s.Conflicts)
+	if !unproven.IsZero() {
+		sheet.Row(i18n.Textf("UNPROVEN"), "%s", unproven)
+	}
 	sheet.Row(i18n.Textf("proven"), "%d {object|objects}", s.Proven)
 	sheet.Row(i18n.Textf("probable"), "%d {object|objects}, which may be outdated, deleted or damaged", s.Probable)
 	sheet.Row(i18n.Textf("missing"), "%d {revision|revisions} after the compacted revision %d; earlier ones cannot be counted", s.Missing, s.CompactRevision)

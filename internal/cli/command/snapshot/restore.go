@@ -26,6 +26,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // restoreOptions holds the flags of `salvor snapshot restore`. Those that etcdutl also has keep
@@ -71,12 +72,7 @@ to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
 		if source := cluster.ParseSource(args[0]); source.Kind == cluster.SourceVault {
 			return restoreBackup(c.Context(), sess, source.Name, o)
 		}
-		input, remove, err := openInput(c.Context(), sess, args[0], "", "")
-		if err != nil {
-			return err
-		}
-		defer remove()
-		return restore(c.Context(), sess.UI, input, o)
+		return restore(c.Context(), sess, args[0], o)
 	}
 	return c
 }
@@ -89,7 +85,7 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 	f.StringVar(&o.initialCluster, "initial-cluster", "default=http://localhost:2380", "all members, as comma-separated NAME=PEER_URL pairs")
 	f.StringVar(&o.token, "initial-cluster-token", "etcd-cluster", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join")
 	f.StringVar(&o.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "comma-separated peer URLs of the member")
-	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir")
+	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir, or with a wrong one")
 	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (requires --mark-compacted)")
 	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (requires --bump-revision)")
 	f.Uint64Var(&o.mmapSize, "initial-memory-map-size", 0, "ignored; accepted for compatibility with etcdutl")
@@ -145,32 +141,51 @@ type RestoreDocument struct {
 	Token string `json:"token"`
 	// Backup is the ID of the restored backup, if the source was the vault.
 	Backup string `json:"backup,omitempty"`
+	// Unproven is set if the source has failed its checksum, so that any value may be wrong. It says why, in English.
+	Unproven string `json:"unproven,omitempty"`
+
+	unproven i18n.Text
 }
 
-func restore(ctx context.Context, ui *console.UI, input etcdInput, o restoreOptions) error {
+func restore(ctx context.Context, sess *session.Session, name string, o restoreOptions) error {
+	ui := sess.UI
 	members, err := o.members()
 	if err != nil {
 		return err
 	}
-	source, done, err := completeDB(ctx, ui, input, nearestExistingDir(filepath.Dir(filepath.Clean(members[0].Dir))))
+	from := flags.Source{Options: objects.Options{ForRecovery: true}}
+	if info, err := os.Stat(name); err == nil && info.IsDir() { // replay its WAL on the disk that is meant for the data
+		from.Scratch.Dir = nearestExistingDir(filepath.Dir(filepath.Clean(members[0].Dir)))
+	}
+	input, err := openInput(ctx, sess, name, from)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer input.Close()
+	var unproven i18n.Text
+	if restoreVerifies := !o.skipHashCheck && !input.IsDataDir() && input.ArchiveDamage == nil; !restoreVerifies {
+		if unproven, err = input.Accept(ctx, o.skipHashCheck); err != nil {
+			return err
+		}
+	}
+	source, err := completeDB(ctx, input)
+	if err != nil {
+		return err
+	}
 	warnIfWALAhead(ctx, ui, input)
 	options := o.datadirOptions(members)
 	// The db file of a data dir never has a checksum trailer.
-	ownDB := source == input.db && input.isDataDir
+	ownDB := source == input.DB && input.IsDataDir()
 	options.Source, options.SkipHashCheck = source, o.skipHashCheck || ownDB
 	r, err := datadir.Restore(ctx, options, ui.BytesProgress(i18n.Textf("restoring")))
 	if err != nil {
 		printEtcdutlError(ui, err)
-		return err
+		return input.Explain(err)
 	}
 	if len(r.SameIDs) > 0 {
 		ui.Noticef("warning: %d {member|members} of the new cluster {has the same ID as an old member|have the same IDs as old members}, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
 	}
-	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token})
+	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token, Unproven: unproven.String(), unproven: unproven})
 }
 
 // printEtcdutlError prints etcdutl's message for a checksum error, because scripts written for
@@ -216,7 +231,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, name string, o re
 			return err
 		}
 		sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.DescribeSources(r.Targets), i18n.Took(r.Took))
-		return showRestored(sess.UI, RestoreDocument{r.Restored, o.token, r.Backup})
+		return showRestored(sess.UI, RestoreDocument{Restored: r.Restored, Token: o.token, Backup: r.Backup})
 	})
 }
 
@@ -236,7 +251,7 @@ func restorePointInTime(ctx context.Context, sess *session.Session, v *backup.Va
 	if err != nil {
 		return err
 	}
-	return showRestored(sess.UI, RestoreDocument{r, options.Token, img.Base.ID})
+	return showRestored(sess.UI, RestoreDocument{Restored: r, Token: options.Token, Backup: img.Base.ID})
 }
 
 // nearestExistingDir returns path if it is a directory, and otherwise its nearest ancestor that is.
@@ -259,6 +274,9 @@ func showRestored(ui *console.UI, r RestoreDocument) error {
 	sheet.Row(i18n.Textf("token"), "%s", r.Token)
 	sheet.Row(i18n.Verbatim("revision"), "%d, compacted at %d", r.Revision, r.CompactRevision)
 	sheet.Row(i18n.Textf("content"), "%d live {key|keys}, %d {revision|revisions}, %s", r.Keys, r.Records, i18n.Size(r.Bytes))
+	if r.Unproven != "" {
+		sheet.Row(i18n.Textf("UNPROVEN"), "%s", r.unproven)
+	}
 	for _, m := range r.Members {
 		sheet.Row(i18n.Verbatim("added member"), "%s %s in %s", m.MemberID, m.Name, m.Dir) // scripts written for etcdutl match this label
 	}

@@ -2,8 +2,8 @@ package snapshot
 
 import (
 	"context"
-	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -15,19 +15,6 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
-
-// salvageInput is a data dir or snapshot file from the command line.
-type salvageInput struct {
-	etcdInput
-	blank bool // its db was never written to
-	facts cluster.DataDir
-}
-
-// pairing is the db of one input with the WAL of the same or another input.
-type pairing struct {
-	source datadir.Source
-	replay cluster.Replay
-}
 
 // SalvageDocument describes a snapshot that was salvaged from data dirs.
 type SalvageDocument struct {
@@ -44,8 +31,8 @@ type SalvageDocument struct {
 
 // salvageOptions holds the flags of `salvor snapshot salvage`.
 type salvageOptions struct {
-	out, wal   string
-	lastResort bool
+	out, wal                  string
+	lastResort, skipHashCheck bool
 }
 
 func salvageCommand(sess *session.Session) *cobra.Command {
@@ -61,6 +48,8 @@ changed. A report is written next to the snapshot as FILE.json.
 An input can also be a snapshot file. If the latest term lacks writes that another
 input has applied, as after members were reverted to old disks, the highest revision
 is preferred. You are warned about every input with a higher revision than the result.
+An input that fails its checksum is used only with --skip-hash-check, and only if no
+other is usable. The result is then unproven.
 
 With --last-resort, if no db is usable, records are recovered page by page from a db
 whose tree is damaged. The report then says which data is proven, which is only
@@ -69,6 +58,7 @@ probable and which is missing. The exit code is 3 unless all data is proven.`,
 	}
 	c.Flags().StringVar(&o.out, "to", "", "snapshot file to write (must not exist)")
 	c.Flags().BoolVar(&o.lastResort, "last-resort", false, "if no db is usable, recover records from the pages of a damaged one; uncertain data is reported (exit code 3)")
+	c.Flags().BoolVar(&o.skipHashCheck, "skip-hash-check", false, "use a source that fails its checksum; the result is unproven")
 	flags.AddWALDir(c, &o.wal)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if o.out == "" {
@@ -77,30 +67,31 @@ probable and which is missing. The exit code is 3 unless all data is proven.`,
 		if o.wal != "" && len(args) > 1 {
 			return exit.Usagef("--wal-dir can only be used with a single data dir")
 		}
-		return salvage(c.Context(), sess.UI, args, o)
+		return salvage(c.Context(), sess, args, o)
 	}
 	return c
 }
 
 // salvage tries the db/WAL pairs of the inputs, best first, until one yields a snapshot.
-func salvage(ctx context.Context, ui *console.UI, dirs []string, o salvageOptions) error {
-	inputs, rejected, err := inspectInputs(ctx, dirs, o.wal)
+func salvage(ctx context.Context, sess *session.Session, names []string, o salvageOptions) error {
+	ui := sess.UI
+	inputs, err := openSalvageInputs(ctx, sess, names, o)
+	defer inputs.close()
 	if err != nil {
 		return err
 	}
-	pairs := pairings(inputs)
-	if p, reverted := cluster.RankReplays(pairs, func(p pairing) cluster.Replay { return p.replay }); reverted { // sorts pairs
-		ui.Noticef("%s: %v", p.replay.WAL.Path, cluster.ErrReverted)
-	}
+	rejected, pairs := inputs.findings, inputs.pairings(ui, o.skipHashCheck)
 	for _, p := range pairs {
 		r, err := datadir.Salvage(ctx, p.source, o.out, ui.BytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
-			return showSalvaged(ui, SalvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.source.DB, p.source.WALDir, i18n.Strings(rejected), warnOfUnused(ui, inputs, r.Revision)}, rejected)
+			r.Damage = p.wal.RenameDamage(r.Damage)
+			unused := warnOfUnused(ui, inputs.all, r.Revision)
+			return showSalvaged(ui, SalvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.dbName(), p.walName(), i18n.Strings(rejected), unused}, rejected, p.unproven())
 		}
 		if ctx.Err() != nil {
 			return err
 		}
-		rejected = append(rejected, i18n.Textf("%s with %s: %v", p.source.DB, p.source.WALDir, err))
+		rejected = append(rejected, i18n.Textf("%s with %s: %v", p.dbName(), p.walName(), p.explain(err)))
 	}
 	for _, r := range rejected {
 		ui.Noticef("rejected: %s", r)
@@ -108,72 +99,26 @@ func salvage(ctx context.Context, ui *console.UI, dirs []string, o salvageOption
 	if o.lastResort && len(pairs) > 0 {
 		return recoverPages(ctx, ui, pairs, o.out, i18n.Strings(rejected))
 	}
+	if i := slices.IndexFunc(inputs.all, func(in *salvageInput) bool { return in.damage != nil }); i >= 0 && !o.skipHashCheck {
+		return inputs.all[i].damage.Refusal()
+	}
 	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
 		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")
 }
 
-// inspectInputs reads each input, and describes the damage that it finds.
-func inspectInputs(ctx context.Context, paths []string, wal string) (inputs []salvageInput, damage []i18n.Text, err error) {
-	for _, path := range paths {
-		in := salvageInput{}
-		if in.etcdInput, err = newEtcdInput(path, wal); err != nil {
-			return nil, nil, err
-		}
-		if !in.isDataDir {
-			in.facts = snapshotAsDataDir(ctx, path)
-		} else if in.facts, err = datadir.InspectCopy(ctx, in.path, in.wal, false); err != nil {
-			return nil, nil, err
-		}
-		if db, err := datadir.ReadMetadata(ctx, in.db); err == nil && db.Blank() && in.facts.Received == "" {
-			in.blank = true
-			damage = append(damage, i18n.Textf("the db of %s is blank", in.path))
-		}
-		for _, x := range in.facts.Damage {
-			damage = append(damage, i18n.Textf("%s: %s at byte %d: %s", x.File, x.Kind, x.Offset, x.Explain()))
-		}
-		inputs = append(inputs, in)
-	}
-	return inputs, damage, nil
-}
-
-// snapshotAsDataDir describes a snapshot file for ranking. Its term is left out, because the
-// cluster may have been restored since, and a restore starts again at term 1.
-func snapshotAsDataDir(ctx context.Context, path string) cluster.DataDir {
-	db, err := datadir.ReadMetadata(ctx, path)
-	db.Term = 0
-	return cluster.DataDir{Path: path, DB: cluster.From(db, err)}
-}
-
-// pairings combines every db with every WAL, unless both are empty.
-func pairings(inputs []salvageInput) []pairing {
-	var out []pairing
-	for i, walInput := range inputs {
-		if _, err := os.Stat(walInput.wal); err != nil {
-			walInput.wal = "" // salvage the db alone
-		}
-		for j, db := range inputs {
-			if db.blank && walInput.facts.Log.Value.LastIndex == 0 {
-				continue
-			}
-			out = append(out, pairing{datadir.Source{DB: db.db, WALDir: walInput.wal}, cluster.Replay{DB: db.facts, WAL: walInput.facts, SameDataDir: i == j}})
-		}
-	}
-	return out
-}
-
 // warnOfUnused warns about the inputs whose db has a higher revision than the result, and returns
 // their paths. Such an input is damaged, or belongs to another cluster or history.
-func warnOfUnused(ui *console.UI, inputs []salvageInput, revision int64) (paths []string) {
+func warnOfUnused(ui *console.UI, inputs []*salvageInput, revision int64) (paths []string) {
 	for _, in := range inputs {
 		if db := in.facts.DB.Value; db.Revision > revision {
-			ui.Noticef("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.path, db.Revision, revision)
-			paths = append(paths, in.path)
+			ui.Noticef("warning: %s has revision %d, but the result has only %d. To use that input, salvage it alone.", in.Name, db.Revision, revision)
+			paths = append(paths, in.Name)
 		}
 	}
 	return paths
 }
 
-func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error {
+func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text, unproven i18n.Text) error {
 	if ui.IsJSON() {
 		return ui.JSON("SnapshotSalvage", s)
 	}
@@ -189,7 +134,14 @@ func showSalvaged(ui *console.UI, s SalvageDocument, rejected []i18n.Text) error
 		sheet.Row(i18n.Textf("from"), "%s and %s", s.DB, console.NameOrNone(s.WAL))
 	}
 	sheet.Row(i18n.Textf("entries"), "the db had applied %d; %d more replayed from the WAL, up to %d of term %d", s.DBIndex, s.Applied, s.LastIndex, s.LastTerm)
-	sheet.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
+	switch {
+	case !unproven.IsZero():
+		sheet.Row(i18n.Textf("UNPROVEN"), "%s", unproven)
+	case s.WAL == "":
+		sheet.Row(i18n.Textf("proven"), "up to entry %d, which the db had applied; without a WAL, later writes are unknown", s.DBIndex)
+	default:
+		sheet.Row(i18n.Textf("proven"), "up to entry %d, which the WAL records as committed", max(s.DBIndex, min(s.Commit, s.LastIndex)))
+	}
 	if s.AboveCommit > 0 {
 		sheet.Row(i18n.Textf("probable"), "%d later {entry|entries}, which may have been acknowledged", s.AboveCommit)
 	}

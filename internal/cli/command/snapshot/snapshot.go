@@ -4,21 +4,18 @@ package snapshot
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/internal/vault/collect"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
@@ -30,8 +27,8 @@ func Command(sess *session.Session) *cobra.Command {
 		Long: `Work with a snapshot file, a db file or a data dir. These commands never modify
 their input, do not need etcd to be running, and never wait for a running etcd.
 
-Except for salvage, they also read a zipped snapshot, as k3s and RKE2 write it, and
-one in S3: s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest.`,
+A file can be compressed or archived, in a directory of backups, or piped in as -.
+It can also be in S3: s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest.`,
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(inspectCommand(sess), checkCommand(sess), salvageCommand(sess), restoreCommand(sess),
@@ -39,91 +36,52 @@ one in S3: s3://BUCKET/KEY, or s3://BUCKET/PREFIX/ for the newest.`,
 	return c
 }
 
-// etcdInput is a snapshot file, db file or data dir that was named on the command line.
-type etcdInput struct {
-	path string
-	// db is the db or snapshot file. wal is the WAL directory, and is empty unless path is a
-	// data dir.
-	db, wal   string
-	isDataDir bool
-}
-
-// openInput is like newEtcdInput, but also accepts a snapshot that is zipped or in S3. Its db is then a
-// copy below scratch, which remove deletes.
-func openInput(ctx context.Context, sess *session.Session, name, walDir, scratch string) (input etcdInput, remove func(), err error) {
-	o, err := (&flags.Source{Scratch: flags.Scratch{Dir: scratch}}).OpenOptions(sess)
+// openInput opens a source that was named on the command line. The caller must close it.
+func openInput(ctx context.Context, sess *session.Session, name string, source flags.Source) (*opener.Input, error) {
+	o, err := source.OpenOptions(sess)
 	if err != nil {
-		return input, nil, err
+		return nil, err
 	}
-	path, remove, err := objects.PlainFile(ctx, name, o)
+	in, err := objects.OpenFile(ctx, name, o)
+	if errors.Is(err, opener.ErrNotDataDir) {
+		err = exit.UsageError(err)
+	}
+	return in, err
+}
+
+// sourceIn returns the flags of a source with a WAL directory and a scratch directory, which may be empty.
+func sourceIn(walDir, scratch string) flags.Source {
+	return flags.Source{WALDir: walDir, Scratch: flags.Scratch{Dir: scratch}}
+}
+
+// openToShow opens a source whose data is only shown, and warns if it is damaged. db has all that data.
+func openToShow(ctx context.Context, sess *session.Session, name string, source flags.Source) (in *opener.Input, db string, err error) {
+	if in, err = openInput(ctx, sess, name, source); err != nil {
+		return nil, "", err
+	}
+	if _, err = in.Accept(ctx, true); err == nil {
+		db, err = completeDB(ctx, in)
+	}
 	if err != nil {
-		return input, nil, err
+		in.Close()
+		return nil, "", err
 	}
-	if input, err = newEtcdInput(path, walDir); err != nil {
-		remove()
-		return input, nil, err
-	}
-	input.path = name
-	return input, remove, nil
+	return in, db, nil
 }
 
-// rename makes damage in a temporary copy refer to the name that was given.
-func (in etcdInput) rename(damage []cluster.Damage) {
-	for i := range damage {
-		if !in.isDataDir && damage[i].File == in.db {
-			damage[i].File = in.path
-		}
-	}
-}
-
-// newEtcdInput determines whether path is a data dir or a file. walDir is the WAL directory if it
-// is outside the data dir, and otherwise empty.
-func newEtcdInput(path, walDir string) (etcdInput, error) {
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return etcdInput{}, i18n.WithHint(i18n.Errorf("%s: %w", path, fs.ErrNotExist), "pass a snapshot file, a db file or a data dir")
-	case err != nil:
-		return etcdInput{}, err
-	case !info.IsDir():
-		if walDir != "" {
-			return etcdInput{}, exit.Usagef("--wal-dir requires a data dir, but %s is a file", path)
-		}
-		return etcdInput{path: path, db: path}, nil
-	}
-	member := datadir.MemberDir(path)
-	if m, err := os.Stat(member); err != nil || !m.IsDir() {
-		return etcdInput{}, i18n.WithHint(i18n.Errorf("%s is not an etcd data dir: it has no member subdirectory", path), "pass the value of etcd's --data-dir flag, for example /var/lib/etcd")
-	}
-	s := etcdInput{path: path, db: filepath.Join(member, "snap", "db"), wal: walDir, isDataDir: true}
-	if walDir == "" {
-		s.wal = filepath.Join(member, "wal")
-	}
-	return s, nil
-}
-
-// completeDB returns a db file with all the data of s. If s is a data dir whose WAL is ahead of
-// its db, that is a salvaged copy in a new directory below scratch, which done removes.
-func completeDB(ctx context.Context, ui *console.UI, input etcdInput, scratch string) (path string, done func(), err error) {
-	done = func() {}
-	if !input.isDataDir {
-		return input.db, done, nil
-	}
-	path, applied, remove, err := collect.Image(ctx, input.path, input.wal, scratch)
+func completeDB(ctx context.Context, in *opener.Input) (string, error) {
+	db, err := in.CompleteDB(ctx)
 	if err != nil {
-		return "", done, i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", input.path)
+		return "", i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", in.Name)
 	}
-	if applied > 0 {
-		ui.Noticef("%s: including %d WAL {entry|entries} that its db had not applied yet", input.path, applied)
-	}
-	return path, func() { _ = remove() }, nil
+	return db, nil
 }
 
 // warnIfWALAhead prints a warning if s is the db file of a data dir whose WAL has newer entries.
-func warnIfWALAhead(ctx context.Context, ui *console.UI, input etcdInput) {
-	abs, err := filepath.Abs(input.path)
+func warnIfWALAhead(ctx context.Context, ui *console.UI, input *opener.Input) {
+	abs, err := filepath.Abs(input.DB)
 	dir, inside := strings.CutSuffix(abs, filepath.Join(string(filepath.Separator), "member", "snap", "db"))
-	if err != nil || input.isDataDir || !inside {
+	if err != nil || input.IsDataDir() || !inside {
 		return
 	}
 	d, err := datadir.QuickInspect(ctx, dir, "")
@@ -131,5 +89,5 @@ func warnIfWALAhead(ctx context.Context, ui *console.UI, input etcdInput) {
 		return
 	}
 	ui.Noticef("warning: %s lacks %d {entry|entries} that {is|are} in the WAL next to it, which can include acknowledged writes: pass the data dir %s instead",
-		input.path, d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex, dir)
+		input.DB, d.Log.Value.ReachIndex-d.DB.Value.ConsistentIndex, dir)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
@@ -22,9 +23,9 @@ func statusCommand(sess *session.Session) *cobra.Command {
 		Use:   "status FILE",
 		Short: "Print the same output as \"etcdutl snapshot status\", for existing scripts",
 		Long: `Print the hash, revision, number of keys, size and storage version in etcdutl's
-formats. Like etcdutl, this ignores the sha256 trailer and misses damage that still
-decodes. To find out whether a file is intact, use "salvor snapshot check". For a
-data dir, only the db is read, and the WAL is ignored.`,
+formats. A wrong sha256 trailer causes only a warning, and other damage that still
+decodes is missed. To find out whether a file is intact, use "salvor snapshot check".
+For a data dir, only the db is read, and the WAL is ignored.`,
 		Args: cobra.ExactArgs(1),
 	}
 	c.Flags().StringVarP(&format, "write-out", "w", "simple", "output format: simple, table, json or fields")
@@ -36,14 +37,17 @@ data dir, only the db is read, and the WAL is ignored.`,
 		if !ok {
 			return exit.Usagef("unsupported --write-out %s: use one of simple, table, json, fields", format)
 		}
-		input, remove, err := openInput(c.Context(), sess, args[0], "", "")
+		input, err := openInput(c.Context(), sess, args[0], flags.Source{})
 		if err != nil {
 			return err
 		}
-		defer remove()
-		st, err := datadir.StatusOf(c.Context(), input.db)
+		defer input.Close()
+		if _, err := input.Accept(c.Context(), true); err != nil {
+			return err
+		}
+		st, err := datadir.StatusOf(c.Context(), input.DB)
 		if err != nil {
-			return i18n.WithHint(err, "run `salvor snapshot check %s` for details", args[0])
+			return i18n.WithHint(input.Explain(err), "run `salvor snapshot check %s` for details", args[0])
 		}
 		return sess.UI.Raw(cluster.Printable(write(st)))
 	}

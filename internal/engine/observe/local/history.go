@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 )
 
 // maxHistoryComparisons limits how many snapshots are compared with a WAL, because each is read again.
@@ -45,7 +46,7 @@ func compareHistories(ctx context.Context, m cluster.Member, disk cluster.DataDi
 		files = append(files, snapshots[i])
 	}
 	timedOut := slices.Repeat([]cluster.Known[datadir.Relation]{probe.TimedOut[datadir.Relation]()}, len(files))
-	relations := probe.AtLowPriority(ctx, timedOut, func() []cluster.Known[datadir.Relation] { return datadir.CompareHistories(ctx, m.WAL(), files) })
+	relations := probe.AtLowPriority(ctx, timedOut, func() []cluster.Known[datadir.Relation] { return opener.CompareHistories(ctx, m.WAL(), files) })
 	for n, relation := range relations {
 		s := &snapshots[indices[n]]
 		if !relation.OK {

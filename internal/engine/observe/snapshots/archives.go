@@ -1,53 +1,44 @@
 package snapshots
 
 import (
-	"bufio"
 	"context"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/archive"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 )
 
-// inspectArchive checks whether a file that is not a db is an archive, and searches it for a snapshot.
-// A snapshot that is or may be inside is reported as unread, because its contents have not been
-// checked. It returns the last commit of the db in the archive, if there is one.
-func inspectArchive(ctx context.Context, s *cluster.SnapshotFacts) (commit string) {
-	var layers []string
-	var written time.Time
-	kind, err := archive.Walk(ctx, s.Path, func(f archive.File, r *bufio.Reader) error {
-		head, _ := r.Peek(archive.HeadSize)
-		id, isDB := datadir.LastCommitID(head)
-		if !isDB {
-			return nil
-		}
-		commit, layers, written = id, f.In, f.Modified
-		return archive.ErrStop
-	})
+// peekArchive looks into a file if it is an archive. A snapshot that is or may be inside is reported as
+// unread, because its contents have not been checked. mayHaveDB is false for any other file.
+func peekArchive(ctx context.Context, s *cluster.SnapshotFacts) (p opener.Packed, mayHaveDB bool) {
+	ctx, cancel := context.WithTimeout(ctx, fileProbeTimeout/2) // a slow decompression is no hung disk
+	defer cancel()
+	if p = opener.Peek(ctx, s.Path, s.Modified); len(p.Layers) == 0 {
+		return p, false
+	}
+	kind := p.Layers[0]
+	s.Packed, s.Damage = strings.Join(p.Layers, " + "), nil
 	switch {
-	case kind == "":
-		return ""
-	case commit == "" && (err == nil || nameSuggestsOtherContent(s.Path)):
-		s.Packed, s.DB = kind, cluster.Unknown[cluster.DB]("it is a %s archive that contains no db", kind)
-		return ""
-	case commit == "":
-		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive that cannot be read: %v", kind, err)
-		layers = []string{kind}
-	default:
+	case p.HasDB:
 		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive", kind)
+	case p.Err == nil || nameSuggestsOtherContent(s.Path):
+		s.DB, s.Trailer = cluster.Unknown[cluster.DB]("it is a %s archive that contains no db", kind), cluster.TrailerMissing
+		return p, false
+	default:
+		s.DB = cluster.Unknown[cluster.DB]("it is a %s archive that cannot be read: %v", kind, p.Err)
 	}
-	s.Packed, s.Trailer, s.Damage = strings.Join(layers, " + "), "", nil
-	s.Unpack = archive.Command(s.Path, kind, slices.Contains(layers, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
-	if !written.IsZero() && written.Add(2*time.Second).Before(s.Modified) { // archives round modification times down
-		s.Modified = written
+	s.Trailer = ""
+	s.Unpack = archive.Command(s.Path, kind, slices.Contains(p.Layers, "tar") || strings.Contains(strings.ToLower(s.Path), ".tar") || strings.HasSuffix(s.Path, "tgz"))
+	if !p.Saved.IsZero() {
+		s.Modified = p.Saved
 	}
-	return commit
+	return p, true
 }
 
 // nameSuggestsOtherContent reports whether an archive's name indicates something other than a snapshot.

@@ -4,12 +4,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/observe/local"
 )
 
 // sh runs a shell command in a directory.
@@ -22,17 +23,18 @@ func sh(t *testing.T, dir, line string) {
 	}
 }
 
-// TestIntegrationArchivedSnapshots checks that a snapshot in an archive is reported as such, that no older one is
-// chosen instead, and that it is chosen after the suggested command has extracted it.
+// TestIntegrationArchivedSnapshots checks that a snapshot in an archive is chosen instead of an older one, and
+// that the plain copy which a recovery extracts then takes its place.
 func TestIntegrationArchivedSnapshots(t *testing.T) {
 	t.Parallel()
 	s := newSnapshotSource(t)
 	s.save("old/old.db", 48*time.Hour)
 	s.save("new/snap.db", time.Hour)
 	s.stop()
-	if err := os.RemoveAll(s.cfg.Members[0].DataDir); err != nil {
+	if err := os.Rename(s.cfg.Members[0].DataDir, filepath.Join(s.dir, "new", "data")); err != nil {
 		t.Fatal(err)
 	}
+	sh(t, s.dir, "rm -f new/data/member/wal/*.tmp; find new/data -exec touch -r new/snap.db {} +")
 	s.addLocation("b")
 	look := func() cluster.Facts {
 		h, _ := s.facts(20 * time.Second)
@@ -51,6 +53,8 @@ func TestIntegrationArchivedSnapshots(t *testing.T) {
 		{"tar", "tar -czf ../b/backup.tgz ca.crt snap.db", "gzip + tar"},
 		{"xz", "tar -cJf ../b/backup.tar.xz ca.crt snap.db", "xz + tar"},
 		{"bzip2", "tar -cjf ../b/backup ca.crt snap.db", "bzip2 + tar"},
+		{"tar", "tar -cf ../b/several.tar -C ../old old.db -C ../new snap.db", "tar"},
+		{"tar", "tar -czf ../b/data.tgz data", "gzip + tar"},
 	} {
 		if _, err := exec.LookPath(x.program); err != nil {
 			t.Logf("%s is not installed here: %s is not tried", x.program, x.kind)
@@ -58,27 +62,35 @@ func TestIntegrationArchivedSnapshots(t *testing.T) {
 		}
 		sh(t, s.dir, "rm -rf b; mkdir b; cp -p old/old.db b; echo x >new/ca.crt; cd new; "+x.pack)
 		f := look()
-		d := diagnose.Diagnose(f)
-		var found cluster.SnapshotFacts
-		for _, o := range f.Hosts[0].Snapshots {
-			if o.Packed != "" {
-				found = o
-			}
-		}
-		if c, ok := d.Chosen(); ok || found.Packed != x.kind || found.Unpack == "" || d.Level.Data != diagnose.DUnknown {
-			t.Errorf("%s: chosen %q (%s), found as %+v", x.pack, c.ID, d.Level, found)
+		packed, ok := diagnose.Diagnose(f).Chosen()
+		i := slices.IndexFunc(f.Hosts[0].Snapshots, func(o cluster.SnapshotFacts) bool { return o.Path == packed.Path })
+		if !ok || i < 0 || f.Hosts[0].Snapshots[i].Packed != x.kind {
+			t.Errorf("%s: chose %q of %+v", x.pack, packed.ID, f.Hosts[0].Snapshots)
 			continue
 		}
-		if advice := d.Allowed[0].Text.String(); !strings.Contains(advice, found.Unpack) {
-			t.Errorf("%s: the first advice is %s", x.pack, advice)
+		plain, err := local.Snapshots(s.cfg, packed.Host).Extract(t.Context(), packed.Path, filepath.Join(s.dir, "b", "case"))
+		c, _ := diagnose.Diagnose(look()).Chosen()
+		if err != nil || c.Path != plain.Path || c.Revision != packed.Revision || c.At.After(time.Now().Add(-time.Minute)) {
+			t.Errorf("%s: extracted %+v, %v, and then chose %q of %s", x.pack, plain, err, c.ID, c.At)
 		}
-		sh(t, "/", found.Unpack)
-		if _, err := os.Stat(found.Path); err != nil {
-			t.Errorf("%s: after %s the packed file is gone", x.pack, found.Unpack)
-		}
-		c, ok := diagnose.Diagnose(look()).Chosen()
-		if !ok || filepath.Base(c.Path) == "old.db" || c.At.After(time.Now().Add(-time.Minute)) {
-			t.Errorf("%s: after %s chosen is %q of %s", x.pack, found.Unpack, c.ID, c.At)
+	}
+}
+
+// TestIntegrationUnreadableArchives checks that an older snapshot is chosen if a newer archive is damaged, but
+// not if that may be intact.
+func TestIntegrationUnreadableArchives(t *testing.T) {
+	t.Parallel()
+	fill, look := lostWithTwoSnapshots(t)
+	for line, choosesOlder := range map[string]bool{
+		"gzip -c snap.db | head -c 500 >b/snap.gz":   true,
+		"gzip -c snap.db | head -c -1 >b/snap.gz":    true,
+		"echo Salted__12345678 >b/snap.enc":          false,
+		`printf '7z\274\257\047\034' >b/snapshot.7z`: false,
+	} {
+		fill(line)
+		d, all := look()
+		if _, ok := d.Chosen(); ok != choosesOlder || len(all) != 2 || (all[0].Trailer == cluster.TrailerWrong) != choosesOlder {
+			t.Errorf("%s: chose a source: %t, found %+v", line, ok, all)
 		}
 	}
 }

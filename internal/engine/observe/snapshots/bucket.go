@@ -11,10 +11,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -94,13 +93,13 @@ func (h Host) SearchBucket(ctx context.Context, q BucketQuery) BucketFacts {
 	found := BucketFacts{Listed: true}
 	for _, s := range h.ownUploads(all) {
 		isCopy := func(file string) bool {
-			return path.Base(file) == path.Base(s.URL) || path.Base(file) == datadir.UnzippedName(s.URL)
+			return path.Base(file) == path.Base(s.URL) || path.Base(file) == copyName(s.URL)
 		}
 		if !s.Modified.After(q.After) || slices.ContainsFunc(q.Known, isCopy) {
 			break
 		}
 		unread := cluster.SnapshotFacts{Path: s.URL, Size: s.Size, Modified: s.Modified, DB: probe.TimedOut[cluster.DB]()}
-		facts := h.inspectCopy(ctx, unread, func(dir string) (string, error) { return s.Save(ctx, f.Open, dir) })
+		facts := h.inspectCopy(ctx, unread, func(o opener.Options) (*opener.Input, error) { return s.Download(ctx, f.Open, o) })
 		found.Snapshots = append(found.Snapshots, facts)
 		replaced := q.System != "" && facts.Hazards.OK && facts.Hazards.Value.System != q.System
 		if !facts.ReadWhole() || h.isUsable(facts) && !replaced {
@@ -144,39 +143,4 @@ func (h Host) OpenUploaded(ctx context.Context, s uploaded.Snapshot) (io.ReadClo
 		return nil, err
 	}
 	return f.Open(ctx, s)
-}
-
-// Extract stores a durable plain copy of a zipped or uploaded snapshot in dir, and returns its path. For
-// any other file it returns name.
-func (h Host) Extract(ctx context.Context, name, dir string) (string, error) {
-	if err := durable.MakeDir(dir); err != nil {
-		return "", err
-	}
-	plain, err := h.plainCopy(ctx, name, dir)
-	if err != nil || plain == name {
-		return plain, err
-	}
-	f, err := os.Open(plain)
-	if err != nil {
-		return "", err
-	}
-	if err := errors.Join(f.Sync(), f.Close(), durable.SyncDir(dir)); err != nil {
-		return "", err
-	}
-	_ = h.CheckReceived(ctx, plain) // the next observation reports any damage
-	return plain, nil
-}
-
-func (h Host) plainCopy(ctx context.Context, name, dir string) (string, error) {
-	if !uploaded.IsURL(name) {
-		return datadir.Unzip(ctx, name, dir)
-	}
-	s, err := h.FindUploaded(ctx, name)
-	switch {
-	case err != nil:
-		return "", err
-	case s.URL == "":
-		return "", errOtherBucket
-	}
-	return s.Save(ctx, h.OpenUploaded, dir)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
@@ -68,12 +69,12 @@ func (s *storedSecret) add(key, value []byte) error {
 
 func (s *storedSecret) readFile(ctx context.Context, path string) error {
 	s.value, s.bootstrap = nil, bootstrap.Entries{}
-	plain, remove, err := datadir.Unzipped(ctx, path, "")
+	in, err := opener.Open(ctx, path, opener.Options{ForRecovery: true})
 	if err != nil {
 		return err
 	}
-	defer remove()
-	return datadir.EachLive(ctx, plain, s.add)
+	defer in.Close()
+	return datadir.EachLive(ctx, in.DB, s.add)
 }
 
 // readLive asks a running member. If that fails, the Secret stays unknown.

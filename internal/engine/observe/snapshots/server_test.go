@@ -144,10 +144,10 @@ func TestIntegrationServerSnapshotsInS3(t *testing.T) {
 	expect(all, newest+" true")
 	expect(snapshots.BucketQuery{After: time.Now()}, "none")
 	plain, err := s.host.Extract(ctx, newest, t.TempDir())
-	if _, verified := datadir.LoadVerified(plain); err != nil || !verified {
-		t.Errorf("extracted %q, verified %t: %v", plain, verified, err)
+	if _, verified := datadir.LoadVerified(plain.Path); err != nil || !verified {
+		t.Errorf("extracted %q, verified %t: %v", plain.Path, verified, err)
 	}
-	expect(snapshots.BucketQuery{Known: []string{plain}}, "none")
+	expect(snapshots.BucketQuery{Known: []string{plain.Path}}, "none")
 
 	s.configure("--etcd-s3 --etcd-s3-config-secret=s3")
 	expect(all, "Secret kube-system/s3: no readable data")

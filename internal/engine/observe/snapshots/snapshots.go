@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
 )
 
@@ -53,12 +54,13 @@ type Found struct {
 // the most relevant files in full.
 func (h Host) Find(ctx context.Context, strays func() bool) Found {
 	search := probe.InTime(ctx, emptySearch(), h.newSnapshotSearch)
-	h.searchAll(ctx, search, strays)
+	mayNeedRestore := false
+	h.searchAll(ctx, search, func() bool { mayNeedRestore = strays(); return mayNeedRestore })
 	files, copies, unread := search.found()
 	var found Found
 	var wg sync.WaitGroup
 	wg.Go(func() { found.Copies = h.readCopies(ctx, copies) })
-	found.Snapshots = h.readSnapshots(ctx, files)
+	found.Snapshots = h.readSnapshots(ctx, files, mayNeedRestore)
 	wg.Wait()
 	for _, place := range slices.Sorted(maps.Keys(unread)) {
 		found.Snapshots = append(found.Snapshots, cluster.SnapshotFacts{Path: place, DB: cluster.Unknown[cluster.DB]("%s", unread[place])})
@@ -99,22 +101,26 @@ func (s *snapshotSearch) searchLocations(ctx context.Context, places []string, s
 }
 
 // readSnapshots peeks at every file, and reads the most relevant ones in full.
-func (h Host) readSnapshots(ctx context.Context, files []snapshotFile) []cluster.SnapshotFacts {
+func (h Host) readSnapshots(ctx context.Context, files []snapshotFile, mayNeedRestore bool) []cluster.SnapshotFacts {
 	files = gatherPieces(ctx, files)
-	r := snapshotReader{host: h, files: files, facts: make([]cluster.SnapshotFacts, len(files)), archiveCommits: map[int]string{}}
+	r := snapshotReader{host: h, files: files, facts: make([]cluster.SnapshotFacts, len(files)), mayNeedRestore: mayNeedRestore,
+		archives: map[int]opener.Packed{}, archiveCommits: map[int]string{}, duplicates: map[int]bool{}}
 	r.peekAll(ctx)
 	r.readBest(ctx)
 	unpacked := r.unpackedCommits(ctx)
-	r.zipped = slices.DeleteFunc(r.zipped, func(i int) bool { return unpacked[r.archiveCommits[i]] })
-	r.readZipped(ctx)
+	for i, commit := range r.archiveCommits {
+		r.duplicates[i] = unpacked[commit]
+	}
+	r.readPacked(ctx)
+	r.markExtracted()
 	var out []cluster.SnapshotFacts
 	for i, f := range r.facts {
 		f.Stray, f.PathBytes = files[i].stray, cluster.BytesIfInvalidUTF8(files[i].path)
 		if f.Unfinished && f.Trailer == "" {
 			continue // the save finished and the file was renamed in the meantime
 		}
-		isSnapshot := f.DB.OK || slices.Contains(r.zipped, i) || files[i].looksLikeSnapshot(f)
-		if !isSnapshot || unpacked[r.archiveCommits[i]] {
+		isSnapshot := f.DB.OK || r.archives[i].HasDB || files[i].looksLikeSnapshot(f)
+		if !isSnapshot || r.duplicates[i] {
 			continue // not a snapshot, or an archive of a snapshot that is also present unpacked
 		}
 		out = append(out, f)
@@ -146,11 +152,14 @@ type snapshotReader struct {
 	host  Host
 	files []snapshotFile
 	facts []cluster.SnapshotFacts
-	// archiveCommits holds the last commit of the db in each archive, by index in files.
+	// mayNeedRestore is false if the cluster serves, so that an archive can stay unread.
+	mayNeedRestore bool
+	// archives holds the archives that may contain a db, by index in files. archiveCommits has the last commit
+	// of those that contain nothing else, and of split files. duplicates marks those that are also unpacked.
+	archives       map[int]opener.Packed
 	archiveCommits map[int]string
-	// zipped holds the indexes of the archives that Salvor extracts itself.
-	zipped []int
-	hung   int
+	duplicates     map[int]bool
+	hung           int
 }
 
 // unpackedCommits returns the last commits of the unpacked snapshots that are intact as far as they were
@@ -184,41 +193,47 @@ func (r *snapshotReader) peekAll(ctx context.Context) {
 		}
 		if o, known := firstIndex[f.id]; known && f.id != (fileID{}) {
 			r.facts[i] = withPath(r.facts[o], f.path)
-			if slices.Contains(r.zipped, o) {
-				r.zipped, r.archiveCommits[i] = append(r.zipped, i), r.archiveCommits[o]
+			if a, ok := r.archives[o]; ok {
+				r.archives[i], r.archiveCommits[i] = a, r.archiveCommits[o]
 			}
 			continue
 		}
 		firstIndex[f.id] = i
-		type look struct {
-			facts  cluster.SnapshotFacts
-			commit string
-			zipped bool
-		}
-		peeked, ok := withFileTimeout(ctx, func() look {
-			if len(f.pieces) > 0 {
-				return look{f.splitFacts(), commitOf(f.pieces...), false}
-			}
-			facts := r.host.peek(ctx, f.path)
-			commit := ""
-			facts.Unfinished = strings.HasSuffix(f.path, partSuffix) && (!facts.DB.OK || len(facts.Damage) > 0 || facts.Trailer == cluster.TrailerMissing)
-			if !facts.DB.OK && facts.Trailer != "" && !facts.Unfinished {
-				commit = inspectArchive(ctx, &facts)
-			}
-			return look{facts, commit, facts.Packed == cluster.PackedZip && datadir.IsZipped(f.path)}
-		})
+		peeked, ok := withFileTimeout(ctx, func() peekedFile { return r.host.peekFile(ctx, f) })
 		if !ok {
 			r.hung++
 			continue
 		}
 		r.facts[i] = peeked.facts
-		if peeked.zipped {
-			r.zipped = append(r.zipped, i)
+		if peeked.mayHaveDB {
+			r.archives[i] = peeked.Packed
 		}
-		if peeked.commit != "" {
-			r.archiveCommits[i] = peeked.commit
+		if peeked.Commit != "" {
+			r.archiveCommits[i] = peeked.Commit
 		}
 	}
+}
+
+// peekedFile is what the beginning of a file shows. mayHaveDB is set only for an archive.
+type peekedFile struct {
+	facts cluster.SnapshotFacts
+	opener.Packed
+	mayHaveDB bool
+}
+
+func (h Host) peekFile(ctx context.Context, f snapshotFile) (p peekedFile) {
+	if len(f.pieces) > 0 {
+		p.facts, p.Commit = f.splitFacts(), commitOf(f.pieces...)
+		return p
+	}
+	s := h.peek(ctx, f.path)
+	notIntact := !s.DB.OK || len(s.Damage) > 0 // a tar archive can look like a db without its first page
+	s.Unfinished = strings.HasSuffix(f.path, partSuffix) && (notIntact || s.Trailer == cluster.TrailerMissing)
+	if notIntact && s.Trailer != "" && !s.Unfinished {
+		p.Packed, p.mayHaveDB = peekArchive(ctx, &s)
+	}
+	p.facts = s
+	return p
 }
 
 // withPath returns the facts of a file under another of its names.

@@ -42,7 +42,7 @@ func TestIntegrationSplitSnapshots(t *testing.T) {
 		"cd b; split -b 16384 ../snap.db":                             1,
 		"split -d -b 1500 snap.db b/old.db_":                          1,
 		"split -a 3 --numeric-suffixes=1 -b 16384 snap.db b/snap.db.": 1,
-		"gzip -nc snap.db | split -b 300 - b/snap.db.gz.":             2,
+		"gzip -nc snap.db | split -b 300 - b/snap.db.gz.":             1,
 	} {
 		fill(line)
 		for n := range commands {

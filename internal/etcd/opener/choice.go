@@ -1,0 +1,236 @@
+package opener
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+)
+
+// maxListed is how many snapshots, and how many unreadable files, are named in messages.
+const maxListed = 10
+
+// eventsName matches the names that kOps, gardener and kubespray give a second etcd, which has only Events.
+var eventsName = regexp.MustCompile(`(^|[/:])(etcd[-_])?events([/:.]|$)|etcd[-_]events`)
+
+// search collects the snapshots and data dirs in one input, and keeps the best.
+type search struct {
+	others
+	name        string
+	options     Options
+	scratch     *scratch
+	isDirectory bool
+	found       []*candidate
+	best        *candidate
+	// listed counts a directory's entries, and notExtracted its archives that were not read.
+	listed, notExtracted int
+	decompressed         int64
+}
+
+// grade says how far a candidate can be trusted. Higher is better.
+type grade int
+
+const (
+	ungraded grade = iota
+	unusable
+	withoutChecksum
+	intact
+)
+
+// candidate is a snapshot or data dir that may be chosen. It is read only if there is another one.
+type candidate struct {
+	*Input
+	ofEvents, peeked bool
+	revision         int64
+	grade            grade
+	// flaw says why it is unusable. inUse is set if that is no damage.
+	flaw  i18n.Text
+	inUse bool
+}
+
+func newSearch(name string, o Options) *search {
+	return &search{name: name, options: o, scratch: &scratch{parent: o.Scratch, forRecovery: o.ForRecovery}}
+}
+
+func (s *search) newFile(name, path string, modified time.Time) *Input {
+	return &Input{Name: name, DB: path, Modified: modified, options: s.options, scratch: s.scratch}
+}
+
+func (s *search) newDataDir(name, dir string, modified time.Time) *Input {
+	member := datadir.MemberDir(dir)
+	in := s.newFile(name, filepath.Join(member, "snap", "db"), modified)
+	in.Dir, in.WAL = dir, cmp.Or(s.options.WALDir, filepath.Join(member, "wal"))
+	if db, err := os.Stat(in.DB); err == nil {
+		in.Modified = db.ModTime()
+	}
+	return in
+}
+
+// consider adds a candidate, and deletes the extracted files of the one that loses.
+func (s *search) consider(ctx context.Context, in *Input) {
+	loser := &candidate{Input: in, ofEvents: eventsName.MatchString(strings.TrimPrefix(in.Name, filepath.Clean(s.name)))}
+	s.found = append(s.found, loser)
+	if s.best == nil || loser.isBetterThan(ctx, s.best) {
+		s.best, loser = loser, s.best
+	}
+	if loser != nil && loser.extracted && !s.keeps(loser) {
+		_ = os.RemoveAll(loser.Path()) // Close tries again
+	}
+}
+
+// keeps reports whether a candidate is returned even if it is not the best.
+func (s *search) keeps(c *candidate) bool {
+	return s.options.AllDataDirs && c.IsDataDir() && !c.ofEvents
+}
+
+func (s *search) hasIntact(ctx context.Context) bool {
+	return s.best != nil && !s.best.ofEvents && s.best.verify(ctx) == intact
+}
+
+// isBetterThan prefers the main etcd's data, then the higher grade, and then the newer data. It verifies
+// the older candidate only if the newer one is not intact.
+func (c *candidate) isBetterThan(ctx context.Context, other *candidate) bool {
+	c.peek(ctx)
+	other.peek(ctx)
+	if c.ofEvents != other.ofEvents {
+		return other.ofEvents
+	}
+	newer, older := c, other
+	if newestFirst(c, other) > 0 {
+		newer, older = other, c
+	}
+	if newer.verify(ctx) < intact && older.verify(ctx) > newer.grade {
+		return c == older
+	}
+	return c == newer
+}
+
+func newestFirst(a, b *candidate) int {
+	return cmp.Or(cmp.Compare(b.revision, a.revision), b.Modified.Compare(a.Modified), strings.Compare(b.Name, a.Name))
+}
+
+// peek sets the revision. It reads the whole of a data dir, which has no checksum to verify later.
+func (c *candidate) peek(ctx context.Context) {
+	if c.peeked {
+		return
+	}
+	c.peeked = true
+	db, err := datadir.ReadMetadata(ctx, c.DB)
+	c.revision, c.inUse = db.Revision, cluster.ReasonOf(err) == cluster.ReasonInUse
+	if err == nil && c.IsDataDir() {
+		var d cluster.DataDir
+		d, err = datadir.InspectCopy(ctx, c.Dir, c.WAL, false)
+		c.revision = d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB
+		if i := slices.IndexFunc(d.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageDB }); i >= 0 {
+			err = d.Damage[i].Explain().Err()
+		}
+	}
+	if err = cmp.Or(c.partialError(), err); err != nil {
+		c.grade, c.flaw = unusable, c.RenameText(i18n.ErrorText(err))
+	}
+}
+
+func (c *candidate) partialError() error {
+	if c.partial {
+		return c.ArchiveDamage
+	}
+	return nil
+}
+
+func (c *candidate) verify(ctx context.Context) grade {
+	if c.peek(ctx); c.grade != ungraded {
+		return c.grade
+	}
+	switch damage, err := c.Verify(ctx); {
+	case err != nil:
+		c.grade, c.flaw = unusable, i18n.ErrorText(err)
+	case damage != nil:
+		c.grade, c.flaw = unusable, damage.Why
+	case c.trailer == cluster.TrailerGood || c.IsDataDir():
+		c.grade = intact
+	default:
+		c.grade = withoutChecksum
+	}
+	return c.grade
+}
+
+// finish returns the best candidate, and says what else was found. err is the error from the search.
+func (s *search) finish(ctx context.Context, err error) (*Input, error) {
+	err = cmp.Or(ctx.Err(), err)
+	switch {
+	case err != nil:
+	case s.best == nil:
+		err = s.explainNone(s.name)
+	case s.options.WALDir != "" && !s.best.IsDataDir():
+		err = i18n.Errorf("%w, but %s is a file", ErrNotDataDir, s.best.Name)
+	}
+	if err != nil {
+		s.scratch.close()
+		return nil, err
+	}
+	slices.SortStableFunc(s.found, newestFirst)
+	for _, c := range s.found {
+		if c != s.best && s.keeps(c) {
+			s.best.OtherDataDirs = append(s.best.OtherDataDirs, c.Input)
+		}
+		if c != s.best && c.grade == unusable && !c.inUse {
+			s.best.DamagedOthers = append(s.best.DamagedOthers, cluster.NewDamage(cluster.DamageDB, c.Name, -1, c.flaw))
+		}
+	}
+	s.best.DamagedOthers = append(s.best.DamagedOthers, s.damage()...)
+	s.announce(ctx)
+	return s.best.Input, nil
+}
+
+// announce lists the candidates if there was a choice, and warns of data that may be newer.
+func (s *search) announce(ctx context.Context) {
+	o := s.options
+	if len(s.found) > 1 {
+		o.remark("%s contains %d snapshots or data dirs:", s.name, len(s.found))
+		for _, c := range s.found[:min(len(s.found), maxListed)] {
+			o.remark("  %s: %s", cluster.PrintableLine(c.Name), c.describe())
+		}
+		if more := len(s.found) - maxListed; more > 0 {
+			o.remark("  and %d more", more)
+		}
+	}
+	if s.notExtracted > 0 {
+		o.remark("%d older {archive was|archives were} not read", s.notExtracted)
+	}
+	s.warnOfSkipped(o)
+	switch {
+	case len(s.best.OtherDataDirs) > 0:
+		o.remark("using %s, and the other data dirs", cluster.PrintableLine(s.best.Name))
+	case len(s.found) > 1 || s.isDirectory:
+		o.remark("using %s", cluster.PrintableLine(s.best.Name))
+	}
+	if s.deltaRevision == 0 {
+		return
+	}
+	if s.best.peek(ctx); s.deltaRevision > s.best.revision {
+		o.remark("warning: gardener's delta snapshots reach revision %d, but Salvor reads only the full snapshot at revision %d; `etcdbrctl restore` applies them",
+			s.deltaRevision, s.best.revision)
+	}
+}
+
+func (c *candidate) describe() i18n.Text {
+	if c.grade == unusable {
+		return i18n.Textf("UNUSABLE: %s", c.flaw)
+	}
+	text := i18n.Textf("revision %d, saved %s", c.revision, c.Modified.UTC().Format(time.RFC3339))
+	switch {
+	case c.ofEvents:
+		return i18n.Textf("%s, from the etcd for Events", text)
+	case c.grade == withoutChecksum:
+		return i18n.Textf("%s, without a checksum", text)
+	}
+	return text
+}

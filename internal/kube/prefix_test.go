@@ -1,0 +1,26 @@
+package kube
+
+import "testing"
+
+func TestPrefixFinder(t *testing.T) {
+	for _, c := range []struct {
+		want Prefix
+		keys []string
+	}{
+		{Root, nil},
+		{Root, []string{"/a/pods/x/1", "/a/pods/x/2", "/registry/namespaces/default"}},
+		{Root, []string{"compact_rev_key", "pods/x/y", "/coreos.com/network/config"}},
+		{"/kubernetes.io/", []string{"/kubernetes.io/namespaces/a", "/kubernetes.io/configmaps/namespaces/a", "/openshift.io/routes/a/b"}},
+		{"/registry/prod.example.com/", []string{"/registry/prod.example.com/namespaces/default"}},
+		{"/b/", []string{"/a/minions/x", "/b/minions/x", "/b/secrets/x/y"}},
+		{"/", []string{"/namespaces/default"}},
+	} {
+		var f PrefixFinder
+		for _, key := range c.keys {
+			f.Add([]byte(key))
+		}
+		if got := f.Prefix(); got != c.want || got.Standard(got.Stored(Root+"pods/a/b")) != Root+"pods/a/b" {
+			t.Errorf("%v: got %q, want %q", c.keys, got, c.want)
+		}
+	}
+}
