@@ -105,6 +105,9 @@ func (c *fieldCheck) add(n *yaml.Node, path []any, format string, args ...any) {
 
 // checkValue records a problem if a YAML node cannot be decoded into type t.
 func (c *fieldCheck) checkValue(n *yaml.Node, t reflect.Type, path []any) {
+	if len(c.problems) > maxProblems {
+		return
+	}
 	n = deref(n)
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -166,7 +169,7 @@ func (c *fieldCheck) checkMapping(n *yaml.Node, t reflect.Type, path []any) {
 		return
 	}
 	seen := map[string]int{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
+	for i := 0; i+1 < len(n.Content) && len(c.problems) <= maxProblems; i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
 		if first, twice := seen[key.Value]; twice {
 			c.add(key, path, "duplicate field %q, first set on line %d", key.Value, first)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"io/fs"
@@ -14,23 +15,30 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/userfile"
+	"github.com/salvor-project/salvor/internal/base/yamllimit"
 )
 
-// maxFile limits the size of a configuration file, in case something like a disk image is given by
-// mistake.
-const maxFile = 1 << 20
+// maxProblems is how many of a file's problems are listed.
+const maxProblems = 50
 
 // Load parses and validates a configuration file, and rejects unknown fields. The error is an
 // errors.Join of all problems, each with its file and line.
-func Load(path string) (cluster.Config, error) {
+func Load(path string) (cluster.Config, error) { return LoadContext(context.Background(), path) }
+
+// LoadContext is like Load, but stops waiting for a pipe when ctx is cancelled.
+func LoadContext(ctx context.Context, path string) (cluster.Config, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return cluster.Config{}, i18n.Errorf("read configuration: %w", err)
 	}
-	if info.IsDir() || info.Size() > maxFile {
+	if info.IsDir() || info.Size() > yamllimit.MaxFile {
 		return cluster.Config{}, i18n.Errorf("read configuration: %s is not a configuration file (it is a directory, or larger than 1 MiB)", path)
 	}
-	b, err := os.ReadFile(path)
+	if info.Mode().IsRegular() {
+		ctx = context.WithoutCancel(ctx) // the cleanup after an interrupt may need the file
+	}
+	b, err := userfile.Read(ctx, path, yamllimit.MaxFile)
 	if err != nil {
 		return cluster.Config{}, i18n.Errorf("read configuration: %w", err)
 	}
@@ -59,6 +67,9 @@ func parse(path string, b []byte) (cluster.Config, error) {
 	root := doc.Content[0]
 	if decoder.Decode(&second) == nil { // it would be silently ignored
 		return cfg, i18n.Errorf("%s:%d: unexpected second YAML document: a file describes only one cluster", path, second.Line)
+	}
+	if line, err := new(yamllimit.Budget).Add(root); err != nil {
+		return cfg, i18n.Errorf("%s:%d: %w", path, line, err)
 	}
 	if bad := checkFields(root); len(bad) > 0 {
 		return cfg, joinProblems(path, root, bad)
@@ -97,8 +108,11 @@ func withLocation(path string, err error) error {
 // joinProblems returns the problems as one error, each with its file and line.
 func joinProblems(path string, root *yaml.Node, list []problem) error {
 	var all []error
-	for _, p := range list {
+	for _, p := range list[:min(len(list), maxProblems)] {
 		all = append(all, i18n.Errorf("%s:%d: %w", path, lineOf(root, p), p))
+	}
+	if len(list) > maxProblems {
+		all = append(all, i18n.Errorf("%s: there are more problems than these %d", path, maxProblems))
 	}
 	return errors.Join(all...)
 }

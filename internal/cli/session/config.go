@@ -1,6 +1,8 @@
 package session
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -54,7 +56,7 @@ func (sess *Session) readConfig() (cluster.Config, error) {
 		}
 		path = found
 	}
-	cfg, err := config.Load(path)
+	cfg, err := config.LoadContext(cmp.Or(sess.command, context.Background()), path)
 	if errors.Is(err, fs.ErrPermission) {
 		err = i18n.WithHint(err, "run salvor as root, or as a user who can read the file")
 	}

@@ -31,6 +31,7 @@ type route struct {
 
 // Context returns the context for commands, in which vault targets can reach their hosts.
 func (sess *Session) Context(ctx context.Context) context.Context {
+	sess.command = ctx
 	return remote.WithTransports(ctx, sess.vaultTransport)
 }
 

@@ -3,14 +3,12 @@
 package patch
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
-	"io"
 	"strings"
+	"sync"
 
-	"go.yaml.in/yaml/v3"
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
@@ -29,33 +27,33 @@ type Patch struct {
 	merge      []byte
 }
 
-type entry struct {
-	Target Target
-	Patch  []map[string]any
-	Merge  map[string]any
-}
+// maxObjectBytes is kube-apiserver's limit on the size of a request, and on what a JSON patch may copy.
+const maxObjectBytes = 3 << 20
+
+// maxPatches limits the entries of a file, because each is tried on every object.
+const maxPatches = 1000
+
+// limitCopies sets the library's limit, which is global.
+var limitCopies = sync.OnceFunc(func() { jsonpatch.AccumulatedCopySizeLimit = maxObjectBytes })
 
 // Parse reads a list of patches in YAML or JSON.
 func Parse(text []byte) (all []Patch, err error) {
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	decoder.KnownFields(true)
-	for {
-		var entries []entry
-		if err := decoder.Decode(&entries); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return nil, i18n.Errorf("expected a list of entries, each with a target and a patch or merge: %w", err)
-		}
-		for _, e := range entries {
-			p, err := e.compile()
-			if err != nil {
-				return nil, i18n.Errorf("patch %d: %w", len(all)+1, err)
-			}
-			all = append(all, p)
-		}
-	}
-	if len(all) == 0 {
+	limitCopies()
+	entries, err := parseEntries(text)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(entries) == 0:
 		return nil, i18n.Errorf("the file has no patches")
+	case len(entries) > maxPatches:
+		return nil, i18n.Errorf("the file has %d patches, but the limit is %d", len(entries), maxPatches)
+	}
+	for _, e := range entries {
+		p, err := e.compile()
+		if err != nil {
+			return nil, i18n.Errorf("patch %d: %w", len(all)+1, err)
+		}
+		all = append(all, p)
 	}
 	return all, nil
 }
@@ -129,7 +127,12 @@ func (p Patch) applyToJSON(text []byte) (patched []byte, err error) {
 		}
 	}()
 	if p.merge != nil {
-		return jsonpatch.MergePatch(text, p.merge)
+		patched, err = jsonpatch.MergePatch(text, p.merge)
+	} else {
+		patched, err = p.operations.Apply(text)
 	}
-	return p.operations.Apply(text)
+	if _, copiesTooMuch := errors.AsType[*jsonpatch.AccumulatedCopySizeError](err); copiesTooMuch || len(patched) > max(maxObjectBytes, len(text)) {
+		return nil, i18n.Errorf("the patch makes the object larger than the limit of %s", i18n.Size(maxObjectBytes))
+	}
+	return patched, err
 }

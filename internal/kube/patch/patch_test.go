@@ -47,3 +47,35 @@ func FuzzApply(f *testing.F) {
 		}
 	})
 }
+
+func TestValuesMeanWhatTheyMeanToKubectl(t *testing.T) {
+	for value, want := range map[string]string{
+		"2027-01-03": `"2027-01-03"`, "2027-01-03 10:00:00": `"2027-01-03 10:00:00"`, "yes": "true", "'yes'": `"yes"`,
+		"0644": "420", "9007199254740993": "9007199254740993", "{80: a, true: b}": `{"80":"a","true":"b"}`,
+	} {
+		entry := "- target: {kind: a}\n  merge:\n    v: " + value + "\n"
+		for _, file := range []string{entry, "---\n" + entry + "--- # more\n" + entry} {
+			all, err := Parse([]byte(file))
+			if err != nil || string(all[len(all)-1].merge) != `{"v":`+want+"}" {
+				t.Errorf("%q: got %s, %v; want %s", file, all, err, want)
+			}
+		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	var copies, aliases string
+	for i := range 40 {
+		copies += fmt.Sprintf("{op: copy, from: /spec, path: /spec/k%d},", i)
+		aliases += fmt.Sprintf(", k%d: &a%d [*a%[1]d, *a%[1]d]", i, i+1)
+	}
+	for want, file := range map[string]string{
+		"larger than the limit of 3.0 MiB": "- {target: {kind: a}, patch: [" + copies + "]}",
+		"with its aliases expanded":        "- {target: {kind: a}, merge: {a: &a0 x" + aliases + "}}",
+		"the file has 1001 patches":        strings.Repeat("- {target: {kind: a}, merge: {a: 1}}\n", 1001),
+	} {
+		if _, err := patchDeployment(file); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
