@@ -200,8 +200,14 @@ initial-advertise-peer-urls: http://127.0.0.1:7001
 func TestDiscoverRejectsUnsupportedLayouts(t *testing.T) {
 	for _, c := range []struct{ what, root, want string }{
 		{"k3s", "-- var/lib/rancher/k3s/server/db/etcd/name --\nx\n", "k3s is not started directly by a systemd system unit"},
-		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "salvor snapshot check FILE"},
-		{"k0s", "-- var/lib/k0s/etcd/x --\n", "k0s (/var/lib/k0s/etcd): this version of Salvor supports"},
+		{"rke2", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "--cluster-reset-restore-path=/PATH/salvaged.db"},
+		{"rke2 warns", "-- var/lib/rancher/rke2/server/db/etcd/name --\nx\n", "that can lose writes"},
+		{"rke1", "-- opt/rke/etcd-snapshots/x --\n", "rke etcd snapshot-restore"},
+		{"k0s", "-- var/lib/k0s/etcd/x --\n", "have not been tested on k0s:\n1. On every controller"},
+		{"talos", "-- system/state/x --\n", "--recover-from=salvaged.db"},
+		{"kops", "-- etc/kubernetes/pki/etcd-manager-main/x --\n", "restore-backup NAME"},
+		{"openshift", "-- etc/kubernetes/static-pod-resources/etcd-certs/x --\n", "cluster-restore.sh DIR"},
+		{"microk8s", "-- var/snap/microk8s/current/var/kubernetes/backend/x --\n", "restore-quorum"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			_, err := Host(t.Context(), Options{Root: unpack(t, c.root), Proc: newTable(t).path})

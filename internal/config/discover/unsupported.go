@@ -11,37 +11,26 @@ import (
 	"github.com/salvor-project/salvor/internal/host/distro"
 )
 
-// unsupportedLayout is a way of running etcd that this version does not support, and the directory that reveals it.
-type unsupportedLayout struct{ name, dir string }
-
-const rke2Dir = "/var/lib/rancher/rke2/server"
-
-func unsupportedLayouts() []unsupportedLayout {
-	return []unsupportedLayout{
-		{"RKE2", rke2Dir},
-		{"RKE1", "/opt/rke/etcd-snapshots"},
-		{"k0s", "/var/lib/k0s/etcd"},
-		{"MicroK8s", "/var/snap/microk8s/current/var/kubernetes/backend"},
-		{"Talos", "/system/state"},
-	}
-}
-
 // checkSupported returns an error for a layout that this version does not support. If the host also
 // has supported members, the unsupported one only causes a warning.
 func (d *discovery) checkSupported() error {
 	supported := i18n.Textf("this version of Salvor supports k3s, and etcd members that run as static pods (kubeadm), systemd units (kubespray), Docker containers on the host's network or ordinary processes; nothing was written")
-	if isDir(filepath.Join(d.options.Root, rke2Dir)) {
-		supported = i18n.Textf("Salvor does not repair RKE2; use `rke2 server --cluster-reset`. These commands work on the snapshots in %s:\nsalvor snapshot check FILE\nsalvor backup browse FILE\nsalvor undelete KIND/NAME --source FILE --kubeconfig /etc/rancher/rke2/rke2.yaml", rke2Dir+"/db/snapshots")
-	}
 	var unsupported []i18n.Text
 	for _, l := range unsupportedLayouts() {
 		if !isDir(filepath.Join(d.options.Root, l.dir)) {
 			continue
 		}
 		unsupported = append(unsupported, i18n.Textf("%s (%s)", l.name, l.dir))
+		own := i18n.Textf("Salvor does not repair %s; nothing was written.\n%s", l.name, l.wayOut)
+		if len(unsupported) == 1 {
+			supported = own
+		}
+		if l.ownsMembers {
+			return i18n.Errorf("this host has %s: %s", unsupported[len(unsupported)-1], own)
+		}
 		for _, dir := range d.options.DataDirs {
 			if strings.HasPrefix(dir+"/", l.dir+"/") {
-				return i18n.Errorf("%s belongs to %s: %s", dir, unsupported[len(unsupported)-1], supported)
+				return i18n.Errorf("%s belongs to %s: %s", dir, unsupported[len(unsupported)-1], own)
 			}
 		}
 	}

@@ -165,7 +165,7 @@ func (in *Installation) addK3sHistory(h SurveyedHost, s k3s.Settings, u unitfile
 	})
 	hasSQLite := h.has(paths.SQLite) || s.Value("datastore-endpoint") != ""
 	if s.Datastore() == cluster.DatastoreSQLite && hasSQLite && !hadEtcd {
-		in.WithoutEtcd = i18n.Textf("k3s keeps this cluster's data in SQLite, and Salvor repairs only embedded etcd.\nTo back it up, stop k3s and copy %s and %s.\nTo move it to etcd, back it up, add `cluster-init: true` to %s, and restart k3s.\nIf this server had etcd and lost its data, do neither: pass another server with --host, or the backups with --target",
+		in.WithoutEtcd = i18n.Textf("k3s keeps this cluster's data in SQLite, and Salvor repairs only embedded etcd.\nTo back it up, stop k3s and copy %s and %s. To restore it, see https://docs.k3s.io/datastore/backup-restore\nTo move it to etcd, back it up, add `cluster-init: true` to %s, and restart k3s.\nIf this server had etcd and lost its data, do neither: pass another server with --host, or the backups with --target",
 			paths.DB, paths.Token, s.ConfigFile)
 	}
 }
