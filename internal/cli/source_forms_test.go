@@ -59,7 +59,7 @@ func sourceForms() []sourceForm {
 		{name: "cut xz", script: "xz -0c snap.db >source", damage: "truncate -s -3 source"},
 		{name: "bzip2", script: "bzip2 -c snap.db >source"},
 		{name: "zlib", script: "cp snap.zlib source"},
-		{name: "tar", script: "mkdir -p a/b; cp snap.db a/b/x; echo x >a/ca.crt; tar -cf source a"},
+		{name: "tar", script: "mkdir -p a/b; cp snap.db a/b/x; echo x >a/ca.crt; tar --format=v7 -cf source a"},
 		{name: "k0s", script: "mkdir pki; echo x >pki/ca.crt; cp snap.db etcd-snapshot.db; tar -czf source pki etcd-snapshot.db"},
 		{name: "k3s", script: "zip -q s.zip snap.db; mv s.zip source"},
 		{name: "RKE1", script: "mkdir -p backup etc; cp snap.db backup/x; echo {} >etc/x.rkestate; zip -qr s.zip backup etc; mv s.zip source"},

@@ -118,7 +118,7 @@ func TestIntegrationCompressedSnapshot(t *testing.T) {
 	l.salvor("recover", "--accept-loss", "unknown").want(t, 10, path, "gzip data is truncated or damaged")
 	wantUnchanged(t, before, l.dataTree())
 	must(t, os.WriteFile(path, packed.Bytes(), 0o600))
-	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, path)
+	l.salvor("recover", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.ready(l.names()...)
 }
 

@@ -43,6 +43,9 @@ func (e *CorruptError) Text() i18n.Text {
 	return i18n.Textf("its %s data is truncated or damaged (%v)", e.Format, e.Err)
 }
 
+// isEnd reports whether err is the regular end of the data. A library wraps an EOF that came too early.
+func isEnd(err error) bool { return errors.Is(err, io.EOF) && errors.Unwrap(err) == nil }
+
 // formatError classifies an error from the reader of a format.
 func formatError(format string, err error) error {
 	_, ofOuterFormat := errors.AsType[*CorruptError](err)

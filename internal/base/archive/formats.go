@@ -5,6 +5,7 @@ import (
 	"io"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cmdline"
@@ -30,7 +31,7 @@ type format struct {
 // formats returns the known formats with their magic bytes (file(1), magic/Magdir/compress, archive).
 func formats() []format {
 	return []format{
-		{name: "tar", offset: 257, magic: "ustar"}, // first, because it starts with a file name
+		{name: "tar", matches: isTar}, // first, because it starts with a file name
 		{name: "gzip", magic: "\x1f\x8b\x08", decompress: newGzipReader, filter: []string{"gzip", "-dc"}, inPlace: "gunzip -k", suffixes: []string{".gz"}},
 		{name: "zstd", matches: isZstd, decompress: newZstdReader, filter: []string{"zstd", "-dc"}, inPlace: "unzstd", suffixes: []string{".zst"}},
 		{name: "xz", magic: "\xfd7zXZ\x00", decompress: newXZReader, filter: []string{"xz", "-dc"}, inPlace: "unxz -k", suffixes: []string{".xz"}},
@@ -75,6 +76,20 @@ func Kind(head []byte) string {
 
 func hasAt(head []byte, offset int, magic string) bool {
 	return len(head) >= offset+len(magic) && string(head[offset:offset+len(magic)]) == magic
+}
+
+// isTar also accepts the V7 format, which has no magic string, by the checksum of its first header.
+func isTar(head []byte) bool {
+	const headerSize, sumAt, sumSize = 512, 148, 8
+	if hasAt(head, 257, "ustar") || len(head) < headerSize {
+		return hasAt(head, 257, "ustar")
+	}
+	sum := uint64(sumSize * ' ') // the field itself counts as spaces
+	for _, b := range slices.Concat(head[:sumAt], head[sumAt+sumSize:headerSize]) {
+		sum += uint64(b)
+	}
+	stored, err := strconv.ParseUint(strings.Trim(string(head[sumAt:sumAt+sumSize]), " \x00"), 8, 64)
+	return err == nil && stored == sum
 }
 
 // isZstd also accepts a skippable frame, with which pzstd starts its files (RFC 8878, section 3.1).

@@ -122,7 +122,7 @@ type sourceReader struct {
 
 func (s sourceReader) Read(p []byte) (int, error) {
 	n, err := s.r.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
+	if err != nil && !isEnd(err) {
 		s.stop(err)
 	}
 	return n, err
@@ -141,7 +141,7 @@ func (c *content) Read(p []byte) (n int, err error) {
 		return 0, c.err
 	}
 	n, c.err = c.r.Read(p)
-	if c.err != nil && c.err != io.EOF { //nolint:errorlint // a wrapped EOF is not a regular end
+	if c.err != nil && !isEnd(c.err) {
 		c.err = formatError(c.format, c.err)
 	}
 	return n, c.err
@@ -205,7 +205,7 @@ func (w *walk) inspectContent(r io.Reader, f File) error {
 	if err := w.inspect(bufio.NewReaderSize(c, HeadSize), f); err != nil {
 		return err
 	}
-	if c.err != nil && c.err != io.EOF { //nolint:errorlint // as in content.Read
+	if c.err != nil && !isEnd(c.err) {
 		return w.skip(f, c.err)
 	}
 	return nil
@@ -245,7 +245,7 @@ func (w *walk) countFile() error {
 func (w *walk) walkTar(r io.Reader, f File) error {
 	for t := tar.NewReader(r); ; {
 		h, err := t.Next()
-		if err == io.EOF { //nolint:errorlint // as in content.Read
+		if isEnd(err) {
 			return nil
 		}
 		if err != nil {

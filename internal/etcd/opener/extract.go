@@ -92,7 +92,7 @@ func (e extraction) visit(ctx context.Context, f archive.File, r *bufio.Reader) 
 	switch {
 	case isDB(head):
 		return e.addSnapshot(ctx, f, r)
-	case err == nil || err == io.EOF: //nolint:errorlint // the walk reports any other error
+	case err == nil || errors.Is(err, io.EOF): // the walk reports any other error
 		e.noteOther(e.nameOf(f.Name), f.Name, head)
 	}
 	return nil

@@ -68,7 +68,7 @@ func (s *scratch) save(r io.Reader, size int64, path string) (readErr, err error
 			return nil, err
 		}
 	}
-	if readErr == io.EOF { //nolint:errorlint // a wrapped EOF is not a regular end
+	if errors.Is(readErr, io.EOF) {
 		readErr = nil
 	}
 	return readErr, f.Close()

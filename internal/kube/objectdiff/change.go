@@ -42,9 +42,6 @@ type Change struct {
 	// A and B are the key's state on each side. A side that does not have the key is absent.
 	A *Version `json:"a,omitempty"`
 	B *Version `json:"b,omitempty"`
-
-	// standardKey is Key with the default prefix.
-	standardKey string
 }
 
 // Version is a key's state on one side.
@@ -74,20 +71,21 @@ type Version struct {
 
 func newChange(kind Kind, a, b *Entry) Change {
 	c := Change{Kind: kind}
+	var key string // with the default prefix
 	if kind != Created {
-		c.A = c.readSide(a)
+		c.A, key = c.readSide(a), a.Prefix.Standard(string(a.Key))
 	}
 	if kind != Deleted {
-		c.B = c.readSide(b)
+		c.B, key = c.readSide(b), b.Prefix.Standard(string(b.Key))
 	}
 	if kind == Changed {
 		c.SameSpec = c.A.UID == c.B.UID && c.A.meta.Generation > 0 && c.A.meta.Generation == c.B.meta.Generation
 	}
 	// Controllers recreate owned objects and rewrite statuses, so neither needs to be restored.
 	owned := len(c.newest().meta.Owners) > 0
-	sameNode := kind == Changed && strings.HasPrefix(c.standardKey, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
+	sameNode := kind == Changed && strings.HasPrefix(key, kube.Root+"minions/") && kube.SameNodeSpec(a.Value, b.Value)
 	statusOnly := (c.SameSpec || sameNode) && c.sameLabelsAndAnnotations()
-	c.Routine = kube.IsRoutine(c.standardKey) || owned || statusOnly
+	c.Routine = kube.IsRoutine(key) || owned || statusOnly
 	return c
 }
 
@@ -101,8 +99,7 @@ func (c *Change) readSide(o *Entry) *Version {
 	v := &Version{CreateRevision: o.CreateRevision, ModRevision: o.ModRevision, Version: o.Version, Lease: o.Lease, Bytes: len(o.Value)}
 	c.Key = string(o.Key)
 	c.KeyBytes = cluster.BytesIfInvalidUTF8(c.Key)
-	c.standardKey = o.Prefix.Standard(c.Key)
-	place, ok := kube.Split(c.standardKey)
+	place, ok := kube.Split(o.Prefix.Standard(c.Key))
 	if ok {
 		c.Resource, c.Namespace, c.Name = place.Resource, place.Namespace, place.Name
 	}

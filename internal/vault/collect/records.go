@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/encoding/protodelim"
@@ -76,6 +77,9 @@ func openStored(ctx context.Context, cfg cluster.Config, stateDir string, source
 		}
 		if err := checkSelfContained(ctx, m); err != nil {
 			return keys, err
+		}
+		if _, err := os.Stat(filepath.Join(m.DataDir, "member")); err != nil {
+			return keys, err // a backup in an emptied data dir is not the member's data
 		}
 		path, o.WALDir = m.DataDir, m.WALDir
 	}

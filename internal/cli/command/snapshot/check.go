@@ -67,7 +67,8 @@ this version of Salvor supports.`,
 		if err != nil {
 			return err
 		}
-		if r.Fail(datadir.L0, input.DamagedOthers...); len(input.DamagedOthers) > 0 {
+		r.Fail(datadir.L0, input.DamagedOthers...)
+		if len(input.DamagedOthers) > 0 {
 			r.Path, _, _ = strings.Cut(args[0], "?") // the verdict is about all that it contains
 			r.PathBytes = cluster.BytesIfInvalidUTF8(r.Path)
 		}

@@ -70,7 +70,7 @@ func TestIntegrationArchivedSnapshots(t *testing.T) {
 		}
 		plain, err := local.Snapshots(s.cfg, packed.Host).Extract(t.Context(), packed.Path, filepath.Join(s.dir, "b", "case"))
 		c, _ := diagnose.Diagnose(look()).Chosen()
-		if err != nil || c.Path != plain.Path || c.Revision != packed.Revision || c.At.After(time.Now().Add(-time.Minute)) {
+		if err != nil || c.Path != plain.Path || c.Revision.Value != packed.Revision.Value || c.At.After(time.Now().Add(-time.Minute)) {
 			t.Errorf("%s: extracted %+v, %v, and then chose %q of %s", x.pack, plain, err, c.ID, c.At)
 		}
 	}

@@ -41,7 +41,7 @@ func (r *snapshotReader) readPacked(ctx context.Context) {
 			continue
 		}
 		unread.Modified = r.files[i].modified
-		s := probe.AtLowPriority(limit, unread, func() cluster.SnapshotFacts { return r.host.inspectPacked(limit, unread) })
+		s := probe.AtLowPriority(limit, unread, func() cluster.SnapshotFacts { return r.host.inspectPacked(limit, unread, r.mayNeedRestore) })
 		switch {
 		case s.ReadWhole():
 			r.facts[i], r.facts[i].Packed = s, peeked.Packed
@@ -99,7 +99,8 @@ func (h Host) isUsable(s cluster.SnapshotFacts) bool {
 }
 
 // inspectPacked returns the facts of the snapshot in an archive, from the cache if it has not changed.
-func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts) cluster.SnapshotFacts {
+// forRecovery lets the extraction use the disk reserve.
+func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts, forRecovery bool) cluster.SnapshotFacts {
 	packedFacts.Range(func(path, result any) bool {
 		if id, _ := durable.Identify(path.(string)); id != result.(packedResult).file {
 			packedFacts.Delete(path)
@@ -112,7 +113,9 @@ func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts) c
 	}
 	id, err := durable.Identify(unread.Path)
 	settled := err == nil && id.Settled(time.Now().UnixNano())
-	s := h.inspectCopy(ctx, unread, func(o opener.Options) (*opener.Input, error) { return opener.Open(ctx, unread.Path, o) })
+	s := h.inspectCopy(ctx, unread, func() (*opener.Input, error) {
+		return opener.Open(ctx, unread.Path, opener.Options{ForRecovery: forRecovery})
+	})
 	s.Device = probe.Device(s.Path)
 	if settled && s.ReadWhole() && (s.Hazards.OK || !h.isUsable(s)) {
 		packedFacts.Store(s.Path, packedResult{id, inputs, s})
@@ -121,8 +124,8 @@ func (h Host) inspectPacked(ctx context.Context, unread cluster.SnapshotFacts) c
 }
 
 // inspectCopy reads a snapshot in full from the temporary copy that open makes.
-func (h Host) inspectCopy(ctx context.Context, s cluster.SnapshotFacts, open func(opener.Options) (*opener.Input, error)) cluster.SnapshotFacts {
-	in, err := open(opener.Options{ForRecovery: true})
+func (h Host) inspectCopy(ctx context.Context, s cluster.SnapshotFacts, open func() (*opener.Input, error)) cluster.SnapshotFacts {
+	in, err := open()
 	var plain string
 	if err == nil {
 		defer in.Close()
