@@ -139,6 +139,8 @@ var flagMeanings = map[string]string{
 	"wal-dir":     "^WAL directory",
 	"within":      "certificate.* within this `DURATION`",
 	"yes":         "^do not prompt",
+
+	"skip-hash-check": "sha256 trailer|fails its checksum",
 }
 
 func TestCommandFlagsMeanOneThing(t *testing.T) {

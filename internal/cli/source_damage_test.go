@@ -90,7 +90,7 @@ func TestIntegrationRestoreFromArchives(t *testing.T) {
 		k.must(exit.OK, "vault", "get", k.backUp(exit.OK), "--snapshot", dir+"/"+night+".db")
 	}
 	shellIn(t, dir, "tar -czf both.tgz newer.db older.db; mkdir both; gzip -c older.db >both/b.gz; gzip -c newer.db >both/a.gz; rm *.db")
-	for _, source := range []string{dir + "/both", onHost + dir + "/both.tgz"} {
+	for _, source := range []string{dir + "/both.tgz", onHost + dir + "/both"} {
 		k.marker("today")
 		r := k.must(exit.OK, "restore", source, "--accept-loss", "unknown")
 		if got := k.marker(""); got != "newer" || !strings.Contains(r.err, "contains 2 snapshots") {
