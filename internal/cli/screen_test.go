@@ -33,5 +33,5 @@ func TestDefaultOutputOfARecovery(t *testing.T) {
 	_, fromPlan, _ := strings.Cut(e.out, "\nPLAN ")
 	want(fromPlan, 20, "Nothing is lost", "salvor case rollback "+s.newestCase().Name(), "Verification PASSED")
 	want(e.err, 8, "✓ [1/4] Stop etcd", "✓ [4/4] Start etcd")
-	want(s.must(exit.OK, "verify").out, 1, "Verification PASSED")
+	want(s.must(exit.OK, "verify").out, 2, "Verification PASSED", "Passed: one leader, members")
 }

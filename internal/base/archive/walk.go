@@ -243,8 +243,12 @@ func (w *walk) countFile() error {
 }
 
 func (w *walk) walkTar(r io.Reader, f File) error {
-	for t := tar.NewReader(r); ; {
+	in := &endDetector{Reader: r}
+	for t := tar.NewReader(in); ; {
 		h, err := t.Next()
+		if isEnd(err) && in.ranDry { // package tar does not miss the blocks that mark the end
+			err = io.ErrUnexpectedEOF
+		}
 		if isEnd(err) {
 			return nil
 		}
@@ -261,6 +265,18 @@ func (w *walk) walkTar(r io.Reader, f File) error {
 			return err
 		}
 	}
+}
+
+// endDetector notes a read that found nothing left.
+type endDetector struct {
+	io.Reader
+	ranDry bool
+}
+
+func (d *endDetector) Read(b []byte) (int, error) {
+	n, err := d.Reader.Read(b)
+	d.ranDry = d.ranDry || n == 0 && isEnd(err)
+	return n, err
 }
 
 func (w *walk) spoolZip(r io.Reader, f File) error {

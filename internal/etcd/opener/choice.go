@@ -167,7 +167,7 @@ func (s *search) finish(ctx context.Context, err error) (*Input, error) {
 	err = cmp.Or(ctx.Err(), err)
 	switch {
 	case err != nil:
-	case s.best == nil:
+	case s.best == nil, s.best.ofEvents && s.skippedOtherThanEvents():
 		err = s.explainNone(s.name)
 	case s.options.WALDir != "" && !s.best.IsDataDir():
 		err = i18n.Errorf("%w, but %s is a file", ErrNotDataDir, s.best.Name)
@@ -188,6 +188,16 @@ func (s *search) finish(ctx context.Context, err error) (*Input, error) {
 	s.best.DamagedOthers = append(s.best.DamagedOthers, s.damage()...)
 	s.announce(ctx)
 	return s.best.Input, nil
+}
+
+// skippedOtherThanEvents reports whether a file could not be read that may be the main etcd's.
+func (s *search) skippedOtherThanEvents() bool {
+	for _, x := range s.skipped {
+		if !x.hasNoSnapshot() && !eventsName.MatchString(strings.TrimPrefix(x.name, filepath.Clean(s.name))) {
+			return true
+		}
+	}
+	return false
 }
 
 // announce lists the candidates if there was a choice, and warns of data that may be newer.

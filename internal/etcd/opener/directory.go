@@ -114,7 +114,7 @@ func (s *search) addDirEntry(ctx context.Context, e dirEntry) error {
 	switch packed := archive.Kind(head) != ""; {
 	case err != nil:
 		return err
-	case packed && s.decompressed > enoughBytes && s.hasIntact(ctx):
+	case packed && s.decompressed > enoughBytes && s.supersedes(ctx, e):
 		s.notExtracted++
 	case packed:
 		return s.extractFile(ctx, e.path, e.modified)
@@ -124,4 +124,10 @@ func (s *search) addDirEntry(ctx context.Context, e dirEntry) error {
 		s.noteOther(e.path, e.path, head)
 	}
 	return nil
+}
+
+// supersedes reports whether an archive need not be read. Its name may have been misread, so its time must
+// agree. A data dir supersedes nothing, because another member's may have more.
+func (s *search) supersedes(ctx context.Context, e dirEntry) bool {
+	return s.hasIntact(ctx) && !s.best.IsDataDir() && !e.modified.After(s.best.Modified)
 }

@@ -68,7 +68,11 @@ func (in *Input) CompleteDB(ctx context.Context) (string, error) {
 	if err != nil || dbIsCurrent {
 		return cmp.Or(disk.Received, in.DB), in.Explain(err) // prefer a db that the leader sent
 	}
-	return in.salvage(ctx, in.WAL)
+	path, damage, err := in.salvage(ctx, in.WAL)
+	for _, d := range damage {
+		in.options.remark("warning: %s is damaged, so later writes can be missing: %s", d.File, d.Explain())
+	}
+	return path, err
 }
 
 // Snapshot is like CompleteDB, but always turns a data dir into a snapshot file with a checksum. It fails
@@ -81,13 +85,18 @@ func (in *Input) Snapshot(ctx context.Context) (string, error) {
 			return "", damage
 		}
 	}
+	wal := in.WAL
 	switch {
 	case !in.IsDataDir():
 		return in.DB, nil
 	case in.lacksWAL():
-		return in.salvage(ctx, "")
+		wal = ""
 	}
-	return in.salvage(ctx, in.WAL)
+	path, damage, err := in.salvage(ctx, wal)
+	if len(damage) > 0 {
+		return "", &DamageError{damage[0].File, damage[0].Explain()}
+	}
+	return path, err
 }
 
 // lacksWAL reports whether a data dir must be read without a WAL, and warns if so. A WAL directory that
@@ -100,24 +109,21 @@ func (in *Input) lacksWAL() bool {
 	return lacks
 }
 
-func (in *Input) salvage(ctx context.Context, wal string) (string, error) {
+// salvage replays a WAL on the db, and returns the damage that may have cost acknowledged writes.
+func (in *Input) salvage(ctx context.Context, wal string) (string, []cluster.Damage, error) {
 	dir, err := in.scratch.newDir()
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	r, err := datadir.Salvage(ctx, datadir.Source{DB: in.DB, WALDir: wal}, filepath.Join(dir, "image.db"), nil)
 	if err != nil {
-		return "", in.Explain(err)
+		return "", nil, in.Explain(err)
 	}
 	if r.Applied > 0 {
 		in.options.remark("%s: replayed %d WAL {entry|entries} that {was|were} not in the db yet", in.Name, r.Applied)
 	}
-	for _, d := range in.RenameDamage(r.Damage) {
-		if d.Kind != cluster.DamageTornTail { // no client was told of that write
-			in.options.remark("warning: %s is damaged, so later writes can be missing: %s", d.File, d.Explain())
-		}
-	}
-	return r.Image, os.Chtimes(r.Image, in.Modified, in.Modified)
+	unacknowledged := func(d cluster.Damage) bool { return d.Kind == cluster.DamageTornTail }
+	return r.Image, slices.DeleteFunc(in.RenameDamage(r.Damage), unacknowledged), os.Chtimes(r.Image, in.Modified, in.Modified)
 }
 
 // Rename replaces the input's temporary path in s with its name.

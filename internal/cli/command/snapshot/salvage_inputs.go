@@ -131,7 +131,7 @@ func (p pairing) unproven() i18n.Text {
 	switch {
 	case p.db.damage != nil:
 		return p.db.damage.Unproven()
-	case p.wal.damage != nil && p.source.WALDir != "":
+	case p.wal.damage != nil && p.wal.ArchiveDamage != nil && p.source.WALDir != "": // the db's checksum says nothing about the WAL
 		return p.wal.damage.Unproven()
 	}
 	return i18n.Text{}
