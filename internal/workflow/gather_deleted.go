@@ -46,7 +46,10 @@ func (g *gathering) findDeleted(ctx context.Context, wanted []edit.Ref) (found [
 			add(o, i18n.Textf("etcd's history"))
 		}
 	}
-	for _, name := range g.storedSources() {
+	if !incomplete() {
+		return found
+	}
+	for _, name := range g.storedSources(ctx) {
 		if !incomplete() || ctx.Err() != nil {
 			break
 		}
@@ -91,8 +94,12 @@ func (g *gathering) recentDeletions(ctx context.Context) (all []deletions.Delete
 }
 
 // storedSources returns the names of the newest backups and snapshots of this cluster.
-func (g *gathering) storedSources() (names []string) {
-	all := slices.DeleteFunc(slices.Clone(g.Diagnosis.Candidates), func(c selection.Candidate) bool {
+func (g *gathering) storedSources(ctx context.Context) (names []string) {
+	// The facts of a cluster whose data is intact do not include the vault's backups.
+	facts, listed := g.Facts, listVault(ctx, g.w, g.fleet.Config, g.w.ObserveTimeout())
+	defer listed.close()
+	facts.Backups = cluster.From(factsOfBackups(listed.Candidates(HomeOf(g.observation()))), listed.err)
+	all := slices.DeleteFunc(diagnose.Diagnose(facts).Candidates, func(c selection.Candidate) bool {
 		return !c.Stored() || c.Integrity == selection.Unusable || c.OnlyByName
 	})
 	slices.SortStableFunc(all, func(a, b selection.Candidate) int { return b.At.Compare(a.At) })

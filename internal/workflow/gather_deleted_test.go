@@ -1,0 +1,41 @@
+package workflow
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
+)
+
+func TestDeletedObjectsComeFromTheVaultAfterACompaction(t *testing.T) {
+	world := objectstest.New(t)
+	world.Backup()
+	node := edit.Ref{Resource: "nodes", Name: "n1"}
+	deleted, err := world.Client.Delete(t.Context(), node.Key())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := world.Client.Compact(t.Context(), deleted.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
+		t.Fatal(err)
+	}
+	fleet, err := world.Fleet(world.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fleet.Close()
+	g := &gathering{w: &Workflow{Timeout: 3 * time.Minute}, fleet: fleet}
+	g.observe(t.Context())
+	defer g.vault.close()
+	g.Diagnosis = diagnose.Diagnose(g.Facts)
+
+	// The unnamed Ref stands for the workers that salvor.yaml does not list.
+	found := g.findDeleted(t.Context(), []edit.Ref{{Resource: "nodes", Name: "never-existed"}, {Resource: "nodes"}})
+	if len(found) != 1 || found[0].Ref != node || !strings.HasPrefix(found[0].From.String(), "vault:") {
+		t.Errorf("found %+v, want %s from the vault", found, node)
+	}
+}
