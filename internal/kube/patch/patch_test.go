@@ -57,7 +57,7 @@ func TestValuesMeanWhatTheyMeanToKubectl(t *testing.T) {
 		for _, file := range []string{entry, "---\n" + entry + "--- # more\n" + entry} {
 			all, err := Parse([]byte(file))
 			if err != nil || string(all[len(all)-1].merge) != `{"v":`+want+"}" {
-				t.Errorf("%q: got %s, %v; want %s", file, all, err, want)
+				t.Errorf("%q: got %+v, %v; want %s", file, all, err, want)
 			}
 		}
 	}
