@@ -53,7 +53,7 @@ func TestIntegrationDiffAcceptsTheSourcesThatDiagnoseLists(t *testing.T) {
 		"survivor:m9":         `member "m9" is not in the configuration`,
 		"survivor:m1":         "no such file",
 		"copy:h-m9:/d":        `host "h-m9" is not in the configuration`,
-		"snapshot:h-m1:/nope": "no such file",
+		"snapshot:h-m1:/nope": "/nope: file does not exist",
 		"quorum":              "survivor:MEMBER",
 		"disks":               "survivor:MEMBER",
 		"remains:m2":          "salvor snapshot salvage",

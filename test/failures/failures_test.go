@@ -194,9 +194,10 @@ func TestIntegrationRefusesToStart(t *testing.T) {
 		l.start("m3", flags...)
 		l.awaitExit("m3")
 	}
-	again("--experimental-nonsense=true")
+	withSetting := func(flag string) { l.configure("m3", flag); again(flag) }
+	withSetting("--experimental-nonsense=true")
 	l.wantFinding(rules.EtcdBadFlag)
-	again("--listen-client-urls=" + l.member("m1").ClientURLs[0])
+	withSetting("--listen-client-urls=" + l.member("m1").ClientURLs[0])
 	l.wantFinding(rules.PortInUse, rules.EtcdBadFlag)
 	again("--data-dir="+l.member("m3").DataDir+"x", "--name=default")
 	l.wantFinding(rules.MemberNameUnknown, rules.PortInUse)

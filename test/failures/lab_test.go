@@ -88,6 +88,20 @@ func (l *lab) start(n string, flags ...string) {
 	l.startCommand(n, exec.Command(l.member(n).Run.Process.Command[0], l.flags(n, flags...)...))
 }
 
+// configure makes a member's default flags, followed by more, the command that would start it again.
+// The error of a start with another command is no evidence against that one.
+func (l *lab) configure(n string, more ...string) {
+	process := l.member(n).Run.Process
+	process.Command = append([]string{process.Command[0]}, l.flags(n, more...)...)
+}
+
+// startAsConfigured is configure followed by start.
+func (l *lab) startAsConfigured(n string, flags ...string) {
+	l.t.Helper()
+	l.configure(n, flags...)
+	l.start(n, flags...)
+}
+
 // flags returns a member's default flags, followed by more.
 func (l *lab) flags(n string, more ...string) []string {
 	m := l.member(n)

@@ -58,7 +58,7 @@ func TestIntegrationUnknownStartFailure(t *testing.T) {
 	t.Parallel()
 	l := newLabOf(t, 1)
 	l.kill("m1")
-	l.start("m1", "--auth-token=nonsense")
+	l.startAsConfigured("m1", "--auth-token=nonsense")
 	l.awaitExit("m1")
 	l.wantFinding(rules.StartFailed)
 	if _, err := l.planFrom(""); !errors.Is(err, plan.ErrRefused) || !strings.Contains(err.Error(), "invalid auth options") {

@@ -84,6 +84,7 @@ func TestIntegrationUnstableCluster(t *testing.T) {
 	// A member lacks permission for its own files, so the cluster cannot tolerate another failure.
 	l.kill("m3")
 	l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
+	l.configure("m3")
 	l.startUnprivileged("m3")
 	l.awaitExit("m3")
 	l.withFindings(rules.NoSpareMember).wantFinding(rules.EtcdPermission, rules.DiskReadOnly)

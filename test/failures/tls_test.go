@@ -163,11 +163,11 @@ func TestIntegrationCertificates(t *testing.T) {
 	// The member cannot start: first a certificate is missing, then the key does not match.
 	l.kill("m3")
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
-	l.start("m3", append(l.tls("m3"), "--peer-cert-file="+l.file("nowhere.crt"))...)
+	l.startAsConfigured("m3", append(l.tls("m3"), "--peer-cert-file="+l.file("nowhere.crt"))...)
 	l.awaitExit("m3")
 	l.withVariant("missing").wantFinding(rules.EtcdTLSFile, rules.AlreadyBootstrapped)
 	l.must(os.Truncate(m3.Run.Process.Log, 0))
-	l.start("m3", append(l.tls("m3"), "--key-file="+l.file("m2-server.key"))...)
+	l.startAsConfigured("m3", append(l.tls("m3"), "--key-file="+l.file("m2-server.key"))...)
 	l.awaitExit("m3")
 	if d = l.wantFinding(rules.EtcdTLSFile, rules.CertNotIssuedByCA); d.Scenario != diagnose.Degraded {
 		t.Errorf("a key of another certificate: %s", d.Scenario)
