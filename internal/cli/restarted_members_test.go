@@ -99,22 +99,25 @@ func TestIntegrationResumeRestartsDeadMembers(t *testing.T) {
 }
 
 // TestIntegrationStartRevealsRevertedDisk reverts a stopped member's disk. Only the leader knows what
-// that member had, so the revert shows only when the member starts. The error must then suggest a
-// new plan, not a resume.
+// that member had, so the revert shows only when the member starts. The same command must then go
+// on with a new plan.
 func TestIntegrationStartRevealsRevertedDisk(t *testing.T) {
 	k := newVaultFixture(t)
-	first := processResult{code: exit.OK}
-	for try := 0; first.code == exit.OK; try++ { // a new leader does not know, and just resends everything
+	var result processResult
+	for try := 0; !strings.Contains(result.err, "That plan was not enough"); try++ { // a new leader does not know, and just resends everything
 		if try == 5 {
 			t.Fatal("the reverted member started successfully five times")
 		}
 		k.revertDisk("m3")
-		first = k.salvor(faults{}, "recover", "--yes")
+		result = k.salvor(faults{}, "recover", "--yes")
+		result.must(t, exit.OK)
 	}
-	if !strings.Contains(first.err, "`salvor recover`") || strings.Contains(first.err, "salvor case resume") {
-		t.Errorf("want a hint to recover rather than resume, got: %s", first.err)
+	if strings.Contains(result.err, "salvor case resume") {
+		t.Errorf("want no hint to resume the failed plan, got: %s", result.err)
 	}
-	k.must(exit.OK, "recover", "--yes")
+	if v := k.load().Verdict; v == nil || !v.Passed {
+		t.Errorf("got verdict %+v, want passed", v)
+	}
 	check(t, k.cluster.Ready(t.Context()))
 }
 
