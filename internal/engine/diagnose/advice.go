@@ -299,7 +299,7 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	}
 	if len(v.Unconfigured) > 0 && d.Scenario == Unreachable {
 		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts.unlisted",
-			"Add the member %s and its host to salvor.yaml, so that Salvor can check it. If that host will never come back, add it all the same, and pass it to `salvor recover --gone`.",
+			"Add the member %s and its host to salvor.yaml, so that Salvor can check it. If that host will never come back, add it anyway, and pass it to `salvor recover --gone`.",
 			strings.Join(view.EntryNames(v.Unconfigured...), ", ")))
 	}
 	if len(unreadable) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {

@@ -111,7 +111,7 @@ func addBinding(b cluster.Binding, why i18n.Text) edit.Edit {
 // register again because no earlier version was found.
 func (r *repairer) recreateNodes() (edits []edit.Edit, restart []string) {
 	why := i18n.Textf("Its kubelet registers it only when it starts.")
-	hosts, _ := hostsWithoutNode(r.facts)
+	hosts, noneLeft := hostsWithoutNode(r.facts)
 	var names, sources []string
 	for _, o := range r.earlierNodes(hosts) {
 		edits, names = append(edits, edit.Edit{Op: edit.Add, Object: o.Ref, Body: nodeAsConfigured(o.Body), Why: why}), append(names, o.Ref.Name)
@@ -119,6 +119,9 @@ func (r *repairer) recreateNodes() (edits []edit.Edit, restart []string) {
 			sources = append(sources, o.From.String())
 			r.warnings = append(r.warnings, i18n.Textf("The labels, taints and pod networks of Nodes come from %s.", o.From))
 		}
+	}
+	if noneLeft && len(names) == 0 {
+		r.warnings = append(r.warnings, i18n.Textf("Nodes that are not in salvor.yaml stay deleted. Restart the kubelet on each of them afterwards."))
 	}
 	hasWorkers := slices.ContainsFunc(r.facts.Config.Kubernetes.Nodes, func(n cluster.Node) bool { return !r.facts.Config.IsControlPlane(n.Host) })
 	for _, h := range hosts {

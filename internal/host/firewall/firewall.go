@@ -147,7 +147,7 @@ const (
 	state
 )
 
-// has reports whether a field has a value, or lies in a range or network, as both tools print them.
+// has reports whether a field has a value, or is in a range or network, as both tools print them.
 func (c Connection) has(f field, value string) bool {
 	switch f {
 	case protocol:

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
-// makeExecutable gives back the execute bits of the programs that an error names, such as runc.
+// makeExecutable restores the execute bits of the programs that an error names, such as runc.
 func (d *draft) makeExecutable(p cluster.Program) {
 	for _, name := range logscan.NotExecuted(d.evidence(p)) {
 		path, mode := d.withoutExecuteBits(name)
