@@ -58,3 +58,18 @@ func TestLostBindingsComeBack(t *testing.T) {
 		t.Errorf("got %v, want only the binding that no API server creates", edits)
 	}
 }
+
+func TestUnlistedNodesThatStayDeletedAreMentioned(t *testing.T) {
+	for _, noneLeft := range []bool{false, true} {
+		w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1")
+		for i := range w.Facts.Hosts {
+			if noneLeft {
+				w.Facts.Hosts[i].Node.Objects.Value.Nodes.Value = nil
+			}
+		}
+		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), plan.Choices{Case: "case", Token: "token", Repair: true})
+		if warns := strings.Contains(strings.Join(i18n.Strings(p.Warnings), " "), "stay deleted"); err != nil || warns != noneLeft {
+			t.Errorf("no Node left: %v; got the warnings %v and %v", noneLeft, i18n.Strings(p.Warnings), err)
+		}
+	}
+}
