@@ -233,7 +233,7 @@ func TestIntegrationV2Store(t *testing.T) {
 	l.put("m1", 30)
 	l.kill("m1")
 	l.must(os.Truncate(l.member("m1").Run.Process.Log, 0))
-	l.useVersion(etcds.V3_6, "m1").start("m1")
+	l.useVersion(etcds.V3_6, "m1").startAsConfigured("m1")
 	l.awaitExit("m1")
 	l.wantFinding(rules.EtcdOldStore)
 }

@@ -29,7 +29,7 @@ func TestIntegrationVersions(t *testing.T) {
 	wait.For(t, "the cluster version 3.6", func() bool { return strings.Contains(l.mustCtl("m1", "endpoint", "status"), "3.6.0") })
 	l.kill("m3")
 	l.must(os.Truncate(l.member("m3").Run.Process.Log, 0))
-	l.useVersion(etcds.V3_5_21, "m3").start("m3")
+	l.useVersion(etcds.V3_5_21, "m3").startAsConfigured("m3")
 	l.awaitExit("m3")
 	l.wantFinding(rules.EtcdDowngrade)
 }
