@@ -31,31 +31,60 @@ func (b *Builder) images(ctx context.Context, kubernetes, etcd string) ([]image,
 	}
 	var all []image
 	for _, w := range want {
-		path, err := b.NodeProgram(ctx, kubernetes, w.name)
+		m, err := b.programImage(ctx, kubernetes, w.name, w.tag)
 		if err != nil {
 			return nil, err
-		}
-		m := image{name: Image(w.name, w.tag), entrypoint: []string{"/usr/local/bin/" + w.name},
-			files: map[string]string{"usr/local/bin/" + w.name: path}}
-		if w.name == "kube-proxy" {
-			if err := b.addNetfilter(ctx, m.files); err != nil {
-				return nil, err
-			}
 		}
 		all = append(all, m)
 	}
 	if etcd == "" {
 		return all, nil
 	}
-	m := image{name: Image("etcd", etcd), files: map[string]string{}}
-	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		path, err := b.EtcdProgram(ctx, etcd, name)
+	m, err := b.etcdImage(ctx, etcd, "etcd", "etcdctl", "etcdutl")
+	return append(all, m), err
+}
+
+// programImage returns an image that runs one of a machine's programs.
+func (b *Builder) programImage(ctx context.Context, kubernetes, name, tag string) (image, error) {
+	path, err := b.NodeProgram(ctx, kubernetes, name)
+	if err != nil {
+		return image{}, err
+	}
+	m := image{name: Image(name, tag), entrypoint: []string{"/usr/local/bin/" + name},
+		files: map[string]string{"usr/local/bin/" + name: path}}
+	if name == "kube-proxy" {
+		err = b.addNetfilter(ctx, m.files)
+	}
+	return m, err
+}
+
+// etcdImage returns an image with some of etcd's binaries.
+func (b *Builder) etcdImage(ctx context.Context, version string, binaries ...string) (image, error) {
+	m := image{name: Image("etcd", version), files: map[string]string{}}
+	for _, name := range binaries {
+		path, err := b.EtcdProgram(ctx, version, name)
 		if err != nil {
-			return nil, err
+			return image{}, err
 		}
 		m.files["usr/local/bin/"+name] = path
 	}
-	return append(all, m), nil
+	return m, nil
+}
+
+// SaveComponent writes the image of a Kubernetes component or of etcd, for "ctr images import". It returns
+// the image's name. The version need not be the lab's. etcd's image has only the server.
+func (b *Builder) SaveComponent(ctx context.Context, name, version, to string) (string, error) {
+	var m image
+	var err error
+	if name == "etcd" {
+		m, err = b.etcdImage(ctx, version, name)
+	} else {
+		m, err = b.programImage(ctx, version, name, "v"+version)
+	}
+	if err != nil {
+		return "", err
+	}
+	return m.name, m.save(to)
 }
 
 // addNetfilter adds Debian's iptables and conntrack, which kube-proxy runs, and their libraries.

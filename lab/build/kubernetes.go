@@ -11,6 +11,9 @@ const (
 	Kubernetes131 = "1.31.4"
 )
 
+// Kubernetes132 is the version that tests upgrade Kubernetes131 to. It comes from conda-forge too.
+const Kubernetes132 = "1.32.3"
+
 // Release is a Kubernetes version, and the etcd version that the lab runs with it by default.
 type Release struct{ Kubernetes, Etcd string }
 

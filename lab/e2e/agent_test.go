@@ -63,12 +63,16 @@ func (v *testVault) startAgents() {
 
 // listedBackup is an entry in the output of `salvor vault ls -o json`.
 type listedBackup struct {
-	ID      string `json:"id"`
-	Proof   string `json:"proof"`
-	Source  string `json:"source"`
+	ID      string    `json:"id"`
+	Created time.Time `json:"created"`
+	Proof   string    `json:"proof"`
+	Source  string    `json:"source"`
 	Missing []struct {
 		Text string `json:"text"`
 	} `json:"missing"`
+	Holds []struct {
+		Until time.Time `json:"until"`
+	} `json:"holds"`
 }
 
 func (v *testVault) list() ([]listedBackup, error) {
