@@ -279,6 +279,14 @@ func (d *endDetector) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// Seek lets package tar skip the content that is not read. If it fails, tar reads that content.
+func (d *endDetector) Seek(offset int64, whence int) (int64, error) {
+	if s, ok := d.Reader.(io.Seeker); ok {
+		return s.Seek(offset, whence)
+	}
+	return 0, errors.ErrUnsupported
+}
+
 func (w *walk) spoolZip(r io.Reader, f File) error {
 	if w.Spool == nil {
 		return ErrTooLarge

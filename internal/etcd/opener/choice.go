@@ -33,6 +33,8 @@ type search struct {
 	// listed counts a directory's entries, and notExtracted its archives that were not read.
 	listed, notExtracted int
 	decompressed         int64
+	// bestEntry is the entry of the directory that best comes from.
+	bestEntry dirEntry
 }
 
 // grade says how far a candidate can be trusted. Higher is better.
@@ -41,6 +43,7 @@ type grade int
 const (
 	ungraded grade = iota
 	unusable
+	withDamagedWAL
 	withoutChecksum
 	intact
 )
@@ -49,6 +52,7 @@ const (
 type candidate struct {
 	*Input
 	ofEvents, peeked bool
+	hasDamagedWAL    bool
 	revision         int64
 	grade            grade
 	// flaw says why it is unusable. inUse is set if that is no damage.
@@ -129,6 +133,7 @@ func (c *candidate) peek(ctx context.Context) {
 		var d cluster.DataDir
 		d, err = datadir.InspectCopy(ctx, c.Dir, c.WAL, false)
 		c.revision = d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB
+		c.hasDamagedWAL = len(walDamage(d)) > 0
 		if i := slices.IndexFunc(d.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageDB }); i >= 0 {
 			err = d.Damage[i].Explain().Err()
 		}
@@ -154,6 +159,8 @@ func (c *candidate) verify(ctx context.Context) grade {
 		c.grade, c.flaw = unusable, i18n.ErrorText(err)
 	case damage != nil:
 		c.grade, c.flaw = unusable, damage.Why
+	case c.hasDamagedWAL:
+		c.grade = withDamagedWAL
 	case c.trailer == cluster.TrailerGood || c.IsDataDir():
 		c.grade = intact
 	default:
@@ -222,6 +229,9 @@ func (s *search) announce(ctx context.Context) {
 	case len(s.found) > 1 || s.isDirectory:
 		o.remark("using %s", cluster.PrintableLine(s.best.Name))
 	}
+	if s.best.ofEvents {
+		o.remark("warning: by its name, %s is from the etcd for Events, which has no other objects", cluster.PrintableLine(s.best.Name))
+	}
 	if s.deltaRevision == 0 {
 		return
 	}
@@ -239,6 +249,8 @@ func (c *candidate) describe() i18n.Text {
 	switch {
 	case c.ofEvents:
 		return i18n.Textf("%s, from the etcd for Events", text)
+	case c.hasDamagedWAL:
+		return i18n.Textf("%s, with a damaged WAL", text)
 	case c.grade == withoutChecksum:
 		return i18n.Textf("%s, without a checksum", text)
 	}

@@ -46,7 +46,11 @@ func (s *search) addDirectory(ctx context.Context) error {
 	}
 	slices.SortFunc(entries, func(a, b dirEntry) int { return cmp.Or(b.saved.Compare(a.saved), strings.Compare(b.path, a.path)) })
 	for _, e := range entries {
+		before := s.best
 		err := s.addDirEntry(ctx, e)
+		if s.best != before {
+			s.bestEntry = e
+		}
 		if errors.Is(err, os.ErrPermission) || errors.Is(err, archive.ErrTooLarge) {
 			s.skip(e.path, err)
 		} else if err = cmp.Or(err, ctx.Err()); err != nil {
@@ -126,8 +130,12 @@ func (s *search) addDirEntry(ctx context.Context, e dirEntry) error {
 	return nil
 }
 
-// supersedes reports whether an archive need not be read. Its name may have been misread, so its time must
-// agree. A data dir supersedes nothing, because another member's may have more.
+// supersedes reports whether an archive need not be read. Its name may have been misread, so its file must
+// not be much newer either. Beside a data dir, that of another member from the same backup may have more.
 func (s *search) supersedes(ctx context.Context, e dirEntry) bool {
-	return s.hasIntact(ctx) && !s.best.IsDataDir() && !e.modified.After(s.best.Modified)
+	const oneRun = time.Hour // of a backup job, or of a copy of the directory
+	if !s.hasIntact(ctx) || e.modified.Sub(s.bestEntry.modified) > oneRun {
+		return false
+	}
+	return !s.best.IsDataDir() || s.bestEntry.saved.Sub(e.saved) > oneRun
 }

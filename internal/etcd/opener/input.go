@@ -66,13 +66,23 @@ func (in *Input) CompleteDB(ctx context.Context) (string, error) {
 	disk, err := datadir.InspectCopy(ctx, in.Dir, in.WAL, true)
 	dbIsCurrent := disk.DB.OK && disk.Log.OK && disk.Log.Value.ReachIndex <= disk.DB.Value.ConsistentIndex
 	if err != nil || dbIsCurrent {
+		in.warnOf(walDamage(disk))                           // the WAL may only seem to end where the db does
 		return cmp.Or(disk.Received, in.DB), in.Explain(err) // prefer a db that the leader sent
 	}
 	path, damage, err := in.salvage(ctx, in.WAL)
+	in.warnOf(damage)
+	return path, err
+}
+
+func (in *Input) warnOf(damage []cluster.Damage) {
 	for _, d := range damage {
 		in.options.remark("warning: %s is damaged, so later writes can be missing: %s", d.File, d.Explain())
 	}
-	return path, err
+}
+
+// walDamage returns the damage to a WAL, apart from a last write that was never acknowledged.
+func walDamage(d cluster.DataDir) []cluster.Damage {
+	return slices.DeleteFunc(slices.Clone(d.Damage), func(d cluster.Damage) bool { return d.Kind != cluster.DamageWAL })
 }
 
 // Snapshot is like CompleteDB, but always turns a data dir into a snapshot file with a checksum. It fails

@@ -129,6 +129,8 @@ func TestOpen(t *testing.T) {
 		"all damaged":           {[]string{"in/a", flipped(older), "in/b", flipped(newer)}, []string{"error: in/b is damaged", "--skip-hash-check"}},
 		"main before events":    {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, older)}, []string{"opened in/main/1/etcd.backup.gz" + ok}},
 		"main is empty":         {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, "")}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
+		"main has no bytes":     {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", ""}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
+		"only events":           {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer)}, []string{"is from the etcd for Events", ok}},
 		"deltas":                {[]string{"in/Full-0-100-1", older, "in/Incr-101-150-2.gz", gzipped(t, "[]")}, []string{"reach revision 150", ok}},
 		"a newer one is sealed": {[]string{"in/a", older, "in/b.age", "age-encryption.org/v1\n"}, []string{"cannot read in/b.age: it is encrypted with age", ok}},
 		"an empty newer one":    {[]string{"in/a.db", older, "in/b.db", ""}, []string{"cannot read in/b.db: its content is empty", ok}},

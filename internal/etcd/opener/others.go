@@ -59,7 +59,7 @@ func (o *others) noteDelta(path string) bool {
 // "" for the only content of a compressed file or a pipe.
 func (o *others) noteOther(name, entry string, head []byte) {
 	o.isVelero = o.isVelero || entry == "velero-backup.json" || entry == "metadata/version"
-	meantAsBackup := entry == "" || slices.Contains([]string{".db", ".snapshot"}, path.Ext(strings.TrimSuffix(entry, ".gz")))
+	meantAsBackup := entry == "" || slices.Contains([]string{".db", ".snapshot", ".backup"}, path.Ext(strings.TrimSuffix(entry, ".gz")))
 	isBinary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch {
 	case o.noteDelta(entry):
