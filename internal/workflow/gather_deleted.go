@@ -24,7 +24,7 @@ const maxStoredSources = 3
 
 // findDeleted returns the last version of each object, from etcd's history or else from a backup. It
 // leaves out those that it does not find. A Ref without a name selects all objects of its resource
-// in the first source that has any of the objects.
+// in the first source that has any of them.
 func (g *gathering) findDeleted(ctx context.Context, wanted []edit.Ref) (found []plan.EarlierObject) {
 	has := func(ref edit.Ref) bool {
 		return slices.ContainsFunc(found, func(o plan.EarlierObject) bool { return o.Ref == ref })
@@ -41,6 +41,9 @@ func (g *gathering) findDeleted(ctx context.Context, wanted []edit.Ref) (found [
 	incomplete := func() bool {
 		return slices.ContainsFunc(wanted, func(ref edit.Ref) bool { return ref.Name != "" && !has(ref) })
 	}
+	exhausted := func(ref edit.Ref) bool { // an older source would add objects that were deleted on purpose
+		return ref.Name == "" && slices.ContainsFunc(found, func(o plan.EarlierObject) bool { return o.Ref.Resource == ref.Resource })
+	}
 	for _, d := range g.recentDeletions(ctx) {
 		if o, ok := objects.Read(d.Key, d.Value, d.Created, d.Modified, kube.Encryption{}); ok && len(d.Value) > 0 {
 			add(o, i18n.Textf("etcd's history"))
@@ -53,9 +56,7 @@ func (g *gathering) findDeleted(ctx context.Context, wanted []edit.Ref) (found [
 		if !incomplete() || ctx.Err() != nil {
 			break
 		}
-		if len(found) > 0 { // an older source would add objects that were deleted on purpose
-			wanted = slices.DeleteFunc(slices.Clone(wanted), func(ref edit.Ref) bool { return ref.Name == "" })
-		}
+		wanted = slices.DeleteFunc(slices.Clone(wanted), exhausted)
 		g.w.Progress.Print("looking for the deleted objects in %s …", name)
 		if err := g.eachStored(ctx, name, wanted, add); err != nil {
 			g.w.Progress.Print("%s cannot be read: %s", name, err)
@@ -85,9 +86,12 @@ func (g *gathering) recentDeletions(ctx context.Context) (all []deletions.Delete
 	}
 	m := g.Diagnosis.Members[i]
 	h, err := g.fleet.Host(m.Host)
-	for page := (deletions.Page{Next: 1}); err == nil && page.Next != 0; { // after an error, the backups are left
+	for page := (deletions.Page{Next: 1}); err == nil && page.Next != 0; {
 		page, err = h.Deleted(ctx, g.fleet.Config, m.Name, page.Next)
 		all = append(all, page.Deleted...)
+	}
+	if err != nil { // the backups are left
+		g.w.Progress.Print("etcd's history cannot be read: %s", err)
 	}
 	slices.Reverse(all)
 	return all
@@ -98,6 +102,9 @@ func (g *gathering) storedSources(ctx context.Context) (names []string) {
 	// The facts of a cluster whose data is intact do not include the vault's backups.
 	facts, listed := g.Facts, listVault(ctx, g.w, g.fleet.Config, g.w.ObserveTimeout())
 	defer listed.close()
+	if listed.err != nil && g.fleet.Config.Vault != nil {
+		g.w.Progress.Print("the vault cannot be read: %s", listed.err)
+	}
 	facts.Backups = cluster.From(factsOfBackups(listed.Candidates(HomeOf(g.observation()))), listed.err)
 	all := slices.DeleteFunc(diagnose.Diagnose(facts).Candidates, func(c selection.Candidate) bool {
 		return !c.Stored() || c.Integrity == selection.Unusable || c.OnlyByName

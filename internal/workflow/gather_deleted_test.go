@@ -23,6 +23,11 @@ func TestDeletedObjectsComeFromTheVaultAfterACompaction(t *testing.T) {
 	if _, err := world.Client.Compact(t.Context(), deleted.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
+	// Another kind of object in etcd's history must not end the search for Nodes.
+	system := edit.Ref{Resource: "namespaces", Name: "kube-system"}
+	if _, err := world.Client.Delete(t.Context(), system.Key()); err != nil {
+		t.Fatal(err)
+	}
 	fleet, err := world.Fleet(world.Config)
 	if err != nil {
 		t.Fatal(err)
@@ -34,8 +39,8 @@ func TestDeletedObjectsComeFromTheVaultAfterACompaction(t *testing.T) {
 	g.Diagnosis = diagnose.Diagnose(g.Facts)
 
 	// The unnamed Ref stands for the workers that salvor.yaml does not list.
-	found := g.findDeleted(t.Context(), []edit.Ref{{Resource: "nodes", Name: "never-existed"}, {Resource: "nodes"}})
-	if len(found) != 1 || found[0].Ref != node || !strings.HasPrefix(found[0].From.String(), "vault:") {
+	found := g.findDeleted(t.Context(), []edit.Ref{system, {Resource: "nodes", Name: "never-existed"}, {Resource: "nodes"}})
+	if len(found) != 2 || found[1].Ref != node || !strings.HasPrefix(found[1].From.String(), "vault:") {
 		t.Errorf("found %+v, want %s from the vault", found, node)
 	}
 }

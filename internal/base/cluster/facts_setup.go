@@ -183,6 +183,8 @@ type HostCommand struct {
 	Undo []string `json:"undo,omitempty"`
 	// Output is the temporary file that the command writes, if any.
 	Output string `json:"output,omitempty"`
+	// StartsNothing is true if no program can start as a result.
+	StartsNothing bool `json:"startsNothing,omitempty"`
 }
 
 // ClientCheck is the result of a read and a dry-run write through the cluster's endpoint.

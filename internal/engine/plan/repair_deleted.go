@@ -120,10 +120,11 @@ func (r *repairer) recreateNodes() (edits []edit.Edit, restart []string) {
 			r.warnings = append(r.warnings, i18n.Textf("The labels, taints and pod networks of Nodes come from %s.", o.From))
 		}
 	}
-	if noneLeft && len(names) == 0 {
-		r.warnings = append(r.warnings, i18n.Textf("Nodes that are not in salvor.yaml stay deleted. Restart the kubelet on each of them afterwards."))
+	if len(hosts) > 0 {
+		r.warnings = append(r.warnings, i18n.Textf("Any other deleted Nodes stay deleted until their kubelets are restarted."))
 	}
-	hasWorkers := slices.ContainsFunc(r.facts.Config.Kubernetes.Nodes, func(n cluster.Node) bool { return !r.facts.Config.IsControlPlane(n.Host) })
+	hasWorkers := r.hasWorkers(names)
+	mayHaveWorkers := noneLeft && !hasWorkers
 	for _, h := range hosts {
 		name := h.Node.Setup.Value.NodeName
 		if slices.Contains(names, name) {
@@ -132,10 +133,32 @@ func (r *repairer) recreateNodes() (edits []edit.Edit, restart []string) {
 		restart = append(restart, h.Name)
 		r.warnings = append(r.warnings, i18n.Textf("No earlier version of the Node %s was found. Check its labels and taints afterwards.", name))
 		if r.facts.Config.IsControlPlane(h.Name) {
-			edits = append(edits, edit.Edit{Op: edit.Add, Object: nodeRef(name), Body: controlPlaneNode(name, hasWorkers), Why: why})
+			edits = append(edits, edit.Edit{Op: edit.Add, Object: nodeRef(name), Body: controlPlaneNode(name, hasWorkers || mayHaveWorkers), Why: why})
 		}
 	}
+	if mayHaveWorkers && len(restart) > 0 {
+		r.warnings = append(r.warnings, i18n.Textf("The control plane gets kubeadm's taint. If the cluster has no workers, run `%s` afterwards.",
+			"kubectl taint nodes --all node-role.kubernetes.io/control-plane-"))
+	}
 	return edits, restart
+}
+
+// hasWorkers reports whether a listed, live or recreated Node is not part of the control plane.
+func (r *repairer) hasWorkers(recreated []string) bool {
+	cfg, names := r.facts.Config, slices.Clone(recreated)
+	var controlPlane []string
+	for _, h := range r.facts.Hosts {
+		for _, n := range h.Node.Objects.Value.Nodes.Value {
+			names = append(names, n.Name)
+		}
+	}
+	for _, n := range cfg.Kubernetes.Nodes {
+		if names = append(names, n.NodeName()); cfg.IsControlPlane(n.Host) {
+			h, _ := r.facts.Host(n.Host)
+			controlPlane = append(controlPlane, n.NodeName(), h.Node.Setup.Value.NodeName)
+		}
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(controlPlane, name) })
 }
 
 // earlierNodes returns the Nodes to bring back. One whose kubelet was not seen must have been Ready, and

@@ -68,8 +68,12 @@ func TestUnlistedNodesThatStayDeletedAreMentioned(t *testing.T) {
 			}
 		}
 		p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), plan.Choices{Case: "case", Token: "token", Repair: true})
-		if warns := strings.Contains(strings.Join(i18n.Strings(p.Warnings), " "), "stay deleted"); err != nil || warns != noneLeft {
-			t.Errorf("no Node left: %v; got the warnings %v and %v", noneLeft, i18n.Strings(p.Warnings), err)
+		warnings := strings.Join(i18n.Strings(p.Warnings), " ")
+		if err != nil || !strings.Contains(warnings, "stay deleted") || strings.Contains(warnings, "kubectl taint") != noneLeft {
+			t.Fatalf("no Node left: %v; got the warnings %s and %v", noneLeft, warnings, err)
+		}
+		if node := p.Edits()[0].Body; len(edit.List(node, "spec", "taints")) != 1 {
+			t.Errorf("no Node left: %v; got %v, want a taint although salvor.yaml lists no worker", noneLeft, node)
 		}
 	}
 }

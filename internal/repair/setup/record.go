@@ -124,7 +124,7 @@ func (h Host) Update(ctx context.Context, working []cluster.Program, now time.Ti
 				all, inUse := h.pair(ctx, r.Programs[p.Name], p)
 				pending = append(pending, dateSettings(all, r.Pending, now)...)
 				r.Programs[p.Name] = proven(p, all, inUse, now)
-			} else if manifest := h.File(p.Manifest); p.Link == cluster.LinkEndpoint && manifest.Absent && now.Sub(manifest.Changed) >= TrialPeriod {
+			} else if p.Link == cluster.LinkEndpoint && h.isRetired(p, now) {
 				delete(r.Programs, p.Name) // the endpoint works without it
 			}
 		}
@@ -133,6 +133,15 @@ func (h Host) Update(ctx context.Context, working []cluster.Program, now time.Ti
 			r.Programs[PKI] = items
 		}
 	})
+}
+
+// isRetired reports whether a program that does not run would not start at the next boot either.
+func (h Host) isRetired(p cluster.Program, now time.Time) bool {
+	if p.Unit != "" {
+		return p.Boot == "disabled" || p.Boot == "masked"
+	}
+	manifest := h.File(p.Manifest)
+	return manifest.Absent && now.Sub(manifest.Changed) >= TrialPeriod
 }
 
 // provenPKI returns the good versions of a control plane node's certificates and keys. A key that was

@@ -157,3 +157,14 @@ func TestReloadedCertificateIsGoodOnceItHasWorked(t *testing.T) {
 		}
 	}
 }
+
+func TestRetiredEndpointUnitLeavesTheRecord(t *testing.T) {
+	for boot, wantKept := range map[string]bool{"enabled": true, "disabled": false, "masked": false} {
+		h := Host{Root: t.TempDir(), Name: "h", Config: cluster.Config{Hosts: []cluster.Host{{Name: "h", StateDir: "/state"}}}}
+		err := errors.Join(h.edit(time.Now(), func(r *Record) { r.Programs["keepalived"] = []Item{{Name: keepalivedConfig}} }),
+			h.Update(t.Context(), []cluster.Program{{Name: "keepalived", Link: cluster.LinkEndpoint, Unit: "keepalived", Boot: boot}}, time.Now()))
+		if r, _ := h.Load(); err != nil || (len(r.Programs) > 0) != wantKept {
+			t.Errorf("%s: got %v, %v; want it kept: %t", boot, r.Programs, err, wantKept)
+		}
+	}
+}

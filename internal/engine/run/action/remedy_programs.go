@@ -33,7 +33,7 @@ func (RunCommand) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
 func (a RunCommand) Traits() Traits {
-	if a.Output != "" { // it only exports something
+	if a.Output != "" || a.StartsNothing { // one with an output only exports something
 		return Traits{NonAtomic: true}
 	}
 	return Traits{NonAtomic: true, MayStart: AllMembers}
@@ -57,7 +57,7 @@ func (a RunCommand) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	if len(a.Run) == 0 {
 		return nil, i18n.Errorf("the step has no command")
 	}
-	if err := env.checkMembersHaveData(); err != nil { // a kubelet in a crash loop starts etcd as soon as it can
+	if err := env.checkMembersHaveData(); err != nil && !a.StartsNothing { // a kubelet in a crash loop starts etcd as soon as it can
 		return nil, err
 	}
 	if a.Output != "" {
