@@ -49,7 +49,7 @@ func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 	pure := []string{
 		"internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
 		"internal/engine/diagnose", "internal/engine/diagnose/chain", "internal/engine/diagnose/rules", "internal/engine/diagnose/selection",
-		"internal/engine/diagnose/internal/history", "internal/engine/diagnose/internal/view",
+		"internal/engine/diagnose/internal/history", "internal/engine/diagnose/internal/view", "internal/engine/diagnose/upgrade",
 		"internal/vault/catalog", "internal/vault/retention", "internal/vault/target",
 	}
 	all := productImports(t)

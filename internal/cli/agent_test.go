@@ -300,7 +300,7 @@ func TestIntegrationGuard(t *testing.T) {
 		t.Fatal("the command ran without a backup")
 	}
 	e := k.runWithConfigFirst("guard", dangerous...)
-	if e.code != 7 || !exists(mark) || !strings.Contains(e.out, "done") {
+	if e.code != 7 || !exists(mark) || e.out != "done\n" {
 		t.Fatalf("code %d: %s%s", e.code, e.out, e.err)
 	}
 	check(t, os.Remove(mark))
@@ -308,8 +308,13 @@ func TestIntegrationGuard(t *testing.T) {
 	var list struct{ Backups []vaultcmd.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {
-		t.Errorf("got %+v, want one proven backup", list)
+		t.Fatalf("got %+v, want one proven backup", list)
 	}
+	e.wantStderr(t, "salvor restore vault:"+list.Backups[0].ID+" --config ")
+	if holds := list.Backups[0].Holds; len(holds) != 2 || holds[0].Until.Sub(holds[0].When) != 7*24*time.Hour {
+		t.Errorf("got the holds %+v, want one of a week for each run", holds)
+	}
+	k.must(exit.Findings, "restore", "vault:newest", "--downgrade").wantStderr(t, "the configuration has no API server")
 	check(t, os.Remove(mark))
 	check(t, os.Rename(k.path("key.txt"), k.path("usb.txt")))
 	k.runWithConfigFirst("guard", dangerous...).wantStderr(t, "cannot test-restore a backup on this host", "was NOT run")

@@ -27,6 +27,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/upgrade"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -188,6 +189,8 @@ func names() map[reflect.Type]string {
 		reflect.TypeFor[stepForm]():                "Step",
 		reflect.TypeFor[diagnose.Step]():           "Next step",
 		reflect.TypeFor[diagnose.Command]():        "Salvor command",
+		reflect.TypeFor[upgrade.Node]():            "Node versions",
+		reflect.TypeFor[upgrade.Process]():         "Running upgrade",
 		reflect.TypeFor[status.Agent]():            "Agent status",
 		reflect.TypeFor[fleet.Finding]():           "Fleet finding",
 		reflect.TypeFor[fleet.Code]():              "Fleet finding code",

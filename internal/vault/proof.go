@@ -21,7 +21,7 @@ func (v *Vault) Attest(ctx context.Context, p catalog.Proof) error {
 	return v.signAndStore(ctx, p.Backup, proofPrefix+v.uniqueSuffix()+".json", catalog.KindProof, p)
 }
 
-// Hold protects a backup from pruning until Release is called.
+// Hold protects a backup from pruning until the hold expires, or Release is called.
 func (v *Vault) Hold(ctx context.Context, h catalog.Hold) error {
 	return v.signAndStore(ctx, h.Backup, holdPrefix+v.uniqueSuffix()+".json", catalog.KindHold, h)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/needs"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/repair/downgrade"
 )
 
 // gathering collects the facts for one diagnosis or plan. Package needs decides what to fetch.
@@ -28,6 +29,9 @@ type gathering struct {
 	staged []cluster.StagedFile
 	// copiedTo is the HOST:PATH of the last copy that was made.
 	copiedTo string
+
+	// earlier is the setup that a downgrade returns to.
+	earlier downgrade.Setup
 
 	choices plan.Choices
 	// noPlan explains why Plan is zero.
@@ -78,6 +82,10 @@ func (g *gathering) fetchMissing(ctx context.Context) error {
 // becomes an unknown fact or a warning.
 func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 	switch need.Kind {
+	case needs.EarlierSetup:
+		return g.prepareDowngrade(ctx)
+	case needs.WorkerSetup:
+		return g.askForSetups(ctx)
 	case needs.LiveRevision:
 		g.checkSetBack(ctx)
 	case needs.NewestBackup:

@@ -39,7 +39,10 @@ func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 	if readErr != nil {
 		was.Diagnosis = s.Diagnosis // the case has no stored diagnosis, so use the current one
 	}
-	if p.Task == plan.TaskRepair {
+	if p.Downgrade != nil && factsErr == nil && !plan.SameVersions(was.Facts, s.Facts) {
+		return i18n.WithHint(i18n.Errorf("%w: the version of a component has changed", ErrStale), "run `%s` to make a new plan", w.replanCommand(p))
+	}
+	if p.Task.EditsSetup() {
 		if !plan.SameOutage(was.Diagnosis, s.Diagnosis) {
 			return staleError(was, s, w.replanCommand(p))
 		}
@@ -65,7 +68,9 @@ func (w *Workflow) CheckStale(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 // replanCommand returns the command that makes a new plan with the choices of a stale one.
 func (w *Workflow) replanCommand(p plan.Plan) string {
 	command := "salvor recover"
-	if p.Rewinds() {
+	if p.Downgrade != nil {
+		command = p.Downgrade.Command()
+	} else if p.Rewinds() {
 		command = selection.RestoreCommand(p.Source.ID)
 	} else if !p.Source.Chosen && p.Source.ID != "" {
 		command += " --source " + cmdline.QuoteShell(p.Source.ID)

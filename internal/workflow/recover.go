@@ -24,6 +24,8 @@ type Recovery struct {
 	Source cluster.Source
 	// Restore puts the cluster at Source even if it is healthy.
 	Restore bool
+	// Downgrade also returns the control plane to the version of Source, which is a backup in the vault.
+	Downgrade bool
 	// Tried lists the problems whose plans have just failed. Recover makes no plan for one of them again.
 	Tried []string
 	// Diagnosed is given the diagnosis before the plan is shown. It may be nil.
@@ -58,7 +60,7 @@ func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (R
 	r.Plan = func(ctx context.Context, name string) (p plan.Plan, err error) {
 		collection := evidence.Start(ctx, fleet)
 		defer collection.Close()
-		g := w.planning(fleet, name, needs.State{Goal: needs.ForRecovery, Source: r.Source, Rewind: r.Restore || !point.IsEnd()})
+		g := w.planning(fleet, name, needs.State{Goal: needs.ForRecovery, Source: r.Source, Rewind: r.Restore || !point.IsEnd(), Downgrade: r.Downgrade})
 		g.choices.Repair = true
 		err = g.gather(ctx)
 		*fleet = *g.fleet // the case runs on the added workers too, and the caller closes them

@@ -41,7 +41,7 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 	}
 	s := verify.Subject{Fleet: fleet, Plan: p, Journal: entries}
 	_ = caseDir.Read(casefile.VerdictFile, &s.EarlierVerdict) // stays empty when there is none
-	if p.Task == plan.TaskRepair && timeout == SettleTimeout {
+	if p.Task.EditsSetup() && timeout == SettleTimeout {
 		timeout = linksSettle
 	}
 	begin := time.Now()
@@ -105,7 +105,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		return nil
 	case !p.Task.Resumable():
 		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(caseDir.Dir))
-	case p.Task == plan.TaskRepair:
+	case p.Task.EditsSetup():
 		return i18n.WithHint(ErrVerdict, "the repair was not enough: `salvor diagnose` shows what is left, and `salvor case rollback %s` undoes it", caseDir.Dir)
 	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
 		return i18n.WithHint(ErrVerdict, "see %s; some data problems only appear when a member starts: run `salvor recover` again to replace the affected member", report)

@@ -15,6 +15,10 @@ type Hazards struct {
 	// Renewed is when a Lease in kube-system was last renewed. It dates the data itself, and unlike a
 	// modification time does not change when the file is copied.
 	Renewed time.Time `json:"renewed,omitzero"`
+	// APIServerVersions lists the minor versions of the API servers' mirror pods in the data. KubeletVersion is
+	// the newest minor version of a Node.
+	APIServerVersions []string `json:"apiServerVersions,omitempty"`
+	KubeletVersion    string   `json:"kubeletVersion,omitempty"`
 	// Webhooks lists the admission webhooks that fail closed and are backed by a service in the cluster.
 	Webhooks []Webhook `json:"webhooks,omitempty"`
 	// Encrypted lists the keys that values are encrypted with.

@@ -39,6 +39,10 @@ type NodeFacts struct {
 	Client Known[ClientCheck] `json:"client,omitzero"`
 	// Setup describes the node's programs, and what has changed since they last worked.
 	Setup Known[SetupFacts] `json:"setup,omitzero"`
+	// Versions has the versions of the Kubernetes programs that systemd starts, such as the kubelet, by name.
+	Versions map[string]string `json:"versions,omitempty"`
+	// Upgraded is when kubeadm last replaced a manifest, by the host's clock. It is absent if that is unknown.
+	Upgraded time.Time `json:"upgraded,omitzero"`
 	// Network is present only if something fails on the host.
 	Network Known[NetworkFacts] `json:"network,omitzero"`
 	// Usage describes each of FileSystems that is full.
@@ -176,11 +180,15 @@ type KubernetesFacts struct {
 	Images  Known[[]Image]         `json:"images,omitzero"`
 	Configs []KubeConfig           `json:"kubeconfigs,omitempty"`
 	Encrypt Known[EncryptionFacts] `json:"encryption"`
-	// Running maps the binary name of each running control plane component to its process.
+	// Running maps the binary name of each running control plane component to its process. A
+	// running upgrade has the key "kubeadm upgrade".
 	Running Known[map[string]ProcessInfo] `json:"running"`
 	// Restarts describes, as text, how often the kubelet has started each control plane container.
 	Restarts Known[map[string]string] `json:"restarts"`
 }
+
+// KubeadmUpgrade is the key in KubernetesFacts.Running for `kubeadm upgrade apply` and `kubeadm upgrade node`.
+const KubeadmUpgrade = "kubeadm upgrade"
 
 // ProcessInfo describes a running process.
 type ProcessInfo struct {

@@ -45,6 +45,8 @@ type APIObjects struct {
 	// KubeadmForces is true if the ConfigMap kubeadm-config passes --force-new-cluster to etcd. It is
 	// queried only on hosts set up by kubeadm.
 	KubeadmForces Known[bool] `json:"kubeadmForces,omitzero"`
+	// KubeadmVersion is the Kubernetes version in that ConfigMap. It is absent if that is unknown.
+	KubeadmVersion string `json:"kubeadmVersion,omitempty"`
 	// Quarantine lists the quarantine waves that have been suspended for more than an hour.
 	Quarantine Known[Names] `json:"quarantine,omitzero"`
 	// Namespaces and Definitions are the sorted names of all namespaces and CRDs, including those being
@@ -78,6 +80,8 @@ type NodeState struct {
 	Renewed time.Time `json:"renewed,omitzero"`
 	// Deleting is true if the Node was deleted, and waits for its finalizers.
 	Deleting bool `json:"deleting,omitempty"`
+	// Kubelet is the version that its kubelet has last reported.
+	Kubelet string `json:"kubelet,omitempty"`
 }
 
 // Binding is a ClusterRoleBinding with one subject.

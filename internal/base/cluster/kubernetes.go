@@ -182,3 +182,26 @@ func IsComponent(program string) bool {
 	}
 	return false
 }
+
+// Manifests returns the paths of the static pod manifests of a host's etcd and components, by program.
+func (c Config) Manifests(host string) map[string]string {
+	all := map[string]string{}
+	for _, m := range c.Members {
+		if m.Host == host && m.Run.StaticPod != "" {
+			all["etcd"] = m.Run.StaticPod
+		}
+	}
+	n, _ := c.Node(host)
+	for _, r := range Roles() {
+		if path := n.Component(r).StaticPod; path != "" {
+			all[string(r)] = path
+		}
+	}
+	return all
+}
+
+// HasStaticControlPlane reports whether there are API servers, and all are static pods, as with kubeadm.
+func (c Config) HasStaticControlPlane() bool {
+	apis := c.APIServers()
+	return len(apis) > 0 && !slices.ContainsFunc(apis, func(n Node) bool { return n.APIServer.StaticPod == "" })
+}

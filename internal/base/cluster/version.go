@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -25,27 +27,43 @@ func OldestMinor(versions ...string) string {
 	oldest := ""
 	for _, v := range versions {
 		m := Minor(v)
-		if m != "" && (oldest == "" || isOlderMinor(m, oldest)) {
+		if m != "" && (oldest == "" || CompareVersions(m, oldest) < 0) {
 			oldest = m
 		}
 	}
 	return oldest
 }
 
-// isOlderMinor reports whether a is older than b. Both must be results of Minor.
-func isOlderMinor(a, b string) bool {
-	number := func(v string) (major, minor uint64) {
-		x, y, _ := strings.Cut(v, ".")
-		major, _ = strconv.ParseUint(x, 10, 16)
-		minor, _ = strconv.ParseUint(y, 10, 16)
-		return major, minor
-	}
-	amajor, aminor := number(a)
-	bmajor, bminor := number(b)
-	return amajor < bmajor || amajor == bmajor && aminor < bminor
-}
-
 // EtcdMinorVersion returns the etcd minor version that the db records, or "" if it records none. That
 // is the cluster version, which is the oldest member's, or the storage version if that is older, as
 // it is during a downgrade. etcd 3.5 and older write no storage version.
 func (d DB) EtcdMinorVersion() string { return OldestMinor(d.ClusterVersion, d.StorageVersion) }
+
+// CompareVersions orders versions such as "1.31.4" or "3.5" by their numbers. The empty version comes first.
+func CompareVersions(a, b string) int {
+	numbers := func(version string) (all []int) {
+		for part := range strings.SplitSeq(version, ".") {
+			n, _ := strconv.Atoi(part)
+			all = append(all, n)
+		}
+		return all
+	}
+	return slices.Compare(numbers(a), numbers(b))
+}
+
+var releaseNumber = regexp.MustCompile(`^v?(\d+\.\d+(?:\.\d+)?)`)
+
+// Release returns the numbers at the start of a version, such as "1.31.4" for "v1.31.4+k3s1", or "".
+func Release(version string) string {
+	if m := releaseNumber.FindStringSubmatch(version); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// ImageVersion returns the Release in the tag of an image, such as "3.5.21" for "etcd:3.5.21-0".
+func ImageVersion(image string) string {
+	image, _, _ = strings.Cut(image, "@")
+	_, tag, _ := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
+	return Release(tag)
+}

@@ -64,3 +64,6 @@ func (v Verdict) DataDiffers() bool {
 		return c.Result == Failed && slices.Contains([]string{"hash-equal", "cluster-id", "content"}, c.Name)
 	})
 }
+
+// NewerKubelets is the name of the check that lists the kubelets that a downgrade has left newer than the API servers.
+const NewerKubelets = "newer-kubelets"

@@ -42,15 +42,19 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	}
 	d.Scenario, d.Moves = scenarioWithMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
 	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
+	d.Upgrade = upgradeOf(f, d)
 	return conclude(v, withSourceInProcess(v, d))
 }
 
 // conclude derives the summary, the advice and the next step from the first of these that applies: a
-// broken link that Salvor repairs, the state of etcd, a broken link that only symptoms describe, the root cause.
+// running upgrade, a broken link that Salvor repairs, the state of etcd, a broken link that only symptoms describe, the root cause.
 func conclude(v view.Cluster, d Diagnosis) Diagnosis {
 	d.Allowed, d.Forbidden = advice(v, d)
 	if v.Facts.Config.Embedded() {
 		d.Allowed, d.Forbidden = forServers(d.Allowed), forServers(d.Forbidden)
+	}
+	if d.AwaitsUpgrade() {
+		return awaitUpgrade(v, d)
 	}
 	step := withFilesAndAddresses(v, d, etcdStep(v, d))
 	d.Outages = outages(v, d, step)

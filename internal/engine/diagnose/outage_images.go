@@ -51,12 +51,19 @@ func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 
 // hostWithImage returns a host whose containerd can export an image for another's, or "".
 func hostWithImage(f cluster.Facts, to cluster.HostFacts, name string) string {
-	usesContainerd := func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.Runtime.Value.Unit == "containerd" }
 	for _, h := range f.Hosts {
 		has := slices.ContainsFunc(h.Node.Kubernetes.Value.Images.Value, func(i cluster.Image) bool { return i.Name == name && i.Exportable })
-		if has && usesContainerd(h) && usesContainerd(to) && h.Reached.Value.OS == to.Reached.Value.OS {
+		if has && CanCopyImages(f, h.Name, to.Name) {
 			return h.Name
 		}
 	}
 	return ""
+}
+
+// CanCopyImages reports whether one host can use the images that another exports.
+func CanCopyImages(f cluster.Facts, from, to string) bool {
+	usesContainerd := func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.Runtime.Value.Unit == "containerd" }
+	a, _ := f.Host(from)
+	b, _ := f.Host(to)
+	return usesContainerd(a) && usesContainerd(b) && a.Reached.Value.OS == b.Reached.Value.OS
 }

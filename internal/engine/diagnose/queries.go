@@ -63,3 +63,14 @@ func QuorumNeeds(f cluster.Facts, member string) bool {
 func MayServeUnqueried(m cluster.MemberFacts) bool {
 	return m.Process.OK && m.Process.Value.Running && !m.Live.OK && !view.Unresponsive(m) && m.Live.Reason != cluster.ReasonCutOff
 }
+
+// HazardsOf returns what was read from a candidate's objects.
+func HazardsOf(f cluster.Facts, c selection.Candidate) cluster.Hazards {
+	_, hazards := selection.ContentsOf(newView(f), c)
+	return hazards.Value
+}
+
+// HasOnlySetupProblems reports whether the nodes' files can be changed, because etcd needs no plan first.
+func HasOnlySetupProblems(f cluster.Facts, d Diagnosis) bool {
+	return d.Scenario == Healthy || onlySetupIsBroken(newView(f), d)
+}

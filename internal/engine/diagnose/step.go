@@ -104,7 +104,12 @@ func (d Diagnosis) WithStep(s Step) Diagnosis {
 // WithFlags returns the diagnosis with flags added to those of its commands that accepts selects.
 func (d Diagnosis) WithFlags(flags []string, accepts func(Command) bool) Diagnosis {
 	s := d.Step
-	for _, c := range []*Command{&s.Salvor, &s.Then} {
+	commands := []*Command{&s.Salvor, &s.Then}
+	if d.Upgrade != nil {
+		own := *d.Upgrade
+		d.Upgrade, commands = &own, append(commands, &own.Back)
+	}
+	for _, c := range commands {
 		if accepts(*c) {
 			c.Flags = slices.Concat(c.Flags, flags)
 		}

@@ -88,6 +88,12 @@ func TestStepFollowsTheObservedCause(t *testing.T) {
 				n.FileSystems[i].Value.FreeInodes = 0
 			}
 		}), "is full", `hm1 hm2 hm3: find '/var/log/it'\''s' -maxdepth 1 -type f -empty -delete`},
+		"inodes used up in a shared directory": {eachNode(kubeadm().Dead("m1", "m2", "m3"), func(n *cluster.NodeFacts) {
+			n.Usage = []cluster.DiskUsage{{MountPoint: "/", Inodes: true, Dirs: []cluster.DirUsage{{Path: "/tmp", Size: 600000, EmptyFiles: true}}}}
+			for i := range n.FileSystems {
+				n.FileSystems[i].Value.FreeInodes = 0
+			}
+		}), "is full", "hm1 hm2 hm3: du -x --inodes /tmp"},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
 		does := d.Next

@@ -229,6 +229,8 @@ type Diagnosis struct {
 	Chain []chain.Node `json:"chain,omitempty"`
 	// Outages lists the broken links, if the nodes' setup is the problem and etcd's data is not.
 	Outages []Outage `json:"outages,omitempty"`
+	// Upgrade is present if an upgrade is running or half done, has left unsupported versions, or has preceded an outage.
+	Upgrade *Upgrade `json:"upgrade,omitempty"`
 	// Step is what to do next. It is absent if there is nothing to do.
 	Step Step `json:"step,omitzero"`
 	// Next is the command of Salvor in Step, as a command line. It is empty if there is nothing to do.

@@ -27,6 +27,10 @@ type Kind string
 
 // The kinds of needs.
 const (
+	// EarlierSetup finds the backup of a downgrade, what it changes on each host, and the data that goes with it.
+	EarlierSetup Kind = "earlier-setup"
+	// WorkerSetup finds what a downgrade changes on the workers that were added since.
+	WorkerSetup Kind = "worker-setup"
 	// LiveRevision asks a serving cluster for its revision again, because the vault seems to be ahead.
 	LiveRevision Kind = "live-revision"
 	// NewestBackup adds only the vault's newest data, to compare the data dirs with.
@@ -59,7 +63,7 @@ const (
 
 // ChangesDiagnosis reports whether the diagnosis depends on what is fetched.
 func (k Kind) ChangesDiagnosis() bool {
-	return k != RecordedRevision && k != Quarantine && k != DeletedObjects
+	return k != RecordedRevision && k != Quarantine && k != DeletedObjects && k != WorkerSetup
 }
 
 // Need is one thing to fetch. Source is set for the kinds that concern a source.
@@ -75,6 +79,8 @@ type State struct {
 	Source cluster.Source
 	// Rewind is true if the operator asked to go back to an earlier state.
 	Rewind bool
+	// Downgrade is true if that includes the version of the control plane.
+	Downgrade bool
 
 	Facts     cluster.Facts
 	Vault     Vault
@@ -92,7 +98,8 @@ func Next(s State) (Need, bool) {
 	case ForDiagnosis:
 		checks = []func() Need{s.backups, s.bucket, s.comparison}
 	case ForRecovery:
-		checks = []func() Need{s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.recordedRevision, s.quarantine, s.deletedObjects}
+		checks = []func() Need{s.earlierSetup, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
+			s.recordedRevision, s.quarantine, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
 	}
@@ -154,3 +161,7 @@ func (s State) quarantine() Need { return needIf(s.Plan.RestoresOldData(), Quara
 func (s State) deletedObjects() Need {
 	return needIf(s.Plan.Task == plan.TaskRepair && len(plan.DeletedObjects(s.Facts, s.Diagnosis)) > 0, DeletedObjects)
 }
+
+func (s State) earlierSetup() Need { return needIf(s.Downgrade, EarlierSetup) }
+
+func (s State) workerSetup() Need { return needIf(s.Downgrade && s.rebuilds(), WorkerSetup) }

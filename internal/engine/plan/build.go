@@ -33,6 +33,18 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	if c.Bump == 0 {
 		c.Bump = DefaultBump
 	}
+	if d.AwaitsUpgrade() && (d.Scenario != diagnose.Healthy || c.Source != "") {
+		return Plan{}, WithSummary(ErrRefused, d)
+	}
+	if c.Downgrade != nil {
+		in := &inputs{f, d, c}
+		if err := in.checkKubelets(); err != nil {
+			return Plan{}, err
+		}
+		if f = in.withEarlierStarts(); c.Source == "" {
+			return downgradeInPlace(inputs{f, d, c})
+		}
+	}
 	if len(d.Outages) > 0 && c.Repair && c.Source == "" && !c.Rewind {
 		if len(d.Repairs()) > 0 {
 			return repair(inputs{f, d, c})
@@ -85,6 +97,12 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	}
 	b.addUndeleteCommands()
 	b.noteUncheckedPods()
+	if b.plan.Expect.BuiltBy != "" {
+		b.warnOfOtherVersion()
+	}
+	if c.Downgrade != nil {
+		b.concludeDowngrade()
+	}
 	b.plan.Warnings = append(b.plan.Warnings, c.Warnings...)
 	b.plan.Expect.Checks = append(recoveryChecks(), b.plan.extraChecks()...)
 	return b.plan.sealed()
@@ -93,7 +111,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 // checkScenario returns an error that explains why the scenario has no plan, or nil if it has one.
 func checkScenario(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
 	if c.replacesAllData(d) {
-		return checkRestorable(f, d)
+		return checkRestorable(f, d, c)
 	}
 	switch d.Scenario {
 	case diagnose.Healthy:

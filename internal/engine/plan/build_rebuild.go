@@ -32,7 +32,7 @@ func (b rebuilder) rebuild() error {
 	var image StepID
 	if src.Kind == selection.FromSnapshot {
 		image = b.add(src.Host, src.Host, action.CheckImage{Path: src.Path, SHA256: src.SHA256, NoContent: servesFirst})
-		stops = b.stopControlPlane(members, image)
+		stops = b.downgradeAll(b.stopControlPlane(members, append(b.beginDowngrade(), image)...))
 	} else {
 		stops = b.stopControlPlane(members)
 		if !servesFirst {

@@ -78,7 +78,7 @@ func (p Plan) checkEnabled(before ancestors) error {
 func (p Plan) prerequisites(host string, r cluster.Role, earlier map[StepID]bool) []action.Kind {
 	notYetPlaced := func(s Step) bool { return s.Action.Kind() == action.KindPutInPlace && !earlier[s.ID] }
 	switch {
-	case p.Undoes != "" || p.Task == TaskRepairNode || p.Task == TaskRepair: // there is no new data to verify
+	case p.Undoes != "" || p.Task == TaskRepairNode || p.Task.EditsSetup(): // there is no new data to verify
 		return nil
 	case r != cluster.RoleAPIServer:
 		return []action.Kind{action.KindAwaitAPI, action.KindCanary}

@@ -38,6 +38,8 @@ const (
 	CheckApplications Check = "applications"
 	// CheckLinks requires each repaired node to work, from its runtime to the clients and controllers.
 	CheckLinks Check = "links"
+	// CheckVersions requires the control plane to have the version of a downgrade, and names the newer kubelets.
+	CheckVersions Check = "versions"
 	// CheckVelero only lists Velero's newest backups.
 	CheckVelero Check = "velero"
 )
@@ -65,6 +67,9 @@ func (p Plan) Checks() []Check {
 func (p Plan) extraChecks() (out []Check) {
 	if p.HasStep(action.KindReaddressFiles) {
 		out = append(out, CheckLasting)
+	}
+	if p.Downgrade != nil {
+		out = append(out, CheckVersions)
 	}
 	if p.HasStep(action.KindRunHook) {
 		out = append(out, CheckHooks)

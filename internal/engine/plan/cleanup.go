@@ -59,6 +59,8 @@ func (b *builder) discardLeftovers(s Step) {
 	case action.EditFiles:
 		discard("", a.Aside)
 		discard("-undone", a.Aside+".undone")
+	case action.DowngradeFiles:
+		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: action.PutFiles{Aside: a.Aside, From: a.From}})
 	case action.InstallAgent:
 		b.discardLeftovers(Step{ID: s.ID, Host: s.Host, Action: a.PutFiles})
 	case action.DeployAgent:

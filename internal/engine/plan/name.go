@@ -39,6 +39,8 @@ func (t Task) Text() i18n.Text {
 		return i18n.Textf("service account key rotation")
 	case TaskRepair:
 		return i18n.Textf("control plane repair")
+	case TaskDowngrade:
+		return i18n.Textf("downgrade")
 	case TaskRepairNode:
 		return i18n.Textf("node file repair")
 	case TaskNewCA:

@@ -49,5 +49,8 @@ func (p Plan) UndeleteAdvice() (advice []i18n.Text) {
 			advice = append(advice, i18n.New("next.undelete", "Add the objects that only %s had: `%s`", other.Source, other.Undelete))
 		}
 	}
+	if g := p.Downgrade; g != nil && g.Undelete != "" {
+		advice = append(advice, i18n.New("next.undelete-newer", "After the downgrade, bring over the objects that were created since: `%s`", g.Undelete))
+	}
 	return advice
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/repair/downgrade"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
@@ -38,6 +39,8 @@ type Plan struct {
 	Loss selection.Loss `json:"loss"`
 	// UncheckedPods explains why the plan may terminate running pods that Loss does not list.
 	UncheckedPods i18n.Text `json:"uncheckedPods,omitzero"`
+	// Downgrade is present if the plan returns the control plane to the version of a backup.
+	Downgrade *Downgrade `json:"downgrade,omitempty"`
 	// Config is the configuration of the control plane when the plan was built.
 	Config cluster.Config `json:"config"`
 	Steps  []Step         `json:"steps"`
@@ -113,6 +116,9 @@ type Choices struct {
 	SourceTime time.Time
 	// Rewind requests a restore to the earlier state in Source, even though the data is intact.
 	Rewind bool
+	// Downgrade requests the version of a backup, and Setups has what that changes on each host.
+	Downgrade *Downgrade
+	Setups    []downgrade.Proposal
 	// Takeover is set if this is a standby and Source is the primary's data.
 	Takeover *Takeover
 	// Bump is added to the source's revision when a cluster is rebuilt. 0 means DefaultBump.

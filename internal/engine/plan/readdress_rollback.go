@@ -25,15 +25,27 @@ func (b undoer) undoInCluster(p Plan, effects map[StepID]Effect) (needs []StepID
 	return needs
 }
 
-// undoFiles restores the files whose addresses were changed, and restarts the kubelets that read them.
+// rewrittenFiles returns the files that a step of a recovery rewrites, and the action that restores them.
+func rewrittenFiles(s Step) ([]string, action.Action) {
+	switch a := s.Action.(type) {
+	case action.ReaddressFiles:
+		return a.Files, action.RestoreAddresses(a)
+	case action.DowngradeFiles:
+		return a.Files(), action.Undo(a)[0]
+	default:
+		return nil, nil
+	}
+}
+
+// undoFiles restores the files whose addresses or versions were changed, and restarts the kubelets that read them.
 func (b undoer) undoFiles(p Plan, effects map[StepID]Effect, needs []StepID) (out []StepID) {
 	for _, s := range p.Steps {
-		a, ok := s.Action.(action.ReaddressFiles)
-		if !ok || effects[s.ID] == EffectNone || !b.reached(s.Host) {
+		files, restore := rewrittenFiles(s)
+		if restore == nil || effects[s.ID] == EffectNone || !b.reached(s.Host) {
 			continue
 		}
-		last := b.add(s.Host, s.Host, action.RestoreAddresses(a), slices.Concat(needs, b.beforeAPIServers)...)
-		if anyContains(a.Files, "kubelet") && !p.Config.Embedded() {
+		last := b.add(s.Host, s.Host, restore, slices.Concat(needs, b.beforeAPIServers)...)
+		if anyContains(files, "kubelet") && !p.Config.Embedded() {
 			last = b.addOptional(s.Host, s.Host, action.RestartKubelet{}, last)
 		}
 		out = append(out, last)
@@ -74,9 +86,9 @@ func (p Plan) readdresses() bool {
 	return p.HasStep(action.KindReaddressFiles, action.KindUpdateMember)
 }
 
-func (p Plan) readdressesFile(host, path string) bool {
+func (p Plan) rewritesFile(host, path string) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		a, ok := s.Action.(action.ReaddressFiles)
-		return ok && s.Host == host && slices.Contains(a.Files, path)
+		files, _ := rewrittenFiles(s)
+		return s.Host == host && slices.Contains(files, path)
 	})
 }

@@ -46,12 +46,17 @@ func repair(in inputs) (Plan, error) {
 		r.repairObjects(in.diag.Repairs()[i].Host)
 	}
 	r.startControllers(hosts)
-	p, err := Compose(TaskRepair, r.facts.Config, in.choices.Case, r.steps, r.warnings...)
-	if err := cmp.Or(err, p.CheckStarts(observedStarts(in.facts))); err != nil {
+	return r.compose(TaskRepair)
+}
+
+// compose returns the plan with the steps so far.
+func (r *repairer) compose(t Task, warnings ...i18n.Text) (Plan, error) {
+	p, err := Compose(t, r.facts.Config, r.choices.Case, r.steps, append(r.warnings, warnings...)...)
+	if err := cmp.Or(err, p.CheckStarts(observedStarts(r.facts))); err != nil {
 		return Plan{}, err
 	}
-	p.Scenario, p.Expect.Checks = in.diag.Scenario, []Check{CheckLinks, CheckLasting, CheckSteps}
-	for _, m := range in.membersIn(cluster.StateServing) {
+	p.Scenario, p.Expect.Checks = r.diag.Scenario, []Check{CheckLinks, CheckLasting, CheckSteps}
+	for _, m := range r.membersIn(cluster.StateServing) {
 		p.Expect.Serving = append(p.Expect.Serving, m.Name)
 	}
 	return p.sealed()
@@ -149,7 +154,7 @@ func (r *repairer) restart(h cluster.HostFacts, broken chain.Link, remedy cluste
 // nodes need it, and the same members serve. Each host checks its own files.
 func SameOutage(before, now diagnose.Diagnosis) bool {
 	sameHosts := slices.EqualFunc(before.Outages, now.Outages, func(a, b diagnose.Outage) bool { return a.Host == b.Host })
-	return sameHosts && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
+	return sameHosts && !now.AwaitsUpgrade() && slices.EqualFunc(before.Members, now.Members, func(a, b diagnose.MemberState) bool {
 		return (a.State == cluster.StateServing) == (b.State == cluster.StateServing)
 	})
 }
@@ -202,10 +207,14 @@ func (r *repairer) startControllers(repaired []string) {
 // FileChanges returns what a plan writes to the files of each host, in the order of its steps.
 func (p Plan) FileChanges() (hosts []string, changes []cluster.SetupChange) {
 	for _, s := range p.Steps {
+		var edits []cluster.FileEdit
 		if a, ok := s.Action.(action.EditFiles); ok && !a.Back {
-			for _, e := range a.Edits {
-				hosts, changes = append(hosts, s.Host), append(changes, e.Change)
-			}
+			edits = a.Edits
+		} else if a, ok := s.Action.(action.DowngradeFiles); ok {
+			edits = a.Edits
+		}
+		for _, e := range edits {
+			hosts, changes = append(hosts, s.Host), append(changes, e.Change)
 		}
 	}
 	return hosts, changes

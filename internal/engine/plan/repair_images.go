@@ -12,7 +12,8 @@ import (
 func (r *repairer) copyImages(to cluster.Host, images []diagnose.ImageCopy) {
 	ctr := func(host string, args ...string) action.RunCommand {
 		n, _ := r.facts.Config.Node(host)
-		return action.RunCommand{Run: append([]string{"ctr", "-a", n.Socket(), "-n", "k8s.io", "images"}, args...)}
+		return action.RunCommand{Run: append([]string{"ctr", "-a", n.Socket(), "-n", "k8s.io", "images"}, args...),
+			StartsNothing: r.choices.Downgrade != nil} // no manifest uses the image yet
 	}
 	for i, image := range images {
 		from, _ := r.facts.Config.Host(image.From)

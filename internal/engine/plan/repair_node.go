@@ -125,5 +125,5 @@ func (r *Rekeying) startRepaired(f cluster.Facts, m cluster.Member) (stopped boo
 
 func quorumInterruptedWarning(member string) i18n.Text {
 	return i18n.New("warning.repair-node-quorum",
-		"etcd may lose its quorum while %[1]s restarts with its new certificates, because too few other members are known to be serving. The cluster then accepts no writes until %[1]s is back.", member)
+		"etcd may lose its quorum while %[1]s restarts, because too few other members are known to be serving. The cluster then accepts no writes until %[1]s is back.", member)
 }

@@ -30,8 +30,8 @@ func (c Choices) discardsWrites(d diagnose.Diagnosis) bool {
 
 // checkRestorable returns an error if the members cannot be rebuilt from a named source: either some
 // could keep serving the old data, or etcd would not start on the new data dirs either.
-func checkRestorable(f cluster.Facts, d diagnose.Diagnosis) error {
-	blockedByHost := d.Scenario == diagnose.Blocked && !curedByRestore(d)
+func checkRestorable(f cluster.Facts, d diagnose.Diagnosis, c Choices) error {
+	blockedByHost := d.Scenario == diagnose.Blocked && !curedByRestore(d) && !c.curedByDowngrade(d)
 	if d.Scenario == diagnose.CertsExpired || blockedByHost {
 		return WithSummary(ErrRefused, d)
 	}

@@ -126,7 +126,7 @@ func (b undoer) restoreManifests(p Plan, effects map[StepID]Effect) {
 	}
 	for i, s := range b.plan.Steps {
 		a, ok := s.Action.(action.StartMember)
-		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !corrected[m.Name] && !p.readdressesFile(m.Host, m.Run.StaticPod) {
+		if m, known := b.facts.Config.Member(a.Member); ok && known && m.Run.StaticPod != "" && !corrected[m.Name] && !p.rewritesFile(m.Host, m.Run.StaticPod) {
 			a.Original = p.Case
 			b.plan.Steps[i].Action = a
 		}

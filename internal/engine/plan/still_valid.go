@@ -22,7 +22,7 @@ func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 	if p.Expect.BuiltBy == "" && p.Scenario != diagnose.Readdressed && !p.Config.Embedded() {
 		return false
 	}
-	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds()}
+	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds(), Downgrade: p.Downgrade}
 	if c.Rewind || !p.Source.Chosen {
 		c.Source = p.Source.ID
 	}

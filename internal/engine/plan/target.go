@@ -7,8 +7,12 @@ import (
 
 // targetVersion returns the etcd minor version to write the rebuilt data for: the oldest among the
 // members' binaries, or "" if none is known. If any member's version is unknown, the version that
-// wrote the source counts too, so that this member is not locked out by a newer cluster version.
+// wrote the source counts too, so that this member is not locked out by a newer cluster version. A
+// downgrade uses the version that it returns to.
 func (b rebuilder) targetVersion() string {
+	if g := b.choices.Downgrade; g != nil && g.Etcd != "" {
+		return cluster.Minor(g.Etcd)
+	}
 	oldest, allKnown := "", true
 	for _, m := range b.facts.Config.Members {
 		f := b.memberFacts(m.Name)

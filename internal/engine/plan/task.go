@@ -22,7 +22,10 @@ const (
 )
 
 // IsIncident reports whether the plan responds to a diagnosis: it is a recovery or a repair.
-func (t Task) IsIncident() bool { return t == "" || t == TaskRepair }
+func (t Task) IsIncident() bool { return t == "" || t.EditsSetup() }
+
+// EditsSetup reports whether the plan changes the files of one node after another, and leaves etcd's data alone.
+func (t Task) EditsSetup() bool { return t == TaskRepair || t == TaskDowngrade }
 
 // ErrNothingToDo is returned for a task that has no steps.
 var ErrNothingToDo = i18n.Errorf("there is nothing to do")
@@ -111,8 +114,10 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 		out.Warnings = []i18n.Text{i18n.New("warning.undo-certificates",
 			"The old certificates will be restored, including expired ones. Components reload them automatically, so nothing is restarted.")}
 	}
-	if p.Task == TaskRepair {
+	if p.Task.EditsSetup() {
 		out.Steps = undoNodeByNode(p, steps)
+	}
+	if p.Task == TaskRepair {
 		out.Warnings = []i18n.Text{i18n.Textf("This brings back the setup that did not work, so the outage will probably return.")}
 	}
 	out.Warnings = append(out.Warnings, operatorWarnings(steps)...)

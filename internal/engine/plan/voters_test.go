@@ -223,7 +223,7 @@ func TestRestoreNeedsToSeeEveryPossibleQuorum(t *testing.T) {
 		"rewound, perhaps a quorum": {diag{Scenario: diagnose.Rewound, Level: unknown}, ErrInsufficientFacts},
 		"unconfigured voter":        {diag{Findings: []rules.Finding{{Code: rules.VoterNotConfigured}}}, ErrInsufficientFacts},
 	} {
-		if err := checkRestorable(cluster.Facts{}, c.d); !errors.Is(err, c.want) {
+		if err := checkRestorable(cluster.Facts{}, c.d, Choices{}); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -15,6 +15,10 @@ func checkName(name string) i18n.Text {
 		return i18n.Textf("volume data")
 	case "links":
 		return i18n.Textf("control plane")
+	case "versions":
+		return i18n.Textf("versions")
+	case "newer-kubelets":
+		return i18n.Textf("newer kubelets")
 	case "hooks":
 		return i18n.Textf("hook")
 	case "release-node":

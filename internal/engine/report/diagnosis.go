@@ -41,6 +41,7 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 		s.outages(d, f, maxDiffLines, "")
 	}
 	s.findings(d)
+	s.upgrade(d.Upgrade, d.Step)
 	s.candidates(d)
 	s.textList(i18n.Textf("UNKNOWN"), MarkOpen, o.unknowns(d))
 	s.unjudged(d)

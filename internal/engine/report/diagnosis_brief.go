@@ -68,6 +68,7 @@ func (b *briefDiagnosis) draw(s *screen) {
 	b.drawHead(s)
 	b.drawFindings(s, b.alarms())
 	b.drawUnknown(s)
+	s.upgrade(b.d.Upgrade, b.d.Step)
 	if b.sourcesMatter() {
 		b.drawSources(s)
 	}
@@ -98,6 +99,9 @@ func (b *briefDiagnosis) drawSituation(s *screen) {
 		return f.Code == rules.DataDirLost && b.d.Level.Data != diagnose.D2 || f.Code == rules.HazardRevision
 	}))
 	b.drawUnknown(s)
+	if u := b.d.Upgrade; u != nil {
+		s.upgrade(&diagnose.Upgrade{Nodes: u.Nodes}, b.d.Step) // the plan is the way out
+	}
 	chosen, _ := b.d.Chosen()
 	// The vault's other backups are no alternative to the one that was just fetched as the best.
 	onlyTheVault := isFetched(chosen, b.f.Config) && !slices.ContainsFunc(b.d.Candidates, func(c selection.Candidate) bool {

@@ -88,6 +88,9 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 	for _, a := range d.Allowed {
 		out.Allowed = append(out.Allowed, o.abridged(a.Text))
 	}
+	if u := d.Upgrade; u != nil && u.Back.Verb != "" {
+		out.Allowed = append(out.Allowed, o.labelled(o.sayf("To go on, on %s", u.Host), u.Continue), o.labelled(o.sayf("To go back"), u.Back.String()))
+	}
 	if d.Scenario != diagnose.Healthy {
 		out.Forbidden = b.forbidden(o)
 	}

@@ -101,6 +101,9 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 
 // phaseName returns the name of the phase of step i, or the zero Text if its action has none.
 func phaseName(p plan.Plan, i int, names map[action.Kind]i18n.Text) i18n.Text {
+	if later := (plan.Plan{Steps: p.Steps[i:]}); p.Downgrade != nil && copiesImage(p.Steps[i]) && later.HasStep(action.KindDowngradeFiles) {
+		return names[action.KindPullImage]
+	}
 	switch a := p.Steps[i].Action.(type) {
 	case action.StopMember:
 		if a.Enabled { // it only enables a unit again
@@ -130,6 +133,10 @@ func phaseName(p plan.Plan, i int, names map[action.Kind]i18n.Text) i18n.Text {
 	return names[p.Steps[i].Action.Kind()]
 }
 
+func copiesImage(s plan.Step) bool {
+	return s.Action.Kind() == action.KindRunCommand || s.Action.Kind() == action.KindCopyFiles
+}
+
 // phaseNames returns the phase of each kind of action.
 func phaseNames(p plan.Plan) map[action.Kind]i18n.Text {
 	names := map[action.Kind]i18n.Text{}
@@ -152,8 +159,11 @@ func phaseNames(p plan.Plan) map[action.Kind]i18n.Text {
 		action.KindRenewCertificates, action.KindIssueCertificates, action.KindSetCertificatesAside, action.KindRenewServingSecret)
 	add(i18n.Textf("Write files; the old ones are kept"), action.KindPutFiles, action.KindReplaceFiles)
 	add(i18n.Textf("Restore the old files"),
-		action.KindTakeFilesBack, action.KindReturnCertificates, action.KindPutCertificatesBack, action.KindRestoreAddresses, action.KindRestoreServerFiles)
+		action.KindTakeFilesBack, action.KindReturnCertificates, action.KindPutCertificatesBack, action.KindRestoreAddresses, action.KindRestoreServerFiles,
+		action.KindUndoDowngrade)
 	add(i18n.Textf("Write the new addresses; the old files are kept"), action.KindReaddressFiles)
+	add(i18n.Textf("Put back the earlier manifests and kubelet files"), action.KindDowngradeFiles)
+	add(i18n.Textf("Get the earlier images"), action.KindPullImage)
 	add(i18n.Textf("Edit objects through the API"), action.KindEditObjects, action.KindReaddressObjects)
 	add(i18n.Textf("Restart the affected pods"), action.KindRestartPods)
 	add(i18n.Textf("Stop the pods"), action.KindHaltPods)

@@ -73,6 +73,8 @@ func (o Options) goal(p plan.Plan) string {
 		return o.sayf("cleanup")
 	case p.Undoes != "":
 		return o.sayf("rollback")
+	case p.Downgrade != nil:
+		return o.sayf("go back to Kubernetes %s, as in backup %s", p.Downgrade.Version, p.Downgrade.Backup)
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver() && isFetched(p.Source, p.Config):
 		return o.sayf("rebuild etcd from %s", path.Base(p.Source.Path))
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver():

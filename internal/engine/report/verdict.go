@@ -22,7 +22,9 @@ func Verdict(w io.Writer, v casefile.Verdict, o Options) error {
 	}
 	s.item(mark, text)
 	for _, c := range checks {
-		if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
+		if c.Name == casefile.NewerKubelets {
+			s.item(MarkWarn, o.abridged(c.Text))
+		} else if o.Verbose || c.Result != casefile.Passed && c.Result != casefile.NotApplicable {
 			s.item(checkMark(c.Result), o.labelled(o.text(checkName(c.Name)), o.text(c.Text)))
 		}
 	}

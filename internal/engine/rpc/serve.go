@@ -45,6 +45,7 @@ func Methods(version string) transport.Methods {
 		methodDescribe:        method(serveDescribe),
 		methodFetched:         method(serveFetched),
 		methodCompareFiles:    method(serveCompareFiles),
+		methodDowngrade:       method(serveDowngrade),
 		methodInspectFetched:  method(serveInspectFetched),
 		methodLocks:           method(serveLocks),
 		methodReplay:          method(serveReplay),

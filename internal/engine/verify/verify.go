@@ -76,6 +76,7 @@ func checkFuncs() map[plan.Check]checkFunc {
 		plan.CheckLinks:        single(verifier.links),
 		plan.CheckHooks:        single(verifier.hooks),
 		plan.CheckApplications: verifier.applications,
+		plan.CheckVersions:     verifier.versions,
 		plan.CheckVelero:       verifier.velero,
 		plan.CheckAPI:          func(v verifier, ctx context.Context, _ []casefile.Check) []casefile.Check { return v.api(ctx) },
 		plan.CheckNextStart:    func(v verifier, _ context.Context, _ []casefile.Check) []casefile.Check { return v.nextStart() },

@@ -37,6 +37,8 @@ type Node struct {
 	Renewed time.Time
 	// Deleting is true if the Node was deleted, and waits for its finalizers.
 	Deleting bool
+	// Kubelet is the version that its kubelet has last reported.
+	Kubelet string
 }
 
 // Nodes lists the nodes with their Leases. now is the API server's time, for comparison with
@@ -57,7 +59,8 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 		renewed[l.Name] = kube.LeaseOf(&l).Renewed
 	}
 	for _, n := range nodes.Items {
-		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition", Deleting: n.Metadata.DeletionTimestamp != nil}
+		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition", Deleting: n.Metadata.DeletionTimestamp != nil,
+			Kubelet: n.Status.NodeInfo.KubeletVersion}
 		if cond := meta.FindStatusCondition(n.Status.Conditions, "Ready"); cond != nil {
 			out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime.UTC()
 		}

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -10,14 +11,28 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// KubeadmForcesNewCluster reports whether the kubeadm-config ConfigMap makes kubeadm add
-// --force-new-cluster to etcd's manifests. It returns false if the ConfigMap does not exist.
-func (c *Client) KubeadmForcesNewCluster(ctx context.Context) (bool, error) {
+// KubeadmConfig is what matters in the ConfigMap kubeadm-config.
+type KubeadmConfig struct {
+	// Version is the version of Kubernetes that `kubeadm upgrade node` installs.
+	Version string
+	// ForcesNewCluster is true if kubeadm adds --force-new-cluster to every etcd manifest that it writes.
+	ForcesNewCluster bool
+}
+
+var kubernetesVersion = regexp.MustCompile(`(?m)^kubernetesVersion: *["']?([\w.+-]+)`)
+
+// KubeadmConfig reads the ConfigMap kubeadm-config. The result is zero if there is none.
+func (c *Client) KubeadmConfig(ctx context.Context) (k KubeadmConfig, err error) {
 	var config struct{ Data map[string]string }
 	if found, err := c.find(ctx, "/api/v1/namespaces/kube-system/configmaps/kubeadm-config", &config); !found {
-		return false, err
+		return k, err
 	}
-	return forcesNewCluster(config.Data["ClusterConfiguration"])
+	text := config.Data["ClusterConfiguration"]
+	if m := kubernetesVersion.FindStringSubmatch(text); m != nil {
+		k.Version = m[1]
+	}
+	k.ForcesNewCluster, err = forcesNewCluster(text)
+	return k, err
 }
 
 // forcesNewCluster checks the etcd.local section of a ClusterConfiguration.

@@ -42,6 +42,7 @@ type statusObject struct {
 	Status   struct {
 		Phase      string
 		Conditions []metav1.Condition
+		NodeInfo   struct{ KubeletVersion string }
 	}
 }
 

@@ -16,6 +16,7 @@ func (s *Scan) scanKind(key string, p kube.ObjectKey, value []byte, o kube.Metad
 		s.out.MasterLeases = append(s.out.MasterLeases, p.Name)
 	case "minions":
 		s.out.Nodes = append(s.out.Nodes, p.Name)
+		s.recordKubelet(value)
 	case namespaces:
 		s.namespaces[p.Name] = o.Labels
 		if p.Name == "kube-system" {

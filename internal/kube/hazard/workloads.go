@@ -14,6 +14,7 @@ const uidPrefixLen = 8
 // nodes that are not configured, because workers may be discovered after the scan.
 func (s *Scan) recordPod(p kube.ObjectKey, value []byte, o kube.Metadata) error {
 	s.pods = append(s.pods, pod{p.Namespace, o.Labels})
+	s.recordAPIServer(p, value, o)
 	if len(s.configuredNodes) == 0 {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"debug/elf"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"time"
 
@@ -81,6 +82,24 @@ func (h Host) Command(p cluster.Program) []string {
 	}
 	defer binary.Close()
 	return u.Command()
+}
+
+var kubernetesVersion = regexp.MustCompile(`\bv(1\.\d+\.\d+)`)
+
+// KubernetesVersions returns the version with which each unit of Kubernetes would start, by program.
+func (h Host) KubernetesVersions(ctx context.Context) map[string]string {
+	record, _ := h.Load() // without one, the programs are asked
+	all := map[string]string{}
+	for _, p := range h.Programs("") {
+		if !strings.HasPrefix(p.Name, "kube") && p.Name != "k3s" {
+			continue
+		}
+		item, _ := h.version(ctx, p, record.Programs[p.Name])
+		if m := kubernetesVersion.FindSubmatch(item.Data); m != nil {
+			all[p.Name] = string(m[1])
+		}
+	}
+	return all
 }
 
 func versionName(p cluster.Program) string { return p.Name + " version" }

@@ -189,12 +189,19 @@ type Proof struct {
 	Notes    []Note        `json:"notes,omitempty"`
 }
 
-// Hold protects a backup from pruning until it is released.
+// Hold protects a backup from pruning until it expires or is released.
 type Hold struct {
 	Backup string    `json:"backup"`
 	Who    string    `json:"who"`
 	When   time.Time `json:"when"`
 	Why    string    `json:"why"`
+	// Until is when it expires. It is absent if it never does.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// HoldsAt returns the holds that have not expired at a time.
+func (e Entry) HoldsAt(now time.Time) []Hold {
+	return slices.DeleteFunc(slices.Clone(e.Holds), func(h Hold) bool { return !h.Until.IsZero() && h.Until.Before(now) })
 }
 
 // Receipt records that a copy was read back and matched its digests.

@@ -130,8 +130,8 @@ func addSafetyReasons(entries []catalog.Entry, p Policy, now time.Time, reasons 
 	for _, e := range entries {
 		m := e.Manifest
 		add := func(n catalog.Note) { reasons[m.ID] = append(reasons[m.ID], n) }
-		if len(e.Holds) > 0 {
-			add(note(KeepHeld, "who", e.Holds[0].Who, "why", e.Holds[0].Why))
+		if holds := e.HoldsAt(now); len(holds) > 0 {
+			add(note(KeepHeld, "who", holds[0].Who, "why", holds[0].Why))
 		}
 		if until := e.LockedUntil(); until.After(now) {
 			add(note(KeepLocked, "until", until.UTC().Format(time.RFC3339)))

@@ -20,6 +20,8 @@ func TestThin(t *testing.T) {
 	}{
 		"gaps grow with age":   {func([]catalog.Entry) {}, "0: 5 4 3 2 1 6"},
 		"held":                 {func(e []catalog.Entry) { e[3].Holds = []catalog.Hold{{}} }, "0: 5 4 2 1 6"},
+		"held for a time":      {func(e []catalog.Entry) { e[3].Holds = []catalog.Hold{{Until: now.Add(time.Hour)}} }, "0: 5 4 2 1 6"},
+		"the hold has expired": {func(e []catalog.Entry) { e[3].Holds = []catalog.Hold{{Until: now.Add(-time.Hour)}} }, "0: 5 4 3 2 1 6"},
 		"the oldest is locked": {func(e []catalog.Entry) { e[6].Copies[0].LockedUntil = now.Add(time.Hour) }, "0: 5 4 3 2 1"},
 		"expired goes first":   {func(e []catalog.Entry) { e[6].Manifest.Created = now.AddDate(-9, 0, 0) }, "0: 6 4 3 2 1 5"},
 		"newest are unproven":  {func(e []catalog.Entry) { e[0].Proofs, e[1].Proofs = nil, nil }, "2: 5 4 3 1 6"},

@@ -31,13 +31,14 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	readVault := sync.OnceFunc(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
 	lastBackup := func() time.Time { readVault(); return r.Backup.Created }
 	var wg sync.WaitGroup
-	wg.Go(func() { r.Health = checkHealth(observed().Diagnosis) })
 	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath, lastBackup) })
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(timed, fleet, observed().Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(timed, fleet, observed())) })
 	wg.Go(readVault)
 	places := readPlacements(timed, fleet, cfg, observed().Facts)
 	wg.Wait()
+	r.Health = checkHealth(observed().Diagnosis)
+	r.Health.Upgrade = observed().Diagnosis.Upgrade // the agents do not publish it, because it lists every node
 	r.Survival = checkSurvival(cfg, observed().Diagnosis.Members, r.Backup, places)
 	r.adaptToManaged(cfg, observed().Facts)
 	r.conclude()

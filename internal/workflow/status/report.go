@@ -73,6 +73,8 @@ type Health struct {
 	Check
 	Level    diagnose.Level    `json:"level"`
 	Scenario diagnose.Scenario `json:"scenario"`
+	// Upgrade is present if an upgrade is running or half done, has left unsupported versions, or has preceded an outage.
+	Upgrade *diagnose.Upgrade `json:"upgrade,omitempty"`
 }
 
 // Backup describes the cluster's newest proven backup.

@@ -51,7 +51,7 @@ func (a *attempt) run(ctx context.Context, fleet *rpc.Fleet) {
 
 func (a *attempt) approve(ctx context.Context, p plan.Plan) (string, error) {
 	write := report.Situation
-	if p.Source.ID != "" && !p.Source.Chosen { // the operator must see what Salvor recommends instead
+	if p.Source.ID != "" && !p.Source.Chosen && p.Downgrade == nil { // the operator must see what Salvor recommends instead
 		write = report.Diagnosis
 	}
 	if err := a.showDiagnosis(write); err != nil {
@@ -94,7 +94,8 @@ func (a *attempt) finish(ctx context.Context, fleet *rpc.Fleet, earlier *attempt
 	var refused *workflow.NoPlanError
 	switch {
 	case !errors.As(a.err, &refused):
-		if earlier != nil && a.result.Verdict == nil && ui.IsJSON() { // a script must learn what was changed
+		hasRun := a.result.Verdict != nil || ctx.Err() != nil || errors.As(a.err, new(*run.Stopped))
+		if earlier != nil && !hasRun && ui.IsJSON() { // a script must learn what was changed
 			a.result = earlier.result
 		}
 		return errors.Join(a.showDiagnosis(report.Diagnosis), caserun.ShowResult(ui, a.result), a.err)

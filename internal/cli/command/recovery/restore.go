@@ -15,6 +15,7 @@ import (
 func RestoreCommand(sess *session.Session) *cobra.Command {
 	var approval caserun.Approval
 	var observe flags.Observe
+	var downgrade bool
 	c := &cobra.Command{
 		Use:         "restore SOURCE",
 		Short:       "Restore the whole cluster from a snapshot or backup, even if it is healthy",
@@ -32,9 +33,15 @@ SOURCE is one of:
   any other candidate that "salvor diagnose" lists, such as survivor:MEMBER
 
 The member names and addresses come from salvor.yaml, so those in the snapshot may
-differ. To restore single objects and keep everything else, use "salvor undelete".`,
+differ. To restore single objects and keep everything else, use "salvor undelete".
+
+After a failed kubeadm upgrade, --downgrade also puts back the manifests and the
+kubelet's configuration of a backup in the vault. vault:newest is then the last one
+from before the upgrade. A patch release goes back without touching the data. A minor
+release gets the data from just before the upgrade. Certificates and keys are kept.`,
 		Args: cobra.ExactArgs(1),
 	}
+	c.Flags().BoolVar(&downgrade, "downgrade", false, "also return a kubeadm control plane to the version of the backup")
 	approval.AddFlags(c)
 	approval.AddKeepPods(c)
 	observe.AddFlags(c)
@@ -48,7 +55,7 @@ differ. To restore single objects and keep everything else, use "salvor undelete
 		if !source.ReplacesAll() || source.Kind == cluster.SourceVelero {
 			return exit.Usagef("cannot restore etcd from %q: `salvor restore --help` lists the sources", args[0])
 		}
-		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source, Restore: true})
+		return recoverCluster(c.Context(), sess, observe, approval, workflow.Recovery{Source: source, Restore: true, Downgrade: downgrade})
 	}
 	return c
 }

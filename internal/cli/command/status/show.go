@@ -4,6 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
@@ -16,7 +17,7 @@ const (
 	maxNameWidth = 40
 )
 
-// show prints a report in at most eleven lines.
+// show prints a report in at most eleven lines, plus the versions during an upgrade.
 func show(ui *console.UI, r status.Report) {
 	name := fit(r.Cluster, maxNameWidth)
 	switch {
@@ -48,8 +49,18 @@ func show(ui *console.UI, r status.Report) {
 	}
 	rows = append(rows, row(i18n.Textf("Drill"), r.Drill.Check), row(i18n.Textf("Quarantine"), r.Quarantine.Check))
 	ui.Table(report.Table{Head: []string{"", ""}, Rows: rows})
+	if u := r.Health.Upgrade; u != nil {
+		showUpgrade(ui, u)
+	}
 	if r.Next != "" {
 		ui.Printf("\n%s\n", i18n.Textf("Next: %s", r.Next))
+	}
+}
+
+func showUpgrade(ui *console.UI, u *diagnose.Upgrade) {
+	_ = report.Upgrade(ui.Out, u, ui.Style()) // the next write fails too
+	for _, skew := range u.Skew {
+		ui.Linef("Unsupported: %s.", skew)
 	}
 }
 

@@ -67,7 +67,7 @@ type ProblemLine struct {
 func newBackupLine(ui *console.UI, e catalog.Entry, level int) BackupLine {
 	m := e.Manifest
 	l := BackupLine{ID: m.ID, Created: m.Created, Cluster: m.Cluster, Revision: m.Revision, Salvaged: m.Salvaged, Source: m.Source,
-		Copies: e.Copies, Proof: "none", Holds: e.Holds, Missing: noteLines(ui, m.Missing), Trust: e.Trust, Members: m.Members}
+		Copies: e.Copies, Proof: "none", Holds: e.HoldsAt(time.Now()), Missing: noteLines(ui, m.Missing), Trust: e.Trust, Members: m.Members}
 	for _, p := range m.Parts {
 		l.Bytes, l.Sealed = l.Bytes+p.Plain.Size, l.Sealed+p.Sealed.Size
 	}

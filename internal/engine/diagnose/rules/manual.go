@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/upgrade"
 )
 
 // Manual is what a person does about a finding for which Salvor has no plan.
@@ -105,6 +106,12 @@ func observedStep(v view.Cluster, f Finding, h cluster.HostFacts) (Manual, bool)
 		if _, all := obstacles(v, h); len(all) > 0 {
 			return Manual{all[0].Host, all[0].Command, all[0].Advice}, true
 		}
+	case UpgradeRunning:
+		p, runs := upgrade.Running(v.Facts)
+		return Manual{Host: p.Host, Command: p.WaitCommand()}, runs
+	case UpgradeHalfDone:
+		host, command := upgrade.Continuation(v.Facts)
+		return Manual{Host: host, Command: command}, command != ""
 	case DiskFull, NodeDiskFull:
 		return freeSpace(h, param(f, "path")), true
 	case EtcdBadFlag, MemberNameUnknown, QuotaFullOfData, EtcdDowngrade, StartDeletes, DataNotMounted:
@@ -156,8 +163,8 @@ func freeSpace(h cluster.HostFacts, path string) Manual {
 }
 
 // disposable matches the directories in which an empty file means nothing: temporary files, logs, and
-// the termination messages of containers.
-var disposable = regexp.MustCompile(`^(/var)?/(tmp|log)/|/pods/[0-9a-f-]+/containers/[^/]+/$`)
+// the termination messages of containers. /tmp and /var/log themselves have other programs' lock files.
+var disposable = regexp.MustCompile(`^(/var)?/(tmp|log)/.|/pods/[0-9a-f-]+/containers/[^/]+/$`)
 
 // hostCommands returns the commands to run on a finding's host. They can use the names in its rule's params.
 func hostCommands() map[Code]string {
@@ -193,6 +200,7 @@ func localCommands() map[Code]string {
 		NamespaceStuck:    "kubectl get namespaces --field-selector status.phase=Terminating -o yaml",
 		AggregatedAPIDown: "kubectl get apiservices",
 		EssentialsMissing: "salvor undelete",
+		VersionSkew:       "kubectl get nodes",
 		QuarantineLong:    "salvor workloads quarantine show",
 	}
 	for command, codes := range map[string][]Code{

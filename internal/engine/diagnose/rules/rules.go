@@ -95,6 +95,7 @@ func table() []rule {
 		of(cluster.LinkControllers, leaseRules()),
 		of(cluster.LinkKubelet, nodeRules(), linkRules()),
 		of(cluster.LinkControllers, objectRules(), deletedRules()),
+		of(cluster.LinkAPIServer, upgradeRules()),
 		of(cluster.LinkEtcd, backupRules(), backupGapRules(), hazardRules()),
 	)
 }

@@ -16,7 +16,7 @@ func fitsLayout(v view.Cluster, r rule) bool {
 		return !r.embedded
 	}
 	switch r.code {
-	case ManifestMissing, ForceInKubeadm, EssentialsMissing, HazardAdmin, DataNotMounted:
+	case ManifestMissing, UpgradeRunning, ForceInKubeadm, EssentialsMissing, HazardAdmin, DataNotMounted:
 		return false
 	case APIServesOldCert, RenewalPartial: // the port has a certificate of its own, and each server renews when it restarts
 		return false

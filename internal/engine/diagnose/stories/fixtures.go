@@ -33,5 +33,5 @@ const unknownAddress = "10.9.9.9"
 // Fixtures returns at least one fixture for each finding code.
 func Fixtures() []Fixture {
 	return slices.Concat(hostFixtures(), certificateFixtures(), identityFixtures(), nodeFixtures(), dataFixtures(), memberFixtures(), serviceFixtures(),
-		apiFixtures(), objectFixtures(), balancerFixtures(), backupFixtures(), hazardFixtures(), managedFixtures(), serverFixtures(), processFixtures(), linkFixtures())
+		apiFixtures(), objectFixtures(), balancerFixtures(), backupFixtures(), hazardFixtures(), managedFixtures(), serverFixtures(), processFixtures(), linkFixtures(), upgradeFixtures())
 }

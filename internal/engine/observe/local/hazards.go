@@ -2,8 +2,6 @@ package local
 
 import (
 	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -27,7 +25,7 @@ func (h localHost) hazardInputs() hazard.Inputs {
 	}
 	manifests := cluster.From(h.manifests())
 	for _, f := range apiServerManifests(manifests.Value) {
-		in.Minor = minorOf(f.Pod.Value.Image)
+		in.Minor = kube.Minor("v" + cluster.ImageVersion(f.Pod.Value.Image))
 		if o, ok := f.Pod.Value.Flag("etcd-servers-overrides"); ok {
 			in.Stores = append(in.Stores, "API server: "+f.Path+", --etcd-servers-overrides="+o)
 		}
@@ -50,18 +48,4 @@ func (h localHost) hazardInputs() hazard.Inputs {
 		}
 	}
 	return in
-}
-
-// minorOf returns the Kubernetes minor version in an image tag ("…:v1.34.2"), or 0 if there is none.
-func minorOf(image string) int {
-	_, tag, _ := strings.Cut(image[strings.LastIndexByte(image, '/')+1:], ":")
-	parts := strings.SplitN(strings.TrimPrefix(tag, "v"), ".", 3)
-	if len(parts) < 2 || parts[0] != "1" {
-		return 0
-	}
-	n, err := strconv.Atoi(parts[1])
-	if err != nil {
-		return 0
-	}
-	return n
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
+	"github.com/salvor-project/salvor/internal/host/node"
 )
 
 // nodeTimeout limits the probes of the host itself, as opposed to its members.
@@ -138,6 +139,10 @@ func (h localHost) observeNodeWith(ctx context.Context, observeAPI func(cluster.
 	})
 	if h.observesSetup() {
 		wg.Go(func() { n.Setup = probe.Value(ctx, func() (cluster.SetupFacts, error) { return h.observeSetup(ctx) }) })
+		wg.Go(func() {
+			n.Versions = probe.InTime(ctx, nil, func() map[string]string { return h.setup().KubernetesVersions(ctx) })
+			n.Upgraded = probe.InTime(ctx, time.Time{}, node.LastUpgrade)
+		})
 	}
 	if h.isLive() {
 		wg.Go(func() { n.Hardware = probe.Value(ctx, hardwareAddresses) })

@@ -199,6 +199,9 @@ func (h localHost) readProcesses() (map[string]cluster.ProcessInfo, error) {
 	}
 	out := map[string]cluster.ProcessInfo{}
 	for _, p := range table {
+		if node.IsKubeadmUpgrade(p.Command) {
+			out[cluster.KubeadmUpgrade] = cluster.ProcessInfo{PID: p.PID, Since: p.Started.UTC()}
+		}
 		if _, seen := out[p.Name()]; !isControlPlaneProcess(p.Name()) || seen {
 			continue
 		}

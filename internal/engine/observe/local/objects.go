@@ -184,7 +184,10 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 				o.Missing = askNames(ctx, func(ctx context.Context) ([]string, error) { return missingKubeadmObjects(ctx, c) })
 			})
 			wg.Go(func() {
-				o.KubeadmForces = probe.Value(ctx, func() (bool, error) { return c.KubeadmForcesNewCluster(ctx) })
+				k := probe.Value(ctx, func() (client.KubeadmConfig, error) { return c.KubeadmConfig(ctx) })
+				if o.KubeadmForces = cluster.UnknownLike[bool](k); k.OK {
+					o.KubeadmForces, o.KubeadmVersion = cluster.Is(k.Value.ForcesNewCluster), cluster.Release(k.Value.Version)
+				}
 			})
 		}
 	}
@@ -192,15 +195,18 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 	return withJoinBindingsAsMissing(o)
 }
 
-// withJoinBindingsAsMissing reports lost bindings only as missing objects of kubeadm, if the cluster works without them all.
+// withJoinBindingsAsMissing reports the bindings for joins only as missing objects of kubeadm, because they may have been
+// deleted on purpose. That is not so if Kubernetes' default bindings are gone too.
 func withJoinBindingsAsMissing(o cluster.APIObjects) cluster.APIObjects {
-	if slices.ContainsFunc(o.LostBindings.Value, func(b cluster.Binding) bool { return !b.ForJoins }) {
+	if slices.ContainsFunc(o.LostBindings.Value, func(b cluster.Binding) bool { return b.Subject == "" }) {
 		return o
 	}
-	for _, b := range o.LostBindings.Value {
-		o.Missing.Value.Add("clusterrolebindings/" + b.Name)
-	}
-	o.LostBindings.Value = o.LostBindings.Value[:0]
+	o.LostBindings.Value = slices.DeleteFunc(o.LostBindings.Value, func(b cluster.Binding) bool {
+		if b.ForJoins {
+			o.Missing.Value.Add("clusterrolebindings/" + b.Name)
+		}
+		return b.ForJoins
+	})
 	return o
 }
 
@@ -282,7 +288,7 @@ func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, err
 	list, _, err := c.Nodes(ctx)
 	out := []cluster.NodeState{}
 	for _, n := range list {
-		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting}
+		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting, Kubelet: cluster.Release(n.Kubelet)}
 		if !n.Ready {
 			s.Why = n.Why
 		}

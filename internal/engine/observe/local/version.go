@@ -1,8 +1,6 @@
 package local
 
 import (
-	"strings"
-
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
@@ -14,15 +12,5 @@ func imageVersion(m cluster.Member) string {
 	if err != nil {
 		return ""
 	}
-	return tagVersion(pod.Main().Image)
-}
-
-func tagVersion(image string) string {
-	image, _, _ = strings.Cut(image, "@")
-	_, tag, ok := strings.Cut(image[strings.LastIndex(image, "/")+1:], ":")
-	tag, _, _ = strings.Cut(strings.TrimPrefix(tag, "v"), "-")
-	if !ok || cluster.Minor(tag) == "" {
-		return ""
-	}
-	return tag
+	return cluster.ImageVersion(pod.Main().Image)
 }

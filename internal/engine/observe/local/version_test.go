@@ -13,7 +13,7 @@ func TestImageVersion(t *testing.T) {
 		"registry.k8s.io/etcd:3.5.21-0": "3.5.21", "quay.io:443/coreos/etcd:v3.6.16": "3.6.16", "etcd:3.7.3@sha256:abc": "3.7.3",
 		"host:5000/etcd": "", "etcd": "", "etcd:latest": "", "etcd@sha256:abc": "",
 	} {
-		if got := tagVersion(image); got != want {
+		if got := cluster.ImageVersion(image); got != want {
 			t.Errorf("%s: %q, want %q", image, got, want)
 		}
 	}

@@ -47,6 +47,7 @@ func Each() []Action {
 		RebindClaims{}, AwaitWorkloads{},
 		AwaitQuarantine{}, RecordPods{}, StartCanary{}, WalkCanary{}, EndCanary{}, AwaitNotReady{}, RunHook{}, ProveIdle{}, ReleaseNode{},
 		EditFiles{}, RunCommand{}, RestartUnit{}, AwaitProgram{},
+		DowngradeFiles{}, UndoDowngrade{}, PullImage{},
 		ReplaceFiles{}, RestartPods{},
 		UpdateMember{}, ReaddressFiles{}, RestoreAddresses{}, ReaddressObjects{},
 		Cordon{}, Halt{}, HaltPods{}, SwitchOff{}, SwitchOn{}, AwaitBoot{}, Wake{}, AwaitPods{}, SetPool{}, SwitchServer{},
@@ -151,6 +152,9 @@ func Do(ctx context.Context, by permit.Permit, env Env, a Action, progress Progr
 	}
 	adopt := func() error { return nil }
 	if a.Traits().WritesSetup {
+		if err := env.checkNoUpgrade(); err != nil {
+			return nil, err
+		}
 		adopt = setup.Host{Config: env.Config, Name: env.Host}.WatchOwnChanges()
 	}
 	result, err := a.do(ctx, env, progress)

@@ -45,3 +45,14 @@ func StopPod(ctx context.Context, c *cri.Client, p cri.Pod, grace time.Duration)
 	}
 	return nil
 }
+
+// PullImage pulls an image as the kubelet does for a static pod, without credentials of its own.
+func PullImage(ctx context.Context, c *cri.Client, name string) error {
+	const timeout = 10 * time.Minute
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if _, err := runtime.NewImageServiceClient(c.Connection()).PullImage(ctx, &runtime.PullImageRequest{Image: &runtime.ImageSpec{Image: name}}); err != nil {
+		return i18n.Errorf("pull %s: %w", name, err)
+	}
+	return nil
+}
