@@ -163,6 +163,7 @@ func TestDowngradeLeavesOtherCausesToTheirRepair(t *testing.T) {
 	w, c := upgraded("1.32.3")
 	kubelet := &w.Node("m1").Setup.Value.Programs[1]
 	kubelet.Since, kubelet.Fatal, kubelet.Errors = time.Time{}, true, []string{"unknown flag"}
+	w.Kube("m1").Kubelet.Value.Answers = cluster.Is(false)
 	_, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c)
 	wantError(t, "a kubelet that stays broken", err, "changes none of its files")
 	c.Setups[0].Restart = append(c.Setups[0].Restart, "kubelet")

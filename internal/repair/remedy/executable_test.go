@@ -9,7 +9,7 @@ import (
 func TestLostExecuteBitsComeBack(t *testing.T) {
 	const message = `OCI runtime create failed: exec: "runc": executable file not found in $PATH`
 	for mode, want := range map[os.FileMode]string{
-		0o644: "[{[chmod a+x /usr/sbin/runc] [chmod 644 /usr/sbin/runc] }]",
+		0o644: "[{[chmod a+x /usr/sbin/runc] [chmod 644 /usr/sbin/runc]  false}]",
 		0o755: "[]",
 		0o666: "[]", // anyone could have written it
 	} {

@@ -9,7 +9,7 @@ import (
 )
 
 func TestSwapStaysOff(t *testing.T) {
-	const root, swapoff, mask = "/dev/vda / ext4 defaults\n", "{[swapoff -a] [swapon /swap.img] }", " {[systemctl mask swap.target] [systemctl unmask swap.target] }"
+	const root, swapoff, mask = "/dev/vda / ext4 defaults\n", "{[swapoff -a] [swapon /swap.img]  false}", " {[systemctl mask swap.target] [systemctl unmask swap.target]  false}"
 	for _, c := range []struct{ fstab, want, commands string }{
 		{"/swap.img\tnone\tswap\tsw\t0 0\n", "/swap.img\tnone\tswap\tsw,noauto\t0 0\n", swapoff},
 		{"/swap.img none swap\n", "/swap.img none swap noauto\n", swapoff},
