@@ -53,8 +53,14 @@ func (b *bench) guideShell() guides.Shell {
 		b.Setenv("PATH", os.Getenv("PATH")+":"+filepath.Dir(integration.Program(b, name)))
 	}
 	webhook, _ := b.webhook()
-	return guides.Shell{Root: "../..", Dir: b.dir, Salvor: b.program("salvor"), Update: os.Getenv("SALVOR_UPDATE_GUIDES") == "1",
-		Names: map[string]string{"s3://bucket/": "s3://plane/", "https://alerts.example/hook": webhook}}
+	shell := b.plainShell()
+	shell.Names = map[string]string{"s3://bucket/": "s3://plane/", "https://alerts.example/hook": webhook}
+	return shell
+}
+
+// plainShell returns a shell in the bench's directory, which uses the salvor.yaml there.
+func (b *bench) plainShell() guides.Shell {
+	return guides.Shell{Root: "../..", Dir: b.dir, Salvor: b.program("salvor"), Update: os.Getenv("SALVOR_UPDATE_GUIDES") == "1"}
 }
 
 // settle waits for the findings from the lab's boot to clear. If the command keeps failing, so does the

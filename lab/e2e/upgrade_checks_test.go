@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"testing"
 	"time"
 )
 
@@ -100,14 +101,13 @@ func (u *upgradeBench) checkOldFiles() {
 	}
 }
 
-// downgrade returns to the minor version of a backup, and checks the result.
-func (u *upgradeBench) downgrade(backup string) {
+// downgrade returns to the earlier minor version with the guide's command, and checks the result.
+func (u *upgradeBench) downgrade(t *testing.T) {
 	u.Helper()
 	checkCertificates, begin := u.rememberCertificates(), time.Now()
-	run := u.salvor("restore vault:" + backup + " --downgrade" + acceptLoss)
-	run.mustSucceed()
+	output := u.plainShell().Run(t, "lab-downgrade")
 	u.checkVerdict(begin)
-	u.finishDowngrade(run.output())
+	u.finishDowngrade(output)
 	checkCertificates()
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // TestUpgradeKilled: kubeadm is suspended and then killed, after it has replaced the API server of the first
-// node and before the controller manager. The command that the guard prints returns the cluster to the old version.
+// node and before the controller manager. The guide's commands return the cluster to the old version.
 func TestUpgradeKilled(t *testing.T) {
 	u := newUpgradeBench(t, "cp-1")
 
@@ -44,11 +44,12 @@ func TestUpgradeKilled(t *testing.T) {
 	if guard.wait().code == 0 {
 		u.Error("the guard succeeded, although its command was killed")
 	}
-	backup := u.guardedBackup(guard)
+	u.guardedBackup(guard)
 	u.checkHalfDone()
+	u.plainShell().Run(t, "lab-upgrade-killed")
 
 	u.stage("downgrade")
-	u.downgrade(backup)
+	u.downgrade(t)
 	u.upgradeAgain()
 	u.checkHalfDone()
 }
@@ -81,7 +82,7 @@ func TestUpgradeOneNode(t *testing.T) {
 	u.removeImage("cp-1", build.Image("kube-scheduler", "v"+oldKubernetes))
 
 	u.stage("downgrade")
-	u.downgrade("newest")
+	u.downgrade(t)
 	u.upgradeAgain()
 }
 

@@ -27,8 +27,8 @@ type Shell struct {
 }
 
 // Run runs the examples of a situation, in the order of the pages' paths. One that several pages show
-// runs once. A failed example fails the test, but does not end it.
-func (s Shell) Run(t testing.TB, situation string) {
+// runs once. A failed example fails the test, but does not end it. Run returns the examples' output.
+func (s Shell) Run(t testing.TB, situation string) (output string) {
 	t.Helper()
 	results := map[string]result{}
 	for _, p := range Pages(t, s.Root) {
@@ -38,6 +38,7 @@ func (s Shell) Run(t testing.TB, situation string) {
 			}
 			if _, done := results[b.command]; !done {
 				results[b.command] = s.execute(t, b.command)
+				output += results[b.command].output
 			}
 			if err := s.check(&p, b, results[b.command]); err != nil {
 				t.Errorf("%s: %s%v", p.Path, b.command, err)
@@ -47,6 +48,7 @@ func (s Shell) Run(t testing.TB, situation string) {
 	if len(results) == 0 {
 		t.Errorf("no example has the situation %q", situation)
 	}
+	return output
 }
 
 type result struct {
