@@ -81,6 +81,28 @@ func TestMostAdvanced(t *testing.T) {
 	}
 }
 
+func TestFollowersFirst(t *testing.T) {
+	leader := liveSource("a", 1, 9, func(s *source) { s.live.Leader = s.live.MemberID })
+	for name, c := range map[string]struct {
+		follower source
+		want     string
+	}{
+		"level with the leader":      {liveSource("b", 1, 9, nil), "b a"},
+		"a few entries behind":       {liveSource("b", 1, 7, nil), "b a"},
+		"cut off from the leader":    {liveSource("b", 1, 9, func(s *source) { s.quorum = false }), "a b"},
+		"applied all, but has less":  {liveSource("b", 1, 8, func(s *source) { s.live.AppliedIndex = 9 }), "a b"},
+		"applied more, but has less": {liveSource("b", 1, 8, func(s *source) { s.live.AppliedIndex = 10 }), "a b"},
+	} {
+		var got []string
+		for _, s := range followersFirst(mostAdvanced([]source{leader, c.follower}, cluster.Config{})) {
+			got = append(got, s.member.Name)
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: got %v, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestParseTarget(t *testing.T) {
 	t.Setenv(sshconfig.Variable, "none")
 	for text, want := range map[string]cluster.VaultTarget{

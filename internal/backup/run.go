@@ -81,7 +81,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 		j.Say("%s", s)
 	}
 	var failed []error
-	for _, s := range sources {
+	for _, s := range followersFirst(sources) {
 		var try attempt
 		res, err := j.withRoom(ctx, earlier, func() (vault.Result, error) {
 			try = attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked}}

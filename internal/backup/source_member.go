@@ -57,8 +57,8 @@ func Identity(ctx context.Context, fleet *rpc.Fleet) (catalog.Cluster, error) {
 	return of, nil
 }
 
-// BestLiveMember returns the most advanced healthy member, from which a backup would be taken, and
-// its host. It returns ErrNoLiveMember if no healthy member responds.
+// BestLiveMember returns the most advanced healthy member and its host. It returns ErrNoLiveMember if no
+// healthy member responds.
 func BestLiveMember(ctx context.Context, fleet *rpc.Fleet) (host *rpc.Host, member string, live cluster.LiveMember, err error) {
 	best, problems, err := liveSources(ctx, fleet)
 	if err == nil && len(best) == 0 {
@@ -236,9 +236,27 @@ func mostAdvanced(all []source, cfg cluster.Config) []source {
 	return ofBestCluster(all, cfg, func(a, b source) int {
 		return cmp.Or(cmp.Compare(boolToInt(a.quorum), boolToInt(b.quorum)),
 			cmp.Compare(a.live.Revision, b.live.Revision), cmp.Compare(a.live.AppliedIndex, b.live.AppliedIndex),
-			cmp.Compare(boolToInt(a.live.Leader != a.live.MemberID), boolToInt(b.live.Leader != b.live.MemberID)), // prefer a follower, to spare the leader
-			strings.Compare(b.member.Name, a.member.Name))
+			cmp.Compare(boolToInt(!a.isLeader()), boolToInt(!b.isLeader())), strings.Compare(b.member.Name, a.member.Name))
 	})
+}
+
+func (s source) isLeader() bool { return s.live.Leader == s.live.MemberID }
+
+// followersFirst moves the followers that are current ahead of the leader, through which every write
+// passes. Under load the leader is nearly always the most advanced, but a follower that has just served a
+// linearizable read has every write that was acknowledged before the backup began.
+func followersFirst(sorted []source) []source {
+	var first, rest []source
+	for _, s := range sorted {
+		// An entry adds at most one revision, so a member that lacks more revisions than entries has lost data.
+		lacksRevisions, lacksEntries := sorted[0].live.Revision-s.live.Revision, int64(sorted[0].live.AppliedIndex-s.live.AppliedIndex)
+		if s.quorum && !s.isLeader() && lacksRevisions <= lacksEntries {
+			first = append(first, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	return append(first, rest...)
 }
 
 func boolToInt(b bool) int {
