@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -55,7 +56,7 @@ func (v *Vault) ListLog(ctx context.Context, cat vault.Catalogue, name string) (
 	l.Store.Targets = slices.DeleteFunc(l.Store.Targets, func(t target.Target) bool { return slices.Contains(l.Down, t.Name()) })
 	if v.listWithin > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, v.listWithin)
+		ctx, cancel = timelimit.WithTimeout(ctx, v.listWithin)
 		defer cancel()
 	}
 	var silent map[string]error

@@ -31,6 +31,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -153,7 +154,7 @@ func (v *Vault) eachTargetWithin(ctx context.Context, limit time.Duration, do fu
 		name string
 		err  error
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := timelimit.WithTimeout(ctx, limit)
 	defer cancel()
 	answers := make(chan answer, len(v.cfg.Targets))
 	errs := map[string]error{}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
@@ -19,7 +20,7 @@ func (w *Workflow) checkStarts(ctx context.Context, fleet *rpc.Fleet, p plan.Pla
 		if err != nil {
 			return cluster.NextStart{}
 		}
-		ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+		ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout())
 		defer cancel()
 		answer, _ := h.Probe(ctx, fleet.Config, rpc.ProbeRequest{Member: m.Name, Start: true})
 		return answer.Start.Value

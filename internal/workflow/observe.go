@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -70,7 +71,7 @@ func (w *Workflow) correctAssumptions(ctx context.Context, f *rpc.Fleet, seen cl
 		if err != nil {
 			continue
 		}
-		surveyCtx, cancel := context.WithTimeout(ctx, SurveyTimeout)
+		surveyCtx, cancel := timelimit.WithTimeout(ctx, SurveyTimeout)
 		found, err := machine.Survey(surveyCtx, discover.Options{Survey: true, StateDir: h.StateDir})
 		cancel()
 		next, known := discover.Correct(cfg, h.Name, found)

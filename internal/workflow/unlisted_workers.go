@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -83,7 +84,7 @@ func (w *Workflow) findWorkers(ctx context.Context, fleet *rpc.Fleet, caseName s
 
 // storedNodes reads the nodes in a source.
 func (w *Workflow) storedNodes(ctx context.Context, fleet *rpc.Fleet, f cluster.Facts, source selection.Candidate) ([]discover.StoredNode, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*w.ObserveTimeout())
+	ctx, cancel := timelimit.WithTimeout(ctx, 3*w.ObserveTimeout())
 	defer cancel()
 	name, db := dbOf(f, source)
 	from := discover.NodeSource{DB: db}
@@ -105,10 +106,10 @@ func (w *Workflow) workerSearch(fleet *rpc.Fleet, caseName string, f cluster.Fac
 	return search
 }
 
-// connectWorkers gets three times as long as an observation, because the binary may have to be uploaded.
+// connectWorkers gets three times as long as an observation, because it logs in to a few hosts at a time.
 func (w *Workflow) connectWorkers(ctx context.Context, search workers.Search, nodes []discover.StoredNode) workers.Found {
 	limit := 3 * w.ObserveTimeout()
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; increase --budget", limit))
+	ctx, cancel := timelimit.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; increase --budget", limit))
 	defer cancel()
 	notice := time.AfterFunc(progressDelay, func() { w.Progress.Remark("looking for workers for up to %s …", limit) })
 	defer notice.Stop()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
@@ -23,6 +24,7 @@ type sshState struct {
 	background bool
 	// firstUpload reports one upload for all hosts.
 	firstUpload *sync.Once
+	uploads     *uploadProgress
 	// discovered is the configuration in use, if it is not from a file.
 	discovered *cluster.Config
 }
@@ -39,6 +41,14 @@ func (sess *Session) SSHTransport(h cluster.Host) (*ssh.Transport, error) {
 		o.AcceptArgs = strings.Join(append([]string{cmdline.QuoteShell(h.Address)}, SSHFlags(h)...), " ")
 	}
 	o.Keys, o.Binary, o.Uploaded = sess.ssh.keys, sess.ssh.binary, sess.reportUpload
+	if uploads := sess.ssh.uploads; uploads != nil {
+		this := new(upload)
+		o.Uploading = func(done, size int64) {
+			for _, line := range uploads.add(this, done, size, time.Now()) {
+				sess.UI.Progressf("%s", line)
+			}
+		}
+	}
 	if sess.ForcedCommandKey != "" {
 		o.ForcedCommand, o.Identities, o.Keys = true, []string{config.ExpandHome(sess.ForcedCommandKey)}, &ssh.Keys{Language: sess.UI.Language()}
 	}
@@ -56,7 +66,7 @@ func (sess *Session) initSSH() {
 	if sess.ssh.keys == nil {
 		sess.ssh.keys = &ssh.Keys{Agent: os.Getenv("SSH_AUTH_SOCK"), Home: sshconfig.Default().Home,
 			Ask: sess.UI.PassphrasePrompt(), Askpass: ssh.AskpassFromEnv(), Language: sess.UI.Language()}
-		sess.ssh.binary, sess.ssh.firstUpload = ssh.ThisBinary(), new(sync.Once)
+		sess.ssh.binary, sess.ssh.firstUpload, sess.ssh.uploads = ssh.ThisBinary(), new(sync.Once), &uploadProgress{}
 	}
 }
 

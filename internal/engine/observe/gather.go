@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 )
 
 // Asker queries one host. It is implemented by rpc.Host.
@@ -26,6 +27,12 @@ type Reacher interface {
 	Reach(ctx context.Context) error
 }
 
+// Uploader is an Asker that may first have to upload the salvor binary to its host, or wait for an
+// upload that something else has started.
+type Uploader interface {
+	Travels() (moved int64, travels bool)
+}
+
 // Target is a configured host with the Asker that queries it, or the error that prevents that.
 type Target struct {
 	Host  cluster.Host
@@ -37,9 +44,8 @@ type Target struct {
 // unreachable. Time spent uploading the binary to a new host does not count. wanted selects when the
 // members are asked for hashes. earlier has the facts of other hosts, which may show that etcd is down.
 func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Time, budget time.Duration, wanted Hashes, earlier ...cluster.HostFacts) cluster.Facts {
-	observation, cancel := withObservationTimeout(ctx, budget, hosts)
+	ctx, cancel := timelimit.WithTimeout(ctx, budget)
 	defer cancel()
-	ctx = observation
 	f := cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: cfg, Hosts: make([]cluster.HostFacts, len(hosts))}
 	tracker, outage := newConnectTracker(len(hosts)), newOutageWatch(cfg)
 	for _, h := range earlier {
@@ -64,7 +70,12 @@ func Gather(ctx context.Context, cfg cluster.Config, hosts []Target, now time.Ti
 func observeHost(ctx context.Context, cfg cluster.Config, h Target, tracker *connectTracker, outage *outageWatch) cluster.HostFacts {
 	err := h.Err
 	if err == nil {
+		done := func() {}
+		if u, ok := h.Asker.(Uploader); ok {
+			done = timelimit.Excuse(ctx, u.Travels)
+		}
 		err = tracker.reach(ctx, h.Asker)
+		done()
 	} else {
 		tracker.failed()
 	}

@@ -2,13 +2,13 @@ package observe
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 )
 
 // uploadingHost is a host whose upload takes some time, and either makes progress or stalls.
@@ -60,15 +60,7 @@ func testUploadDoesNotCountAgainstTimeout(t *testing.T) {
 		t.Errorf("after a long upload, %s remain, want at least 1s: %s", far.within, f.Reached.Why)
 	}
 	stuck, began := &uploadingHost{takes: time.Minute}, time.Now()
-	if f := look(stuck, time.Second); f.Reached.OK || time.Since(began) > uploadStallLimit+5*time.Second {
+	if f := look(stuck, time.Second); f.Reached.OK || time.Since(began) > timelimit.StallLimit+5*time.Second {
 		t.Errorf("a stalled upload was abandoned only after %s: %+v", time.Since(began), f.Reached)
-	}
-	ctx, cancel := withObservationTimeout(t.Context(), 50*time.Millisecond, nil)
-	defer cancel()
-	child, end := context.WithTimeout(ctx, time.Hour)
-	defer end()
-	<-child.Done()
-	if !errors.Is(child.Err(), context.DeadlineExceeded) || !errors.Is(context.Cause(child), context.DeadlineExceeded) {
-		t.Errorf("Err() = %v, Cause() = %v, want DeadlineExceeded for both", child.Err(), context.Cause(child))
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -46,7 +47,7 @@ func (f *Fleet) Certificates(ctx context.Context, timeout time.Duration) []certs
 	if f.Config.Managed != nil {
 		return nil // the provider owns them
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, timeout)
 	defer cancel()
 	return wait.Parallel(f.hosts, func(h *Host) certs.HostReport {
 		out := certs.HostReport{Host: h.Name, Gone: h.Gone}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
@@ -80,7 +81,8 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 	for _, h := range f.hosts {
 		targets = append(targets, observe.Target{Host: h.Host, Asker: h})
 	}
-	timed, cancel := context.WithTimeout(ctx, timeout)
+	ctx = timelimit.Share(ctx)
+	timed, cancel := timelimit.WithTimeout(ctx, timeout)
 	defer cancel()
 	if m := f.Config.Managed; m != nil {
 		return cluster.Facts{Format: cluster.FactsFormat, At: now.Round(0), Config: f.Config, Hosts: []cluster.HostFacts{local.ObserveManaged(timed, *m)}}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 )
 
@@ -16,7 +17,8 @@ func (f *Fleet) ObserveAdded(ctx context.Context, facts cluster.Facts, timeout t
 	for _, h := range f.hosts[len(facts.Hosts):] {
 		targets = append(targets, observe.Target{Host: h.Host, Asker: h})
 	}
-	timed, cancel := context.WithTimeout(ctx, timeout)
+	ctx = timelimit.Share(ctx)
+	timed, cancel := timelimit.WithTimeout(ctx, timeout)
 	defer cancel()
 	added := observe.Gather(ctx, f.Config, targets, facts.At, timeout, observe.HashNone, facts.Hosts...)
 	facts.Config, facts.Hosts = f.Config, slices.Concat(facts.Hosts, added.Hosts)

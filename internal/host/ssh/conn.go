@@ -23,7 +23,8 @@ import (
 // traffic counts the bytes of all connections to a host.
 type traffic struct {
 	sent, received atomic.Int64
-	answered       atomic.Bool // the host itself has sent data, not only a jump host
+	useful         atomic.Int64 // both, without keepalives
+	answered       atomic.Bool  // the host itself has sent data, not only a jump host
 }
 
 // countingConn counts the bytes on a connection and records when it last received data.
@@ -33,11 +34,16 @@ type countingConn struct {
 	lastReceived  atomic.Int64 // Unix time in nanoseconds
 	spoke         atomic.Bool
 	isDestination bool
+	// The next write and the next read are a keepalive and its reply.
+	skipWrite, skipRead atomic.Bool
 }
 
 func (c *countingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.traffic.received.Add(int64(n))
+	if !c.skipRead.Swap(false) {
+		c.traffic.useful.Add(int64(n))
+	}
 	if n > 0 {
 		c.spoke.Store(true)
 		c.traffic.answered.CompareAndSwap(false, c.isDestination)
@@ -49,6 +55,9 @@ func (c *countingConn) Read(p []byte) (int, error) {
 func (c *countingConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	c.traffic.sent.Add(int64(n))
+	if !c.skipWrite.Swap(false) {
+		c.traffic.useful.Add(int64(n))
+	}
 	return n, err
 }
 
@@ -263,6 +272,8 @@ func (c *conn) keepAlive(limit time.Duration) {
 		case silence > limit/4 && asking.CompareAndSwap(false, true): // ask for a sign of life, one request at a time
 			go func() { // the request can block on a dead connection
 				defer asking.Store(false)
+				c.wire.skipWrite.Store(true)
+				c.wire.skipRead.Store(true)
 				_, _, _ = c.client.SendRequest("keepalive@openssh.com", true, nil)
 			}()
 		}

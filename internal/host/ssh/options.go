@@ -40,7 +40,10 @@ type Options struct {
 	// Uploaded, if not nil, is called after the binary has been uploaded or replaced. It may be called
 	// concurrently for different hosts.
 	Uploaded func(host string, p Upload)
-	Limits   Limits
+	// Uploading, if not nil, is called whenever a part of the binary has been sent. In the last call for an
+	// upload, done equals size, even if the upload has failed.
+	Uploading func(done, size int64)
+	Limits    Limits
 
 	keysOnly bool // no password is tried
 }

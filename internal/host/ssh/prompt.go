@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 )
 
 // Askpass names the programs that print a secret, given the prompt as their argument.
@@ -62,15 +62,7 @@ func (k *Keys) ask(askpass string, question i18n.Text) ([]byte, error) {
 
 // WithTimeout returns a context that ends after limit, not counting the time at prompts.
 func (t *Transport) WithTimeout(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		const step = 50 * time.Millisecond
-		for left := limit; left > 0 && wait.Sleep(ctx, step) == nil; {
-			if t.opts.Keys.waitingSince() == 0 {
-				left -= step
-			}
-		}
-		cancel(i18n.Errorf("no answer within %s", limit))
-	}()
-	return ctx, func() { cancel(nil) }
+	ctx, cancel := timelimit.WithTimeoutCause(ctx, limit, i18n.Errorf("no answer within %s", limit))
+	done := timelimit.Excuse(ctx, t.Travels)
+	return ctx, func() { done(); cancel() }
 }

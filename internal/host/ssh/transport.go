@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
@@ -62,6 +63,7 @@ func (t *Transport) binary() *Binary { return cmp.Or(t.nodeBinary.Load(), t.opts
 // Start runs salvor on the host. It first connects and uploads the binary if necessary. ctx also
 // applies to those steps.
 func (t *Transport) Start(ctx context.Context, args ...string) (transport.Stream, error) {
+	defer timelimit.Excuse(ctx, t.Travels)()
 	if b := t.binary(); b != nil && !t.opts.ForcedCommand {
 		go func() { _, _, _ = b.digest() }() // during the SSH handshake; runOrUpload reports any error
 	}
@@ -300,7 +302,7 @@ func (t *Transport) Answered() bool { return t.traffic.answered.Load() }
 // the binary is being uploaded. A prompt counts as an upload that makes progress, because neither
 // is time that the host takes.
 func (t *Transport) Travels() (moved int64, uploading bool) {
-	moved = t.traffic.sent.Load() + t.traffic.received.Load()
+	moved = t.traffic.useful.Load()
 	if b := t.binary(); b != nil {
 		moved += b.compressed.Load()
 	}

@@ -93,7 +93,12 @@ func TestIntegrationSilentHostIsDetected(t *testing.T) {
 	o.Limits.Alive = 2 * time.Second // a busy host can pause a process for half a second
 	m := newTransport(t, o)
 	c := dial(t, m, t.TempDir())
-	time.Sleep(2500 * time.Millisecond) // an idle connection is not a dead one
+	time.Sleep(time.Second)
+	before, _ := m.Travels()
+	time.Sleep(1500 * time.Millisecond) // an idle connection is not a dead one
+	if after, _ := m.Travels(); after != before {
+		t.Errorf("keepalives count as %d bytes of progress", after-before)
+	}
 	if err := c.Call(t.Context(), "echo", nil, nil, nil); err != nil {
 		t.Fatal(err)
 	}

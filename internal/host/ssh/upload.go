@@ -121,14 +121,8 @@ func (s *scriptSession) upload(o Options, result *Upload) error {
 	if err := s.negotiateResume(o.Binary, result); err != nil {
 		return err
 	}
-	for offset := result.Resumed; offset < result.Size; offset = chunkEnd(offset) {
-		packed, err := o.Binary.pack(result.Codec, offset)
-		if err != nil {
-			return err
-		}
-		if err := s.send(packed, result); err != nil {
-			return err
-		}
+	if err := s.sendChunks(o, result); err != nil {
+		return err
 	}
 	s.stream.closeStdin()
 	placed, err := s.expect("placed")
@@ -169,8 +163,32 @@ func (s *scriptSession) negotiateResume(b *Binary, result *Upload) error {
 	return s.writeLine("anew")
 }
 
-// send sends one compressed chunk.
-func (s *scriptSession) send(packed []byte, result *Upload) error {
+// sendChunks sends the part of the binary that the host lacks.
+func (s *scriptSession) sendChunks(o Options, result *Upload) error {
+	progress, done := o.Uploading, int64(0)
+	if progress == nil {
+		progress = func(int64, int64) {}
+	}
+	defer func() { progress(done, done) }()
+	for offset := result.Resumed; offset < result.Size; offset = chunkEnd(offset) {
+		packed, err := o.Binary.pack(result.Codec, offset)
+		if err != nil {
+			return err
+		}
+		end := min(chunkEnd(offset), result.Size)
+		err = s.send(packed, result, func(left int) {
+			done = end - result.Resumed - (end-offset)*int64(left)/int64(len(packed))
+			progress(done, result.Size-result.Resumed)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// send sends one compressed chunk, and reports how much of it is left.
+func (s *scriptSession) send(packed []byte, result *Upload, report func(left int)) error {
 	for len(packed) > 0 {
 		n, err := s.stream.Write(packed[:min(len(packed), 64<<10)])
 		result.Sent += int64(n)
@@ -183,6 +201,7 @@ func (s *scriptSession) send(packed []byte, result *Upload) error {
 			}
 			return io.ErrUnexpectedEOF
 		}
+		report(len(packed))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -70,7 +71,7 @@ func (s Search) addLeads(leads Leads, addresses []string) {
 }
 
 func (s Search) read(ctx context.Context, m cluster.Member, live bool) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	h, err := s.Fleet.Host(m.Host)
 	if err != nil {
@@ -139,7 +140,7 @@ type visit struct {
 
 // visit tries each route to an address, until one leads to it.
 func (s Search) visit(ctx context.Context, address string) (v visit) {
-	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	options := discover.Options{Survey: true, OnlyNode: true}
 	if listed, ok := s.hostAt(address); ok {

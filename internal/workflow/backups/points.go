@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/vault"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -67,7 +68,7 @@ const idleCheckTimeout = 5 * time.Second
 
 // hasEveryWrite reports whether the live cluster confirms that it has been idle since the end of the log.
 func hasEveryWrite(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, log *pitr.Log) bool {
-	ctx, cancel := context.WithTimeout(ctx, idleCheckTimeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, idleCheckTimeout)
 	defer cancel()
 	end, err := log.End(ctx)
 	if err != nil || end.Superseded {

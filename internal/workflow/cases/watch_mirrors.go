@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -43,7 +44,7 @@ func Mirrored(ctx context.Context, w *workflow.Workflow, name string) (Mirrors, 
 		return Mirrors{}, err
 	}
 	defer fleet.Close()
-	listCtx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	listCtx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout())
 	defer cancel()
 	copies, unreachable := longestMirrors(listCtx, fleet)
 	m := Mirrors{Unreachable: unreachable, Managed: fleet.Config.Managed != nil}
@@ -121,7 +122,7 @@ func mirrorFleet(w *workflow.Workflow) (*rpc.Fleet, error) {
 }
 
 func (c mirrorCopy) read(ctx context.Context, name string, timeout time.Duration) Status {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, timeout)
 	defer cancel()
 	s := Status{Mirror: c.host}
 	s.Case, s.Err = readMirror(ctx, c.client, name)

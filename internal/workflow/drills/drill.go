@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/platform"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
@@ -168,7 +169,7 @@ func productionToken(ctx context.Context, w *workflow.Workflow, cfg cluster.Conf
 		return ""
 	}
 	defer fleet.Close()
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout())
 	defer cancel()
 	token, _ := fleet.Token(ctx, drill.Audience)
 	return token

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/vault/heartbeat"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/vault/target"
@@ -92,7 +93,7 @@ func (f *fetcher) fetch(ctx context.Context, t cluster.VaultTarget, name string)
 	defer time.AfterFunc(slowRead, release).Stop()
 
 	begin, timedOut := time.Now(), i18n.Errorf("no response from %s within %s", locate(t).server, f.timeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, f.timeout, timedOut)
+	ctx, cancel := timelimit.WithTimeoutCause(ctx, f.timeout, timedOut)
 	defer cancel()
 	s = f.readOrAbandon(ctx, t, name)
 	responded := ctx.Err() == nil && !errors.As(s.err, new(*net.OpError))

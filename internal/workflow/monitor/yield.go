@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -77,7 +78,7 @@ type caseFinder func(context.Context) Case
 
 // findCases returns a finder and its first result for this machine and each etcd host that responds.
 func findCases(ctx context.Context, casesDir string, fleet *rpc.Fleet) (finders []caseFinder, found []Case) {
-	ctx, cancel := context.WithTimeout(ctx, mirrorTimeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, mirrorTimeout)
 	defer cancel()
 	cfg := fleet.Config // a diagnosis may replace it
 	var mu sync.Mutex

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -29,7 +30,7 @@ func SSHAddress(h cluster.Host) string {
 
 // Boots returns the current boot session of each host that responds, by host name.
 func Boots(ctx context.Context, fleet *rpc.Fleet) map[string]action.BootSession {
-	ctx, cancel := context.WithTimeout(ctx, workflow.DefaultTimeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, workflow.DefaultTimeout)
 	defer cancel()
 	all := map[string]action.BootSession{}
 	var mu sync.Mutex

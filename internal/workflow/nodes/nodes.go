@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -56,7 +57,7 @@ func Observe(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (Obser
 }
 
 func askNodes(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) nodehealth.Signs {
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout())
+	ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout())
 	defer cancel()
 	s := nodehealth.Signs{Facts: map[string]nodehealth.HostFacts{}, Connectable: map[string]bool{}, Gone: map[string]bool{}}
 	var mu sync.Mutex

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/vault/uploaded"
 )
@@ -60,7 +61,7 @@ func (o Options) downloadThroughServer(ctx context.Context, source cluster.Sourc
 		if _, ok := fleet.Config.EmbeddedMember(h.Name); !ok || h.Name != cmp.Or(source.Host, h.Name) {
 			continue
 		}
-		findCtx, cancel := context.WithTimeout(ctx, hostTimeout)
+		findCtx, cancel := timelimit.WithTimeout(ctx, hostTimeout)
 		s, err := h.FindUploaded(findCtx, fleet.Config, source.Name)
 		cancel()
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/userfile"
 	"github.com/salvor-project/salvor/internal/base/yamllimit"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -106,7 +107,7 @@ func (k *keyring) decrypter(ctx context.Context) func(string, []byte) ([]byte, e
 			if k.hosts == nil {
 				return
 			}
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hostTimeout) // the result is shared by all readers
+			ctx, cancel := timelimit.WithTimeout(context.WithoutCancel(ctx), hostTimeout) // the result is shared by all readers
 			defer cancel()
 			k.err = k.fetchKeys(ctx)
 		})

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -47,7 +48,7 @@ func observeForStop(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet,
 	if !o.Force { // runs first and alone, because the other queries add load
 		objections = StartBlockers(workflow.Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone).Diagnosis)
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()+5*time.Second)
+	ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout()+5*time.Second)
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() { s.BootSessions = nodes.Boots(ctx, fleet) })

@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
@@ -125,7 +126,7 @@ func (s *Setup) probe(ctx context.Context, t cluster.VaultTarget, old []cluster.
 		return err
 	}
 	defer v.Close()
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	ctx, cancel := timelimit.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	if _, err := v.Targets[0].List(ctx, "vault-keys/"); err != nil {
 		return i18n.Errorf("cannot use %s: %w", Location(t), err)

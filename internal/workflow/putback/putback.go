@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -134,7 +135,7 @@ func Inspect(ctx context.Context, cfg cluster.Config, lines []*Line, replace []s
 	var wg sync.WaitGroup
 	for _, l := range lines {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, workflow.SurveyTimeout)
+			ctx, cancel := timelimit.WithTimeout(ctx, workflow.SurveyTimeout)
 			defer cancel()
 			look, err := l.machine.CompareFiles(ctx, cfg, l.bundle.Files)
 			if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/audit"
 	"github.com/salvor-project/salvor/internal/engine/heal"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -28,7 +29,7 @@ const auditTimeout = 2 * time.Minute
 func Audit(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet) (audit.Audit, error) {
 	now := w.Diagnose(ctx, fleet) // runs first and alone, so that the other queries do not slow it down
 	s := audit.Input{Facts: now.Facts, Diagnosis: now.Diagnosis}
-	asking, cancel := context.WithTimeout(ctx, auditTimeout)
+	asking, cancel := timelimit.WithTimeout(ctx, auditTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	wg.Go(func() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/host/peer"
@@ -24,7 +25,7 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	}
 	defer fleet.Close()
 	r, budget := Report{Cluster: cfg.Cluster, At: time.Now().UTC()}, w.ObserveTimeout()
-	timed, cancel := context.WithTimeout(ctx, budget)
+	timed, cancel := timelimit.WithTimeout(ctx, budget)
 	defer cancel()
 
 	observed := sync.OnceValue(func() workflow.Observation { return diagnoseBriefly(timed, *w, fleet) })
@@ -57,7 +58,7 @@ func (r *Report) adaptToManaged(cfg cluster.Config, facts cluster.Facts) {
 // diagnoseBriefly diagnoses without hashes, which stall writes, and leaves at least a quarter of the
 // timeout to the other checks.
 func diagnoseBriefly(ctx context.Context, w workflow.Workflow, fleet *rpc.Fleet) workflow.Observation {
-	ctx, cancel := context.WithTimeout(ctx, w.ObserveTimeout()/4*3)
+	ctx, cancel := timelimit.WithTimeout(ctx, w.ObserveTimeout()/4*3)
 	defer cancel()
 	w.Timeout, w.Hashes, w.Progress = w.ObserveTimeout()/2, observe.HashNone, progress.Reporter{}
 	return w.Diagnose(ctx, fleet)

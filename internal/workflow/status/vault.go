@@ -71,8 +71,9 @@ func openResponding(cfg cluster.Config, listed cluster.Known[backup.Status]) (*b
 	if !listed.OK {
 		return nil, listed.Explain().Err()
 	}
-	if _, err := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}); err != nil {
-		return nil, err
+	if _, err := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}); err != nil { // the line has room for one reason
+		present := slices.IndexFunc(listed.Value.Targets, func(s vault.TargetState) bool { return !s.Properties.Absent })
+		return nil, listed.Value.Targets[max(present, 0)].Err
 	}
 	responding := *cfg.Vault
 	responding.Targets = slices.DeleteFunc(slices.Clone(responding.Targets), func(t cluster.VaultTarget) bool {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -131,7 +132,7 @@ func (s surveyor) inspect(ctx context.Context, from, h cluster.Host) discover.Su
 		return discover.Surveyed{Host: h, Err: err}
 	}
 	defer machine.Close()
-	ctx, cancel := context.WithTimeout(ctx, workflow.SurveyTimeout)
+	ctx, cancel := timelimit.WithTimeout(ctx, workflow.SurveyTimeout)
 	defer cancel()
 	found, err := machine.Survey(ctx, s.options)
 	return discover.Surveyed{Host: machine.Host, Found: found, Err: err}

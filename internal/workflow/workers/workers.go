@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -66,7 +67,7 @@ func (s Search) Connect(ctx context.Context, nodes []discover.StoredNode) (found
 	if anchor == nil || len(nodes) == 0 {
 		return found
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(timelimit.Share(ctx)) // the uploads to some workers slow down the logins to others
 	defer cancel(nil)
 	c := &connector{Search: s, model: anchor.Host, renewed: renewed, slots: make(chan struct{}, parallel), giveUp: cancel}
 	var err error

@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/config"
@@ -44,5 +45,5 @@ func addWorkers(ctx context.Context, sess *session.Session) error {
 func limitWorkerSearch(ctx context.Context, sess *session.Session) (context.Context, context.CancelFunc) {
 	const limit = 15 * time.Minute // there is no outage, and the binary may go to hundreds of hosts
 	sess.Timeout = limit / 3       // a search may take as long as three observations
-	return context.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; run `salvor setup init --add-workers` again to add the rest", limit))
+	return timelimit.WithTimeoutCause(ctx, limit, i18n.Errorf("the search for workers ended after %s; run `salvor setup init --add-workers` again to add the rest", limit))
 }

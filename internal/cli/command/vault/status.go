@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -106,7 +107,7 @@ func veleroBackups(ctx context.Context, sess *session.Session, cfg cluster.Confi
 		return nil
 	}
 	defer fleet.Close()
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	ctx, cancel := timelimit.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
 	all, err := fleet.Velero(ctx)
 	if err != nil && sess.UI.Format == "text" {
