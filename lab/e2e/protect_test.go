@@ -29,6 +29,11 @@ func TestProtect(t *testing.T) {
 	begin := time.Now()
 	b.wantOutput("is protected", protect...)
 	b.logMeasurement("protect: %.1f s", time.Since(begin).Seconds())
+	// The hourly schedule can add a backup.
+	if all, err := (&testVault{bench: b}).list(); len(all) != 1 && time.Now().Hour() == begin.Hour() {
+		t.Errorf("got the backups %+v (error: %v), want one", all, err)
+	}
+	b.onControlPlanes("grep -x 0::.*/salvor-agent.service /proc/$(systemctl show --value -p MainPID salvor-agent)/cgroup | grep -v system.slice")
 	if got := events(); len(got) != 1 || !strings.Contains(got[0], `"test"`) {
 		t.Errorf("got the alerts %q, want only the test", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
@@ -53,7 +54,7 @@ func (d *drillScheduler) round(ctx context.Context) error {
 	}
 	defer v.Close()
 	due := d.schedule.Last(time.Now().UTC())
-	lease, leaseErr := acquireLease(ctx, localConfig(d.cfg), "/salvor/drill", d.w.By, leaseTTL)
+	lease, leaseErr := acquireLease(ctx, localConfig(d.cfg), "/salvor/drill", d.w.By, backups.LeaseTTL)
 	if lease != nil {
 		defer func() { _ = lease.End(ctx) }() // otherwise the lease expires
 	}

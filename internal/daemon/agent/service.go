@@ -55,7 +55,7 @@ func run(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, o Option
 	work := &agentWork{w: w, alerts: notify.New(w, cfg), cfg: cfg, metrics: exporter, publishVault: exporter.Publisher()}
 	conf := Config{Cluster: cfg.Cluster, Who: w.By, Jitter: time.Duration(cfg.Backup.Jitter), Work: work, State: store, Log: w.Progress.Log, Metrics: exporter, Rank: o.Rank,
 		Acquire: func(ctx context.Context) (Lease, error) {
-			return acquireLease(ctx, localConfig(cfg), leaseKey, w.By, cmp.Or(o.LeaseTTL, leaseTTL))
+			return acquireLease(ctx, localConfig(cfg), backups.LeaseKey, w.By, cmp.Or(o.LeaseTTL, backups.LeaseTTL))
 		}}
 	if conf.Rank < 0 {
 		conf.Rank = max(0, slices.IndexFunc(cfg.Hosts, isLocal))
@@ -117,6 +117,7 @@ func (a *agentWork) serve(ctx context.Context, scheduler *Agent, o Options) (err
 	w.Progress.Log.Info("backup schedule: %s (UTC); state directory: %s", cfg.Backup.Schedule, state)
 	background.Go(func() {
 		a.awaitPeers()
+		a.awaitTimeline(ctx)
 		_ = scheduler.Run(ctx) // it only returns the error of ctx
 	})
 	if health == nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/daemon/walship"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -59,6 +60,16 @@ func (a *agentWork) startShipping(ctx context.Context, background *sync.WaitGrou
 		s.Run(ctx)
 	})
 	return nil
+}
+
+// awaitTimeline waits briefly until the log has a timeline. A backup from before that cannot be its
+// base, so a second one would follow at once.
+func (a *agentWork) awaitTimeline(ctx context.Context) {
+	for range wait.UpTo(ctx, 10*time.Second, 100*time.Millisecond) {
+		if a.shipper == nil || a.shipper.HasTimeline() {
+			return
+		}
+	}
 }
 
 // localMember returns the member on this host. If there are several, the agent's rank selects one.

@@ -126,6 +126,9 @@ func (s *Shipper) Shipping() bool {
 	return v.ships() && !v.silentFor(leaseTTL)
 }
 
+// HasTimeline reports whether the cluster is known to have a timeline, whichever agent ships it.
+func (s *Shipper) HasTimeline() bool { return s.currentView().Timeline != "" }
+
 func (s session) ships() bool { return !s.shippingSince.IsZero() && s.Timeline != "" }
 
 // follow reads the member's WAL, including the files in the spool.

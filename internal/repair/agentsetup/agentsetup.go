@@ -33,7 +33,7 @@ const (
 	CheckPeers Check = "peers"
 	// CheckLog waits until the shipped log is current on all targets.
 	CheckLog Check = "log"
-	// CheckBackup ensures that all targets have a new backup, and test-restores it.
+	// CheckBackup ensures that all targets have a new backup that has passed its test restore.
 	CheckBackup Check = "backup"
 	// CheckReady waits until the agent of a managed cluster has taken a backup since it started.
 	CheckReady Check = "ready"

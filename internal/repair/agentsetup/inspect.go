@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
@@ -140,6 +141,16 @@ func (s Stamp) Path(h cluster.Host) string { return filepath.Join(h.StatePath(),
 func (s Stamp) matches(h cluster.Host) bool {
 	recorded, err := os.ReadFile(s.Path(h))
 	return err == nil && bytes.Equal(recorded, Fingerprint())
+}
+
+// UnverifiedSince returns when the agent was started with its current files, if those have not passed
+// the checks yet.
+func UnverifiedSince(h cluster.Host) (time.Time, bool) {
+	info, err := os.Stat(Started.Path(h))
+	if err != nil || !Started.matches(h) || Verified.matches(h) {
+		return time.Time{}, false
+	}
+	return info.ModTime(), true
 }
 
 // Fingerprint identifies the current versions of the agent's files.

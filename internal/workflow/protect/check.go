@@ -18,8 +18,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
-	"github.com/salvor-project/salvor/internal/vault/bundle"
-	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
@@ -47,7 +45,7 @@ func Check(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, check 
 	case agentsetup.CheckLog:
 		return awaitLog(ctx, w, cfg)
 	case agentsetup.CheckBackup:
-		return takeBackup(ctx, w, cfg)
+		return ensureBackup(ctx, w, cfg)
 	case agentsetup.CheckReady:
 		return awaitReady(ctx, cfg)
 	case agentsetup.CheckAlert:
@@ -134,42 +132,6 @@ func awaitLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) err
 		}
 	}
 	return errors.Join(err, ctx.Err())
-}
-
-// takeBackup takes a backup that must reach every target and cover every host, and test-restores it.
-func takeBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
-	v, err := backup.OpenVault(cfg, backup.Options{Encrypt: true})
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	done, err := backups.Take(ctx, w, cfg, backup.Job{Vault: v, ProveIn: backups.ProveIn(cfg, !cfg.Backup.Unproven)})
-	if err != nil {
-		return err
-	}
-	for _, t := range v.Targets {
-		if t.Properties().Absent { // removable media need not be inserted
-			delete(done.Failed, t.Name())
-		}
-	}
-	err = errors.Join(joinByTarget(done.Failed), backups.CheckComplete(done.Manifest))
-	for _, n := range done.Manifest.Missing { // a missing file, such as the key of an external CA, is reported at the end
-		if n.Code == bundle.MissingHost || n.Code == catalog.OtherCluster {
-			err = errors.Join(err, backup.NoteText(n).Err())
-		}
-	}
-	if err != nil || cfg.Backup.Unproven {
-		return err
-	}
-	e, err := backups.Find(ctx, v, done)
-	if err != nil {
-		return err
-	}
-	proof, err := v.Prove(ctx, e, backup.ProveOptions{Scratch: backups.ScratchDir(cfg), Who: w.By})
-	if errors.Is(err, backup.ErrProof) {
-		err = i18n.Errorf("%w: %s", err, i18n.Join(backup.NoteTexts(proof.Notes), " "))
-	}
-	return err
 }
 
 // queryAgent requests a path from the agent on this host. Unless the status is 200, the error is the
