@@ -222,10 +222,7 @@ func (a *attempt) storeSnapshot(ctx context.Context, b *vault.Backup) ([]string,
 		return nil, err
 	}
 	defer stream.Close()
-	found, sourceFailed, err := pipeSnapshot(stream, func(r io.Reader) error {
-		_, err := b.Part(ctx, SnapshotPart, r)
-		return err
-	})
+	found, sourceFailed, err := pipeSnapshot(stream, func(r io.Reader) error { return b.Snapshot(ctx, r) })
 	if err != nil {
 		a.sourceFailed = sourceFailed
 		return nil, err
@@ -258,7 +255,8 @@ func pipeSnapshot(snapshot io.Reader, store func(io.Reader) error) (prefixes []s
 	_ = pr.Close() // a blocked copier gets io.ErrClosedPipe, which cannot be confused with err
 	copyErr := <-copied
 	if err != nil {
-		return nil, errors.Is(err, copyErr) && !errors.Is(err, io.ErrClosedPipe), err
+		readFailed := errors.Is(err, copyErr) && !errors.Is(err, io.ErrClosedPipe)
+		return nil, readFailed || errors.Is(err, vault.ErrTrailer), err
 	}
 	return scan.Found(), false, nil
 }

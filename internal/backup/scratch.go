@@ -5,7 +5,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
+
+	"filippo.io/age"
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -94,7 +97,7 @@ func (j Job) keepReadBack() vault.Tee {
 		if p.Name == BundlePart {
 			return
 		}
-		plain, err := crypt.NewReader(sealed, p, keys)
+		plain, err := openReadBack(sealed, p, keys)
 		if err != nil {
 			return
 		}
@@ -107,6 +110,15 @@ func (j Job) keepReadBack() vault.Tee {
 		s.from = target
 		j.Vault.readBack.Swap(s).close()
 	}
+}
+
+// openReadBack decrypts a part. It does not hash an encrypted snapshot: age authenticates what the target
+// has returned, and the test restore compares the file with the manifest's digest.
+func openReadBack(sealed io.Reader, p catalog.Part, keys []age.Identity) (io.ReadCloser, error) {
+	if p.Name == SnapshotPart && slices.Contains(p.Encoding, "age") {
+		return crypt.Unverified(sealed, p, keys)
+	}
+	return crypt.NewReader(sealed, p, keys)
 }
 
 // scratchFor returns the directory for a test restore: the one that already has the backup's data, or

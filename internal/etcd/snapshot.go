@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -118,18 +119,19 @@ func CheckTrailer(ctx context.Context, path string) (Snapshot, error) {
 	if size <= sha256.Size || size%512 != sha256.Size {
 		return Snapshot{}, i18n.Errorf("check snapshot %s: %d {byte|bytes}: %w", path, size, ErrNoTrailer)
 	}
-	t := &trailerVerifier{out: io.Discard, sum: sha256.New()}
+	sum, trailer := sha256.New(), make([]byte, sha256.Size)
 	buf := make([]byte, 1<<20)
-	for t.written < size {
-		n, err := io.ReadFull(f, buf[:min(size-t.written, int64(len(buf)))])
+	for left := size - sha256.Size; left > 0; {
+		n, err := io.ReadFull(f, buf[:min(left, int64(len(buf)))])
 		if err = cmp.Or(ctx.Err(), err); err != nil {
 			return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, err)
 		}
-		_, _ = t.Write(buf[:n]) // io.Discard cannot fail
+		sum.Write(buf[:n])
+		left -= int64(n)
 	}
-	if !t.hasValidTrailer() {
-		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, ErrNoTrailer)
+	if _, err := io.ReadFull(f, trailer); err != nil || !bytes.Equal(sum.Sum(nil), trailer) {
+		return Snapshot{}, i18n.Errorf("check snapshot %s: %w", path, cmp.Or(err, ErrNoTrailer))
 	}
-	t.sum.Write(t.lastBytes)
-	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(t.sum.Sum(nil))}, nil
+	sum.Write(trailer)
+	return Snapshot{Path: path, Bytes: size, SHA256: hex.EncodeToString(sum.Sum(nil))}, nil
 }

@@ -1,10 +1,8 @@
 package etcd
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
-	"hash"
 	"io"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -15,43 +13,19 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// StreamSnapshot writes the member's snapshot to out and verifies its checksum trailer in the same
-// pass. If it fails after the last byte, the written data is not a valid snapshot. It returns the
-// size, and the storage version if the server reported one. It works without a quorum, and sends
-// this member's local state. progress counts bytes and may be nil.
-func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer, progress func(done, total int64)) (int64, string, error) {
-	t := &trailerVerifier{out: out, sum: sha256.New()}
-	version, err := c.copySnapshot(ctx, t, progress)
+// StreamSnapshot writes the member's snapshot to out. It checks that there is a checksum trailer, which
+// the receiver must verify. If it fails after the last byte, the written data is not a valid snapshot.
+// It returns the size, and the storage version if the server reported one. It works without a quorum,
+// and sends this member's local state.
+func (c *Client) StreamSnapshot(ctx context.Context, out io.Writer) (size int64, version string, err error) {
+	version, err = c.copySnapshot(ctx, out, func(done, _ int64) { size = done })
 	if err != nil {
-		return t.written, version, wrapError(i18n.Textf("stream snapshot"), err)
+		return size, version, wrapError(i18n.Textf("stream snapshot"), err)
 	}
-	if !t.hasValidTrailer() {
-		return t.written, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d {byte|bytes}: %w", t.written, ErrNoTrailer)
+	if size <= sha256.Size || size%512 != sha256.Size {
+		return size, version, i18n.Errorf("stream snapshot: the member sent an incomplete snapshot (learners do not send a checksum): %d {byte|bytes}: %w", size, ErrNoTrailer)
 	}
-	return t.written, version, nil
-}
-
-// trailerVerifier passes bytes through to out, and hashes all but the last 32.
-type trailerVerifier struct {
-	out       io.Writer
-	sum       hash.Hash
-	lastBytes []byte
-	written   int64
-}
-
-func (t *trailerVerifier) Write(p []byte) (int, error) {
-	n, err := t.out.Write(p)
-	t.written += int64(n)
-	t.lastBytes = append(t.lastBytes, p[:n]...)
-	if extra := len(t.lastBytes) - sha256.Size; extra > 0 {
-		t.sum.Write(t.lastBytes[:extra])
-		t.lastBytes = append(t.lastBytes[:0], t.lastBytes[extra:]...)
-	}
-	return n, err
-}
-
-func (t *trailerVerifier) hasValidTrailer() bool {
-	return t.written > sha256.Size && t.written%512 == sha256.Size && bytes.Equal(t.sum.Sum(nil), t.lastBytes)
+	return size, version, nil
 }
 
 // The number of keys in each Range request. eachPageSize is small because a single Secret can be a

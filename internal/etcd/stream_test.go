@@ -35,7 +35,7 @@ func TestStreamSnapshotAndEach(t *testing.T) {
 	}
 	defer c.Close()
 	var got bytes.Buffer
-	size, _, err := c.StreamSnapshot(t.Context(), &got, nil)
+	size, _, err := c.StreamSnapshot(t.Context(), &got)
 	if err != nil || size != int64(got.Len()) {
 		t.Fatalf("got size %d, %v; want %d", size, err, got.Len())
 	}
@@ -46,7 +46,7 @@ func TestStreamSnapshotAndEach(t *testing.T) {
 	if _, err := etcd.CheckTrailer(t.Context(), path); err != nil {
 		t.Error(err)
 	}
-	if _, _, err := c.StreamSnapshot(t.Context(), full{}, nil); !errors.Is(err, errFull) {
+	if _, _, err := c.StreamSnapshot(t.Context(), full{}); !errors.Is(err, errFull) {
 		t.Errorf("got %v, want the writer's error", err)
 	}
 	keys := 0

@@ -138,6 +138,19 @@ func (b *Backup) dropTarget(t target.Target, err error) {
 // Part compresses and encrypts a stream and uploads it to all remaining targets concurrently, in
 // one pass and with bounded memory. It fails if reading r fails or if every target has failed.
 func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Part, error) {
+	return b.store(ctx, name, r, false)
+}
+
+// ErrTrailer means that a snapshot was damaged before it reached the vault.
+var ErrTrailer = i18n.Errorf("the snapshot does not match its own checksum")
+
+// Snapshot is like Part for an etcd snapshot. It fails with ErrTrailer unless its checksum trailer is right.
+func (b *Backup) Snapshot(ctx context.Context, r io.Reader) error {
+	_, err := b.store(ctx, SnapshotPart, r, true)
+	return err
+}
+
+func (b *Backup) store(ctx context.Context, name string, r io.Reader, needsTrailer bool) (catalog.Part, error) {
 	part := catalog.Part{Name: name, Object: name + ".zst", Chunk: b.vault.cfg.Chunk}
 	if err := catalog.CheckName(name); err != nil {
 		return part, i18n.Errorf("back up part: %w", err)
@@ -155,6 +168,12 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 	out := b.vault.newFanout(ctx, key(b.manifest.ID, part.Object), b.live, b.retainUntil)
 	b.uploads = append(b.uploads, out.uploads...)
 	w, err := b.encryptTo(ctx, out, recipients, r)
+	if err == nil && needsTrailer && !w.HasTrailer() {
+		err = ErrTrailer
+	}
+	if err == nil {
+		err = out.finish()
+	}
 	if err != nil {
 		out.abort(err)
 		return part, i18n.Errorf("back up %s: %w", name, err)
@@ -170,18 +189,14 @@ func (b *Backup) Part(ctx context.Context, name string, r io.Reader) (catalog.Pa
 	return part, nil
 }
 
-// encryptTo streams r to the fanout and waits for its uploads. The returned writer has the digests.
+// encryptTo streams r to the fanout. The returned writer has the digests.
 func (b *Backup) encryptTo(ctx context.Context, f *fanout, recipients []crypt.Recipient, r io.Reader) (*crypt.Writer, error) {
 	w, err := crypt.NewWriter(f, recipients)
 	if err != nil {
 		return nil, err
 	}
 	_, err = io.CopyBuffer(struct{ io.Writer }{w}, target.WithContext(ctx, r), make([]byte, 1<<20))
-	err = cmp.Or(err, w.Close())
-	if err == nil {
-		err = f.finish()
-	}
-	return w, err
+	return w, cmp.Or(err, w.Close())
 }
 
 // Facts describe a backup. They are known once its parts have been uploaded.

@@ -26,7 +26,7 @@ func (w *world) saveImage(m cluster.Member, path string) {
 	}
 	defer c.Close()
 	var image bytes.Buffer
-	if _, _, err := c.StreamSnapshot(w.Context(), &image, nil); err != nil {
+	if _, _, err := c.StreamSnapshot(w.Context(), &image); err != nil {
 		w.Fatal(err)
 	}
 	if err := os.WriteFile(path, image.Bytes(), 0o600); err != nil {

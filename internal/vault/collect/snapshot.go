@@ -30,7 +30,7 @@ type SnapshotInfo struct {
 	Data           *bundle.Data    `json:"data,omitempty"`    // from data dirs only
 }
 
-// Snapshot streams a snapshot of a running member to w.
+// Snapshot streams a snapshot of a running member to w. The receiver verifies its trailer.
 func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Writer) (SnapshotInfo, error) {
 	c, err := dial(ctx, cfg, member)
 	if err != nil {
@@ -41,7 +41,7 @@ func Snapshot(ctx context.Context, cfg cluster.Config, member string, w io.Write
 	if err != nil {
 		return SnapshotInfo{}, err
 	}
-	n, version, err := c.StreamSnapshot(ctx, w, nil)
+	n, version, err := c.StreamSnapshot(ctx, w)
 	return SnapshotInfo{Bytes: n, Revision: status.Revision, StorageVersion: version}, err
 }
 

@@ -99,7 +99,7 @@ func ageRecipients(rs []Recipient) (all []age.Recipient) {
 
 // Writer compresses and encrypts a stream.
 type Writer struct {
-	plain  *digestWriter
+	plain  *trailerDigest
 	sealed *digestWriter
 	zstd   *zstd.Encoder
 	age    io.WriteCloser // nil if the stream is not encrypted
@@ -108,7 +108,7 @@ type Writer struct {
 // NewWriter returns a Writer that writes to dst. Without recipients the data is only compressed;
 // the caller must make sure that this is intended. Close ends the stream but does not close dst.
 func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
-	w := &Writer{plain: newDigestWriter(io.Discard), sealed: newDigestWriter(dst)}
+	w := &Writer{plain: newTrailerDigest(), sealed: newDigestWriter(dst)}
 	var inner io.Writer = w.sealed
 	if len(recipients) > 0 {
 		a, err := age.Encrypt(w.sealed, ageRecipients(recipients)...)
@@ -128,14 +128,13 @@ func NewWriter(dst io.Writer, recipients []Recipient) (*Writer, error) {
 
 // Write compresses and encrypts p.
 func (w *Writer) Write(p []byte) (int, error) {
-	if _, err := w.plain.Write(p); err != nil {
-		return 0, err
-	}
+	w.plain.add(p)
 	return w.zstd.Write(p)
 }
 
 // Close ends the stream. The digests are final only after Close.
 func (w *Writer) Close() error {
+	w.plain.finish()
 	err := w.zstd.Close()
 	if w.age != nil {
 		err = errors.Join(err, w.age.Close())
@@ -145,6 +144,9 @@ func (w *Writer) Close() error {
 
 // Plain returns the digest of the input.
 func (w *Writer) Plain() catalog.Digest { return w.plain.digest() }
+
+// HasTrailer reports whether the input ended with the SHA-256 of the rest, as an etcd snapshot does.
+func (w *Writer) HasTrailer() bool { return w.plain.matches }
 
 // Sealed returns the digest of the compressed and encrypted output.
 func (w *Writer) Sealed() catalog.Digest { return w.sealed.digest() }

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"testing"
 
 	"filippo.io/age"
@@ -66,6 +69,34 @@ func TestRoundTrip(t *testing.T) {
 			got, err := decryptPart(b, p, id)
 			if err != nil || !bytes.Equal(got, plain) {
 				t.Errorf("%d bytes to %d recipients: %d bytes, %v", size, len(recipients), len(got), err)
+			}
+		}
+	}
+}
+
+func TestTrailerIsCheckedWithinTheDigest(t *testing.T) {
+	body := bytes.Repeat([]byte("page"), 256)
+	sum := sha256.Sum256(body)
+	sound := slices.Concat(body, sum[:])
+	flipped := func(at int) []byte {
+		b := slices.Clone(sound)
+		b[at] ^= 1
+		return b
+	}
+	for name, input := range map[string][]byte{"sound": sound, "body": flipped(9), "trailer": flipped(len(sound) - 1), "cut": body, "short": body[:5], "empty": nil} {
+		for _, size := range []int{1, 31, 32, 33, len(body), len(sound)} {
+			w, err := crypt.NewWriter(io.Discard, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for piece := range slices.Chunk(input, size) {
+				if _, err := w.Write(piece); err != nil {
+					t.Fatal(err)
+				}
+			}
+			want := catalog.Digest{Size: int64(len(input)), SHA256: fmt.Sprintf("%x", sha256.Sum256(input))}
+			if err := w.Close(); err != nil || w.Plain() != want || w.HasTrailer() != (name == "sound") {
+				t.Errorf("%s in writes of %d: got %v, trailer %t, %v; want %v", name, size, w.Plain(), w.HasTrailer(), err, want)
 			}
 		}
 	}
