@@ -204,17 +204,27 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 	var out []StepID
 	for _, m := range members {
 		n, ok := b.facts.Config.Node(m.Host)
-		if m.Run.StaticPod == "" || !ok || b.restartMayDelayPods(n) {
+		if m.Run.StaticPod == "" || !ok {
 			continue
 		}
-		id := stepID(action.KindRestartKubelet, n.Host)
-		if _, planned := b.plan.Step(id); !planned {
-			b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...)
-			b.restartedEarly = append(b.restartedEarly, n.NodeName())
+		subject, restart := n.Host, action.RestartKubelet{}
+		if bypass := b.bypass(n.Host); !bypass.IsZero() && !b.hasKubeletRestart(subject) {
+			subject, restart.Bypass = bypassSubject(n.Host), bypass
 		}
-		out = append(out, id)
+		if !b.hasKubeletRestart(subject) {
+			b.addOptional(n.Host, subject, restart, needs...)
+			if restart.Bypass.IsZero() {
+				b.restartedEarly = append(b.restartedEarly, n.NodeName())
+			}
+		}
+		out = append(out, stepID(action.KindRestartKubelet, subject))
 	}
 	return out
+}
+
+func (b *builder) hasKubeletRestart(subject string) bool {
+	_, planned := b.plan.Step(stepID(action.KindRestartKubelet, subject))
+	return planned
 }
 
 // restartKubelets restarts kubelets in batches, control plane nodes first. It skips those that the
@@ -222,9 +232,8 @@ func (b rebuilder) restartMemberKubelets(members []cluster.Member, needs []StepI
 func (b *builder) restartKubelets(needs []StepID) []StepID {
 	var controlPlane, workers []cluster.Node
 	for _, n := range cluster.WithKubelet(b.separateNodes()) {
-		_, planned := b.plan.Step(stepID(action.KindRestartKubelet, n.Host))
 		switch {
-		case planned:
+		case b.hasKubeletRestart(n.Host):
 		case n.APIServer != (cluster.Component{}):
 			controlPlane = append(controlPlane, n)
 		default:
@@ -236,7 +245,7 @@ func (b *builder) restartKubelets(needs []StepID) []StepID {
 		for batch := range slices.Chunk(group, BatchSize) {
 			var restarts []StepID
 			for _, n := range batch {
-				restarts = append(restarts, b.addOptional(n.Host, n.Host, action.RestartKubelet{}, needs...))
+				restarts = append(restarts, b.restartKubelet(n.Host, needs))
 			}
 			all, needs = append(all, restarts...), restarts
 		}

@@ -82,18 +82,3 @@ func TestCheckLimitsWhatStartsBeforeEtcdIsVerified(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyOldKubeletsBehindTheBalancerRestartEarly(t *testing.T) {
-	for tag, early := range map[string]bool{"v1.26.3": true, "v1.27.0": false, "latest": false} {
-		w := onlyM3Survives()
-		w.Facts.Config.Kubernetes.LoadBalancer = "https://10.0.0.100:6443"
-		n, _ := w.Facts.Config.Node("hm3")
-		k := &w.Node("m3").Kubernetes.Value
-		k.Kubelet.Value.Active = "active"
-		k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is("https://10.0.0.100:6443")}}
-		k.Manifests.Value = []cluster.Manifest{{Path: n.APIServer.StaticPod, Pod: cluster.Is(cluster.StaticPod{Image: "example.com:5000/kube-apiserver:" + tag})}}
-		if got := comesAfter(kubePlan(t, w), "start-member@m3", "restart-kubelet@hm3"); got != early {
-			t.Errorf("%s: restarted before etcd starts = %t, want %t", tag, got, early)
-		}
-	}
-}

@@ -21,10 +21,14 @@ type repairer struct {
 	inputs
 	sequence
 	warnings []i18n.Text
+	// apiIsDown is true until the steps so far have brought an API server back. bypassed lists the hosts
+	// whose kubelets are restarted until then.
+	apiIsDown bool
+	bypassed  []string
 }
 
 func repair(in inputs) (Plan, error) {
-	r := &repairer{inputs: in}
+	r := &repairer{inputs: in, apiIsDown: chain.NoneWorks(in.diag.Chain, cluster.LinkAPIServer)}
 	var hosts []string
 	awaited := 0
 	for i, o := range in.diag.Repairs() {
@@ -36,7 +40,7 @@ func repair(in inputs) (Plan, error) {
 		// No API server works without a quorum, and members with different CAs cannot form one.
 		if hosts = append(hosts, o.Host); r.hasQuorumWith(hosts) && !slices.ContainsFunc(in.diag.Repairs()[i+1:], r.restoresCA) {
 			r.awaitNodes(hosts[awaited:])
-			awaited = len(hosts)
+			awaited, r.apiIsDown = len(hosts), false
 		}
 	}
 	for _, host := range hosts[awaited:] {
@@ -46,6 +50,9 @@ func repair(in inputs) (Plan, error) {
 		r.repairObjects(in.diag.Repairs()[i].Host)
 	}
 	r.startControllers(hosts)
+	for _, host := range r.bypassed {
+		r.then(host, host, action.RestartKubelet{EndsBypass: true})
+	}
 	return r.compose(TaskRepair)
 }
 
@@ -137,7 +144,7 @@ func (r *repairer) restart(h cluster.HostFacts, broken chain.Link, remedy cluste
 		subject := p.Name + "." + h.Name
 		switch {
 		case p.Link == cluster.LinkKubelet && (restarts(p) || resetsBackoff):
-			r.then(h.Name, subject, action.RestartUnit{Unit: p.Unit, Pods: pods})
+			r.then(h.Name, subject, action.RestartUnit{Unit: p.Unit, Pods: pods, Bypass: r.bypassIfAPIIsDown(h.Name)})
 		case p.Unit != "" && restarts(p):
 			r.then(h.Name, subject, action.RestartUnit{Unit: p.Unit})
 		}
@@ -148,6 +155,15 @@ func (r *repairer) restart(h cluster.HostFacts, broken chain.Link, remedy cluste
 			r.warnings = append(r.warnings, quorumInterruptedWarning(h.Members[0].Name))
 		}
 	}
+}
+
+func (r *repairer) bypassIfAPIIsDown(host string) action.Bypass {
+	b := r.bypass(host)
+	if !r.apiIsDown || b.IsZero() {
+		return action.Bypass{}
+	}
+	r.bypassed = append(r.bypassed, host)
+	return b
 }
 
 // SameOutage reports whether a repair that was planned for one diagnosis also fits another: the same

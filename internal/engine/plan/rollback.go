@@ -90,6 +90,7 @@ func Rollback(p Plan, f cluster.Facts, effects map[StepID]Effect, c Choices) (Pl
 	}
 	b.enableRestoredManifests(startsTried)
 	b.restartReaddressedAgents(action.KindRestoreAddresses, startsTried)
+	b.endBypasses(p, effects)
 	return b.plan.sealed()
 }
 

@@ -29,7 +29,7 @@ func (p Plan) ServesFirst() bool { return p.HasStep(action.KindCheckHash) }
 
 // seedMember returns the member to serve from. It reports false if all members are to be built.
 func (b rebuilder) seedMember(members []cluster.Member) (cluster.Member, bool) {
-	if !b.choices.Rebuild.AvoidsCopies(b.sourceBytes()) && !b.avoidsSlowStarts(members) {
+	if !b.choices.Rebuild.AvoidsCopies(b.sourceBytes()) {
 		return cluster.Member{}, false
 	}
 	seed, obstacle := b.findSeed(members)
@@ -37,16 +37,6 @@ func (b rebuilder) seedMember(members []cluster.Member) (cluster.Member, bool) {
 		b.warnOfBuildingAll(obstacle)
 	}
 	return seed, obstacle.IsZero()
-}
-
-// avoidsSlowStarts reports whether a small db is served first too, so that the outage does not last
-// until several slow kubelets have started their members in turn.
-func (b rebuilder) avoidsSlowStarts(members []cluster.Member) bool {
-	src := b.plan.Source
-	if newer := MostAdvancedMember(b.facts, src.Revision.Value); newer != "" && newer != src.DB {
-		return false // listing the lost writes needs the image on that member's host
-	}
-	return b.choices.Rebuild == "" && b.plan.quorumIsLost() && len(members) > 1 && slices.ContainsFunc(members, b.startsSlowlyWithoutAPI)
 }
 
 // warnOfBuildingAll explains why the plan does not follow --rebuild one.

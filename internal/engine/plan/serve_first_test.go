@@ -74,13 +74,10 @@ func TestEveryRebuildHasAPlanWithOneMember(t *testing.T) {
 
 func TestKubeletsThatWaitForTheAPI(t *testing.T) {
 	w, c := kubeadm(stories.Serving().Gone("m1", "m3").NoQuorum("m2")), choices()
-	w.Facts.Config.Kubernetes.LoadBalancer, c.LateWorkers.Workers = "https://lb:6443", []string{"unlisted"}
-	for _, m := range []string{"m1", "m2"} {
-		w.Kube(m).Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is("https://lb:6443")}}
-	}
-	w.Kube("m2").Kubelet.Value.Active, w.Kube("m3").Kubelet.Value.Active = "active", "active"
+	c.LateWorkers.Workers = []string{"unlisted"}
+	behindBalancer(w, "m2")
 	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c)
-	for id, late := range map[plan.StepID]bool{"restart-kubelet@hm1": false, "restart-kubelet@hm2": true, "restart-kubelet@hm3": false, "restart-workers@unlisted": true} {
+	for id, late := range map[plan.StepID]bool{"restart-kubelet@hm1": false, "restart-kubelet@hm2": true, "restart-kubelet@hm2-bypass": false, "restart-workers@unlisted": true} {
 		if err != nil || comesAfter(p, id, "await-api@hm2") != late {
 			t.Errorf("%s: got %s, %v; want it after the API: %t", id, stepsInOrder(p), err, late)
 		}
@@ -107,57 +104,12 @@ func TestIneffectiveRebuildFlagIsExplained(t *testing.T) {
 	}
 }
 
-const balancer = "https://10.0.0.100:6443"
-
-// setKubelet sets the Kubernetes version of m1's node, and the address at which its kubelet reaches the API.
-func setKubelet(w *stories.World, tag, server string) {
-	w.Facts.Config.Kubernetes.LoadBalancer = balancer
-	n, _ := w.Facts.Config.Node("hm1")
-	k := w.Kube("m1")
-	k.Configs = []cluster.KubeConfig{{Path: "/etc/kubernetes/kubelet.conf", Server: cluster.Is(server)}}
-	k.Manifests.Value = []cluster.Manifest{{Path: n.APIServer.StaticPod, Pod: cluster.Is(cluster.StaticPod{Image: "kube-apiserver:" + tag})}}
-}
-
-func TestSmallDBIsServedFirstIfKubeletsAreSlow(t *testing.T) {
-	for _, tc := range []struct {
-		tag, server string
-		rebuild     plan.Rebuild
-		want        bool
-	}{
-		{"v1.27.0", balancer, "", true},
-		{"v1.35.2", balancer, "", true},
-		{"v1.26.3", balancer, "", false},
-		{"v1.36.0", balancer, "", false},
-		{"latest", balancer, "", false},
-		{"v1.31.4", "https://127.0.0.1:6443", "", false},
-		{"v1.31.4", balancer, plan.RebuildAll, false},
-	} {
-		w, c := onlyM3Survives(), choices()
-		setKubelet(w, tc.tag, tc.server)
-		c.Rebuild = tc.rebuild
-		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != tc.want {
-			t.Errorf("%+v: got %s, %v", tc, stepsInOrder(p), err)
-		}
-	}
-}
-
 func TestAllMembersAreBuiltIfOneCannotJoin(t *testing.T) {
 	for member, servesFirst := range map[string]bool{"m1": false, "m3": true} {
 		w, c := onlyM3Survives(), choices()
 		w.Member(member).Start.Value.Refuses, c.Rebuild = "its script sets ETCD_INITIAL_CLUSTER", plan.RebuildOne
 		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
 			t.Errorf("%s cannot join: got %s, %v; want to serve first: %t", member, stepsInOrder(p), err, servesFirst)
-		}
-	}
-}
-
-func TestSmallImageReachesTheHostWithNewerData(t *testing.T) {
-	for w, servesFirst := range map[*stories.World]bool{onlyM3Survives(): false, kubeadm(stories.Serving().Gone("m1", "m2", "m3")): true} {
-		setKubelet(w.Snapshot(50), "v1.31.4", balancer)
-		c := choices()
-		c.Source = "snapshot:hm1:" + w.Facts.Hosts[0].Snapshots[0].Path
-		if p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), c); err != nil || p.ServesFirst() != servesFirst {
-			t.Errorf("got %s, %v; want to serve first: %t", stepsInOrder(p), err, servesFirst)
 		}
 	}
 }

@@ -183,17 +183,18 @@ func (a EnableComponent) do(ctx context.Context, env Env, _ Progress) (any, erro
 	return Running{p.PID, p.Since}, nil
 }
 
-func (env Env) restartKubelet(ctx context.Context) (any, error) {
+func (env Env) restartKubelet(ctx context.Context, b Bypass) (any, error) {
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
-	if err := operate.RestartKubelet(ctx, n); err != nil {
+	remark, err := b.around(ctx, env, func() error { return operate.RestartKubelet(ctx, n) })
+	if err != nil {
 		return nil, err
 	}
 	p, err := operate.AwaitKubelet(ctx, n)
-	if err != nil {
-		return nil, err
+	if err != nil || remark != nil {
+		return remark, err
 	}
 	return Running{p.PID, p.Since}, nil
 }

@@ -74,7 +74,7 @@ func (env Env) restartIfPodsStuck(ctx context.Context, timeout time.Duration, pr
 		return nil, i18n.Errorf("list the pods on %s: %w", n.NodeName(), err)
 	}
 	wereStuck := stuck
-	started, err := env.restartKubelet(ctx)
+	started, err := env.restartKubelet(ctx, Bypass{})
 	if err != nil {
 		return nil, err
 	}
@@ -133,6 +133,10 @@ type RestartKubelet struct {
 	// OnlyIfPodsStuck restarts the kubelet only if pods on its node stay unready although their containers are
 	// ready.
 	OnlyIfPodsStuck bool `json:"heldUp,omitempty"`
+	// Bypass, if set, lets the kubelet start pods without delay while the API is down.
+	Bypass Bypass `json:"bypass,omitzero"`
+	// EndsBypass marks the later restart that returns the kubelet to the load balancer.
+	EndsBypass bool `json:"endsBypass,omitempty"`
 }
 
 // Kind implements Action.
@@ -142,8 +146,12 @@ func (RestartKubelet) Kind() Kind { return KindRestartKubelet }
 func (RestartKubelet) Risk() Risk { return RiskLow }
 
 // Traits implements Action.
-func (RestartKubelet) Traits() Traits {
-	return Traits{Optional: AlwaysOptional, Minor: true, MayStart: KubeletMembers}
+func (a RestartKubelet) Traits() Traits {
+	t := Traits{Optional: AlwaysOptional, Minor: true, MayStart: KubeletMembers, NonAtomic: !a.Bypass.IsZero()}
+	if a.EndsBypass || !a.Bypass.IsZero() {
+		t.Group = "bypass" // a reboot ends it early, so a resume sets it up again
+	}
+	return t
 }
 
 // Text implements Action.
@@ -152,17 +160,25 @@ func (a RestartKubelet) Text() i18n.Text {
 		return i18n.New("action.restart-kubelet-held-up",
 			"Restart the kubelet if its pods stay NotReady although their containers are ready; pods keep running")
 	}
-	return i18n.New("action.restart-kubelet", "Restart the kubelet; pods keep running")
+	if a.EndsBypass {
+		return i18n.New("action.restart-kubelet-balancer", "Restart the kubelet, so that it uses the load balancer again; pods keep running")
+	}
+	return a.Bypass.describe(i18n.New("action.restart-kubelet", "Restart the kubelet; pods keep running"))
 }
 
 // done always returns No, because another restart is harmless.
 func (RestartKubelet) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
-func (a RestartKubelet) undo() []Action { return []Action{a} }
+func (a RestartKubelet) undo() []Action {
+	if a.EndsBypass {
+		return nil
+	}
+	return []Action{RestartKubelet{OnlyIfPodsStuck: a.OnlyIfPodsStuck}}
+}
 
 func (a RestartKubelet) do(ctx context.Context, env Env, progress Progress) (any, error) {
 	if a.OnlyIfPodsStuck {
 		return env.restartIfPodsStuck(ctx, stuckPodsTimeout, progress)
 	}
-	return env.restartKubelet(ctx)
+	return env.restartKubelet(ctx, a.Bypass)
 }

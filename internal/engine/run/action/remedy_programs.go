@@ -77,6 +77,8 @@ type RestartUnit struct {
 	Unit string `json:"unit"`
 	// Pods are static pods to stop first. The restarted kubelet starts them without its crash backoff.
 	Pods []string `json:"pods,omitempty"`
+	// Bypass is set only for a kubelet.
+	Bypass Bypass `json:"bypass,omitzero"`
 }
 
 // Kind implements Action.
@@ -92,10 +94,11 @@ func (RestartUnit) Traits() Traits {
 
 // Text implements Action.
 func (a RestartUnit) Text() i18n.Text {
-	return i18n.New("action.restart-unit", "Restart %s", strings.Join(append([]string{strings.TrimSuffix(a.Unit, ".service")}, a.Pods...), ", "))
+	names := append([]string{strings.TrimSuffix(a.Unit, ".service")}, a.Pods...)
+	return a.Bypass.describe(i18n.New("action.restart-unit", "Restart %s", strings.Join(names, ", ")))
 }
 
-func (a RestartUnit) undo() []Action { return []Action{a} }
+func (a RestartUnit) undo() []Action { return []Action{RestartUnit{Unit: a.Unit, Pods: a.Pods}} }
 
 func (RestartUnit) done(context.Context, Env) (State, any, error) { return No, nil, nil }
 
@@ -115,7 +118,8 @@ func (a RestartUnit) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			return err
 		})
 	}
-	return result, errors.Join(stopErr, operate.RestartUnit(ctx, a.Unit)) // the pods that did stop need the kubelet
+	remark, err := a.Bypass.around(ctx, env, func() error { return operate.RestartUnit(ctx, a.Unit) })
+	return cmp.Or(result, remark), errors.Join(stopErr, err) // the pods that did stop need the kubelet
 }
 
 // KindAwaitProgram is the Kind of AwaitProgram.
