@@ -270,7 +270,7 @@ bench-diagnose: ## Measure a full diagnosis of five hosts, two dead, 3 GB each (
 	SALVOR_BENCH=$${SALVOR_BENCH:-$$HOME/.cache/salvor/bench} $(GO) test -v -run '^$$' -bench . -benchtime 1x ./test/looktime
 
 .PHONY: bench-recovery
-bench-recovery: build ## Compare Salvor's speed in the lab with its goals (ROWS='diagnose small large s3 nodes agent k3s'; root, Linux)
+bench-recovery: build ## Compare Salvor's speed in the lab with its goals (ROWS='small s3', see lab/README.md; root, Linux)
 	SALVOR_LAB=1 SALVOR_LAB_LAYOUT=kubeadm SALVOR_LAB_KUBERNETES='$(LAB_KUBERNETES)' SALVOR_BENCH_BINARY='$(abspath $(BIN))' SALVOR_BENCH_ROWS='$(ROWS)' \
 	  $(GO) test -vet=off -v -timeout 0 -run '^$$' -bench '^BenchmarkRecovery$$' -benchtime 1x ./lab/e2e
 

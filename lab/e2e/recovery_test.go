@@ -176,15 +176,13 @@ func (b *bench) snapshot(host, dir string) {
 // saveSnapshot saves a snapshot of a running member to a file on the operator's host.
 func (b *bench) saveSnapshot(m machine.Machine, file string) {
 	b.Helper()
-	root := state.Site().Root(m)
-	pki := root + "/etc/kubernetes/pki/etcd/"
-	files := cluster.TLS{CA: pki + "ca.crt", Cert: pki + "healthcheck-client.crt", Key: pki + "healthcheck-client.key"}
+	root, files := state.Site().Root(m), stackedClient(m)
 	if b.layout == state.Binary {
-		pki = root + binary.Certificates
+		pki := root + binary.Certificates
 		files = cluster.TLS{CA: pki + "/ca.pem", Cert: pki + "/etcd.pem", Key: pki + "/etcd-key.pem"}
 	}
 	if b.layout == "external" || b.layout == state.Docker {
-		pki = root + "/etc/ssl/etcd/ssl/"
+		pki := root + "/etc/ssl/etcd/ssl/"
 		files = cluster.TLS{CA: pki + "ca.pem", Cert: pki + "admin-" + m.Name + ".pem", Key: pki + "admin-" + m.Name + "-key.pem"}
 	}
 	if b.layout == state.K3s {

@@ -3,34 +3,81 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/lab/machine"
+	"github.com/salvor-project/salvor/lab/proc"
 	"github.com/salvor-project/salvor/lab/state"
 )
+
+// runs returns the number of runs of which a result is the median.
+func runs() int {
+	if testing.Short() {
+		return 1
+	}
+	return 3
+}
 
 func (s *speedRun) measureSmall() {
 	const work = "Two of three disks lost"
 	s.useLab()
 	floor := s.floor()
+	s.report.addRatio(work+": first write", s.loseTwoDisks(work, "true"), 1.9, "the floor", floor)
+}
+
+func (s *speedRun) measureStopped() {
+	s.useLab()
+	s.loseTwoDisks("Two of three disks lost, all kubelets stopped", "systemctl stop kubelet")
+}
+
+// loseTwoDisks compares Salvor with the script, and returns Salvor's time. The survivor runs a command first.
+func (s *speedRun) loseTwoDisks(work, onSurvivor string) float64 {
 	s.awaitControlPlane()
 	s.init()
-	lost, runs := s.lab.ControlPlanes()[1:], 3
-	if testing.Short() {
-		runs = 1
-	}
+	planes := s.lab.ControlPlanes()
 	var salvor, script []float64
-	for range runs {
+	for range runs() {
 		s.removeLeftovers()
 		s.awaitControlPlane()
-		salvor = append(salvor, s.timeSalvor(work, lost, s.lastWrites()).firstWrite)
-		script = append(script, s.timeScript(lost, s.scriptFromSurvivor))
+		writes := s.lastWrites()
+		s.must(s.sshAll(planes[:1], onSurvivor))
+		salvor = append(salvor, s.timeSalvor(work, planes[1:], writes).firstWrite)
+		script = append(script, s.timeScript(planes[1:], s.scriptFromSurvivor))
 	}
-	s.report.addRatio(work+": first write", median(salvor), 1.9, "the floor", floor)
 	s.compareWithScript(work, median(salvor), 2, median(script))
+	return median(salvor)
+}
+
+// measureManifest gives every API server a flag that it rejects. By hand, the operator knows that and has a copy.
+func (s *speedRun) measureManifest() {
+	const work, manifest = "A wrong flag in all API servers' manifests", "/etc/kubernetes/manifests/kube-apiserver.yaml"
+	s.useLab()
+	s.awaitControlPlane()
+	s.protectAndRecord(s.controlPlanes()...)
+	planes := s.lab.ControlPlanes()
+	s.must(s.sshAll(planes, "cp -p "+manifest+" /root/good.yaml"))
+	timeRepair := func(name string, repair func() error) span {
+		s.must(s.sshAll(planes, `sed 's/^\( *- \)kube-apiserver$/&\n\1--no-such-flag/' /root/good.yaml >/root/bad.yaml; mv /root/bad.yaml `+manifest+
+			"; pkill -9 -x kube-apiserver || :")) // an API server with open watches would need its whole grace period
+		time.Sleep(reactionTime)
+		outage, err := s.timeOutage(name, repair)
+		s.must(err)
+		s.awaitControlPlane()
+		return outage
+	}
+	var salvor, byHand []float64
+	for range runs() {
+		outage := timeRepair("salvor", func() error { _, err := s.countReads("recover", "--yes"); return err })
+		s.addProfile(work, outage.begin)
+		salvor = append(salvor, outage.seconds())
+		byHand = append(byHand, timeRepair("by hand", func() error { return s.sshAll(planes, "cp /root/good.yaml "+manifest) }).seconds())
+	}
+	s.report.addRatio(work+": first write", median(salvor), 1.3, "putting the file back by hand", median(byHand))
+	s.run("salvor", "protect", "--remove", "--yes")
 }
 
 func (s *speedRun) measureLarge() {
@@ -50,17 +97,30 @@ func (s *speedRun) measureLarge() {
 func (s *speedRun) measureS3() {
 	const work = "2 GB, all disks lost, backup and shipped log in S3"
 	s.useLargeLab()
-	s.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
-	s.Setenv("AWS_ENDPOINT_URL", s.bucket())
 	lost := s.lab.ControlPlanes()
-	s.logMeasurement("protect: %.1f s", timed(func() { s.run("salvor", "protect", "--host", lost[0].Name, "--target", "s3://plane/prod", "--yes") }))
+	s.protectWithBucket()
 	writes := s.lastWrites() // only the log has them, and it is shipped while the script's snapshot is taken
-	s.saveSnapshot(lost[0], filepath.Join(s.s3.Root, "plane", "plain.db"))
-	download := s.downloadCommand("plane", "plain.db")
+	download := s.publishSnapshot(lost)
 	s.must(s.sshAll(lost, "systemctl stop salvor-agent"))
+	alone := timed(func() { s.must(s.sshAll(lost[:1], download+" >/root/db; rm /root/db")) })
 	r := s.timeSalvor(work, lost, writes)
 	s.addCounts(work, r)
-	s.compareWithScript(work, r.firstWrite, 1.5, s.timeScript(lost, func() error { return s.scriptFromS3(download) }))
+	baselines := fmt.Sprintf("download %.2f s, floor %.2f s", alone, s.large.floor)
+	s.report.addBudget(work+": first write", "at most 1.5 × (download + floor)", baselines, r.firstWrite, 1.5*(alone+s.large.floor))
+	s.compareWithScript(work, r.firstWrite, 1, s.timeScript(lost, func() error { return s.scriptFromS3(download) }))
+}
+
+// publishSnapshot puts a zstd snapshot into the bucket, and returns a command with which the machines print its content.
+func (s *speedRun) publishSnapshot(machines []machine.Machine) string {
+	file := filepath.Join(s.s3.Root, "plane", "plain.db")
+	s.saveSnapshot(machines[0], file)
+	s.must(proc.Run(s.ctx, "zstd", "-q", "--rm", file))
+	zstd, err := exec.LookPath("zstd")
+	s.must(err)
+	for _, m := range machines {
+		s.must(proc.Run(s.ctx, "cp", zstd, state.Site().Root(m)+"/root/zstd"))
+	}
+	return s.downloadCommand("plane", "plain.db.zst") + " | /root/zstd -d"
 }
 
 // recoveryTimes are counted from the start of the command.

@@ -11,7 +11,7 @@ import (
 	"github.com/salvor-project/salvor/lab/state"
 )
 
-// speedRows are in running order. The first needs no lab, and "large" and "s3" share the large db.
+// speedRows are in running order. The first needs no lab, and "large", "protect" and "s3" share the large db.
 var speedRows = []struct {
 	name    string
 	measure func(*speedRun)
@@ -19,8 +19,11 @@ var speedRows = []struct {
 	{"nodes", (*speedRun).measureNodes},
 	{"diagnose", (*speedRun).measureDiagnose},
 	{"small", (*speedRun).measureSmall},
+	{"stopped", (*speedRun).measureStopped},
+	{"manifest", (*speedRun).measureManifest},
 	{"agent", (*speedRun).measureAgent},
 	{"large", (*speedRun).measureLarge},
+	{"protect", (*speedRun).measureProtect},
 	{"s3", (*speedRun).measureS3},
 	{"k3s", (*speedRun).measureK3s},
 }
