@@ -52,7 +52,7 @@ type Done struct {
 	Took time.Duration
 }
 
-// Run takes one backup. It streams the snapshot of the most advanced healthy member to all targets in
+// Run takes one backup. It streams the snapshot of a healthy member to all targets in
 // a single pass, collects the bundle from the hosts, and checks the bundle against the data. Missing
 // files are listed in the manifest and are not an error.
 func (j Job) Run(ctx context.Context) (Done, error) {

@@ -31,6 +31,11 @@ func (b *bench) checkVerdict(begin time.Time) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	for _, e := range entries {
+		if strings.Contains(string(e.Result), "was not bypassed") {
+			b.Errorf("%s: %s", e.Step, e.Result)
+		}
+	}
 	at := map[string]time.Time{}
 	for _, e := range entries {
 		kind, _, _ := strings.Cut(string(e.Step), "@")

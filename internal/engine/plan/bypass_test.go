@@ -78,5 +78,8 @@ func TestRepairBypassesTheBalancerOnlyWhileNoAPIServerWorks(t *testing.T) {
 		if begun, _ := bypasses(back); err != nil || begun != nil {
 			t.Errorf("%v broken: got a rollback that leaves a bypass on %v, %v", c.broken, begun, err)
 		}
+		if !comesAfter(back, "restart-unit@kubelet.hm1", "edit-files@hm1") {
+			t.Errorf("%v broken: got the rollback %s, want the files back before the restart", c.broken, stepsInOrder(back))
+		}
 	}
 }

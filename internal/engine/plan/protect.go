@@ -65,7 +65,11 @@ func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i1
 	if cfg.Vault.Log.Every > 0 {
 		check(agentsetup.CheckLog, agents[0])
 	}
-	check(agentsetup.CheckBackup, agents[0])
+	if len(starts) > 0 && starts[0].Host == agents[0].Host.Name { // its start shows which backups have the new settings
+		check(agentsetup.CheckFirstBackup, agents[0])
+	} else {
+		check(agentsetup.CheckBackup, agents[0])
+	}
 	if cfg.Backup.WebhookFile != "" {
 		check(agentsetup.CheckAlert, agents[0])
 	}

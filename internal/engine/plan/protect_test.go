@@ -31,6 +31,16 @@ func TestProtectTouchesOnlyAgentsThatDiffer(t *testing.T) {
 		"check-agent@log.a", "check-agent@backup.a", "check-agent@alert.a", "check-agent@health.b")
 }
 
+func TestProtectAcceptsTheBackupOfAgentsThatItStarts(t *testing.T) {
+	cfg, agents := protectedPair()
+	agents[0].Started = false
+	p, err := plan.Protect(cfg, agents, "case")
+	if err != nil {
+		t.Fatal(err)
+	}
+	inOrder(t, p, "start-agent@a", "check-agent@log.a", "check-agent@first-backup.a")
+}
+
 func TestProtectCompletesTheChecksOfAnInterruptedRun(t *testing.T) {
 	cfg, agents := protectedPair()
 	agents[1].Verified, cfg.Vault.Log.Every, cfg.Backup.WebhookFile = false, 0, ""

@@ -88,7 +88,8 @@ func rollbackTask(p Plan, effects map[StepID]Effect, c Choices) (Plan, error) {
 			return Plan{}, i18n.Errorf("case %s %w: with the earlier files, %s", p.Case, ErrIrreversible, a.Trouble.UnsafeStart)
 		}
 		for _, a := range p.undo(s.Action) {
-			isRestart := reflect.DeepEqual(a, s.Action) // a restart is undone by repeating it
+			// A restart is undone by repeating it, although without a bypass.
+			isRestart := reflect.DeepEqual(a, s.Action) || a.Kind() == action.KindRestartUnit
 			if !isRestart {
 				add(s, a)
 			} else if !replacedCertificates {

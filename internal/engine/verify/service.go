@@ -153,10 +153,11 @@ func (v verifier) coveredByChecks(s plan.Step, last map[plan.StepID]casefile.Eve
 	case action.KindAwaitBalancer:
 		return allPassed("load-balancer")
 	case action.KindRestartKubelet:
-		if s.Action == action.Action(action.RestartKubelet{OnlyIfPodsStuck: true}) {
+		a, _ := s.Action.(action.RestartKubelet)
+		if a.OnlyIfPodsStuck {
 			return allPassed("pods")
 		}
-		return allPassed("nodes")
+		return allPassed("nodes") && !a.EndsBypass // a node is also Ready without the load balancer
 	default:
 		return false
 	}

@@ -17,6 +17,7 @@ func TestFailedWaitIsCoveredByChecks(t *testing.T) {
 		{ID: "await-api@a", Action: action.AwaitAPI{Canary: "c"}}, {ID: "await-api@b", Action: action.AwaitAPI{}},
 		{ID: "await-nodes@a", Action: action.AwaitNodes{}}, {ID: "await-balancer@x", Action: action.AwaitBalancer{}},
 		{ID: "restart-kubelet@w", Action: action.RestartKubelet{}}, {ID: "release-component@b", Action: action.EnableComponent{Role: cluster.RoleScheduler}},
+		{ID: "restart-kubelet@a", Action: action.RestartKubelet{EndsBypass: true}},
 	}}
 	all := []string{"api-ready", "nodes", "endpoints", "load-balancer"}
 	for _, c := range []struct {
@@ -31,6 +32,7 @@ func TestFailedWaitIsCoveredByChecks(t *testing.T) {
 		{"nodes are not back", []plan.StepID{"await-nodes@a", "restart-kubelet@w"}, []string{"api-ready", "endpoints"}, "await-nodes@a, restart-kubelet@w"},
 		{"an endpoint is stale", []plan.StepID{"await-nodes@a"}, []string{"nodes"}, "await-nodes@a"},
 		{"the load balancer is down", []plan.StepID{"await-balancer@x"}, all[:3], "await-balancer@x"},
+		{"a kubelet still bypasses the load balancer", []plan.StepID{"restart-kubelet@a"}, all, "restart-kubelet@a"},
 		{"a scheduler does not run", []plan.StepID{"release-component@b"}, all, "release-component@b"},
 	} {
 		v := verifier{Subject: Subject{Plan: p}}

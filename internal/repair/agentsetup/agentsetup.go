@@ -35,6 +35,8 @@ const (
 	CheckLog Check = "log"
 	// CheckBackup ensures that all targets have a new backup that has passed its test restore.
 	CheckBackup Check = "backup"
+	// CheckFirstBackup is like CheckBackup, but accepts one that the agents took since this one was started.
+	CheckFirstBackup Check = "first-backup"
 	// CheckReady waits until the agent of a managed cluster has taken a backup since it started.
 	CheckReady Check = "ready"
 	// CheckAlert sends a test alert.

@@ -143,11 +143,10 @@ func (s Stamp) matches(h cluster.Host) bool {
 	return err == nil && bytes.Equal(recorded, Fingerprint())
 }
 
-// UnverifiedSince returns when the agent was started with its current files, if those have not passed
-// the checks yet.
-func UnverifiedSince(h cluster.Host) (time.Time, bool) {
-	info, err := os.Stat(Started.Path(h))
-	if err != nil || !Started.matches(h) || Verified.matches(h) {
+// Time returns when the agent reached the state with its current files, if it has.
+func (s Stamp) Time(h cluster.Host) (time.Time, bool) {
+	info, err := os.Stat(s.Path(h))
+	if err != nil || !s.matches(h) {
 		return time.Time{}, false
 	}
 	return info.ModTime(), true

@@ -44,8 +44,8 @@ func Check(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, check 
 		return reachPeers(ctx, w, cfg)
 	case agentsetup.CheckLog:
 		return awaitLog(ctx, w, cfg)
-	case agentsetup.CheckBackup:
-		return ensureBackup(ctx, w, cfg)
+	case agentsetup.CheckBackup, agentsetup.CheckFirstBackup:
+		return ensureBackup(ctx, w, cfg, check == agentsetup.CheckFirstBackup)
 	case agentsetup.CheckReady:
 		return awaitReady(ctx, cfg)
 	case agentsetup.CheckAlert:

@@ -21,8 +21,8 @@ import (
 const holderTimeout = 30 * time.Minute
 
 // ensureBackup makes sure that the current settings produce a backup that reaches every target, covers
-// every host and passes its test restore. It takes one only if the new agents have not.
-func ensureBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) error {
+// every host and passes its test restore. If the agents are new, a backup of theirs will do.
+func ensureBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, agentsAreNew bool) error {
 	if lease := awaitLease(ctx, w, cfg); lease != nil {
 		defer func() {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
@@ -35,7 +35,7 @@ func ensureBackup(ctx context.Context, w *workflow.Workflow, cfg cluster.Config)
 		return err
 	}
 	defer v.Close()
-	if started, isNew := agentsetup.UnverifiedSince(cfg.LocalHost()); isNew && hasBackupSince(ctx, w, v, cfg, started) {
+	if started, ok := agentsetup.Started.Time(cfg.LocalHost()); agentsAreNew && ok && hasBackupSince(ctx, w, v, cfg, started) {
 		return nil
 	}
 	return takeBackup(ctx, w, v, cfg)

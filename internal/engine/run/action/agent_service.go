@@ -129,7 +129,7 @@ func (a CheckAgent) Text() i18n.Text {
 		return i18n.New("action.check-agent-peers", "Check that the agents reach each other")
 	case agentsetup.CheckLog:
 		return i18n.New("action.check-agent-log", "Wait until the shipped log is current")
-	case agentsetup.CheckBackup:
+	case agentsetup.CheckBackup, agentsetup.CheckFirstBackup:
 		return i18n.New("action.check-agent-backup", "Take a backup and test it")
 	case agentsetup.CheckAlert:
 		return i18n.New("action.check-agent-alert", "Send a test alert")

@@ -2,6 +2,7 @@ package action
 
 import (
 	"context"
+	"errors"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
@@ -29,22 +30,26 @@ func (b Bypass) describe(restart i18n.Text) i18n.Text {
 	return i18n.New("action.bypass", "%s. Until the kubelet's next restart, it uses %s instead of the load balancer", restart, b.Server)
 }
 
-// around runs a restart of the kubelet. A bypass only saves time, so the restart also runs if it cannot
-// be set up. The result then is a note with the reason.
+// around runs a restart of the kubelet. A bypass only saves time, so its failure is not the step's. The
+// result then is a note with the reason.
 func (b Bypass) around(ctx context.Context, env Env, restart func() error) (any, error) {
-	if err := operate.EndBypass(ctx); err != nil { // one that a killed run has left
-		return nil, err
-	}
+	stale := operate.EndBypass(ctx) // one that a killed run has left
 	if b.IsZero() {
-		return nil, restart()
+		return nil, errors.Join(stale, restart())
 	}
 	n, err := env.node()
 	if err != nil {
 		return nil, err
 	}
-	end, err := operate.BeginBypass(ctx, n, b.Kubeconfig, b.Server)
+	awaitRead, err := operate.BeginBypass(ctx, n, b.Kubeconfig, b.Server)
 	if err != nil {
 		return note{"the load balancer was not bypassed: " + err.Error()}, restart()
 	}
-	return nil, end(ctx, restart())
+	if err = restart(); err == nil {
+		awaitRead()
+	}
+	if endErr := operate.EndBypass(ctx); endErr != nil {
+		return note{"the kubeconfig stays covered for a minute: " + endErr.Error()}, err
+	}
+	return nil, err
 }

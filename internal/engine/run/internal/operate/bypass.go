@@ -6,13 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/host/proc"
 	"github.com/salvor-project/salvor/internal/kube/kubeconfig"
 )
 
@@ -30,8 +31,8 @@ const (
 var plainPath = regexp.MustCompile(`^[\w./-]+$`)
 
 // BeginBypass makes a kubelet that starts now read another server from its kubeconfig. The caller restarts the
-// kubelet, and passes the result to end. That waits until the kubelet has read the file, and then uncovers it.
-func BeginBypass(ctx context.Context, n cluster.Node, path, server string) (end func(context.Context, error) error, err error) {
+// kubelet, calls awaitRead to let it read the file, and then calls EndBypass.
+func BeginBypass(ctx context.Context, n cluster.Node, path, server string) (awaitRead func(), err error) {
 	old, err := node.Kubelet(ctx, n)
 	if err != nil {
 		return nil, err
@@ -39,12 +40,7 @@ func BeginBypass(ctx context.Context, n cluster.Node, path, server string) (end 
 	if err := coverKubeconfig(ctx, path, server); err != nil {
 		return nil, errors.Join(err, EndBypass(ctx))
 	}
-	return func(ctx context.Context, restartErr error) error {
-		if restartErr == nil {
-			awaitOtherKubelet(ctx, n, old.PID)
-		}
-		return errors.Join(restartErr, EndBypass(ctx))
-	}, nil
+	return func() { awaitOtherKubelet(ctx, n, old.PID) }, nil
 }
 
 func coverKubeconfig(ctx context.Context, path, server string) error {
@@ -52,7 +48,11 @@ func coverKubeconfig(ctx context.Context, path, server string) error {
 	if err != nil {
 		return err
 	}
-	if !plainPath.MatchString(path) || datadir.IsMountPoint(path) {
+	mounts, err := proc.Mounts(proc.Root, "self")
+	if err != nil {
+		return err
+	}
+	if !plainPath.MatchString(path) || slices.ContainsFunc(mounts, func(m proc.Mount) bool { return m.Point == path }) {
 		return i18n.Errorf("%s is a mount point, or has an unusual name", path)
 	}
 	changed, err := kubeconfig.WithServer(path, server)
