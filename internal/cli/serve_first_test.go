@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -29,6 +30,7 @@ func TestIntegrationHostReadsTheVault(t *testing.T) {
 	k := newVaultFixture(t)
 	var refuse atomic.Bool
 	var direct, relayed atomic.Int64
+	var segments sync.Map
 	s := newShippingFixture(k, k.withWatchedBucket(s3server.Start(t), func(w http.ResponseWriter, r *http.Request) bool {
 		switch presigned := r.URL.Query().Has("X-Amz-Signature"); {
 		case presigned && refuse.Load():
@@ -36,6 +38,9 @@ func TestIntegrationHostReadsTheVault(t *testing.T) {
 			return true
 		case presigned && strings.Contains(r.URL.Path, "/log/"):
 			direct.Add(1)
+			if _, again := segments.LoadOrStore(r.URL.Path, true); again {
+				t.Errorf("the host downloaded %s twice", r.URL.Path)
+			}
 		case !presigned && r.Method == http.MethodGet && strings.Contains(r.URL.Path, backup.SnapshotPart):
 			relayed.Add(1)
 		}

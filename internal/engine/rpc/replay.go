@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	methodLocks  = "replay.locks"
-	methodReplay = "replay.run"
+	methodLocks    = "replay.locks"
+	methodDownload = "replay.download"
+	methodReplay   = "replay.finish"
 )
 
 type replayParams struct {
@@ -30,20 +31,36 @@ func (h *Host) Replay(ctx context.Context, cfg cluster.Config, caseName string, 
 		return r, err
 	}
 	j.Keys = unlock(locks)
-	err = h.call(ctx, methodReplay, replayParams{h.request(cfg), caseName, j}, &r, progress)
-	return r, err
+	if err := h.call(ctx, methodDownload, replayParams{h.request(cfg), caseName, j}, &locks, progress); err != nil {
+		return r, err
+	}
+	j.Keys = unlock(locks)
+	return ask[replay.Result](ctx, h, methodReplay, replayParams{h.request(cfg), caseName, j})
 }
 
 func serveLocks(ctx context.Context, j replay.Job, _ func(transport.Progress)) (any, error) {
 	return j.Locks(ctx)
 }
 
-func serveReplay(ctx context.Context, p replayParams, progress func(transport.Progress)) (any, error) {
+func (p replayParams) dir() (string, error) {
 	h, err := p.host()
-	if err := cmp.Or(err, transport.ValidName(p.Case)); err != nil {
+	return filepath.Join(h.FetchedPath(), p.Case), cmp.Or(err, transport.ValidName(p.Case))
+}
+
+func serveDownload(ctx context.Context, p replayParams, progress func(transport.Progress)) (any, error) {
+	dir, err := p.dir()
+	if err != nil {
 		return nil, err
 	}
-	return p.Job.Run(ctx, filepath.Join(h.FetchedPath(), p.Case), func(done, total int64) {
+	return p.Job.Download(ctx, dir, func(done, total int64) {
 		progress(transport.Progress{Done: done, Total: total, Unit: transport.Bytes})
 	})
+}
+
+func serveReplay(ctx context.Context, p replayParams, _ func(transport.Progress)) (any, error) {
+	dir, err := p.dir()
+	if err != nil {
+		return nil, err
+	}
+	return p.Job.Finish(ctx, dir)
 }

@@ -48,6 +48,7 @@ func Methods(version string) transport.Methods {
 		methodDowngrade:       method(serveDowngrade),
 		methodInspectFetched:  method(serveInspectFetched),
 		methodLocks:           method(serveLocks),
+		methodDownload:        method(serveDownload),
 		methodReplay:          method(serveReplay),
 		methodSearchBucket:    method(serveSearchBucket),
 		methodFindUploaded:    method(serveFindUploaded),

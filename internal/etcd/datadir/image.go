@@ -73,7 +73,7 @@ func loadExistingImage(ctx context.Context, out string, report any, sameSource f
 // finalizeImage turns a db into a snapshot file. It verifies every page and record in one pass, and
 // appends the SHA-256 of the pages, as etcd's Snapshot call does
 // (server/etcdserver/api/v3rpc/maintenance.go). It syncs the file and describes it in report.
-func finalizeImage(ctx context.Context, part string, withContent bool, report *Report, meter *progressMeter) error {
+func finalizeImage(ctx context.Context, part string, report *Report, meter *progressMeter) error {
 	dbFile, err := bolt.Open(part)
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func finalizeImage(ctx context.Context, part string, withContent bool, report *R
 	defer index.close()
 	scanErr, err := walkDuringScan(ctx, dbFile, &scan, func(ctx context.Context) (err error) {
 		db, damage, err = examine(ctx, dbFile, part, checkOptions{onRecord: index.visitor(false), spillDir: dir})
-		if err != nil || len(damage) > 0 || !withContent {
+		if err != nil || len(damage) > 0 {
 			return err
 		}
 		if err := index.finish(ctx); err != nil {
@@ -110,10 +110,15 @@ func finalizeImage(ctx context.Context, part string, withContent bool, report *R
 	if len(damage) > 0 {
 		return i18n.Errorf("the new snapshot failed verification with %s, the first at byte %d (%s): the disk is losing writes, or this is a bug in Salvor; the source is unchanged, so try another disk, or another member's db and WAL", defectCount(len(damage)), damage[0].Offset, damage[0].WhatText)
 	}
-	report.CRC = scan.crc
-	report.SHA256, report.Bytes, report.Revision, report.Keys = scan.sum, dbFile.Size+trailerSize, facts.Revision, db.keys
+	report.Revision, report.Keys = facts.Revision, db.keys
 	meter.add(meter.total)
-	return addTrailer(part, dbFile.Size, scan.bodySum)
+	return report.seal(scan)
+}
+
+// seal appends the trailer that a scan has computed to its file, and records the file's size and checksums.
+func (r *Report) seal(scan fileScan) error {
+	r.SHA256, r.CRC, r.Bytes = scan.sum, scan.crc, scan.bodySize+trailerSize
+	return addTrailer(scan.path, scan.bodySize, scan.bodySum)
 }
 
 // addTrailer writes sum at offset at, after the last page, and syncs the file.

@@ -158,7 +158,7 @@ func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) 
 			return RecoveredPages{}, err
 		}
 	}
-	if err := finalizeImage(ctx, out+".part", true, &replayed, quiet); err != nil {
+	if err := finalizeImage(ctx, out+".part", &replayed, quiet); err != nil {
 		return RecoveredPages{}, errors.Join(err, os.Remove(out+".part"))
 	}
 	r.Image, r.SHA256, r.Bytes, r.Revision, r.Keys, r.Content = out, replayed.SHA256, replayed.Bytes, replayed.Revision, replayed.Keys, replayed.Content

@@ -167,7 +167,7 @@ func buildImage(ctx context.Context, src Source, out string, progress func(done,
 	if err := os.Rename(work, out+".part"); err != nil {
 		return Report{}, err
 	}
-	if err := finalizeImage(ctx, out+".part", true, &r, meter); err != nil {
+	if err := finalizeImage(ctx, out+".part", &r, meter); err != nil {
 		return Report{}, errors.Join(err, os.Remove(out+".part"))
 	}
 	return r, nil

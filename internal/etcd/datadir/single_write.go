@@ -26,15 +26,25 @@ func ReceiveSnapshot(ctx context.Context, stream SnapshotStream, path string, pr
 	return nil
 }
 
-// ReplayInPlace is like [Salvage], but turns src.DB itself into the result, which has no content
-// fingerprint. After an error that file is unusable, so it must be a copy.
+// ReplayInPlace is like [Salvage], but turns src.DB itself into the result. After an error that file is unusable,
+// so it must be a copy. The result is not inspected, so the report has no keys or content: [VerifyReceived]
+// does that, as for any snapshot that arrives on a host.
 func ReplayInPlace(ctx context.Context, src Source) (Report, error) {
 	return runOperation(i18n.Textf("salvage %s", src.DB), nil, func(progress func(done, total int64)) (Report, error) {
 		r, meter := Report{Image: src.DB}, &progressMeter{report: progress}
 		if err := replayTo(ctx, src, src.DB, &r, meter); err != nil {
 			return r, err
 		}
-		if err := finalizeImage(ctx, src.DB, false, &r, meter); err != nil {
+		db, err := ReadMetadata(ctx, src.DB)
+		if err != nil {
+			return r, err
+		}
+		r.Revision = db.Revision
+		scan := fileScan{path: src.DB, bodySize: db.Size, hash: true, addsTrailer: true}
+		if err := scan.run(ctx); err != nil {
+			return r, err
+		}
+		if err := r.seal(scan); err != nil {
 			return r, err
 		}
 		checksum.Save(src.DB, checksum.Sums{SHA256: r.SHA256, CRC: r.CRC})

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/salvor-project/salvor/internal/base/checksum"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
@@ -25,7 +27,7 @@ import (
 type Job struct {
 	Backup catalog.Manifest
 	Grants []Grant
-	// Keys are the result of Locks, opened.
+	// Keys are the locks that Locks and Download have returned, opened.
 	Keys crypt.FileKeys
 
 	Goal Goal
@@ -37,8 +39,9 @@ type Job struct {
 	Trusted  []ed25519.PublicKey
 }
 
-// open returns the backup and the log, as the grants and keys give access to them.
-func (j Job) open() (*vault.Opened, Log, error) {
+// open returns the backup and the log, as the grants and keys give access to them. Segments that
+// are downloaded are kept in the directory work.
+func (j Job) open(work string) (*vault.Opened, Log, error) {
 	store := &raftlog.Store{Cluster: j.Backup.Cluster.Name, Trusted: j.Trusted, Prepared: func(context.Context, target.Target) error { return nil }}
 	entry := catalog.Entry{Manifest: j.Backup}
 	var segments raftlog.Segments
@@ -48,6 +51,9 @@ func (j Job) open() (*vault.Opened, Log, error) {
 			return nil, Log{}, err
 		}
 		store.Targets, entry.Copies = append(store.Targets, t), append(entry.Copies, catalog.Copy{Target: g.Target, State: catalog.Complete})
+		if g.Dir == "" {
+			t = spool{t, work}
+		}
 		for _, s := range j.Segments[g.Target] {
 			s.Target = t
 			segments = append(segments, s)
@@ -62,9 +68,12 @@ func (j Job) open() (*vault.Opened, Log, error) {
 	return opened, Log{j.Goal, store.Reader(segments, j.Timeline), decrypter}, errors.Join(openErr, err)
 }
 
-// Locks returns the locks of the files that Run reads. It fails if they cannot be reached, or the log is damaged.
+// workDir is where Download leaves its files for Finish.
+func workDir(dir string) string { return filepath.Join(dir, "arriving") }
+
+// Locks returns the lock of the snapshot. It fails if that cannot be reached.
 func (j Job) Locks(ctx context.Context) (crypt.Locks, error) {
-	opened, log, err := j.open()
+	opened, _, err := j.open("")
 	if err != nil {
 		return nil, err
 	}
@@ -75,31 +84,48 @@ func (j Job) Locks(ctx context.Context) (crypt.Locks, error) {
 	head, err := io.ReadAll(io.LimitReader(sealed, 1<<20))
 	locks := crypt.Locks{}
 	locks.Add(bytes.NewReader(head))
-	if err = errors.Join(err, sealed.Close()); err != nil || j.Goal.Index == 0 {
-		return locks, err
-	}
-	return locks, log.Reader.AddLocks(ctx, raftlog.Span{First: j.From, Last: j.Goal.Index}, locks)
+	return locks, errors.Join(err, sealed.Close())
 }
 
-// Run writes the snapshot into dir, once. Without a goal, the result has only the backup's own figures.
-func (j Job) Run(ctx context.Context, dir string, progress func(done, total int64)) (Result, error) {
-	opened, log, err := j.open()
+// Download fetches the snapshot and the log side by side, into a work directory below dir. It needs the
+// key of the snapshot, and returns the locks of the log. It fails if the log is damaged.
+func (j Job) Download(ctx context.Context, dir string, progress func(done, total int64)) (crypt.Locks, error) {
+	work := workDir(dir)
+	opened, log, err := j.open(work)
+	if err != nil {
+		return nil, err
+	}
+	part, _ := j.Backup.Part(vault.SnapshotPart)
+	if err := errors.Join(os.RemoveAll(work), os.MkdirAll(work, 0o700), diskspace.CheckForRecovery(dir, part.Plain.Size)); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(work))
+	}
+	locks := crypt.Locks{}
+	both, ctx := errgroup.WithContext(ctx)
+	both.Go(func() error {
+		return datadir.ReceiveSnapshot(ctx, datadir.SnapshotStream{Name: j.Backup.ID + ".db", Size: part.Plain.Size, SHA256: part.Plain.SHA256,
+			Open: func(ctx context.Context) (io.ReadCloser, error) { return opened.Unverified(ctx, vault.SnapshotPart) }}, filepath.Join(work, "db"), progress)
+	})
+	if j.Goal.Index > 0 {
+		both.Go(func() error { return log.Reader.AddLocks(ctx, raftlog.Span{First: j.From, Last: j.Goal.Index}, locks) })
+	}
+	if err := both.Wait(); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(work))
+	}
+	return locks, nil
+}
+
+// Finish replays the log in the file that Download has written, and moves that into dir. It needs the keys of
+// the log. Without a goal, the result has only the backup's own figures.
+func (j Job) Finish(ctx context.Context, dir string) (Result, error) {
+	work := workDir(dir)
+	defer os.RemoveAll(work)
+	_, log, err := j.open(work)
 	if err != nil {
 		return Result{}, err
 	}
 	part, _ := j.Backup.Part(vault.SnapshotPart)
-	work := filepath.Join(dir, "arriving")
-	defer os.RemoveAll(work)
-	if err := errors.Join(os.RemoveAll(work), os.MkdirAll(work, 0o700), diskspace.CheckForRecovery(dir, part.Plain.Size)); err != nil {
-		return Result{}, err
-	}
 	path, name := filepath.Join(work, "db"), j.Backup.ID+".db"
-	stream := datadir.SnapshotStream{Name: name, Size: part.Plain.Size, SHA256: part.Plain.SHA256,
-		Open: func(ctx context.Context) (io.ReadCloser, error) { return opened.Unverified(ctx, vault.SnapshotPart) }}
-	if err := datadir.ReceiveSnapshot(ctx, stream, path, progress); err != nil {
-		return Result{}, err
-	}
-	r := Result{datadir.Report{SHA256: stream.SHA256, Bytes: stream.Size, Revision: j.Backup.Revision}, j.Backup.Created}
+	r := Result{datadir.Report{SHA256: part.Plain.SHA256, Bytes: part.Plain.Size, Revision: j.Backup.Revision}, j.Backup.Created}
 	if j.Goal.Index > 0 {
 		if r, err = log.Onto(ctx, j.Backup, path, datadir.ReplayInPlace); err != nil {
 			return r, err
