@@ -34,7 +34,7 @@ func AddPostRestore(sess *session.Session, c *cobra.Command) {
 
 // AddRebuild adds the flag that selects how the members get their data.
 func AddRebuild(sess *session.Session, c *cobra.Command) {
-	c.Flags().Func("rebuild", "`MEMBERS` to build before serving: all, or one that the others join (default: one if the db is over 100 MiB or the kubelets are slow without the API)", func(text string) error {
+	c.Flags().Func("rebuild", "`MEMBERS` to build before serving: all, or one that the others join (default: one if the db is over 100 MiB)", func(text string) error {
 		if sess.Rebuild = plan.Rebuild(text); sess.Rebuild != plan.RebuildAll && sess.Rebuild != plan.RebuildOne {
 			return i18n.Errorf("expected all or one")
 		}

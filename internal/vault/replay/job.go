@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -68,6 +69,18 @@ func (j Job) open(work string) (*vault.Opened, Log, error) {
 	return opened, Log{j.Goal, store.Reader(segments, j.Timeline), decrypter}, errors.Join(openErr, err)
 }
 
+// logBytes returns the size of the log in the target that has the most of it.
+func (j Job) logBytes() (most int64) {
+	for _, segments := range j.Segments {
+		var sum int64
+		for _, s := range segments {
+			sum += s.Size
+		}
+		most = max(most, sum)
+	}
+	return most
+}
+
 // workDir is where Download leaves its files for Finish.
 func workDir(dir string) string { return filepath.Join(dir, "arriving") }
 
@@ -96,7 +109,7 @@ func (j Job) Download(ctx context.Context, dir string, progress func(done, total
 		return nil, err
 	}
 	part, _ := j.Backup.Part(vault.SnapshotPart)
-	if err := errors.Join(os.RemoveAll(work), os.MkdirAll(work, 0o700), diskspace.CheckForRecovery(dir, part.Plain.Size)); err != nil {
+	if err := errors.Join(os.RemoveAll(work), os.MkdirAll(work, 0o700), diskspace.CheckForRecovery(dir, part.Plain.Size+j.logBytes())); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(work))
 	}
 	locks := crypt.Locks{}
@@ -119,6 +132,10 @@ func (j Job) Download(ctx context.Context, dir string, progress func(done, total
 func (j Job) Finish(ctx context.Context, dir string) (Result, error) {
 	work := workDir(dir)
 	defer os.RemoveAll(work)
+	j.Grants = slices.Clone(j.Grants)
+	for i := range j.Grants {
+		j.Grants[i].URLs = nil // the keys are those of the downloaded copies
+	}
 	_, log, err := j.open(work)
 	if err != nil {
 		return Result{}, err
