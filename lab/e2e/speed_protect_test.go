@@ -41,23 +41,25 @@ func (s *speedRun) protectWithBucket() float64 {
 func (s *speedRun) measureProtect() {
 	s.useLargeLab()
 	protect, planes := s.protectWithBucket(), s.lab.ControlPlanes()
-	var backup, p99, p99Etcdctl []float64
+	var backup, p99, p99Worst, p99Etcdctl []float64
 	for range runs() {
 		var log string
 		var err error
-		p99 = append(p99, s.p99During(planes[0], func() {
+		during := s.latenciesDuring(planes[0], func() {
 			backup = append(backup, timed(func() { log, err = s.on(planes[0].Name, "set -e; "+backUpUnderTheUnit) }))
-		}))
+		})
 		sources := backupSource.FindAllStringSubmatch(log, -1)
 		if err != nil || len(sources) == 0 {
 			s.Fatalf("the backup names no source (error: %v):\n%s", err, log)
 		}
 		source := planes[slices.IndexFunc(planes, func(m machine.Machine) bool { return m.Name == sources[len(sources)-1][1] })]
-		p99Etcdctl = append(p99Etcdctl, s.p99During(planes[0], func() { s.saveWithEtcdctl(source) }))
+		baseline := s.latenciesDuring(planes[0], func() { s.saveWithEtcdctl(source) })
+		p99, p99Etcdctl = append(p99, p99Of(during)), append(p99Etcdctl, p99Of(baseline))
+		p99Worst = append(p99Worst, worstP99(during, len(baseline)))
 	}
 	s.report.addRatio("`protect` with 2 GB", protect, 1.3, "a backup with its test restore", median(backup))
-	s.report.addSection("etcd's p99 write latency in seconds: %.4f during the backups, and %.4f during etcdctl's.", p99, p99Etcdctl)
-	s.report.addRatio("etcd's p99 write latency during a backup of 2 GB", median(p99), 1.25, "that during `etcdctl snapshot save`", median(p99Etcdctl))
+	s.report.addSection("etcd's p99 write latency in seconds: %.4f during the backups, %.4f in their worst parts, and %.4f during etcdctl's.", p99, p99Worst, p99Etcdctl)
+	s.report.addRatio("etcd's p99 write latency in the worst part of a backup of 2 GB", median(p99Worst), 1.25, "that during `etcdctl snapshot save`", median(p99Etcdctl))
 	s.run("salvor", "protect", "--remove", "--yes")
 }
 
@@ -73,8 +75,8 @@ func (b *bench) saveWithEtcdctl(m machine.Machine) {
 	b.must(os.Remove(out))
 }
 
-// p99During returns the 99th percentile of the latency of up to 100 writes a second through a member.
-func (b *bench) p99During(through machine.Machine, do func()) float64 {
+// latenciesDuring returns the latencies of up to 100 writes a second through a member, in their order.
+func (b *bench) latenciesDuring(through machine.Machine, do func()) []float64 {
 	c, err := etcd.Dial(b.ctx, []string{"https://" + through.Addr + ":2379"}, stackedClient(through))
 	b.must(err)
 	defer c.Close()
@@ -90,7 +92,19 @@ func (b *bench) p99During(through machine.Machine, do func()) float64 {
 	}()
 	do()
 	stop()
-	all := <-result
-	slices.Sort(all)
-	return all[len(all)*99/100]
+	return <-result
+}
+
+func p99Of(latencies []float64) float64 {
+	return slices.Sorted(slices.Values(latencies))[len(latencies)*99/100]
+}
+
+// worstP99 returns the highest p99 of n consecutive writes. Over a whole backup, the quiet test restore
+// would hide the time in which etcd sends the snapshot.
+func worstP99(latencies []float64, n int) float64 {
+	worst := p99Of(latencies)
+	for i := 0; i+n <= len(latencies); i += 10 {
+		worst = max(worst, p99Of(latencies[i:i+n]))
+	}
+	return worst
 }

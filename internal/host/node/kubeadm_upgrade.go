@@ -14,7 +14,7 @@ import (
 const (
 	// KubeadmTemp is where kubeadm keeps the files that an upgrade replaces.
 	KubeadmTemp = "/etc/kubernetes/tmp/"
-	// KubeadmManifestBackups, followed by the local time, is the directory that each upgrade creates first.
+	// KubeadmManifestBackups is the prefix of the directory that each upgrade creates first. The local time follows it.
 	KubeadmManifestBackups = KubeadmTemp + "kubeadm-backup-manifests-"
 )
 
