@@ -174,17 +174,41 @@ func (k storedBackup) db(dir string) []byte {
 	return b
 }
 
-// alternate damages each chunk on one of the two targets.
-func (k storedBackup) alternate() (heal func()) {
+// alternate damages each chunk on one of the two targets. An odd shift swaps the targets.
+func (k storedBackup) alternate(shift int) (heal func()) {
 	var all []func()
 	for i := range k.part().Chunks[:len(k.part().Chunks)-1] {
-		all = append(all, k.flip([]string{"one", "two"}[i%2], i))
+		all = append(all, k.flip([]string{"one", "two"}[(i+shift)%2], i))
 	}
 	return func() {
 		for _, one := range all {
 			one()
 		}
 	}
+}
+
+// restoreAcrossDamage damages both copies, and returns a restore that has read a damaged chunk. The
+// reader picks copies by their speed, so it can miss all the damage by chance.
+func (k storedBackup) restoreAcrossDamage(into string, compact bool) (r Restored, heal func()) {
+	k.Helper()
+	for shift := range 20 {
+		heal = k.alternate(shift)
+		r, err := k.v.Restore(k.Context(), k.c, restoreOptions(into, compact), nil)
+		if err != nil {
+			k.Fatal(err)
+		}
+		for _, x := range r.Targets {
+			if len(x.Bad) > 0 {
+				return r, heal
+			}
+		}
+		heal()
+		if err := os.RemoveAll(into); err != nil {
+			k.Fatal(err)
+		}
+	}
+	k.Fatal("no damaged chunk was read, so the test is ineffective")
+	return r, nil
 }
 
 // The two copies are damaged in different places. Both a streaming restore and a fetch must combine
@@ -204,19 +228,8 @@ func TestRestoreCombinesDamagedCopies(t *testing.T) {
 		if _, err := datadir.Restore(t.Context(), want, nil); err != nil {
 			t.Fatal(err)
 		}
-		heal := k.alternate()
 		into := filepath.Join(k.dir, fmt.Sprint("stream", compact))
-		r, err := k.v.Restore(t.Context(), k.c, restoreOptions(into, compact), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		wrong := 0
-		for _, x := range r.Targets {
-			wrong += len(x.Bad)
-		}
-		if wrong == 0 {
-			t.Error("no damaged chunk was read, so the test is ineffective")
-		}
+		r, heal := k.restoreAcrossDamage(into, compact)
 		if r.Keys != 6000 || r.Backup != k.c.ID || r.SourceSHA256 != k.part().Plain.SHA256 {
 			t.Errorf("got %+v, want 6000 keys and the backup's ID and checksum", r)
 		}
