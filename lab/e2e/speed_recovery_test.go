@@ -52,7 +52,7 @@ func (s *speedRun) loseTwoDisks(work, onSurvivor string) float64 {
 	return median(salvor)
 }
 
-// measureManifest gives every API server a flag that it rejects. By hand, the operator knows that and has a copy.
+// measureManifest adds an unknown flag to every API server. The baseline is an operator who knows the cause and has a copy.
 func (s *speedRun) measureManifest() {
 	const work, manifest = "A wrong flag in all API servers' manifests", "/etc/kubernetes/manifests/kube-apiserver.yaml"
 	s.useLab()

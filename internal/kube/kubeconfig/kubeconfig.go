@@ -46,14 +46,18 @@ func Read(path string, b []byte) (Access, error) {
 		Client: user.ClientCertificateData, ClientFile: user.ClientCertificate}, nil
 }
 
-// ForHost returns the client configuration in a host's kubeconfig, without its proxy. server, if set,
-// replaces the kubeconfig's server. It refuses a kubeconfig that needs a credential plugin.
-func ForHost(path, server string) (*rest.Config, error) {
+func parseFile(path string) (*clientcmdapi.Config, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
 		return nil, i18n.Errorf("read kubeconfig: %w", err)
 	}
-	config, err := parse(path, b)
+	return parse(path, b)
+}
+
+// ForHost returns the client configuration in a host's kubeconfig, without its proxy. server, if set,
+// replaces the kubeconfig's server. It refuses a kubeconfig that needs a credential plugin.
+func ForHost(path, server string) (*rest.Config, error) {
+	config, err := parseFile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package kubeconfig
 import (
 	"cmp"
 	"net/url"
-	"os"
 
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -13,11 +12,7 @@ import (
 // WithServer returns the content of a host's kubeconfig with another server. The certificate is still verified
 // for the earlier name: a load balancer passes TLS through, so every API server has that one.
 func WithServer(path, server string) ([]byte, error) {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return nil, i18n.Errorf("read kubeconfig: %w", err)
-	}
-	config, err := parse(path, b)
+	config, err := parseFile(path)
 	if err != nil {
 		return nil, err
 	}

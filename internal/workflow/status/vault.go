@@ -71,7 +71,7 @@ func openResponding(cfg cluster.Config, listed cluster.Known[backup.Status]) (*b
 	if !listed.OK {
 		return nil, listed.Explain().Err()
 	}
-	if _, err := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}); err != nil { // the line has room for one reason
+	if _, err := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}); err != nil { // only one reason fits on the line
 		present := slices.IndexFunc(listed.Value.Targets, func(s vault.TargetState) bool { return !s.Properties.Absent })
 		return nil, listed.Value.Targets[max(present, 0)].Err
 	}

@@ -49,7 +49,7 @@ func (b Bypass) around(ctx context.Context, env Env, restart func() error) (any,
 		awaitRead()
 	}
 	if endErr := operate.EndBypass(ctx); endErr != nil {
-		return note{"the kubeconfig stays covered for a minute: " + endErr.Error()}, err
+		return note{"the changed kubeconfig stays mounted for up to a minute: " + endErr.Error()}, err
 	}
 	return nil, err
 }

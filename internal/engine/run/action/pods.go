@@ -161,7 +161,7 @@ func (a RestartKubelet) Text() i18n.Text {
 			"Restart the kubelet if its pods stay NotReady although their containers are ready; pods keep running")
 	}
 	if a.EndsBypass {
-		return i18n.New("action.restart-kubelet-balancer", "Restart the kubelet, on the load balancer again")
+		return i18n.New("action.restart-kubelet-balancer", "Restart the kubelet to use the load balancer again")
 	}
 	return a.Bypass.describe(i18n.New("action.restart-kubelet", "Restart the kubelet; pods keep running"))
 }
