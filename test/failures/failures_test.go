@@ -59,7 +59,9 @@ func TestIntegrationDamagedFilesOfStoppedMember(t *testing.T) {
 			l.must(os.Truncate(wal(), end))
 			write(wal(), end, append([]byte{200, 0, 0, 0, 0, 0, 0, 0}, "\x08\x02\x10\x01 and no more"...))
 		}, rules.WALTornTail, []rules.Code{rules.WALDamaged}},
-		{"a byte in the middle flipped", func() { write(wal(), used(wal())/2, []byte{0xff, 0xfe, 0xfd}) }, rules.WALDamaged, []rules.Code{rules.WALTornTail}},
+		{"bytes in the middle overwritten", func() { // more than a record's padding, which etcd ignores
+			write(wal(), used(wal())/2, bytes.Repeat([]byte{0xff}, 8))
+		}, rules.WALDamaged, []rules.Code{rules.WALTornTail}},
 		{"the WAL truncated", func() { l.must(os.Truncate(wal(), used(wal())/2)) }, rules.WALBehindDB, nil},
 		{"the WAL deleted, the db kept", func() { l.must(os.Remove(wal())) }, rules.WALMissing, nil},
 		{"the db deleted", func() { l.must(os.Remove(db)) }, rules.SnapDBMissing, nil},
