@@ -40,9 +40,10 @@ func (b *bench) diskWrites() (total float64) {
 
 // countReads runs salvor, and returns how many bytes it has read from sockets and files. It leaves out
 // its own binary, which it reads once for the checksum and once more if it has to upload it.
-func (b *bench) countReads(args ...string) (read float64, err error) {
-	cmd, out, said := b.command("salvor", args...)
-	installed := b.uploadedBinaries()
+// It keeps the calls to the hosts for the profile.
+func (s *speedRun) countReads(args ...string) (read float64, err error) {
+	cmd, out, said := s.command("salvor", append(args, "--debug")...)
+	installed := s.uploadedBinaries()
 	binary, err := os.Stat(cmd.Path)
 	if err := cmp.Or(err, cmd.Start()); err != nil {
 		return 0, err
@@ -52,8 +53,10 @@ func (b *bench) countReads(args ...string) (read float64, err error) {
 	text, readErr := os.ReadFile(fmt.Sprintf("/proc/%d/io", cmd.Process.Pid))
 	_, err = fmt.Sscanf(string(text), "rchar: %f", &read)
 	err = errors.Join(cmd.Wait(), readErr, err)
-	b.Logf("%s%s", out, said)
-	if b.uploadedBinaries() > installed {
+	var messages string
+	s.calls, messages = splitTraces(said.String())
+	s.Logf("%s%s", out, messages)
+	if s.uploadedBinaries() > installed {
 		read -= float64(binary.Size())
 	}
 	return read - float64(binary.Size()), err

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,11 +104,22 @@ func (s *speedRun) measureS3() {
 	download := s.publishSnapshot(lost)
 	s.must(s.sshAll(lost, "systemctl stop salvor-agent"))
 	alone := timed(func() { s.must(s.sshAll(lost[:1], download+" >/root/db; rm /root/db")) })
-	r := s.timeSalvor(work, lost, writes)
-	s.addCounts(work, r)
+	var salvor, script []float64
+	for i := range runs() {
+		if i > 0 {
+			s.removeLeftovers()
+			s.awaitControlPlane()
+		}
+		r := s.timeSalvor(work, lost, writes)
+		if i == 0 {
+			s.addCounts(work, r)
+		}
+		salvor = append(salvor, r.firstWrite)
+		script = append(script, s.timeScript(lost, func() error { return s.scriptFromS3(download) }))
+	}
 	baselines := fmt.Sprintf("download %.2f s, floor %.2f s", alone, s.large.floor)
-	s.report.addBudget(work+": first write", "at most 1.5 × (download + floor)", baselines, r.firstWrite, 1.5*(alone+s.large.floor))
-	s.compareWithScript(work, r.firstWrite, 1, s.timeScript(lost, func() error { return s.scriptFromS3(download) }))
+	s.report.addBudget(work+": first write", "at most 1.5 × (download + floor)", baselines, median(salvor), 1.5*(alone+s.large.floor))
+	s.compareWithScript(work, median(salvor), 1, median(script))
 }
 
 // publishSnapshot puts a zstd snapshot into the bucket, and returns a command with which the machines print its content.
@@ -159,7 +171,7 @@ func (s *speedRun) timeSalvor(work string, lost []machine.Machine, writes *ledge
 	return r
 }
 
-// addProfile reports the steps of the newest case.
+// addProfile reports the steps of the newest case, and the slow calls before them.
 func (s *speedRun) addProfile(work string, begin time.Time) {
 	journal, err := casefile.ReadJournal(filepath.Join(s.caseDir(), casefile.JournalFile))
 	s.must(err)
@@ -168,7 +180,9 @@ func (s *speedRun) addProfile(work string, begin time.Time) {
 		s.Fatal("the recovery completed no step")
 	}
 	before := span{"before the first step", begin, kinds[0].begin}
-	s.report.addSection("### %s\n\n```%s\n```", work, timeline(append([]span{before}, kinds...), begin))
+	slow := slices.DeleteFunc(s.calls, func(c span) bool { return c.begin.After(before.end) || c.seconds() < 0.1 })
+	s.calls = nil
+	s.report.addSection("### %s\n\n```%s\n```", work, timeline(slices.Concat(slow, []span{before}, kinds), begin))
 }
 
 // timeScript repeats the failure, and returns the prepared script's time to the first write.

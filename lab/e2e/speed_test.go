@@ -37,6 +37,8 @@ type speedRun struct {
 	booted *state.Lab
 	// large is set once that lab has the large db.
 	large *largeBaseline
+	// calls are those that the last measured command made to the hosts.
+	calls []span
 }
 
 // BenchmarkRecovery compares Salvor's speed with its goals. It fails if a recovery does, but not
