@@ -232,7 +232,11 @@ func TestIntegrationEveryObjectDamaged(t *testing.T) {
 		{"lengthen the snapshot", "etcd.snapshot.zst.age", func(b []byte) []byte { return append(b, 0) }, string(vault.PartSize)},
 		{"delete the snapshot", "etcd.snapshot.zst.age", nil, string(vault.PartMissing)},
 		{"delete the bundle", "bundle.tar.zst.age", nil, string(vault.PartMissing)},
-		{"flip a byte of the manifest", "manifest.json", flip, string(vault.ManifestForged)},
+		{"flip a byte of the manifest", "manifest.json", func(b []byte) []byte {
+			const field = `"sha256": "` // a flip inside a string leaves the JSON valid
+			b[bytes.Index(b, []byte(field))+len(field)] ^= 1
+			return b
+		}, string(vault.ManifestForged)},
 		{"edit the manifest by hand", "manifest.json", func(b []byte) []byte {
 			return bytes.Replace(b, []byte(`"revision": 2`), []byte(`"revision": 3`), 1)
 		}, string(vault.ManifestForged)},
