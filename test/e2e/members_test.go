@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/etcd"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -125,6 +126,16 @@ func (l *lab) put(name, prefix string, n int) int64 {
 		rev = r
 	}
 	return rev
+}
+
+// awaitFlush waits until a member's db file has reached a revision. etcd flushes it every 100 ms.
+func (l *lab) awaitFlush(name string, revision int64) {
+	l.t.Helper()
+	n := l.node(name)
+	wait.For(l.t, name+" to flush its db", func() bool {
+		d, err := datadir.QuickInspect(l.t.Context(), n.dataDir, n.walDir)
+		return err == nil && d.DB.Value.Revision >= revision
+	})
 }
 
 func (l *lab) has(name, prefix string, i int) bool {

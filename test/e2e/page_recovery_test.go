@@ -7,9 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/test/wait"
 )
 
 // damageAll deletes every member's WAL. Unless keepTree is set, it also zeroes the branch pages of
@@ -45,10 +42,7 @@ func filled(t *testing.T) *lab {
 	l.put("m1", "many", 250)
 	revision := l.status("m1").Revision
 	for _, n := range l.nodes {
-		wait.For(t, n.name+" to flush its db", func() bool {
-			d, err := datadir.QuickInspect(t.Context(), n.dataDir, n.walDir)
-			return err == nil && d.DB.Value.Revision >= revision
-		})
+		l.awaitFlush(n.name, revision)
 	}
 	l.kill("m1", "m2", "m3")
 	return l

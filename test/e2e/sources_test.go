@@ -25,6 +25,7 @@ func TestIntegrationDiffAcceptsTheSourcesThatDiagnoseLists(t *testing.T) {
 		}
 	}
 
+	l.awaitFlush("m3", l.status("m3").Revision) // its db is read without its WAL below
 	l.kill("m3")
 	l.ready("m1", "m2")
 	staleDB := filepath.Join(l.node("m3").dataDir, "member", "snap", "db")
