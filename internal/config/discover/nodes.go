@@ -38,22 +38,18 @@ type StoredNode struct {
 
 // ReadNodes returns the nodes in a source on this host, sorted by name.
 func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (nodes []StoredNode, err error) {
-	in := inventory.New()
-	err = source.each(ctx, cfg, []string{nodeKeys, leaseKeys}, func(key, value []byte) error {
-		if bytes.HasPrefix(key, []byte(nodeKeys)) || bytes.HasPrefix(key, []byte(leaseKeys)) {
-			in.Add(string(key), value)
-		}
-		return nil
-	})
+	in, err := source.inventory(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	if len(in.Nodes) == 0 && len(in.Unread) > 0 {
+	if len(in.Nodes) == 0 && in.Unread["nodes"]+in.Unread["leases"] > 0 {
 		return nil, i18n.Errorf("the Node objects are encrypted or damaged")
 	}
 	renewed := map[string]time.Time{}
 	for _, l := range in.Leases {
-		renewed[l.Name] = l.Renewed
+		if l.Namespace == leaseNamespace {
+			renewed[l.Name] = l.Renewed
+		}
 	}
 	for _, n := range in.Nodes {
 		_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
@@ -64,7 +60,24 @@ func ReadNodes(ctx context.Context, cfg cluster.Config, source NodeSource) (node
 	return nodes, nil
 }
 
-const nodeKeys, leaseKeys = kube.Root + "minions/", kube.Root + "leases/kube-node-lease/"
+const (
+	leaseNamespace      = "kube-node-lease"
+	nodeKeys, leaseKeys = kube.Root + "minions/", kube.Root + "leases/" + leaseNamespace + "/"
+)
+
+// inventory returns at least the source's nodes and their leases.
+func (s NodeSource) inventory(ctx context.Context, cfg cluster.Config) (*inventory.Inventory, error) {
+	if in, ok := inventory.Kept(s.DB); ok {
+		return in, nil
+	}
+	in := inventory.New()
+	return in, s.each(ctx, cfg, []string{nodeKeys, leaseKeys}, func(key, value []byte) error {
+		if bytes.HasPrefix(key, []byte(nodeKeys)) || bytes.HasPrefix(key, []byte(leaseKeys)) {
+			in.Add(string(key), value)
+		}
+		return nil
+	})
+}
 
 // each visits at least the keys with the given prefixes.
 func (s NodeSource) each(ctx context.Context, cfg cluster.Config, prefixes []string, visit func(key, value []byte) error) error {

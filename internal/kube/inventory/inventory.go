@@ -3,6 +3,7 @@
 package inventory
 
 import (
+	"strings"
 	"time"
 
 	admissionv1 "k8s.io/api/admissionregistration/v1"
@@ -75,6 +76,8 @@ type Inventory struct {
 	KubeadmConfig, KubeletConfig string
 	// DeployAccounts holds the IDs of the service accounts that Flux or kapp-controller is told to deploy as.
 	DeployAccounts []string
+	// Prefixes has the --etcd-prefix of each cluster with a kube-system namespace. Only /registry is read.
+	Prefixes []string
 	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int
 
@@ -94,6 +97,9 @@ func New() *Inventory {
 
 // Add adds the object stored under an etcd key. value is not retained.
 func (in *Inventory) Add(key string, value []byte) {
+	if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok {
+		in.Prefixes = append(in.Prefixes, prefix)
+	}
 	place, ok := kube.Split(key)
 	if place.Resource == "masterleases" {
 		in.APIServers = append(in.APIServers, place.Name)

@@ -26,23 +26,15 @@ type Question struct {
 // true, it probes the kubelets of the nodes that were not queried. That requires a host that can
 // reach them, such as one with an API server.
 func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, error) {
-	in, db, present := inventory.New(), q.DB, q.Present
-	var prefixes []string
-	err := datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
-		key := string(kv.Key)
-		in.Add(key, kv.Value)
-		if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok {
-			prefixes = append(prefixes, prefix)
-		}
-		return nil
-	})
+	db, present := q.DB, q.Present
+	in, err := inventoryOf(ctx, db)
 	if err != nil {
 		return Proposal{}, err
 	}
 	// A kube-system namespace outside /registry belongs to an API server with another --etcd-prefix.
-	otherPrefixes := slices.DeleteFunc(slices.Clone(prefixes), func(p string) bool { return p+"/" == kube.Root })
+	otherPrefixes := slices.DeleteFunc(slices.Clone(in.Prefixes), func(p string) bool { return p+"/" == kube.Root })
 	unsupported := len(otherPrefixes) > 0 && !present.NoQuarantine
-	if unsupported && len(otherPrefixes) == len(prefixes) {
+	if unsupported && len(otherPrefixes) == len(in.Prefixes) {
 		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix",
 			"NOTHING IS SUSPENDED: the Kubernetes data is stored under --etcd-prefix=%s, and the quarantine supports only /registry. Controllers will act on the old data as soon as they start.",
 			strings.Join(otherPrefixes, ", "))}}, nil
@@ -60,6 +52,19 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 			strings.Join(otherPrefixes, ", ")))
 	}
 	return p, p.dropFailingEdits(ctx, db)
+}
+
+// inventoryOf reads a file, unless its check has left the inventory. No later step needs that.
+func inventoryOf(ctx context.Context, db string) (*inventory.Inventory, error) {
+	defer inventory.Release()
+	if in, ok := inventory.Kept(db); ok {
+		return in, nil
+	}
+	in := inventory.New()
+	return in, datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
+		in.Add(string(kv.Key), kv.Value)
+		return nil
+	})
 }
 
 func unreachableNodes(ctx context.Context, in *inventory.Inventory, present Present) (names []string) {

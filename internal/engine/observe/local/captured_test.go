@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,11 +16,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/test/captured"
 	"github.com/salvor-project/salvor/test/etcds"
 )
@@ -173,9 +177,25 @@ func (c *controlPlane) checkCachedFacts(want cluster.SnapshotFacts) {
 	if diff := cmp.Diff(want, got); !ok || diff != "" {
 		c.t.Errorf("cached = %v, facts (-want +got): %s", ok, diff)
 	}
+	c.checkKeptInventory(want.Path)
 	c.write("/etc/kubernetes/enc/encryption.yaml", []byte(strings.Replace(otherEncryption, "YmJi", "Y2Nj", 1)))
 	if got, ok := c.snapshots().Cached(want.Path); !ok || got.Hazards.OK || got.SHA256 != want.SHA256 {
 		c.t.Errorf("with another key: cached = %v, %+v", ok, got)
+	}
+}
+
+// checkKeptInventory compares the inventory that the check of a snapshot has kept with one that is read from the file.
+func (c *controlPlane) checkKeptInventory(path string) {
+	want := inventory.New()
+	err := datadir.Each(context.Background(), path, 0, func(kv *mvccpb.KeyValue) error {
+		want.Add(string(kv.Key), kv.Value)
+		return nil
+	})
+	if err != nil || len(want.All) == 0 {
+		c.t.Fatalf("read %d objects: %v", len(want.All), err)
+	}
+	if got, ok := inventory.Kept(path); !ok || !reflect.DeepEqual(got, want) {
+		c.t.Errorf("kept inventory = %+v, want %+v", got, want)
 	}
 }
 

@@ -11,19 +11,24 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/kube/hazard"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
 // CheckReceived runs every check that a recovery needs on a snapshot that has just been copied to the
 // host. It caches the result next to the file, so that later observations do not read it again unless
-// it changes. Only ctx limits its time. A problem with the snapshot is returned as an error, and later
-// observations report it.
+// it changes, and keeps its inventory for the plan. Only ctx limits its time. A problem with the snapshot is
+// returned as an error, and later observations report it.
 func (h Host) CheckReceived(ctx context.Context, path string) error {
 	in := h.HazardInputs()
-	scan := hazard.New(in)
-	verified, err := datadir.VerifyReceived(ctx, path, func(key, value []byte) { scan.Add(string(key), value) })
+	scan, objects := hazard.New(in), inventory.New()
+	verified, err := datadir.VerifyReceived(ctx, path, func(key, value []byte) {
+		scan.Add(string(key), value)
+		objects.Add(string(key), value)
+	})
 	if err != nil {
 		return err
 	}
+	objects.Keep(verified.File)
 	verified.Snapshot.Device = probe.Device(path)
 	verified.Snapshot.Hazards, verified.Inputs = cluster.Is(scan.Done()), fingerprint(in)
 	return verified.Save()

@@ -1,0 +1,31 @@
+package inventory
+
+import (
+	"sync/atomic"
+
+	"github.com/salvor-project/salvor/internal/base/durable"
+)
+
+// kept is the inventory of one file. A recovery checks a snapshot, looks for the workers in it and plans
+// its quarantine in separate requests to one process, which need not each read the whole file.
+var kept atomic.Pointer[ofFile]
+
+type ofFile struct {
+	file durable.FileID
+	in   *Inventory
+}
+
+// Keep makes in the result of [Kept] for the given version of a file. It must not be changed afterwards.
+func (in *Inventory) Keep(file durable.FileID) { kept.Store(&ofFile{file, in}) }
+
+// Kept returns the inventory that was kept last, if it is of the file at path and that has not changed.
+func Kept(path string) (in *Inventory, ok bool) {
+	k := kept.Load()
+	if now, err := durable.Identify(path); k == nil || err != nil || now != k.file {
+		return nil, false
+	}
+	return k.in, true
+}
+
+// Release frees the memory of the kept inventory.
+func Release() { kept.Store(nil) }
