@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -21,10 +20,11 @@ type outage struct {
 	cause string
 }
 
+// outageFunctions kills the containers by their PIDs, because the runtime may be broken by then.
 const outageFunctions = `set -e; M=/etc/kubernetes/manifests/kube-apiserver.yaml; K=/var/lib/kubelet; export KUBECONFIG=/etc/kubernetes/admin.conf
 change() { sed "$1" $M >/root/edited; cat /root/edited >$M; }
 flag() { change "/^    - kube-apiserver\$/a\\    - $1"; }
-reboot() { systemctl stop kubelet; for t in $(ctr -n k8s.io tasks ls -q); do ctr -n k8s.io tasks kill -s KILL $t || true; done; sleep 2; systemctl restart containerd || true; systemctl start kubelet; }
+reboot() { systemctl stop kubelet; kill -9 $(ctr -n k8s.io tasks ls | awk '$2 + 0 > 0 { print $2 }') || true; sleep 2; systemctl restart containerd || true; systemctl start kubelet; }
 `
 
 func outages() []outage {
@@ -158,11 +158,17 @@ var planID = regexp.MustCompile(`\b[0-9a-f]{16}\b|\d{8}-\d{6}-\S+`)
 // awaitPhrases waits until the diagnosis has all the phrases.
 func (b *bench) awaitPhrases(flags []string, phrases ...string) {
 	b.Helper()
+	var out string // it is kept out of the error, where its times and revisions would count as progress
+	defer func() {
+		if b.Failed() {
+			b.Logf("the last diagnosis:\n%s", out)
+		}
+	}()
 	b.until("the diagnosis to name the cause", func() error {
-		out, _, _ := b.try("salvor", append([]string{"diagnose", "--verbose=false"}, flags...)...)
+		out, _, _ = b.try("salvor", append([]string{"diagnose", "--verbose=false"}, flags...)...)
 		text := strings.Join(strings.Fields(out), " ")
-		if slices.ContainsFunc(phrases, func(p string) bool { return !strings.Contains(text, p) }) {
-			return errors.New(out)
+		if missing := slices.DeleteFunc(slices.Clone(phrases), func(p string) bool { return strings.Contains(text, p) }); len(missing) > 0 {
+			return fmt.Errorf("it lacks %q", missing)
 		}
 		return nil
 	})
