@@ -75,6 +75,30 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 	}
 }
 
+// The damaged member has started first, so etcd stops both intact ones.
+func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
+	t.Parallel()
+	l := labOf(t, 3)
+	for _, name := range l.names() {
+		l.node(name).corruptCheck = true
+	}
+	l.write()
+	l.corruptValues("m1")
+	l.start("m1")
+	l.eventually(func() bool { return strings.Contains(l.tail("m1"), "prober detected unhealthy") }, func() string { return "m1 has not started: " + l.tail("m1") })
+	for _, name := range []string{"m2", "m3"} {
+		l.start(name)
+		l.eventually(func() bool { return strings.Contains(l.tail(name), "data inconsistency") && len(l.pids(name)) == 0 },
+			func() string { return name + " has not failed the check: " + l.tail(name) })
+	}
+	l.salvor("recover", "--yes").want(t, 0, "m2, m3 fail etcd's corruption check", "Recovered and verified")
+	l.salvor("diagnose", "--hash").want(t, 0)
+	l.wantAllData()
+	if db, err := os.ReadFile(filepath.Join(l.node("m1").dataDir, "member", "snap", "db")); err != nil || bytes.Contains(db, []byte("BEFORE")) {
+		t.Errorf("m1 still has the damaged values: %v", err)
+	}
+}
+
 func TestIntegrationLostMemberIsNotReplacedWhileTheOthersDiffer(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)

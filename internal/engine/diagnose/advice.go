@@ -17,6 +17,7 @@ import (
 const (
 	ActRestore       = "restore-snapshot"
 	ActStart         = "start-members"
+	ActStartMajority = "start-majority-first"
 	ActReplace       = "replace-member"
 	ActRejoin        = "join-anew"
 	ActRebuild       = "rebuild-from-survivor"
@@ -129,11 +130,20 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 }
 
 func startAdvice(v view.Cluster) Advice {
+	if l, ok := selection.FindBlockedMajority(v); ok {
+		return majorityFirstAdvice(l)
+	}
 	if onlyStuck(v) {
 		return Advice{ActStart, i18n.New("allow.start-members.unresponsive",
 			"Restart the members that do not respond. This does not change any data.")}
 	}
 	return Advice{ActStart, i18n.New("allow.start-members", "Start the stopped members. This does not change any data.")}
+}
+
+func majorityFirstAdvice(l selection.BlockedMajority) Advice {
+	return Advice{ActStartMajority, i18n.New("allow.start-majority-first",
+		"Stop %s, and start the others first. If they fail again, rebuild from a member that you trust, with `%s`.",
+		strings.Join(l.Running, ", "), selection.RestoreCommand("survivor:MEMBER"))}
 }
 
 // disksMatter reports whether the members' disks may hold data that no backup has.

@@ -30,6 +30,11 @@ func TieBreaker(f cluster.Facts) (string, bool) {
 	return m.Config.Name, ok
 }
 
+// BlockedMajority returns the members that keep each other from forming a quorum through etcd's corruption check.
+func BlockedMajority(f cluster.Facts) (selection.BlockedMajority, bool) {
+	return selection.FindBlockedMajority(newView(f))
+}
+
 // RebuildCommand returns the command that rebuilds all members of a serving cluster from the best
 // data. If that is unknown, it returns the command that lists the sources.
 func RebuildCommand(f cluster.Facts, d Diagnosis) string {

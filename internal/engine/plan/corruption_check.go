@@ -5,6 +5,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // isKnownCorrupt reports whether a member must be replaced because it failed etcd's corruption check.
@@ -36,6 +37,26 @@ func (in *inputs) checkCanStart() error {
 		}
 	}
 	return nil
+}
+
+// startMajorityFirst unblocks a majority. The members that ran start last, so that it is they who fail the check. It
+// replaces none of them, because only a comparison with the serving members shows which data is damaged.
+func (b *liveRepair) startMajorityFirst(l selection.BlockedMajority, stopped []cluster.Member, needs []StepID) []StepID {
+	var running []cluster.Member
+	var stops []StepID
+	for _, name := range l.Running {
+		m, _ := b.facts.Config.Member(name)
+		running = append(running, m)
+		stops = append(stops, b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...))
+	}
+	first := stopped[0]
+	last := b.add(first.Host, first.Name+"-majority", action.AwaitQuorum{Member: first.Name, Voters: quorumOf(b.voters)},
+		b.startSequentially(stopped, b.prepareStopped(stopped, stops), "")...)
+	for _, m := range running {
+		last = b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, []StepID{last})...)
+	}
+	b.votersUp = len(stopped) + len(running)
+	return []StepID{last}
 }
 
 // checkNoTie refuses a new voter while the serving members differ and none has a majority.

@@ -8,13 +8,18 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
+
+func failedCheckLog() []cluster.LogFacts {
+	return []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
+}
 
 // failedCheck returns a cluster where m1 and m2 differ, and m3 has failed the corruption check.
 func failedCheck(c cluster.HashComparison) cluster.Facts {
 	w := hashed(1, 2, 0).Dead("m3")
-	w.Node("m3").Logs = []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
+	w.Node("m3").Logs = failedCheckLog()
 	w.Member("m3").HashComparison = &c
 	return w.Facts
 }
@@ -67,5 +72,50 @@ func TestNoMemberJoinsWhileTheDamagedOneIsUnknown(t *testing.T) {
 		if advice := d.Allowed[0].Text.String(); !errors.Is(err, c.err) || !strings.Contains(err.Error()+advice, c.want) {
 			t.Errorf("%s: got %v and the advice %q, want %q with %q", name, err, advice, c.err, c.want)
 		}
+	}
+}
+
+// blockedMajority returns a cluster in which m3 runs without a quorum, and some of the others have failed the corruption check.
+func blockedMajority(failed ...string) *stories.World {
+	w := stories.Serving().Dead("m1", "m2").NoQuorum("m3")
+	for _, name := range failed {
+		w.Node(name).Logs = failedCheckLog()
+	}
+	return w
+}
+
+func TestAMinorityThatBlocksTheOthersStartsLast(t *testing.T) {
+	problems := map[string]bool{}
+	for want, w := range map[string]*stories.World{
+		"stop-member@m3 start-member@m1 start-member@m2 await-quorum@m1-majority start-member@m3 await-quorum@m1": blockedMajority("m1", "m2"),
+		"start-member@m1 start-member@m2 await-quorum@m1":                                                         blockedMajority("m1"), // m2 may match m3
+	} {
+		d := diagnose.Diagnose(w.Facts)
+		p, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"})
+		var steps []string
+		for _, s := range p.Steps {
+			if slices.Contains([]action.Kind{action.KindStopMember, action.KindStartMember, action.KindAwaitQuorum}, s.Action.Kind()) {
+				steps = append(steps, string(s.ID))
+			}
+		}
+		if got := strings.Join(steps, " "); err != nil || got != want || !p.OnlyStarts() {
+			t.Errorf("got %q, %v; want only %q", got, err, want)
+		}
+		problems[d.Problem()] = true
+	}
+	if len(problems) != 2 {
+		t.Errorf("got the problems %v; a blocked majority after a plain start must get its own plan", problems)
+	}
+}
+
+func TestABlockedMajorityIsNotStartedWithoutCommittedWrites(t *testing.T) {
+	w := blockedMajority("m1", "m2")
+	log := &w.Member("m3").Disk.Value.Log.Value
+	log.LastIndex++
+	log.Commit = log.LastIndex
+	d := diagnose.Diagnose(w.Facts)
+	p, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"})
+	if err != nil || p.Source.ID != "survivor:m3" {
+		t.Errorf("got the source %q, %v; want a rebuild from m3", p.Source.ID, err)
 	}
 }
