@@ -79,11 +79,18 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
 	t.Parallel()
 	l := labOf(t, 3)
-	for _, name := range l.names() {
-		l.node(name).corruptCheck = true
+	l.write()
+	l.start(l.names()...)
+	l.ready(l.names()...)
+	revision := l.put("m1", "later", 1)
+	for _, name := range l.names() { // the check skips a peer that lacks the revision
+		l.awaitFlush(name, revision)
 	}
+	l.kill(l.names()...)
+	l.node("m2").corruptCheck, l.node("m3").corruptCheck = true, true
 	l.write()
 	l.corruptValues("m1")
+	must(t, os.Remove(l.node("m1").log))
 	l.start("m1")
 	l.eventually(func() bool { return strings.Contains(l.tail("m1"), "prober detected unhealthy") }, func() string { return "m1 has not started: " + l.tail("m1") })
 	for _, name := range []string{"m2", "m3"} {
@@ -91,7 +98,9 @@ func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
 		l.eventually(func() bool { return strings.Contains(l.tail(name), "data inconsistency") && len(l.pids(name)) == 0 },
 			func() string { return name + " has not failed the check: " + l.tail(name) })
 	}
-	l.salvor("recover", "--yes").want(t, 0, "m2, m3 fail etcd's corruption check", "Recovered and verified")
+	l.salvor("recover", "--yes").want(t, 3, "m2, m3 fail etcd's corruption check")
+	next := strings.Fields(l.diagnose().Next)
+	l.salvor(append(next[1:], "--yes", "--accept-loss", "unknown")...).want(t, 0, "Recovered and verified")
 	l.salvor("diagnose", "--hash").want(t, 0)
 	l.wantAllData()
 	if db, err := os.ReadFile(filepath.Join(l.node("m1").dataDir, "member", "snap", "db")); err != nil || bytes.Contains(db, []byte("BEFORE")) {

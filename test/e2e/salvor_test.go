@@ -63,6 +63,7 @@ func (r result) want(t *testing.T, code int, phrases ...string) {
 // diagnosis is the part of `salvor diagnose -o json` that the tests use.
 type diagnosis struct {
 	Scenario string
+	Next     string
 	Level    struct{ Availability, Data string }
 	Members  []struct{ Name, State string }
 	Findings []struct{ Code, Severity, Subject string }

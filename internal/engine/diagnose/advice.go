@@ -17,7 +17,6 @@ import (
 const (
 	ActRestore       = "restore-snapshot"
 	ActStart         = "start-members"
-	ActStartMajority = "start-majority-first"
 	ActReplace       = "replace-member"
 	ActRejoin        = "join-anew"
 	ActRebuild       = "rebuild-from-survivor"
@@ -61,7 +60,9 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	allowed = sourceAdvice(v, d)
 	switch d.Scenario {
 	case Stopped:
-		if _, cannotStart := selection.TieBreaker(v); !cannotStart && !operatorMustChoose(v, d) {
+		if b, ok := findBlockedMajority(v); ok {
+			allowed = append(allowed, b.advice())
+		} else if _, cannotStart := selection.TieBreaker(v); !cannotStart && !operatorMustChoose(v, d) {
 			allowed = append(allowed, startAdvice(v))
 		}
 	case MemberLost, OtherCluster:
@@ -130,20 +131,11 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 }
 
 func startAdvice(v view.Cluster) Advice {
-	if l, ok := selection.FindBlockedMajority(v); ok {
-		return majorityFirstAdvice(l)
-	}
 	if onlyStuck(v) {
 		return Advice{ActStart, i18n.New("allow.start-members.unresponsive",
 			"Restart the members that do not respond. This does not change any data.")}
 	}
 	return Advice{ActStart, i18n.New("allow.start-members", "Start the stopped members. This does not change any data.")}
-}
-
-func majorityFirstAdvice(l selection.BlockedMajority) Advice {
-	return Advice{ActStartMajority, i18n.New("allow.start-majority-first",
-		"Stop %s, and start the others first. If they fail again, rebuild from a member that you trust, with `%s`.",
-		strings.Join(l.Running, ", "), selection.RestoreCommand("survivor:MEMBER"))}
 }
 
 // disksMatter reports whether the members' disks may hold data that no backup has.

@@ -64,6 +64,9 @@ func sourceStep(v view.Cluster, d Diagnosis) Step {
 	if c, ok := sourceOfRejectedData(v, d); ok {
 		return restoreStep(c.ID)
 	}
+	if b, ok := findBlockedMajority(v); ok && d.Scenario == Stopped {
+		return restoreStep(b.source.ID)
+	}
 	if c, ok := sourceWithMoreData(v, d); ok {
 		return planStep(VerbRecover, "--source", c.ID)
 	}
@@ -139,7 +142,12 @@ func sourceOfRejectedData(v view.Cluster, d Diagnosis) (best selection.Candidate
 	if !found || d.Scenario != Blocked || v.UnobservedVoters() > 0 || !rules.RejectsData(v, cause) {
 		return best, false
 	}
-	for _, c := range selection.MemberSources(v) {
+	return longestLog(selection.MemberSources(v))
+}
+
+// longestLog returns the usable source that raft would elect.
+func longestLog(sources []selection.Candidate) (best selection.Candidate, ok bool) {
+	for _, c := range sources {
 		ahead := cmp.Or(cmp.Compare(c.LastTerm, best.LastTerm), cmp.Compare(c.LastIndex, best.LastIndex)) > 0
 		if c.Integrity != selection.Unusable && (!ok || ahead) {
 			best, ok = c, true

@@ -68,9 +68,6 @@ func (d Diagnosis) Problem() string {
 			parts = append(parts, m.Name)
 		}
 	}
-	if slices.ContainsFunc(d.Allowed, func(a Advice) bool { return a.Action == ActStartMajority }) {
-		parts = append(parts, ActStartMajority) // a plain start of the same members may have led here
-	}
 	return strings.Join(append(parts, string(d.Scenario)), " ")
 }
 

@@ -30,9 +30,10 @@ func TieBreaker(f cluster.Facts) (string, bool) {
 	return m.Config.Name, ok
 }
 
-// BlockedMajority returns the members that keep each other from forming a quorum through etcd's corruption check.
-func BlockedMajority(f cluster.Facts) (selection.BlockedMajority, bool) {
-	return selection.FindBlockedMajority(newView(f))
+// BlockedMajority returns the source to rebuild from, if etcd's corruption check stops a majority of the members.
+func BlockedMajority(f cluster.Facts) (source string, ok bool) {
+	b, ok := findBlockedMajority(newView(f))
+	return b.source.ID, ok
 }
 
 // RebuildCommand returns the command that rebuilds all members of a serving cluster from the best

@@ -251,10 +251,8 @@ func summaryOfStopped(v view.Cluster) i18n.Text {
 			"%s fails etcd's corruption check and cannot start. Its data matches that of %s and differs from that of %s.",
 			m.Config.Name, strings.Join(c.Same, ", "), strings.Join(c.Different, ", "))
 	}
-	if l, ok := selection.FindBlockedMajority(v); ok {
-		text := i18n.New("scenario.blocked-majority", "%s fail etcd's corruption check, because their data differs from that of %s, which started first.",
-			strings.Join(l.Failed, ", "), strings.Join(l.Running, ", "))
-		return i18n.Join([]i18n.Text{text, majorityFirstAdvice(l).Text}, " ")
+	if b, ok := findBlockedMajority(v); ok {
+		return b.summary()
 	}
 	text := i18n.New("scenario.stopped",
 		"{2:|Only }%d of %d etcd {member|members} {1:2:responds|respond}, but enough disks are intact for a quorum. Start the members with intact disks; no restore is needed.",

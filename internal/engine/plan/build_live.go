@@ -176,9 +176,6 @@ func (b *builder) startSequentially(members []cluster.Member, needs []StepID, in
 func (b *liveRepair) startAll(needs []StepID) []StepID {
 	stopped := slices.DeleteFunc(b.membersIn(cluster.StateStopped), b.startsLater)
 	b.sortByLogPosition(stopped)
-	if l, ok := diagnose.BlockedMajority(b.facts); ok && len(stopped) >= quorumOf(b.voters) {
-		return b.startMajorityFirst(l, stopped, needs)
-	}
 	started := needs
 	if len(stopped) > 0 {
 		started = b.startSequentially(stopped, b.prepareStopped(stopped, needs), "")

@@ -5,7 +5,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // isKnownCorrupt reports whether a member must be replaced because it failed etcd's corruption check.
@@ -19,12 +18,16 @@ func (in *inputs) isKnownCorrupt(m cluster.Member) bool {
 	return c == nil || len(c.Different) >= len(in.membersIn(cluster.StateServing))
 }
 
-// checkCanStart refuses to start or replace a member that failed the corruption check, if a serving
+// checkCanStart refuses to start or replace a member that failed the corruption check, if a running
 // member is the damaged one, or if the comparison that would show this did not finish.
 func (in *inputs) checkCanStart() error {
 	if name, ok := diagnose.TieBreaker(in.facts); ok {
 		return i18n.Errorf("%w: %s cannot start while %s serves different data; to rebuild all members, run `%s`",
 			ErrRefused, name, in.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(in.facts, in.diag))
+	}
+	if source, ok := diagnose.BlockedMajority(in.facts); ok {
+		return i18n.Errorf("%w: most members would fail etcd's corruption check again; to rebuild all members, run `%s`",
+			ErrRefused, selection.RestoreCommand(source))
 	}
 	var serving []string
 	for _, m := range in.membersIn(cluster.StateServing) {
@@ -37,26 +40,6 @@ func (in *inputs) checkCanStart() error {
 		}
 	}
 	return nil
-}
-
-// startMajorityFirst unblocks a majority. The members that ran start last, so that it is they who fail the check. It
-// replaces none of them, because only a comparison with the serving members shows which data is damaged.
-func (b *liveRepair) startMajorityFirst(l selection.BlockedMajority, stopped []cluster.Member, needs []StepID) []StepID {
-	var running []cluster.Member
-	var stops []StepID
-	for _, name := range l.Running {
-		m, _ := b.facts.Config.Member(name)
-		running = append(running, m)
-		stops = append(stops, b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...))
-	}
-	first := stopped[0]
-	last := b.add(first.Host, first.Name+"-majority", action.AwaitQuorum{Member: first.Name, Voters: quorumOf(b.voters)},
-		b.startSequentially(stopped, b.prepareStopped(stopped, stops), "")...)
-	for _, m := range running {
-		last = b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, []StepID{last})...)
-	}
-	b.votersUp = len(stopped) + len(running)
-	return []StepID{last}
 }
 
 // checkNoTie refuses a new voter while the serving members differ and none has a majority.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -12,14 +13,14 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
-func failedCheckLog() []cluster.LogFacts {
-	return []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt}})}}
+func failedCheckLog(at time.Time) []cluster.LogFacts {
+	return []cluster.LogFacts{{Component: "etcd", Signs: cluster.Is([]cluster.LogMatch{{Cause: cluster.CauseCorrupt, Last: at}})}}
 }
 
 // failedCheck returns a cluster where m1 and m2 differ, and m3 has failed the corruption check.
 func failedCheck(c cluster.HashComparison) cluster.Facts {
 	w := hashed(1, 2, 0).Dead("m3")
-	w.Node("m3").Logs = failedCheckLog()
+	w.Node("m3").Logs = failedCheckLog(w.Facts.At)
 	w.Member("m3").HashComparison = &c
 	return w.Facts
 }
@@ -75,47 +76,39 @@ func TestNoMemberJoinsWhileTheDamagedOneIsUnknown(t *testing.T) {
 	}
 }
 
-// blockedMajority returns a cluster in which m3 runs without a quorum, and some of the others have failed the corruption check.
-func blockedMajority(failed ...string) *stories.World {
-	w := stories.Serving().Dead("m1", "m2").NoQuorum("m3")
-	for _, name := range failed {
-		w.Node(name).Logs = failedCheckLog()
-	}
-	return w
-}
-
-func TestAMinorityThatBlocksTheOthersStartsLast(t *testing.T) {
-	problems := map[string]bool{}
-	for want, w := range map[string]*stories.World{
-		"stop-member@m3 start-member@m1 start-member@m2 await-quorum@m1-majority start-member@m3 await-quorum@m1": blockedMajority("m1", "m2"),
-		"start-member@m1 start-member@m2 await-quorum@m1":                                                         blockedMajority("m1"), // m2 may match m3
+// m3 has been running without a quorum for ten minutes.
+func TestAMajorityThatFailsTheCheckIsNotStartedAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		failed []string
+		ago    time.Duration
+		edit   func(*stories.World)
+		next   string
+	}{
+		"both have failed": {[]string{"m1", "m2"}, time.Minute, nil, "salvor restore survivor:m1"},
+		"m2 has more entries": {[]string{"m1", "m2"}, time.Minute, func(w *stories.World) {
+			log := &w.Member("m2").Disk.Value.Log.Value
+			log.LastIndex++
+			log.ReachIndex++
+		}, "salvor restore survivor:m2"},
+		"m2 is being restarted": {[]string{"m1", "m2"}, time.Minute, func(w *stories.World) {
+			w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
+		}, "salvor restore survivor:m1"},
+		"m2 may match m3":               {[]string{"m1"}, time.Minute, nil, "salvor recover"},
+		"they failed before m3 started": {[]string{"m1", "m2"}, time.Hour, nil, "salvor recover"},
 	} {
+		w := stories.Serving().Dead("m1", "m2").NoQuorum("m3")
+		w.Member("m3").Process.Value.Since = w.Facts.At.Add(-10 * time.Minute)
+		for _, member := range c.failed {
+			w.Node(member).Logs = failedCheckLog(w.Facts.At.Add(-c.ago))
+		}
+		if c.edit != nil {
+			c.edit(w)
+		}
 		d := diagnose.Diagnose(w.Facts)
-		p, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"})
-		var steps []string
-		for _, s := range p.Steps {
-			if slices.Contains([]action.Kind{action.KindStopMember, action.KindStartMember, action.KindAwaitQuorum}, s.Action.Kind()) {
-				steps = append(steps, string(s.ID))
-			}
+		_, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"})
+		refused := errors.Is(err, ErrRefused) && strings.Contains(err.Error(), c.next)
+		if d.Next != c.next || refused == (c.next == "salvor recover") || err != nil && !refused {
+			t.Errorf("%s: next is %q and the error is %v, want %q", name, d.Next, err, c.next)
 		}
-		if got := strings.Join(steps, " "); err != nil || got != want || !p.OnlyStarts() {
-			t.Errorf("got %q, %v; want only %q", got, err, want)
-		}
-		problems[d.Problem()] = true
-	}
-	if len(problems) != 2 {
-		t.Errorf("got the problems %v; a blocked majority after a plain start must get its own plan", problems)
-	}
-}
-
-func TestABlockedMajorityIsNotStartedWithoutCommittedWrites(t *testing.T) {
-	w := blockedMajority("m1", "m2")
-	log := &w.Member("m3").Disk.Value.Log.Value
-	log.LastIndex++
-	log.Commit = log.LastIndex
-	d := diagnose.Diagnose(w.Facts)
-	p, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"})
-	if err != nil || p.Source.ID != "survivor:m3" {
-		t.Errorf("got the source %q, %v; want a rebuild from m3", p.Source.ID, err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/distro"
 	"github.com/salvor-project/salvor/internal/host/transport"
+	"github.com/salvor-project/salvor/internal/kube/inventory"
 )
 
 // Methods returns the read-only methods that a host serves.
@@ -99,6 +100,7 @@ func (p ActionParams) Env() (action.Env, action.Action, error) {
 }
 
 func serveDone(ctx context.Context, p ActionParams, _ func(transport.Progress)) (any, error) {
+	inventory.Release() // the planning is over, and not every plan has a quarantine
 	env, a, err := p.Env()
 	if err != nil {
 		return nil, err

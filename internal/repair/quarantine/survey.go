@@ -54,7 +54,7 @@ func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, erro
 	return p, p.dropFailingEdits(ctx, db)
 }
 
-// inventoryOf reads a file, unless its check has left the inventory. No later step needs that.
+// inventoryOf returns the kept inventory of a file, or reads it. It releases the kept one, which no later step needs.
 func inventoryOf(ctx context.Context, db string) (*inventory.Inventory, error) {
 	defer inventory.Release()
 	if in, ok := inventory.Kept(db); ok {

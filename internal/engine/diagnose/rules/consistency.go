@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -70,4 +71,31 @@ func findOutOfStep(v view.Cluster) []occurrence {
 		positions = append(positions, i18n.Textf("%s: revision %d at raft index %d", m.Config.Name, live.Revision, live.AppliedIndex))
 	}
 	return []occurrence{occurrenceOf("etcd", []any{highest, i18n.Join(positions, "; ")}, positions...)}
+}
+
+// FailedAgainstRunning returns the voters that have failed etcd's corruption check since the start of the member
+// that has run longest without a quorum, and the other members that run. A member that is restarted
+// after each failure counts as failed. It compares ages, because the hosts' clocks may differ.
+func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
+	var first string
+	var uptime time.Duration
+	waiting := v.InState(cluster.StateStuck, cluster.StateNoQuorum)
+	for _, m := range waiting {
+		h, _ := v.Facts.Host(m.Config.Host)
+		if since := m.Facts.Process.Value.Since; !since.IsZero() && clockOf(v, h).Sub(since) > uptime {
+			first, uptime = m.Config.Name, clockOf(v, h).Sub(since)
+		}
+	}
+	failures := fromComponents(logMatches(v, cluster.CauseCorrupt), "etcd")
+	for _, m := range slices.Concat(v.InState(cluster.StateStopped), waiting) {
+		hasFailed := slices.ContainsFunc(failures, func(s logMatch) bool {
+			return (s.subject == m.Config.Name || s.subject == m.Config.Host) && s.now.Sub(s.logged.Last) < uptime
+		})
+		if hasFailed && first != "" && m.Config.Name != first && v.IsIntactVoter(m) {
+			failed = append(failed, m.Config.Name)
+		} else if m.Running() {
+			running = append(running, m.Config.Name)
+		}
+	}
+	return failed, running
 }

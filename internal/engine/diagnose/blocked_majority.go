@@ -1,0 +1,44 @@
+package diagnose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+// blockedMajority is a cluster in which a minority has started first, and has different data from the rest.
+// etcd's corruption check then stops every other member, so starting them again never gives a quorum.
+type blockedMajority struct {
+	// failed are the members that have failed the check, and running those that run without a quorum.
+	failed, running []string
+	// source has the longest log of the failed members. Each committed entry is on a majority, so it has them all.
+	source selection.Candidate
+}
+
+func findBlockedMajority(v view.Cluster) (b blockedMajority, ok bool) {
+	if v.QuorumServing || v.QuorumMayBeServing() {
+		return b, false
+	}
+	if b.failed, b.running = rules.FailedAgainstRunning(v); len(b.failed) < v.Quorum {
+		return b, false
+	}
+	b.source, ok = longestLog(slices.DeleteFunc(selection.MemberSources(v), func(c selection.Candidate) bool {
+		return !slices.Contains(b.failed, c.Member)
+	}))
+	return b, ok
+}
+
+func (b blockedMajority) summary() i18n.Text {
+	return i18n.New("scenario.blocked-majority",
+		"%s fail etcd's corruption check and cannot start, because %s started first with different data. They are the majority, so their data is more likely to be intact.",
+		strings.Join(b.failed, ", "), strings.Join(b.running, ", "))
+}
+
+func (b blockedMajority) advice() Advice {
+	return Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.majority",
+		"Rebuild the cluster from %s, which has the most complete WAL of the majority. Its members have not been compared with each other; `salvor snapshot diff` does that. The old data dirs are renamed, not deleted.", b.source.Member)}
+}
