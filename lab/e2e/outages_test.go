@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -174,6 +176,16 @@ func (b *bench) awaitPhrases(flags []string, phrases ...string) {
 	})
 }
 
+// recoverSoleNode follows the advice for a cluster whose data does not show that cp-1 is its only control plane node.
+func (b *bench) recoverSoleNode() {
+	b.Helper()
+	const save = "diagnose --host cp-1 --save"
+	b.expect(4, "recover --yes --host cp-1", save)
+	_, _, _ = b.try("salvor", strings.Fields(save)...) // its exit code is that of the outage
+	b.expect(0, "recover --yes --verbose=false", "Done and verified")
+	b.must(os.Remove(filepath.Join(b.dir, "salvor.yaml")))
+}
+
 func repairOutages(t *testing.T, protected bool) {
 	labtest.Only(t, "kubeadm") // the outages are those of stacked kubeadm nodes
 	b := singleControlPlane(t)
@@ -190,9 +202,12 @@ func repairOutages(t *testing.T, protected bool) {
 			_, err := b.on("cp-1", outageFunctions+o.script)
 			b.must(err)
 			b.awaitRepair(where, o.cause)
-			if protected && o.name == "kubelet-flag" {
+			switch {
+			case protected && o.name == "kubelet-flag":
 				b.guideShell().Run(t, "lab-kubelet-flag")
-			} else {
+			case !protected && o.name == "nodes-deleted":
+				b.recoverSoleNode()
+			default:
 				t.Log(b.run("salvor", append([]string{"recover", "--yes", "--verbose=false"}, where...)...))
 			}
 			b.kubectl("create deployment " + o.name + " --image=lab.salvor.invalid/web:1")
