@@ -22,7 +22,7 @@ type outage struct {
 	cause string
 }
 
-// outageFunctions kills the containers by their PIDs, because the runtime may be broken by then.
+// outageFunctions are shell functions. reboot kills containers by PID, because the runtime may already be broken.
 const outageFunctions = `set -e; M=/etc/kubernetes/manifests/kube-apiserver.yaml; K=/var/lib/kubelet; export KUBECONFIG=/etc/kubernetes/admin.conf
 change() { sed "$1" $M >/root/edited; cat /root/edited >$M; }
 flag() { change "/^    - kube-apiserver\$/a\\    - $1"; }

@@ -40,5 +40,5 @@ func (b blockedMajority) summary() i18n.Text {
 
 func (b blockedMajority) advice() Advice {
 	return Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.majority",
-		"Rebuild the cluster from %s, which has the most complete WAL of the majority. Its members have not been compared with each other; `salvor snapshot diff` does that. The old data dirs are renamed, not deleted.", b.source.Member)}
+		"Rebuild the cluster from %s, which has the most complete WAL of the members that failed. Salvor has not compared their data; `salvor snapshot diff` does that. The old data dirs are renamed, not deleted.", b.source.Member)}
 }

@@ -15,10 +15,10 @@ type ofFile struct {
 	in   *Inventory
 }
 
-// Keep makes in the result of [Kept] for the given version of a file. It must not be changed afterwards.
+// Keep stores the inventory of one version of a file, for [Kept]. The inventory must not be changed afterwards.
 func (in *Inventory) Keep(file durable.FileID) { kept.Store(&ofFile{file, in}) }
 
-// Kept returns the inventory that was kept last, if it is of the file at path and that has not changed.
+// Kept returns the inventory that was kept last, if it belongs to the file at path and that file is unchanged.
 func Kept(path string) (in *Inventory, ok bool) {
 	k := kept.Load()
 	if now, err := durable.Identify(path); k == nil || err != nil || now != k.file {
