@@ -13,6 +13,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/test/etcds"
 	"github.com/salvor-project/salvor/test/wait"
 )
@@ -84,9 +85,11 @@ func TestIntegrationSuspendedProcess(t *testing.T) {
 	l.serving(3)
 }
 
-// The quota is filled with live data. It is large enough that recently freed pages do not matter.
+// The quota is filled with live data.
 func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
-	l := newLab(t).up("--quota-backend-bytes=16777216")
+	const quota = 16 << 20
+	flag := "--quota-backend-bytes=" + strconv.Itoa(quota)
+	l := newLab(t).up(flag)
 	value := strings.Repeat("x", 100<<10)
 	for i := range 200 {
 		if i < 110 || !hasFinding(l.diagnose(), rules.NearQuota) {
@@ -96,19 +99,27 @@ func TestIntegrationQuotaFullOfLiveData(t *testing.T) {
 		l.wantFinding(rules.NearQuota, rules.NoSpaceAlarm)
 		break
 	}
-	for i := range 200 {
-		if out, err := l.ctl("m1", "put", "full-"+strconv.Itoa(i), value); err != nil {
-			if !strings.Contains(out, "space exceeded") {
-				t.Fatal(out)
-			}
+	// At the first alarm, 10 to 20% of the db are free pages, depending on how etcd batched the writes.
+	// The operator reclaims them, and the db fills up again.
+	for i := 0; ; i++ {
+		out, err := l.ctl("m1", "put", "full-"+strconv.Itoa(i), value)
+		if err == nil {
+			continue
+		}
+		if !strings.Contains(out, "space exceeded") {
+			t.Fatal(out)
+		}
+		if live := etcd.Live(wait.Context(t), l.member("m1"), l.cfg.Client).Value; live.DBInUse > quota*85/100 && live.DBSize > quota*95/100 {
 			break
 		}
+		l.mustCtl("m1", "defrag", "--cluster")
+		l.mustCtl("m1", "alarm", "disarm")
 	}
 	l.withCause(rules.NoSpaceAlarm).eventually(rules.QuotaFullOfData)
 	// A restored snapshot would be just as full.
 	for i := range l.cfg.Members {
 		p := l.cfg.Members[i].Run.Process
-		p.Command = append(p.Command, "--quota-backend-bytes=16777216")
+		p.Command = append(p.Command, flag)
 	}
 	l.snapshotAndLose()
 	l.withCause(rules.DataDirLost).wantFinding(rules.HazardQuota)
