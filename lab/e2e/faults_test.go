@@ -37,9 +37,9 @@ func machineFaults(b *bench) []fault {
 	add(fault{name: "image missing", breakArgs: []string{"remove-image", p[1], "image=kube-scheduler"}, want: rules.ImageMissing, subject: p[1], scenario: diagnose.Degraded, allowed: diagnose.ActRepair,
 		do: func(b *bench) { _, _ = b.on(p[1], "pkill -x kube-scheduler") }})
 	add(fault{name: "etcd frozen", breakArgs: []string{"freeze", p[2]}, want: rules.MemberStuck, subject: m[2]})
-	add(fault{name: "partition both ways", breakArgs: []string{"partition", p[2]}, want: rules.MemberIsolated, subject: m[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair, forbidden: diagnose.ActForceNew})
-	add(fault{name: "partition inwards", breakArgs: []string{"partition", p[1], "direction=in"}, want: rules.MemberIsolated, subject: m[1], forbidden: diagnose.ActForceNew})
-	add(fault{name: "partition outwards", breakArgs: []string{"partition", p[0], "direction=out"}, want: rules.MemberIsolated, subject: m[0], forbidden: diagnose.ActForceNew})
+	add(fault{name: "partition both ways", breakArgs: []string{"partition", p[2]}, want: rules.MemberIsolated, cause: rules.PortUnreachable, subject: p[2], scenario: diagnose.Degraded, allowed: diagnose.ActRepair, forbidden: diagnose.ActForceNew})
+	add(fault{name: "partition inwards", breakArgs: []string{"partition", p[1], "direction=in"}, want: rules.MemberIsolated, cause: rules.PortUnreachable, subject: p[1], forbidden: diagnose.ActForceNew})
+	add(fault{name: "partition outwards", breakArgs: []string{"partition", p[0], "direction=out"}, want: rules.MemberIsolated, cause: rules.PortUnreachable, subject: p[0], forbidden: diagnose.ActForceNew})
 	add(fault{name: "etcd's alarm", breakArgs: []string{"raise-alarm", p[0]}, want: rules.NoSpaceAlarm, scenario: diagnose.NoSpace, allowed: diagnose.ActCompact, forbidden: diagnose.ActDisarmFirst})
 	add(fault{name: "webhook", do: webhook, undo: noWebhook, want: rules.WebhookDeadlock, cause: rules.HookBackendDown, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
 	add(fault{name: "encryption key lost", breakArgs: []string{"lose-encryption-key", p[2]}, want: rules.APICannotDecrypt, scenario: diagnose.Degraded, allowed: diagnose.ActRepair})
