@@ -150,10 +150,12 @@ func (s story) checkUnknownMember(id cluster.ID) {
 
 // clearQuotaAlarm fills the cluster until it raises NOSPACE, and then frees the space.
 func (s story) clearQuotaAlarm() {
-	big := strings.Repeat("x", 1<<20)
+	// The members' files differ in size by several values, and the first full one raises the alarm. Small
+	// values bring all of them above 80% of the quota, where Defragment does not count as done.
+	value := strings.Repeat("x", 128<<10)
 	var err error
 	for i := 0; err == nil; i++ {
-		if err = s.put("/fill", big); i > 40 {
+		if err = s.put("/fill", value); i > 320 {
 			s.Fatal("the quota is not enforced")
 		}
 	}
