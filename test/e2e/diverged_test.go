@@ -75,10 +75,8 @@ func TestIntegrationCorruptionCheckStopsTheIntactMember(t *testing.T) {
 	}
 }
 
-// The damaged member has started first, so etcd stops both intact ones.
-func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
-	t.Parallel()
-	l := labOf(t, 3)
+// startDamagedFirst restarts the cluster with m1 first, whose values are damaged. etcd stops each of the others.
+func (l *lab) startDamagedFirst(others ...string) {
 	l.write()
 	l.start(l.names()...)
 	l.ready(l.names()...)
@@ -87,17 +85,36 @@ func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
 		l.awaitFlush(name, revision)
 	}
 	l.kill(l.names()...)
-	l.node("m2").corruptCheck, l.node("m3").corruptCheck = true, true
+	for _, name := range others {
+		l.node(name).corruptCheck = true
+	}
 	l.write()
 	l.corruptValues("m1")
-	must(t, os.Remove(l.node("m1").log))
+	must(l.t, os.Remove(l.node("m1").log))
 	l.start("m1")
 	l.eventually(func() bool { return strings.Contains(l.tail("m1"), "prober detected unhealthy") }, func() string { return "m1 has not started: " + l.tail("m1") })
-	for _, name := range []string{"m2", "m3"} {
+	for _, name := range others {
 		l.start(name)
 		l.eventually(func() bool { return strings.Contains(l.tail(name), "data inconsistency") && len(l.pids(name)) == 0 },
 			func() string { return name + " has not failed the check: " + l.tail(name) })
 	}
+}
+
+func TestIntegrationDamagedMemberBlocksTheOnlyOther(t *testing.T) {
+	t.Parallel()
+	l := labOf(t, 3)
+	l.startDamagedFirst("m2")
+	must(t, os.RemoveAll(l.node("m3").dataDir))
+	l.salvor("recover", "--yes").want(t, 3, "m2 fails etcd's corruption check", "`salvor restore survivor:m2`")
+	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
+	l.salvor("diagnose", "--hash").want(t, 0)
+	l.wantAllData()
+}
+
+func TestIntegrationDamagedMemberBlocksTheOthers(t *testing.T) {
+	t.Parallel()
+	l := labOf(t, 3)
+	l.startDamagedFirst("m2", "m3")
 	l.salvor("recover", "--yes").want(t, 3, "m2, m3 fail etcd's corruption check")
 	next := strings.Fields(l.diagnose().Next)
 	l.salvor(append(next[1:], "--yes", "--accept-loss", "unknown")...).want(t, 0, "Recovered and verified")

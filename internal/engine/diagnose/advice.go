@@ -62,7 +62,7 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	case Stopped:
 		if b, ok := findBlockedMajority(v); ok {
 			allowed = append(allowed, b.advice())
-		} else if _, cannotStart := selection.TieBreaker(v); !cannotStart && !operatorMustChoose(v, d) {
+		} else if _, cannotStart := selection.TieBreaker(v); !cannotStart && membersToChooseFrom(v, d) == nil {
 			allowed = append(allowed, startAdvice(v))
 		}
 	case MemberLost, OtherCluster:
@@ -158,8 +158,7 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 		}
 		out = append(out, Advice{ActChoose, text})
 	}
-	if operatorMustChoose(v, d) {
-		tied := selection.TiedMembers(v)
+	if tied := membersToChooseFrom(v, d); tied != nil {
 		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
 		out = append(out, Advice{ActChoose, i18n.New("allow.choose-source.tie",
 			"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",

@@ -32,6 +32,25 @@ func findBlockedMajority(v view.Cluster) (b blockedMajority, ok bool) {
 	return b, ok
 }
 
+// blockedTie returns a member that runs and one that fails the corruption check against it, if no
+// quorum can form without both sides, and those that fail are not a majority.
+func blockedTie(v view.Cluster) []string {
+	if v.QuorumServing || v.QuorumMayBeServing() {
+		return nil
+	}
+	failed, running := rules.FailedAgainstRunning(v)
+	if len(failed) == 0 || len(failed) >= v.Quorum {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(v.Members), func(m view.Member) bool {
+		return !v.IsIntactVoter(m) || slices.Contains(failed, m.Config.Name)
+	})
+	if len(others) >= v.Quorum || len(others)+len(failed) < v.Quorum {
+		return nil
+	}
+	return []string{running[0], failed[0]}
+}
+
 func (b blockedMajority) summary() i18n.Text {
 	return i18n.New("scenario.blocked-majority",
 		"%s fail etcd's corruption check and cannot start, because %s started first with different data. They are the majority, so their data is more likely to be intact.",

@@ -55,7 +55,7 @@ func sourceStep(v view.Cluster, d Diagnosis) Step {
 	if r, ok := resolution(v, d); ok {
 		return resolvingStep(r)
 	}
-	if operatorMustChoose(v, d) {
+	if membersToChooseFrom(v, d) != nil {
 		return Step{Kind: StepSupply, Supply: d.adviceFor(rules.Diverged.Repair(), ActChoose), Salvor: explain(rules.Diverged)}
 	}
 	if member, ok := rebuildSource(v, d); ok {
@@ -281,10 +281,15 @@ func onlyReplacements(d Diagnosis) bool {
 	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
 }
 
-// operatorMustChoose reports whether a member has to be replaced during a tie that no evidence breaks.
-func operatorMustChoose(v view.Cluster, d Diagnosis) bool {
-	_, resolved := resolution(v, d)
-	return !resolved && selection.TieBlocksRepair(v)
+// membersToChooseFrom returns one member for each side of a tie that blocks the repair, and that no evidence breaks.
+func membersToChooseFrom(v view.Cluster, d Diagnosis) []string {
+	if _, resolved := resolution(v, d); resolved {
+		return nil
+	}
+	if selection.TieBlocksRepair(v) {
+		return selection.TiedMembers(v)
+	}
+	return blockedTie(v)
 }
 
 // rebuildSource returns the member to rebuild from, if another must join but cannot do so safely.

@@ -36,6 +36,9 @@ func BlockedMajority(f cluster.Facts) (source string, ok bool) {
 	return b.source.ID, ok
 }
 
+// BlockedTie returns the members to choose from, if etcd's corruption check prevents a quorum and no data has a majority.
+func BlockedTie(f cluster.Facts) []string { return blockedTie(newView(f)) }
+
 // RebuildCommand returns the command that rebuilds all members of a serving cluster from the best
 // data. If that is unknown, it returns the command that lists the sources.
 func RebuildCommand(f cluster.Facts, d Diagnosis) string {

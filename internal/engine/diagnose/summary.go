@@ -254,6 +254,10 @@ func summaryOfStopped(v view.Cluster) i18n.Text {
 	if b, ok := findBlockedMajority(v); ok {
 		return b.summary()
 	}
+	if tied := blockedTie(v); tied != nil {
+		return i18n.New("scenario.blocked-tie",
+			"%s fails etcd's corruption check and cannot start, because %s runs with different data. Neither has a majority.", tied[1], tied[0])
+	}
 	text := i18n.New("scenario.stopped",
 		"{2:|Only }%d of %d etcd {member|members} {1:2:responds|respond}, but enough disks are intact for a quorum. Start the members with intact disks; no restore is needed.",
 		len(v.InState(cluster.StateServing, cluster.StateNoQuorum)), v.Voters)

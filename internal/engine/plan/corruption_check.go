@@ -29,6 +29,10 @@ func (in *inputs) checkCanStart() error {
 		return i18n.Errorf("%w: most members would fail etcd's corruption check again; to rebuild all members, run `%s`",
 			ErrRefused, selection.RestoreCommand(source))
 	}
+	if tied := diagnose.BlockedTie(in.facts); tied != nil {
+		return i18n.Errorf("%w: %s would fail etcd's corruption check again; rebuild from a member that you trust: %s",
+			ErrRefused, tied[1], selection.RebuildChoices(tied))
+	}
 	var serving []string
 	for _, m := range in.membersIn(cluster.StateServing) {
 		serving = append(serving, m.Name)

@@ -93,11 +93,16 @@ func TestAMajorityThatFailsTheCheckIsNotStartedAgain(t *testing.T) {
 		"m2 is being restarted": {[]string{"m1", "m2"}, time.Minute, func(w *stories.World) {
 			w.Member("m2").Process = cluster.Is(cluster.ProcessFacts{Running: true, PID: 7, Since: w.Facts.At.Add(-time.Second)})
 		}, "salvor restore survivor:m1"},
+		"m1 failed while m2 and m3 served": {[]string{"m2"}, time.Minute, func(w *stories.World) {
+			w.Node("m1").Logs = failedCheckLog(w.Facts.At.Add(-5 * time.Minute))
+			w.Member("m3").Disk.Value.Modified = w.Facts.At.Add(-2 * time.Minute)
+		}, "salvor recover"},
 		"m2 may match m3":               {[]string{"m1"}, time.Minute, nil, "salvor recover"},
 		"they failed before m3 started": {[]string{"m1", "m2"}, time.Hour, nil, "salvor recover"},
 	} {
 		w := stories.Serving().Dead("m1", "m2").NoQuorum("m3")
 		w.Member("m3").Process.Value.Since = w.Facts.At.Add(-10 * time.Minute)
+		w.Member("m3").Disk.Value.Modified = w.Facts.At.Add(-10 * time.Minute)
 		for _, member := range c.failed {
 			w.Node(member).Logs = failedCheckLog(w.Facts.At.Add(-c.ago))
 		}
@@ -109,6 +114,26 @@ func TestAMajorityThatFailsTheCheckIsNotStartedAgain(t *testing.T) {
 		refused := errors.Is(err, ErrRefused) && strings.Contains(err.Error(), c.next)
 		if d.Next != c.next || refused == (c.next == "salvor recover") || err != nil && !refused {
 			t.Errorf("%s: next is %q and the error is %v, want %q", name, d.Next, err, c.next)
+		}
+	}
+}
+
+func TestOperatorChoosesIfTheOnlyOtherMemberFailsTheCheck(t *testing.T) {
+	const choices = "`salvor restore survivor:m1`, `salvor restore survivor:m2`"
+	for name, w := range map[string]*stories.World{
+		"two members":       stories.ServingMembers("m1", "m2"),
+		"the third is lost": stories.Serving().Gone("m3"),
+	} {
+		w.Dead("m2").NoQuorum("m1")
+		w.Member("m1").Process.Value.Since = w.Facts.At.Add(-10 * time.Minute)
+		w.Member("m1").Disk.Value.Modified = w.Facts.At.Add(-10 * time.Minute)
+		w.Node("m2").Logs = failedCheckLog(w.Facts.At.Add(-time.Minute))
+		d := diagnose.Diagnose(w.Facts)
+		if advice := d.Allowed[0].Text.String(); !strings.Contains(advice, choices) || d.Next == "salvor recover" {
+			t.Errorf("%s: next is %q and the advice is %q, want %s", name, d.Next, advice, choices)
+		}
+		if _, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), choices) {
+			t.Errorf("%s: got %v, want a refusal with %s", name, err, choices)
 		}
 	}
 }

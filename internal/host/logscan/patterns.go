@@ -55,7 +55,6 @@ func etcdPatterns() []pattern {
 		{cluster.CauseRemoved, []string{"has been permanently removed from the cluster"}, nil, etcd},
 		{cluster.CauseRemoved, []string{"rejected stream from remote peer because it was removed"}, nil, etcd},
 		{cluster.CauseCorrupt, []string{"found data inconsistency with peers"}, nil, etcd},
-		{cluster.CauseCorrupt, []string{"etcdserver: corrupt cluster"}, nil, nil},
 		{cluster.CausePeerURLs, []string{"member count is unequal"}, nil, etcd},
 		{cluster.CausePeerURLs, []string{"PeerURLs: no match found for existing member"}, nil, etcd},
 		{cluster.CausePeerURLs, []string{"missing from --initial-advertise-peer-urls"}, nil, etcd},

@@ -73,23 +73,22 @@ func findOutOfStep(v view.Cluster) []occurrence {
 	return []occurrence{occurrenceOf("etcd", []any{highest, i18n.Join(positions, "; ")}, positions...)}
 }
 
-// FailedAgainstRunning returns the voters that have failed etcd's corruption check since the start of the member
-// that has run longest without a quorum, and the other members that run. A member that is restarted
-// after each failure counts as failed. It compares ages, because the hosts' clocks may differ.
+// FailedAgainstRunning returns the voters that have failed etcd's corruption check against the member that has
+// run longest without a quorum, and the other members that run. An earlier failure may have been against
+// another member. A member that is restarted after each failure counts as failed.
 func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
 	var first string
-	var uptime time.Duration
+	var waited time.Duration
 	waiting := v.InState(cluster.StateStuck, cluster.StateNoQuorum)
 	for _, m := range waiting {
-		h, _ := v.Facts.Host(m.Config.Host)
-		if since := m.Facts.Process.Value.Since; !since.IsZero() && clockOf(v, h).Sub(since) > uptime {
-			first, uptime = m.Config.Name, clockOf(v, h).Sub(since)
+		if d := timeWithoutQuorum(v, m); d > waited {
+			first, waited = m.Config.Name, d
 		}
 	}
 	failures := fromComponents(logMatches(v, cluster.CauseCorrupt), "etcd")
 	for _, m := range slices.Concat(v.InState(cluster.StateStopped), waiting) {
 		hasFailed := slices.ContainsFunc(failures, func(s logMatch) bool {
-			return (s.subject == m.Config.Name || s.subject == m.Config.Host) && s.now.Sub(s.logged.Last) < uptime
+			return (s.subject == m.Config.Name || s.subject == m.Config.Host) && s.now.Sub(s.logged.Last) < waited
 		})
 		if hasFailed && first != "" && m.Config.Name != first && v.IsIntactVoter(m) {
 			failed = append(failed, m.Config.Name)
@@ -98,4 +97,18 @@ func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
 		}
 	}
 	return failed, running
+}
+
+// timeWithoutQuorum returns how long a running member has waited for a quorum, or zero if that is unknown.
+// One that responds may have served until its last write. It returns an age, because the hosts' clocks may differ.
+func timeWithoutQuorum(v view.Cluster, m view.Member) time.Duration {
+	since := m.Facts.Process.Value.Since
+	if since.IsZero() {
+		return 0
+	}
+	if written := m.Facts.Disk.Value.Modified; m.Facts.Live.OK && written.After(since) {
+		since = written
+	}
+	h, _ := v.Facts.Host(m.Config.Host)
+	return clockOf(v, h).Sub(since)
 }
