@@ -77,6 +77,8 @@ func TestIntegrationSuspendedProcess(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
 	l.must(l.run["m3"].Process.Signal(syscall.SIGSTOP))
+	_, err := syscall.Wait4(l.run["m3"].Process.Pid, nil, syscall.WUNTRACED, nil) // it stops only when it is next scheduled
+	l.must(err)
 	d := l.wantFinding(rules.MemberStuck)
 	if want := fmt.Sprintf("`kill -CONT %d`", l.run["m3"].Process.Pid); !strings.Contains(fmt.Sprint(d.Findings), want) {
 		t.Errorf("no finding contains %s: %v", want, d.Findings)

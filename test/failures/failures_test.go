@@ -157,6 +157,7 @@ func TestIntegrationMembership(t *testing.T) {
 	if out, err := l.ctl("m1", "member", "add", "m4", "--learner", "--peer-urls=http://127.0.0.1:1"); err != nil {
 		t.Fatal(out)
 	}
+	l.awaitApplied("m2", "m3")
 	l.wantFinding(rules.LearnerUnstarted)
 	// The cluster gets one more learner than m3's --max-learners allows.
 	l.mustCtl("m1", "member", "add", "m5", "--learner", "--peer-urls=http://127.0.0.1:2")

@@ -177,11 +177,20 @@ func (l *lab) up(flags ...string) *lab {
 	}
 	l.await("m1")
 	for _, m := range l.cfg.Members { // the write needed only a quorum
-		wait.For(l.t, m.Name+" to serve", func() bool {
-			return etcd.Live(wait.Context(l.t), m, l.cfg.Client).Value.Linearizable.Value
-		})
+		l.awaitApplied(m.Name)
 	}
 	return l
+}
+
+// awaitApplied waits until voters have applied all that was acknowledged, including changes of the
+// member list. etcd acknowledges a request once the member that received it has applied it.
+func (l *lab) awaitApplied(names ...string) {
+	l.t.Helper()
+	for _, n := range names {
+		wait.For(l.t, n+" to serve", func() bool {
+			return etcd.Live(wait.Context(l.t), l.member(n), l.cfg.Client).Value.Linearizable.Value
+		})
+	}
 }
 
 // ctl runs etcdctl against a member.

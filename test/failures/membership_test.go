@@ -19,6 +19,7 @@ func TestIntegrationMemberListDrift(t *testing.T) {
 	l.cfg = all
 	time.Sleep(6 * time.Second) // etcd rejects changes until its members have been connected for 5 s
 	l.mustCtl("m1", "member", "update", l.idOf("m3"), "--peer-urls=http://127.0.0.1:1")
+	l.awaitApplied("m2", "m3")
 	l.wantFinding(rules.PeerURLDrift)
 	l.mustCtl("m1", "member", "update", l.idOf("m3"), "--peer-urls="+l.member("m3").PeerURLs[0])
 	// The replacement for a removed member is never promoted from learner.
@@ -27,9 +28,11 @@ func TestIntegrationMemberListDrift(t *testing.T) {
 	l.wipe("m3")
 	l.await("m1") // m3 may have been the leader
 	l.mustCtl("m1", "member", "add", "m3", "--learner", "--peer-urls="+l.member("m3").PeerURLs[0])
+	l.awaitApplied("m2") // m3 exits if it gets a member list without itself
 	l.start("m3", "--initial-cluster-state=existing")
 	l.eventually(rules.LearnerWaiting, rules.LearnerUnstarted)
 	l.mustCtl("m1", "member", "add", "m4", "--peer-urls=http://127.0.0.1:1")
+	l.awaitApplied("m2")
 	l.wantFinding(rules.VoterUnstarted)
 }
 

@@ -18,6 +18,7 @@ func (l *lab) upAsLearners(flag string) *lab {
 	l.await("m1")
 	for i, m := range l.cfg.Members[1:] {
 		l.mustCtl("m1", "member", "add", m.Name, "--learner", "--peer-urls="+m.PeerURLs[0])
+		l.awaitApplied(l.cfg.Members[i].Name) // the learner exits if it gets a member list without itself
 		l.start(m.Name, "--initial-cluster="+cluster.InitialCluster(l.cfg.Members[:i+2]), "--initial-cluster-state=existing")
 		wait.For(l.t, "the learner to start", func() bool { return hasFinding(l.diagnose(), rules.LearnerWaiting) })
 		wait.For(l.t, "the promotion", func() bool {
