@@ -97,11 +97,11 @@ func StopBalancer() error {
 	return nil
 }
 
-// exited reports whether a process is gone or a zombie. Either way, its sockets are closed.
+// exited reports whether a process is gone or a zombie. Its sockets stay open until its last thread
+// has exited, which can be after the main thread has become a zombie.
 func exited(pid int) bool {
-	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	_, state, _ := strings.Cut(string(data), ") ")
-	return err != nil || strings.HasPrefix(state, "Z")
+	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	return err != nil || strings.Contains(string(data), "\nState:\tZ") && strings.Contains(string(data), "\nThreads:\t1\n")
 }
 
 // balancerPID returns the PID of the lab's HAProxy, or 0 if it is not running.
