@@ -104,6 +104,7 @@ func TestIntegrationDisksOlderThanLastBackup(t *testing.T) {
 func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 	s := newBackupOnlyFixture(t)
 	s.putSome("earlier")
+	s.waitApplied()
 	check(t, os.Rename(s.snapshot(), s.path("earlier.db")))
 	s.lose("m1", "m2")
 	s.must(exit.OK, "recover", "--accept-loss", "unknown")

@@ -37,6 +37,7 @@ func (k *vaultFixture) startEmpty(uid string) {
 	defer client.Close()
 	_, err = client.Put(wait.Context(k.t), "/registry/namespaces/kube-system", `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"kube-system","uid":"`+uid+`"}}`)
 	check(k.t, err)
+	k.waitApplied()
 }
 
 func TestIntegrationAnEmptyReplacementIsDataLoss(t *testing.T) {

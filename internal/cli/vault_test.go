@@ -108,6 +108,13 @@ func (k *vaultFixture) backUp(code int) string {
 	return done.Manifest.ID
 }
 
+// waitApplied waits until every member has applied the acknowledged writes. A write needs only a
+// majority, so a member's snapshot or data dir can lack it until then.
+func (k *vaultFixture) waitApplied() {
+	k.t.Helper()
+	check(k.t, k.cluster.Ready(wait.Context(k.t)))
+}
+
 // hash returns the revision and the HashKV of the running cluster.
 func (k *vaultFixture) hash() (int64, uint32) {
 	k.t.Helper()

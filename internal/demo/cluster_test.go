@@ -149,6 +149,9 @@ func checkCompacted(t *testing.T, c *Cluster, client *clientv3.Client) {
 	if _, err := client.Compact(testContext(t), revision); err != nil {
 		t.Fatal(err)
 	}
+	if err := c.Ready(testContext(t)); err != nil { // a member that has not applied the compaction still serves the watch
+		t.Fatal(err)
+	}
 	watch.done = make(chan struct{})
 	ctx := wait.Context(t)
 	watch.run(ctx) // resume the same watch after the compaction

@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -153,9 +154,12 @@ func checkStopped(t *testing.T, r run) {
 		t.Fatal(err)
 	}
 	r.checkNoLoss(t)
-	if got := r.watch.Stats(); got.Outcome != WatchContinued {
-		t.Errorf("watch = %+v, want it continued", got)
-	}
+	wait.Until(t, "the watch to continue", func() error { // it reconnects independently of the writer
+		if got := r.watch.Stats().Outcome; got != WatchContinued {
+			return fmt.Errorf("the watch is %s", got)
+		}
+		return nil
+	})
 }
 
 func checkMemberLost(t *testing.T, r run) {
@@ -336,6 +340,10 @@ func checkCertsExpired(t *testing.T, r run) {
 				t.Errorf("%s: %+v, %v", path, got, err)
 			}
 		}
+		wait.Until(t, m.Name+" to listen", func() error { // the scenario only launches it
+			_, err := pki.Served(t.Context(), m.PeerURLs[0], "peer")
+			return err
+		})
 		got, err := pki.Served(testContext(t), m.PeerURLs[0], "peer")
 		if err != nil || pki.ValidityAt(got, time.Now(), 0) != pki.Expired {
 			t.Errorf("%s serves %+v, %v", m.PeerURLs[0], got, err)
