@@ -90,6 +90,8 @@ func TestIntegrationSilentHostIsDetected(t *testing.T) {
 	t.Parallel()
 	s := sshtest.Start(t)
 	o := optionsFor(s, t.TempDir())
+	// Travels also counts the bytes that other tests compress if they share the Binary.
+	o.Binary = ThisBinary()
 	o.Limits.Alive = 2 * time.Second // a busy host can pause a process for half a second
 	m := newTransport(t, o)
 	c := dial(t, m, t.TempDir())
