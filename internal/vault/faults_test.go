@@ -410,8 +410,13 @@ func (l highLatencyTarget) Get(ctx context.Context, key string, offset, length i
 }
 
 // Chunks come from the fastest target, and from a slower one if they are corrupt there.
+// On the fake clock, a pause of this process does not count against a target's speed.
 func TestFetchPrefersTheFastest(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testFetchPrefersTheFastest)
+}
+
+func testFetchPrefersTheFastest(t *testing.T) {
 	w := newWorld(t, 2)
 	w.cfg.Chunk = 16 << 10
 	id := w.backup(1).Manifest.ID
