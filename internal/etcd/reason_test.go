@@ -25,9 +25,7 @@ func TestFailureReasons(t *testing.T) {
 	other := authority(t, dir, "other")
 	wanted := serve(t, tlsListener(t, ca, true), func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() })
 	shown := serve(t, tlsListener(t, ca, false), func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() })
-	free := listen(t)
-	nobody := free.Addr().String()
-	_ = free.Close()
+	nobody := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	for name, x := range map[string]struct {
 		url   string
 		files cluster.TLS
