@@ -25,14 +25,14 @@ func TestFailureReasons(t *testing.T) {
 	other := authority(t, dir, "other")
 	wanted := serve(t, tlsListener(t, ca, true), func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() })
 	shown := serve(t, tlsListener(t, ca, false), func(c net.Conn) { _, _ = c.Read(make([]byte, 1)); _ = c.Close() })
-	nobody := fmt.Sprint("127.0.0.1:", ports.Free(t))
+	unused := fmt.Sprint("127.0.0.1:", ports.Free(t))
 	for name, x := range map[string]struct {
 		url   string
 		files cluster.TLS
 		want  cluster.Reason
 	}{
-		"nobody listens":            {"http://" + nobody, cluster.TLS{}, cluster.ReasonRefused},
-		"nobody listens, with TLS":  {"https://" + nobody, cluster.TLS{CA: ca.path}, cluster.ReasonRefused},
+		"nobody listens":            {"http://" + unused, cluster.TLS{}, cluster.ReasonRefused},
+		"nobody listens, with TLS":  {"https://" + unused, cluster.TLS{CA: ca.path}, cluster.ReasonRefused},
 		"silence":                   {"http://" + serve(t, listen(t), func(net.Conn) {}), cluster.TLS{}, cluster.ReasonSilent},
 		"hangs up":                  {"http://" + serve(t, listen(t), func(c net.Conn) { _ = c.Close() }), cluster.TLS{}, cluster.ReasonRejected},
 		"resets":                    {"http://" + serve(t, listen(t), reset), cluster.TLS{}, cluster.ReasonRejected},

@@ -106,6 +106,8 @@ func TestIntegrationDamagedMemberBlocksTheOnlyOther(t *testing.T) {
 	l.startDamagedFirst("m2")
 	must(t, os.RemoveAll(l.node("m3").dataDir))
 	l.salvor("recover", "--yes").want(t, 3, "m2 fails etcd's corruption check", "`salvor restore survivor:m2`")
+	l.kill("m1") // as the diagnosis advises
+	l.salvor("snapshot", "diff", "survivor:m1", "survivor:m2").want(t, 3, "default/before-000")
 	l.salvor("restore", "survivor:m2", "--yes", "--accept-loss", "unknown").want(t, 0, "Recovered and verified")
 	l.salvor("diagnose", "--hash").want(t, 0)
 	l.wantAllData()

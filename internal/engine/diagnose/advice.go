@@ -160,9 +160,13 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 	}
 	if tied := membersToChooseFrom(v, d); tied != nil {
 		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
-		out = append(out, Advice{ActChoose, i18n.New("allow.choose-source.tie",
+		text := i18n.New("allow.choose-source.tie",
 			"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
-			selection.RebuildChoices(tied), a, b)})
+			selection.RebuildChoices(tied), a, b)
+		if blockedTie(v) != nil { // a member that waits for its first quorum does not respond, and locks its db
+			text = i18n.Textf("%s To compare them, stop etcd on %s first.", text, tied[0])
+		}
+		out = append(out, Advice{ActChoose, text})
 	}
 	if member, ok := rebuildSource(v, d); ok {
 		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.incomplete-wal",

@@ -97,6 +97,9 @@ func TestAMajorityThatFailsTheCheckIsNotStartedAgain(t *testing.T) {
 			w.Node("m1").Logs = failedCheckLog(w.Facts.At.Add(-5 * time.Minute))
 			w.Member("m3").Disk.Value.Modified = w.Facts.At.Add(-2 * time.Minute)
 		}, "salvor recover"},
+		"m3's last write is unknown": {[]string{"m1", "m2"}, time.Minute, func(w *stories.World) {
+			w.Member("m3").Disk.Value.Modified = time.Time{}
+		}, "salvor recover"},
 		"m2 may match m3":               {[]string{"m1"}, time.Minute, nil, "salvor recover"},
 		"they failed before m3 started": {[]string{"m1", "m2"}, time.Hour, nil, "salvor recover"},
 	} {
@@ -129,7 +132,7 @@ func TestOperatorChoosesIfTheOnlyOtherMemberFailsTheCheck(t *testing.T) {
 		w.Member("m1").Disk.Value.Modified = w.Facts.At.Add(-10 * time.Minute)
 		w.Node("m2").Logs = failedCheckLog(w.Facts.At.Add(-time.Minute))
 		d := diagnose.Diagnose(w.Facts)
-		if advice := d.Allowed[0].Text.String(); !strings.Contains(advice, choices) || d.Next == "salvor recover" {
+		if advice := d.Allowed[0].Text.String(); !strings.Contains(advice, choices) || !strings.Contains(advice, "stop etcd on m1 first") || d.Next == "salvor recover" {
 			t.Errorf("%s: next is %q and the advice is %q, want %s", name, d.Next, advice, choices)
 		}
 		if _, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), choices) {

@@ -99,6 +99,7 @@ func TestSigns(t *testing.T) {
 		// Misleading messages match nothing.
 		{"etcd", `{"level":"fatal","msg":"discovery failed"}`, ""},
 		{"kube-apiserver", `discovery failed`, ""},
+		{"etcd", `{"level":"warn","msg":"failed to apply request","error":"etcdserver: corrupt cluster"}`, ""},
 		{"etcd", `127.0.0.1:2379 is healthy: successfully committed proposal: took = 2ms`, ""},
 		{"etcd", `Managed etcd cluster membership has been reset`, ""},
 		{"kube-apiserver", `stats.go:119] "Error getting keys" err="Timeout: Too large resource version: 4499, current: 4398"`, ""},

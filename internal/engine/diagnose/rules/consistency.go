@@ -100,13 +100,13 @@ func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
 }
 
 // timeWithoutQuorum returns how long a running member has waited for a quorum, or zero if that is unknown.
-// One that responds may have served until its last write. It returns an age, because the hosts' clocks may differ.
+// It may have served until its last write. The result is an age, because the hosts' clocks may differ.
 func timeWithoutQuorum(v view.Cluster, m view.Member) time.Duration {
-	since := m.Facts.Process.Value.Since
-	if since.IsZero() {
+	since, written := m.Facts.Process.Value.Since, m.Facts.Disk.Value.Modified
+	if since.IsZero() || written.IsZero() {
 		return 0
 	}
-	if written := m.Facts.Disk.Value.Modified; m.Facts.Live.OK && written.After(since) {
+	if written.After(since) {
 		since = written
 	}
 	h, _ := v.Facts.Host(m.Config.Host)
