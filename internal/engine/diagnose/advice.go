@@ -163,8 +163,9 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 		text := i18n.New("allow.choose-source.tie",
 			"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
 			selection.RebuildChoices(tied), a, b)
-		if blockedTie(v) != nil { // a member that waits for its first quorum does not respond, and locks its db
-			text = i18n.Textf("%s To compare them, stop etcd on %s first.", text, tied[0])
+		if blockedTie(v) != nil { // whichever member runs alone does not respond, and locks its db
+			text = i18n.New("allow.choose-source.blocked-tie",
+				"%s To compare them, stop etcd on both first. If you move a manifest to do that, put it back before you rebuild.", text)
 		}
 		out = append(out, Advice{ActChoose, text})
 	}
@@ -293,7 +294,7 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	if hidden := rules.PartlyObserved(v); v.QuorumServing && len(hidden) > 0 && d.Scenario == Unreachable {
 		unreadable = hidden // all members are serving
 	}
-	if len(unreachable) > 0 && d.Scenario == Unreachable { // otherwise the host's finding gives this advice
+	if len(unreachable) > 0 && (d.Scenario == Unreachable || blockedTie(v) != nil) { // otherwise the host's finding gives this advice
 		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts",
 			"First restore access to %s: check power, network and SSH. Then diagnose again.", strings.Join(unreachable, ", ")))
 		if hosts := unreachableHosts(v); len(hosts) > 0 && !v.QuorumServing && len(selection.UsableSurvivors(v)) > 0 {

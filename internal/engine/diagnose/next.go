@@ -56,6 +56,9 @@ func sourceStep(v view.Cluster, d Diagnosis) Step {
 		return resolvingStep(r)
 	}
 	if membersToChooseFrom(v, d) != nil {
+		if observe := d.adviceFor(i18n.Text{}, ActReachHosts, ActMount); !observe.IsZero() {
+			return supplyStep(observe) // the missing member may break the tie
+		}
 		return Step{Kind: StepSupply, Supply: d.adviceFor(rules.Diverged.Repair(), ActChoose), Salvor: explain(rules.Diverged)}
 	}
 	if member, ok := rebuildSource(v, d); ok {

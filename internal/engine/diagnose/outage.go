@@ -82,7 +82,9 @@ func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 		return len(o.Repair) > 0 && (!h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0 || o.Link.InAPI)
 	})
 	leftToPerson := step.Kind == "" || step.Salvor.Verb == VerbExplain
-	if leftToPerson || changesSetup || startWouldFail(v, d, all) {
+	_, majorityFailsCheck := findBlockedMajority(v)
+	dataDiffers := majorityFailsCheck || membersToChooseFrom(v, d) != nil // that is why etcd exits
+	if changesSetup || !dataDiffers && (leftToPerson || startWouldFail(v, d, all)) {
 		return all
 	}
 	return nil

@@ -121,22 +121,62 @@ func TestAMajorityThatFailsTheCheckIsNotStartedAgain(t *testing.T) {
 	}
 }
 
+// blockedBy lets a member run without a quorum for ten minutes, while others exit at the corruption check.
+func blockedBy(w *stories.World, running string, failed ...string) *stories.World {
+	w.Dead(failed...).NoQuorum(running)
+	w.Member(running).Process.Value.Since = w.Facts.At.Add(-10 * time.Minute)
+	w.Member(running).Disk.Value.Modified = w.Facts.At.Add(-10 * time.Minute)
+	for _, member := range failed {
+		w.Node(member).Logs = failedCheckLog(w.Facts.At.Add(-time.Minute))
+	}
+	return w
+}
+
 func TestOperatorChoosesIfTheOnlyOtherMemberFailsTheCheck(t *testing.T) {
 	const choices = "`salvor restore survivor:m1`, `salvor restore survivor:m2`"
-	for name, w := range map[string]*stories.World{
-		"two members":       stories.ServingMembers("m1", "m2"),
-		"the third is lost": stories.Serving().Gone("m3"),
+	staticPods := stories.ServingMembers("m1", "m2").WithPrograms()
+	staticPods.Node("m2").Setup.Value.Programs[2].Since = time.Time{}
+	for name, c := range map[string]struct {
+		world *stories.World
+		stop  string
+	}{
+		"two members":       {stories.ServingMembers("m1", "m2"), "stop etcd on both"},
+		"the third is lost": {stories.Serving().Gone("m3"), "stop etcd on both"},
+		"static pods":       {staticPods, "stop etcd on both"},
+		"k3s":               {stories.ServingMembers("m1", "m2").AsServers(), "stop k3s on both"},
 	} {
-		w.Dead("m2").NoQuorum("m1")
-		w.Member("m1").Process.Value.Since = w.Facts.At.Add(-10 * time.Minute)
-		w.Member("m1").Disk.Value.Modified = w.Facts.At.Add(-10 * time.Minute)
-		w.Node("m2").Logs = failedCheckLog(w.Facts.At.Add(-time.Minute))
+		w := blockedBy(c.world, "m1", "m2")
 		d := diagnose.Diagnose(w.Facts)
-		if advice := d.Allowed[0].Text.String(); !strings.Contains(advice, choices) || !strings.Contains(advice, "stop etcd on m1 first") || d.Next == "salvor recover" {
-			t.Errorf("%s: next is %q and the advice is %q, want %s", name, d.Next, advice, choices)
+		if next := d.Step.Supply.String(); !strings.Contains(next, choices) || !strings.Contains(next, c.stop) {
+			t.Errorf("%s: next is %q, want %s and %q", name, next, choices, c.stop)
+		}
+		if !strings.HasPrefix(d.Summary.String(), "m2 fails etcd's corruption check") {
+			t.Errorf("%s: the summary is %q", name, d.Summary)
 		}
 		if _, err := Build(w.Facts, d, Choices{Case: "c", Token: "t"}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), choices) {
 			t.Errorf("%s: got %v, want a refusal with %s", name, err, choices)
 		}
+	}
+}
+
+func TestUnobservedMemberMayBreakABlockedTie(t *testing.T) {
+	unmounted := stories.Serving().Gone("m3")
+	unmounted.Member("m3").Mount = cluster.Is(cluster.FileSystem{Expected: "/d", ExpectedBy: "/etc/fstab"})
+	for want, w := range map[string]*stories.World{
+		"First restore access to m3": stories.Serving().Unreached("m3"),
+		"Mount the missing volume":   unmounted,
+	} {
+		if next := diagnose.Diagnose(blockedBy(w, "m1", "m2").Facts).Step.Supply.String(); !strings.HasPrefix(next, want) {
+			t.Errorf("next is %q, want %q", next, want)
+		}
+	}
+}
+
+// m1 has only just started, and has not finished its check.
+func TestBlockedTieNamesTheMemberThatStartedFirst(t *testing.T) {
+	w := blockedBy(stories.ServingMembers("m1", "m2", "m3", "m4", "m5").Gone("m5").NoQuorum("m1"), "m3", "m2", "m4")
+	w.Member("m1").Process.Value.Since = w.Facts.At.Add(-time.Second)
+	if got := diagnose.BlockedTie(w.Facts); !slices.Equal(got, []string{"m3", "m2"}) {
+		t.Errorf("got %v, want m3 and m2", got)
 	}
 }

@@ -74,8 +74,8 @@ func findOutOfStep(v view.Cluster) []occurrence {
 }
 
 // FailedAgainstRunning returns the voters that have failed etcd's corruption check against the member that has
-// run longest without a quorum, and the other members that run. An earlier failure may have been against
-// another member. A member that is restarted after each failure counts as failed.
+// run longest without a quorum, and the members that run, with that one first. An earlier failure may have been
+// against another member. A member that is restarted after each failure counts as failed.
 func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
 	var first string
 	var waited time.Duration
@@ -90,10 +90,13 @@ func FailedAgainstRunning(v view.Cluster) (failed, running []string) {
 		hasFailed := slices.ContainsFunc(failures, func(s logMatch) bool {
 			return (s.subject == m.Config.Name || s.subject == m.Config.Host) && s.now.Sub(s.logged.Last) < waited
 		})
-		if hasFailed && first != "" && m.Config.Name != first && v.IsIntactVoter(m) {
-			failed = append(failed, m.Config.Name)
-		} else if m.Running() {
-			running = append(running, m.Config.Name)
+		switch name := m.Config.Name; {
+		case name == first:
+			running = slices.Insert(running, 0, name)
+		case hasFailed && first != "" && v.IsIntactVoter(m):
+			failed = append(failed, name)
+		case m.Running():
+			running = append(running, name)
 		}
 	}
 	return failed, running
