@@ -114,9 +114,9 @@ func (b *bench) repairK3s(f k3sFailure) {
 		})
 	}
 	b.ledger.writeThrough(f.serving)
-	d := b.awaitFinding(f.want)
+	d, code := b.awaitFinding(f)
 	b.Logf("after %.0f s: %s", time.Since(begin).Seconds(), d)
-	b.capture(fault{want: f.want, cause: d.Cause.Code})
+	b.capture(fault{want: code, cause: d.Cause.Code})
 
 	args := append(strings.Fields(strings.Replace(d.Next, "salvor case plan", "salvor recover", 1))[1:], "--yes", "--verbose=false")
 	if len(f.serving) == 0 && !slices.Contains(args, "certs") { // without a quorum, it may be unproven that nothing is lost
@@ -137,22 +137,27 @@ func (b *bench) repairK3s(f k3sFailure) {
 	b.awaitScenario("healthy")
 }
 
-// awaitFinding waits for a diagnosis that has the finding, and whose next command is a repair.
-func (b *bench) awaitFinding(want rules.Code) (found diagnosisJSON) {
+// awaitFinding waits for a diagnosis that has the failure's finding, and whose next command is a repair.
+func (b *bench) awaitFinding(failure k3sFailure) (found diagnosisJSON, code rules.Code) {
 	b.Helper()
+	want := []rules.Code{failure.want}
+	if failure.name == "empty-cluster" {
+		want = append(want, rules.DataDirLost) // if it panics before its first write to the db
+	}
 	b.awaitDiagnosis(func(d diagnosisJSON) error {
 		found = d
 		if !regexp.MustCompile(`^salvor (recover|restore|case plan|cluster certs)\b`).MatchString(d.Next) {
 			return fmt.Errorf("the next command is %q, want a repair", d.Next)
 		}
 		for _, f := range d.Findings {
-			if f.Code == want && d.Cause != nil {
+			if slices.Contains(want, f.Code) && d.Cause != nil {
+				code = f.Code
 				return nil
 			}
 		}
-		return fmt.Errorf("the finding %s is missing", want)
+		return fmt.Errorf("the finding %s is missing", failure.want)
 	})
-	return found
+	return found, code
 }
 
 // followMoves makes the test reach the members at their new addresses.

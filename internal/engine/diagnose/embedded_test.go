@@ -34,6 +34,8 @@ func TestServerFailures(t *testing.T) {
 		"empty":                 {func(w W) { w.RestartedEmpty("m1").Fingerprint("m1", "ca").Digest.Value = "new" }, diagnose.OtherCluster, rules.SingleMemberBoot, "quorum", repair},
 		"empty, others stopped": {func(w W) { w.RestartedEmpty("m1").ServerDown("m2", "m3") }, diagnose.Stopped, rules.SingleMemberBoot, "disks", repair},
 		"empty, one survivor":   {func(w W) { w.RestartedEmpty("m1").ServerDown("m2", "m3").Gone("m2") }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m3", repair},
+		"empty and crashed":     {func(w W) { w.CrashedEmpty("m1") }, diagnose.MemberLost, rules.DataDirLost, "quorum", repair},
+		"crashed, one survivor": {func(w W) { w.CrashedEmpty("m1").ServerDown("m2", "m3").Gone("m2") }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m3", repair},
 		"SQLite":                {func(w W) { w.OnSQLite("m1") }, diagnose.MemberLost, rules.ServerOnSQLite, "quorum", repair},
 		"SQLite, one survivor": {func(w W) {
 			ready := *w.API("m1")

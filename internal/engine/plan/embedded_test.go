@@ -152,6 +152,7 @@ func TestServerRejoins(t *testing.T) {
 	for name, w := range map[string]*stories.World{
 		"lost":          servers(stories.Serving().Gone("m1")),
 		"empty cluster": servers(stories.Serving()).RestartedEmpty("m1"),
+		"crashed empty": servers(stories.Serving()).CrashedEmpty("m1"),
 		"SQLite":        servers(stories.Serving()).OnSQLite("m1"),
 	} {
 		w.Member("m1").Live.Value.Members.Value = []cluster.MemberEntry{{ID: 77, PeerURLs: []string{"https://m1:2380"}}}

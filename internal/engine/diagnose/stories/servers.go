@@ -115,6 +115,15 @@ func (w *World) RestartedEmpty(n string) *World {
 	return w
 }
 
+// CrashedEmpty is RestartedEmpty for a server that the old leader contacts at once. It panics before
+// it has written to its db.
+func (w *World) CrashedEmpty(n string) *World {
+	d := &w.RestartedEmpty(n).ServerDown(n).Member(n).Disk.Value
+	d.DB = cluster.Is(cluster.DB{Revision: 1})
+	d.Log = cluster.Is(cluster.Log{Term: 1, Commit: 1, FirstIndex: 1, LastIndex: 1, LastTerm: 1, ReachIndex: 1, ReachTerm: 1, Intact: true})
+	return w
+}
+
 // ClusterReset runs `k3s server --cluster-reset` on a server, and leaves it stopped.
 func (w *World) ClusterReset(n string) *World {
 	d := &w.alone(n).Disk.Value

@@ -80,10 +80,18 @@ func (m Member) neverWritten() bool {
 }
 
 // JoinedWithoutData reports whether a member has created its WAL, but never received an entry. etcd
-// leaves such a data dir when it starts on an empty one, asks a peer for the cluster ID, and then crashes.
+// leaves such a data dir when it starts on an empty one, obtains a cluster ID, and then crashes.
 func (m Member) JoinedWithoutData() bool {
 	d := m.Facts.Disk.Value
-	return m.neverWritten() && d.Log.OK && d.Log.Value.Intact && d.Log.Value.LastIndex == 0 && d.Received == ""
+	noEntry := d.Log.Value.LastIndex == 0 || m.bootstrappedAlone()
+	return m.neverWritten() && d.Log.OK && d.Log.Value.Intact && noEntry && d.Received == ""
+}
+
+// bootstrappedAlone reports whether a member's WAL has only the entry with which it founded a cluster of one.
+// The first member of a cluster computes its old IDs again, and so crashes when the old leader contacts it.
+func (m Member) bootstrappedAlone() bool {
+	log := m.Facts.Disk.Value.Log.Value
+	return log.LastIndex == 1 && log.LastTerm == 1
 }
 
 // HasData reports whether a member's data dir is known to hold files that may be worth recovering.

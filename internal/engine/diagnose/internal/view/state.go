@@ -27,6 +27,8 @@ func stateOf(v Cluster, m Member) cluster.State {
 		return cluster.StateUnknown // it serves an API server, although it did not respond to Salvor
 	case m.mayServeUnobserved():
 		return cluster.StateUnknown
+	case m.JoinedWithoutData() && m.bootstrappedAlone():
+		return cluster.StateLost // a start would not bring it back into the cluster
 	case v.rejoinedEmpty(m) && !v.QuorumServing && !v.QuorumMayBeServing():
 		return cluster.StateLost // only a quorum could send it the data
 	case m.etcdRuns() && !m.WALBehindDB():
