@@ -116,7 +116,7 @@ func undoEach(differences []difference, good, now string, next setup.Entry) (all
 }
 
 // pairUp matches the entries that are versions of one setting, and leaves out those that are equal. A
-// key that only one side has may be a misspelling of another.
+// key that only one side has may be a misspelling of another, or a wrong name for one with the same address or path.
 func pairUp(good, now []setup.Entry) (all []difference) {
 	const maxTypos, shortKey = 2, 4
 	good, now = slices.Clone(good), slices.Clone(now)
@@ -126,6 +126,7 @@ func pairUp(good, now []setup.Entry) (all []difference) {
 		func(a, b setup.Entry) bool {
 			return len(a.Key) > shortKey && spelling.Distance(a.Key, b.Key) <= maxTypos
 		},
+		func(a, b setup.Entry) bool { return a.Value == b.Value && strings.ContainsAny(a.Value, "./:") },
 	} {
 		now = slices.DeleteFunc(now, func(b setup.Entry) bool {
 			i := slices.IndexFunc(good, func(a setup.Entry) bool { return matches(a, b) })

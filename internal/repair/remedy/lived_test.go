@@ -245,6 +245,18 @@ func TestOwnRenewalIsKnown(t *testing.T) {
 	n.checkRepair(allFaults()["deleted key"])
 }
 
+// The record is from the earlier kubelet, but the flag must not be dropped as one that the new kubelet has lost.
+func TestMisnamedFlagAfterAnUpgradeGetsItsName(t *testing.T) {
+	n := newLivedNode(t, "kubeadm", true)
+	n.installKubelet()
+	want := n.read(n.flags)
+	n.edit(n.flags, "--pod-infra-container-image=", "--sandbox=")
+	r := n.recover(failure{"kubelet", "failed to parse kubelet flag: unknown flag: --sandbox"})
+	if got := n.read(n.flags); got != want {
+		t.Errorf("got %s after %v, want %s", got, r.Steps, want)
+	}
+}
+
 // A newer kubelet rejects a flag, and then fails for another reason.
 func TestSecondRepairKeepsTheFirst(t *testing.T) {
 	for _, upgraded := range []bool{true, false} {
