@@ -298,9 +298,7 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts",
 			"First restore access to %s: check power, network and SSH. Then diagnose again.", strings.Join(unreachable, ", ")))
 		if hosts := unreachableHosts(v); len(hosts) > 0 && !v.QuorumServing && len(selection.UsableSurvivors(v)) > 0 {
-			allow(ActGiveUp, i18n.New("allow.give-up-hosts",
-				"If %s will never come back, make sure that it stays off, and recover without it: `salvor recover %s`.",
-				strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone ")))
+			allow(ActGiveUp, giveUpText(v, hosts))
 		}
 	}
 	if len(v.Unconfigured) > 0 && d.Scenario == Unreachable {
@@ -311,6 +309,16 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	if len(unreadable) > 0 && (d.Scenario == Unreachable || d.Scenario == Degraded) {
 		allow(ActReadRest, readRestText(strings.Join(unreadable, ", ")))
 	}
+}
+
+func giveUpText(v view.Cluster, hosts []string) i18n.Text {
+	names, flags := strings.Join(hosts, ", "), "--gone "+strings.Join(hosts, " --gone ")
+	if blockedTie(v) != nil {
+		return i18n.New("allow.give-up-hosts.tie",
+			"If %s will never come back, make sure that it stays off, and add `%s` to the `salvor restore` command.", names, flags)
+	}
+	return i18n.New("allow.give-up-hosts",
+		"If %s will never come back, make sure that it stays off, and recover without it: `salvor recover %s`.", names, flags)
 }
 
 // forbidRestore forbids a restore from a backup, with the reason, wherever it would lose data or not help.

@@ -36,7 +36,12 @@ func TestServerFailures(t *testing.T) {
 		"empty, one survivor":   {func(w W) { w.RestartedEmpty("m1").ServerDown("m2", "m3").Gone("m2") }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m3", repair},
 		"empty and crashed":     {func(w W) { w.CrashedEmpty("m1") }, diagnose.MemberLost, rules.DataDirLost, "quorum", repair},
 		"crashed, one survivor": {func(w W) { w.CrashedEmpty("m1").ServerDown("m2", "m3").Gone("m2") }, diagnose.MajorityLost, rules.DataDirLost, "survivor:m3", repair},
-		"SQLite":                {func(w W) { w.OnSQLite("m1") }, diagnose.MemberLost, rules.ServerOnSQLite, "quorum", repair},
+		"crashed, and one lags": {func(w W) {
+			w.CrashedEmpty("m1").ServerDown("m2", "m3")
+			log := &w.Member("m3").Disk.Value.Log.Value
+			log.LastIndex, log.ReachIndex, log.Commit = log.LastIndex+1, log.LastIndex+1, log.LastIndex+1
+		}, diagnose.Stopped, rules.DataDirLost, "disks", repair},
+		"SQLite": {func(w W) { w.OnSQLite("m1") }, diagnose.MemberLost, rules.ServerOnSQLite, "quorum", repair},
 		"SQLite, one survivor": {func(w W) {
 			ready := *w.API("m1")
 			*w.OnSQLite("m1").ServerDown("m2", "m3").Gone("m2").API("m1") = ready

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -169,6 +170,17 @@ func TestUnobservedMemberMayBreakABlockedTie(t *testing.T) {
 		if next := diagnose.Diagnose(blockedBy(w, "m1", "m2").Facts).Step.Supply.String(); !strings.HasPrefix(next, want) {
 			t.Errorf("next is %q, want %q", next, want)
 		}
+	}
+}
+
+func TestBlockedTieIsRebuiltWithoutAHostThatIsGone(t *testing.T) {
+	w := blockedBy(stories.Serving().Unreached("m3"), "m1", "m2")
+	if advice := fmt.Sprint(diagnose.Diagnose(w.Facts).Allowed); !strings.Contains(advice, "add `--gone hm3` to the `salvor restore` command") {
+		t.Errorf("got the advice %s", advice)
+	}
+	w.GivenUp("m3")
+	if _, err := Build(w.Facts, diagnose.Diagnose(w.Facts), Choices{Case: "c", Token: "t", Source: "survivor:m2", Rewind: true}); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -83,7 +83,7 @@ func findLostDataDirs(v view.Cluster) []occurrence {
 				i18n.Textf("%s has no WAL and an unused db, which a failed start leaves behind", d.Value.Path)))
 		case m.State == cluster.StateLost && m.JoinedWithoutData():
 			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, cluster.DirEmpty},
-				i18n.Textf("%s has an empty WAL and an unused db, which a start on an empty data dir leaves behind", d.Value.Path)))
+				i18n.Textf("%s has an unused WAL and db, which a start on an empty data dir leaves behind", d.Value.Path)))
 		case d.OK && (d.Value.State == cluster.DirAbsent || d.Value.State == cluster.DirEmpty):
 			out = append(out, occurrenceOf(m.Config.Name, []any{d.Value.Path, d.Value.State},
 				i18n.Textf("%s is %s", d.Value.Path, d.Value.State)))

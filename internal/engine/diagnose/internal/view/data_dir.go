@@ -119,10 +119,10 @@ func AffectsDB(d cluster.Damage) bool {
 	return d.Kind == cluster.DamageDB || d.Kind == cluster.DamageDBMissing || d.Kind == cluster.DamageDBTruncated
 }
 
-// WALIntact reports whether a member's WAL has entries and can be read to its end.
+// WALIntact reports whether a member's WAL has entries of the cluster, and can be read to its end.
 func (m Member) WALIntact() bool {
 	d := m.Facts.Disk
-	return d.OK && d.Value.Log.OK && d.Value.Log.Value.Intact && d.Value.Log.Value.LastIndex > 0
+	return d.OK && d.Value.Log.OK && d.Value.Log.Value.Intact && d.Value.Log.Value.LastIndex > 0 && !m.JoinedWithoutData()
 }
 
 // HasIncompleteWAL reports whether a member, as the leader, may send an incomplete raft log.
