@@ -31,8 +31,8 @@ func TestFailureReasons(t *testing.T) {
 		files cluster.TLS
 		want  cluster.Reason
 	}{
-		"nobody listens":            {"http://" + unused, cluster.TLS{}, cluster.ReasonRefused},
-		"nobody listens, with TLS":  {"https://" + unused, cluster.TLS{CA: ca.path}, cluster.ReasonRefused},
+		"closed port":               {"http://" + unused, cluster.TLS{}, cluster.ReasonRefused},
+		"closed port, with TLS":     {"https://" + unused, cluster.TLS{CA: ca.path}, cluster.ReasonRefused},
 		"silence":                   {"http://" + serve(t, listen(t), func(net.Conn) {}), cluster.TLS{}, cluster.ReasonSilent},
 		"hangs up":                  {"http://" + serve(t, listen(t), func(c net.Conn) { _ = c.Close() }), cluster.TLS{}, cluster.ReasonRejected},
 		"resets":                    {"http://" + serve(t, listen(t), reset), cluster.TLS{}, cluster.ReasonRejected},

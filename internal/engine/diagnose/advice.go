@@ -165,7 +165,7 @@ func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
 			selection.RebuildChoices(tied), a, b)
 		if blockedTie(v) != nil { // whichever member runs alone does not respond, and locks its db
 			text = i18n.New("allow.choose-source.blocked-tie",
-				"%s To compare them, stop etcd on both first. If you move a manifest to do that, put it back before you rebuild.", text)
+				"%s To compare them, stop etcd on both hosts first. If you move a manifest to do that, put it back before you rebuild.", text)
 		}
 		out = append(out, Advice{ActChoose, text})
 	}

@@ -245,7 +245,7 @@ func TestOwnRenewalIsKnown(t *testing.T) {
 	n.checkRepair(allFaults()["deleted key"])
 }
 
-// The record is from the earlier kubelet, but the flag must not be dropped as one that the new kubelet has lost.
+// The flag is unknown because of an edit, not because of the upgrade, so it must not be dropped.
 func TestMisnamedFlagAfterAnUpgradeGetsItsName(t *testing.T) {
 	n := newLivedNode(t, "kubeadm", true)
 	n.installKubelet()

@@ -39,7 +39,7 @@ func serverVariants(all []rule) (out []i18n.Message) {
 		{ID: "allow.renew-certificates" + serverSuffix,
 			Format: "Check the clock, then restart one server at a time. k3s renews its certificates when it starts, but not its CAs."},
 		{ID: "allow.choose-source.blocked-tie" + serverSuffix,
-			Format: "%s To compare them, stop k3s on both first."},
+			Format: "%s To compare them, stop k3s on both servers first."},
 		{ID: "forbid.force-new-cluster.tail" + serverSuffix,
 			Format: "Do not run `k3s server --cluster-reset`: it keeps only that server's data, which may lack acknowledged writes."},
 		{ID: "verify.pods-held-up" + serverSuffix,

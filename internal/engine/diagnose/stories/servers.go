@@ -115,8 +115,7 @@ func (w *World) RestartedEmpty(n string) *World {
 	return w
 }
 
-// CrashedEmpty is RestartedEmpty for a server that the old leader contacts at once. It panics before
-// it has written to its db.
+// CrashedEmpty is like RestartedEmpty, but the server panics before its first write to the db.
 func (w *World) CrashedEmpty(n string) *World {
 	d := &w.RestartedEmpty(n).ServerDown(n).Member(n).Disk.Value
 	d.DB = cluster.Is(cluster.DB{Revision: 1})

@@ -88,7 +88,8 @@ func (m Member) JoinedWithoutData() bool {
 }
 
 // bootstrappedAlone reports whether a member's WAL has only the entry with which it founded a cluster of one.
-// The first member of a cluster computes its old IDs again, and so crashes when the old leader contacts it.
+// The first member of a cluster leaves such a WAL after losing its data: it gets its old IDs again, and panics
+// at the first heartbeat from the old leader.
 func (m Member) bootstrappedAlone() bool {
 	log := m.Facts.Disk.Value.Log.Value
 	return log.LastIndex == 1 && log.LastTerm == 1
