@@ -95,12 +95,12 @@ func TestIntegrationBackupsNeverFillEtcdsDisk(t *testing.T) {
 		return nil
 	})
 	check(t, os.Remove(filepath.Join(disk, "ballast")))
-	s.must(exit.OK, "vault", "prove", held)
 	if writes := stop(); len(writes) == 0 || !slices.Equal(pids(), before) {
 		t.Fatalf("got %d writes and members %v, want writes and still %v", len(writes), pids(), before)
 	}
 	s.put("/last", "acknowledged")
-	s.waitCurrent()
+	s.waitCurrent() // the disk may have filled before any entry after the last backup was shipped
+	s.must(exit.OK, "vault", "prove", held)
 	s.kill(0)
 	s.lose(allMembers...)
 	s.recoverFromLog()

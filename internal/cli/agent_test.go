@@ -304,6 +304,7 @@ func TestIntegrationGuard(t *testing.T) {
 		t.Fatalf("code %d: %s%s", e.code, e.out, e.err)
 	}
 	check(t, os.Remove(mark))
+	time.Sleep(time.Second) // two holds of the same second are identical, and are listed once
 	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
 	var list struct{ Backups []vaultcmd.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
