@@ -2,8 +2,10 @@ package machine
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,11 +25,19 @@ const (
 // an init process.
 func Balancer() Machine { return Machine{Name: "lb", Addr: Virtual} }
 
+// macOf returns the hardware address of a machine or the bridge. Like that of a real network card, it
+// survives a power cut. Otherwise, stale ARP entries would hide a booted machine for half a minute.
+func macOf(name string) string {
+	const locallyAdministered = 0x02
+	sum := sha256.Sum256([]byte(name))
+	return append(net.HardwareAddr{locallyAdministered}, sum[:5]...).String()
+}
+
 // Connect creates the bridge, and a network namespace attached to it for each machine.
 func Connect(ctx context.Context, all []Machine) error {
 	if _, err := os.Stat("/sys/class/net/" + bridge); err != nil {
 		for _, args := range [][]string{
-			{"link", "add", bridge, "type", "bridge"},
+			{"link", "add", bridge, "address", macOf(bridge), "type", "bridge"},
 			{"addr", "add", Gateway + "/24", "dev", bridge},
 			{"link", "set", bridge, "up"},
 		} {
@@ -51,7 +61,7 @@ func connect(ctx context.Context, m Machine) error {
 	ns := m.namespace()
 	for _, args := range [][]string{
 		{"netns", "add", ns},
-		{"link", "add", m.Port(), "type", "veth", "peer", "name", "eth0", "netns", ns},
+		{"link", "add", m.Port(), "type", "veth", "peer", "name", "eth0", "address", macOf(m.Name), "netns", ns},
 		{"link", "set", m.Port(), "master", bridge, "up"},
 		{"-n", ns, "link", "set", "lo", "up"},
 		{"-n", ns, "addr", "add", m.Addr + "/24", "dev", "eth0"},
