@@ -242,11 +242,15 @@ func (b *bench) vaultFiles(pattern string) (paths []string) {
 }
 
 // checkStored reads all backups back. The stored copies must be among them, and no copy with a manifest
-// may be damaged.
+// may be damaged. A power cut between two targets' manifests leaves a copy without one, which is a leftover.
 func (b *bench) checkStored(stored []storedCopy) {
 	b.Helper()
 	out, said, err := b.try("salvor", "vault", "check", "--all", "-o", "json") // an interrupted backup may lack copies
-	var result struct{ Copies []storedCopy }
+	type problem struct{ Code, Backup, Target string }
+	var result struct {
+		Copies   []storedCopy
+		Problems []problem
+	}
 	if jsonErr := json.Unmarshal([]byte(out), &result); jsonErr != nil {
 		b.Fatalf("vault check: %v\n%s%s", err, out, said)
 	}
@@ -257,7 +261,7 @@ func (b *bench) checkStored(stored []storedCopy) {
 		}
 	}
 	for _, c := range result.Copies {
-		if !c.OK {
+		if !c.OK && !slices.Contains(result.Problems, problem{"leftover", c.Backup, c.Target}) {
 			problems = append(problems, fmt.Sprintf("%s on %s: %s", c.Backup, c.Target, c.Why))
 		}
 	}
