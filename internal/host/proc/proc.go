@@ -139,7 +139,15 @@ func (p Process) Name() string {
 }
 
 // ReadCommand returns the process's command line. It can block while the process waits for a hung disk.
-func (p Process) ReadCommand() ([]string, error) { return p.readStrings("cmdline") }
+func (p Process) ReadCommand() ([]string, error) {
+	command, err := p.readStrings("cmdline")
+	// For a program of another architecture, the kernel puts the emulator and the program's path before
+	// the command. Debian's QEMU has this suffix to show that the command's first word is preserved.
+	if len(command) > 2 && strings.HasSuffix(command[0], "-binfmt-P") {
+		command = command[2:]
+	}
+	return command, err
+}
 
 // Environ returns the environment that the process was started with.
 func (p Process) Environ() ([]string, error) { return p.readStrings("environ") }

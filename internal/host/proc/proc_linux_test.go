@@ -30,6 +30,24 @@ func TestUnitOfCgroup(t *testing.T) {
 	}
 }
 
+func TestCommandOfAnEmulatedProgram(t *testing.T) {
+	const emulator = "/usr/libexec/qemu-binfmt/aarch64-binfmt-P"
+	for line, want := range map[string]string{
+		emulator + " /usr/bin/etcd etcd --name m1": "etcd --name m1",
+		emulator + " --version":                    emulator + " --version",
+		"strace /usr/bin/etcd etcd":                "strace /usr/bin/etcd etcd",
+	} {
+		p := At(t.TempDir(), 7)
+		cmdline := strings.ReplaceAll(line, " ", "\x00") + "\x00"
+		if err := errors.Join(os.Mkdir(p.Path(""), 0o700), os.WriteFile(p.Path("cmdline"), []byte(cmdline), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := p.ReadCommand(); err != nil || !slices.Equal(got, strings.Fields(want)) {
+			t.Errorf("%s: got %q, %v; want %s", line, got, err, want)
+		}
+	}
+}
+
 // A child is listed with its exact command, is seen to freeze, and is gone once it is a zombie.
 func TestLifeOfAProcess(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", "read x", "")
