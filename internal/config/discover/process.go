@@ -28,7 +28,7 @@ func userOf(p proc.Process) string {
 
 // binaryOf returns the absolute path of the binary with which to restart a process.
 func binaryOf(p proc.Process, env []string) (string, error) {
-	if exe := p.Link("exe"); exe != "" {
+	if exe := p.Binary(); exe != "" {
 		return exe, nil
 	}
 	path := p.Command[0]

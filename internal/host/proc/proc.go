@@ -138,15 +138,29 @@ func (p Process) Name() string {
 	return filepath.Base(p.Command[0])
 }
 
-// ReadCommand returns the process's command line. It can block while the process waits for a hung disk.
+// ReadCommand returns the process's command line, without an emulator. It can block while the process
+// waits for a hung disk.
 func (p Process) ReadCommand() ([]string, error) {
 	command, err := p.readStrings("cmdline")
-	// For a program of another architecture, the kernel puts the emulator and the program's path before
-	// the command. Debian's QEMU has this suffix to show that the command's first word is preserved.
-	if len(command) > 2 && strings.HasSuffix(command[0], "-binfmt-P") {
+	if isEmulated(command) {
 		command = command[2:]
 	}
 	return command, err
+}
+
+// isEmulated reports whether the kernel has put an emulator and the program's path before a command.
+// Debian registers QEMU as ARCH-binfmt-P, where P is the binfmt_misc flag that preserves argv[0].
+func isEmulated(command []string) bool {
+	return len(command) > 2 && strings.HasSuffix(command[0], "-binfmt-P")
+}
+
+// Binary returns the path of the program that the process runs. It returns "" if the path is unreadable
+// or was deleted, and for an emulated program, because the kernel then names the emulator.
+func (p Process) Binary() string {
+	if command, _ := p.readStrings("cmdline"); isEmulated(command) {
+		return ""
+	}
+	return p.Link("exe")
 }
 
 // Environ returns the environment that the process was started with.

@@ -30,20 +30,20 @@ func TestUnitOfCgroup(t *testing.T) {
 	}
 }
 
-func TestCommandOfAnEmulatedProgram(t *testing.T) {
-	const emulator = "/usr/libexec/qemu-binfmt/aarch64-binfmt-P"
-	for line, want := range map[string]string{
-		emulator + " /usr/bin/etcd etcd --name m1": "etcd --name m1",
-		emulator + " --version":                    emulator + " --version",
-		"strace /usr/bin/etcd etcd":                "strace /usr/bin/etcd etcd",
+func TestEmulatorIsNotTheProgram(t *testing.T) {
+	const emulator, qemu = "/usr/libexec/qemu-binfmt/aarch64-binfmt-P", "/usr/bin/qemu-aarch64-static"
+	for _, c := range []struct{ line, exe, command, binary string }{
+		{emulator + " /usr/bin/etcd etcd --name m1", qemu, "etcd --name m1", ""},
+		{emulator + " --version", qemu, emulator + " --version", qemu},
+		{"strace -f etcd", "/usr/bin/strace", "strace -f etcd", "/usr/bin/strace"},
 	} {
 		p := At(t.TempDir(), 7)
-		cmdline := strings.ReplaceAll(line, " ", "\x00") + "\x00"
-		if err := errors.Join(os.Mkdir(p.Path(""), 0o700), os.WriteFile(p.Path("cmdline"), []byte(cmdline), 0o600)); err != nil {
+		cmdline := []byte(strings.ReplaceAll(c.line, " ", "\x00") + "\x00")
+		if err := errors.Join(os.Mkdir(p.Path(""), 0o700), os.WriteFile(p.Path("cmdline"), cmdline, 0o600), os.Symlink(c.exe, p.Path("exe"))); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := p.ReadCommand(); err != nil || !slices.Equal(got, strings.Fields(want)) {
-			t.Errorf("%s: got %q, %v; want %s", line, got, err, want)
+		if got, err := p.ReadCommand(); err != nil || !slices.Equal(got, strings.Fields(c.command)) || p.Binary() != c.binary {
+			t.Errorf("%s: got %q with the binary %q, %v; want %q with %q", c.line, got, p.Binary(), err, c.command, c.binary)
 		}
 	}
 }
