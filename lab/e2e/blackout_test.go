@@ -242,11 +242,11 @@ func (b *bench) vaultFiles(pattern string) (paths []string) {
 }
 
 // checkStored reads all backups back. The stored copies must be among them, and no copy with a manifest
-// may be damaged. A power cut between two targets' manifests leaves a copy without one, which is a leftover.
+// may be damaged. A power cut can leave a target without the manifest; vault check reports that copy as a leftover.
 func (b *bench) checkStored(stored []storedCopy) {
 	b.Helper()
 	out, said, err := b.try("salvor", "vault", "check", "--all", "-o", "json") // an interrupted backup may lack copies
-	type problem struct{ Code, Backup, Target string }
+	type problem struct{ Code, Backup, Target, Object, Text string }
 	var result struct {
 		Copies   []storedCopy
 		Problems []problem
@@ -261,8 +261,16 @@ func (b *bench) checkStored(stored []storedCopy) {
 		}
 	}
 	for _, c := range result.Copies {
-		if !c.OK && !slices.Contains(result.Problems, problem{"leftover", c.Backup, c.Target}) {
+		uploadWasCut := slices.ContainsFunc(result.Problems, func(p problem) bool {
+			return p.Code == "leftover" && p.Backup == c.Backup && p.Target == c.Target && p.Object == ""
+		})
+		if !c.OK && !uploadWasCut {
 			problems = append(problems, fmt.Sprintf("%s on %s: %s", c.Backup, c.Target, c.Why))
+		}
+	}
+	for _, p := range result.Problems { // a backup whose only manifest is torn has no copies
+		if p.Code != "leftover" {
+			problems = append(problems, p.Text)
 		}
 	}
 	if len(problems) > 0 {

@@ -26,7 +26,7 @@ const (
 func Balancer() Machine { return Machine{Name: "lb", Addr: Virtual} }
 
 // macOf returns the hardware address of a machine or the bridge. Like that of a real network card, it
-// survives a power cut. Otherwise, stale ARP entries would hide a booted machine for half a minute.
+// survives a power cut. With a new address at each boot, stale ARP entries would hide the machine for half a minute.
 func macOf(name string) string {
 	const locallyAdministered = 0x02
 	sum := sha256.Sum256([]byte(name))
