@@ -14,6 +14,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -87,7 +88,9 @@ func newHistory(t *testing.T, restored bool) history {
 	l.early = l.writeAll("early", 30)
 	l.keepFiles("early")
 	l.saved = l.up().writeAll("saved", 30)
-	l.mustCtl("m1", "snapshot", "save", l.path("saved.db"))
+	for _, m := range l.cfg.Members { // which flushes each db, so that it has at least this revision
+		l.mustCtl(m.Name, "snapshot", "save", l.path("saved.db"))
+	}
 	l.writeAll("flushed", 30)
 	l.mustCtl("m1", "snapshot", "save", l.path("flushed.db")) // which flushes the db
 	l.last = l.writeAll("last", 5)
@@ -218,6 +221,9 @@ func (l history) checkPlan(required, recoverable int64) (planned bool, err error
 			revision = got.Revision
 			want, err = datadir.HashKVOf(l.t.Context(), l.path("whole.db"), revision)
 		}
+		if p.Source.Integrity == selection.Partial && p.Source.DB == p.Source.Member && p.Source.Revision.Value != revision {
+			err = errors.Join(err, fmt.Errorf("the plan promises revision %d, but the salvage has %d", p.Source.Revision.Value, revision))
+		}
 		if got.Hash != want.Hash {
 			err = errors.Join(err, fmt.Errorf("the cluster has never had this content at revision %d", revision))
 		}
@@ -237,7 +243,7 @@ func (l history) checkPlan(required, recoverable int64) (planned bool, err error
 // the reported loss.
 func TestIntegrationRandomFileDamage(t *testing.T) {
 	t.Parallel()
-	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243}
+	seeds := []uint64{0, 1, 2, 3, 4, 17, 25, 120, 149, 243, 1076}
 	for seed := uint64(1000); sample.Exhaustive() && seed < 1200; seed++ {
 		seeds = append(seeds, seed)
 	}

@@ -85,6 +85,9 @@ type Log struct {
 	RevisionsBeyondDB int64 `json:"revisionsBeyondDB"`
 	// Writes counts the WAL entries that may have changed keys.
 	Writes int64 `json:"writes,omitempty"`
+	// EntriesWithoutWrites counts the entries above the db's consistent index, up to ReachIndex, that
+	// change no key, such as those of an election. It is set only if the WAL is damaged.
+	EntriesWithoutWrites int64 `json:"entriesWithoutWrites,omitempty"`
 	// Exact reports that RevisionsBeyondDB is an exact count.
 	Exact bool `json:"exact,omitempty"`
 	// Intact is false if damage makes the WAL unreadable before its real end.

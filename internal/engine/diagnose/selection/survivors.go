@@ -94,6 +94,9 @@ func survivor(v view.Cluster, m view.Member) Candidate {
 		c.Revision = cluster.Is(revisionAt(dbMember, c.LastIndex))
 	}
 	reachable := revisionAtMost(dbMember, c.LastIndex)
+	if log := m.Facts.Disk.Value.Log.Value; c.DB == c.Member && c.LastIndex >= log.ReachIndex {
+		reachable -= log.EntriesWithoutWrites
+	}
 	if walDamaged := m.Facts.Disk.Value.Log.OK && !m.WALIntact(); walDamaged && reachable < c.Revision.Value {
 		c.Loss.Revisions, c.Revision.Value = cluster.Is(c.Revision.Value-reachable), reachable
 	}

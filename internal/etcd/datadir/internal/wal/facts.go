@@ -23,11 +23,18 @@ func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
 	}
 	log.ReachIndex, log.ReachTerm = log.LastIndex, log.LastTerm
 	var applied uint64
+	replayed := first
 	if db.OK {
 		applied = db.Value.ConsistentIndex
 		log.ReachIndex, log.ReachTerm = applied, db.Value.Term
 		if r, ok := l.runFrom(applied); ok && r.last() > applied {
 			log.ReachIndex, log.ReachTerm = r.last(), r.at(r.last()).Term
+			replayed = r
+		}
+	}
+	for i := max(applied, replayed.base) + 1; !l.Intact && i <= log.ReachIndex; i++ {
+		if !replayed.at(i).Writes {
+			log.EntriesWithoutWrites++
 		}
 	}
 	log.Terms = first.terms(max(log.Commit, applied))
