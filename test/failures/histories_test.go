@@ -1,6 +1,7 @@
 package failures
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -173,6 +174,31 @@ func TestIntegrationSnapshotNewerThanSurvivor(t *testing.T) {
 	restore := func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }
 	if c, _ := d.Chosen(); c.Loss.Revisions.Value < 8 || slices.ContainsFunc(d.Forbidden, restore) || !slices.ContainsFunc(d.Allowed, restore) {
 		t.Errorf("%s loses %+v; allowed %v, forbidden %v", c.ID, c.Loss, d.Allowed, d.Forbidden)
+	}
+}
+
+// The survivor had been down, and has lost its db. Its WAL has more failed transactions than the
+// others accepted writes without it, so its estimated revision is higher than theirs.
+func TestIntegrationFailedTransactionsDoNotOutrankWrites(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).up()
+	l.update("old", 20)
+	l.put("m3", 1)
+	l.kill("m3")
+	l.await("m1")
+	l.put("m1", 3)
+	snapshot := l.saveSnapshot("s.db", 0)
+	l.kill("m1")
+	l.wipe("m2")
+	l.must(errors.Join(os.Remove(l.member("m3").DB()), os.RemoveAll(l.member("m1").WAL())))
+	if c, _ := l.diagnose().Chosen(); c.ID != "remains:m1" {
+		t.Errorf("%s was chosen, want the db of m1", c.ID)
+	}
+
+	l.wipe("m1")
+	l.cfg.Snapshots = append(l.cfg.Snapshots, cluster.SnapshotPlace{Host: l.member("m3").Host, Path: snapshot})
+	if c, _ := l.diagnose().Chosen(); c.Path != snapshot {
+		t.Errorf("%s was chosen, want the snapshot", c.ID)
 	}
 }
 

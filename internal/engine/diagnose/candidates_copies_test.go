@@ -187,3 +187,27 @@ func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot has overtaken the survivor, and a data dir that was moved aside may be newer still.
+func TestCopyCompetesWithTheSnapshotThatBeatsTheSurvivor(t *testing.T) {
+	for name, x := range map[string]struct {
+		moreRevisions int64
+		age           time.Duration
+		cluster       string
+		want          selection.CandidateKind
+	}{
+		"newer":                {1, time.Minute, "uid", selection.FromCopy},
+		"no more revisions":    {0, time.Minute, "uid", selection.FromSnapshot},
+		"no later lease time":  {1, time.Hour, "uid", selection.FromSnapshot},
+		"from another cluster": {1, time.Minute, "other", selection.FromSnapshot},
+	} {
+		w := withCopy(lastSurvivor(), 0, 0, 0)
+		withSnapshot(w, "/b/s.db", 5000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
+		moved := &w.Facts.Hosts[0].Copies[0]
+		moved.Disk.Value.DB.Value.Revision, moved.Hazards = 5000+x.moreRevisions, renewed(w, x.age)
+		moved.Hazards.Value.System = x.cluster
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != x.want {
+			t.Errorf("%s: chose %s, want a %s", name, c.ID, x.want)
+		}
+	}
+}

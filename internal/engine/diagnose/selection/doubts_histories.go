@@ -68,10 +68,11 @@ func (e *evidence) copyAhead(c Candidate) i18n.Text {
 	if text := e.movedAside(c); !text.IsZero() {
 		return text
 	}
-	if o, found := First(e.stored, isAhead); found {
-		return i18n.Textf("%s has later entries.", o.ID)
+	o, found := First(e.stored, isAhead)
+	if k := e.relate(e.bareDB, c).kinship; !found && c.Kind == FromSurvivor && (k == ahead || k == forked) {
+		o, found = e.bareDB, true
 	}
-	return i18n.Text{}
+	return textIf(found, i18n.Textf("%s has later entries.", o.ID))
 }
 
 // movedAside describes a copied data dir that is ahead of the members, or may be. The copy is not

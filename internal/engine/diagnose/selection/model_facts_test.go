@@ -67,11 +67,14 @@ func (d disk) logFacts() cluster.Log {
 		if log.TermAt(e.index) != e.term {
 			log.Terms = append(log.Terms, cluster.TermStart{Term: e.term, From: e.index})
 		}
-		if e.key == "" {
+		if e.key == "" && !e.failed {
+			if !log.Intact && !d.db.includes(e) {
+				log.EntriesWithoutWrites++
+			}
 			continue
 		}
 		log.Writes++
-		if !d.db.includes(e) && !d.has(cluster.DamageOtherLog) {
+		if !d.db.includes(e) && !d.has(cluster.DamageOtherLog) && (!e.failed || !log.Exact) {
 			log.RevisionsBeyondDB++
 		}
 		if term := &log.Terms[len(log.Terms)-1]; term.Sum == 0 && d.commit.includes(e) {

@@ -23,6 +23,8 @@ type entry struct {
 	// key is empty if the entry writes nothing.
 	key                           string
 	byUser, deletes, acknowledged bool
+	// failed marks a transaction whose guard did not hold. In a WAL it looks like a write.
+	failed bool
 
 	clusterID cluster.ID
 	uid       string
@@ -110,6 +112,8 @@ type model struct {
 	shipped, witnessed *entry
 	// incident is the event that broke raft's assumptions, if any.
 	incident string
+	// hasEmptyEntries adds lease grants and failed transactions, which create no revision.
+	hasEmptyEntries bool
 }
 
 func (m *model) oneIn(n int) bool { return m.IntN(n) == 0 }
@@ -123,7 +127,7 @@ func (m *model) add(e entry) *entry {
 
 func (m *model) next(parent *entry, key string) *entry {
 	e := *parent
-	e.parent, e.index, e.key, e.byUser, e.deletes, e.acknowledged = parent, e.index+1, key, false, false, key != ""
+	e.parent, e.index, e.key, e.byUser, e.deletes, e.failed, e.acknowledged = parent, e.index+1, key, false, false, false, key != ""
 	if key != "" {
 		e.revision++
 	}
@@ -153,6 +157,12 @@ func (m *model) run(byUsers, renewals int, members ...int) {
 		}
 		head = m.next(head, key)
 		head.byUser, head.deletes = true, deletes
+	}
+	if m.hasEmptyEntries {
+		for range m.IntN(12) {
+			head = m.next(head, "")
+			head.failed = m.oneIn(2)
+		}
 	}
 	for range 1 + m.IntN(renewals) {
 		head = m.next(head, "lease")
@@ -197,8 +207,11 @@ func (m *model) bootstrap(uid string, alone bool) *entry {
 	return m.next(m.add(entry{term: 1, index: initialEntries, revision: 1, clusterID: 0xc1, uid: uid, alone: alone}), "kube-system")
 }
 
+const firstSeedWithEmptyEntries = 1 << 20
+
 func newModel(seed uint64) *model {
 	m := &model{Rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
+	m.hasEmptyEntries = seed >= firstSeedWithEmptyEntries
 	m.ships, m.hasIdentity = m.oneIn(4), m.oneIn(2)
 	head := m.bootstrap("original", false)
 	for i := range 4 {

@@ -255,7 +255,7 @@ func TestNoPromiseIsFalse(t *testing.T) {
 }
 
 // These histories are too rare to be among the seeds of a normal run.
-func TestRareForks(t *testing.T) {
+func TestRareHistories(t *testing.T) {
 	t.Parallel()
 	for name, rare := range map[string][]uint64{
 		"the old member's WAL is purged":         {3065, 8646},
@@ -263,6 +263,11 @@ func TestRareForks(t *testing.T) {
 		"a moved-aside copy has more changes":    {4355, 5199, 7493, 8581},
 		"a db without a WAL has reused the term": {2174},
 		"a snapshot has more than such a db":     {4287, 5210, 7261},
+		// In these, entries that change no key make a survivor's revision look higher than the copy's.
+		"a snapshot is ahead of an estimate":     {1124839, 1183586},
+		"a backup is ahead of an estimate":       {1090944, 1145963},
+		"a db is ahead of an estimate":           {1091244, 1333860},
+		"a db of a fork is ahead of an estimate": {1048579, 1048596},
 	} {
 		for _, seed := range rare {
 			x := newTrial(seed)

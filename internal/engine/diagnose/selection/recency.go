@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -57,7 +58,7 @@ func ownLeaseTime(v view.Cluster, c Candidate) leaseTime {
 	return leaseTimeOf(v, c)
 }
 
-// snapshotIsNewer reports whether the snapshot b, which has a higher revision than the survivor c,
+// snapshotIsNewer reports whether the snapshot b, which passes the survivor c,
 // continues the survivor's history instead of belonging to an abandoned one.
 func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	m, db := v.Member(c.Member), b.DB.Value
@@ -78,13 +79,14 @@ func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	return hasSubstituteBase(v, c) || continuesWAL || renewedLater
 }
 
-// backupIsNewer reports whether the vault backup b has a higher revision than the survivor c, and
+// backupIsNewer reports whether the vault backup b passes the survivor c, and
 // was taken after the survivor stopped receiving writes.
 func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
 	restorable := !b.Failed && len(b.OnlineTargets) > 0
 	// Only the shipped log has a LastIndex. It must pass the survivor's index as well.
 	shippedLogNotAhead := b.IsLogEnd() && b.LastIndex <= c.LastIndex
-	if !hasReliableTime(v, b) || !restorable || b.Revision <= c.Revision.Value || shippedLogNotAhead {
+	further := passes(v, b.Revision, view.ClearlyAfter(b.Created, c.At), c)
+	if !hasReliableTime(v, b) || !restorable || !further || shippedLogNotAhead {
 		return false
 	}
 	// The end of a WAL on a substitute base cannot be dated, so the backup wins unless the base
@@ -94,6 +96,15 @@ func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
 	// Starting etcd or copying its files changes their times, but not the lease time.
 	takenAfterLastLease := view.ClearlyAfter(b.Created, ownLeaseTime(v, c).renewed)
 	return beatsSubstitute || takenAfterLastWrite || takenAfterLastLease
+}
+
+// copyContinues reports whether c is a copied data dir with a higher revision and more recent data
+// than a backup.
+func copyContinues(v view.Cluster, c, backup Candidate) bool {
+	if c.Kind != FromCopy || c.Revision.Value <= backup.Revision.Value || Abandoned(v, c, backup) {
+		return false
+	}
+	return leaseTimeOf(v, c).renewed.After(cmp.Or(leaseTimeOf(v, backup).renewed, backup.At))
 }
 
 // listsMember reports whether a db's member list contains the member ID on m's disk.

@@ -3,6 +3,7 @@ package selection
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -53,6 +54,24 @@ func (s *sources) relate(a, b Candidate) relation {
 	return r
 }
 
+// passes reports whether a copy with the given revision may have writes that c lacks. A survivor's
+// revision can be too high, because not every WAL entry changes a key. A copy that is known to end
+// later therefore only needs a higher revision than the db that the WAL is replayed on.
+func passes(v view.Cluster, revision int64, endsLater bool, c Candidate) bool {
+	m := v.Member(c.Member)
+	isExact := c.DB == c.Member && m.WALIntact() && m.Facts.Disk.Value.Log.Value.Exact
+	if c.Kind != FromSurvivor || isExact || !endsLater {
+		return revision > c.Revision.Value
+	}
+	base, _ := ContentsOf(v, c)
+	return revision > min(c.Revision.Value, max(base.Value.Revision, m.AppliedRevision()))
+}
+
+// dbPasses is passes for a db or a snapshot, which records the last raft entry that it has applied.
+func dbPasses(v view.Cluster, db cluster.DB, c Candidate) bool {
+	return passes(v, db.Revision, db.ConsistentIndex > c.LastIndex || db.Term > c.LastTerm, c)
+}
+
 // relateMembers compares the WALs of two members.
 func relateMembers(v view.Cluster, a, b Candidate) relation {
 	switch {
@@ -81,8 +100,7 @@ func (s *sources) relateToMember(a, member Candidate) (r relation) {
 		if !v.IsIntactSnapshot(file) {
 			return relation{kinship: unknown}
 		}
-		isLater := r.newer || snapshotIsNewer(v, file, member)
-		r.newer = isLater && a.Revision.Value > member.Revision.Value
+		r.newer = (r.newer || snapshotIsNewer(v, file, member)) && dbPasses(v, file.DB.Value, member)
 		contradicted := !file.Stray && slices.ContainsFunc(v.Members, func(m view.Member) bool {
 			return forkedFrom(v, file, m) && !history.Contradicts(m, v.Member(member.Member))
 		})
@@ -110,11 +128,11 @@ func relateBackups(v view.Cluster, a, b Candidate) relation {
 
 // relateDB compares a db that has lost its WAL with another source.
 func relateDB(v view.Cluster, db, other Candidate) relation {
-	isSurvivor := other.Kind == FromSurvivor
+	isSurvivor, contents := other.Kind == FromSurvivor, v.Member(db.Member).Facts.Disk.Value.DB.Value
 	switch {
-	case db.Revision.Value <= other.Revision.Value:
+	case db.NeedsPageRecovery || !dbPasses(v, contents, other):
 		return relation{kinship: unknown}
-	case isSurvivor && !dbMatchesWAL(v.Member(db.Member).Facts.Disk.Value.DB.Value, v.Member(other.Member)):
+	case isSurvivor && !dbMatchesWAL(contents, v.Member(other.Member)):
 		return relation{kinship: forked}
 	case isSurvivor && db.LastIndex <= other.LastIndex:
 		return relation{kinship: same} // the survivor's lower revision was read from its damaged db

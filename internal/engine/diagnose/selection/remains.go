@@ -21,7 +21,7 @@ func (s *sources) remains() []Candidate {
 		// is known to be ahead of them.
 		behindBackup := v.SameLineage(m) && s.isOvertaken(survivor(v, m))
 		lastResort := len(usable) == 0 && len(v.IntactVoters()) < v.Quorum && !behindBackup
-		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && m.Facts.Disk.Value.DB.Value.Revision > usable[0].Revision.Value
+		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && dbPasses(v, m.Facts.Disk.Value.DB.Value, usable[0])
 		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && !m.HasDamage(cluster.DamageDBMissing) {
 			out = append(out, pageRecoveryOf(m))
 		}

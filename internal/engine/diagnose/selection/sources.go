@@ -38,6 +38,14 @@ func newSources(v view.Cluster) *sources {
 			s.newer[c.ID] = true
 		}
 	}
+	// A copied data dir never replaces a survivor by itself, but it competes with a backup that has.
+	if backup, found := First(s.stored, func(c Candidate) bool { return s.newer[c.ID] }); found {
+		for _, c := range s.stored {
+			if copyContinues(v, c, backup) {
+				s.newer[c.ID] = true
+			}
+		}
+	}
 	return s
 }
 
