@@ -186,7 +186,7 @@ func factsOfBackup(c backup.Candidate) cluster.BackupFacts {
 	b := cluster.BackupFacts{ID: c.ID, Created: c.Created, Revision: c.Revision, Failed: c.Failed, Salvaged: c.Salvaged,
 		OnlineTargets: c.Here, OfflineTargets: c.Away, DownloadBytes: c.Fetch, Bytes: c.Bytes, SHA256: c.SHA256, Superseded: c.Superseded(),
 		Untrusted: c.Trust != catalog.TrustConfigured, ClusterID: c.Cluster.ID, KubeSystemUID: c.Cluster.KubeSystemUID,
-		Foreign: c.Origin().Excluded(), Contested: c.Origin() == retention.Contested}
+		Foreign: c.Origin().Excluded(), Contested: c.Origin() == retention.Contested, WithoutQuorum: c.Entry().Manifest.WithoutQuorum}
 	if b.Foreign || b.Contested {
 		b.Machines = c.Location()
 	}

@@ -27,6 +27,8 @@ type BackupFacts struct {
 	Failed bool `json:"failed,omitempty"`
 	// Salvaged is true if it was built from the files of stopped members.
 	Salvaged bool `json:"salvaged,omitempty"`
+	// WithoutQuorum is true if it was read from a member without a quorum, whose data may have been stale.
+	WithoutQuorum bool `json:"withoutQuorum,omitempty"`
 	// Missing lists the keys, files and hosts that its manifest reports as missing.
 	Missing []string `json:"missing,omitempty"`
 	// MissingText is Missing as translatable messages. It is absent in older cases.

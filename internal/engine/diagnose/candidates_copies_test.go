@@ -194,15 +194,20 @@ func TestCopyCompetesWithTheSnapshotThatBeatsTheSurvivor(t *testing.T) {
 		moreRevisions int64
 		age           time.Duration
 		cluster       string
+		restored      bool // a second snapshot has the latest data, and a lower revision
 		want          selection.CandidateKind
 	}{
-		"newer":                {1, time.Minute, "uid", selection.FromCopy},
-		"no more revisions":    {0, time.Minute, "uid", selection.FromSnapshot},
-		"no later lease time":  {1, time.Hour, "uid", selection.FromSnapshot},
-		"from another cluster": {1, time.Minute, "other", selection.FromSnapshot},
+		"abandoned by a restore": {1, 30 * time.Minute, "uid", true, selection.FromSnapshot},
+		"newer":                  {1, time.Minute, "uid", false, selection.FromCopy},
+		"no more revisions":      {0, time.Minute, "uid", false, selection.FromSnapshot},
+		"no later lease time":    {1, time.Hour, "uid", false, selection.FromSnapshot},
+		"from another cluster":   {1, time.Minute, "other", false, selection.FromSnapshot},
 	} {
 		w := withCopy(lastSurvivor(), 0, 0, 0)
 		withSnapshot(w, "/b/s.db", 5000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
+		if x.restored {
+			withSnapshot(w, "/b/later.db", 4000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Minute) })
+		}
 		moved := &w.Facts.Hosts[0].Copies[0]
 		moved.Disk.Value.DB.Value.Revision, moved.Hazards = 5000+x.moreRevisions, renewed(w, x.age)
 		moved.Hazards.Value.System = x.cluster

@@ -113,6 +113,49 @@ func TestNewerBackupBeatsSurvivor(t *testing.T) {
 	}
 }
 
+// The WAL of m1 is damaged, and its 50 entries beyond the db may or may not have changed a key.
+func TestSourceWithinAnEstimatedRevision(t *testing.T) {
+	type world = *stories.World
+	own := candidate(lastSurvivor(), "survivor:m1")
+	base, end := lastSurvivor().Member("m1").Disk.Value.DB.Value.Revision, own.LastIndex+50
+	backup := func(revision int64, age time.Duration, withoutQuorum bool) func(world) {
+		return func(w world) {
+			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", OnlineTargets: []string{"disk"}, Revision: revision, WithoutQuorum: withoutQuorum,
+				ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-age)}})
+		}
+	}
+	snapshot := func(index, restored uint64, sameHistoryAs ...string) func(world) {
+		return func(w world) {
+			w.Member("m1").Disk.Value.Log.Value.Restored = restored
+			withSnapshot(w, "/b/s.db", base+1, func(s *cluster.SnapshotFacts) {
+				s.Hazards, s.SameHistoryAs, s.DB.Value.ConsistentIndex, s.DB.Value.Term = renewed(w, time.Hour), sameHistoryAs, index, own.LastTerm+1
+			})
+		}
+	}
+	for name, x := range map[string]struct {
+		add  func(world)
+		want selection.CandidateKind
+	}{
+		"a later backup":                      {backup(base+1, time.Hour, false), selection.FromVault},
+		"a backup that is level with the db":  {backup(base, time.Hour, false), selection.FromSurvivor},
+		"a backup within the clock skew":      {backup(base+1, 2*time.Hour-time.Second, false), selection.FromSurvivor},
+		"a backup of a member without quorum": {backup(base+1, time.Hour, true), selection.FromSurvivor},
+		"a snapshot with a later index":       {snapshot(end+1, 0), selection.FromSnapshot},
+		"a snapshot with only a later term":   {snapshot(end, 0), selection.FromSurvivor},
+		"a snapshot from before a restore":    {snapshot(end+1, 3), selection.FromSurvivor},
+		"a snapshot from after a restore":     {snapshot(end+1, 3, "m1"), selection.FromSnapshot},
+	} {
+		w := lastSurvivor()
+		disk := &w.Damaged("m1", cluster.DamageWAL).Member("m1").Disk.Value
+		log := &disk.Log.Value
+		disk.Modified, log.Intact, log.LastIndex, log.ReachIndex, log.RevisionsBeyondDB = w.Facts.At.Add(-2*time.Hour), false, end, end, 50
+		x.add(w)
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != x.want {
+			t.Errorf("%s: chose %q, want a %s", name, c.ID, x.want)
+		}
+	}
+}
+
 // On Tuesday the cluster was restored to Monday's state, so later snapshots have lower revisions.
 func TestMostRecentDataIsChosen(t *testing.T) {
 	const day = 24 * time.Hour

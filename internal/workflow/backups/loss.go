@@ -3,6 +3,7 @@ package backups
 import (
 	"cmp"
 	"context"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -136,14 +137,23 @@ func newestOnHosts(d diagnose.Diagnosis) (all []selection.Candidate) {
 		case c.Integrity == selection.Unusable:
 		case c.Kind == selection.FromVault:
 			if c.Chosen || cluster.ParseSource(c.ID).Name == pitr.Newest {
-				inVault = max(inVault, c.Revision.Value)
+				inVault = max(inVault, recency(c))
 			}
 		case c.Kind == selection.FromSurvivor, c.Chosen && (c.Kind == selection.FromSnapshot || c.Kind == selection.FromCopy):
 			all = append(all, c)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b selection.Candidate) int { return cmp.Compare(b.Revision.Value, a.Revision.Value) })
+	slices.SortStableFunc(all, func(a, b selection.Candidate) int { return cmp.Compare(recency(b), recency(a)) })
 	return slices.DeleteFunc(all, func(c selection.Candidate) bool { return !c.Chosen && c.Revision.Value < inVault })
+}
+
+// recency orders sources by revision. A stored source is chosen only if it has overtaken the
+// survivors, so it comes first even if their estimated revisions are higher.
+func recency(c selection.Candidate) int64 {
+	if c.Chosen && c.Stored() {
+		return math.MaxInt64
+	}
+	return c.Revision.Value
 }
 
 func (l *Loss) remark(t i18n.Text) {

@@ -58,7 +58,7 @@ func ownLeaseTime(v view.Cluster, c Candidate) leaseTime {
 	return leaseTimeOf(v, c)
 }
 
-// snapshotIsNewer reports whether the snapshot b, which passes the survivor c,
+// snapshotIsNewer reports whether the snapshot b, which may have writes that the survivor c lacks,
 // continues the survivor's history instead of belonging to an abandoned one.
 func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	m, db := v.Member(c.Member), b.DB.Value
@@ -79,13 +79,13 @@ func snapshotIsNewer(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	return hasSubstituteBase(v, c) || continuesWAL || renewedLater
 }
 
-// backupIsNewer reports whether the vault backup b passes the survivor c, and
+// backupIsNewer reports whether the vault backup b may have writes that the survivor c lacks, and
 // was taken after the survivor stopped receiving writes.
 func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
 	restorable := !b.Failed && len(b.OnlineTargets) > 0
 	// Only the shipped log has a LastIndex. It must pass the survivor's index as well.
 	shippedLogNotAhead := b.IsLogEnd() && b.LastIndex <= c.LastIndex
-	further := passes(v, b.Revision, view.ClearlyAfter(b.Created, c.At), c)
+	further := passes(v, b.Revision, !b.WithoutQuorum && view.ClearlyAfter(b.Created, c.At), c)
 	if !hasReliableTime(v, b) || !restorable || !further || shippedLogNotAhead {
 		return false
 	}
@@ -98,13 +98,14 @@ func backupIsNewer(v view.Cluster, b cluster.BackupFacts, c Candidate) bool {
 	return beatsSubstitute || takenAfterLastWrite || takenAfterLastLease
 }
 
-// copyContinues reports whether c is a copied data dir with a higher revision and more recent data
-// than a backup.
-func copyContinues(v view.Cluster, c, backup Candidate) bool {
-	if c.Kind != FromCopy || c.Revision.Value <= backup.Revision.Value || Abandoned(v, c, backup) {
-		return false
+// isLatestCopy reports whether c is a copied data dir of this cluster with more recent data than every backup.
+func (s *sources) isLatestCopy(c Candidate) bool {
+	own, expected := leaseTimeOf(s.v, c), leaseTime{kubeSystemUID: s.v.Facts.ExpectedIdentity().KubeSystemUID}
+	isRival := func(b Candidate) bool {
+		isOlder := own.renewed.After(cmp.Or(leaseTimeOf(s.v, b).renewed, b.At))
+		return b.isBackup() && b.Integrity != Unusable && (!isOlder || Abandoned(s.v, c, b))
 	}
-	return leaseTimeOf(v, c).renewed.After(cmp.Or(leaseTimeOf(v, backup).renewed, backup.At))
+	return c.Kind == FromCopy && !own.differsInCluster(expected) && !slices.ContainsFunc(s.stored, isRival)
 }
 
 // listsMember reports whether a db's member list contains the member ID on m's disk.

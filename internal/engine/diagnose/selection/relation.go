@@ -67,7 +67,15 @@ func passes(v view.Cluster, revision int64, endsLater bool, c Candidate) bool {
 	return revision > min(c.Revision.Value, max(base.Value.Revision, m.AppliedRevision()))
 }
 
-// dbPasses is passes for a db or a snapshot, which records the last raft entry that it has applied.
+// snapshotPasses is passes for a snapshot. A restore starts the raft index again, so after one the
+// snapshot must share writes with the WAL for the indexes to be comparable.
+func snapshotPasses(v view.Cluster, b view.Snapshot, c Candidate) bool {
+	m, db := v.Member(c.Member), b.DB.Value
+	sameLog := m.Facts.Disk.Value.Log.Value.Restored == 0 || sharesHistory(v, b, m)
+	return passes(v, db.Revision, sameLog && db.ConsistentIndex > c.LastIndex, c)
+}
+
+// dbPasses is passes for a db without a WAL. If only its term is later, it is from a fork.
 func dbPasses(v view.Cluster, db cluster.DB, c Candidate) bool {
 	return passes(v, db.Revision, db.ConsistentIndex > c.LastIndex || db.Term > c.LastTerm, c)
 }
@@ -100,7 +108,7 @@ func (s *sources) relateToMember(a, member Candidate) (r relation) {
 		if !v.IsIntactSnapshot(file) {
 			return relation{kinship: unknown}
 		}
-		r.newer = (r.newer || snapshotIsNewer(v, file, member)) && dbPasses(v, file.DB.Value, member)
+		r.newer = (r.newer || snapshotIsNewer(v, file, member)) && snapshotPasses(v, file, member)
 		contradicted := !file.Stray && slices.ContainsFunc(v.Members, func(m view.Member) bool {
 			return forkedFrom(v, file, m) && !history.Contradicts(m, v.Member(member.Member))
 		})

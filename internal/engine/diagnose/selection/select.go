@@ -74,7 +74,7 @@ func (s *sources) decide(candidates []Candidate, table []doubt) {
 	s.chooseRecentData(candidates)
 	if c := &candidates[slices.IndexFunc(candidates, isChosen)]; s.replacesStaleSurvivor(*c) {
 		c.Why = i18n.New("candidate.chosen.further",
-			"chosen: it is newer than %s, which has been down since revision %d", s.survivors[0].Member, s.survivors[0].Revision.Value)
+			"chosen: it is newer than %s, whose data ends at entry %d", s.survivors[0].Member, s.survivors[0].LastIndex)
 	}
 	s.chooseDBAhead(candidates)
 }

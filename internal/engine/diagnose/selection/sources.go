@@ -41,7 +41,7 @@ func newSources(v view.Cluster) *sources {
 	// A copied data dir never replaces a survivor by itself, but it competes with a backup that has.
 	if backup, found := First(s.stored, func(c Candidate) bool { return s.newer[c.ID] }); found {
 		for _, c := range s.stored {
-			if copyContinues(v, c, backup) {
+			if c.Revision.Value > backup.Revision.Value && s.isLatestCopy(c) {
 				s.newer[c.ID] = true
 			}
 		}

@@ -133,7 +133,7 @@ func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, fou
 			savedLater := view.IsUnread(s) && !view.IsDanglingLink(s) && s.Modified.After(since) && (c.Stored() || !v.NoNeedToRead(s))
 			// A partly read snapshot has a revision, but its digest is not verified. It must be read
 			// if it would beat c, or if it is c.
-			wouldWin := dbPasses(v, s.DB.Value, c) && !v.NoNeedToRead(s)
+			wouldWin := snapshotPasses(v, view.Snapshot{Host: h.Name, SnapshotFacts: s}, c) && !v.NoNeedToRead(s)
 			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.isSnapshotFile(h.Name, s))
 			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true
