@@ -237,5 +237,6 @@ func (l *listedVault) contestedEnds(ctx context.Context, contenders []backup.Can
 func factsOfLogEnd(id string, end pitr.End) cluster.BackupFacts {
 	b := factsOfBackup(end.Base)
 	b.ID, b.SHA256, b.Created, b.Revision = id, "", end.At, max(b.Revision, end.Revision)
+	b.WithoutQuorum = b.WithoutQuorum && end.Revision <= end.Base.Revision // shipped entries are committed
 	return b
 }

@@ -190,7 +190,7 @@ func (d Diagnosis) rebuildAdvice() (out []Advice) {
 	case !ok:
 	case c.Kind == selection.FromPages:
 		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.db",
-			"Rebuild the cluster from the db of %s, which has the latest writes (revision %d).", c.Member, c.Revision.Value)})
+			"Rebuild the cluster from the db of %s, which has the newest remaining data (revision %d).", c.Member, c.Revision.Value)})
 	case c.Stored():
 		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot",
 			"Restore the snapshot %s. Later writes are lost; Salvor asks you to accept that first.", c.Location())})

@@ -120,8 +120,10 @@ func TestSourceWithinAnEstimatedRevision(t *testing.T) {
 	base, end := lastSurvivor().Member("m1").Disk.Value.DB.Value.Revision, own.LastIndex+50
 	backup := func(revision int64, age time.Duration, withoutQuorum bool) func(world) {
 		return func(w world) {
-			w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", OnlineTargets: []string{"disk"}, Revision: revision, WithoutQuorum: withoutQuorum,
-				ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-age)}})
+			id := fmt.Sprint(revision - base)
+			w.Facts.Backups = cluster.Is(slices.Insert(w.Facts.Backups.Value, 0, cluster.BackupFacts{
+				ID: id, SHA256: id, OnlineTargets: []string{"disk"}, Revision: revision, WithoutQuorum: withoutQuorum,
+				ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-age)}))
 		}
 	}
 	snapshot := func(index, restored uint64, sameHistoryAs ...string) func(world) {
@@ -132,26 +134,35 @@ func TestSourceWithinAnEstimatedRevision(t *testing.T) {
 			})
 		}
 	}
+	fetched := func(w world) { w.Facts.Hosts[0].Snapshots[0].SHA256 = "1" }
+	const survivor, file = "survivor:m1", "snapshot:hm1:/b/s.db"
+	type steps = []func(world)
 	for name, x := range map[string]struct {
-		add  func(world)
-		want selection.CandidateKind
+		add  steps
+		want string
 	}{
-		"a later backup":                      {backup(base+1, time.Hour, false), selection.FromVault},
-		"a backup that is level with the db":  {backup(base, time.Hour, false), selection.FromSurvivor},
-		"a backup within the clock skew":      {backup(base+1, 2*time.Hour-time.Second, false), selection.FromSurvivor},
-		"a backup of a member without quorum": {backup(base+1, time.Hour, true), selection.FromSurvivor},
-		"a snapshot with a later index":       {snapshot(end+1, 0), selection.FromSnapshot},
-		"a snapshot with only a later term":   {snapshot(end, 0), selection.FromSurvivor},
-		"a snapshot from before a restore":    {snapshot(end+1, 3), selection.FromSurvivor},
-		"a snapshot from after a restore":     {snapshot(end+1, 3, "m1"), selection.FromSnapshot},
+		"a later backup":                      {steps{backup(base+1, time.Hour, false)}, "vault:1"},
+		"a backup that is level with the db":  {steps{backup(base, time.Hour, false)}, survivor},
+		"a backup within the clock skew":      {steps{backup(base+1, 2*time.Hour-time.Second, false)}, survivor},
+		"a backup of a member without quorum": {steps{backup(base+1, time.Hour, true)}, survivor},
+		"such a backup after a later one":     {steps{backup(base+1, time.Hour, false), backup(base+2, time.Minute, true)}, "vault:2"},
+		"a snapshot with a later index":       {steps{snapshot(end+1, 0)}, file},
+		"a later term at a committed index":   {steps{snapshot(own.LastIndex, 0)}, survivor},
+		"a later term at the next index":      {steps{snapshot(own.LastIndex+1, 0)}, file},
+		"a snapshot from before a restore":    {steps{snapshot(end+1, 3)}, survivor},
+		"a snapshot from after a restore":     {steps{snapshot(end+1, 3, "m1")}, file},
+		"a fetched backup after a restore":    {steps{snapshot(end+1, 3), backup(base+1, time.Hour, false), fetched}, file},
 	} {
 		w := lastSurvivor()
 		disk := &w.Damaged("m1", cluster.DamageWAL).Member("m1").Disk.Value
 		log := &disk.Log.Value
 		disk.Modified, log.Intact, log.LastIndex, log.ReachIndex, log.RevisionsBeyondDB = w.Facts.At.Add(-2*time.Hour), false, end, end, 50
-		x.add(w)
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != x.want {
-			t.Errorf("%s: chose %q, want a %s", name, c.ID, x.want)
+		log.Commit = own.LastIndex
+		for _, add := range x.add {
+			add(w)
+		}
+		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != x.want {
+			t.Errorf("%s: chose %q, want %s", name, c.ID, x.want)
 		}
 	}
 }

@@ -86,10 +86,10 @@ func (e *evidence) revisionsBeyond(c Candidate) (certain, possible int64) {
 // mostRevisionsLost returns the most revisions that the other copies can have beyond c's.
 func (e *evidence) mostRevisionsLost(c Candidate) int64 {
 	_, most := e.revisionsBeyond(c)
-	if c.Kind != FromSurvivor || c.Integrity != Partial {
+	if !hasEstimatedRevision(e.v, c) {
 		return most
 	}
-	// Its own revision is an estimate that may be too high, so each entry that it lacks counts.
+	// Its own revision may be too high, so each entry that it lacks counts.
 	for _, o := range e.survivors {
 		most = max(most, int64(o.LastIndex)-int64(c.LastIndex))
 	}

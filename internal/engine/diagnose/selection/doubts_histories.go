@@ -68,7 +68,11 @@ func (e *evidence) copyAhead(c Candidate) i18n.Text {
 	if text := e.movedAside(c); !text.IsZero() {
 		return text
 	}
-	o, found := First(e.stored, isAhead)
+	// A copy that cannot be placed in the survivor's history may still be hidden by its estimated revision.
+	mayBeAhead := func(o Candidate) bool {
+		return hasEstimatedRevision(e.v, c) && c.position().Less(o.position()) && passes(e.v, o.Revision.Value, true, c)
+	}
+	o, found := First(e.stored, func(o Candidate) bool { return isAhead(o) || mayBeAhead(o) })
 	if k := e.relate(e.bareDB, c).kinship; !found && c.Kind == FromSurvivor && (k == ahead || k == forked) {
 		o, found = e.bareDB, true
 	}

@@ -268,6 +268,9 @@ func TestRareHistories(t *testing.T) {
 		"a backup is ahead of an estimate":       {1090944, 1145963},
 		"a db is ahead of an estimate":           {1091244, 1333860},
 		"a db of a fork is ahead of an estimate": {1048579, 1048596},
+		"a db of a fork ends within the WAL":     {1049008, 1058877},
+		"a forked log is ahead of an estimate":   {1076286},
+		"the loss is counted from an estimate":   {1048883, 1052869},
 	} {
 		for _, seed := range rare {
 			x := newTrial(seed)

@@ -35,9 +35,14 @@ type relation struct {
 func (s *sources) relate(a, b Candidate) relation {
 	key := [2]string{a.ID, b.ID}
 	r, known := s.relations[key]
-	if known {
-		return r
+	if !known {
+		r = s.compare(a, b)
+		s.relations[key] = r
 	}
+	return r
+}
+
+func (s *sources) compare(a, b Candidate) (r relation) {
 	switch {
 	case leaseTimeOf(s.v, a).differsInCluster(leaseTimeOf(s.v, b)):
 		r.kinship = foreign
@@ -50,21 +55,26 @@ func (s *sources) relate(a, b Candidate) relation {
 	case a.isBackup() && b.isBackup():
 		r = relateBackups(s.v, a, b)
 	}
-	s.relations[key] = r
 	return r
 }
 
-// passes reports whether a copy with the given revision may have writes that c lacks. A survivor's
-// revision can be too high, because not every WAL entry changes a key. A copy that is known to end
-// later therefore only needs a higher revision than the db that the WAL is replayed on.
-func passes(v view.Cluster, revision int64, endsLater bool, c Candidate) bool {
+// hasEstimatedRevision reports whether c is a survivor whose revision can be too high, because not
+// every WAL entry changes a key.
+func hasEstimatedRevision(v view.Cluster, c Candidate) bool {
 	m := v.Member(c.Member)
 	isExact := c.DB == c.Member && m.WALIntact() && m.Facts.Disk.Value.Log.Value.Exact
-	if c.Kind != FromSurvivor || isExact || !endsLater {
+	return c.Kind == FromSurvivor && !isExact
+}
+
+// passes reports whether a copy with the given revision may have writes that c lacks. If c's revision
+// is an estimate, a copy that is known to end outside c's WAL only needs a higher revision than the db
+// that the WAL is replayed on.
+func passes(v view.Cluster, revision int64, endsOutside bool, c Candidate) bool {
+	if !endsOutside || !hasEstimatedRevision(v, c) {
 		return revision > c.Revision.Value
 	}
 	base, _ := ContentsOf(v, c)
-	return revision > min(c.Revision.Value, max(base.Value.Revision, m.AppliedRevision()))
+	return revision > min(c.Revision.Value, max(base.Value.Revision, v.Member(c.Member).AppliedRevision()))
 }
 
 // snapshotPasses is passes for a snapshot. A restore starts the raft index again, so after one the
@@ -72,12 +82,16 @@ func passes(v view.Cluster, revision int64, endsLater bool, c Candidate) bool {
 func snapshotPasses(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	m, db := v.Member(c.Member), b.DB.Value
 	sameLog := m.Facts.Disk.Value.Log.Value.Restored == 0 || sharesHistory(v, b, m)
-	return passes(v, db.Revision, sameLog && db.ConsistentIndex > c.LastIndex, c)
+	replacesTail := db.Term > c.LastTerm && db.ConsistentIndex > m.CommittedUpTo()
+	return passes(v, db.Revision, sameLog && (db.ConsistentIndex > c.LastIndex || replacesTail), c)
 }
 
-// dbPasses is passes for a db without a WAL. If only its term is later, it is from a fork.
+// dbPasses is passes for a db without a WAL. Unlike a snapshot, it also passes if it is from a
+// fork, because it would otherwise not be listed.
 func dbPasses(v view.Cluster, db cluster.DB, c Candidate) bool {
-	return passes(v, db.Revision, db.ConsistentIndex > c.LastIndex || db.Term > c.LastTerm, c)
+	term := v.Member(c.Member).Facts.Disk.Value.Log.Value.TermAt(db.ConsistentIndex)
+	inOtherTerm := term > 0 && db.Term > 0 && db.Term != term
+	return passes(v, db.Revision, db.ConsistentIndex > c.LastIndex || db.Term > c.LastTerm || inOtherTerm, c)
 }
 
 // relateMembers compares the WALs of two members.
@@ -108,7 +122,9 @@ func (s *sources) relateToMember(a, member Candidate) (r relation) {
 		if !v.IsIntactSnapshot(file) {
 			return relation{kinship: unknown}
 		}
-		r.newer = (r.newer || snapshotIsNewer(v, file, member)) && snapshotPasses(v, file, member)
+		// The vault dates the file, but only the file has the exact revision.
+		datedByVault := r.newer && passes(v, file.DB.Value.Revision, true, member)
+		r.newer = datedByVault || snapshotIsNewer(v, file, member) && snapshotPasses(v, file, member)
 		contradicted := !file.Stray && slices.ContainsFunc(v.Members, func(m view.Member) bool {
 			return forkedFrom(v, file, m) && !history.Contradicts(m, v.Member(member.Member))
 		})

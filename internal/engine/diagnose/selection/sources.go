@@ -33,15 +33,18 @@ func newSources(v view.Cluster) *sources {
 	if len(s.survivors) == 0 || len(v.IntactVoters()) >= v.Quorum {
 		return s
 	}
+	best := s.survivors[0]
 	for _, c := range s.stored {
-		if best := s.survivors[0]; best.Integrity != Unusable && best.Revision.OK && s.relate(c, best).newer {
+		if best.Integrity != Unusable && best.Revision.OK && s.relate(c, best).newer {
 			s.newer[c.ID] = true
 		}
 	}
-	// A copied data dir never replaces a survivor by itself, but it competes with a backup that has.
+	// A backup that is ahead of the survivor limits its estimated revision, so others may now pass it too.
+	// A copied data dir never replaces a survivor by itself, but it competes with such a backup.
 	if backup, found := First(s.stored, func(c Candidate) bool { return s.newer[c.ID] }); found {
+		best.Revision.Value = min(best.Revision.Value, backup.Revision.Value)
 		for _, c := range s.stored {
-			if c.Revision.Value > backup.Revision.Value && s.isLatestCopy(c) {
+			if c.Revision.Value > backup.Revision.Value && (s.compare(c, best).newer || s.isLatestCopy(c)) {
 				s.newer[c.ID] = true
 			}
 		}
