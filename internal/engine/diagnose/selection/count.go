@@ -89,7 +89,11 @@ func (e *evidence) mostRevisionsLost(c Candidate) int64 {
 	if !hasEstimatedRevision(e.v, c) {
 		return most
 	}
-	// Its own revision may be too high, so each entry that it lacks counts.
+	// Its own revision may be too high. A witness or a backup shows only a revision, and another WAL
+	// shows each entry that c lacks.
+	if e.counted > history.OwnRevision(e.v) {
+		most += c.Revision.Value - lowestRevision(e.v, c)
+	}
 	for _, o := range e.survivors {
 		most = max(most, int64(o.LastIndex)-int64(c.LastIndex))
 	}

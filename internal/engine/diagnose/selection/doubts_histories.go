@@ -68,9 +68,9 @@ func (e *evidence) copyAhead(c Candidate) i18n.Text {
 	if text := e.movedAside(c); !text.IsZero() {
 		return text
 	}
-	// A copy that cannot be placed in the survivor's history may still be hidden by its estimated revision.
+	// An estimated revision can hide that the shipped log is from a longer history.
 	mayBeAhead := func(o Candidate) bool {
-		return hasEstimatedRevision(e.v, c) && c.position().Less(o.position()) && passes(e.v, o.Revision.Value, true, c)
+		return o.Kind == FromVault && hasEstimatedRevision(e.v, c) && c.position().Less(o.position()) && passes(e.v, o.Revision.Value, true, c)
 	}
 	o, found := First(e.stored, func(o Candidate) bool { return isAhead(o) || mayBeAhead(o) })
 	if k := e.relate(e.bareDB, c).kinship; !found && c.Kind == FromSurvivor && (k == ahead || k == forked) {

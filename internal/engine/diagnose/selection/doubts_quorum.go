@@ -56,14 +56,14 @@ const maxWitnessLag = time.Minute
 // counts only if the other members could not have formed a quorum without them.
 func confirmedByWitness(v view.Cluster, c Candidate) bool {
 	if c.Integrity != Intact {
-		return false // its revision is only an upper bound
+		return false
 	}
 	for _, h := range v.Facts.Hosts {
 		if h.Name == c.Host || hasQuorumWithout(v, c.Host, h.Name) {
 			continue
 		}
 		for _, w := range h.Witnesses {
-			if w.Revision.OK && w.Revision.Value <= c.Revision.Value && w.At.Add(maxWitnessLag).After(c.At) {
+			if w.Revision.OK && w.Revision.Value <= lowestRevision(v, c) && w.At.Add(maxWitnessLag).After(c.At) {
 				return true
 			}
 		}

@@ -3,7 +3,6 @@ package selection
 import (
 	"slices"
 
-	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -56,42 +55,6 @@ func (s *sources) compare(a, b Candidate) (r relation) {
 		r = relateBackups(s.v, a, b)
 	}
 	return r
-}
-
-// hasEstimatedRevision reports whether c is a survivor whose revision can be too high, because not
-// every WAL entry changes a key.
-func hasEstimatedRevision(v view.Cluster, c Candidate) bool {
-	m := v.Member(c.Member)
-	isExact := c.DB == c.Member && m.WALIntact() && m.Facts.Disk.Value.Log.Value.Exact
-	return c.Kind == FromSurvivor && !isExact
-}
-
-// passes reports whether a copy with the given revision may have writes that c lacks. If c's revision
-// is an estimate, a copy that is known to end outside c's WAL only needs a higher revision than the db
-// that the WAL is replayed on.
-func passes(v view.Cluster, revision int64, endsOutside bool, c Candidate) bool {
-	if !endsOutside || !hasEstimatedRevision(v, c) {
-		return revision > c.Revision.Value
-	}
-	base, _ := ContentsOf(v, c)
-	return revision > min(c.Revision.Value, max(base.Value.Revision, v.Member(c.Member).AppliedRevision()))
-}
-
-// snapshotPasses is passes for a snapshot. A restore starts the raft index again, so after one the
-// snapshot must share writes with the WAL for the indexes to be comparable.
-func snapshotPasses(v view.Cluster, b view.Snapshot, c Candidate) bool {
-	m, db := v.Member(c.Member), b.DB.Value
-	sameLog := m.Facts.Disk.Value.Log.Value.Restored == 0 || sharesHistory(v, b, m)
-	replacesTail := db.Term > c.LastTerm && db.ConsistentIndex > m.CommittedUpTo()
-	return passes(v, db.Revision, sameLog && (db.ConsistentIndex > c.LastIndex || replacesTail), c)
-}
-
-// dbPasses is passes for a db without a WAL. Unlike a snapshot, it also passes if it is from a
-// fork, because it would otherwise not be listed.
-func dbPasses(v view.Cluster, db cluster.DB, c Candidate) bool {
-	term := v.Member(c.Member).Facts.Disk.Value.Log.Value.TermAt(db.ConsistentIndex)
-	inOtherTerm := term > 0 && db.Term > 0 && db.Term != term
-	return passes(v, db.Revision, db.ConsistentIndex > c.LastIndex || db.Term > c.LastTerm || inOtherTerm, c)
 }
 
 // relateMembers compares the WALs of two members.
