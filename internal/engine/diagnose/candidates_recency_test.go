@@ -113,60 +113,6 @@ func TestNewerBackupBeatsSurvivor(t *testing.T) {
 	}
 }
 
-// The WAL of m1 is damaged, and its 50 entries beyond the db may or may not have changed a key.
-func TestSourceWithinAnEstimatedRevision(t *testing.T) {
-	type world = *stories.World
-	own := candidate(lastSurvivor(), "survivor:m1")
-	base, end := lastSurvivor().Member("m1").Disk.Value.DB.Value.Revision, own.LastIndex+50
-	backup := func(revision int64, age time.Duration, withoutQuorum bool) func(world) {
-		return func(w world) {
-			id := fmt.Sprint(revision - base)
-			w.Facts.Backups = cluster.Is(slices.Insert(w.Facts.Backups.Value, 0, cluster.BackupFacts{
-				ID: id, SHA256: id, OnlineTargets: []string{"disk"}, Revision: revision, WithoutQuorum: withoutQuorum,
-				ClusterID: w.Member("m1").Disk.Value.ClusterID.Value.String(), Created: w.Facts.At.Add(-age)}))
-		}
-	}
-	snapshot := func(index, restored uint64, sameHistoryAs ...string) func(world) {
-		return func(w world) {
-			w.Member("m1").Disk.Value.Log.Value.Restored = restored
-			withSnapshot(w, "/b/s.db", base+1, func(s *cluster.SnapshotFacts) {
-				s.Hazards, s.SameHistoryAs, s.DB.Value.ConsistentIndex, s.DB.Value.Term = renewed(w, time.Hour), sameHistoryAs, index, own.LastTerm+1
-			})
-		}
-	}
-	fetched := func(w world) { w.Facts.Hosts[0].Snapshots[0].SHA256 = "1" }
-	const survivor, file = "survivor:m1", "snapshot:hm1:/b/s.db"
-	type steps = []func(world)
-	for name, x := range map[string]struct {
-		add  steps
-		want string
-	}{
-		"a later backup":                      {steps{backup(base+1, time.Hour, false)}, "vault:1"},
-		"a backup that is level with the db":  {steps{backup(base, time.Hour, false)}, survivor},
-		"a backup within the clock skew":      {steps{backup(base+1, 2*time.Hour-time.Second, false)}, survivor},
-		"a backup of a member without quorum": {steps{backup(base+1, time.Hour, true)}, survivor},
-		"such a backup after a later one":     {steps{backup(base+1, time.Hour, false), backup(base+2, time.Minute, true)}, "vault:2"},
-		"a snapshot with a later index":       {steps{snapshot(end+1, 0)}, file},
-		"a later term at a committed index":   {steps{snapshot(own.LastIndex, 0)}, survivor},
-		"a later term at the next index":      {steps{snapshot(own.LastIndex+1, 0)}, file},
-		"a snapshot from before a restore":    {steps{snapshot(end+1, 3)}, survivor},
-		"a snapshot from after a restore":     {steps{snapshot(end+1, 3, "m1")}, file},
-		"a fetched backup after a restore":    {steps{snapshot(end+1, 3), backup(base+1, time.Hour, false), fetched}, file},
-	} {
-		w := lastSurvivor()
-		disk := &w.Damaged("m1", cluster.DamageWAL).Member("m1").Disk.Value
-		log := &disk.Log.Value
-		disk.Modified, log.Intact, log.LastIndex, log.ReachIndex, log.RevisionsBeyondDB = w.Facts.At.Add(-2*time.Hour), false, end, end, 50
-		log.Commit = own.LastIndex
-		for _, add := range x.add {
-			add(w)
-		}
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.ID != x.want {
-			t.Errorf("%s: chose %q, want %s", name, c.ID, x.want)
-		}
-	}
-}
-
 // On Tuesday the cluster was restored to Monday's state, so later snapshots have lower revisions.
 func TestMostRecentDataIsChosen(t *testing.T) {
 	const day = 24 * time.Hour

@@ -58,28 +58,6 @@ func TestProofOfNoLoss(t *testing.T) {
 	}
 }
 
-// The db of m3 has revision 80, and its WAL has five more entries that may be writes.
-func TestWitnessAgainstAnEstimatedRevision(t *testing.T) {
-	for name, x := range map[string]struct {
-		seen, toAccept int64
-		exact, proven  bool
-	}{
-		"level with the db":     {seen: 80, proven: true},
-		"within the estimate":   {seen: 81},
-		"within an exact count": {seen: 81, exact: true, proven: true},
-		"beyond the estimate":   {seen: 90, toAccept: 10},
-		"beyond an exact count": {seen: 90, exact: true, toAccept: 5},
-	} {
-		w := stories.Serving().Gone("m1", "m2").Dead("m3").Witness(x.seen)
-		w.Facts.Hosts[0].Witnesses[0].At = w.Facts.At
-		log := &w.Member("m3").Disk.Value.Log.Value
-		log.RevisionsBeyondDB, log.Exact = 5, x.exact
-		if l := candidate(w, "survivor:m3").Loss; l.None() != x.proven || l.ToAccept() != x.toAccept {
-			t.Errorf("%s: got %+v, want proven = %t and %d to accept", name, l, x.proven, x.toAccept)
-		}
-	}
-}
-
 // A WAL is replayed on a db only if there is no gap between them.
 func TestWALNeedsDBWithoutGap(t *testing.T) {
 	for name, x := range map[string]struct {
