@@ -118,6 +118,7 @@ func TestDBWithinAnEstimatedRevision(t *testing.T) {
 // The old leader's data dir was moved aside with a write that no other member has.
 func TestUncommittedEntryOfACopyKeepsTheProof(t *testing.T) {
 	w := withCopy(stories.Serving().Gone("m1").Dead("m2", "m3").Damaged("m3", cluster.DamageDB), 0, 1, 0)
+	w.Facts.Hosts[0].Copies[0].Disk.Value.Log.Value.ReachTerm = 3
 	w.Member("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
 	if _, c := chosen(w); c.ID != "survivor:m2" || !c.Loss.None() {
 		t.Errorf("chose %s with loss %+v, want survivor:m2 without a loss", c.ID, c.Loss)
