@@ -98,6 +98,10 @@ func TestMinorReleaseGoesBackWithItsData(t *testing.T) {
 func TestEarlierImagesComeFirst(t *testing.T) {
 	for version, first := range map[string]plan.StepID{"1.31.5": "downgrade-files@hm1", "1.32.3": "fence-component@kube-apiserver.hm3"} {
 		w, c := upgraded(version)
+		c.Setups[0].Images = append(c.Setups[0].Images, cluster.Image{Name: "unused"})
+		if steps := stepsInOrder(mustBuild(t, w, c)); strings.Contains(steps, "pull-image") {
+			t.Errorf("%s: got %s, want no step for an image that is present or unused", version, steps)
+		}
 		c.Setups[1].Images[0].Present = false
 		pull := mustBuild(t, w, c)
 		inOrder(t, pull, "pull-image@kube-apiserver.yaml.hm2", first)

@@ -230,6 +230,15 @@ func TestRollbackOfAMemberUpdateStopsNothing(t *testing.T) {
 	wantError(t, "no-space", err, "cannot be rolled back")
 }
 
+func TestRollbackRestartsOnlyAKubeletWhoseFilesChanged(t *testing.T) {
+	for file, want := range map[string]bool{"/etc/kubernetes/kubelet.conf": true, etcdManifest: false} {
+		w := readdressed(file)
+		if steps := stepsInOrder(undone(t, kubePlan(t, w), w)); strings.Contains(steps, "restart-kubelet@hm2") != want {
+			t.Errorf("%s: got %s, want a restart of the kubelet: %t", file, steps, want)
+		}
+	}
+}
+
 // A member must be stopped if either its URLs or its manifest change.
 func TestMemberIsStoppedWhileItsFilesChange(t *testing.T) {
 	manifest := readdressed("/etc/kubernetes/manifests/etcd.yaml")

@@ -51,4 +51,11 @@ func TestAPIOutageWarnings(t *testing.T) {
 	if warns(kubePlan(t, unit), "warning.api-quiet") || warns(kubePlan(t, bare), "warning.api-quiet") {
 		t.Error("an API server is disabled although no kubelet would wait for it")
 	}
+	several, only := kubeadm(stories.Serving().Gone("m3")), kubeadm(stories.Serving().Gone("m3"))
+	for i := range 2 {
+		only.Facts.Config.Kubernetes.Nodes[i].APIServer = cluster.Component{}
+	}
+	if !warns(kubePlan(t, several), "warning.api-quiet") || warns(kubePlan(t, only), "warning.api-quiet") {
+		t.Error("want the promise that other API servers keep serving only if there are others")
+	}
 }

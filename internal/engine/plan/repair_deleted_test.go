@@ -77,3 +77,40 @@ func TestUnlistedNodesThatStayDeletedAreMentioned(t *testing.T) {
 		}
 	}
 }
+
+// Nothing shows whether a Node that Salvor cannot reach still exists, so its last state decides.
+func TestWhichEarlierNodesComeBack(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1")
+	c := plan.Choices{Case: "case", Token: "token", Repair: true}
+	for _, n := range []struct{ name, network, condition, status string }{
+		{"hm1", "10.244.0.0/24", "Ready", "Unknown"},
+		{"ready", "10.244.1.0/24", "Ready", "True"},
+		{"same-network", "10.244.1.0/24", "Ready", "True"},
+		{"not-ready", "10.244.2.0/24", "Ready", "False"},
+		{"under-pressure", "10.244.3.0/24", "DiskPressure", "True"},
+		{"no-network-1", "", "Ready", "True"},
+		{"no-network-2", "", "Ready", "True"},
+	} {
+		c.Earlier = append(c.Earlier, plan.EarlierObject{Ref: edit.Ref{Resource: "nodes", Name: n.name}, From: i18n.Verbatim("vault:b1"),
+			Body: edit.Object{"metadata": edit.Object{"name": n.name}, "spec": edit.Object{"podCIDR": n.network},
+				"status": edit.Object{"conditions": []any{edit.Object{"type": n.condition, "status": n.status}}}}})
+	}
+	var got []string
+	for _, e := range mustBuild(t, w, c).Edits() {
+		got = append(got, e.Object.Name)
+	}
+	if want := []string{"hm1", "ready", "no-network-1", "no-network-2"}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// With kubeadm's taint, the cluster's pods could run nowhere.
+func TestControlPlaneWithoutWorkersGetsNoTaint(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1").EachObjects(func(o *cluster.APIObjects) {
+		o.Nodes.Value = slices.DeleteFunc(slices.Clone(o.Nodes.Value), func(n cluster.NodeState) bool { return !strings.HasPrefix(n.Name, "hm") })
+	})
+	node := mustBuild(t, w, plan.Choices{Case: "case", Token: "token", Repair: true}).Edits()[0].Body
+	if taints := edit.List(node, "spec", "taints"); len(taints) > 0 {
+		t.Errorf("got the taints %v, want none", taints)
+	}
+}

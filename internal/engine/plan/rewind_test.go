@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -44,5 +45,28 @@ func TestTakeoverRedirectsAfterRebuild(t *testing.T) {
 	takeover.Pools = nil
 	if p, _ := planFrom(w, theSnapshot, take); !warns(p, "warning.redirect") {
 		t.Errorf("got warnings %v, want one about redirecting the nodes", p.Warnings)
+	}
+}
+
+// A rebuild is no rewind only if the diagnosis has advised it, and it loses nothing.
+func TestRebuildOfRejectedFilesIsNoRewind(t *testing.T) {
+	blocked := func() *stories.World {
+		w := stories.HealthyControlPlane().Dead("m1", "m2", "m3").Snapshot(70)
+		for _, name := range []string{"m1", "m2", "m3"} {
+			w.Logged(name, "etcd", cluster.CauseOldStore, 1)
+		}
+		return w
+	}
+	for name, x := range map[string]struct {
+		w            *stories.World
+		source, want string
+	}{
+		"the advised member": {blocked(), "survivor:m1", "warning.rewind-rejected"},
+		"a snapshot":         {blocked(), theSnapshot, "warning.rewind"},
+		"nothing is blocked": {stories.Serving().Dead("m1", "m2", "m3"), "survivor:m1", "warning.rewind"},
+	} {
+		if p, err := planFrom(x.w, x.source, func(c *plan.Choices) { c.Rewind = true }); err != nil || !warns(p, x.want) {
+			t.Errorf("%s: got the warnings %v and %v, want %s", name, p.Warnings, err, x.want)
+		}
 	}
 }

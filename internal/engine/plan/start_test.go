@@ -116,3 +116,21 @@ func TestMisconfiguredMemberIsNotReplaced(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyStarts(t *testing.T) {
+	start, rebuild := kubePlan(t, stories.Named("stopped").World), kubePlan(t, stories.Serving().NoQuorum("m1").Gone("m2", "m3"))
+	if !start.OnlyStarts() {
+		t.Errorf("%s does not count as a start", stepsInOrder(start))
+	}
+	for name, change := range map[string]func(*plan.Plan){
+		"another scenario": func(p *plan.Plan) { p.Scenario = diagnose.Blocked },
+		"a task":           func(p *plan.Plan) { p.Task = plan.TaskRepair },
+		"a rollback":       func(p *plan.Plan) { p.Undoes = "case-0" },
+		"a rebuild":        func(p *plan.Plan) { p.Steps = rebuild.Steps },
+	} {
+		p := start
+		if change(&p); p.OnlyStarts() {
+			t.Errorf("%s counts as a start", name)
+		}
+	}
+}

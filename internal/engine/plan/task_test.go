@@ -131,3 +131,11 @@ func TestUnitIsStoppedBeforeItsFilesAreRestored(t *testing.T) {
 		t.Errorf("got %s\nwant %s", got, want)
 	}
 }
+
+func TestRecoveriesAndRepairsAreIncidents(t *testing.T) {
+	for task, want := range map[plan.Task]bool{"": true, plan.TaskRepair: true, plan.TaskDowngrade: true, plan.TaskPutBack: false} {
+		if got := task.IsIncident(); got != want {
+			t.Errorf("%q: got %t, want %t", task, got, want)
+		}
+	}
+}
