@@ -83,6 +83,7 @@ func TestServiceChecks(t *testing.T) {
 		{lb(action.BalancerStatus{Seen: 1, Of: 3}), casefile.Passed, "1 of 3"},
 		{lb(action.BalancerStatus{Seen: 1, Of: 3, Floating: true}), casefile.Passed, "virtual IP"},
 		{lb(action.BalancerStatus{EndsTLS: true, Of: 3}), casefile.Passed, "terminates TLS"},
+		{lb(action.BalancerStatus{Seen: 3, Of: 3, EndsTLS: true, Floating: true}), casefile.Passed, "all 3"},
 		{balancerCheck(action.Service{Balancer: cluster.Unknown[action.BalancerStatus]("status 503")}, "https://lb"), casefile.Failed, "503"},
 	} {
 		if c.got.Result != c.want || !strings.Contains(c.got.Text.String(), c.says) {

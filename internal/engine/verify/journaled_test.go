@@ -1,0 +1,23 @@
+package verify
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+func TestContentIsReportedFromTheJournal(t *testing.T) {
+	for outcome, x := range map[string]struct {
+		want casefile.Outcome
+		says string
+	}{
+		`{"keys": 2, "revision": 7}`: {casefile.Passed, "2 keys at revision 7"},
+		`{}`:                         {casefile.NotApplicable, "compacted"},
+		"it timed out":               {casefile.NotKnown, ""},
+	} {
+		v := verifierAfterRun(action.Wake{}, outcome)
+		v.Plan.Expect.ContentFrom = "a"
+		wantCheck(t, v.seedContent(), x.want, x.says)
+	}
+}

@@ -1,0 +1,26 @@
+package verify
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+)
+
+func TestQuotaAfterAnAlarm(t *testing.T) {
+	for _, x := range []struct {
+		size, quota int64
+		want        casefile.Outcome
+		says        string
+	}{
+		{900, 1000, casefile.Passed, "more than 90%"},
+		{910, 1000, casefile.Failed, "91% of the quota"},
+		{1, 1000, casefile.Passed, "more than 1%"},
+		{900, 0, casefile.NotApplicable, "No member reports"},
+	} {
+		v := verifierAfterRun(action.DisarmAlarm{}, "{}")
+		v.live = []liveMember{{LiveMember: cluster.LiveMember{DBSize: x.size, DBQuota: x.quota}}}
+		wantCheck(t, v.quota()[0], x.want, x.says)
+	}
+}
