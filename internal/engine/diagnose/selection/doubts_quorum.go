@@ -56,7 +56,7 @@ const maxWitnessLag = time.Minute
 // counts only if the other members could not have formed a quorum without them.
 func confirmedByWitness(v view.Cluster, c Candidate) bool {
 	if c.Integrity != Intact {
-		return false
+		return false // a damaged WAL or a borrowed db may not reach the revision that it shows
 	}
 	for _, h := range v.Facts.Hosts {
 		if h.Name == c.Host || hasQuorumWithout(v, c.Host, h.Name) {

@@ -38,8 +38,8 @@ func snapshotPasses(v view.Cluster, b view.Snapshot, c Candidate) bool {
 	return passes(v, db.Revision, sameLog && (db.ConsistentIndex > c.LastIndex || replacesTail), c)
 }
 
-// dbPasses is passes for a db without a WAL. Unlike a snapshot, it also passes if it is from a
-// fork, because it would otherwise not be listed.
+// dbPasses is passes for a db without a WAL. A db from a fork passes too, because such a db is
+// listed as a source only if it passes.
 func dbPasses(v view.Cluster, db cluster.DB, c Candidate) bool {
 	term := v.Member(c.Member).Facts.Disk.Value.Log.Value.TermAt(db.ConsistentIndex)
 	inOtherTerm := term > 0 && db.Term > 0 && db.Term != term

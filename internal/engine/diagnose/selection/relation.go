@@ -41,6 +41,7 @@ func (s *sources) relate(a, b Candidate) relation {
 	return r
 }
 
+// compare is relate without the cache, for a candidate whose revision the caller has changed.
 func (s *sources) compare(a, b Candidate) (r relation) {
 	switch {
 	case leaseTimeOf(s.v, a).differsInCluster(leaseTimeOf(s.v, b)):
