@@ -367,8 +367,10 @@ func TestHealthMetricsAndWebhook(t *testing.T) {
 	if err := a.Once(t.Context()); err == nil {
 		t.Fatal("Once succeeded, want an error")
 	}
-	if code, text := ask("/healthz"); code != http.StatusServiceUnavailable || !strings.Contains(text, "the bucket is gone") {
-		t.Errorf("/healthz: got %d %s, want 503 with the error", code, text)
+	for path, want := range map[string]int{"/healthz": http.StatusServiceUnavailable, "/readyz": http.StatusInternalServerError, "/metrics": http.StatusOK} {
+		if code, text := ask(path); code != want || !strings.Contains(text, "failure") || strings.Contains(text, "the bucket is gone") {
+			t.Errorf("%s: got %d %s, want %d without the error's text", path, code, text, want)
+		}
 	}
 	if err := a.Once(t.Context()); err != nil {
 		t.Fatal(err)

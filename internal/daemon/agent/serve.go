@@ -11,18 +11,23 @@ import (
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 )
 
-// Healthy returns an error if backups are failing or overdue.
+// Healthy returns an error if backups are failing or overdue. It omits the cause, which can name
+// objects, hosts and accounts, because it is served without authentication.
 func (a *Agent) Healthy(now time.Time) error {
 	s := a.Status()
 	allowance := 2 * (a.config.Jitter + a.config.Stagger*time.Duration(a.config.Rank+1)) // twice the longest that this agent waits for its turn
 	inProgress := s.Working || !s.LeaseTakenAt.IsZero()                                  // a large backup takes longer than that
 	switch {
 	case s.Failures > 0:
-		return i18n.Errorf("%d consecutive {failure|failures}, most recently at %s: %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339), s.LastError)
+		return s.failing()
 	case !s.CheckedAt.IsZero() && s.Newest.Before(s.Due) && !inProgress && now.Sub(s.Due) > allowance:
 		return i18n.Errorf("the backup that was due at %s is missing", s.Due.UTC().Format(time.RFC3339))
 	}
 	return nil
+}
+
+func (s Status) failing() error {
+	return i18n.Errorf("%d consecutive {failure|failures}, most recently at %s", s.Failures, s.LastFailure.UTC().Format(time.RFC3339))
 }
 
 // serveReadiness responds with 503 until the backup for Config.FirstDue exists, and with 500 while backups
@@ -32,7 +37,7 @@ func (a *Agent) serveReadiness(w http.ResponseWriter, r *http.Request) {
 	case name != "" && name != a.config.Cluster:
 		http.Error(w, i18n.Textf("the agent of cluster %s uses this address: change backup.listen", a.config.Cluster).String(), http.StatusConflict)
 	case s.Failures > 0 && s.LastFailure.After(a.config.FirstDue):
-		http.Error(w, s.LastError, http.StatusInternalServerError)
+		http.Error(w, s.failing().Error(), http.StatusInternalServerError)
 	case !s.Newest.After(a.config.FirstDue):
 		http.Error(w, i18n.Textf("the first backup is not complete yet").String(), http.StatusServiceUnavailable)
 	default:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
 // SavedState is the part of an agent's state that survives a restart.
@@ -23,6 +24,8 @@ type SavedState struct {
 	Failures    int       `json:"failures"`        // consecutive
 	Notified    bool      `json:"notified"`        // an alert about the failures was sent
 	Unshared    bool      `json:"alone,omitempty"` // that alert could not be recorded in the shared state
+	// Diverged is like AlertState.Diverged, for an alert that could not be recorded there.
+	Diverged bool `json:"diverged,omitempty"`
 	// Targets holds the targets that lack the newest backup, by name. The map is replaced, never
 	// modified.
 	Targets map[string]TargetAlert `json:"targets,omitempty"`
@@ -61,7 +64,7 @@ func OpenDir(path string) (*Dir, error) {
 // Close releases the lock.
 func (f *Dir) Close() error { return f.lock.Close() }
 
-func (f *Dir) file() string { return filepath.Join(f.path, "agent.json") }
+func (f *Dir) file() string { return filepath.Join(f.path, backups.AgentStateFile) }
 
 // Load reads the saved state. A missing or corrupt file yields the zero state, since the vault shows
 // which backups were taken.

@@ -6,6 +6,7 @@ package backups
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,19 @@ func AgentStateDir(cfg cluster.Config) string {
 		return backup.Expand(cfg.Backup.StateDir)
 	}
 	return filepath.Join(cfg.Hosts[0].StatePath(), "agent")
+}
+
+// AgentStateFile is the file in AgentStateDir that an agent saves its state in.
+const AgentStateFile = "agent.json"
+
+// AgentLastError returns why the backups of the agent on this machine fail. It returns "" if they do
+// not, or if this user may not read the agent's state.
+func AgentLastError(cfg cluster.Config) string {
+	var state struct{ LastError string }
+	if b, err := os.ReadFile(filepath.Join(AgentStateDir(cfg), AgentStateFile)); err != nil || json.Unmarshal(b, &state) != nil {
+		return ""
+	}
+	return state.LastError
 }
 
 // Take takes one backup into job.Vault. It sets the job's Fleet, Version and Say.

@@ -135,7 +135,7 @@ func awaitLog(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) err
 }
 
 // queryAgent requests a path from the agent on this host. Unless the status is 200, the error is the
-// agent's response. The status is 0 if there is none.
+// agent's response, with the cause from its state file. The status is 0 if there is none.
 func queryAgent(cfg cluster.Config, path string) (status int, err error) {
 	client := http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}} // without a proxy
 	res, err := client.Get("http://" + cfg.Backup.Listen + path)
@@ -144,10 +144,14 @@ func queryAgent(cfg cluster.Config, path string) (status int, err error) {
 	}
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 4<<10))
-	if res.StatusCode != http.StatusOK {
-		err = i18n.Verbatim(strings.TrimSpace(string(body))).Err()
+	if res.StatusCode == http.StatusOK {
+		return res.StatusCode, err
 	}
-	return res.StatusCode, err
+	text := strings.TrimSpace(string(body))
+	if cause := backups.AgentLastError(cfg); cause != "" && res.StatusCode != http.StatusConflict && !strings.Contains(text, cause) {
+		text = cause + " (" + text + ")"
+	}
+	return res.StatusCode, i18n.Verbatim(text).Err()
 }
 
 func awaitHealthy(ctx context.Context, cfg cluster.Config) error {

@@ -25,7 +25,7 @@ func TestStatusOfLocalAgent(t *testing.T) {
 		"never started":           {cluster.AgentManual, "prod", 0, time.Second, Problem, "not responding"},
 		"stopped unit":            {cluster.AgentSystemd, "prod", 0, time.Hour, Problem, "not responding"},
 		"address in use":          {cluster.AgentSystemd, "prod", http.StatusConflict, 0, Problem, "reason"},
-		"failing backups":         {cluster.AgentSystemd, "", http.StatusInternalServerError, 0, Problem, "reason"},
+		"failing backups":         {cluster.AgentSystemd, "", http.StatusInternalServerError, 0, Problem, "the bucket is gone (reason)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -43,6 +43,10 @@ func TestStatusOfLocalAgent(t *testing.T) {
 				}
 			}
 			cfg := cluster.Config{Cluster: "prod", Managed: &cluster.Managed{Agent: c.mode}, Backup: &cluster.Backup{Listen: server.Listener.Addr().String()}}
+			cfg.Backup.StateDir = t.TempDir()
+			if err := os.WriteFile(filepath.Join(cfg.Backup.StateDir, "agent.json"), []byte(`{"lastError": "the bucket is gone"}`), 0o600); err != nil {
+				t.Fatal(err)
+			}
 			want(t, checkLocalAgent(cfg, path, func() time.Time { return time.Now().Add(c.backupAfter) }), c.state, c.text)
 		})
 	}
