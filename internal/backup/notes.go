@@ -73,6 +73,12 @@ func NoteText(n catalog.Note) i18n.Text {
 			"The data ends at revision %[2]s, but the manifest records %[1]s.", args["manifest"], args["data"])
 	case ProofRestore:
 		return i18n.New("vault.proof-restore", "The backup could not be restored: %s.", args["why"])
+	case ProofDisputed:
+		return i18n.New("vault.proof-disputed", "The members %s had different data, and no majority showed which is right.", args["members"])
+	case ProofMinority:
+		return i18n.New("vault.proof-minority", "The data differs from that of the members %s at revision %s.", args["members"], args["revision"])
+	case ProofMajority:
+		return i18n.New("vault.proof-majority", "The members %s had the same data at revision %s.", args["members"], args["revision"])
 	case ProofContent:
 		return i18n.New("vault.proof-content",
 			"Restored and served by etcd: %[2]s {key|keys} at revision %[1]s, HashKV %[3]s.", args["revision"], args["keys"], args["hash"])
@@ -147,6 +153,12 @@ func retentionText(code retention.Code, args map[string]string) i18n.Text {
 			why = ": " + strings.TrimSuffix(args["why"], ".")
 		}
 		return targetDown(args["target"], i18n.Verbatim(why))
+	case retention.LackAgreement:
+		return i18n.New("vault.members-differ",
+			"The data of %s differed from the other members' when backup %s was taken. Run `salvor diagnose --hash`, and `salvor backup` after the repair.", args["members"], args["backup"])
+	case retention.LackComparison:
+		return i18n.New("vault.members-not-compared",
+			"Backup %s was not compared with a majority of the members. Make sure that their hosts respond, and run `salvor backup`.", args["backup"])
 	case retention.LackProof:
 		return i18n.New("vault.last-proof-failed", "The last test restore of backup %s FAILED.", args["backup"])
 	}

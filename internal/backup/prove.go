@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,9 @@ const (
 	ProofCluster  = "proof-cluster"  // manifest, data
 	ProofRevision = "proof-revision" // manifest, data
 	ProofRestore  = "proof-restore"  // why
+	ProofDisputed = "proof-disputed" // members: they differed, and there was no majority
+	ProofMinority = "proof-minority" // members, revision: the backup differs from that majority
+	ProofMajority = "proof-majority" // members, revision: they had the same data; informational
 	ProofContent  = "proof-content"  // revision, keys, hash: what etcd served; informational
 	ProofDecoded  = "proof-decoded"  // objects: no API server was available; informational
 	ProofServed   = "proof-served"   // objects, version: what an API server returned; informational
@@ -51,9 +55,9 @@ type ProveOptions struct {
 }
 
 // Prove test-restores a backup. It fetches and decrypts the backup, restores it, starts etcd on it,
-// and compares the bundle with the data. The signed result is stored in the vault whether or not it
-// passed, and a failure is returned as ErrProof. Any other error, such as a target that is down,
-// means that the test could not run and nothing was recorded.
+// and compares the data with the bundle and with the majority's hash. The signed result is stored in the
+// vault whether or not it passed, and a failure is returned as ErrProof. Any other error, such as a target
+// that is down, means that the test could not run and nothing was recorded.
 func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (catalog.Proof, error) {
 	if o.Say == nil {
 		o.Say = func(string, ...any) {}
@@ -80,6 +84,10 @@ func (v *Vault) Prove(ctx context.Context, e catalog.Entry, o ProveOptions) (cat
 		proof: catalog.Proof{Backup: e.Manifest.ID, Who: o.Who, Passed: true, Level: -1}}
 	if err := t.run(ctx); err != nil {
 		return t.proof, i18n.Errorf("test-restore backup %s: %w", e.Manifest.ID, err)
+	}
+	if c := e.Manifest.Comparison; t.proof.Passed && e.Manifest.Unconfirmed() { // not recorded, because a failed backup is never restored
+		return t.proof, i18n.WithHint(i18n.Errorf("backup %s can be restored, but is not proven: only %d of %d members could be compared when it was taken", e.Manifest.ID, len(c.Agreed), c.Voters),
+			"make sure that salvor.yaml lists all members and that their hosts respond, then run `salvor backup`")
 	}
 	t.proof.When = o.Now().UTC()
 	t.proof.From = t.targetsUsed()
@@ -127,6 +135,9 @@ func (t *testRestore) run(ctx context.Context) error {
 	if err := t.checkBundle(ctx, t.scratch.file()); err != nil {
 		return err
 	}
+	if err := t.checkMajority(ctx, t.scratch.file()); err != nil {
+		return err
+	}
 	return t.scratch.whileOpen(func() (bool, error) {
 		err := t.checkSnapshot(ctx, t.scratch.file())
 		return t.proof.Passed, err
@@ -155,6 +166,33 @@ func (t *testRestore) fetchFailed(ctx context.Context, err error) error {
 		return nil
 	}
 	return err
+}
+
+// checkMajority compares the snapshot with the hash that the members agreed on. If a compaction came
+// between the two, it relies on the snapshot's member having been among them.
+func (t *testRestore) checkMajority(ctx context.Context, image string) error {
+	c := t.entry.Manifest.Comparison
+	if c == nil || !t.proof.Passed {
+		return nil
+	}
+	if !c.HasMajority() {
+		if len(c.Differing) > 0 {
+			t.fail(ProofDisputed, "members", strings.Join(slices.Concat(c.Agreed, c.Differing), ", "))
+		}
+		return nil
+	}
+	h, err := datadir.HashRecords(ctx, image, c.Revision)
+	if ctx.Err() != nil || isLocalError(err) {
+		return cmp.Or(ctx.Err(), err)
+	}
+	args := []string{"members", strings.Join(c.Agreed, ", "), "revision", fmt.Sprint(c.Revision)}
+	sameCompaction := !h.Compacted && h.CompactRevision == c.CompactRevision
+	if err != nil || h.Damaged || sameCompaction && h.Sum != c.Hash {
+		t.fail(ProofMinority, args...)
+	} else {
+		t.note(ProofMajority, args...)
+	}
+	return nil
 }
 
 // checkSnapshot runs all levels of `snapshot check`, up to starting etcd on the snapshot, which is

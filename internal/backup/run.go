@@ -52,9 +52,9 @@ type Done struct {
 	Took time.Duration
 }
 
-// Run takes one backup. It streams the snapshot of a healthy member to all targets in
-// a single pass, collects the bundle from the hosts, and checks the bundle against the data. Missing
-// files are listed in the manifest and are not an error.
+// Run takes one backup. It compares the members' data, streams the snapshot of one that agrees with the majority
+// to all targets in a single pass, collects the bundle from the hosts, and checks it against the data.
+// Missing files are listed in the manifest and are not an error.
 func (j Job) Run(ctx context.Context) (Done, error) {
 	if j.Say == nil {
 		j.Say = func(string, ...any) {}
@@ -71,9 +71,9 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	go func() { hosts <- j.collectHostFiles(ctx) }()
 	described := make(chan []byte, 1)
 	go func() { described <- j.fetchDiscovery(ctx) }()
-	sources, err := chooseSources(ctx, j.Fleet)
-	collected, description := <-hosts, <-described
 	earlier := j.findPredecessors(ctx)
+	collected, description := <-hosts, <-described
+	sources, comparison, err := j.chooseAgreeingSources(ctx) // last, so that few writes follow the comparison
 	if err != nil {
 		return Done{}, err
 	}
@@ -84,7 +84,7 @@ func (j Job) Run(ctx context.Context) (Done, error) {
 	for _, s := range followersFirst(sources) {
 		var try attempt
 		res, err := j.withRoom(ctx, earlier, func() (vault.Result, error) {
-			try = attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked}}
+			try = attempt{Job: j, source: s, hosts: collected, discovery: description, earlier: earlier, facts: vault.Facts{Unchecked: earlier.unchecked, Comparison: comparison}}
 			return try.run(ctx)
 		})
 		if err == nil {

@@ -96,10 +96,10 @@ func (v *Vault) Newest(ctx context.Context, of catalog.Cluster, now time.Time, o
 }
 
 // Untested returns a cluster's newest backup, and whether it was taken at or after since and has never
-// been test-restored.
+// been test-restored, although it could be proven.
 func (v *Vault) Untested(ctx context.Context, of catalog.Cluster, since, now time.Time) (catalog.Entry, bool, error) {
 	e, err := v.newest(ctx, of, now, func(catalog.Entry) bool { return true })
-	return e, err == nil && e.Manifest.ID != "" && !e.Manifest.Created.Before(since) && len(e.Proofs) == 0, err
+	return e, err == nil && e.Manifest.ID != "" && !e.Manifest.Created.Before(since) && len(e.Proofs) == 0 && !e.Manifest.Unconfirmed(), err
 }
 
 // Lacking returns a cluster's newest backup, and the targets that should have a copy but do not, each

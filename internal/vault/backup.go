@@ -211,6 +211,7 @@ type Facts struct {
 	Unchecked     bool // the cluster could not be compared with earlier backups
 	Log           catalog.LogPosition
 	Members       []catalog.Member
+	Comparison    *catalog.Comparison
 	Objects       *catalog.Objects
 	Tools         map[string]string
 	Missing       []catalog.Note
@@ -229,7 +230,7 @@ func (b *Backup) Commit(ctx context.Context, facts Facts) (Result, error) {
 	m.Revision, m.Source, m.Salvaged, m.Log = facts.Revision, facts.Source, facts.Salvaged, facts.Log
 	m.Unchecked, m.WithoutQuorum, m.History = facts.Unchecked, facts.WithoutQuorum, facts.History
 	m.Members, m.Missing, m.Tools, m.Highest = facts.Members, facts.Missing, maps.Clone(facts.Tools), facts.Highest
-	m.Cluster, m.Objects = cmp.Or(facts.Cluster, m.Cluster), facts.Objects
+	m.Cluster, m.Objects, m.Comparison = cmp.Or(facts.Cluster, m.Cluster), facts.Objects, facts.Comparison
 	if err := m.Check(); err != nil {
 		return Result{}, i18n.Errorf("commit backup: %w", err)
 	}

@@ -18,6 +18,8 @@ type AlertState struct {
 	Failing bool                   `json:"failing"` // backups are failing
 	Targets map[string]TargetAlert `json:"targets,omitempty"`
 	Space   map[string]TargetAlert `json:"space,omitempty"`
+	// Diverged is true while the members' data differs.
+	Diverged bool `json:"diverged,omitempty"`
 }
 
 // sharedAlerts reads the shared alert state. If ok is false, the agent relies on its own state,

@@ -86,7 +86,7 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 			a.w.Progress.Log.With("backup", e.Manifest.ID).Info("backup %s was never test-restored; doing that now", e.Manifest.ID)
 			err = a.prove(ctx, v, e.Manifest.ID)
 			a.maintainVault(ctx, v)
-			return a.outcome(ctx, v, e.Manifest.ID, nil), err
+			return a.outcome(ctx, v, e.Manifest, nil), err
 		}
 	}
 	done, err := backups.Take(ctx, a.w, a.cfg, backup.Job{Vault: v, Fence: fence, ProveIn: backups.ProveIn(a.cfg, a.canProve())})
@@ -109,13 +109,13 @@ func (a *agentWork) Backup(ctx context.Context, due time.Time, fence func(contex
 		v.MakeRoom(ctx, a.cfg.Cluster, backup.NeedFor(done.Manifest, "")) // its size is known now
 	}
 	a.maintainVault(ctx, v)
-	return a.outcome(ctx, v, id, done.Failed), err
+	return a.outcome(ctx, v, done.Manifest, done.Failed), err
 }
 
-// outcome returns the targets that still lack backup id after maintenance. failed has the upload errors.
-func (a *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, failed map[string]error) Outcome {
+// outcome returns the targets that still lack a backup after maintenance. failed has the upload errors.
+func (a *agentWork) outcome(ctx context.Context, v *backup.Vault, m catalog.Manifest, failed map[string]error) Outcome {
 	newest, lacking, err := v.Lacking(ctx, a.identity(ctx), time.Now())
-	if err != nil || newest != id { // fall back on the uploads that failed
+	if err != nil || newest != m.ID { // fall back on the uploads that failed
 		lacking = map[string]i18n.Text{}
 		for _, t := range v.Targets {
 			if failed[t.Name()] != nil && !t.Properties().Absent {
@@ -128,7 +128,7 @@ func (a *agentWork) outcome(ctx context.Context, v *backup.Vault, id string, fai
 			lacking[name] = i18n.ErrorText(why)
 		}
 	}
-	return Outcome{Backup: id, Lacking: lacking}
+	return Outcome{Backup: m.ID, Manifest: m, Lacking: lacking}
 }
 
 // Lacking returns the targets that have no copy of the cluster's newest backup.

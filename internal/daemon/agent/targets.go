@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
@@ -14,6 +15,8 @@ import (
 type Outcome struct {
 	Backup  string
 	Lacking map[string]i18n.Text
+	// Manifest is that of the backup. Work.Lacking does not set it.
+	Manifest catalog.Manifest
 	// Short describes the targets that were short of space. It is also set if the backup failed.
 	Short map[string]i18n.Text
 }

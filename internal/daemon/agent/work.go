@@ -60,6 +60,7 @@ func (a *Agent) backUpAndReport(ctx context.Context, due time.Time, lease Lease)
 	a.update(func(s *Status) { s.Working = false })
 	if outcome.Backup != "" && ctx.Err() == nil {
 		a.updateTargets(ctx, outcome)
+		a.updateDivergence(ctx, outcome.Manifest)
 	}
 	if ctx.Err() == nil {
 		a.updateSpace(ctx, outcome.Short)
@@ -99,6 +100,7 @@ func (a *Agent) recordFailure(ctx context.Context, id string, err error) {
 	alerts, shared := a.sharedAlerts(ctx)
 	a.update(func(s *Status) {
 		s.Failures, s.LastError, s.LastFailure = s.Failures+1, err.Error(), now
+		_ = a.config.State.Save(s.SavedState) // whoever sees the failure reads its cause there; save reports errors
 		if shared && !s.Unshared {
 			s.Notified = alerts.Failing
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/etcd"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -19,6 +20,7 @@ import (
 const (
 	methodMembers  = "backup.members"
 	methodDisks    = "backup.disks"
+	methodHash     = "backup.hash"
 	methodBundle   = "backup.bundle"
 	methodData     = "backup.data"
 	methodDescribe = "backup.api"
@@ -68,6 +70,25 @@ func serveDisks(ctx context.Context, q request, _ func(transport.Progress)) (any
 		out = append(out, Disk{m.Name, cluster.From(datadir.Inspect(ctx, m.DataDir, m.WALDir))})
 	}
 	return out, nil
+}
+
+type hashParams struct {
+	request
+	Member   string `json:"member"`
+	Revision int64  `json:"revision"`
+}
+
+// HashRunning hashes a running member's db up to a revision, without delaying its writes.
+func (h *Host) HashRunning(ctx context.Context, cfg cluster.Config, member string, revision int64) (datadir.RecordHash, error) {
+	return ask[datadir.RecordHash](ctx, h, methodHash, hashParams{h.request(cfg), member, revision})
+}
+
+func serveHash(ctx context.Context, p hashParams, _ func(transport.Progress)) (any, error) {
+	m, ok := p.Config.Member(p.Member)
+	if !ok {
+		return nil, i18n.Errorf("member %q is not in the configuration", p.Member)
+	}
+	return datadir.HashRunning(ctx, m.DB(), p.Revision)
 }
 
 // Bundle collects the control plane's files on the host. The result contains secrets.

@@ -41,6 +41,7 @@ func Methods(version string) transport.Methods {
 		methodService:         method(serveService),
 		methodMembers:         method(serveMembers),
 		methodDisks:           method(serveDisks),
+		methodHash:            method(serveHash),
 		methodBundle:          method(serveBundle),
 		methodData:            method(serveData),
 		methodDescribe:        method(serveDescribe),

@@ -34,6 +34,8 @@ type Manifest struct {
 	Missing    []Note            `json:"missing,omitempty"`    // what should be in the backup but is not
 	Log        LogPosition       `json:"log,omitzero"`         // the position in the shipped log; absent if no log was shipped
 	History    History           `json:"history,omitzero"`
+	// Comparison is absent for a single member, a salvaged backup, and one that an older version took.
+	Comparison *Comparison `json:"comparison,omitempty"`
 	// Objects is present if the backup was taken through the API. It then has no etcd snapshot.
 	Objects *Objects `json:"objects,omitempty"`
 }

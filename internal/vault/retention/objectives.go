@@ -79,7 +79,14 @@ const (
 	LackTarget     Code = "target-down"
 	LackClock      Code = "made-in-the-future"
 	LackProof      Code = "last-proof-failed"
+	LackAgreement  Code = "members-differ"
+	LackComparison Code = "members-not-compared"
 )
+
+// MembersDiffer returns the note for a backup that found members with different data.
+func MembersDiffer(m catalog.Manifest) (catalog.Note, bool) {
+	return note(LackAgreement, "backup", m.ID, "members", strings.Join(m.Differing(), ", ")), len(m.Differing()) > 0
+}
 
 // Evaluate compares each cluster's backups with the objectives. The cluster with the newest backup
 // comes first. If there are no backups, it returns a single status that reports this.
@@ -111,6 +118,12 @@ func evaluateCluster(entries []catalog.Entry, targets []TargetInfo, o Objectives
 	}
 	s.Cluster = newest.Manifest.Cluster
 	s.Newest = backupStatus(newest, targets, o, now)
+	if n, differ := MembersDiffer(newest.Manifest); differ {
+		s.Lacks = append(s.Lacks, n)
+	}
+	if newest.Manifest.Unconfirmed() {
+		s.Lacks = append(s.Lacks, note(LackComparison, "backup", newest.Manifest.ID))
+	}
 	s.checkAge(o.RPO, s.Newest, LackFresh)
 	if newest.Manifest.Created.After(now) {
 		s.Lacks = append(s.Lacks, note(LackClock, "backup", newest.Manifest.ID))

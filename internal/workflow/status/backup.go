@@ -89,7 +89,10 @@ func checkBackup(in backupInput) Backup {
 // whyUnproven explains why the running cluster has no proven backup.
 func (in backupInput) whyUnproven(own retention.Status) Check {
 	sameName, damage := in.backupsOf(catalog.Cluster{Name: in.running.Name}), in.checkDamage()
+	differ := slices.IndexFunc(own.Lacks, func(n catalog.Note) bool { return retention.Code(n.Code) == retention.LackAgreement })
 	switch {
+	case differ >= 0:
+		return membersDiffer(own.Lacks[differ])
 	case len(in.down) > 0:
 		return unknownOn(in.down)
 	case own.Newest.Backup != "":
@@ -102,6 +105,10 @@ func (in backupInput) whyUnproven(own retention.Status) Check {
 		return damage[0]
 	}
 	return Check{Problem, i18n.Textf("the vault has no backup of this cluster"), nextBackup}
+}
+
+func membersDiffer(n catalog.Note) Check {
+	return Check{Problem, i18n.Textf("the data of %s differed; repair, then back up", n.Args["members"]), nextDiagnose + " --hash"}
 }
 
 // checkLacks judges the age, the identity and the last proof of the newest backups.
@@ -120,6 +127,8 @@ func (in backupInput) checkLacks(own retention.Status) (all []Check) {
 			all = append(all, Check{Problem, i18n.Textf("a backup is overdue (RPO %s)", i18n.Ago(rpo)), nextBackup})
 		case code == retention.LackProofFresh:
 			all = append(all, Check{Problem, i18n.Textf("a test restore is overdue"), "salvor vault prove"})
+		case code == retention.LackAgreement:
+			all = append(all, membersDiffer(n))
 		case code == retention.LackProof:
 			all = append(all, Check{Problem, i18n.Textf("the newest failed its test restore"), nextVault})
 		default:

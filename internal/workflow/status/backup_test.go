@@ -23,6 +23,10 @@ func TestStatusOfBackups(t *testing.T) {
 	}
 	type entries = []catalog.Entry
 	passed, failed := []catalog.Proof{{Level: 4, Passed: true, When: now}}, []catalog.Proof{{Level: 4, When: now}}
+	differed := taken(1, nil, "a")
+	differed.Manifest.Comparison = &catalog.Comparison{Differing: []string{"m2"}}
+	alone := taken(1, nil, "a")
+	alone.Manifest.Comparison = &catalog.Comparison{Voters: 3, Agreed: []string{"m1"}}
 	fresh, zero, two, three := entries{taken(5, passed, "a", "b")}, 0, 2, 3
 	for name, c := range map[string]struct {
 		entries entries
@@ -37,6 +41,9 @@ func TestStatusOfBackups(t *testing.T) {
 		"jitter":              {entries{taken(80, passed, "a", "b")}, func(in *backupInput) { in.cfg.Backup = &cluster.Backup{Jitter: cluster.Span(10 * time.Minute)} }, OK, "1h20m"},
 		"old proof":           {entries{taken(1, nil, "a"), taken(5000, passed, "a", "b")}, nil, Problem, "restore is overdue"},
 		"failed proof":        {entries{taken(1, failed, "a"), fresh[0]}, nil, Problem, "failed"},
+		"members differed":    {entries{differed, fresh[0]}, nil, Problem, "data of m2 differed"},
+		"differed, unproven":  {entries{differed}, nil, Problem, "data of m2 differed"},
+		"not compared":        {entries{alone, fresh[0]}, nil, Problem, "not compared with a majority"},
 		"unproven":            {entries{taken(1, nil, "a")}, nil, Problem, "none is proven"},
 		"empty":               {nil, nil, Problem, "no backup"},
 		"copy missing":        {entries{taken(5, passed, "a")}, nil, Problem, "no copy on b"},

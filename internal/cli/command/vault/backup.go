@@ -18,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/retention"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
@@ -41,6 +42,9 @@ The backup also includes the PKI, service account keys, encryption configuration
 manifests, systemd units and kubeconfigs of all hosts, which are checked against
 the data. Anything that is missing is reported and recorded in the manifest. The
 exit code is 3 if something is missing, or if a target did not get its copy.
+
+The members' data is compared first, and the snapshot comes from the majority. The
+exit code is also 3 if a member differs.
 
 For a managed cluster, all objects are read through the API at one revision instead.
 A resource that cannot be read counts as missing.`,
@@ -67,7 +71,7 @@ A resource that cannot be read counts as missing.`,
 					return err
 				}
 			}
-			return exit.IfFindings(len(done.Manifest.Missing)+len(done.Failed) > 0, nil)
+			return exit.IfFindings(len(done.Manifest.Missing)+len(done.Failed)+len(done.Manifest.Differing()) > 0, nil)
 		})
 	}
 	return c
@@ -136,4 +140,7 @@ func showBackup(ui *console.UI, done backup.Done) {
 	}
 	ui.Printf("%s", t.String())
 	printNotes(ui, report.Pad(ui.Sprintf("MISSING"), console.SheetNameWidth+1), m.Missing)
+	if note, differ := retention.MembersDiffer(m); differ {
+		ui.Linef("%s", backup.NoteText(note))
+	}
 }
