@@ -56,6 +56,7 @@ func TestIntegrationFleet(t *testing.T) {
 	bucket := fleets.New(t).Bucket("vault", "prod")
 	s := newShippingFixture(k, func(c *cluster.Config) {
 		c.Watch.Every, c.Vault.Targets[1] = cluster.Duration(2*time.Second), bucket
+		c.Vault.Objectives.Survives = cluster.DamagedData // everything is on this machine
 	})
 	s.run(0)
 	s.waitIdle()

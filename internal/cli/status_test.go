@@ -8,6 +8,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/workflow/status"
 )
 
@@ -31,7 +32,15 @@ func TestIntegrationStatus(t *testing.T) {
 	s.run(0)
 	s.waitIdle()
 	s.must(exit.OK, "backup", "--prove")
-	check(t, os.Remove(s.path("key.txt")))
+	shows(exit.Findings, "is NOT safe", "NOT the loss of its disk", "Next: salvor protect")
+	cfg, err := config.Load(s.path("salvor.yaml"))
+	check(t, err)
+	cfg.Vault.Objectives.Survives = cluster.DamagedData
+	check(t, config.Update(s.path("salvor.yaml"), cfg))
+	s.must(exit.OK, "vault", "key", "check").wantStdout(t, "Test a copy on another machine")
+	check(t, os.Rename(s.path("key.txt"), s.path("copy.txt")))
+	shows(exit.Findings, "is NOT safe", "the recovery key is missing", "Next: salvor vault key check")
+	s.must(exit.OK, "vault", "key", "check", "--identity", s.path("copy.txt"))
 	shows(exit.OK, "is only partly protected", "NOT the loss of its disk", "2 copies", "current", "next expiry in", "none yet")
 
 	check(t, os.Rename(s.path("disk2"), s.path("unmounted")))

@@ -81,6 +81,11 @@ func (v *validator) checkVault() {
 			v.add(subPath(path, "objectives", n.name), "must not be negative")
 		}
 	}
+	switch d := vault.Objectives.Survives; d {
+	case "", cluster.AllNodes, cluster.OneNode, cluster.EtcdFileSystems, cluster.DamagedData:
+	default:
+		v.add(subPath(path, "objectives", "survives"), "%q must be all-nodes, one-node, etcd-file-systems or damaged-data", d)
+	}
 }
 
 // tierNames returns the names of the configured tiers, or else of the default ones.

@@ -82,7 +82,8 @@ func TestProtectLifecycle(t *testing.T) {
 	b.onControlPlanes("iptables -D" + firewall)
 	b.run("salvor", "resume")
 	b.wantOutput("up to date", "protect")
-	b.onControlPlanes("/opt/salvor/bin/salvor status")
+	// The backups are only on the nodes. That check and the overall state are all that fail.
+	b.onControlPlanes(`out=$(/opt/salvor/bin/salvor status -o json || true); grep -q '"allNodes": "no"' <<<"$out" && test $(grep -cE '"state": "(problem|unknown)"' <<<"$out") = 2`)
 
 	const schedule = "grep -q '42 ' <(grep schedule: /etc/salvor/agent/salvor.yaml)"
 	b.wantOutput("is protected", "protect", "--schedule", "42 * * * *", "--yes")

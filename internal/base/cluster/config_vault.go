@@ -59,7 +59,24 @@ type VaultObjectives struct {
 	Immutable  *int `json:"immutable,omitempty" yaml:"immutable,omitempty"`
 	ProofAge   Span `json:"proofAge,omitzero" yaml:"proofAge,omitempty"`
 	OfflineAge Span `json:"offlineAge,omitzero" yaml:"offlineAge,omitempty"`
+	// Survives is the loss that the cluster must survive to count as safe. The default is all-nodes.
+	Survives Disaster `json:"survives,omitempty" yaml:"survives,omitempty"`
 }
+
+// Disaster is a loss that backups can protect against.
+type Disaster string
+
+// The disasters, greatest first.
+const (
+	// AllNodes is the loss of all control plane nodes, with the keys on them.
+	AllNodes Disaster = "all-nodes"
+	// OneNode is the loss of any one control plane node.
+	OneNode Disaster = "one-node"
+	// EtcdFileSystems is the loss of the file systems of all members' data dirs.
+	EtcdFileSystems Disaster = "etcd-file-systems"
+	// DamagedData is the deletion or corruption of all data dirs.
+	DamagedData Disaster = "damaged-data"
+)
 
 // Backup configures when and how the agent takes backups.
 type Backup struct {

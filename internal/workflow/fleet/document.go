@@ -100,6 +100,7 @@ func decode(b []byte, trusted []ed25519.PublicKey) (d Document, err error) {
 		}
 	}
 	d.Report.Log.Targets = withoutMessages(d.Report.Log.Targets)
+	d.Report.ApplyDefaultSurvival()
 	return d, nil
 }
 

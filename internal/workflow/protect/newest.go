@@ -19,9 +19,14 @@ type Newest struct {
 	Missing []i18n.Text
 	// KeyTested is true if the operator's key is on this machine, and decrypts the backup.
 	KeyTested bool
+	// KeyOnNode is true if this machine is a control plane node.
+	KeyOnNode bool
+	// KeyUnrecorded is why the test of the key could not be recorded in the vault.
+	KeyUnrecorded error
 }
 
-// CheckNewest reads the newest backup in the way that a recovery from this machine would.
+// CheckNewest reads the newest backup in the way that a recovery from this machine would, and records
+// that the key works.
 func (s *Setup) CheckNewest(ctx context.Context) (n Newest, err error) {
 	defer func() {
 		if err != nil {
@@ -60,6 +65,8 @@ func (s *Setup) CheckNewest(ctx context.Context) (n Newest, err error) {
 	}
 	defer files.Close()
 	_, err = io.Copy(io.Discard, files)
-	n.KeyTested = err == nil
+	if n.KeyTested = err == nil; n.KeyTested {
+		n.KeyOnNode, n.KeyUnrecorded = v.RecordKey(ctx, s.Config, all[i].Manifest)
+	}
 	return n, err
 }

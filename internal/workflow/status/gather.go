@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
@@ -29,7 +30,8 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	defer cancel()
 
 	observed := sync.OnceValue(func() workflow.Observation { return diagnoseBriefly(timed, *w, fleet) })
-	readVault := sync.OnceFunc(func() { r.Backup, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
+	var key backup.KeyState
+	readVault := sync.OnceFunc(func() { r.Backup, key, r.Log, r.Drill = checkVault(timed, cfg, budget, observed) })
 	lastBackup := func() time.Time { readVault(); return r.Backup.Created }
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Agent = checkAgent(timed, cfg, configPath, lastBackup) })
@@ -40,7 +42,7 @@ func Gather(ctx context.Context, w *workflow.Workflow, cfg cluster.Config, confi
 	wg.Wait()
 	r.Health = checkHealth(observed().Diagnosis)
 	r.Health.Upgrade = observed().Diagnosis.Upgrade // the agents do not publish it, because it lists every node
-	r.Survival = checkSurvival(cfg, observed().Diagnosis.Members, r.Backup, places)
+	r.Survival = checkSurvival(cfg, observed().Diagnosis.Members, r.Backup, key, places)
 	r.adaptToManaged(cfg, observed().Facts)
 	r.conclude()
 	return r, ctx.Err()

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -34,7 +35,7 @@ func readPlacements(ctx context.Context, fleet *rpc.Fleet, cfg cluster.Config, f
 		switch {
 		case cfg.Managed != nil: // the provider's machines have no target
 		case t.IsOnServer():
-			p = serverPlacement(cfg, facts, storageHost(t.Storage()))
+			p = serverPlacement(cfg, facts, withAddresses(ctx, storageHost(t.Storage())))
 		case t.Dir != "":
 			p = directoryPlacement(ctx, fleet, cfg, facts, t)
 		}
@@ -61,7 +62,7 @@ func directoryPlacement(ctx context.Context, fleet *rpc.Fleet, cfg cluster.Confi
 		case storage.WithEtcd:
 			return placement{machine: machineOf(cfg, name), withEtcd: Yes}
 		case storage.Share != "": // SERVER:/PATH or /SERVER/PATH
-			return serverPlacement(cfg, facts, hostname("//"+strings.TrimLeft(storage.Share, "/")))
+			return serverPlacement(cfg, facts, withAddresses(ctx, hostname("//"+strings.TrimLeft(storage.Share, "/"))))
 		default:
 			return placement{machine: machineOf(cfg, name), withEtcd: No}
 		}
@@ -69,12 +70,24 @@ func directoryPlacement(ctx context.Context, fleet *rpc.Fleet, cfg cluster.Confi
 	return placement{machine: machineOf(cfg, hosts[0]), withEtcd: NotKnown, mayBeShare: true}
 }
 
-// serverPlacement recognizes a storage server by the name or address of a control plane host.
-func serverPlacement(cfg cluster.Config, facts cluster.Facts, server string) placement {
-	isLoopback := server == "localhost" || net.ParseIP(server).IsLoopback()
+// withAddresses returns a server's name, followed by the addresses that it resolves to.
+func withAddresses(ctx context.Context, server string) []string {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	addresses, _ := net.DefaultResolver.LookupHost(ctx, server) // only a proxy or the nodes may know the name
+	return append([]string{server}, addresses...)
+}
+
+// serverPlacement recognizes a storage server by the name or address of a control plane host. names
+// is the result of withAddresses.
+func serverPlacement(cfg cluster.Config, facts cluster.Facts, names []string) placement {
+	if strings.HasSuffix(names[0], ".svc") || strings.Contains(names[0], ".svc.cluster.local") {
+		return placement{machine: names[0], withEtcd: NotKnown} // a Service needs the control plane
+	}
+	isLoopback := slices.ContainsFunc(names, func(n string) bool { return n == "localhost" || net.ParseIP(n).IsLoopback() })
 	for _, h := range cfg.ControlPlanes().Hosts {
 		seen, _ := facts.Host(h.Name)
-		runsHere := server == h.Name || slices.Contains(seen.Node.Addresses.Value, server)
+		runsHere := slices.ContainsFunc(names, func(n string) bool { return n == h.Name || slices.Contains(seen.Node.Addresses.Value, n) })
 		if isLoopback {
 			runsHere = !cfg.IsRemote(h.Name)
 		}

@@ -49,7 +49,7 @@ type Report struct {
 	Managed bool `json:"managed,omitempty"`
 	// At is when the checks began.
 	At time.Time `json:"at"`
-	// Safe is true if no check has the state "problem" or "unknown". Survival says which losses that covers.
+	// Safe is true if no check has the state "problem" or "unknown". By default, that includes surviving the loss of all nodes.
 	Safe bool `json:"safe"`
 	// State is the most serious state of any check.
 	State State `json:"state"`

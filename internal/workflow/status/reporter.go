@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -73,7 +74,8 @@ func (p *Reporter) Report(ctx context.Context, v AgentView) (r Report, checked t
 
 func (p *Reporter) isDue(v AgentView) bool {
 	rounds := time.Duration(slowRounds)
-	if s := p.slow; !worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check, s.Log.Check).State.Safe() || s.Drill.State == Unknown {
+	keyAwaited := p.slow.Survival != nil && p.slow.Survival.State == Unknown // `protect` records the key after the first backup
+	if s := p.slow; !worst(s.Backup.Check, s.Certificates.Check, s.Quarantine.Check, s.Log.Check).State.Safe() || s.Drill.State == Unknown || keyAwaited {
 		rounds = retryRounds
 	}
 	expired := time.Since(p.slow.At) > min(rounds*time.Duration(p.Config.Watch.Every), maxReuse)
@@ -91,8 +93,9 @@ func (p *Reporter) checkSlow(ctx context.Context, v AgentView) Report {
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Certificates = checkCertificates(readCertificates(ctx, p.Hosts, v.Facts)) })
 	wg.Go(func() { r.Quarantine = checkQuarantine(readQuarantine(ctx, p.Hosts, v.Observation)) })
-	r.Backup, r.Log, r.Drill = checkVault(ctx, cfg, slowBudget, func() workflow.Observation { return v.Observation })
-	r.Survival = checkSurvival(cfg, v.Diagnosis.Members, r.Backup, readPlacements(ctx, p.Hosts, cfg, v.Facts))
+	var key backup.KeyState
+	r.Backup, key, r.Log, r.Drill = checkVault(ctx, cfg, slowBudget, func() workflow.Observation { return v.Observation })
+	r.Survival = checkSurvival(cfg, v.Diagnosis.Members, r.Backup, key, readPlacements(ctx, p.Hosts, cfg, v.Facts))
 	wg.Wait()
 	return r
 }

@@ -1,9 +1,11 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -31,29 +33,47 @@ func (a Answer) or(b Answer) Answer {
 	return b
 }
 
-// Survival says after which losses a copy of the cluster's data would be left. Its state is "remark"
-// unless that is so for all of them. With a proven backup, deleted or corrupted data dirs are always survived.
+// state returns the state of a check that requires the answer yes.
+func (a Answer) state() State {
+	return cmp.Or(map[Answer]State{Yes: OK, No: Problem}[a], Unknown)
+}
+
+// Survival says after which losses the cluster could be recovered. The check fails unless that is so
+// for Wanted. With a proven backup, deleted or corrupted data dirs are always survived.
 type Survival struct {
 	Check
 	// EtcdFileSystems is the loss of the file systems of all members' data dirs.
 	EtcdFileSystems Answer `json:"etcdFileSystems"`
 	// OneNode is the loss of any one control plane node. A serving member on another node counts as a copy.
 	OneNode Answer `json:"oneNode"`
-	// AllNodes is the loss of all control plane nodes.
+	// AllNodes is the loss of all control plane nodes. It needs both a backup and its key outside them.
 	AllNodes Answer `json:"allNodes"`
+	// Key says whether a key to the backup is outside the nodes. It is "no" if the configured key is lost.
+	Key Answer `json:"key,omitempty"`
+	// Wanted is vault.objectives.survives. It and Key are absent in the status that an older agent publishes.
+	Wanted cluster.Disaster `json:"wanted,omitempty"`
 }
 
-// PartlyProtected reports whether no check fails, but the backups may be lost with the control plane nodes.
+// PartlyProtected reports whether the cluster is safe only because its configuration accepts less than
+// surviving the loss of all nodes.
 func (r *Report) PartlyProtected() bool {
 	return r.Safe && r.Survival != nil && r.Survival.AllNodes != Yes
 }
 
-// checkSurvival judges the copies of the newest proven backup. It returns nil if there is none.
-func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup, places []placement) *Survival {
+// ApplyDefaultSurvival corrects the report of an older agent, for which node-only backups were a remark.
+func (r *Report) ApplyDefaultSurvival() {
+	if s := r.Survival; s != nil && s.Wanted == "" && s.AllNodes != Yes {
+		s.State = s.AllNodes.state()
+		r.conclude()
+	}
+}
+
+// checkSurvival judges the copies and the key of the newest proven backup. It returns nil if there is none.
+func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup, key backup.KeyState, places []placement) *Survival {
 	if len(b.Copies) == 0 {
 		return nil
 	}
-	s := &Survival{EtcdFileSystems: No, OneNode: No, AllNodes: No}
+	s := &Survival{EtcdFileSystems: No, OneNode: No, AllNodes: No, Wanted: cmp.Or(cfg.Vault.Objectives.Survives, cluster.AllNodes)}
 	machines := servingMachines(cfg, members)
 	for _, p := range places {
 		hasCopy := Yes
@@ -74,7 +94,42 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 		s.OneNode = Yes
 	}
 	s.Check = s.summarize(cfg)
+	s.addKey(key)
+	if s.Key == No { // even the smallest loss needs it
+		s.State = Problem
+	} else if wanted := s.answerFor(s.Wanted); wanted != Yes {
+		s.State = wanted.state()
+	}
 	return s
+}
+
+// addKey corrects what the copies of the backup promise.
+func (s *Survival) addKey(key backup.KeyState) {
+	const next = "salvor vault key check --identity KEY"
+	switch key {
+	case backup.KeyOutside:
+		s.Key = Yes
+	case backup.KeyLost:
+		s.Key, s.AllNodes = No, No
+		s.Text, s.Next = i18n.Textf("the recovery key is missing or wrong, and no copy was tested"), next
+	default:
+		if s.Key = NotKnown; s.AllNodes == Yes {
+			s.AllNodes = NotKnown
+			s.Check = Check{Remark, i18n.Textf("unknown: test the recovery key outside the control plane"), next}
+		}
+	}
+}
+
+func (s *Survival) answerFor(d cluster.Disaster) Answer {
+	switch d {
+	case cluster.DamagedData:
+		return Yes
+	case cluster.EtcdFileSystems:
+		return s.EtcdFileSystems
+	case cluster.OneNode:
+		return s.OneNode
+	}
+	return s.AllNodes
 }
 
 func (s *Survival) add(p placement, hasCopy Answer) {

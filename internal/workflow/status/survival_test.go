@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
@@ -35,12 +36,12 @@ func TestSurvival(t *testing.T) {
 		{1, "unread", "", "unknown unknown unknown"},
 		{1, "bucket", "second disk", "yes yes yes"},
 	} {
-		s := checkSurvival(twoNodes(), members[:c.members], Backup{Copies: []string{c.copy}, Down: []string{c.down}}, places)
+		s := checkSurvival(twoNodes(), members[:c.members], Backup{Copies: []string{c.copy}, Down: []string{c.down}}, backup.KeyOutside, places)
 		if got := fmt.Sprintf("%s %s %s", s.EtcdFileSystems, s.OneNode, s.AllNodes); got != c.want {
 			t.Errorf("%+v: got %s", c, got)
 		}
 		r := Report{Survival: s}
-		if r.conclude(); !r.Safe || r.PartlyProtected() == (c.copy == "bucket") {
+		if r.conclude(); r.Safe != (c.copy == "bucket") || r.PartlyProtected() {
 			t.Errorf("%+v: got safe %t and partly protected %t", c, r.Safe, r.PartlyProtected())
 		}
 		if want := "salvor protect --target /mnt --target s3://BUCKET/PREFIX"; s.AllNodes == No && r.Next != want {
@@ -49,11 +50,54 @@ func TestSurvival(t *testing.T) {
 	}
 }
 
+func TestSafeDependsOnKeyAndObjective(t *testing.T) {
+	places := []placement{{target: "etcd's disk", machine: "a", withEtcd: Yes}, {target: "second disk", machine: "a", withEtcd: No}, {target: "bucket", withEtcd: No}}
+	for _, c := range []struct {
+		copy     string
+		key      backup.KeyState
+		wanted   cluster.Disaster
+		state    State
+		allNodes Answer
+	}{
+		{"bucket", backup.KeyOutside, "", OK, Yes},
+		{"bucket", backup.KeyUnconfirmed, "", Unknown, NotKnown},
+		{"bucket", backup.KeyLost, "", Problem, No},
+		{"bucket", backup.KeyUnconfirmed, cluster.OneNode, Remark, NotKnown},
+		{"etcd's disk", backup.KeyUnconfirmed, "", Problem, No},
+		{"etcd's disk", backup.KeyUnconfirmed, cluster.DamagedData, Remark, No},
+		{"etcd's disk", backup.KeyLost, cluster.DamagedData, Problem, No},
+		{"etcd's disk", backup.KeyOutside, cluster.EtcdFileSystems, Problem, No},
+		{"second disk", backup.KeyOutside, cluster.EtcdFileSystems, Remark, No},
+		{"second disk", backup.KeyOutside, cluster.OneNode, Problem, No},
+	} {
+		cfg := twoNodes()
+		cfg.Vault.Objectives.Survives = c.wanted
+		s := checkSurvival(cfg, nil, Backup{Copies: []string{c.copy}}, c.key, places)
+		if s.State != c.state || s.AllNodes != c.allNodes || s.State != OK && s.Next == "" {
+			t.Errorf("%+v: got %+v", c, s)
+		}
+	}
+}
+
+func TestOlderAgentWithBackupsOnlyOnNodesIsNotSafe(t *testing.T) {
+	for wanted, safe := range map[cluster.Disaster]bool{"": false, cluster.DamagedData: true} {
+		r := Report{Safe: true, Survival: &Survival{Check: Check{State: Remark}, AllNodes: No, Wanted: wanted}}
+		if r.ApplyDefaultSurvival(); r.Safe != safe {
+			t.Errorf("wanted %q: got safe %t, want %t", wanted, r.Safe, safe)
+		}
+	}
+}
+
 func TestStorageServerOnANode(t *testing.T) {
 	facts := cluster.Facts{Hosts: []cluster.HostFacts{{Name: "a", Node: cluster.NodeFacts{Addresses: cluster.Is([]string{"192.0.2.1"})}}}}
 	for address, want := range map[string]string{"https://s3.example": "", "https://192.0.2.1:9000": "a", "//a:/export": "a", "http://127.0.0.1": "localhost"} {
-		if got := serverPlacement(twoNodes(), facts, hostname(address)).machine; got != want {
+		if got := serverPlacement(twoNodes(), facts, []string{hostname(address)}).machine; got != want {
 			t.Errorf("%s: got machine %q, want %q", address, got, want)
+		}
+	}
+	for want, names := range map[string][]string{"a": {"s3.example", "192.0.2.1"}, "minio.backup.svc": {"minio.backup.svc", "192.0.2.9"}} {
+		if got := serverPlacement(twoNodes(), facts, names).machine; got != want {
+			t.Errorf("%s: got machine %q, want %q", names, got, want)
 		}
 	}
 }

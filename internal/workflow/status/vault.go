@@ -16,11 +16,11 @@ import (
 )
 
 // checkVault runs the checks that read the vault. observed waits for the observation of the hosts.
-func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, observed func() workflow.Observation) (b Backup, l Log, d Drill) {
+func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, observed func() workflow.Observation) (b Backup, key backup.KeyState, l Log, d Drill) {
 	if cfg.Vault == nil {
 		none := i18n.Textf("none: no vault is configured")
 		b.Check, l.Check, d.Check = Check{Problem, none, nextProtect}, Check{Remark, none, nextProtect}, Check{Remark, none, nextProtect}
-		return b, l, d
+		return b, key, l, d
 	}
 	listed := within(ctx, func() (backup.Status, error) { return listVault(ctx, cfg, budget/4) })
 	down, _ := backup.DownTargets(vault.Catalogue{Targets: listed.Value.Targets}) // openResponding reports the error
@@ -29,7 +29,7 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 		b.Check, b.Down = unknown(i18n.ErrorText(err), nextVault), down
 		l.Check = unknown(i18n.Textf("the vault could not be read"), nextVault)
 		d.Check = l.Check
-		return b, l, d
+		return b, key, l, d
 	}
 	defer v.Close()
 	var wg sync.WaitGroup
@@ -39,6 +39,9 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 		b = Backup{Check: unknown(read.Explain(), nextVault), Down: down}
 		if read.OK {
 			b = checkBackup(read.Value)
+		}
+		if len(b.Copies) > 0 {
+			key = within(ctx, func() (backup.KeyState, error) { return v.KeyState(ctx, cfg, read.Value.proven), nil }).Value
 		}
 	})
 	wg.Go(func() {
@@ -54,7 +57,7 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 		d = checkDrill(last, down, time.Now())
 	})
 	wg.Wait()
-	return b, l, d
+	return b, key, l, d
 }
 
 func listVault(ctx context.Context, cfg cluster.Config, limit time.Duration) (backup.Status, error) {

@@ -114,9 +114,15 @@ func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan b
 	for _, missing := range newest.Missing {
 		ui.Progressf("warning: %s", missing)
 	}
+	if newest.KeyUnrecorded != nil {
+		ui.Progressf("warning: %s", newest.KeyUnrecorded)
+	}
 	if newest.KeyTested {
 		ui.Printf("  Keep a copy of %s away from the cluster and this machine.\n", shortPath(cmp.Or(s.Config.Vault.Identity, s.Config.Vault.PassphraseFile)))
-	} else if !s.Config.Vault.Plain {
+	}
+	if newest.KeyOnNode {
+		ui.Printf("  Test that copy on another machine, with the command on the recovery sheet.\n")
+	} else if !newest.KeyTested && !s.Config.Vault.Plain {
 		ui.Printf("  Test your private key: salvor vault key check --identity KEY\n")
 	}
 	return ui.Printf("  Print the recovery sheet, %s.\nNext: salvor status\n", shortPath(s.SheetPath()))

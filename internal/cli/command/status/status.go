@@ -26,8 +26,10 @@ func Command(sess *session.Session) *cobra.Command {
 the next certificate expiry, the last drill and any open quarantine, followed by
 the command to run next. Nothing is changed, and no private key is needed.
 
-The exit code is 0 if the cluster is safe or partly protected, and 3 if a check
-fails or its result is unknown. Long lines are cut; -o json has the full text.`,
+The exit code is 0 if the cluster is safe, and 3 if a check fails or its result
+is unknown. A safe cluster survives the loss of all control plane nodes: a proven
+backup and a tested key are outside them. To accept less, set
+vault.objectives.survives. Long lines are cut; -o json has the full text.`,
 		Example: `  salvor status
   salvor status -o json`,
 		Args: cobra.NoArgs,

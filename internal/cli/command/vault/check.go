@@ -219,11 +219,12 @@ func keyCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 		Short: "Check that the private key decrypts the newest backups",
 		Long: `Fetch and decrypt the start of every part of the newest backups, and the shipped log
 that follows the newest one. The exit code is 3 if any of them cannot be decrypted.
-Run this on the host where the key is stored, after every key change.`,
+Run this on the host where the key is stored, after every key change. The vault
+records a key that works, and "salvor status" needs one outside the control plane.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
-				return keyCheck(ctx, sess.UI, v, n)
+			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+				return keyCheck(ctx, sess.UI, v, cfg, n)
 			})
 		},
 	}
@@ -250,7 +251,7 @@ type keyCheckLine struct {
 }
 
 // keyCheck tests the private key on the n newest backups, and on the shipped log after the newest.
-func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error {
+func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, n int) error {
 	keys, err := v.Identities()
 	if err != nil {
 		return err
@@ -281,8 +282,22 @@ func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, n int) error
 		return err
 	}
 	showLogChecks(ui, log)
+	opensNewest := !slices.ContainsFunc(tried, func(k vault.KeyCheck) bool { return k.Backup == tried[0].Backup && k.Err != nil })
+	if e, ok := cat.Find(tried[0].Backup); ok && opensNewest {
+		recordKey(ctx, ui, v, cfg, e.Manifest)
+	}
 	ui.JSON("VaultKeyCheck", KeyCheckDocument{lines, log})
 	return exit.IfFindings(bad || slices.ContainsFunc(log, logFailed), nil)
+}
+
+// recordKey only warns of a failure, because the holder of a key may have read-only access.
+func recordKey(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, m catalog.Manifest) {
+	switch onNode, err := v.RecordKey(ctx, cfg, m); {
+	case err != nil:
+		ui.Progressf("warning: %s", err)
+	case onNode:
+		ui.Linef("This key would be lost with the control plane. Test a copy on another machine too.")
+	}
 }
 
 func logFailed(c backup.LogCheck) bool { return !c.OK }
