@@ -19,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/workflow/fleet"
+	"github.com/salvor-project/salvor/internal/workflow/protect"
 	"github.com/salvor-project/salvor/test/apiserver"
 	"github.com/salvor-project/salvor/test/child"
 	"github.com/salvor-project/salvor/test/ports"
@@ -109,7 +110,10 @@ func TestIntegrationManagedAgentAndGuard(t *testing.T) {
 	log := runUntilCleanup(t, exec.Command("/proc/self/exe", "agent", "-c", s.at("salvor.yaml")))
 	waitForMatch(t, alerts.String, `"failure".*is incomplete.*managed.exclude`)
 	waitForMatch(t, pageAt(address+"/metrics"), `salvor_agent_healthy 0`)
-	waitForMatch(t, pageAt(address+"/readyz"), `is incomplete`)
+	waitForMatch(t, pageAt(address+"/readyz"), `^\d+ consecutive failures?, most recently at \S+\n`)
+	if _, err := protect.AgentReadiness(cfg, s.at("salvor.yaml")); err == nil || !strings.Contains(err.Error(), "is incomplete") {
+		t.Errorf("got %v, want the cause from the agent's state file", err)
+	}
 	if strings.Contains(alerts.String(), `"recovery"`) {
 		t.Fatalf("got a recovery after an incomplete backup, want none: %s", alerts)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 )
@@ -34,7 +35,11 @@ func awaitReady(ctx context.Context, cfg cluster.Config) error {
 
 // AgentReadiness asks a managed cluster's agent on this machine whether its backups succeed. It returns
 // the HTTP status, or 0 if there is no response. Unless the status is 200, the error has the reason.
-func AgentReadiness(cfg cluster.Config) (status int, err error) {
+// agentConfig is the path of the agent's own salvor.yaml.
+func AgentReadiness(cfg cluster.Config, agentConfig string) (status int, err error) {
+	if own, err := config.Load(agentConfig); err == nil && own.Cluster == cfg.Cluster && own.Backup != nil {
+		cfg = own // it names the state file, which has the cause of a failure
+	}
 	return queryAgent(cfg, "/readyz?cluster="+url.QueryEscape(cfg.Cluster))
 }
 
@@ -47,7 +52,7 @@ func awaitUnit(ctx context.Context, cfg cluster.Config) (err error) {
 	responded := time.Now()
 	for range wait.UpTo(ctx, readyTimeout, pollInterval) {
 		var status int
-		switch status, err = AgentReadiness(cfg); {
+		switch status, err = AgentReadiness(cfg, agentsetup.ConfigFile); {
 		case status == http.StatusServiceUnavailable: // the backup is in progress
 			responded = time.Now()
 		case status != 0 || time.Since(responded) > startTimeout:

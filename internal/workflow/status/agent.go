@@ -48,11 +48,7 @@ func checkDeployment(ctx context.Context, api cluster.Node) (Check, error) {
 }
 
 func checkLocalAgent(cfg cluster.Config, agentConfig string, lastBackup func() time.Time) Check {
-	queried := cfg
-	if own, err := config.Load(agentConfig); err == nil && own.Cluster == cfg.Cluster && own.Backup != nil {
-		queried = own // it names the state file, which has the cause of a failure
-	}
-	code, err := protect.AgentReadiness(queried)
+	code, err := protect.AgentReadiness(cfg, agentConfig)
 	installed := installedAt(agentConfig, cfg.Cluster)
 	stopped := i18n.Textf("not responding: scheduled backups and alerts need it")
 	switch {
