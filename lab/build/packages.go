@@ -30,7 +30,7 @@ func (b *Builder) Packages(ctx context.Context) error {
 func (b *Builder) Install(ctx context.Context, packages []Package) error {
 	var missing []string
 	for _, p := range packages {
-		if _, err := LookPath(p.Program); err != nil {
+		if !p.isInstalled() {
 			missing = append(missing, p.Name)
 		}
 	}
@@ -48,6 +48,35 @@ func (b *Builder) Install(ctx context.Context, packages []Package) error {
 		}
 	}
 	return nil
+}
+
+// isInstalled looks for the package's program. For a library, that is the absolute path of one of its files.
+func (p Package) isInstalled() bool {
+	_, err := LookPath(p.Program)
+	if filepath.IsAbs(p.Program) {
+		_, err = os.Stat(p.Program)
+	}
+	return err == nil
+}
+
+// Unpack returns a directory with the files of a Debian package. It does not install the package, so none of its
+// services is started or enabled.
+func (b *Builder) Unpack(ctx context.Context, name string) (string, error) {
+	dir := filepath.Join(b.Cache, "debian", runtime.GOARCH, name)
+	return dir, b.once(ctx, dir, "unpack "+name, func(ctx context.Context, part string) error {
+		if err := os.Mkdir(part, 0o755); err != nil {
+			return err
+		}
+		extract := proc.Cmd{Dir: part, Args: []string{"sh", "-ec", `apt-get download "$0"; dpkg-deb -x "$0"_*.deb .`, name}}
+		if _, err := extract.Output(ctx); err == nil {
+			return nil
+		}
+		if err := aptGet(ctx, "update"); err != nil { // the package lists may be missing or out of date
+			return err
+		}
+		_, err := extract.Output(ctx)
+		return err
+	})
 }
 
 // LookPath is exec.LookPath that also tries /usr/sbin, which Debian leaves out of
@@ -81,21 +110,14 @@ func (b *Builder) debianEtcd(ctx context.Context) (string, error) {
 		return "", ErrNotPackaged
 	}
 	return path, b.once(ctx, path, "extract etcd "+EtcdDebian, func(ctx context.Context, part string) error {
-		work, err := os.MkdirTemp(filepath.Dir(path), "unpack-")
+		dir, err := b.Unpack(ctx, "etcd-server")
 		if err != nil {
 			return err
 		}
-		defer os.RemoveAll(work)
-		extract := proc.Cmd{Dir: work, Args: []string{"sh", "-ec", "apt-get download etcd-server; dpkg-deb -x etcd-server_" + EtcdDebian + "-*.deb ."}}
-		if _, err := extract.Output(ctx); err != nil { // the package lists may be missing or out of date
-			if err := aptGet(ctx, "update"); err != nil {
-				return err
-			}
-			if _, err := extract.Output(ctx); err != nil {
-				return err
-			}
+		if found, _ := filepath.Glob(filepath.Join(dir, "etcd-server_"+EtcdDebian+"-*.deb")); len(found) == 0 {
+			return ErrNotPackaged
 		}
-		return os.Rename(filepath.Join(work, "usr", "bin", "etcd"), part)
+		return os.Link(filepath.Join(dir, "usr", "bin", "etcd"), part)
 	})
 }
 

@@ -52,12 +52,7 @@ func Installed(t testing.TB, name string) string {
 // the lab's pinned modules. It builds the program if it is not in the cache.
 func Program(t testing.TB, name string) string {
 	t.Helper()
-	Require(t)
-	b, err := build.New(tell.New(io.Discard))
-	if err != nil {
-		t.Fatal(err)
-	}
-	path, err := b.Program(t.Context(), name)
+	path, err := builder(t).Program(t.Context(), name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,12 +63,7 @@ func Program(t testing.TB, name string) string {
 // test if that needs micromamba and there is none.
 func Conda(t testing.TB, name, version string) string {
 	t.Helper()
-	Require(t)
-	b, err := build.New(tell.New(io.Discard))
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir, err := b.Conda(t.Context(), name, version)
+	dir, err := builder(t).Conda(t.Context(), name, version)
 	if errors.Is(err, build.ErrNoMicromamba) {
 		t.Skip(build.ErrNoMicromamba)
 	}
@@ -81,4 +71,24 @@ func Conda(t testing.TB, name, version string) string {
 		t.Fatal(err)
 	}
 	return dir
+}
+
+// Unpacked returns a directory with the files of a Debian package that is not installed.
+func Unpacked(t testing.TB, name string) string {
+	t.Helper()
+	dir, err := builder(t).Unpack(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func builder(t testing.TB) *build.Builder {
+	t.Helper()
+	Require(t)
+	b, err := build.New(tell.New(io.Discard))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }

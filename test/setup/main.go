@@ -43,13 +43,19 @@ func setUp(ctx context.Context, integration bool) error {
 		{Name: "age", Program: "age"},
 		{Name: "bzip2", Program: "bzip2"},
 		{Name: "chromium", Program: "chromium"},
+		{Name: "dbus-daemon", Program: "dbus-daemon"},
 		{Name: "gpg", Program: "gpg"},
 		{Name: "haproxy", Program: "/usr/sbin/haproxy"},
+		{Name: "iproute2", Program: "ip"},
+		{Name: "iptables", Program: "iptables"},
 		{Name: "mariadb-server", Program: "/usr/sbin/mariadbd"},
+		{Name: "nftables", Program: "nft"},
 		{Name: "nut-server", Program: "/lib/nut/upsd"},
 		{Name: "postgresql", Program: "pg_ctlcluster"},
 		{Name: "prometheus", Program: "promtool"},
 		{Name: "prometheus-alertmanager", Program: "prometheus-alertmanager"},
+		{Name: "python3-firewall", Program: "/usr/lib/python3/dist-packages/firewall"},
+		{Name: "python3-nftables", Program: "/usr/lib/python3/dist-packages/nftables"},
 		{Name: "runc", Program: "runc"},
 		{Name: "xz-utils", Program: "xz"},
 		{Name: "zip", Program: "zip"},
@@ -57,6 +63,11 @@ func setUp(ctx context.Context, integration bool) error {
 	})
 	if err != nil {
 		return err
+	}
+	for _, name := range []string{"firewalld", "ufw"} { // installed, they could filter this machine's traffic
+		if _, err := b.Unpack(ctx, name); err != nil {
+			return err
+		}
 	}
 	if err := etcds.Prepare(ctx, b, etcds.All()...); err != nil {
 		return err

@@ -3,7 +3,6 @@
 package firewall
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"os"
@@ -79,6 +78,8 @@ type rule struct {
 	verdict           verdict
 	// target is the chain to jump or go to.
 	target string
+	// chain is the one that contains the rule. It is set in a rule that has decided.
+	chain string
 }
 
 // matches reports whether a rule applies. One that accepts this very port from clients that are
@@ -103,12 +104,14 @@ type filter struct {
 	open func(Connection) string
 }
 
+// maxJumps is the kernel's limit for nftables.
+const maxJumps = 16
+
 // decide returns the rule or policy that accepts or rejects a connection.
 func (f filter) decide(c Connection) (rule, bool) {
 	if !f.applies(c) {
 		return rule{}, false
 	}
-	const maxJumps = 16 // the kernel's limit for nftables
 	if r, found := f.walk(f.input, c, maxJumps); found {
 		return r, true
 	}
@@ -122,6 +125,7 @@ func (f filter) walk(chain string, c Connection, jumpsLeft int) (rule, bool) {
 		}
 		switch r.verdict {
 		case accept, reject:
+			r.chain = chain
 			return r, true
 		case back:
 			return rule{}, false
@@ -189,15 +193,6 @@ func (c Connection) clients() (all []string) {
 		all = append(all, a.String())
 	}
 	return all
-}
-
-func openInFirewalld(c Connection) string {
-	options := ""
-	for _, a := range c.Clients {
-		family := map[bool]string{true: "ipv4", false: "ipv6"}[a.Is4()]
-		options += " --add-rich-rule='rule family=" + family + " source address=" + a.String() + " port port=" + c.port() + " protocol=tcp accept'"
-	}
-	return "firewall-cmd --permanent" + cmp.Or(options, " --add-port="+c.port()+"/tcp") + " && firewall-cmd --reload"
 }
 
 // output runs a tool, which may be outside the PATH of a user with sudo. It returns nothing if that fails.

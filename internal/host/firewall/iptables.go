@@ -33,15 +33,22 @@ func parseIptables(tool, listing string) filter {
 	f.open = func(c Connection) string {
 		switch {
 		case f.chains["INPUT_ZONES"] != nil:
-			return openInFirewalld(c)
+			return f.openInFirewalld(c)
 		case f.chains["ufw-before-input"] != nil || f.chains["ufw6-before-input"] != nil:
-			return "for a in " + cmp.Or(strings.Join(c.clients(), " "), "any") + "; do ufw prepend allow proto tcp from $a to any port " + c.port() + "; done"
+			return openInUfw(c)
 		case len(c.Clients) > 0:
 			return tool + " -I INPUT -s " + strings.Join(c.clients(), ",") + " -p tcp --dport " + c.port() + " -j ACCEPT"
 		}
 		return tool + " -I INPUT -p tcp --dport " + c.port() + " -j ACCEPT"
 	}
 	return f
+}
+
+// openInUfw returns the command that makes a rule the first. ufw refuses to insert one that it has, even with another
+// action. Appending it replaces such a rule, which can then be deleted.
+func openInUfw(c Connection) string {
+	rule := "allow proto tcp from $a to any port " + c.port()
+	return "for a in " + cmp.Or(strings.Join(c.clients(), " "), "any") + "; do ufw " + rule + " && ufw delete " + rule + " && ufw prepend " + rule + "; done"
 }
 
 var comment = regexp.MustCompile(`--comment (?:"(?:[^"\\]|\\.)*"|\S+)`)

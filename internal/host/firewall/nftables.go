@@ -63,7 +63,7 @@ func parseNftables(input nftChain, table, text []byte) filter {
 	}
 	f.open = func(c Connection) string {
 		if input.Table == "firewalld" {
-			return openInFirewalld(c)
+			return f.openInFirewalld(c)
 		}
 		from := ""
 		if len(c.Clients) > 0 {

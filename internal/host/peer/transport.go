@@ -66,7 +66,7 @@ func (t *Transport) explain(err error) error {
 	}
 	_, port, _ := net.SplitHostPort(t.Address)
 	return i18n.Errorf("cannot reach the agent on %s at %s: %w; check `systemctl status salvor-agent` there, and that the firewall allows TCP port %s "+
-		"(with firewalld: `firewall-cmd --permanent --add-port=%s/tcp && firewall-cmd --reload`)", t.Name, t.Address, err, port, port)
+		"(with firewalld, run `firewall-cmd --zone=ZONE --add-port=%s/tcp` with and without --permanent)", t.Name, t.Address, err, port, port)
 }
 
 // detectDeadHost sets the timeout for unacknowledged data, which is about 15 minutes by default.
