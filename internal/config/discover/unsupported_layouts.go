@@ -17,7 +17,7 @@ func unsupportedLayouts() []unsupportedLayout {
 	return []unsupportedLayout{
 		{name: "RKE2", dir: "/var/lib/rancher/rke2/server", wayOut: salvageSteps("RKE2",
 			i18n.Textf("On every server, run `systemctl stop rke2-server` and `rke2-killall.sh`, and copy /var/lib/rancher/rke2/server/db/etcd to one machine. Keep a copy of server/token."),
-			i18n.Textf("On one server, run `rke2 server --cluster-reset --cluster-reset-restore-path=/PATH/salvaged.db --etcd-s3=false`, and start it. On the others, move server/db away and start them. Do not reset without the snapshot: that can lose writes which only another server has."))},
+			i18n.Textf("On one server, remove `server:` from /etc/rancher/rke2/config.yaml and config.yaml.d, run `rke2 server --cluster-reset --cluster-reset-restore-path=/PATH/salvaged.db --etcd-s3=false`, and start it. On every other server, also the original first one, set `server: https://RESTORED:9345` and `token:` from the restored server's server/token. Only then move its server/db away and start it: without `server:`, it would create a second, empty cluster. Do not reset without the snapshot: that can lose writes which only another server has."))},
 		{name: "RKE1", dir: "/opt/rke/etcd-snapshots", wayOut: salvageSteps("RKE1",
 			i18n.Textf("On every etcd node, run `docker stop etcd`, and copy /var/lib/etcd to one machine."),
 			i18n.Textf("Copy salvaged.db to /opt/rke/etcd-snapshots on every etcd node. Beside cluster.yml and cluster.rkestate, run `rke etcd snapshot-restore --name salvaged.db`."))},
@@ -32,7 +32,7 @@ func unsupportedLayouts() []unsupportedLayout {
 			i18n.Textf("In the state store, copy the newest directory in backups/etcd/main to a new NAME, and replace its etcd.backup.gz with salvaged.db, compressed with gzip. Run `etcd-manager-ctl --backup-store=STORE/backups/etcd/main restore-backup NAME`, and put the manifests back."))},
 		{name: "OpenShift", dir: "/etc/kubernetes/static-pod-resources/etcd-certs", ownsMembers: true, wayOut: salvageSteps("OpenShift",
 			i18n.Textf("On every control plane node, move etcd-pod.yaml out of /etc/kubernetes/manifests, and copy /var/lib/etcd to one machine."),
-			i18n.Textf("In a copy of a directory from cluster-backup.sh, replace snapshot_*.db with salvaged.db. Then follow \"Restoring to a previous cluster state\" in OpenShift's documentation, which runs `cluster-restore.sh DIR`."))},
+			i18n.Textf("In a copy of a directory from cluster-backup.sh, overwrite snapshot_*.db with salvaged.db, and keep that file's name. Then follow \"Restoring to a previous cluster state\" in OpenShift's documentation, which runs `cluster-restore.sh DIR`."))},
 		{name: "MicroK8s", dir: "/var/snap/microk8s/current/var/kubernetes/backend",
 			wayOut: i18n.Textf("MicroK8s keeps its data in dqlite, which Salvor cannot read. Copy that directory on every node, and then follow https://microk8s.io/docs/restore-quorum")},
 	}
