@@ -74,7 +74,8 @@ func (g Downgrade) KubeletAdvice(f cluster.Facts) i18n.Text {
 		return i18n.Text{}
 	}
 	return i18n.New("warning.newer-kubelets",
-		"The kubelet on %[1]s (%[5]s) is newer than %[2]s, which Kubernetes does not support. Salvor installs no packages. Drain each node, select the package repository of v%[2]s, and run `%[3]s` or `%[4]s`, then `systemctl restart kubelet`.",
-		strings.Join(names, ", "), cluster.Minor(g.Version), "apt-get install --allow-downgrades --allow-change-held-packages 'kubelet="+g.Version+"-*'",
-		"dnf downgrade --disableexcludes=kubernetes kubelet-"+g.Version, upgrade.Newest(all.Of(upgrade.Kubelet)))
+		"The kubelet on %[1]s (%[5]s) is newer than %[2]s, which Kubernetes does not support. Salvor installs no packages. On one node at a time, select the package repository of v%[2]s, and run `%[3]s` or `%[4]s`, then `systemctl restart kubelet`. That can restart its containers, so drain the node first if other nodes can start its pods.",
+		strings.Join(names, ", "), cluster.Minor(g.Version),
+		"apt-get update && apt-get install --allow-downgrades --allow-change-held-packages 'kubelet="+g.Version+"-*' && apt-mark hold kubelet",
+		"dnf downgrade --setopt=disable_excludes=kubernetes kubelet-"+g.Version, upgrade.Newest(all.Of(upgrade.Kubelet)))
 }

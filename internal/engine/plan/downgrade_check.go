@@ -46,8 +46,12 @@ func whatDiffers(f cluster.Facts) i18n.Text {
 	return i18n.Textf("here systemd starts the API servers from installed binaries (version %s), and no backup has them", versions)
 }
 
-// checkKubelets refuses a downgrade that would stop static pods which their kubelet cannot start again.
+// checkKubelets refuses a downgrade that would stop pods which their kubelet cannot start again.
 func (in *inputs) checkKubelets() error {
+	if names := in.incompatibleKubelets(); len(names) > 0 {
+		return i18n.Errorf("%w: the kubelet on %s could start no containers with Kubernetes %s, so install the earlier kubelet first. %s",
+			ErrRefused, strings.Join(names, ", "), in.choices.Downgrade.Version, in.choices.Downgrade.KubeletAdvice(in.facts))
+	}
 	for _, n := range in.diag.Chain {
 		l, broken := n.Broken()
 		editsKubelet := slices.ContainsFunc(in.choices.Setups, func(p downgrade.Proposal) bool {
@@ -62,6 +66,23 @@ func (in *inputs) checkKubelets() error {
 		}
 	}
 	return nil
+}
+
+// incompatibleKubelets returns the nodes whose kubelets cannot work with the earlier API servers. From 1.31 on, a
+// kubelet lists Services with a field selector that 1.30 rejects. A node that is down does not count.
+func (in *inputs) incompatibleKubelets() []string {
+	const lastWithoutSelector = "1.30"
+	if cluster.CompareVersions(cluster.Minor(in.choices.Downgrade.Version), lastWithoutSelector) > 0 {
+		return nil
+	}
+	live := liveNodes(in.facts)
+	return slices.DeleteFunc(upgrade.Observed(in.facts).KubeletsNewerThan(lastWithoutSelector), func(name string) bool {
+		n, listed := in.facts.Config.Node(name)
+		if listed && in.reached(name) {
+			return false
+		}
+		return !slices.ContainsFunc(live, func(s cluster.NodeState) bool { return s.Ready && s.Name == cmp.Or(n.Name, name) })
+	})
 }
 
 // curedByDowngrade reports whether all that blocks etcd may be in the files that a downgrade replaces.
