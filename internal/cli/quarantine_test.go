@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -33,8 +36,8 @@ const (
 
 // restoredInQuarantine restores a snapshot of testdata/traps.yaml as a recovery would, and starts
 // an API server on it.
-func restoredInQuarantine(t *testing.T) (apiFixture, quarantine.Proposal) {
-	before := newAPIFixture(t)
+func restoredInQuarantine(t *testing.T, flags ...string) (apiFixture, quarantine.Proposal) {
+	before := newAPIFixtureOn(t, filepath.Join(t.TempDir(), "etcd"), flags...)
 	traps, err := os.ReadFile("testdata/traps.yaml")
 	check(t, err)
 	before.post(strings.ReplaceAll(string(traps), "1.36.0", before.server.Version.Release()))
@@ -50,14 +53,14 @@ func restoredInQuarantine(t *testing.T) (apiFixture, quarantine.Proposal) {
 	check(t, err)
 	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
 	for _, e := range p.Edits {
-		b.Edits = append(b.Edits, datadir.Edit{Key: e.Object.Key(), Value: api.StoredEdit(e).Apply})
+		b.Edits = append(b.Edits, datadir.Edit{Key: p.Prefix.Stored(e.Object.Key()), Value: api.StoredEdit(e).Apply})
 	}
 	built, err := datadir.BuildMember(t.Context(), b, nil)
 	check(t, err)
 	if head, err := datadir.ReadMetadata(t.Context(), b.Dir+"/member/snap/db"); head.Revision != built.Revision+int64(len(p.Edits)) {
 		t.Errorf("%d edits on revision %d end at %d, %v", len(p.Edits), built.Revision, head.Revision, err)
 	}
-	return newAPIFixtureOn(t, b.Dir), p
+	return newAPIFixtureOn(t, b.Dir, flags...), p
 }
 
 // dryRunAs sends a dry-run request as a service account, and returns "done", "held" or "forbidden".
@@ -138,6 +141,40 @@ func TestIntegrationQuarantine(t *testing.T) {
 	s.liftsOneByOne()
 }
 
+func TestIntegrationQuarantineUnderAnotherEtcdPrefix(t *testing.T) {
+	t.Parallel()
+	s, _ := restoredInQuarantine(t, "--etcd-prefix=/prod")
+	collects := func(want string) {
+		wait.For(t, "the garbage collector is "+want, func() bool {
+			return s.dryRunAs("kube-system/generic-garbage-collector", "DELETE", inShop+"configmaps/orphan", "") == want
+		})
+	}
+	s.wantField(pvs+"lost", reclaiming, "Retain")
+	collects("forbidden")
+	s.wantOutput(exit.OK, "quarantine lift --yes all")
+	collects("done")
+}
+
+func TestIntegrationRestoreIsRefusedIfEncryptionPreventsTheQuarantine(t *testing.T) {
+	t.Parallel()
+	s := newAPIFixture(t)
+	db, err := clientv3.New(clientv3.Config{Endpoints: []string{s.etcd}})
+	check(t, err)
+	defer db.Close()
+	const key = "/registry/jobs/shop/payroll"
+	_, err = db.Put(t.Context(), key, "k8s:enc:kms:v2:plugin:ciphertext")
+	check(t, err)
+	c, err := etcd.Dial(t.Context(), []string{s.etcd}, cluster.TLS{})
+	check(t, err)
+	defer c.Close()
+	_, err = c.SaveSnapshot(t.Context(), s.at("old.db"), nil)
+	check(t, err)
+	_, err = db.Delete(t.Context(), key)
+	check(t, err)
+	s.wantOutput(exit.Findings, "restore "+s.at("old.db"), "cannot edit encrypted objects (jobs)", "--no-quarantine")
+	s.wantOutput(exit.Stopped, "restore --no-quarantine "+s.at("old.db"), "PLAN")
+}
+
 func (s apiFixture) sharedControllersAreHeld() {
 	s.server.Controllers(s.TB, "garbagecollector,cronjob,job,horizontalpodautoscaling,deployment,replicaset")
 	s.post(`- ` + shopJobs + `: {metadata: {name: new}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
@@ -179,6 +216,7 @@ func (s apiFixture) liftsOneByOne() {
 	s.wantOutput(exit.OK, "rollback --yes "+lifted)
 	operators("held forbidden")
 	s.wantOutput(exit.OK, "quarantine lift --yes all", "mutatingwebhookconfigurations/dead stays bypassed")
+	s.wantOutput(exit.Findings, "status --budget 2m", "✗ Quarantine still suspended: webhooks")
 	s.waitForField(shopWeb, "spec replicas", "3")
 	s.wantField(twoHooks, "webhooks name=stale.example.com timeoutSeconds", "10")
 	s.wantField(twoHooks, "metadata annotations", absent)

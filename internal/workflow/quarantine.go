@@ -12,7 +12,7 @@ import (
 )
 
 // proposeQuarantine asks the host that has the plan's source what should be suspended after the
-// restore. If the data cannot be read in advance, the restore proceeds anyway, with a warning.
+// restore.
 func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Observation, p plan.Plan) quarantine.Proposal {
 	f := s.Facts
 	q := quarantine.Question{Present: quarantine.Present{Case: p.Case, Now: f.At, NoQuarantine: w.NoQuarantine, Running: map[string][]cluster.RunningPod{}}}
@@ -29,6 +29,7 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 			q.CA, _ = h.Trusted(ctx, fleet.Config, n) // on failure, the CA in the restored data is left unchanged
 		}
 	}
+	q.Bindings = plan.BindingsOfCertificates(f)
 	if s.Takeover != nil {
 		q.Fenced = s.Takeover.Nodes
 	}
@@ -39,9 +40,11 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 	if err == nil {
 		out, err = h.Quarantine(ctx, fleet.Config, q)
 	}
+	if w.NoQuarantine && err != nil {
+		return quarantine.Proposal{}
+	}
 	if err != nil {
-		return quarantine.Proposal{Warnings: []i18n.Text{i18n.New("quarantine.none",
-			"NOTHING IS SUSPENDED: the data cannot be read before the restore (%s). To get a quarantine, create a snapshot with `salvor snapshot salvage` and recover from that file.", err)}}
+		return quarantine.Proposal{Obstacle: i18n.Textf("the data cannot be read before the restore (%s); create a snapshot with `salvor snapshot salvage`, and recover from that file", err)}
 	}
 	if p.Source.Base != nil {
 		out.Warnings = append(out.Warnings, i18n.New("quarantine.base",

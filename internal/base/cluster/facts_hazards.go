@@ -124,6 +124,8 @@ type Webhook struct {
 	// Changed is when the endpoints of its service last changed. It is known only from a running API
 	// server.
 	Changed time.Time `json:"changed,omitzero"`
+	// Bypassed undoes what a quarantine has changed in the same object, as JSON. It is known only from a running API server.
+	Bypassed string `json:"bypassed,omitempty"`
 	// Namespaces lists the namespaces in the data that its selector matches. Pods is the number of
 	// stored pods that match both of its selectors.
 	Namespaces Names `json:"namespaces,omitzero"`

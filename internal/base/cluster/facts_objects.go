@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // RunningPod is a pod that is running in a host's container runtime. Static pods are not included.
 type RunningPod struct {
@@ -82,6 +85,8 @@ type NodeState struct {
 	Deleting bool `json:"deleting,omitempty"`
 	// Kubelet is the version that its kubelet has last reported.
 	Kubelet string `json:"kubelet,omitempty"`
+	// PodNetworks are the address ranges of its pods, if Kubernetes allocates them.
+	PodNetworks []string `json:"podNetworks,omitempty"`
 }
 
 // Binding is a ClusterRoleBinding with one subject.
@@ -92,6 +97,29 @@ type Binding struct {
 	// binding, which an API server creates whenever it starts.
 	Subject   string `json:"subject,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
+	// User is true if Subject is a user instead.
+	User bool `json:"user,omitempty"`
 	// ForJoins is true if only joins and renewals need it. An operator may have deleted it to harden the cluster.
 	ForJoins bool `json:"forJoins,omitempty"`
+}
+
+// AdminsBinding returns the binding that gives admin.conf its permissions since Kubernetes 1.29.
+func AdminsBinding() Binding {
+	return Binding{Name: KubeadmAdmins, Role: "cluster-admin", Subject: KubeadmAdmins}
+}
+
+// KubeletClientBinding returns the binding that lets the API servers reach the kubelets, if their certificate has no group.
+func KubeletClientBinding() Binding {
+	return Binding{Name: "kubeadm:apiserver-kubelet-client", Role: "system:kubelet-api-admin", Subject: "kube-apiserver-kubelet-client", User: true}
+}
+
+// DependsOn reports whether one of the host's certificates gets its permissions only from a binding.
+func (k KubernetesFacts) DependsOn(b Binding) bool {
+	for _, c := range k.Certs {
+		subject := c.Certificate.Value.Subject
+		if b.User && subject == "CN="+b.Subject || !b.User && strings.HasSuffix(subject, ",O="+b.Subject) {
+			return true
+		}
+	}
+	return false
 }

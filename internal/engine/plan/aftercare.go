@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/kube/edit"
@@ -63,6 +64,24 @@ func (b *builder) awaitQuarantine(host string, ready StepID) StepID {
 		return b.addOptional(host, host, action.AwaitQuarantine{Waves: waves}, ready)
 	}
 	return ready
+}
+
+// ErrNoQuarantine is the ErrRefused for old data that cannot be quarantined. Its hint is the next step.
+var ErrNoQuarantine = i18n.Errorf("%w: this data is older than the cluster's last state, and its controllers cannot be suspended", ErrRefused)
+
+// checkQuarantine refuses to restore old data on which controllers would act at once. A takeover goes on, because
+// it has already stopped the primary.
+func (b *builder) checkQuarantine() error {
+	obstacle := b.choices.Quarantine.Obstacle
+	switch {
+	case obstacle.IsZero() || !b.plan.RestoresOldData():
+		return nil
+	case b.choices.Takeover != nil:
+		b.plan.Warnings = append(b.plan.Warnings, i18n.Textf("Controllers may act on this data at once: %s.", obstacle))
+		return nil
+	}
+	return i18n.WithHint(i18n.Errorf("%w: %s", ErrNoQuarantine, obstacle),
+		"to restore it anyway, add --no-quarantine; Jobs can then run again, and operators, GitOps and the garbage collector can delete what this data lacks")
 }
 
 // aftercare adds the warnings, pod restarts and canary that follow a restore of old data.

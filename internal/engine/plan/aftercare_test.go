@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
@@ -61,6 +62,16 @@ func TestAftercareAfterRestoringOldData(t *testing.T) {
 	text, err := json.Marshal(p)
 	if err = errors.Join(err, json.Unmarshal(text, &read)); err != nil || read.VerifyID() != nil {
 		t.Errorf("the plan's ID does not match after a JSON round trip: %v", err)
+	}
+	c.Quarantine.Prefix = "/prod/"
+	prefixed, err := plan.Build(w.Facts, d, c)
+	if build, _ := prefixed.Step(prefixed.Expect.BuiltBy); err != nil || build.Action.(action.BuildMember).Prefix != "/prod/" {
+		t.Errorf("got %+v, %v; want the edits under the API server's prefix", build.Action, err)
+	}
+	blocked := c
+	blocked.Quarantine.Obstacle = i18n.Verbatim("encrypted")
+	if _, err := plan.Build(w.Facts, d, blocked); !errors.Is(err, plan.ErrRefused) {
+		t.Errorf("got %v, want a refusal of data that cannot be quarantined", err)
 	}
 	c.NoCanary = true
 	if p, _ := plan.Build(w.Facts, d, c); slices.Contains(p.Checks(), plan.CheckDataPlane) {

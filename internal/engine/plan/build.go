@@ -89,7 +89,7 @@ func Build(f cluster.Facts, d diagnose.Diagnosis, c Choices) (Plan, error) {
 	default:
 		return Plan{}, i18n.Errorf("%w: there is no plan for scenario %q", ErrRefused, d.Scenario)
 	}
-	if err := cmp.Or(err, live.err, b.checkAddresses()); err != nil {
+	if err := cmp.Or(err, live.err, b.checkAddresses(), b.checkQuarantine()); err != nil {
 		return Plan{}, err
 	}
 	if err := cmp.Or(b.plan.checkMovedDirs(f), b.plan.checkStartup(f), b.plan.checkWritable(d), b.plan.checkAuth(f, d)); err != nil {

@@ -218,7 +218,8 @@ func (b rebuilder) buildAll(members []cluster.Member, image StepID, stops []Step
 func (b rebuilder) buildAction(m cluster.Member, members []cluster.Member, image string) action.BuildMember {
 	data, wal := b.dirSwaps(m)
 	build := action.BuildMember{Member: m.Name, Image: image, Dir: data.build, Name: m.Name, PeerURLs: m.PeerURLs,
-		InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), OwnerFrom: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits}
+		InitialCluster: cluster.InitialCluster(members), Token: b.choices.Token, Bump: b.bump(), OwnerFrom: m.DataDir, Target: b.targetVersion(), Edits: b.choices.Quarantine.Edits,
+		Prefix: b.choices.Quarantine.Prefix}
 	if wal != nil {
 		build.WALDir = wal.build
 	} else if below, inside := m.WALBelow(data.live); inside {

@@ -3,7 +3,6 @@ package plan
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -97,85 +96,27 @@ func (r *repairer) recreateBindings() (edits []edit.Edit) {
 	return edits
 }
 
+// BindingsOfCertificates returns the edits that add the bindings on which the hosts' certificates depend. An upgrade
+// renews those certificates and creates the bindings, so data from before it lacks them.
+func BindingsOfCertificates(f cluster.Facts) (edits []edit.Edit) {
+	for _, b := range []cluster.Binding{cluster.AdminsBinding(), cluster.KubeletClientBinding()} {
+		if slices.ContainsFunc(f.Hosts, func(h cluster.HostFacts) bool { return h.Node.Kubernetes.Value.DependsOn(b) }) {
+			edits = append(edits, addBinding(b, i18n.Textf("%s needs this binding.", b.Subject)))
+		}
+	}
+	return edits
+}
+
 func addBinding(b cluster.Binding, why i18n.Text) edit.Edit {
 	subject := edit.Object{"apiGroup": rbacGroup, "kind": "Group", "name": b.Subject}
-	if b.Namespace != "" {
+	if b.User {
+		subject["kind"] = "User"
+	} else if b.Namespace != "" {
 		subject = edit.Object{"kind": "ServiceAccount", "namespace": b.Namespace, "name": b.Subject}
 	}
 	return edit.Edit{Op: edit.Add, Object: bindingRef(b.Name), Why: why,
 		Body: edit.Object{"apiVersion": rbacGroup + "/v1", "kind": "ClusterRoleBinding", "metadata": edit.Object{"name": b.Name},
 			"roleRef": edit.Object{"apiGroup": rbacGroup, "kind": "ClusterRole", "name": b.Role}, "subjects": []any{subject}}}
-}
-
-// recreateNodes returns the edits that bring the deleted Nodes back, and the hosts whose kubelets must
-// register again because no earlier version was found.
-func (r *repairer) recreateNodes() (edits []edit.Edit, restart []string) {
-	why := i18n.Textf("Its kubelet registers it only when it starts.")
-	hosts, noneLeft := hostsWithoutNode(r.facts)
-	var names, sources []string
-	for _, o := range r.earlierNodes(hosts) {
-		edits, names = append(edits, edit.Edit{Op: edit.Add, Object: o.Ref, Body: nodeAsConfigured(o.Body), Why: why}), append(names, o.Ref.Name)
-		if !slices.Contains(sources, o.From.String()) {
-			sources = append(sources, o.From.String())
-			r.warnings = append(r.warnings, i18n.Textf("The labels, taints and pod networks of Nodes come from %s.", o.From))
-		}
-	}
-	if len(hosts) > 0 {
-		r.warnings = append(r.warnings, i18n.Textf("Any other deleted Nodes stay deleted until their kubelets are restarted."))
-	}
-	hasWorkers := r.hasWorkers(names)
-	mayHaveWorkers := noneLeft && !hasWorkers
-	for _, h := range hosts {
-		name := h.Node.Setup.Value.NodeName
-		if slices.Contains(names, name) {
-			continue
-		}
-		restart = append(restart, h.Name)
-		r.warnings = append(r.warnings, i18n.Textf("No earlier version of the Node %s was found. Check its labels and taints afterwards.", name))
-		if r.facts.Config.IsControlPlane(h.Name) {
-			edits = append(edits, edit.Edit{Op: edit.Add, Object: nodeRef(name), Body: controlPlaneNode(name, hasWorkers || mayHaveWorkers), Why: why})
-		}
-	}
-	if mayHaveWorkers && len(restart) > 0 {
-		r.warnings = append(r.warnings, i18n.Textf("The control plane gets kubeadm's taint. If the cluster has no workers, run `%s` afterwards.",
-			"kubectl taint nodes --all node-role.kubernetes.io/control-plane-"))
-	}
-	return edits, restart
-}
-
-// hasWorkers reports whether a listed, live or recreated Node is not part of the control plane.
-func (r *repairer) hasWorkers(recreated []string) bool {
-	cfg, names := r.facts.Config, slices.Clone(recreated)
-	var controlPlane []string
-	for _, h := range r.facts.Hosts {
-		for _, n := range h.Node.Objects.Value.Nodes.Value {
-			names = append(names, n.Name)
-		}
-	}
-	for _, n := range cfg.Kubernetes.Nodes {
-		if names = append(names, n.NodeName()); cfg.IsControlPlane(n.Host) {
-			h, _ := r.facts.Host(n.Host)
-			controlPlane = append(controlPlane, n.NodeName(), h.Node.Setup.Value.NodeName)
-		}
-	}
-	return slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(controlPlane, name) })
-}
-
-// earlierNodes returns the Nodes to bring back. One whose kubelet was not seen must have been Ready, and
-// must not share its pod network with a newer one.
-func (r *repairer) earlierNodes(seen []cluster.HostFacts) (all []EarlierObject) {
-	networks := map[string]bool{}
-	for _, o := range r.choices.Earlier {
-		network := edit.Text(o.Body, "spec", "podCIDR")
-		isSeen := slices.ContainsFunc(seen, func(h cluster.HostFacts) bool { return h.Node.Setup.Value.NodeName == o.Ref.Name })
-		wasReady := slices.ContainsFunc(edit.List(o.Body, "status", "conditions"), func(c any) bool {
-			return edit.Text(c, "type") == "Ready" && edit.Text(c, "status") == "True"
-		})
-		if o.Ref == nodeRef(o.Ref.Name) && (isSeen || wasReady && !networks[network]) {
-			all, networks[network] = append(all, o), network != ""
-		}
-	}
-	return all
 }
 
 // withOnly returns an object with its identity, labels, annotations and the given fields.
@@ -188,28 +129,4 @@ func withOnly(o edit.Object, fields ...string) edit.Object {
 	out := pick(o, append(fields, "apiVersion", "kind")...)
 	out["metadata"] = pick(edit.Map(o, "metadata"), "name", "labels", "annotations")
 	return out
-}
-
-// nodeAsConfigured returns a Node without its status, and without the taints that follow from that.
-func nodeAsConfigured(o edit.Object) edit.Object {
-	node := withOnly(o, "spec")
-	if taints := edit.List(node, "spec", "taints"); len(taints) > 0 {
-		spec := maps.Clone(edit.Map(node, "spec"))
-		spec["taints"] = slices.DeleteFunc(slices.Clone(taints), func(t any) bool { return strings.HasPrefix(edit.Text(t, "key"), "node.kubernetes.io/") })
-		node["spec"] = spec
-	}
-	return node
-}
-
-// controlPlaneNode returns a Node as kubeadm marks it (cmd/kubeadm/app/phases/markcontrolplane). Without
-// workers, it must take their pods and traffic.
-func controlPlaneNode(name string, hasWorkers bool) edit.Object {
-	const role = "node-role.kubernetes.io/control-plane"
-	labels := edit.Object{role: ""}
-	node := edit.Object{"apiVersion": "v1", "kind": "Node", "metadata": edit.Object{"name": name, "labels": labels}}
-	if hasWorkers {
-		labels["node.kubernetes.io/exclude-from-external-load-balancers"] = ""
-		node["spec"] = edit.Object{"taints": []any{edit.Object{"key": role, "effect": "NoSchedule"}}}
-	}
-	return node
 }

@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -31,7 +32,7 @@ func TestDeletedNodesComeBackAsConfigured(t *testing.T) {
 	}
 	p, err := plan.Build(w.Facts, d, plan.Choices{Case: "case", Token: "token", Repair: true,
 		Earlier: []plan.EarlierObject{{Ref: wanted[0], Body: stored, From: i18n.Verbatim("vault:b1")}}})
-	if want := "edit-objects@hm1 restart-unit@register.hm2"; err != nil || stepsInOrder(p) != want {
+	if want := "edit-objects@hm1 restart-unit@register.hm2 await-field@register.hm2 edit-objects@register.hm2"; err != nil || stepsInOrder(p) != want {
 		t.Fatalf("got %s, %v; want %s", stepsInOrder(p), err, want)
 	}
 	edits := p.Steps[0].Action.(action.EditObjects).Edits
@@ -40,8 +41,56 @@ func TestDeletedNodesComeBackAsConfigured(t *testing.T) {
 	if string(got) != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
-	if got, _ := json.Marshal(edits[1].Body); !strings.Contains(string(got), `"taints":[{"effect":"NoSchedule","key":"node-role.kubernetes.io/control-plane"}]`) {
-		t.Errorf("without an earlier version, got %s, want kubeadm's taint", got)
+	got, _ = json.Marshal(marked(p.Edits()[1]))
+	const wantMarked = `{"metadata":{"annotations":{"kubeadm.alpha.kubernetes.io/cri-socket":"unix:///run/containerd/containerd.sock"},` +
+		`"labels":{"node-role.kubernetes.io/control-plane":"","node.kubernetes.io/exclude-from-external-load-balancers":"","zone":"b"}},` +
+		`"spec":{"taints":[{"key":"uninitialized"},{"effect":"NoSchedule","key":"node-role.kubernetes.io/control-plane"}]}}`
+	if string(got) != wantMarked {
+		t.Errorf("without an earlier version, got %s, want %s", got, wantMarked)
+	}
+}
+
+// marked applies an edit to a Node that a kubelet has registered with a label and a taint.
+func marked(e edit.Edit) edit.Object {
+	node := edit.Object{"metadata": edit.Object{"labels": edit.Object{"zone": "b"}}, "spec": edit.Object{"taints": []any{edit.Object{"key": "uninitialized"}}}}
+	e.Apply(node)
+	return node
+}
+
+func TestRecreatedNodeTakesNoLiveNodesPodNetwork(t *testing.T) {
+	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1", "hm2", "hm3").EachObjects(func(o *cluster.APIObjects) {
+		o.Nodes.Value = []cluster.NodeState{{Name: "w-2", Ready: true, PodNetworks: []string{"10.244.0.0/23", "fd00:3::/64"}}}
+	})
+	c := plan.Choices{Case: "case", Token: "token", Repair: true}
+	for i, networks := range [][]any{{"10.244.1.0/24"}, {"10.244.2.0/24", "fd00:2::/64"}, {"10.244.3.0/24", "fd00:3::/64"}} {
+		c.Earlier = append(c.Earlier, plan.EarlierObject{Ref: edit.Ref{Resource: "nodes", Name: fmt.Sprint("hm", i+1)}, From: i18n.Verbatim("vault:b1"),
+			Body: edit.Object{"spec": edit.Object{"podCIDR": networks[0], "podCIDRs": networks, "providerID": "id"}}})
+	}
+	p, got := mustBuild(t, w, c), ""
+	for _, e := range p.Edits() {
+		got += fmt.Sprintln(e.Object.Name, e.Body["spec"])
+	}
+	const want = "hm2 map[podCIDR:10.244.2.0/24 podCIDRs:[10.244.2.0/24 fd00:2::/64] providerID:id]\nhm1 map[providerID:id]\nhm3 map[providerID:id]\n"
+	if got != want || strings.Count(fmt.Sprint(p.Warnings), "so it gets a new one") != 2 {
+		t.Errorf("got\n%swith the warnings %v, want\n%s", got, p.Warnings, want)
+	}
+}
+
+func TestBindingsOfCertificates(t *testing.T) {
+	for subject, want := range map[string]string{
+		"CN=kubernetes-admin,O=kubeadm:cluster-admins":      "cluster-admin Group kubeadm:cluster-admins\n",
+		"CN=kube-apiserver-kubelet-client":                  "system:kubelet-api-admin User kube-apiserver-kubelet-client\n",
+		"CN=kube-apiserver-kubelet-client,O=system:masters": "",
+	} {
+		w, got := stories.HealthyControlPlane(), ""
+		w.Cert("m2", "kubeconfig").Certificate.Value.Subject = subject
+		for _, e := range plan.BindingsOfCertificates(w.Facts) {
+			s := edit.List(e.Body, "subjects")[0]
+			got += fmt.Sprintln(edit.Text(e.Body, "roleRef", "name"), edit.Text(s, "kind"), edit.Text(s, "name"))
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", subject, got, want)
+		}
 	}
 }
 
@@ -72,7 +121,7 @@ func TestUnlistedNodesThatStayDeletedAreMentioned(t *testing.T) {
 		if err != nil || !strings.Contains(warnings, "stay deleted") || strings.Contains(warnings, "kubectl taint") != noneLeft {
 			t.Fatalf("no Node left: %v; got the warnings %s and %v", noneLeft, warnings, err)
 		}
-		if node := p.Edits()[0].Body; len(edit.List(node, "spec", "taints")) != 1 {
+		if node := marked(p.Edits()[0]); len(edit.List(node, "spec", "taints")) != 2 {
 			t.Errorf("no Node left: %v; got %v, want a taint although salvor.yaml lists no worker", noneLeft, node)
 		}
 	}
@@ -109,8 +158,8 @@ func TestControlPlaneWithoutWorkersGetsNoTaint(t *testing.T) {
 	w := stories.HealthyControlPlane().WithPrograms().NodesDeleted("hm1").EachObjects(func(o *cluster.APIObjects) {
 		o.Nodes.Value = slices.DeleteFunc(slices.Clone(o.Nodes.Value), func(n cluster.NodeState) bool { return !strings.HasPrefix(n.Name, "hm") })
 	})
-	node := mustBuild(t, w, plan.Choices{Case: "case", Token: "token", Repair: true}).Edits()[0].Body
-	if taints := edit.List(node, "spec", "taints"); len(taints) > 0 {
-		t.Errorf("got the taints %v, want none", taints)
+	node := marked(mustBuild(t, w, plan.Choices{Case: "case", Token: "token", Repair: true}).Edits()[0])
+	if taints := edit.List(node, "spec", "taints"); len(taints) > 1 {
+		t.Errorf("got the taints %v, want only the kubelet's", taints)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
@@ -20,11 +21,10 @@ func (r *repairer) repairObjects(host string) {
 		r.warnings = append(r.warnings, i18n.Textf("Requests are admitted without these webhooks' checks. Once their backends run again, run `salvor quarantine lift webhooks`."))
 	}
 	if c.Unbound {
-		admins := cluster.Binding{Name: cluster.KubeadmAdmins, Role: "cluster-admin", Subject: cluster.KubeadmAdmins}
-		edits, host = append(edits, addBinding(admins, i18n.Textf("admin.conf has no permissions without this binding."))), r.useSuperuser(host)
+		edits, host = append(edits, addBinding(cluster.AdminsBinding(), i18n.Textf("admin.conf has no permissions without this binding."))), r.useSuperuser(host)
 		r.warnings = append(r.warnings, i18n.Textf("Every copy of admin.conf gets full access again. Do not approve this if the binding was deleted to revoke a leaked one."))
 	}
-	nodes, restart := r.recreateNodes()
+	nodes, register := r.recreateNodes()
 	if edits = slices.Concat(edits, r.recreateBindings(), nodes); len(edits) > 0 {
 		r.then(host, host, action.EditObjects{Edits: edits})
 	}
@@ -34,10 +34,12 @@ func (r *repairer) repairObjects(host string) {
 		r.then(h.Name, "defaults."+h.Name, action.AwaitAPI{})
 		r.warnings = append(r.warnings, i18n.Textf("The API server on %s is restarted, because it creates the default bindings when it starts.", h.Name))
 	}
-	for _, name := range restart {
-		if n, _ := r.facts.Config.Node(name); !lacksDefaults || name != h.Name {
-			r.then(name, "register."+name, action.RestartUnit{Unit: n.Unit()})
+	for _, u := range register {
+		if n, _ := r.facts.Config.Node(u.host); !lacksDefaults || u.host != h.Name {
+			r.then(u.host, "register."+u.host, action.RestartUnit{Unit: n.Unit()})
 		}
+		r.then(host, "register."+u.host, action.AwaitField{Object: u.marks.Object, Path: []string{"metadata", "name"}, Value: u.marks.Object.Name})
+		r.then(host, "register."+u.host, action.EditObjects{Edits: []edit.Edit{u.marks}})
 	}
 }
 

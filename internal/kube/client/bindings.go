@@ -11,7 +11,7 @@ import (
 const rbacPath = "/apis/rbac.authorization.k8s.io/v1/"
 
 // neededBindings returns the bindings that a cluster needs, as their installers create them.
-func neededBindings(withKubeadm bool) []cluster.Binding {
+func neededBindings(withKubeadm bool, host cluster.KubernetesFacts) []cluster.Binding {
 	all := []cluster.Binding{
 		{Name: "system:kube-controller-manager", Role: "system:kube-controller-manager"},
 		{Name: "system:kube-scheduler", Role: "system:kube-scheduler"},
@@ -24,6 +24,9 @@ func neededBindings(withKubeadm bool) []cluster.Binding {
 	}
 	if !withKubeadm {
 		return all
+	}
+	if b := cluster.KubeletClientBinding(); host.DependsOn(b) {
+		all = append(all, b)
 	}
 	const joiningNodes = "system:bootstrappers:kubeadm:default-node-token"
 	return append(all,
@@ -40,26 +43,27 @@ type roleBinding struct {
 	Subjects []struct{ Name, Namespace string }
 }
 
-// replaces reports whether b takes the place of a needed binding: it has its name, its role or its service account.
+// replaces reports whether b takes the place of a needed binding: it has its name, its role or its account. A user's
+// role does not count, because monitoring is often bound to it too.
 func (b roleBinding) replaces(needed cluster.Binding) bool {
 	const ofOtherProxies = "system:node-proxier" // a default binding of kube-proxy's role, which kubeadm's does not use
-	if b.Metadata.Name == needed.Name || b.RoleRef.Name == needed.Role && b.Metadata.Name != ofOtherProxies {
+	if b.Metadata.Name == needed.Name || !needed.User && b.RoleRef.Name == needed.Role && b.Metadata.Name != ofOtherProxies {
 		return true
 	}
-	return needed.Namespace != "" && slices.ContainsFunc(b.Subjects, func(s struct{ Name, Namespace string }) bool {
+	return (needed.User || needed.Namespace != "") && slices.ContainsFunc(b.Subjects, func(s struct{ Name, Namespace string }) bool {
 		return s.Name == needed.Subject && s.Namespace == needed.Namespace
 	})
 }
 
 // LostBindings returns the missing ClusterRoleBindings that Kubernetes or a running add-on needs, and with
-// withKubeadm those that kubeadm needs.
-func (c *Client) LostBindings(ctx context.Context, withKubeadm bool) ([]cluster.Binding, error) {
+// withKubeadm those that kubeadm and its certificates on the host need.
+func (c *Client) LostBindings(ctx context.Context, withKubeadm bool, host cluster.KubernetesFacts) ([]cluster.Binding, error) {
 	var existing struct{ Items []roleBinding }
 	if err := c.get(ctx, rbacPath+"clusterrolebindings", "application/json", &existing); err != nil {
 		return nil, err
 	}
 	lost := []cluster.Binding{}
-	for _, b := range neededBindings(withKubeadm) {
+	for _, b := range neededBindings(withKubeadm, host) {
 		if slices.ContainsFunc(existing.Items, func(x roleBinding) bool { return x.replaces(b) }) {
 			continue
 		}

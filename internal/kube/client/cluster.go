@@ -39,6 +39,8 @@ type Node struct {
 	Deleting bool
 	// Kubelet is the version that its kubelet has last reported.
 	Kubelet string
+	// PodNetworks are the address ranges of its pods, if Kubernetes allocates them.
+	PodNetworks []string
 }
 
 // Nodes lists the nodes with their Leases. now is the API server's time, for comparison with
@@ -60,7 +62,7 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 	}
 	for _, n := range nodes.Items {
 		out := Node{Name: n.Metadata.Name, Renewed: renewed[n.Metadata.Name], Why: "no Ready condition", Deleting: n.Metadata.DeletionTimestamp != nil,
-			Kubelet: n.Status.NodeInfo.KubeletVersion}
+			Kubelet: n.Status.NodeInfo.KubeletVersion, PodNetworks: n.Spec.PodCIDRs}
 		if cond := meta.FindStatusCondition(n.Status.Conditions, "Ready"); cond != nil {
 			out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime.UTC()
 		}

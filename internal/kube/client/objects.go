@@ -39,6 +39,7 @@ func (c *Client) CRDNames(ctx context.Context) ([]string, error) {
 // statusObject is an object's metadata with the status fields that many kinds share.
 type statusObject struct {
 	Metadata metav1.ObjectMeta
+	Spec     struct{ PodCIDRs []string }
 	Status   struct {
 		Phase      string
 		Conditions []metav1.Condition

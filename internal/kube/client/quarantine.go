@@ -12,6 +12,9 @@ import (
 // QuarantineSince is the annotation that records when a quarantine changed an object.
 const QuarantineSince = "salvor-quarantine/since"
 
+// QuarantineUndo is the annotation with the fields that undo what a quarantine changed.
+const QuarantineUndo = "salvor-quarantine/back"
+
 // QuarantinedSince returns when a quarantine created or changed an object.
 func QuarantinedSince(o map[string]any) time.Time {
 	m, _ := o["metadata"].(map[string]any)

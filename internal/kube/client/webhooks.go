@@ -23,6 +23,8 @@ type ClosedHook struct {
 	Ready bool
 	// Changed is when its endpoints last changed, or zero if that is unknown.
 	Changed time.Time
+	// Bypassed is the annotation QuarantineUndo of the configuration.
+	Bypassed string
 }
 
 const (
@@ -67,7 +69,7 @@ func (c *Client) ClosedHooks(ctx context.Context) ([]ClosedHook, error) {
 			}
 			for _, h := range hooks {
 				if h.Service != "" {
-					out = append(out, ClosedHook{Hook: h, Object: kind + "/" + o.Name})
+					out = append(out, ClosedHook{Hook: h, Object: kind + "/" + o.Name, Bypassed: o.Annotations[QuarantineUndo]})
 				}
 			}
 		}

@@ -80,6 +80,8 @@ type Inventory struct {
 	Prefixes []string
 	// Unread counts the objects that are encrypted or cannot be decoded, by resource.
 	Unread map[string]int
+	// Encrypted has the resources of which an object is encrypted.
+	Encrypted map[string]bool
 
 	roleAllowsWrites map[edit.Ref]bool // whether each role allows writes
 	roleImpersonates map[edit.Ref]Impersonation
@@ -91,13 +93,13 @@ type Inventory struct {
 // New returns an empty Inventory.
 func New() *Inventory {
 	return &Inventory{Claims: map[string]Claim{}, Backends: map[string][]string{}, Attached: map[string][]string{},
-		Revisions: map[string]string{}, Unread: map[string]int{}, roleAllowsWrites: map[edit.Ref]bool{},
+		Revisions: map[string]string{}, Unread: map[string]int{}, Encrypted: map[string]bool{}, roleAllowsWrites: map[edit.Ref]bool{},
 		unreadable: map[objectName]bool{}, owners: map[string]objectName{}, roleImpersonates: map[edit.Ref]Impersonation{}}
 }
 
 // Add adds the object stored under an etcd key. value is not retained.
 func (in *Inventory) Add(key string, value []byte) {
-	if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok {
+	if prefix, ok := strings.CutSuffix(key, "/namespaces/kube-system"); ok && mayBeNamespace(key, value) {
 		in.Prefixes = append(in.Prefixes, prefix)
 	}
 	place, ok := kube.Split(key)
@@ -111,6 +113,9 @@ func (in *Inventory) Add(key string, value []byte) {
 	o, err := kube.Decode(key, value)
 	if err != nil || o.Encoding == kube.Encrypted {
 		in.Unread[r.Name]++
+		if err == nil {
+			in.Encrypted[r.Name] = true
+		}
 		in.unreadable[objectName{r.Group, r.Kind, place.Namespace, place.Name}] = true
 		return
 	}
@@ -124,6 +129,12 @@ func (in *Inventory) Add(key string, value []byte) {
 	if err := in.addContent(m, value, o.Labels[QuarantineLabel] != ""); err != nil {
 		in.Unread[r.Name]++
 	}
+}
+
+// mayBeNamespace reports false for another object whose key only ends like that of a Namespace.
+func mayBeNamespace(key string, value []byte) bool {
+	o, err := kube.Decode(key, value)
+	return err != nil || o.Kind == "" || o.Group == "" && o.Kind == "Namespace"
 }
 
 // addContent adds the content of an object, if the inventory needs it. marked means that it has QuarantineLabel.

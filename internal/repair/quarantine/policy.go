@@ -22,7 +22,7 @@ const admission = "admissionregistration.k8s.io"
 const (
 	annotationCase = inventory.QuarantineLabel + "/case"
 	annotationHeld = inventory.QuarantineLabel + "/held"
-	annotationUndo = inventory.QuarantineLabel + "/back"
+	annotationUndo = client.QuarantineUndo
 )
 
 // sharedIdentity is the user name of all controllers without --use-service-account-credentials.

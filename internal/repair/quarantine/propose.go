@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
@@ -28,6 +30,8 @@ type Present struct {
 	Fenced []string `json:"fenced,omitempty"`
 	// CA is the control plane's current CA, in PEM.
 	CA []byte `json:"ca,omitempty"`
+	// Bindings add the ClusterRoleBindings on which the control plane's current certificates depend.
+	Bindings []edit.Edit `json:"bindings,omitempty"`
 	// NoQuarantine disables the quarantine. The data is only adapted to the current control plane.
 	NoQuarantine bool `json:"free,omitempty"`
 }
@@ -35,6 +39,10 @@ type Present struct {
 // Proposal is the quarantine for one cluster's restored data.
 type Proposal struct {
 	Edits []edit.Edit `json:"edits,omitempty"`
+	// Prefix is the API server's --etcd-prefix, if that is not the default.
+	Prefix kube.Prefix `json:"prefix,omitempty"`
+	// Obstacle says why the controllers cannot be suspended. It is zero if they can, or need not be.
+	Obstacle i18n.Text `json:"obstacle,omitzero"`
 	// Holds is true if the edits suspend anything, beyond adapting the data to the control plane.
 	Holds bool `json:"holds,omitempty"`
 	// Incomplete reports that some objects could not be read or edited. Warnings lists them.
@@ -70,6 +78,7 @@ func Propose(in *inventory.Inventory, present Present) Proposal {
 	p.removeLeases()
 	p.removeStrandedPods()
 	p.updateCA()
+	p.addBindings()
 	if present.NoQuarantine {
 		return p.Proposal
 	}
@@ -87,7 +96,29 @@ func Propose(in *inventory.Inventory, present Present) Proposal {
 			p.warn("quarantine.unread", "%d %s are encrypted or damaged, so the quarantine does not cover them.", in.Unread[resource], resource)
 		}
 	}
+	if needed := slices.DeleteFunc(neededResources(), func(r string) bool { return !in.Encrypted[r] }); len(needed) > 0 {
+		p.Obstacle = i18n.Textf("the quarantine cannot edit encrypted objects (%s)", strings.Join(needed, ", "))
+	}
 	return p.Proposal
+}
+
+// neededResources returns the resources that a quarantine edits, or that show what it must suspend.
+func neededResources() []string {
+	return []string{"pods", "nodes", "jobs", "persistentvolumes", "persistentvolumeclaims", "endpointslices", "roles", "rolebindings", "clusterroles", "clusterrolebindings",
+		"mutatingwebhookconfigurations", "validatingwebhookconfigurations", "validatingadmissionpolicies", "flowschemas", "kustomizations", "helmreleases"}
+}
+
+// addBindings adds the bindings that the data lacks because it is from before an upgrade. If data of 1.29 or
+// later lacks that of admin.conf, it may have been deleted to revoke a leaked one.
+func (p *proposer) addBindings() {
+	for _, e := range p.Bindings {
+		exists := slices.ContainsFunc(p.in.Bindings, func(b inventory.Binding) bool { return b.Ref == e.Object })
+		mayBeRevoked := e.Object.Name == cluster.KubeadmAdmins && (p.in.Minor() == 0 || p.in.Minor() >= 29)
+		if !exists && !mayBeRevoked && p.in.Unread[e.Object.Resource] == 0 {
+			p.Edits = append(p.Edits, e)
+			p.Warnings = append(p.Warnings, i18n.Textf("The ClusterRoleBinding %s is added to this data, because the current certificates need it.", e.Object.Name))
+		}
+	}
 }
 
 func (p *proposer) warn(id, format string, args ...any) {

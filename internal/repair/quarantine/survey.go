@@ -26,32 +26,30 @@ type Question struct {
 // true, it probes the kubelets of the nodes that were not queried. That requires a host that can
 // reach them, such as one with an API server.
 func Survey(ctx context.Context, q Question, probeKubelets bool) (Proposal, error) {
-	db, present := q.DB, q.Present
-	in, err := inventoryOf(ctx, db)
+	in, err := inventoryOf(ctx, q.DB)
 	if err != nil {
 		return Proposal{}, err
 	}
-	// A kube-system namespace outside /registry belongs to an API server with another --etcd-prefix.
-	otherPrefixes := slices.DeleteFunc(slices.Clone(in.Prefixes), func(p string) bool { return p+"/" == kube.Root })
-	unsupported := len(otherPrefixes) > 0 && !present.NoQuarantine
-	if unsupported && len(otherPrefixes) == len(in.Prefixes) {
-		return Proposal{Warnings: []i18n.Text{i18n.New("quarantine.prefix",
-			"NOTHING IS SUSPENDED: the Kubernetes data is stored under --etcd-prefix=%s, and the quarantine supports only /registry. Controllers will act on the old data as soon as they start.",
-			strings.Join(otherPrefixes, ", "))}}, nil
+	// Each API server with an --etcd-prefix of its own has a kube-system namespace.
+	var prefix kube.Prefix
+	prefixes := in.Prefixes
+	if len(prefixes) == 1 && prefixes[0]+"/" != kube.Root {
+		prefix = kube.Prefix(prefixes[0] + "/")
+		if in, err = readInventory(ctx, q.DB, prefix); err != nil {
+			return Proposal{}, err
+		}
 	}
-	if len(in.All)+len(in.Unread) == 0 && !unsupported {
+	if len(in.All)+len(in.Unread)+len(prefixes) == 0 {
 		return Proposal{}, nil
 	}
 	if probeKubelets {
-		present.Silent = unreachableNodes(ctx, in, present)
+		q.Silent = unreachableNodes(ctx, in, q.Present)
 	}
-	p := Propose(in, present)
-	if unsupported {
-		p.Incomplete, p.Warnings = true, append(p.Warnings, i18n.New("quarantine.prefixes",
-			"NOT SUSPENDED: this etcd also has Kubernetes data under --etcd-prefix=%s. The quarantine covers only /registry.",
-			strings.Join(otherPrefixes, ", ")))
+	p := Propose(in, q.Present)
+	if p.Prefix = prefix; len(prefixes) > 1 && !q.NoQuarantine {
+		p.Incomplete, p.Obstacle = true, i18n.Textf("this etcd has the data of several API servers, under the prefixes %s", strings.Join(prefixes, ", "))
 	}
-	return p, p.dropFailingEdits(ctx, db)
+	return p, p.dropFailingEdits(ctx, q.DB)
 }
 
 // inventoryOf returns the kept inventory of a file, or reads it. It releases the kept one, which no later step needs.
@@ -60,9 +58,16 @@ func inventoryOf(ctx context.Context, db string) (*inventory.Inventory, error) {
 	if in, ok := inventory.Kept(db); ok {
 		return in, nil
 	}
+	return readInventory(ctx, db, "")
+}
+
+// readInventory reads the objects under a prefix. With the default, it also finds the other prefixes.
+func readInventory(ctx context.Context, db string, prefix kube.Prefix) (*inventory.Inventory, error) {
 	in := inventory.New()
 	return in, datadir.Each(ctx, db, 0, func(kv *mvccpb.KeyValue) error {
-		in.Add(string(kv.Key), kv.Value)
+		if key := string(kv.Key); strings.HasPrefix(key, string(prefix)) {
+			in.Add(prefix.Standard(key), kv.Value)
+		}
 		return nil
 	})
 }
@@ -91,7 +96,7 @@ func (p *Proposal) dropFailingEdits(ctx context.Context, db string) error {
 	}
 	edits, failed := map[string]edit.Edit{}, map[edit.Ref]bool{}
 	for _, e := range p.Edits {
-		edits[e.Object.Key()] = e
+		edits[p.Prefix.Stored(e.Object.Key())] = e
 	}
 	err := datadir.EachLive(ctx, db, func(key, value []byte) error {
 		if e, ok := edits[string(key)]; ok {

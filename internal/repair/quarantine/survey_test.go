@@ -3,15 +3,14 @@ package quarantine
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
 
@@ -47,35 +46,23 @@ func writeDB(t *testing.T, value string, names ...string) string {
 	return path
 }
 
-func TestSurveyWarnsOfAnotherEtcdPrefix(t *testing.T) {
-	for _, c := range []struct {
-		key         string
-		free, warns bool
-	}{
-		{"/kubernetes.io/namespaces/kube-system", false, true},
-		{"/kubernetes.io/namespaces/kube-system", true, false},
-		{"/service/postgres/leader", false, false},
-	} {
-		p, err := Survey(t.Context(), Question{DB: writeDB(t, "{}", c.key), Present: Present{NoQuarantine: c.free}}, false)
-		if err != nil {
-			t.Fatal(err)
-		}
-		warns := len(p.Warnings) > 0
-		if warns != c.warns || warns && !strings.Contains(p.Warnings[0].String(), "--etcd-prefix=/kubernetes.io,") {
-			t.Errorf("%+v: got %v", c, p.Warnings)
-		}
-	}
-}
-
-func TestSurveyWarnsOfAPrefixBesideOrBelowTheRegistry(t *testing.T) {
+func TestSurveyFindsTheEtcdPrefix(t *testing.T) {
 	const system, namespace = "/namespaces/kube-system", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system"}}`
-	for want, keys := range map[string][]string{
-		"also has Kubernetes data under --etcd-prefix=/prod.":    {"/registry" + system, "/prod" + system},
-		"stored under --etcd-prefix=/registry/prod.example.com,": {"/registry/prod.example.com" + system},
+	for _, c := range []struct {
+		keys              []string
+		free, hasObstacle bool
+		prefix            kube.Prefix
+	}{
+		{keys: []string{"/registry" + system}},
+		{keys: []string{"/service/postgres/leader"}},
+		{keys: []string{"/kubernetes.io" + system}, prefix: "/kubernetes.io/"},
+		{keys: []string{"/registry/prod.example.com" + system}, prefix: "/registry/prod.example.com/"},
+		{keys: []string{"/registry" + system, "/prod" + system}, hasObstacle: true},
+		{keys: []string{"/registry" + system, "/prod" + system}, free: true},
 	} {
-		p, err := Survey(t.Context(), Question{DB: writeDB(t, namespace, keys...)}, false)
-		if err != nil || !strings.Contains(fmt.Sprint(p.Warnings), want) || p.Holds && !p.Incomplete {
-			t.Errorf("%v: got %+v, %v; want the warning %q", keys, p, err, want)
+		p, err := Survey(t.Context(), Question{DB: writeDB(t, namespace, c.keys...), Present: Present{NoQuarantine: c.free}}, false)
+		if err != nil || p.Prefix != c.prefix || p.Obstacle.IsZero() == c.hasObstacle {
+			t.Errorf("got the prefix %q, the obstacle %q and %v; want %+v", p.Prefix, p.Obstacle, err, c)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 func explainNoPlan(sess *session.Session, err error, source cluster.Source) error {
 	var refused *workflow.NoPlanError
 	switch {
-	case !errors.As(err, &refused):
+	case !errors.As(err, &refused), errors.Is(err, plan.ErrNoQuarantine):
 		return err
 	case errors.Is(err, plan.ErrHealthy) && source.ReplacesAll():
 		return i18n.WithHint(err, "to discard the current data and go back to that source: `%s`", selection.RestoreCommand(source.String()))

@@ -44,7 +44,7 @@ func hazardAccessRules() []rule {
 			transient: true,
 			title:     "admin.conf would have no permissions",
 			finding:   "{subject}: {file} belongs to the group {groups}, which has no permissions in this data: kubectl would get Forbidden for everything.",
-			repair:    "Keep super-admin.conf available, because its group system:masters needs no binding. If you do not have it, create it after the restore with `kubeadm init phase kubeconfig super-admin`. Then bind the group again.",
+			repair:    "Salvor adds the binding to data from before Kubernetes 1.29. For other data, keep super-admin.conf available, because its group system:masters needs no binding. If you do not have it, create it after the restore with `kubeadm init phase kubeconfig super-admin`. Then bind the group again.",
 			wrong:     "Mistaking Forbidden for a broken API server.",
 		},
 	}

@@ -92,7 +92,7 @@ func (h localHost) objects(ctx context.Context, k cluster.Known[cluster.Kubernet
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return cluster.Is(h.askObjects(ctx, c.WithoutRetries(), server, isAdmin))
+	return cluster.Is(h.askObjects(ctx, c.WithoutRetries(), server, isAdmin, k.Value))
 }
 
 // objectsLimit returns the timeout for the object requests to an API server. One that has just
@@ -160,7 +160,7 @@ func (h localHost) credentialFile(k cluster.KubernetesFacts) (path string, isAdm
 }
 
 // askObjects sends all object requests concurrently. Without isAdmin, it asks only for this node's pods.
-func (h localHost) askObjects(ctx context.Context, c *client.Client, server string, isAdmin bool) cluster.APIObjects {
+func (h localHost) askObjects(ctx context.Context, c *client.Client, server string, isAdmin bool, k cluster.KubernetesFacts) cluster.APIObjects {
 	o := cluster.APIObjects{URL: server}
 	var wg sync.WaitGroup
 	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, h.nodeName()) }) })
@@ -176,7 +176,7 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 		wg.Go(func() { o.WebhookNames = probe.Value(ctx, func() ([]string, error) { return c.HookNames(ctx) }) })
 		if h.observesSetup() && h.combined() == nil { // k3s applies its own again whenever it starts
 			wg.Go(func() {
-				o.LostBindings = probe.Value(ctx, func() ([]cluster.Binding, error) { return c.LostBindings(ctx, h.isSetUpByKubeadm()) })
+				o.LostBindings = probe.Value(ctx, func() ([]cluster.Binding, error) { return c.LostBindings(ctx, h.isSetUpByKubeadm(), k) })
 			})
 		}
 		if h.isSetUpByKubeadm() {
@@ -288,7 +288,7 @@ func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, err
 	list, _, err := c.Nodes(ctx)
 	out := []cluster.NodeState{}
 	for _, n := range list {
-		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting, Kubelet: cluster.Release(n.Kubelet)}
+		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting, Kubelet: cluster.Release(n.Kubelet), PodNetworks: n.PodNetworks}
 		if !n.Ready {
 			s.Why = n.Why
 		}
@@ -303,7 +303,7 @@ func closedHooks(ctx context.Context, c *client.Client) ([]cluster.Webhook, erro
 	out := []cluster.Webhook{}
 	for _, h := range all {
 		out = append(out, cluster.Webhook{Object: h.Object, Name: h.Name, Service: h.Namespace + "/" + h.Service, Intercepts: h.Hits, BackendReady: h.Ready,
-			Changed: h.Changed, Conditions: h.HasMatchConditions})
+			Changed: h.Changed, Conditions: h.HasMatchConditions, Bypassed: h.Bypassed})
 	}
 	slices.SortFunc(out, func(a, b cluster.Webhook) int { return strings.Compare(a.Object+a.Name, b.Object+b.Name) })
 	return out, err

@@ -23,6 +23,7 @@ func TestIntegrationWithAPIServer(t *testing.T) {
 	share(t, apiserver.Start(t), map[string]func(realAPI){
 		"write":        realAPI.testAwaitAPIWrite,
 		"balancer":     realAPI.testAwaitBalancer,
+		"pod-network":  realAPI.testEditKeepsPodNetworksApart,
 		"edits":        realAPI.testEditAndUndo,
 		"others":       realAPI.testEditKeepsForeignChanges,
 		"finalizers":   realAPI.testEditWaitsForFinalizers,

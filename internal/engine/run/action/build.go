@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/verify/apiprobe"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/node"
+	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/api"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 )
@@ -55,6 +56,8 @@ type BuildMember struct {
 	Target string `json:"target,omitempty"`
 	// Edits are applied on top of the image, one revision each.
 	Edits []edit.Edit `json:"edits,omitempty"`
+	// Prefix is the --etcd-prefix of the edited objects, with a trailing slash. It is absent for /registry.
+	Prefix kube.Prefix `json:"prefix,omitempty"`
 	// Reregister lists the nodes whose stored passwords are deleted, so that they can register after a
 	// reinstallation. It applies to embedded members.
 	Reregister []string `json:"reregister,omitempty"`
@@ -158,7 +161,7 @@ func (a BuildMember) do(ctx context.Context, env Env, progress Progress) (any, e
 	}
 	var edits []datadir.Edit
 	for _, e := range a.Edits {
-		edits = append(edits, datadir.Edit{Key: e.Object.Key(), Value: api.StoredEdit(e).Apply})
+		edits = append(edits, datadir.Edit{Key: a.Prefix.Stored(e.Object.Key()), Value: api.StoredEdit(e).Apply})
 	}
 	b, err := a.write(ctx, datadir.Build{
 		Image: a.Image, Dir: a.Dir, WALDir: a.WALDir, Name: a.Name, PeerURLs: a.PeerURLs,

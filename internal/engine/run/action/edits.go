@@ -98,7 +98,7 @@ func (a EditObjects) do(ctx context.Context, env Env, progress Progress) (any, e
 	defer c.Close()
 	var out Edited
 	for i, e := range a.Edits {
-		if err := checkPVCUnused(ctx, c, e); err != nil {
+		if err := cmp.Or(checkPVCUnused(ctx, c, e), checkPodNetworkFree(ctx, c, e)); err != nil {
 			return nil, err
 		}
 		if err := retry(ctx, editTimeout, func(ctx context.Context) error { return out.apply(ctx, c, e) }); err != nil {
@@ -122,6 +122,23 @@ func checkPVCUnused(ctx context.Context, c *client.Client, e edit.Edit) error {
 	for _, p := range pods {
 		if slices.ContainsFunc(edit.List(p, "spec", "volumes"), func(v any) bool { return edit.Text(v, "persistentVolumeClaim", "claimName") == e.Object.Name }) {
 			return i18n.Errorf("pod %s uses the PVC %s; scale its workload to 0, or delete the pod", edit.Text(p, "metadata", "name"), e.Object.Name)
+		}
+	}
+	return err
+}
+
+// checkPodNetworkFree refuses to add a Node whose pod network another Node has been given since the plan was made.
+func checkPodNetworkFree(ctx context.Context, c *client.Client, e edit.Edit) error {
+	if len(e.PodNetworks()) == 0 {
+		return nil
+	}
+	if _, due, err := new(Edited).pending(ctx, c, e); !due {
+		return err
+	}
+	nodes, _, err := c.Nodes(ctx)
+	for _, n := range nodes {
+		if n.Name != e.Object.Name && e.TakesPodNetwork(n.PodNetworks) {
+			return i18n.Errorf("the Node %s now has the pod network of %s; run `salvor recover` for a new plan", n.Name, e.Object.Name)
 		}
 	}
 	return err

@@ -46,6 +46,23 @@ func (r realAPI) testEditAndUndo() {
 	r.waitsFor(editing(adding(configMap("no-namespace", "x"))), "add configmaps/no-namespace/x: ")
 }
 
+func (r realAPI) testEditKeepsPodNetworksApart() {
+	node := func(name string) edit.Ref { return edit.Ref{Resource: "nodes", Name: r.name + "-" + name} }
+	recreating := func(network string) EditObjects {
+		e := adding(node("deleted"))
+		e.Body = edit.Object{"metadata": e.Body["metadata"], "spec": edit.Object{"podCIDR": network}}
+		return editing(e)
+	}
+	r.create(node("joined"), `"spec":{"podCIDR":"10.244.0.0/24"}`)
+	r.refuses(recreating("10.244.0.0/24"), "the Node pod-network-joined now has the pod network")
+	r.gone(node("deleted"))
+	r.once(recreating("10.244.1.0/24"))
+	r.same("pod network", r.get(node("deleted"), "spec", "podCIDR"), "10.244.1.0/24")
+	for _, name := range []string{"joined", "deleted"} {
+		r.once(editing(edit.Edit{Op: edit.Park, Object: node(name)}))
+	}
+}
+
 func (r realAPI) testEditKeepsForeignChanges() {
 	at := r.create(configMap(r.name, "shared"), `"data":{"a":"old","b":"theirs"}`)
 	a := editing(change(at, edit.Set("old", "new", "data", "a"), edit.Set("old", "new", "data", "b")))
