@@ -24,10 +24,10 @@ import (
 // Page is a Markdown file.
 type Page struct{ Path, Text string }
 
-// Pages reads README.md and all pages in docs. root is the repository's directory.
+// Pages reads README.md, CHANGELOG.md and all pages in docs. root is the repository's directory.
 func Pages(t testing.TB, root string) (pages []Page) {
 	t.Helper()
-	for _, top := range []string{"README.md", "docs"} {
+	for _, top := range []string{"README.md", "CHANGELOG.md", "docs"} {
 		err := filepath.WalkDir(filepath.Join(root, top), func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || filepath.Ext(path) != ".md" {
 				return err
