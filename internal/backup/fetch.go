@@ -194,7 +194,12 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
-	temp := path + ".part"
+	dir, remove, err := durable.MakeTempDir(filepath.Dir(path), ".salvor-fetch-")
+	if err != nil {
+		return err
+	}
+	defer remove()
+	temp := filepath.Join(dir, filepath.Base(path))
 	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -204,7 +209,7 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(temp)) // remove the partial file
+		return err
 	}
 	if err := os.Link(temp, path); err != nil { // unlike a rename, this never overwrites
 		if errors.Is(err, fs.ErrExist) {
@@ -213,8 +218,6 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 		if err := os.Rename(temp, path); err != nil { // the file system has no hard links
 			return err
 		}
-	} else if err := os.Remove(temp); err != nil {
-		return err
 	}
 	return durable.SyncDir(filepath.Dir(path))
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"encoding/json"
+	"io/fs"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,6 +23,12 @@ func TestExport(t *testing.T) {
 	if !strings.Contains(r.err, "MISSING   Secret shop/password: decrypt") || !strings.Contains(r.err, "--encryption-config") || !strings.Contains(r.err, "Secret shop/sealed: the key is held by a KMS plugin") {
 		t.Errorf("unreadable objects are not reported: %s", r.err)
 	}
+	check(t, filepath.Walk(directory, func(path string, info fs.FileInfo, err error) error {
+		if err == nil && info.Mode().Perm()&0o077 != 0 {
+			t.Errorf("%s has mode %s, want access only for its owner", path, info.Mode())
+		}
+		return err
+	}))
 	if r := runInProcess(t, "export", file, "--to", directory); r.code != exit.Error || !strings.Contains(r.err, "an export never overwrites files") {
 		t.Errorf("a second time: exit code %d: %s", r.code, r.err)
 	}

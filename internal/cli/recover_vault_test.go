@@ -47,7 +47,7 @@ func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	if c.Loss.Doubt == nil || !strings.Contains(c.Loss.Doubt.String(), "disk1") {
 		t.Errorf("the loss does not mention that disk1 may have a newer backup: %v", c.Loss.Doubt)
 	}
-	k.declineAndCleanUp()
+	k.planAndCleanUp()
 	k.must(exit.Error, "recover", "--source", "vault:none", "--accept-loss", "unknown").wantStderr(t, `there is no backup "none"`)
 	e := k.must(exit.OK, "recover", "--accept-loss", "unknown")
 	e.wantStderr(t, "fetching backup "+id, "from disk2")
@@ -91,14 +91,14 @@ func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	}
 }
 
-// declineAndCleanUp declines a recovery twice, deletes the first case's directory, and cleans up
+// planAndCleanUp saves a plan twice, deletes the first case's directory, and cleans up
 // after both.
-func (k *vaultFixture) declineAndCleanUp() {
+func (k *vaultFixture) planAndCleanUp() {
 	k.t.Helper()
 	host := k.cluster.Config().Hosts[0]
 	k.must(exit.Error, "cleanup", "20200101-000000-demo-0000", "--yes").wantStderr(k.t, "either as a path or below")
 	for i, want := range []string{"fetched", "planned"} {
-		k.must(exit.Stopped, "recover", "--yes").wantStderr(k.t, "until `salvor case cleanup ")
+		k.must(exit.OK, "plan").wantStderr(k.t, "until `salvor case cleanup ")
 		left, err := filepath.Glob(host.StatePath() + "/fetched/*")
 		if check(k.t, err); len(left) != 1 {
 			k.t.Fatalf("%d fetched backups", len(left))

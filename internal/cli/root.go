@@ -11,9 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -31,6 +33,9 @@ func Run(ctx context.Context, version string, args []string, in io.Reader, out, 
 
 // execute runs a command line, prints any error, and returns the exit code.
 func execute(ctx context.Context, sess *session.Session, args []string) int {
+	defer sweep()()
+	ctx, stop := sess.UI.UntilHangup(ctx)
+	defer stop()
 	root := newRoot(sess)
 	root.SetArgs(args)
 	root.SetIn(sess.UI.In)
@@ -48,11 +53,29 @@ func execute(ctx context.Context, sess *session.Session, args []string) int {
 	if code == exit.Usage {
 		readLanguage(sess.UI, args)
 	}
-	if err != nil {
+	if sess.UI.LostReader(ctx, err) {
+		code = exit.ClosedPipe
+	} else if err != nil {
 		exit.Print(sess.UI, err, code)
 	}
 	finishJob(err, code != exit.OK)
 	return code
+}
+
+// sweep starts to remove the temporary directories of killed runs. The returned function waits for that,
+// but only briefly, because one of them may be on a file system that hangs.
+func sweep() (wait func()) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		durable.Sweep()
+	}()
+	return func() {
+		select {
+		case <-done:
+		case <-time.After(2 * time.Second):
+		}
+	}
 }
 
 // readLanguage finds --lang in an invalid command line. cobra stops parsing at the first error,

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -69,8 +70,11 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 	if r.Plan, err = c.Plan(ctx, c.Name); err != nil {
 		return r, err
 	}
-	if err := w.checkStarts(ctx, fleet, r.Plan); err != nil || c.DryRun {
+	if err := w.checkStarts(ctx, fleet, r.Plan); err != nil {
 		return r, err
+	}
+	if c.DryRun {
+		return r, keepFetched(ctx, fleet, c.Name, r.Plan, true)
 	}
 	approval, err := c.Approve(ctx, r.Plan)
 	if err != nil {
@@ -86,6 +90,9 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 			return r, err
 		}
 	}
+	if err := keepFetched(ctx, fleet, c.Name, r.Plan, false); err != nil {
+		return r, err
+	}
 	if c.Save == nil {
 		c.Save = w.savePlan
 	}
@@ -93,6 +100,15 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 		return r, err
 	}
 	return w.Finish(ctx, fleet, r, approval, c.Progress)
+}
+
+// keepFetched keeps the files that were copied to the hosts for a plan. Without it, they are removed
+// however the command ends.
+func keepFetched(ctx context.Context, fleet *rpc.Fleet, caseName string, p plan.Plan, forSavedPlan bool) error {
+	uses := func(host string) bool {
+		return slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Host == host })
+	}
+	return fleet.KeepHeld(ctx, caseName, uses, forSavedPlan)
 }
 
 // Finish runs and verifies a plan that is approved and stored. On a resume approval is

@@ -50,6 +50,7 @@ func (e *NoPlanError) Unwrap() error { return e.error }
 // Evidence that the repair could destroy is on disk before the plan is. The rest is collected
 // during the approval and the repair, and is complete before verification or any return.
 func (w *Workflow) Recover(ctx context.Context, fleet *rpc.Fleet, r Recovery) (Result, error) {
+	r.Source = w.originIfRemoved(ctx, fleet, r.Source)
 	point, err := recoveryPointOf(r.Source)
 	if err != nil {
 		return Result{}, err

@@ -94,13 +94,15 @@ func (g *gathering) hostOf(source cluster.Source) (*rpc.Host, error) {
 }
 
 // useInPlace describes a snapshot that is already on a host.
-func (g *gathering) useInPlace(_ context.Context, source cluster.Source) (cluster.StagedFile, error) {
-	_, err := g.hostOf(source)
+func (g *gathering) useInPlace(ctx context.Context, source cluster.Source) (cluster.StagedFile, error) {
+	h, err := g.hostOf(source)
+	if err == nil {
+		keepNamed(ctx, h, source.Name)
+	}
 	return cluster.StagedFile{Host: source.Host, Path: source.Name, Origin: g.w.originOf(source)}, err
 }
 
-// createCase must precede a copy. The copy holds the cluster's secrets, so cleanup has to find it
-// however this run ends.
+// createCase precedes a copy, so that the case is listed if a kill leaves the copy behind.
 func (g *gathering) createCase() error {
 	_, err := g.w.SaveObservation(g.choices.Case, g.observation())
 	return err
@@ -112,7 +114,7 @@ func (g *gathering) caseFile(to cluster.Host, name string, origin cluster.Snapsh
 }
 
 func (g *gathering) announceKept(file cluster.StagedFile) {
-	g.w.Progress.Print("the snapshot is kept at %s on %s at most until `salvor case cleanup %s`", file.Path, file.Host, g.choices.Case)
+	g.w.Progress.Print("the snapshot is at %s on %s; once the plan is approved or saved, it stays at most until `salvor case cleanup %s`", file.Path, file.Host, g.choices.Case)
 }
 
 // copyToHost copies a local file, a recovery point or a backup to a member's host.
@@ -180,8 +182,11 @@ func fileContent(path string) (c transport.Content, modified time.Time, err erro
 	return c, info.ModTime(), nil
 }
 
-// UploadSnapshot stores a snapshot on a host, calls arrived, and has the host check the file.
+// UploadSnapshot stores a snapshot among a case's files on a host, calls arrived, and has the host check the file.
 func (w *Workflow) UploadSnapshot(ctx context.Context, fleet *rpc.Fleet, to string, c transport.Content, path string, arrived func()) error {
+	if _, err := holdSnapshot(ctx, fleet, to, path, c.SHA256); err != nil {
+		return err
+	}
 	client, err := fleet.Client(ctx, to)
 	if err != nil {
 		return err

@@ -44,6 +44,12 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 	}
 	id = c.ID
 	file = g.caseFile(to, id+".db", cluster.SnapshotOrigin{Source: cluster.VaultSource(id).String(), At: c.Created})
+	if reused, err := holdSnapshot(ctx, g.fleet, to.Name, file.Path, c.SHA256); err != nil {
+		return file, err
+	} else if reused {
+		g.w.Progress.Print("reusing the copy of backup %s that is on %s", id, to.Name)
+		return file, g.w.checkSnapshot(ctx, g.fleet, to.Name, file.Path)
+	}
 	if _, ok := g.fetchOn(to, v)(ctx, c, replay.Log{}); ok {
 		return file, g.w.checkSnapshot(ctx, g.fleet, to.Name, file.Path)
 	}
@@ -55,8 +61,8 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 	t.Expect(c)
 	begin := time.Now()
 	err = g.w.UploadSnapshot(ctx, g.fleet, to.Name, transport.Content{Size: in.Size, SHA256: in.SHA256, Open: in.Open}, file.Path, func() {
-		g.w.Progress.Print("fetched %s from %s in %s; it is kept at %s on %s at most until `salvor case cleanup %s`",
-			i18n.Size(in.Size), backup.DescribeSources(in.Fetched()), i18n.Took(time.Since(begin)), file.Path, to.Name, g.choices.Case)
+		g.w.Progress.Print("fetched %s from %s in %s", i18n.Size(in.Size), backup.DescribeSources(in.Fetched()), i18n.Took(time.Since(begin)))
+		g.announceKept(file)
 	})
 	if err != nil {
 		return file, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))

@@ -1,6 +1,7 @@
 // Package durable writes files and directories so that a power failure leaves either the old state or
 // the new one. It writes a temporary file in the same directory, fsyncs it, renames it, and fsyncs
-// the directory. It also creates temporary directories that are cleaned up after a crash.
+// the directory. It also owns the temporary directories, which hold decrypted data, and removes them
+// after a kill.
 package durable
 
 import (

@@ -6,66 +6,84 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/platform"
 )
 
-// lockName is the lock file in a temporary directory.
+// lockName is the lock file that marks a directory as temporary. Its owner holds a flock on it.
 const lockName = ".salvor-scratch"
 
-// MakeTempDir creates a directory whose name begins with prefix in dir, or in os.TempDir if dir is
-// empty. Call done to remove it. It stays locked until then or until the process exits, and unlocked
-// directories with the same prefix, which a killed process left behind, are removed first.
+// MakeTempDir creates a private directory whose name begins with prefix in dir, or in os.TempDir if dir
+// is empty. Call done to remove it. If the process is killed first, Sweep removes it, and so does the
+// next call with the same dir and prefix.
 func MakeTempDir(dir, prefix string) (path string, done func() error, err error) {
 	dir = cmp.Or(dir, os.TempDir())
-	sweep(dir, prefix)
-	for range 3 { // another process's sweep may remove the directory before it is locked
-		path, done, err = makeLocked(dir, prefix)
-		if !errors.Is(err, fs.ErrNotExist) {
+	sweepNumbered(dir, prefix)
+	for range 5 { // another process's sweep may remove the directory before it is locked
+		if path, err = os.MkdirTemp(dir, prefix); err != nil {
+			break
+		}
+		if done, err = own(path); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.EWOULDBLOCK) {
 			break
 		}
 	}
-	return path, done, err
-}
-
-func makeLocked(dir, prefix string) (path string, done func() error, err error) {
-	path, err = os.MkdirTemp(dir, prefix)
 	if err != nil {
 		return "", nil, i18n.Errorf("create temporary directory: %w", err)
 	}
-	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
-	if err == nil {
-		err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	}
-	if err != nil {
-		return "", nil, errors.Join(i18n.Errorf("create temporary directory: %w", err), os.RemoveAll(path))
-	}
-	return path, func() error { return errors.Join(removeTempDir(path), lock.Close()) }, nil
+	return path, done, nil
 }
 
-// sweep removes the directories that killed processes left behind: those with an unlocked lock file.
-// It skips directories that it cannot remove or that MakeTempDir did not create.
-func sweep(dir, prefix string) {
-	old, err := filepath.Glob(filepath.Join(dir, prefix+"*"))
+// MakeTempDirAt is like MakeTempDir for a directory with a given path, which must not exist.
+func MakeTempDirAt(path string) (done func() error, err error) {
+	if err := MakeDir(filepath.Dir(path)); err != nil {
+		return nil, err
+	}
+	if err = os.Mkdir(path, 0o700); err == nil {
+		done, err = own(path)
+	}
 	if err != nil {
-		return
+		return nil, i18n.Errorf("create temporary directory: %w", err)
 	}
-	for _, p := range old {
-		lock, err := os.OpenFile(filepath.Join(p, lockName), os.O_RDWR|syscall.O_NOFOLLOW, 0)
-		if err != nil {
-			if strings.Trim(p[len(filepath.Join(dir, prefix)):], "0123456789") == "" {
-				_ = os.Remove(p) // only succeeds if empty: its process was killed before creating the lock
-			}
-			continue
-		}
-		if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil {
-			_ = removeTempDir(p) // the next sweep retries
-		}
-		_ = lock.Close() // nothing was written
+	return done, nil
+}
+
+// KeepTempDir makes a temporary directory an ordinary one, which neither its done function nor a sweep removes.
+func KeepTempDir(path string) error {
+	if err := os.Remove(filepath.Join(path, lockName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
+	return SyncDir(path)
+}
+
+// own marks a new, empty directory as temporary, and locks it.
+func own(path string) (done func() error, err error) {
+	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(path))
+	}
+	if err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+		_, err = os.Lstat(lock.Name()) // a sweep may have had the lock first
+	}
+	if err != nil {
+		return nil, errors.Join(err, lock.Close(), os.RemoveAll(path))
+	}
+	unlink := linkForSweep(path)
+	return func() (err error) {
+		if isTempDir(path) {
+			err = removeTempDir(path)
+		}
+		if err == nil {
+			unlink()
+		}
+		return errors.Join(err, lock.Close())
+	}, nil
+}
+
+func isTempDir(path string) bool {
+	_, err := os.Lstat(filepath.Join(path, lockName))
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // removeTempDir deletes a directory, with its lock file last. If it is interrupted, or a child process is

@@ -2,6 +2,7 @@ package durable_test
 
 import (
 	"bufio"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,15 +25,15 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestMakeTempDirRemovesOnlyLeftovers(t *testing.T) {
-	dir := t.TempDir()
+// startOwner starts a process that has a temporary directory in dir, with a file in it.
+func startOwner(t *testing.T, dir string) (path string, kill func()) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), "SALVOR_SCRATCH_DIR="+dir)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer in.Close()
+	t.Cleanup(func() { _ = in.Close() })
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -46,6 +47,47 @@ func TestMakeTempDirRemovesOnlyLeftovers(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(theirs, "db"), make([]byte, 100), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	return theirs, func() {
+		if err := cmd.Process.Kill(); err != nil {
+			t.Fatal(err)
+		}
+		_ = cmd.Wait() // killed
+	}
+}
+
+func there(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+func TestSweepFindsLeftoversAnywhere(t *testing.T) {
+	elsewhere, temp := t.TempDir(), t.TempDir()
+	t.Setenv("TMPDIR", temp)
+	theirs, kill := startOwner(t, elsewhere)
+	kept := filepath.Join(elsewhere, "kept")
+	done, err := durable.MakeTempDirAt(kept)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(durable.KeepTempDir(kept), done()); err != nil {
+		t.Fatal(err)
+	}
+	if durable.Sweep(); !there(theirs) {
+		t.Fatal("a directory that is in use was removed")
+	}
+	kill()
+	if durable.Sweep(); there(theirs) || !there(kept) {
+		t.Errorf("directory exists: killed process's %v, kept one %v; want false, true", there(theirs), there(kept))
+	}
+	if left, err := os.ReadDir(temp); err != nil || len(left) > 0 {
+		t.Errorf("got %v, %v in TMPDIR, want nothing", left, err)
+	}
+}
+
+func TestMakeTempDirRemovesOnlyLeftovers(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", t.TempDir()) // no other test's sweep finds these directories
+	theirs, kill := startOwner(t, dir)
 	users := filepath.Join(dir, "copy-of-my-thesis")
 	if err := os.Mkdir(users, 0o700); err != nil {
 		t.Fatal(err)
@@ -58,17 +100,13 @@ func TestMakeTempDirRemovesOnlyLeftovers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there := func(p string) bool { _, err := os.Stat(p); return err == nil }
 	if there(early) {
 		t.Error("an empty leftover directory was not removed")
 	}
 	if !there(theirs) || !there(users) || !there(ours) {
 		t.Fatal("a directory that is in use or unrelated was removed")
 	}
-	if err := cmd.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = cmd.Wait() // killed
+	kill()
 	_, done2, err := durable.MakeTempDir(dir, "copy-")
 	if err != nil {
 		t.Fatal(err)

@@ -24,6 +24,8 @@ type UI struct {
 
 	input    *bufio.Reader // reads In, from the first prompt on
 	writeErr error
+	// ignoreHangup stops the signals from ending the context of UntilHangup. It may be nil.
+	ignoreHangup func()
 	// LogOptions are the values of --debug, --log-level and --log-format. Log writes to Err with them.
 	LogOptions logging.Options
 	Log        logging.Logger

@@ -33,6 +33,7 @@ const (
 	Verdict     = 13
 	Stopped     = 20
 	Cancelled   = 130
+	ClosedPipe  = 141 // what a shell reports for SIGPIPE
 )
 
 // Help is the paragraph that ends the help of a command.

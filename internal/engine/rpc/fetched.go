@@ -2,11 +2,14 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/host/transport"
 	"github.com/salvor-project/salvor/internal/vault/collect"
@@ -16,6 +19,45 @@ const (
 	methodFetched        = "fetched.list"
 	methodInspectFetched = "fetched.land"
 )
+
+// Hold must precede the copy of a case's files to the host. The host removes them when the connection
+// ends, unless Fleet.KeepHeld is called. reused is true if it already has the snapshot.
+func (h *Host) Hold(ctx context.Context, hold transport.Hold) (reused bool, err error) {
+	c, err := h.Client(ctx)
+	if err == nil {
+		reused, err = c.Hold(ctx, hold)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err == nil && !slices.Contains(h.held, hold.Dir) {
+		h.held = append(h.held, hold.Dir)
+	}
+	return reused, err
+}
+
+// KeepHeld keeps the files that were copied for a case to the hosts that its plan uses. See
+// transport.Client.Keep for forSavedPlan.
+func (f *Fleet) KeepHeld(ctx context.Context, caseName string, uses func(host string) bool, forSavedPlan bool) error {
+	return errors.Join(wait.Parallel(f.hosts, func(h *Host) error {
+		h.mu.Lock()
+		held := h.held
+		h.held = nil
+		h.mu.Unlock()
+		for _, dir := range held {
+			if !uses(h.Name) || !strings.HasPrefix(dir, caseName) { // a case may have several directories
+				continue
+			}
+			c, err := h.Client(ctx)
+			if err == nil {
+				err = c.Keep(ctx, dir, forSavedPlan)
+			}
+			if err != nil {
+				return WithHost(h.Name, err)
+			}
+		}
+		return nil
+	})...)
+}
 
 // Fetched lists the backups that were fetched to the host, sorted by case name.
 func (h *Host) Fetched(ctx context.Context, cfg cluster.Config) ([]collect.Fetched, error) {

@@ -26,6 +26,7 @@ type Host struct {
 	mu     sync.Mutex
 	client *transport.Client
 	owner  *transport.Owner // set while the host is locked
+	held   []string         // the directories of Hold that are not kept yet
 }
 
 // New returns a Host without connecting to it.
@@ -98,7 +99,7 @@ func (h *Host) Lock(ctx context.Context, owner transport.Owner) error {
 func (h *Host) Close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.owner = nil
+	h.owner, h.held = nil, nil
 	if h.client == nil {
 		return nil
 	}

@@ -26,6 +26,9 @@ type replayParams struct {
 // Replay has the host run a job, and keep the snapshot among a case's fetched files. unlock returns the
 // keys of the files that the job reads.
 func (h *Host) Replay(ctx context.Context, cfg cluster.Config, caseName string, j replay.Job, unlock func(crypt.Locks) crypt.FileKeys, progress func(transport.Progress)) (r replay.Result, err error) {
+	if _, err := h.Hold(ctx, transport.Hold{Dir: caseName, Snapshot: true}); err != nil {
+		return r, err
+	}
 	locks, err := ask[crypt.Locks](ctx, h, methodLocks, j)
 	if err != nil {
 		return r, err

@@ -79,6 +79,9 @@ type extractParams struct {
 
 // Extract makes the host store a plain copy of an archived or uploaded snapshot with the case's fetched backups.
 func (h *Host) Extract(ctx context.Context, cfg cluster.Config, name, caseName string) (snapshots.Extracted, error) {
+	if _, err := h.Hold(ctx, transport.Hold{Dir: caseName, Snapshot: true}); err != nil {
+		return snapshots.Extracted{}, err
+	}
 	return ask[snapshots.Extracted](ctx, h, methodExtract, extractParams{h.request(cfg), name, caseName})
 }
 

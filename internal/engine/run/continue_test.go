@@ -29,7 +29,7 @@ func TestStageFiles(t *testing.T) {
 		t.Fatal("a path was accepted as a case name")
 	}
 	err = StageFiles(t.Context(), h, "case-1", files)
-	if kept, _ := os.ReadDir(plan.FetchedDir(h.Host, "case-1")); err != nil || len(kept) != len(files) {
+	if kept, _ := filepath.Glob(plan.FetchedDir(h.Host, "case-1") + "/[^.]*"); err != nil || len(kept) != len(files) {
 		t.Errorf("%d of %d files were staged, %v", len(kept), len(files), err)
 	}
 }

@@ -24,8 +24,14 @@ type bringParams struct {
 }
 
 // StageFiles copies the contents of files to a host's state directory, from which the case's plan
-// installs them.
+// installs them. The host removes them unless that plan is approved or saved.
 func StageFiles(ctx context.Context, h *rpc.Host, caseName string, files []bundle.File) error {
+	if len(files) == 0 {
+		return nil
+	}
+	if _, err := h.Hold(ctx, transport.Hold{Dir: caseName}); err != nil {
+		return err
+	}
 	c, err := h.Client(ctx)
 	if err != nil {
 		return err

@@ -3,11 +3,11 @@ package datadir
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
@@ -59,11 +59,11 @@ func (e *BootError) Text() i18n.Text { return i18n.Textf("etcd fails to start on
 // bootCopy restores the db into a temporary directory, starts the embedded etcd there as
 // a single member on a random local port, and returns its HashKV. It removes the directory afterwards.
 func (c *levelChecker) bootCopy(ctx context.Context, revision int64) (KVHash, error) {
-	dir, err := os.MkdirTemp(c.opts.Scratch, "salvor-check-")
+	dir, remove, err := durable.MakeTempDir(c.opts.Scratch, "salvor-check-")
 	if err != nil {
 		return KVHash{}, err
 	}
-	defer os.RemoveAll(dir)
+	defer remove()
 	const peer = "http://127.0.0.1:1"
 	member := RestoreMember{Name: "check", Dir: filepath.Join(dir, "etcd")}
 	restore, begin := Restore, time.Now()

@@ -20,7 +20,7 @@ func (s *server) builtinMethods() Methods {
 	}
 	if s.opts.Peer { // discard a peer's case files: root could later resume a plan that it stored here
 		drop := typed(func(context.Context, json.RawMessage) (any, error) { return struct{}{}, nil })
-		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop}
+		return Methods{methodHello: typed(s.hello), methodLock: typed(s.takeLock), methodCasePut: drop, methodCaseAppend: drop, methodHold: drop, methodKeep: drop}
 	}
 	mirror := Mirror{Dir: CasesDir(s.opts.StateDir)}
 	return Methods{
@@ -47,6 +47,8 @@ func (s *server) builtinMethods() Methods {
 			return casePut{Case: p.Case, Name: p.Name, Data: data}, err
 		}),
 		methodFileStat: typed(fileStat),
+		methodHold:     typed(s.fetched.hold),
+		methodKeep:     typed(s.fetched.keep),
 	}
 }
 

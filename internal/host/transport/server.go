@@ -41,7 +41,8 @@ type ServeOptions struct {
 const appCode jrpc2.Code = 1
 
 // Serve handles a coordinator's calls over rw until the coordinator disconnects or ctx is done.
-// It then cancels the running methods, waits for them to return, and releases the host's lock.
+// It then cancels the running methods, waits for them to return, removes the fetched files that it
+// holds, and releases the host's lock.
 // It does not close rw, and a goroutine keeps reading from rw until a read fails.
 func Serve(ctx context.Context, rw io.ReadWriter, methods Methods, opts ServeOptions) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -51,6 +52,8 @@ func Serve(ctx context.Context, rw io.ReadWriter, methods Methods, opts ServeOpt
 		s.opts.Log = io.Discard
 	}
 	defer s.lock.release()
+	s.fetched.stateDir = opts.StateDir
+	defer s.fetched.release()
 	var err error
 	if s.methods, err = s.withBuiltin(methods); err != nil {
 		return err
@@ -87,6 +90,7 @@ type server struct {
 	opts    ServeOptions
 	methods Methods
 	lock    hostLock
+	fetched fetchedDirs
 	// watchSilence ends the connection if the coordinator sends nothing for the given duration.
 	watchSilence func(time.Duration)
 

@@ -103,6 +103,8 @@ const (
 	methodCaseList   = "case.list"
 	methodCaseGet    = "case.get"
 	methodFileStat   = "file.stat"
+	methodHold       = "fetched.hold"
+	methodKeep       = "fetched.keep"
 	methodProgress   = "progress" // a notification to the coordinator
 )
 

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -73,7 +74,8 @@ const (
 )
 
 // To exports a source to a directory, which must not exist or contain only a .git directory. If it
-// fails, the directory's contents are unchanged.
+// fails, the directory's contents are unchanged. Only the owner can read what it creates, because any
+// manifest may contain a password.
 func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, error) {
 	w := writer{Options: o, source: s, Result: Result{Dir: dir, Parts: []string{}, Left: []Left{}, steps: map[string]bool{}}}
 	if o.DryRun {
@@ -87,10 +89,10 @@ func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, 
 	if _, err := os.Stat(dir); err != nil {
 		parent = filepath.Dir(filepath.Clean(dir))
 	}
-	if err := os.MkdirAll(parent, 0o755); err != nil {
+	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
-	staging, err := os.MkdirTemp(parent, stagingPrefix)
+	staging, remove, err := durable.MakeTempDir(parent, stagingPrefix)
 	if err != nil {
 		return Result{}, i18n.Errorf("export: %w", err)
 	}
@@ -99,7 +101,7 @@ func To(ctx context.Context, s *objects.Source, dir string, o Options) (Result, 
 	if err == nil {
 		err = w.publish(dir)
 	}
-	return w.Result, errors.Join(err, os.RemoveAll(staging)) // remove the staging directory
+	return w.Result, errors.Join(err, remove())
 }
 
 const stagingPrefix = ".salvor-export-"
@@ -223,10 +225,10 @@ func (w *writer) writeManifest(o objects.Object, body map[string]any, secret boo
 	if w.DryRun {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return i18n.Errorf("export: %w", err)
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return i18n.Errorf("export: %w", err)
 	}
@@ -246,7 +248,7 @@ func (w *writer) publish(dest string) error {
 		}
 		return i18n.Errorf("there is nothing to export: no user-created objects were found")
 	}
-	if err := os.MkdirAll(dest, 0o755); err != nil {
+	if err := os.MkdirAll(dest, 0o700); err != nil {
 		return i18n.Errorf("export: %w", err)
 	}
 	for _, part := range []string{definitions, clusterWide, namespaced} {

@@ -54,6 +54,9 @@ first. If the plan no longer matches it, nothing is changed and the exit code is
 				if !p.Task.IsIncident() { // a task's steps check the hosts themselves
 					return p, cases.CheckDeferred(p)
 				}
+				if err := sess.Workflow().FetchAgain(ctx, fleet, directory, p); err != nil {
+					return p, err
+				}
 				return p, cmp.Or(sess.Workflow().CheckStale(ctx, fleet, directory, p), cases.CheckDeferred(p))
 			},
 			Approve: caserun.Approver(sess.UI, caserun.TextOut(sess.UI), approval),

@@ -17,8 +17,6 @@ import (
 
 // runConsole breaks a cluster in dir, and serves a console for it until ctx ends.
 func runConsole(ctx context.Context, sess *session.Session, dir string, o options) error {
-	ctx, stop := webconsole.UntilHangup(ctx) // also clean up if the terminal closes
-	defer stop()
 	sess.ConfigPath = filepath.Join(dir, "salvor.yaml")
 	sess.Cases = flags.AbsolutePath(cmp.Or(o.cases, filepath.Join(dir, "cases")))
 	runner, err := newRunner(ctx, sess, dir, o)

@@ -7,8 +7,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"os/signal"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -57,9 +55,7 @@ setting and wait. Object ages are relative to the source's point in time.
 }
 
 func runBrowse(sess *session.Session, c *cobra.Command, name string, s *flags.Source, argv []string) error {
-	ctx, stop := signal.NotifyContext(c.Context(), syscall.SIGHUP) // remove the kubeconfig if the terminal closes
-	defer stop()
-	c.SetContext(ctx)
+	ctx := c.Context()
 	source, err := s.Open(sess, c, name)
 	if err != nil {
 		return err

@@ -4,8 +4,6 @@ package webconsole
 import (
 	"context"
 	"os"
-	"os/signal"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -89,17 +87,9 @@ func checkIdentity(path string) error {
 	return nil
 }
 
-// UntilHangup returns a context that ends when the terminal closes, except under nohup.
-func UntilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
-	if signal.Ignored(syscall.SIGHUP) {
-		return context.WithCancel(ctx)
-	}
-	return signal.NotifyContext(ctx, syscall.SIGHUP)
-}
-
 // Serve runs a console until ctx ends.
 func Serve(ctx context.Context, sess *session.Session, o Options) error {
-	ctx, stop := UntilHangup(ctx)
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	clusters, err := openClusters(sess, o)
 	if err != nil {

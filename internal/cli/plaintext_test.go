@@ -1,0 +1,103 @@
+package cli
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
+	"github.com/salvor-project/salvor/test/child"
+	"github.com/salvor-project/salvor/test/wait"
+)
+
+func glob(t testing.TB, parts ...string) []string {
+	t.Helper()
+	found, err := filepath.Glob(filepath.Join(parts...))
+	check(t, err)
+	return found
+}
+
+func TestExtractedSnapshotIsRemovedOnEveryExit(t *testing.T) {
+	snapshot := readBytes(t, objectstest.New(t).Snapshot())
+	self, err := os.Executable()
+	check(t, err)
+	for name, c := range map[string]struct {
+		signal syscall.Signal
+		code   int
+	}{
+		"closed pipe":     {code: exit.ClosedPipe},
+		"closed terminal": {syscall.SIGHUP, exit.Cancelled},
+		"kill":            {syscall.SIGKILL, -1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			temp, scratch := t.TempDir(), t.TempDir()
+			env := append(os.Environ(), faultsEnv+"={}", "TMPDIR="+temp)
+			cmd, said := exec.Command("env", "--default-signal=HUP", self, "snapshot", "ls", "-", "--scratch", scratch), new(child.Output)
+			cmd.Env, cmd.Stderr = env, said
+			in, err := cmd.StdinPipe()
+			check(t, err)
+			out, err := cmd.StdoutPipe()
+			check(t, err)
+			check(t, cmd.Start())
+			_, err = in.Write(snapshot)
+			check(t, err)
+			if c.signal == 0 {
+				check(t, out.Close())
+				check(t, in.Close())
+			} else {
+				wait.For(t, "the extraction", func() bool { return len(glob(t, scratch, "*/*/snapshot.db")) > 0 })
+				check(t, cmd.Process.Signal(c.signal))
+			}
+			if err := cmd.Wait(); cmd.ProcessState.ExitCode() != c.code {
+				t.Errorf("got %v, want exit code %d:\n%s", err, c.code, said)
+			}
+			if c.signal == syscall.SIGKILL {
+				next := exec.Command(self, "--version")
+				next.Env = env
+				check(t, next.Run())
+			}
+			if left := slices.Concat(glob(t, scratch, "*"), glob(t, temp, "*")); len(left) > 0 {
+				t.Errorf("left behind: %v", left)
+			}
+		})
+	}
+}
+
+// TestIntegrationFetchedBackupIsKeptOnlyForAPlan counts the decrypted copies on the hosts after each
+// way in which a recovery can end before it runs.
+func TestIntegrationFetchedBackupIsKeptOnlyForAPlan(t *testing.T) {
+	k := newVaultFixture(t)
+	k.must(exit.OK, "vault", "init")
+	id := k.backUp(exit.OK)
+	check(t, k.cluster.KillAll())
+	for _, m := range k.cluster.Config().Members {
+		check(t, os.RemoveAll(m.DataDir))
+	}
+	fetched := k.cluster.Config().Hosts[0].FetchedPath()
+	wantCopies := func(want int, after string) {
+		t.Helper()
+		if got := glob(t, fetched, "*/*.db"); len(got) != want {
+			t.Fatalf("after %s: got the copies %v, want %d", after, got, want)
+		}
+	}
+	k.must(exit.Stopped, "recover", "--yes")
+	wantCopies(0, "a plan that was not approved")
+	removed := "snapshot:" + k.cluster.Config().Hosts[0].Name + ":" + filepath.Join(fetched, k.newestCase().Name(), id+".db")
+
+	k.must(exit.OK, "plan", "--source", removed).wantStderr(t, "fetching backup "+id)
+	saved := k.newestCase()
+	k.must(exit.OK, "plan").wantStderr(t, "reusing the copy of backup "+id)
+	wantCopies(1, "two saved plans")
+
+	p, finish := k.startPaused(faults{WaitAt: string(action.KindBuildMember), Waiting: k.path("waiting")}, "apply", saved.Dir, "--accept-loss", "unknown")
+	check(t, p.Kill())
+	finish()
+	k.checkLocksReleased()
+	wantCopies(1, "an approved plan was killed")
+	k.must(exit.OK, "resume", saved.Dir)
+}
