@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 	"github.com/salvor-project/salvor/test/child"
@@ -100,4 +103,42 @@ func TestIntegrationFetchedBackupIsKeptOnlyForAPlan(t *testing.T) {
 	k.checkLocksReleased()
 	wantCopies(1, "an approved plan was killed")
 	k.must(exit.OK, "resume", saved.Dir)
+}
+
+// TestIntegrationCasesHaveNoPasswords interrupts a recovery, and ends it from what its case has stored.
+func TestIntegrationCasesHaveNoPasswords(t *testing.T) {
+	const variable = "DB_PASSWORD=hunter2-of-the-test"
+	for _, command := range [][]string{{"resume"}, {"rollback", "--accept-loss", "unknown"}} {
+		t.Run(command[0], func(t *testing.T) {
+			s := newFixture(t, "majority-lost")
+			cfg, err := config.Load(s.path("salvor.yaml"))
+			check(t, err)
+			without, err := config.Render(cfg, nil)
+			check(t, err)
+			for _, m := range cfg.Members {
+				m.Run.Process.Env = append(m.Run.Process.Env, variable)
+			}
+			check(t, config.Update(s.path("salvor.yaml"), cfg))
+			p, finish := s.startPaused(faults{WaitAt: string(action.KindSetAside), Waiting: s.path("waiting")}, s.recoverArgs()...)
+			check(t, p.Kill())
+			finish()
+			s.checkLocksReleased()
+			args := append(command, s.newestCase().Name())
+
+			check(t, os.WriteFile(s.path("salvor.yaml"), without, 0o600))
+			s.must(exit.Error, args...).wantStderr(t, "DB_PASSWORD", "--config")
+			check(t, config.Update(s.path("salvor.yaml"), cfg))
+			s.must(exit.OK, args...)
+
+			pids, err := s.cluster.PIDs("m1")
+			check(t, err)
+			if len(pids) == 0 || !bytes.Contains(readBytes(t, fmt.Sprintf("/proc/%d/environ", pids[0])), []byte(variable)) {
+				t.Errorf("m1 runs as %v, want a process with %s", pids, variable)
+			}
+			found, _ := exec.Command("grep", "-rl", "hunter2", s.path("cases"), cfg.Hosts[0].StatePath()).CombinedOutput() // fails without a match
+			if len(found) > 0 {
+				t.Errorf("the password is in:\n%s", found)
+			}
+		})
+	}
 }

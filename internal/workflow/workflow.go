@@ -10,10 +10,12 @@ import (
 	"io"
 	"os"
 	"os/user"
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -73,8 +75,14 @@ type Workflow struct {
 	At func(run.Point, plan.StepID)
 }
 
-// Fleet returns the hosts of a configuration, without connecting to them.
+// Fleet returns the hosts of a configuration, without connecting to them. If it comes from a case, its
+// secrets are taken from salvor.yaml.
 func (w *Workflow) Fleet(cfg cluster.Config) (*rpc.Fleet, error) {
+	if slices.ContainsFunc(cfg.Members, func(m cluster.Member) bool { return len(redact.Withheld(m)) > 0 }) {
+		if own, err := w.Config(); err == nil { // a run fails if it needs a missing value
+			cfg = redact.Restore(cfg, own)
+		}
+	}
 	return rpc.NewFleet(cfg, w.Version, w.Transport)
 }
 

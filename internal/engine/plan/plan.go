@@ -11,6 +11,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -220,6 +221,7 @@ func (p Plan) HasStep(kinds ...action.Kind) bool {
 
 // sealed returns the plan with its ID, once it has passed Check.
 func (p Plan) sealed() (Plan, error) {
+	p.Config = redact.Config(p.Config)
 	p, err := p.withID()
 	if err != nil {
 		return Plan{}, err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/observe"
@@ -96,7 +97,7 @@ func (f *Fleet) Observe(ctx context.Context, now time.Time, timeout time.Duratio
 		close(etcdDown)
 	}
 	wg.Wait()
-	facts.Outside = outside
+	facts.Config, facts.Outside = redact.Config(facts.Config), outside
 	facts.Outside = append(facts.Outside, observe.OutsideNamed(timed, facts)...)
 	observe.ProbeGoneHosts(ctx, &facts)
 	return facts

@@ -123,6 +123,9 @@ func (r *Runner) Run(ctx context.Context, p plan.Plan) error {
 		}
 	}
 	r.schedule = schedule{plan: p, unreachable: map[string]error{}, skipped: map[plan.StepID]error{}}
+	if err := r.checkSecrets(); err != nil {
+		return err
+	}
 	if err := r.lock(ctx); err != nil {
 		return err
 	}

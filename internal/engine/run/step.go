@@ -105,7 +105,7 @@ func (r *Runner) done(ctx context.Context, s plan.Step) (action.State, json.RawM
 	if err != nil {
 		return action.Unsure, nil, err
 	}
-	return h.Done(ctx, r.plan.Config, r.plan.Case, s.Action)
+	return h.Done(ctx, r.config(), r.plan.Case, s.Action)
 }
 
 func (r *Runner) do(ctx context.Context, s plan.Step) (json.RawMessage, error) {
@@ -120,7 +120,7 @@ func (r *Runner) do(ctx context.Context, s plan.Step) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.performOn(ctx, h, r.plan.Config, s.Action, progress)
+	return r.performOn(ctx, h, r.config(), s.Action, progress)
 }
 
 type copied struct {
