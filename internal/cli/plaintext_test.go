@@ -53,6 +53,8 @@ func TestExtractedSnapshotIsRemovedOnEveryExit(t *testing.T) {
 				check(t, out.Close())
 				check(t, in.Close())
 			} else {
+				_, err = in.Write(make([]byte, 4<<20)) // more than salvor buffers
+				check(t, err)
 				wait.For(t, "the extraction", func() bool { return len(glob(t, scratch, "*/*/snapshot.db")) > 0 })
 				check(t, cmd.Process.Signal(c.signal))
 			}

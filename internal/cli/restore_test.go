@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/etcd"
@@ -45,10 +46,10 @@ func TestIntegrationRestoreAHealthyCluster(t *testing.T) {
 	k.must(exit.Error, "restore", k.path("missing.db")).wantStderr(t, "missing.db")
 	check(t, os.WriteFile(k.path("junk.db"), []byte("not a snapshot"), 0o600))
 	k.must(exit.NoCandidate, "restore", k.path("junk.db"), "--accept-loss", "unknown")
+	begin := time.Now()
 	k.must(exit.Stopped, "restore", "vault:"+id, "--yes").wantStderr(t, "--accept-loss unknown")
-	declined := k.load().Plan
-	if copied, err := os.Stat(declined.Source.Path); err != nil || !declined.Loss.Since.Before(copied.ModTime()) {
-		t.Errorf("the loss begins at %s, not before the backup was fetched (%v)", declined.Loss.Since, err)
+	if since := k.load().Plan.Loss.Since; !since.Before(begin) {
+		t.Errorf("the loss begins at %s, not before the backup was fetched", since)
 	}
 	want("today", "commands that were refused")
 

@@ -123,6 +123,10 @@ func (g *gathering) copyToHost(ctx context.Context, source cluster.Source) (clus
 	if !ok {
 		return cluster.StagedFile{}, i18n.WithHint(i18n.Errorf("cannot copy the backup: no etcd host is reachable"), "start at least one of the hosts, then try again")
 	}
+	return g.copyTo(ctx, to, source)
+}
+
+func (g *gathering) copyTo(ctx context.Context, to cluster.Host, source cluster.Source) (cluster.StagedFile, error) {
 	if source.Kind == cluster.SourceFile {
 		return g.copyFile(ctx, to, source.Name)
 	}

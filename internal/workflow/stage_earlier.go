@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -62,8 +61,8 @@ func (w *Workflow) originIfRemoved(ctx context.Context, fleet *rpc.Fleet, source
 	return cluster.ParseSource(w.originOf(source).Source)
 }
 
-// FetchAgain fetches the backup of a plan that has not started, if its host has removed the copy. Any other
-// source may have changed since, so the plan is then stale.
+// FetchAgain copies the source of a plan that has not started to its host again, if that has removed it.
+// The source may have changed since, so CheckStale must follow.
 func (w *Workflow) FetchAgain(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) error {
 	g := &gathering{w: w, fleet: fleet, choices: plan.Choices{Case: p.Case}}
 	if errors.Join(caseDir.Read(casefile.FactsFile, &g.Facts), caseDir.Read(casefile.DiagnosisFile, &g.Diagnosis)) != nil {
@@ -74,15 +73,31 @@ func (w *Workflow) FetchAgain(ctx context.Context, fleet *rpc.Fleet, caseDir cas
 		if !isUsed || !wasRemoved(ctx, fleet, file.Source()) {
 			continue
 		}
-		origin := cluster.ParseSource(file.Origin.Source)
-		isBackup := origin.Kind == cluster.SourceVault && !strings.Contains(origin.Name, "@")
-		if !isBackup || p.Downgrade != nil { // a downgrade's files were removed too
-			return i18n.WithHint(i18n.Errorf("%w: %s no longer has its copy of %s", ErrStale, file.Host, file.Origin.Source), "run `%s` to make a new plan", w.replanCommand(p))
+		if p.Downgrade != nil { // its other files were removed too
+			return w.lostCopy(p, file)
 		}
-		to, _ := fleet.Config.Host(file.Host)
-		if _, err := g.copyBackup(ctx, to, origin.Name); err != nil {
+		again, err := g.copyAgain(ctx, file)
+		if err != nil {
 			return err
+		}
+		if again.Path != file.Path {
+			return w.lostCopy(p, file)
 		}
 	}
 	return nil
+}
+
+func (w *Workflow) lostCopy(p plan.Plan, file cluster.StagedFile) error {
+	err := i18n.Errorf("%w: %s no longer has its copy of %s", ErrStale, file.Host, file.Origin.Source)
+	return i18n.WithHint(err, "run `%s` to make a new plan", w.replanCommand(p))
+}
+
+// copyAgain makes another copy of a file's origin on the same host.
+func (g *gathering) copyAgain(ctx context.Context, file cluster.StagedFile) (cluster.StagedFile, error) {
+	origin := cluster.ParseSource(file.Origin.Source)
+	if origin.Kind == cluster.SourceSnapshot {
+		return g.extract(ctx, origin)
+	}
+	to, _ := g.fleet.Config.Host(file.Host)
+	return g.copyTo(ctx, to, origin)
 }

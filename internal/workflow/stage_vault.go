@@ -100,7 +100,7 @@ func (g *gathering) copyRecoveryPoint(ctx context.Context, to cluster.Host, sour
 		return file, adviseReplay(err, g.Diagnosis)
 	}
 	defer done()
-	if img.Damage != nil && point.IsEnd() {
+	if img.Damage != nil && point.IsEnd() && g.vault != nil {
 		g.vault.endLogAt(img)
 	}
 	file = g.caseFile(to, cluster.ReplayedName(img.At), cluster.SnapshotOrigin{Source: source.String(), At: img.At.UTC().Truncate(time.Second), Replayed: true})
