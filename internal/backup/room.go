@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/diskspace"
 	"github.com/salvor-project/salvor/internal/vault"
@@ -61,8 +62,9 @@ func (s Shortage) Text() i18n.Text {
 }
 
 // MakeRoom thins a cluster's data on each directory target that lacks the needed space, and returns
-// the number of bytes that it has freed. Shortages describes those targets afterwards.
-func (v *Vault) MakeRoom(ctx context.Context, cluster string, need Need) (freed int64) {
+// the number of bytes that it has freed. Shortages describes those targets afterwards, except for one that
+// is merely smaller than another.
+func (v *Vault) MakeRoom(ctx context.Context, clusterName string, need Need) (freed int64) {
 	for _, t := range v.Targets { // in turn, because two may share a disk
 		space, known := v.Space(ctx, t)
 		if !known {
@@ -72,8 +74,11 @@ func (v *Vault) MakeRoom(ctx context.Context, cluster string, need Need) (freed 
 		if space.Size == 0 || goals[0] <= 0 {
 			continue
 		}
-		thinned, err := v.Thin(ctx, t, cluster, v.Policy, goals...)
+		thinned, err := v.Thin(ctx, t, clusterName, v.Policy, goals...)
 		freed += thinned.Bytes
+		if hasRoomNow := err == nil && thinned.Bytes >= goals[0]; hasRoomNow && v.keptElsewhere(ctx, t) {
+			continue
+		}
 		s, seen := v.shortages[t.Name()]
 		if !seen {
 			s = Shortage{Target: t.Name(), Space: space}
@@ -82,6 +87,25 @@ func (v *Vault) MakeRoom(ctx context.Context, cluster string, need Need) (freed 
 		v.shortages[t.Name()] = s
 	}
 	return freed
+}
+
+// KeepsEverything reports whether a target is never thinned, and stores all tiers.
+func KeepsEverything(t cluster.VaultTarget) bool { return t.IsOnServer() && len(t.Tiers) == 0 }
+
+// keptElsewhere reports whether another target has the room for the backups that a small one gives up.
+func (v *Vault) keptElsewhere(ctx context.Context, small target.Target) bool {
+	for i, other := range v.Config.Targets {
+		if KeepsEverything(other) {
+			return true
+		}
+		if other.Name == small.Name() || other.Dir == "" || len(other.Tiers) > 0 {
+			continue
+		}
+		if space, known := v.Space(ctx, v.Targets[i]); known && space.Room() > space.Size/4 {
+			return true
+		}
+	}
+	return false
 }
 
 // goals returns how many bytes to free on a file system, from the best outcome to the least.

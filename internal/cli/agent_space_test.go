@@ -137,3 +137,20 @@ func TestIntegrationBackupThatOutgrewItsEstimate(t *testing.T) {
 	s.grow(2)
 	s.must(exit.OK, "backup").wantStderr(t, "target disk1 is short of space")
 }
+
+func TestIntegrationSmallTargetIsThinnedAlone(t *testing.T) {
+	k := newVaultFixture(t)
+	mountSmallDisk(t, k.path("disk1"), "20m")
+	mountSmallDisk(t, k.path("disk2"), "200m")
+	s := newShippingFixture(k, func(c *cluster.Config) { c.Backup.WebhookFile = k.path("hook") })
+	s.grow(1)
+	for i := range 6 {
+		if i == 4 {
+			leaveRoom(t, k.path("disk1"), 500<<10)
+		}
+		s.must(exit.OK, "agent", "--once")
+	}
+	if got := s.notifications(); len(got) > 0 || k.copiesOn("disk1") > 4 || k.copiesOn("disk2") != 6 {
+		t.Errorf("got alerts %q, and %d and %d copies; want no alert, at most 4, and 6", got, k.copiesOn("disk1"), k.copiesOn("disk2"))
+	}
+}

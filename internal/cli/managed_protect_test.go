@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/kube/edit"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
@@ -50,7 +51,7 @@ sed -i '1i touch "$HOME/.kube/cache" || exit' plugin; chown -R "$3" .`, filepath
 func (o operator) command(line string) *exec.Cmd {
 	cmd := exec.Command(operatorBinary, strings.Fields(line)...)
 	cmd.Env = []string{faultsEnv + "={}", "HOME=" + o.dir, "PATH=/usr/bin:/bin", "AWS_EC2_METADATA_DISABLED=true",
-		"AWS_ACCESS_KEY_ID=" + s3server.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3server.SecretKey}
+		"AWS_SHARED_CREDENTIALS_FILE=/mnt/aws-credentials", "AWS_ACCESS_KEY_ID=" + s3server.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s3server.SecretKey}
 	cmd.Dir, cmd.SysProcAttr = o.dir, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: o.uid, Gid: o.uid}}
 	return cmd
 }
@@ -104,7 +105,8 @@ func TestIntegrationProtectManaged(t *testing.T) {
 	runScript(t, `mkdir "$2/bucket" /run/etc /run/work; exec 3<"$1"
 mount -t overlay none -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work /etc
 for dir in /etc/systemd/system /opt /mnt /home /var/lib; do mount -t tmpfs none $dir; done
-mkdir /var/lib/salvor; cat <&3 >/mnt/salvor; chmod 755 /mnt/salvor`, self, store.Root)
+mkdir /var/lib/salvor; cat <&3 >/mnt/salvor; chmod 755 /mnt/salvor
+printf '[salvor]\naws_access_key_id=%s\naws_secret_access_key=%s\n' "$3" "$4" >/mnt/aws-credentials; chmod 644 /mnt/aws-credentials`, self, store.Root, s3server.AccessKey, s3server.SecretKey)
 	endpoint := "endpoint=http://" + store.Endpoint + "&pathStyle=true"
 	webhook := func(t *testing.T) string {
 		hook, alerts := recordAlerts(t)
@@ -116,7 +118,7 @@ mkdir /var/lib/salvor; cat <&3 >/mnt/salvor; chmod 755 /mnt/salvor`, self, store
 		return hook
 	}
 	flagsFor := func(t *testing.T, prefix string) string {
-		return fmt.Sprintf(" --yes --kubeconfig kubeconfig --target s3://bucket/%s?%s --webhook %s", prefix, endpoint, webhook(t))
+		return fmt.Sprintf(" --yes --kubeconfig kubeconfig --target s3://bucket/%s?profile=salvor&%s --webhook %s", prefix, endpoint, webhook(t))
 	}
 	t.Run("guide", func(t *testing.T) { newOperator(t, server, "kim", 1004).followsManualGuide() })
 	t.Run("invalid", func(t *testing.T) { newOperator(t, server, "ann", 1000).rejectsInvalidSetups() })
@@ -136,6 +138,7 @@ func (o operator) rejectsInvalidSetups() {
 	o.run(exit.Usage, start+"--image salvor", "cannot write to this machine")
 	o.run(exit.Error, start+"--agent systemd", "needs root")
 	o.run(exit.Error, start+"--context test", `context "test" does not exist`)
+	o.run(exit.Error, start+"--target s3://bucket/prod?endpoint=http://127.0.0.1:1", "named for the agents")
 	o.run(exit.OK, start+"--dry-run", "only on this machine")
 	runScript(o.TB, `test ! -e /mnt/unused; test ! -e "$1/salvor.yaml"; test ! -e "$1/salvor-keys"`, o.dir)
 
@@ -154,8 +157,9 @@ func (o operator) protectsManually(options string) {
 	o.run(exit.Error, "protect --yes --image salvor", "already has an agent (manual)")
 	runUntilCleanup(o.TB, o.command(agent))
 	waitForMatch(o.TB, pageAt(agentAddress+"/readyz"), "^ok")
-	o.run(exit.OK, "protect --remove --yes", "Stop the `salvor setup agent` process")
-	runScript(o.TB, `test ! -e "$1/agent/agent.key"`, o.at("salvor-keys"))
+	key := o.agentKey(o.at("salvor-keys/agent"))
+	o.run(exit.OK, "protect --remove --yes", "Stop the `salvor setup agent` process", "only your recovery key")
+	runScript(o.TB, `! grep -rF "$1" "$2"`, key, o.dir)
 
 	// The sheet's last command must work on a machine that has only the key.
 	sheet, err := os.ReadFile(o.at("salvor-recovery.txt"))
@@ -165,6 +169,12 @@ func (o operator) protectsManually(options string) {
 	o.send(http.MethodDelete, settings, nil)
 	newOperator(o.TB, o.server, "spare", o.uid).run(exit.OK, line+" --yes")
 	o.wantField(settings, "data mode", "old")
+}
+
+// agentKey returns the secret line of the key with which the agent decrypts backups.
+func (o operator) agentKey(dir string) string {
+	lines := strings.Fields(string(readBytes(o.TB.(*testing.T), filepath.Join(dir, agentsetup.KeyName))))
+	return lines[len(lines)-1]
 }
 
 func (o operator) protectsWithUnit(options string) {
@@ -181,6 +191,12 @@ func (o operator) protectsWithUnit(options string) {
 	check(o.TB, os.WriteFile(other.at("salvor.yaml"), []byte("{cluster: test, managed: {server: 'https://127.0.0.1:1', kubeconfig: /mnt/none}}"), 0o600))
 	other.run(exit.Error, "protect --remove --yes --agent systemd", "belongs to another cluster")
 
+	key := o.agentKey(cluster.AgentDir)
+	runScript(o.TB, `sed -i 's/^backup:$/&\n  unproven: true/' "$1"`, o.at("salvor.yaml"))
+	o.run(exit.OK, "protect --yes")
+	runScript(o.TB, `! grep -rF "$1" /etc/salvor /var/lib/salvor "$2"`, key, o.dir)
+	o.run(exit.Error, "rollback --yes "+o.lastCase(), "deleted the agents' key")
+
 	o.run(exit.OK, "protect --remove --yes")
 	runScript(o.TB, `test ! -e /etc/salvor/agent/agent.key; ! systemctl is-active salvor-agent`)
 	o.run(exit.OK, "status", "Agent unknown: not found on this machine")
@@ -189,7 +205,7 @@ func (o operator) protectsWithUnit(options string) {
 func (o operator) protectsWithDeployment(endpoint, webhook string, podCA []byte) {
 	o.post("[{/api/v1/namespaces: {metadata: {name: salvor, labels: {pod-security.kubernetes.io/enforce: restricted}}}}, {/api/v1/namespaces/salvor/secrets: {metadata: {name: salvor-agent}}}]")
 	const image = "registry.example/salvor:v1"
-	o.run(exit.Error, "protect --yes --kubeconfig kubeconfig --image "+image+" --target s3://bucket/prod?"+endpoint, "was not created by")
+	o.run(exit.Error, "protect --yes --kubeconfig kubeconfig --image "+image+" --target s3://bucket/prod?profile=salvor&"+endpoint, "was not created by")
 	o.send(http.MethodDelete, "/api/v1/namespaces/salvor/secrets/salvor-agent", nil)
 
 	o.followsDeploymentGuide(endpoint, webhook, func() { o.runPod(o.awaitPod(image), podCA) })

@@ -26,7 +26,7 @@ func TestConsole(t *testing.T) {
 	b.kubectl("-n shop create secret generic database --from-literal=password=swordfish")
 	b.kubectl("-n shop create configmap prices --from-literal=tea=3")
 	b.kubectl("-n shop create deployment checkout --replicas=0 --image=" + build.WebImage())
-	b.run("salvor", "protect", "--host", "cp-1", "--target", "s3://plane/prod", "--target", "/mnt/backup", "--yes")
+	b.run("salvor", "protect", "--host", "cp-1", "--target", "s3://plane/prod?profile=salvor", "--target", "/mnt/backup", "--yes")
 	b.ledger.close()
 	b.kubectl("delete namespace shop")
 	b.kubectl("create configmap release-notes")

@@ -27,7 +27,7 @@ func TestK3sDaily(t *testing.T) {
 	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	b.Setenv("AWS_ENDPOINT_URL", b.bucket())
 	b.expect(0, "init --host cp-1", "k3s")
-	b.expect(0, "protect --target s3://plane/prod --yes --verbose=false", "is protected")
+	b.expect(0, "protect --target s3://plane/prod?profile=salvor --yes --verbose=false", "is protected")
 	b.expect(0, "status --verbose=false")
 	b.expect(3, "audit", "✓ The newest backup has all keys", "✓ Control plane hosts can start without a registry")
 	b.wantOutput("k3s certificate rotate-ca", "runbook")

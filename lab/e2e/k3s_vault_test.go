@@ -15,7 +15,7 @@ func TestK3sAllLost(t *testing.T) {
 	b := newK3sBench(t)
 	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	b.Setenv("AWS_ENDPOINT_URL", b.bucket())
-	b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", "s3://plane/prod", "--yes")
+	b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", "s3://plane/prod?profile=salvor", "--yes")
 	b.Log(b.run("salvor", "status"))
 	b.kubectl("create configmap only-in-the-log")
 	shipped := b.ledger.acknowledged()

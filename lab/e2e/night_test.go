@@ -101,6 +101,9 @@ func (b *bench) bucket() string {
 	b.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	b.Setenv("AWS_ACCESS_KEY_ID", s3server.AccessKey)
 	b.Setenv("AWS_SECRET_ACCESS_KEY", s3server.SecretKey)
+	profiles := filepath.Join(b.TempDir(), "aws-credentials") // `salvor protect` takes only a named profile
+	b.must(os.WriteFile(profiles, []byte("[salvor]\naws_access_key_id="+s3server.AccessKey+"\naws_secret_access_key="+s3server.SecretKey+"\n"), 0o600))
+	b.Setenv("AWS_SHARED_CREDENTIALS_FILE", profiles)
 	return "http://" + b.s3.Endpoint
 }
 

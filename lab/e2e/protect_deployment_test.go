@@ -20,7 +20,7 @@ func TestProtectDeployment(t *testing.T) {
 	b.kubectl("create namespace salvor")
 	b.kubectl("label namespace salvor pod-security.kubernetes.io/enforce=restricted")
 	b.expect(0, "protect --yes --verbose=false --kubeconfig "+state.Kubeconfig()+" --image "+b.importSalvor(podHost)+
-		" --target s3://plane/prod?endpoint="+b.bucket()+" --webhook "+webhook, "is protected")
+		" --target s3://plane/prod?profile=salvor&endpoint="+b.bucket()+" --webhook "+webhook, "is protected")
 	b.expect(0, "protect --yes", "up to date")
 	b.kubectl("-n salvor exec deployment/salvor-agent -- /salvor setup agent --test-webhook")
 	if got := events(); len(got) != 2 {

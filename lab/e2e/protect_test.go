@@ -25,7 +25,7 @@ func TestProtect(t *testing.T) {
 	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	b.Setenv("AWS_ENDPOINT_URL", b.bucket())
 	webhook, events := b.webhook()
-	protect := []string{"protect", "--host", "cp-1", "--target", "s3://plane/prod", "--target", "/mnt/backup", "--webhook", webhook, "--yes"}
+	protect := []string{"protect", "--host", "cp-1", "--target", "s3://plane/prod?profile=salvor", "--target", "/mnt/backup", "--webhook", webhook, "--yes"}
 	begin := time.Now()
 	b.wantOutput("is protected", protect...)
 	b.logMeasurement("protect: %.1f s", time.Since(begin).Seconds())
@@ -101,6 +101,7 @@ func TestProtectLifecycle(t *testing.T) {
 
 	b.run("salvor", "protect", "--remove", "--yes")
 	b.onControlPlanes(`! systemctl is-active salvor-agent && [ -z "$(find /etc/salvor /opt/salvor -type f)$(find /etc/systemd -name 'salvor*')" ]`)
+	b.onControlPlanes("! grep -rl '^AGE-SECRET-KEY' /var/lib/salvor --exclude-dir=bin")
 	b.run("salvor", "vault", "prove")
 }
 

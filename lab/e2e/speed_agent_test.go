@@ -30,7 +30,7 @@ func (s *speedRun) measureAgent() {
 	s.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	s.Setenv("AWS_ENDPOINT_URL", s.bucket())
 	hosts := s.controlPlanes()
-	s.wantOutput("is protected", "protect", "--host", hosts[0], "--target", "s3://plane/prod", "--yes")
+	s.wantOutput("is protected", "protect", "--host", hosts[0], "--target", "s3://plane/prod?profile=salvor", "--yes")
 	before := map[string]agentUsage{}
 	for _, host := range hosts {
 		before[host] = s.sampleAgent(host)

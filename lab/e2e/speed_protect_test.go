@@ -32,7 +32,7 @@ func (s *speedRun) protectWithBucket() float64 {
 	s.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
 	s.Setenv("AWS_ENDPOINT_URL", s.bucket())
 	took := timed(func() {
-		s.run("salvor", "protect", "--host", s.controlPlanes()[0], "--target", "s3://plane/prod", "--yes")
+		s.run("salvor", "protect", "--host", s.controlPlanes()[0], "--target", "s3://plane/prod?profile=salvor", "--yes")
 	})
 	s.logMeasurement("protect: %.1f s", took)
 	return took

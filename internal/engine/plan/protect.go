@@ -24,6 +24,8 @@ type Agent struct {
 	Host cluster.Host
 	agentsetup.Facts
 	Install []hostfiles.Entry
+	// Erase lists the keys of which the host must keep no copy.
+	Erase []string
 }
 
 func (a Agent) installation(caseName string) action.InstallAgent {
@@ -74,21 +76,54 @@ func Protect(cfg cluster.Config, agents []Agent, caseName string, warnings ...i1
 		check(agentsetup.CheckAlert, agents[0])
 	}
 	check(agentsetup.CheckHealth, agents...)
+	s.together(eraseReplacedKeys(agents...))
 	return Compose(TaskProtect, cfg, caseName, s.steps, warnings...)
+}
+
+// eraseReplacedKeys returns the steps that delete the old copies of the keys that the plan empties. They
+// come last, because a rollback needs those copies.
+func eraseReplacedKeys(agents ...Agent) (steps []Step) {
+	for _, a := range agents {
+		if slices.ContainsFunc(a.Install, func(e hostfiles.Entry) bool { return slices.Contains(a.Erase, e.Path) }) {
+			steps = append(steps, step(a.Host.Name, a.Host.Name, action.EraseKeys{Paths: a.Erase, OnlyCopies: true}))
+		}
+	}
+	return steps
+}
+
+// removalWarnings says what removing the agents does to their keys.
+func removalWarnings(agents ...Agent) (warnings []i18n.Text) {
+	has := func(paths []string, name string) bool {
+		return slices.ContainsFunc(paths, func(path string) bool { return filepath.Base(path) == name })
+	}
+	if slices.ContainsFunc(agents, func(a Agent) bool { return has(a.Erase, agentsetup.KeyName) }) {
+		warnings = append(warnings, i18n.New("warning.agent-key-erased",
+			"Afterwards only your recovery key decrypts the backups. Test it first: salvor vault key check --identity KEY"))
+	}
+	if slices.ContainsFunc(agents, func(a Agent) bool {
+		return has(a.Removable, agentsetup.PassphraseName) && !has(a.Erase, agentsetup.PassphraseName)
+	}) {
+		warnings = append(warnings, i18n.New("warning.passphrase-kept",
+			"This machine has no copy of the vault's passphrase, so it stays on the hosts until `salvor case cleanup`."))
+	}
+	return warnings
 }
 
 // Unprotect returns a plan that removes the agents that Protect has installed.
 func Unprotect(cfg cluster.Config, agents []Agent, caseName string) (Plan, error) {
-	return Compose(TaskUnprotect, cfg, caseName, removalSteps(agents, caseName), i18n.New("warning.unprotect",
-		"Backups, log shipping and alerts stop. Existing backups, salvor.yaml and your keys are kept."))
+	stop := i18n.New("warning.unprotect", "Backups, log shipping and alerts stop. Existing backups, salvor.yaml and your keys are kept.")
+	return Compose(TaskUnprotect, cfg, caseName, removalSteps(agents, caseName), append([]i18n.Text{stop}, removalWarnings(agents...)...)...)
 }
 
 func removalSteps(agents []Agent, caseName string) []Step {
-	var stops, removals []Step
+	var stops, erasures, removals []Step
 	for _, a := range agents {
 		name := a.Host.Name
 		if slices.Contains(a.Removable, agentsetup.UnitFile) {
 			stops = append(stops, step(name, name, action.StopAgent{}))
+		}
+		if len(a.Erase) > 0 {
+			erasures = append(erasures, step(name, name, action.EraseKeys{Paths: a.Erase}))
 		}
 		if len(a.Removable) > 0 {
 			removals = append(removals, step(name, name, action.RemoveAgent{Paths: a.Removable, Aside: replacedDir(a.Host, caseName)}))
@@ -96,6 +131,7 @@ func removalSteps(agents []Agent, caseName string) []Step {
 	}
 	var s sequence
 	s.together(stops)
+	s.together(erasures)
 	s.together(removals)
 	return s.steps
 }

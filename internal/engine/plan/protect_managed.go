@@ -44,6 +44,9 @@ func ProtectManaged(cfg cluster.Config, a ManagedAgent, caseName string, warning
 	for _, c := range checks {
 		s.then(host, string(c.Check), c)
 	}
+	if cfg.Managed.Agent != cluster.AgentDeployment {
+		s.together(eraseReplacedKeys(a.Agent))
+	}
 	return Compose(TaskProtect, cfg, caseName, s.steps, warnings...)
 }
 
@@ -74,5 +77,5 @@ func UnprotectManaged(cfg cluster.Config, a Agent, caseName string) (Plan, error
 	case mode == cluster.AgentManual:
 		warnings = append(warnings, i18n.New("warning.stop-manual-agent", "Stop the `salvor setup agent` process yourself."))
 	}
-	return Compose(TaskUnprotect, cfg, caseName, steps, warnings...)
+	return Compose(TaskUnprotect, cfg, caseName, steps, append(warnings, removalWarnings(a)...)...)
 }

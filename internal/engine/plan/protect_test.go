@@ -2,6 +2,7 @@ package plan_test
 
 import (
 	"errors"
+	"path/filepath"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -57,4 +58,19 @@ func TestUnprotectStopsOnlyItsOwnUnit(t *testing.T) {
 		t.Fatalf("got %+v, %v; want two steps on a", p.Steps, err)
 	}
 	inOrder(t, p, "stop-agent@a", "remove-agent@a")
+}
+
+func TestKeysAreErasedOnceTheAgentsDoWithout(t *testing.T) {
+	cfg, agents := protectedPair()
+	key := filepath.Join(cluster.AgentDir, agentsetup.KeyName)
+	agents[0].Install, agents[0].Erase, agents[0].Removable = []hostfiles.Entry{{Path: key}}, []string{key}, []string{key, agentsetup.UnitFile}
+	p, err := plan.Protect(cfg, agents, "case")
+	if err != nil {
+		t.Fatal(err)
+	}
+	inOrder(t, p, "install-agent@a", "check-agent@health.b", "erase-keys@a")
+	if p, err = plan.Unprotect(cfg, agents, "case"); err != nil {
+		t.Fatal(err)
+	}
+	inOrder(t, p, "stop-agent@a", "erase-keys@a", "remove-agent@a")
 }

@@ -110,6 +110,12 @@ func Environment() []string {
 	return append([]string{"HOME=/root", "PATH=" + os.Getenv("PATH")}, cmdline.EnvFile(string(text))...)
 }
 
+// The names of the files with which the agents decrypt backups. They have at most one of them.
+const (
+	KeyName        = "agent.key"
+	PassphraseName = "passphrase"
+)
+
 // installedFiles returns the paths of the agent's files. Not all of them need exist.
 func installedFiles() []string {
 	paths, _ := filepath.Glob(cluster.AgentDir + "/[^.]*") // the pattern is valid

@@ -257,6 +257,10 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 // the old keys would lock components out of the cluster.
 func checkKeysUnchanged(ctx context.Context, fleet *rpc.Fleet, p plan.Plan, journal []casefile.Entry) error {
 	for _, s := range p.Steps {
+		if s.Action.Kind() == action.KindEraseKeys && casefile.Result(journal, s.ID, new(any)) == nil {
+			return i18n.WithHint(i18n.Errorf("case %s %w: it has deleted the agents' key", p.Case, plan.ErrIrreversible),
+				"to give them a new one, remove backup.unproven from salvor.yaml and run `salvor protect`")
+		}
 		a, ok := s.Action.(action.ReplaceFiles)
 		replaces := ok || s.Action.Kind() == action.KindInstallAgent || s.Action.Kind() == action.KindDeployAgent
 		if !replaces || a.Intermediate || casefile.Result(journal, s.ID, new(any)) != nil {

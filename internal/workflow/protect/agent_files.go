@@ -27,6 +27,9 @@ func (s *Setup) compareFiles(a *plan.Agent) error {
 			a.Install, s.uploads[a.Host.Name] = append(a.Install, hostfiles.EntryOf(f)), append(s.uploads[a.Host.Name], f)
 		}
 	}
+	if s.Config.Backup.Unproven {
+		a.Erase = []string{s.agentPath(agentKey)}
+	}
 	for i := range a.Install {
 		a.Install[i].Replace = true
 	}

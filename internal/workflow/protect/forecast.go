@@ -2,6 +2,7 @@ package protect
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -34,6 +35,8 @@ type Forecast struct {
 	// Tightest is the directory target with the least space, if there is one, and Room that space.
 	Tightest string
 	Room     int64
+	// Largest is the space on the directory target that has the most.
+	Largest int64
 	// Shortened is true if the retention was chosen to fit.
 	Shortened bool
 	// Writes (PUT and LIST, which cost the same) and Reads are the requests to each bucket in 30 days.
@@ -57,6 +60,14 @@ func (c retentionChoice) apply(v *cluster.Vault) {
 	v.Log.Keep = cluster.Span(c.all)
 }
 
+// isIn reports whether a vault has this retention, and no target refers to its tiers.
+func (c retentionChoice) isIn(v cluster.Vault) bool {
+	var own cluster.Vault
+	c.apply(&own)
+	usesTiers := slices.ContainsFunc(v.Targets, func(t cluster.VaultTarget) bool { return len(t.Tiers) > 0 })
+	return slices.Equal(own.Tiers, v.Tiers) && own.Log.Keep == v.Log.Keep && !usesTiers
+}
+
 // measure records the size of the db, and the space on the directory targets.
 func (s *Setup) measure(ctx context.Context) error {
 	if s.Config.Managed != nil {
@@ -72,6 +83,7 @@ func (s *Setup) measure(ctx context.Context) error {
 			continue
 		}
 		hosts, err = s.inspectStorage(ctx, t.Dir)
+		least := int64(math.MaxInt64)
 		for i, h := range hosts {
 			if !isOn(t, s.agents[i].Host.Name) || h.Space.Size == 0 {
 				continue
@@ -83,31 +95,42 @@ func (s *Setup) measure(ctx context.Context) error {
 			if f.Tightest == "" || room < f.Room {
 				f.Tightest, f.Room = Location(t), max(room, 0)
 			}
+			least = min(least, room)
 		}
+		f.Largest = max(f.Largest, least)
 	}
 	return err
 }
 
-// fitRetention completes the forecast. For a new vault, it first chooses the longest retention that
-// would still fit if the cluster doubled in size.
+// fitRetention completes the forecast. For a new vault, it first chooses the longest retention that the
+// largest target would still hold if the cluster doubled in size. Smaller targets are thinned by the agents.
 func (s *Setup) fitRetention(now time.Time) {
-	f := &s.Forecast
-	f.estimate(s.Config, now)
-	if f.Tightest == "" {
-		return
+	f, v := &s.Forecast, s.Config.Vault
+	room := f.Largest
+	if f.Tightest == "" || slices.ContainsFunc(v.Targets, backup.KeepsEverything) {
+		room = math.MaxInt64
 	}
-	// Backups of an earlier setup on these targets would be pruned by a shorter retention.
-	mayChoose := s.isNewVault && len(s.foundSigners) == 0
-	for _, choice := range shorterRetentions() {
-		if mayChoose && 2*f.Bytes > f.Room {
-			choice.apply(s.Config.Vault)
+	choices := shorterRetentions()
+	// A retention that was chosen for the earlier targets may become longer, but no shorter.
+	chosen := slices.IndexFunc(choices, func(c retentionChoice) bool { return c.isIn(*v) })
+	if s.addsTarget && chosen >= 0 {
+		choices, v.Tiers, v.Log.Keep = choices[:chosen+1], nil, 0
+	} else if !s.isNewVault || len(s.foundSigners) > 0 { // a shorter retention would prune the existing backups
+		choices = nil
+	}
+	f.estimate(s.Config, now)
+	// Without the size of the db, nothing shows that a directory has room for more than before.
+	keepsChosen := chosen >= 0 && f.DBBytes == 0 && room < math.MaxInt64
+	for _, choice := range choices {
+		if 2*f.Bytes > room || keepsChosen {
+			choice.apply(v)
 			f.Shortened = true
 			f.estimate(s.Config, now)
 		}
 	}
-	if f.Bytes > f.Room {
-		s.warnings = append(s.warnings, i18n.Textf("The backups will need about %s, but %s has %s available. The agents will delete older ones there early, and send an alert. Add space, or shorten vault.tiers.",
-			i18n.Size(f.Bytes), f.Tightest, i18n.Size(f.Room)))
+	if f.Bytes > room {
+		s.warnings = append(s.warnings, i18n.Textf("The backups will need about %s, but the largest target has %s available. The agents will delete older ones early, and send an alert. Add space, or shorten vault.tiers.",
+			i18n.Size(f.Bytes), i18n.Size(room)))
 	}
 }
 

@@ -3,7 +3,38 @@ package protect
 import (
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
 )
+
+var disk = cluster.VaultTarget{Name: "disk", Dir: "/mnt/backup", Hosts: []string{"cp-1"}}
+
+// withRoom returns the measurements of a disk with this much room, and of a tiny one.
+func withRoom(gib int64) Forecast {
+	return Forecast{DBBytes: 2 << 30, Tightest: "cp-2:/mnt/backup", Room: 1 << 30, Largest: gib << 30}
+}
+
+func TestSmallDiskDoesNotShortenABucket(t *testing.T) {
+	const all = 252
+	s := fresh(t)
+	bucket := s.Config.Vault.Targets
+	s.Config.Vault.Targets = append([]cluster.VaultTarget{disk}, bucket...)
+	s.isNewVault, s.Forecast = true, withRoom(8)
+	if apply(t, s, Request{}); s.Forecast.Backups != all || len(s.warnings) > 0 {
+		t.Errorf("got %+v and warnings %v, want %d backups", s.Forecast, s.warnings, all)
+	}
+
+	s = fresh(t)
+	bucket, s.Config.Vault.Targets = s.Config.Vault.Targets, []cluster.VaultTarget{disk}
+	s.isNewVault, s.Forecast = true, withRoom(8)
+	apply(t, s, Request{})
+	s = again(t, s)
+	s.addTargets(bucket, nil)
+	s.Forecast = withRoom(8)
+	if apply(t, s, Request{}); s.Forecast.Backups != all {
+		t.Errorf("with a bucket that was added later: got %+v, want %d backups", s.Forecast, all)
+	}
+}
 
 func TestRetentionFitsTheDisk(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -18,7 +49,8 @@ func TestRetentionFitsTheDisk(t *testing.T) {
 		"an existing configuration": {roomGiB: 60, existing: true, backups: 252, warns: true},
 	} {
 		s := fresh(t)
-		s.isNewVault, s.Forecast = !c.existing, Forecast{DBBytes: 2 << 30, Tightest: "cp-1:/mnt/backup", Room: c.roomGiB << 30}
+		s.Config.Vault.Targets = []cluster.VaultTarget{disk}
+		s.isNewVault, s.Forecast = !c.existing, withRoom(c.roomGiB)
 		apply(t, s, Request{})
 		if got := s.Forecast; got.Backups != c.backups || (len(s.warnings) > 0) != c.warns {
 			t.Errorf("%s: got %+v and warnings %v, want %+v", name, got, s.warnings, c)

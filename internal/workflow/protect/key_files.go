@@ -2,16 +2,19 @@ package protect
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 )
 
 // keyPath returns the default path of a key file on this machine.
@@ -52,6 +55,29 @@ func (s *Setup) installedKey(name string) (key []byte) {
 		}
 	}
 	return key
+}
+
+// disposableKeys returns the paths of an agent's keys that its removal deletes. A signing key or a passphrase
+// cannot be replaced, so it is among them only if this machine has a copy.
+func (s *Setup) disposableKeys(a plan.Agent) (paths []string) {
+	for _, path := range a.Removable {
+		name, own := filepath.Base(path), ""
+		switch {
+		case filepath.Dir(path) != s.agentDir() || path == s.AgentConfigPath():
+			continue
+		case name == signingKey:
+			own = cmp.Or(s.Config.Vault, &cluster.Vault{}).SigningKey
+		case name == passphraseFile:
+			own = cmp.Or(s.Config.Vault, &cluster.Vault{}).PassphraseFile
+		case name == agentKey || name == peerKey || name == webhookFile || strings.HasSuffix(name, credentialsSuffix):
+			paths = append(paths, path)
+			continue
+		}
+		if data, err := os.ReadFile(backup.Expand(own)); err == nil && own != path && bytes.Equal(data, a.Files[path].Data) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // addKey adds a file for Save to write, and returns its path.

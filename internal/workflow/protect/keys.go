@@ -15,23 +15,27 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/crypt"
 )
 
 // The names of the key files.
 const (
-	recoveryKey = "recovery.key" // decrypts backups, and is never sent to a host
-	agentKey    = "agent.key"    // decrypts backups for test restores, and is only on the hosts
-	peerKey     = "peer.key"     // authenticates the agents, and is only on the hosts
-	agentPublic = "agent.pub"    // tells a later run which recipient to retire if the hosts have lost agentKey
+	recoveryKey = "recovery.key"     // decrypts backups, and is never sent to a host
+	agentKey    = agentsetup.KeyName // decrypts backups for test restores, and is only on the hosts
+	peerKey     = "peer.key"         // authenticates the agents, and is only on the hosts
+	agentPublic = "agent.pub"        // tells a later run which recipient to retire if the hosts have lost agentKey
 	signingKey  = "signing.key"
 	webhookFile = "webhook"
+
+	passphraseFile    = agentsetup.PassphraseName
+	credentialsSuffix = ".credentials" // follows the name of a bucket
 )
 
 // sharedFiles returns the settings that name a file which both the operator and the agents need, by the
 // name that the file has on the hosts.
 func sharedFiles(cfg *cluster.Config) map[string]*string {
-	all := map[string]*string{signingKey: &cfg.Vault.SigningKey, "passphrase": &cfg.Vault.PassphraseFile, webhookFile: &cfg.Backup.WebhookFile}
+	all := map[string]*string{signingKey: &cfg.Vault.SigningKey, passphraseFile: &cfg.Vault.PassphraseFile, webhookFile: &cfg.Backup.WebhookFile}
 	for _, t := range cfg.Vault.Targets {
 		for _, f := range t.Storage().Files {
 			all[t.Name+f.Suffix] = f.Path
@@ -52,7 +56,7 @@ func (s *Setup) gatherKeys(r Request) error {
 		s.secrets[peerKey] = []byte(rand.Text() + rand.Text() + "\n")
 	}
 	for _, t := range s.Config.Vault.Targets {
-		if err := cmp.Or(s.gatherS3Key(t), backup.CheckTargetForAgents(t, s.Config.Hosts)); err != nil {
+		if err := cmp.Or(s.gatherS3Key(t, r.AccessKey), backup.CheckTargetForAgents(t, s.Config.Hosts)); err != nil {
 			return i18n.Errorf("target %s: %w", Location(t), err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/s3"
 )
 
 // Pod holds the settings of an agent that the Helm chart runs. The S3 access key is in the environment.
@@ -56,6 +57,11 @@ func (p Pod) files(cfg cluster.Config) ([]bundle.File, error) {
 	s := newSetup(cfg, agentsetup.ConfigFile, []plan.Agent{agent})
 	if err := p.setVault(s); err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(s.Config.Vault.Targets, NeedsAccessKey) { // the chart's key is meant for the agents
+		if p.AccessKey, err = s3.AccessKey("", ""); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.complete(p.Request); err != nil {
 		return nil, err

@@ -22,13 +22,17 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/run"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/internal/workflow/notify"
 )
 
 // Request holds the settings to change. An empty field keeps the current setting, or selects a default.
 type Request struct {
-	// Targets replace the vault's targets. A directory is on the control plane hosts.
-	Targets []string
+	// Targets are added to the vault's targets, or update them. A directory is on the control plane hosts.
+	// RemoveTargets are the names or locations of those to remove.
+	Targets, RemoveTargets []string
+	// AccessKey is for the agents to use with each bucket that names no credentials.
+	AccessKey s3.Key
 	// Identity is the absolute path of the recovery key, which is created if it does not exist.
 	// Recipients are additional public keys.
 	Identity   string
@@ -60,6 +64,8 @@ type Setup struct {
 
 	// isNewVault is true if neither the operator nor an agent had a vault configured.
 	isNewVault bool
+	// addsTarget is true if the request has a target that the vault lacked.
+	addsTarget bool
 	fleet      *rpc.Fleet
 	agents     []plan.Agent
 	// installed is the configuration of one installed agent, if there is any.
@@ -146,7 +152,7 @@ func newSetup(cfg cluster.Config, path string, agents []plan.Agent) *Setup {
 
 // Plan applies a request, and returns the plan that brings the agents up to date.
 func (s *Setup) Plan(ctx context.Context, r Request, caseName string) (plan.Plan, error) {
-	if err := s.setTargets(ctx, r.Targets); err != nil {
+	if err := s.setTargets(ctx, r); err != nil {
 		return plan.Plan{}, err
 	}
 	if err := s.measure(ctx); err != nil {
@@ -192,6 +198,9 @@ func (s *Setup) complete(r Request) error {
 
 // PlanRemoval returns the plan that removes the agents.
 func (s *Setup) PlanRemoval(caseName string) (plan.Plan, error) {
+	for i, a := range s.agents {
+		s.agents[i].Erase = s.disposableKeys(a)
+	}
 	if s.Config.Managed != nil {
 		return plan.UnprotectManaged(s.Config, s.agents[0], caseName)
 	}

@@ -3,6 +3,7 @@ package protect
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
+	"github.com/salvor-project/salvor/internal/vault/s3"
 	"github.com/salvor-project/salvor/test/s3server"
 )
 
@@ -42,16 +44,24 @@ func discovered() cluster.Config {
 // fresh returns the setup of a cluster without agents, with one bucket as its target.
 func fresh(t *testing.T) *Setup {
 	s3server.IsolateAWS(t)
-	for name, value := range map[string]string{"HOME": t.TempDir(), "SALVOR_SSH_CONFIG": "none", "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "s3cret", "AWS_SESSION_TOKEN": ""} {
+	for name, value := range map[string]string{"HOME": t.TempDir(), "SALVOR_SSH_CONFIG": "none", "AWS_ACCESS_KEY_ID": "admin", "AWS_SECRET_ACCESS_KEY": "personal", "AWS_SESSION_TOKEN": ""} {
 		t.Setenv(name, value)
 	}
+	writeProfiles(t, "")
 	cfg := discovered()
-	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Name: "s3", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket"}}}}
+	cfg.Vault = &cluster.Vault{Targets: []cluster.VaultTarget{{Name: "s3", S3: &cluster.VaultS3{Endpoint: "http://127.0.0.1:1", Bucket: "bucket", Profile: "salvor"}}}}
 	var agents []plan.Agent
 	for _, h := range cfg.Hosts {
 		agents = append(agents, plan.Agent{Host: h, Facts: agentsetup.Facts{Files: map[string]bundle.File{}}})
 	}
 	return newSetup(cfg, filepath.Join(t.TempDir(), "salvor.yaml"), agents)
+}
+
+// writeProfiles writes the operator's default AWS profile, and one for the agents that ends with extra.
+func writeProfiles(t *testing.T, extra string) {
+	path := filepath.Join(t.TempDir(), "credentials")
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", path)
+	must(t, os.WriteFile(path, []byte("[default]\naws_access_key_id=admin\naws_secret_access_key=personal\n[salvor]\naws_access_key_id=id\naws_secret_access_key=s3cret\n"+extra), 0o600))
 }
 
 // apply completes and saves a setup, and gives the agents their files. It returns the names of cp-1's new files.
@@ -86,7 +96,7 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 	key, err := backup.ReadSecret(s.Config.Vault.Identity)
 	must(t, err)
 	for path, f := range s.agents[0].Files {
-		if bytes.Equal(f.Data, key) || bytes.Contains(f.Data, []byte("/keys/operator")) {
+		if bytes.Equal(f.Data, key) || bytes.Contains(f.Data, []byte("/keys/operator")) || bytes.Contains(f.Data, []byte("personal")) {
 			t.Errorf("%s has one of the operator's keys", path)
 		}
 	}
@@ -131,7 +141,6 @@ func TestNextRunChangesOnlyWhatDiffers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := fresh(t)
 			apply(t, s, Request{Webhook: hook})
-			t.Setenv("AWS_SECRET_ACCESS_KEY", "personal")
 			next := c.next(t, s)
 			if diff := cmp.Diff(c.want, apply(t, next, c.request)); diff != "" || next.HasNewRecoveryKey() {
 				t.Errorf("new recovery key: %t; changed files (-want +got):\n%s", next.HasNewRecoveryKey(), diff)
@@ -245,8 +254,9 @@ func TestReplacedKeyIsCopiedNotLinked(t *testing.T) {
 
 func TestUnsafeCredentialsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Setup){
-		"another setup": func(s *Setup) { s.foundSigners = []string{"salvor-verify-1:other"} },
-		"temporary":     func(*Setup) { t.Setenv("AWS_SESSION_TOKEN", "expires") },
+		"another setup":        func(s *Setup) { s.foundSigners = []string{"salvor-verify-1:other"} },
+		"temporary":            func(*Setup) { writeProfiles(t, "aws_session_token=expires\n") },
+		"named for the agents": func(s *Setup) { s.Config.Vault.Targets[0].S3.Profile = "" },
 		"only for this target": func(s *Setup) {
 			s.Config.Vault.Targets[0] = cluster.VaultTarget{Name: "nas", SFTP: &cluster.VaultSFTP{Address: "nas", Path: "/b", Identity: "/keys/operator", KnownHosts: "/k"}}
 		},
@@ -282,5 +292,65 @@ func TestInvalidTargets(t *testing.T) {
 		if got, err := ParseTarget(text); err == nil {
 			t.Errorf("%q: got %+v, want an error", text, got)
 		}
+	}
+}
+
+func TestAgentsGetTheKeyFromThePrompt(t *testing.T) {
+	s := fresh(t)
+	s.Config.Vault.Targets[0].S3.Profile = ""
+	apply(t, s, Request{AccessKey: s3.Key{ID: "typed", Secret: "t0o"}})
+	if got := s.agents[0].Files[onHosts("s3.credentials")].Data; !bytes.Contains(got, []byte("t0o")) {
+		t.Errorf("the agents have %q, want the key from the prompt", got)
+	}
+	if changed := apply(t, again(t, s), Request{}); changed != nil {
+		t.Errorf("the next run changed %v, want nothing", changed)
+	}
+}
+
+func TestTargetsAreAddedAndRemovedSeparately(t *testing.T) {
+	const role = "?endpoint=http://127.0.0.1:1&instanceRole=true" // such a bucket is not contacted
+	s := fresh(t)
+	apply(t, s, Request{})
+	for _, c := range []struct {
+		Request
+		want string
+	}{
+		{Request{Targets: []string{"s3://second" + role}}, "s3://bucket s3://second"},
+		{Request{Targets: []string{"s3://bucket?endpoint=http://127.0.0.1:1"}}, "s3://bucket s3://second"},
+		{Request{Targets: []string{"s3://bucket"}}, "s3://bucket s3://second"},
+		{Request{Targets: []string{"s3://third?endpoint=http://127.0.0.1:1"}}, "named for the agents"},
+		{Request{RemoveTargets: []string{"s3://third"}}, "there is no target s3://third"},
+		{Request{RemoveTargets: []string{"s3", "s3://second"}}, "no place for the backups"},
+		{Request{RemoveTargets: []string{"s3://bucket/"}}, "s3://second"},
+	} {
+		s = again(t, s)
+		if err := s.setTargets(t.Context(), c.Request); err != nil {
+			if !strings.Contains(err.Error(), c.want) || strings.HasPrefix(c.want, "s3:") {
+				t.Errorf("%+v: got %v, want %s", c.Request, err, c.want)
+			}
+			continue
+		}
+		apply(t, s, c.Request)
+		var got []string
+		for _, target := range again(t, s).installed.Vault.Targets {
+			got = append(got, strings.TrimSuffix(Location(target), "/"))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%+v: the agents have %v, want %s", c.Request, got, c.want)
+		}
+	}
+}
+
+func TestRemovalDeletesNoIrreplaceableKey(t *testing.T) {
+	s := fresh(t)
+	apply(t, s, Request{})
+	a := s.agents[0]
+	a.Removable = slices.Sorted(maps.Keys(a.Files))
+	want := []string{onHosts(agentKey), onHosts(peerKey), onHosts("s3.credentials"), onHosts(signingKey)}
+	if got := again(t, s).disposableKeys(a); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if got := newSetup(discovered(), s.Path, s.agents).disposableKeys(a); !slices.Equal(got, want[:3]) {
+		t.Errorf("on a machine without the keys: got %v, want %v", got, want[:3])
 	}
 }

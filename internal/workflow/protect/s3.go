@@ -2,7 +2,10 @@ package protect
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,19 +13,25 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/vault/s3"
 )
 
-// keepS3Endpoint gives a bucket that was named without options its old settings, apart from the
-// credentials. The same command in a shell without AWS_ENDPOINT_URL must not move the backups to Amazon.
+// keepS3Endpoint gives a bucket that was named with no options but its credentials its old settings. The
+// same command in a shell without AWS_ENDPOINT_URL must not send the backups to Amazon.
 func keepS3Endpoint(given cluster.VaultTarget, text string, old []cluster.VaultTarget) {
-	if given.S3 == nil || strings.Contains(text, "?") || os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") != "" {
+	_, query, _ := strings.Cut(text, "?")
+	options, _ := url.ParseQuery(query) // it has been validated
+	maps.DeleteFunc(options, func(name string, _ []string) bool { return name == "profile" || name == "credentials" })
+	if given.S3 == nil || len(options) > 0 || os.Getenv("AWS_ENDPOINT_URL_S3")+os.Getenv("AWS_ENDPOINT_URL") != "" {
 		return
 	}
 	if i := slices.IndexFunc(old, func(t cluster.VaultTarget) bool { return Location(t) == Location(given) }); i >= 0 {
-		*given.S3 = *old[i].S3
-		given.S3.Credentials, given.S3.Profile = "", ""
+		bucket := *old[i].S3
+		bucket.Credentials, bucket.Profile = given.S3.Credentials, given.S3.Profile
+		bucket.InstanceRole = bucket.InstanceRole && query == ""
+		*given.S3 = bucket
 	}
 }
 
@@ -36,7 +45,7 @@ func completeS3(t *cluster.VaultTarget, previous cluster.VaultTarget, known bool
 	t.Offsite = t.Offsite || !known
 	if known {
 		bucket.Lock, bucket.Region = cmp.Or(bucket.Lock, old.Lock), cmp.Or(bucket.Region, old.Region)
-		if hasOwn := bucket.Credentials+bucket.Profile+os.Getenv("AWS_ACCESS_KEY_ID") != "" || bucket.InstanceRole; !hasOwn {
+		if NeedsAccessKey(*t) {
 			bucket.Credentials, bucket.Profile, bucket.InstanceRole = old.Credentials, old.Profile, old.InstanceRole
 			return false
 		}
@@ -44,12 +53,44 @@ func completeS3(t *cluster.VaultTarget, previous cluster.VaultTarget, known bool
 	return !bucket.InstanceRole // only the hosts have the role
 }
 
-// gatherS3Key gives the agents only the access key that a target uses, not the operator's other profiles.
-func (s *Setup) gatherS3Key(t cluster.VaultTarget) error {
+// NeedsAccessKey reports whether t is a bucket that names neither credentials nor a role for the agents.
+func NeedsAccessKey(t cluster.VaultTarget) bool {
+	return t.S3 != nil && t.S3.Credentials == "" && t.S3.Profile == "" && !t.S3.InstanceRole
+}
+
+// errNoAgentKey refuses the key in the environment or the default profile, which may be an administrator's.
+var errNoAgentKey = i18n.WithHint(i18n.Errorf("no S3 credentials were named for the agents, and those of this shell are not copied to the nodes"),
+	"create a key for this bucket alone, and add ?profile=NAME or ?credentials=FILE to the target; or use a role with ?instanceRole=true")
+
+func credentialsFile(key s3.Key) []byte {
+	return fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, key.ID, key.Secret)
+}
+
+// probeWithKey is probe for a bucket whose access key is not in a file yet.
+func (s *Setup) probeWithKey(ctx context.Context, t cluster.VaultTarget, old []cluster.VaultTarget, key s3.Key) error {
+	if key.ID == "" {
+		return i18n.Errorf("target %s: %w", Location(t), errNoAgentKey)
+	}
+	dir, remove, err := durable.MakeTempDir("", "salvor-key-")
+	if err != nil {
+		return err
+	}
+	defer remove()
+	bucket := *t.S3
+	t.S3, bucket.Credentials, bucket.Profile = &bucket, filepath.Join(dir, "credentials"), defaultProfile
+	if err := os.WriteFile(bucket.Credentials, credentialsFile(key), 0o600); err != nil {
+		return err
+	}
+	return s.probe(ctx, t, old)
+}
+
+// gatherS3Key gives the agents only the access key that a target names, or else key. They get neither the
+// operator's other profiles nor the key in the environment.
+func (s *Setup) gatherS3Key(t cluster.VaultTarget, key s3.Key) (err error) {
 	if t.S3 == nil || t.S3.InstanceRole && t.S3.Credentials == "" {
 		return nil
 	}
-	name := t.Name + ".credentials"
+	name := t.Name + credentialsSuffix
 	if t.S3.Credentials != "" {
 		_, err := s.readKey(name, &t.S3.Credentials)
 		if err != nil && filepath.Dir(t.S3.Credentials) == s.agentDir() { // the hosts were reinstalled
@@ -62,11 +103,15 @@ func (s *Setup) gatherS3Key(t cluster.VaultTarget) error {
 			return nil
 		}
 	}
-	key, err := s3.AccessKey(backup.Expand(t.S3.Credentials), t.S3.Profile)
+	if t.S3.Credentials+t.S3.Profile != "" {
+		key, err = s3.AccessKey(backup.Expand(t.S3.Credentials), t.S3.Profile)
+	} else if key.ID == "" {
+		err = errNoAgentKey
+	}
 	if err != nil {
 		return err
 	}
-	s.secrets[name] = fmt.Appendf(nil, "[%s]\naws_access_key_id = %s\naws_secret_access_key = %s\n", defaultProfile, key.ID, key.Secret)
+	s.secrets[name] = credentialsFile(key)
 	s.AccessKeys = append(s.AccessKeys, i18n.Textf("…%s from %s, for %s", key.ID[max(0, len(key.ID)-4):], key.Origin, Location(t)))
 	if t.S3.Credentials == "" { // a recovery may run in a shell without today's environment
 		t.S3.Credentials, t.S3.Profile = s.addKey(name, s.secrets[name]), defaultProfile

@@ -16,10 +16,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 	"github.com/salvor-project/salvor/internal/repair/agentsetup"
 	"github.com/salvor-project/salvor/internal/repair/hostfiles"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
+	"github.com/salvor-project/salvor/internal/vault/s3"
+	"github.com/salvor-project/salvor/internal/workflow"
 )
 
 // ParseTarget parses a target that agents are to use. Its name is empty unless the text has one.
@@ -55,44 +58,90 @@ func Location(t cluster.VaultTarget) string {
 	return location
 }
 
+func sameTarget(a, b cluster.VaultTarget) bool {
+	return Location(a) == Location(b) && a.Storage().Server == b.Storage().Server
+}
+
 func findTarget(all []cluster.VaultTarget, t cluster.VaultTarget) (cluster.VaultTarget, bool) {
 	for _, other := range all {
-		if Location(other) == Location(t) && other.Storage().Server == t.Storage().Server {
+		if sameTarget(other, t) {
 			return other, true
 		}
 	}
 	return t, false
 }
 
-// setTargets replaces the vault's targets if any are given, and checks the directories among them.
-func (s *Setup) setTargets(ctx context.Context, given []string) error {
+// setTargets removes and adds the requested targets, and checks the directories among all targets.
+func (s *Setup) setTargets(ctx context.Context, r Request) (err error) {
 	s.isNewVault = s.Config.Vault == nil
 	s.Config.Vault = cmp.Or(s.Config.Vault, &cluster.Vault{})
 	v := s.Config.Vault
 	old := v.Targets
-	if len(given) > 0 {
-		v.Targets = nil
+	if v.Targets, err = withoutTargets(old, r.RemoveTargets); err != nil {
+		return err
 	}
-	for _, text := range given {
-		targets, err := s.expandTarget(ctx, text, old)
+	var named []cluster.VaultTarget
+	for _, text := range r.Targets {
+		targets, err := s.expandTarget(ctx, text, old, r.AccessKey)
 		if err != nil {
 			return err
 		}
-		for _, t := range targets {
-			if _, twice := findTarget(v.Targets, t); !twice {
-				t.Name = cmp.Or(t.Name, newName(t, slices.Concat(old, v.Targets)))
-				v.Targets = append(v.Targets, t)
-			}
-		}
+		s.addTargets(targets, old)
+		named = append(named, targets...)
+	}
+	if len(v.Targets) == 0 && len(r.RemoveTargets) > 0 {
+		return workflow.Usage(i18n.Errorf("--remove-target would leave no place for the backups: add another with --target, or remove the agents with --remove"))
 	}
 	if s.isNewVault || reflect.DeepEqual(v.Objectives, objectivesFor(old)) { // the operator has not set any
 		v.Objectives = objectivesFor(v.Targets)
 	}
-	return s.checkDirectories(ctx, len(given) > 0)
+	return s.checkDirectories(ctx, named)
+}
+
+// withoutTargets returns a copy of all without those that have one of the given names, locations or directories.
+func withoutTargets(all []cluster.VaultTarget, remove []string) ([]cluster.VaultTarget, error) {
+	kept := slices.Clone(all)
+	for _, text := range remove {
+		location, _, _ := strings.Cut(text, "?")
+		location = strings.TrimSuffix(location, "/")
+		matches := func(t cluster.VaultTarget) bool {
+			isItsDir := t.Dir != "" && (t.Dir == location || t.Dir == path.Join(location, ownSubdirectory))
+			return t.Name == text || strings.TrimSuffix(Location(t), "/") == location || isItsDir
+		}
+		if !slices.ContainsFunc(all, matches) {
+			var known []string
+			for _, t := range all {
+				known = append(known, Location(t))
+			}
+			return nil, workflow.Usage(i18n.Errorf("--remove-target: there is no target %s; the targets are: %s", location, strings.Join(known, ", ")))
+		}
+		kept = slices.DeleteFunc(kept, matches)
+	}
+	return kept, nil
+}
+
+// addTargets adds or updates the targets of one argument. New ones get names that none of old has.
+func (s *Setup) addTargets(targets, old []cluster.VaultTarget) {
+	v := s.Config.Vault
+	// The hosts may share a directory differently than before.
+	v.Targets = slices.DeleteFunc(v.Targets, func(t cluster.VaultTarget) bool {
+		_, stays := findTarget(targets, t)
+		onAgents := slices.ContainsFunc(s.agents, func(a plan.Agent) bool { return isOn(t, a.Host.Name) })
+		return t.Dir != "" && t.Dir == targets[0].Dir && onAgents && !stays
+	})
+	for _, t := range targets {
+		if i := slices.IndexFunc(v.Targets, func(other cluster.VaultTarget) bool { return sameTarget(other, t) }); i >= 0 {
+			t.Name = cmp.Or(t.Name, v.Targets[i].Name)
+			v.Targets[i] = t
+			continue
+		}
+		t.Name = cmp.Or(t.Name, newName(t, slices.Concat(old, v.Targets)))
+		v.Targets, s.addsTarget = append(v.Targets, t), true
+	}
 }
 
 // expandTarget returns the targets for one argument. Those among old keep their other settings.
-func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.VaultTarget) ([]cluster.VaultTarget, error) {
+func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.VaultTarget, key s3.Key) ([]cluster.VaultTarget, error) {
 	given, err := ParseTarget(text)
 	if err != nil {
 		return nil, err
@@ -113,6 +162,9 @@ func (s *Setup) expandTarget(ctx context.Context, text string, old []cluster.Vau
 	t := previous.WithStorageOf(given)
 	if needsProbe := completeS3(&t, previous, known); !needsProbe {
 		return []cluster.VaultTarget{t}, nil
+	}
+	if NeedsAccessKey(t) {
+		return []cluster.VaultTarget{t}, s.probeWithKey(ctx, t, old, key)
 	}
 	return []cluster.VaultTarget{t}, s.probe(ctx, t, old)
 }
@@ -152,12 +204,15 @@ func isShared(storage []agentsetup.Storage) bool {
 	return !slices.ContainsFunc(storage, func(d agentsetup.Storage) bool { return d.Share == "" || d.Share != storage[0].Share })
 }
 
+// ownSubdirectory holds the backups in a directory that has other files too.
+const ownSubdirectory = "salvor"
+
 // directoryTargets returns one target for each separate storage that the hosts have at a directory: one
 // for a share that all of them mount, or one for each local disk.
 func (s *Setup) directoryTargets(given cluster.VaultTarget, storage []agentsetup.Storage, old []cluster.VaultTarget) (all []cluster.VaultTarget) {
 	// Agents can write to each other's directories, which therefore must hold nothing but backups.
 	if slices.ContainsFunc(storage, func(d agentsetup.Storage) bool { return d.OtherFiles }) {
-		given.Dir = path.Join(given.Dir, "salvor")
+		given.Dir = path.Join(given.Dir, ownSubdirectory)
 	}
 	if s.Config.Managed != nil { // the directory is on this machine
 		t, _ := findTarget(old, given)
@@ -182,8 +237,8 @@ func (s *Setup) directoryTargets(given cluster.VaultTarget, storage []agentsetup
 }
 
 // checkDirectories checks that each directory target is what salvor.yaml says, and warns about risky ones.
-// Unless the targets were named again, one that is in use must still be a vault.
-func (s *Setup) checkDirectories(ctx context.Context, named bool) error {
+// Unless it is among those that were named again, one that is in use must still be a vault.
+func (s *Setup) checkDirectories(ctx context.Context, named []cluster.VaultTarget) error {
 	withEtcd, outlivesNodes := map[string][]string{}, false
 	for _, t := range s.Config.Vault.Targets {
 		if t.Dir == "" {
@@ -198,13 +253,14 @@ func (s *Setup) checkDirectories(ctx context.Context, named bool) error {
 			return err
 		}
 		var used []agentsetup.Storage
+		_, isNamed := findTarget(named, t)
 		for i, a := range s.agents {
 			if !isOn(t, a.Host.Name) {
 				continue
 			}
 			_, inUse := findTarget(cmp.Or(s.installed.Vault, &cluster.Vault{}).Targets, t)
-			if inUse && len(a.Removable) > 0 && !all[i].IsVault && !named {
-				return i18n.WithHint(i18n.Errorf("%s on %s has no backups any more", t.Dir, a.Host.Name), "mount its disk, or pass all targets with --target to initialize it again")
+			if inUse && len(a.Removable) > 0 && !all[i].IsVault && !isNamed {
+				return i18n.WithHint(i18n.Errorf("%s on %s has no backups any more", t.Dir, a.Host.Name), "mount its disk, pass it with --target to initialize it again, or remove it with --remove-target")
 			}
 			used, outlivesNodes = append(used, all[i]), outlivesNodes || all[i].Share != ""
 			if all[i].WithEtcd {

@@ -2,8 +2,6 @@ package protect
 
 import (
 	"context"
-	"errors"
-	"os"
 	"slices"
 	"strings"
 
@@ -17,11 +15,21 @@ import (
 
 func (o *options) mayAsk(ui *console.UI) bool { return ui.Interactive() && !o.task.Preapproved() }
 
-// askForSettings asks for what a cluster's first setup lacks.
+// askForSettings asks for what the flags lack.
 func (o *options) askForSettings(ctx context.Context, ui *console.UI, cfg cluster.Config) error {
-	if cfg.Vault != nil {
-		return nil
+	if cfg.Vault == nil {
+		if err := o.askForFirstSettings(ctx, ui, cfg); err != nil {
+			return err
+		}
 	}
+	if o.mayAsk(ui) && slices.ContainsFunc(o.Targets, func(text string) bool { return lacksAccessKey(text, cfg) }) {
+		return o.askForAccessKey(ctx, ui)
+	}
+	return nil
+}
+
+// askForFirstSettings asks for what a cluster's first setup lacks.
+func (o *options) askForFirstSettings(ctx context.Context, ui *console.UI, cfg cluster.Config) error {
 	if len(o.Targets) == 0 && o.mayAsk(ui) {
 		question := i18n.Textf("Where to store backups (s3://BUCKET/PREFIX or a directory on the nodes): ")
 		if cfg.Managed != nil {
@@ -37,9 +45,6 @@ func (o *options) askForSettings(ctx context.Context, ui *console.UI, cfg cluste
 	}
 	if len(o.Targets) == 0 {
 		return exit.Usagef("no place for the backups: pass --target s3://BUCKET/PREFIX or --target DIRECTORY")
-	}
-	if o.mayAsk(ui) && slices.ContainsFunc(o.Targets, lacksAccessKey) {
-		return askForAccessKey(ctx, ui)
 	}
 	return nil
 }
@@ -59,21 +64,21 @@ func (o *options) ask(ctx context.Context, ui *console.UI, question i18n.Text, s
 	}
 }
 
-func lacksAccessKey(target string) bool {
+// lacksAccessKey reports whether a target is a new bucket without credentials for the agents.
+func lacksAccessKey(target string, cfg cluster.Config) bool {
 	t, _ := protect.ParseTarget(target) // it has been validated
-	if t.S3 == nil || t.S3.InstanceRole || t.S3.Credentials != "" || t.S3.Profile != "" {
-		return false
+	isSame := func(other cluster.VaultTarget) bool {
+		return protect.Location(other) == protect.Location(t) && !protect.NeedsAccessKey(other)
 	}
-	_, err := s3.AccessKey("", "")
-	return err != nil
+	return protect.NeedsAccessKey(t) && (cfg.Vault == nil || !slices.ContainsFunc(cfg.Vault.Targets, isSame))
 }
 
-// askForAccessKey puts the answers into the environment, where S3 targets look for them.
-func askForAccessKey(ctx context.Context, ui *console.UI) error {
+func (o *options) askForAccessKey(ctx context.Context, ui *console.UI) error {
 	id, err := ui.Ask(ctx, i18n.Textf("S3 access key ID for the agents: "))
 	if err != nil {
 		return err
 	}
 	secret, err := ui.PassphrasePrompt()(ui.Sprintf("S3 secret access key: "))
-	return errors.Join(err, os.Setenv("AWS_ACCESS_KEY_ID", id), os.Setenv("AWS_SECRET_ACCESS_KEY", strings.TrimSpace(string(secret))), os.Unsetenv("AWS_SESSION_TOKEN"))
+	o.AccessKey = s3.Key{ID: id, Secret: strings.TrimSpace(string(secret)), Origin: i18n.Textf("the prompt")}
+	return err
 }

@@ -57,20 +57,20 @@ directory, or next to --config. On a terminal, you are asked for what is missing
 Run the command again after you edit salvor.yaml or upgrade Salvor. It changes only
 what differs.
 
-S3 credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from
-~/.aws/credentials, and are copied to the nodes. For a server other than Amazon's,
-add ?endpoint=URL to the target. A directory is on the nodes: each keeps a copy,
-unless they share it over NFS.
+The nodes get only S3 credentials that you name for them, never those of your shell.
+Add ?profile=NAME, ?credentials=FILE or ?instanceRole=true to the target, or enter a
+key when asked. For a server other than Amazon's, add endpoint=URL. A directory is on
+the nodes: each keeps a copy, unless they share it over NFS.
 
 For a managed cluster such as EKS, GKE or AKS, pass --kubeconfig or --context. One
 agent then backs up its objects through the API. With --image, it is a Deployment
 in the cluster. Otherwise it runs on this machine: as a systemd unit if you are
 root, or else with a command that is printed for you to run.`,
 		Example: `  # Back up to a bucket and to a disk on each node, and send alerts to a chat
-  salvor protect --host cp-1 --target s3://bucket/prod --target /mnt/backup --webhook https://hooks.slack.com/services/TOKEN
+  salvor protect --host cp-1 --target 's3://bucket/prod?profile=salvor' --target /mnt/backup --webhook https://hooks.slack.com/services/TOKEN
 
   # Back up a managed cluster, with the agent as a Deployment
-  salvor protect --kubeconfig ~/.kube/config --target s3://bucket/prod --image registry.example/salvor:VERSION
+  salvor protect --kubeconfig ~/.kube/config --target 's3://bucket/prod?profile=salvor' --image registry.example/salvor:VERSION
 
   # Roll out this binary and the current salvor.yaml
   salvor protect
@@ -90,7 +90,8 @@ root, or else with a command that is printed for you to run.`,
 	o.task.AddFlags(c)
 	f := c.Flags()
 	f.StringVar(&o.hosts.Name, "name", "", "name of a cluster that has no salvor.yaml yet (default: discovered)")
-	f.StringArrayVar(&o.Targets, "target", nil, "where to store backups: s3://BUCKET/PREFIX, sftp://HOST/PATH or a directory; may be repeated, and replaces the targets in salvor.yaml")
+	f.StringArrayVar(&o.Targets, "target", nil, "where to store backups: s3://BUCKET/PREFIX, sftp://HOST/PATH or a directory; may be repeated, and adds to the targets in salvor.yaml")
+	f.StringArrayVar(&o.RemoveTargets, "remove-target", nil, "stop storing backups on the target with this name or location, and keep those that are there; may be repeated")
 	f.StringVar(&o.Webhook, "webhook", "", "`URL` to which alerts are sent")
 	f.StringVar((*string)(&o.WebhookFormat), "webhook-format", "", "alertmanager, pagerduty, slack, teams, dingtalk, feishu, wecom or json (default: chosen from the URL)")
 	f.DurationVar(&o.LockFor, "lock-for", 0, "how long an S3 target with lock=MODE protects each backup from deletion")

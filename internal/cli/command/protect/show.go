@@ -79,6 +79,9 @@ func showForecast(ui *console.UI, v cluster.Vault, f protect.Forecast) {
 	}
 	if f.Tightest != "" {
 		ui.Printf("          %s has %s available, apart from a reserve for etcd and the kubelet\n", cluster.PrintableLine(f.Tightest), i18n.Size(f.Room))
+		if f.Bytes > f.Room {
+			ui.Printf("          a directory with too little space keeps fewer of the older backups\n")
+		}
 	}
 	if slices.ContainsFunc(v.Targets, func(t cluster.VaultTarget) bool { return t.S3 != nil }) {
 		millions := func(n int64) string { return strconv.FormatFloat(float64(n)/1e6, 'f', 2, 64) }

@@ -51,7 +51,7 @@ func Each() []Action {
 		ReplaceFiles{}, RestartPods{},
 		UpdateMember{}, ReaddressFiles{}, RestoreAddresses{}, ReaddressObjects{},
 		Cordon{}, Halt{}, HaltPods{}, SwitchOff{}, SwitchOn{}, AwaitBoot{}, Wake{}, AwaitPods{}, SetPool{}, SwitchServer{},
-		InstallAgent{}, RemoveAgent{}, StartAgent{}, StopAgent{}, CheckAgent{}, DeployAgent{}, UndeployAgent{},
+		InstallAgent{}, RemoveAgent{}, EraseKeys{}, StartAgent{}, StopAgent{}, CheckAgent{}, DeployAgent{}, UndeployAgent{},
 	}
 }
 
