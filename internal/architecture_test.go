@@ -47,7 +47,7 @@ func TestLayers(t *testing.T) {
 // these packages but cannot see what Salvor's own packages do.
 func TestPurePackagesImportOnlyPurePackages(t *testing.T) {
 	pure := []string{
-		"internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
+		"internal/base/choice", "internal/base/cluster", "internal/base/cmdline", "internal/base/cron", "internal/base/i18n",
 		"internal/engine/diagnose", "internal/engine/diagnose/chain", "internal/engine/diagnose/rules", "internal/engine/diagnose/selection",
 		"internal/engine/diagnose/internal/history", "internal/engine/diagnose/internal/view", "internal/engine/diagnose/upgrade",
 		"internal/vault/catalog", "internal/vault/retention", "internal/vault/target",

@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"io"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -18,7 +19,7 @@ func Digest(key string, value []byte, created, modified int64) cluster.ObjectDig
 	place, _ := Split(key)
 	meta, err := Decode(key, value)
 	d := cluster.ObjectDigest{Key: cluster.PrintableKey(key), UID: meta.UID, Created: created, Modified: modified,
-		Generation: meta.Generation, Automatic: IsRoutine(key) || isAutomatic(place, meta)}
+		Generation: meta.Generation, Automatic: IsRoutine(key) || isAutomatic(place, meta) || isOfAnotherProgram(key)}
 	sum := fnv.New64a()
 	fmt.Fprint(sum, meta.UID, meta.Labels, meta.Annotations, meta.Deleting) // maps are printed in key order
 	if err != nil || d.Automatic || writeSpec(sum, meta, value) != nil {
@@ -26,6 +27,11 @@ func Digest(key string, value []byte, created, modified int64) cluster.ObjectDig
 	}
 	d.Sum = sum.Sum64()
 	return d
+}
+
+// isOfAnotherProgram reports whether Salvor or k3s keeps its own state in a key.
+func isOfAnotherProgram(key string) bool {
+	return strings.HasPrefix(key, "/salvor/") || strings.HasPrefix(key, "/bootstrap/")
 }
 
 // isAutomatic reports whether Kubernetes creates or rewrites an object without a user's request.

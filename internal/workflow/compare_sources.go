@@ -11,13 +11,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/rpc"
 )
 
-// compareSources reads the objects of conflicting sources on their hosts, and compares them.
+// compareSources reads the objects of some sources on their hosts, and compares them.
 func (w *Workflow) compareSources(ctx context.Context, fleet *rpc.Fleet, facts cluster.Facts, sources []string) cluster.Comparisons {
 	ctx, cancel := context.WithTimeout(ctx, 3*w.ObserveTimeout()) // a WAL may have to be replayed first
 	defer cancel()
 	notice := time.AfterFunc(progressDelay, func() { w.Progress.Print("comparing the objects of %s …", strings.Join(sources, ", ")) })
 	defer notice.Stop()
-	objects := wait.Parallel(sources, func(id string) cluster.Known[cluster.ObjectDigests] {
+	objects := wait.Parallel(sources, func(id string) cluster.Known[cluster.Contents] {
 		return cluster.From(fleet.Digests(ctx, facts, cluster.ParseSource(id)))
 	})
 	return diagnose.Compare(facts, sources, objects)

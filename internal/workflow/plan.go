@@ -72,7 +72,7 @@ func (w *Workflow) replanCommand(p plan.Plan) string {
 		command = p.Downgrade.Command()
 	} else if p.Rewinds() {
 		command = selection.RestoreCommand(p.Source.ID)
-	} else if !p.Source.Chosen && p.Source.ID != "" {
+	} else if !p.Source.IsDefault() && p.Source.ID != "" {
 		command += " --source " + cmdline.QuoteShell(p.Source.ID)
 	}
 	if moves := p.Config.Moves; len(moves) > 0 {

@@ -150,6 +150,9 @@ func (g *gathering) copyFile(ctx context.Context, to cluster.Host, path string) 
 		return file, err
 	}
 	defer in.Close()
+	if in.Undecided != nil {
+		return file, in.Undecided
+	}
 	plain, err := in.Snapshot(ctx)
 	if err != nil {
 		return file, err

@@ -122,7 +122,7 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	}
 	var best selection.Candidate
 	for _, c := range d.Candidates {
-		if c.Integrity != selection.Unusable && c.Kind != selection.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Revision.Value > best.Revision.Value {
+		if c.Integrity != selection.Unusable && c.Kind != selection.FromPages && cluster.ParseSource(c.ID).Name != pitr.Newest && c.Reached() > best.Reached() {
 			best = c
 		}
 	}

@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/test/etcds"
 )
 
 // One member is started with --force-new-cluster. It lacks the last write that the others
@@ -87,5 +89,27 @@ func TestIntegrationForcedOnAStaleMember(t *testing.T) {
 	}
 	if _, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token", Source: "quorum"}); err != nil {
 		t.Error(err)
+	}
+}
+
+// etcd 3.5 cuts the WAL at the stored commit index, although the db has applied one more entry.
+func TestIntegrationForcedAfterAPowerCutIsNotDamaged(t *testing.T) {
+	t.Parallel()
+	l := newLab(t).useVersion(etcds.V3_5_21, "m1", "m2", "m3").up()
+	l.put("m3", 5)
+	l.kill("m1", "m2", "m3")
+	l.wipe("m1")
+	l.wipe("m2")
+	l.start("m3", "--force-new-cluster")
+	l.await("m3")
+	l.put("m3", 3)
+	l.kill("m3")
+	if log, err := os.ReadFile(l.member("m3").Run.Process.Log); err != nil || !strings.Contains(string(log), "discarding uncommitted WAL entries") {
+		t.Fatalf("etcd has discarded no entry: %v", err)
+	}
+	f := l.facts()
+	m3, _ := f.Member("m3")
+	if c, _ := diagnose.Diagnose(f).Chosen(); len(m3.Disk.Value.Damage) > 0 || c.Member != "m3" || c.Integrity != selection.Intact {
+		t.Errorf("chose %+v with damage %v, want the intact data of m3", c, m3.Disk.Value.Damage)
 	}
 }

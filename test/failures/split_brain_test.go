@@ -38,11 +38,13 @@ func TestIntegrationUsersChangesOutrankLeaseRenewals(t *testing.T) {
 
 	f := l.facts()
 	sources := diagnose.SourcesToCompare(f, diagnose.Diagnose(f))
-	var objects []cluster.Known[cluster.ObjectDigests]
+	var objects []cluster.Known[cluster.Contents]
 	for _, id := range sources {
 		var stream bytes.Buffer
-		l.must(collect.WriteDigests(t.Context(), f.Config, t.TempDir(), cluster.ParseSource(id), id == "survivor:m1", &stream))
-		objects = append(objects, cluster.From(collect.ReadDigests(&stream)))
+		revision, err := collect.WriteDigests(t.Context(), f.Config, t.TempDir(), cluster.ParseSource(id), id == "survivor:m1", &stream)
+		l.must(err)
+		digests, err := collect.ReadDigests(&stream)
+		objects = append(objects, cluster.From(cluster.Contents{Revision: revision, Objects: digests}, err))
 	}
 	f.Compared = diagnose.Compare(f, sources, objects)
 	d := diagnose.Diagnose(f)
@@ -52,7 +54,7 @@ func TestIntegrationUsersChangesOutrankLeaseRenewals(t *testing.T) {
 	p, err := plan.Build(f, d, plan.Choices{Case: "case", Token: "token", Source: "survivor:m2", Rewind: true})
 	l.must(err)
 	m1, others := l.member("m1"), p.Loss.OtherHistories
-	want := fmt.Sprintf("salvor undelete --all --source copy:%s:%s.salvor-case --created-after %d", m1.Host, m1.DataDir, objects[0].Value[prefix+"shared"].Created)
+	want := fmt.Sprintf("salvor undelete --all --source copy:%s:%s.salvor-case --created-after %d", m1.Host, m1.DataDir, objects[0].Value.Objects[prefix+"shared"].Created)
 	if len(others) != 1 || others[0].Undelete != want || !slices.Equal(others[0].Created.First, []string{prefix + "alone"}) {
 		t.Errorf("got %+v, want only the object that was created on m1, and %q", others, want)
 	}

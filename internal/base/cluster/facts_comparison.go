@@ -2,12 +2,36 @@ package cluster
 
 import "github.com/salvor-project/salvor/internal/base/i18n"
 
-// Comparisons is the result of comparing the objects in copies of the data that conflict.
+// Comparisons is the result of comparing the objects in several copies of the data.
 type Comparisons struct {
+	// Sources lists the sources that were to be read.
+	Sources []MeasuredSource `json:"sources,omitempty"`
 	// Pairs has two entries for each two sources that were read, one for each direction.
 	Pairs []UserChanges `json:"pairs,omitempty"`
 	// Failed describes the sources that could not be read.
 	Failed []i18n.Text `json:"failed,omitempty"`
+}
+
+// MeasuredSource is what a source holds once its WAL is replayed.
+type MeasuredSource struct {
+	// ID names the source. A member is named as "survivor:MEMBER".
+	ID string `json:"id"`
+	// Revision is its exact revision, or 0 if it could not be read.
+	Revision int64 `json:"revision,omitempty"`
+	// KubeSystemUID is the UID of its namespace kube-system, if it has one.
+	KubeSystemUID string `json:"kubeSystemUID,omitempty"`
+	// Objects is the number of its objects.
+	Objects int `json:"objects,omitempty"`
+}
+
+// Measured returns what was read from a source, and whether that was attempted.
+func (c Comparisons) Measured(id string) (MeasuredSource, bool) {
+	for _, s := range c.Sources {
+		if s.ID == id {
+			return s, true
+		}
+	}
+	return MeasuredSource{}, false
 }
 
 // UserChanges is what users have changed in one source since its history split from another's. Leases,
@@ -23,6 +47,8 @@ type UserChanges struct {
 	// Changed and Deleted count the other objects that differ.
 	Changed int64 `json:"changed"`
 	Deleted int64 `json:"deleted"`
+	// Forked is true if the two have different writes at a revision that both have reached.
+	Forked bool `json:"forked,omitempty"`
 }
 
 // Total returns the number of created, changed and deleted objects.
@@ -63,3 +89,12 @@ type ObjectDigest struct {
 
 // ObjectDigests holds the objects of one source by key.
 type ObjectDigests map[string]ObjectDigest
+
+// Contents is the objects of one source at its last revision.
+type Contents struct {
+	Revision int64
+	Objects  ObjectDigests
+}
+
+// KubeSystemUID returns the UID of the namespace kube-system, or "" if there is none.
+func (c Contents) KubeSystemUID() string { return c.Objects["/registry/namespaces/kube-system"].UID }

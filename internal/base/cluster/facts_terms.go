@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // TermStart is the first entry of a term in a WAL. For the oldest term in the WAL, it may be a later
 // entry of that term.
 type TermStart struct {
@@ -27,4 +29,23 @@ func (l Log) TermAt(index uint64) uint64 {
 		}
 	}
 	return term
+}
+
+// Confirms reports whether l has the last request that earlier identifies by a checksum, and reaches the
+// entries that earlier has committed since. Equal terms and indexes show less: a restore uses them again.
+func (l Log) Confirms(earlier Log) bool {
+	committed := min(earlier.Commit, earlier.LastIndex)
+	if own, other := l.TermAt(committed), earlier.TermAt(committed); l.LastIndex < committed || own != other && own > 0 && other > 0 {
+		return false
+	}
+	var last TermStart
+	for _, t := range earlier.Terms {
+		if t.Sum != 0 {
+			last = t
+		}
+	}
+	if n := len(earlier.Samples); n > 0 && earlier.Samples[n-1].Index >= last.From {
+		return slices.Contains(l.Samples, earlier.Samples[n-1])
+	}
+	return last.Sum != 0 && slices.ContainsFunc(l.Terms, func(t TermStart) bool { return t.Term == last.Term && t.Sum == last.Sum })
 }

@@ -2,11 +2,9 @@ package diagnose
 
 import (
 	"net/netip"
-	"slices"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -60,9 +58,7 @@ func advice(v view.Cluster, d Diagnosis) (allowed, forbidden []Advice) {
 	allowed = sourceAdvice(v, d)
 	switch d.Scenario {
 	case Stopped:
-		if b, ok := findBlockedMajority(v); ok {
-			allowed = append(allowed, b.advice())
-		} else if _, cannotStart := selection.TieBreaker(v); !cannotStart && membersToChooseFrom(v, d) == nil {
+		if len(allowed) == 0 {
 			allowed = append(allowed, startAdvice(v))
 		}
 	case MemberLost, OtherCluster:
@@ -144,82 +140,6 @@ func disksMatter(d Diagnosis) bool {
 	return d.Level.Data != D2 && (d.Level.Data != D3 || pagesRemain)
 }
 
-// sourceAdvice returns the advice on which data to continue with.
-func sourceAdvice(v view.Cluster, d Diagnosis) (out []Advice) {
-	if r, ok := resolution(v, d); ok {
-		command, source := resolvingStep(r).Salvor.String(), r.Source
-		text := i18n.New("allow.choose-source",
-			"Choose the data to keep. `%[3]s` keeps %[1]s, which has the most writes (revision %[2]d). That count includes lease renewals and events. Another source may be newer or contain more of your changes. Other data dirs are renamed, not deleted. `salvor snapshot diff --no-routine` compares two sources.",
-			source.ID, source.Revision.Value, command)
-		if selection.LeadsInUserChanges(v, source) {
-			text = i18n.New("allow.choose-source.compared",
-				"Choose the data to keep. `%[2]s` keeps %[1]s. No compared source has more changes by users; lease renewals and events do not count. The plan names the objects that only the others have. Other data dirs are renamed, not deleted.",
-				source.ID, command)
-		}
-		out = append(out, Advice{ActChoose, text})
-	}
-	if tied := membersToChooseFrom(v, d); tied != nil {
-		a, b := cmdline.QuoteShell("survivor:"+tied[0]), cmdline.QuoteShell("survivor:"+tied[1])
-		text := i18n.New("allow.choose-source.tie",
-			"Salvor cannot tell which member is damaged. Compare their Kubernetes objects with `salvor snapshot diff %[2]s %[3]s`, then rebuild the cluster with one of: %[1]s. Other data dirs are renamed, not deleted.",
-			selection.RebuildChoices(tied), a, b)
-		if blockedTie(v) != nil { // whichever member runs alone does not respond, and locks its db
-			text = i18n.New("allow.choose-source.blocked-tie",
-				"%s To compare them, stop etcd on both hosts first. If you move a manifest to do that, put it back before you rebuild.", text)
-		}
-		out = append(out, Advice{ActChoose, text})
-	}
-	if member, ok := rebuildSource(v, d); ok {
-		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.incomplete-wal",
-			"Rebuild all members from %s. Replacing one member is not safe: it may receive only the raft log, which lacks data because a WAL was deleted or replaced.", member)})
-	}
-	if c, ok := sourceOfRejectedData(v, d); ok {
-		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.rejected",
-			"Rebuild the cluster from %s. Salvor can read the files that etcd rejects, and builds new ones from them. Only the v3 data is kept, which is all that Kubernetes uses.", c.Member)})
-	}
-	if d.rebuilds() {
-		out = append(out, withNewerPages(v, d, d.rebuildAdvice())...)
-	}
-	return out
-}
-
-// rebuildAdvice says what to rebuild from when there is no quorum of intact disks.
-func (d Diagnosis) rebuildAdvice() (out []Advice) {
-	c, ok := d.Chosen()
-	switch {
-	case !ok:
-	case c.Kind == selection.FromPages:
-		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.db",
-			"Rebuild the cluster from the db of %s, which has the newest remaining data (revision %d).", c.Member, c.Revision.Value)})
-	case c.Stored():
-		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot",
-			"Restore the snapshot %s. Later writes are lost; Salvor asks you to accept that first.", c.Location())})
-	default:
-		out = append(out, Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor",
-			"Rebuild the cluster from %s, which has the most complete WAL (last entry: term %d, index %d).", c.Log, c.LastTerm, c.LastIndex)})
-	}
-	if c, ok := selection.StoredAheadOfSurvivor(d.Candidates); ok {
-		out = append(out, Advice{ActRestore, i18n.New("allow.restore-snapshot.further",
-			"Or restore %[1]s, which has a higher revision (%[2]d): `salvor recover --source %[1]s`. It is the better source unless the cluster was restored or recreated after it was taken.",
-			c.ID, c.Revision.Value)})
-	}
-	return out
-}
-
-// withNewerPages adds the readable pages of a damaged db to the advice, first if they keep more.
-func withNewerPages(v view.Cluster, d Diagnosis, advice []Advice) []Advice {
-	c, better := newerPages(v, d)
-	if c.ID == "" {
-		return advice
-	}
-	pages := Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.pages",
-		"The damaged db of %s is newer than the backup. `salvor recover --source %s` keeps its readable pages, and reports what is missing.", c.Member, c.ID)}
-	if better {
-		return slices.Insert(advice, 0, pages)
-	}
-	return append(advice, pages)
-}
-
 // quotaAlarmAdvice says how to resolve a NOSPACE alarm.
 func quotaAlarmAdvice(v view.Cluster, d Diagnosis) Advice {
 	switch {
@@ -246,7 +166,7 @@ func freeSpaceAdvice(v view.Cluster, d Diagnosis) Advice {
 // causeAdvice returns the advice of the root cause's rule, or what was observed about that cause instead.
 func causeAdvice(v view.Cluster, d Diagnosis) []Advice {
 	f, _ := d.finding(d.Cause.Code)
-	_, rebuilds := sourceOfRejectedData(v, d)
+	rebuilds := rejectsData(v, d)
 	observed := rules.ManualStep(v, f).Advice
 	switch {
 	case rebuilds && f.Code == rules.StartFailed, f.Code == rules.DiskFull && !observed.IsZero(): // other advice has said it
@@ -297,7 +217,7 @@ func allowObserving(v view.Cluster, d Diagnosis, allow adviseFunc) {
 	if len(unreachable) > 0 && (d.Scenario == Unreachable || blockedTie(v) != nil) { // otherwise the host's finding gives this advice
 		allow(ActReachHosts, i18n.New("allow.reach-missing-hosts",
 			"First restore access to %s: check power, network and SSH. Then diagnose again.", strings.Join(unreachable, ", ")))
-		if hosts := unreachableHosts(v); len(hosts) > 0 && !v.QuorumServing && len(selection.UsableSurvivors(v)) > 0 {
+		if hosts := unreachableHosts(v); len(hosts) > 0 && d.hasCurrentSurvivor() {
 			allow(ActGiveUp, giveUpText(v, hosts))
 		}
 	}
@@ -336,7 +256,7 @@ func forbidRestore(v view.Cluster, d Diagnosis, forbid adviseFunc) {
 			"Do not restore a snapshot: the data is intact (D0), and a restore would throw away acknowledged writes."))
 	case d.Level.Data == D1:
 		_, waits := d.Waiting()
-		if _, further := selection.StoredAheadOfSurvivor(d.Candidates); !further && !waits {
+		if c, _ := d.Chosen(); !c.NeedsName && !waits {
 			forbid(ActRestore, i18n.New("forbid.restore-snapshot.survivor",
 				"Do not restore a snapshot: the surviving disks have newer writes (D1), which a restore would throw away."))
 		}
@@ -376,7 +296,7 @@ func allowReplace(v view.Cluster, allow, forbid adviseFunc) {
 
 // allowReaddress advises how to repair changed addresses.
 func allowReaddress(v view.Cluster, d Diagnosis, allow adviseFunc) {
-	if d.Scenario == Readdressed {
+	if d.Scenario == Readdressed && findRebuild(v, d).members == nil {
 		allow(ActReaddress, i18n.New("allow.change-addresses",
 			"Update the addresses. If etcd cannot form a quorum without them, it is rebuilt from the most advanced member."))
 	}

@@ -7,7 +7,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 )
 
 // blockedMajority is a cluster in which a minority has started first, and has different data from the rest.
@@ -15,21 +14,14 @@ import (
 type blockedMajority struct {
 	// failed are the members that have failed the check, and running those that run without a quorum.
 	failed, running []string
-	// source has the longest log of the failed members. Each committed entry is on a majority, so it has them all.
-	source selection.Candidate
 }
 
 func findBlockedMajority(v view.Cluster) (b blockedMajority, ok bool) {
 	if v.QuorumServing || v.QuorumMayBeServing() {
 		return b, false
 	}
-	if b.failed, b.running = rules.FailedAgainstRunning(v); len(b.failed) < v.Quorum {
-		return b, false
-	}
-	b.source, ok = longestLog(slices.DeleteFunc(selection.MemberSources(v), func(c selection.Candidate) bool {
-		return !slices.Contains(b.failed, c.Member)
-	}))
-	return b, ok
+	b.failed, b.running = rules.FailedAgainstRunning(v)
+	return b, len(b.failed) >= v.Quorum
 }
 
 // blockedTie returns a member that runs and one that fails the corruption check against it, if no
@@ -57,7 +49,7 @@ func (b blockedMajority) summary() i18n.Text {
 		strings.Join(b.failed, ", "), strings.Join(b.running, ", "))
 }
 
-func (b blockedMajority) advice() Advice {
-	return Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.majority",
-		"Rebuild the cluster from %s, which has the most complete WAL of the members that failed. Salvor has not compared their data; `salvor snapshot diff` does that. The old data dirs are renamed, not deleted.", b.source.Member)}
+func blockedMajorityAdvice(member string) i18n.Text {
+	return i18n.New("allow.rebuild-from-survivor.majority",
+		"Rebuild the cluster from %s, which has the most complete WAL of the members that failed. Salvor has not compared their data; `salvor snapshot diff` does that. The old data dirs are renamed, not deleted.", member)
 }

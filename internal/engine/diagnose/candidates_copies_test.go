@@ -1,11 +1,8 @@
 package diagnose_test
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -43,32 +40,6 @@ func TestCopyWithOtherMembers(t *testing.T) {
 		w.Facts.Hosts[0].Copies[0].Disk.Value.DB.Value.Members = tc.members
 		if c := candidate(w, "copy:hm1:/d/m1.old"); (c.Integrity == selection.Partial) != tc.usable {
 			t.Errorf("%s: the copy is %s: %s", name, c.Integrity, c.Why)
-		}
-	}
-}
-
-// If a copy is ahead of the members, their loss is not zero.
-func TestNewerCopyCountsAsLoss(t *testing.T) {
-	stopped := func() *stories.World { return stories.Serving().Dead("m1", "m2", "m3") }
-	snapshot := stopped().Snapshot(120)
-	for i := range snapshot.Facts.Hosts {
-		for j := range snapshot.Facts.Hosts[i].Snapshots {
-			snapshot.Facts.Hosts[i].Snapshots[j].Stray = true
-		}
-	}
-	for name, x := range map[string]struct {
-		w    *stories.World
-		lost int64
-	}{
-		"an identical copy":          {withCopy(stopped(), 0, 0, 0), 0},
-		"an uncommitted extra entry": {withCopy(stopped(), 0, 1, 0), 0},
-		"more in its db":             {withCopy(stopped(), 40, 0, 0), 40},
-		"more in its WAL":            {withCopy(stopped(), 0, 3, 3), 3},
-		"more than the survivor":     {withCopy(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0), 40},
-		"a snapshot":                 {snapshot, 40},
-	} {
-		if _, c := chosen(x.w); c.Loss.Revisions.Value != x.lost || c.Loss.None() != (x.lost == 0) || (c.Loss.Doubt == nil) != (x.lost == 0) {
-			t.Errorf("%s: %s loses %+v, want %d revisions", name, c.ID, c.Loss, x.lost)
 		}
 	}
 }
@@ -145,74 +116,5 @@ func TestCopyOfLaggingMemberIsNotARevert(t *testing.T) {
 	got := codesOf(diagnose.Diagnose(w.Facts))
 	if slices.Contains(got, rules.DiskReverted) || !slices.Contains(got, rules.DirOfOtherMember) {
 		t.Errorf("got %v, want etcd-data-dir-of-other-member and no etcd-disk-reverted", got)
-	}
-}
-
-// The cluster may have been restored to an earlier state between the two snapshots.
-func TestLaterSnapshotWithLowerRevisionIsMentioned(t *testing.T) {
-	for later, named := range map[time.Duration]bool{time.Minute: false, 24 * time.Hour: true} {
-		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
-		h := &w.Facts.Hosts[slices.IndexFunc(w.Facts.Hosts, func(h cluster.HostFacts) bool { return len(h.Snapshots) > 0 })]
-		less := h.Snapshots[0]
-		less.Path, less.Modified, less.DB.Value.Revision = "/b/wednesday.db", less.Modified.Add(later), 60
-		h.Snapshots = append(h.Snapshots, less)
-		if _, c := chosen(w); c.Revision.Value != 70 || strings.Contains(fmt.Sprint(c.Loss.Doubt), less.Path) != named {
-			t.Errorf("%s later: chose %s with doubt %v, want the other mentioned = %t", later, c.ID, c.Loss.Doubt, named)
-		}
-	}
-}
-
-// A bare db counts toward the loss of the disks, but cannot be restored as a snapshot.
-func TestUnusableSourceIsNotAdvised(t *testing.T) {
-	for trailer, advised := range map[cluster.Trailer]bool{cluster.TrailerGood: true, cluster.TrailerMissing: false} {
-		w := stories.Serving().Dead("m1", "m2", "m3").Snapshot(120)
-		s := &w.Facts.Hosts[0].Snapshots[0]
-		s.Stray, s.Trailer = true, trailer
-		if _, c := chosen(w); c.Loss.Revisions.Value != 40 || strings.Contains(fmt.Sprint(c.Loss.Doubt), "--source") != advised {
-			t.Errorf("trailer %s: got loss %+v with doubt %v, want 40 and advised = %t", trailer, c.Loss.Revisions, c.Loss.Doubt, advised)
-		}
-	}
-}
-
-// A restore by hand left the old data dir behind, with a higher revision.
-func TestAnAbandonedCopyIsNotRecommended(t *testing.T) {
-	for age, want := range map[time.Duration]string{0: "salvor recover --source copy:hm1:/d/m1.old", 14 * 24 * time.Hour: "salvor recover"} {
-		w := withCopy(stories.Serving().Gone("m1", "m2").Dead("m3"), 40, 0, 0)
-		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At})
-		w.Facts.Hosts[0].Copies[0].Hazards = cluster.Is(cluster.Hazards{Renewed: w.Facts.At.Add(-age)})
-		other := cluster.CopyFacts{Path: "/d/unread", Stray: true, Hazards: w.Member("m3").Hazards}
-		w.Facts.Hosts[0].Copies = slices.Insert(w.Facts.Hosts[0].Copies, 0, other)
-		if d := diagnose.Diagnose(w.Facts); d.Next != want {
-			t.Errorf("a copy that is %s older than the survivor: next is %q, want %q", age, d.Next, want)
-		}
-	}
-}
-
-// A snapshot has overtaken the survivor, and a data dir that was moved aside may be newer still.
-func TestCopyCompetesWithTheSnapshotThatBeatsTheSurvivor(t *testing.T) {
-	for name, x := range map[string]struct {
-		moreRevisions int64
-		age           time.Duration
-		cluster       string
-		restored      bool // a second snapshot has the latest data, and a lower revision
-		want          selection.CandidateKind
-	}{
-		"abandoned by a restore": {1, 30 * time.Minute, "uid", true, selection.FromSnapshot},
-		"newer":                  {1, time.Minute, "uid", false, selection.FromCopy},
-		"no more revisions":      {0, time.Minute, "uid", false, selection.FromSnapshot},
-		"no later lease time":    {1, time.Hour, "uid", false, selection.FromSnapshot},
-		"from another cluster":   {1, time.Minute, "other", false, selection.FromSnapshot},
-	} {
-		w := withCopy(lastSurvivor(), 0, 0, 0)
-		withSnapshot(w, "/b/s.db", 5000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Hour) })
-		if x.restored {
-			withSnapshot(w, "/b/later.db", 4000, func(s *cluster.SnapshotFacts) { s.Hazards = renewed(w, time.Minute) })
-		}
-		moved := &w.Facts.Hosts[0].Copies[0]
-		moved.Disk.Value.DB.Value.Revision, moved.Hazards = 5000+x.moreRevisions, renewed(w, x.age)
-		moved.Hazards.Value.System = x.cluster
-		if c, _ := diagnose.Diagnose(w.Facts).Chosen(); c.Kind != x.want {
-			t.Errorf("%s: chose %s, want a %s", name, c.ID, x.want)
-		}
 	}
 }

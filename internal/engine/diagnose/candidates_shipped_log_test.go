@@ -16,17 +16,18 @@ func TestShippedLogAgainstASurvivor(t *testing.T) {
 		change func(*cluster.BackupFacts)
 		want   string
 	}{
-		"one entry more":                   {func(*cluster.BackupFacts) {}, log},
-		"the same index":                   {func(b *cluster.BackupFacts) { b.LastIndex-- }, disk},
-		"fewer entries in a later term":    {func(b *cluster.BackupFacts) { b.LastIndex -= 2; b.LastTerm++ }, log},
-		"untrusted":                        {func(b *cluster.BackupFacts) { b.Untrusted = true }, disk},
-		"superseded timeline":              {func(b *cluster.BackupFacts) { b.Superseded = true }, disk},
-		"another cluster ID":               {func(b *cluster.BackupFacts) { b.ClusterID = "abc" }, disk},
-		"from before a restore by etcdutl": {func(b *cluster.BackupFacts) { b.Created = b.Created.Add(-time.Hour) }, disk},
-		"from before a bump":               {func(b *cluster.BackupFacts) { b.Revision -= 1e9 }, disk},
+		"one entry more":                  {func(*cluster.BackupFacts) {}, log},
+		"the same index":                  {func(b *cluster.BackupFacts) { b.LastIndex-- }, disk},
+		"fewer entries in a later term":   {func(b *cluster.BackupFacts) { b.LastIndex -= 2; b.LastTerm++ }, log},
+		"untrusted":                       {func(b *cluster.BackupFacts) { b.Untrusted = true }, disk},
+		"superseded timeline":             {func(b *cluster.BackupFacts) { b.Superseded = true }, disk},
+		"another cluster ID":              {func(b *cluster.BackupFacts) { b.ClusterID = "abc" }, disk},
+		"older than the survivor's files": {func(b *cluster.BackupFacts) { b.Created = b.Created.Add(-time.Hour) }, log},
+		"from before a bump":              {func(b *cluster.BackupFacts) { b.Revision -= cluster.RevisionBump }, disk},
 	} {
 		w := stories.Serving().Dead("m1").Gone("m2", "m3")
 		w.Member("m1").Disk.Value.Log.Value.LastIndex += 2 // uncommitted, so a later leader may replace them
+		w.Member("m1").Disk.Value.DB.Value.Revision += cluster.RevisionBump
 		before := diagnose.Diagnose(w.Facts)
 		s, _ := before.Chosen()
 		b := cluster.BackupFacts{ID: "newest@end", OnlineTargets: []string{"disk"}, ClusterID: before.ClusterID.Value.String(), Created: s.At,

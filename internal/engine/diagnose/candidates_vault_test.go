@@ -38,7 +38,7 @@ func TestBackupOfPreviousClusterIsNotChosen(t *testing.T) {
 	}{
 		"the newest by time":           {[]cluster.BackupFacts{now, old}, 0, "vault:new"},
 		"whatever the order":           {[]cluster.BackupFacts{old, now}, 0, "vault:new"},
-		"the highest of one cluster":   {[]cluster.BackupFacts{now, half, old}, 0, "vault:half"},
+		"the latest of one cluster":    {[]cluster.BackupFacts{now, half, old}, 0, "vault:new"},
 		"not by a clock in the future": {[]cluster.BackupFacts{future, now, old}, 0, "vault:new"},
 		"the disks have the old ID":    {[]cluster.BackupFacts{now, old}, 0xa, "vault:old"},
 		"the disks have the new ID":    {[]cluster.BackupFacts{now, old}, 0xb, "vault:new"},

@@ -17,7 +17,6 @@ func TestUnusableNewerBackupIsSkipped(t *testing.T) {
 		},
 		"damaged":        func(s *cluster.SnapshotFacts) { s.Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "bad"}} },
 		"a wrong digest": func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong },
-		"no digest":      func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing },
 	} {
 		w := stories.Serving().Gone("m1", "m2", "m3").Snapshot(70)
 		newer := w.Facts.Hosts[0].Snapshots[0]

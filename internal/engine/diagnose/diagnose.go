@@ -33,17 +33,17 @@ func Diagnose(f cluster.Facts) Diagnosis {
 	d.Unknown = append(failedObservations(v, d.Findings), uncomparedSnapshots(v)...)
 	d.Unknown = append(d.Unknown, f.Compared.Failed...)
 	d.Unjudged = rules.ListUnjudged(v)
-	d.Candidates = selection.Select(v, conflicts)
+	d.Candidates = selection.Select(v, conflictsOf(v, d))
 	for i, c := range d.Candidates {
 		d.Candidates[i].Hazards, d.Candidates[i].HazardsUnknown = rules.HazardTexts(v, c)
 	}
 	if f, ok := rules.RootCause(d.Findings); ok {
 		d.Cause = &Cause{Code: f.Code, Subject: f.Subject, Confidence: f.Confidence, Against: f.Against}
 	}
-	d.Scenario, d.Moves = scenarioWithMoves(v, scenario(v, d.Findings), d.Findings), rules.SuggestedMoves(v)
+	d.Scenario, d.Moves = scenarioWithMoves(v, scenarioOfData(v, d), d.Findings), rules.SuggestedMoves(v)
 	d.Level = Level{Availability: availability(v, d), Data: dataLevel(v, d)}
 	d.Upgrade = upgradeOf(f, d)
-	return conclude(v, withSourceInProcess(v, d))
+	return conclude(v, d)
 }
 
 // conclude derives the summary, the advice and the next step from the first of these that applies: a

@@ -51,7 +51,7 @@ func TestLongerWALBeatsDBOfAnotherHistory(t *testing.T) {
 		m := w.Member("m1")
 		m.Disk.Value.Log.Value.FromBootstrap, m.Disk.Value.Log.Value.Writes = true, writes
 		c := candidate(w, "survivor:m1")
-		if c.FromWALOnly() != want || want && (c.Revision.Value != writes+1 || c.Loss.Revisions.OK) {
+		if c.FromWALOnly() != want || want && (c.Revision.OK || c.Loss.Revisions.OK) {
 			t.Errorf("%d writes in the WAL: got %+v, want LogAlone = %t", writes, c, want)
 		}
 	}

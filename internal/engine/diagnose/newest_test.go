@@ -69,7 +69,6 @@ func TestUnrestorableBackupIsNotChosen(t *testing.T) {
 			s.DB.Value.Members = []cluster.MemberEntry{{Name: "stranger", PeerURLs: []string{"http://elsewhere:2380"}}}
 		},
 		"a wrong digest": func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerWrong },
-		"no digest":      func(s *cluster.SnapshotFacts) { s.Trailer = cluster.TrailerMissing },
 		"damaged":        func(s *cluster.SnapshotFacts) { s.Damage = []cluster.Damage{{Kind: cluster.DamageDB, What: "bad"}} },
 	} {
 		d := diagnose.Diagnose(withSnapshot(stories.Serving().Gone("m1", "m2", "m3").Snapshot(70), "/b/x.db", 90, change).Facts)

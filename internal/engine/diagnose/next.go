@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -47,43 +46,29 @@ func etcdStep(v view.Cluster, d Diagnosis) Step {
 	return scenarioStep(v, d)
 }
 
-// sourceStep returns the step that names the data to keep, if the default source would be wrong.
+// sourceStep returns the step that names the data to keep, if Salvor does not choose that by itself.
 func sourceStep(v view.Cluster, d Diagnosis) Step {
-	if c, ok := d.Chosen(); ok && selection.ReplacementMayBeWanted(v) && !selection.QuorumReliesOnOtherData(v) {
-		return restoreStep(c.ID)
-	}
-	if r, ok := resolution(v, d); ok {
-		return resolvingStep(r)
-	}
 	if membersToChooseFrom(v, d) != nil {
 		if observe := d.adviceFor(i18n.Text{}, ActReachHosts, ActMount); !observe.IsZero() {
 			return supplyStep(observe) // the missing member may break the tie
 		}
 		return Step{Kind: StepSupply, Supply: d.adviceFor(rules.Diverged.Repair(), ActChoose), Salvor: explain(rules.Diverged)}
 	}
-	if member, ok := rebuildSource(v, d); ok {
-		return restoreStep("survivor:" + member)
-	}
-	if c, ok := sourceOfRejectedData(v, d); ok {
-		return restoreStep(c.ID)
-	}
-	if b, ok := findBlockedMajority(v); ok && d.Scenario == Stopped {
-		return restoreStep(b.source.ID)
-	}
-	if c, ok := sourceWithMoreData(v, d); ok {
-		return planStep(VerbRecover, "--source", c.ID)
+	if c, ok := d.sourceToName(v); ok {
+		return namingStep(v, d, c)
 	}
 	return Step{}
 }
 
-func resolvingStep(r selection.Resolution) Step {
+// namingStep returns the command that uses a source.
+func namingStep(v view.Cluster, d Diagnosis, c selection.Candidate) Step {
 	switch {
-	case r.ByHash:
-		return planStep(VerbRecover, "--hash", "--source", "quorum")
-	case r.Replaces:
-		return planStep(VerbRecover, "--source", "quorum")
+	case c.Kind == selection.FromQuorum && slices.ContainsFunc(d.Members, func(m MemberState) bool { return m.Outvoted }):
+		return planStep(VerbRecover, "--hash", "--source", c.ID)
+	case c.Kind == selection.FromQuorum, c.Kind == selection.FromDisks, d.rebuilds() && len(v.Replaced()) == 0:
+		return planStep(VerbRecover, "--source", c.ID)
 	}
-	return restoreStep(r.Source.ID)
+	return restoreStep(c.ID)
 }
 
 func scenarioStep(v view.Cluster, d Diagnosis) Step {
@@ -136,39 +121,6 @@ func (d Diagnosis) retryStep() Step {
 		return supplyStep(i18n.Textf("Give Salvor the time to read %s.", id), "--budget", "5m")
 	}
 	return supplyStep(d.adviceFor(d.Summary, ActJoinPieces, ActUnpack, ActUnpack+"-somehow"))
-}
-
-// sourceOfRejectedData returns the most advanced data dir, if etcd has no quorum only because it rejects
-// files that Salvor can read.
-func sourceOfRejectedData(v view.Cluster, d Diagnosis) (best selection.Candidate, ok bool) {
-	cause, found := rules.RootCause(d.Findings)
-	if !found || d.Scenario != Blocked || v.UnobservedVoters() > 0 || !rules.RejectsData(v, cause) {
-		return best, false
-	}
-	return longestLog(selection.MemberSources(v))
-}
-
-// longestLog returns the usable source that raft would elect.
-func longestLog(sources []selection.Candidate) (best selection.Candidate, ok bool) {
-	for _, c := range sources {
-		ahead := cmp.Or(cmp.Compare(c.LastTerm, best.LastTerm), cmp.Compare(c.LastIndex, best.LastIndex)) > 0
-		if c.Integrity != selection.Unusable && (!ok || ahead) {
-			best, ok = c, true
-		}
-	}
-	return best, ok
-}
-
-// sourceWithMoreData returns a source that has more of this cluster's data than the chosen one, but
-// is not certain enough to be used without being named.
-func sourceWithMoreData(v view.Cluster, d Diagnosis) (selection.Candidate, bool) {
-	if c, better := newerPages(v, d); better {
-		return c, true
-	}
-	chosen, _ := d.Chosen()
-	c, ok := selection.StoredAheadOfSurvivor(d.Candidates)
-	rebuilds := d.Scenario == MajorityLost || d.Scenario == DataDamaged
-	return c, ok && rebuilds && !selection.Abandoned(v, c, chosen)
 }
 
 // withFilesAndAddresses makes a step repair lost files and changed addresses, unless another decision comes first.
@@ -271,44 +223,3 @@ func mayBeReconnecting(v view.Cluster, d Diagnosis) bool {
 // maxReconnectDelay is gRPC's longest pause between two connection attempts: two minutes
 // and 20 % of jitter.
 const maxReconnectDelay = 144 * time.Second
-
-// resolution returns what ends the diagnosis's conflict, if it has one.
-func resolution(v view.Cluster, d Diagnosis) (selection.Resolution, bool) {
-	return selection.Resolve(v, d.Candidates, rules.ConflictsIn(d.Findings), onlyReplacements(d))
-}
-
-// onlyReplacements reports whether some members have to be replaced, and all others serve.
-func onlyReplacements(d Diagnosis) bool {
-	replaceable := []cluster.State{cluster.StateLost, cluster.StateDamaged, cluster.StateOtherCluster, cluster.StateRemoved, cluster.StateReverted, cluster.StateHeld}
-	others := slices.DeleteFunc(slices.Clone(d.Members), func(m MemberState) bool { return m.State == cluster.StateServing })
-	return len(others) > 0 && !slices.ContainsFunc(others, func(m MemberState) bool { return !slices.Contains(replaceable, m.State) })
-}
-
-// membersToChooseFrom returns one member for each side of a tie that blocks the repair, and that no evidence breaks.
-func membersToChooseFrom(v view.Cluster, d Diagnosis) []string {
-	if _, resolved := resolution(v, d); resolved {
-		return nil
-	}
-	if selection.TieBlocksRepair(v) {
-		return selection.TiedMembers(v)
-	}
-	return blockedTie(v)
-}
-
-// rebuildSource returns the member to rebuild from, if another must join but cannot do so safely.
-// In a conflict, resolution chooses the source.
-func rebuildSource(v view.Cluster, d Diagnosis) (member string, ok bool) {
-	needsVoter := d.Scenario == MemberLost || d.Scenario == OtherCluster || needsPromotion(v, d)
-	if !needsVoter || !selection.JoinIsUnsafe(v) || selection.Conflicting(v, rules.ConflictsIn(d.Findings)) {
-		return "", false
-	}
-	return selection.UpToDateMember(v)
-}
-
-// newerPages is PagesAhead for a cluster that has no usable data dir.
-func newerPages(v view.Cluster, d Diagnosis) (pages selection.Candidate, better bool) {
-	if d.Scenario != AllLost {
-		return selection.Candidate{}, false
-	}
-	return selection.PagesAhead(v, d.Candidates)
-}

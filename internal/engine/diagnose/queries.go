@@ -30,10 +30,10 @@ func TieBreaker(f cluster.Facts) (string, bool) {
 	return m.Config.Name, ok
 }
 
-// BlockedMajority returns the source to rebuild from, if etcd's corruption check stops a majority of the members.
-func BlockedMajority(f cluster.Facts) (source string, ok bool) {
-	b, ok := findBlockedMajority(newView(f))
-	return b.source.ID, ok
+// BlockedMajority reports whether etcd's corruption check stops a majority of the members.
+func BlockedMajority(f cluster.Facts) bool {
+	_, ok := findBlockedMajority(newView(f))
+	return ok
 }
 
 // BlockedTie returns the members to choose from, if etcd's corruption check prevents a quorum and no data has a majority.
@@ -43,8 +43,8 @@ func BlockedTie(f cluster.Facts) []string { return blockedTie(newView(f)) }
 // data. If that is unknown, it returns the command that lists the sources.
 func RebuildCommand(f cluster.Facts, d Diagnosis) string {
 	v := newView(f)
-	if r, ok := resolution(v, d); ok && r.Source.Kind != selection.FromQuorum {
-		return selection.RestoreCommand(r.Source.ID)
+	if c, _ := d.Chosen(); c.NeedsName && c.Kind != selection.FromQuorum {
+		return selection.RestoreCommand(c.ID)
 	}
 	if member, ok := selection.UpToDateMember(v); ok && !selection.Conflicting(v, rules.ConflictsIn(d.Findings)) {
 		return selection.RestoreCommand("survivor:" + member)

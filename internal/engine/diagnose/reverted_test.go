@@ -12,6 +12,13 @@ import (
 
 // A quorum of intact disks proves nothing if another member shows later entries, or a term that too
 // few members know.
+func restartedOnOldDisk() *stories.World {
+	w := stories.Serving().Dead("m1", "m2").NoQuorum("m3").Reverted("m1", "m3")
+	live := &w.Member("m3").Live.Value
+	live.Index, live.AppliedIndex, live.Revision = 40, 40, 30
+	return w
+}
+
 func TestReverted(t *testing.T) {
 	all := []string{"m1", "m2", "m3"}
 	dead := func() *stories.World { return stories.Serving().Dead(all...) }
@@ -27,12 +34,12 @@ func TestReverted(t *testing.T) {
 		"one of three": {dead().Reverted("m1"), diagnose.Stopped, "disks", true},
 		"two of three": {dead().Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
 		"all, to the same point, which is undetectable": {dead().Reverted(all...), diagnose.Stopped, "disks", true},
-		"all, and a snapshot knows more":                {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "disks", false},
-		"all, and a witness knows more":                 {dead().Reverted(all...).Witness(70), diagnose.Rewound, "disks", false},
+		"all, and a snapshot knows more":                {dead().Reverted(all...).Snapshot(70), diagnose.Rewound, "snapshot:hm1:/b/s.db", false},
+		"all, and a witness knows more":                 {dead().Reverted(all...).Witness(70), diagnose.Rewound, "survivor:m1", false},
 		"all, and a backup knows more": {change(func(w *stories.World) {
 			backedUp(w.Reverted(all...), 70, w.Member("m1").Disk.Value.ClusterID.Value)
-		}), diagnose.Rewound, "disks", false},
-		"all, and a backup of another cluster": {change(func(w *stories.World) { backedUp(w.Reverted(all...), 70, 99) }), diagnose.Stopped, "disks", true},
+		}), diagnose.Rewound, "vault:b", false},
+		"all, and a backup of another cluster": {change(func(w *stories.World) { backedUp(w.Reverted(all...), 70, 99) }), diagnose.Stopped, "disks", false},
 		"two, as only a db shows": {change(func(w *stories.World) {
 			w.Reverted("m1", "m3")
 			log(w, "m2").Commit = 30
@@ -60,7 +67,7 @@ func TestReverted(t *testing.T) {
 			w.Reverted("m1")
 			w.Member("m3").Disk.Value.Log = cluster.Unknown[cluster.Log]("permission denied")
 		}), diagnose.Stopped, "disks", false},
-		"two are reverted, and one of them was started": {stories.Serving().Dead("m1", "m2").NoQuorum("m3").Reverted("m1", "m3"), diagnose.DataDamaged, "survivor:m2", false},
+		"two are reverted, and one of them was started": {restartedOnOldDisk(), diagnose.DataDamaged, "survivor:m2", false},
 	} {
 		d, c := chosen(x.w)
 		if d.Scenario != x.scenario || c.ID != x.source || c.Loss.None() != x.proven {
@@ -104,15 +111,15 @@ func backedUp(w *stories.World, revision int64, of cluster.ID) {
 // Two reverted members can elect each other. Their WALs then end in a later term without new writes.
 func TestElectionsOfRevertedMembersDoNotOutrankWrites(t *testing.T) {
 	for _, c := range []struct {
-		revision  int64
-		want, why string
-	}{{30, "survivor:m2", "candidate.chosen.unreverted"}, {200, "survivor:m1", "candidate.chosen.survivor"}} {
+		revision   int64
+		want, next string
+	}{{30, "survivor:m2", "salvor recover"}, {200, "survivor:m1", "salvor recover --source survivor:m1"}} {
 		w := stories.Serving().Dead("m1", "m2", "m3").Reverted("m1", "m3").Snapshot(70)
 		for _, name := range []string{"m1", "m3"} {
 			disk := &w.Member(name).Disk.Value
 			disk.Log.Value.Term, disk.Log.Value.LastTerm, disk.DB.Value.Revision = 9, 9, c.revision
 		}
-		if d, got := chosen(w); got.ID != c.want || got.Why.Key != c.why || got.Loss.Proven || d.Next != "salvor recover" {
+		if d, got := chosen(w); got.ID != c.want || got.Loss.Proven || d.Next != c.next {
 			t.Errorf("reverted members at revision %d: %s, chose %s with loss %+v, next is %q; want %s", c.revision, d.Scenario, got.ID, got.Loss, d.Next, c.want)
 		}
 	}
@@ -125,8 +132,8 @@ func TestLossOfARevertedMemberCountsWritesInAnotherWAL(t *testing.T) {
 		log.Term, log.LastTerm = 9, 9
 	}
 	w.Member("m2").Disk.Value.Log.Value.RevisionsBeyondDB = 5
-	if got := candidate(w, "survivor:m1").Loss.Revisions.Value; got != 50 {
-		t.Errorf("got a loss of %d, want 50: entries that may have changed nothing are not in a lower bound", got)
+	if got := candidate(w, "survivor:m1").Loss.Revisions; got.OK {
+		t.Errorf("got a loss of %d, want it unknown: the entries may have changed nothing", got.Value)
 	}
 	w.Member("m2").Disk.Value.Log.Value.Exact = true
 	if got := diagnose.Diagnose(w.Facts).Candidates[1]; got.ID != "survivor:m1" || got.Loss.Revisions.Value != 55 {

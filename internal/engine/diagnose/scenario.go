@@ -12,7 +12,8 @@ import (
 )
 
 // scenario classifies the incident. The order of the cases matters: causes that a restore would not
-// fix come before those that it could.
+// fix come before those that it could. It returns "" if the cluster must be rebuilt, because the scenario
+// then depends on the source.
 func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 	switch {
 	case selection.MustChooseHistory(v, rules.ConflictsIn(findings)):
@@ -34,11 +35,22 @@ func scenario(v view.Cluster, findings []rules.Finding) Scenario {
 		return Stopped
 	case len(v.IntactVoters())+v.UnobservedVoters() >= v.Quorum:
 		return Unreachable // the unobserved members could form a quorum, so the loss may not be permanent
-	case len(selection.UsableSurvivors(v)) > 0 && mostlyWithoutData(v):
-		return MajorityLost
-	case len(selection.UsableSurvivors(v)) > 0:
+	}
+	return ""
+}
+
+// scenarioOfData completes the scenario once the source is chosen.
+func scenarioOfData(v view.Cluster, d Diagnosis) Scenario {
+	switch s := scenario(v, d.Findings); {
+	case d.rebuildsFromProcess(v):
 		return DataDamaged
-	case selection.AnyOvertaken(v):
+	case s != "":
+		return s
+	case d.hasCurrentSurvivor() && mostlyWithoutData(v):
+		return MajorityLost
+	case d.hasCurrentSurvivor():
+		return DataDamaged
+	case d.hasOvertakenSurvivor():
 		return AllLost
 	case v.UnobservedVoters() > 0, hasUnreadMemberData(v):
 		return Unreachable
@@ -221,18 +233,20 @@ func dataLevel(v view.Cluster, d Diagnosis) Data {
 	switch {
 	case copiesMayDiffer(v, d):
 		return DUnknown
+	case d.rebuildsFromProcess(v):
+		return D1
 	case v.QuorumServing, len(v.IntactVoters()) >= v.Quorum:
 		return D0
 	case d.Scenario == Blocked, d.Scenario == Unreachable, v.QuorumMayBeServing():
 		return DUnknown
-	case len(selection.UsableSurvivors(v)) > 0, d.choseDBWithoutWAL():
+	case d.hasCurrentSurvivor(), d.choseDBWithoutWAL():
 		return D1
-	case selection.AnyOvertaken(v):
+	case d.hasOvertakenSurvivor():
 		return D2
 	case v.UnobservedVoters() > 0, hasUnreadMemberData(v):
 		return DUnknown // unread data is not lost data
 	}
-	if c, ok := d.Chosen(); ok && c.Stored() {
+	if c, ok := d.Chosen(); ok && (c.Stored() || c.NeedsPageRecovery) {
 		return D2
 	}
 	if selection.VaultMayHideBackups(v) || v.MayHaveUnreadSnapshots() {

@@ -94,18 +94,18 @@ func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 	type file = cluster.SnapshotFacts
 	for name, x := range map[string]struct {
 		change   func(*file, *cluster.BackupFacts)
-		revision int64 // 0 if the snapshot is not a valid base
+		revision int64 // that of the base, or 0 if the snapshot is not a valid base
 	}{
-		"in its middle":                {func(*file, *cluster.BackupFacts) {}, 91},
-		"at its first entry":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 51 }, 120},
+		"in its middle":                {func(*file, *cluster.BackupFacts) {}, 70},
+		"at its first entry":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 51 }, 70},
 		"long before it":               {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 40 }, 0},
 		"at its end":                   {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.ConsistentIndex = 101 }, 0},
 		"of another term":              {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Term = 2 }, 0},
 		"without the member":           {func(s *file, _ *cluster.BackupFacts) { s.DB.Value.Members = s.DB.Value.Members[1:] }, 0},
 		"damaged":                      {func(s *file, _ *cluster.BackupFacts) { s.Trailer = cluster.TrailerWrong }, 0},
 		"any snapshot":                 {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed = false }, 0},
-		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed, s.SameHistoryAs = false, []string{"m1"} }, 91},
-		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 0 }, 91},
+		"one with its writes":          {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed, s.SameHistoryAs = false, []string{"m1"} }, 70},
+		"such a one of etcd 3.4":       {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 0 }, 70},
 		"such a one of term 2":         {func(s *file, _ *cluster.BackupFacts) { s.SameHistoryAs, s.DB.Value.Term = []string{"m1"}, 2 }, 0},
 		"with another member's writes": {func(s *file, _ *cluster.BackupFacts) { s.Origin.Replayed, s.SameHistoryAs = false, []string{"m9"} }, 0},
 		"of a superseded timeline":     {func(_ *file, b *cluster.BackupFacts) { b.Superseded = true }, 0},
@@ -120,8 +120,8 @@ func TestWALIsReplayedOnSnapshotOfSameHistory(t *testing.T) {
 			x.change(s, &end)
 		})
 		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "plain"}, end})
-		if c := candidate(w, "survivor:m1"); (c.Base != nil) != (x.revision > 0) || c.Revision.Value != x.revision {
-			t.Errorf("%s: from %v to revision %d, want %d", name, c.Base, c.Revision.Value, x.revision)
+		if c := candidate(w, "survivor:m1"); (c.Base != nil) != (x.revision > 0) || c.Reached() != x.revision {
+			t.Errorf("%s: from %v to revision %d, want %d", name, c.Base, c.Reached(), x.revision)
 		}
 	}
 }
@@ -158,22 +158,6 @@ func TestRemainsAtSameIndexAreOrderedByRevision(t *testing.T) {
 	}
 	if !slices.Equal(got, []string{"m2", "m1", "m3"}) {
 		t.Errorf("got %v, want m2 first", got)
-	}
-}
-
-// m3's files are newer than the vault's entry, but its leases show that it had stopped before.
-func TestAReplayedFileOvertakesASurvivorOnlyWithTheShippedLog(t *testing.T) {
-	for lastIndex, want := range map[uint64]bool{500: true, 0: false} {
-		w := withSnapshot(stories.Serving().Gone("m1", "m2").Dead("m3"), "/b/s.db", 300, func(s *cluster.SnapshotFacts) {
-			s.Origin, s.DB.Value.Members = replayed(), s.DB.Value.Members[:2]
-		})
-		created := w.Facts.At.Add(-time.Hour)
-		w.Member("m3").Hazards = cluster.Is(cluster.Hazards{Renewed: created.Add(-time.Hour)})
-		w.Facts.Backups = cluster.Is([]cluster.BackupFacts{{ID: "b", Created: created, Revision: 200, LastIndex: lastIndex,
-			ClusterID: w.Member("m3").Disk.Value.ClusterID.Value.String(), OnlineTargets: []string{"nas"}}})
-		if _, c := chosen(w); (c.Path == "/b/s.db") != want || c.Kind == selection.FromSurvivor {
-			t.Errorf("with a log up to entry %d, chose %s, want the replayed file = %t", lastIndex, c.ID, want)
-		}
 	}
 }
 

@@ -29,19 +29,27 @@ func summary(v view.Cluster, d Diagnosis) i18n.Text {
 	if scenario == AllLost && d.Level.Data == DUnknown {
 		return summaryOfUnreadBackups(v, d)
 	}
-	if c, _ := newerPages(v, d); c.ID != "" {
+	if c, isAhead := selection.PagesAhead(d.Candidates); isAhead && scenario == AllLost {
 		return i18n.New("scenario.pages-newer",
 			"No member has intact data. The db of %s is damaged but newer than the backup: you can keep its readable pages, or restore the backup and lose everything after it.", c.Member)
+	}
+	if c, mustName := d.sourceToName(v); mustName && !copiesMayDiffer(v, d) && len(d.Rivals()) > 0 {
+		return i18n.New("scenario.rivals",
+			"No copy of the data is known to contain all the others: %s and %s differ. Salvor does not choose between them, so name the one to keep.", c.ID, d.Rivals()[0].ID)
+	}
+	if c, _ := d.Chosen(); scenario == AllLost && c.NeedsName && c.Kind == selection.FromSnapshot && c.Integrity == selection.Partial {
+		return i18n.New("scenario.unverified",
+			"No member has the newest data. It is in %s, a copied db without a checksum, which Salvor uses only if you name it.", c.ID)
 	}
 	if c, _ := d.Chosen(); scenario == AllLost && d.choseDBWithoutWAL() {
 		return i18n.New("scenario.logs-gone",
 			"No member can start, but the db of %s is intact and newer than every backup found. Its WAL is missing, so writes that had not reached the db are lost.", c.Member)
 	}
-	if scenario == AllLost && selection.AnyBehindShipped(v) {
+	if c, _ := d.Chosen(); scenario == AllLost && d.hasOvertakenSurvivor() && (c.LastIndex > 0 && c.Kind == selection.FromVault || v.OriginOf(c.Host, c.Path).Replayed) {
 		return i18n.New("scenario.log-ahead",
 			"etcd has permanently lost quorum, and the shipped log in the vault is newer than every surviving disk.")
 	}
-	if scenario == AllLost && selection.AnyOvertaken(v) {
+	if scenario == AllLost && d.hasOvertakenSurvivor() {
 		return i18n.New("scenario.backup-ahead", "etcd has permanently lost quorum, and a backup is newer than every surviving disk.")
 	}
 	if reverted := v.InState(cluster.StateReverted); len(reverted) > 0 && (scenario == DataDamaged || scenario == MajorityLost) {

@@ -93,6 +93,7 @@ func TestRebootstrappedMemberIsNotTheLineage(t *testing.T) {
 	w := stories.Serving().Dead("m1", "m2")
 	home := w.Member("m1").Disk.Value.ClusterID.Value
 	stories.OwnCluster(w, "m3")
+	w.Member("m3").Live.Value.Revision, w.Member("m3").Disk.Value.DB.Value.Revision = 2, 2
 	d, c := chosen(w)
 	if d.ClusterID.Value != home || d.Members[2].State != cluster.StateOtherCluster || c.ID != "disks" {
 		t.Errorf("got cluster %s, members %+v and source %s, want the disks of the original cluster", d.ClusterID.Value, d.Members, c.ID)

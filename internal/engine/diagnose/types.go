@@ -332,7 +332,7 @@ func (d Diagnosis) PageRecovery() (selection.Candidate, bool) {
 // choseDBWithoutWAL reports whether the chosen candidate is a db without its WAL.
 func (d Diagnosis) choseDBWithoutWAL() bool {
 	c, _ := d.Chosen()
-	return c.Kind == selection.FromPages
+	return c.Kind == selection.FromPages && !c.NeedsPageRecovery
 }
 
 // newestContestedBackup returns the newest backup of the clusters among which the operator has to choose.

@@ -47,7 +47,7 @@ const (
 	Read Kind = "read"
 	// Extract makes a plain copy of a snapshot that is in an archive, a directory or S3.
 	Extract Kind = "extract"
-	// Comparison compares the objects of the sources that conflict.
+	// Comparison replays and compares the sources whose logs do not show how they relate.
 	Comparison Kind = "comparison"
 	// APIServers adds the API servers that the data names and salvor.yaml lacks.
 	APIServers Kind = "api-servers"

@@ -14,6 +14,9 @@ import (
 func (s State) wantedSource() (cluster.Source, selection.Candidate) {
 	if s.Source.Kind == "" {
 		c, _ := s.Diagnosis.Chosen()
+		if c.NeedsName && c.Kind != selection.FromVault { // only a fetched backup can be compared with its rivals
+			c = selection.Candidate{}
+		}
 		return cluster.ParseSource(c.ID), c
 	}
 	c, _ := selection.First(s.Diagnosis.Candidates, func(c selection.Candidate) bool { return c.ID == s.Source.String() })
@@ -51,7 +54,9 @@ func (s State) plainSource() Need {
 	}
 	host, _ := s.Facts.Host(source.Host)
 	isPlain := slices.ContainsFunc(host.Snapshots, func(f cluster.SnapshotFacts) bool {
-		return f.Path == source.Name && (f.Packed == "" && f.Trailer != "" || f.Packed == cluster.PackedSplit)
+		isCopiedDB := f.Trailer == cluster.TrailerMissing && c.Integrity != selection.Unusable
+		isSnapshot := f.Packed == "" && f.Trailer != "" && !isCopiedDB
+		return f.Path == source.Name && (isSnapshot || f.Packed == cluster.PackedSplit)
 	})
 	if host.Reached.OK && !isPlain || uploaded.IsURL(source.Name) {
 		return Need{Extract, source}

@@ -35,11 +35,10 @@ func (s State) backups() Need {
 	switch {
 	case s.lacksData() || setBack || chosen.Kind == selection.FromPages:
 		return Need{Kind: AllBackups}
-	case chosen.Kind == selection.FromQuorum:
+	case s.Diagnosis.HasQuorum():
 		return needIf(s.MayBeSetBack(s.observedPosition()), LiveRevision)
 	}
-	kind := s.bestCandidate().Kind
-	return needIf(kind == selection.FromDisks || kind == selection.FromSurvivor || s.Diagnosis.Scenario == diagnose.Rewound, NewestBackup)
+	return needIf(s.bestCandidate().ID != "" || s.Diagnosis.Scenario == diagnose.Rewound, NewestBackup)
 }
 
 // bestCandidate returns the recommended candidate, or the one that waits for a snapshot to be read.
@@ -65,8 +64,8 @@ func (s State) AwaitsSlowVault() bool {
 // It reports whether an outage of the vault was left out of the facts.
 func (s *State) AddNewest(all cluster.Known[[]cluster.BackupFacts], down []string) (outageOmitted bool) {
 	newest := slices.DeleteFunc(slices.Clone(all.Value), func(b cluster.BackupFacts) bool { return !b.IsLogEnd() || b.Superseded })
-	onDisk, last := s.bestCandidate().Revision, lastBackup(all.Value, s.Diagnosis.ClusterID.Value.String())
-	if len(newest) == 0 && onDisk.OK && last.Revision > onDisk.Value {
+	onDisk, last := s.bestCandidate().Reached(), lastBackup(all.Value, s.Diagnosis.ClusterID.Value.String())
+	if len(newest) == 0 && last.Revision > onDisk {
 		newest = append(newest, last)
 	}
 	outage := !all.OK || len(down) > 0

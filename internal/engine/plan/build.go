@@ -187,7 +187,9 @@ func onlyNeedsPromotion(d diagnose.Diagnosis) bool {
 // chooseSource returns the candidate that the operator named, or else the recommended one.
 func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) {
 	if c.Source == "" {
-		if s, ok := d.Chosen(); ok {
+		if s, ok := d.Chosen(); s.NeedsName {
+			return selection.Candidate{}, i18n.Errorf("%w To use the recommended source, run `%s`", WithSummary(ErrRefused, d), d.Next)
+		} else if ok {
 			return s, nil
 		}
 		if d.Level.Data == diagnose.DUnknown {

@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -176,16 +175,13 @@ func (b *builder) startSequentially(members []cluster.Member, needs []StepID, in
 func (b *liveRepair) startAll(needs []StepID) []StepID {
 	stopped := slices.DeleteFunc(b.membersIn(cluster.StateStopped), b.startsLater)
 	b.sortByLogPosition(stopped)
-	started := needs
-	if len(stopped) > 0 {
-		started = b.startSequentially(stopped, b.prepareStopped(stopped, needs), "")
-	}
+	started := b.startStopped(stopped, needs)
 	b.votersUp += len(stopped)
 	stuck := slices.DeleteFunc(b.membersIn(cluster.StateStuck), b.startsLater)
 	if len(stuck) == 0 {
 		return started
 	}
-	if b.recommendsQuorum() && b.votersUp < quorumOf(b.voters) {
+	if b.diag.HasQuorum() && b.votersUp < quorumOf(b.voters) {
 		b.err = i18n.Errorf("%w: the cluster has a quorum, but only %d of its %d {voter|voters} {2:3:responds|respond} to Salvor; the others may be healthy but unreachable (check clientURLs and firewalls)",
 			ErrInsufficientFacts, b.votersUp, b.voters)
 		return nil
@@ -193,7 +189,7 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 	for _, m := range stuck {
 		err := b.checkRestartable(m)
 		switch {
-		case err != nil && len(stopped) > 0 && !b.recommendsQuorum():
+		case err != nil && len(stopped) > 0 && !b.diag.HasQuorum():
 			b.votersUp++ // etcd serves no client until it has had a quorum, which the stopped members restore
 			continue
 		case len(b.oldPeerURLs(m)) > 0:
@@ -203,7 +199,7 @@ func (b *liveRepair) startAll(needs []StepID) []StepID {
 			return nil
 		}
 		stop := b.add(m.Host, m.Name, action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, started)...)
-		started = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, []StepID{stop})...)}
+		started = []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, b.keepData(m, stop))...)}
 		b.votersUp++
 	}
 	return started
@@ -222,7 +218,7 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 		if x.Subject == m.Name && in.outlastsRestart(x) {
 			return i18n.Errorf("%w: %s", ErrRefused, x.Text)
 		}
-		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && in.recommendsQuorum() {
+		if x.Code == rules.MemberStuck && x.Subject == m.Name && x.Confidence != rules.Certain && in.diag.HasQuorum() {
 			return i18n.Errorf("%w: %s does not respond, but may not be hung: %s", ErrInsufficientFacts, m.Name, i18n.Join(x.ExplainAgainst(), "; "))
 		}
 	}
@@ -238,11 +234,6 @@ func (in *inputs) checkRestartable(m cluster.Member) error {
 func (in *inputs) outlastsRestart(f rules.Finding) bool {
 	stalls := f.Code == rules.DiskSlow && rules.ExplainsCritical(in.diag.Findings, f)
 	return stalls || f.Code == rules.DBLocked
-}
-
-func (in *inputs) recommendsQuorum() bool {
-	c, ok := in.diag.Chosen()
-	return ok && c.Kind == selection.FromQuorum
 }
 
 // downFirst sorts the members that are not serving first. Replacing them restores a voter before the

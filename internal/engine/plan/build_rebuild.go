@@ -277,7 +277,7 @@ func (b *builder) verifyEtcd(members []cluster.Member, needs []StepID) StepID {
 			"The revision will not be raised. A controller or kubelet that has seen the other history can miss changes until it is restarted.")
 	}
 	if b.plan.Source.Kind != selection.FromDisks { // a WAL on disk may end with unacknowledged writes
-		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Revision.Value)
+		b.plan.Expect.MinRevision = max(b.plan.Expect.MinRevision, b.plan.Source.Reached())
 	}
 	return b.add(first.Host, first.Name, action.Canary{Through: first.Name, Members: names, Case: b.choices.Case}, await)
 }

@@ -7,15 +7,13 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // onlyForceFlagLeft reports whether a quorum is serving and the only critical problem is a
 // --force-new-cluster flag left in a file.
 func onlyForceFlagLeft(d diagnose.Diagnosis) bool {
-	c, ok := d.Chosen()
-	if !ok || c.Kind != selection.FromQuorum {
+	if !d.HasQuorum() {
 		return false
 	}
 	found := false

@@ -11,7 +11,7 @@ import (
 // It is false if the member matches some of the serving members: one of the others may be the damaged
 // one, and replacing an intact member could then copy the damaged data and give it a majority.
 func (in *inputs) isKnownCorrupt(m cluster.Member) bool {
-	if !in.recommendsQuorum() || !in.facts.FailedCorruptionCheck(m) {
+	if !in.diag.HasQuorum() || !in.facts.FailedCorruptionCheck(m) {
 		return false
 	}
 	c := in.memberFacts(m.Name).HashComparison
@@ -25,9 +25,9 @@ func (in *inputs) checkCanStart() error {
 		return i18n.Errorf("%w: %s cannot start while %s serves different data; to rebuild all members, run `%s`",
 			ErrRefused, name, in.memberFacts(name).HashComparison.Different[0], diagnose.RebuildCommand(in.facts, in.diag))
 	}
-	if source, ok := diagnose.BlockedMajority(in.facts); ok {
+	if diagnose.BlockedMajority(in.facts) {
 		return i18n.Errorf("%w: most members would fail etcd's corruption check again; to rebuild all members, run `%s`",
-			ErrRefused, selection.RestoreCommand(source))
+			ErrRefused, diagnose.RebuildCommand(in.facts, in.diag))
 	}
 	if tied := diagnose.BlockedTie(in.facts); tied != nil {
 		return i18n.Errorf("%w: %s would fail etcd's corruption check again; rebuild from a member that you trust: %s",
@@ -38,7 +38,7 @@ func (in *inputs) checkCanStart() error {
 		serving = append(serving, m.Name)
 	}
 	for _, m := range in.membersIn(cluster.StateStopped, cluster.StateStuck) {
-		if c := in.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && in.recommendsQuorum() {
+		if c := in.memberFacts(m.Name).HashComparison; c != nil && c.Error != "" && in.diag.HasQuorum() {
 			return i18n.Errorf("%w: %s failed etcd's corruption check, but which member is damaged is unknown (%s); run `salvor recover --budget 5m`, and if that fails too, rebuild from a member that you trust: %s",
 				ErrInsufficientFacts, m.Name, c.Explain(), selection.RebuildChoices(serving))
 		}

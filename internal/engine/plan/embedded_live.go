@@ -115,7 +115,7 @@ func (b *liveRepair) joinURL(m, through cluster.Member) string {
 	_, started := b.plan.Step(stepID(action.KindStartMember, target.Name))
 	serves := started || target.Name == through.Name || b.state(target.Name) == cluster.StateServing && !b.isReplaced(target)
 	if start := b.serverStart(m); !isMember { // a load balancer, or a server that was retired
-		awaitsBackends := !b.recommendsQuorum() && hostnameOf(start.Joins) == hostnameOf(b.facts.Config.Kubernetes.LoadBalancer)
+		awaitsBackends := !b.diag.HasQuorum() && hostnameOf(start.Joins) == hostnameOf(b.facts.Config.Kubernetes.LoadBalancer)
 		serves = start.Joins != "" && (!start.JoinsUnreachable || awaitsBackends)
 	}
 	if serves {

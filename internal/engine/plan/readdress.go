@@ -75,7 +75,7 @@ func (b *liveRepair) readdressLive(needs []StepID) []StepID {
 		members := slices.DeleteFunc(slices.Clone(b.facts.Config.Members), func(m cluster.Member) bool { return m.Host != h.Name })
 		stopped := slices.DeleteFunc(slices.Clone(members), func(m cluster.Member) bool { return !b.startupChanges(m) })
 		for _, m := range stopped {
-			needs = []StepID{b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...)}
+			needs = b.keepData(m, b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, b.disableLocalAPIServer(m, needs)...))
 		}
 		needs = b.readdressHost(h.Name, b.disableOutdated(h.Name, needs))
 		if n, _ := b.facts.Config.Node(h.Name); n.HasKubelet() && anyContains(b.outdatedFiles(h.Name), "kubelet") {

@@ -58,7 +58,7 @@ func (b *liveRepair) restartMoved(m cluster.Member, needs []StepID) []StepID {
 		b.votersUp++
 	}
 	stop := b.add(m.Host, m.Name+"-moved", action.StopMember{Member: m.Name}, needs...)
-	return []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, []StepID{stop})...)}
+	return []StepID{b.add(m.Host, m.Name, action.StartMember{Member: m.Name}, b.prepareServer(m, action.PrepareServer{}, b.keepData(m, stop))...)}
 }
 
 // restartReaddressedAgents restarts, in batches, the agents whose files a step of the given kind changes.

@@ -54,7 +54,7 @@ func RevisionFloor(f cluster.Facts) int64 {
 // every known revision, for the writes that nothing has recorded. Otherwise watches from those revisions
 // would stay open and silently receive nothing.
 func (b rebuilder) bump() int64 {
-	step, source := b.choices.Bump, b.plan.Source.Revision.Value
+	step, source := b.choices.Bump, b.plan.Source.Reached()
 	bump := step
 	if gap := b.diag.HighestRevision.Value - source; gap > step/2 {
 		bump += gap
@@ -72,7 +72,7 @@ func (p Plan) StartsAbove(revision int64) bool {
 	build, rebuilds := step.Action.(action.BuildMember)
 	// Two restores of similar data start at similar revisions, and the first has served writes since.
 	const margin = DefaultBump / 4
-	return !rebuilds || p.Source.Revision.Value+build.Bump > revision+margin
+	return !rebuilds || p.Source.Reached()+build.Bump > revision+margin
 }
 
 // MostAdvancedMember returns the member whose files have the highest revision above the given one,

@@ -166,7 +166,13 @@ func TestWALSalvageIgnoresForeignDB(t *testing.T) {
 	w := stories.Serving().Gone("m1", "m3").Dead("m2").Damaged("m2", cluster.DamageOtherLog)
 	log := &w.Member("m2").Disk.Value.Log.Value
 	log.FromBootstrap, log.Writes = true, 100
-	s, _ := kubePlan(t, w).Step("salvage@m2")
+	named := choices()
+	named.Source = "survivor:m2"
+	p, err := plan.Build(w.Facts, diagnose.Diagnose(w.Facts), named)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, _ := p.Step("salvage@m2")
 	if a, _ := s.Action.(action.Salvage); a.DB != "" || a.WALDir != "/d/m2/member/wal" {
 		t.Errorf("got %+v, want m2's WAL and no db", s.Action)
 	}

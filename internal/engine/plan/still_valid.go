@@ -23,7 +23,7 @@ func (p Plan) StillValid(before, now cluster.Facts, d diagnose.Diagnosis) bool {
 		return false
 	}
 	c := Choices{Case: p.Case, Token: "unused", Rewind: p.Rewinds(), Downgrade: p.Downgrade}
-	if c.Rewind || !p.Source.Chosen {
+	if c.Rewind || !p.Source.IsDefault() {
 		c.Source = p.Source.ID
 	}
 	earlier := diagnose.Diagnose(before)
@@ -47,7 +47,7 @@ func losesNoMore(approved, current Plan) bool {
 	if current.Loss.Forked && !approved.Loss.Forked {
 		return false
 	}
-	if current.Source.ID != approved.Source.ID || current.Source.Revision.Value < approved.Source.Revision.Value {
+	if current.Source.ID != approved.Source.ID || current.Source.Reached() < approved.Source.Reached() {
 		return false
 	}
 	shown, loss := approved.Loss, current.Loss

@@ -13,6 +13,7 @@ func TestStillValid(t *testing.T) {
 	survivor := func() *stories.World {
 		w := serving().Gone("m2", "m3").NoQuorum("m1")
 		w.Member("m1").Disk.Value.Log.Value.RevisionsBeyondDB = 10 // up to the revision that it serves
+		w.Member("m1").Disk.Value.Log.Value.Exact = true
 		return w
 	}
 	witnessed := survivor().Witness(200)

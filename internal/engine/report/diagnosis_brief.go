@@ -106,7 +106,7 @@ func (b *briefDiagnosis) drawSituation(s *screen) {
 	// The vault's other backups are no alternative to the one that was just fetched as the best.
 	onlyTheVault := isFetched(chosen, b.f.Config) && !slices.ContainsFunc(b.d.Candidates, func(c selection.Candidate) bool {
 		if c.Kind == selection.FromVault {
-			return c.Revision.Value > chosen.Revision.Value
+			return c.Reached() > chosen.Reached()
 		}
 		emptyDB := c.Kind == selection.FromPages && c.Revision.Value <= 1 && b.d.Replaced() // left by a failed start
 		return !c.Chosen && c.Integrity != selection.Unusable && !emptyDB
@@ -231,7 +231,7 @@ func (b *briefDiagnosis) sourcesMatter() bool { return b.d.Level.Data != diagnos
 
 // bestSources returns the recommended source, and the best of the others.
 func (b *briefDiagnosis) bestSources() []selection.Candidate {
-	all := b.d.DisplayedCandidates()
+	all := b.d.Candidates
 	if i := slices.IndexFunc(all, func(c selection.Candidate) bool { return c.Chosen }); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}

@@ -83,7 +83,7 @@ func (t builder) addLossEvidence(s *Section) {
 	}
 	for _, c := range all { // the newest comes first
 		isBackup := c.Kind == selection.FromSnapshot || c.Kind == selection.FromVault
-		if isBackup && c.Integrity != selection.Unusable && c.Revision.Value > p.Source.Revision.Value {
+		if isBackup && c.Integrity != selection.Unusable && c.Reached() > p.Source.Reached() {
 			s.addText(MarkNone, t.o.sayf("%s is newer than the source. To list what only it contains, run this on a host that can read both: `%s`",
 				codeSpan(c.ID), diffCommand(source, sourceName(c, all), "")))
 			return

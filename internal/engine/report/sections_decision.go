@@ -66,7 +66,7 @@ func (t builder) addOverride(s *Section, id string) {
 	if t.c.Diagnosis == nil {
 		return
 	}
-	if best, ok := selection.Chosen(t.c.Diagnosis.DisplayedCandidates()); ok && best.ID != id {
+	if best, ok := selection.Chosen(t.c.Diagnosis.Candidates); ok && best.ID != id {
 		s.addText(MarkWarn, t.o.sayf("The operator chose %s instead of the recommended %s.", codeSpan(id), codeSpan(best.ID)))
 	}
 }

@@ -18,7 +18,7 @@ type digestParams struct {
 
 // Digests summarizes the objects of a member, a snapshot or a copied data dir on its host. The facts
 // show whether a member can be queried.
-func (f *Fleet) Digests(ctx context.Context, facts cluster.Facts, source cluster.Source) (cluster.ObjectDigests, error) {
+func (f *Fleet) Digests(ctx context.Context, facts cluster.Facts, source cluster.Source) (c cluster.Contents, err error) {
 	hostName, running := source.Host, false
 	if source.Kind == cluster.SourceSurvivor {
 		member, _ := f.Config.Member(source.Name)
@@ -27,24 +27,24 @@ func (f *Fleet) Digests(ctx context.Context, facts cluster.Facts, source cluster
 	}
 	h, err := f.Host(hostName)
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	stream, err := h.stream(ctx, digestSource, digestParams{h.request(f.Config), source.String(), running})
 	if err != nil {
-		return nil, err
+		return c, err
 	}
 	defer stream.Close()
-	all, err := collect.ReadDigests(stream)
-	if err != nil {
-		return nil, err
+	if c.Objects, err = collect.ReadDigests(stream); err != nil {
+		return c, err
 	}
-	return all, stream.Result(&struct{}{})
+	err = stream.Result(&c.Revision)
+	return c, err
 }
 
-func serveDigests(ctx context.Context, p digestParams, w io.Writer) (struct{}, error) {
+func serveDigests(ctx context.Context, p digestParams, w io.Writer) (revision int64, err error) {
 	h, err := p.host()
-	if err == nil {
-		err = collect.WriteDigests(ctx, p.Config, h.StatePath(), cluster.ParseSource(p.Source), p.Running, w)
+	if err != nil {
+		return 0, err
 	}
-	return struct{}{}, err
+	return collect.WriteDigests(ctx, p.Config, h.StatePath(), cluster.ParseSource(p.Source), p.Running, w)
 }

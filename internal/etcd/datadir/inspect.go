@@ -110,7 +110,7 @@ func noDataReason(state cluster.DirState) i18n.Text {
 	}
 }
 
-// inspectDB sets d's db facts and returns the db's objects. For a stopped member it reads the WAL
+// inspectDB sets d's db facts and returns the db's objects. If it reads the whole db, it reads the WAL
 // first, and returns it together with a forecast of the revisions that it will add.
 func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkOptions) (*Objects, *wal.Log, *forecast) {
 	dbFile, err := bolt.Open(path)
@@ -122,8 +122,8 @@ func inspectDB(ctx context.Context, d *cluster.DataDir, path string, opts checkO
 		return unavailableObjects(err), nil, nil
 	}
 	var log *wal.Log
-	if !dbFile.InUse && !opts.quick {
-		if log, err = wal.Read(ctx, d.WALDir, false); err != nil {
+	if (!dbFile.InUse || opts.unlocked) && !opts.quick {
+		if log, err = wal.Read(ctx, d.WALDir, dbFile.InUse); err != nil {
 			log = nil // inspectWAL reports the error
 		} else if facts, err := stableDBFacts(ctx, dbFile); err == nil {
 			opts.forecast = newForecast(ctx, log, facts)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -18,8 +19,9 @@ import (
 // maxListed is how many snapshots, and how many unreadable files, are named in messages.
 const maxListed = 10
 
-// eventsName matches the names that kOps, gardener and kubespray give a second etcd, which has only Events.
-var eventsName = regexp.MustCompile(`(^|[/:])(etcd[-_])?events([/:.]|$)|etcd[-_]events`)
+// sideEtcdName matches the names that kOps, gardener and kubespray give a second etcd, which has only
+// Events, Leases or Cilium's state.
+var sideEtcdName = regexp.MustCompile(`(^|[/:])(events|leases|cilium)([/:.]|$)|etcd[-_](events|leases|cilium)`)
 
 // search collects the snapshots and data dirs in one input, and keeps the best.
 type search struct {
@@ -30,6 +32,10 @@ type search struct {
 	isDirectory bool
 	found       []*candidate
 	best        *candidate
+	// rivals may have writes that best lacks.
+	rivals []*candidate
+	// read counts the candidates whose objects were read.
+	read int
 	// listed counts a directory's entries, and notExtracted its archives that were not read.
 	listed, notExtracted int
 	decompressed         int64
@@ -51,10 +57,14 @@ const (
 // candidate is a snapshot or data dir that may be chosen. It is read only if there is another one.
 type candidate struct {
 	*Input
-	ofEvents, peeked bool
-	hasDamagedWAL    bool
-	revision         int64
-	grade            grade
+	ofSideEtcd, peeked bool
+	hasDamagedWAL      bool
+	grade              grade
+	// data describes it for the choice. contents has its objects, if they were read.
+	data     choice.Copy
+	size     int64
+	members  []cluster.MemberEntry
+	contents *cluster.Known[cluster.Contents]
 	// flaw says why it is unusable. inUse is set if that is no damage.
 	flaw  i18n.Text
 	inUse bool
@@ -78,47 +88,33 @@ func (s *search) newDataDir(name, dir string, modified time.Time) *Input {
 	return in
 }
 
-// consider adds a candidate, and deletes the extracted files of the one that loses.
+// consider adds a candidate, chooses again, and deletes the extracted files of those that lose.
 func (s *search) consider(ctx context.Context, in *Input) {
-	loser := &candidate{Input: in, ofEvents: eventsName.MatchString(strings.TrimPrefix(in.Name, filepath.Clean(s.name)))}
-	s.found = append(s.found, loser)
-	if s.best == nil || loser.isBetterThan(ctx, s.best) {
-		s.best, loser = loser, s.best
+	c := &candidate{Input: in, ofSideEtcd: sideEtcdName.MatchString(strings.TrimPrefix(in.Name, filepath.Clean(s.name)))}
+	if s.found = append(s.found, c); s.best == nil {
+		s.best = c
+		return
 	}
-	if loser != nil && loser.extracted && !s.keeps(loser) {
-		_ = os.RemoveAll(loser.Path()) // Close tries again
+	before := slices.Concat([]*candidate{s.best, c}, s.rivals)
+	s.best, s.rivals = s.choose(ctx, before)
+	for _, loser := range before {
+		if loser != s.best && !slices.Contains(s.rivals, loser) && loser.extracted && !s.keeps(loser) {
+			_ = os.RemoveAll(loser.Path()) // Close tries again
+		}
 	}
 }
 
 // keeps reports whether a candidate is returned even if it is not the best.
 func (s *search) keeps(c *candidate) bool {
-	return s.options.AllDataDirs && c.IsDataDir() && !c.ofEvents
+	return s.options.AllDataDirs && c.IsDataDir() && !c.ofSideEtcd
 }
 
 func (s *search) hasIntact(ctx context.Context) bool {
-	return s.best != nil && !s.best.ofEvents && s.best.verify(ctx) == intact
-}
-
-// isBetterThan prefers the main etcd's data, then the higher grade, and then the newer data. It verifies
-// the older candidate only if the newer one is not intact.
-func (c *candidate) isBetterThan(ctx context.Context, other *candidate) bool {
-	c.peek(ctx)
-	other.peek(ctx)
-	if c.ofEvents != other.ofEvents {
-		return other.ofEvents
-	}
-	newer, older := c, other
-	if newestFirst(c, other) > 0 {
-		newer, older = other, c
-	}
-	if newer.verify(ctx) < intact && older.verify(ctx) > newer.grade {
-		return c == older
-	}
-	return c == newer
+	return s.best != nil && !s.best.ofSideEtcd && s.best.verify(ctx) == intact
 }
 
 func newestFirst(a, b *candidate) int {
-	return cmp.Or(cmp.Compare(b.revision, a.revision), b.Modified.Compare(a.Modified), strings.Compare(b.Name, a.Name))
+	return cmp.Or(cmp.Compare(b.data.Revision, a.data.Revision), b.Modified.Compare(a.Modified), strings.Compare(b.Name, a.Name))
 }
 
 // peek sets the revision. It reads the whole of a data dir, which has no checksum to verify later.
@@ -128,11 +124,17 @@ func (c *candidate) peek(ctx context.Context) {
 	}
 	c.peeked = true
 	db, err := datadir.ReadMetadata(ctx, c.DB)
-	c.revision, c.inUse = db.Revision, cluster.ReasonOf(err) == cluster.ReasonInUse
+	c.data = choice.Copy{Revision: db.Revision, Exact: true, Term: db.Term, Index: db.ConsistentIndex, Backup: true}
+	c.members, c.size, c.inUse = db.Members, db.Size, cluster.ReasonOf(err) == cluster.ReasonInUse
 	if err == nil && c.IsDataDir() {
 		var d cluster.DataDir
 		d, err = datadir.InspectCopy(ctx, c.Dir, c.WAL, false)
-		c.revision = d.DB.Value.Revision + d.Log.Value.RevisionsBeyondDB
+		if log := d.Log.Value; d.WALMatchesDB() {
+			c.data.Term, c.data.Index, c.data.Exact = log.ReachTerm, log.ReachIndex, log.Exact
+			if log.Exact {
+				c.data.Revision += log.RevisionsBeyondDB
+			}
+		}
 		c.hasDamagedWAL = len(walDamage(d)) > 0
 		if i := slices.IndexFunc(d.Damage, func(d cluster.Damage) bool { return d.Kind == cluster.DamageDB }); i >= 0 {
 			err = d.Damage[i].Explain().Err()
@@ -174,7 +176,7 @@ func (s *search) finish(ctx context.Context, err error) (*Input, error) {
 	err = cmp.Or(ctx.Err(), err)
 	switch {
 	case err != nil:
-	case s.best == nil, s.best.ofEvents && s.skippedOtherThanEvents():
+	case s.best == nil, s.best.ofSideEtcd && s.skippedOtherThanSideEtcd():
 		err = s.explainNone(s.name)
 	case s.options.WALDir != "" && !s.best.IsDataDir():
 		err = i18n.Errorf("%w, but %s is a file", ErrNotDataDir, s.best.Name)
@@ -193,14 +195,15 @@ func (s *search) finish(ctx context.Context, err error) (*Input, error) {
 		}
 	}
 	s.best.DamagedOthers = append(s.best.DamagedOthers, s.damage()...)
+	s.best.Undecided = s.undecided()
 	s.announce(ctx)
 	return s.best.Input, nil
 }
 
-// skippedOtherThanEvents reports whether a file could not be read that may be the main etcd's.
-func (s *search) skippedOtherThanEvents() bool {
+// skippedOtherThanSideEtcd reports whether a file could not be read that may be the main etcd's.
+func (s *search) skippedOtherThanSideEtcd() bool {
 	for _, x := range s.skipped {
-		if !x.hasNoSnapshot() && !eventsName.MatchString(strings.TrimPrefix(x.name, filepath.Clean(s.name))) {
+		if !x.hasNoSnapshot() && !sideEtcdName.MatchString(strings.TrimPrefix(x.name, filepath.Clean(s.name))) {
 			return true
 		}
 	}
@@ -229,15 +232,18 @@ func (s *search) announce(ctx context.Context) {
 	case len(s.found) > 1 || s.isDirectory:
 		o.remark("using %s", cluster.PrintableLine(s.best.Name))
 	}
-	if s.best.ofEvents {
-		o.remark("warning: by its name, %s is from the etcd for Events, which has no other objects", cluster.PrintableLine(s.best.Name))
+	if err := s.best.Undecided; err != nil {
+		o.remark("warning: %s", err)
+	}
+	if s.best.ofSideEtcd {
+		o.remark("warning: by its name, %s is from a second etcd, such as the one for Events, which lacks the other objects", cluster.PrintableLine(s.best.Name))
 	}
 	if s.deltaRevision == 0 {
 		return
 	}
-	if s.best.peek(ctx); s.deltaRevision > s.best.revision {
+	if s.best.peek(ctx); s.deltaRevision > s.best.data.Revision {
 		o.remark("warning: gardener's delta snapshots reach revision %d, but Salvor reads only the full snapshot at revision %d; `etcdbrctl restore` applies them",
-			s.deltaRevision, s.best.revision)
+			s.deltaRevision, s.best.data.Revision)
 	}
 }
 
@@ -245,10 +251,10 @@ func (c *candidate) describe() i18n.Text {
 	if c.grade == unusable {
 		return i18n.Textf("UNUSABLE: %s", c.flaw)
 	}
-	text := i18n.Textf("revision %d, saved %s", c.revision, c.Modified.UTC().Format(time.RFC3339))
+	text := i18n.Textf("revision %d, saved %s", c.data.Revision, c.Modified.UTC().Format(time.RFC3339))
 	switch {
-	case c.ofEvents:
-		return i18n.Textf("%s, from the etcd for Events", text)
+	case c.ofSideEtcd:
+		return i18n.Textf("%s, from a second etcd", text)
 	case c.hasDamagedWAL:
 		return i18n.Textf("%s, with a damaged WAL", text)
 	case c.grade == withoutChecksum:

@@ -30,6 +30,9 @@ type Input struct {
 	ArchiveDamage error
 	// DamagedOthers lists the snapshots and data dirs that were passed over because they are damaged.
 	DamagedOthers []cluster.Damage
+	// Undecided is set if other data was found that may have writes which this lacks. Code that restores
+	// the data must fail with it.
+	Undecided error
 	// OtherDataDirs is set if Options.AllDataDirs is. They are closed with this Input.
 	OtherDataDirs []*Input
 
@@ -106,6 +109,12 @@ func (in *Input) Snapshot(ctx context.Context) (string, error) {
 	if len(damage) > 0 {
 		return "", &DamageError{damage[0].File, damage[0].Explain()}
 	}
+	return path, err
+}
+
+// AddChecksum checks every page of a copied db, and returns the path of a snapshot with its data.
+func (in *Input) AddChecksum(ctx context.Context) (string, error) {
+	path, _, err := in.salvage(ctx, "")
 	return path, err
 }
 

@@ -54,7 +54,7 @@ func (o Options) remark(format string, args ...any) {
 }
 
 // Open returns the data in a file, a directory or a pipe. Among several snapshots and data dirs, it chooses
-// the intact one with the highest revision. A caller that uses the data must call Input.Accept, or verify
+// as a diagnosis does (package choice). A caller that uses the data must call Input.Accept, or verify
 // the checksum itself. The error is a *DamageError if damage has left nothing to open.
 //
 // A regular file in no known format is returned as it is, so that reading it as a db says what is wrong.
@@ -77,6 +77,9 @@ func Open(ctx context.Context, name string, o Options) (*Input, error) {
 	switch {
 	case info.IsDir() && isDataDir(name):
 		s.consider(ctx, s.newDataDir(name, name, info.ModTime()))
+		if s.best.WAL == filepath.Join(name, "member", "wal") {
+			s.addFilesBeside(ctx)
+		}
 	case info.IsDir():
 		err = s.addDirectory(ctx)
 	default:

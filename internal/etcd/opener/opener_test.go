@@ -105,7 +105,9 @@ func describe(t testing.TB, files ...string) string {
 			t.Errorf("the db is at %s", in.DB)
 		}
 		fmt.Fprintf(&text, "opened %s\n", in.Name)
-		_, err = in.Accept(t.Context(), false)
+		if _, err = in.Accept(t.Context(), false); err == nil {
+			err = in.Undecided
+		}
 		in.Close()
 	}
 	if left, _ := os.ReadDir(scratch); len(left) > 0 {
@@ -122,39 +124,45 @@ func TestOpen(t *testing.T) {
 		files []string
 		want  []string
 	}{
-		"highest revision":      {[]string{"in/a", newer, "in/b", gzipped(t, older)}, []string{"in/b: revision 100", "using in/a", "opened in/a" + ok}},
-		"in one archive":        {[]string{"in", both}, []string{"contains 2", "opened in:b.db" + ok}},
-		"intact before newer":   {[]string{"in", tarred(t, "a", flipped(newer), "b", older)}, []string{"in:a: UNUSABLE", "opened in:b" + ok}},
-		"checksum before newer": {[]string{"in/a", dbAt(t, 200), "in/b", older}, []string{"without a checksum", "opened in/b" + ok}},
-		"all damaged":           {[]string{"in/a", flipped(older), "in/b", flipped(newer)}, []string{"error: in/b is damaged", "--skip-hash-check"}},
-		"main before events":    {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, older)}, []string{"opened in/main/1/etcd.backup.gz" + ok}},
-		"main is empty":         {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, "")}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
-		"main has no bytes":     {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", ""}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
-		"only events":           {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer)}, []string{"is from the etcd for Events", ok}},
-		"deltas":                {[]string{"in/Full-0-100-1", older, "in/Incr-101-150-2.gz", gzipped(t, "[]")}, []string{"reach revision 150", ok}},
-		"a newer one is sealed": {[]string{"in/a", older, "in/b.age", "age-encryption.org/v1\n"}, []string{"cannot read in/b.age: it is encrypted with age", ok}},
-		"an empty newer one":    {[]string{"in/a.db", older, "in/b.db", ""}, []string{"cannot read in/b.db: its content is empty", ok}},
-		"cut after a snapshot":  {[]string{"in", tarred(t, "a", older, "b", newer)[:len(older)+20000]}, []string{"in:b: UNUSABLE", "opened in:a" + ok}},
-		"cut after a bare db":   {[]string{"in", gzipped(t, tarred(t, "db", dbAt(t, 100))) + "garbage"}, []string{"error: in is damaged: its gzip data"}},
-		"a bare db":             {[]string{"in", gzipped(t, dbAt(t, 100))}, []string{ok}},
-		"padded gzip":           {[]string{"in", gzipped(t, older[:5000]) + gzipped(t, older[5000:]) + "\x00\x00\x00"}, []string{ok}},
-		"a newline at the end":  {[]string{"in", older + "\n"}, []string{ok}},
-		"damage and a newline":  {[]string{"in", flipped(older) + "\n"}, []string{"does not match its sha256"}},
-		"a db at 4096 of a tar": {[]string{"in", tarred(t, "x", strings.Repeat("x", 3072), "y", older)}, []string{ok}},
-		"names that climb":      {[]string{"in", tarred(t, "../../../member/snap/db", dbAt(t, 100), "/etc/x", "x")}, []string{"opened in" + ok}},
-		"zip":                   {[]string{"in", zipped(t, older, 0)}, []string{"opened in" + ok}},
-		"larger than declared":  {[]string{"in", zipped(t, older, -1)}, []string{"is damaged: its zip data"}},
-		"smaller than declared": {[]string{"in", zipped(t, older, 1)}, []string{"is damaged: its zip data"}},
-		"a terabyte":            {[]string{"in", zipped(t, older, 1<<40)}, []string{"larger than the limit of 64.0 GiB"}},
-		"cut zip":               {[]string{"in", zipped(t, older, 0)[:9000]}, []string{"is damaged: its zip data"}},
-		"a zip at a db's end":   {[]string{"in", dbAt(t, 100) + zipped(t, flipped(newer), 0)}, []string{"opened in" + ok}},
-		"encrypted":             {[]string{"in", gzipped(t, "Salted__12345678")}, []string{"encrypted with openssl", "decrypt it first"}},
-		"SQLite":                {[]string{"in", "SQLite format 3\x00"}, []string{"SQLite database", "docs.k3s.io"}},
-		"SQLite in a directory": {[]string{"in/state.db", "SQLite format 3\x00"}, []string{"in/state.db: it is a SQLite database"}},
-		"Velero":                {[]string{"in", gzipped(t, tarred(t, "metadata/version", "1"))}, []string{"velero:in"}},
-		"other files":           {[]string{"in", tarred(t, "ca.crt", "x")}, []string{"contains no etcd snapshot"}},
-		"compressed text":       {[]string{"in", gzipped(t, "Error: context deadline exceeded\n")}, []string{"its content is text"}},
-		"7z":                    {[]string{"in", "7z\xbc\xaf\x27\x1c"}, []string{"cannot inspect the 7z format"}},
+		"highest revision":        {[]string{"in/a", newer, "in/b", gzipped(t, older)}, []string{"in/b: revision 100", "using in/a", "opened in/a" + ok}},
+		"in one archive":          {[]string{"in", both}, []string{"contains 2", "opened in:b.db" + ok}},
+		"intact before newer":     {[]string{"in", tarred(t, "a", flipped(newer), "b", older)}, []string{"in:a: UNUSABLE", "opened in:b" + ok}},
+		"a newer copied db":       {[]string{"in/a", dbAt(t, 200), "in/b", older}, []string{"without a checksum", "error: in/a cannot be verified", "name the one to use"}},
+		"an equal copied db":      {[]string{"in/a", dbAt(t, 100), "in/0", older}, []string{"opened in/0" + ok}},
+		"an older copied db":      {[]string{"in/a", dbAt(t, 100), "in/b", newer}, []string{"opened in/b" + ok}},
+		"only copied dbs":         {[]string{"in/a", dbAt(t, 200), "in/b", dbAt(t, 100)}, []string{"opened in/a" + ok}},
+		"newer beside a data dir": {[]string{"in/member/snap/db", dbAt(t, 100), "in/s.db", newer}, []string{"error: in/s.db is newer than in/member"}},
+		"older beside a data dir": {[]string{"in/member/snap/db", dbAt(t, 200), "in/s.db", older}, []string{"opened in" + ok}},
+		"main before leases":      {[]string{"in/leases/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, older)}, []string{"opened in/main/1/etcd.backup.gz" + ok}},
+		"all damaged":             {[]string{"in/a", flipped(older), "in/b", flipped(newer)}, []string{"error: in/b is damaged", "--skip-hash-check"}},
+		"main before events":      {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, older)}, []string{"opened in/main/1/etcd.backup.gz" + ok}},
+		"main is empty":           {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", gzipped(t, "")}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
+		"main has no bytes":       {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer), "in/main/1/etcd.backup.gz", ""}, []string{"error: in/main/1/etcd.backup.gz is damaged"}},
+		"only events":             {[]string{"in/events/1/etcd.backup.gz", gzipped(t, newer)}, []string{"is from a second etcd", ok}},
+		"deltas":                  {[]string{"in/Full-0-100-1", older, "in/Incr-101-150-2.gz", gzipped(t, "[]")}, []string{"reach revision 150", ok}},
+		"a newer one is sealed":   {[]string{"in/a", older, "in/b.age", "age-encryption.org/v1\n"}, []string{"cannot read in/b.age: it is encrypted with age", ok}},
+		"an empty newer one":      {[]string{"in/a.db", older, "in/b.db", ""}, []string{"cannot read in/b.db: its content is empty", ok}},
+		"cut after a snapshot":    {[]string{"in", tarred(t, "a", older, "b", newer)[:len(older)+20000]}, []string{"in:b: UNUSABLE", "opened in:a" + ok}},
+		"cut after a bare db":     {[]string{"in", gzipped(t, tarred(t, "db", dbAt(t, 100))) + "garbage"}, []string{"error: in is damaged: its gzip data"}},
+		"a bare db":               {[]string{"in", gzipped(t, dbAt(t, 100))}, []string{ok}},
+		"padded gzip":             {[]string{"in", gzipped(t, older[:5000]) + gzipped(t, older[5000:]) + "\x00\x00\x00"}, []string{ok}},
+		"a newline at the end":    {[]string{"in", older + "\n"}, []string{ok}},
+		"damage and a newline":    {[]string{"in", flipped(older) + "\n"}, []string{"does not match its sha256"}},
+		"a db at 4096 of a tar":   {[]string{"in", tarred(t, "x", strings.Repeat("x", 3072), "y", older)}, []string{ok}},
+		"names that climb":        {[]string{"in", tarred(t, "../../../member/snap/db", dbAt(t, 100), "/etc/x", "x")}, []string{"opened in" + ok}},
+		"zip":                     {[]string{"in", zipped(t, older, 0)}, []string{"opened in" + ok}},
+		"larger than declared":    {[]string{"in", zipped(t, older, -1)}, []string{"is damaged: its zip data"}},
+		"smaller than declared":   {[]string{"in", zipped(t, older, 1)}, []string{"is damaged: its zip data"}},
+		"a terabyte":              {[]string{"in", zipped(t, older, 1<<40)}, []string{"larger than the limit of 64.0 GiB"}},
+		"cut zip":                 {[]string{"in", zipped(t, older, 0)[:9000]}, []string{"is damaged: its zip data"}},
+		"a zip at a db's end":     {[]string{"in", dbAt(t, 100) + zipped(t, flipped(newer), 0)}, []string{"opened in" + ok}},
+		"encrypted":               {[]string{"in", gzipped(t, "Salted__12345678")}, []string{"encrypted with openssl", "decrypt it first"}},
+		"SQLite":                  {[]string{"in", "SQLite format 3\x00"}, []string{"SQLite database", "docs.k3s.io"}},
+		"SQLite in a directory":   {[]string{"in/state.db", "SQLite format 3\x00"}, []string{"in/state.db: it is a SQLite database"}},
+		"Velero":                  {[]string{"in", gzipped(t, tarred(t, "metadata/version", "1"))}, []string{"velero:in"}},
+		"other files":             {[]string{"in", tarred(t, "ca.crt", "x")}, []string{"contains no etcd snapshot"}},
+		"compressed text":         {[]string{"in", gzipped(t, "Error: context deadline exceeded\n")}, []string{"its content is text"}},
+		"7z":                      {[]string{"in", "7z\xbc\xaf\x27\x1c"}, []string{"cannot inspect the 7z format"}},
 	} {
 		got := describe(t, c.files...)
 		for _, want := range c.want {

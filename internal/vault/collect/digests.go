@@ -13,9 +13,10 @@ import (
 	"github.com/salvor-project/salvor/internal/kube"
 )
 
-// WriteDigests streams a cluster.ObjectDigest in JSON for each Kubernetes object of a source on this host.
-// If running is true, the source is a member and is queried. Otherwise it is read as by WriteStoredRecords.
-func WriteDigests(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, running bool, w io.Writer) error {
+// WriteDigests streams a cluster.ObjectDigest in JSON for each object of a source on this host, and returns
+// their revision. If running is true, the source is a member and is queried. Otherwise it is read as by
+// WriteStoredRecords.
+func WriteDigests(ctx context.Context, cfg cluster.Config, stateDir string, source cluster.Source, running bool, w io.Writer) (revision int64, err error) {
 	out := bufio.NewWriterSize(w, 1<<20)
 	encoder := json.NewEncoder(out)
 	write := func(kv *mvccpb.KeyValue) error {
@@ -24,21 +25,21 @@ func WriteDigests(ctx context.Context, cfg cluster.Config, stateDir string, sour
 	if running {
 		c, err := dial(ctx, cfg, source.Name)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		defer c.Close()
-		_, err = c.EachAt(ctx, kube.Root, 0, write)
-		return errors.Join(err, out.Flush())
+		revision, err = c.EachAt(ctx, "/", 0, write)
+		return revision, errors.Join(err, out.Flush())
 	}
 	if m, _ := cfg.Member(source.Name); source.Kind == cluster.SourceSurvivor && checkSelfContained(ctx, m) != nil {
 		source = cluster.Source{Kind: cluster.SourceSnapshot, Name: m.DB()} // the db still shows its history
 	}
 	keys, err := openStored(ctx, cfg, stateDir, source, 0)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer keys.Close()
-	return errors.Join(keys.Each(ctx, kube.Root, "", write), out.Flush())
+	return keys.Revision(), errors.Join(keys.Each(ctx, "/", "", write), out.Flush())
 }
 
 // ReadDigests reads the stream of WriteDigests.

@@ -144,16 +144,16 @@ func newestOnHosts(d diagnose.Diagnosis) (all []selection.Candidate) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b selection.Candidate) int { return cmp.Compare(recency(b), recency(a)) })
-	return slices.DeleteFunc(all, func(c selection.Candidate) bool { return !c.Chosen && c.Revision.Value < inVault })
+	return slices.DeleteFunc(all, func(c selection.Candidate) bool { return !c.Chosen && c.Reached() < inVault })
 }
 
 // recency orders sources by revision. A stored source is chosen only if it has overtaken the
-// survivors, so it comes first even if their estimated revisions are higher.
+// survivors, so it comes first whatever their revisions.
 func recency(c selection.Candidate) int64 {
 	if c.Chosen && c.Stored() {
 		return math.MaxInt64
 	}
-	return c.Revision.Value
+	return c.Reached()
 }
 
 func (l *Loss) remark(t i18n.Text) {

@@ -162,6 +162,9 @@ func restore(ctx context.Context, sess *session.Session, name string, o restoreO
 		return err
 	}
 	defer input.Close()
+	if input.Undecided != nil {
+		return input.Undecided
+	}
 	var unproven i18n.Text
 	if restoreVerifies := !o.skipHashCheck && !input.IsDataDir() && input.ArchiveDamage == nil; !restoreVerifies {
 		if unproven, err = input.Accept(ctx, o.skipHashCheck); err != nil {

@@ -43,6 +43,9 @@ func openSalvageInputs(ctx context.Context, sess *session.Session, names []strin
 			return inputs, err
 		}
 		inputs.opened = append(inputs.opened, in)
+		if in.Undecided != nil {
+			return inputs, in.Undecided
+		}
 		for _, in := range append([]*opener.Input{in}, in.OtherDataDirs...) {
 			if err := inputs.add(ctx, &salvageInput{Input: in}); err != nil {
 				return inputs, in.Explain(err)

@@ -135,7 +135,9 @@ func findNeverProven(v view.Cluster) []occurrence {
 			return nil
 		}
 	}
-	usable := slices.DeleteFunc(selection.StoredCandidates(v), func(c selection.Candidate) bool { return c.Integrity == selection.Unusable })
+	usable := slices.DeleteFunc(selection.StoredCandidates(v), func(c selection.Candidate) bool {
+		return c.Integrity == selection.Unusable || v.SnapshotFiles[c.ID].Trailer == cluster.TrailerMissing
+	})
 	if len(usable) == 0 {
 		return nil
 	}

@@ -24,7 +24,7 @@ type restoreData struct {
 	subject string
 	hazards cluster.Hazards
 	db      cluster.Known[cluster.DB]
-	// revision is the candidate's revision after its WAL is replayed, or 0 if unknown.
+	// revision is the revision that the candidate is known to reach, or 0.
 	revision int64
 }
 
@@ -34,9 +34,9 @@ func dataToRestore(v view.Cluster) *restoreData {
 	if v.QuorumServing || v.Facts.Config.Managed != nil {
 		return nil
 	}
-	c, chosen := selection.Chosen(selection.Select(v, selection.Conflicts{})) // conflicts do not change the choice
+	c, chosen := selection.Recommended(v)
 	if db, h := selection.ContentsOf(v, c); chosen && c.Kind != selection.FromDisks && h.OK {
-		return &restoreData{c.ID, h.Value, db, c.Revision.Value}
+		return &restoreData{c.ID, h.Value, db, c.Reached()}
 	}
 	return nil
 }

@@ -132,7 +132,7 @@ func findOtherHistory(v view.Cluster) []occurrence {
 			continue
 		}
 		for _, o := range referenceMembers(v) {
-			if why := history.Contradiction(m, o); !why.IsZero() {
+			if why := view.FirstText(history.Contradiction(m, o), history.ObjectsContradict(v, m, o)); !why.IsZero() {
 				out = append(out, occurrenceOf(m.Config.Name, []any{commit, servingIndex}, why))
 				break
 			}

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -28,8 +28,8 @@ const (
 	FromVault CandidateKind = "vault"
 	// FromCopy is a data dir that an operator has copied or moved aside.
 	FromCopy CandidateKind = "copy"
-	// FromPages is a db without its WAL, or the readable pages of a damaged db. It is chosen only
-	// if it is intact and ahead of the best backup or survivor. Otherwise the operator must name it.
+	// FromPages is a db without its WAL, or the readable pages of a damaged db. It is never chosen
+	// if there is no other source, because the operator should look for a backup first.
 	FromPages CandidateKind = "remains"
 )
 
@@ -60,13 +60,15 @@ func (i Integrity) Text() i18n.Text {
 type Candidate struct {
 	// ID is the stable name to pass to --source: "quorum", "disks", "survivor:cp-1",
 	// "snapshot:cp-1:/path", "copy:cp-1:/path", "vault:BACKUP", "remains:cp-1".
-	ID       string               `json:"id"`
-	Kind     CandidateKind        `json:"kind"`
-	Host     string               `json:"host,omitempty"`
-	Member   string               `json:"member,omitempty"`
-	Path     string               `json:"path,omitempty"`
-	SHA256   string               `json:"sha256,omitempty"`
-	Revision cluster.Known[int64] `json:"revision"`
+	ID     string        `json:"id"`
+	Kind   CandidateKind `json:"kind"`
+	Host   string        `json:"host,omitempty"`
+	Member string        `json:"member,omitempty"`
+	Path   string        `json:"path,omitempty"`
+	SHA256 string        `json:"sha256,omitempty"`
+	// Revision is exact, or unknown. In that case, MinRevision is the revision of the db that it starts from.
+	Revision    cluster.Known[int64] `json:"revision"`
+	MinRevision int64                `json:"minRevision,omitempty"`
 	// LastTerm and LastIndex are the candidate's position in the raft log.
 	LastTerm  uint64 `json:"lastTerm,omitempty"`
 	LastIndex uint64 `json:"lastIndex,omitempty"`
@@ -77,6 +79,10 @@ type Candidate struct {
 	Loss Loss `json:"loss"`
 	// Chosen is true for the recommended candidate. At most one is chosen.
 	Chosen bool `json:"chosen"`
+	// NeedsName is true if the recommended candidate is used only after the operator has named it.
+	NeedsName bool `json:"needsName,omitempty"`
+	// Rival is true if the candidate may have writes that the recommended one lacks.
+	Rival bool `json:"rival,omitempty"`
 	// Why explains why the candidate was or was not chosen.
 	Why i18n.Text `json:"why"`
 	// Hazards describes objects in the data that could cause problems after a restore.
@@ -96,6 +102,8 @@ type Candidate struct {
 	OnlyByName bool `json:"onlyByName,omitempty"`
 	// Awaits is the snapshot that must be read before this candidate can be recommended, if any.
 	Awaits UnreadSnapshot `json:"-"`
+	// Overtaken is true for a survivor if a stored source has all the survivors' writes, and more.
+	Overtaken bool `json:"-"`
 }
 
 // UnreadSnapshot is a snapshot that may be the newest source, but was not fully read.
@@ -105,9 +113,21 @@ type UnreadSnapshot struct {
 	Packed bool
 }
 
-// eligible reports whether a candidate can be recommended by its rank alone. Ineligible candidates
-// already have their Why set.
-func (c Candidate) eligible() bool { return c.Integrity != Unusable && c.Kind != FromPages }
+// IsDefault reports whether a candidate is used if the operator names none.
+func (c Candidate) IsDefault() bool { return c.Chosen && !c.NeedsName }
+
+// Reached returns the revision that a candidate is known to reach.
+func (c Candidate) Reached() int64 { return max(c.Revision.Value, c.MinRevision) }
+
+// setMinRevision makes the revision unknown, because entries have yet to be replayed on a db.
+func (c *Candidate) setMinRevision(base int64) {
+	c.Revision, c.MinRevision = cluster.Unknown[int64]("its revision is known only after its log is replayed"), base
+}
+
+// usesOwnFiles reports whether a survivor needs neither another member's db nor a snapshot.
+func (c Candidate) usesOwnFiles() bool {
+	return c.Integrity != Unusable && c.Base == nil && (c.DB == "" || c.DB == c.Member)
+}
 
 // Stored reports whether a candidate is a saved copy, rather than a member's current data.
 func (c Candidate) Stored() bool {
@@ -145,7 +165,7 @@ func (c Candidate) refused(why i18n.Text) Candidate {
 func (c *Candidate) dateByData(renewed time.Time) {
 	switch {
 	case renewed.IsZero():
-	case view.ClearlyAfter(c.At, renewed):
+	case choice.ClearlyAfter(c.At, renewed):
 		c.setTime(renewed)
 	default:
 		c.setTime(c.At)
@@ -181,11 +201,8 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 		return s.DB, s.Hazards
 	}
 	if c.Kind == FromCopy {
-		for _, f := range history.DirCopies(v) {
-			if f.ID == id {
-				return f.Disk.Value.DB, f.Hazards
-			}
-		}
+		f, _ := v.Facts.Copy(c.Host, c.Path)
+		return f.Disk.Value.DB, f.Hazards
 	}
 	m := v.Member(c.DB).Facts
 	if c.NeedsPageRecovery || c.FromWALOnly() {
@@ -194,9 +211,6 @@ func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster
 	return m.Disk.Value.DB, m.Hazards
 }
 
-// isOnMemberDisks reports whether a candidate is the data on the disks of members that are not serving.
-func (c Candidate) isOnMemberDisks() bool { return c.Kind == FromDisks || c.Kind == FromSurvivor }
-
 // isBackup reports whether a candidate is a snapshot file or a backup in the vault.
 func (c Candidate) isBackup() bool { return c.Kind == FromSnapshot || c.Kind == FromVault }
 
@@ -204,4 +218,6 @@ func (c Candidate) isBackup() bool { return c.Kind == FromSnapshot || c.Kind == 
 func (c Candidate) isShippedLog() bool { return c.Kind == FromVault && c.LastIndex > 0 }
 
 // isMembersData reports whether a candidate is the members' current data.
-func (c Candidate) isMembersData() bool { return c.Kind == FromQuorum || c.isOnMemberDisks() }
+func (c Candidate) isMembersData() bool {
+	return c.Kind == FromQuorum || c.Kind == FromDisks || c.Kind == FromSurvivor
+}

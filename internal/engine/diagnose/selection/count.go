@@ -1,7 +1,6 @@
 package selection
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -9,18 +8,12 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// count returns the loss that the other copies show, before any doubt is applied. Its numbers are lower bounds.
-func (e *evidence) count(c Candidate) Loss {
-	l := Loss{Since: c.Loss.Since, SinceIsFileTime: c.Loss.SinceIsFileTime, Revisions: e.revisionsLost(c),
-		OtherHistories: otherHistories(e.v.Facts.Compared, comparedAs(e.v, c))}
-	if l.Revisions.Value > 0 {
-		if possible := e.mostRevisionsLost(c); possible > l.Revisions.Value {
-			l.PossibleRevisions = possible
-		}
-	}
+// count returns the loss that the other copies show. Its numbers are lower bounds.
+func (e *evidence) count(c *source) Loss {
+	l := Loss{Since: c.Loss.Since, SinceIsFileTime: c.Loss.SinceIsFileTime, Revisions: e.revisionsLost(c), OtherHistories: e.otherHistories(c)}
 	l.Objects, l.Sample = e.objectsLost(c, l)
 	// A conflict is no longer reported once the cluster passes the revision of a copy that a restore left behind.
-	mayHaveSplit := e.conflicting || (c.Kind == FromCopy && history.RestoredByHand(e.v))
+	mayHaveSplit := e.conflicting || len(l.OtherHistories) > 0 || (c.Kind == FromCopy && history.RestoredByHand(e.v))
 	// An empty replacement cluster is no fork: it started later.
 	l.Forked = mayHaveSplit && !l.Since.IsZero() && len(e.replaced) == 0
 	for _, m := range e.v.Members {
@@ -32,85 +25,115 @@ func (e *evidence) count(c Candidate) Loss {
 	return l
 }
 
-// revisionsLost returns how many revisions are known to exist beyond c's.
-func (e *evidence) revisionsLost(c Candidate) cluster.Known[int64] {
+// revisionsLost returns how many revisions are known to exist beyond those of x. The number is unknown
+// unless every other copy comes before or after x in one history, and the revisions are exact.
+func (e *evidence) revisionsLost(x *source) cluster.Known[int64] {
 	switch {
-	case c.Kind == FromQuorum:
-		return cluster.Is[int64](0)
-	case c.NeedsPageRecovery:
-		return cluster.Unknown[int64]("the loss is known only after the db is read")
-	case c.Stored() && !e.highest.OK:
-		return e.highest
-	case c.Kind == FromSurvivor && e.v.Member(c.Member).State == cluster.StateServing && !e.conflicting:
-		return cluster.Unknown[int64]("the cluster is still accepting writes")
-	case !c.Revision.OK && c.Kind != FromDisks:
+	case x.Integrity == Unusable && (!x.Stored() || !x.Revision.OK):
 		return cluster.Unknown[int64]("not compared")
+	case len(e.replaced) > 0:
+		return cluster.Unknown[int64]("the cluster was replaced")
+	case x.NeedsPageRecovery:
+		return cluster.Unknown[int64]("the loss is known only after the db is read")
+	case x.Kind == FromQuorum && len(e.forcedOut) > 0, e.conflicts.LeftBehind, e.membersForked && !x.Stored(), e.unrelatedTo(x) != nil:
+		return cluster.Unknown[int64]("there may be two histories")
+	case x.Stored() && !e.highest.OK:
+		return e.highest
+	case e.conflicts.InProcess && x.wal.RunsOnDeletedFiles() && !x.wal.Linearizable():
+		return cluster.Unknown[int64]("%s has no quorum, so it may lack acknowledged writes", x.Member)
+	case x.Kind == FromSurvivor && x.wal.State == cluster.StateServing && !e.conflicting:
+		return cluster.Unknown[int64]("the cluster is still accepting writes")
 	}
-	certain, possible := e.revisionsBeyond(c)
+	lost := e.revisionsBeyond(x)
 	switch {
-	case cluster.OneBumpBehind(c.Revision.Value+possible, c.Revision.Value):
-		// The size of the bump is not known, and that restore may have started from older data than c.
-		return cluster.Unknown[int64]("a restore appears to have bumped the revision since this data was saved")
-	case c.Kind == FromPages && certain > 0:
-		return cluster.Unknown[int64]("at least %d {revision|revisions}", certain)
-	case c.Kind == FromPages:
+	case !lost.OK:
+		return lost
+	case x.Kind == FromPages && lost.Value > 0:
+		return cluster.Unknown[int64]("at least %d {revision|revisions}", lost.Value)
+	case x.Kind == FromPages:
 		return cluster.Unknown[int64]("there is no WAL to compare with")
-	case certain == 0 && possible > 0:
-		return cluster.Unknown[int64]("a WAL has up to %d later {revision|revisions}", possible)
-	case certain == 0 && e.replacesStaleSurvivor(c):
+	case lost.Value == 0 && (e.conflicts.Rewound || e.conflicting && x.Stored()):
+		return cluster.Unknown[int64]("there may be two histories")
+	case lost.Value == 0 && x.Stored() && e.isAheadOfMembers(x):
 		return cluster.Unknown[int64]("no up-to-date member is left to compare with")
 	}
-	return cluster.Is(certain)
+	return lost
 }
 
-// revisionsBeyond returns how far the other copies are ahead of c. The two results differ if a WAL
-// has entries that may have changed nothing.
-func (e *evidence) revisionsBeyond(c Candidate) (certain, possible int64) {
-	own := c.Revision.Value
-	if c.Kind == FromDisks {
-		own = max(0, history.OwnRevision(e.v))
-		history.NoteNewerRevisions(e.v, own, func(r int64, _ string) { certain = max(certain, r-own) })
-	} else {
-		cutOffByDamage := c.Loss.Revisions.Value
-		possible = max(cmp.Or(e.highest.Value, e.counted)-own, cutOffByDamage)
-		certain = max(0, min(possible, e.counted-own))
-	}
-	if c.isOnMemberDisks() && c.Revision.OK {
-		if aside, ok := history.NewerDataThan(e.v, max(own, history.OwnRevision(e.v)), c.LastIndex); ok {
-			certain, possible = max(certain, aside.Revision-aside.Uncertain-own), max(possible, aside.Revision-own)
+// unrelatedTo returns a copy that is known neither to come before x nor after it, or nil.
+func (e *evidence) unrelatedTo(x *source) *source {
+	for _, other := range e.toContain {
+		if !x.competes && x.Stored() {
+			break // it was not compared
+		}
+		isCovered := e.relate(other, x).Covered() || x == e.best && other.competes && !slices.Contains(e.rivals, other)
+		isLater := e.relate(x, other).Covered() || other == e.best && x.competes && !slices.Contains(e.rivals, x)
+		// Whatever lies between a copy and the best one is on the same history, if both are.
+		bothBeforeBest := e.best != nil && len(e.rivals) == 0 && x.competes && other.competes
+		if other != x && !isCovered && !isLater && !bothBeforeBest {
+			return other
 		}
 	}
-	return certain, max(certain, possible)
+	return nil
 }
 
-// mostRevisionsLost returns the most revisions that the other copies can have beyond c's.
-func (e *evidence) mostRevisionsLost(c Candidate) int64 {
-	_, most := e.revisionsBeyond(c)
-	if !hasEstimatedRevision(e.v, c) {
-		return most
+// revisionsBeyond returns how far the other copies and the witnesses are ahead of x.
+func (e *evidence) revisionsBeyond(x *source) cluster.Known[int64] {
+	reached, own := e.counted, x.Reached()
+	switch {
+	case x.wal.Linearizable() && (x.Kind == FromQuorum || e.conflicts.InProcess):
+		return cluster.Is[int64](0)
+	case x.Kind == FromDisks:
+		reached, own = 0, max(own, history.OwnRevision(e.v))
+		history.NoteNewerRevisions(e.v, own, func(r int64, _ string) { reached = max(reached, r) })
 	}
-	// Its own revision may be too high. A witness or a backup shows only a revision, and another WAL
-	// shows each entry that c lacks.
-	if e.counted > history.OwnRevision(e.v) {
-		most += c.Revision.Value - lowestRevision(e.v, c)
+	for _, other := range e.toContain {
+		if other == x || e.relate(other, x).Covered() {
+			continue
+		}
+		if e.relate(x, other).Covered() {
+			reached = max(reached, other.Reached())
+		}
+		if !other.Revision.OK && other.Kind != FromVault && !other.wal.Running() {
+			return cluster.Unknown[int64]("%s has later entries, which were not replayed", other.ID)
+		}
 	}
-	for _, o := range e.survivors {
-		most = max(most, int64(o.LastIndex)-int64(c.LastIndex))
+	switch {
+	case cluster.OneBumpBehind(reached, own):
+		// The size of the bump is not known, and that restore may have started from older data than x.
+		return cluster.Unknown[int64]("a restore appears to have bumped the revision since this data was saved")
+	case reached > own && !x.Revision.OK, x.Stored() && !x.Revision.OK:
+		return cluster.Unknown[int64]("%s", x.Revision.Explain())
+	case reached <= own && x.Kind == FromSurvivor && hasWritesAfterDamage(x.wal):
+		return cluster.Unknown[int64]("the WAL has later entries after the damage")
 	}
-	return most
+	return cluster.Is(max(0, reached-own))
+}
+
+// hasWritesAfterDamage reports whether a damaged WAL shows more writes than a replay can reach.
+func hasWritesAfterDamage(m view.Member) bool {
+	d := m.Facts.Disk.Value
+	log, applied := d.Log.Value, d.DB.Value.ConsistentIndex
+	reachable := int64(max(m.Position().Index, applied)-applied) - log.EntriesWithoutWrites
+	return d.Log.OK && !log.Intact && log.RevisionsBeyondDB > reachable
+}
+
+// isAheadOfMembers reports whether no member has all the writes of x.
+func (e *evidence) isAheadOfMembers(x *source) bool {
+	return len(e.members) > 0 && !slices.ContainsFunc(e.members, func(m *source) bool { return e.relate(x, m).Covered() })
 }
 
 // objectsLost returns the longest list of changes since c that any member has.
-func (e *evidence) objectsLost(c Candidate, l Loss) (count cluster.Known[int64], objects []cluster.ChangedObject) {
+func (e *evidence) objectsLost(c *source, l Loss) (count cluster.Known[int64], objects []cluster.ChangedObject) {
 	count = cluster.Unknown[int64]("no copy of the lost data is left to compare with")
 	switch {
-	case e.isProvable(c) && l.NoneKnown():
+	case c.isMembersData() && l.NoneKnown():
 		return l.Revisions, nil
 	case c.Kind == FromVault:
 		return cluster.Unknown[int64]("the backup has not been fetched"), nil
 	case c.Kind != FromSnapshot:
 		return cluster.Unknown[int64]("not compared"), nil
-	case e.newer[c.ID]:
+	case e.isAheadOfMembers(c), e.unrelatedTo(c) != nil:
 		return count, nil
 	}
 	for _, m := range e.v.Members {

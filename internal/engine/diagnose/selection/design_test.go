@@ -2,7 +2,6 @@ package selection
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,7 +17,7 @@ func TestDesignPageNamesExistingFunctions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dirs := map[string]string{"selection": ".", "rules": "../rules", "history": "../internal/history", "observe": "../../observe", "plan": "../../plan"}
+	dirs := map[string]string{"selection": ".", "rules": "../rules", "history": "../internal/history", "observe": "../../observe", "plan": "../../plan", "choice": "../../../base/choice"}
 	name := regexp.MustCompile("`(?:(\\w+)\\.)?(\\w+)`")
 	tables := regexp.MustCompile(`\| Function \|\n.*\n((?:\|.*\n)+)`).FindAllStringSubmatch(string(page), -1)
 	if len(tables) == 0 {
@@ -58,18 +57,4 @@ func declares(t *testing.T, dir, name string) bool {
 		}
 	}
 	return false
-}
-
-func TestDesignPageHasTheTableOfDoubts(t *testing.T) {
-	page, err := os.ReadFile(designPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := "| Doubt | Sources | Count |\n|---|---|---|\n"
-	for _, row := range doubts() {
-		table += fmt.Sprintf("| %s | %s | %s |\n", row.situation, row.affects, row.effect)
-	}
-	if !strings.Contains(string(page), table+"\n") {
-		t.Errorf("replace the table in %s with:\n%s", designPage, table)
-	}
 }

@@ -78,3 +78,15 @@ func isOfReplacement(v view.Cluster, objects cluster.Known[cluster.Hazards]) boo
 		return objects.Value.System == uid
 	})
 }
+
+// isUnexpected reports whether a snapshot on a host is of another cluster than the expected one. The vault
+// decides that for its own backups, and an operator who has restored other data wants that instead.
+func isUnexpected(v view.Cluster, id string, s cluster.SnapshotFacts) bool {
+	expected := v.Facts.ExpectedIdentity().KubeSystemUID
+	uid, known := s.Hazards.Value.System, s.Hazards.Value.System != ""
+	if measured, _ := v.Facts.Compared.Measured(id); measured.Revision > 0 {
+		uid, known = measured.KubeSystemUID, true
+	}
+	fromVault := s.Origin.Replayed || cluster.ParseSource(s.Origin.Source).Kind == cluster.SourceVault
+	return expected != "" && known && uid != expected && !fromVault && !HoldsUnexpected(v.Facts)
+}

@@ -1,10 +1,12 @@
 package selection
 
 import (
+	"slices"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -14,7 +16,7 @@ type Loss struct {
 	// Revisions is the number of revisions that would be lost. Unless Proven is true, it is a lower bound.
 	Revisions cluster.Known[int64] `json:"revisions"`
 	// PossibleRevisions is Revisions plus the lost WAL entries that may or may not have changed anything.
-	// It is absent if there are none. If it is present, --accept-loss must cover it.
+	// Only the plans of earlier releases have it, and --accept-loss must then cover it.
 	PossibleRevisions int64 `json:"possibleRevisions,omitempty"`
 	// Objects is the number of distinct objects that differ. Unless Proven is true, it is a lower bound.
 	Objects cluster.Known[int64] `json:"objects"`
@@ -69,32 +71,100 @@ func (l *Loss) discardCount(why i18n.Text) {
 	l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("%s", why), 0, false
 }
 
-// loss counts what a recovery from c would lose, and applies the table of doubts. It is the only
-// function that grants a proof or sets Doubt.
-func (e *evidence) loss(c Candidate) Loss {
-	l := e.count(c)
-	l.Proven = e.isProvable(c) && l.NoneKnown()
-	for _, row := range e.table {
-		if !row.affects.includes(c) {
-			continue
+// evidence is what the losses are derived from. It holds the results that are the same for all sources.
+type evidence struct {
+	*sources
+	decision
+	// toContain has the copies that a source must contain to be proven complete: all the members' data,
+	// usable or not, and each stored source that is not an earlier backup of another.
+	toContain []*source
+	// members are the contenders that are the members' data.
+	members []*source
+	// highest is the highest revision that may have existed, and counted the highest that certainly did.
+	highest cluster.Known[int64]
+	counted int64
+	// membersForked is true if members have committed different writes.
+	membersForked bool
+	// replaced are the members that hold another cluster, and forcedOut those that forced has removed.
+	replaced, forcedOut []view.Member
+	forced              view.Member
+	// unreadPlaces describes the vault targets or snapshot locations that could not be read.
+	unreadPlaces, danglingLinks i18n.Text
+	newestForeign               cluster.BackupFacts
+	idNotBackedUp               bool
+}
+
+func newEvidence(s *sources, d decision) *evidence {
+	v := s.v
+	_, twoHistories := history.TwoHistories(v)
+	e := &evidence{sources: s, decision: d, highest: history.HighestRevision(v), counted: history.ConfirmedRevision(v).Value,
+		membersForked: twoHistories || s.conflicts.ForkedMember != "", replaced: v.Replaced(),
+		unreadPlaces: unreadPlaces(v), danglingLinks: danglingLinks(v), idNotBackedUp: clusterIDNotBackedUp(v)}
+	e.forced, e.forcedOut = history.ForcedAlone(v)
+	for _, x := range s.all {
+		isEarlierBackup := x.isBackup() && !x.isShippedLog() && slices.ContainsFunc(e.toContain, func(later *source) bool { return later.isBackup() && s.relate(x, later).Covered() })
+		hasOwnWAL := x.Kind == FromSurvivor && x.hasWAL() && (v.SameLineage(x.wal) || s.isOtherHistory(x))
+		if x == d.best || slices.Contains(d.rivals, x) || x.competes && !isEarlierBackup || hasOwnWAL {
+			e.toContain = append(e.toContain, x)
 		}
-		text := row.find(e, c)
-		if text.IsZero() {
-			continue
+		if x.competes && x.isMembersData() {
+			e.members = append(e.members, x)
 		}
-		l.Proven = false
-		if l.Doubt == nil {
-			l.Doubt = &text
+		if x.Kind == FromSurvivor && v.SameLineage(x.wal) && x.Integrity != Unusable {
+			e.counted = max(e.counted, x.Reached())
 		}
-		if row.effect.discards(l) {
-			l.discardCount(row.whyUnknown)
+	}
+	for _, b := range v.Facts.Backups.Value {
+		if b.Foreign && b.Created.After(e.newestForeign.Created) {
+			e.newestForeign = b
+		}
+	}
+	return e
+}
+
+// loss states what a recovery from x would lose. It is the only function that grants a proof.
+func (e *evidence) loss(x *source) Loss {
+	l := e.count(x)
+	var doubt i18n.Text
+	switch {
+	case x.Integrity == Unusable && !x.OnlyByName && x.Kind != FromVault: // its Why says enough
+	case x.isMembersData():
+		doubt = e.missingProof(x)
+		l.Proven = doubt.IsZero() && l.NoneKnown() && len(l.OtherHistories) == 0
+	default:
+		caveat, uncounted := e.originCaveat(x)
+		if !uncounted.IsZero() {
+			l.discardCount(uncounted)
 			l.Objects, l.Sample = l.Revisions, nil
 		}
+		doubt = view.FirstText(caveat, e.otherHistoryCaveat(x), e.hiddenBackup(x), e.endOfRecords(x))
 	}
-	if c.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
-		l.UnknownPods = PodsMissingFrom(e.v, e.v.SnapshotFiles[c.ID].Hazards.Value)
+	if !doubt.IsZero() {
+		l.Doubt = &doubt
+	}
+	if x.Kind == FromSnapshot { // a survivor's WAL has newer writes than the db that was inspected
+		l.UnknownPods = PodsMissingFrom(e.v, e.v.SnapshotFiles[x.ID].Hazards.Value)
 	}
 	return l
+}
+
+// otherHistoryCaveat names data that is neither before nor after saved data.
+func (e *evidence) otherHistoryCaveat(x *source) i18n.Text {
+	if len(e.replaced) > 0 {
+		return view.FirstText(e.hiddenBackup(x), discardsReplacement(e.replaced))
+	}
+	if other := e.unrelatedTo(x); other != nil {
+		return e.notContained(other, x)
+	}
+	return textIf(e.conflicting && x.Stored() && e.counted <= x.Reached(), otherHistoryDoubt())
+}
+
+// textIf returns t if found is true, and the zero Text otherwise.
+func textIf(found bool, t i18n.Text) i18n.Text {
+	if !found {
+		return i18n.Text{}
+	}
+	return t
 }
 
 // UnknownPod is a pod that runs on a host but is missing from a candidate's data.

@@ -35,7 +35,7 @@ func (e *entry) dbFacts() (cluster.Known[cluster.DB], cluster.Known[cluster.Haza
 	}
 	for _, x := range slices.Backward(e.path()) {
 		if x.key != "" {
-			objects.System, objects.Renewed = x.uid, x.at
+			objects.System, objects.Renewed, objects.Objects = x.uid, x.at, 1
 		}
 	}
 	return cluster.Is(db), cluster.Is(objects)
@@ -53,11 +53,14 @@ func (d disk) logged() (all []*entry) {
 
 func (d disk) has(kind cluster.DamageKind) bool { return slices.Contains(d.damage, kind) }
 
-func (d disk) logFacts() cluster.Log {
+func (d disk) logFacts(hasAuth bool) cluster.Log {
 	log := cluster.Log{Term: d.wal.term, Commit: d.commit.index, FirstIndex: d.purged + 1, LastIndex: d.wal.index, LastTerm: d.wal.term,
-		ReachIndex: d.wal.index, ReachTerm: d.wal.term, Intact: !d.has(cluster.DamageWAL), Exact: d.damage == nil,
-		FromBootstrap: d.purged+d.wal.restored == 0, Restored: d.wal.restored}
-	if d.wal.forced > 0 {
+		ReachIndex: d.wal.index, ReachTerm: d.wal.term, Intact: !d.has(cluster.DamageWAL), Exact: d.damage == nil && !hasAuth,
+		FromBootstrap: d.purged+d.wal.restored == 0}
+	if d.purged == 0 {
+		log.Restored = d.wal.restored
+	}
+	if d.wal.forced > d.purged {
 		log.Forced = []uint64{d.wal.forced}
 	}
 	if d.db.includes(d.wal) && !d.has(cluster.DamageOtherLog) {
@@ -84,14 +87,14 @@ func (d disk) logFacts() cluster.Log {
 	return log
 }
 
-func (d disk) facts(member int) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
+func (d disk) facts(member int, hasAuth bool) (cluster.Known[cluster.DataDir], cluster.Known[cluster.Hazards]) {
 	dir, objects := cluster.DataDir{State: cluster.DirAbsent}, cluster.Known[cluster.Hazards]{}
 	if newest := cmp.Or(d.wal, d.db); newest != nil {
 		dir.State, dir.Modified = cluster.DirData, newest.at
 		dir.DB, objects = d.db.dbFacts()
 	}
 	if d.wal != nil {
-		dir.ClusterID, dir.MemberID, dir.Log = cluster.Is(d.wal.clusterID), cluster.Is(memberID(d.wal, member)), cluster.Is(d.logFacts())
+		dir.ClusterID, dir.MemberID, dir.Log = cluster.Is(d.wal.clusterID), cluster.Is(memberID(d.wal, member)), cluster.Is(d.logFacts(hasAuth))
 	}
 	for _, kind := range d.damage {
 		dir.Damage = append(dir.Damage, cluster.Damage{Kind: kind})
@@ -101,7 +104,7 @@ func (d disk) facts(member int) (cluster.Known[cluster.DataDir], cluster.Known[c
 
 func (m *model) observeMember(w *stories.World, i int) {
 	d, f := m.disks[i], w.Member(memberName(i))
-	f.Disk, f.Hazards = d.facts(i)
+	f.Disk, f.Hazards = d.facts(i, m.hasAuth)
 	if !d.serving {
 		f.Process, f.Live = cluster.Is(cluster.ProcessFacts{}), cluster.Unknown[cluster.LiveMember]("refused").WithReason(cluster.ReasonRefused)
 		return
@@ -119,12 +122,13 @@ func (m *model) observeMember(w *stories.World, i int) {
 	}
 }
 
-func (m *model) observeSnapshot(e *entry) cluster.SnapshotFacts {
+// observeSnapshot describes a file, which is compared only with the WAL of the member on its host.
+func (m *model) observeSnapshot(e *entry, member int) cluster.SnapshotFacts {
 	s := cluster.SnapshotFacts{Path: fmt.Sprintf("/b/%d.db", e.id), Modified: e.at, Trailer: cluster.TrailerGood}
 	s.DB, s.Hazards = e.dbFacts()
 	for i, d := range m.disks {
 		switch log := d.logged(); {
-		case d.serving || len(log) == 0 || e.restored != d.wal.restored || e.index <= log[0].index:
+		case i != member || d.serving || len(log) == 0 || e.restored != d.wal.restored || e.index <= log[0].index:
 		case d.wal.includes(e) || e.includes(d.wal):
 			s.SameHistoryAs = append(s.SameHistoryAs, memberName(i))
 		case e.index <= d.wal.index:
@@ -149,12 +153,12 @@ func (m *model) observe() (cluster.Facts, map[string]*entry) {
 	}
 	host := cluster.HostFacts{Name: "nas", Reached: cluster.Is(cluster.HostInfo{Clock: w.Facts.At})}
 	for _, e := range m.snapshots {
-		s := m.observeSnapshot(e)
+		s := m.observeSnapshot(e, m.snapshotHost)
 		host.Snapshots, stored["snapshot:nas:"+s.Path] = append(host.Snapshots, s), e
 	}
 	for _, d := range m.movedAside {
 		c := cluster.CopyFacts{Path: "/old"}
-		c.Disk, c.Hazards = d.facts(0)
+		c.Disk, c.Hazards = d.facts(0, m.hasAuth)
 		host.Copies, stored["copy:nas:/old"] = append(host.Copies, c), d.wal
 	}
 	if e := m.witnessed; e != nil && !m.disks[1].unreachable {
@@ -163,6 +167,11 @@ func (m *model) observe() (cluster.Facts, map[string]*entry) {
 	w.Facts.Hosts = append(w.Facts.Hosts, host)
 	addBackup := func(b cluster.BackupFacts, e *entry) {
 		b.Created, b.Revision, b.ClusterID, b.KubeSystemUID, b.OnlineTargets = e.at, e.revision, e.clusterID.String(), e.uid, []string{"nas"}
+		if b.IsLogEnd() { // the last mark can be from before the last entry
+			b.Revision = e.back(1).revision
+		} else {
+			b.SHA256 = b.ID
+		}
 		w.Facts.Backups, stored["vault:"+b.ID] = cluster.Is(slices.Insert(w.Facts.Backups.Value, 0, b)), e
 		w.Facts.Identity = cluster.Is(cluster.Identity{KubeSystemUID: e.uid, Backup: b.ID})
 	}

@@ -70,6 +70,9 @@ func (e *entry) objects() cluster.ObjectDigests {
 	for _, x := range slices.Backward(e.path()) {
 		if old := all[x.key]; x.deletes {
 			delete(all, x.key)
+		} else if x.key == "kube-system" {
+			const key = "/registry/namespaces/kube-system"
+			all[key] = cluster.ObjectDigest{Key: key, UID: x.uid, Created: x.revision, Modified: x.revision, Sum: uint64(x.id)}
 		} else if x.key != "" {
 			all[x.key] = cluster.ObjectDigest{Key: x.key, UID: cmp.Or(old.UID, fmt.Sprint(x.id)), Created: cmp.Or(old.Created, x.revision),
 				Modified: x.revision, Sum: uint64(x.id), Automatic: !x.byUser}
@@ -114,6 +117,10 @@ type model struct {
 	incident string
 	// hasEmptyEntries adds lease grants and failed transactions, which create no revision.
 	hasEmptyEntries bool
+	// hasAuth prevents the forecast of a WAL's revisions, as an alarm or a long tail does.
+	hasAuth bool
+	// snapshotHost is the member whose host has the snapshots. Above 2, it is a host without a member.
+	snapshotHost int
 }
 
 func (m *model) oneIn(n int) bool { return m.IntN(n) == 0 }
@@ -207,11 +214,10 @@ func (m *model) bootstrap(uid string, alone bool) *entry {
 	return m.next(m.add(entry{term: 1, index: initialEntries, revision: 1, clusterID: 0xc1, uid: uid, alone: alone}), "kube-system")
 }
 
-const firstSeedWithEmptyEntries = 1 << 20
-
 func newModel(seed uint64) *model {
 	m := &model{Rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)}
-	m.hasEmptyEntries = seed >= firstSeedWithEmptyEntries
+	m.hasEmptyEntries = seed%2 == 1
+	m.hasAuth, m.snapshotHost = m.oneIn(4), m.IntN(6)
 	m.ships, m.hasIdentity = m.oneIn(4), m.oneIn(2)
 	head := m.bootstrap("original", false)
 	for i := range 4 {
@@ -237,7 +243,10 @@ func newModel(seed uint64) *model {
 	}
 	for i := range m.disks {
 		if d := &m.disks[i]; !d.serving && d.wal != nil && d.damage == nil {
+			m.purge(d)
 			m.damage(d)
+		} else if d.serving {
+			m.purge(d)
 		}
 	}
 	return m
@@ -314,13 +323,15 @@ func (m *model) restore(snapshot *entry) *entry {
 	return e
 }
 
-// damage applies a random failure to the files of a stopped member.
-func (m *model) damage(d *disk) {
-	// A fork is found only while the WALs still have the event that began it.
-	showsFork := d.wal.restored+d.wal.forced > 0 || d.wal.uid == "new" || m.incident == "revert"
-	if !showsFork && m.oneIn(3) {
+// purge may remove the start of a WAL, and with it the restore or the election that began a fork.
+func (m *model) purge(d *disk) {
+	if m.oneIn(3) {
 		d.purged = d.db.back(4 + m.IntN(4)).index
 	}
+}
+
+// damage applies a random failure to the files of a stopped member.
+func (m *model) damage(d *disk) {
 	cut := func(kind cluster.DamageKind, end *entry) {
 		d.wal, d.damage = end, append(d.damage, kind)
 		if !end.includes(d.commit) {

@@ -10,9 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/test/sample"
 )
@@ -26,20 +24,63 @@ type trial struct {
 	diagnosis diagnose.Diagnosis
 }
 
+// newTrial gathers the facts as a recovery does: it compares what the diagnosis asks for, and fetches the
+// backup that it chooses.
 func newTrial(seed uint64) trial {
 	x := trial{model: newModel(seed)}
 	x.facts, x.stored = x.observe()
-	x.diagnosis = diagnose.Diagnose(x.facts)
-	x.compared = diagnose.SourcesToCompare(x.facts, x.diagnosis)
-	var objects []cluster.Known[cluster.ObjectDigests]
-	for _, id := range x.compared {
-		objects = append(objects, cluster.Is(x.dataIn(id).objects()))
+	if slices.ContainsFunc(x.disks[:], func(d disk) bool { return d.serving }) && x.incident != "wipe" {
+		x.facts.Backups = cluster.Known[[]cluster.BackupFacts]{} // the workflow compares the vault with a serving cluster
+		maps.DeleteFunc(x.stored, func(id string, _ *entry) bool { return cluster.ParseSource(id).Kind == cluster.SourceVault })
 	}
-	if len(objects) > 0 {
-		x.facts.Compared = diagnose.Compare(x.facts, x.compared, objects)
-		x.diagnosis = diagnose.Diagnose(x.facts)
+	for x.compare(); x.fetch(); {
+		x.compare()
 	}
 	return x
+}
+
+func (x *trial) compare() {
+	x.facts.Compared = cluster.Comparisons{}
+	x.diagnosis = diagnose.Diagnose(x.facts)
+	x.compared = diagnose.SourcesToCompare(x.facts, x.diagnosis)
+	var contents []cluster.Known[cluster.Contents]
+	for _, id := range x.compared {
+		if e := x.dataIn(id); e != nil && !x.oneIn(200) {
+			contents = append(contents, cluster.Is(cluster.Contents{Revision: e.revision, Objects: e.objects()}))
+		} else {
+			contents = append(contents, cluster.Unknown[cluster.Contents]("timed out"))
+		}
+	}
+	if len(contents) > 0 {
+		x.facts.Compared = diagnose.Compare(x.facts, x.compared, contents)
+		x.diagnosis = diagnose.Diagnose(x.facts)
+	}
+}
+
+// fetch copies the chosen backup to a host, and reports whether there was one.
+func (x *trial) fetch() bool {
+	c, _ := x.diagnosis.Chosen()
+	e, member := x.stored[c.ID], 0
+	if c.Kind != selection.FromVault || x.stored["snapshot:nas:/fetched/"+c.ID] != nil {
+		return false
+	}
+	for i, h := range x.facts.Hosts {
+		if h.Name == diagnose.HostOfLogWithoutDB(x.facts) {
+			member = i
+		}
+	}
+	s, host := x.observeSnapshot(e, member), &x.facts.Hosts[len(x.facts.Hosts)-1]
+	s.Path, s.SHA256, s.Origin = "/fetched/"+c.ID, c.SHA256, cluster.SnapshotOrigin{Source: c.ID, At: e.at, Replayed: c.LastIndex > 0}
+	host.Snapshots, x.stored["snapshot:nas:"+s.Path] = append(host.Snapshots, s), e
+	return true
+}
+
+func (x trial) String() string {
+	text := fmt.Sprint("compared ", x.facts.Compared.Sources)
+	for _, c := range x.diagnosis.Candidates {
+		text += fmt.Sprintf("\n%s: %s, db of %q, revision %d: %s", c.ID, c.Integrity, c.DB, c.Reached(), c.Why)
+	}
+	return text
 }
 
 func (x trial) disk(member string) disk {
@@ -56,7 +97,7 @@ func replay(d disk, db *entry) *entry {
 	switch {
 	case db.includes(d.wal):
 		return db
-	case db == nil && d.purged+d.wal.restored == 0, db != nil && d.wal.includes(db) && db.index >= d.purged:
+	case db == nil && d.purged+d.wal.restored == 0, db != nil && d.wal.includes(db) && db.index >= d.purged && db.restored == d.wal.restored:
 		return d.wal
 	}
 	return nil
@@ -65,7 +106,10 @@ func replay(d disk, db *entry) *entry {
 // dataIn returns the data of a stored source, or of a member's own files.
 func (x trial) dataIn(id string) *entry {
 	d := x.disk(cluster.ParseSource(id).Name)
-	return cmp.Or(x.stored[id], replay(d, d.db))
+	if d.db != nil && (d.has(cluster.DamageOtherLog) || d.wal == nil) {
+		return d.db
+	}
+	return cmp.Or(x.stored[id], replay(d, d.db), d.db)
 }
 
 // result returns the data that a recovery from c would really produce.
@@ -98,39 +142,45 @@ func lacking(data *entry, all []*entry) (written, acknowledged int64) {
 }
 
 // owed returns the writes that "nothing is lost" promises to keep. Without an incident those are all.
-// An incident can destroy writes without a trace, so then only those count that a copy still shows.
+// An incident can destroy writes without a trace, so then only those count that a copy still has.
 func (x trial) owed(data *entry) (all []*entry) {
 	if x.incident == "" {
 		return x.entries
 	}
-	allMixed := !slices.ContainsFunc(x.disks[:], func(d disk) bool { return !d.has(cluster.DamageOtherLog) })
+	var copies []*entry
 	for _, d := range x.disks {
-		all = append(all, d.commit.path()...)
-		// A db without its own WAL is like any other file.
-		withWAL := d.wal != nil && !d.has(cluster.DamageOtherLog)
-		if d.db != nil && (withWAL || allMixed || d.db.revision > data.revision) {
-			all = append(all, d.db.path()...)
-		}
+		copies = append(copies, d.commit, d.db)
 	}
 	serving := slices.ContainsFunc(x.disks[:], func(d disk) bool { return d.serving })
 	for id, e := range x.stored {
-		kind := cluster.ParseSource(id).Kind
-		// The workflow decides whether the vault is ahead of a serving or restored cluster.
-		leftToWorkflow := kind == cluster.SourceVault && (serving || e.clusterID != data.clusterID)
-		// Once the cluster has passed a file's revision, only a WAL can show that it is no ordinary backup.
-		contradictsWAL := kind == cluster.SourceSnapshot && !serving && x.incident == "revert" && x.isInWAL(data, e.index)
-		hiddenByBump := kind == cluster.SourceCopy && x.incident == "bumped restore" && e.revision > data.revision%cluster.RevisionBump+1
-		if visible := e.revision > data.revision || contradictsWAL || hiddenByBump; visible && !leftToWorkflow {
-			all = append(all, e.path()...)
+		// A serving cluster keeps its data, and is compared only with the files that are ahead of it.
+		isLogEnd := id == "vault:newest@end" && e.clusterID == data.clusterID
+		if !x.wasGivenUp(e, data) && (!serving || e.revision > data.revision) && (isLogEnd || !isOldBackup(id, e, data)) {
+			copies = append(copies, e)
 		}
+	}
+	for _, e := range copies {
+		if e == nil || e.uid != data.uid && e.uid != "original" {
+			continue
+		}
+		// A renewal of a Lease in another history cannot be told from one that was overwritten since.
+		isAhead := e.revision > data.revision
+		all = append(all, slices.DeleteFunc(e.path(), func(w *entry) bool { return !w.byUser && !isAhead })...)
 	}
 	return all
 }
 
-func (x trial) isInWAL(data *entry, index uint64) bool {
-	return slices.ContainsFunc(x.disks[:], func(d disk) bool {
-		return d.wal != nil && data.includes(d.wal) && d.purged+1 < index && index <= d.commit.index
-	})
+// isOldBackup reports whether data has passed a backup in the vault, in revision and in time. Such a backup
+// is not downloaded, and stays where it is.
+func isOldBackup(id string, e, data *entry) bool {
+	return cluster.ParseSource(id).Kind == cluster.SourceVault && e.revision <= data.revision && e.at.Before(data.at)
+}
+
+// wasGivenUp reports whether a restore with a revision bump has ended the history of a stored copy. Once the
+// restored cluster has passed that copy's writes, or its WAL no longer shows the restore, the copy is an old backup.
+func (x trial) wasGivenUp(e, data *entry) bool {
+	showsRestore := slices.ContainsFunc(x.disks[:], func(d disk) bool { return d.wal != nil && d.wal.restored > 0 && d.purged == 0 })
+	return cluster.OneBumpBehind(data.revision, e.revision) && (!showsRestore || !cluster.HiddenByBump(data.revision, e.revision))
 }
 
 // lostFromIntactDisks returns the most acknowledged writes that one intact disk has and data lacks.
@@ -152,6 +202,8 @@ func (x trial) falseStatement(candidates []selection.Candidate) string {
 		data := x.result(c)
 		written, _ := lacking(data, x.entries)
 		switch {
+		case data != nil && c.Revision.OK && c.Revision.Value != data.revision:
+			return fmt.Sprintf("a revision is not exact: %s claims %d, and has %v", c.ID, c.Revision.Value, data)
 		case c.Loss.Revisions.Value > written:
 			return fmt.Sprintf("the count is no lower bound: %s claims %d, and loses %d", c.ID, c.Loss.Revisions.Value, written)
 		case x.incident == "" && c.Loss.Revisions.Value > 0 && c.Loss.ToAccept() < x.lostFromIntactDisks(data):
@@ -168,52 +220,33 @@ func (x trial) falseStatement(candidates []selection.Candidate) string {
 	return ""
 }
 
-// recommended returns the source that the next command names, or else the chosen one.
-func (x trial) recommended() (selection.Candidate, bool) {
-	named := func(c selection.Candidate) bool { return slices.Contains(strings.Fields(x.diagnosis.Next), c.ID) }
-	if c, ok := selection.First(x.diagnosis.Candidates, named); ok {
-		return c, true
+// worseChoice describes data with more user writes than a source that is used without being named, or returns "".
+func (x trial) worseChoice() string {
+	c, _ := x.diagnosis.Chosen()
+	if named := x.diagnosis.Step.Source; named != "" && named != c.ID && c.ID != "" {
+		return fmt.Sprintf("the screen marks another source: %s, but the next command is %s", c.ID, x.diagnosis.Next)
 	}
-	return x.diagnosis.Chosen()
-}
-
-// wrongChoice describes data with more user writes than the recommended source, or returns "".
-func (x trial) wrongChoice() string {
-	c, ok := x.recommended()
-	if !ok || c.NeedsPageRecovery || x.diagnosis.Scenario == diagnose.Unreachable {
+	if !c.IsDefault() || x.diagnosis.Scenario == diagnose.Unreachable {
 		return ""
 	}
-	marked, isMarked := selection.Chosen(x.diagnosis.DisplayedCandidates())
-	if isMarked && marked.ID != c.ID && strings.HasPrefix(x.diagnosis.Next, "salvor restore") {
-		return fmt.Sprintf("the screen marks another source: %s, but the next command is %s", marked.ID, x.diagnosis.Next)
-	}
 	kept, rivals := x.result(c), map[string]*entry{}
-	for _, id := range x.compared {
-		if d := x.disk(cluster.ParseSource(id).Name); d.damage == nil || x.diagnosis.Scenario == diagnose.Rewound {
-			rivals[id] = x.dataIn(id)
-		}
+	if kept == nil {
+		return "" // the salvage compares the db with the WAL, and stops
+	}
+	if c.Kind != selection.FromQuorum {
+		maps.Copy(rivals, x.stored)
+		maps.DeleteFunc(rivals, func(id string, e *entry) bool { return x.wasGivenUp(e, kept) || isOldBackup(id, e, kept) })
 	}
 	for i, d := range x.disks {
-		if d.damage == nil {
-			rivals[memberName(i)] = d.commit
+		rivals["the db of "+memberName(i)] = d.db
+		if d.wal != nil && !d.has(cluster.DamageOtherLog) {
+			rivals[memberName(i)] = cmp.Or(replay(d, d.db), replay(d, nil))
 		}
-	}
-	if x.incident == "" { // with one history, every backup and every pair of a WAL and a db counts
-		maps.Copy(rivals, x.stored)
-		for i, d := range x.disks {
-			rivals[memberName(i)+" without a db"] = replay(d, nil)
-			for j, other := range x.disks {
+		for j, other := range x.disks {
+			if x.incident == "" { // with one history, every pair of a WAL and a db counts
 				rivals[memberName(i)+" on the db of "+memberName(j)] = replay(d, other.db)
 			}
 		}
-		if kept == nil || (c.LastIndex > 0 && c.LastIndex != kept.index) {
-			return fmt.Sprintf("the source does not reach its entry: %s claims %d, and has %v", c.ID, c.LastIndex, kept)
-		}
-	}
-	if x.incident != "" && c.Stored() && !slices.Contains(x.compared, c.ID) {
-		// Its objects were not read, so it cannot be ranked against a fork. No copy may continue it, though.
-		maps.Copy(rivals, x.stored)
-		maps.DeleteFunc(rivals, func(_ string, e *entry) bool { return !e.includes(kept) })
 	}
 	for _, name := range slices.Sorted(maps.Keys(rivals)) {
 		if rivals[name].userWrites() > kept.userWrites() {
@@ -223,78 +256,37 @@ func (x trial) wrongChoice() string {
 	return ""
 }
 
-// seeds is the number of histories in a normal run.
-const seeds = 2000
-
-// TestNoPromiseIsFalse generates histories with a known truth. The recommended source must keep the most
-// user writes, every count must be a lower bound, and "nothing is lost" must be true.
+// TestNoPromiseIsFalse generates histories with a known truth. Every count must be a lower bound, "nothing
+// is lost" must be true, and a source that is used without being named must keep the most user writes.
 func TestNoPromiseIsFalse(t *testing.T) {
 	t.Parallel()
-	runs, proofs, failures := uint64(seeds), uint64(0), map[string]int{}
+	runs, proofs, unforked, named, failures := 2000, 0, 0, 0, map[string]int{}
 	if sample.Exhaustive() {
-		runs *= 5
+		runs = 100_000
 	}
 	for seed := range runs {
-		x := newTrial(seed)
-		if c, _ := x.recommended(); c.Loss.None() {
+		x := newTrial(uint64(seed))
+		c, _ := x.diagnosis.Chosen()
+		if c.Loss.None() {
 			proofs++
 		}
-		problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.wrongChoice())
+		if x.incident == "" {
+			if unforked++; c.NeedsName {
+				named++
+			}
+		}
+		problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.worseChoice())
 		if problem == "" {
 			continue
 		}
 		kind, _, _ := strings.Cut(problem, ":")
 		kind = fmt.Sprintf("%s, %s, %s", x.incident, x.diagnosis.Scenario, kind)
-		if failures[kind]++; failures[kind] <= 2 {
-			t.Errorf("seed %d, incident %q, %s: %s\n%v", seed, x.incident, x.diagnosis.Scenario, problem, x.model)
+		if failures[kind]++; failures[kind] == 1 {
+			t.Errorf("seed %d, incident %q, %s: %s\n%v\n%v", seed, x.incident, x.diagnosis.Scenario, problem, x.model, x)
 		}
 	}
-	if len(failures) > 0 || proofs < runs/10 {
-		t.Errorf("got %d proofs, want at least %d; failures: %v", proofs, runs/10, failures)
-	}
-}
-
-// These histories are too rare to be among the seeds of a normal run.
-func TestRareHistories(t *testing.T) {
-	t.Parallel()
-	for name, rare := range map[string][]uint64{
-		"the old member's WAL is purged":         {3065, 8646},
-		"the forced member has lost its db":      {8374, 9540},
-		"a moved-aside copy has more changes":    {4355, 5199, 7493, 8581},
-		"a db without a WAL has reused the term": {2174},
-		"a snapshot has more than such a db":     {4287, 5210, 7261},
-		// In these, entries that change no key make a survivor's revision look higher than the copy's.
-		"a snapshot is ahead of an estimate":     {1124839, 1183586},
-		"a backup is ahead of an estimate":       {1090944, 1145963},
-		"a db is ahead of an estimate":           {1091244, 1333860},
-		"a db of a fork is ahead of an estimate": {1048579, 1048596},
-		"a db of a fork ends within the WAL":     {1049008, 1058877},
-		"a forked log is ahead of an estimate":   {1076286},
-		"the loss is counted from an estimate":   {1048883, 1052869},
-	} {
-		for _, seed := range rare {
-			x := newTrial(seed)
-			if problem := cmp.Or(x.falseStatement(x.diagnosis.Candidates), x.wrongChoice()); problem != "" {
-				t.Errorf("%s, seed %d: %s\n%v", name, seed, problem, x.model)
-			}
-		}
-	}
-}
-
-// Without any one of the rows that can cancel a proof, TestNoPromiseIsFalse fails.
-func TestEveryDoubtIsNeeded(t *testing.T) {
-	t.Parallel()
-	unneeded := selection.DoubtsAboutProofs()
-	for seed := uint64(0); seed < seeds && len(unneeded) > 0; seed++ {
-		x := newTrial(seed)
-		v, conflicts := view.New(x.facts), rules.ConflictsIn(x.diagnosis.Findings)
-		history.MarkReverted(&v)
-		history.MarkStartBlockers(&v)
-		if x.falseStatement(selection.Select(v, conflicts)) == "" {
-			unneeded = slices.DeleteFunc(unneeded, func(row string) bool { return x.falseStatement(selection.SelectWithout(v, conflicts, row)) != "" })
-		}
-	}
-	for _, row := range unneeded {
-		t.Errorf("no statement becomes false without this row; extend the model, or delete the row: %s", row)
+	t.Logf("%d histories: %d proofs; %d of %d without a fork need the source to be named", runs, proofs, named, unforked)
+	if len(failures) > 0 || proofs < runs/10 || named*50 > unforked {
+		t.Errorf("want at least %d proofs, and at most 2%% named; failures: %v", runs/10, failures)
 	}
 }

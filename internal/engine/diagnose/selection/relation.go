@@ -1,150 +1,282 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// kinship is how the history of one copy of the data relates to another's.
-type kinship int
-
-const (
-	// unknown means that nothing shows whether the first has writes that the second lacks.
-	unknown kinship = iota
-	// same means that they have one history, and the first has no write that the second lacks.
-	same
-	// ahead means that the first continues the second.
-	ahead
-	// forked means that each has writes that the other lacks.
-	forked
-	// foreign means that they are from different Kubernetes clusters.
-	foreign
-)
-
-// relation is how one copy relates to another.
-type relation struct {
-	kinship
-	// newer is true if the first comes before the second, whatever their ranks. That can also be so in a fork.
-	newer bool
-}
-
-// relate returns how a relates to b. Each pair is computed once.
-func (s *sources) relate(a, b Candidate) relation {
-	key := [2]string{a.ID, b.ID}
-	r, known := s.relations[key]
+// relate returns the evidence that outer contains inner. Evidence of a fork outweighs all other.
+func (s *sources) relate(inner, outer *source) choice.Relation {
+	r, known := s.relations[[2]*source{inner, outer}]
 	if !known {
-		r = s.compare(a, b)
-		s.relations[key] = r
+		r = s.weighEvidence(inner, outer)
+		s.relations[[2]*source{inner, outer}] = r
 	}
 	return r
 }
 
-// compare is relate without the cache, for a candidate whose revision the caller has changed.
-func (s *sources) compare(a, b Candidate) (r relation) {
+func (s *sources) weighEvidence(inner, outer *source) choice.Relation {
 	switch {
-	case leaseTimeOf(s.v, a).differsInCluster(leaseTimeOf(s.v, b)):
-		r.kinship = foreign
-	case a.Kind == FromPages:
-		r = relateDB(s.v, a, b)
-	case a.Kind == FromSurvivor && b.isOnMemberDisks():
-		r = relateMembers(s.v, a, b)
-	case a.isBackup() && b.isOnMemberDisks():
-		r = s.relateToMember(a, b)
-	case a.isBackup() && b.isBackup():
-		r = relateBackups(s.v, a, b)
+	case s.isSameData(inner, outer), s.wasGivenUp(inner, outer):
+		return choice.Contained
+	case inner.data.IsOtherCluster(outer.data):
+		return s.relateOtherCluster(inner, outer)
+	case s.serveTogether(inner, outer):
+		return choice.Contained
+	case s.haveForked(inner, outer):
+		return choice.Forked
 	}
-	return r
+	byLogs, mayFollow := s.relateLogs(inner, outer), s.mayFollow(outer, inner)
+	byObjects := choice.RelateObjects(s.v.Facts.Compared, inner.ownContents, outer.contents, mayFollow)
+	isBaseOnly := outer.ownContents == "" // what its base lacks may be in its WAL
+	switch {
+	case byLogs == choice.Contained:
+		return byLogs
+	case byObjects != choice.Unknown && (byObjects.Covered() || !isBaseOnly || byLogs != choice.ByPosition):
+		return byObjects
+	case byObjects == choice.Unknown && s.wasAttempted(inner) && s.wasAttempted(outer) && byLogs == choice.ByPosition:
+		return choice.Unknown
+	case byLogs == choice.ByPosition && s.wasAttempted(inner), byLogs == choice.ByPosition && !s.isDated(inner, outer):
+		return choice.Presumed
+	case byLogs == choice.ByPosition:
+		return byLogs
+	case mayFollow && !(s.wasAttempted(inner) && s.wasAttempted(outer)):
+		return choice.Presumed // until the objects are read
+	case inner.isBackup() && outer.isBackup() && choice.ClearlyAfter(inner.data.Written, outer.data.Written):
+		return choice.Lacking
+	}
+	return choice.Unknown
 }
 
-// relateMembers compares the WALs of two members.
-func relateMembers(v view.Cluster, a, b Candidate) relation {
-	switch {
-	case history.Contradicts(v.Member(a.Member), v.Member(b.Member)):
-		return relation{kinship: forked}
-	case b.position().Less(a.position()):
-		return relation{kinship: ahead}
+// isDated reports whether the position of a source whose objects cannot be read counts as proof. Members on
+// reverted disks use a term again, so that is so only for a log that was shipped until the members' last write.
+func (s *sources) isDated(inner, outer *source) bool {
+	if inner.isShippedLog() {
+		return !choice.ClearlyAfter(cmp.Or(outer.data.Written, outer.At), inner.At)
 	}
-	return relation{kinship: same}
+	return inner.ownContents != ""
 }
 
-// relateToMember compares a snapshot, a backup or the shipped log with a member's data. A file that was
-// fetched or replayed from the vault also has the evidence of its backup.
-func (s *sources) relateToMember(a, member Candidate) (r relation) {
-	v, isForked, isAhead := s.v, false, false
-	for _, b := range s.backups[a.ID] {
-		if history.IsOwnBackup(v, *b) && backupIsNewer(v, *b, member) {
-			r.newer = true
-		}
-		if b.IsLogEnd() {
-			isForked, isAhead = forkedFromShipped(v, member), behindShipped(v, member)
-		}
-	}
-	if a.Kind == FromSnapshot {
-		file := view.Snapshot{Host: a.Host, SnapshotFacts: v.SnapshotFiles[a.ID]}
-		if !v.IsIntactSnapshot(file) {
-			return relation{kinship: unknown}
-		}
-		// The vault dates the file, but only the file has the exact revision.
-		datedByVault := r.newer && passes(v, file.DB.Value.Revision, true, member)
-		r.newer = datedByVault || snapshotIsNewer(v, file, member) && snapshotPasses(v, file, member)
-		contradicted := !file.Stray && slices.ContainsFunc(v.Members, func(m view.Member) bool {
-			return forkedFrom(v, file, m) && !history.Contradicts(m, v.Member(member.Member))
-		})
-		isForked = isForked || contradicted
-	}
-	switch {
-	case isForked:
-		r.kinship = forked
-	case isAhead || r.newer:
-		r.kinship = ahead
-	}
-	return r
+// isSameData reports whether outer is made from inner.
+func (s *sources) isSameData(inner, outer *source) bool {
+	sameBackup := slices.ContainsFunc(inner.vault, func(b *cluster.BackupFacts) bool { return slices.Contains(outer.vault, b) })
+	sameFile := inner.SHA256 != "" && inner.SHA256 == outer.SHA256
+	sameMember := inner.isMembersData() && outer.isMembersData() && inner.Member == outer.Member
+	isBase := outer.Base != nil && inner.Kind == FromSnapshot && *outer.Base == cluster.SnapshotPlace{Host: inner.Host, Path: inner.Path}
+	lendsDB := inner.Kind == FromPages && outer.Kind == FromSurvivor && outer.DB == inner.Member && outer.Member != inner.Member
+	return sameBackup || sameFile || sameMember || isBase || lendsDB
 }
 
-// relateBackups compares two backups. More recent data with a lower revision follows a restore.
-func relateBackups(v view.Cluster, a, b Candidate) relation {
-	switch {
-	case !leaseTimeOf(v, a).after(leaseTimeOf(v, b)):
-		return relation{kinship: unknown}
-	case a.Revision.Value < b.Revision.Value:
-		return relation{forked, true}
+// serveTogether reports whether two sources are members of one serving cluster, with no sign that they differ.
+// They are read at different times, so their positions say nothing.
+func (s *sources) serveTogether(inner, outer *source) bool {
+	if !outer.wal.Linearizable() || !s.v.SameLineage(inner.wal) || !s.v.SameLineage(outer.wal) || !s.conflicts.membersAgree() {
+		return false
 	}
-	return relation{ahead, true}
+	stillReplicates := inner.wal.Running() && !inner.wal.HasFatalDamage() && inner.log().Confirms(outer.log()) && !s.haveForked(inner, outer)
+	return inner.wal.Facts.Live.Value.Leader != 0 || stillReplicates
 }
 
-// relateDB compares a db that has lost its WAL with another source.
-func relateDB(v view.Cluster, db, other Candidate) relation {
-	isSurvivor, contents := other.Kind == FromSurvivor, v.Member(db.Member).Facts.Disk.Value.DB.Value
-	switch {
-	case db.NeedsPageRecovery || !dbPasses(v, contents, other):
-		return relation{kinship: unknown}
-	case isSurvivor && !dbMatchesWAL(contents, v.Member(other.Member)):
-		return relation{kinship: forked}
-	case isSurvivor && db.LastIndex <= other.LastIndex:
-		return relation{kinship: same} // the survivor's lower revision was read from its damaged db
-	case isFromOtherHistory(v, db, other):
-		return relation{kinship: forked}
-	}
-	return relation{ahead, true}
+// wasGivenUp reports whether a restore with a revision bump has ended the history of a stored source.
+func (s *sources) wasGivenUp(inner, outer *source) bool {
+	mayBeHidden := s.isHiddenByBump(inner, outer) || inner.hasWAL() && !inner.Revision.OK && history.RestoredByHand(s.v)
+	return inner.Stored() && outer.data.Supersedes(inner.data) && !mayBeHidden
 }
 
-// forkedFrom reports whether a snapshot and a member's WAL cannot come from one history. Restored
-// WALs and other clusters are skipped, because they count entries and terms from the start.
-func forkedFrom(v view.Cluster, b view.Snapshot, m view.Member) bool {
-	db, log := b.DB.Value, m.Facts.Disk.Value.Log.Value
-	otherCluster := leaseTime{kubeSystemUID: m.Facts.Hazards.Value.System}.differsInCluster(leaseTime{kubeSystemUID: b.Hazards.Value.System})
-	if !v.SameLineage(m) || otherCluster || log.Restored > 0 || !listsMember(db, m) || db.Term == 0 {
+// isHiddenByBump reports whether a has a lower revision than b only because of a restore by hand, whose
+// loss nobody has accepted.
+func (s *sources) isHiddenByBump(a, b *source) bool {
+	return cluster.HiddenByBump(b.data.Revision, a.data.Revision) && history.RestoredByHand(s.v)
+}
+
+// relateOtherCluster lets the members' data outweigh a file of another cluster, unless that has more objects.
+func (s *sources) relateOtherCluster(inner, outer *source) choice.Relation {
+	changes, compared := s.v.Facts.Compared.Between(inner.contents, outer.contents)
+	others, _ := s.v.Facts.Compared.Between(outer.contents, inner.contents)
+	switch {
+	case !inner.Stored() || outer.Stored(), changes.Total() > others.Total():
+		return choice.Forked
+	case compared:
+		return choice.Contained
+	case s.wasAttempted(inner), s.isExpected(inner):
+		return choice.Unknown
+	}
+	return choice.Presumed
+}
+
+// haveForked reports whether the objects or the logs of two sources contradict each other.
+func (s *sources) haveForked(a, b *source) bool {
+	if changes, _ := s.v.Facts.Compared.Between(a.ownContents, b.contents); changes.Forked {
+		return true
+	}
+	if changes, _ := s.v.Facts.Compared.Between(a.contents, b.ownContents); changes.Forked {
+		return true
+	}
+	if a.hasWAL() && b.hasWAL() && sameClusterID(a, b) {
+		return history.Contradicts(a.wal, b.wal)
+	}
+	return s.dbContradictsWAL(a, b) || s.dbContradictsWAL(b, a)
+}
+
+func sameClusterID(a, b *source) bool {
+	x, _ := a.wal.ClusterID()
+	y, _ := b.wal.ClusterID()
+	return x == y
+}
+
+// dbContradictsWAL reports whether the last entry of a source without a WAL cannot be from the history of
+// another's WAL. A restored WAL is skipped, because it counts entries and terms from the start.
+func (s *sources) dbContradictsWAL(x, other *source) bool {
+	db, log, committed := x.db, other.log(), other.wal.CommittedUpTo()
+	if x.Kind == FromPages && x.Member == other.Member && other.wal.HasMismatchedWAL() {
+		return true
+	}
+	if !s.sharesIndexes(x, other) || log.Restored > 0 || db.Term == 0 {
 		return false
 	}
 	term := log.TermAt(db.ConsistentIndex)
 	switch {
 	case term == db.Term: // only a comparison of the data can show a fork
-		return slices.Contains(b.ForkedFromLogs, m.Config.Name)
-	case db.ConsistentIndex <= m.CommittedUpTo(): // the WAL has committed that index in another term
-		return term > 0
+		return slices.Contains(s.v.SnapshotFiles[x.ID].ForkedFromLogs, other.Member)
+	case db.ConsistentIndex <= committed: // the WAL has committed that index in another term
+		return term > 0 || db.Term > log.LastTerm
 	}
 	// Terms never decrease. A WAL that has lost its beginning may still follow a restore.
-	return log.FromBootstrap && log.TermAt(m.CommittedUpTo()) > db.Term
+	return log.FromBootstrap && log.TermAt(committed) > db.Term
+}
+
+// sharesIndexes reports whether a source without a WAL is from the etcd cluster of another's WAL.
+func (s *sources) sharesIndexes(x, other *source) bool {
+	if x.hasWAL() || !other.hasWAL() {
+		return false
+	}
+	if x.Kind == FromVault {
+		id, _ := other.wal.ClusterID()
+		return !x.vault[0].Untrusted && !x.vault[0].Superseded && x.vault[0].ClusterID == id.String()
+	}
+	return listsMember(x.db, other.wal)
+}
+
+// relateLogs looks for inner's entries in outer's WAL, or for the writes of inner's WAL in a snapshot.
+func (s *sources) relateLogs(inner, outer *source) choice.Relation {
+	switch {
+	case s.mayDiffer(inner, outer):
+	case inner.hasWAL() && outer.hasWAL():
+		return s.relateWALs(inner, outer)
+	case inner.hasWAL() && s.sharesWrites(outer, inner):
+		if outer.db.ConsistentIndex >= inner.wal.Position().Index {
+			return choice.Contained
+		}
+	case s.sharesIndexes(inner, outer) && inner.db.ConsistentIndex <= outer.wal.Position().Index:
+		if s.sharesWrites(inner, outer) {
+			return choice.Contained
+		}
+		if hasEntry(outer, view.Position{Term: inner.db.Term, Index: inner.db.ConsistentIndex}) && outer.data.FitsAfter(inner.data) {
+			return choice.ByPosition
+		}
+	}
+	return choice.Unknown
+}
+
+// mayDiffer reports whether two members may have applied one log to different data.
+func (s *sources) mayDiffer(a, b *source) bool {
+	return a.wal.Running() && b.wal.Running() && !s.conflicts.membersAgree()
+}
+
+// relateWALs applies raft's rule. Entries that inner has not committed do not count if outer ends in a later
+// term, or stands for a quorum, because no write was acknowledged without a quorum.
+func (s *sources) relateWALs(inner, outer *source) choice.Relation {
+	end, committed := inner.wal.Position(), inner.wal.CommittedUpTo()
+	standsForQuorum := outer.Kind == FromQuorum || outer.Kind == FromDisks || inner.Stored() && !outer.Stored() && s.missingQuorum(outer).IsZero()
+	outranks := !outer.wal.Position().Less(end) || standsForQuorum
+	hasCommitted := hasEntry(outer, view.Position{Term: inner.log().TermAt(committed), Index: committed})
+	// A db that is ahead of its WAL has applied entries of which that WAL shows nothing.
+	endsInWAL := end.Index <= inner.log().LastIndex
+	confirmed := outer.log().Confirms(inner.log()) && endsInWAL
+	hasWrites := hasEntry(outer, end) || outranks && endsInWAL && (hasCommitted || confirmed)
+	switch {
+	case !hasWrites || !sameClusterID(inner, outer), hasAppliedMore(inner, outer):
+		return choice.Unknown
+	case confirmed:
+		return choice.Contained
+	}
+	return choice.ByPosition
+}
+
+// hasAppliedMore reports whether the db of a has a higher revision than b can reach, whatever their logs say.
+func hasAppliedMore(a, b *source) bool {
+	return b.Revision.OK && a.wal.UsableDB() && !a.wal.HasMismatchedWAL() && a.wal.Facts.Disk.Value.DB.Value.Revision > b.Revision.Value
+}
+
+// hasEntry reports whether a source's WAL has an entry. One leader has written all entries of a term, so
+// a WAL that ends in that term has it too.
+func hasEntry(x *source, p view.Position) bool {
+	log, end := x.log(), x.wal.Position()
+	if live := x.wal.Facts.Live.Value; x.wal.Linearizable() && live.Term == end.Term { // it has grown since it was read
+		end.Index = max(end.Index, live.Index)
+	}
+	inRange := p.Term > 0 && p.Index > 0 && !log.StartsAfter(p.Index) && p.Index <= end.Index
+	return inRange && (log.TermAt(p.Index) == p.Term || end.Term == p.Term)
+}
+
+// sharesWrites reports whether a snapshot has writes of a member's WAL, or of a WAL of the same history.
+func (s *sources) sharesWrites(snapshot, member *source) bool {
+	return member.isMembersData() && sharesHistory(s.v, s.v.SnapshotFiles[snapshot.ID], member.wal)
+}
+
+// mayFollow reports whether the positions, revisions and times of two sources fit one history.
+func (s *sources) mayFollow(later, earlier *source) bool {
+	from, to, data := earlier.end(), later.end(), later.data
+	switch {
+	case later.NeedsPageRecovery, s.isHiddenByBump(earlier, later), s.mayDiffer(earlier, later):
+		return false
+	case earlier.Integrity == Unusable || earlier.NeedsPageRecovery:
+		return data.FitsAfter(earlier.data) // its revision is unknown
+	case earlier.isMembersData() && later.isMembersData() && sameClusterID(earlier, later):
+		outranks := !to.Less(from) || earlier.wal.State == cluster.StateReverted // its later term has added no write
+		return outranks && to.Index >= earlier.wal.CommittedUpTo() && !hasAppliedMore(earlier, later)
+	case later.Kind == FromVault && !earlier.Stored() && (s.isOfOtherEtcd(later) || later.vault[0].Untrusted):
+		return false
+	case later.isShippedLog() && s.sharesIndexes(later, earlier):
+		return !data.IsOtherCluster(earlier.data) && from.Less(to)
+	case earlier.Kind == FromVault && (!later.Stored() || earlier.isShippedLog()) && s.isOfOtherEtcd(earlier):
+		hasPassed := earlier.data.Exact && data.Revision >= earlier.data.Revision
+		return !choice.ClearlyAfter(earlier.At, later.At) && (hasPassed || !s.mayBeLeftBehind(earlier))
+	}
+	if later.hasWAL() && !data.Written.IsZero() && later.At.After(data.Written) {
+		data.Written = later.At // the Leases in its db do not date its WAL
+	}
+	if earlier.hasWAL() && !earlier.Revision.OK && later.Kind == FromVault && choice.ClearlyAfter(earlier.At, later.At) {
+		return false // the backup may lie between its base and the end of its WAL
+	}
+	mayBeRestoredFromIt := later.log().Restored > 0 && !earlier.hasWAL() && !earlier.isShippedLog()
+	if mayBeRestoredFromIt || earlier.isMembersData() && later.isMembersData() {
+		data.Index = 0 // they count their entries separately
+	}
+	return data.MayFollow(earlier.data)
+}
+
+// isOfOtherEtcd reports whether a restore lies between a backup and the members' data.
+func (s *sources) isOfOtherEtcd(backup *source) bool {
+	id := backup.vault[0].ClusterID
+	return backup.vault[0].Superseded || s.v.Lineage.OK && id != "" && id != s.v.Lineage.Value.String()
+}
+
+// mayBeLeftBehind reports whether a backup of an earlier etcd cluster may hold writes that nobody has given up.
+func (s *sources) mayBeLeftBehind(backup *source) bool {
+	accepted := backup.vault[0].Superseded || s.v.BuiltBySalvor(s.v.Lineage.Value)
+	return !accepted && (backup.data.Cluster != "" || history.RestoredByHand(s.v))
+}
+
+// end returns the last raft entry of a source. Either part is 0 if it is unknown.
+func (x *source) end() view.Position { return view.Position{Term: x.data.Term, Index: x.data.Index} }
+
+// listsMember reports whether a db's member list contains the member ID on m's disk.
+func listsMember(db cluster.DB, m view.Member) bool {
+	return slices.ContainsFunc(db.Members, func(e cluster.MemberEntry) bool { return e.ID == m.Facts.Disk.Value.MemberID.Value })
 }

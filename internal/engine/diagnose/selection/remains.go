@@ -10,19 +10,13 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// remains returns the candidates of last resort: damaged dbs that need page recovery, and dbs
-// without a WAL. Their loss cannot be counted, so the operator must name them. See chooseDBAhead for the
-// exception.
-func (s *sources) remains() []Candidate {
-	v, usable := s.v, s.usableSurvivors()
-	var out []Candidate
+// remains returns the dbs that cannot be used with their own WAL: damaged ones, which need page recovery,
+// and intact ones whose WAL is missing or from another history.
+func remains(v view.Cluster) (out []Candidate) {
 	for _, m := range v.Members {
-		// The member's files are worth reading if nothing better is left on the disks, and no backup
-		// is known to be ahead of them.
-		behindBackup := v.SameLineage(m) && s.isOvertaken(survivor(v, m))
-		lastResort := len(usable) == 0 && len(v.IntactVoters()) < v.Quorum && !behindBackup
-		aheadOfSurvivor := len(usable) > 0 && v.HasDBWithoutWAL(m) && dbPasses(v, m.Facts.Disk.Value.DB.Value, usable[0])
-		if (lastResort || aheadOfSurvivor) && v.MayBeOurs(m) && !m.HasDamage(cluster.DamageDBMissing) {
+		isOwnBase := m.UsableDB() && m.Facts.Disk.Value.Log.OK && !m.HasMismatchedWAL() && !walStartsAfterDB(m)
+		hasAnyData := !m.HasDamage(cluster.DamageDBMissing) && !m.HasOnlyBlankDB()
+		if !isOwnBase && hasAnyData && v.MayBeOurs(m) {
 			out = append(out, pageRecoveryOf(m))
 		}
 	}
@@ -55,60 +49,24 @@ func dbMatchesWAL(db cluster.DB, m view.Member) bool {
 	return db.Term > 0 && db.Term == log.TermAt(db.ConsistentIndex)
 }
 
-// isDBWithoutWAL reports whether a candidate is an intact db that has lost its WAL.
-func (s *sources) isDBWithoutWAL(c Candidate) bool {
-	return c.Kind == FromPages && !c.NeedsPageRecovery && s.v.HasDBWithoutWAL(s.v.Member(c.Member))
-}
-
-// chooseDBAhead chooses an intact db without a WAL if it continues the chosen candidate. Without any
-// other source the db is not chosen, because the operator should look for a backup first. The db may
-// also be from a fork, so a compared source with more changes by users is chosen instead.
-func (s *sources) chooseDBAhead(candidates []Candidate) {
-	previous, best := &candidates[slices.IndexFunc(candidates, isChosen)], slices.IndexFunc(candidates, s.isDBWithoutWAL)
-	if best < 0 || previous.Kind == FromDisks || !s.relate(candidates[best], *previous).newer {
-		return
-	}
-	db := &candidates[best]
-	winner, why := db, i18n.New("candidate.chosen.db", "chosen: its WAL is missing, but its db is intact and newer than %s", previous.ID)
-	for i, c := range candidates {
-		if c.eligible() && s.v.Facts.Compared.Lead(comparedAs(s.v, c), comparedAs(s.v, *winner)) > 0 {
-			winner, why = &candidates[i], i18n.Textf("chosen: it has more changes by users than %s", db.ID)
-		}
-	}
-	for i, c := range candidates {
-		if c.Chosen || s.isDBWithoutWAL(c) {
-			candidates[i].Chosen, candidates[i].Why = false, LosesMore(winner.ID)
-		}
-	}
-	winner.Chosen, winner.Why = true, why
-}
-
-// isFromOtherHistory reports whether db, despite its higher revision, belongs to an abandoned
-// history. The evidence is more recent data with a lower revision.
-func isFromOtherHistory(v view.Cluster, db, c Candidate) bool {
-	dbTime, chosenTime := leaseTimeOf(v, db), leaseTimeOf(v, c)
-	if chosenTime.after(dbTime) || view.ClearlyAfter(chosenTime.renewed, db.At) {
-		return true
-	}
-	return slices.ContainsFunc(v.Facts.Backups.Value, func(b cluster.BackupFacts) bool {
-		return hasReliableTime(v, b) && b.Revision < db.Revision.Value && view.ClearlyAfter(b.Created, db.At)
-	})
-}
-
 // staleBackupAge is the age from which a backup loses more than a few damaged pages do.
 const staleBackupAge = 7 * 24 * time.Hour
 
-// PagesAhead returns a damaged db that is newer than the chosen backup, if there is one.
-// better reports that the backup is so old that the db's readable pages keep more.
-func PagesAhead(v view.Cluster, candidates []Candidate) (pages Candidate, better bool) {
-	backup, _ := Chosen(candidates)
-	c, _ := First(candidates, func(c Candidate) bool { return c.Kind == FromPages })
-	db := v.Member(c.Member).Facts.Disk.Value.DB
-	aheadOfBackup := backup.Stored() && db.OK && db.Value.Revision > backup.Revision.Value
-	if !c.NeedsPageRecovery || !aheadOfBackup {
-		return Candidate{}, false
-	}
-	return c, c.At.Sub(backup.At) > staleBackupAge
+// outweighsBackups reports whether a damaged db is the only data of a member, and is so much newer than
+// every backup that its readable pages keep more.
+func (s *sources) outweighsBackups(pages *source) bool {
+	hasBetter := slices.ContainsFunc(s.all, func(x *source) bool {
+		isStale := x.Stored() && x.Reached() < pages.Reached() && pages.At.Sub(x.At) > staleBackupAge
+		return x.Integrity != Unusable && !x.NeedsPageRecovery && !isStale
+	})
+	return !hasBetter && pages == s.find(func(x *source) bool { return x.NeedsPageRecovery })
+}
+
+// PagesAhead returns a damaged db that is newer than the best backup, if there is one.
+func PagesAhead(candidates []Candidate) (pages Candidate, found bool) {
+	backup, hasBackup := First(candidates, func(c Candidate) bool { return c.Stored() && (c.Chosen || c.Rival) })
+	pages, _ = First(candidates, func(c Candidate) bool { return c.Kind == FromPages })
+	return pages, hasBackup && pages.NeedsPageRecovery && pages.Reached() > backup.Reached()
 }
 
 // pageRecoveryOf returns the candidate for a member's damaged db, or for its db without a usable WAL.
@@ -122,7 +80,9 @@ func pageRecoveryOf(m view.Member) Candidate {
 	}
 	if d.DB.OK {
 		c.LastTerm, c.LastIndex = d.DB.Value.Term, d.DB.Value.ConsistentIndex
-		if !c.NeedsPageRecovery {
+		if c.NeedsPageRecovery {
+			c.MinRevision = d.DB.Value.Revision
+		} else {
 			c.Revision = cluster.Is(d.DB.Value.Revision)
 		}
 	}

@@ -6,6 +6,17 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
+// inPlace returns the data with which the members can continue as they are, if there is any.
+func inPlace(v view.Cluster) []Candidate {
+	if v.QuorumServing {
+		return []Candidate{quorumCandidate(v)}
+	}
+	if c, ok := disksCandidate(v); ok {
+		return []Candidate{c}
+	}
+	return nil
+}
+
 // quorumCandidate returns the serving quorum as a candidate, represented by its most advanced member.
 func quorumCandidate(v view.Cluster) Candidate {
 	c := Candidate{ID: "quorum", Kind: FromQuorum, Integrity: Intact, At: v.Facts.At}
@@ -22,7 +33,7 @@ func quorumCandidate(v view.Cluster) Candidate {
 // disksCandidate returns the members' own disks as a candidate, if enough of them are intact to
 // form a quorum when they are started.
 func disksCandidate(v view.Cluster) (Candidate, bool) {
-	if v.QuorumServing || len(v.IntactVoters()) < v.Quorum || v.TooManyMoved() {
+	if len(v.IntactVoters()) < v.Quorum || v.TooManyMoved() {
 		return Candidate{}, false
 	}
 	if _, two := history.TwoHistories(v); two {
@@ -34,7 +45,8 @@ func disksCandidate(v view.Cluster) (Candidate, bool) {
 		if c.Member == "" || c.position().Less(p) {
 			c.Member, c.Host = m.Config.Name, m.Config.Host
 			c.LastTerm, c.LastIndex = p.Term, p.Index
-			c.Revision = m.Revision()
+			own := survivor(v, m)
+			c.Revision, c.MinRevision = own.Revision, own.MinRevision
 		}
 		if at := dataDirModTime(m); at.After(c.At) {
 			c.At = at

@@ -1,146 +1,155 @@
 // Package selection chooses the copy of etcd's data to recover from, and states what is lost with it.
 // Select is the entry point. It depends on no rule: their findings reach it only as Conflicts.
 //
-// It lists the sources (sources.go), relates them to each other (relation.go), chooses one (this file), and
-// applies the table of doubts to each (doubts.go, loss.go). See docs/design/source-selection.md.
+// It lists the sources (sources.go), relates them to each other (relation.go), chooses once (this file), and
+// proves what it can (proof.go). See docs/design/source-selection.md.
 package selection
 
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// Select returns the sources that the data could be recovered from, best first, each with its
-// loss. At most one is chosen. Conflicts do not change that choice: they add sources, and cancel the
-// proof that nothing is lost.
+// Select returns the sources that the data could be recovered from, each with its loss. At most one is
+// chosen, and it comes first.
 func Select(v view.Cluster, conflicts Conflicts) []Candidate {
-	return selectWith(v, conflicts, doubts())
-}
-
-func selectWith(v view.Cluster, conflicts Conflicts, table []doubt) []Candidate {
-	s := newSources(v)
-	candidates := s.rank()
-	s.decide(candidates, table)
-	if Conflicting(v, conflicts) {
-		candidates = offerMembers(v, candidates)
-	}
-	e := newEvidence(s, conflicts, candidates, table)
-	for i := range candidates {
-		c := &candidates[i]
-		if c.Kind == FromSnapshot && !v.OriginOf(c.Host, c.Path).Replayed {
-			c.dateByData(v.SnapshotFiles[c.ID].Hazards.Value.Renewed)
-		}
-		c.Loss = e.loss(*c)
+	s := newSources(v, conflicts)
+	d := s.decide()
+	e := newEvidence(s, d)
+	var first, rivals, others []Candidate
+	for _, x := range s.all {
+		c := x.Candidate
+		c.Loss, c.Awaits = e.loss(x), d.awaitedBy(x)
+		c.Chosen = x == d.best && c.Awaits.ID == ""
+		c.NeedsName, c.Rival = c.Chosen && d.needsName, slices.Contains(d.rivals, x)
+		c.Overtaken = c.Kind == FromSurvivor && d.best != nil && d.best.Stored() && !d.hasRival(FromSurvivor) && c.Integrity != Unusable
+		c.Why = s.explain(x, c, d)
 		switch {
-		case !c.Chosen || c.Stored():
-		case conflicts.hasRivalHistory():
-			c.Why = oneOfTwoHistories(c.ID)
-		case c.Kind == FromDisks && !c.Loss.Proven:
-			c.Why = i18n.New("candidate.chosen.disks-unproven",
-				"chosen: enough members have intact disks to form a quorum, but data loss cannot be ruled out")
+		case x == d.best:
+			first = append(first, c)
+		case c.Rival:
+			rivals = append(rivals, c)
+		case s.isListed(x, d):
+			others = append(others, c)
 		}
 	}
-	return candidates
+	return slices.Concat(first, rivals, others)
 }
 
-// rank lists all sources, starting with the one that preserves the most data: the serving
-// quorum, the unmodified disks, the survivors, stored sources, and finally damaged dbs.
-func (s *sources) rank() []Candidate {
-	if s.v.QuorumServing {
-		return slices.Concat([]Candidate{quorumCandidate(s.v)}, s.stored)
+// Recommended returns the candidate that Select chooses if there are no conflicts, without its loss.
+func Recommended(v view.Cluster) (Candidate, bool) {
+	if d := newSources(v, Conflicts{}).decide(); d.best != nil && d.unread.Path == "" {
+		return d.best.Candidate, true
 	}
-	current, overtaken := s.splitSurvivors()
-	if c, ok := disksCandidate(s.v); ok {
-		current = slices.Insert(current, 0, c)
-	}
-	return slices.Concat(current, mergeOvertaken(s.v, overtaken, s.stored, s.newer), s.remains())
+	return Candidate{}, false
 }
 
-// decide chooses the first eligible candidate, unless a snapshot that may be newer is still unread.
-// A stored source with more recent data, or an intact db with more writes, can then replace it.
-func (s *sources) decide(candidates []Candidate, table []doubt) {
-	i := slices.IndexFunc(candidates, Candidate.eligible)
-	if i < 0 {
-		return
-	}
-	first := candidates[i]
-	if newest, unread := unreadNewerSnapshot(s.v, first); unread && !newEvidence(s, Conflicts{}, candidates, table).loss(first).Proven {
-		deferChoice(candidates, newest)
-		return
-	}
-	choose(candidates, i)
-	s.chooseRecentData(candidates)
-	if c := &candidates[slices.IndexFunc(candidates, isChosen)]; s.replacesStaleSurvivor(*c) {
-		c.Why = i18n.New("candidate.chosen.further",
-			"chosen: it is newer than %s, whose data ends at entry %d", s.survivors[0].Member, s.survivors[0].LastIndex)
-	}
-	s.chooseDBAhead(candidates)
+// decision is the one choice of a source.
+type decision struct {
+	// best is nil if there is nothing to recommend.
+	best *source
+	// rivals has one source of each history that best is not known to contain.
+	rivals    []*source
+	needsName bool
+	// unread is a snapshot that may be newer than best. Nothing is recommended until it is read.
+	unread view.Snapshot
 }
 
-// deferChoice leaves all candidates unchosen and explains that a snapshot must be read first.
-func deferChoice(candidates []Candidate, unread view.Snapshot) {
-	id := view.SnapshotID(unread.Host, unread.Path)
-	for i := range candidates {
-		c := &candidates[i]
-		switch {
-		case !c.eligible():
-			continue
-		case unread.InPieces():
-			c.Why = i18n.New("candidate.newer-in-pieces",
-				"not recommended: %s is newer, but is split into parts. Concatenate them first, or select this one with --source %s", id, c.ID)
-		case unread.Packed != "":
-			c.Why = i18n.New("candidate.newer-packed",
-				"not recommended: %[1]s is newer, but is an archive (%[3]s). Extract it first, or select this one with --source %[2]s",
-				id, c.ID, unread.Packed)
-		case c.ID == id:
-			c.Why = i18n.New("candidate.newest-unread",
-				"not recommended yet: reading it timed out. Diagnose again with a larger --budget, or use --source %s, which reads it completely before anything changes", id)
-		default:
-			c.Why = i18n.New("candidate.newer-unread",
-				"not recommended: %s is newer, but reading it timed out. Diagnose again with a larger --budget, or select this one with --source %s", id, c.ID)
+// decide chooses the data, and then the source that provides it: the members as they are if they can
+// continue, or else a rebuild.
+func (s *sources) decide() (d decision) {
+	// The operator should look for a backup before settling for a db alone.
+	if !slices.ContainsFunc(s.contenders, func(x *source) bool { return x.Kind != FromPages }) {
+		return d
+	}
+	copies := make([]choice.Copy, len(s.contenders))
+	for i, x := range s.contenders {
+		copies[i] = x.data
+	}
+	result := choice.Choose(copies, s)
+	d.best, d.needsName = s.contenders[result.Best], result.NeedsName || ReplacementMayBeWanted(s.v)
+	if inPlace := s.contenders[0]; inPlace.Kind == FromQuorum || inPlace.Kind == FromDisks {
+		d.needsName = d.needsName || d.best != inPlace // members that can continue are never replaced unasked
+	}
+	for _, i := range result.Rivals {
+		d.rivals = append(d.rivals, s.contenders[i])
+	}
+	d = s.resolve(d)
+	d.rivals = slices.DeleteFunc(d.rivals, func(x *source) bool { return x == d.best })
+	if unread, found := unreadNewerSnapshot(s.v, d.best); found && !newEvidence(s, d).loss(d.best).Proven {
+		d.unread = unread
+	}
+	return d
+}
+
+func (d decision) hasRival(kind CandidateKind) bool {
+	return slices.ContainsFunc(d.rivals, func(x *source) bool { return x.Kind == kind })
+}
+
+func (d decision) awaitedBy(x *source) UnreadSnapshot {
+	if d.unread.Path == "" || !x.competes {
+		return UnreadSnapshot{}
+	}
+	return UnreadSnapshot{view.SnapshotID(d.unread.Host, d.unread.Path), d.unread.Packed != ""}
+}
+
+// isListed reports whether a source that is neither chosen nor a rival is worth showing.
+func (s *sources) isListed(x *source, d decision) bool {
+	v, m := s.v, s.v.Member(x.Member)
+	switch {
+	case x.Kind == FromPages:
+		hasBetter := d.best != nil && d.best.isMembersData()
+		return !hasBetter || !x.NeedsPageRecovery && !s.relate(x, d.best).Covered()
+	case x.Kind != FromSurvivor, !v.QuorumServing && v.SameLineage(m):
+		return true
+	}
+	return s.conflicting && x.Integrity != Unusable
+}
+
+// explain says why a source was or was not chosen. c has its loss and its marks.
+func (s *sources) explain(x *source, c Candidate, d decision) i18n.Text {
+	switch {
+	case c.Awaits.ID != "":
+		return awaitsText(c.ID, d.unread)
+	case c.NeedsName:
+		return i18n.New("candidate.needs-name", "recommended, but used only if you name it: --source %s", c.ID)
+	case c.Chosen && x.wal.RunsOnDeletedFiles() && c.Kind == FromSurvivor:
+		return i18n.Textf("chosen: its process still has the deleted files open")
+	case c.Chosen:
+		return whyChosen(c)
+	case c.Rival:
+		return oneOfTwoHistories(c.ID)
+	case !x.Why.IsZero():
+		return x.Why
+	case x.isSuperseded():
+		return i18n.Textf("not chosen: the cluster was restored after it was taken")
+	case d.best == nil:
+		return i18n.Textf("used only if you name it: --source %s", c.ID)
+	case c.Kind == FromSurvivor && d.best.Kind == FromSurvivor && s.v.Member(c.Member).State != cluster.StateOtherCluster:
+		return behindText(c, d.best.Candidate)
+	case c.Stored() && d.best.Stored():
+		return olderThan(d.best.Location())
+	}
+	return losesMore(d.best.ID)
+}
+
+// MemberSources returns the data dir of every member as a source, without borrowing another's db.
+func MemberSources(v view.Cluster) (out []Candidate) {
+	s := newSources(v, Conflicts{})
+	e := newEvidence(s, s.decide())
+	for _, x := range s.all {
+		if x.Kind == FromSurvivor && x.usesOwnFiles() {
+			c := x.Candidate
+			c.Loss, c.Why = e.loss(x), oneOfTwoHistories(c.ID)
+			if x.wal.State == cluster.StateServing { // in a conflict, the diagnosis lists it
+				c.Why = whyChosen(Candidate{Kind: FromQuorum})
+			}
+			out = append(out, c)
 		}
-		c.Awaits = UnreadSnapshot{id, unread.Packed != ""}
 	}
-}
-
-// choose marks one candidate as chosen, and explains for each of the others why it was not.
-func choose(candidates []Candidate, chosen int) {
-	for i := range candidates {
-		c := &candidates[i]
-		switch {
-		case i == chosen:
-			c.Chosen = true
-			c.Why = whyChosen(c.Kind)
-			if c.isShippedLog() {
-				c.Why = i18n.New("candidate.chosen.log",
-					"chosen: the newest backup plus the log shipped after it; both are fetched, replayed and checked before anything changes")
-			}
-		case !c.eligible():
-		case c.Kind == FromSurvivor && candidates[chosen].Kind == FromSurvivor:
-			b := candidates[chosen]
-			if c.LastTerm == b.LastTerm && c.LastIndex == b.LastIndex {
-				c.Why = i18n.New("candidate.level",
-					"not chosen: its WAL ends at the same entry as the chosen one (term %d, index %d)", c.LastTerm, c.LastIndex)
-				continue
-			}
-			if b.position().Less(c.position()) { // see preferUnreverted
-				c.Why, candidates[chosen].Why = i18n.New("candidate.reverted-log",
-					"not chosen: its WAL is ahead by raft's rule, but lacks committed writes"), i18n.New("candidate.chosen.unreverted",
-					"chosen: it has committed writes that other members lack")
-				continue
-			}
-			c.Why = i18n.New("candidate.behind",
-				"not chosen: its WAL ends at term %d, index %d, behind the chosen one (term %d, index %d)",
-				c.LastTerm, c.LastIndex, b.LastTerm, b.LastIndex)
-		case c.Stored() && candidates[chosen].Stored():
-			c.Why = olderThan(candidates[chosen].Location())
-		case c.Stored() && c.Revision.Value > candidates[chosen].Revision.Value:
-			c.Why = i18n.New("candidate.has-more",
-				"not chosen, although it is newer than %s. To keep this history instead, use --source %s", candidates[chosen].ID, c.ID)
-		default:
-			c.Why = LosesMore(candidates[chosen].ID)
-		}
-	}
+	return out
 }

@@ -1,101 +1,188 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// sources holds the copies of the data for one selection, and what is known about how they relate.
-type sources struct {
-	v view.Cluster
-	// survivors and stored are each in order, best first.
-	survivors, stored []Candidate
-	// backups has the vault's entries for each backup, and for each file that was made from one.
-	backups map[string][]*cluster.BackupFacts
-	// relations caches relate, by the two IDs.
-	relations map[[2]string]relation
-	// newer has the stored sources that were saved while the best survivor was down and the others continued.
-	newer map[string]bool
-	// passedOver describes, for a chosen backup, another one that may be from a more recent history.
-	passedOver map[string]i18n.Text
+// source is a candidate with what is known about its history.
+type source struct {
+	Candidate
+	data choice.Copy
+	// wal is the member or the copied data dir whose WAL ends the data. It is zero if no WAL does.
+	wal view.Member
+	// db describes the db of a source that has no WAL.
+	db cluster.DB
+	// vault has the vault's entries for a backup, or for a file that was made from one.
+	vault []*cluster.BackupFacts
+	// ownContents is the name under which its objects are compared, or "" if they cannot be read without files
+	// from another host or the vault. contents is the same, or names a base that has some of its objects.
+	ownContents, contents string
+	// competes is true if the source takes part in the choice.
+	competes bool
 }
 
-func newSources(v view.Cluster) *sources {
-	s := &sources{v: v, stored: StoredCandidates(v), backups: backupsBySource(v),
-		relations: map[[2]string]relation{}, newer: map[string]bool{}, passedOver: map[string]i18n.Text{}}
-	if v.QuorumServing {
-		return s
+// sources holds the copies of the data for one selection. It implements choice.Evidence.
+type sources struct {
+	v         view.Cluster
+	conflicts Conflicts
+	// conflicting is the result of Conflicting.
+	conflicting bool
+	// relations caches relate.
+	relations map[[2]*source]choice.Relation
+	// all is in order of preference, and contenders are those of them that compete.
+	all, contenders []*source
+}
+
+// newSources lists the serving quorum or the unmodified disks, the members' data, and the stored sources.
+func newSources(v view.Cluster, conflicts Conflicts) *sources {
+	s, backups := &sources{v: v, conflicts: conflicts, conflicting: Conflicting(v, conflicts), relations: map[[2]*source]choice.Relation{}}, backupsBySource(v)
+	for _, c := range slices.Concat(inPlace(v), memberCandidates(v, conflicts), StoredCandidates(v), remains(v)) {
+		s.all = append(s.all, s.describe(c, backups[c.ID]))
 	}
-	s.survivors = survivors(v)
-	if len(s.survivors) == 0 || len(v.IntactVoters()) >= v.Quorum {
-		return s
-	}
-	best := s.survivors[0]
-	for _, c := range s.stored {
-		if best.Integrity != Unusable && best.Revision.OK && s.relate(c, best).newer {
-			s.newer[c.ID] = true
-		}
-	}
-	// A backup that is ahead of the survivor limits its estimated revision, so others may now pass it too.
-	// A copied data dir never replaces a survivor by itself, but it competes with such a backup.
-	if backup, found := First(s.stored, func(c Candidate) bool { return s.newer[c.ID] }); found {
-		best.Revision.Value = min(best.Revision.Value, backup.Revision.Value)
-		for _, c := range s.stored {
-			if c.Revision.Value > backup.Revision.Value && (s.compare(c, best).newer || s.isLatestCopy(c)) {
-				s.newer[c.ID] = true
-			}
+	for _, x := range s.all {
+		if x.competes = s.mayCompete(x); x.competes {
+			s.contenders = append(s.contenders, x)
 		}
 	}
 	return s
 }
 
-// isOvertaken reports whether the shipped log, a snapshot or a backup is ahead of a survivor.
-func (s *sources) isOvertaken(c Candidate) bool {
-	behindBackup := len(s.newer) > 0 && c.Integrity != Unusable
-	return behindBackup || behindShipped(s.v, c)
-}
-
-// replacesStaleSurvivor reports whether c is newer than every member, and no shipped log shows what
-// was written after it.
-func (s *sources) replacesStaleSurvivor(c Candidate) bool {
-	return s.newer[c.ID] && !behindShipped(s.v, s.survivors[0])
-}
-
-// splitSurvivors separates the survivors that no stored source is ahead of from the overtaken ones.
-func (s *sources) splitSurvivors() (current, overtaken []Candidate) {
-	for _, c := range s.survivors {
-		if s.isOvertaken(c) {
-			overtaken = append(overtaken, c)
+// describe adds the evidence to a candidate.
+func (s *sources) describe(c Candidate, vault []*cluster.BackupFacts) *source {
+	v := s.v
+	db, objects := ContentsOf(v, c)
+	x := &source{Candidate: c, vault: vault, data: choice.Copy{Cluster: objects.Value.System, Revision: c.Reached(),
+		Written: objects.Value.Renewed, Backup: c.isBackup(), Unverified: c.NeedsPageRecovery}}
+	x.ownContents, x.contents = comparedAs(v, c)
+	switch c.Kind {
+	case FromQuorum, FromDisks, FromSurvivor:
+		x.wal = v.Member(c.Member)
+		uid, _ := view.DataUID(x.wal)
+		x.data.Cluster = cmp.Or(uid, x.data.Cluster)
+		if c.Kind != FromSurvivor {
+			x.data.Written = x.wal.Facts.Hazards.Value.Renewed
+		}
+		if x.wal.Facts.Disk.Value.Log.Value.Restored > 0 {
+			x.data.Written = x.At // a restored db keeps the backup's Leases until Kubernetes runs again
+		}
+	case FromCopy:
+		if f, _ := v.Facts.Copy(c.Host, c.Path); f.WAL() != "" {
+			x.wal = view.Member{Config: cluster.Member{Name: c.ID}, Facts: cluster.MemberFacts{Disk: f.Disk}}
 		} else {
-			current = append(current, c)
+			x.db = db.Value
+		}
+	case FromVault:
+		x.db = cluster.DB{Term: c.LastTerm, ConsistentIndex: c.LastIndex}
+	case FromSnapshot, FromPages:
+		if x.db = db.Value; objects.Value.Objects > 0 {
+			x.data.Cluster = choice.ClusterOf(objects.Value.System, db.Value.Revision)
+		}
+		x.data.Unverified = x.data.Unverified || v.SnapshotFiles[c.ID].Trailer == cluster.TrailerMissing || v.Member(c.Member).HasMismatchedWAL()
+	}
+	x.data.Term, x.data.Index = cmp.Or(c.LastTerm, x.db.Term), cmp.Or(c.LastIndex, x.db.ConsistentIndex)
+	x.data.Exact = c.Revision.OK && !x.wal.Running() // a running member's revision and index are read at different times
+	for _, b := range vault {
+		x.data.Cluster = cmp.Or(x.data.Cluster, b.KubeSystemUID)
+		if x.data.Written.IsZero() && hasReliableTime(v, *b) {
+			x.data.Written = b.Created
 		}
 	}
-	return current, overtaken
+	if m, _ := v.Facts.Compared.Measured(x.ownContents); m.Revision > 0 {
+		x.data.Cluster = choice.ClusterOf(m.KubeSystemUID, m.Revision)
+	}
+	return x
 }
 
-func (s *sources) usableSurvivors() []Candidate {
-	current, _ := s.splitSurvivors()
-	return slices.DeleteFunc(current, func(c Candidate) bool { return c.Integrity == Unusable })
+// mayCompete reports whether a source takes part in the choice.
+func (s *sources) mayCompete(x *source) bool {
+	v, m := s.v, s.v.Member(x.Member)
+	switch {
+	case x.Integrity == Unusable, x.isSuperseded():
+		return false
+	case x.Kind == FromQuorum:
+		return !s.conflicts.InProcess && s.conflicts.membersAgree() // it stands for its members only if they agree
+	case x.Kind == FromVault && s.wasFetched(x):
+		return false
+	case x.Stored():
+		return !v.QuorumServing || s.conflicting // the rules notice a file that is ahead of a quorum
+	case x.NeedsPageRecovery:
+		return s.outweighsBackups(x)
+	case x.Kind == FromSurvivor && v.IsForeign(m):
+		return s.conflicting || s.isOtherHistory(x)
+	}
+	return true
 }
 
-// UsableSurvivors returns the survivors that a salvage could start from, if no quorum is serving.
-func UsableSurvivors(v view.Cluster) []Candidate { return newSources(v).usableSurvivors() }
-
-// AnyOvertaken reports whether the shipped log, a snapshot or a backup is ahead of any survivor.
-func AnyOvertaken(v view.Cluster) bool {
-	s := newSources(v)
-	return slices.ContainsFunc(s.survivors, s.isOvertaken)
+// wasFetched reports whether a usable file stands for a backup in the vault.
+func (s *sources) wasFetched(backup *source) bool {
+	return s.find(func(x *source) bool { return x.Kind == FromSnapshot && x.Integrity != Unusable && s.isSameData(backup, x) }) != nil
 }
 
-// AnyBehindShipped reports whether the shipped log is ahead of any survivor.
-func AnyBehindShipped(v view.Cluster) bool {
-	return slices.ContainsFunc(survivors(v), func(c Candidate) bool { return behindShipped(v, c) })
+// isExpected reports whether a source holds the cluster that the vault or the configuration names.
+func (s *sources) isExpected(x *source) bool {
+	return x.data.Cluster != "" && x.data.Cluster == s.v.Facts.ExpectedIdentity().KubeSystemUID
 }
 
-// isProvable reports whether c is the best data that the members have. Nothing else can be proven complete.
-func (s *sources) isProvable(c Candidate) bool {
-	return c.Kind == FromQuorum || c.Kind == FromDisks || s.isBestSurvivor(c)
+// isOtherHistory reports whether a member with another etcd cluster ID may hold data of this Kubernetes
+// cluster that nobody has given up.
+func (s *sources) isOtherHistory(x *source) bool {
+	v := s.v
+	if v.BuiltBySalvor(v.Lineage.Value) || x.wal.Separate {
+		return false
+	}
+	sameCluster := x.data.Cluster != "" && x.data.Cluster == FoundIdentity(v.Facts).KubeSystemUID
+	// An unusable member cannot be replayed to read its identity.
+	mayBeLeftOut := x.data.Cluster == "" && x.log().Writes > 0 && (history.RestoredByHand(v) || x.Integrity == Unusable)
+	return sameCluster || mayBeLeftOut
+}
+
+func (x *source) log() cluster.Log { return x.wal.Facts.Disk.Value.Log.Value }
+
+func (x *source) hasWAL() bool { return x.wal.Facts.Disk.Value.Log.OK }
+
+// isSuperseded reports whether a restore has ended the timeline of a backup in the vault.
+func (x *source) isSuperseded() bool {
+	return x.Kind == FromVault && x.vault[0].Superseded && !x.isShippedLog()
+}
+
+func (s *sources) find(match func(*source) bool) *source {
+	if i := slices.IndexFunc(s.all, match); i >= 0 {
+		return s.all[i]
+	}
+	return nil
+}
+
+// Relate implements choice.Evidence.
+func (s *sources) Relate(inner, outer int) choice.Relation {
+	return s.relate(s.contenders[inner], s.contenders[outer])
+}
+
+// Lead implements choice.Evidence.
+func (s *sources) Lead(i, j int) (int64, bool) {
+	a, b := s.contenders[i], s.contenders[j]
+	changes, compared := s.v.Facts.Compared.Between(a.contents, b.contents)
+	lead := s.v.Facts.Compared.Lead(a.contents, b.contents)
+	// Without a sign of a fork, objects that only the earlier copy has were more likely deleted since.
+	mayBeOneHistory := !changes.Forked && !s.conflicting && (s.mayFollow(a, b) || s.mayFollow(b, a))
+	switch {
+	case lead != 0 && !mayBeOneHistory:
+		return lead, true
+	case !compared && a.data.IsOtherCluster(b.data) && s.isExpected(a):
+		return 1, false
+	case !compared && a.data.IsOtherCluster(b.data) && s.isExpected(b):
+		return -1, false
+	case !a.Stored() && !b.Stored():
+		return int64(compareMemberWrites(s.v, a.Candidate, b.Candidate)), compared
+	case s.isHiddenByBump(a, b):
+		return 1, compared
+	case s.isHiddenByBump(b, a):
+		return -1, compared
+	}
+	return 0, compared
 }

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
@@ -19,22 +20,21 @@ import (
 func StoredCandidates(v view.Cluster) []Candidate {
 	out := slices.Concat(snapshotCandidates(v), vaultCandidates(v), copyCandidates(v))
 	describeOrigins(v, out)
-	superseded := supersededIDs(v)
+	isUnverified := func(c Candidate) bool { return v.SnapshotFiles[c.ID].Trailer == cluster.TrailerMissing }
 	sort.SliceStable(out, func(i, j int) bool {
-		a, b := out[i], out[j]
-		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
+		switch a, b := out[i], out[j]; {
+		case (a.Integrity == Unusable) != (b.Integrity == Unusable):
 			return a.Integrity != Unusable
+		case a.Reached() != b.Reached():
+			return a.Reached() > b.Reached()
+		default:
+			return isUnverified(b) && !isUnverified(a)
 		}
-		if superseded[a.ID] != superseded[b.ID] {
-			return superseded[b.ID]
-		}
-		return a.Revision.Value > b.Revision.Value
 	})
 	return out
 }
 
-// snapshotCandidates returns a candidate for each snapshot file. Usable ones come first, ordered by
-// highest revision and then by latest modification time.
+// snapshotCandidates returns a candidate for each snapshot file, newest first.
 func snapshotCandidates(v view.Cluster) []Candidate {
 	var out []Candidate
 	for _, h := range v.Facts.Hosts {
@@ -42,13 +42,7 @@ func snapshotCandidates(v view.Cluster) []Candidate {
 			out = append(out, snapshotCandidate(v, h, s))
 		}
 	}
-	sort.SliceStable(out, func(i, j int) bool {
-		a, b := out[i], out[j]
-		if (a.Integrity == Unusable) != (b.Integrity == Unusable) {
-			return a.Integrity != Unusable
-		}
-		return cmp.Or(cmp.Compare(b.Revision.Value, a.Revision.Value), b.At.Compare(a.At), cmp.Compare(a.ID, b.ID)) < 0
-	})
+	slices.SortStableFunc(out, func(a, b Candidate) int { return cmp.Or(b.At.Compare(a.At), cmp.Compare(a.ID, b.ID)) })
 	return out
 }
 
@@ -76,7 +70,10 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	}
 	c.Revision = cluster.Is(s.DB.Value.Revision)
 	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
-	if view.PartlyRead(s) {
+	if !s.Origin.Replayed {
+		c.dateByData(s.Hazards.Value.Renewed)
+	}
+	if view.PartlyRead(s) || s.Trailer == cluster.TrailerMissing {
 		c.Integrity = Partial
 	}
 	switch {
@@ -88,26 +85,29 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	case !v.OfThisCluster(s.DB.Value.Members) && !isStandbyCopy(v, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refused(history.OtherClusterText())
-	case isOfReplacement(v, s.Hazards):
+	case isOfReplacement(v, s.Hazards), isUnexpected(v, c.ID, s):
 		c.OnlyByName = s.Trailer == cluster.TrailerGood
 		return c.refused(fromReplacementCluster())
 	case s.Trailer == cluster.TrailerMissing:
-		return c.refused(explainMissingDigest(v, c))
+		if why := whyCopiedDBIsUnusable(v, c); !why.IsZero() {
+			return c.refused(why)
+		}
 	}
 	return c
 }
 
-// explainMissingDigest explains why a db without a digest is not used as a snapshot. For a file in a member's
-// own data dir, it also explains how to use it.
-func explainMissingDigest(v view.Cluster, c Candidate) i18n.Text {
+// whyCopiedDBIsUnusable returns the zero Text if a db without a digest can be restored. For a file in a
+// member's own data dir, it explains how to use that with its WAL.
+func whyCopiedDBIsUnusable(v view.Cluster, c Candidate) i18n.Text {
 	for _, m := range v.Members {
 		if m.Config.Host == c.Host && strings.HasPrefix(c.Path, filepath.Join(m.Config.DataDir, "member")+"/") {
 			return i18n.New("candidate.renamed-db",
 				"this is a renamed db, not a snapshot. To use it, stop the member, move %s away, rename this file to that name, and diagnose again", m.Config.DB())
 		}
 	}
-	return i18n.New("candidate.no-trailer",
-		"it has no trailing sha256, so it is a copied db file or was truncated, and may be incomplete")
+	measured, attempted := v.Facts.Compared.Measured(c.ID)
+	return textIf(attempted && measured.Revision == 0, i18n.New("candidate.no-trailer",
+		"it has no trailing sha256, so it is a copied db file or was truncated, and may be incomplete"))
 }
 
 // isStandbyCopy reports whether a takeover produced the snapshot. It is expected to list the
@@ -119,13 +119,18 @@ func isStandbyCopy(v view.Cluster, s cluster.SnapshotFacts) bool {
 // unreadNewerSnapshot returns a snapshot that was not fully read and may be newer than c, judging by
 // its revision or file time. Nothing older is recommended until it is read. This also applies to a
 // survivor, because it may have been down when the snapshot was saved.
-func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, found bool) {
-	since := view.DataTime(c.At, leaseTimeOf(v, c).renewed, view.MaxCompressTime)
+func unreadNewerSnapshot(v view.Cluster, c *source) (newest view.Snapshot, found bool) {
+	file := v.SnapshotFiles[c.ID]
+	at := c.At
+	if c.Kind == FromSnapshot && len(c.vault) == 0 && !file.Origin.Replayed {
+		at = file.Modified
+	}
+	since := view.DataTime(at, c.data.Written, view.MaxCompressTime)
 	if !c.Stored() {
-		if c.Kind != FromSurvivor {
+		if c.Kind != FromSurvivor || v.QuorumServing {
 			return view.Snapshot{}, false
 		}
-		since = view.DataTime(c.At, ownLeaseTime(v, c).renewed, view.ClockLeeway)
+		since = view.DataTime(c.At, c.data.Written, choice.ClockLeeway)
 	}
 	for _, h := range v.Facts.Hosts {
 		for _, s := range h.Snapshots {
@@ -133,7 +138,7 @@ func unreadNewerSnapshot(v view.Cluster, c Candidate) (newest view.Snapshot, fou
 			savedLater := view.IsUnread(s) && !view.IsDanglingLink(s) && s.Modified.After(since) && (c.Stored() || !v.NoNeedToRead(s))
 			// A partly read snapshot has a revision, but its digest is not verified. It must be read
 			// if it would beat c, or if it is c.
-			wouldWin := snapshotPasses(v, view.Snapshot{Host: h.Name, SnapshotFacts: s}, c) && !v.NoNeedToRead(s)
+			wouldWin := s.DB.Value.Revision > c.Reached() && !v.NoNeedToRead(s)
 			needsVerifying := view.PartlyRead(s) && v.OfThisCluster(s.DB.Value.Members) && (wouldWin || c.isSnapshotFile(h.Name, s))
 			if (savedLater || needsVerifying) && (!found || s.Modified.After(newest.Modified)) {
 				newest, found = view.Snapshot{Host: h.Name, SnapshotFacts: s}, true
@@ -155,37 +160,24 @@ func copyCandidates(v view.Cluster) []Candidate {
 		if v.Facts.Config.Embedded() && isOfReplacement(v, c.Hazards) {
 			c.Refusal = fromReplacementCluster()
 		}
-		out = append(out, copyCandidate(c))
+		out = append(out, copyCandidate(v, c))
 	}
 	return out
 }
 
-func copyCandidate(f history.DirCopy) Candidate {
+func copyCandidate(v view.Cluster, f history.DirCopy) Candidate {
 	c := Candidate{ID: f.ID, Kind: FromCopy, Host: f.Host, Path: f.Path, At: f.Disk.Value.Modified, Integrity: Partial}
 	if !f.Refusal.IsZero() {
 		return c.refused(f.Refusal)
 	}
 	c.Revision, c.LastTerm, c.LastIndex = cluster.Is(f.Revision), f.End.Term, f.End.Index
+	db, log := f.Disk.Value.DB.Value, f.Disk.Value.Log.Value
+	if measured, _ := v.Facts.Compared.Measured(c.ID); measured.Revision > 0 {
+		c.Revision.Value = measured.Revision
+	} else if f.Revision > db.Revision && !log.Exact {
+		c.setMinRevision(db.Revision)
+	}
 	c.Loss = Loss{Since: c.At, SinceIsFileTime: true}
 	c.dateByData(f.Hazards.Value.Renewed)
 	return c
-}
-
-// StoredAheadOfSurvivor returns a stored candidate with a higher revision than the chosen survivor.
-func StoredAheadOfSurvivor(candidates []Candidate) (Candidate, bool) {
-	chosen, _ := Chosen(candidates)
-	if chosen.Kind != FromSurvivor || !chosen.Revision.OK {
-		return Candidate{}, false
-	}
-	return First(candidates, func(c Candidate) bool {
-		return c.Stored() && c.Integrity != Unusable && c.Revision.Value > chosen.Revision.Value
-	})
-}
-
-// Abandoned reports whether the stored candidate c belongs to another cluster than the chosen one,
-// or to a history that has been given up or has fewer changes by users.
-func Abandoned(v view.Cluster, c, chosen Candidate) bool {
-	chosenTime, storedTime := leaseTimeOf(v, chosen), leaseTimeOf(v, c)
-	hasFewerChanges := v.Facts.Compared.Lead(c.ID, comparedAs(v, chosen)) < 0
-	return hasFewerChanges || chosenTime.differsInCluster(storedTime) || chosenTime.after(storedTime) || supersededIDs(v)[c.ID]
 }

@@ -1,48 +1,51 @@
 package selection
 
 import (
-	"math"
 	"slices"
 	"sort"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// survivors returns a candidate for each member of the lineage that has data, most advanced first.
-func survivors(v view.Cluster) []Candidate {
-	var out []Candidate
+// memberCandidates returns a candidate for each member that has data: those of the lineage first, and
+// the most advanced first among them.
+func memberCandidates(v view.Cluster, conflicts Conflicts) []Candidate {
+	var own, others []Candidate
 	for _, m := range v.Members {
-		if v.SameLineage(m) && m.HasData() {
-			out = append(out, survivor(v, m))
+		switch _, hasWAL := m.ClusterID(); {
+		case conflicts.InProcess && m.RunsOnDeletedFiles() && v.SameLineage(m):
+			own = append(own, processCandidate(v, m))
+		case !m.HasData() || m.Replaced || !hasWAL:
+		case v.SameLineage(m):
+			own = append(own, survivor(v, m))
+		default:
+			c := survivor(v, m)
+			if !c.usesOwnFiles() { // another member's db belongs to another history
+				c = c.refused(noBaseText(m))
+			}
+			others = append(others, c)
 		}
 	}
-	sort.SliceStable(out, func(i, j int) bool { return out[i].betterThan(out[j]) })
-	preferUnreverted(v, out)
-	return out
+	sort.SliceStable(own, func(i, j int) bool { return own[i].betterThan(own[j]) })
+	// The indexes of serving members were read at different times, but their leader has every write.
+	if i := slices.IndexFunc(own, func(c Candidate) bool { return isServingLeader(v.Member(c.Member)) }); i > 0 && conflicts.InProcess {
+		own = slices.Concat(own[i:i+1], own[:i], own[i+1:])
+	}
+	return append(own, others...)
 }
 
-// preferUnreverted puts a survivor with more writes before a reverted one. Reverted members can
-// elect each other, so a later term in their logs does not mean that they have all committed writes.
-func preferUnreverted(v view.Cluster, sorted []Candidate) {
-	revert := history.FindReverted(v)
-	if len(revert.Members) == 0 {
-		return
-	}
-	isReverted := func(c Candidate) bool {
-		// A damaged WAL cannot prove a revert, so its member is not in revert.Members.
-		electedWithoutEntry := c.LastTerm > v.Member(revert.MissingEntry.KnownBy).Position().Term && !history.WALHasEntry(v.Member(c.Member), revert.MissingEntry.Position)
-		return electedWithoutEntry || slices.ContainsFunc(revert.Members, func(m view.Member) bool { return m.Config.Name == c.Member })
-	}
-	i := slices.IndexFunc(sorted, func(c Candidate) bool { return !isReverted(c) && c.Integrity != Unusable })
-	if i > 0 && compareMemberWrites(v, sorted[i], sorted[0]) > 0 {
-		best := sorted[i]
-		copy(sorted[1:], sorted[:i])
-		sorted[0] = best
-	}
+func isServingLeader(m view.Member) bool {
+	return m.Linearizable() && m.Facts.Live.Value.Leader == m.Facts.Live.Value.MemberID
+}
+
+// processCandidate returns the deleted files that a member still has open.
+func processCandidate(v view.Cluster, m view.Member) Candidate {
+	name, live := m.Config.Name, m.Facts.Live.Value
+	return Candidate{ID: m.SourceID(), Kind: FromSurvivor, Integrity: Partial, Host: m.Config.Host, Member: name, Path: m.Config.DataDir,
+		Log: name, DB: name, Revision: cluster.Is(live.Revision), LastTerm: live.Term, LastIndex: live.Index, At: v.Facts.At}
 }
 
 // betterThan orders survivors: usable ones first, then by raft position, then those with intact files.
@@ -65,64 +68,50 @@ func survivor(v view.Cluster, m view.Member) Candidate {
 	p := m.Position()
 	c := Candidate{ID: m.SourceID(), Kind: FromSurvivor, Host: m.Config.Host, Member: m.Config.Name,
 		Path: m.Config.DataDir, LastTerm: p.Term, LastIndex: p.Index, At: dataDirModTime(m),
-		Revision: m.Revision(), Log: m.Config.Name, Integrity: Intact}
+		Log: m.Config.Name, Integrity: Partial}
 	dbMember, hasDB := dbFor(v, m)
-	base, hasSnapshotBase := baseFor(v, m)
-	switch {
-	case !hasDB && hasSnapshotBase:
-		c.Integrity, c.Base = Partial, &cluster.SnapshotPlace{Host: base.Host, Path: base.Path}
-		c.Revision = cluster.Is(base.DB.Value.Revision + int64(c.LastIndex-base.DB.Value.ConsistentIndex))
-		return c
-	case !hasDB && logOutweighsDB(m):
-		c.Integrity, c.Revision = Partial, cluster.Is(1+m.Facts.Disk.Value.Log.Value.Writes)
-		return c
-	case !hasDB:
-		c.Integrity = Unusable
-		c.Why = i18n.New("candidate.no-db",
-			"unusable: no db was found to replay the WAL of %s onto; if the WAL is intact, copy a recent snapshot to that host and list it in salvor.yaml", m.Config.Name)
-		return c
-	case dbMember.Config.Name != m.Config.Name || !m.WALIntact():
-		c.Integrity = Partial
+	switch base, hasSnapshotBase := baseFor(v, m); {
+	case hasDB:
+		c.DB = dbMember.Config.Name
+		if c.DB == c.Member && m.WALIntact() {
+			c.Integrity = Intact
+		}
+	case hasSnapshotBase:
+		c.Base = &cluster.SnapshotPlace{Host: base.Host, Path: base.Path}
+	case !logOutweighsDB(m):
+		c = c.refused(noBaseText(m))
 	}
-	c.DB = dbMember.Config.Name
-	if m.HasMismatchedWAL() { // the revision of its own db is another history's
-		c.Revision = cluster.Is(revisionAt(dbMember, c.LastIndex))
-	}
-	if !c.Revision.OK && dbMember.Config.Name == m.Config.Name { // the WAL is replayed on an empty db, which has revision 1
-		c.Revision = cluster.Is(1 + m.Facts.Disk.Value.Log.Value.RevisionsBeyondDB)
-	} else if !c.Revision.OK && (dbMember.Facts.Disk.Value.Log.OK || v.HasDBWithoutWAL(dbMember)) {
-		c.Revision = cluster.Is(revisionAt(dbMember, c.LastIndex))
-	}
-	reachable := revisionAtMost(dbMember, c.LastIndex)
-	if log := m.Facts.Disk.Value.Log.Value; c.DB == c.Member && c.LastIndex >= log.ReachIndex {
-		reachable -= log.EntriesWithoutWrites
-	}
-	if walDamaged := m.Facts.Disk.Value.Log.OK && !m.WALIntact(); walDamaged && reachable < c.Revision.Value {
-		c.Loss.Revisions, c.Revision.Value = cluster.Is(c.Revision.Value-reachable), reachable
+	if revision, exact := revisionOf(v, c); exact {
+		c.Revision = cluster.Is(revision)
+	} else {
+		c.setMinRevision(revision)
 	}
 	return c
 }
 
-// revisionAtMost returns the highest revision that a replay up to index on m's db can reach. Entries
-// after a damaged part of the WAL show that later revisions existed, but cannot be replayed.
-func revisionAtMost(m view.Member, index uint64) int64 {
-	db := m.Facts.Disk.Value.DB
+// revisionOf returns the revision of a survivor if a replay or a forecast has shown it. Otherwise it returns
+// that of its base, because failed transactions, elections and lease grants are entries without a revision.
+func revisionOf(v view.Cluster, c Candidate) (revision int64, exact bool) {
+	m, lender := v.Member(c.Member), v.Member(c.DB)
+	log := m.Facts.Disk.Value.Log.Value
 	switch {
+	case c.Base != nil:
+		return v.SnapshotFiles[view.SnapshotID(c.Base.Host, c.Base.Path)].DB.Value.Revision, false
+	case c.DB == "":
+		return 0, false
+	case c.DB != c.Member:
+		db := lender.Facts.Disk.Value.DB.Value
+		return db.Revision, db.ConsistentIndex == c.LastIndex
+	case m.Linearizable():
+		return m.Facts.Live.Value.Revision, true
+	case m.Replayed.Revision > 0 && !m.Facts.Live.OK:
+		return m.Replayed.Revision, true
 	case !m.UsableDB():
-		return 1 + int64(index) // the WAL is replayed on an empty db
-	case !db.OK:
-		return math.MaxInt64 // the member is running and has reported its revision
+		return 0, false
+	case log.Exact || log.RevisionsBeyondDB == 0:
+		return m.Revision().Value, true
 	}
-	return db.Value.Revision + int64(index-min(index, db.Value.ConsistentIndex))
-}
-
-// revisionAt estimates the revision of a db after a WAL is replayed on it up to index.
-func revisionAt(dbMember view.Member, index uint64) int64 {
-	r := dbMember.Revision().Value
-	if last := dbMember.Position().Index; index > last {
-		r += int64(index - last)
-	}
-	return r
+	return m.AppliedRevision(), false
 }
 
 // dbFor returns the member with a db on which m's WAL can be replayed. That is m itself or, because all
@@ -143,7 +132,7 @@ func dbFor(v view.Cluster, m view.Member) (view.Member, bool) {
 		// A snapshot received from the leader is valid only with the receiver's own WAL, and a db
 		// from another history with no WAL at all.
 		canLend := o.UsableDB() && o.Facts.Disk.Value.DB.OK && o.Facts.Disk.Value.Received == "" && !o.HasMismatchedWAL()
-		if !sameCluster || !canLend || history.Contradicts(m, o) {
+		if !sameCluster || !canLend || history.Contradicts(m, o) || !history.ObjectsContradict(v, m, o).IsZero() {
 			continue
 		}
 		applied := o.Facts.Disk.Value.DB.Value.ConsistentIndex
@@ -151,15 +140,24 @@ func dbFor(v view.Cluster, m view.Member) (view.Member, bool) {
 			best, found = o, true
 		}
 	}
-	if !found && walHasAllWrites(m) && !m.HasMismatchedWAL() {
+	if (!found || !shareRequests(m, best)) && walHasAllWrites(m) && !m.HasMismatchedWAL() {
 		return m, true
 	}
 	return best, found
 }
 
+// shareRequests reports whether the WAL of one member confirms that of the other.
+func shareRequests(a, b view.Member) bool {
+	x, y := a.Facts.Disk.Value.Log.Value, b.Facts.Disk.Value.Log.Value
+	return x.Confirms(y) || y.Confirms(x)
+}
+
 // HostOfLogWithoutDB returns the host of the most advanced intact WAL that has no base, or "".
 func HostOfLogWithoutDB(v view.Cluster) string {
-	c, _ := First(survivors(v), func(c Candidate) bool { return c.Integrity == Unusable && v.Member(c.Member).WALIntact() })
+	c, _ := First(memberCandidates(v, Conflicts{}), func(c Candidate) bool {
+		m := v.Member(c.Member)
+		return c.Integrity == Unusable && m.WALIntact() && v.SameLineage(m)
+	})
 	return c.Host
 }
 
@@ -169,7 +167,8 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 		return best, false
 	}
 	log := m.Facts.Disk.Value.Log.Value
-	_, shipped := ownShippedLogEnd(v)
+	end := shippedLogEnd(v)
+	shipped := end != nil && !end.Superseded && v.Lineage.OK && end.ClusterID == v.Lineage.Value.String()
 	for _, b := range v.Snapshots() {
 		db := b.DB.Value
 		if !v.IsIntactSnapshot(b) || db.ConsistentIndex < log.FirstIndex || db.ConsistentIndex >= log.LastIndex {
@@ -179,7 +178,7 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 		// Equal terms alone can also occur in another history, so the snapshot must come from this
 		// cluster's shipped log or share writes with the WAL. etcd 3.4 stores no term in the db.
 		fromOwnShippedLog := shipped && b.Origin.Replayed && sameTerm
-		sharesWrites := sharesHistory(v, b, m) && (sameTerm || db.Term == 0)
+		sharesWrites := sharesHistory(v, b.SnapshotFacts, m) && (sameTerm || db.Term == 0)
 		fits := fromOwnShippedLog || sharesWrites
 		if listsMember(db, m) && fits && db.ConsistentIndex > best.DB.Value.ConsistentIndex {
 			best, found = b, true
@@ -188,11 +187,13 @@ func baseFor(v view.Cluster, m view.Member) (best view.Snapshot, found bool) {
 	return best, found
 }
 
-// sharesHistory reports whether a snapshot shares writes with m's WAL, or with a WAL that does not
-// contradict it.
-func sharesHistory(v view.Cluster, b view.Snapshot, m view.Member) bool {
+// sharesHistory reports whether a snapshot shares writes with m's WAL, or with a WAL of the same history.
+func sharesHistory(v view.Cluster, b cluster.SnapshotFacts, m view.Member) bool {
 	return slices.ContainsFunc(v.Members, func(o view.Member) bool {
-		return slices.Contains(b.SameHistoryAs, o.Config.Name) && v.SameLineage(o) && !history.Contradicts(m, o)
+		own, other := m.Facts.Disk.Value.Log.Value, o.Facts.Disk.Value.Log.Value
+		coversBoth := other.LastIndex >= min(b.DB.Value.ConsistentIndex, own.LastIndex) // they may have split after its end
+		linked := o.Config.Name == m.Config.Name || coversBoth && shareRequests(m, o)
+		return slices.Contains(b.SameHistoryAs, o.Config.Name) && v.SameLineage(o) && linked && !history.Contradicts(m, o)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -20,6 +21,9 @@ func vaultCandidates(v view.Cluster) []Candidate {
 		c := Candidate{ID: view.VaultID(b), Kind: FromVault, SHA256: b.SHA256, Revision: cluster.Is(b.Revision), At: b.Created,
 			LastTerm: b.LastTerm, LastIndex: b.LastIndex,
 			Integrity: Partial, Loss: Loss{Since: b.Created}}
+		if b.IsLogEnd() {
+			c.setMinRevision(b.Revision)
+		}
 		why, foreign := otherClusters[b.ID]
 		switch {
 		case foreign:
@@ -128,6 +132,19 @@ func clusterIDNotBackedUp(v view.Cluster) bool {
 	return v.Lineage.OK && !slices.ContainsFunc(v.Facts.Backups.Value, func(o cluster.BackupFacts) bool { return o.ClusterID == v.Lineage.Value.String() })
 }
 
+// shippedLogEnd returns the vault entry for the end of the shipped log, or nil.
+func shippedLogEnd(v view.Cluster) *cluster.BackupFacts {
+	if i := slices.IndexFunc(v.Facts.Backups.Value, cluster.BackupFacts.IsLogEnd); i >= 0 {
+		return &v.Facts.Backups.Value[i]
+	}
+	return nil
+}
+
+// hasReliableTime reports whether a backup's creation time shows how recent its data is.
+func hasReliableTime(v view.Cluster, b cluster.BackupFacts) bool {
+	return !b.Salvaged && !b.WithoutQuorum && !b.Untrusted && !b.Superseded && !choice.ClearlyAfter(b.Created, v.Facts.At)
+}
+
 // backupsBySource returns the vault's entries by candidate ID. A file has those with its digest, or the
 // end of the shipped log if it was replayed from that log.
 func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
@@ -139,11 +156,11 @@ func backupsBySource(v view.Cluster) map[string][]*cluster.BackupFacts {
 			byDigest[b.SHA256] = append(byDigest[b.SHA256], b)
 		}
 	}
-	end, shipped := shippedLogEnd(v)
+	end := shippedLogEnd(v)
 	for id, s := range v.SnapshotFiles {
 		out[id] = slices.Clone(byDigest[s.SHA256])
-		if s.Origin.Replayed && shipped {
-			out[id] = append(out[id], &end)
+		if s.Origin.Replayed && end != nil && s.DB.Value.Revision >= end.Revision {
+			out[id] = append(out[id], end)
 		}
 	}
 	return out

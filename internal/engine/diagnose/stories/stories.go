@@ -56,8 +56,9 @@ func ServingMembers(names ...string) *World {
 
 func goodDir(n string) cluster.DataDir {
 	return cluster.DataDir{Path: "/d/" + n, State: cluster.DirData, ClusterID: cluster.Is(ownClusterID), MemberID: cluster.Is(cluster.ID(n[1])),
-		Log: cluster.Is(cluster.Log{Term: 3, Commit: 100, FirstIndex: 1, LastIndex: 101, LastTerm: 3, Intact: true}),
-		DB:  cluster.Is(cluster.DB{ConsistentIndex: 90, Term: 3, Revision: 80, Members: memberEntries("m1", "m2", "m3")}), Modified: observedAt()}
+		Log: cluster.Is(cluster.Log{Term: 3, Commit: 100, FirstIndex: 1, LastIndex: 101, LastTerm: 3, Intact: true,
+			Samples: []cluster.RequestSample{{Index: 32, Sum: 1}}}),
+		DB: cluster.Is(cluster.DB{ConsistentIndex: 90, Term: 3, Revision: 80, Members: memberEntries("m1", "m2", "m3")}), Modified: observedAt()}
 }
 
 func goodLive(n string) cluster.LiveMember {
@@ -178,8 +179,12 @@ func (w *World) Unreached(ns ...string) *World {
 
 // Snapshot adds an intact snapshot that is one hour old.
 func (w *World) Snapshot(rev int64) *World {
+	db := cluster.DB{Revision: rev, Members: memberEntries("m1", "m2", "m3")}
+	if own := goodDir("m1").DB.Value; rev <= own.Revision { // it is from the history of the members
+		db.Term, db.ConsistentIndex = own.Term, own.ConsistentIndex-uint64(own.Revision-rev)
+	}
 	w.Facts.Hosts[0].Snapshots = append(w.Facts.Hosts[0].Snapshots, cluster.SnapshotFacts{Path: "/b/s.db", Modified: observedAt().Add(-time.Hour),
-		Trailer: cluster.TrailerGood, DB: cluster.Is(cluster.DB{Revision: rev, Members: memberEntries("m1", "m2", "m3")})})
+		Trailer: cluster.TrailerGood, DB: cluster.Is(db)})
 	return w
 }
 
@@ -265,7 +270,7 @@ func builders() map[string]func() Story {
 			return Story{Serving().AddUnstartedVoter(), diagnose.Healthy, "T0 D0", "quorum", rules.VoterUnstarted}
 		},
 		"rewound": func() Story {
-			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "quorum", rules.HistoryRewound}
+			return Story{Serving().Witness(5_000_000), diagnose.Rewound, "T1 D?", "survivor:m3", rules.HistoryRewound}
 		},
 		"twin": func() Story {
 			return Story{sharedClientURL(), diagnose.Degraded, "T1 D0", "quorum", rules.MembersDisagree}

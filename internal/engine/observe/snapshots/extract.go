@@ -8,8 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/etcd/opener"
 	"github.com/salvor-project/salvor/internal/vault/uploaded"
 )
@@ -23,10 +25,10 @@ type Extracted struct {
 	Remarks []i18n.Text `json:"remarks,omitempty"`
 }
 
-// Extract stores a durable copy of the snapshot in an archive, a directory or S3 in dir. For a plain
-// snapshot or a missing file it returns name.
+// Extract stores a durable copy of the snapshot in an archive, a directory or S3 in dir. It turns a
+// copied db into a snapshot. For a plain snapshot or a missing file it returns name.
 func (h Host) Extract(ctx context.Context, name, dir string) (e Extracted, err error) {
-	if _, err := os.Stat(name); opener.IsPlain(name) || err != nil && !uploaded.IsURL(name) {
+	if _, err := os.Stat(name); opener.IsPlain(name) && !isCopiedDB(ctx, name) || err != nil && !uploaded.IsURL(name) {
 		return Extracted{Path: name}, nil
 	}
 	if err := durable.MakeDir(dir); err != nil {
@@ -37,7 +39,13 @@ func (h Host) Extract(ctx context.Context, name, dir string) (e Extracted, err e
 		return e, err
 	}
 	defer in.Close()
+	if in.Undecided != nil {
+		return e, in.Undecided
+	}
 	plain, err := in.Snapshot(ctx)
+	if err == nil && isCopiedDB(ctx, plain) {
+		plain, err = in.AddChecksum(ctx)
+	}
 	if err != nil {
 		return e, err
 	}
@@ -58,6 +66,11 @@ func (h Host) Extract(ctx context.Context, name, dir string) (e Extracted, err e
 	}
 	_ = h.CheckReceived(ctx, e.Path) // the next observation reports any damage
 	return e, nil
+}
+
+func isCopiedDB(ctx context.Context, path string) bool {
+	f, err := datadir.PeekSnapshot(ctx, path)
+	return err == nil && f.DB.OK && len(f.Damage) == 0 && f.Trailer == cluster.TrailerMissing
 }
 
 // open opens a local path, or a snapshot in the server's bucket.

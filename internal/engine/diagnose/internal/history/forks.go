@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -33,7 +34,7 @@ func TwoHistories(v view.Cluster) (fork, bool) {
 			if !v.SameLineage(a) || !v.SameLineage(b) {
 				continue
 			}
-			if why := Contradiction(a, b); !why.IsZero() {
+			if why := view.FirstText(Contradiction(a, b), ObjectsContradict(v, a, b)); !why.IsZero() {
 				return fork{a, b, why}, true
 			}
 		}
@@ -62,21 +63,18 @@ func findRestoredFork(v view.Cluster, lacking []view.Member) (fork, bool) {
 	return fork{}, false
 }
 
-// DbsDisagree reports whether members that lost their WALs have different revisions at one raft
-// index. They had diverged before, and no WAL is left to show it.
+// DbsDisagree reports whether the dbs of members that lost their WALs cannot be from one history. They had
+// diverged before, and no WAL is left to show it.
 func DbsDisagree(v view.Cluster) bool {
-	revisions := map[uint64]int64{}
+	var dbs []choice.Copy
 	for _, m := range v.Members {
-		if !m.WALBehindDB() {
-			continue
+		if db := m.Facts.Disk.Value.DB.Value; m.WALBehindDB() {
+			dbs = append(dbs, choice.Copy{Index: db.ConsistentIndex, Revision: db.Revision, Exact: true})
 		}
-		db := m.Facts.Disk.Value.DB.Value
-		if revision, ok := revisions[db.ConsistentIndex]; ok && revision != db.Revision {
-			return true
-		}
-		revisions[db.ConsistentIndex] = db.Revision
 	}
-	return false
+	return slices.ContainsFunc(dbs, func(a choice.Copy) bool {
+		return slices.ContainsFunc(dbs, func(b choice.Copy) bool { return !a.FitsAfter(b) && !b.FitsAfter(a) })
+	})
 }
 
 // ShareRequest reports whether the WALs of two members have a request in common.

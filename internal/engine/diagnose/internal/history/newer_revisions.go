@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -73,7 +74,7 @@ func NoteNewerRevisions(v view.Cluster, own int64, note func(int64, string)) {
 	}
 	for _, b := range OwnBackups(v) {
 		// Writes during the observation cannot explain the lead of a backup that was taken before it.
-		aheadAndOlder := b.Revision > own && view.ClearlyAfter(v.Facts.At, b.Created)
+		aheadAndOlder := b.Revision > own && choice.ClearlyAfter(v.Facts.At, b.Created)
 		if b.Revision > own+lead || aheadAndOlder {
 			note(b.Revision, view.VaultID(b))
 		}

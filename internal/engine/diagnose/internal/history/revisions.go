@@ -103,21 +103,6 @@ func IsOwnBackup(v view.Cluster, b cluster.BackupFacts) bool {
 	return !v.QuorumServing && v.Lineage.OK && !b.Untrusted && !b.Superseded && b.ClusterID == v.Lineage.Value.String()
 }
 
-// CountedRevision is like ConfirmedRevision, but includes the WALs whose revisions were counted exactly.
-func CountedRevision(v view.Cluster) int64 {
-	revision := ConfirmedRevision(v).Value
-	for _, m := range v.Members {
-		switch {
-		case !v.SameLineage(m):
-		case m.Facts.Disk.Value.Log.Value.Exact:
-			revision = max(revision, m.Revision().Value)
-		default:
-			revision = max(revision, m.AppliedRevision())
-		}
-	}
-	return revision
-}
-
 // quorumRevision returns the revision that the WALs of a quorum are known to reach, or 0. Any leader
 // that they elect has that revision.
 func quorumRevision(v view.Cluster) int64 {

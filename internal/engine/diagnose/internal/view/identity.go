@@ -15,7 +15,7 @@ func DataUID(m Member) (uid string, known bool) {
 	if live := m.Facts.Live.Value.KubeSystemUID; m.Facts.Live.OK && live.OK {
 		return live.Value, live.Value != "" || m.Linearizable()
 	}
-	uid = m.Facts.Hazards.Value.System
+	uid = cmp.Or(m.Replayed.KubeSystemUID, m.Facts.Hazards.Value.System)
 	return uid, uid != ""
 }
 

@@ -27,6 +27,8 @@ type Member struct {
 	Replaced     bool
 	State        cluster.State
 	StartBlocker StartBlocker
+	// Replayed is what its files hold once the WAL is replayed. It is zero unless they were compared.
+	Replayed cluster.MeasuredSource
 }
 
 func newMember(f cluster.Facts, m cluster.Member) Member {
@@ -36,6 +38,7 @@ func newMember(f cluster.Facts, m cluster.Member) Member {
 		member.HostGone = f.IsGone(m.Host)
 		return member
 	}
+	member.Replayed, _ = f.Compared.Measured(member.SourceID())
 	member.Reached, member.badClientTLS = true, h.ClientProblem != ""
 	if !h.Reached.Value.Clock.IsZero() {
 		member.Now = h.Reached.Value.Clock

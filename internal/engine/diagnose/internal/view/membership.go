@@ -196,3 +196,13 @@ func (v Cluster) TooManyMoved() bool {
 	inPlace := len(slices.DeleteFunc(slices.Clone(intact), v.HasMoved))
 	return !v.QuorumServing && v.Quorum > 1 && inPlace < len(intact) && inPlace+v.UnobservedVoters() < v.Quorum
 }
+
+// HasCrossedAddresses reports whether a member has moved to peer URLs that the member list has for another,
+// as when two hosts have each other's volumes. etcd refuses such an update, so the cluster must be rebuilt.
+func (v Cluster) HasCrossedAddresses() bool {
+	return slices.ContainsFunc(v.Members, func(m Member) bool {
+		return v.HasMoved(m) && slices.ContainsFunc(v.MemberList, func(e cluster.MemberEntry) bool {
+			return e.ID != m.ID().Value && cluster.SharesURL(e.PeerURLs, m.Config.PeerURLs)
+		})
+	})
+}

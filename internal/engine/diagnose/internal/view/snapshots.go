@@ -111,12 +111,6 @@ func DataTime(file, renewed time.Time, margin time.Duration) time.Time {
 	return file
 }
 
-// ClockLeeway is the clock skew that is tolerated when times from different hosts are compared.
-const ClockLeeway = time.Minute
-
-// ClearlyAfter reports whether both times are known and a is more than ClockLeeway after b.
-func ClearlyAfter(a, b time.Time) bool { return !b.IsZero() && a.After(b.Add(ClockLeeway)) }
-
 // NewestPacked returns the newest compressed or split snapshot that must be unpacked before use,
 // unless a snapshot that is at least as new could be read.
 func (v Cluster) NewestPacked() (newest Snapshot, found bool) {

@@ -38,9 +38,7 @@ func (l *Log) Facts(db cluster.Known[cluster.DB]) cluster.Log {
 		}
 	}
 	log.Terms = first.terms(max(log.Commit, applied))
-	if l.Intact { // damage can hide that a request was overwritten
-		log.Samples = first.committedSamples(log.Commit)
-	}
+	log.Samples = first.committedSamples(first.commit) // damage can hide that a later request was overwritten
 	for _, r := range l.runs {
 		for i := r.base + 1; i <= r.last(); i++ {
 			if !r.at(i).Writes {

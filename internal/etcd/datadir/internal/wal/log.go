@@ -39,6 +39,8 @@ type Log struct {
 	updates []memberUpdate
 	// forced holds the indexes of the member removals written by --force-new-cluster.
 	forced []uint64
+	// overwritten counts the writes that later entries have replaced.
+	overwritten int64
 	// beforeSnapshot is the run that a leader's snapshot record replaced. It is kept until something
 	// shows that etcd continued from that snapshot, and is nil otherwise.
 	beforeSnapshot *entryRun
@@ -301,6 +303,11 @@ func (l *Log) addEntry(f Frame) error {
 		r = &l.runs[len(l.runs)-1]
 		r.base = ref.Index - 1
 	default:
+		for i := ref.Index; i <= r.last(); i++ {
+			if r.at(i).Writes {
+				l.overwritten++
+			}
+		}
 		r.truncateAfter(ref.Index - 1)
 	}
 	r.add(ref)

@@ -98,7 +98,9 @@ func (l *Log) CheckAgainstDB(db *cluster.DB, walMember cluster.Known[cluster.ID]
 	if !listed {
 		return mismatch(cluster.DamageOtherLog, i18n.Textf("the WAL belongs to member %s, which the db does not list", walMember.Value))
 	}
-	if l.LacksWritesOf(*db) {
+	// With --force-new-cluster, etcd 3.5 discards the entries above the stored commit index, even those
+	// that the db has applied (server/etcdserver/raft.go, restartAsStandaloneNode).
+	if l.LacksWritesOf(*db) && db.Revision > l.revisionsUpTo(applied)+1+l.overwritten {
 		return mismatch(cluster.DamageOtherLog, i18n.Textf("the db is at revision %d, but the WAL up to its applied entry %d accounts for at most revision %d", db.Revision, applied, l.revisionsUpTo(applied)+1))
 	}
 	return nil

@@ -10,38 +10,45 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
-// The doubts in this file are about backups and other saved data, which are never proven complete.
+// Saved data is never proven complete. The caveats in this file say why.
 
-// backupOf returns the first matching vault entry that a usable candidate comes from.
-func (e *evidence) backupOf(c Candidate, match func(*cluster.BackupFacts) bool) (cluster.BackupFacts, bool) {
-	if i := slices.IndexFunc(e.backups[c.ID], match); i >= 0 && c.Integrity != Unusable {
-		return *e.backups[c.ID][i], true
+// originCaveat explains why saved data may not be this cluster's. uncounted is why its revision then
+// cannot be compared with the others, if it cannot.
+func (e *evidence) originCaveat(x *source) (caveat, uncounted i18n.Text) {
+	if members := e.v.SnapshotFiles[x.ID].DB.Value.Members; len(members) > 0 && !SharesMember(e.v.Facts, members) {
+		return i18n.Textf("The snapshot's members (%s) share neither an ID nor a peer URL with this cluster.", formatMembers(members)),
+			i18n.Textf("the snapshot has other members: it may be from another cluster")
+	}
+	if b, found := x.backup(func(b *cluster.BackupFacts) bool { return b.ClusterID != "" }); found && e.idNotBackedUp {
+		caveat = i18n.New("candidate.vault-earlier",
+			"Its etcd cluster ID is %s, but the members' data has %s. It was taken before a restore, or belongs to another cluster.", b.ClusterID, e.v.Lineage.Value)
+		uncounted = i18n.Textf("the members' data has a different etcd cluster ID")
+	}
+	if b, found := x.backup(func(b *cluster.BackupFacts) bool { return b.Foreign || b.Contested }); found {
+		caveat = i18n.New("candidate.vault-machines", "It was taken at %s, which may be a rehearsal or a second cluster with this name.", b.Machines)
+		uncounted = i18n.Textf("the backup may belong to another cluster")
+	}
+	if _, found := x.backup(func(b *cluster.BackupFacts) bool { return b.Untrusted }); found {
+		caveat = i18n.New("candidate.vault-keys",
+			"Its signature was checked only against a key stored in the vault (vault.trusted is not set), so anyone with write access to the vault could have forged it.")
+	}
+	if origin := e.v.SnapshotFiles[x.ID].Origin.Source; x.data.Unverified && x.Stored() || e.v.SnapshotFiles[origin].Trailer == cluster.TrailerMissing {
+		caveat = i18n.New("candidate.unverified", "It is a copied db without a checksum, so it cannot be verified. Any value in it may be wrong.")
+	}
+	return caveat, uncounted
+}
+
+// backup returns the first matching vault entry that a usable source comes from.
+func (x *source) backup(match func(*cluster.BackupFacts) bool) (cluster.BackupFacts, bool) {
+	if i := slices.IndexFunc(x.vault, match); i >= 0 && x.Integrity != Unusable {
+		return *x.vault[i], true
 	}
 	return cluster.BackupFacts{}, false
 }
 
-func (e *evidence) untrusted(c Candidate) i18n.Text {
-	_, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Untrusted })
-	return textIf(found, i18n.New("candidate.vault-keys",
-		"Its signature was checked only against a key stored in the vault (vault.trusted is not set), so anyone with write access to the vault could have forged it."))
-}
-
-func (e *evidence) otherHosts(c Candidate) i18n.Text {
-	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.Foreign || b.Contested })
-	return textIf(found, i18n.New("candidate.vault-machines",
-		"It was taken at %s, which may be a rehearsal or a second cluster with this name.", b.Machines))
-}
-
-func (e *evidence) otherClusterID(c Candidate) i18n.Text {
-	b, found := e.backupOf(c, func(b *cluster.BackupFacts) bool { return b.ClusterID != "" })
-	return textIf(found && e.idNotBackedUp, i18n.New("candidate.vault-earlier",
-		"Its etcd cluster ID is %s, but the members' data has %s. It was taken before a restore, or belongs to another cluster.",
-		b.ClusterID, e.v.Lineage.Value))
-}
-
 // hiddenBackup also mentions another cluster's newer backup, because the cluster may have moved to those hosts.
-func (e *evidence) hiddenBackup(c Candidate) i18n.Text {
-	if !c.Stored() && !c.Chosen {
+func (e *evidence) hiddenBackup(c *source) i18n.Text {
+	if !c.Stored() && c != e.best {
 		return i18n.Text{}
 	}
 	b := e.newestForeign
@@ -68,12 +75,13 @@ func danglingLinks(v view.Cluster) i18n.Text {
 	return textIf(len(links) > 0, placesUnread(view.FirstFewTexts(links)))
 }
 
-func (e *evidence) endOfRecords(c Candidate) i18n.Text {
-	end, fromLog := e.backupOf(c, (*cluster.BackupFacts).IsLogEnd)
+// endOfRecords says that nothing shows what was written after a source, or after a witness's last record.
+func (e *evidence) endOfRecords(c *source) i18n.Text {
+	end, fromLog := c.backup((*cluster.BackupFacts).IsLogEnd)
 	switch witnessed := lastWitnessed(e.v); {
 	case c.Kind == FromPages:
 		return remainsDoubt(e.v.Member(c.Member))
-	case !c.Revision.OK:
+	case c.Integrity == Unusable && !c.Revision.OK:
 	case c.Kind == FromCopy:
 		return i18n.New("candidate.copy-doubt",
 			"This data dir was copied or moved to %s. It lacks an unknown number of writes made elsewhere since then.", c.Path)
@@ -81,7 +89,7 @@ func (e *evidence) endOfRecords(c Candidate) i18n.Text {
 		return i18n.New("candidate.witnessed",
 			"The highest known revision, %d, was recorded at %s; later writes are not counted.",
 			e.highest.Value, witnessed.UTC().Format(time.RFC3339))
-	case fromLog && c.Revision.Value >= end.Revision:
+	case fromLog && c.Reached() >= end.Revision:
 		return i18n.New("candidate.log-end",
 			"The shipped log ends at %s. Writes acknowledged after that are lost.", end.Created.UTC().Format(time.RFC3339))
 	}
@@ -98,14 +106,6 @@ func lastWitnessed(v view.Cluster) (at time.Time) {
 		}
 	}
 	return at
-}
-
-func (e *evidence) otherMembers(c Candidate) i18n.Text {
-	members := e.v.SnapshotFiles[c.ID].DB.Value.Members
-	if len(members) == 0 || SharesMember(e.v.Facts, members) {
-		return i18n.Text{}
-	}
-	return i18n.Textf("The snapshot's members (%s) share neither an ID nor a peer URL with this cluster.", formatMembers(members))
 }
 
 // SharesMember reports whether any member in list has a known peer URL, or is in the db of a surviving
