@@ -211,6 +211,11 @@ func fetchPart(ctx context.Context, o *vault.Opened, part, path string) (err err
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
+	return MoveToNewName(temp, path)
+}
+
+// MoveToNewName durably renames a file. It fails if path exists.
+func MoveToNewName(temp, path string) error {
 	if err := os.Link(temp, path); err != nil { // unlike a rename, this never overwrites
 		if errors.Is(err, fs.ErrExist) {
 			return err

@@ -20,19 +20,25 @@ var ErrSeveralClusters = i18n.Errorf("the vault holds backups of several cluster
 
 // Query selects one backup.
 type Query struct {
-	// ID names the backup. If it is empty or "newest", the newest proven backup is preferred.
+	// ID names the backup. If it is empty or "newest", the newest intact backup is chosen.
 	ID string
 	// Of is the cluster that the backup must belong to, as far as it is known. Its name does not
 	// restrict a backup that ID names.
 	Of catalog.Cluster
 	// AnyCluster accepts a named backup of another cluster, and the newest among several clusters.
 	AnyCluster bool
-	// Latest takes the newest backup, whether or not it is proven.
+	// Latest takes the newest backup, even if it has failed a test restore.
 	Latest bool
 	// Remark is told of a newer backup that is passed over, and of the problems that may explain a
 	// failure. It may be nil.
 	Remark func(format string, args ...any)
+
+	// damaged lists the backups that could not be read.
+	damaged []string
 }
+
+// IsNewest reports whether the query names no backup.
+func (q Query) IsNewest() bool { return q.ID == "" || q.ID == cluster.NewestBackup }
 
 func (q Query) remark(t i18n.Text) {
 	if q.Remark != nil && !t.IsZero() {
@@ -43,7 +49,7 @@ func (q Query) remark(t i18n.Text) {
 // Find returns the backup to read. It has a reachable copy. Find fails if the query does not show which
 // of several clusters is meant.
 func (v *Vault) Find(ctx context.Context, q Query) (Candidate, error) {
-	if q.ID == cluster.NewestBackup {
+	if q.IsNewest() {
 		q.ID = ""
 	}
 	all, cat, err := v.CandidatesWithID(ctx, q.ID, catalog.Cluster{}, time.Now())
@@ -56,6 +62,9 @@ func (v *Vault) Find(ctx context.Context, q Query) (Candidate, error) {
 	for _, c := range all {
 		if len(c.Here) > 0 {
 			q.remark(passedOver(c, all))
+			if p, found := cat.NewerUntrusted(); found && q.ID == "" {
+				q.remark(i18n.Textf("a newer backup is ignored: %s", ProblemText(p)))
+			}
 			return c, nil
 		}
 	}
@@ -66,6 +75,33 @@ func (v *Vault) Find(ctx context.Context, q Query) (Candidate, error) {
 		return Candidate{}, i18n.WithHint(i18n.Errorf("backup %s is on removable media that are not inserted: %v", all[0].ID, all[0].Away), "insert one of them")
 	}
 	return Candidate{}, q.notFound(cat)
+}
+
+// Read calls read with the backup that Find returns. If the query names none and that backup turns
+// out to be damaged, it goes on with the next one. read must leave nothing behind when it fails.
+func (v *Vault) Read(ctx context.Context, q Query, read func(Candidate) error) error {
+	c, err := v.Find(ctx, q)
+	if err != nil {
+		return err
+	}
+	for {
+		err := read(c)
+		if err == nil || !q.IsNewest() || !isDamage(err) && !c.lacksParts() || ctx.Err() != nil {
+			return err
+		}
+		q.damaged = append(q.damaged, c.ID)
+		next, findErr := v.Find(ctx, q)
+		if findErr != nil || next.Failed {
+			return err
+		}
+		q.remark(i18n.Textf("backup %s is damaged, so %s is used instead: %s", c.ID, next.ID, err))
+		c = next
+	}
+}
+
+// lacksParts reports whether the listing shows a missing or truncated part in every reachable copy.
+func (c Candidate) lacksParts() bool {
+	return !slices.ContainsFunc(c.entry.Copies, func(one catalog.Copy) bool { return one.State == catalog.Complete })
 }
 
 // matching returns the backups that the query accepts, best first.
@@ -91,10 +127,31 @@ func (q Query) matching(all []Candidate) ([]Candidate, error) {
 	if several && !q.AnyCluster {
 		return nil, ErrSeveralClusters
 	}
+	all = slices.DeleteFunc(all, func(c Candidate) bool { return slices.Contains(q.damaged, c.ID) })
+	slices.SortStableFunc(all, func(a, b Candidate) int { return b.Created.Compare(a.Created) })
 	if q.Latest {
-		slices.SortStableFunc(all, func(a, b Candidate) int { return b.Created.Compare(a.Created) })
+		return all, err
 	}
-	return all, err
+	return intactFirst(all), err
+}
+
+// intactFirst moves the backups back that are not known to have the data of their time, and behind them
+// those that have failed their last test restore.
+func intactFirst(all []Candidate) []Candidate {
+	var intact, doubtful, failed []Candidate
+	for _, c := range all {
+		hasMore := func(o Candidate) bool { return o.Usable() && o.Cluster.ID == c.Cluster.ID && o.Revision > c.Revision }
+		stale := !c.entry.Manifest.TookWrites() && slices.ContainsFunc(all, hasMore)
+		switch {
+		case c.Failed:
+			failed = append(failed, c)
+		case stale || catalog.Misdated(c.Created, time.Now()):
+			doubtful = append(doubtful, c)
+		default:
+			intact = append(intact, c)
+		}
+	}
+	return slices.Concat(intact, doubtful, failed)
 }
 
 // passedOver names the backup that is newer than the chosen one or has more data, and says why it was not
@@ -112,16 +169,16 @@ func passedOver(chosen Candidate, all []Candidate) i18n.Text {
 	switch {
 	case fullest.ID != chosen.ID && fullest.Created.Before(chosen.Created):
 		return i18n.Textf("backup %s has more data (revision %d instead of %d) but an older timestamp, because a clock was set back. To use it, specify its ID.", fullest.ID, fullest.Revision, chosen.Revision)
-	case fullest.ID != chosen.ID:
-		return i18n.Textf("backup %s has more data (revision %d instead of %d) but has not passed a test restore. To use it, specify its ID.", fullest.ID, fullest.Revision, chosen.Revision)
 	case newest.ID == chosen.ID:
 		return i18n.Text{}
 	case len(newest.Here) == 0:
 		return i18n.Textf("backup %s is newer than %s, but its copies are unavailable: %s", newest.ID, chosen.ID, strings.Join(newest.Away, ", "))
 	case newest.Failed:
 		return i18n.Textf("backup %s is newer than %s, but failed its last test restore", newest.ID, chosen.ID)
+	case catalog.Misdated(newest.Created, time.Now()):
+		return i18n.Textf("backup %s is dated in the future, so it may be older than %s. To use it, specify its ID.", newest.ID, chosen.ID)
 	}
-	return i18n.Textf("backup %s is newer than %s, but has not passed a test restore. To use it, specify its ID.", newest.ID, chosen.ID)
+	return i18n.Textf("backup %s is newer than %s, but was taken without a quorum and has less data", newest.ID, chosen.ID)
 }
 
 func (q Query) notFound(cat vault.Catalogue) error {

@@ -16,20 +16,20 @@ func candidateAt(id string, second, revision int64) Candidate {
 
 func TestABackupThatIsPassedOverIsNamed(t *testing.T) {
 	chosen, newer := candidateAt("chosen", 5, 10), candidateAt("b", 6, 15)
-	failed, away, restored, abandoned := newer, newer, newer, candidateAt("b", 4, 50)
-	failed.Failed, restored.Cluster.ID, abandoned.Cluster.ID = true, "e2", "e0"
+	failed, away, abandoned := newer, newer, candidateAt("b", 4, 50)
+	failed.Failed, abandoned.Cluster.ID = true, "e0"
 	away.Here, away.Away = nil, []string{"tape"}
 	for name, c := range map[string]struct {
 		other Candidate
 		want  string
 	}{
-		"older":                        {candidateAt("b", 4, 9), ""},
-		"of an abandoned history":      {abandoned, ""},
-		"unproven":                     {newer, "backup b has more data (revision 15 instead of 10) but has not passed a test restore"},
-		"with another etcd cluster ID": {restored, "backup b is newer than chosen, but has not passed"},
-		"failed":                       {failed, "failed its last test restore"},
-		"in a safe":                    {away, "unavailable: tape"},
-		"misdated":                     {candidateAt("b", 4, 12), "a clock was set back"},
+		"older":                   {candidateAt("b", 4, 9), ""},
+		"of an abandoned history": {abandoned, ""},
+		"without a quorum":        {candidateAt("b", 6, 8), "without a quorum"},
+		"from the future":         {candidateAt("b", time.Now().Unix()+3600, 9), "dated in the future"},
+		"failed":                  {failed, "failed its last test restore"},
+		"in a safe":               {away, "unavailable: tape"},
+		"misdated":                {candidateAt("b", 4, 12), "a clock was set back"},
 	} {
 		got := passedOver(chosen, []Candidate{chosen, c.other})
 		if got.IsZero() != (c.want == "") || !strings.Contains(got.String(), c.want) {
@@ -47,10 +47,10 @@ func TestQueryMatching(t *testing.T) {
 		want  string
 	}{
 		{Query{}, "several clusters"},
-		{Query{AnyCluster: true}, "[proven latest other]"},
-		{Query{Of: prod}, "[proven latest]"},
+		{Query{AnyCluster: true}, "[other latest proven]"},
+		{Query{Of: prod}, "[latest proven]"},
 		{Query{Of: prod, Latest: true}, "[latest proven]"},
-		{Query{Of: renamed}, "[proven latest]"},
+		{Query{Of: renamed}, "[latest proven]"},
 		{Query{Of: catalog.Cluster{Name: "typo"}}, "[]"},
 		{Query{ID: "other", Of: prod}, "[other]"},
 		{Query{ID: "other", Of: renamed}, "refusing to use backup other"},
@@ -64,5 +64,18 @@ func TestQueryMatching(t *testing.T) {
 		if got := fmt.Sprint(ids, err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: got %s, want %s", c.query, got, c.want)
 		}
+	}
+}
+
+func TestNewestIsTheNewestIntactBackup(t *testing.T) {
+	proven, unproven, stale, failed := candidateAt("proven", 1, 10), candidateAt("unproven", 2, 20), candidateAt("stale", 3, 15), candidateAt("failed", 4, 30)
+	proven.Proven, stale.entry.Manifest.WithoutQuorum, failed.Failed = &catalog.Proof{}, true, true
+	found, err := Query{}.matching([]Candidate{proven, failed, candidateAt("misdated", time.Now().Unix()+3600, 5), stale, unproven})
+	var ids []string
+	for _, b := range found {
+		ids = append(ids, b.ID)
+	}
+	if got, want := fmt.Sprint(ids), "[unproven proven misdated stale failed]"; err != nil || got != want {
+		t.Errorf("got %s, %v, want %s", got, err, want)
 	}
 }

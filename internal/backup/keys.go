@@ -34,13 +34,13 @@ func NewIdentity(file string, now time.Time) (string, error) {
 	return Recipient(key)
 }
 
-// GenerateIdentity returns the content of a new age identity file.
-func GenerateIdentity(now time.Time) ([]byte, error) {
+// GenerateIdentity returns the content of a new age identity file, which names the signers as RecordSigners does.
+func GenerateIdentity(now time.Time, signers ...string) ([]byte, error) {
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
 		return nil, i18n.Errorf("generate identity: %w", err)
 	}
-	return fmt.Appendf(nil, "# created: %s\n# public key: %s\n%s\n", now.UTC().Format(time.RFC3339), id.Recipient(), id), nil
+	return fmt.Appendf(nil, "# created: %s\n# public key: %s\n%s\n%s", now.UTC().Format(time.RFC3339), id.Recipient(), id, signerLines(signers)), nil
 }
 
 // Recipient returns the public key for the content of an age identity file.

@@ -32,7 +32,7 @@ func ProblemText(p vault.Problem) i18n.Text {
 	switch {
 	case p.Code == vault.ManifestForged && errors.Is(p.Err, catalog.ErrKey):
 		return i18n.New("vault.manifest-stranger",
-			"%s, backup %s: the manifest is not trusted%s. If another of your hosts signs with that key, add the key to vault.trusted; `salvor vault init` prints the line.",
+			"%s, backup %s: the manifest is not trusted%s. If one of your hosts signs with that key, add it to vault.trusted, or pass it with --trust.",
 			p.Target, p.Backup, why)
 	case p.Code == vault.TargetDown && errors.Is(p.Err, vault.ErrUnprepared):
 		return targetUnprepared(p.Target)
@@ -66,7 +66,7 @@ func ProblemText(p vault.Problem) i18n.Text {
 		return i18n.New("vault.leftover", "%s, backup %s: an upload or prune is in progress or was interrupted%s.", p.Target, p.Backup, why)
 	case vault.KeysFromVault:
 		return i18n.New("vault.keys-from-vault",
-			"No verification key is configured (vault.trusted), so the keys stored in the vault are trusted. Add the line that `salvor vault init` prints to vault.trusted.",
+			"Neither vault.trusted nor the recovery key names a verification key, so anyone who can write to the vault could have made these backups. Pass --trust with the key on your recovery sheet or in salvor.yaml.",
 			p.Target, p.Backup, why)
 	}
 	return i18n.Textf("%s: %s%s", p.Target, p.Code, why)

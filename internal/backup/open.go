@@ -53,6 +53,9 @@ type Options struct {
 	Write bool
 	// Encrypt opens the vault for writing backups, which also needs the recipients.
 	Encrypt bool
+	// AnySigner lists all backups if no key is trusted, even unencrypted ones and those of several signers.
+	// It is for commands that only describe the vault.
+	AnySigner bool
 	// RPO is the maximum age of the newest backup. Zero selects the default.
 	RPO time.Duration
 	// Bandwidth limits uploads, in bytes per second. Zero means no limit.
@@ -102,12 +105,8 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 		cfg.DeferredTargets[t.Name] = skipsFirstTier(*c, t)
 	}
 	v.laterTier = cfg.DeferredTargets
-	for _, text := range c.Trusted {
-		key, err := catalog.ParsePublic(text)
-		if err != nil {
-			return nil, i18n.Errorf("read vault.trusted: %w", err)
-		}
-		cfg.Trusted = append(cfg.Trusted, key)
+	if cfg.Trusted, err = parseSigners(TrustedKeys(*c)); err != nil {
+		return nil, i18n.Errorf("read vault.trusted: %w", err)
 	}
 	if o.Write || o.Encrypt {
 		if cfg.Signer, err = readSigningKey(c.SigningKey); err != nil {
@@ -115,13 +114,12 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 		}
 		cfg.Trusted = append(cfg.Trusted, cfg.Signer.Public().(ed25519.PublicKey)) // trust our own signatures
 	}
-	if len(cfg.Trusted) == 0 && c.SigningKey != "" {
-		// The local key is a better root of trust than the keys stored in the vault, where anyone
-		// with write access can add their own.
-		if own, err := readSigningKey(c.SigningKey); err == nil {
-			cfg.Trusted = append(cfg.Trusted, own.Public().(ed25519.PublicKey))
+	if len(cfg.Trusted) == 0 {
+		if cfg.Trusted, err = signersOfIdentity(*c); err != nil {
+			return nil, err
 		}
 	}
+	cfg.AnySigner, cfg.HasKey = o.AnySigner, !o.AnySigner && !c.Plain && c.Identity+c.PassphraseFile != ""
 	if o.Encrypt {
 		if cfg.Recipients, err = recipients(*c); err != nil {
 			return nil, err

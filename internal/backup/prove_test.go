@@ -67,7 +67,7 @@ func TestLocalSigningKeyIsTrustRoot(t *testing.T) {
 	own := write("own")
 	write("stranger")
 	for key, want := range map[string]int{own: 1, "": 2, filepath.Join(here, "none"): 2} {
-		v, err := Open(&cluster.Vault{Plain: true, SigningKey: key, Targets: []cluster.VaultTarget{{Name: "a", Dir: dir}}}, Options{})
+		v, err := Open(&cluster.Vault{Plain: true, SigningKey: key, Targets: []cluster.VaultTarget{{Name: "a", Dir: dir}}}, Options{AnySigner: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -44,6 +44,9 @@ func (i Incoming) Open(ctx context.Context) (io.ReadCloser, error) {
 // Fetched returns how much has been downloaded from each target.
 func (i Incoming) Fetched() []vault.Fetched { return i.opened.Fetched() }
 
+// Failure is vault.Opened.Failure.
+func (i Incoming) Failure() error { return i.opened.Failure() }
+
 // Restored is the result of restoring data dirs from the vault.
 type Restored struct {
 	datadir.Restored

@@ -93,7 +93,7 @@ func invalidCommandLines() []string {
 		"snapshot inspect", "snapshot inspect nope", "snapshot inspect used", "snapshot get snap.db /nope", "snapshot diff snap.db nope",
 		"snapshot ls salvor.yaml", "snapshot ls snap.db --revision 999", "snapshot ls snap.db --wal-dir x", "snapshot status salvor.yaml",
 		"snapshot check salvor.yaml", "snapshot check bare.db", "snapshot check snap.db --sha256 00", "snapshot check snap.db --level L9",
-		"snapshot restore snap.db --data-dir used", "snapshot restore snap.db --data-dir new --name x", "snapshot restore snap.db --mark-compacted",
+		"snapshot restore snap.db --data-dir used", "snapshot restore snap.db --data-dir new --name x", "snapshot restore snap.db --mark-compacted --bump-revision 0",
 		"snapshot salvage etcd", "snapshot salvage etcd --to snap.db",
 		"vault ls", "vault ls --target ftp://x", "vault init", "vault prune", "vault get --target used", "vault get x --target used --snapshot new.db",
 		"vault hold x --target used", "vault key check --target used", "vault prove --target used", "vault put-back --target used",

@@ -134,6 +134,7 @@ var flagMeanings = map[string]string{
 	"ssh-key":     "^SSH private key",
 	"target":      "target",
 	"to":          "file to write|^write .* file|^output directory",
+	"trust":       "verification keys",
 	"verbose":     "show ",
 	"wait":        "^how long to wait ",
 	"wal-dir":     "^WAL directory",

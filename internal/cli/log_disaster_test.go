@@ -13,6 +13,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/demo"
 	"github.com/salvor-project/salvor/internal/vault/raftlog"
@@ -205,6 +206,8 @@ func (s *shippingFixture) disaster(trouble func(), target string) (loss time.Dur
 			check(t, os.RemoveAll(gone))
 		}
 	}
+	_, err = backup.RecordSigners(s.path("key.txt"), backup.TrustedKeys(cluster.Vault{SigningKey: s.path("sign")}))
+	check(t, err)
 	s.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
 	image, _ := s.recoverFromLog("--target", target, "--identity", s.path("key.txt"))
 	s.compareWithRealEtcd(image, s.path("earlier"))

@@ -20,7 +20,7 @@ const agentPrefix = "/salvor/"
 func (s *shippingFixture) restoredRevision(moment string, flags ...string) int64 {
 	s.t.Helper()
 	var r datadir.Restored
-	s.document(exit.OK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
+	s.document(exit.OK, &r, append([]string{"snapshot", "restore", "vault:" + moment, "--bump-revision", "0", "--data-dir", filepath.Join(s.t.TempDir(), "etcd")}, flags...)...)
 	return r.Revision
 }
 

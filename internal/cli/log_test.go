@@ -136,7 +136,7 @@ func TestIntegrationShippedLogAndSurvivors(t *testing.T) {
 	_, e := s.recoverFromLog()
 	e.wantStdout(t, "is newer than every surviving disk")
 	s.wantValue("only", "in the vault")
-	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--accept-loss", "unknown")
 
 	s.waitCurrent()
 	s.kill(0)

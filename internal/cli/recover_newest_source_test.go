@@ -108,7 +108,7 @@ func TestIntegrationWALsReplayOntoSnapshot(t *testing.T) {
 	check(t, os.Rename(s.snapshot(), s.path("earlier.db")))
 	s.lose("m1", "m2")
 	s.must(exit.OK, "recover", "--accept-loss", "unknown")
-	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--accept-loss", "unknown")
 	s.connect()
 	s.putSome("saved")
 	path := s.snapshot()
@@ -152,7 +152,7 @@ func TestIntegrationTheOnlyWALIsReplayedOntoABackup(t *testing.T) {
 	m3, _ := s.cluster.Config().Host("m3")
 	fetched := filepath.Join(m3.FetchedPath(), s.newestCase().Name())
 	before := exists(fetched)
-	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--yes")
+	s.must(exit.OK, "cleanup", s.newestCase().Name(), "--accept-loss", "unknown")
 	if !before || exists(fetched) {
 		t.Errorf("%s exists before the cleanup: %t, and after it: %t", fetched, before, exists(fetched))
 	}

@@ -82,7 +82,7 @@ func TestIntegrationRecoverFromTheVault(t *testing.T) {
 	}
 	check(t, os.RemoveAll(k.path("cases")))
 	check(t, os.Rename(k.path("mine"), k.path("cases")))
-	k.must(exit.OK, "cleanup", filepath.Base(secrets), "--yes")
+	k.must(exit.OK, "cleanup", filepath.Base(secrets), "--accept-loss", "unknown")
 	if exists(secrets) {
 		t.Errorf("%s is still there after the clean-up", secrets)
 	}
@@ -146,6 +146,7 @@ func TestIntegrationRecoverOnFreshHost(t *testing.T) {
 	for _, m := range k.cluster.Config().Members {
 		check(t, os.RemoveAll(m.DataDir))
 	}
+	k.must(exit.OK, "vault", "key", "check") // records the signer
 	check(t, os.Remove(k.path("sign")))
 	k.configure(func(c *cluster.Config) { c.Vault, c.Backup = nil, nil })
 
@@ -159,7 +160,7 @@ func TestIntegrationRecoverOnFreshHost(t *testing.T) {
 	blank := []string{"--target", k.path("disk2"), "--identity", k.path("key.txt")}
 	var d diagnose.Diagnosis
 	k.document(exit.Findings, &d, append([]string{"diagnose"}, blank...)...)
-	if c, ok := d.Chosen(); !ok || c.ID != "vault:"+id || c.Loss.Doubt == nil || c.Loss.Proven {
+	if c, ok := d.Chosen(); !ok || c.ID != "vault:"+id || c.Loss.Proven {
 		t.Fatalf("candidates %+v", d.Candidates)
 	}
 	k.must(exit.Error, "recover", "--accept-loss", "unknown", "--target", k.path("disk2")).wantStderr(t, "no private key", "--identity")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/command/setup"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -87,7 +88,8 @@ func TestIntegrationReplacementIsFoundWithOnlyATarget(t *testing.T) {
 	if !strings.HasPrefix(d.Next, "salvor restore vault:") { // an untrusted backup must be named
 		t.Fatalf("next is %q, want a restore: %s", d.Next, d.Summary)
 	}
-	k.must(exit.OK, append(strings.Fields(d.Next)[1:], "--accept-loss", "unknown")...)
+	signer := backup.TrustedKeys(cluster.Vault{SigningKey: k.path("sign")})[0]
+	k.must(exit.OK, append(strings.Fields(d.Next)[1:], "--accept-loss", "unknown", "--trust", signer)...)
 	if got := k.marker(""); got != "real" {
 		t.Errorf("the marker is %q after the recovery", got)
 	}

@@ -139,7 +139,7 @@ func (s *fixture) checkCleanup(f casefile.Directory) {
 	if diff := cmp.Diff(before, s.paths()); diff != "" {
 		s.t.Errorf("an unapproved cleanup changed files:\n%s", diff)
 	}
-	s.must(exit.OK, "cleanup", f.Name(), "--yes")
+	s.must(exit.OK, "cleanup", f.Name(), "--accept-loss", "unknown")
 	after := s.paths()
 	var gone []string
 	for _, p := range before {

@@ -250,7 +250,7 @@ func TestSnapshotWriters(t *testing.T) {
 		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	all := filepath.Join(t.TempDir(), "all")
-	args := []string{"restore", out, "--all-members", all, "--initial-cluster", "a=http://127.0.0.1:1,b=http://127.0.0.1:2", "--initial-cluster-token", "t"}
+	args := []string{"restore", out, "--all-members", all, "--initial-cluster", "a=http://127.0.0.1:1,b=http://127.0.0.1:2", "--initial-cluster-token", "t", "--bump-revision", "0"}
 	if code, text, stderr := r.run(args...); code != 0 || strings.Count(text, "\nadded member ") != 2 || !strings.Contains(text, "revision           13, compacted at 4") {
 		t.Fatalf("%d %s%s", code, text, stderr)
 	}
@@ -261,10 +261,10 @@ func TestSnapshotWriters(t *testing.T) {
 	}
 	// Restore a data dir whose WAL is ahead of its db, into a directory that does not exist yet.
 	deep := filepath.Join(t.TempDir(), "not", "there")
-	if code, text, stderr := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token"); code != 0 || !strings.Contains(text, "revision           13") {
+	if code, text, stderr := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token"); code != 0 || !strings.Contains(text, "revision           1000000013") {
 		t.Errorf("%d %s%s", code, text, stderr)
 	}
-	for _, bad := range []string{"--bump-revision 5", "--target-version 2.3", "--target-version 3.9", "--all-members x --name y"} {
+	for _, bad := range []string{"--bump-revision 5 --mark-compacted=false", "--bump-revision 0 --mark-compacted", "--target-version 2.3", "--target-version 3.9", "--all-members x --name y"} {
 		if code, text, _ := r.run(append([]string{"restore", out}, strings.Fields(bad)...)...); code != exit.Usage {
 			t.Errorf("restore %s: %d %s", bad, code, text)
 		}

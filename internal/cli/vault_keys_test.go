@@ -48,7 +48,7 @@ func TestIntegrationVaultKeysOfSeveralHosts(t *testing.T) {
 	if !slices.Equal(second.Others, []string{first.Verify}) || second.Verify == first.Verify {
 		t.Errorf("first %+v, second %+v", first, second)
 	}
-	k.must(exit.Findings, "vault", "ls").wantStderr(t, "disk1, backup "+id, "add the key to vault.trusted", "`salvor vault init`")
+	k.must(exit.Findings, "vault", "ls").wantStderr(t, "disk1, backup "+id, "add it to vault.trusted", first.Verify)
 	e := k.must(exit.OK, "vault", "init")
 	line := fmt.Sprintf("trusted: [%s, %s]\n", second.Verify, first.Verify)
 	if !strings.Contains(e.out, line) {

@@ -35,6 +35,7 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	k.must(exit.OK, "vault", "init")
 	id := k.backUp(exit.OK)
 	k.must(exit.OK, "vault", "prove")
+	k.must(exit.OK, "vault", "key", "check") // records the signer
 	names := []string{k.cluster.Config().Hosts[0].Name, k.cluster.Config().Hosts[1].Name}
 	hosts := []string{"--host", names[0], "--host", names[1]}
 	blank := func(code int, args ...string) processResult {

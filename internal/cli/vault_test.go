@@ -89,7 +89,7 @@ func (k *vaultFixture) document(code int, into any, args ...string) {
 	}
 }
 
-// backUp takes a backup and returns its ID.
+// backUp takes a backup without a test restore, and returns its ID.
 func (k *vaultFixture) backUp(code int) string {
 	k.t.Helper()
 	var done struct {
@@ -101,7 +101,7 @@ func (k *vaultFixture) backUp(code int) string {
 		}
 		Targets []vaultcmd.TargetLine
 	}
-	k.document(code, &done, "backup")
+	k.document(code, &done, "backup", "--prove=false")
 	if done.Manifest.Cluster.ID == "" || done.Manifest.Revision == 0 {
 		k.t.Errorf("the manifest lacks the cluster ID or the revision: %+v", done)
 	}
@@ -167,7 +167,7 @@ func TestIntegrationVaultAllLost(t *testing.T) {
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
-	e = k.runWithoutConfig(exit.OK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token"}, blank...)...)
+	e = k.runWithoutConfig(exit.OK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token", "--bump-revision", "0"}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "target1") {
 		t.Errorf("the output does not name the backup and its target:\n%s", e.out)
 	}
@@ -382,7 +382,7 @@ func TestIntegrationVaultTargets(t *testing.T) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	check(t, os.Rename(k.path("disk2"), k.path("away")))
-	k.must(exit.Findings, "backup", "-o", "json")
+	k.must(exit.Findings, "backup", "--prove=false", "-o", "json")
 	k.must(exit.Findings, "vault", "ls").wantStderr(t, "Target disk2 does not respond")
 	e := k.must(exit.Findings, "vault", "status")
 	if !strings.Contains(e.out, "No backup has been test-restored") || !strings.Contains(e.out, "disk2") {

@@ -56,6 +56,15 @@ func (f *PrefixFinder) Add(key []byte) bool {
 	return true
 }
 
+// IsObjectKey reports whether a key is below Root, or is that of a well-known resource under another prefix.
+func IsObjectKey(key []byte) bool {
+	if bytes.HasPrefix(key, []byte(Root)) {
+		return true
+	}
+	_, ok := prefixOf(key)
+	return ok
+}
+
 // prefixOf returns the prefix of a key that ends like that of a well-known resource.
 func prefixOf(key []byte) (Prefix, bool) {
 	parts := strings.Split(string(key), "/")

@@ -24,3 +24,13 @@ func TestPrefixFinder(t *testing.T) {
 		}
 	}
 }
+
+func TestIsObjectKey(t *testing.T) {
+	for key, want := range map[string]bool{
+		"/registry/example.com/widgets/w": true, "/other/namespaces/kube-system": true, "/service/db/leader": false, "ledger": false, "": false,
+	} {
+		if got := IsObjectKey([]byte(key)); got != want {
+			t.Errorf("%q: got %t, want %t", key, got, want)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"filippo.io/age"
@@ -105,6 +106,15 @@ func (o *Opened) Sealed(ctx context.Context, name string) (io.ReadCloser, error)
 // Fetched returns the download statistics of each target so far.
 func (o *Opened) Fetched() []Fetched { return o.sources.report() }
 
+// Failure returns the error of a chunk that no copy has supplied, or nil. It is for a caller that passes
+// the stream to another process, and gets only the text of its error back.
+func (o *Opened) Failure() error {
+	if err := o.sources.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
 // Fetched is the download statistics of one target.
 type Fetched struct {
 	Target string
@@ -119,6 +129,7 @@ type sources struct {
 	backupID string
 	mu       sync.Mutex
 	copies   []*source
+	failure  atomic.Pointer[error]
 }
 
 type source struct {
@@ -196,7 +207,9 @@ func (s *sources) chunk(ctx context.Context, p catalog.Part, i int, b []byte) ([
 	for {
 		one := s.pick(tried)
 		if one == nil {
-			return nil, i18n.Errorf("fetch %s of backup %s: no target has an intact copy of chunk %d: %w", p.Object, s.backupID, i, errors.Join(failed...))
+			err := i18n.Errorf("fetch %s of backup %s: no target has an intact copy of chunk %d: %w", p.Object, s.backupID, i, errors.Join(failed...))
+			s.failure.Store(&err)
+			return nil, err
 		}
 		tried[one] = true
 		begin := time.Now()

@@ -80,7 +80,7 @@ type listing struct {
 }
 
 // List builds the catalogue from all targets. An unreachable target is reported as a Problem.
-// List fails only if ctx is done.
+// List fails only if ctx is done, or with ErrSeveralSigners.
 func (v *Vault) List(ctx context.Context) (Catalogue, error) { return v.list(ctx, backupsKey) }
 
 // ListOne is like List, but reads only one backup, so its result must not be used to decide about
@@ -115,6 +115,7 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	mu.Lock()
 	defer mu.Unlock()
 	b := builder{v: v, keys: keys, trust: trust, listings: found, entries: map[string]*catalog.Entry{}, signedManifests: map[string][]byte{}}
+	b.bySigner, b.keysInVault = map[string][]string{}, sync.OnceValue(func() []ed25519.PublicKey { return v.Keys(ctx) })
 	b.cat.dropping, b.cat.docs = map[string][]string{}, map[string]backupDocs{}
 	for _, t := range v.cfg.Targets {
 		err := errs[t.Name()]
@@ -125,6 +126,9 @@ func (v *Vault) list(ctx context.Context, prefix string) (Catalogue, error) {
 	}
 	cat := b.build()
 	forgetDocuments(ctx, cat.Problems)
+	if err := v.checkSigners(keys, trust, b.bySigner); err != nil {
+		return Catalogue{}, err
+	}
 	return cat, nil
 }
 
@@ -195,7 +199,9 @@ type builder struct {
 	trust           catalog.Trust
 	listings        map[string]map[string]*listing
 	entries         map[string]*catalog.Entry
-	signedManifests map[string][]byte // the accepted manifest of each backup
+	signedManifests map[string][]byte   // the accepted manifest of each backup
+	bySigner        map[string][]string // the IDs of the backups, whether or not their signer is trusted
+	keysInVault     func() []ed25519.PublicKey
 	cat             Catalogue
 }
 
@@ -245,7 +251,13 @@ func (b *builder) addManifest(targetName, id string, l *listing) {
 	}
 	var m catalog.Manifest
 	err := catalog.Verify(catalog.KindManifest, l.docs[manifestName], b.keys, &m)
+	signer := catalog.Signer(l.docs[manifestName], b.keys)
+	if errors.Is(err, catalog.ErrKey) { // the operator needs the whole key in order to trust it
+		signer = catalog.Signer(l.docs[manifestName], b.keysInVault())
+		err, b.bySigner[signer] = i18n.Errorf("%w: %s", catalog.ErrKey, signer), append(b.bySigner[signer], id)
+	}
 	if err == nil {
+		b.bySigner[signer] = append(b.bySigner[signer], id)
 		if err = m.Check(); err != nil {
 			err = i18n.Errorf("%w: %w", catalog.ErrDamaged, err)
 		}
@@ -260,10 +272,13 @@ func (b *builder) addManifest(targetName, id string, l *listing) {
 	case m.ID != id:
 		b.addProblem(ManifestMisplaced, targetName, id, manifestName, i18n.Errorf("the manifest belongs to backup %s", m.ID))
 		return
+	case b.trust == catalog.TrustVault && b.v.cfg.HasKey && !isEncrypted(m):
+		b.addProblem(ManifestForged, targetName, id, manifestName, i18n.Errorf("not encrypted, and %w: %s", catalog.ErrKey, signer))
+		return
 	}
 	if !known {
 		b.signedManifests[id] = l.docs[manifestName]
-		b.entries[id] = &catalog.Entry{Manifest: m, Trust: b.trust}
+		b.entries[id] = &catalog.Entry{Manifest: m, Trust: b.trust, Signer: signer}
 	} else {
 		b.addProblem(ManifestDiffers, targetName, id, manifestName, i18n.Errorf("the backup has two different manifests with valid signatures"))
 	}

@@ -11,7 +11,11 @@ import (
 // nor listed in Config.DeferredTargets. The store is writable if the vault can take backups.
 func (v *Vault) Log(ctx context.Context, cluster string) (s *raftlog.Store, err error) {
 	s = &raftlog.Store{Cluster: cluster, Prepared: v.checkPrepared, Signer: v.cfg.Signer}
-	s.Trusted, _ = v.trustedKeys(ctx)
+	keys, trust := v.trustedKeys(ctx)
+	if err := v.checkSigners(keys, trust, nil); err != nil {
+		return nil, err
+	}
+	s.Trusted = keys
 	for _, t := range v.cfg.Targets {
 		if !t.Properties().Absent && !v.cfg.DeferredTargets[t.Name()] {
 			s.Targets = append(s.Targets, t)

@@ -42,6 +42,8 @@ type Config struct {
 	Targets           []target.Target
 	DeferredTargets   map[string]bool                          // targets that Begin skips; Complete copies to them later
 	Trusted           []ed25519.PublicKey                      // verification keys; if empty, those in the vault are used (catalog.TrustVault)
+	AnySigner         bool                                     // without Trusted, list the backups of several signers instead of failing; they must not be restored
+	HasKey            bool                                     // the caller has a private key, so without Trusted a backup that needs none is rejected
 	Signer            ed25519.PrivateKey                       // required for writing
 	Recipients        []crypt.Recipient                        // who can decrypt backups; required for a backup unless Plain is set
 	Prepared          bool                                     // use only targets that Init has prepared; see ErrUnprepared

@@ -32,6 +32,8 @@ type gathering struct {
 
 	// earlier is the setup that a downgrade returns to.
 	earlier downgrade.Setup
+	// earlierSigner is set if earlier is from an untrusted backup.
+	earlierSigner string
 
 	choices plan.Choices
 	// noPlan explains why Plan is zero.
@@ -60,7 +62,7 @@ func (g *gathering) fetchMissing(ctx context.Context) error {
 			g.Diagnosis = diagnose.Diagnose(g.Facts)
 		}
 		if g.Goal != needs.ForDiagnosis {
-			g.Plan, g.noPlan = plan.Build(g.Facts, g.Diagnosis, g.currentChoices())
+			g.Plan, g.noPlan = g.buildPlan()
 			if err := checkKeepsConnections(g.Facts, g.Plan); err != nil {
 				g.Plan, g.noPlan = plan.Plan{}, err
 				return nil

@@ -91,6 +91,7 @@ func (g *gathering) findEarlierSetup(ctx context.Context, id string) error {
 		if err == nil {
 			g.earlier, err = downgrade.SetupOf(cfg, b, c.Created)
 		}
+		g.earlierSigner = c.UntrustedSigner()
 		g.choices.Downgrade = &plan.Downgrade{Backup: c.ID, Version: g.earlier.Version, Etcd: g.earlier.Etcd}
 		return err
 	}

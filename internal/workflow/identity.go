@@ -39,8 +39,8 @@ func (l *listedVault) identity(currentCase string) (id cluster.Known[cluster.Ide
 	if uid, name := l.w.identityInCases(l.cfg, currentCase); uid != "" {
 		return cluster.Is(cluster.Identity{KubeSystemUID: uid, Case: name, Partial: id.Value.Partial || l.err != nil})
 	}
-	// With only --target, no key is trusted, and the backups are the last evidence that a healthy etcd
-	// has started empty. A plan that restores one still warns about its signature.
+	// If no key is trusted, the backups are still the last evidence that a healthy etcd has started
+	// empty. A plan that restores one needs its own approval.
 	if v := l.cfg.Vault; v != nil && v.SigningKey == "" && l.err == nil {
 		id.Value = l.Identity(backup.HomeOf(l.cfg), true)
 		id.Value.Untrusted = id.Value.Backup != ""

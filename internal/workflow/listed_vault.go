@@ -33,6 +33,8 @@ type listedVault struct {
 	err error
 	// timedOut is true if a target did not respond in time.
 	timedOut bool
+	// warned is true once the operator has been told of a newer, untrusted backup.
+	warned bool
 	// logEnds caches the end of the shipped log, which takes long to verify.
 	logEnds map[logKey][]cluster.BackupFacts
 	// readableLog is the replayed log, if damage made it stop before the listed end.
@@ -90,6 +92,10 @@ func (l *listedVault) backupFacts(ctx context.Context, s needs.State) cluster.Kn
 	all := l.Candidates(l.vault.Home)
 	if len(all) == 0 {
 		return cluster.From[[]cluster.BackupFacts](nil, whyEmpty(l.Listing))
+	}
+	if p, found := l.Catalogue.NewerUntrusted(); found && !l.warned {
+		l.warned = true
+		l.w.Progress.Print("a newer backup is ignored: %s", backup.ProblemText(p))
 	}
 	ctx, cancel := context.WithTimeout(ctx, l.w.ObserveTimeout())
 	defer cancel()

@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -20,9 +21,7 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
 
-// copyBackup copies a backup's snapshot to a host. The snapshot is streamed from the vault and hashed on
-// the host, so nothing is stored on the coordinator. The host then runs all the checks that a recovery
-// needs. Later steps reuse the result as long as the file is unchanged.
+// copyBackup copies a named backup to a host, or else the newest data, which includes the shipped log.
 func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) (file cluster.StagedFile, err error) {
 	var t fetch.Transfer
 	if g.w.Progress.Fetching != nil {
@@ -38,12 +37,23 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 	if expected := g.Facts.Identity.Value; id == cluster.NewestBackup && expected.Backup != "" {
 		q.Of.KubeSystemUID = expected.KubeSystemUID
 	}
-	c, err := v.Find(ctx, q)
-	if err != nil {
-		return file, err
-	}
-	id = c.ID
-	file = g.caseFile(to, id+".db", cluster.SnapshotOrigin{Source: cluster.VaultSource(id).String(), At: c.Created})
+	err = pitr.ReadNewest(ctx, v, q, func(c backup.Candidate, log *pitr.Log) (err error) {
+		if log != nil {
+			file, err = g.copyReplayed(ctx, to, v, log, pitr.RecoveryPoint{}, cluster.VaultSource(pitr.Newest))
+		} else {
+			file, err = g.copySnapshot(ctx, to, v, c, &t)
+		}
+		return err
+	})
+	return file, err
+}
+
+// copySnapshot copies a backup's snapshot to a host. The snapshot is streamed from the vault and hashed on
+// the host, so nothing is stored on the coordinator. The host then runs all the checks that a recovery
+// needs. Later steps reuse the result as long as the file is unchanged.
+func (g *gathering) copySnapshot(ctx context.Context, to cluster.Host, v *backup.Vault, c backup.Candidate, t *fetch.Transfer) (file cluster.StagedFile, err error) {
+	id := c.ID
+	file = g.caseFile(to, id+".db", cluster.SnapshotOrigin{Source: cluster.VaultSource(id).String(), At: c.Created, UntrustedSigner: c.UntrustedSigner()})
 	if reused, err := holdSnapshot(ctx, g.fleet, to.Name, file.Path, c.SHA256); err != nil {
 		return file, err
 	} else if reused {
@@ -65,7 +75,7 @@ func (g *gathering) copyBackup(ctx context.Context, to cluster.Host, id string) 
 		g.announceKept(file)
 	})
 	if err != nil {
-		return file, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, err))
+		return file, fetch.Advise(i18n.Errorf("copy backup %s to %s: %w", id, to.Name, cmp.Or(in.Failure(), err)))
 	}
 	return file, nil
 }
@@ -84,7 +94,7 @@ func (g *gathering) copyRecoveryPoint(ctx context.Context, to cluster.Host, sour
 	defer v.Close()
 	v.Home = HomeOf(g.observation())
 	// Work out whose log to replay: that of the listed end, of the expected cluster, or of the members.
-	want, dir := catalog.Cluster{Name: cfg.Cluster}, ""
+	want := catalog.Cluster{Name: cfg.Cluster}
 	if known := g.Facts.Backups.Value; len(known) > 0 && known[0].ID == pitr.Newest {
 		want.KubeSystemUID = known[0].KubeSystemUID
 	} else if g.Diagnosis.Replaced() {
@@ -92,10 +102,21 @@ func (g *gathering) copyRecoveryPoint(ctx context.Context, to cluster.Host, sour
 	} else {
 		want, _ = backup.Identity(ctx, g.fleet) // may fail if the cluster is down
 	}
-	if cfg.Backup != nil {
-		dir = backup.Expand(cfg.Backup.Scratch)
+	log, err := pitr.Open(ctx, v, want.Name)
+	if err != nil {
+		return file, adviseReplay(err, g.Diagnosis)
 	}
-	img, done, err := fetch.Replay(ctx, g.w.Progress, v, want, point, dir, g.fetchOn(to, v))
+	log.Only(fetch.SameCluster(want))
+	return g.copyReplayed(ctx, to, v, log, point, source)
+}
+
+// copyReplayed puts the data of a point in a log on a host. source is the name of that point.
+func (g *gathering) copyReplayed(ctx context.Context, to cluster.Host, v *backup.Vault, log *pitr.Log, point pitr.RecoveryPoint, source cluster.Source) (file cluster.StagedFile, err error) {
+	var dir string
+	if b := g.fleet.Config.Backup; b != nil {
+		dir = backup.Expand(b.Scratch)
+	}
+	img, done, err := fetch.ReplayLog(ctx, g.w.Progress, log, point, dir, g.fetchOn(to, v))
 	if err != nil {
 		return file, adviseReplay(err, g.Diagnosis)
 	}
@@ -103,7 +124,8 @@ func (g *gathering) copyRecoveryPoint(ctx context.Context, to cluster.Host, sour
 	if img.Damage != nil && point.IsEnd() && g.vault != nil {
 		g.vault.endLogAt(img)
 	}
-	file = g.caseFile(to, cluster.ReplayedName(img.At), cluster.SnapshotOrigin{Source: source.String(), At: img.At.UTC().Truncate(time.Second), Replayed: true})
+	file = g.caseFile(to, cluster.ReplayedName(img.At), cluster.SnapshotOrigin{Source: source.String(), At: img.At.UTC().Truncate(time.Second), Replayed: true,
+		UntrustedSigner: img.Base.UntrustedSigner()})
 	if img.Delegated {
 		file.Path = img.Image
 		return file, g.w.checkSnapshot(ctx, g.fleet, to.Name, file.Path)

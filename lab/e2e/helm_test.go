@@ -151,7 +151,9 @@ func (h *helmBench) wantProvenBackup() {
 	if !slices.ContainsFunc(list.Backups, func(b listedBackup) bool { return b.Proof == "passed" && len(b.Missing) == 0 }) {
 		h.Errorf("got the backups %+v, want a complete and proven one", list.Backups)
 	}
-	if out, said, err := h.try("salvor", "vault", "key", "check", "--identity", h.key, "--target", h.target); err != nil {
+	_, signers, _ := strings.Cut(h.kubectl("logs -n kube-system ds/salvor-agent -c setup"), "Verification keys: ")
+	signers, _, _ = strings.Cut(signers, "\n")
+	if out, said, err := h.try("salvor", "vault", "key", "check", "--identity", h.key, "--trust", strings.ReplaceAll(signers, " ", ","), "--target", h.target); err != nil {
 		h.Errorf("the recovery sheet's key check: %v\n%s%s", err, out, said)
 	}
 }

@@ -199,7 +199,7 @@ func TestIntegrationReleasedCaseResumes(t *testing.T) {
 		finished, interrupted := releasedCases(t)
 		onReleased(t, "resume", interrupted).want(t, 0, "Recovered and verified")
 		onReleased(t, "verify").want(t, 0)
-		onReleased(t, "cleanup", interrupted, "--yes").want(t, 0)
+		onReleased(t, "cleanup", interrupted, "--accept-loss", "unknown").want(t, 0)
 		for id, want := range map[string]bool{finished: true, interrupted: false} {
 			if _, err := os.Stat(filepath.Join(releasedRoot, "m1/etcd.salvor-"+id)); (err == nil) != want {
 				t.Errorf("what case %s has set aside is there: %v, want %v", id, err == nil, want)

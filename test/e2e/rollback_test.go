@@ -30,7 +30,7 @@ func TestIntegrationRollbackAndCleanup(t *testing.T) {
 	second := l.lastCase()
 	l.compact("m1")
 	l.salvor("verify", second).want(t, 0)
-	l.salvor("cleanup", second, "--yes").want(t, 0)
+	l.salvor("cleanup", second, "--accept-loss", "unknown").want(t, 0)
 	for _, dir := range []string{"m1", "m2", "m3"} {
 		for path := range tree(t, filepath.Join(l.dir, dir)) {
 			if strings.Contains(path, filepath.Base(second)) && !strings.Contains(path, "/state/") {

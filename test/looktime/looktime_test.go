@@ -124,7 +124,7 @@ func (s *stage) restore(snapshot string) {
 			s.t.Fatal(err)
 		}
 		s.run(s.salvor, "snapshot", "restore", snapshot, "--data-dir", dir, "--name", member(i), "--initial-cluster", strings.Join(initial, ","),
-			"--initial-cluster-token", "looktime", "--initial-advertise-peer-urls", fmt.Sprintf("http://127.9.8.7:%d", 23800+i))
+			"--bump-revision", "0", "--initial-cluster-token", "looktime", "--initial-advertise-peer-urls", fmt.Sprintf("http://127.9.8.7:%d", 23800+i))
 		db := filepath.Join(dir, "member", "snap", "db")
 		if i == 1 {
 			s.db = db

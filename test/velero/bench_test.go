@@ -43,7 +43,7 @@ func compare(b *testing.B, count int) {
 	source, store, flags := apiserver.Start(b), s3server.Start(b), strings.Fields(os.Getenv("SALVOR_BENCH_VELERO_FLAGS"))
 	namespaces := strings.Join(fill(b, source, count), ",")
 	salvor := configureSalvor(b, source, store)
-	b.Run("salvor-backup", func(b *testing.B) { salvor(b, "backup") })
+	b.Run("salvor-backup", func(b *testing.B) { salvor(b, "backup", "--prove=false") })
 	b.Run("velero-backup", func(b *testing.B) {
 		v := Start(b, source, store, flags...)
 		b.ResetTimer()

@@ -25,8 +25,8 @@ type Vault struct {
 	Identity string `json:"identity,omitempty" yaml:"identity,omitempty"`
 	// SigningKey is the file of the key that signs manifests.
 	SigningKey string `json:"signingKey,omitempty" yaml:"signingKey,omitempty"`
-	// Trusted lists verification keys (salvor-verify-1:…). If it is empty, the keys stored in the vault
-	// itself are trusted.
+	// Trusted lists verification keys (salvor-verify-1:…). If it is empty, the key of SigningKey is trusted,
+	// or else the keys that the Identity file names.
 	Trusted []string `json:"trusted,omitempty" yaml:"trusted,omitempty"`
 	// LockFor is how long a new backup is protected from deletion on targets that support locks.
 	LockFor Span `json:"lockFor,omitzero" yaml:"lockFor,omitempty"`

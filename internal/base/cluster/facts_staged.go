@@ -13,6 +13,8 @@ type SnapshotOrigin struct {
 	At time.Time `json:"at,omitzero"`
 	// Replayed is true if the file is a backup with the shipped log replayed on it.
 	Replayed bool `json:"replayed,omitempty"`
+	// UntrustedSigner is the key that signed the backup, if only the vault itself vouches for that key.
+	UntrustedSigner string `json:"untrustedSigner,omitempty"`
 }
 
 // StagedFile is a snapshot file that one case reads in addition to those in salvor.yaml.

@@ -98,6 +98,12 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	if p.RestoresCA() {
 		accepted += ", the earlier CA"
 	}
+	if !p.Untrusted().IsZero() {
+		if canAsk := ui.Interactive() || jobs.PromptOf(ctx) != nil; !canAsk || approval.Preapproved() {
+			return "", refuseUntrusted(p)
+		}
+		accepted += ", an untrusted backup"
+	}
 	lacksCAFlag := p.RestoresCA() && !approval.restoreCA
 	if approval.acceptsLoss(p.Loss) && !lacksCAFlag {
 		return "accepted by flag: " + accepted, nil
@@ -119,6 +125,15 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	return "accepted at the terminal: " + accepted, nil
 }
 
+// refuseUntrusted returns the error for a plan with an untrusted backup that nobody can be asked about.
+func refuseUntrusted(p plan.Plan) error {
+	return i18n.WithHint(console.ErrDeclined, "%s\nIf your recovery sheet or vault.trusted in any salvor.yaml has that key, pass it with --trust. No other flag approves the backup.", p.Untrusted())
+}
+
+func confirmUntrusted() confirmation {
+	return confirmation{"trust", i18n.New("ask.type-trust", "The backup may be forged. To use it anyway, type trust: ")}
+}
+
 // confirmation is a question, and the word that the operator must type.
 type confirmation struct {
 	want     string
@@ -129,6 +144,9 @@ type confirmation struct {
 func confirmations(p plan.Plan) []confirmation {
 	want, question := lossPrompt(p.Loss)
 	all := []confirmation{{want, question}}
+	if !p.Untrusted().IsZero() {
+		all = append(all, confirmUntrusted())
+	}
 	if p.RestoresCA() {
 		all = append(all, confirmation{"restore-ca", i18n.New("ask.type-ca", "Everything that the current CA has issued will stop working. To accept, type restore-ca: ")})
 	}
@@ -172,13 +190,23 @@ func approvalHint(l selection.Loss) i18n.Text {
 func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 	const accepted = "accepted: files of a backup"
 	return func(ctx context.Context, p plan.Plan) (string, error) {
+		untrusted := p.Untrusted()
 		switch {
+		case !untrusted.IsZero() && (yes || !ui.Interactive()):
+			return "", refuseUntrusted(p)
 		case yes:
 			return accepted, nil
 		case !ui.Interactive():
 			return "", i18n.WithHint(console.ErrDeclined, "to write the files without a prompt, add --yes")
 		case ui.IsJSON():
 			if err := report.Plan(ui.Err, p, ui.Style()); err != nil {
+				return "", err
+			}
+		}
+		if !untrusted.IsZero() {
+			ui.Noticef("%s", untrusted)
+			c := confirmUntrusted()
+			if err := ui.Confirm(ctx, c.want, c.question); err != nil {
 				return "", err
 			}
 		}

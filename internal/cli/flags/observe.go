@@ -48,7 +48,7 @@ func (s *Observe) AddClusterFlags(c *cobra.Command) {
 	s.hosts.AddFlags(c)
 	c.Flags().StringVar(&s.hosts.Name, "name", "", "cluster name, if there is no salvor.yaml (default: from the backups or the hosts)")
 	c.Flags().StringArrayVar(&s.vault.Targets, "target", nil, "search this target for backups instead of those in salvor.yaml (see salvor vault --help); may be repeated")
-	c.Flags().StringVar(&s.vault.identity, "identity", "", identityUsage)
+	s.vault.AddIdentity(c)
 }
 
 // Load reads or discovers the configuration, and applies the flags to it.
@@ -118,10 +118,13 @@ func (s Observe) flagsToRepeat() []string {
 	if s.vault.identity != "" {
 		args = append(args, "--identity", cmdline.QuoteShell(s.vault.identity))
 	}
+	for _, key := range s.vault.trusted {
+		args = append(args, "--trust", cmdline.QuoteShell(key))
+	}
 	return args
 }
 
-// applyVaultFlags returns the configuration with --target and --identity applied. On a freshly
+// applyVaultFlags returns the configuration with the vault flags applied. On a freshly
 // installed host, salvor.yaml has no vault.
 func (s Observe) applyVaultFlags(cfg cluster.Config) (cluster.Config, error) {
 	switch {
@@ -130,7 +133,7 @@ func (s Observe) applyVaultFlags(cfg cluster.Config) (cluster.Config, error) {
 			return cfg, exit.Usagef("--identity requires --target, because salvor.yaml has no vault")
 		}
 		s.vault.identity = AbsolutePath(s.vault.identity)
-	case len(s.vault.Targets) == 0:
+	case len(s.vault.Targets) == 0 && (len(s.vault.trusted) == 0 || cfg.Vault == nil):
 		return cfg, nil
 	}
 	return s.vault.Apply(cfg)

@@ -4,35 +4,42 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/vault/catalog"
 )
 
 // Vault selects the vault. With these flags, no salvor.yaml is needed.
 type Vault struct {
 	Targets    []string
 	identity   string
+	trusted    []string
 	SigningKey string
 }
 
-const identityUsage = "private key file that decrypts backups (age identity or SSH key)"
+func (o *Vault) addKeyFlags(f *pflag.FlagSet) {
+	f.StringVar(&o.identity, "identity", "", "private key file that decrypts backups (age identity or SSH key)")
+	f.StringSliceVar(&o.trusted, "trust", nil, "verification keys that have signed your backups (default: from salvor.yaml, or else from the private key file)")
+}
 
-// AddIdentity adds only --identity, for commands that use the vault in salvor.yaml.
+// AddIdentity adds only --identity and --trust, for commands that use the vault in salvor.yaml.
 func (o *Vault) AddIdentity(c *cobra.Command) {
-	c.Flags().StringVar(&o.identity, "identity", "", identityUsage)
+	o.addKeyFlags(c.Flags())
 }
 
 // AddFlags adds the flags for reading a vault.
 func (o *Vault) AddFlags(c *cobra.Command) {
 	f := c.PersistentFlags()
 	f.StringArrayVar(&o.Targets, "target", nil, "use this vault target instead of those in salvor.yaml; may be repeated")
-	f.StringVar(&o.identity, "identity", "", identityUsage)
+	o.addKeyFlags(f)
 }
 
 // Config returns the configuration with the vault flags applied. With --target, salvor.yaml
@@ -75,6 +82,14 @@ func (o *Vault) Apply(cfg cluster.Config) (cluster.Config, error) {
 	}
 	if o.SigningKey != "" {
 		cfg.Vault.SigningKey = o.SigningKey
+	}
+	for _, key := range o.trusted {
+		if _, err := catalog.ParsePublic(key); err != nil {
+			return cfg, exit.Usagef("--trust %s: %w", key, err)
+		}
+		if cfg.Vault.Trusted = backup.TrustedKeys(*cfg.Vault); !slices.Contains(cfg.Vault.Trusted, key) {
+			cfg.Vault.Trusted = append(cfg.Vault.Trusted, key)
+		}
 	}
 	return cfg, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -23,7 +24,7 @@ func wasFetched(path, caseName string) bool {
 // that the case has passed verification.
 func Cleanup(p Plan, c Choices) (Plan, error) {
 	b := &builder{inputs: inputs{facts: cluster.Facts{Config: p.Config}, choices: Choices{Case: p.Case}},
-		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: lossless()}}
+		plan: Plan{Case: c.Case, Undoes: p.Case, Scenario: p.Scenario, Task: p.Task, Config: p.Config, Basis: p.ID, Loss: cleanupLoss(p)}}
 	for _, s := range p.Steps {
 		b.discardLeftovers(s)
 	}
@@ -31,6 +32,21 @@ func Cleanup(p Plan, c Choices) (Plan, error) {
 		b.add(base.Host, "base", action.Discard{Path: filepath.Dir(base.Path), Case: p.Case})
 	}
 	return b.plan.sealed()
+}
+
+// cleanupLoss returns what is lost for good when the data that p has moved aside is deleted. That
+// data has the only copy of whatever p has lost or set apart.
+func cleanupLoss(p Plan) selection.Loss {
+	l := p.Loss
+	l.UnknownPods = nil // they have ended already
+	if l.SeparateWrites > 0 || l.SeparateSQLite {
+		l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("the writes to a separate cluster are deleted too"), 0, false
+		l.SeparateWrites, l.SeparateSQLite = 0, false
+	}
+	if l.None() {
+		return lossless()
+	}
+	return l
 }
 
 // discardLeftovers adds the steps that delete what one step of the case has left behind.

@@ -34,6 +34,7 @@ const (
 	rebindsClaims     marker = "undelete.warning.rebind"
 	overwritesObjects marker = "undelete.warning.overwrites"
 	restoresUnproven  marker = "undelete.warning.unproven"
+	usesUntrusted     marker = "warning.untrusted"
 	standbyCopy       marker = "standby.copy" // the reason for the source, not a warning
 )
 

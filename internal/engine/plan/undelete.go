@@ -32,6 +32,8 @@ type ObjectRestore struct {
 	Omitted []string
 	// Unproven says why the objects cannot be trusted, if their source has failed its checksum.
 	Unproven i18n.Text
+	// UntrustedSigner is set if the source is an untrusted backup.
+	UntrustedSigner string
 	// EmptyVolumes counts the PVCs that get none of their data, and Overwritten the objects that are changed.
 	EmptyVolumes, Overwritten int
 }
@@ -58,6 +60,9 @@ func Undelete(cfg cluster.Config, host string, r ObjectRestore, caseName string)
 
 func (r ObjectRestore) warnings() []i18n.Text {
 	all := omittedWarnings(r.Omitted)
+	if r.UntrustedSigner != "" {
+		all = append(all, UntrustedWarning(r.UntrustedSigner))
+	}
 	if !r.Unproven.IsZero() {
 		all = append(all, i18n.New(restoresUnproven, "The restored objects are UNPROVEN: %s.", r.Unproven))
 	}

@@ -113,6 +113,9 @@ func ApprovalQuestions(p plan.Plan) []i18n.Text {
 	default:
 		out = append(out, i18n.New("ask.once", "To start the plan, type yes or pass --yes. Salvor has verified that no data is lost."))
 	}
+	if !p.Untrusted().IsZero() {
+		out = append(out, i18n.New("ask.untrusted", "To use the untrusted backup, type trust. Neither --yes nor --accept-loss answers this."))
+	}
 	if p.RestoresCA() {
 		out = append(out, i18n.New("ask.ca", "To bring back the earlier CA, type restore-ca or also pass --restore-ca."))
 	}

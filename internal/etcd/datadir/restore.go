@@ -30,6 +30,9 @@ type RestoreOptions struct {
 	// compacted, which forces existing watchers to list again. They must be set together.
 	BumpRevision  int64 `json:"bumpRevision,omitempty"`
 	MarkCompacted bool  `json:"markCompacted,omitempty"`
+	// KubernetesBump takes the place of BumpRevision, and implies MarkCompacted, if the source has
+	// Kubernetes objects.
+	KubernetesBump int64 `json:"kubernetesBump,omitempty"`
 	// Compact writes only the live keys, as a finished compaction at the latest revision (after the
 	// bump) would leave them, so etcd has nothing to compact at startup. Otherwise all revisions are
 	// kept.

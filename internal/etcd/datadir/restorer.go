@@ -351,10 +351,14 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 	if err != nil {
 		return err
 	}
-	if facts.Revision > math.MaxInt64/2-w.opts.BumpRevision {
-		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, w.opts.BumpRevision)
+	by := w.opts.BumpRevision
+	if w.opts.KubernetesBump > 0 && hasKubernetesObjects(ctx, index) {
+		by = w.opts.KubernetesBump
 	}
-	latest := facts.Revision + w.opts.BumpRevision
+	if facts.Revision > math.MaxInt64/2-by {
+		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, by)
+	}
+	latest := facts.Revision + by
 	for _, m := range facts.Members {
 		if w.group.Member(types.ID(m.ID)) != nil {
 			w.result.SameIDs = append(w.result.SameIDs, m.ID)
@@ -367,7 +371,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 	reset := clusterReset{group: w.group, target: w.opts.Target}
 	w.result.Revision, w.result.CompactRevision = latest, facts.CompactRevision
 	w.result.Keys, w.result.Records = index.keys, int64(index.records)
-	if w.opts.Compact || w.opts.MarkCompacted {
+	if w.opts.Compact || by > 0 {
 		reset.scheduled, w.result.CompactRevision = latest, latest
 	}
 	if !w.opts.Compact {
@@ -375,7 +379,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 			return err
 		}
 		var bump *revision
-		if w.opts.MarkCompacted {
+		if by > 0 {
 			bump = &revision{main: latest}
 			w.result.Records++
 		}

@@ -223,7 +223,7 @@ type Trust string
 
 // The sources of a verification key.
 const (
-	TrustConfigured Trust = "configured" // a key from the caller's configuration
+	TrustConfigured Trust = "configured" // a key from the caller's configuration or private key file
 	TrustVault      Trust = "vault"      // a key stored in the vault, which is only as trustworthy as the vault
 )
 
@@ -263,6 +263,7 @@ func (c Copy) Explain() i18n.Text { return i18n.Recorded(c.Why, c.WhyText) }
 type Entry struct {
 	Manifest Manifest  `json:"manifest"`
 	Trust    Trust     `json:"trust"`
+	Signer   string    `json:"-"` // the verification key of the manifest
 	Copies   []Copy    `json:"copies"`
 	Proofs   []Proof   `json:"proofs,omitempty"`
 	Holds    []Hold    `json:"holds,omitempty"`

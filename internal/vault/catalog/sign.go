@@ -95,6 +95,21 @@ func Verify(kind Kind, b []byte, keys []ed25519.PublicKey, document any) error {
 	return i18n.Errorf("%w: %s", ErrKey, e.Key)
 }
 
+// Signer returns the one of keys that a document claims to be signed with, as FormatPublic does, or
+// else the ID of its key. It verifies nothing.
+func Signer(b []byte, keys []ed25519.PublicKey) string {
+	var e struct {
+		Key string `json:"key"`
+	}
+	_ = json.Unmarshal(b, &e) // a damaged document has no signer
+	for _, key := range keys {
+		if KeyID(key) == e.Key {
+			return FormatPublic(key)
+		}
+	}
+	return e.Key
+}
+
 func signed(kind Kind, raw []byte) []byte {
 	return append([]byte("salvor vault document, kind "+string(kind)+"\n"), raw...)
 }

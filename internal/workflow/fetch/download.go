@@ -26,8 +26,13 @@ func Replay(ctx context.Context, out progress.Reporter, v *backup.Vault, want ca
 	if err != nil {
 		return img, nil, err
 	}
-	log.Remark, log.Delegate = out.Print, delegate
 	log.Only(SameCluster(want))
+	return ReplayLog(ctx, out, log, point, dir, delegate)
+}
+
+// ReplayLog is Replay for a log that is already open.
+func ReplayLog(ctx context.Context, out progress.Reporter, log *pitr.Log, point pitr.RecoveryPoint, dir string, delegate pitr.Delegate) (img pitr.Image, done func() error, err error) {
+	log.Remark, log.Delegate = out.Print, delegate
 	if dir, done, err = durable.MakeTempDir(durable.LargeTempDir(dir), "salvor-replay-"); err != nil {
 		return img, nil, err
 	}

@@ -99,7 +99,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 	s.keys.useBundle(b)
 	s.description, s.pinned = b.API, img.Source()
 	s.info.describe(backupName(img.Base))
-	s.info.At = img.At.UTC()
+	s.info.At, s.info.UntrustedSigner = img.At.UTC(), img.Base.UntrustedSigner()
 	if img.Applied > 0 {
 		s.info.describe(i18n.Textf("%s plus the shipped log", s.info.WhatText))
 	}
@@ -114,11 +114,11 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 // A backup that was taken through the API is only chosen, because it is streamed later.
 func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Options) (img pitr.Image, err error) {
 	if !pitr.IsRecoveryPoint(name) {
-		img.Base, err = v.Find(ctx, backup.Query{ID: name, Of: catalog.Cluster{Name: cluster}, Remark: o.remark})
-		img.Image, img.At = filepath.Join(dir, "snapshot.db"), img.Base.Created
-		if err == nil && !img.Base.ThroughAPI() {
-			_, err = v.Fetch(ctx, img.Base, img.Image)
-		}
+		q := backup.Query{ID: name, Of: catalog.Cluster{Name: cluster}, Remark: o.remark}
+		err = pitr.ReadNewest(ctx, v, q, func(c backup.Candidate, log *pitr.Log) (err error) {
+			img, err = fetchNewest(ctx, v, c, log, dir, o)
+			return err
+		})
 		return img, err
 	}
 	m, err := pitr.Parse(name, time.Now())
@@ -132,6 +132,23 @@ func fetch(ctx context.Context, v *backup.Vault, cluster, name, dir string, o Op
 	}
 	log.Remark, log.AllowObjects = o.remark, true
 	return log.Image(ctx, m, dir)
+}
+
+// fetchNewest builds the end of a log if there is one and it is wanted, and otherwise downloads the backup.
+func fetchNewest(ctx context.Context, v *backup.Vault, c backup.Candidate, log *pitr.Log, dir string, o Options) (img pitr.Image, err error) {
+	inBackup := o.Revision > 0 && o.Revision <= c.Revision // a replay may compact that revision
+	switch {
+	case log == nil || inBackup:
+	case o.WithoutLog:
+		o.remark("the objects are from backup %s; for later versions from the shipped log, pass --at with a time just before the loss", c.ID)
+	default:
+		return log.Image(ctx, pitr.RecoveryPoint{}, dir)
+	}
+	img = pitr.Image{Base: c, At: c.Created}
+	if img.Image = filepath.Join(dir, "snapshot.db"); !c.ThroughAPI() {
+		_, err = v.Fetch(ctx, c, img.Image)
+	}
+	return img, err
 }
 
 func backupName(c backup.Candidate) i18n.Text {

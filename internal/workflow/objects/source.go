@@ -32,6 +32,9 @@ type Options struct {
 	WALDir string
 	// Scratch is the directory for temporary copies. Empty means the system's temporary directory.
 	Scratch string
+	// WithoutLog makes vault:newest the newest backup alone. It is for finding deleted objects, which the
+	// end of the shipped log lacks too.
+	WithoutLog bool
 	// AllowDamage opens a source that fails its checksum, with a warning. Info then says that it is unproven.
 	AllowDamage bool
 	// Stdin, ForRecovery and AllDataDirs are as in opener.Options.
@@ -153,6 +156,8 @@ type Info struct {
 	Unproven string `json:"unproven,omitempty"`
 	// UnprovenText is Unproven as a translatable message.
 	UnprovenText i18n.Text `json:"unprovenText,omitzero"`
+	// UntrustedSigner is the key that signed the backup, if only the vault itself vouches for that key.
+	UntrustedSigner string `json:"untrustedSigner,omitempty"`
 }
 
 func (m *Info) setUnproven(why i18n.Text) { m.Unproven, m.UnprovenText = why.String(), why }

@@ -149,7 +149,7 @@ func (s *Setup) gatherRecoveryKey(given string, hasRecipient bool) error {
 	v.Identity = cmp.Or(given, v.Identity, s.keyPath(recoveryKey))
 	key, err := backup.ReadSecret(v.Identity)
 	if errors.Is(err, fs.ErrNotExist) {
-		key, err = backup.GenerateIdentity(time.Now())
+		key, err = backup.GenerateIdentity(time.Now(), v.Trusted...)
 		s.unsaved[backup.Expand(v.Identity)] = key
 	}
 	if err != nil {

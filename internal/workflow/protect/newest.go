@@ -23,6 +23,8 @@ type Newest struct {
 	KeyOnNode bool
 	// KeyUnrecorded is why the test of the key could not be recorded in the vault.
 	KeyUnrecorded error
+	// SignerUnrecorded says why that key's file does not name the signer of the backups. It is nil if it does.
+	SignerUnrecorded error
 }
 
 // CheckNewest reads the newest backup in the way that a recovery from this machine would, and records
@@ -67,6 +69,9 @@ func (s *Setup) CheckNewest(ctx context.Context) (n Newest, err error) {
 	_, err = io.Copy(io.Discard, files)
 	if n.KeyTested = err == nil; n.KeyTested {
 		n.KeyOnNode, n.KeyUnrecorded = v.RecordKey(ctx, s.Config, all[i].Manifest)
+	}
+	if n.KeyTested && v.Config.Identity != "" {
+		_, n.SignerUnrecorded = backup.RecordSigners(v.Config.Identity, v.Config.Trusted)
 	}
 	return n, err
 }

@@ -33,8 +33,10 @@ func Sheet(cfg cluster.Config, path string) i18n.Text {
 		locations = append(locations, Location(t))
 	}
 	name, key, place := cluster.PrintableLine(cfg.Cluster), cmp.Or(cfg.Vault.Identity, cfg.Vault.PassphraseFile, blank), cmp.Or(cluster.PrintableLine(cfg.Runbook.KeyPlace), blank)
+	stored := i18n.Textf("%s\nIf Salvor calls them untrusted, pass --trust with the keys that sign them:\n  %s",
+		strings.Join(locations, "\n  "), strings.Join(cfg.Vault.Trusted, "\n  "))
 	if cfg.Managed != nil {
-		return managedSheet(name, key, place, strings.Join(locations, "\n  "), cmdline.QuoteShell(path), cmdline.QuoteShell(portableTarget(cfg)))
+		return managedSheet(name, key, place, stored, cmdline.QuoteShell(path), cmdline.QuoteShell(portableTarget(cfg)))
 	}
 	sheet := i18n.Textf(`RECOVERY SHEET FOR CLUSTER %[1]s
 Print this page. It contains no secret.
@@ -69,7 +71,7 @@ first set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY):
   After the recovery:           salvor workloads quarantine show
   No salvor binary at hand:     each node has %[8]s
 `, name, key, place,
-		strings.Join(locations, "\n  "), cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
+		stored, cmdline.QuoteShell(path), strings.Join(hosts, " "), cmdline.QuoteShell(portableTarget(cfg)), agentsetup.Binary)
 	if !cfg.Embedded() {
 		return sheet
 	}
@@ -79,7 +81,7 @@ If no server has it any more, first run salvor vault put-back.
 `, sheet)
 }
 
-func managedSheet(name, key, place, locations, config, target string) i18n.Text {
+func managedSheet(name, key, place string, locations i18n.Text, config, target string) i18n.Text {
 	return i18n.Textf(`RECOVERY SHEET FOR MANAGED CLUSTER %[1]s
 Print this page. It contains no secret.
 

@@ -67,6 +67,8 @@ type Request struct {
 	Replace []string
 	// OtherMachine accepts a host whose hostname and addresses both differ from those in the backup.
 	OtherMachine bool
+	// UntrustedSigner is set if the backup is untrusted.
+	UntrustedSigner string
 	// Compared is called when Lines hold the differences, before the approval.
 	Compared func() error
 }
@@ -75,7 +77,13 @@ type Request struct {
 // that is refused, cannot receive its files or fails a step is not an error: its line has the
 // reason.
 func Run(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fleet, r Request) (workflow.Result, error) {
-	r.Narrow = func() (plan.Plan, error) { return plan.PutBack(fleet.Config, FilesByHost(r.Lines, r.Replace), r.Name) }
+	r.Narrow = func() (plan.Plan, error) {
+		p, err := plan.PutBack(fleet.Config, FilesByHost(r.Lines, r.Replace), r.Name)
+		if err != nil {
+			return p, err
+		}
+		return p.WithUntrusted(r.UntrustedSigner)
+	}
 	r.Plan = func(ctx context.Context, name string) (plan.Plan, error) {
 		r.Name = name
 		Inspect(ctx, fleet.Config, r.Lines, r.Replace, r.OtherMachine)

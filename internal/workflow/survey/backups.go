@@ -17,7 +17,7 @@ type Backups []catalog.Manifest
 
 // ListBackups lists the vault of cfg. If that fails it returns nothing, and the diagnosis reports why.
 func ListBackups(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (all Backups) {
-	v, err := backup.OpenVault(cfg, backup.Options{ListWithin: w.ObserveTimeout()})
+	v, err := backup.OpenVault(cfg, backup.Options{AnySigner: true, ListWithin: w.ObserveTimeout()})
 	if err != nil {
 		return nil
 	}

@@ -24,6 +24,8 @@ type Pool struct {
 	onlyDeleted bool
 	// unproven is set if the source has failed its checksum.
 	unproven i18n.Text
+	// untrustedSigner is set if the source is an untrusted backup.
+	untrustedSigner string
 	// unread lists the resources that the pool may lack objects of, as RESOURCE.GROUP or *.GROUP.
 	unread  []string
 	entries []entry
@@ -57,7 +59,7 @@ func (r Recent) Pool() Pool {
 // FromSource returns a pool of the objects in a source, which must stay open.
 func FromSource(ctx context.Context, s *objects.Source) (Pool, error) {
 	m := s.Info()
-	p := Pool{What: m.WhatText, At: m.At, unread: m.Unread, unproven: m.UnprovenText}
+	p := Pool{What: m.WhatText, At: m.At, unread: m.Unread, unproven: m.UnprovenText, untrustedSigner: m.UntrustedSigner}
 	p.get = func(ctx context.Context, e entry) (Decoded, error) {
 		o, there, err := s.Get(ctx, e.key)
 		if err == nil && !there {

@@ -28,6 +28,8 @@ type Preview struct {
 	Unread []string
 	// Unproven is set if the source has failed its checksum.
 	Unproven i18n.Text
+	// untrustedSigner is set if the source is an untrusted backup.
+	untrustedSigner string
 
 	// digests has the digest of each change's content.
 	digests []string
@@ -116,7 +118,8 @@ func DryRun(ctx context.Context, fleet *rpc.Fleet, from Pool, p Picked, c Choice
 	if err := p.choice.checkStorageClasses(ctx, fleet, h); err != nil {
 		return Preview{}, err
 	}
-	out := Preview{Host: h.Name, Target: p.choice.wanted.Target, Effects: p.choice.effects, Unread: p.Unread, Unproven: from.unproven, wait: c.Wait,
+	out := Preview{Host: h.Name, Target: p.choice.wanted.Target, Effects: p.choice.effects, Unread: p.Unread, Unproven: from.unproven, untrustedSigner: from.untrustedSigner,
+		wait:    c.Wait,
 		Changes: make([]recreate.Tried, 0, len(p.Objects)), omitted: slices.Clone(p.Unread), missing: map[recreate.Need]bool{}}
 	err = out.add(p, p.Skipped, c.Contents)
 	q := recreate.Question{Conflict: c.Conflict, Mode: out.Mode, Rebind: c.Rebind, Manager: plan.FieldManager(c.Case)}

@@ -26,7 +26,7 @@ const (
 // prepare restores the snapshot into a data dir, and writes the keys and the configuration files.
 func (o options) prepare() error {
 	peer := "http://127.0.0.1:" + peerPort
-	if err := quiet(o.salvor, "snapshot", "restore", o.subject, "--data-dir", o.path("etcd"), "--name", "m", "--new-token",
+	if err := quiet(o.salvor, "snapshot", "restore", o.subject, "--data-dir", o.path("etcd"), "--name", "m", "--new-token", "--bump-revision", "0",
 		"--initial-cluster", "m="+peer, "--initial-advertise-peer-urls", peer).Run(); err != nil {
 		return fmt.Errorf("restore the snapshot: %w", err)
 	}

@@ -20,7 +20,10 @@ func CleanupCommand(sess *session.Session) *cobra.Command {
 		Long: `Delete what CASE has moved aside. No other command deletes this data, and the case
 cannot be rolled back afterwards, so take a backup first. The case must have passed
 verification. If the case never ran, for example because its plan was declined,
-only the backup that was fetched for it is removed.`,
+only the backup that was fetched for it is removed.
+
+If the case has lost or rewound writes, the old data may have their only copy. You must
+then accept the case's loss again: --yes does not approve it.`,
 		Args: cobra.ExactArgs(1),
 	}
 	approval.AddFlags(c)

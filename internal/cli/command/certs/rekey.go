@@ -79,6 +79,9 @@ new CA.
 		}
 		r.AddWorkers(ctx, r.Fleet, r.CaseName)
 		p, r.Files, err = certificates.PlanNewCA(ctx, r.Workflow, r.Fleet, data, r.CaseName)
-		return p, err
+		if err != nil || data == nil {
+			return p, err
+		}
+		return p.WithUntrusted(data.Info().UntrustedSigner)
 	})
 }

@@ -293,6 +293,7 @@ func openSource(ctx context.Context, sess *session.Session, opts undeleteOptions
 	if opts.from == "" {
 		o.Config = func() (cluster.Config, error) { return opts.historyConfig(sess) } // --target is not enough
 	}
+	o.WithoutLog = !opts.targetsOtherCluster() && opts.Mode == ""
 	return undelete.Open(ctx, undelete.From{Source: cluster.ParseSource(opts.from), At: at, Elsewhere: opts.targetsOtherCluster(), Options: o})
 }
 

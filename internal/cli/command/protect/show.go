@@ -120,6 +120,9 @@ func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan b
 	if newest.KeyUnrecorded != nil {
 		ui.Progressf("warning: %s", newest.KeyUnrecorded)
 	}
+	if newest.SignerUnrecorded != nil {
+		ui.Progressf("warning: %s", newest.SignerUnrecorded)
+	}
 	if newest.KeyTested {
 		ui.Printf("  Keep a copy of %s away from the cluster and this machine.\n", shortPath(cmp.Or(s.Config.Vault.Identity, s.Config.Vault.PassphraseFile)))
 	}

@@ -28,8 +28,9 @@ SOURCE is one of:
   FILE                  a snapshot or data dir on this host, also compressed or archived
   s3://BUCKET/KEY       a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   snapshot:HOST:PATH    a snapshot file on a host in salvor.yaml
-  vault:newest          the newest proven backup in the vault (or vault:ID)
-  vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @end
+  vault:newest          the newest intact backup, plus the log shipped after it
+  vault:ID              one backup, without the shipped log
+  vault:newest@POINT    a point in the shipped log, such as @15:04:05 or @10m
   any other candidate that "salvor diagnose" lists, such as survivor:MEMBER
 
 The member names and addresses come from salvor.yaml, so those in the snapshot may

@@ -9,28 +9,22 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/salvor-project/salvor/internal/backup"
-	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
-	"github.com/salvor-project/salvor/internal/vault"
-	"github.com/salvor-project/salvor/internal/vault/catalog"
-	"github.com/salvor-project/salvor/internal/vault/crypt"
-	"github.com/salvor-project/salvor/internal/workflow/fetch"
 	"github.com/salvor-project/salvor/internal/workflow/objects"
 )
 
 // restoreOptions holds the flags of `salvor snapshot restore`. Those that etcdutl also has keep
-// its names, defaults and meanings (etcdutl/etcdutl/snapshot_command.go).
+// its names and meanings (etcdutl/etcdutl/snapshot_command.go).
 type restoreOptions struct {
 	dataDir, walDir   string
 	name              string
@@ -40,6 +34,7 @@ type restoreOptions struct {
 	skipHashCheck     bool
 	bumpRevision      uint64
 	markCompacted     bool
+	kubernetesBump    int64
 	mmapSize          uint64
 	targetVersion     string
 	allMembersDir     string
@@ -57,11 +52,18 @@ data dir. It is written under a temporary name, synced, and then renamed. etcdut
 flags have the same meaning here. Leases are restored. Alarms, the old membership and
 a pending downgrade are not.
 
+For Kubernetes data, the revision is raised by 1000000000 and marked as compacted, so
+that clients list again instead of missing writes. Members that are restored one by one
+get the same result. --bump-revision 0 keeps the revision, as etcdutl does.
+
 vault:BACKUP restores a backup while it is being fetched from the vault in salvor.yaml
-or --target. vault:newest selects the newest proven backup. The data dir appears only
-after all data is verified. With --compact, the whole snapshot is temporarily stored
-in an unlinked file next to the result. vault:newest@POINT replays the shipped log up
-to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
+or --target. The data dir appears only after all data is verified. With --compact, the
+whole snapshot is temporarily stored in an unlinked file next to the result.
+
+vault:newest is the newest intact backup, plus the log shipped after it.
+vault:newest@POINT replays that log up to a time (@15:04:05), a revision or
+@delete/namespaces/NAME. If only one of several members is restored from the log, the
+revision is appended to the token, so that members with different data cannot join.`,
 		Args: cobra.ExactArgs(1),
 	}
 	o.addFlags(c)
@@ -70,7 +72,7 @@ to a time (@15:04:05), a revision, @delete/namespaces/NAME or @end.`,
 			return err
 		}
 		if source := cluster.ParseSource(args[0]); source.Kind == cluster.SourceVault {
-			return restoreBackup(c.Context(), sess, source.Name, o)
+			return restoreFromVault(c.Context(), sess, source.Name, o)
 		}
 		return restore(c.Context(), sess, args[0], o)
 	}
@@ -86,8 +88,8 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 	f.StringVar(&o.token, "initial-cluster-token", "etcd-cluster", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join")
 	f.StringVar(&o.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "comma-separated peer URLs of the member")
 	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir, or with a wrong one")
-	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (requires --mark-compacted)")
-	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (requires --bump-revision)")
+	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (default: 1000000000 for Kubernetes data, otherwise 0)")
+	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (default: whenever the revision is bumped)")
 	f.Uint64Var(&o.mmapSize, "initial-memory-map-size", 0, "ignored; accepted for compatibility with etcdutl")
 	f.StringVar(&o.targetVersion, "target-version", "", "write the format of etcd 3.4, 3.5, 3.6 or 3.7 (default: the snapshot's version)")
 	f.StringVar(&o.allMembersDir, "all-members", "", "create the data dir of every member in --initial-cluster as DIR/NAME, in one pass over the data")
@@ -99,6 +101,15 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 // validate rejects conflicting flags, and fills in the token and the default data dir.
 func (o *restoreOptions) validate(c *cobra.Command) error {
 	given := c.Flags().Changed
+	if !given("bump-revision") && o.markCompacted {
+		o.bumpRevision = plan.DefaultBump
+	}
+	if !given("mark-compacted") {
+		o.markCompacted = o.bumpRevision > 0
+	}
+	if !given("bump-revision") && !given("mark-compacted") {
+		o.kubernetesBump = plan.DefaultBump
+	}
 	switch {
 	case (o.bumpRevision > 0) != o.markCompacted:
 		return exit.Usagef("--bump-revision and --mark-compacted must be used together")
@@ -120,6 +131,12 @@ func (o *restoreOptions) validate(c *cobra.Command) error {
 		o.dataDir = o.name + ".etcd"
 	}
 	return nil
+}
+
+// othersFollow reports whether the cluster has members that are restored by other runs.
+func (o *restoreOptions) othersFollow() bool {
+	all, _ := datadir.AllMembers("", o.initialCluster) // the restore reports an invalid list
+	return o.allMembersDir == "" && len(all) > 1
 }
 
 // members returns the members whose data dirs are to be created.
@@ -185,9 +202,6 @@ func restore(ctx context.Context, sess *session.Session, name string, o restoreO
 		printEtcdutlError(ui, err)
 		return input.Explain(err)
 	}
-	if len(r.SameIDs) > 0 {
-		ui.Noticef("warning: %d {member|members} of the new cluster {has the same ID as an old member|have the same IDs as old members}, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
-	}
 	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token, Unproven: unproven.String(), unproven: unproven})
 }
 
@@ -208,53 +222,9 @@ func printEtcdutlError(ui *console.UI, err error) {
 func (o *restoreOptions) datadirOptions(list []datadir.RestoreMember) datadir.RestoreOptions {
 	return datadir.RestoreOptions{
 		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
-		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, Compact: o.compact, Target: datadir.Target(o.targetVersion),
+		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, KubernetesBump: o.kubernetesBump,
+		Compact: o.compact, Target: datadir.Target(o.targetVersion),
 	}
-}
-
-// restoreBackup restores a backup while fetching it from the vault.
-func restoreBackup(ctx context.Context, sess *session.Session, name string, o restoreOptions) error {
-	members, err := o.members()
-	if err != nil {
-		return err
-	}
-	return o.vault.WithVault(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-		if pitr.IsRecoveryPoint(name) {
-			return restorePointInTime(ctx, sess, v, cfg.Cluster, name, o.datadirOptions(members))
-		}
-		c, err := v.Find(ctx, backup.Query{ID: name, Remark: sess.Workflow().Progress.Remark})
-		if err != nil {
-			return err
-		}
-		r, err := v.Restore(ctx, c, o.datadirOptions(members), sess.UI.BytesProgress(i18n.Textf("restoring")))
-		if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
-			return fetch.Advise(err)
-		}
-		if err != nil {
-			return err
-		}
-		sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.DescribeSources(r.Targets), i18n.Took(r.Took))
-		return showRestored(sess.UI, RestoreDocument{Restored: r.Restored, Token: o.token, Backup: r.Backup})
-	})
-}
-
-// restorePointInTime restores a backup and replays the shipped log on it.
-func restorePointInTime(ctx context.Context, sess *session.Session, v *backup.Vault, clusterName, name string, options datadir.RestoreOptions) error {
-	point, err := pitr.Parse(name, time.Now())
-	if err != nil {
-		return exit.UsageError(err)
-	}
-	img, done, err := fetch.Replay(ctx, sess.Workflow().Progress, v, catalog.Cluster{Name: clusterName}, point, nearestExistingDir(filepath.Dir(filepath.Clean(options.Members[0].Dir))), nil)
-	if err != nil {
-		return err
-	}
-	defer done()
-	options.Source = img.Image
-	r, err := datadir.Restore(ctx, options, sess.UI.BytesProgress(i18n.Textf("restoring")))
-	if err != nil {
-		return err
-	}
-	return showRestored(sess.UI, RestoreDocument{Restored: r, Token: options.Token, Backup: img.Base.ID})
 }
 
 // nearestExistingDir returns path if it is a directory, and otherwise its nearest ancestor that is.
@@ -269,6 +239,9 @@ func nearestExistingDir(path string) string {
 }
 
 func showRestored(ui *console.UI, r RestoreDocument) error {
+	if len(r.SameIDs) > 0 {
+		ui.Noticef("warning: %d {member|members} of the new cluster {has the same ID as an old member|have the same IDs as old members}, so an old member that restarts can join and corrupt it; use --new-token to get new IDs", len(r.SameIDs))
+	}
 	if ui.IsJSON() {
 		return ui.JSON("SnapshotRestore", r)
 	}

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"sort"
 	"strings"
 	"time"
@@ -19,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/vault/retention"
+	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 )
 
@@ -46,19 +48,24 @@ exit code is 3 if something is missing, or if a target did not get its copy.
 The members' data is compared first, and the snapshot comes from the majority. The
 exit code is also 3 if a member differs.
 
+If the private key is at hand, the backup is then test-restored, as by "salvor vault
+prove". The exit code is 13 if it fails that test.
+
 For a managed cluster, all objects are read through the API at one revision instead.
 A resource that cannot be read counts as missing.`,
 		Args: cobra.NoArgs,
 	}
-	c.Flags().BoolVar(&o.prove, "prove", false, "test-restore the backup afterwards")
+	c.Flags().BoolVar(&o.prove, "prove", false, "require the test restore; --prove=false skips it (default: test if the private key is at hand)")
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt or moved on purpose: from now on, recover this one and not the one backed up before")
 	o.vault.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return o.vault.WithVault(c.Context(), sess, backup.Options{Encrypt: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
-			if _, err := v.Identities(); err != nil && o.prove {
-				return i18n.Errorf("cannot test-restore backups on this host: %w", err) // fail before taking one
+			_, noKey := v.Identities()
+			if noKey != nil && o.prove {
+				return i18n.Errorf("cannot test-restore backups on this host: %w", noKey) // fail before taking one
 			}
-			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: o.newCluster, ProveIn: backups.ProveIn(cfg, o.prove)})
+			unasked := noKey == nil && !c.Flags().Changed("prove")
+			done, err := backups.Take(ctx, sess.Workflow(), cfg, backup.Job{Vault: v, NewCluster: o.newCluster, ProveIn: backups.ProveIn(cfg, o.prove || unasked)})
 			if err != nil {
 				return err
 			}
@@ -67,9 +74,12 @@ A resource that cannot be read counts as missing.`,
 			}
 			showBackup(sess.UI, done)
 			if o.prove {
-				if err := proveNewBackup(ctx, sess.UI, v, cfg, done); err != nil {
-					return err
-				}
+				err = proveNewBackup(ctx, sess.UI, v, cfg, done)
+			} else if unasked {
+				err = proveIfPossible(ctx, sess.UI, v, cfg, done)
+			}
+			if err != nil {
+				return err
 			}
 			return exit.IfFindings(len(done.Manifest.Missing)+len(done.Failed)+len(done.Manifest.Differing()) > 0, nil)
 		})
@@ -83,6 +93,21 @@ func proveNewBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cl
 		return err
 	}
 	return proveBackup(ctx, ui, v, cfg, e, proveOptions{})
+}
+
+// proveIfPossible test-restores a new backup although nobody asked for it. So it adds no JSON document,
+// and only warns if this host cannot run the test.
+func proveIfPossible(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
+	e, err := backups.Find(ctx, v, done)
+	if err != nil {
+		return err
+	}
+	err = proveBackup(ctx, ui, v, cfg, e, proveOptions{withoutJSON: true})
+	if err == nil || errors.Is(err, workflow.ErrUnproven) || ctx.Err() != nil {
+		return err
+	}
+	ui.Noticef("warning: the backup is stored, but not proven: %s", err)
+	return nil
 }
 
 // TargetLine is the result for one target.

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -50,7 +52,7 @@ damaged. Run "salvor vault complete --verify" to repair it from another copy.`,
 	}
 	c.Flags().BoolVar(&all, "all", false, "check all backups")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+		return vaultFlags.WithVault(c.Context(), sess, backup.Options{AnySigner: true}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 			var cat vault.Catalogue
 			var err error
 			if all {
@@ -125,6 +127,8 @@ type proveOptions struct {
 	ifUnproven bool
 	// checkLog also checks the shipped log that follows the backup.
 	checkLog bool
+	// withoutJSON leaves standard output to the document of another command.
+	withoutJSON bool
 }
 
 func proveCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
@@ -180,7 +184,9 @@ func proveBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg clust
 			return err
 		}
 	}
-	showProof(ui, proof, log)
+	if !opts.withoutJSON || !ui.IsJSON() {
+		showProof(ui, proof, log)
+	}
 	if err != nil {
 		return i18n.Errorf("%w: %w", workflow.ErrUnproven, err)
 	}
@@ -220,7 +226,10 @@ func keyCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 		Long: `Fetch and decrypt the start of every part of the newest backups, and the shipped log
 that follows the newest one. The exit code is 3 if any of them cannot be decrypted.
 Run this on the host where the key is stored, after every key change. The vault
-records a key that works, and "salvor status" needs one outside the control plane.`,
+records a key that works, and "salvor status" needs one outside the control plane.
+
+If the check passes, the verification keys from salvor.yaml or --trust are added to the
+key file as comments. A recovery with only that file then ignores all other backups.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
@@ -287,6 +296,9 @@ func keyCheck(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.
 		recordKey(ctx, ui, v, cfg, e.Manifest)
 	}
 	ui.JSON("VaultKeyCheck", KeyCheckDocument{lines, log})
+	if !bad && v.Config.Identity != "" {
+		recordSigners(ui, v.Config, cat)
+	}
 	return exit.IfFindings(bad || slices.ContainsFunc(log, logFailed), nil)
 }
 
@@ -297,6 +309,23 @@ func recordKey(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster
 		ui.Progressf("warning: %s", err)
 	case onNode:
 		ui.Linef("This key would be lost with the control plane. Test a copy on another machine too.")
+	}
+}
+
+// recordSigners adds the trusted verification keys to the private key file. It never adds a key from the
+// vault, where anyone with write access can put one.
+func recordSigners(ui *console.UI, c cluster.Vault, cat vault.Catalogue) {
+	if filepath.Dir(c.Identity) == cluster.AgentDir { // the agents' key is not used without their configuration
+		return
+	}
+	added, err := backup.RecordSigners(c.Identity, backup.TrustedKeys(c))
+	switch {
+	case err != nil:
+		ui.Noticef("warning: %s", err)
+	case len(added) > 0:
+		ui.Noticef("%s now names %s as a signer of the backups. Replace your other copies of it.", c.Identity, strings.Join(added, ", "))
+	case len(cat.Entries) > 0 && cat.Entries[0].Trust != catalog.TrustConfigured:
+		ui.Noticef("warning: %s does not name the signer of the backups, so it cannot tell them from forged ones. To add it, run this again with salvor.yaml, or with --trust and the agents' verification key.", c.Identity)
 	}
 }
 

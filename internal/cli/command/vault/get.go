@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/backup"
+	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -16,6 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
 )
@@ -35,6 +38,8 @@ type FetchedDocument struct {
 	Bundle     string          `json:"bundle,omitempty"`
 	SalvorYAML string          `json:"salvorYAML,omitempty"`
 	Snapshot   *backup.Fetched `json:"snapshot,omitempty"`
+	// Revision is the revision of the snapshot, if the shipped log was replayed on the backup.
+	Revision int64 `json:"revision,omitempty"`
 }
 
 func getCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
@@ -42,9 +47,10 @@ func getCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get [BACKUP]",
 		Short: "Fetch a backup's etcd snapshot, control plane files or salvor.yaml",
-		Long: `Fetch the newest proven backup or the named one. It is downloaded in parallel from the
-fastest copies, and decrypted and verified on the way. A damaged chunk is fetched from
-another copy. Existing files are never overwritten. If the vault has backups of several
+		Long: `Fetch the named backup, or else the newest intact one. In that case, the snapshot also
+has the shipped log that follows it. A backup is downloaded in parallel from the fastest
+copies, and decrypted and verified on the way. A damaged chunk is fetched from another
+copy. Existing files are never overwritten. If the vault has backups of several
 clusters, select one with --of.`,
 		Args: cobra.MaximumNArgs(1),
 	}
@@ -70,45 +76,88 @@ clusters, select one with --of.`,
 	return c
 }
 
-// find returns the selected backup. --of is a kube-system UID if it has the length of a UUID,
+// query selects the backup. --of is a kube-system UID if it has the length of a UUID,
 // and otherwise an etcd cluster ID.
-func (opts getOptions) find(ctx context.Context, sess *session.Session, v *backup.Vault, name string) (backup.Candidate, error) {
+func (opts getOptions) query(sess *session.Session, name string) backup.Query {
 	q := backup.Query{ID: name, Of: catalog.Cluster{ID: opts.clusterID}, AnyCluster: opts.anyCluster, Remark: sess.Workflow().Progress.Remark}
 	if len(opts.clusterID) == 36 {
 		q.Of = catalog.Cluster{KubeSystemUID: opts.clusterID}
 	}
-	chosen, err := v.Find(ctx, q)
-	if errors.Is(err, backup.ErrSeveralClusters) {
-		err = i18n.WithHint(err, "to select a cluster instead, pass --of; `salvor vault ls -o json` shows the cluster identities")
-	}
-	return chosen, err
+	return q
 }
 
-func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) error {
-	chosen, err := opts.find(ctx, sess, v, name)
-	if err != nil {
-		return err
+// adviseOf adds a hint to the error of a query that does not show which cluster is meant.
+func adviseOf(err error) error {
+	if errors.Is(err, backup.ErrSeveralClusters) {
+		return i18n.WithHint(err, "to select a cluster instead, pass --of; `salvor vault ls -o json` shows the cluster identities")
 	}
+	return err
+}
+
+// readBundle fetches the files of the selected backup.
+func (opts getOptions) readBundle(ctx context.Context, sess *session.Session, v *backup.Vault, name string) (chosen backup.Candidate, b bundle.Bundle, err error) {
+	err = v.Read(ctx, opts.query(sess, name), func(c backup.Candidate) (err error) {
+		chosen = c
+		if b, err = v.Bundle(ctx, c); err != nil {
+			return fetch.Advise(err)
+		}
+		return nil
+	})
+	return chosen, b, adviseOf(err)
+}
+
+// getSnapshot writes the selected data to opts.snapshotFile.
+func getSnapshot(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) (result FetchedDocument, err error) {
+	err = pitr.ReadNewest(ctx, v, opts.query(sess, name), func(c backup.Candidate, log *pitr.Log) (err error) {
+		if log != nil {
+			result, err = getLogEnd(ctx, sess, log, opts.snapshotFile)
+			return err
+		}
+		transfer.Expect(c)
+		got, err := v.Fetch(ctx, c, opts.snapshotFile)
+		if err != nil {
+			return fetch.Advise(err)
+		}
+		result = FetchedDocument{Backup: c, Snapshot: &got}
+		return sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.DescribeSources(got.Targets), i18n.Took(got.Took))
+	})
+	return result, adviseOf(err)
+}
+
+// getLogEnd replays a log to its end next to path, and moves the snapshot there.
+func getLogEnd(ctx context.Context, sess *session.Session, log *pitr.Log, path string) (FetchedDocument, error) {
+	begin := time.Now()
+	img, done, err := fetch.ReplayLog(ctx, sess.Workflow().Progress, log, pitr.RecoveryPoint{}, filepath.Dir(path), nil)
+	if err != nil {
+		return FetchedDocument{}, err
+	}
+	if err := errors.Join(backup.MoveToNewName(img.Image, path), done()); err != nil {
+		return FetchedDocument{}, err
+	}
+	got := backup.Fetched{Path: path, Backup: img.Base.ID, Bytes: img.Bytes, SHA256: img.SHA256, Took: time.Since(begin)}
+	return FetchedDocument{Backup: img.Base, Snapshot: &got, Revision: img.Revision},
+		sess.UI.Printf("snapshot  %s, %s, with the shipped log up to revision %d\n", path, i18n.Size(img.Bytes), img.Revision)
+}
+
+func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, transfer *fetch.Transfer) (err error) {
 	for _, path := range []string{opts.snapshotFile, opts.bundleDir, opts.configFile} {
 		if _, err := os.Lstat(path); path != "" && err == nil {
 			return i18n.Errorf("%s already exists and will not be overwritten: choose another name", path)
 		}
 	}
-	result := FetchedDocument{Backup: chosen}
+	var result FetchedDocument
 	if opts.snapshotFile != "" {
-		transfer.Expect(chosen)
-		got, err := v.Fetch(ctx, chosen, opts.snapshotFile)
-		if err != nil {
-			return fetch.Advise(err)
+		if result, err = getSnapshot(ctx, sess, v, name, opts, transfer); err != nil {
+			return err
 		}
-		result.Snapshot = &got
-		sess.UI.Printf("snapshot  %s, %s, from %s in %s\n", got.Path, i18n.Size(got.Bytes), backup.DescribeSources(got.Targets), i18n.Took(got.Took))
+		name = result.Backup.ID // the files must fit the data
 	}
 	if opts.bundleDir != "" || opts.configFile != "" {
-		if err := getBundle(ctx, sess.UI, v, chosen, opts, &result); err != nil {
+		if err := getBundle(ctx, sess, v, name, opts, &result); err != nil {
 			return err
 		}
 	}
+	chosen := result.Backup
 	if sess.UI.IsJSON() {
 		return sess.UI.JSON("VaultGet", result)
 	}
@@ -124,11 +173,13 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 	return nil
 }
 
-func getBundle(ctx context.Context, ui *console.UI, v *backup.Vault, c backup.Candidate, opts getOptions, result *FetchedDocument) error {
-	b, err := v.Bundle(ctx, c)
+func getBundle(ctx context.Context, sess *session.Session, v *backup.Vault, name string, opts getOptions, result *FetchedDocument) error {
+	c, b, err := opts.readBundle(ctx, sess, v, name)
 	if err != nil {
-		return fetch.Advise(err)
+		return err
 	}
+	ui := sess.UI
+	result.Backup = c
 	if opts.bundleDir != "" {
 		if err := b.Unpack(opts.bundleDir); err != nil {
 			return err

@@ -50,9 +50,9 @@ func initCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Command 
 and write to it the verification key and instructions for restoring without Salvor.
 It is safe to run this again.
 
-With --new-identity, also create the private key that decrypts backups. Print it, and
-store it away from the cluster. With --label, add the medium that is inserted in a
-removable target to the vault.
+With --new-identity, also create the private key that decrypts backups. Its file names
+the trusted verification keys. Print it, and store it away from the cluster. With
+--label, add the medium that is inserted in a removable target to the vault.
 
 If several hosts take backups, each with its own signing key, the keys that are missing
 from vault.trusted are listed, along with the line to add.`,
@@ -95,6 +95,11 @@ func runInit(ctx context.Context, ui *console.UI, cfg cluster.Config, opts initO
 		return err
 	}
 	result.Verify, result.Made = public, made
+	if opts.identity != "" {
+		if _, err := backup.RecordSigners(opts.identity, append(backup.TrustedKeys(*cfg.Vault), public)); err != nil {
+			return err
+		}
+	}
 	keyFile := i18n.Verbatim(cfg.Vault.SigningKey)
 	if made {
 		keyFile = i18n.Textf("%s, newly created", keyFile)
@@ -126,7 +131,7 @@ func showTrust(ui *console.UI, inVault []ed25519.PublicKey, trusted []string, ow
 	}
 	result.Others = others
 	ownMissing := !slices.Contains(trusted, ownKey)
-	ownExcluded := ownMissing && len(trusted) > 0 // an empty list trusts every key in the vault
+	ownExcluded := ownMissing && len(trusted) > 0 // an empty list trusts the host's own key
 	if ownExcluded {
 		ui.Printf("NOT TRUSTED   vault.trusted does not list this host's key, so other hosts will not trust its backups\n")
 	}

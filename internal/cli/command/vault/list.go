@@ -96,7 +96,7 @@ is 3 if there is a problem, such as an unreachable target, a damaged or forged m
 or a missing copy. It is 4 if no target responds.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
+			return vaultFlags.WithVault(c.Context(), sess, backup.Options{AnySigner: true}, func(ctx context.Context, v *backup.Vault, _ cluster.Config) error {
 				return runList(ctx, sess.UI, v)
 			})
 		},

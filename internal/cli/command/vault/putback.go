@@ -20,7 +20,6 @@ import (
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/vault/bundle"
 	"github.com/salvor-project/salvor/internal/workflow"
-	"github.com/salvor-project/salvor/internal/workflow/fetch"
 	"github.com/salvor-project/salvor/internal/workflow/putback"
 )
 
@@ -48,7 +47,7 @@ func putBackCommand(sess *session.Session, vaultFlags *flags.Vault) *cobra.Comma
 		Use:         "put-back [BACKUP]",
 		Short:       "Restore keys, manifests and systemd units to reinstalled hosts",
 		Annotations: session.Needs(cluster.FeatureHosts),
-		Long: `Compare the bundle of the newest proven backup, or of the named one, with every host.
+		Long: `Compare the bundle of the newest intact backup, or of the named one, with every host.
 Show the differences and, after approval, write the missing files with their owners and
 modes. A file that exists and differs is kept, unless --replace names it. Then it is
 first moved to replaced/ in the host's state directory. This is saved as a case, so
@@ -89,13 +88,9 @@ A host that it describes as local may now be remote: pass its address with --add
 }
 
 func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, name string, cfg cluster.Config, opts putBackOptions) (err error) {
-	chosen, err := opts.find(ctx, sess, v, name)
+	chosen, files, err := opts.readBundle(ctx, sess, v, name)
 	if err != nil {
 		return err
-	}
-	files, err := v.Bundle(ctx, chosen)
-	if err != nil {
-		return fetch.Advise(err)
 	}
 	useBackupConfig := len(cfg.Hosts) == 0
 	if useBackupConfig {
@@ -119,7 +114,7 @@ func runPutBack(ctx context.Context, sess *session.Session, v *backup.Vault, nam
 	}
 	result, err := putback.Run(ctx, sess.Workflow(), fleet, putback.Request{
 		Case:  workflow.Case{DryRun: opts.dryRun, Approve: caserun.FilesApprover(sess.UI, opts.yes), Progress: sess.UI.ShowProgress},
-		Lines: lines, Replace: opts.replace, OtherMachine: opts.otherMachine,
+		Lines: lines, Replace: opts.replace, OtherMachine: opts.otherMachine, UntrustedSigner: chosen.UntrustedSigner(),
 		Compared: func() error { return showPutBack(sess.UI, lines, opts.replace) },
 	})
 	if err != nil {

@@ -61,7 +61,7 @@ cron. Use -o prometheus to get metrics.`,
 			if slices.ContainsFunc([]string{"velero", "max-age", "all"}, c.Flags().Changed) {
 				return ofVelero.run(c.Context(), sess.UI, vaultFlags)
 			}
-			return vaultFlags.WithVault(c.Context(), sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+			return vaultFlags.WithVault(c.Context(), sess, backup.Options{AnySigner: true}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 				return runStatus(ctx, sess, v, cfg)
 			})
 		},

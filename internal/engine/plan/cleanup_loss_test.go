@@ -1,0 +1,28 @@
+package plan
+
+import (
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
+)
+
+func TestCleanupCarriesTheLoss(t *testing.T) {
+	separate, sqlite := lossless(), lossless()
+	separate.SeparateWrites, sqlite.SeparateSQLite = 3, true
+	for name, c := range map[string]struct {
+		loss  selection.Loss
+		none  bool
+		count int64
+	}{
+		"nothing":         {lossless(), true, 0},
+		"counted":         {selection.Loss{Revisions: cluster.Is[int64](7), UnknownPods: make([]selection.UnknownPod, 1)}, false, 7},
+		"not proven":      {selection.Loss{Revisions: cluster.Is[int64](0)}, false, 0},
+		"separate writes": {separate, false, 0},
+		"SQLite":          {sqlite, false, 0},
+	} {
+		if got := cleanupLoss(Plan{Loss: c.loss}); got.None() != c.none || got.ToAccept() != c.count || len(got.UnknownPods) > 0 {
+			t.Errorf("%s: got %+v, want lossless = %t, %d revisions and no pods", name, got, c.none, c.count)
+		}
+	}
+}
