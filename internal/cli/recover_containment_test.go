@@ -33,17 +33,15 @@ func (s *shippingFixture) wantOnlyByName(source string) {
 	s.wantValue(realObject, "kept")
 }
 
-// saveOnHost saves a snapshot, and lists it in salvor.yaml under the name that it returns.
+// saveOnHost saves a snapshot among the backups of m1, and returns its name as a source.
 func (s *shippingFixture) saveOnHost(name string) (source string) {
-	check(s.t, os.Rename(s.snapshot(), s.path(name)))
-	return s.listOnHost(name)
+	return s.moveToBackups(s.snapshot(), name)
 }
 
-func (s *shippingFixture) listOnHost(name string) (source string) {
-	s.configure(func(c *cluster.Config) {
-		c.Snapshots = append(c.Snapshots, cluster.SnapshotPlace{Host: "m1", Path: s.path(name)})
-	})
-	return "snapshot:m1:" + s.path(name)
+func (s *shippingFixture) moveToBackups(path, name string) (source string) {
+	check(s.t, errors.Join(os.MkdirAll(s.path("saved"), 0o700), os.Rename(path, s.path("saved", name))))
+	s.configure(func(c *cluster.Config) { c.Snapshots = []cluster.SnapshotPlace{{Host: "m1", Path: s.path("saved")}} })
+	return "snapshot:m1:" + s.path("saved", name)
 }
 
 // The members start empty, and pass the revision of the real cluster by renewing a Lease.
@@ -72,9 +70,9 @@ func TestIntegrationEmptyClusterIsNotChosenOverABackup(t *testing.T) {
 func TestIntegrationCopiedDBIsUsedOnlyByName(t *testing.T) {
 	s := newFixtureWithObject(t)
 	check(t, s.cluster.Stop(t.Context()))
-	check(t, os.Rename(filepath.Join(s.cluster.DataDir("m2"), "member", "snap", "db"), s.path("copied.db")))
+	copied := s.moveToBackups(filepath.Join(s.cluster.DataDir("m2"), "member", "snap", "db"), "copied.db")
 	s.lose(allMembers...)
-	s.wantOnlyByName(s.listOnHost("copied.db"))
+	s.wantOnlyByName(copied)
 }
 
 func TestIntegrationMembersWithSwappedVolumesAreRebuilt(t *testing.T) {
