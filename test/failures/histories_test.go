@@ -158,8 +158,17 @@ func TestIntegrationRestoredFromTwoSnapshots(t *testing.T) {
 	}
 }
 
-// A snapshot is newer than the survivor, which had been down. Nothing shows that they share a
-// history, so the snapshot is offered but not chosen.
+// lossOf returns the loss of a source, or the zero Loss if it is not listed.
+func lossOf(d diagnose.Diagnosis, source string) selection.Loss {
+	for _, c := range d.Candidates {
+		if c.ID == source {
+			return c.Loss
+		}
+	}
+	return selection.Loss{}
+}
+
+// A snapshot is newer than the survivor, which had been down.
 func TestIntegrationSnapshotNewerThanSurvivor(t *testing.T) {
 	t.Parallel()
 	l := newLab(t).up()
@@ -172,7 +181,7 @@ func TestIntegrationSnapshotNewerThanSurvivor(t *testing.T) {
 	l.wipe("m2")
 	d := l.diagnose()
 	restore := func(a diagnose.Advice) bool { return a.Action == diagnose.ActRestore }
-	if c, _ := d.Chosen(); c.Loss.Revisions.Value < 8 || slices.ContainsFunc(d.Forbidden, restore) || !slices.ContainsFunc(d.Allowed, restore) {
+	if c, _ := d.Chosen(); c.Kind != selection.FromSnapshot || lossOf(d, "survivor:m3").Revisions.Value < 8 || slices.ContainsFunc(d.Forbidden, restore) || !slices.ContainsFunc(d.Allowed, restore) {
 		t.Errorf("%s loses %+v; allowed %v, forbidden %v", c.ID, c.Loss, d.Allowed, d.Forbidden)
 	}
 }

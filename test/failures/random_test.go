@@ -14,7 +14,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -213,7 +212,7 @@ func (l history) checkPlan(required, recoverable int64) (planned bool, err error
 	if err != nil {
 		return false, err
 	}
-	revision := p.Source.Revision.Value
+	revision := p.Source.Reached()
 	image, err := l.image(p)
 	if image != "" && err == nil {
 		var got, want datadir.KVHash
@@ -221,15 +220,14 @@ func (l history) checkPlan(required, recoverable int64) (planned bool, err error
 			revision = got.Revision
 			want, err = datadir.HashKVOf(l.t.Context(), l.path("whole.db"), revision)
 		}
-		if p.Source.Integrity == selection.Partial && p.Source.DB == p.Source.Member && p.Source.Revision.Value != revision {
-			err = errors.Join(err, fmt.Errorf("the plan promises revision %d, but the salvage has %d", p.Source.Revision.Value, revision))
+		if p.Source.Revision.OK && p.Source.Revision.Value != revision || p.Source.Reached() > revision {
+			err = errors.Join(err, fmt.Errorf("the plan promises revision %d, but the salvage has %d", p.Source.Reached(), revision))
 		}
 		if got.Hash != want.Hash {
 			err = errors.Join(err, fmt.Errorf("the cluster has never had this content at revision %d", revision))
 		}
 	}
-	named := p.Loss.Doubt != nil && p.Loss.Doubt.Key == "candidate.behind-aside" // the newer snapshot may predate a restore
-	if revision < recoverable && !(named && l.abandoned != "") || p.Loss.None() && revision < required {
+	if revision < recoverable || p.Loss.None() && revision < required {
 		err = errors.Join(err, fmt.Errorf("got revision %d, but %d is recoverable and no loss requires %d; plan claims no loss: %v", revision, recoverable, required, p.Loss.None()))
 	}
 	if err != nil {

@@ -130,8 +130,8 @@ func TestIntegrationAllDisksRevertedTogether(t *testing.T) {
 	l.revertDisks(monday, "m1", "m2", "m3")
 	d := l.withVariant("disks").wantFinding(rules.HistoryRewound)
 	c, _ := d.Chosen()
-	if d.Scenario != diagnose.Rewound || c.Loss.None() || !c.Loss.Revisions.OK || c.Loss.Revisions.Value < 10 {
-		t.Errorf("reverted together: %s %s, loss of %s %+v", d.Scenario, d.Level, c.ID, c.Loss)
+	if loss := lossOf(d, "disks"); d.Scenario != diagnose.Rewound || c.Path != snapshot || loss.Revisions.Value < 10 {
+		t.Errorf("reverted together: %s %s from %s, loss of the disks %+v", d.Scenario, d.Level, c.ID, loss)
 	}
 	choices := plan.Choices{Case: "c", Token: "t"}
 	if _, err := plan.Build(l.facts(), d, choices); !errors.Is(err, plan.ErrRefused) {

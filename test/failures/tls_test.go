@@ -270,7 +270,7 @@ func TestIntegrationBackups(t *testing.T) {
 			l.keep(c.want, causeOf(d), facts)
 		}
 		for _, k := range d.Candidates {
-			if k.Kind == selection.FromSnapshot && (k.Integrity == selection.Unusable) != (c.want != "") {
+			if k.Kind == selection.FromSnapshot && ((k.Integrity == selection.Intact) != (c.want == "") || (k.Integrity == selection.Partial) != (c.want == rules.BackupNoDigest)) {
 				t.Errorf("%s: the candidate is %s", c.name, k.Integrity)
 			}
 		}

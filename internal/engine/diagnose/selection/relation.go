@@ -236,7 +236,7 @@ func (s *sources) mayFollow(later, earlier *source) bool {
 	case later.NeedsPageRecovery, s.isHiddenByBump(earlier, later), s.mayDiffer(earlier, later):
 		return false
 	case earlier.Integrity == Unusable || earlier.NeedsPageRecovery:
-		return data.FitsAfter(earlier.data) // its revision is unknown
+		return data.FitsAfter(earlier.data) && !earlier.wal.HasMismatchedWAL() // its revision is unknown
 	case earlier.isMembersData() && later.isMembersData() && sameClusterID(earlier, later):
 		outranks := !to.Less(from) || earlier.wal.State == cluster.StateReverted // its later term has added no write
 		return outranks && to.Index >= earlier.wal.CommittedUpTo() && !hasAppliedMore(earlier, later)
