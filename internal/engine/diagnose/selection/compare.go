@@ -120,6 +120,12 @@ func (s *sources) wasAttempted(x *source) bool {
 	return attempted
 }
 
+// couldNotBeRead reports whether that attempt has failed.
+func (s *sources) couldNotBeRead(x *source) bool {
+	m, attempted := s.v.Facts.Compared.Measured(x.contents)
+	return attempted && m.Revision == 0
+}
+
 // OtherHistory is a source with changes by users that a recovery from another source loses.
 type OtherHistory struct {
 	cluster.UserChanges

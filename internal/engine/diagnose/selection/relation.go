@@ -39,7 +39,7 @@ func (s *sources) weighEvidence(inner, outer *source) choice.Relation {
 		return byLogs
 	case byObjects != choice.Unknown && (byObjects.Covered() || !isBaseOnly || byLogs != choice.ByPosition):
 		return byObjects
-	case byObjects == choice.Unknown && s.wasAttempted(inner) && s.wasAttempted(outer) && byLogs == choice.ByPosition:
+	case byLogs == choice.ByPosition && (s.couldNotBeRead(inner) || s.couldNotBeRead(outer)):
 		return choice.Unknown
 	case byLogs == choice.ByPosition && s.wasAttempted(inner), byLogs == choice.ByPosition && !s.isDated(inner, outer):
 		return choice.Presumed
