@@ -131,14 +131,29 @@ func findOtherHistory(v view.Cluster) []occurrence {
 				i18n.Textf("%s has committed index %d; the serving members are at index %d with the same cluster ID", m.Config.Name, commit, servingIndex)))
 			continue
 		}
-		for _, o := range referenceMembers(v) {
-			if why := view.FirstText(history.Contradiction(m, o), history.ObjectsContradict(v, m, o)); !why.IsZero() {
-				out = append(out, occurrenceOf(m.Config.Name, []any{commit, servingIndex}, why))
-				break
-			}
+		if why := contradictionOf(v, m, referenceMembers(v)); !why.IsZero() {
+			out = append(out, occurrenceOf(m.Config.Name, []any{commit, servingIndex}, why))
 		}
 	}
 	return out
+}
+
+// contradictionOf explains why m cannot have the history of the others. If its objects agree with one of
+// them, the others differ among themselves, and m is not to blame.
+func contradictionOf(v view.Cluster, m view.Member, others []view.Member) (byObjects i18n.Text) {
+	agrees := false
+	for _, o := range others {
+		if why := history.Contradiction(m, o); !why.IsZero() {
+			return why
+		}
+		why := history.ObjectsContradict(v, m, o)
+		_, compared := v.Facts.Compared.Between(m.SourceID(), o.SourceID())
+		agrees, byObjects = agrees || compared && why.IsZero(), view.FirstText(byObjects, why)
+	}
+	if agrees {
+		return i18n.Text{}
+	}
+	return byObjects
 }
 
 // referenceMembers returns the running members whose WALs the others are compared with: those that

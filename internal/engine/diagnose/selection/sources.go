@@ -121,7 +121,9 @@ func (s *sources) mayCompete(x *source) bool {
 
 // wasFetched reports whether a usable file stands for a backup in the vault.
 func (s *sources) wasFetched(backup *source) bool {
-	return s.find(func(x *source) bool { return x.Kind == FromSnapshot && x.Integrity != Unusable && s.isSameData(backup, x) }) != nil
+	return s.find(func(x *source) bool {
+		return x.Kind == FromSnapshot && x.Integrity != Unusable && s.isSameData(backup, x)
+	}) != nil
 }
 
 // isExpected reports whether a source holds the cluster that the vault or the configuration names.
