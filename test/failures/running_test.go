@@ -15,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/etcd/datadir"
 	"github.com/salvor-project/salvor/internal/host/ssh"
 	"github.com/salvor-project/salvor/internal/host/ssh/sshconfig"
 	"github.com/salvor-project/salvor/test/etcds"
@@ -193,6 +194,10 @@ func TestIntegrationUnreachable(t *testing.T) {
 func TestIntegrationOlderEtcdBinary(t *testing.T) {
 	l := newLab(t).singleMember().up()
 	l.put("m1", 3)
+	wait.For(t, "etcd to store its version", func() bool {
+		d, err := datadir.QuickInspect(t.Context(), l.member("m1").DataDir, "")
+		return err == nil && d.DB.Value.EtcdMinorVersion() == "3.7"
+	})
 	l.snapshotAndLose()
 	l.useVersion(etcds.V3_5, "m1")
 	l.withCause(rules.DataDirLost).wantFinding(rules.HazardNewer)
