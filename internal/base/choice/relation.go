@@ -33,7 +33,8 @@ func RelateObjects(compared cluster.Comparisons, inner, outer string, mayFollow 
 	own, found := compared.Between(inner, outer)
 	earlier, _ := compared.Measured(inner)
 	later, _ := compared.Measured(outer)
-	agree := (own.SharedRevision > 0 || earlier.Objects == 0) && earlier.Revision <= later.Revision
+	areLinked := own.SharedRevision > 0 || earlier.Objects == 0 || own.Total() == 0 && mayFollow
+	agree := areLinked && earlier.Revision <= later.Revision
 	switch {
 	case own.Forked:
 		return Forked
