@@ -272,6 +272,12 @@ func (s *Setup) checkDirectories(ctx context.Context, named []cluster.VaultTarge
 				"mount it on each of them, or pass it with --target to keep one copy on each node")
 		}
 	}
+	s.warnOfDirectories(withEtcd, outlivesNodes)
+	return nil
+}
+
+// warnOfDirectories warns of the directories that share a disk with etcd, and if all targets are lost with the nodes.
+func (s *Setup) warnOfDirectories(withEtcd map[string][]string, outlivesNodes bool) {
 	for _, dir := range slices.Sorted(maps.Keys(withEtcd)) {
 		s.warnings = append(s.warnings, i18n.New("warning.target-with-etcd",
 			"%s is on etcd's file system on %s. A failed disk loses both.", dir, strings.Join(withEtcd[dir], ", ")))
@@ -283,7 +289,6 @@ func (s *Setup) checkDirectories(ctx context.Context, named []cluster.VaultTarge
 		s.warnings = append(s.warnings, i18n.New("warning.only-on-nodes",
 			"Backups are stored only on the nodes, and are lost with them. Add an s3:// or sftp:// target."))
 	}
-	return nil
 }
 
 // isOn reports whether a host reaches a target without the help of another host.
