@@ -2,7 +2,6 @@ package cli
 
 import (
 	"crypto/ed25519"
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -62,15 +61,17 @@ func amongSnapshots(t testing.TB, n int) (plan func() processResult) {
 	k := newVaultFixture(t)
 	k.must(exit.OK, "vault", "init")
 	k.backUp(exit.OK)
+	k.must(exit.OK, "vault", "get", "--snapshot", k.path("old.db"))
+	k.marker("later")
+	k.backUp(exit.OK)
 	check(t, os.Mkdir(k.path("snaps"), 0o700))
 	k.must(exit.OK, "vault", "get", "--snapshot", k.path("snaps", "newest.db"))
 	k.configure(func(c *cluster.Config) {
 		c.Vault, c.Backup = nil, nil
 		c.Snapshots = []cluster.SnapshotPlace{{Host: c.Hosts[0].Name, Path: k.path("snaps")}}
 	})
-	db := unzip(t, "3.6.16.db.gz")
-	sum := sha256.Sum256(db)
-	old := append(db, sum[:]...)
+	old, err := os.ReadFile(k.path("old.db"))
+	check(t, err)
 	return k.planAmong(n, "newest.db", func(i int) {
 		file, at := k.path("snaps", fmt.Sprintf("%04d.db", i)), time.Now().Add(-time.Duration(i+1)*time.Hour)
 		check(t, os.WriteFile(file, old, 0o600))
