@@ -95,7 +95,7 @@ func uncovered(e Evidence, copies []int) []int {
 			return other != i && e.Relate(i, other).Covered() && (other < i || !e.Relate(other, i).Covered())
 		})
 	})
-	if len(tops) == 0 { // the evidence runs in a circle, so none of it can be believed
+	if len(tops) == 0 { // the evidence runs in a circle, so none of it can be trusted
 		return copies
 	}
 	return tops

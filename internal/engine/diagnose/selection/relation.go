@@ -89,7 +89,7 @@ func (s *sources) wasGivenUp(inner, outer *source) bool {
 }
 
 // isHiddenByBump reports whether a has a lower revision than b only because of a restore by hand, whose
-// loss nobody has accepted.
+// loss the operator has not accepted.
 func (s *sources) isHiddenByBump(a, b *source) bool {
 	return cluster.HiddenByBump(b.data.Revision, a.data.Revision) && history.RestoredByHand(s.v)
 }
@@ -267,7 +267,7 @@ func (s *sources) isOfOtherEtcd(backup *source) bool {
 	return backup.vault[0].Superseded || s.v.Lineage.OK && id != "" && id != s.v.Lineage.Value.String()
 }
 
-// mayBeLeftBehind reports whether a backup of an earlier etcd cluster may hold writes that nobody has given up.
+// mayBeLeftBehind reports whether a backup of an earlier etcd cluster may hold writes that the operator has not given up.
 func (s *sources) mayBeLeftBehind(backup *source) bool {
 	accepted := backup.vault[0].Superseded || s.v.BuiltBySalvor(s.v.Lineage.Value)
 	return !accepted && (backup.data.Cluster != "" || history.RestoredByHand(s.v))

@@ -132,7 +132,7 @@ func (s *sources) isExpected(x *source) bool {
 }
 
 // isOtherHistory reports whether a member with another etcd cluster ID may hold data of this Kubernetes
-// cluster that nobody has given up.
+// cluster that the operator has not given up.
 func (s *sources) isOtherHistory(x *source) bool {
 	v := s.v
 	if v.BuiltBySalvor(v.Lineage.Value) || x.wal.Separate {
