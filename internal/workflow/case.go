@@ -73,6 +73,9 @@ func (w *Workflow) RunCase(ctx context.Context, fleet *rpc.Fleet, c Case) (r Res
 	if err := w.checkStarts(ctx, fleet, r.Plan); err != nil {
 		return r, err
 	}
+	if r.Plan, err = w.keepData(ctx, fleet, r.Plan); err != nil {
+		return r, err
+	}
 	if c.DryRun {
 		return r, keepFetched(ctx, fleet, c.Name, r.Plan, true)
 	}

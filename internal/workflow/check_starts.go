@@ -2,11 +2,14 @@ package workflow
 
 import (
 	"context"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/timelimit"
+	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // checkStarts applies the start check to a plan that was made without a diagnosis, so that it is refused
@@ -25,4 +28,17 @@ func (w *Workflow) checkStarts(ctx context.Context, fleet *rpc.Fleet, p plan.Pla
 		answer, _ := h.Probe(ctx, fleet.Config, rpc.ProbeRequest{Member: m.Name, Start: true})
 		return answer.Start.Value
 	})
+}
+
+// keepData makes a task that starts members save the data that a leader could overwrite.
+func (w *Workflow) keepData(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) (plan.Plan, error) {
+	startsMember := slices.ContainsFunc(p.Steps, func(s plan.Step) bool { return s.Action.Kind() == action.KindStartMember })
+	if !startsMember || p.Task.IsIncident() || p.Undoes != "" {
+		return p, nil
+	}
+	now := Observe(ctx, fleet, w.ObserveTimeout(), observe.HashNone)
+	if err := ctx.Err(); err != nil {
+		return p, err
+	}
+	return p.KeepingData(now.Facts, now.Diagnosis)
 }

@@ -87,19 +87,22 @@ func (in *inputs) checkCanAddMember() error {
 }
 
 func (b *liveRepair) countVoters() {
-	for _, e := range b.memberList() {
-		if !e.Learner {
-			b.voters++
-		}
-	}
-	if b.voters == 0 {
-		b.voters = len(b.facts.Config.Members)
-	}
+	b.voters = b.listedVoters()
 	for _, m := range b.facts.Config.Members {
 		if b.hasVote(m) {
 			b.votersUp++
 		}
 	}
+}
+
+// listedVoters returns the number of voters in the member list, or else in the configuration.
+func (in *inputs) listedVoters() (n int) {
+	for _, e := range in.memberList() {
+		if !e.Learner {
+			n++
+		}
+	}
+	return cmp.Or(n, len(in.facts.Config.Members))
 }
 
 // hasVote reports whether a member is a running voter, with or without a leader.

@@ -14,6 +14,9 @@ import (
 // files, such as a copy of a data dir, may be salvaged or moved aside once any member is stopped.
 func (p Plan) checkStopped(before ancestors) error {
 	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.Salvage); ok && a.AlreadyDown {
+			continue
+		}
 		usesFiles := s.Action.Kind() == action.KindSalvage || s.Action.Kind() == action.KindSetAside
 		if usesFiles && !p.containsKind(before[s.ID], action.KindStopMember) {
 			return i18n.Errorf("check plan: %s uses a member's files before any member is stopped", s.ID)

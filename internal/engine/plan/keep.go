@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -42,23 +44,64 @@ func (b *liveRepair) keepData(m cluster.Member, stopped ...StepID) []StepID {
 	if b.isReplaced(m) || b.sharesLogWithQuorum(m) {
 		return stopped
 	}
-	out := b.caseFile(m.Host, "kept-"+m.Name+".db")
-	b.warn("warning.data-kept",
+	save, warning := b.saveData(m)
+	b.plan.Warnings = append(b.plan.Warnings, warning)
+	return []StepID{b.add(m.Host, m.Name, save, stopped...)}
+}
+
+// KeepingData returns a task's plan with a step that saves the data of each stopped member before the plan can
+// start it, unless a quorum shares its log.
+func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
+	in := &inputs{facts: f, diag: d, choices: Choices{Case: p.Case}}
+	for _, m := range p.Config.Members {
+		seen := in.memberFacts(m.Name)
+		i := p.firstStart(m, seen.Process.Value.Running)
+		if i < 0 || !seen.Disk.Value.DB.OK || !seen.Disk.Value.Log.OK || in.sharesLogWithQuorum(m) {
+			continue
+		}
+		save, warning := in.saveData(m)
+		save.AlreadyDown = !seen.Process.Value.Running
+		saved := Step{ID: stepID(save.Kind(), m.Name), Host: m.Host, Action: save, Needs: p.Steps[i].Needs}
+		p.Steps = slices.Insert(slices.Clone(p.Steps), i, saved)
+		p.Steps[i+1].Needs = []StepID{saved.ID}
+		p.Warnings = append(slices.Clip(p.Warnings), warning)
+	}
+	return p.sealed()
+}
+
+// firstStart returns the index of the first step that can start a member while it is stopped, or -1.
+func (p Plan) firstStart(m cluster.Member, running bool) int {
+	disabled := false
+	for i, s := range p.Steps {
+		if s.Host != m.Host {
+			continue
+		}
+		if (disabled || !running) && action.CanStart(s.Action, m, disabled) {
+			return i
+		}
+		disabled = disabled || s.Action.Traits().Stops.Member == m.Name
+	}
+	return -1
+}
+
+// saveData returns the action that saves the data of a stopped member, and the warning that explains it.
+func (in *inputs) saveData(m cluster.Member) (action.Salvage, i18n.Text) {
+	out := in.caseFile(m.Host, "kept-"+m.Name+".db")
+	return action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}, i18n.New("warning.data-kept",
 		"The WAL of %s does not show that the other members have its data, so that is saved as %s before the member starts.", m.Name, out)
-	return []StepID{b.add(m.Host, m.Name, action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}, stopped...)}
 }
 
 // sharesLogWithQuorum reports whether starting a member cannot destroy data: it serves, it has none, or its WAL has
 // requests in common with a serving member's, or with those of a quorum.
-func (b *liveRepair) sharesLogWithQuorum(m cluster.Member) bool {
-	disk := b.memberFacts(m.Name).Disk.Value
-	if b.state(m.Name) == cluster.StateServing || disk.DB.OK && disk.DB.Value.Revision <= 1 && disk.Log.Value.Writes == 0 {
+func (in *inputs) sharesLogWithQuorum(m cluster.Member) bool {
+	disk := in.memberFacts(m.Name).Disk.Value
+	if in.state(m.Name) == cluster.StateServing || disk.DB.OK && disk.DB.Value.Revision <= 1 && disk.Log.Value.Writes == 0 {
 		return true
 	}
 	sharing := 1
-	for _, other := range b.membersIn(cluster.StateServing, cluster.StateNoQuorum, cluster.StateStopped, cluster.StateStuck) {
-		log := b.memberFacts(other.Name).Disk.Value.Log.Value
-		switch serves := b.state(other.Name) == cluster.StateServing; {
+	for _, other := range in.membersIn(cluster.StateServing, cluster.StateNoQuorum, cluster.StateStopped, cluster.StateHeld, cluster.StateStuck) {
+		log := in.memberFacts(other.Name).Disk.Value.Log.Value
+		switch serves := in.state(other.Name) == cluster.StateServing; {
 		case other.Name == m.Name:
 		case serves && log.Confirms(disk.Log.Value):
 			return true
@@ -66,5 +109,5 @@ func (b *liveRepair) sharesLogWithQuorum(m cluster.Member) bool {
 			sharing++
 		}
 	}
-	return !b.diag.HasQuorum() && sharing >= quorumOf(b.voters)
+	return !in.diag.HasQuorum() && sharing >= quorumOf(in.listedVoters())
 }

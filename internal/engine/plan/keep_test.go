@@ -61,3 +61,46 @@ func TestDataIsSavedBeforeAStartThatCouldOverwriteIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
+	restart := plan.OneAfterAnother("hm3", action.StopMember{Member: "m3"}, action.StartMember{Member: "m3"})
+	for name, c := range map[string]struct {
+		world  *stories.World
+		steps  []plan.Step
+		forked bool
+		// saveAfter is nil if nothing is saved.
+		saveAfter []plan.StepID
+	}{
+		"the same log":       {stories.Serving().Dead("m3"), restart, false, nil},
+		"another log":        {stories.Serving().Dead("m3"), restart, true, []plan.StepID{"stop-member@hm3"}},
+		"a start alone":      {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm3", action.StartMember{Member: "m3"}), true, []plan.StepID{}},
+		"no start":           {stories.Serving().Dead("m3"), restart[:1], true, nil},
+		"another's start":    {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
+		"a member that runs": {stories.Serving(), restart, true, nil},
+	} {
+		d := diagnose.Diagnose(c.world.Facts)
+		if c.forked {
+			c.world.Member("m3").Disk.Value.Log.Value.Samples[0].Sum++
+		}
+		before, err := plan.Compose(plan.TaskCertificates, c.world.Facts.Config, "case", c.steps)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		p, err := before.KeepingData(c.world.Facts, d)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		save, saves := p.Step("salvage@m3")
+		start, _ := p.Step("start-member@hm3")
+		switch {
+		case c.saveAfter == nil && p.ID != before.ID:
+			t.Errorf("%s: got %+v, want the plan unchanged", name, p.Steps)
+		case c.saveAfter == nil:
+		case !saves || save.Optional || !slices.Equal(save.Needs, c.saveAfter) || !slices.Equal(start.Needs, []plan.StepID{save.ID}) || len(p.Warnings) != 1:
+			t.Errorf("%s: got %+v with warnings %v, want the start to wait for a copy of the db", name, p.Steps, p.Warnings)
+		}
+		if err := before.VerifyID(); err != nil {
+			t.Errorf("%s: the original plan was changed: %v", name, err)
+		}
+	}
+}

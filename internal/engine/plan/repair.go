@@ -66,7 +66,7 @@ func (r *repairer) compose(t Task, warnings ...i18n.Text) (Plan, error) {
 	for _, m := range r.membersIn(cluster.StateServing) {
 		p.Expect.Serving = append(p.Expect.Serving, m.Name)
 	}
-	return p.sealed()
+	return p.KeepingData(r.facts, r.diag)
 }
 
 func (r *repairer) repairNode(h cluster.HostFacts, o diagnose.Outage) {

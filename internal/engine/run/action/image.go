@@ -33,6 +33,8 @@ type Salvage struct {
 	Served bool `json:"served,omitempty"`
 	// Scattered recovers records page by page from a db whose B+tree is broken.
 	Scattered bool `json:"scattered,omitempty"`
+	// AlreadyDown is true if the result is only kept, and the member was down before the plan, which need not stop it.
+	AlreadyDown bool `json:"alreadyDown,omitempty"`
 }
 
 // Kind implements Action.
