@@ -32,7 +32,7 @@ func (e *evidence) originCaveat(x *source) (caveat, uncounted i18n.Text) {
 		caveat = i18n.New("candidate.vault-keys",
 			"Its signature was checked only against a key stored in the vault (vault.trusted is not set), so anyone with write access to the vault could have forged it.")
 	}
-	if origin := e.v.SnapshotFiles[x.ID].Origin.Source; x.data.Unverified && x.Stored() || e.v.SnapshotFiles[origin].Trailer == cluster.TrailerMissing {
+	if x.data.Unverified && x.Stored() {
 		caveat = i18n.New("candidate.unverified", "It is a copied db without a checksum, so it cannot be verified. Any value in it may be wrong.")
 	}
 	return caveat, uncounted

@@ -45,8 +45,9 @@ func newSources(v view.Cluster, conflicts Conflicts) *sources {
 	for _, c := range slices.Concat(inPlace(v), memberCandidates(v, conflicts), StoredCandidates(v), remains(v)) {
 		s.all = append(s.all, s.describe(c, backups[c.ID]))
 	}
+	fetched := s.fetchedBackups()
 	for _, x := range s.all {
-		if x.competes = s.mayCompete(x); x.competes {
+		if x.competes = s.mayCompete(x) && (x.Kind != FromVault || !fetched[x.vault[0]]); x.competes {
 			s.contenders = append(s.contenders, x)
 		}
 	}
@@ -83,7 +84,7 @@ func (s *sources) describe(c Candidate, vault []*cluster.BackupFacts) *source {
 		if x.db = db.Value; objects.Value.Objects > 0 {
 			x.data.Cluster = choice.ClusterOf(objects.Value.System, db.Value.Revision)
 		}
-		x.data.Unverified = x.data.Unverified || v.SnapshotFiles[c.ID].Trailer == cluster.TrailerMissing || v.Member(c.Member).HasMismatchedWAL()
+		x.data.Unverified = x.data.Unverified || lacksChecksum(v, c) || v.Member(c.Member).HasMismatchedWAL()
 	}
 	x.data.Term, x.data.Index = cmp.Or(c.LastTerm, x.db.Term), cmp.Or(c.LastIndex, x.db.ConsistentIndex)
 	x.data.Exact = c.Revision.OK && !x.wal.Running() // a running member's revision and index are read at different times
@@ -107,8 +108,6 @@ func (s *sources) mayCompete(x *source) bool {
 		return false
 	case x.Kind == FromQuorum:
 		return !s.conflicts.InProcess && s.conflicts.membersAgree() // it stands for its members only if they agree
-	case x.Kind == FromVault && s.wasFetched(x):
-		return false
 	case x.Stored():
 		return !v.QuorumServing || s.conflicting // the rules notice a file that is ahead of a quorum
 	case x.NeedsPageRecovery:
@@ -119,11 +118,15 @@ func (s *sources) mayCompete(x *source) bool {
 	return true
 }
 
-// wasFetched reports whether a usable file stands for a backup in the vault.
-func (s *sources) wasFetched(backup *source) bool {
-	return s.find(func(x *source) bool {
-		return x.Kind == FromSnapshot && x.Integrity != Unusable && s.isSameData(backup, x)
-	}) != nil
+// fetchedBackups returns the backups in the vault for which a usable file stands.
+func (s *sources) fetchedBackups() map[*cluster.BackupFacts]bool {
+	fetched := map[*cluster.BackupFacts]bool{}
+	for _, x := range s.all {
+		for _, b := range x.vault {
+			fetched[b] = fetched[b] || x.Kind == FromSnapshot && x.Integrity != Unusable
+		}
+	}
+	return fetched
 }
 
 // isExpected reports whether a source holds the cluster that the vault or the configuration names.

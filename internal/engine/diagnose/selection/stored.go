@@ -20,7 +20,6 @@ import (
 func StoredCandidates(v view.Cluster) []Candidate {
 	out := slices.Concat(snapshotCandidates(v), vaultCandidates(v), copyCandidates(v))
 	describeOrigins(v, out)
-	isUnverified := func(c Candidate) bool { return v.SnapshotFiles[c.ID].Trailer == cluster.TrailerMissing }
 	sort.SliceStable(out, func(i, j int) bool {
 		switch a, b := out[i], out[j]; {
 		case (a.Integrity == Unusable) != (b.Integrity == Unusable):
@@ -28,10 +27,16 @@ func StoredCandidates(v view.Cluster) []Candidate {
 		case a.Reached() != b.Reached():
 			return a.Reached() > b.Reached()
 		default:
-			return isUnverified(b) && !isUnverified(a)
+			return lacksChecksum(v, b) && !lacksChecksum(v, a)
 		}
 	})
 	return out
+}
+
+// lacksChecksum reports whether a file is a copied db, or was made from one. The checksum that a recovery adds proves nothing.
+func lacksChecksum(v view.Cluster, c Candidate) bool {
+	file := v.SnapshotFiles[c.ID]
+	return file.Trailer == cluster.TrailerMissing || v.SnapshotFiles[file.Origin.Source].Trailer == cluster.TrailerMissing
 }
 
 // snapshotCandidates returns a candidate for each snapshot file, newest first.
