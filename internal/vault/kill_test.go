@@ -267,10 +267,15 @@ func TestIntegrationKill(t *testing.T) {
 		w.advanceClock(time.Hour)
 	}
 	span := min(max(500*time.Millisecond, 2*time.Since(begin)), 2*time.Second)
-	for i := range kills {
+	// On a busy host most kills come before the first backup is complete, so go on until some are.
+	enough := 3 + kills/5
+	for i := 0; i < kills || len(said) < enough; i++ {
 		prune, after := i%2 == 1, time.Duration(rng.Int64N(int64(span)))
 		if prune {
 			after /= 8
+		}
+		if span > 5*time.Minute {
+			t.Fatalf("only %d backups were made, although the child had minutes", len(said))
 		}
 		whole := w.killedRun(s.Endpoint, seed, prune, after)
 		for _, id := range whole {
@@ -280,7 +285,7 @@ func TestIntegrationKill(t *testing.T) {
 			seed += uint64(len(whole)) + 2
 			switch n := len(whole); { // adapt to changes in the host's load
 			case n == 0:
-				span = min(span*5/4, 3*time.Second)
+				span = span * 3 / 2
 			case n > 2:
 				span = span * 3 / 4
 			}
@@ -289,9 +294,6 @@ func TestIntegrationKill(t *testing.T) {
 		w.now = time.Now().Add(time.Duration(seed) * time.Hour)
 		w.mu.Unlock()
 		w.nothingLost(said, i%10 == 9)
-	}
-	if len(said) < 3+kills/5 {
-		t.Errorf("only %d backups were made: the kills came too early for a meaningful test", len(said))
 	}
 	w.advanceClock(48 * time.Hour)
 	// The last kill may have left a backup on only one target. Complete must finish the other
@@ -313,7 +315,7 @@ func TestIntegrationKill(t *testing.T) {
 			t.Errorf("left after collecting: %v", left)
 		}
 	}
-	t.Logf("%d kills, %d backups completed", kills, len(said))
+	t.Logf("%d backups completed", len(said))
 }
 
 // killedRun starts the child and kills it after the given time. It returns the backups that the
