@@ -1,11 +1,16 @@
 package durable
 
 import (
+	"context"
 	"crypto/rand"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
+	"time"
+
+	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
 // linkPrefix begins the name of a symlink in os.TempDir that points to a temporary directory.
@@ -52,20 +57,40 @@ func sweepNumbered(dir, prefix string) {
 	}
 }
 
+// AwaitSwept removes the temporary directory that a killed process has left at path, so that the name can be
+// used again. If a sweep or its owner has it locked, it waits for that.
+func AwaitSwept(ctx context.Context, path string) error {
+	for range wait.Every(ctx, 20*time.Millisecond) {
+		if locked := removeAbandoned(path); !locked {
+			break
+		}
+	}
+	return ctx.Err()
+}
+
 // removeAbandoned removes path if it is a temporary directory of this user that no process has locked.
-func removeAbandoned(path string) {
+func removeAbandoned(path string) (locked bool) {
 	if info, err := os.Lstat(path); err != nil || !info.IsDir() || !isOwn(path) {
-		return
+		return false
 	}
 	lock, err := os.OpenFile(filepath.Join(path, lockName), os.O_RDWR|syscall.O_NOFOLLOW, 0)
 	if err != nil {
-		return
+		return false
 	}
 	defer lock.Close()
-	// Its owner may have kept the directory between the open and the lock.
-	if syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil && isTempDir(path) {
+	err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	// Between the open and the lock, the directory may have been kept, or replaced by a new one.
+	if err == nil && isStillLinked(lock) {
 		_ = removeTempDir(path) // the next sweep retries
 	}
+	return errors.Is(err, syscall.EWOULDBLOCK)
+}
+
+// isStillLinked reports whether the name of an open file still refers to it.
+func isStillLinked(f *os.File) bool {
+	opened, err := f.Stat()
+	named, namedErr := os.Lstat(f.Name())
+	return err == nil && namedErr == nil && os.SameFile(opened, named)
 }
 
 // isOwn reports whether this user owns a file or symlink. Other users can write to os.TempDir too.

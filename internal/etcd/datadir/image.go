@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/bolt"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
@@ -131,12 +132,19 @@ func addTrailer(path string, at int64, sum []byte) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// publish writes the report to out.json and then renames out.part to out.
-func publish(out string, r any) error {
+// draftOf returns the name from which the work files for the image out are derived. It is in a temporary
+// directory next to out.
+func draftOf(out string) (draft string, remove func() error, err error) {
+	dir, remove, err := durable.MakeTempDir(filepath.Dir(out), ".salvor-image-")
+	return filepath.Join(dir, "image"), remove, err
+}
+
+// publish writes the report to out.json and then renames draft.part to out.
+func publish(draft, out string, r any) error {
 	if err := writeJSON(out+".json", r); err != nil {
 		return err
 	}
-	if err := os.Rename(out+".part", out); err != nil {
+	if err := os.Rename(draft+".part", out); err != nil {
 		return err
 	}
 	return syncPath(filepath.Dir(out))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
 )
 
@@ -88,6 +89,9 @@ func TestKilled(t *testing.T) {
 			if runChild(t, what, dir, time.Duration(random.Int64N(int64(whole)))) {
 				killed++
 			}
+			if i%2 == 0 { // otherwise the repeated run finds the leftovers
+				wantSwept(t, dir, what)
+			}
 			if _, err := os.Stat(result); err == nil {
 				check := must(datadir.ContentOf(t.Context(), result, c.live.Revision+map[string]int64{"build": 1000, "restore": 1000, "arrival": 1000}[what]))(t)
 				if check.SHA256 != c.live.SHA256 {
@@ -112,12 +116,25 @@ func TestKilled(t *testing.T) {
 	}
 }
 
+// wantSwept checks that a sweep leaves no incomplete copy of the data. A build's belongs to its case.
+func wantSwept(t *testing.T, dir, what string) {
+	t.Helper()
+	durable.Sweep()
+	for _, pattern := range []string{"*.work", "image.part", "found.part", ".salvor-image-*/image*", "restored/*.salvor.part/member/snap/db", "arrivald/*.salvor.part/member/snap/db"} {
+		for _, left := range must(filepath.Glob(filepath.Join(dir, pattern)))(t) {
+			if _, err := os.Stat(filepath.Join(left, "../../wal")); err != nil { // the WAL is written last
+				t.Errorf("%s has left %s", what, left)
+			}
+		}
+	}
+}
+
 // clearResult removes the output of the last run.
 func clearResult(t *testing.T, dir, what string) {
 	t.Helper()
 	names := map[string][]string{
-		"salvage":  {"image", "image.json", "image.work", "image.part"},
-		"scavenge": {"found", "found.json", "found.work", "found.part"},
+		"salvage":  {"image", "image.json"},
+		"scavenge": {"found", "found.json"},
 		"build":    {"member", "member.salvor.json", "member.salvor.part"},
 		"restore":  {"restored"},
 		"arrival":  {"arrivald"},

@@ -97,8 +97,7 @@ const MaxPageList = 1000
 // Pages have neither checksums nor transaction IDs, so the report classifies the data as proven,
 // probable or missing. For an intact db use [Salvage], which loses nothing and keeps the history.
 //
-// The source is not modified. out.part and out.work are overwritten. Repeating a finished recovery
-// returns its report, which is stored in out.json.
+// The source is not modified. Repeating a finished recovery returns its report, which is stored in out.json.
 func RecoverPages(ctx context.Context, src Source, out string, progress func(done, total int64)) (RecoveredPages, error) {
 	return runOperation(i18n.Textf("recover pages of %s", src.DB), progress, func(progress func(done, total int64)) (RecoveredPages, error) {
 		return recoverPages(ctx, src, out, progress)
@@ -127,8 +126,11 @@ func recoverPages(ctx context.Context, src Source, out string, progress func(don
 	if err := reader.collect(ctx); err != nil {
 		return RecoveredPages{}, err
 	}
-	work := out + ".work"
-	defer os.Remove(work)
+	work, remove, err := draftOf(out)
+	if err != nil {
+		return RecoveredPages{}, err
+	}
+	defer remove()
 	if err := reader.write(ctx, work); err != nil {
 		return RecoveredPages{}, err
 	}
@@ -146,7 +148,7 @@ func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) 
 	var replayed Report
 	quiet := &progressMeter{total: math.MaxInt64, report: func(int64, int64) {}}
 	if src.WALDir != "" {
-		if err := sc.applyWAL(ctx, src.WALDir, work, out, &replayed, quiet); err != nil {
+		if err := sc.applyWAL(ctx, src.WALDir, work, &replayed, quiet); err != nil {
 			if ctx.Err() != nil {
 				return RecoveredPages{}, err
 			}
@@ -154,12 +156,12 @@ func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) 
 		}
 	}
 	if replayed.Applied == 0 {
-		if err := os.Rename(work, out+".part"); err != nil {
+		if err := os.Rename(work, work+".part"); err != nil {
 			return RecoveredPages{}, err
 		}
 	}
-	if err := finalizeImage(ctx, out+".part", &replayed, quiet); err != nil {
-		return RecoveredPages{}, errors.Join(err, os.Remove(out+".part"))
+	if err := finalizeImage(ctx, work+".part", &replayed, quiet); err != nil {
+		return RecoveredPages{}, err
 	}
 	r.Image, r.SHA256, r.Bytes, r.Revision, r.Keys, r.Content = out, replayed.SHA256, replayed.Bytes, replayed.Revision, replayed.Keys, replayed.Content
 	if replayed.Applied > 0 {
@@ -167,14 +169,14 @@ func (sc *pageReader) finish(ctx context.Context, src Source, work, out string) 
 	}
 	r.Damage = append(r.Damage, replayed.Damage...)
 	if again, err := sourceFingerprint(src); err != nil || again != r.Source {
-		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, os.Remove(out+".part"))
+		return RecoveredPages{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err)
 	}
 	sc.meter.add(sc.meter.total)
-	return *r, publish(out, *r)
+	return *r, publish(work, out, *r)
 }
 
-// applyWAL replays the WAL on the recovered db and writes the result to out.part.
-func (sc *pageReader) applyWAL(ctx context.Context, walDir, work, out string, rep *Report, meter *progressMeter) error {
+// applyWAL replays the WAL on the recovered db and writes the result to work.part.
+func (sc *pageReader) applyWAL(ctx context.Context, walDir, work string, rep *Report, meter *progressMeter) error {
 	if !sc.report.IndexProven {
 		return i18n.Errorf("the db's last applied entry is unknown, so there is no safe point to replay the WAL from")
 	}
@@ -187,7 +189,7 @@ func (sc *pageReader) applyWAL(ctx context.Context, walDir, work, out string, re
 	if err != nil || t.Remaining() == 0 {
 		return err
 	}
-	part := out + ".part"
+	part := work + ".part"
 	if err := rebuildDB(ctx, work, dbFile, part, t, rep, meter); err != nil {
 		*rep = Report{}
 		return errors.Join(err, os.Remove(part))

@@ -36,6 +36,10 @@ type restorer struct {
 	useCache bool
 	// inPlace moves the source instead of copying it.
 	inPlace bool
+	// ownsStaging makes the staging directories temporary until they are complete. A build leaves them to
+	// its case instead. release ends their ownership.
+	ownsStaging bool
+	release     []func() error
 }
 
 func newRestorer(o RestoreOptions) (*restorer, error) {
@@ -105,15 +109,22 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 		if err := checkVacant(ctx, m.Dir, m.WALDir); err != nil {
 			return Restored{}, i18n.Errorf("%s: %w", m.Dir, err)
 		}
-		if err := w.stages[i].clear(); err != nil {
+		if err := w.stages[i].clearAfterSweep(ctx); err != nil {
 			return Restored{}, err
 		}
 	}
+	w.ownsStaging = true
+	defer w.releaseStaging()
 	if err := w.write(ctx, progress); err != nil {
 		return Restored{}, errors.Join(err, w.discard())
 	}
 	if again, err := w.sourceFingerprint(); err != nil || again != source {
 		return Restored{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err, w.discard())
+	}
+	for _, s := range w.stages {
+		if err := durable.KeepTempDir(s.dir); err != nil {
+			return Restored{}, err
+		}
 	}
 	note := w.stages[0].note
 	if err := writeJSON(note, restoreNote{source, w.opts, w.result}); err != nil {
@@ -125,6 +136,12 @@ func (w *restorer) restore(ctx context.Context, progress func(done, total int64)
 		}
 	}
 	return w.result, errors.Join(os.Remove(note), syncPath(filepath.Dir(note)))
+}
+
+func (w *restorer) releaseStaging() {
+	for _, release := range w.release {
+		_ = release() // the next sweep retries
+	}
 }
 
 // sourceFingerprint returns a fingerprint that changes if the source does.
@@ -228,6 +245,13 @@ func (w *restorer) write(ctx context.Context, progress func(done, total int64)) 
 // createStaging creates the staging directories and the first member's empty db file.
 func (w *restorer) createStaging() (*os.File, error) {
 	for _, s := range w.stages {
+		if w.ownsStaging {
+			release, err := durable.MakeTempDirAt(s.dir)
+			if err != nil {
+				return nil, err
+			}
+			w.release = append(w.release, release)
+		}
 		if err := os.MkdirAll(filepath.Join(s.dir, "member", "snap"), 0o700); err != nil {
 			return nil, err
 		}
@@ -353,7 +377,7 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 	}
 	by := w.opts.BumpRevision
 	if w.opts.KubernetesBump > 0 && hasKubernetesObjects(ctx, index) {
-		by = w.opts.KubernetesBump
+		by = max(w.opts.KubernetesBump, w.opts.KubernetesFloor-facts.Revision)
 	}
 	if facts.Revision > math.MaxInt64/2-by {
 		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, by)

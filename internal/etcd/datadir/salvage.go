@@ -86,8 +86,7 @@ type Report struct {
 // are missing between the db and the WAL, the WAL belongs to another history, there is not enough free
 // space, or out already contains something else.
 //
-// Repeating a finished salvage returns its Report, which is stored in out.json. The work files
-// out.work and out.part may be overwritten at any time.
+// Repeating a finished salvage returns its Report, which is stored in out.json.
 func Salvage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
 	return runOperation(i18n.Textf("salvage %s", src.DB), progress, func(progress func(done, total int64)) (Report, error) {
 		return salvage(ctx, src, out, progress)
@@ -119,19 +118,24 @@ func salvage(ctx context.Context, src Source, out string, progress func(done, to
 	if earlier.Image = out; done || err != nil {
 		return earlier, err
 	}
-	r, err := buildImage(ctx, src, out, progress)
+	draft, remove, err := draftOf(out)
+	if err != nil {
+		return Report{}, err
+	}
+	defer remove()
+	r, err := buildImage(ctx, src, draft, progress)
 	var brokenDB *brokenDBError
 	if errors.As(err, &brokenDB) {
-		r, err = replayFromBootstrap(ctx, src, brokenDB, out, progress)
+		r, err = replayFromBootstrap(ctx, src, brokenDB, draft, progress)
 	}
 	if err != nil {
 		return Report{}, err
 	}
-	r.Source, r.Unproven = source, src.Unproven
+	r.Image, r.Source, r.Unproven = out, source, src.Unproven
 	if again, err := sourceFingerprint(src); err != nil || again != source {
 		return Report{}, errors.Join(i18n.Errorf("the source changed while it was being read"), err)
 	}
-	return r, publish(out, r)
+	return r, publish(draft, out, r)
 }
 
 // buildImage writes the finished image of a db and its WAL to out.part.
@@ -157,9 +161,8 @@ func buildImage(ctx context.Context, src Source, out string, progress func(done,
 		return Report{}, err
 	}
 	meter := &progressMeter{total: dbFile.Size + body + 2*tail.bytes, report: progress}
-	r := Report{Image: out}
+	var r Report
 	work := out + ".work"
-	defer os.Remove(work)
 	if err := rebuildDB(ctx, src.DB, dbFile, work, tail, &r, meter); err != nil {
 		return Report{}, err
 	}
@@ -168,7 +171,7 @@ func buildImage(ctx context.Context, src Source, out string, progress func(done,
 		return Report{}, err
 	}
 	if err := finalizeImage(ctx, out+".part", &r, meter); err != nil {
-		return Report{}, errors.Join(err, os.Remove(out+".part"))
+		return Report{}, err
 	}
 	return r, nil
 }

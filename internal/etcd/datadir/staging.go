@@ -2,6 +2,7 @@ package datadir
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/etcd/datadir/internal/wal"
 )
@@ -95,6 +97,14 @@ func (s staging) clear() error {
 		}
 	}
 	return nil
+}
+
+// clearAfterSweep is like clear, but first lets a sweep finish, which would otherwise remove the new files.
+func (s staging) clearAfterSweep(ctx context.Context) error {
+	if err := durable.AwaitSwept(ctx, s.dir); err != nil {
+		return err
+	}
+	return s.clear()
 }
 
 // publish writes the note, then moves everything into place and syncs it.
