@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
+	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
 func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
@@ -30,6 +32,31 @@ func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
 			if want := plain.Revision + bump; a.Revision != want || a.CompactRevision != want || b.Revision != want || a.ClusterID != b.ClusterID {
 				t.Errorf("%s %s: got %+v and %+v, want one cluster that is compacted at %d", source, flags, a, b, want)
 			}
+		}
+	}
+}
+
+func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
+	snapshot := objectstest.New(t).Snapshot()
+	restore := func(flags string) (r datadir.Restored) {
+		t.Helper()
+		flags = strings.Replace(flags, "DIR", filepath.Join(t.TempDir(), "out"), 1)
+		result := runInProcess(t, append([]string{"snapshot", "restore", snapshot, "-o", "json"}, strings.Fields(flags)...)...)
+		if err := json.Unmarshal([]byte(result.out), &r); err != nil || result.code != exit.OK {
+			t.Fatalf("%s: got %+v, %v", flags, result, err)
+		}
+		return r
+	}
+	const all = "--all-members DIR --initial-cluster a=http://a:1,b=http://b:1"
+	for flags, want := range map[string]struct{ higher, otherCluster bool }{
+		"--data-dir DIR":                   {higher: true},
+		all:                                {higher: true, otherCluster: true},
+		all + " --initial-cluster-token t": {}, // each host may run this, and keep its own data dir
+		all + " --bump-revision 0":         {},
+	} {
+		first, second := restore(flags), restore(flags)
+		if want.higher != (second.Revision > first.Revision) || want.otherCluster != (second.ClusterID != first.ClusterID) {
+			t.Errorf("%s: got %+v and then %+v, want %+v", flags, first, second, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -52,9 +53,11 @@ data dir. It is written under a temporary name, synced, and then renamed. etcdut
 flags have the same meaning here. Leases are restored. Alarms, the old membership and
 a pending downgrade are not.
 
-For Kubernetes data, the revision is raised by 1000000000 and marked as compacted, so
-that clients list again instead of missing writes. Members that are restored one by one
-get the same result. --bump-revision 0 keeps the revision, as etcdutl does.
+For Kubernetes data, the revision is raised by at least 1000000000 and marked as
+compacted, so that clients list again instead of missing writes. For a single member or
+a random token, it follows the clock, so that each restore starts above the last one.
+Members that are restored one by one get the same result. --bump-revision 0 keeps the
+revision and the default token, as etcdutl does.
 
 vault:BACKUP restores a backup while it is being fetched from the vault in salvor.yaml
 or --target. The data dir appears only after all data is verified. With --compact, the
@@ -85,10 +88,10 @@ func (o *restoreOptions) addFlags(c *cobra.Command) {
 	f.StringVar(&o.walDir, "wal-dir", "", "WAL directory to create (default: inside the data dir)")
 	f.StringVar(&o.name, "name", "default", "name of the member")
 	f.StringVar(&o.initialCluster, "initial-cluster", "default=http://localhost:2380", "all members, as comma-separated NAME=PEER_URL pairs")
-	f.StringVar(&o.token, "initial-cluster-token", "etcd-cluster", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join")
+	f.StringVar(&o.token, "initial-cluster-token", "", "token of the new cluster; use a new one for each restore, so that members of the old cluster cannot join (default: random with --all-members, otherwise etcd-cluster)")
 	f.StringVar(&o.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "comma-separated peer URLs of the member")
 	f.BoolVar(&o.skipHashCheck, "skip-hash-check", false, "accept a file without a sha256 trailer, such as a db copied from a data dir, or with a wrong one")
-	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (default: 1000000000 for Kubernetes data, otherwise 0)")
+	f.Uint64Var(&o.bumpRevision, "bump-revision", 0, "add this to the newest revision, so that no watcher sees a revision twice (default: at least 1000000000 for Kubernetes data, otherwise 0)")
 	f.BoolVar(&o.markCompacted, "mark-compacted", false, "mark everything up to the new revision as compacted, so that watchers list again (default: whenever the revision is bumped)")
 	f.Uint64Var(&o.mmapSize, "initial-memory-map-size", 0, "ignored; accepted for compatibility with etcdutl")
 	f.StringVar(&o.targetVersion, "target-version", "", "write the format of etcd 3.4, 3.5, 3.6 or 3.7 (default: the snapshot's version)")
@@ -122,15 +125,33 @@ func (o *restoreOptions) validate(c *cobra.Command) error {
 	case o.targetVersion != "" && !slices.Contains(datadir.Targets(), datadir.Target(o.targetVersion)):
 		return exit.Usagef("unsupported --target-version %s: use one of %v", o.targetVersion, datadir.Targets())
 	}
-	if o.newToken {
-		var b [16]byte
-		_, _ = rand.Read(b[:]) // crypto/rand never returns an error
-		o.token = hex.EncodeToString(b[:])
+	if !given("initial-cluster-token") {
+		o.chooseToken(given("bump-revision") && o.bumpRevision == 0)
 	}
 	if o.dataDir == "" {
 		o.dataDir = o.name + ".etcd"
 	}
 	return nil
+}
+
+// chooseToken sets the token if none was given. Members that are restored by separate runs need the same one.
+func (o *restoreOptions) chooseToken(likeEtcdutl bool) {
+	o.token = "etcd-cluster"
+	if o.newToken = o.newToken || o.allMembersDir != "" && !likeEtcdutl; o.newToken {
+		var b [16]byte
+		_, _ = rand.Read(b[:]) // crypto/rand never returns an error
+		o.token = hex.EncodeToString(b[:])
+	}
+}
+
+// revisionFloor returns a revision that grows faster than any cluster's, so that a restore starts above what
+// an earlier one has served. It is 0 if another run may restore a member of the same cluster, which must get
+// the same revision.
+func (o *restoreOptions) revisionFloor(now time.Time) int64 {
+	if all, _ := datadir.AllMembers("", o.initialCluster); len(all) != 1 && (!o.newToken || o.othersFollow()) {
+		return 0
+	}
+	return now.Sub(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)).Microseconds()
 }
 
 // othersFollow reports whether the cluster has members that are restored by other runs.
@@ -223,7 +244,8 @@ func (o *restoreOptions) datadirOptions(list []datadir.RestoreMember) datadir.Re
 	return datadir.RestoreOptions{
 		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
 		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, KubernetesBump: o.kubernetesBump,
-		Compact: o.compact, Target: datadir.Target(o.targetVersion),
+		KubernetesFloor: o.revisionFloor(time.Now()),
+		Compact:         o.compact, Target: datadir.Target(o.targetVersion),
 	}
 }
 
