@@ -86,7 +86,7 @@ func (j Job) hashMembers(ctx context.Context, sources []source, reference cluste
 		defer cancel()
 		return memberHash{s, cluster.From(s.host.HashRunning(ctx, j.Fleet.Config, s.member.Name, reference.Revision))}
 	})
-	for i, m := range all { // one at a time, because each needs room for a snapshot
+	for i, m := range all { // one at a time, because each needs free space for a snapshot
 		if m.hash.OK {
 			continue
 		}

@@ -39,12 +39,13 @@ type Vault struct {
 	// Programs is the directory with the kube-apiserver that tests a backup of a managed cluster, if any.
 	Programs string
 
-	listWithin time.Duration
-	keys       []age.Identity
-	keysError  error
-	laterTier  map[string]bool         // targets that only receive backups once those reach a later tier
-	shortages  map[string]Shortage     // by target
-	readBack   atomic.Pointer[scratch] // the data of the last backup, until its test restore
+	listWithin    time.Duration
+	keys          []age.Identity
+	keysError     error
+	hasTrustedKey bool
+	laterTier     map[string]bool         // targets that only receive backups once those reach a later tier
+	shortages     map[string]Shortage     // by target
+	readBack      atomic.Pointer[scratch] // the data of the last backup, until its test restore
 }
 
 // Options configure Open.
@@ -119,6 +120,7 @@ func openWithHosts(whole cluster.Config, o Options) (*Vault, error) {
 			return nil, err
 		}
 	}
+	v.hasTrustedKey = len(cfg.Trusted) > 0
 	cfg.AnySigner, cfg.HasKey = o.AnySigner, !o.AnySigner && !c.Plain && c.Identity+c.PassphraseFile != ""
 	if o.Encrypt {
 		if cfg.Recipients, err = recipients(*c); err != nil {

@@ -92,7 +92,7 @@ func (v *Vault) MakeRoom(ctx context.Context, clusterName string, need Need) (fr
 // KeepsEverything reports whether a target is never thinned, and stores all tiers.
 func KeepsEverything(t cluster.VaultTarget) bool { return t.IsOnServer() && len(t.Tiers) == 0 }
 
-// keptElsewhere reports whether another target has the room for the backups that a small one gives up.
+// keptElsewhere reports whether another target has the space for the backups that a small one gives up.
 func (v *Vault) keptElsewhere(ctx context.Context, small target.Target) bool {
 	for i, other := range v.Config.Targets {
 		if KeepsEverything(other) {

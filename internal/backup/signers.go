@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"context"
 	"crypto/ed25519"
 	"errors"
 	"os"
@@ -116,4 +117,16 @@ func (c Candidate) UntrustedSigner() string {
 		return ""
 	}
 	return c.entry.Signer
+}
+
+// UntrustedSigner returns the key that signed the backups, if only the vault itself vouches for that key.
+func (v *Vault) UntrustedSigner(ctx context.Context) (string, error) {
+	if v.hasTrustedKey {
+		return "", nil
+	}
+	cat, err := v.List(ctx)
+	if err != nil || len(cat.Entries) == 0 {
+		return "", err
+	}
+	return cat.Entries[0].Signer, nil // the listing fails if there are several
 }

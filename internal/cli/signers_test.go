@@ -39,6 +39,8 @@ func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 	single := []string{"--target", s.path("disk2"), "--identity", s.path("key.txt")}
 	s.must(exit.Stopped, append([]string{"recover", "--accept-loss", "unknown"}, single...)...).wantStderr(t, "UNTRUSTED", own.Verify, "--trust")
 	s.must(exit.Stopped, "apply", s.newestCase().Dir, "--accept-loss", "unknown").wantStderr(t, "UNTRUSTED")
+	s.runWithoutConfig(exit.Stopped, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", s.cluster.DataDir("m1")}, single...)...).wantStderr(t, "UNTRUSTED", "--trust")
+	s.runWithoutConfig(exit.OK, append([]string{"vault", "get", "--bundle", s.path("untrusted")}, single...)...).wantStderr(t, "UNTRUSTED", own.Verify)
 	if exists(s.cluster.DataDir("m1")) {
 		t.Fatal("an untrusted backup was restored")
 	}

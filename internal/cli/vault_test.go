@@ -13,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	vaultcmd "github.com/salvor-project/salvor/internal/cli/command/vault"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -167,6 +168,7 @@ func TestIntegrationVaultAllLost(t *testing.T) {
 	if h.Hash != hash {
 		t.Errorf("HashKV at %d is %d, it was %d", revision, h.Hash, hash)
 	}
+	blank = append(blank, "--trust", backup.TrustedKeys(*before.Vault)[0])
 	e = k.runWithoutConfig(exit.OK, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", k.path("restored"), "--new-token", "--bump-revision", "0"}, blank...)...)
 	if !strings.Contains(e.out, id) || !strings.Contains(e.out, "target1") {
 		t.Errorf("the output does not name the backup and its target:\n%s", e.out)

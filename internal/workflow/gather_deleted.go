@@ -124,6 +124,9 @@ func (g *gathering) eachStored(ctx context.Context, name string, wanted []edit.R
 		return err
 	}
 	defer source.Close()
+	if signer := source.Info().UntrustedSigner; signer != "" { // a repair would create its objects without asking
+		return plan.UntrustedWarning(signer).Err()
+	}
 	for _, ref := range wanted {
 		ref.Name = cmp.Or(ref.Name, "*")
 		err := source.Each(ctx, strings.TrimSuffix(ref.Key(), "*"), func(o objects.Object) error {

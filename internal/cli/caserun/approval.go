@@ -100,7 +100,7 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 	}
 	if !p.Untrusted().IsZero() {
 		if canAsk := ui.Interactive() || jobs.PromptOf(ctx) != nil; !canAsk || approval.Preapproved() {
-			return "", refuseUntrusted(p)
+			return "", refuseUntrusted(p.Untrusted())
 		}
 		accepted += ", an untrusted backup"
 	}
@@ -123,15 +123,6 @@ func approve(ctx context.Context, ui *console.UI, p plan.Plan, approval Approval
 		}
 	}
 	return "accepted at the terminal: " + accepted, nil
-}
-
-// refuseUntrusted returns the error for a plan with an untrusted backup that nobody can be asked about.
-func refuseUntrusted(p plan.Plan) error {
-	return i18n.WithHint(console.ErrDeclined, "%s\nIf your recovery sheet or vault.trusted in any salvor.yaml has that key, pass it with --trust. No other flag approves the backup.", p.Untrusted())
-}
-
-func confirmUntrusted() confirmation {
-	return confirmation{"trust", i18n.New("ask.type-trust", "The backup may be forged. To use it anyway, type trust: ")}
 }
 
 // confirmation is a question, and the word that the operator must type.
@@ -193,7 +184,7 @@ func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 		untrusted := p.Untrusted()
 		switch {
 		case !untrusted.IsZero() && (yes || !ui.Interactive()):
-			return "", refuseUntrusted(p)
+			return "", refuseUntrusted(untrusted)
 		case yes:
 			return accepted, nil
 		case !ui.Interactive():
@@ -204,9 +195,7 @@ func FilesApprover(ui *console.UI, yes bool) workflow.Approver {
 			}
 		}
 		if !untrusted.IsZero() {
-			ui.Noticef("%s", untrusted)
-			c := confirmUntrusted()
-			if err := ui.Confirm(ctx, c.want, c.question); err != nil {
+			if err := askUntrusted(ctx, ui, untrusted); err != nil {
 				return "", err
 			}
 		}

@@ -19,7 +19,8 @@ const SourceHelp = `SOURCE is one of:
                        of backups; - reads standard input
   s3://BUCKET/KEY      a snapshot in S3, or the newest in s3://BUCKET/PREFIX/
   live                 the running etcd cluster
-  vault:newest         the newest proven backup in the vault (or vault:ID)
+  vault:newest         the newest intact backup, plus the log shipped after it
+  vault:ID             one backup, without the shipped log
   vault:newest@POINT   a point in the shipped log: @15:04:05, @REVISION, @end, or
                        @delete/namespaces/NAME for just before that deletion
   velero:FILE          a Velero backup

@@ -20,6 +20,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/config"
 	"github.com/salvor-project/salvor/internal/engine/observe"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/vault/catalog"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/fetch"
@@ -78,6 +79,9 @@ func (s *Standby) Refresh(ctx context.Context) error {
 		return cmp.Or(err, i18n.Errorf("no proven backup of %s is reachable: run `salvor backup --prove`", of.Name))
 	}
 	newest := slices.MaxFunc(all, func(a, b backup.Candidate) int { return a.Created.Compare(b.Created) })
+	if signer := newest.UntrustedSigner(); signer != "" {
+		return i18n.WithHint(plan.UntrustedWarning(signer).Err(), "if that key is yours, add it to vault.trusted in %s", s.Own.Standby.Of)
+	}
 	dir, done, err := durable.MakeTempDir(string(s.stateDir), "salvor-next-")
 	if err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -66,6 +67,9 @@ each one is encrypted with age.
 			return err
 		}
 		defer source.Close()
+		if err := caserun.ApproveExtraction(c.Context(), sess.UI, source.Info().UntrustedSigner); err != nil {
+			return err
+		}
 		r, err := export.To(c.Context(), source, o.to, o.export)
 		if err != nil {
 			return err

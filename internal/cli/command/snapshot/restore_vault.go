@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -28,6 +30,10 @@ func restoreFromVault(ctx context.Context, sess *session.Session, name string, o
 	}
 	options := o.datadirOptions(members)
 	return o.vault.WithVault(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
+		signer, err := v.UntrustedSigner(ctx)
+		if err := cmp.Or(err, caserun.ApproveSigner(ctx, sess.UI, signer)); err != nil {
+			return err
+		}
 		if !pitr.IsRecoveryPoint(name) {
 			q := backup.Query{ID: name, Remark: sess.Workflow().Progress.Remark}
 			return pitr.ReadNewest(ctx, v, q, func(c backup.Candidate, log *pitr.Log) error {

@@ -95,7 +95,7 @@ func proveNewBackup(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cl
 	return proveBackup(ctx, ui, v, cfg, e, proveOptions{})
 }
 
-// proveIfPossible test-restores a new backup although nobody asked for it. So it adds no JSON document,
+// proveIfPossible test-restores a new backup without --prove. So it adds no JSON document,
 // and only warns if this host cannot run the test.
 func proveIfPossible(ctx context.Context, ui *console.UI, v *backup.Vault, cfg cluster.Config, done backup.Done) error {
 	e, err := backups.Find(ctx, v, done)

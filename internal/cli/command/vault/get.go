@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -144,6 +146,10 @@ func runGet(ctx context.Context, sess *session.Session, v *backup.Vault, name st
 		if _, err := os.Lstat(path); path != "" && err == nil {
 			return i18n.Errorf("%s already exists and will not be overwritten: choose another name", path)
 		}
+	}
+	signer, err := v.UntrustedSigner(ctx)
+	if err := cmp.Or(err, caserun.ApproveExtraction(ctx, sess.UI, signer)); err != nil {
+		return err
 	}
 	var result FetchedDocument
 	if opts.snapshotFile != "" {

@@ -1,0 +1,46 @@
+package caserun
+
+import (
+	"context"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+// ApproveSigner asks whether to restore a backup with an untrusted signer, and refuses without a terminal.
+// signer is empty for a trusted backup.
+func ApproveSigner(ctx context.Context, ui *console.UI, signer string) error {
+	switch {
+	case signer == "":
+		return nil
+	case !ui.Interactive():
+		return refuseUntrusted(plan.UntrustedWarning(signer))
+	}
+	return askUntrusted(ctx, ui, plan.UntrustedWarning(signer))
+}
+
+// ApproveExtraction is like ApproveSigner for a command that only extracts a backup. Without a terminal it
+// warns, because a recovery key that names no signer must still open its backups.
+func ApproveExtraction(ctx context.Context, ui *console.UI, signer string) error {
+	if signer != "" && !ui.Interactive() {
+		ui.Noticef("warning: %s", plan.UntrustedWarning(signer))
+		return nil
+	}
+	return ApproveSigner(ctx, ui, signer)
+}
+
+func askUntrusted(ctx context.Context, ui *console.UI, warning i18n.Text) error {
+	ui.Noticef("%s", warning)
+	c := confirmUntrusted()
+	return ui.Confirm(ctx, c.want, c.question)
+}
+
+// refuseUntrusted returns the error for an untrusted backup if the operator cannot be asked.
+func refuseUntrusted(warning i18n.Text) error {
+	return i18n.WithHint(console.ErrDeclined, "%s\nIf your recovery sheet or vault.trusted in any salvor.yaml has that key, pass it with --trust. No other flag approves the backup.", warning)
+}
+
+func confirmUntrusted() confirmation {
+	return confirmation{"trust", i18n.New("ask.type-trust", "The backup may be forged. To use it anyway, type trust: ")}
+}
