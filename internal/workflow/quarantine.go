@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/quarantine"
 )
 
@@ -33,10 +34,8 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 	if s.Takeover != nil {
 		q.Fenced = s.Takeover.Nodes
 	}
-	var host string
-	host, q.DB = dbOf(f, p.Source)
 	var out quarantine.Proposal
-	h, err := fleet.Host(host)
+	h, err := fleet.Host(locateData(&q, f, p))
 	if err == nil {
 		out, err = h.Quarantine(ctx, fleet.Config, q)
 	}
@@ -51,6 +50,21 @@ func (w *Workflow) proposeQuarantine(ctx context.Context, fleet *rpc.Fleet, s Ob
 			"The quarantine is based on the backup, not on the shipped log after it. Jobs and operators created since the backup are not suspended."))
 	}
 	return out
+}
+
+// locateData tells q how to read the data that a plan restores, and returns the host that has it.
+func locateData(q *quarantine.Question, f cluster.Facts, p plan.Plan) (host string) {
+	host, q.DB = dbOf(f, p.Source)
+	if m, _ := f.Member(p.Source.DB); m.Live.OK {
+		q.Member = m.Name
+		return host
+	}
+	for _, s := range p.Steps {
+		if a, ok := s.Action.(action.Salvage); ok && (a.DB == "" || a.Scattered) {
+			q.Salvage, q.Scattered, host = a.Source(), a.Scattered, s.Host
+		}
+	}
+	return host
 }
 
 // dbOf returns the location of the db or snapshot file that a source is based on.

@@ -14,7 +14,6 @@ import (
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/repair/appcheck"
 	"github.com/salvor-project/salvor/internal/repair/nodehealth"
-	"github.com/salvor-project/salvor/internal/repair/quarantine"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
 )
 
@@ -149,16 +148,6 @@ func serveOpenQuarantine(ctx context.Context, q request, _ func(transport.Progre
 	}
 	defer c.Close()
 	return c.OpenQuarantine(ctx)
-}
-
-// Quarantine asks the host to propose a quarantine for data that is stored there.
-func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q quarantine.Question) (quarantine.Proposal, error) {
-	return callWith[quarantine.Proposal](ctx, h, cfg, methodQuarantine, q)
-}
-
-func serveQuarantine(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
-	n, _ := p.Config.Node(p.Host)
-	return quarantine.Survey(ctx, p.Subject, n.API != "")
 }
 
 // LocalNodeStatus asks a node's host what is running on it.

@@ -19,6 +19,11 @@ import (
 // Question is a request to plan the quarantine for a db or snapshot file.
 type Question struct {
 	DB string `json:"db"`
+	// Member names the member that has DB open. Salvage is set if the data must first be built from a WAL, or
+	// with Scattered from the pages of a damaged db. The host then surveys a temporary snapshot instead of DB.
+	Member    string          `json:"member,omitempty"`
+	Salvage   *datadir.Source `json:"salvage,omitempty"`
+	Scattered bool            `json:"scattered,omitempty"`
 	Present
 }
 
