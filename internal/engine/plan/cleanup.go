@@ -43,6 +43,9 @@ func cleanupLoss(p Plan) selection.Loss {
 		l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("the writes to a separate cluster are deleted too"), 0, false
 		l.SeparateWrites, l.SeparateSQLite = 0, false
 	}
+	if p.has(savesData) {
+		l.Revisions, l.PossibleRevisions, l.Proven = cluster.Unknown[int64]("the saved data of a member is deleted too, and no other member is known to have it"), 0, false
+	}
 	if l.None() {
 		return lossless()
 	}

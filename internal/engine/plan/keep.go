@@ -87,7 +87,7 @@ func (p Plan) firstStart(m cluster.Member, running bool) int {
 // saveData returns the action that saves the data of a stopped member, and the warning that explains it.
 func (in *inputs) saveData(m cluster.Member) (action.Salvage, i18n.Text) {
 	out := in.caseFile(m.Host, "kept-"+m.Name+".db")
-	return action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}, i18n.New("warning.data-kept",
+	return action.Salvage{DB: m.DB(), WALDir: m.WAL(), Out: out}, i18n.New(savesData,
 		"The WAL of %s does not show that the other members have its data, so that is saved as %s before the member starts.", m.Name, out)
 }
 

@@ -56,6 +56,9 @@ func TestDataIsSavedBeforeAStartThatCouldOverwriteIt(t *testing.T) {
 				t.Errorf("%s: got %+v, want the others to start first", name, save)
 			}
 		}
+		if cleanup, err := plan.Cleanup(p, choices()); err != nil || cleanup.Loss.None() != (saved == nil) {
+			t.Errorf("%s: got the loss %+v, %v; want one if the cleanup deletes saved data", name, cleanup.Loss, err)
+		}
 		if !slices.Equal(saved, c.saved) {
 			t.Errorf("%s: saves the data of %v, want %v", name, saved, c.saved)
 		}

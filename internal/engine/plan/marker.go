@@ -35,6 +35,7 @@ const (
 	overwritesObjects marker = "undelete.warning.overwrites"
 	restoresUnproven  marker = "undelete.warning.unproven"
 	usesUntrusted     marker = "warning.untrusted"
+	savesData         marker = "warning.data-kept"
 	standbyCopy       marker = "standby.copy" // the reason for the source, not a warning
 )
 
