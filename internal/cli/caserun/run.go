@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
+	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -82,12 +83,14 @@ func ShowResult(ui *console.UI, r workflow.Result) error {
 	return errors.Join(showExpiredWaits(ui, r), ShowRenewalFollowUp(ui, r.Plan))
 }
 
-// showExpiredWaits prints the quotas and webhooks that an undelete stopped waiting for.
+// showExpiredWaits prints the quotas and webhooks that an undelete stopped waiting for. They are
+// findings, because the restored pods may have escaped them.
 func showExpiredWaits(ui *console.UI, r workflow.Result) error {
 	if r.Plan.Task != plan.TaskUndelete {
 		return nil
 	}
 	entries, err := casefile.ReadJournal(r.CaseDir.Path(casefile.JournalFile))
+	expired := false
 	for _, e := range entries {
 		var result struct {
 			ExpiredWaits []i18n.Text `json:"expiredWaits"`
@@ -95,10 +98,11 @@ func showExpiredWaits(ui *console.UI, r workflow.Result) error {
 		if e.Event == casefile.EventDone && json.Unmarshal(e.Result, &result) == nil {
 			for _, warning := range result.ExpiredWaits {
 				ui.Noticef("%s", warning)
+				expired = true
 			}
 		}
 	}
-	return err
+	return exit.IfFindings(expired && r.Verdict.Passed, err)
 }
 
 // ShowVerdict prints the verdict and the path of the report, or with -o json the whole report.

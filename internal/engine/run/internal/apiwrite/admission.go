@@ -59,17 +59,26 @@ func (g *admissionGate) awaitQuotas(ctx context.Context) {
 			break
 		}
 	}
+	if len(g.quotas) > 0 && g.hasNoNodes(ctx) {
+		g.quotas = nil
+	}
 	for _, quota := range g.quotas {
 		g.warn(i18n.Textf("%s was not in effect after %s. Check whether the restored pods exceed it.", quota.Ref, quotaTimeout.String()))
 	}
 	g.quotas = nil
 }
 
+// hasNoNodes reports whether no pod can start.
+func (g *admissionGate) hasNoNodes(ctx context.Context) bool {
+	nodes, _, err := g.api.Count(ctx, "/api/v1/nodes")
+	return err == nil && nodes == 0
+}
+
 // awaitServers waits for the Services of webhooks. One that is registered earlier could block its own
 // server's pods or, if it fails open, miss the others.
 func (g *admissionGate) awaitServers(ctx context.Context, hooks []recreate.Item) error {
-	if nodes, _, err := g.api.Count(ctx, "/api/v1/nodes"); err == nil && nodes == 0 {
-		return nil // no pod can start
+	if g.hasNoNodes(ctx) {
+		return nil
 	}
 	if g.serversDue.IsZero() {
 		g.serversDue = time.Now().Add(serverTimeout)
