@@ -138,7 +138,7 @@ func (b *bench) checkUnreachableAPIServer(m machine.Machine) {
 }
 
 func (b *bench) protectAndLoseAll() {
-	b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", "/mnt/backup", "--yes")
+	b.wantOutput("Its newest backup is", "protect", "--host", "cp-1", "--target", "/mnt/backup", "--yes")
 	b.onControlPlanes("systemctl is-active salvor-agent")
 	kept := b.ledger.acknowledged()
 	b.run("salvor", "backup")

@@ -110,7 +110,7 @@ func singleControlPlane(t *testing.T) *bench {
 func (b *bench) protect() {
 	b.Helper()
 	b.Setenv("SALVOR_SSH_CONFIG", state.Site().SSHConfig())
-	b.wantOutput("is protected", "protect", "--host", "cp-1", "--target", backupDir, "--yes")
+	b.wantOutput("Its newest backup is", "protect", "--host", "cp-1", "--target", backupDir, "--yes")
 }
 
 // protectAndRecord is like protect, and waits until the agents of some nodes have recorded the last known good state.

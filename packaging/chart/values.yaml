@@ -38,6 +38,9 @@ schedule: ""
 # How often to ship etcd's log, from 100ms to 1m, or 0s to ship none. The default is 1s, which makes
 # 2.6 million PUT requests a month.
 logEvery: ""
+# The loss that the cluster must survive for its published status to be safe: all-nodes (the default),
+# one-node, etcd-file-systems or damaged-data.
+survives: ""
 # Where you keep the private key, for the recovery sheet.
 keyPlace: ""
 

@@ -39,7 +39,8 @@ const (
 // Help is the paragraph that ends the help of a command.
 const Help = `Exit codes: 0 success, 1 error, 2 invalid usage, 3 problems found, 4 not enough
 could be observed, 10 no usable source, 11 locked by another run, 12 plan is stale,
-13 verification failed, 20 stopped for the operator (resumable), 130 canceled`
+13 verification failed, 20 stopped for the operator (resumable), 130 canceled,
+141 the output is no longer read`
 
 // ErrFindings means that a command has found and printed problems.
 var ErrFindings = i18n.Errorf("problems were found")

@@ -38,7 +38,7 @@ func (a *agentWork) startPublishing(ctx context.Context, hosts *rpc.Fleet, sched
 	reporter := &status.Reporter{Config: a.cfg, Hosts: hosts}
 	return func(seen workflow.Observation) {
 		backups := scheduler.Status()
-		view := status.AgentView{Observation: seen, NewestBackup: backups.Newest, BackupError: backups.LastError}
+		view := status.AgentView{Observation: seen, NewestBackup: backups.Newest, BackupsFail: backups.LastError != ""}
 		round := statusRound{preferred: a.cfg.Managed != nil}
 		if a.shipper != nil {
 			view.Log, round.preferred = a.shipper.Statuses(), a.shipper.Shipping()

@@ -56,17 +56,19 @@ func (d Document) expires() time.Time {
 	return d.Report.At.Add(5 * min(max(time.Duration(d.Every), time.Minute), 10*time.Minute))
 }
 
-// publishable returns a copy of r that is small and free of credentials. Its messages can quote
-// errors and log lines.
+// publishable returns a copy of r that is small and free of credentials. It omits the errors behind an
+// unknown result, which can name objects and accounts. Findings can still quote log lines.
 func publishable(r status.Report) status.Report {
 	if r.Agent != nil {
 		r.Agent = new(*r.Agent)
 	}
 	if r.Survival != nil {
 		r.Survival = new(*r.Survival)
-		r.Survival.Next = "" // it names the other targets
 	}
 	for _, c := range r.Checks() {
+		if c.State == status.Unknown && len(c.Text.Nested) > 0 {
+			c.Text = i18n.Textf("unknown: `salvor status` shows why")
+		}
 		if b, _ := json.Marshal(c.Text); len(b) > maxMessage || !bytes.Equal(b, redact.Secrets(b)) {
 			c.Text = i18n.Verbatim(fmt.Sprintf("%.*s", shortMessage, redact.Secrets([]byte(c.Text.String()))))
 		}

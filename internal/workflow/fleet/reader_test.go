@@ -248,3 +248,13 @@ func BenchmarkRead(b *testing.B) {
 		}
 	}
 }
+
+func TestIntegrationErrorsAreNotPublished(t *testing.T) {
+	f := fixture{fleets.New(t), t}
+	bucket, d := f.Bucket("vault", "prod"), fleets.Healthy("prod", 0)
+	d.Report.Quarantine.Check = status.Check{State: status.Unknown, Text: i18n.Textf("unknown: %s", i18n.Errorf("get %s", "secrets/payroll"))}
+	f.Add(d, bucket)
+	if _, b, err := heartbeat.Read(t.Context(), f.Open(bucket), "prod"); err != nil || bytes.Contains(b, []byte("payroll")) {
+		t.Errorf("got %s, %v, want no error text", b, err)
+	}
+}

@@ -119,7 +119,7 @@ func (s *Setup) fitRetention(now time.Time) {
 		choices = nil
 	}
 	f.estimate(s.Config, now)
-	// Without the size of the db, nothing shows that a directory has room for more than before.
+	// Without the size of the db, nothing shows that a directory has space for more than before.
 	keepsChosen := chosen >= 0 && f.DBBytes == 0 && room < math.MaxInt64
 	for _, choice := range choices {
 		if 2*f.Bytes > room || keepsChosen {

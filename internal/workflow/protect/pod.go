@@ -23,6 +23,8 @@ type Pod struct {
 	Seed string
 	// CA holds the PEM certificates that verify the S3 servers, if the node's do not.
 	CA string
+	// Survives is vault.objectives.survives.
+	Survives cluster.Disaster
 }
 
 // Configure discovers the cluster from inside a pod, and writes the agent's configuration and keys to
@@ -91,5 +93,6 @@ func (p Pod) setVault(s *Setup) error {
 		v.Targets = append(v.Targets, t)
 	}
 	v.Objectives, s.Config.Vault = objectivesFor(v.Targets), v
+	v.Objectives.Survives = p.Survives
 	return nil
 }

@@ -62,6 +62,9 @@ type Setup struct {
 	// AccessKeys describes each S3 key that the agents get, without revealing it.
 	AccessKeys []i18n.Text
 
+	// OnlyOnNodes is true if all targets would be lost with the control plane nodes.
+	OnlyOnNodes bool
+
 	// isNewVault is true if neither the operator nor an agent had a vault configured.
 	isNewVault bool
 	// addsTarget is true if the request has a target that the vault lacked.

@@ -18,7 +18,7 @@ import (
 	"github.com/salvor-project/salvor/internal/vault/s3"
 )
 
-// keepS3Endpoint gives a bucket that was named with no options but its credentials its old settings. The
+// keepS3Endpoint keeps the old settings of a bucket that was named with no options but its credentials. The
 // same command in a shell without AWS_ENDPOINT_URL must not send the backups to Amazon.
 func keepS3Endpoint(given cluster.VaultTarget, text string, old []cluster.VaultTarget) {
 	_, query, _ := strings.Cut(text, "?")
@@ -84,7 +84,7 @@ func (s *Setup) probeWithKey(ctx context.Context, t cluster.VaultTarget, old []c
 	return s.probe(ctx, t, old)
 }
 
-// gatherS3Key gives the agents only the access key that a target names, or else key. They get neither the
+// gatherS3Key selects the agents' access key: the one that a target names, or else key. They get neither the
 // operator's other profiles nor the key in the environment.
 func (s *Setup) gatherS3Key(t cluster.VaultTarget, key s3.Key) (err error) {
 	if t.S3 == nil || t.S3.InstanceRole && t.S3.Credentials == "" {

@@ -286,6 +286,7 @@ func (s *Setup) warnOfDirectories(withEtcd map[string][]string, outlivesNodes bo
 		s.warnings = append(s.warnings, i18n.New("warning.only-on-machine",
 			"Backups are stored only on this machine, and are lost with it. Add an s3:// or sftp:// target."))
 	} else if !outlivesNodes {
+		s.OnlyOnNodes = true
 		s.warnings = append(s.warnings, i18n.New("warning.only-on-nodes",
 			"Backups are stored only on the nodes, and are lost with them. Add an s3:// or sftp:// target."))
 	}

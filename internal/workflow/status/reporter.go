@@ -29,9 +29,9 @@ type AgentView struct {
 	workflow.Observation
 	// Log is the shipper's status of each target. If it is nil, the log is read from the vault.
 	Log []raftlog.Status
-	// NewestBackup is when the last backup was completed. BackupError is set while backups fail.
+	// NewestBackup is when the last backup was completed. BackupsFail is true until the next one is.
 	NewestBackup time.Time
-	BackupError  string
+	BackupsFail  bool
 }
 
 // KubeSystemUID identifies the cluster that was observed. It is empty if that is unknown.
@@ -64,8 +64,8 @@ func (p *Reporter) Report(ctx context.Context, v AgentView) (r Report, checked t
 	if v.Log != nil {
 		r.Log = checkLog(cluster.Is(withUnshippedStopped(v.Log)), liveMember(v.Observation).OK, nil)
 	}
-	if p.Config.Managed != nil && v.BackupError != "" {
-		r.Agent = &Agent{Check{Problem, i18n.Verbatim(v.BackupError), nextProtect}}
+	if p.Config.Managed != nil && v.BackupsFail {
+		r.Agent = &Agent{Check{Problem, i18n.Textf("backups are failing: see the agent's log"), nextProtect}}
 	}
 	r.adaptToManaged(p.Config, v.Facts)
 	r.conclude()

@@ -3,11 +3,9 @@ package status
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 )
@@ -93,7 +91,7 @@ func checkSurvival(cfg cluster.Config, members []diagnose.MemberState, b Backup,
 	if len(machines) > 1 {
 		s.OneNode = Yes
 	}
-	s.Check = s.summarize(cfg)
+	s.Check = s.summarize()
 	s.addKey(key)
 	if s.Key == No { // even the smallest loss needs it
 		s.State = Problem
@@ -157,8 +155,8 @@ func servingMachines(cfg cluster.Config, members []diagnose.MemberState) map[str
 }
 
 // summarize names the greatest loss that is survived, and the one that is not.
-func (s *Survival) summarize(cfg cluster.Config) Check {
-	next := addTargetCommand(cfg)
+func (s *Survival) summarize() Check {
+	const next = nextProtect + " --target 's3://BUCKET/PREFIX?profile=NAME'"
 	switch {
 	case s.AllNodes == Yes:
 		return Check{OK, i18n.Textf("the loss of all control plane nodes"), ""}
@@ -172,16 +170,4 @@ func (s *Survival) summarize(cfg cluster.Config) Check {
 		return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of the node"), next}
 	}
 	return Check{Remark, i18n.Textf("damaged etcd data, but NOT the loss of its disk or the node"), next}
-}
-
-// addTargetCommand repeats the current targets, because --target replaces them.
-func addTargetCommand(cfg cluster.Config) string {
-	parts := []string{nextProtect}
-	for _, t := range cfg.Vault.Targets {
-		t.Hosts = nil
-		if arg := cmdline.QuoteShell(t.Argument()); !slices.Contains(parts, arg) {
-			parts = append(parts, arg)
-		}
-	}
-	return strings.Join(append(parts, "s3://BUCKET/PREFIX"), " --target ")
 }

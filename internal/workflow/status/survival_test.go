@@ -44,7 +44,7 @@ func TestSurvival(t *testing.T) {
 		if r.conclude(); r.Safe != (c.copy == "bucket") || r.PartlyProtected() {
 			t.Errorf("%+v: got safe %t and partly protected %t", c, r.Safe, r.PartlyProtected())
 		}
-		if want := "salvor protect --target /mnt --target s3://BUCKET/PREFIX"; s.AllNodes == No && r.Next != want {
+		if want := "salvor protect --target 's3://BUCKET/PREFIX?profile=NAME'"; s.AllNodes == No && r.Next != want {
 			t.Errorf("got %q, want %q", r.Next, want)
 		}
 	}

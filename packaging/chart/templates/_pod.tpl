@@ -97,7 +97,7 @@ env:
   {{- end }}
 args:
   {{- with .Values }}
-  {{- $flags := dict "name" (list .clusterName) "target" .targets "lock-for" (list .lockFor) "recipient" (list .recipient) "trusted" .keys.trusted "schedule" (list .schedule) "log-every" (list .logEvery) "webhook-format" (list .webhook.format) }}
+  {{- $flags := dict "name" (list .clusterName) "target" .targets "lock-for" (list .lockFor) "recipient" (list .recipient) "trusted" .keys.trusted "schedule" (list .schedule) "log-every" (list .logEvery) "survives" (list .survives) "webhook-format" (list .webhook.format) }}
   {{- range $flag, $values := $flags }}
   {{- range $values | default list | compact }}
   {{- /* The kubelet would expand $(NAME). */}}

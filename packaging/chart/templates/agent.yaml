@@ -1,8 +1,8 @@
 {{- if contains "k3s" .Capabilities.KubeVersion.Version }}
-  {{- fail "the chart needs etcd as a static pod, which k3s does not have; install the agents with `salvor protect --host root@SERVER --target s3://BUCKET/PREFIX` instead" }}
+  {{- fail "the chart needs etcd as a static pod, which k3s does not have; install the agents with `salvor protect --host root@SERVER --target 's3://BUCKET/PREFIX?profile=NAME'` instead" }}
 {{- end }}
 {{- if contains "rke2" .Capabilities.KubeVersion.Version }}
-  {{- fail "the chart does not support RKE2; use RKE2's etcd snapshots, and back up the objects with `salvor protect --kubeconfig FILE --image IMAGE --target s3://BUCKET/PREFIX`" }}
+  {{- fail "the chart does not support RKE2; use RKE2's etcd snapshots, and back up the objects with `salvor protect --kubeconfig FILE --image IMAGE --target 's3://BUCKET/PREFIX?profile=NAME'`" }}
 {{- end }}
 {{- /* Without access to the nodes, as in `helm template`, only the version can reveal a managed cluster. */}}
 {{- $nodes := (lookup "v1" "Node" "" "").items }}
@@ -11,7 +11,7 @@
   {{- $hasNode = or $hasNode (eq (dig "metadata" "labels" "node-role.kubernetes.io/control-plane" "absent" .) "") }}
 {{- end }}
 {{- if not $hasNode }}
-  {{- fail "the chart needs nodes with the label node-role.kubernetes.io/control-plane=\"\"; for a managed cluster such as EKS, GKE or AKS, use `salvor protect --kubeconfig FILE --image IMAGE --target s3://BUCKET/PREFIX` instead" }}
+  {{- fail "the chart needs nodes with the label node-role.kubernetes.io/control-plane=\"\"; for a managed cluster such as EKS, GKE or AKS, use `salvor protect --kubeconfig FILE --image IMAGE --target 's3://BUCKET/PREFIX?profile=NAME'` instead" }}
 {{- end }}
 {{- include "salvor.validate" .Values -}}
 apiVersion: apps/v1

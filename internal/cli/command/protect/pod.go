@@ -37,6 +37,7 @@ func PodCommand(sess *session.Session) *cobra.Command {
 	addLogEvery(c, &pod.Request)
 	f.StringVar((*string)(&pod.WebhookFormat), "webhook-format", "", "alertmanager, pagerduty, slack, teams, dingtalk, feishu, wecom or json (default: chosen from the URL)")
 	f.DurationVar(&pod.LockFor, "lock-for", 0, "how long an S3 target with lock=MODE protects each backup from deletion")
+	f.StringVar((*string)(&pod.Survives), "survives", "", "the loss that the cluster must survive to count as safe (default: all-nodes)")
 	f.BoolVar(&check, "check", false, "also check the running agents")
 	f.BoolVar(&fromSecret, "from-secret", false, "only copy the files of the mounted Secret")
 	return c

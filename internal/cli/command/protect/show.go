@@ -109,6 +109,8 @@ func showResult(ctx context.Context, ui *console.UI, s *protect.Setup, planRan b
 	}
 	if s.Mode() == cluster.AgentManual {
 		ui.Printf("\nThe newest backup is %s. Scheduled backups and alerts need this command to keep running:\n  salvor setup agent --config %s\n\n", newest.ID, cmdline.QuoteShell(s.AgentConfigPath()))
+	} else if planRan && s.OnlyOnNodes {
+		ui.Printf("\nCluster %s is backed up, but would NOT survive the loss of its nodes. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
 	} else if planRan {
 		ui.Printf("\nCluster %s is protected. Its newest backup is %s.\n", cluster.PrintableLine(s.Config.Cluster), newest.ID)
 	} else {
