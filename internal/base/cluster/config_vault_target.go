@@ -50,10 +50,10 @@ type VaultS3 struct {
 	// PathStyle is set to `true` for path-style addressing, with the bucket in the path instead of the host name.
 	PathStyle bool `json:"pathStyle,omitempty" yaml:"pathStyle,omitempty"`
 	// HostStyle is set to `true` for host-style addressing. With neither style,
-	// [the endpoint decides](../guides/s3.md#target-options).
+	// [the endpoint decides](../guides/storage-targets.md#target-options).
 	HostStyle bool `json:"hostStyle,omitempty" yaml:"hostStyle,omitempty"`
 	// Credentials is a file in the format of `~/.aws/credentials`. Default:
-	// [as in the AWS CLI](../guides/s3.md#credentials).
+	// [as in the AWS CLI](../guides/storage-targets.md#credentials).
 	Credentials string `json:"credentials,omitempty" yaml:"credentials,omitempty"`
 	// Profile is the profile in the credentials file, or else in the AWS CLI's files. It overrides a key in
 	// the environment. Default: `AWS_PROFILE`, the file's only profile, or `default`.

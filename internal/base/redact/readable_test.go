@@ -41,7 +41,7 @@ func TestDiagnosesStayReadable(t *testing.T) {
 
 // TestPagesStayReadable checks that prose about passwords and tokens is not redacted.
 func TestPagesStayReadable(t *testing.T) {
-	for _, f := range []string{"../../../docs/reference/failures.md", "../../../docs/reference/pitfalls.md", "../../../README.md", "../../../ARCHITECTURE.md"} {
+	for _, f := range []string{"../../../docs/reference/failures.md", "../../../docs/develop/pitfalls.md", "../../../README.md", "../../../ARCHITECTURE.md"} {
 		b, err := os.ReadFile(f)
 		if err != nil {
 			t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestPitfalls checks that docs/reference/pitfalls.md has a row for each of C1 to C52, and that every test
+// TestPitfalls checks that docs/develop/pitfalls.md has a row for each of C1 to C52, and that every test
 // that it names exists.
 func TestPitfalls(t *testing.T) {
 	const last = 52
@@ -19,7 +19,7 @@ func TestPitfalls(t *testing.T) {
 	named := regexp.MustCompile("`([a-z0-9]+)\\.((?:Test|Fuzz)\\w+)(?:/([^`]+))?`")
 	row := regexp.MustCompile(`^\| C(\d+) \|`)
 	n := 0
-	for line := range strings.Lines(string(must(os.ReadFile(filepath.Join(root, "docs", "reference", "pitfalls.md")))(t))) {
+	for line := range strings.Lines(string(must(os.ReadFile(filepath.Join(root, "docs", "develop", "pitfalls.md")))(t))) {
 		m := row.FindStringSubmatch(line)
 		if m == nil {
 			continue

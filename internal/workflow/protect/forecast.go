@@ -18,7 +18,7 @@ const (
 	day   = 24 * time.Hour
 	month = 30 * day
 
-	// The assumptions of a forecast. docs/guides/disk-space.md lists them.
+	// The assumptions of a forecast. docs/guides/storage-targets.md lists them.
 	compression    = 4
 	bundleBytes    = 256 << 10
 	logBytesPerDay = 256 << 20

@@ -75,10 +75,10 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// The list of hazards in docs/reference/pitfalls.md matches the rule table: no number is skipped, every code in
+// The list of hazards in docs/develop/pitfalls.md matches the rule table: no number is skipped, every code in
 // it exists, and every hazard rule is listed.
 func TestHazardTable(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "reference", "pitfalls.md"))
+	b, err := os.ReadFile(filepath.Join("..", "..", "..", "..", "docs", "develop", "pitfalls.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
