@@ -60,7 +60,7 @@ func locateData(q *quarantine.Question, f cluster.Facts, p plan.Plan) (host stri
 		return host
 	}
 	for _, s := range p.Steps {
-		if a, ok := s.Action.(action.Salvage); ok && (a.DB == "" || a.Scattered) {
+		if a, ok := s.Action.(action.Salvage); ok && (a.DB == "" || a.DB == q.DB) {
 			q.Salvage, q.Scattered, host = a.Source(), a.Scattered, s.Host
 		}
 	}

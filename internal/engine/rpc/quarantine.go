@@ -21,25 +21,27 @@ func (h *Host) Quarantine(ctx context.Context, cfg cluster.Config, q quarantine.
 
 func serveQuarantine(ctx context.Context, p subjectRequest[quarantine.Question], _ func(transport.Progress)) (any, error) {
 	q := p.Subject
-	if q.Member != "" || q.Salvage != nil {
-		h, err := p.host()
-		if err != nil {
-			return nil, err
-		}
-		if err := durable.MakeDir(h.StatePath()); err != nil {
-			return nil, err
-		}
-		dir, remove, err := durable.MakeTempDir(h.StatePath(), "survey-")
-		if err != nil {
-			return nil, err
-		}
-		defer remove()
-		q.DB = filepath.Join(dir, "snapshot.db")
-		if err := writeSurveyed(ctx, p.Config, q); err != nil {
-			return nil, err
-		}
-	}
 	n, _ := p.Config.Node(p.Host)
+	proposal, err := quarantine.Survey(ctx, q, n.API != "")
+	if err == nil || q.Member == "" && q.Salvage == nil {
+		return proposal, err
+	}
+	h, err := p.host()
+	if err != nil {
+		return nil, err
+	}
+	if err := durable.MakeDir(h.StatePath()); err != nil {
+		return nil, err
+	}
+	dir, remove, err := durable.MakeTempDir(h.StatePath(), "survey-")
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
+	q.DB = filepath.Join(dir, "snapshot.db")
+	if err := writeSurveyed(ctx, p.Config, q); err != nil {
+		return nil, err
+	}
 	return quarantine.Survey(ctx, q, n.API != "")
 }
 

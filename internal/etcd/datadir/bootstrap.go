@@ -21,7 +21,7 @@ func (e *brokenDBError) Unwrap() error { return e.error }
 // replayFromBootstrap builds the image from the WAL alone, as an etcd without a db would. The WAL
 // must start at the cluster's bootstrap and reach at least as far as the broken db did. Otherwise
 // the result is dbErr.
-func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, out string, progress func(done, total int64)) (Report, error) {
+func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, draft string, progress func(done, total int64)) (Report, error) {
 	if src.WALDir == "" {
 		return Report{}, dbErr
 	}
@@ -35,12 +35,12 @@ func replayFromBootstrap(ctx context.Context, src Source, dbErr *brokenDBError, 
 	if entries, _ := walLog.After(0); entries.Last() < dbErr.applied {
 		return Report{}, dbErr
 	}
-	empty := out + ".empty"
+	empty := draft + ".empty"
 	defer os.Remove(empty)
 	if err := writeEmptyDB(ctx, empty); err != nil {
 		return Report{}, err
 	}
-	r, err := buildImage(ctx, Source{DB: empty, WALDir: src.WALDir}, out, progress)
+	r, err := buildImage(ctx, Source{DB: empty, WALDir: src.WALDir}, draft, progress)
 	r.LogAlone, r.LogAloneText = dbErr.Error(), i18n.ErrorText(dbErr)
 	return r, err
 }

@@ -138,8 +138,8 @@ func salvage(ctx context.Context, src Source, out string, progress func(done, to
 	return r, publish(draft, out, r)
 }
 
-// buildImage writes the finished image of a db and its WAL to out.part.
-func buildImage(ctx context.Context, src Source, out string, progress func(done, total int64)) (Report, error) {
+// buildImage writes the finished image of a db and its WAL to draft.part.
+func buildImage(ctx context.Context, src Source, draft string, progress func(done, total int64)) (Report, error) {
 	if src.DB == "" {
 		return Report{}, &brokenDBError{i18n.Errorf("the db belongs to another history"), 0}
 	}
@@ -157,20 +157,20 @@ func buildImage(ctx context.Context, src Source, out string, progress func(done,
 	}
 	debug.FreeOSMemory() // release the buffer of a whole WAL segment
 	body := dbFile.Meta.Bytes()
-	if err := durable.CheckFreeSpace(filepath.Dir(out), 2*body+3*tail.bytes+64<<20); err != nil {
+	if err := durable.CheckFreeSpace(filepath.Dir(filepath.Dir(draft)), 2*body+3*tail.bytes+64<<20); err != nil {
 		return Report{}, err
 	}
 	meter := &progressMeter{total: dbFile.Size + body + 2*tail.bytes, report: progress}
 	var r Report
-	work := out + ".work"
+	work := draft + ".work"
 	if err := rebuildDB(ctx, src.DB, dbFile, work, tail, &r, meter); err != nil {
 		return Report{}, err
 	}
 	dbFile.Close()
-	if err := os.Rename(work, out+".part"); err != nil {
+	if err := os.Rename(work, draft+".part"); err != nil {
 		return Report{}, err
 	}
-	if err := finalizeImage(ctx, out+".part", &r, meter); err != nil {
+	if err := finalizeImage(ctx, draft+".part", &r, meter); err != nil {
 		return Report{}, err
 	}
 	return r, nil

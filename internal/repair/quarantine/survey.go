@@ -19,8 +19,8 @@ import (
 // Question is a request to plan the quarantine for a db or snapshot file.
 type Question struct {
 	DB string `json:"db"`
-	// Member names the member that has DB open. Salvage is set if the data must first be built from a WAL, or
-	// with Scattered from the pages of a damaged db. The host then surveys a temporary snapshot instead of DB.
+	// Member names the member that has DB open. Salvage has the files that the restore builds its data from,
+	// with Scattered page by page. If DB cannot be read, the host surveys a temporary snapshot of either.
 	Member    string          `json:"member,omitempty"`
 	Salvage   *datadir.Source `json:"salvage,omitempty"`
 	Scattered bool            `json:"scattered,omitempty"`
