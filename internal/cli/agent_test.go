@@ -305,7 +305,7 @@ func TestIntegrationGuard(t *testing.T) {
 	}
 	check(t, os.Remove(mark))
 	time.Sleep(time.Second) // two holds of the same second are identical, and are listed once
-	k.runWithConfigFirst("guard", append([]string{"--within", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
+	k.runWithConfigFirst("guard", append([]string{"--max-age", "1h"}, dangerous...)...).wantStderr(t, "and was test-restored")
 	var list struct{ Backups []vaultcmd.BackupLine }
 	k.document(exit.OK, &list, "vault", "ls")
 	if len(list.Backups) != 1 || list.Backups[0].Proof != "passed" {

@@ -28,7 +28,7 @@ func TestCaseFromNewerVersionIsListed(t *testing.T) {
 	if code, text := run("cases"); code != exit.OK || !strings.Contains(text, f.Name()) || !strings.Contains(text, "unreadable") {
 		t.Errorf("cases: %d %s", code, text)
 	}
-	for _, args := range [][]string{{"report", f.Name()}, {"diagnose", "--from", f.Name()}} {
+	for _, args := range [][]string{{"report", f.Name()}, {"diagnose", "--case", f.Name()}} {
 		if code, text := run(args...); code != exit.Error || !strings.Contains(text, "continue with the newer version") {
 			t.Errorf("%s: %d %s", args[0], code, text)
 		}

@@ -53,14 +53,14 @@ members:
 			t.Errorf("certs %q lacks %q:\n%s", args, text, got)
 		}
 	}
-	run(exit.OK, "--fail-on", "9d")
-	if got := run(exit.Findings, "--fail-on", "30d"); !strings.Contains(got, "1 of 2 certificates expires within 30d") {
-		t.Errorf("certs --fail-on 30d:\n%s", got)
+	run(exit.OK, "--within", "9d")
+	if got := run(exit.Findings, "--within", "30d"); !strings.Contains(got, "1 of 2 certificates expires within 30d") {
+		t.Errorf("certs --within 30d:\n%s", got)
 	}
 	if got := run(exit.OK); !strings.Contains(got, "! 10 ") || !strings.Contains(got, "! All 2") {
 		t.Errorf("a certificate that expires in ten days is not highlighted:\n%s", got)
 	}
-	run(exit.Usage, "--fail-on", "soon")
+	run(exit.Usage, "--within", "soon")
 	run(exit.Usage, "-o", "yaml")
 	var doc struct {
 		Kind  string

@@ -89,7 +89,7 @@ func TestErrorsInChinese(t *testing.T) {
 func invalidCommandLines() []string {
 	return []string{
 		"diagnos", "snapshot nope", "diagnose --nope", "diagnose -Z", "diagnose --budget x", "diagnose -o xml", "diagnose --fail-on x",
-		"diagnose -c gbk.yaml", "diagnose -c typo.yaml", "diagnose -c wrong.yaml", "diagnose -c nope", "diagnose -c used", "diagnose --from nope",
+		"diagnose -c gbk.yaml", "diagnose -c typo.yaml", "diagnose -c wrong.yaml", "diagnose -c nope", "diagnose -c used", "diagnose --case nope",
 		"snapshot inspect", "snapshot inspect nope", "snapshot inspect used", "snapshot get snap.db /nope", "snapshot diff snap.db nope",
 		"snapshot ls salvor.yaml", "snapshot ls snap.db --revision 999", "snapshot ls snap.db --wal-dir x", "snapshot status salvor.yaml",
 		"snapshot check salvor.yaml", "snapshot check bare.db", "snapshot check snap.db --sha256 00", "snapshot check snap.db --level L9",
@@ -100,7 +100,7 @@ func invalidCommandLines() []string {
 		"backup", "drill", "agent", "timeline", "timeline --target used", "timeline --target used --since x", "guard",
 		"apply nope", "apply used", "report nope", "resume", "resume nope", "rollback nope", "cleanup nope", "verify nope",
 		"plan --at x", "plan --before x", "plan --gone x", "recover --accept-loss x", "recover --source vault:newest",
-		"browse nope", "export snap.db", "undelete x/y --from nope", "undelete --conflict x x/y", "explain nope",
+		"browse nope", "export snap.db", "undelete x/y --source nope", "undelete --conflict x x/y", "explain nope",
 		"certs renew --within x", "certs rotate-ca x", "certs rotate-ca prepare", "certs new-ca",
 		"quarantine lift x", "volumes rebind x", "power reboot x", "power ups", "balancer", "apps", "audit --fail-on x",
 		"standby", "standby gate", "standby gate --api https://127.0.0.1:1 --kube-system-uid u --kubeconfig nope",

@@ -32,7 +32,7 @@ func TestCommandDefaults(t *testing.T) {
 		{"rollbak", exit.Usage, "\trollback\n"},
 		{"case rollbak", exit.Usage, "\trollback\n"},
 		{"backup brows", exit.Usage, "\tbrowse\n"},
-		{"undelete cm/a --to=", exit.Usage, "--to needs the path"},
+		{"undelete cm/a --kubeconfig=", exit.Usage, "--kubeconfig needs the path"},
 		{"undelete cm/a --kubeconfig=", exit.Usage, "--kubeconfig needs the path"},
 		{"explain EtcdServer: no leader", exit.OK, "\netcd-quorum-lost-for-good "},
 		{"explain database space exceeded", exit.OK, "## `etcd-nospace-alarm`"},

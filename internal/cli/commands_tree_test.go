@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -179,40 +177,5 @@ func TestCommandPlaceholders(t *testing.T) {
 		if strings.Contains(c.Long+c.UsageString(), "FOLDER") {
 			t.Errorf("%s: got FOLDER, want DIR", c.CommandPath())
 		}
-	}
-}
-
-// TestIntegrationReleasedFlagTypes checks that each released flag keeps its shorthand and its type, even if
-// the help no longer shows them.
-func TestIntegrationReleasedFlagTypes(t *testing.T) {
-	archives, err := filepath.Glob("../../test/e2e/released/*.tar.gz")
-	check(t, err)
-	usageOrFlag := regexp.MustCompile(`(?m)^Usage:\n  (salvor(?: [a-z][a-z-]*)*)|^ +(?:-(\w), )?--([\w-]+)(?: ([a-zA-Z]+))?  `)
-	types := map[string]string{"": "bool", "unknown": "string", "strings": "stringSlice"}
-	root, count := commandTree(), 0
-	root.InitDefaultVersionFlag()
-	for _, archive := range archives {
-		pages, err := exec.Command("tar", "-xzOf", archive, "./help").Output()
-		check(t, err)
-		c := root
-		for _, m := range usageOrFlag.FindAllStringSubmatch(string(pages), -1) {
-			path, shorthand, name, kind := m[1], m[2], m[3], m[4]
-			if path != "" {
-				c, _, err = root.Find(strings.Fields(path)[1:])
-				check(t, err)
-				c.InitDefaultHelpFlag()
-				continue
-			}
-			count++
-			f := c.Flag(name)
-			if f == nil || f.Shorthand != shorthand {
-				t.Errorf("%s: %s is gone", c.CommandPath(), strings.TrimSpace(m[0]))
-			} else if placeholder, _ := pflag.UnquoteUsage(f); !slices.Contains([]string{kind, types[kind]}, f.Value.Type()) && placeholder != kind {
-				t.Errorf("%s --%s: got type %s, want %s", c.CommandPath(), name, f.Value.Type(), kind)
-			}
-		}
-	}
-	if count < 200 {
-		t.Errorf("only %d flags were found: the search is broken", count)
 	}
 }

@@ -39,14 +39,14 @@ func document(t *testing.T, text string) map[string]any {
 func TestIntegrationEvidencePack(t *testing.T) {
 	s := newFixture(t, "majority-lost")
 	pack := s.path("pack.tgz")
-	s.must(0, "evidence", "--out", pack)
+	s.must(0, "evidence", "--to", pack)
 	directory := s.newestCase()
 	var want diagnose.Diagnosis
 	check(t, directory.Read(casefile.DiagnosisFile, &want))
 	stored, err := os.ReadFile(directory.Path(casefile.DiagnosisFile))
 	check(t, err)
 	for _, from := range []string{pack, directory.Dir, directory.Name(), directory.Path(casefile.FactsFile)} {
-		e := s.must(3, "diagnose", "--from", from, "-o", "json")
+		e := s.must(3, "diagnose", "--case", from, "-o", "json")
 		doc := document(t, e.out)
 		delete(doc, "kind")
 		got, err := json.Marshal(doc)
@@ -56,7 +56,7 @@ func TestIntegrationEvidencePack(t *testing.T) {
 		as, err := json.Marshal(live)
 		check(t, err)
 		if !bytes.Equal(got, as) {
-			t.Errorf("--from %s differs from the live diagnosis:\n%s\n%s", from, got, as)
+			t.Errorf("--case %s differs from the live diagnosis:\n%s\n%s", from, got, as)
 		}
 	}
 	if want.Scenario != diagnose.MajorityLost || want.Cause == nil || want.Cause.Code != rules.DataDirLost {
@@ -79,8 +79,8 @@ func TestIntegrationEvidencePack(t *testing.T) {
 	if !strings.Contains(sums, "-log.txt") || !strings.Contains(sums, "-files.json") || !strings.Contains(sums, casefile.FactsFile) {
 		t.Errorf("the pack lacks logs, listings or facts:\n%s", sums)
 	}
-	if e := s.salvor(faults{}, "diagnose", "--from", s.path("salvor.yaml")); e.code != 1 {
-		t.Errorf("--from a file without facts: got exit code %d, want 1", e.code)
+	if e := s.salvor(faults{}, "diagnose", "--case", s.path("salvor.yaml")); e.code != 1 {
+		t.Errorf("--case a file without facts: got exit code %d, want 1", e.code)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestIntegrationDiagnoseFlags(t *testing.T) {
 	if e := s.must(3, "diagnose", "-o", "md"); !strings.HasPrefix(e.out, "# T3 D0") || !strings.Contains(e.out, "`etcd-member-stopped`") {
 		t.Errorf("Markdown: %s", e.out)
 	}
-	for _, wrong := range [][]string{{"--fail-on", "info"}, {"--watch", "-o", "json"}, {"--watch", "--from", "x"}, {"--every", "1ms"}} {
+	for _, wrong := range [][]string{{"--fail-on", "info"}, {"--watch", "-o", "json"}, {"--watch", "--case", "x"}, {"--every", "1ms"}} {
 		s.must(2, append([]string{"diagnose"}, wrong...)...)
 	}
 	p, finish := s.start(faults{}, "diagnose", "--watch", "--every", "1s", "--prometheus", metrics)

@@ -71,7 +71,7 @@ func (s *fixture) resume(c casefile.Case, n int) []string {
 	s.checkMirror(directory, from)
 	check(s.t, os.MkdirAll(s.path("gone"), 0o700))
 	check(s.t, os.Rename(directory.Dir, s.path("gone", time.Now().Format("150405.000000"))))
-	return []string{"resume", c.Name, "--from", from}
+	return []string{"resume", c.Name, "--mirror", from}
 }
 
 // checkMirror checks that a host's mirror equals the journal. Either may be ahead by the one line
@@ -244,6 +244,6 @@ func (s *fixture) resumeFromStaleMirror() {
 	lines := bytes.SplitAfter(b, []byte("\n"))
 	check(s.t, os.WriteFile(mirror, bytes.Join(lines[:2], nil), 0o600))
 	check(s.t, os.Rename(s.newestCase().Dir, s.path("gone")))
-	s.must(exit.OK, "resume", c.Name, "--from", host)
+	s.must(exit.OK, "resume", c.Name, "--mirror", host)
 	s.checkRecovered(was)
 }

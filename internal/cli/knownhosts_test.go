@@ -108,7 +108,7 @@ func TestIntegrationAcceptWithoutConfig(t *testing.T) {
 		t.Helper()
 		var out bytes.Buffer
 		sess := &session.Session{UI: &console.UI{In: strings.NewReader(""), Out: &out, Err: &out}, Version: version}
-		args := append([]string{"known-hosts", "accept", address(s), "--identity", between.Identity, "--known-hosts", known,
+		args := append([]string{"known-hosts", "accept", address(s), "--ssh-key", between.Identity, "--known-hosts", known,
 			"--fingerprint", ssh.FingerprintSHA256(s.HostKey)}, more...)
 		if code := execute(t.Context(), sess, args); code != exit.OK || !strings.Contains(out.String(), "accepted ssh-ed25519") || strings.Contains(out.String(), "SSH authentication failed") {
 			t.Errorf("%v: exit code %d: %s", args, code, out.String())

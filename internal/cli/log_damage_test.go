@@ -67,7 +67,7 @@ func TestIntegrationDamagedLog(t *testing.T) {
 
 	check(t, os.Rename(s.path("disk1", "log"), s.path("log-away")))
 	s.must(exit.Findings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED: the target has no shipped log", "target disk2 is readable")
-	s.must(exit.Verdict, "vault", "prove", "--from", "disk1").wantStdout(t, "the target has no shipped log")
+	s.must(exit.Verdict, "vault", "prove", "--only-target", "disk1").wantStdout(t, "the target has no shipped log")
 	check(t, os.Symlink("log", s.path("disk1", "log"))) // a loop, which not even root can list
 	s.must(exit.Findings, "vault", "check").wantStdout(t, "disk1 CANNOT BE REPLAYED", "symbolic links")
 	check(t, os.Remove(s.path("disk1", "log")))

@@ -32,8 +32,8 @@ func TestIntegrationNodes(t *testing.T) {
 	s.wantOutput(exit.Findings, "nodes", "alive running, not reporting", "well ready", "!within ten minutes")
 	s.node("off", "Unknown", "b", noPort)
 	s.wantOutput(exit.Findings, "nodes", "off down or unreachable", "cloud://off", "2 of 3 nodes failed", "share: rack=b !")
-	s.wantOutput(exit.Findings, "nodes release well --yes --gone", "is Ready")
-	s.wantOutput(exit.Findings, "nodes release alive --yes --gone", "is still running")
+	s.wantOutput(exit.Findings, "nodes release well --yes --powered-off", "is Ready")
+	s.wantOutput(exit.Findings, "nodes release alive --yes --powered-off", "is still running")
 	s.wantOutput(exit.Findings, "nodes release off --yes", "may still be running")
 	s.wantOutput(exit.Usage, "nodes release other --yes", "no node")
 	s.wantOutput(exit.OK, "nodes hold --yes")
@@ -62,7 +62,9 @@ func TestIntegrationNodes(t *testing.T) {
 	s.post(`- /apis/storage.k8s.io/v1/volumeattachments: {metadata: {name: disk}, spec: {attacher: disks.example.com, nodeName: "off", source: {persistentVolumeName: data}}}
 - /api/v1/namespaces/default/pods: {metadata: {name: daemon}, spec: {nodeName: "off", tolerations: [{operator: Exists}], containers: [{name: c, image: i}]}}`)
 	done := make(chan string, 1)
-	go func() { done <- s.wantOutput(exit.OK, "nodes release off --gone --yes", "relies on your statement") }()
+	go func() {
+		done <- s.wantOutput(exit.OK, "nodes release off --powered-off --yes", "relies on your statement")
+	}()
 	s.waitForField(pods+"on-off", "kind", absent)
 	select {
 	case <-done:

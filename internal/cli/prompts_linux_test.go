@@ -49,7 +49,7 @@ func TestIntegrationHostKeyPrompt(t *testing.T) {
 	t.Chdir(t.TempDir())
 	checkPrompt(t, map[string]string{"en": "Type yes to accept it: ", "zh": "若接受，请输入 yes"}, func(sess *session.Session) bool {
 		known := filepath.Join(t.TempDir(), "known_hosts")
-		code := execute(t.Context(), sess, []string{"known-hosts", "accept", s.User + "@" + s.Address(), "--identity", s.Identity, "--known-hosts", known, "--lang", sess.UI.Lang})
+		code := execute(t.Context(), sess, []string{"known-hosts", "accept", s.User + "@" + s.Address(), "--ssh-key", s.Identity, "--known-hosts", known, "--lang", sess.UI.Lang})
 		kept, _ := os.ReadFile(known) // the file does not exist after "no"
 		if want := map[bool]int{true: exit.OK, false: exit.Stopped}[len(kept) > 0]; code != want {
 			t.Errorf("exit code %d, want %d with the known hosts %q", code, want, kept)

@@ -240,7 +240,7 @@ func TestIntegrationUndelete(t *testing.T) {
 func (s apiFixture) undeleteIntoOtherCluster() {
 	s.Helper()
 	other := apiserver.Start(s.TB)
-	out := unwrapped(s.salvor(exit.Findings, "undelete", "--all-in", "shop", "--to", other.Kubeconfig, "--release", "widgets", "--yes"))
+	out := unwrapped(s.salvor(exit.Findings, "undelete", "--all-in", "shop", "--kubeconfig", other.Kubeconfig, "--release", "widgets", "--yes"))
 	if !strings.Contains(out, "Widget.example.com shop/main: this API server does not serve that kind") {
 		s.Errorf("the output does not report the missing CRD:\n%s", out)
 	}
@@ -393,13 +393,13 @@ func TestIntegrationUndeleteAt(t *testing.T) {
 	s.salvor(exit.Error, "undelete", "cm/settings", "--at", "5h")
 
 	s.remove(settings)
-	s.salvor(exit.OK, "undelete", "cm/settings", "--from", file, "--yes")
+	s.salvor(exit.OK, "undelete", "cm/settings", "--source", file, "--yes")
 	holds("good")
 	tarball := s.velero(settings)
 	s.remove(settings)
-	s.salvor(exit.OK, "undelete", "cm/settings", "--from", "velero:"+tarball, "--yes")
+	s.salvor(exit.OK, "undelete", "cm/settings", "--source", "velero:"+tarball, "--yes")
 	holds("good")
-	if out := s.salvor(exit.Error, "undelete", "cm/settings", "--from", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "is from another cluster") {
+	if out := s.salvor(exit.Error, "undelete", "cm/settings", "--source", s.foreignSnapshot(), "--yes"); !strings.Contains(out, "is from another cluster") {
 		t.Errorf("a source of another cluster was accepted:\n%s", out)
 	}
 }
@@ -466,11 +466,11 @@ func TestIntegrationUndeleteFromVault(t *testing.T) {
 			args []string
 		}{{"bmV3", nil}, {"b2xk", []string{"--at", first.UTC().Format(time.RFC3339)}}} {
 			s.remove(r)
-			s.salvor(exit.OK, append([]string{"undelete", "secret/password", "--from", "vault:newest", "--yes"}, x.args...)...)
+			s.salvor(exit.OK, append([]string{"undelete", "secret/password", "--source", "vault:newest", "--yes"}, x.args...)...)
 			if now, _ := s.get(r); cmp.Diff(fields{"p": x.want}, now["data"]) != "" {
 				t.Errorf("%q restored %v, want %s", x.args, now["data"], x.want)
 			}
 		}
 	}
-	s.salvor(exit.Error, "undelete", "secret/password", "--from", "vault:newest", "--at", "2020-01-01T00:00:00Z")
+	s.salvor(exit.Error, "undelete", "secret/password", "--source", "vault:newest", "--at", "2020-01-01T00:00:00Z")
 }

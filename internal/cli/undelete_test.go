@@ -162,7 +162,7 @@ func TestIntegrationListDeleted(t *testing.T) {
 	r.salvor(exit.Usage, "undelete", "deploy/web", "--conflict", "fight")
 	r.salvor(exit.Usage, "undelete", "--all-in", "shop", "-n", "shop")
 	r.salvor(exit.Usage, "undelete", "deploy/web", "--at", "noon")
-	r.salvor(exit.Usage, "undelete", "--from", "vault:newest")
+	r.salvor(exit.Usage, "undelete", "--source", "vault:newest")
 	if left, err := os.ReadDir(r.at("cases")); err == nil && len(left) > 0 {
 		t.Errorf("failed commands created cases: %v", left)
 	}

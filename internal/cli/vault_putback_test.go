@@ -37,7 +37,7 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 	k.must(exit.OK, "vault", "prove")
 	k.must(exit.OK, "vault", "key", "check") // records the signer
 	names := []string{k.cluster.Config().Hosts[0].Name, k.cluster.Config().Hosts[1].Name}
-	hosts := []string{"--host", names[0], "--host", names[1]}
+	hosts := []string{"--only-host", names[0], "--only-host", names[1]}
 	blank := func(code int, args ...string) processResult {
 		t.Helper()
 		return k.runWithoutConfig(code, slices.Concat([]string{"vault", "put-back", "--target", k.path("disk1"), "--identity", k.path("key.txt"), "--cases", k.path("cases")}, hosts, args)...)
@@ -96,11 +96,11 @@ func TestIntegrationVaultPutBack(t *testing.T) {
 		t.Errorf("rolled back: %q, %v", b, err)
 	}
 	k.must(exit.Verdict, "verify", caseName)
-	blank(exit.Usage, "--at", "nobody=root@10.0.0.1")
+	blank(exit.Usage, "--address", "nobody=root@10.0.0.1")
 	hosts = both
-	// A host that was local when the backup was taken is remote now. --at gives its address, and it
+	// A host that was local when the backup was taken is remote now. --address gives its address, and it
 	// is then reached like any other host.
-	e = blank(exit.Findings, "--yes", "--at", names[1]+"="+ssh.User+"@"+ssh.Address())
+	e = blank(exit.Findings, "--yes", "--address", names[1]+"="+ssh.User+"@"+ssh.Address())
 	if !strings.Contains(e.out, "NOT DONE  "+names[1]+": ") || !strings.Contains(e.out, "known-hosts accept "+names[1]) || !strings.Contains(e.out, names[0]+": 0 written") {
 		t.Errorf("want the unknown host key reported:\n%s", e.out)
 	}
@@ -120,8 +120,8 @@ func TestIntegrationPutBackContinuesAfterAFailedCopy(t *testing.T) {
 	check(t, os.MkdirAll(broken.StatePath(), 0o700))
 	check(t, os.WriteFile(broken.FetchedPath(), nil, 0o600)) // a file where the directory belongs
 
-	k.must(exit.Unseen, "vault", "put-back", "--yes", "--host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
-	k.must(exit.Findings, "vault", "put-back", "--yes", "--host", broken.Name, "--host", other.Name).
+	k.must(exit.Unseen, "vault", "put-back", "--yes", "--only-host", broken.Name).wantStdout(t, "NOT DONE "+broken.Name)
+	k.must(exit.Findings, "vault", "put-back", "--yes", "--only-host", broken.Name, "--only-host", other.Name).
 		wantStdout(t, "NOT DONE "+broken.Name, other.Name+": 1 written")
 	if !exists(key) {
 		t.Error("the file was not put back")

@@ -289,8 +289,8 @@ func TestIntegrationVaultDamage(t *testing.T) {
 	k.must(exit.OK, "vault", "ls") // its size and name are unchanged
 	k.must(exit.Findings, "vault", "check")
 	k.must(exit.OK, "vault", "get", "--snapshot", k.path("one.db"))
-	k.must(exit.OK, "vault", "prove", "--from", "disk2")
-	k.must(exit.Verdict, "vault", "prove", "--from", "disk1")
+	k.must(exit.OK, "vault", "prove", "--only-target", "disk2")
+	k.must(exit.Verdict, "vault", "prove", "--only-target", "disk1")
 	k.must(exit.Findings, "vault", "status").wantStderr(t, "")
 
 	// With all copies of the newest backup damaged, an older proven one is used.

@@ -226,7 +226,7 @@ func (b *bench) until(what string, check func() error) {
 func (b *bench) init(snapshotDirs ...string) {
 	b.Helper()
 	ssh := filepath.Join(state.Dir(), "ssh")
-	args := []string{"init", "--force", "--identity", filepath.Join(ssh, "id_ed25519"), "--known-hosts", filepath.Join(ssh, "known_hosts")}
+	args := []string{"init", "--force", "--ssh-key", filepath.Join(ssh, "id_ed25519"), "--known-hosts", filepath.Join(ssh, "known_hosts")}
 	for _, m := range b.lab.Machines {
 		args = append(args, "--host", "root@"+m.Addr)
 	}

@@ -83,7 +83,7 @@ func TestNodeFenced(t *testing.T) {
 	b.kubectl("taint node cp-3 node-role.kubernetes.io/control-plane-")
 	b.inject("partition", "worker-1")
 	b.expect(3, "nodes", "running, network cut off", "default/data-pg-0")
-	b.expect(3, "nodes release worker-1 --gone --yes", "is still running, and its pods may be writing")
+	b.expect(3, "nodes release worker-1 --powered-off --yes", "is still running, and its pods may be writing")
 	fence := b.hook("fence")
 	fence("true")
 	b.expect(20, "nodes release worker-1 --yes", "the host is not powered off")

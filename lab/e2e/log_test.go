@@ -58,7 +58,7 @@ func (v *testVault) undoMistake() {
 	const name = "mistake"
 	const path = "/api/v1/namespaces/" + name
 	v.deletionShipped(name)
-	v.run("salvor", "undelete", "--from", "vault:newest@delete/namespaces/"+name, "--all-in", name, "--yes")
+	v.run("salvor", "undelete", "--source", "vault:newest@delete/namespaces/"+name, "--all-in", name, "--yes")
 	if err := v.api(http.MethodGet, path+"/configmaps/"+name, nil, nil); err != nil {
 		v.Errorf("the namespace's ConfigMap was not restored: %v", err)
 	}

@@ -75,7 +75,7 @@ func (b *bench) recoverOnNewMachines() {
 	putBack := append([]string{"vault", "put-back", "--yes", "--other-machine"}, flags...)
 	for _, m := range b.lab.ControlPlanes() {
 		b.shell(m.Name, "hostname new-"+m.Name)
-		putBack = append(putBack, "--at", m.Name+"=root@"+m.Addr)
+		putBack = append(putBack, "--address", m.Name+"=root@"+m.Addr)
 	}
 	b.run("salvor", putBack...)
 	_, said, err := b.try("salvor", append([]string{"recover", "--accept-loss", "unknown"}, flags...)...)

@@ -21,7 +21,7 @@ func TestUndeleteBackup(t *testing.T) {
 	s := b.shop(70)
 	key := b.makeBackup()
 	before := s.deleteNamespace()
-	s.checkUndelete(before, "--from", "vault:newest", "--identity", key)
+	s.checkUndelete(before, "--source", "vault:newest", "--identity", key)
 	b.run("salvor", "rollback", b.caseDir(), "--yes")
 	b.kubectl("wait ns/shop --for=delete --timeout=6m")
 	if out, err := b.on("worker-1", "cat /var/lib/shop/*/row"); err != nil || !strings.Contains(out, before.rows["db-0"]) {

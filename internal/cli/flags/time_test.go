@@ -16,14 +16,12 @@ func TestTimesAreMadeAbsolute(t *testing.T) {
 		{"--at 2h", absolute, notice},
 		{"--at " + absolute, absolute, ""},
 		{"--source vault:newest@2h", "vault:newest@" + absolute, notice},
-		{"--from vault:newest@2h", "vault:newest@" + absolute, notice},
 		{"vault:b1@2h", "vault:b1@" + absolute, notice},
 		{"vault:newest@20260302", "vault:newest@20260302", ""},
 		{"snap@2h -- echo vault:b1@2h", "snap@2h echo vault:b1@2h", ""},
 	} {
 		c := &cobra.Command{Use: "browse SOURCE"}
 		at, source := c.Flags().String("at", "", "`TIME`"), c.Flags().String("source", "", "`SOURCE`")
-		Alias(c, "source", "from")
 		if err := c.ParseFlags(strings.Fields(tc.line)); err != nil {
 			t.Fatal(err)
 		}

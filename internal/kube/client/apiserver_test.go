@@ -39,7 +39,7 @@ clusters: [{name: c, cluster: {%s}}]
 users: [{name: u, user: {%s}}]`, clusterFields, userFields))
 }
 
-// whoami authenticates with a kubeconfig as undelete --to does.
+// whoami authenticates with a kubeconfig as undelete --kubeconfig does.
 func whoami(t *testing.T, path string) (string, error) {
 	t.Helper()
 	selected, server, err := kubeconfig.Select(path, "")

@@ -4,7 +4,7 @@
 #   test/e2e/released/keep.sh SALVOR ETCD     # two binaries; writes VERSION.tar.gz next to this script
 #
 # The archive contains a three-member control plane with one finished case and one
-# interrupted case, a vault with its keys, the help of every command, and the JSON output
+# interrupted case, a vault with its keys, and the JSON output
 # of the commands. Plans contain absolute paths and addresses, and their ID is a digest of
 # their content. Everything is therefore stored in one directory with a fixed name, and
 # the members listen on a dedicated loopback address.
@@ -12,9 +12,9 @@ set -euo pipefail
 salvor=$(realpath "$1") etcd=$(realpath "$2") here=$(cd "$(dirname "$0")" && pwd)
 root=/tmp/salvor-released ip=127.75.34.250
 mkdir "$root" # fails if a test or another keep.sh is using it
-export HOME=$root # the help texts contain this path
+export HOME=$root
 trap 'pkill -9 -f -- "--data-dir=$root/" || true; rm -rf "$root"' EXIT
-mkdir -p "$root"/{bin,help,json,vault,scratch}
+mkdir -p "$root"/{bin,json,vault,scratch}
 ln -s "$etcd" "$root/bin/etcd"
 version=$("$salvor" version -o json | sed -n 's/.*"version": *"\([^"]*\)".*/\1/p')
 s() { "$salvor" "$@" --config "$root/salvor.yaml" --cases "$root/cases" --no-color; }
@@ -81,7 +81,7 @@ json() { # NAME COMMAND…: saves the JSON output and the command line
 finished=$(ls "$root/cases" | head -1)
 json cases cases
 json report report "$finished"
-json diagnose-from diagnose --from "$finished"
+json diagnose-from diagnose --case "$finished"
 json vault-ls vault ls --identity "$root/identity.txt"
 json vault-status vault status --identity "$root/identity.txt"
 json vault-check vault check --identity "$root/identity.txt"
@@ -91,15 +91,6 @@ json snapshot-inspect snapshot inspect "$aside"
 json snapshot-check snapshot check "$aside/member/snap/db"
 json explain explain etcd-quorum-lost
 json version version
-
-help() { # COMMAND…: saves the help of a command and its subcommands
-  local name below
-  name=$(IFS=-; echo "salvor${*:+-$*}")
-  "$salvor" "$@" --help >"$root/help/$name.txt"
-  below=$(sed '1,/^Usage:$/d; /^Flags:$/,$d' "$root/help/$name.txt" | sed -n 's/^  \([a-z][a-z-]*\) \+[A-Z].*/\1/p' | sort -u)
-  for c in $below; do [ "$c" = help ] || [ "$c" = completion ] || help "$@" "$c"; done
-}
-help
 
 # Evidence describes the host that ran this script, and no version reads it back.
 rm -rf "$root"/{bin,pid,.local,.cache} "$root"/cases/*/evidence*

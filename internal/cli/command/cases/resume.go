@@ -7,7 +7,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
-	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -32,7 +31,6 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringVar(&from, "mirror", "", "use the mirror of the case on this host")
-	flags.Alias(c, "mirror", "from")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sess.UI.SurviveHangup() // the case is already approved
 		w, name := sess.Workflow(), ""

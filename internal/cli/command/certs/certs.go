@@ -10,7 +10,6 @@ import (
 	"github.com/salvor-project/salvor/internal/base/humantime"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/cli/exit"
-	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/daemon/metrics"
 	"github.com/salvor-project/salvor/internal/repair/certs"
@@ -42,7 +41,6 @@ within --within. Use -o prometheus to get metrics.`,
 	list := &cobra.Command{Use: "list", Short: "List certificates (same as \"salvor cluster certs\")", Long: c.Long, Args: cobra.NoArgs}
 	for _, each := range []*cobra.Command{c, list} {
 		each.Flags().StringVar(&opts.failOn, "within", "", "also exit with 3 if a certificate expires within this `DURATION`, such as 30d or 12h")
-		flags.Alias(each, "within", "fail-on")
 		each.Flags().DurationVar(&opts.timeout, "budget", workflow.DefaultTimeout, "timeout for querying all hosts")
 		each.PreRunE = sess.Formats("text", "json", "prometheus")
 		each.RunE = func(c *cobra.Command, _ []string) error { return listCerts(sess, c, opts) }

@@ -66,7 +66,6 @@ new CA.
 		Args: cobra.NoArgs,
 	}
 	c.Flags().StringVar(&from, "source", "", "read the cluster's data from this `SOURCE`")
-	flags.Alias(c, "source", "from")
 	source.AddFlags(c)
 	source.AddSkipHashCheck(c)
 	return caserun.Task(sess, c, func(ctx context.Context, r *caserun.Request) (p plan.Plan, err error) {

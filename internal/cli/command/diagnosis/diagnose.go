@@ -61,7 +61,6 @@ A managed cluster such as EKS, GKE or AKS is inspected through its API. With
 	f.StringVar(&opts.failOn, "fail-on", "warning", "exit with 3 at this severity or worse: warning or critical")
 	f.StringVar(&opts.metricsFile, "prometheus", "", "also write the findings as metrics to this file (for node_exporter's textfile collector)")
 	f.StringVar(&opts.from, "case", "", "diagnose saved observations: a case directory, an evidence file (.tgz) or a facts.json")
-	flags.Alias(c, "case", "from")
 	f.BoolVar(&opts.save, "save", false, "save the discovered cluster as ./salvor.yaml")
 	// The global flag cannot have this shorthand, because `salvor -v` prints the version.
 	c.Flags().BoolVarP(&sess.UI.Verbose, "verbose", "v", false, "show all findings, evidence, steps and checks, instead of one screen")

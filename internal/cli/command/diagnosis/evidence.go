@@ -4,7 +4,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/observe"
 	"github.com/salvor-project/salvor/internal/workflow"
@@ -60,6 +59,5 @@ cluster is not changed. "salvor recover" collects the same evidence itself.`,
 		},
 	}
 	c.Flags().StringVar(&out, "to", "", "write the archive to this file (default: evidence.tgz in the case directory)")
-	flags.Alias(c, "to", "out")
 	return c
 }

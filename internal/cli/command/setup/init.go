@@ -78,7 +78,6 @@ For a managed cluster such as EKS, GKE or AKS, pass --kubeconfig or --context.`,
 	c.Flags().StringVar(&o.discovery.StateDir, "state-dir", "", "directory on each host for Salvor's lock, cases and images (default: /var/lib/salvor)")
 	o.ssh.AddFlags(c)
 	o.managed.AddFlags(c)
-	flags.Alias(c, "ssh-key", "identity")
 	c.Flags().BoolVar(&o.force, "force", false, "replace an existing file, and keep the old one next to it")
 	c.Flags().BoolVar(&o.newCluster, "new-cluster", false, "the cluster was rebuilt on purpose: record its identity in the existing file, and change nothing else")
 	c.Flags().BoolVar(&o.addWorkers, "add-workers", false, "add the cluster's workers to the existing salvor.yaml, for the commands certs, nodes and power")

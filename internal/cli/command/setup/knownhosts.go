@@ -41,7 +41,6 @@ HOST is a host name from salvor.yaml, or [user@]host[:port].`,
 	}
 	accept.Flags().StringVar(&fingerprint, "fingerprint", "", "do not prompt; accept only keys with this fingerprint (SHA256:…)")
 	sshOptions.AddRoute(accept)
-	flags.Alias(accept, "ssh-key", "identity")
 	accept.RunE = func(c *cobra.Command, args []string) error {
 		if fingerprint != "" && !strings.HasPrefix(fingerprint, "SHA256:") {
 			return exit.Usagef("invalid --fingerprint %q: use the SHA256:… form that ssh-keygen -l prints", fingerprint)

@@ -148,7 +148,6 @@ API server must also return them all.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	c.Flags().StringArrayVar(&opts.targets, "only-target", nil, "fetch from this target only; may be repeated")
-	flags.Alias(c, "only-target", "from")
 	c.Flags().StringVar(&opts.scratch, "scratch", "", "directory for temporary copies; needs free space for three snapshots (default: backup.scratch, or scratch in the agent's directory)")
 	c.Flags().StringVar(&opts.programs, "programs", "", "`DIR` with the kube-apiserver that loads a managed cluster's backup (default: drill.programs)")
 	c.Flags().BoolVar(&opts.ifUnproven, "if-unproven", false, "do nothing if the backup is already proven")

@@ -42,7 +42,6 @@ On a managed cluster, COMMAND is not run if any resource could not be read.`,
 	c.Flags().SetInterspersed(false) // flags after COMMAND belong to it
 	c.Flags().DurationVar(&within, "max-age", 0, "skip the backup if one that passed a test restore is at most this old")
 	c.Flags().DurationVar(&hold, "hold", 7*24*time.Hour, "protect the backup from pruning for this long; 0 does not hold it")
-	flags.Alias(c, "max-age", "within")
 	o.AddIdentity(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		path, err := exec.LookPath(args[0])

@@ -66,9 +66,7 @@ A host that it describes as local may now be remote: pass its address with --add
 	}
 	f := c.Flags()
 	f.StringArrayVar(&opts.hosts, "only-host", nil, "restore only this host from salvor.yaml; may be repeated")
-	flags.Alias(c, "only-host", "host")
 	f.StringArrayVar(&opts.addresses, "address", nil, "current SSH address of a host, as NAME=[user@]host[:port]; may be repeated")
-	flags.Alias(c, "address", "at")
 	f.StringArrayVar(&opts.replace, "replace", nil, "replace this file, or the files below this directory, if they differ; may be repeated")
 	f.BoolVar(&opts.dryRun, "dry-run", false, "show the differences without writing anything")
 	f.BoolVar(&opts.yes, "yes", false, "do not prompt for approval")

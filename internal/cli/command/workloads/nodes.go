@@ -90,7 +90,6 @@ kubelet and no pods, or your confirmation with --powered-off.`,
 		return nodes.PlanRelease(ctx, r.Workflow, r.Fleet, r.Args[0], gone, r.CaseName)
 	})
 	c.Flags().BoolVar(&gone, "powered-off", false, "confirm that the host is powered off; refused if it responds")
-	flags.Alias(c, "powered-off", "gone")
 	return c
 }
 

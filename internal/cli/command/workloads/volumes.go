@@ -148,7 +148,6 @@ that has Ready nodes.`,
 		return aftercare.PlanRebind(ctx, r.Workflow, r.Fleet, r.Args[0], to, r.CaseName)
 	})
 	c.Flags().StringVar(&to.Handle, "handle", "", "the new disk, as its driver identifies it: a volume handle or a path")
-	flags.Alias(c, "handle", "to")
 	c.Flags().StringVar(&to.Snapshot, "snapshot", "", "create the new disk from the provider's snapshot with this `ID`")
 	c.Flags().StringToStringVar(&to.Attributes, "attribute", nil, "CSI volume attribute to change, as `NAME=VALUE`")
 	c.Flags().StringVar(&to.Zone, "zone", "", "zone of the new disk, if it differs")
