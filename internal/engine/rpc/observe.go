@@ -10,8 +10,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/transport"
 )
 
-// observeParams selects the kind of observation. An older agent ignores Quickly, so it returns no
-// provisional facts and is never asked for OnlyAPI.
+// observeParams selects the kind of observation.
 type observeParams struct {
 	request
 	Quickly bool `json:"quickly,omitempty"`

@@ -96,7 +96,7 @@ func (c *Client) decodeResponse(ctx context.Context, method string, answer respo
 		return err
 	case errors.As(answer.err, &rpcErr) && rpcErr.Code == jrpc2.MethodNotFound:
 		text := i18n.Textf("the host does not support this method")
-		return fault{Code: CodeUnknownMethod, Message: text.String(), MessageText: text}.remoteError(c.host, method)
+		return fault{Code: CodeUnknownMethod, Message: text}.remoteError(c.host, method)
 	case c.rpc.IsStopped() || errors.Is(answer.err, errWrite):
 		return c.disconnectedError(method, answer.err)
 	default:
@@ -116,9 +116,8 @@ func (c *Client) decodeResponse(ctx context.Context, method string, answer respo
 func decodeFault(e *jrpc2.Error) fault {
 	var f fault
 	if err := json.Unmarshal(e.Data, &f); err != nil || f.Code == "" {
-		f.Code = CodeError
+		return fault{Code: CodeError, Message: i18n.Verbatim(e.Message)}
 	}
-	f.Message = e.Message
 	return f
 }
 

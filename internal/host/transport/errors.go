@@ -109,33 +109,29 @@ func (e *RemoteError) Is(target error) bool {
 	return false
 }
 
-// fault is the wire form of an error. The message and the hint are sent twice: in English, which
-// every version understands, and in translatable form, which older versions omit and ignore.
+// fault is the wire form of an error.
 type fault struct {
-	Code        string          `json:"code"`
-	Message     string          `json:"message,omitempty"`
-	MessageText i18n.Text       `json:"messageText,omitzero"`
-	Hint        string          `json:"hint,omitempty"`
-	HintText    i18n.Text       `json:"hintText,omitzero"`
-	Detail      json.RawMessage `json:"detail,omitempty"`
+	Code    string          `json:"code"`
+	Message i18n.Text       `json:"messageText,omitzero"`
+	Hint    i18n.Text       `json:"hintText,omitzero"`
+	Detail  json.RawMessage `json:"detail,omitempty"`
 }
 
 // faultOf returns the wire form of err. The code and the hint come from the first Failure or
 // RemoteError in its chain. Without one, the code is derived from the sentinel that err matches.
 func faultOf(err error) fault {
-	f := fault{Code: codeOf(err), Message: err.Error(), MessageText: i18n.ErrorText(err)}
+	f := fault{Code: codeOf(err), Message: i18n.ErrorText(err)}
 	var failure *Failure
 	var remote *RemoteError
 	switch {
 	case errors.As(err, &failure):
-		f.Code, f.HintText = failure.Code, failure.Hint
+		f.Code, f.Hint = failure.Code, failure.Hint
 		if b, jerr := json.Marshal(failure.Detail); jerr == nil && failure.Detail != nil {
 			f.Detail = b
 		}
 	case errors.As(err, &remote):
-		f.Code, f.HintText, f.Detail = remote.Code, remote.Hint, remote.Detail
+		f.Code, f.Hint, f.Detail = remote.Code, remote.Hint, remote.Detail
 	}
-	f.Hint = f.HintText.String()
 	f.Code = cmp.Or(f.Code, CodeError)
 	return f
 }
@@ -153,6 +149,6 @@ func codeOf(err error) string {
 func (f fault) remoteError(host, method string) error {
 	return &RemoteError{
 		Host: host, Method: method, Code: f.Code, Detail: f.Detail,
-		Message: i18n.Recorded(f.Message, f.MessageText), Hint: i18n.Recorded(f.Hint, f.HintText),
+		Message: f.Message, Hint: f.Hint,
 	}
 }
