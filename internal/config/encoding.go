@@ -14,20 +14,14 @@ import (
 // into a file that failed to load. Such a file looks correct on screen, and the YAML error points
 // elsewhere. It returns nil if it finds none.
 func checkEncoding(path string, b []byte) error {
-	if at := bytes.IndexByte(b, 0); at >= 0 && !isUTF16(b) {
+	if at := bytes.IndexByte(b, 0); at >= 0 {
 		return zeroBytesError(path, b, at)
 	}
-	if page := codePage(b); page != "" {
-		at := 0 // advances to the first byte that is zero or not UTF-8
-		for at < len(b) && b[at] != 0 {
-			r, size := utf8.DecodeRune(b[at:])
-			if r == utf8.RuneError && size <= 1 {
-				break
-			}
-			at += size
+	for at, r := range string(b) {
+		if r == utf8.RuneError && !bytes.HasPrefix(b[at:], []byte(string(utf8.RuneError))) {
+			line, column := position(b, at)
+			return i18n.Errorf("%s:%d:%d: the file is not encoded in UTF-8: save it as UTF-8, or convert it with `iconv -f ENCODING -t UTF-8`", path, line, column)
 		}
-		line, column := position(b, at)
-		return i18n.Errorf("%s:%d:%d: the file is encoded in %s but must be UTF-8: convert it with `iconv -f %s -t UTF-8 %s`", path, line, column, page, page, path)
 	}
 	var all []error
 	for n, line := range strings.Split(string(b), "\n") {
@@ -59,21 +53,6 @@ func zeroBytesError(path string, b []byte, at int) error {
 	n := len(b[at:]) - len(bytes.TrimLeft(b[at:], "\x00"))
 	return i18n.Errorf("%s:%d:%d: found zero bytes (%d), typical of a power loss, so text may be missing: restore an earlier copy of the file, or delete them and fill in what is missing",
 		path, line, column, n)
-}
-
-// isUTF16 detects UTF-16 by its byte order mark, or by the zero byte next to each Latin letter.
-// Zeros left by a power loss come in runs instead.
-func isUTF16(b []byte) bool {
-	if bytes.HasPrefix(b, []byte{0xff, 0xfe}) || bytes.HasPrefix(b, []byte{0xfe, 0xff}) {
-		return true
-	}
-	alone := 0
-	for i := 1; i < len(b)-1; i++ {
-		if b[i] == 0 && b[i-1] != 0 && b[i+1] != 0 {
-			alone++
-		}
-	}
-	return alone > (len(b)-bytes.Count(b, []byte{0}))/2
 }
 
 // isControl reports whether YAML forbids a character everywhere.
@@ -120,32 +99,3 @@ func (v *validator) checkVisibleEnd(path []any, value string) {
 		v.add(path, "ends in an invisible character (U+%04X): delete it", r)
 	}
 }
-
-// codePage guesses the encoding of a file that is not UTF-8. It returns "" for UTF-8.
-func codePage(b []byte) string {
-	switch {
-	case isUTF16(b):
-		return "UTF-16"
-	case utf8.Valid(b):
-		return ""
-	}
-	// GBK encodes a common Chinese character as two bytes of 0xA1 or higher. In Western text, such bytes
-	// usually appear alone or inside a word.
-	likeGBK := true
-	for i := 0; i < len(b); {
-		run := 0
-		for i+run < len(b) && b[i+run] >= 0x80 {
-			likeGBK = likeGBK && b[i+run] >= 0xa1
-			run++
-		}
-		inWord := run == 2 && i > 0 && i+run < len(b) && isLower(b[i-1]) && isLower(b[i+run]) && b[i] >= 0xdf && b[i+1] >= 0xdf
-		likeGBK = likeGBK && run%2 == 0 && !inWord
-		i += run + 1
-	}
-	if likeGBK {
-		return "GBK"
-	}
-	return "WINDOWS-1252"
-}
-
-func isLower(c byte) bool { return 'a' <= c && c <= 'z' }

@@ -25,11 +25,11 @@ func TestParseReportsInvalidCharacters(t *testing.T) {
 		{"no-break space", strings.Replace(plainFile, "    via", "    \u00a0via", 1), "f:4:5: found a no-break space"},
 		{"no-break space after a colon", strings.Replace(plainFile, "via: ", "via:\u00a0", 1), "f:4:9: found a no-break space"},
 		{"full-width colon", strings.Replace(plainFile, "via: ", "via：", 1), "f:4:8: found a full-width ："},
-		{"Windows-1252", strings.Replace(plainFile, "cluster: t", "cluster: M\xfcnchen", 1), "f:1:11: the file is encoded in WINDOWS-1252"},
-		{"two Western letters in a row", plainFile + "# Gr\xf6\xdfe\n", "f:12:5: the file is encoded in WINDOWS-1252"},
+		{"Windows-1252", strings.Replace(plainFile, "cluster: t", "cluster: M\xfcnchen", 1), "f:1:11: the file is not encoded in UTF-8"},
+		{"two Western letters in a row", plainFile + "# Gr\xf6\xdfe\n", "f:12:5: the file is not encoded in UTF-8"},
 		{"no-break space after a path", strings.Replace(plainFile, "/d\n", "/d\u00a0\n", 1), "f:8:16: found a no-break space"},
 		{"zero width after a path", strings.Replace(plainFile, "/d\n", "/d\u200b\n", 1), "f:8:16: found an invisible character"},
-		{"GBK", strings.Replace(plainFile, "cluster: t", "cluster: \xba\xbc\xd6\xdd", 1), "f:1:10: the file is encoded in GBK"},
+		{"GBK", strings.Replace(plainFile, "cluster: t", "cluster: \xba\xbc\xd6\xdd", 1), "f:1:10: the file is not encoded in UTF-8"},
 		{"zeros at the end", plainFile + strings.Repeat("\x00", 4000), "f:12:1: found zero bytes (4000)"},
 		{"zeros in the middle", strings.Replace(plainFile, "local", "lo\x00\x00\x00", 1), "f:4:12: found zero bytes (3)"},
 		{"one zero", strings.Replace(plainFile, "local", "lo\x00al", 1), "f:4:12: found zero bytes (1)"},
@@ -37,8 +37,8 @@ func TestParseReportsInvalidCharacters(t *testing.T) {
 		{"ESC", strings.Replace(plainFile, "local", "local\x1b[0m", 1), "f:4:15: found an escape character"},
 		{"Ctrl-Z", plainFile + "\x1a", "f:12:1: found an invisible character (U+001A)"},
 		{"DEL in a comment", plainFile + "# “a”\x7f\n", "f:12:6: found an invisible character (U+007F)"},
-		{"UTF-16 without its mark", wide(plainFile)[2:], "f:1:2: the file is encoded in UTF-16"},
-		{"UTF-16", wide(plainFile + "x: 1\n"), "f:1:1: the file is encoded in UTF-16"},
+		{"UTF-16 without its mark", wide(plainFile)[2:], "f:1:2: found zero bytes"},
+		{"UTF-16", wide(plainFile + "\tx: 1\n"), "f:12:1: found a tab"},
 	} {
 		_, err := Parse("f", []byte(c.text))
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) {

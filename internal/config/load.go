@@ -47,6 +47,7 @@ func LoadContext(ctx context.Context, path string) (cluster.Config, error) {
 
 // Parse is like Load, but takes the file's contents. path is used only in errors.
 func Parse(path string, b []byte) (cluster.Config, error) {
+	b = userfile.Decode(b)
 	cfg, err := parse(path, b)
 	if err != nil {
 		err = errors.Join(checkEncoding(path, b), err)

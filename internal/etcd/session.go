@@ -1,15 +1,12 @@
 package etcd
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"os"
 	"strings"
 	"sync"
 	"time"
-	"unicode/utf16"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -18,6 +15,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/userfile"
 )
 
 const (
@@ -55,25 +53,11 @@ func Password(files cluster.TLS) (string, error) {
 	if err != nil {
 		return "", i18n.Errorf("read the password of etcd user %s: %w", files.User, err)
 	}
-	password := strings.TrimRight(decodeBOM(b), "\r\n")
+	password := strings.TrimRight(string(userfile.Decode(b)), "\r\n")
 	if password == "" {
 		return "", i18n.Errorf("read the password of etcd user %s: %s is empty", files.User, files.PasswordFile)
 	}
 	return password, nil
-}
-
-// decodeBOM decodes text that may start with a byte order mark. Notepad writes one for UTF-8, and
-// PowerShell's > operator writes UTF-16.
-func decodeBOM(b []byte) string {
-	rest, wide := bytes.CutPrefix(b, []byte{0xff, 0xfe})
-	if !wide || len(rest)%2 != 0 {
-		return strings.TrimPrefix(string(b), "\ufeff")
-	}
-	units := make([]uint16, len(rest)/2)
-	for i := range units {
-		units[i] = binary.LittleEndian.Uint16(rest[2*i:])
-	}
-	return string(utf16.Decode(units))
 }
 
 // options returns the dial options that add the user's token to every call, or nil without a user.

@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/base/userfile"
 )
 
 // unnamedProfile is the INI parser's name for the lines before the first section.
@@ -107,7 +108,7 @@ func (p *keyProvider) Retrieve() (credentials.Value, error) {
 // profiles returns the section names of a credentials file, or nil if it cannot be read.
 func profiles(file string) (all []string) {
 	b, _ := os.ReadFile(file) // loading the credentials reports this error
-	for line := range strings.Lines(strings.TrimPrefix(string(b), "\ufeff")) {
+	for line := range strings.Lines(string(userfile.Decode(b))) {
 		line = strings.TrimSpace(line)
 		name := unnamedProfile
 		if head, _, closed := strings.Cut(line, "]"); closed && line[0] == '[' {

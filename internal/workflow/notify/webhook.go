@@ -17,6 +17,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/logging"
+	"github.com/salvor-project/salvor/internal/base/userfile"
 	"github.com/salvor-project/salvor/internal/base/wait"
 )
 
@@ -35,7 +36,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 		if err != nil {
 			return i18n.Errorf("read webhook: %w", err)
 		}
-		content := strings.TrimPrefix(string(b), "\ufeff")
+		content := string(userfile.Decode(b))
 		first, secret := splitFile(content)
 		p := poster{client, format, content}
 		send := func(ctx context.Context, to string) error {
@@ -54,7 +55,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 
 // splitFile returns the first line of a webhook file, and the rest.
 func splitFile(content string) (address, secret string) {
-	address, secret, _ = strings.Cut(strings.Trim(content, "\ufeff \t\r\n"), "\n")
+	address, secret, _ = strings.Cut(strings.TrimSpace(string(userfile.Decode([]byte(content)))), "\n")
 	return strings.TrimSpace(address), strings.TrimSpace(secret)
 }
 
