@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/userfile"
 )
 
 // FormatOf returns the format of the service that a webhook's URL belongs to, or "" for an unknown one.
@@ -33,7 +34,7 @@ func FormatOf(u *url.URL) cluster.WebhookFormat {
 
 // Validate reports whether the content of a webhook file lacks something that its format needs.
 func Validate(content []byte, format cluster.WebhookFormat) error {
-	to, secret := splitFile(string(content))
+	to, secret := splitFile(string(userfile.Decode(content)))
 	_, _, err := Event{}.requests(format, to, secret)
 	return err
 }

@@ -55,7 +55,7 @@ func Webhook(file string, format cluster.WebhookFormat) func(ctx context.Context
 
 // splitFile returns the first line of a webhook file, and the rest.
 func splitFile(content string) (address, secret string) {
-	address, secret, _ = strings.Cut(strings.TrimSpace(string(userfile.Decode([]byte(content)))), "\n")
+	address, secret, _ = strings.Cut(strings.TrimSpace(content), "\n")
 	return strings.TrimSpace(address), strings.TrimSpace(secret)
 }
 
