@@ -23,6 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/salvor-project/salvor/internal/host/ssh/sshtest"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 // The target durations of a full diagnosis, with a cold and a warm page cache.
@@ -148,10 +149,7 @@ func (s *stage) configure(alive int, snapshot string) string {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	closed := ports.Listen(s.t)
 	_ = closed.Close()
 	s.t.Cleanup(func() { _ = hang.Close() })
 	go func() {

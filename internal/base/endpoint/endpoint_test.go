@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 func TestParse(t *testing.T) {
@@ -32,10 +34,7 @@ func TestParse(t *testing.T) {
 }
 
 func TestAccepting(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := ports.Listen(t)
 	socket := t.TempDir() + "/s"
 	own, err := net.Listen("unix", socket)
 	if err != nil {

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/kube/bootstrap"
+	"github.com/salvor-project/salvor/test/ports"
 )
 
 const serverDir = "/var/lib/rancher/k3s/server"
@@ -112,7 +114,8 @@ func TestScratchCopyCountsOnlyWithMoreData(t *testing.T) {
 }
 
 func TestServerToJoinIsProbed(t *testing.T) {
-	other := httptest.NewTLSServer(nil)
+	other := &httptest.Server{Listener: ports.Listen(t), Config: &http.Server{ReadHeaderTimeout: time.Minute}}
+	other.StartTLS()
 	m := newFakeServer(t, "server: "+other.URL+"\n")
 	m.probeAPI = true
 	state := &memberState{known: make(chan struct{})}

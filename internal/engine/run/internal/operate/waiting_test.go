@@ -16,6 +16,7 @@ import (
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/node/nodetest"
 	"github.com/salvor-project/salvor/internal/host/startup"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -29,11 +30,12 @@ func TestAnyAnswerOnAPeerPortCounts(t *testing.T) {
 	strict.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}
 	strict.StartTLS()
 	for _, s := range []*httptest.Server{httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler()), strict} {
-		if m.PeerURLs = []string{s.URL}; !AwaitPeers(t.Context(), m, cluster.TLS{}, 20*time.Second) {
+		if m.PeerURLs = []string{s.URL}; !AwaitPeers(t.Context(), m, cluster.TLS{}, wait.StallLimit) {
 			t.Errorf("the answer of %s does not count", s.URL)
 		}
 		s.Close()
 	}
+	m.PeerURLs = []string{"https://127.0.0.1:" + strconv.Itoa(ports.Free(t))} // another test may get a port that was released
 	begin := time.Now()
 	if AwaitPeers(t.Context(), m, cluster.TLS{}, 500*time.Millisecond) || time.Since(begin) < 500*time.Millisecond {
 		t.Error("a running member whose port is closed is not waited for")
