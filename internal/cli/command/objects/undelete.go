@@ -117,10 +117,8 @@ func rejectEmptyTarget(c *cobra.Command) error {
 	if isEmpty("context") {
 		return exit.Usagef("--context needs the name of a context")
 	}
-	for _, name := range []string{"kubeconfig", "to"} {
-		if isEmpty(name) {
-			return exit.Usagef("--%s needs the path of a kubeconfig file; omit it to restore into the cluster of salvor.yaml", name)
-		}
+	if isEmpty("kubeconfig") {
+		return exit.Usagef("--kubeconfig needs the path of a kubeconfig file; omit it to restore into the cluster of salvor.yaml")
 	}
 	return nil
 }
