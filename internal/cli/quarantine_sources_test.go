@@ -3,11 +3,17 @@ package cli
 import (
 	"bytes"
 	"fmt"
+	"net/http"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/repair/quarantine"
+	"github.com/salvor-project/salvor/test/ports"
 	"github.com/salvor-project/salvor/test/wait"
 )
 
@@ -43,4 +49,26 @@ func TestIntegrationQuarantineOfSourcesWithoutAReadableDB(t *testing.T) {
 		check(t, os.WriteFile(s.at("salvor.yaml"), []byte(stopped), 0o600))
 		s.wantOutput(exit.Stopped, "restore "+source, "This data is older")
 	}
+}
+
+// The upgrade to 1.29 moves admin.conf to a group whose binding the earlier data lacks.
+func TestIntegrationRestoredDataAdmitsTheCurrentAdmin(t *testing.T) {
+	t.Parallel()
+	before := newAPIFixture(t)
+	before.post(`- /api/v1/nodes: {metadata: {name: n1}, status: {nodeInfo: {kubeletVersion: v1.28.4}}}`)
+	isAdmin := func(s apiFixture) bool {
+		var review struct{ Status struct{ Allowed bool } }
+		_, err := s.api.Do(t.Context(), http.MethodPost, "/apis/authorization.k8s.io/v1/subjectaccessreviews", fields{"spec": fields{"user": "kubernetes-admin",
+			"groups": []string{cluster.KubeadmAdmins}, "resourceAttributes": fields{"verb": "delete", "resource": "nodes"}}}, &review)
+		check(t, err)
+		return review.Status.Allowed
+	}
+	if isAdmin(before) {
+		t.Fatal("the group has permissions without its binding")
+	}
+	var host cluster.HostFacts
+	host.Node.Kubernetes.Value.Certs = make([]cluster.KubeCertificate, 1)
+	host.Node.Kubernetes.Value.Certs[0].Certificate.Value.Subject = "CN=kubernetes-admin,O=" + cluster.KubeadmAdmins
+	after, _ := restoredFor(t, before, quarantine.Present{Case: "night", Now: time.Now(), Bindings: plan.BindingsOfCertificates(cluster.Facts{Hosts: []cluster.HostFacts{host}})})
+	wait.For(t, "the permissions of admin.conf", func() bool { return isAdmin(after) })
 }

@@ -41,15 +41,19 @@ func restoredInQuarantine(t *testing.T, flags ...string) (apiFixture, quarantine
 	traps, err := os.ReadFile("testdata/traps.yaml")
 	check(t, err)
 	before.post(strings.ReplaceAll(string(traps), "1.36.0", before.server.Version.Release()))
+	running := []cluster.RunningPod{{UID: "alive"}, {UID: before.field(inShop+"pods/running", "metadata uid")},
+		{Namespace: "shop", Name: "db", UID: "newer", Images: []string{"db:16"}, Volumes: []string{"data"}}}
+	return restoredFor(t, before, quarantine.Present{Case: "night", Now: time.Now().Add(-2 * time.Hour), Running: map[string][]cluster.RunningPod{"n1": running, "new": nil}}, flags...)
+}
+
+// restoredFor restores a snapshot of before with the edits for present, and starts an API server on it.
+func restoredFor(t *testing.T, before apiFixture, present quarantine.Present, flags ...string) (apiFixture, quarantine.Proposal) {
 	c, err := etcd.Dial(t.Context(), []string{before.etcd}, cluster.TLS{})
 	check(t, err)
 	defer c.Close()
 	_, err = c.SaveSnapshot(t.Context(), before.at("old.db"), nil)
 	check(t, err)
-	running := []cluster.RunningPod{{UID: "alive"}, {UID: before.field(inShop+"pods/running", "metadata uid")},
-		{Namespace: "shop", Name: "db", UID: "newer", Images: []string{"db:16"}, Volumes: []string{"data"}}}
-	p, err := quarantine.Survey(t.Context(), quarantine.Question{DB: before.at("old.db"),
-		Present: quarantine.Present{Case: "night", Now: time.Now().Add(-2 * time.Hour), Running: map[string][]cluster.RunningPod{"n1": running, "new": nil}}}, true)
+	p, err := quarantine.Survey(t.Context(), quarantine.Question{DB: before.at("old.db"), Present: present}, true)
 	check(t, err)
 	b := datadir.Build{Image: before.at("old.db"), Dir: before.at("built"), Name: "default", InitialCluster: "default=http://127.0.0.1:1", Token: "new", BumpRevision: 1000, MarkCompacted: true}
 	for _, e := range p.Edits {

@@ -7,8 +7,10 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/kube/edit"
+	"github.com/salvor-project/salvor/internal/workflow/objects"
 	"github.com/salvor-project/salvor/internal/workflow/objects/objectstest"
 )
 
@@ -41,6 +43,12 @@ func TestDeletedObjectsComeFromTheVaultAfterACompaction(t *testing.T) {
 	// The unnamed Ref stands for the workers that salvor.yaml does not list.
 	found := g.findDeleted(t.Context(), []edit.Ref{system, {Resource: "nodes", Name: "never-existed"}, {Resource: "nodes"}})
 	if len(found) != 2 || found[1].Ref != node || !strings.HasPrefix(found[1].From.String(), "vault:") {
-		t.Errorf("found %+v, want %s from the vault", found, node)
+		t.Fatalf("found %+v, want %s from the vault", found, node)
+	}
+
+	fleet.Config.Vault.Trusted, fleet.Config.Vault.SigningKey = nil, ""
+	err = g.eachStored(t.Context(), found[1].From.String(), []edit.Ref{node}, func(o objects.Object, _ i18n.Text) { t.Errorf("got %+v from an untrusted backup", o) })
+	if err == nil || !strings.Contains(err.Error(), "UNTRUSTED") {
+		t.Errorf("got %v, want a refusal of the untrusted backup", err)
 	}
 }
