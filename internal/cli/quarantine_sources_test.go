@@ -34,7 +34,7 @@ func TestIntegrationQuarantineOfSourcesWithoutAReadableDB(t *testing.T) {
 	}
 	s.post(`- /api/v1/namespaces: {metadata: {name: later}}`)
 	s.salvor(exit.OK, "vault", "init")
-	s.salvor(exit.OK, "backup") // shows that the copies are old
+	s.salvor(exit.Findings, "backup") // shows that the copies are old; the fixture has no manifests
 	s.server.Stop()
 	s.wantOutput(exit.Stopped, "restore survivor:default", "This data is older")
 

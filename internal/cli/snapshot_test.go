@@ -261,7 +261,7 @@ func TestSnapshotWriters(t *testing.T) {
 	}
 	// Restore a data dir whose WAL is ahead of its db, into a directory that does not exist yet.
 	deep := filepath.Join(t.TempDir(), "not", "there")
-	if code, text, stderr := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token"); code != 0 || !strings.Contains(text, "revision           1000000013") {
+	if code, text, stderr := r.run("restore", "etcd", "--all-members", deep, "--initial-cluster", "a=http://127.0.0.1:1", "--new-token", "--bump-revision", "1000000000"); code != 0 || !strings.Contains(text, "revision           1000000013") {
 		t.Errorf("%d %s%s", code, text, stderr)
 	}
 	for _, bad := range []string{"--bump-revision 5 --mark-compacted=false", "--bump-revision 0 --mark-compacted", "--target-version 2.3", "--target-version 3.9", "--all-members x --name y"} {
