@@ -98,3 +98,31 @@ func TestIntegrationRestoreFromArchives(t *testing.T) {
 		}
 	}
 }
+
+func TestSalvageDoesNotBlameTheDataForItsOutput(t *testing.T) {
+	r := newEtcdFiles(t)
+	r.write("taken.db", []byte("another file"))
+	for out, want := range map[string]string{"taken.db": "already exists", "taken.db/s.db": "not a directory"} {
+		if code, _, stderr := r.run("salvage", "etcd", "--to", r.path(out)); code != exit.Error || !strings.Contains(stderr, want) || strings.Contains(stderr, "no intact db") {
+			t.Errorf("%s: exit code %d, want only %q:\n%s", out, code, want, stderr)
+		}
+	}
+}
+
+func TestCheckDoesNotCallAnUnknownFormDamaged(t *testing.T) {
+	r := newEtcdFiles(t)
+	r.write("backup.br", bytes.Repeat([]byte("\x1b\x01\x02"), 9999))
+	if code, out, stderr := r.run("check", r.path("backup.br")); code != exit.Error || strings.Contains(out, "NOT intact") || !strings.Contains(stderr, "in any form that Salvor reads") {
+		t.Errorf("exit code %d, want a refusal without a verdict:\n%s%s", code, out, stderr)
+	}
+}
+
+func TestPatchFileNamesInvisibleCharacters(t *testing.T) {
+	r := newEtcdFiles(t)
+	for content, want := range map[string]string{"\tdata: {a: b}\n": ":3:1: found a tab", "    data:\u00a0x\n    kind: y\n": ":3:10: found a no-break space"} {
+		r.write("patch.yaml", []byte("- target: {kind: ConfigMap}\n  merge:\n"+content))
+		if got := runInProcess(t, "backup", "export", r.path("snap.db"), "--to", r.path("out"), "--patch-file", r.path("patch.yaml")); !strings.Contains(got.err, want) {
+			t.Errorf("want %q in\n%s", want, got.err)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -50,7 +51,7 @@ func Parse(path string, b []byte) (cluster.Config, error) {
 	b = userfile.Decode(b)
 	cfg, err := parse(path, b)
 	if err != nil {
-		err = errors.Join(checkEncoding(path, b), err)
+		err = errors.Join(userfile.CheckYAMLCharacters(path, b), err)
 	}
 	return cfg, err
 }
@@ -139,4 +140,12 @@ func Find() (string, error) {
 	}
 	return "", i18n.Errorf("find configuration: tried ./%s and %s: %w",
 		places[0], places[1], fs.ErrNotExist)
+}
+
+// checkVisibleEnd rejects an etcd directory whose name ends in an invisible character. Its data would
+// appear to be lost.
+func (v *validator) checkVisibleEnd(path []any, value string) {
+	if r, _ := utf8.DecodeLastRuneInString(value); userfile.IsInvisible(r) {
+		v.add(path, "ends in an invisible character (U+%04X): delete it", r)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/plan"
@@ -40,14 +41,14 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 		case p.Undoes != "":
 			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: run the same command again")
 		case p.Task != "":
-			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: `salvor case apply %s` runs the plan", caseDir.Dir)
+			return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: `salvor case apply %s` runs the plan", cmdline.QuoteShell(caseDir.Dir))
 		}
-		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: start over with `salvor recover`, or run the plan with `salvor case apply %s`", caseDir.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "nothing was changed: start over with `salvor recover`, or run the plan with `salvor case apply %s`", cmdline.QuoteShell(caseDir.Dir))
 	}
 	var stopped *run.Stopped
 	switch {
 	case errors.As(err, &stopped) && stopped.IsUndo:
-		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: continue with `salvor case resume %s`", caseDir.Dir)
+		return i18n.WithHint(i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled), "nothing is lost: continue with `salvor case resume %s`", cmdline.QuoteShell(caseDir.Dir))
 	case errors.As(err, &stopped):
 		err = i18n.Errorf("interrupted at step %s on %s (%w)", stopped.Step, stopped.Host, context.Canceled)
 	default:
@@ -56,7 +57,7 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 	if !p.Task.Traits().BeforeResume.IsZero() {
 		return i18n.WithHint(err, "%s", p.Task.Advice(caseDir.Dir))
 	}
-	return i18n.WithHint(err, "nothing is lost: continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", caseDir.Dir, caseDir.Dir)
+	return i18n.WithHint(err, "nothing is lost: continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
 }
 
 // maxFactsAge is how old an observation may be when its plan starts, even if the locks were held

@@ -11,6 +11,7 @@ import (
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/backup/pitr"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -151,7 +152,7 @@ func adviseReplay(err error, d diagnose.Diagnosis) error {
 	if best.ID == "" || d.Level.Data == diagnose.D0 {
 		return err
 	}
-	return i18n.WithHint(err, "pass --revision N to stop earlier in the log, or --source %s to recover without the log", best.ID)
+	return i18n.WithHint(err, "pass --revision N to stop earlier in the log, or --source %s to recover without the log", cmdline.QuoteShell(best.ID))
 }
 
 // noCandidate makes an error match plan.ErrNoCandidate without changing its message.

@@ -8,6 +8,7 @@ import (
 	"compress/gzip"
 	"compress/zlib"
 	"context"
+	"encoding/base64"
 	"errors"
 	"io"
 	"os"
@@ -112,6 +113,7 @@ func compressors(t testing.TB) map[string]string {
 
 func TestWalk(t *testing.T) {
 	const encrypted = "age-encryption.org/v1\n"
+	const tooDeep = "more than 4 formats are nested (gzip, gzip, gzip, gzip, gzip): extract the outer ones first"
 	for _, c := range []struct {
 		name, content, kind string
 		files               []string
@@ -128,7 +130,13 @@ func TestWalk(t *testing.T) {
 		{name: "gpg --encrypt", content: "\x84\x5e\x03\xe2\xa0\x7b\x01\x92\x6d\x23\x9c\x12\x01\x07\x40\x32\x3e\x04\x51\x36", kind: "gpg", err: "it is encrypted with gpg"},
 		{name: "continues after an encrypted entry", content: tarred(t, entry{"a.age", encrypted}, entry{"b", "2"}), kind: "tar",
 			files: []string{"tar:b=2"}, err: "it is encrypted with age"},
-		{name: "nested too deeply", content: gzipped(t, gzipped(t, gzipped(t, gzipped(t, gzipped(t, "data"))))), kind: "gzip", err: ErrTooLarge.Error()},
+		{name: "nested too deeply", content: gzipped(t, gzipped(t, gzipped(t, gzipped(t, gzipped(t, "data"))))), kind: "gzip", err: tooDeep},
+		{name: "continues after a deep entry", content: tarred(t, entry{"a", gzipped(t, gzipped(t, gzipped(t, gzipped(t, "1"))))}, entry{"b", "2"}), kind: "tar",
+			files: []string{"tar:b=2"}, err: strings.Replace(tooDeep, "gzip", "tar", 1)},
+		{name: "a message after gzip", content: gzipped(t, "data") + "Snapshot saved at /backup/s.db\n", kind: "gzip", files: []string{"gzip:=data"}},
+		{name: "base64 of gzip", content: base64.StdEncoding.EncodeToString([]byte(gzipped(t, "data"))), kind: "base64", files: []string{"base64>gzip:=data"}},
+		{name: "base64 of other data", content: "c2VjcmV0", files: []string{":=c2VjcmV0"}},
+		{name: "cpio", content: "07070100000001", kind: "cpio", err: "cannot inspect the cpio format"},
 		{name: "too many bytes", content: zstdCompressed(t, strings.Repeat("\x00", testMaxBytes+1)), kind: "zstd", err: ErrTooLarge.Error()},
 		{name: "too many files", content: tarred(t, entry{"a", ""}, entry{"a", ""}, entry{"a", ""}, entry{"a", ""}), kind: "tar",
 			files: []string{"tar:a=", "tar:a=", "tar:a="}, err: ErrTooLarge.Error()},
@@ -250,6 +258,22 @@ func TestNoCommandForEncryptedOrUnknownFormats(t *testing.T) {
 	for _, kind := range []string{"age", "gpg", "openssl", "unknown"} {
 		if got := Command("backup", kind, false); got != "" {
 			t.Errorf("%s: got %q, want no command", kind, got)
+		}
+	}
+}
+
+func TestLZMAIsRecognizedAtEveryLevel(t *testing.T) {
+	for _, dictionary := range []string{"\x00\x00\x04\x00", "\x00\x00\x80\x00", "\x00\x00\x00\x04"} {
+		if got := Kind([]byte("\x5d" + dictionary + strings.Repeat("\xff", 8) + "\x00")); got != "lzma" {
+			t.Errorf("dictionary size %q: got %q, want lzma", dictionary, got)
+		}
+	}
+}
+
+func TestZstdCommandsAllowALongWindow(t *testing.T) {
+	for _, command := range []string{Command("s.db.zst", "zstd", false), Command("s", "zstd", false), Command("s.tar.zst", "zstd", true)} {
+		if !strings.Contains(command, "--long=31") {
+			t.Errorf("got %q, want --long=31", command)
 		}
 	}
 }

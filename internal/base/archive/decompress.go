@@ -11,6 +11,7 @@ import (
 	"io"
 	"os/exec"
 	"time"
+	"unicode"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
@@ -21,7 +22,7 @@ import (
 // maxZstdWindow is the zstd program's own limit on the memory of a decompression.
 const maxZstdWindow = 128 << 20
 
-// gzipReader reads concatenated gzip members. Like the gzip program, it ignores padding after them.
+// gzipReader reads concatenated gzip members. Like the gzip program, it ignores padding or text after them.
 type gzipReader struct {
 	*gzip.Reader
 	in *bufio.Reader
@@ -46,7 +47,7 @@ func (z gzipReader) Read(p []byte) (int, error) {
 		if err != nil {
 			return n, err
 		}
-		if next[0] == 0 || next[0] == '\n' {
+		if next[0] == 0 || next[0] == '\n' || onlyTextRemains(z.in) {
 			return n, io.EOF
 		}
 		err = z.Reset(z.in)
@@ -55,6 +56,18 @@ func (z gzipReader) Read(p []byte) (int, error) {
 			return n, err
 		}
 	}
+}
+
+// onlyTextRemains reports whether r ends after some text, such as a message that a job has written to the same
+// output. Damaged compressed data never looks like that.
+func onlyTextRemains(r *bufio.Reader) bool {
+	rest, err := r.Peek(1024)
+	return isEnd(err) && bytes.HasSuffix(rest, []byte("\n")) && IsText(rest)
+}
+
+// IsText reports whether content has no control characters other than white space.
+func IsText(content []byte) bool {
+	return !bytes.ContainsFunc(content, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) })
 }
 
 func newZlibReader(r *bufio.Reader) (io.ReadCloser, error) { return zlib.NewReader(r) }

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"bufio"
+	"encoding/base64"
 	"io"
 	"path"
 	"slices"
@@ -28,24 +29,28 @@ type format struct {
 	encrypted bool
 }
 
+// zstdAnyWindow lets the zstd program read what was compressed with any value of --long.
+const zstdAnyWindow = "--long=31"
+
 // formats returns the known formats with their magic bytes (file(1), magic/Magdir/compress, archive).
 func formats() []format {
 	return []format{
 		{name: "tar", matches: isTar}, // first, because it starts with a file name
 		{name: "gzip", magic: "\x1f\x8b\x08", decompress: newGzipReader, filter: []string{"gzip", "-dc"}, inPlace: "gunzip -k", suffixes: []string{".gz"}},
-		{name: "zstd", matches: isZstd, decompress: newZstdReader, filter: []string{"zstd", "-dc"}, inPlace: "unzstd", suffixes: []string{".zst"}},
+		{name: "zstd", matches: isZstd, decompress: newZstdReader, filter: []string{"zstd", "-dc", zstdAnyWindow}, inPlace: "unzstd " + zstdAnyWindow, suffixes: []string{".zst"}},
 		{name: "xz", magic: "\xfd7zXZ\x00", decompress: newXZReader, filter: []string{"xz", "-dc"}, inPlace: "unxz -k", suffixes: []string{".xz"}},
 		{name: "bzip2", offset: 4, magic: "1AY&SY", decompress: newBzip2Reader, filter: []string{"bzip2", "-dc"}, inPlace: "bunzip2 -k", suffixes: []string{".bz2"}},
 		{name: "zlib", matches: isZlib, decompress: newZlibReader, filter: []string{"pigz", "-dzc"}},
 		{name: "lz4", magic: "\x04\x22\x4d\x18", filter: []string{"lz4", "-dc"}, inPlace: "lz4 -dm", suffixes: []string{".lz4"}},
 		{name: "lzip", magic: "LZIP", filter: []string{"lzip", "-dc"}, inPlace: "lzip -dk", suffixes: []string{".lz"}},
 		{name: "lzop", magic: "\x89LZO\x00\r\n\x1a\n", filter: []string{"lzop", "-dc"}, inPlace: "lzop -d", suffixes: []string{".lzo"}},
-		{name: "lzma", magic: "\x5d\x00\x00\x80\x00", filter: []string{"xz", "--format=lzma", "-dc"}, inPlace: "unlzma -k", suffixes: []string{".lzma"}},
+		{name: "lzma", matches: isLZMA, filter: []string{"xz", "--format=lzma", "-dc"}, inPlace: "unlzma -k", suffixes: []string{".lzma"}},
 		{name: "compress", magic: "\x1f\x9d", filter: []string{"gzip", "-dc"}, inPlace: "gunzip -k", suffixes: []string{".Z"}},
-		{name: "base64", magic: "AAAAAAAAAAAEAAAAAAAAAO3aDO0C", filter: []string{"base64", "-di"}}, // a db's first page, as returned by Ansible's slurp
+		{name: "base64", matches: isBase64, filter: []string{"base64", "-di"}},
 		{name: "zip", magic: "PK\x03\x04"},
 		{name: "7z", magic: "7z\xbc\xaf\x27\x1c"},
 		{name: "rar", magic: "Rar!\x1a\x07"},
+		{name: "cpio", matches: isCpio},
 		{name: "age", magic: "age-encryption.org/", encrypted: true},
 		{name: "age", magic: "-----BEGIN AGE ENCRYPTED FILE-----", encrypted: true},
 		{name: "gpg", magic: "-----BEGIN PGP MESSAGE-----", encrypted: true},
@@ -102,6 +107,28 @@ func isZlib(head []byte) bool {
 	return len(head) > 2 && head[0] == 0x78 && slices.Contains([]byte{0x01, 0x5e, 0x9c, 0xda}, head[1])
 }
 
+// isLZMA accepts the default properties with the dictionary size of any level, and an unknown or plausible length
+// (LZMA SDK, lzma-specification.txt).
+func isLZMA(head []byte) bool {
+	return hasAt(head, 0, "\x5d\x00\x00") && (hasAt(head, 10, "\xff\xff\xff") || hasAt(head, 10, "\x00\x00\x00")) && head[3]|head[4] != 0
+}
+
+// isBase64 recognizes an encoded db or compressed file, as Ansible's slurp returns them.
+func isBase64(head []byte) bool {
+	const firstPageOfDB = "AAAAAAAAAAAEAAAAAAAAAO3aDO0C"
+	decoded, err := base64.StdEncoding.DecodeString(string(head[:min(len(head), len(firstPageOfDB))]))
+	if err != nil || len(decoded) == 0 {
+		return false
+	}
+	inner := formatOf(decoded)
+	return hasAt(head, 0, firstPageOfDB) || inner != nil && !inner.encrypted && inner.name != "zlib" // whose magic is too short
+}
+
+// isCpio recognizes the three portable formats (cpio(5)).
+func isCpio(head []byte) bool {
+	return hasAt(head, 0, "070701") || hasAt(head, 0, "070702") || hasAt(head, 0, "070707")
+}
+
 // isOpenPGP recognizes the session key packet that starts an encrypted message (RFC 9580, sections 4.2,
 // 5.1 and 5.3). It has no magic string, so several of its fields are checked.
 func isOpenPGP(head []byte) bool {
@@ -119,6 +146,18 @@ func isOpenPGP(head []byte) bool {
 		return body[0] == 3 && slices.Contains([]byte{1, 2, 8, 16, 18, 25, 26}, body[9])
 	}
 	return false
+}
+
+// TrimSuffixes returns a file name without the suffixes of compression and archive formats.
+func TrimSuffixes(name string) string {
+	suffixes := []string{".tar", ".tgz", ".tbz2", ".txz", ".tzst", ".zip"}
+	for _, k := range formats() {
+		suffixes = append(suffixes, k.suffixes...)
+	}
+	for slices.Contains(suffixes, path.Ext(name)) {
+		name = strings.TrimSuffix(name, path.Ext(name))
+	}
+	return name
 }
 
 // Command returns a shell command with which a user can extract a file of the given kind. The command
@@ -139,6 +178,10 @@ func Command(file, kind string, archive bool) string {
 		return "7z x -aos " + quoted + " -o" + into
 	case kind == "rar":
 		return "unrar x -o- " + quoted + " " + cmdline.QuoteShell(file+".unpacked/")
+	case kind == "cpio":
+		return "mkdir " + into + " && cpio -id --no-absolute-filenames -D " + into + " <" + quoted
+	case archive && kind == "zstd": // tar would not pass the option
+		return "mkdir " + into + " && " + strings.Join(packed.filter, " ") + " <" + quoted + " | tar -xf - -C " + into
 	case archive:
 		return "mkdir " + into + " && tar -xf " + quoted + " -C " + into
 	case slices.Contains(packed.suffixes, path.Ext(file)):

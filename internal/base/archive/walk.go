@@ -19,6 +19,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
 // HeadSize is how much of a file a visitor can peek at.
@@ -186,7 +188,7 @@ func (w *walk) inspect(r *bufio.Reader, f File) error {
 	case k.encrypted:
 		return w.skip(f, &EncryptedError{k.name})
 	case len(f.In) > maxDepth:
-		return ErrTooLarge
+		return w.skip(f, i18n.Errorf("more than %d formats are nested (%s): extract the outer ones first", maxDepth, strings.Join(f.In, ", ")))
 	case k.name == "zip":
 		return w.spoolZip(r, f)
 	case k.name != "tar":

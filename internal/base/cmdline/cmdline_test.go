@@ -95,3 +95,11 @@ func TestEditShellWithRealShell(t *testing.T) {
 		}
 	}
 }
+
+func TestQuotePath(t *testing.T) {
+	for path, want := range map[string]string{"a/b": "a/b", "-x": "./-x", "-a $(id)": "'./-a $(id)'"} {
+		if got := QuotePath(path); got != want {
+			t.Errorf("%q: got %s, want %s", path, got, want)
+		}
+	}
+}

@@ -93,6 +93,14 @@ func QuoteShell(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
+// QuotePath is QuoteShell for a path that is an operand, and must not be taken for an option.
+func QuotePath(path string) string {
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+	return QuoteShell(path)
+}
+
 // InsideShell returns the etcd command line in a script that argv passes to a shell, with variables
 // expanded from env. It returns nil if argv does not start etcd through a shell.
 func InsideShell(argv, env []string) []string {

@@ -22,7 +22,20 @@ func CheckFreeSpace(dir string, need int64) error {
 		return i18n.Errorf("check free space in %s: %w", dir, err)
 	}
 	if free := int64(s.Bavail) * int64(s.Bsize); free < need {
-		return i18n.Errorf("%s has %d {byte|bytes} free, but %d {is|are} needed: free up space or choose another directory", dir, free, need)
+		return &SpaceError{dir, free, need}
 	}
 	return nil
+}
+
+// SpaceError reports that a directory has too little free space.
+type SpaceError struct {
+	dir        string
+	free, need int64
+}
+
+func (e *SpaceError) Error() string { return e.Text().String() }
+
+// Text returns the translatable message.
+func (e *SpaceError) Text() i18n.Text {
+	return i18n.Textf("%s has %d {byte|bytes} free, but %d {is|are} needed: free up space or choose another directory", e.dir, e.free, e.need)
 }

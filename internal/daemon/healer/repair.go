@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -36,7 +37,7 @@ func (h *healer) repair(ctx context.Context, need heal.Need) {
 		h.alertOnce(context.WithoutCancel(ctx), i18n.New("heal.failed", "Failed: %s", i18n.Textf("%s %s: %v", need.Repair, caseDir.Dir, err)))
 	default:
 		h.alerts.Send(ctx, notify.Event{Event: "healed", Subject: string(need.Repair)}, i18n.New("heal.done",
-			"Self-healing completed %s for %s. See `salvor case report %s`.", need.Repair, need.Host, caseDir.Dir))
+			"Self-healing completed %s for %s. See `salvor case report %s`.", need.Repair, need.Host, cmdline.QuoteShell(caseDir.Dir)))
 		if slices.Contains(h.state.Disabled, need.Host) && need.Repair == cluster.OrderMachine {
 			h.switchServer(ctx, need.Host, false)
 		}

@@ -97,7 +97,7 @@ func (d Diagnosis) rebuildAdvice() (out []Advice) {
 		return out
 	}
 	pages := Advice{ActRebuild, i18n.New("allow.rebuild-from-survivor.pages",
-		"The damaged db of %s is newer than the backup. `salvor recover --source %s` keeps its readable pages, and reports what is missing.", c.Member, c.ID)}
+		"The damaged db of %s is newer than the backup. `salvor recover --source %s` keeps its readable pages, and reports what is missing.", c.Member, cmdline.QuoteShell(c.ID))}
 	if c.Chosen {
 		return slices.Insert(out, 0, pages)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -222,7 +223,7 @@ func summaryWithoutData(v view.Cluster, d Diagnosis) i18n.Text {
 	if c, ok := d.PageRecovery(); ok {
 		return i18n.New("scenario.remains",
 			"No member has fully recoverable data (%[1]d configured), and no usable snapshot was found. Look for backups first. If there are none, `--source %[3]s` recovers what is left of the db of %[2]s.",
-			len(v.Members), c.Member, c.ID)
+			len(v.Members), c.Member, cmdline.QuoteShell(c.ID))
 	}
 	if c, ok := d.newestContestedBackup(); ok {
 		return i18n.New("scenario.contested",

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
@@ -199,7 +200,7 @@ func chooseSource(d diagnose.Diagnosis, c Choices) (selection.Candidate, error) 
 			return selection.Candidate{}, i18n.Errorf("%w: %s: %s", ErrInsufficientFacts, s.ID, s.Why)
 		}
 		if r, ok := d.PageRecovery(); ok {
-			return selection.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, r.ID, r.Loss.Doubt)
+			return selection.Candidate{}, i18n.Errorf("%w; look for a backup first, and only if there is none use --source %s (%s)", ErrNoCandidate, cmdline.QuoteShell(r.ID), r.Loss.Doubt)
 		}
 		return selection.Candidate{}, ErrNoCandidate
 	}

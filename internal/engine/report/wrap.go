@@ -41,7 +41,7 @@ const closing = "，。；：、！？）》」』”’…"
 const opening = "（《「『“‘"
 
 // wrap breaks a text into lines of at most width columns, at spaces and between Chinese characters.
-// Words and commands in backticks are never broken, so that they can be copied.
+// Words, quoted shell words and commands in backticks are never broken, so that they can be copied.
 func wrap(text string, width int) []string {
 	var lines []string
 	line, used := "", 0
@@ -70,15 +70,18 @@ func unbreakableParts(text string) []string {
 	var out []string
 	var piece []rune
 	text = oneLine(text)
-	inCommand := false
+	var closer rune // ends the command or quoted word that has begun
 	for i, r := range text {
-		if len(piece) > 0 && !inCommand && mayBreak(piece[len(piece)-1], r) {
+		if len(piece) > 0 && closer == 0 && mayBreak(piece[len(piece)-1], r) {
 			out = append(out, string(piece))
 			piece = piece[:0]
 		}
+		opens := r == '`' || r == '\'' && len(piece) == 0
 		piece = append(piece, r)
-		if r == '`' {
-			inCommand = !inCommand && strings.Contains(text[i+1:], "`")
+		if r == closer {
+			closer = 0
+		} else if closer == 0 && opens && strings.ContainsRune(text[i+1:], r) {
+			closer = r
 		}
 	}
 	if len(piece) > 0 {

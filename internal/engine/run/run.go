@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/config/discover"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
@@ -252,7 +253,7 @@ func (r *Runner) stopped(s plan.Step, err error) error {
 	}
 	if joining := slices.IndexFunc(r.plan.Steps, func(x plan.Step) bool { return x.ID.Kind() == action.KindAddLearner }); joining >= 0 && r.plan.ServesFirst() {
 		if _, later := (plan.Plan{Steps: r.plan.Steps[joining:]}).Step(s.ID); later {
-			stopped.advice = i18n.Textf("the new cluster already accepts writes, which a rollback would discard: fix the cause, then run `salvor case resume %s`", r.Case.Dir)
+			stopped.advice = i18n.Textf("the new cluster already accepts writes, which a rollback would discard: fix the cause, then run `salvor case resume %s`", cmdline.QuoteShell(r.Case.Dir))
 		}
 	}
 	return stopped

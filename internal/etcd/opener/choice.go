@@ -36,11 +36,10 @@ type search struct {
 	rivals []*candidate
 	// read counts the candidates whose objects were read.
 	read int
-	// listed counts a directory's entries, and notExtracted its archives that were not read.
-	listed, notExtracted int
-	decompressed         int64
-	// bestEntry is the entry of the directory that best comes from.
-	bestEntry dirEntry
+	// listed counts a directory's entries, and notExtracted lists its archives that were not read.
+	listed       int
+	notExtracted []dirEntry
+	decompressed int64
 }
 
 // grade says how far a candidate can be trusted. Higher is better.
@@ -57,6 +56,8 @@ const (
 // candidate is a snapshot or data dir that may be chosen. It is read only if there is another one.
 type candidate struct {
 	*Input
+	// entry is the entry of the directory that it comes from.
+	entry              dirEntry
 	ofSideEtcd, peeked bool
 	hasDamagedWAL      bool
 	grade              grade
@@ -90,7 +91,7 @@ func (s *search) newDataDir(name, dir string, modified time.Time) *Input {
 
 // consider adds a candidate, chooses again, and deletes the extracted files of those that lose.
 func (s *search) consider(ctx context.Context, in *Input) {
-	c := &candidate{Input: in, ofSideEtcd: sideEtcdName.MatchString(strings.TrimPrefix(in.Name, filepath.Clean(s.name)))}
+	c := &candidate{Input: in, entry: s.current, ofSideEtcd: sideEtcdName.MatchString(strings.TrimPrefix(in.Name, filepath.Clean(s.name)))}
 	if s.found = append(s.found, c); s.best == nil {
 		s.best = c
 		return
@@ -190,11 +191,8 @@ func (s *search) finish(ctx context.Context, err error) (*Input, error) {
 		if c != s.best && s.keeps(c) {
 			s.best.OtherDataDirs = append(s.best.OtherDataDirs, c.Input)
 		}
-		if c != s.best && c.grade == unusable && !c.inUse {
-			s.best.DamagedOthers = append(s.best.DamagedOthers, cluster.NewDamage(cluster.DamageDB, c.Name, -1, c.flaw))
-		}
 	}
-	s.best.DamagedOthers = append(s.best.DamagedOthers, s.damage()...)
+	s.best.DamagedOthers = s.damagedOthers()
 	s.best.Undecided = s.undecided()
 	s.announce(ctx)
 	return s.best.Input, nil
@@ -222,8 +220,8 @@ func (s *search) announce(ctx context.Context) {
 			o.remark("  and %d more", more)
 		}
 	}
-	if s.notExtracted > 0 {
-		o.remark("%d older {archive was|archives were} not read", s.notExtracted)
+	if len(s.notExtracted) > 0 {
+		o.remark("%d older {archive was|archives were} not read", len(s.notExtracted))
 	}
 	s.warnOfSkipped(o)
 	switch {

@@ -46,17 +46,15 @@ func (s *search) addDirectory(ctx context.Context) error {
 	}
 	slices.SortFunc(entries, func(a, b dirEntry) int { return cmp.Or(b.saved.Compare(a.saved), strings.Compare(b.path, a.path)) })
 	for _, e := range entries {
-		before := s.best
+		s.current = e
 		err := s.addDirEntry(ctx, e)
-		if s.best != before {
-			s.bestEntry = e
-		}
 		if errors.Is(err, os.ErrPermission) || errors.Is(err, archive.ErrTooLarge) {
 			s.skip(e.path, err)
 		} else if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 	}
+	s.noteFailedBackups(entries)
 	return nil
 }
 
@@ -118,8 +116,10 @@ func (s *search) addDirEntry(ctx context.Context, e dirEntry) error {
 	switch packed := archive.Kind(head) != ""; {
 	case err != nil:
 		return err
+	case (packed || isDB(head)) && s.isFirstPart(ctx, e.path):
+		s.skip(e.path, errFirstPart)
 	case packed && s.decompressed > enoughBytes && s.supersedes(ctx, e):
-		s.notExtracted++
+		s.notExtracted = append(s.notExtracted, e)
 	case packed:
 		return s.extractFile(ctx, e.path, e.modified)
 	case isDB(head):
@@ -133,9 +133,8 @@ func (s *search) addDirEntry(ctx context.Context, e dirEntry) error {
 // supersedes reports whether an archive need not be read. Its name may have been misread, so its file must
 // not be much newer either. Beside a data dir, that of another member from the same backup may have more.
 func (s *search) supersedes(ctx context.Context, e dirEntry) bool {
-	const oneRun = time.Hour // of a backup job, or of a copy of the directory
-	if !s.hasIntact(ctx) || e.modified.Sub(s.bestEntry.modified) > oneRun {
+	if !s.hasIntact(ctx) || e.modified.Sub(s.best.entry.modified) > oneRun {
 		return false
 	}
-	return !s.best.IsDataDir() || s.bestEntry.saved.Sub(e.saved) > oneRun
+	return !s.best.IsDataDir() || s.best.entry.saved.Sub(e.saved) > oneRun
 }

@@ -28,7 +28,7 @@ type Input struct {
 	Modified time.Time
 	// ArchiveDamage is set if the compressed file or archive that contains it is damaged.
 	ArchiveDamage error
-	// DamagedOthers lists the snapshots and data dirs that were passed over because they are damaged.
+	// DamagedOthers lists the backups that were passed over because they are damaged or failed, and may be newer.
 	DamagedOthers []cluster.Damage
 	// Undecided is set if other data was found that may have writes which this lacks. Code that restores
 	// the data must fail with it.

@@ -82,6 +82,8 @@ func Open(ctx context.Context, name string, o Options) (*Input, error) {
 		}
 	case info.IsDir():
 		err = s.addDirectory(ctx)
+	case s.isFirstPart(ctx, name):
+		s.skip(name, errFirstPart)
 	default:
 		err = s.addNamedFile(ctx, info.ModTime())
 	}

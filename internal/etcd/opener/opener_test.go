@@ -162,6 +162,11 @@ func TestOpen(t *testing.T) {
 		"Velero":                  {[]string{"in", gzipped(t, tarred(t, "metadata/version", "1"))}, []string{"velero:in"}},
 		"other files":             {[]string{"in", tarred(t, "ca.crt", "x")}, []string{"contains no etcd snapshot"}},
 		"compressed text":         {[]string{"in", gzipped(t, "Error: context deadline exceeded\n")}, []string{"its content is text"}},
+		"unknown content":         {[]string{"in", gzipped(t, "\x01\x02 another program's format")}, []string{"error: cannot read in: its content is not an etcd db in any form"}},
+		"destroyed pages":         {[]string{"in", gzipped(t, strings.Repeat("\x01", 8192)+older[8192:])}, []string{"error: in is damaged"}},
+		"split archive":           {[]string{"in/s.tgz.aa", both[:len(both)/4], "in/s.tgz.ab", both[len(both)/4:]}, []string{"error: cannot read in/s.tgz.aa: it is the first part", "cat"}},
+		"split snapshot":          {[]string{"in/s.001", older[:9000], "in/s.002", older[9000:]}, []string{"error: cannot read in/s.001: it is the first part"}},
+		"rotated, not split":      {[]string{"in/s.1", older, "in/s.2", "\x00\x00"}, []string{"opened in/s.1" + ok}},
 		"7z":                      {[]string{"in", "7z\xbc\xaf\x27\x1c"}, []string{"cannot inspect the 7z format"}},
 	} {
 		got := describe(t, c.files...)
@@ -170,6 +175,41 @@ func TestOpen(t *testing.T) {
 				t.Errorf("%s: want %q in\n%s", name, want, got)
 			}
 		}
+	}
+}
+
+func TestOnlyANewerFailedBackupCounts(t *testing.T) {
+	sound := snapshotAt(t, 100)
+	for name, c := range map[string]struct {
+		content string
+		counts  bool
+	}{
+		"etcd-2027-01-04.tar.gz":     {"", true},
+		"etcd-2027-01-04.zip":        {strings.Repeat("\x00", 9999), true},
+		"etcd-2027-01-04.tgz":        {gzipped(t, tarred(t, "pki/ca.key", "key")), true},
+		"etcd-2027-01-04.db.gz":      {gzipped(t, "Error: context deadline exceeded\n"), true},
+		"etcd-2027-01-04.db.zst":     {"", true},
+		"latest.db":                  {"", true},
+		"etcd-2027-01-04.log":        {"saved\n", false},
+		"etcd-2027-01-03.tgz":        {gzipped(t, tarred(t, "pki/ca.key", "key")), false},
+		"pki-2027-01-04.tgz":         {gzipped(t, tarred(t, "pki/ca.key", "key")), false},
+		"etcd-2026-11-01.db.part":    {sound[:9000], false},
+		"etcd-2026-11-01.db":         {"", false},
+		"backup.log.2.gz":            {gzipped(t, ""), false},
+		"._etcd-2027-01-03.db":       {"\x00\x05\x16\x07\x00\x02", false},
+		"etcd-2027-01-04.db.age.txt": {"age-encryption.org/v1\n", false},
+	} {
+		dir := t.TempDir()
+		must(t, os.WriteFile(dir+"/etcd-2027-01-03.db", []byte(sound), 0o600), os.WriteFile(dir+"/"+name, []byte(c.content), 0o600))
+		for _, file := range []string{name, "etcd-2027-01-03.db"} {
+			must(t, os.Chtimes(dir+"/"+file, time.Time{}, time.Date(2027, 1, 5, 0, 0, 0, 0, time.UTC)))
+		}
+		in, err := Open(t.Context(), dir, Options{ForRecovery: true})
+		must(t, err)
+		if got := len(in.DamagedOthers) > 0; got != c.counts {
+			t.Errorf("%s: got the damage %v, want any: %t", name, in.DamagedOthers, c.counts)
+		}
+		in.Close()
 	}
 }
 

@@ -2,13 +2,12 @@ package opener
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
-	"unicode"
 
 	"github.com/salvor-project/salvor/internal/base/archive"
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -23,9 +22,13 @@ var deltaName = regexp.MustCompile(`(?:^|/)Incr-\d+-(\d+)-\d+[^/]*$`)
 var (
 	errSQLite = i18n.WithHint(i18n.Errorf("it is a SQLite database, such as the state.db of k3s, and Salvor reads only etcd's data"),
 		"to restore k3s on SQLite, see https://docs.k3s.io/datastore/backup-restore")
-	errText    = i18n.Errorf("its content is text, not an etcd db")
-	errEmpty   = i18n.Errorf("its content is empty")
-	errUnknown = i18n.Errorf("its content is not an etcd db, or the first pages of the db are destroyed")
+	errText        = i18n.Errorf("its content is text, not an etcd db")
+	errEmpty       = i18n.Errorf("its content is empty")
+	errDestroyed   = i18n.Errorf("its content is not an etcd db, or the first pages of the db are destroyed")
+	errUnknownForm = i18n.WithHint(i18n.Errorf("its content is not an etcd db in any form that Salvor reads"),
+		"extract it with the program that wrote it; if it is a damaged db, try `salvor snapshot salvage --last-resort`")
+	errFailedBackup = i18n.Errorf("it is named like a newer backup, but contains no etcd snapshot")
+	errFirstPart    = i18n.WithHint(i18n.Errorf("it is the first part of a split file"), "join the parts with cat, pipe them to Salvor, and pass - as the source")
 )
 
 // others records the files of an input that are no snapshots, but that a user should know of.
@@ -34,15 +37,19 @@ type others struct {
 	// deltaRevision is the last revision in gardener's delta snapshots.
 	deltaRevision int64
 	isVelero      bool
+	// current is the entry of the directory that is being read.
+	current dirEntry
 }
 
 type skippedFile struct {
 	name string
 	why  error
+	// in is the entry of the directory that it is or belongs to.
+	in dirEntry
 }
 
 func (o *others) skip(name string, why error) {
-	o.skipped = append(o.skipped, skippedFile{cluster.PrintableLine(name), why})
+	o.skipped = append(o.skipped, skippedFile{cluster.PrintableLine(name), why, o.current})
 }
 
 // noteDelta reports whether a path is that of a delta snapshot.
@@ -59,40 +66,61 @@ func (o *others) noteDelta(path string) bool {
 // "" for the only content of a compressed file or a pipe.
 func (o *others) noteOther(name, entry string, head []byte) {
 	o.isVelero = o.isVelero || entry == "velero-backup.json" || entry == "metadata/version"
-	meantAsBackup := entry == "" || slices.Contains([]string{".db", ".snapshot", ".backup"}, path.Ext(strings.TrimSuffix(entry, ".gz")))
-	isBinary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch {
-	case o.noteDelta(entry):
+	case o.noteDelta(entry), isAppleDouble(head):
 	case isSQLite(head):
 		o.skip(name, errSQLite)
-	case !meantAsBackup:
+	case entry != "" && !isNamedLikeDB(entry):
 	case len(head) == 0:
 		o.skip(name, errEmpty)
-	case bytes.ContainsFunc(head, isBinary):
-		o.skip(name, errUnknown)
-	default:
+	case archive.IsText(head):
 		o.skip(name, errText)
+	case isUnknownForm(name, head):
+		o.skip(name, errUnknownForm)
+	default:
+		o.skip(name, errDestroyed)
 	}
+}
+
+// isAppleDouble recognizes the file "._NAME" in which macOS keeps the attributes of NAME (RFC 1740).
+func isAppleDouble(head []byte) bool { return bytes.HasPrefix(head, []byte("\x00\x05\x16\x07")) }
+
+func isNamedLikeDB(name string) bool {
+	return slices.Contains([]string{".db", ".snapshot", ".backup"}, path.Ext(archive.TrimSuffixes(name)))
+}
+
+// isUnknownForm reports whether nothing indicates that binary content was a db: not its name, not zeros in place
+// of the first page, and no page that starts with its own number (bbolt: internal/common/page.go).
+func isUnknownForm(name string, head []byte) bool {
+	const pageSize = 4096
+	if archive.IsText(head) || isDB(head) || isNamedLikeDB(name) || path.Base(name) == "db" {
+		return false
+	}
+	for at := 0; at+8 <= len(head); at += pageSize {
+		if binary.LittleEndian.Uint64(head[at:]) == uint64(at/pageSize) {
+			return false
+		}
+	}
+	return true
+}
+
+// CheckForm fails if the input is a plain file in an unknown form. Reading it as a db would report damage that
+// it may not have.
+func (in *Input) CheckForm() error {
+	if head, err := readHead(in.DB); err == nil && !in.IsDataDir() && isUnknownForm(in.Name, head) {
+		return skippedFile{name: in.Name, why: errUnknownForm}.unreadableError()
+	}
+	return nil
 }
 
 func (f skippedFile) isDamaged() bool {
 	_, corrupt := errors.AsType[*archive.CorruptError](f.why)
-	return corrupt || errors.Is(f.why, errEmpty) || errors.Is(f.why, errUnknown)
+	return corrupt || errors.Is(f.why, errEmpty) || errors.Is(f.why, errDestroyed) || errors.Is(f.why, errFailedBackup)
 }
 
 // hasNoSnapshot reports whether the file was read, and is something else.
 func (f skippedFile) hasNoSnapshot() bool {
-	return errors.Is(f.why, errText) || errors.Is(f.why, errSQLite)
-}
-
-// damage lists the skipped files that are damaged.
-func (o *others) damage() (all []cluster.Damage) {
-	for _, f := range o.skipped {
-		if f.isDamaged() {
-			all = append(all, cluster.NewDamage(cluster.DamageDB, f.name, -1, i18n.ErrorText(f.why)))
-		}
-	}
-	return all
+	return errors.Is(f.why, errText) || errors.Is(f.why, errSQLite) || errors.Is(f.why, errUnknownForm)
 }
 
 func (o *others) warnOfSkipped(options Options) {

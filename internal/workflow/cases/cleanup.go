@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -23,7 +24,7 @@ import (
 func PlanCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Directory, p plan.Plan) (plan.Plan, error) {
 	var v casefile.Verdict
 	if err := caseDir.Read(casefile.VerdictFile, &v); err != nil || !v.Passed {
-		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor cluster verify %s` to verify it again", caseDir.Dir)
+		return plan.Plan{}, i18n.WithHint(i18n.Errorf("case %s has not passed verification, so nothing was deleted", caseDir.Name()), "run `salvor cluster verify %s` to verify it again", cmdline.QuoteShell(caseDir.Dir))
 	}
 	if err := verifyBeforeCleanup(ctx, fleet, caseDir, p); err != nil {
 		return plan.Plan{}, err
@@ -40,7 +41,7 @@ func verifyBeforeCleanup(ctx context.Context, fleet *rpc.Fleet, caseDir casefile
 	}
 	v, err := workflow.VerifyUntilPassed(ctx, fleet, caseDir, p, workflow.SteadyTimeout)
 	if err == nil && !v.Passed && !workflow.FailsOnly(v, "nodes", "endpoints", "load-balancer") {
-		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor cluster verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
+		return i18n.WithHint(i18n.Errorf("%w, so nothing was deleted", workflow.ErrVerdict), "`salvor cluster verify %s` shows the failed checks; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))
 	}
 	return err
 }

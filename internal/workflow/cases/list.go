@@ -36,6 +36,8 @@ type Line struct {
 	Err error `json:"-"`
 
 	clusterName string
+	// unverified is set if every step of a local case is done, but its verification did not end.
+	unverified bool
 }
 
 // List lists the local cases. If salvor.yaml can be read, it adds the cases for which a host
@@ -89,6 +91,7 @@ func localCases(parent string) ([]Line, error) {
 		l := Line{Name: c.Name, Where: caseDir.Dir, State: stateOf(c)}
 		if c.Plan != nil {
 			l.Scenario, l.clusterName = cmp.Or(string(c.Plan.Task), string(c.Plan.Scenario)), c.Plan.Config.Cluster
+			l.unverified = c.Verdict == nil && c.Plan.Undoes == "" && c.Plan.Task.Resumable()
 		} else if c.Diagnosis != nil {
 			l.Scenario = string(c.Diagnosis.Scenario)
 		}

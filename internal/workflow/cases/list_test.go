@@ -54,11 +54,13 @@ func TestResumeChoosesTheOnlyInterruptedCase(t *testing.T) {
 		want      string
 		ambiguous bool
 	}{
-		"a setup alone":        {lines: []Line{setup}, want: "1"},
-		"an older setup":       {lines: []Line{setup, recovery}, want: "2"},
-		"rolled back":          {lines: []Line{recovery, {Name: rollback, State: stateDone}}},
-		"rollback not started": {lines: []Line{recovery, {Name: rollback, State: statePlanned}}, want: "2"},
-		"two recoveries":       {lines: []Line{recovery, {Name: "3", State: stateInterrupted}}, ambiguous: true},
+		"a setup alone":          {lines: []Line{setup}, want: "1"},
+		"an older setup":         {lines: []Line{setup, recovery}, want: "2"},
+		"rolled back":            {lines: []Line{recovery, {Name: rollback, State: stateDone}}},
+		"rollback not started":   {lines: []Line{recovery, {Name: rollback, State: statePlanned}}, want: "2"},
+		"killed in verification": {lines: []Line{{Name: "1", State: stateDone, unverified: true}, {Name: "2", State: statePlanned}}, want: "1"},
+		"unverified, but old":    {lines: []Line{{Name: "1", State: stateDone, unverified: true}, {Name: "2", State: statePassed}}},
+		"two recoveries":         {lines: []Line{recovery, {Name: "3", State: stateInterrupted}}, ambiguous: true},
 	} {
 		if got, err := onlyInterrupted(markRolledBack(c.lines)); got != c.want || (err != nil) != c.ambiguous {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)

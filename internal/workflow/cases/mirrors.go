@@ -112,11 +112,13 @@ func mirroredCase(ctx context.Context, w *workflow.Workflow, name string) (found
 func onlyInterrupted(lines []Line) (string, error) {
 	var names []string
 	for _, l := range lines {
+		unverified := l.State == stateDone && l.unverified
 		// A setup is usually completed by running it again, and must not get in the way of a later recovery.
-		superseded := l.Scenario == string(plan.TaskProtect) && slices.ContainsFunc(lines, func(o Line) bool {
+		// A result cannot be verified after another case has changed it.
+		superseded := (l.Scenario == string(plan.TaskProtect) || unverified) && slices.ContainsFunc(lines, func(o Line) bool {
 			return o.Name > l.Name && o.Err == nil && o.State != stateSeen && o.State != statePlanned
 		})
-		if l.State == stateInterrupted && !superseded {
+		if (l.State == stateInterrupted || unverified) && !superseded {
 			names = append(names, l.Name)
 		}
 	}

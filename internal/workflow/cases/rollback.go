@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/base/wait"
@@ -65,7 +66,7 @@ func PlanRollback(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.Direct
 	}
 	undo, err := plan.Rollback(p, f, effects, plan.Choices{Case: followUpName(caseDir, rollbackKind)})
 	if errors.Is(err, plan.ErrIrreversible) {
-		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", caseDir.Dir)
+		err = i18n.WithHint(err, "the cluster is running: `salvor case resume %s` finishes the case and re-enables what it has disabled; `salvor diagnose` shows what the cluster needs now", cmdline.QuoteShell(caseDir.Dir))
 	}
 	return undo, err
 }
@@ -230,7 +231,7 @@ func refuseRollback(ctx context.Context, fleet *rpc.Fleet, p plan.Plan) error {
 		return nil
 	}
 	// A takeover can be undone only once no load balancer routes to the standby any more.
-	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor cluster balancer --force --config %s`", p.Config.Standby.Of))
+	errRedirected := refuse(i18n.Textf("the nodes would see the standby's own data and terminate their pods; redirect them first: `salvor cluster balancer --force --config %s`", cmdline.QuoteShell(p.Config.Standby.Of)))
 	primary, err := config.Load(backup.Expand(p.Config.Standby.Of))
 	if err != nil {
 		return err

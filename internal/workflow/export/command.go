@@ -35,7 +35,7 @@ const (
 // ApplyCommand returns a shell command that applies the export to an empty cluster. It stops at the first
 // step that fails, so that no webhook blocks another attempt.
 func (r Result) ApplyCommand() string {
-	steps := []string{"cd " + cmdline.QuoteShell(r.Dir)}
+	steps := []string{"cd " + cmdline.QuotePath(r.Dir)}
 	for _, part := range r.Parts {
 		if r.steps[part] { // kubectl fails if it gets no manifests
 			steps = append(steps, r.applyPart(part))

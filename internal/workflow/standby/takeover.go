@@ -12,6 +12,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/backup"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/rpc"
@@ -105,7 +106,7 @@ func (s *Standby) PlanFence(ctx context.Context, fleet *rpc.Fleet, now Status, c
 		switch {
 		case answering[h.Name].Boot != "":
 			up, notes = append(up, h.Name), append(notes, i18n.New("warning.first-answers",
-				"%s still responds and may have newer data. `salvor diagnose --config %s` may find a better option.", h.Name, s.Own.Standby.Of))
+				"%s still responds and may have newer data. `salvor diagnose --config %s` may find a better option.", h.Name, cmdline.QuoteShell(s.Own.Standby.Of)))
 			continue
 		case h.Gone && len(nodehealth.Probe(ctx, ports)) > 0:
 			return p, nil, workflow.Refuse([]i18n.Text{i18n.New("standby.not-gone", "%s is declared gone, but it still responds.", h.Name)})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	"github.com/salvor-project/salvor/internal/cli/session"
@@ -48,7 +49,7 @@ hosts is used. That requires salvor.yaml, and --mirror selects the host.`,
 		if entries, err := casefile.ReadJournal(directory.Path(casefile.JournalFile)); err != nil {
 			return err
 		} else if !casefile.Accepted(entries) {
-			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor case apply %s` to approve and run it", directory.Dir)
+			return i18n.WithHint(i18n.Errorf("case %s was never approved", directory.Name()), "run `salvor case apply %s` to approve and run it", cmdline.QuoteShell(directory.Dir))
 		}
 		fleet, err := w.Fleet(p.Config)
 		if err != nil {

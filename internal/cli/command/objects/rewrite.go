@@ -3,9 +3,11 @@ package objects
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/userfile"
 	"github.com/salvor-project/salvor/internal/base/yamllimit"
 	"github.com/salvor-project/salvor/internal/cli/console"
@@ -42,7 +44,7 @@ func (r rewriteFlags) rules(ctx context.Context) (rewrite.Rules, error) {
 		}
 		patches, parseErr := patch.Parse(text)
 		if err = cmp.Or(err, parseErr); err != nil {
-			return rewrite.Rules{}, exit.Usagef("--patch-file %s: %w", file, err)
+			return rewrite.Rules{}, exit.UsageError(errors.Join(userfile.CheckYAMLCharacters(file, userfile.Decode(text)), i18n.Errorf("--patch-file %s: %w", file, err)))
 		}
 		r.options.Patches = append(r.options.Patches, patches...)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
@@ -128,7 +129,7 @@ func (a *attempt) finishEarlier(ctx context.Context, fleet *rpc.Fleet, earlier *
 		return errors.Join(caserun.ShowResult(a.sess.UI, r), workflow.Outcome(r.CaseDir, r.Plan, v))
 	}
 	if errors.Is(a.err, plan.ErrHealthy) {
-		err = i18n.WithHint(err, "the cluster is healthy now: `salvor case resume %s` completes and verifies the plan", r.CaseDir.Dir)
+		err = i18n.WithHint(err, "the cluster is healthy now: `salvor case resume %s` completes and verifies the plan", cmdline.QuoteShell(r.CaseDir.Dir))
 	}
 	if a.sess.UI.IsJSON() {
 		return errors.Join(caserun.ShowResult(a.sess.UI, r), err)

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/cli/flags"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/report"
@@ -59,7 +60,7 @@ plan uses a backup from the vault, that backup is fetched to a member's host.`,
 		if fetchedTo != "" {
 			changed = sess.UI.Sprintf("Nothing was changed, except that the backup was fetched to %s.", fetchedTo)
 		}
-		return sess.UI.Printf("\n%s To run this plan:\n  salvor case apply %s\n", changed, r.CaseDir.Dir)
+		return sess.UI.Printf("\n%s To run this plan:\n  salvor case apply %s\n", changed, cmdline.QuoteShell(r.CaseDir.Dir))
 	}
 	return c
 }

@@ -63,6 +63,9 @@ this version of Salvor supports.`,
 			return err
 		}
 		defer input.Close()
+		if err := input.CheckForm(); err != nil {
+			return err
+		}
 		r, err := checkInput(c.Context(), input, o)
 		if err != nil {
 			return err

@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -226,7 +227,7 @@ use "salvor backup browse SOURCE -- kubectl get".
 			return errFound
 		})
 		if err == nil {
-			return i18n.WithHint(i18n.Errorf("key %q not found", key), "run `salvor snapshot ls %s` to list the keys", args[0])
+			return i18n.WithHint(i18n.Errorf("key %q not found", key), "run `salvor snapshot ls %s` to list the keys", cmdline.QuoteShell(args[0]))
 		}
 		if !errors.Is(err, errFound) {
 			return err

@@ -33,7 +33,7 @@ func recoverPages(ctx context.Context, ui *console.UI, pairs []pairing, out stri
 			r.Damage = p.db.RenameDamage(r.Damage)
 			return showRecoveredPages(ui, RecoveredPagesDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.dbName(), p.walName(), rejected}, p.unproven())
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || isOutputError(err, out) {
 			return err
 		}
 		errs = append(errs, p.explain(err))

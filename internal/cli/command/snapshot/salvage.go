@@ -1,13 +1,20 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/durable"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -81,6 +88,7 @@ func salvage(ctx context.Context, sess *session.Session, names []string, o salva
 		return err
 	}
 	rejected, pairs := inputs.findings, inputs.pairings(ui, o.skipHashCheck)
+	var firstErr error
 	for _, p := range pairs {
 		r, err := datadir.Salvage(ctx, p.source, o.out, ui.BytesProgress(i18n.Textf("salvaging")))
 		if err == nil {
@@ -88,10 +96,14 @@ func salvage(ctx context.Context, sess *session.Session, names []string, o salva
 			unused := warnOfUnused(ui, inputs.all, r.Revision)
 			return showSalvaged(ui, SalvageDocument{r, cluster.BytesIfInvalidUTF8(r.Image), p.dbName(), p.walName(), i18n.Strings(rejected), unused}, rejected, p.unproven())
 		}
-		if ctx.Err() != nil {
-			return err
+		if ctx.Err() != nil || isOutputError(err, o.out) {
+			return p.explain(err)
 		}
+		firstErr = cmp.Or(firstErr, p.explain(err))
 		rejected = append(rejected, i18n.Textf("%s with %s: %v", p.dbName(), p.walName(), p.explain(err)))
+	}
+	if _, err := os.Lstat(o.out); err == nil && firstErr != nil && !o.lastResort {
+		return firstErr // no pair was tried, because the output is from another source
 	}
 	for _, r := range rejected {
 		ui.Noticef("rejected: %s", r)
@@ -104,6 +116,16 @@ func salvage(ctx context.Context, sess *session.Session, names []string, o salva
 	}
 	return i18n.WithHint(i18n.Errorf("these data dirs contain no intact db and WAL that belong together"),
 		"pass the data dirs of all members, including damaged ones, or a snapshot; if there is nothing else, try --last-resort")
+}
+
+// isOutputError reports whether the snapshot could not be written. That says nothing about the data, so no worse
+// pair must be tried.
+func isOutputError(err error, out string) bool {
+	if _, tooSmall := errors.AsType[*durable.SpaceError](err); tooSmall || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return true
+	}
+	failed, ok := errors.AsType[*fs.PathError](err)
+	return ok && (failed.Path == out || strings.HasPrefix(failed.Path, out+".") || failed.Path == filepath.Dir(out))
 }
 
 // warnOfUnused warns about the inputs whose db has a higher revision than the result, and returns

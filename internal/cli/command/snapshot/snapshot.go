@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/console"
 	"github.com/salvor-project/salvor/internal/cli/exit"
@@ -72,7 +73,7 @@ func openToShow(ctx context.Context, sess *session.Session, name string, source 
 func completeDB(ctx context.Context, in *opener.Input) (string, error) {
 	db, err := in.CompleteDB(ctx)
 	if err != nil {
-		return "", i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", in.Name)
+		return "", i18n.WithHint(err, "run `salvor snapshot inspect %s` to see what is wrong with it", cmdline.QuoteShell(in.Name))
 	}
 	return db, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/cli/flags"
@@ -47,7 +48,7 @@ For a data dir, only the db is read, and the WAL is ignored.`,
 		}
 		st, err := datadir.StatusOf(c.Context(), input.DB)
 		if err != nil {
-			return i18n.WithHint(input.Explain(err), "run `salvor snapshot check %s` for details", args[0])
+			return i18n.WithHint(input.Explain(err), "run `salvor snapshot check %s` for details", cmdline.QuoteShell(args[0]))
 		}
 		return sess.UI.Raw(cluster.Printable(write(st)))
 	}

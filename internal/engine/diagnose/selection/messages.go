@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -42,7 +43,7 @@ func losesMore(chosen string) i18n.Text {
 }
 
 func oneOfTwoHistories(id string) i18n.Text {
-	return i18n.New("candidate.one-history", "one of two histories. To keep this one, use --source %s", id)
+	return i18n.New("candidate.one-history", "one of two histories. To keep this one, use --source %s", cmdline.QuoteShell(id))
 }
 
 func otherHistoryDoubt() i18n.Text {
@@ -90,16 +91,16 @@ func awaitsText(id string, unread view.Snapshot) i18n.Text {
 	switch file := view.SnapshotID(unread.Host, unread.Path); {
 	case unread.InPieces():
 		return i18n.New("candidate.newer-in-pieces",
-			"not recommended: %s is newer, but is split into parts. Concatenate them first, or select this one with --source %s", file, id)
+			"not recommended: %s is newer, but is split into parts. Concatenate them first, or select this one with --source %s", file, cmdline.QuoteShell(id))
 	case unread.Packed != "":
 		return i18n.New("candidate.newer-packed",
-			"not recommended: %[1]s is newer, but is an archive (%[3]s). Extract it first, or select this one with --source %[2]s", file, id, unread.Packed)
+			"not recommended: %[1]s is newer, but is an archive (%[3]s). Extract it first, or select this one with --source %[2]s", file, cmdline.QuoteShell(id), unread.Packed)
 	case id == file:
 		return i18n.New("candidate.newest-unread",
-			"not recommended yet: reading it timed out. Diagnose again with a larger --budget, or use --source %s, which reads it completely before anything changes", file)
+			"not recommended yet: reading it timed out. Diagnose again with a larger --budget, or use --source %s, which reads it completely before anything changes", cmdline.QuoteShell(file))
 	default:
 		return i18n.New("candidate.newer-unread",
-			"not recommended: %s is newer, but reading it timed out. Diagnose again with a larger --budget, or select this one with --source %s", file, id)
+			"not recommended: %s is newer, but reading it timed out. Diagnose again with a larger --budget, or select this one with --source %s", file, cmdline.QuoteShell(id))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -95,13 +96,13 @@ func describeRemains(m view.Member) i18n.Text {
 	switch {
 	case !m.UsableDB():
 		return i18n.New("candidate.remains",
-			"never chosen automatically: the db is damaged. Its readable pages can be recovered, but there is no way to tell what is missing. Look for a backup first; --source %s selects it", source)
+			"never chosen automatically: the db is damaged. Its readable pages can be recovered, but there is no way to tell what is missing. Look for a backup first; --source %s selects it", cmdline.QuoteShell(source))
 	case m.HasMismatchedWAL():
 		return i18n.New("candidate.remains-alone",
-			"never chosen automatically: the db is intact, but its WAL belongs to another history. Look for a newer backup first; --source %s uses the db as it is", source)
+			"never chosen automatically: the db is intact, but its WAL belongs to another history. Look for a newer backup first; --source %s uses the db as it is", cmdline.QuoteShell(source))
 	}
 	return i18n.New("candidate.remains-whole",
-		"not chosen: the db is intact, but the WAL with the last writes is missing. Look for a newer backup first; --source %s selects it", source)
+		"not chosen: the db is intact, but the WAL with the last writes is missing. Look for a newer backup first; --source %s selects it", cmdline.QuoteShell(source))
 }
 
 // remainsDoubt says why the remains of a member's files may lack writes.

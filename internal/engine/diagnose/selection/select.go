@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
@@ -116,7 +117,7 @@ func (s *sources) explain(x *source, c Candidate, d decision) i18n.Text {
 	case c.Awaits.ID != "":
 		return awaitsText(c.ID, d.unread)
 	case c.NeedsName:
-		return i18n.New("candidate.needs-name", "recommended, but used only if you name it: --source %s", c.ID)
+		return i18n.New("candidate.needs-name", "recommended, but used only if you name it: --source %s", cmdline.QuoteShell(c.ID))
 	case c.Chosen && x.wal.RunsOnDeletedFiles() && c.Kind == FromSurvivor:
 		return i18n.Textf("chosen: its process still has the deleted files open")
 	case c.Chosen:
@@ -128,7 +129,7 @@ func (s *sources) explain(x *source, c Candidate, d decision) i18n.Text {
 	case x.isSuperseded():
 		return i18n.Textf("not chosen: the cluster was restored after it was taken")
 	case d.best == nil:
-		return i18n.Textf("used only if you name it: --source %s", c.ID)
+		return i18n.Textf("used only if you name it: --source %s", cmdline.QuoteShell(c.ID))
 	case c.Kind == FromSurvivor && d.best.Kind == FromSurvivor && s.v.Member(c.Member).State != cluster.StateOtherCluster:
 		return behindText(c, d.best.Candidate)
 	case c.Stored() && d.best.Stored():

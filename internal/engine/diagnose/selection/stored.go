@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/choice"
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -58,7 +59,7 @@ func snapshotCandidate(v view.Cluster, h cluster.HostFacts, s cluster.SnapshotFa
 	switch {
 	case s.Unfinished:
 		return c.refused(i18n.New("candidate.unfinished",
-			"not usable: it is truncated. `etcdctl snapshot save` or a copy was interrupted or is still running; `salvor snapshot check %s` shows what it contains", s.Path))
+			"not usable: it is truncated. `etcdctl snapshot save` or a copy was interrupted or is still running; `salvor snapshot check %s` shows what it contains", cmdline.QuoteShell(s.Path)))
 	case s.Packed == cluster.PackedSplit:
 		return c.refused(i18n.New("candidate.in-pieces",
 			"not usable yet: it is split into parts. Concatenate them on %s, then diagnose again: %s", h.Name, s.Unpack))

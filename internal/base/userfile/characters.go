@@ -1,4 +1,4 @@
-package config
+package userfile
 
 import (
 	"bytes"
@@ -10,10 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 )
 
-// checkEncoding looks for characters that an editor, a web page or an input method may have put
-// into a file that failed to load. Such a file looks correct on screen, and the YAML error points
+// CheckYAMLCharacters looks for characters that an editor, a web page or an input method may have put
+// into a YAML file that failed to load. Such a file looks correct on screen, and the YAML error points
 // elsewhere. It returns nil if it finds none.
-func checkEncoding(path string, b []byte) error {
+func CheckYAMLCharacters(path string, b []byte) error {
 	if at := bytes.IndexByte(b, 0); at >= 0 {
 		return zeroBytesError(path, b, at)
 	}
@@ -92,10 +92,7 @@ func characterProblem(r rune, inIndent bool) i18n.Text {
 	return i18n.Text{}
 }
 
-// checkVisibleEnd rejects an etcd directory whose name ends in an invisible character. Its data would
-// appear to be lost.
-func (v *validator) checkVisibleEnd(path []any, value string) {
-	if r, _ := utf8.DecodeLastRuneInString(value); unicode.In(r, unicode.Zs, unicode.Cf) && !characterProblem(r, false).IsZero() {
-		v.add(path, "ends in an invisible character (U+%04X): delete it", r)
-	}
+// IsInvisible reports whether r is a space or a format character that cannot be told from an ordinary space, or seen at all.
+func IsInvisible(r rune) bool {
+	return unicode.In(r, unicode.Zs, unicode.Cf) && !characterProblem(r, false).IsZero()
 }
