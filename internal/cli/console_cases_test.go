@@ -70,9 +70,13 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 	c.WaitForText("plan was canceled")
 	s.checkLocksReleased()
 
-	c.visit("cluster")
-	c.Click("#plan-recovery")
+	c.Click("#again button")
 	id, job := c.Text("#plan-id"), c.URL()
+	c.visit("cluster")
+	c.WaitFor("main:has(#headline #loss):not(:has(#plan-recovery))")
+	c.Click("#open-plan a")
+	c.WaitFor("#approve")
+	c.submitForm(c.base+"/cases/plan", "operation=apply&case="+s.load().Name, http.StatusOK, id)
 	approval := "confirm=yes&plan=" + id
 	c.Capture("cases-plan")
 	c.submitForm(c.base+"/cases/plan", "operation=recover", http.StatusOK, id)
@@ -81,6 +85,7 @@ func TestIntegrationConsoleRecovery(t *testing.T) {
 	c.WaitForText("is not for plan")
 	c.answerPlan("y")
 	c.WaitForText("type yes in full")
+	c.WaitFor("#approval:has(#rejected) [name=confirm]:focus")
 
 	links := c.newLinks()
 	c.signIn(links.ReadOnly)
@@ -190,6 +195,8 @@ func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
 		c.WaitForText("salvor case resume " + name)
 	}
 	here.Capture("cases-interrupted")
+	here.visit("cluster")
+	here.Click("#stopped-case a")
 
 	s.must(exit.OK, "resume", name)
 	here.WaitFor("#verdict.ok")
@@ -200,4 +207,11 @@ func TestIntegrationConsoleFollowsTerminal(t *testing.T) {
 	here.WaitForText("This case was rolled back")
 	here.Click("#rollback")
 	here.WaitForText("the old directories were restored")
+}
+
+// The demo keeps its CA's key in memory, so the renewal that follows the diagnosis asks for that key.
+func TestIntegrationConsoleContinuesWithARenewal(t *testing.T) {
+	c := newFixture(t, "certs-expired").console(faults{}, "--allow-actions")
+	c.Click("#plan-recovery")
+	c.WaitForText("has that CA's private key")
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -67,6 +68,23 @@ vault: {recipients: [%s], identity: %s, signingKey: %s, targets: [{name: disk, d
 		return deletedPages{c, s}
 	}
 	t.Run("managed and read-only", func(t *testing.T) { open(t, managed).readOnly() })
+	t.Run("a target hangs", func(t *testing.T) {
+		silent, err := net.Listen("tcp", "127.0.0.1:0") // it accepts connections, and never responds
+		check(t, err)
+		defer silent.Close()
+		hanging := managed
+		hanging.dir = t.TempDir()
+		text, err := os.ReadFile(managed.at("salvor.yaml"))
+		check(t, err)
+		check(t, os.WriteFile(hanging.at("aws"), []byte("[default]\naws_access_key_id = a\naws_secret_access_key = b\n"), 0o600))
+		target := fmt.Sprintf("targets: [{name: far, s3: {endpoint: 'http://%s', region: us-east-1, bucket: backups, credentials: %s}}, ", silent.Addr(), hanging.at("aws"))
+		check(t, os.WriteFile(hanging.at("salvor.yaml"), []byte(strings.Replace(string(text), "targets: [", target, 1)), 0o600))
+		p := open(t, hanging)
+		p.want("#results", "checkout")
+		p.Click("#newest-backup") // from the other target
+		p.visit("points")
+		p.want("#problems", "far")
+	})
 	t.Run("undelete", func(t *testing.T) {
 		p := open(t, s, "--allow-actions")
 		p.compare()
@@ -232,6 +250,8 @@ func (p deletedPages) undeleteFromBackup() {
 	p.approve("checkout", "ok")
 	p.cluster.wantField("/api/v1/namespaces/shop/secrets/database", "data fruit", "dGFuZ2VyaW5l")
 	p.cluster.wantField("/apis/apps/v1/namespaces/shop/deployments/checkout", "spec replicas", "3")
+	p.Open(list)
+	p.want("#results", "!checkout", "!database")
 }
 
 func (p deletedPages) wantOnlyFormerVersion() {

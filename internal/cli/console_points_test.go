@@ -76,7 +76,7 @@ func TestIntegrationConsolePoints(t *testing.T) {
 		}
 	}
 	c.Capture("points-preview")
-	c.checkUndeleteFromPoint(fmt.Sprintf("vault:%s@%d", id, revision))
+	undeleteList := c.checkUndeleteFromPoint(fmt.Sprintf("vault:%s@%d", id, revision))
 
 	// Only the reader starts another comparison.
 	s.put(shopObject("ConfigMap", "prices", "new"))
@@ -90,7 +90,12 @@ func TestIntegrationConsolePoints(t *testing.T) {
 	c.Type("#approve [name=confirm]", strings.TrimSuffix(question[len(question)-1], ":"))
 	c.Click("#approve button")
 	c.WaitFor("#verdict")
-	c.WaitFor("#verdict.ok")
+	c.WaitFor("#verdict.warning #lost")
+	c.wantIn("#verdict", "Recovered and verified")
+	c.Open(undeleteList)
+	if list := c.Text("#results"); strings.Contains(list, "Gone") {
+		t.Errorf("after the restore, the deleted objects are: %s", list)
+	}
 	s.connect()
 	s.wantValue(shopObject("ConfigMap", "settings", "old"))
 	s.wantValue("/registry/secrets/shop/login", "")
@@ -116,16 +121,19 @@ func TestIntegrationConsolePoints(t *testing.T) {
 	s.checkPointsInOutage(at)
 }
 
-// checkUndeleteFromPoint follows the main button of a deletion's preview, and returns to that preview.
-func (c *webConsole) checkUndeleteFromPoint(source string) {
+// checkUndeleteFromPoint follows the main button of a deletion's preview, and goes back to that preview.
+// It returns the URL of the list of deleted objects.
+func (c *webConsole) checkUndeleteFromPoint(source string) (list string) {
 	preview := c.URL()
 	c.WaitFor("#plan-restore button:not(.primary)")
 	c.Click("#undelete-from-point.primary")
 	c.wantIn("#results", "till with 3 objects")
 	c.WaitFor("#chosen-point:checked")
+	list = c.URL()
 	c.Click("#results .deleted-name")
 	c.WaitForText("--all-in till --source " + source)
 	c.Open(preview)
+	return list
 }
 
 // quietWorkflow returns a workflow for the fixture's cluster that keeps its cases in a directory.
@@ -239,4 +247,33 @@ func (c *webConsole) wantLoss(created, changed, deleted string) {
 			c.t.Errorf("%s since the point: got %q, want %q", group, got, want)
 		}
 	}
+}
+
+// TestIntegrationConsolePointInsideADeletion picks a time at which a namespace is terminating.
+func TestIntegrationConsolePointInsideADeletion(t *testing.T) {
+	const key, namespace = "/registry/namespaces/shop", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"%s}}`
+	s := newShippingFixture(newVaultFixture(t))
+	s.run(0)
+	s.waitIdle()
+	before := s.put(key, fmt.Sprintf(namespace, ""))
+	inside := s.put(key, fmt.Sprintf(namespace, `,"deletionTimestamp":"2026-01-01T00:00:00Z"`))
+	s.waitCurrent()
+	at := time.Now()
+	_, err := s.client.Delete(t.Context(), key)
+	check(t, err)
+	after := s.put("later", "work")
+	s.waitCurrent()
+	for revision, want := range map[int64]bool{before: false, inside: true, after: false} {
+		r := s.must(exit.OK, "snapshot", "ls", fmt.Sprint("vault:newest@", revision))
+		if strings.Contains(r.err, "vault:newest@delete/namespaces/shop") != want {
+			t.Errorf("revision %d: want a warning: %t, got:\n%s", revision, want, r.err)
+		}
+	}
+	c := s.console(faults{})
+	c.visit("points")
+	c.Type("#at", at.UTC().Format(time.DateTime+".000")+"\r")
+	c.WaitFor("#point:target")
+	c.Click(".points-terminating a")
+	c.WaitForText("Just before namespaces/shop was deleted")
+	c.WaitFor("#point:has(#sides):not(:has(.points-terminating))")
 }

@@ -31,6 +31,7 @@ func TestIntegrationConsoleShell(t *testing.T) {
 	check(t, err)
 	c := startConsole(t, faults{}, "--config", path, "--allow-actions")
 	c.checkRefusals()
+	c.checkDoubleClick()
 	c.checkSharedLink()
 	c.checkKeyboardAndPreferences()
 	c.checkUpdates()
@@ -80,6 +81,21 @@ func (c *webConsole) checkRefusals() {
 	c.Open(otherSite(c.t, c.recoverForm()))
 	c.Click("#send")
 	c.WaitForText("This request came from another site")
+}
+
+// checkDoubleClick signs in with a first request whose response the browser drops, and then comes back.
+func (c *webConsole) checkDoubleClick() {
+	link := onHost(c.newLinks().ReadOnly, "localhost")
+	c.Open(link)
+	c.Eval(`fetch("", {method: "POST", body: new URLSearchParams(new FormData(document.forms[0])), credentials: "omit", redirect: "manual"}).then(() => true)`)
+	c.Click("#sign-in button")
+	c.WaitFor("#main")
+	c.Open(link)
+	c.Click("#signed-in a")
+	c.WaitFor("#main")
+	c.Open(link[:strings.Index(link, "/login/")] + "/")
+	c.WaitFor("#main")
+	c.Capture("read-only")
 }
 
 // checkSharedLink follows a read-only link from a chat, through a forwarded port.

@@ -95,7 +95,8 @@ func TestPointInTimeRecovery(t *testing.T) {
 	}
 	s.wantSameData(nearest, end)
 	s.must(exit.NoCandidate, "recover", "--before", "delete/namespaces/tilt").wantStderr(t, "no deletion")
-	s.must(exit.Stopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound")
+	s.must(exit.Stopped, "recover", "--before", "delete/namespaces/till", "--accept-loss", "1000").wantStdout(t, "The whole cluster will be rewound",
+		"from vault:newest@delete/namespaces/till")
 	rewind := s.newestCase().Dir
 	s.must(exit.OK, "apply", rewind, "--accept-loss", "unknown")
 	s.connect()

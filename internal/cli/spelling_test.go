@@ -49,3 +49,9 @@ func TestOneSpellingOfEachCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownCommandSuggestsAnotherGroup(t *testing.T) {
+	if r := runInProcess(t, "vault", "timeline"); !strings.Contains(r.err, "salvor backup timeline") {
+		t.Errorf("got %q, want a suggestion of salvor backup timeline", r.err)
+	}
+}

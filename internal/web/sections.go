@@ -1,6 +1,7 @@
 package web
 
 import (
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/web/pages/cases"
 	"github.com/salvor-project/salvor/internal/web/pages/deleted"
@@ -15,11 +16,12 @@ func sections(loader *page.Loader, o Options) (all []page.Section) {
 	if o.FleetDir != "" {
 		all = append(all, fleet.Section(loader, o.FleetDir))
 	}
+	open := new(jobs.List)
 	return append(all,
-		overview.Section(loader),
+		overview.Section(loader, open),
 		points.Section(loader),
 		deleted.Section(loader),
-		cases.Section(loader),
+		cases.Section(loader, open),
 		readiness.Section(loader),
 	)
 }

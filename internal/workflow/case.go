@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -126,8 +127,14 @@ func (w *Workflow) Finish(ctx context.Context, fleet *rpc.Fleet, r Result, appro
 	err := w.execute(ctx, fleet, r.CaseDir, r.Plan, approval, update)
 	done()
 	w.warnOfEvidence(r.CaseDir, evidence.Complete(r.CaseDir))
-	if err != nil || r.Plan.Undoes != "" { // a rollback or a cleanup is not verified
+	if err != nil {
 		return r, err
+	}
+	if r.Plan.Undoes != "" { // a rollback or a cleanup is not verified
+		if err := w.updateOriginalReports(r.CaseDir, r.Plan); err != nil {
+			w.Progress.Print("the report of case %s was not updated: %s", r.Plan.Undoes, err)
+		}
+		return r, nil
 	}
 	v, err := w.VerifyCase(ctx, fleet, r.CaseDir, r.Plan, SettleTimeout)
 	if err != nil {
@@ -185,6 +192,15 @@ func (w *Workflow) SaveObservation(name string, s Observation) (casefile.Directo
 		return caseDir, err
 	}
 	return caseDir, errors.Join(caseDir.Write(casefile.FactsFile, s.Facts), caseDir.Write(casefile.DiagnosisFile, s.Diagnosis))
+}
+
+// updateOriginalReports rewrites the reports of the case that a rollback or a cleanup has made outdated.
+func (w *Workflow) updateOriginalReports(followUp casefile.Directory, p plan.Plan) error {
+	original := casefile.Directory{Dir: filepath.Join(filepath.Dir(followUp.Dir), p.Undoes)}
+	if _, err := os.Stat(original.Path("report.md")); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return w.WriteReports(original)
 }
 
 // WriteReports writes a case's report as Markdown, HTML and JSON.

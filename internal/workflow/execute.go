@@ -34,7 +34,7 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 		return err
 	}
 	if !p.Task.Resumable() {
-		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", p.Task.Advice(caseDir.Dir))
+		return i18n.WithHint(i18n.Errorf("interrupted (%w)", context.Canceled), "%s", p.Task.Advice(cmdline.QuoteShell(caseDir.Dir)))
 	}
 	if entries, rerr := casefile.ReadJournal(caseDir.Path(casefile.JournalFile)); rerr == nil && !casefile.Accepted(entries) {
 		switch {
@@ -55,7 +55,7 @@ func explainInterruption(ctx context.Context, caseDir casefile.Directory, p plan
 		err = i18n.Errorf("interrupted (%w)", context.Canceled)
 	}
 	if !p.Task.Traits().BeforeResume.IsZero() {
-		return i18n.WithHint(err, "%s", p.Task.Advice(caseDir.Dir))
+		return i18n.WithHint(err, "%s", p.Task.Advice(cmdline.QuoteShell(caseDir.Dir)))
 	}
 	return i18n.WithHint(err, "nothing is lost: continue with `salvor case resume %s`, or undo with `salvor case rollback %s`", cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
 }

@@ -105,7 +105,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case v.Passed:
 		return nil
 	case !p.Task.Resumable():
-		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(caseDir.Dir))
+		return i18n.WithHint(ErrVerdict, "%s", p.Task.Advice(cmdline.QuoteShell(caseDir.Dir)))
 	case p.Task.EditsSetup():
 		return i18n.WithHint(ErrVerdict, "the repair was not enough: `salvor diagnose` shows what is left, and `salvor case rollback %s` undoes it", cmdline.QuoteShell(caseDir.Dir))
 	case skippedOptionalSteps(v) && p.Scenario == diagnose.Stopped: // only the leader can detect a reverted disk
@@ -116,12 +116,12 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 		return i18n.WithHint(ErrVerdict, "raise --quota-backend-bytes and restart the members one at a time, or delete the objects that fill the db; then run `salvor recover` again")
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor case rollback %s` puts the old data back",
-			report, caseDir.Dir)
+			report, cmdline.QuoteShell(caseDir.Dir))
 	case FailsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
 		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor cluster verify %s`", report, cmdline.QuoteShell(caseDir.Dir))
 	}
 	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor cluster verify %s` again\nif they keep failing, `salvor case rollback %s` restores the old data, which was moved aside",
-		report, caseDir.Dir, caseDir.Dir)
+		report, cmdline.QuoteShell(caseDir.Dir), cmdline.QuoteShell(caseDir.Dir))
 }
 
 func skippedOptionalSteps(v casefile.Verdict) bool {

@@ -29,6 +29,8 @@ type Image struct {
 	Damage error
 	// Delegated is true if the file is where Log.Delegate has written it.
 	Delegated bool
+	// Terminating lists the namespaces that are being deleted at a point that was chosen by time or revision.
+	Terminating []string
 }
 
 // String returns Text in English.
@@ -62,7 +64,11 @@ func (l *Log) Image(ctx context.Context, m RecoveryPoint, dir string) (Image, er
 	if len(l.backups) == 0 {
 		return Image{}, i18n.Errorf("%w: no such backup of this cluster; `salvor vault ls` lists the backups", ErrOutOfRange)
 	}
-	return l.imageDespiteDamage(ctx, m, dir)
+	img, err := l.imageDespiteDamage(ctx, m, dir)
+	if err == nil && img.Applied > 0 && !m.IsEnd() && m.Deleted == "" {
+		img.Terminating = l.warnOfTerminating(ctx, img)
+	}
+	return img, err
 }
 
 func (l *Log) buildImage(ctx context.Context, m RecoveryPoint, dir string) (Image, error) {

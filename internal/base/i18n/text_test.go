@@ -43,7 +43,7 @@ func FuzzFill(f *testing.F) {
 
 func TestText(t *testing.T) {
 	x := Stored("scenario.stopped", 1, 3)
-	if got, want := x.In(Chinese), "3 个 etcd 成员中只有 1 个有应答，但完好的磁盘足以形成 quorum：只需启动磁盘完好的成员，不需要恢复数据。"; got != want {
+	if got, want := x.In(Chinese), "3 个 etcd 成员中有 1 个应答，但完好的磁盘足以形成 quorum：只需启动磁盘完好的成员，不需要恢复数据。"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	b, err := json.Marshal(x)

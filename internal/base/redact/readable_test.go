@@ -52,3 +52,16 @@ func TestPagesStayReadable(t *testing.T) {
 		}
 	}
 }
+
+func TestNeighborsOfSecretsStayReadable(t *testing.T) {
+	for text, want := range map[string]string{
+		"replay vault:newest@end failed":                    "replay vault:newest@end failed",
+		"open vault:20261231T065509Z-a85dced3@end":          "open vault:20261231T065509Z-a85dced3@end",
+		"dial vault:hunter2@db":                             "dial vault:«cut out»@db",
+		`{"app.properties": "password=hunter2\nworkers=8"}`: `{"app.properties": "password=«cut out»\nworkers=8"}`,
+	} {
+		if got := string(redact.Secrets([]byte(text))); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

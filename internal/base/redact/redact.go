@@ -116,7 +116,7 @@ func secretPatterns() []secretPattern {
 		{"ghp_|gho_|ghu_|ghs_|ghr_|_pat_|glpat-|npm_|xox|hvs.|hvb.|hvr.|sk_live_|aiza|ya29.|sg.", vendorKey, nil},
 		{"hooks.slack.com", slackHook, nil}, {"sig=|signature=|credential=|security-token=", signedURL, nil},
 		{"bearer", bearerForm, notAWord}, {"basic", basicForm, isBase64UserPassword},
-		{"://", urlPair, isNotPort}, {"://", urlToken, nil}, {"@", dsnPair, isNotPort},
+		{"://", urlPair, isNotPort}, {"://", urlToken, nil}, {"@", dsnPair, isDSNPassword},
 		{"$", hashForm, nil}, {"{s|{md5|{crypt", ldapHash, nil},
 		{"user |user\t|user\n|user\r|user\f", userAdd, nil}, {"sshpass", sshpass, nil}, {"login", loginP, nil}, {"mysql|maria|xtrabackup", mysqlP, nil}, {"redis-cli", redisA, nil},
 		{"fence_|mongo|7z|racadm", lowerP, nil}, {"ipmitool|zip|sqlcmd", upperP, nil}, {"ldap", ldapW, nil}, {"openssl|ossutil|obsutil", opensslK, nil},
@@ -208,6 +208,12 @@ func isNotPort(s string) bool {
 	return !more || strings.Trim(port, "0123456789") != ""
 }
 
+// backupName matches what precedes the "@" of a recovery point, as in vault:newest@end.
+var backupName = regexp.MustCompile(`^(?:newest|\d{8}T\d{6}Z-[0-9a-f]+)$`)
+
+// isDSNPassword distinguishes the password in user:password@host from the backup of a recovery point.
+func isDSNPassword(s string) bool { return isNotPort(s) && !backupName.MatchString(s) }
+
 // isNotIPv6Suffix distinguishes a password from the last groups of an IPv6 address.
 func isNotIPv6Suffix(s string) bool {
 	return !strings.Contains(s, ":") || strings.Trim(s, "0123456789abcdef:/") != ""
@@ -243,10 +249,13 @@ func takesPassword(args []string) bool {
 	})
 }
 
+// nextSetting matches a value whose second line sets another name, as in a properties file.
+var nextSetting = regexp.MustCompile(`^.*\n[A-Za-z_][\w.-]*=[^=\s]`)
+
 // redactWord is Secrets for a single value, which may contain spaces: an argument, an environment
 // variable or a JSON string.
 func redactWord(s string) string {
-	if name, value, ok := strings.Cut(s, "="); ok && isName(name) {
+	if name, value, ok := strings.Cut(s, "="); ok && isName(name) && !nextSetting.MatchString(value) {
 		return name + "=" + redactValue(name, value)
 	}
 	return string(Secrets([]byte(s)))

@@ -128,7 +128,7 @@ func ShowRenewalFollowUp(ui *console.UI, p plan.Plan) error {
 		return nil
 	}
 	if line := certificates.KubeconfigCommand(p); line != "" {
-		ui.Linef("The admin kubeconfig was also renewed. Copy it from %s", line)
+		ui.Linef("The admin kubeconfig was also renewed. To copy it, run: %s", line)
 	}
 	for _, h := range p.Config.Hosts {
 		if line := certificates.FetchCertificateCommand(p, h.Name); line != "" {

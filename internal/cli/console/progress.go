@@ -146,7 +146,7 @@ func (s *progress) printStep(u run.Update, phase *phaseProgress) {
 }
 
 func (s *progress) stepText(step plan.Step) string {
-	return s.paths.Short(step.Action.Text().In(s.style.Lang))
+	return s.paths.Short(report.StepText(step.Action).In(s.style.Lang))
 }
 
 // erase removes the lines of the running steps. draw prints them again, below any new output.

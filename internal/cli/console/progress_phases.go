@@ -19,7 +19,8 @@ const maxProblemsPerPhase = 5
 type phaseProgress struct {
 	report.Phase
 	number int
-	began  time.Time // zero until this run reports one of its steps
+	// began is zero until this run reports one of its steps, and last is when it reported the latest.
+	began, last time.Time
 	// settled counts the steps that are over, including those of an earlier run. done and problems
 	// count those that succeeded, and that failed or were skipped, in this run.
 	settled, done, problems int
@@ -60,8 +61,8 @@ func newPhaseTracker(p plan.Plan, o report.Options) phaseTracker {
 // record applies an update, and returns the phase of its step.
 func (t phaseTracker) record(u run.Update) *phaseProgress {
 	x := t.of[u.Step.ID]
-	if x.began.IsZero() {
-		x.began = time.Now().Add(-u.Elapsed)
+	if x.last = time.Now(); x.began.IsZero() {
+		x.began = x.last.Add(-u.Elapsed)
 	}
 	if u.Event != casefile.EventSkipped {
 		t.settleNeeds(u.Step)
@@ -95,16 +96,19 @@ func (t phaseTracker) settle(id plan.StepID) {
 	}
 }
 
-// printPhases prints a line for each phase that has just finished. If the run has ended, it also
-// prints the phases that it left unfinished.
+// printPhases prints a line for each finished phase, in the order of the plan: one that overtakes an earlier
+// phase waits for it. If the run has ended, it also prints the phases that it left unfinished.
 func (s *progress) printPhases(ended bool) {
 	for _, x := range s.phases.all {
 		finished := x.settled == len(x.Steps)
-		if due := finished || ended; !due || x.printed || x.began.IsZero() || s.style.Verbose {
+		if !finished && !ended {
+			return
+		}
+		if x.printed || x.began.IsZero() || s.style.Verbose {
 			continue
 		}
 		x.printed = true
-		sign, result := "✓", i18n.Took(time.Since(x.began))
+		sign, result := "✓", i18n.Took(x.last.Sub(x.began))
 		if !finished || x.problems > 0 {
 			sign, result = "!", i18n.New("brief.steps-done", "%d of %d {step|steps} done in this run", x.done, len(x.Steps)).In(s.style.Lang)
 		}

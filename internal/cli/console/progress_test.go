@@ -83,3 +83,15 @@ func TestAskReadsOneLineAtATime(t *testing.T) {
 		t.Errorf("at the end of the input: got %v after %q, want ErrDeclined after four questions", err, out.String())
 	}
 }
+
+func TestPhasesFinishInTheirOrder(t *testing.T) {
+	var out strings.Builder
+	p := plan.Plan{Steps: []plan.Step{{ID: "0", Action: action.StopMember{}}, {ID: "1", Action: action.StartMember{}}}}
+	s := newProgress(&out, p, report.Options{})
+	for _, step := range slices.Backward(p.Steps) {
+		s.update(run.Update{Step: step, Event: casefile.EventDone})
+	}
+	if got := slices.Collect(strings.Lines(out.String())); !slices.EqualFunc(got, []string{"✓ [1/2]", "✓ [2/2]"}, strings.Contains) {
+		t.Errorf("got %q, want phase 1 before phase 2", got)
+	}
+}

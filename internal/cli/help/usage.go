@@ -31,10 +31,27 @@ func withSuggestions(c *cobra.Command, args []string, err error) error {
 	c.SuggestionsMinimumDistance = 2
 	names := c.SuggestionsFor(args[0])
 	if len(names) == 0 {
+		names = commandsNamed(c.Root(), args[0])
+	}
+	if len(names) == 0 {
 		return err
 	}
 	return i18n.Errorf("unknown command %s for %s\n\nDid you mean this?\n%s",
 		strconv.Quote(args[0]), strconv.Quote(c.CommandPath()), "\t"+strings.Join(names, "\n\t")+"\n")
+}
+
+// commandsNamed returns the paths of the listed commands below c that have a name.
+func commandsNamed(c *cobra.Command, name string) (paths []string) {
+	for _, sub := range c.Commands() {
+		if sub.Hidden {
+			continue
+		}
+		if sub.Name() == name {
+			paths = append(paths, sub.CommandPath())
+		}
+		paths = append(paths, commandsNamed(sub, name)...)
+	}
+	return paths
 }
 
 // ParseError turns an error from cobra or pflag into a translatable usage error. cobra's errors

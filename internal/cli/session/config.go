@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
@@ -23,10 +24,25 @@ func (sess *Session) CaseConfig(caseName string) string {
 	return filepath.Join(sess.Cases, caseName, "salvor.yaml")
 }
 
+// lastCaseConfig returns the path of the newest configuration that a case has kept, or "".
+func (sess *Session) lastCaseConfig() string {
+	kept, _ := filepath.Glob(sess.CaseConfig("*"))
+	return slices.Max(append(kept, "")) // case names start with a timestamp
+}
+
+// FallBackOnLastRecovery selects the configuration of the last recovery if there is no other. It is for
+// commands that only read, because that may not be the cluster that the operator means.
+func (sess *Session) FallBackOnLastRecovery() {
+	if kept := sess.lastCaseConfig(); kept != "" && sess.ConfigFile() == "" {
+		sess.ConfigPath = kept
+		sess.UI.Noticef("There is no salvor.yaml, so this is the cluster of the last recovery. For other commands, add --config %s", cmdline.QuoteShell(kept))
+	}
+}
+
 // explainNoConfig says how to get a configuration.
 func (sess *Session) explainNoConfig(err error) error {
-	if kept, _ := filepath.Glob(sess.CaseConfig("*")); len(kept) > 0 { // case names start with a timestamp
-		return i18n.WithHint(err, "for the cluster of the last recovery, add --config %s; for another, run `salvor setup init --host NAME`", cmdline.QuoteShell(kept[len(kept)-1]))
+	if kept := sess.lastCaseConfig(); kept != "" {
+		return i18n.WithHint(err, "for the cluster of the last recovery, add --config %s; for another, run `salvor setup init --host NAME`", cmdline.QuoteShell(kept))
 	}
 	return i18n.WithHint(err, "run `salvor setup init --host NAME` to discover the cluster and write salvor.yaml, or pass --config with the path of an existing file")
 }

@@ -72,10 +72,22 @@ type Audit struct {
 	Items []Item `json:"items"`
 }
 
+// Outage returns the note that the cluster is down, or the zero Text.
+func (a Audit) Outage() i18n.Text {
+	for _, item := range a.Items {
+		if len(item.Notes) > 0 && item.Notes[0].Key == "audit.down" {
+			return item.Notes[0]
+		}
+	}
+	return i18n.Text{}
+}
+
 // Backups summarizes the state of the vault.
 type Backups struct {
 	// Proven is true if a backup has passed a test restore recently enough to meet the objective.
 	Proven bool
+	// Partial is true if a target could not be read, so there may be more backups.
+	Partial bool
 	// Unmet lists the objectives that are not met. Missing lists what the newest backup lacks.
 	Unmet   []i18n.Text
 	Missing cluster.Known[[]i18n.Text]
@@ -84,6 +96,7 @@ type Backups struct {
 // Drill is the result of the last drill. It is zero if there has been none.
 type Drill struct {
 	At       time.Time
+	Failed   bool
 	Findings []i18n.Text
 }
 
@@ -112,7 +125,7 @@ func Evaluate(s Input) Audit {
 		applies bool
 	}{
 		{"health", Input.checkHealth, true}, {"backups", Input.checkBackups, true}, {"keys", Input.keys, ownHosts}, {"complete", Input.keys, !ownHosts},
-		{"drill", Input.drill, k8s && cfg.Vault != nil}, {"alarm", Input.checkAlerting, true},
+		{"drill", Input.drill, k8s && cfg.Vault != nil || !s.Drill.Value.At.IsZero()}, {"alarm", Input.checkAlerting, true},
 		{"certificates", Input.certificates, ownHosts}, {"failure-domains", Input.failureDomains, ownHosts}, {"clocks", Input.checkClocks, ownHosts}, {"write-caches", Input.checkWriteCaches, ownHosts},
 		{"load-balancer", Input.balancer, k8s && ownHosts}, {"rebuild", Input.rebuild, k8s && ownHosts}, {"volumes", Input.volumes, k8s}, {"api-versions", Input.checkAPIVersions, k8s},
 		{"heal", Input.checkHealers, len(cfg.Heal.May) > 0}, {"standby", Input.checkStandby, cfg.Standby.Of != ""}, {"power", Input.checkPower, cfg.Power.UPS != ""},

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
@@ -57,6 +59,8 @@ func TestGrades(t *testing.T) {
 		{"fail keys", func(s *Input) { s.Backups.Value.Missing.Value = []i18n.Text{{}} }},
 		{"warn drill", func(s *Input) { s.Drill.Value.At = s.Facts.At.AddDate(0, -4, 0) }},
 		{"warn drill", func(s *Input) { s.Drill.Value.Findings = []i18n.Text{{}} }},
+		{"fail drill", func(s *Input) { s.Drill.Value.Failed = true }},
+		{"fail health", func(s *Input) { s.Diagnosis.Level.Availability = diagnose.T2 }},
 		{"unknown drill", func(s *Input) { s.Drill = cluster.Unknown[Drill]("away") }},
 		{"unknown standby", func(s *Input) { s.Facts.Config.Standby.Of = "first.yaml" }},
 		{"warn power", func(s *Input) { s.Facts.Config.Power.UPS = "ups@localhost" }},
@@ -159,5 +163,15 @@ func TestHAProxyUsesConfiguredFile(t *testing.T) {
 	m, failed := Observe(t.Context(), cfg, "lb")
 	if err = errors.Join(err, failed); err != nil || fmt.Sprint(m.Backends) != "map[api:false]" {
 		t.Errorf("%v, %v; want the backend api", m.Backends, err)
+	}
+}
+
+func TestAnUnreadTargetMayHaveBackups(t *testing.T) {
+	s := passingInput()
+	s.Backups.Value = Backups{Partial: true}
+	for _, item := range Evaluate(s).Items {
+		if (item.Check == "backups" || item.Check == "keys") && !strings.Contains(strings.ToLower(fmt.Sprint(item.Notes)), "unknown") {
+			t.Errorf("%s: got %v, want unknown", item.Check, item.Notes)
+		}
 	}
 }

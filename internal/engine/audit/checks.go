@@ -9,6 +9,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/kube/inventory"
 	"github.com/salvor-project/salvor/internal/repair/volumes"
@@ -32,6 +33,11 @@ func (s Input) addFindings(i *Item, wanted func(rules.Finding) bool) {
 }
 
 func (s Input) checkHealth(i *Item) {
+	d := s.Diagnosis
+	unavailable := d.Level.Availability == diagnose.T2 || d.Level.Availability == diagnose.T3 && d.Scenario != diagnose.Unreachable
+	if unavailable || d.Scenario == diagnose.NoSpace {
+		i.note(Fail, i18n.New("audit.down", "The cluster accepts no writes now. %s Run `salvor diagnose`.", d.Summary))
+	}
 	s.addFindings(i, func(f rules.Finding) bool { return f.Severity != rules.Info && !isClockFinding(f.Code) })
 	for _, t := range s.Diagnosis.Unknown {
 		i.note(Unknown, t)
@@ -69,6 +75,8 @@ func (s Input) checkBackups(i *Item) {
 		i.note(Fail, i18n.New("audit.no-vault", "salvor.yaml has no vault: see `salvor vault init --help`."))
 	case !b.OK:
 		i.note(Fail, i18n.New("verify.unknown", "Unknown: %v.", b.Explain()))
+	case !b.Value.Proven && b.Value.Partial:
+		i.note(Fail, i18n.New("audit.target-unread", "It is unknown whether there is a recent backup, because a target cannot be read. Mount or connect it, then run `salvor vault status`."))
 	case !b.Value.Proven:
 		i.note(Fail, i18n.New("audit.unproven", "No recent backup has been test-restored. Run `salvor backup --prove`."))
 	}
@@ -79,7 +87,11 @@ func (s Input) checkBackups(i *Item) {
 
 // keys checks that the newest backup has all keys, files or resources that a rebuild needs.
 func (s Input) keys(i *Item) {
-	if !s.Backups.Value.Missing.OK {
+	switch b := s.Backups; {
+	case b.Value.Missing.OK:
+	case s.Facts.Config.Vault != nil && (!b.OK || b.Value.Partial):
+		i.unknown(i18n.Textf("the vault could not be read"))
+	default:
 		i.note(Unknown, i18n.New("audit.no-backup", "There is no backup to check."))
 	}
 	for _, t := range s.Backups.Value.Missing.Value {
@@ -93,9 +105,15 @@ func (s Input) checkAlerting(i *Item) {
 	for _, f := range []struct {
 		name string
 		set  bool
-	}{{"backup.schedule", b.Schedule != ""}, {"watch.every", cfg.Watch.Every > 0}, {"backup.webhookFile / backup.listen", b.WebhookFile+b.Listen != ""}, {"runbook.contacts", len(cfg.Runbook.Contacts) > 0}} {
+		why  i18n.Text
+	}{
+		{"backup.schedule", b.Schedule != "", i18n.Textf("No backup is taken unless somebody starts one. Run `salvor protect`.")},
+		{"watch.every", cfg.Watch.Every > 0, i18n.Textf("No agent checks the cluster's health. Run `salvor protect`.")},
+		{"backup.webhookFile / backup.listen", b.WebhookFile+b.Listen != "", i18n.Textf("Nobody is alerted if a backup fails. Set one of them, then run `salvor protect`.")},
+		{"runbook.contacts", len(cfg.Runbook.Contacts) > 0, i18n.Textf("Add them, so that the runbook says whom to call.")},
+	} {
 		if !f.set {
-			i.note(Warn, i18n.New("audit.unset", "salvor.yaml does not set %s.", f.name))
+			i.note(Warn, i18n.New("audit.unset-why", "salvor.yaml does not set %s. %s", f.name, f.why))
 		}
 	}
 }

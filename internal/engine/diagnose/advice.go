@@ -34,7 +34,6 @@ const (
 	ActRestartOthers = "restart-healthy-members"
 	ActSetClock      = "set-clock"
 	ActMount         = "mount-volume"
-	ActRaiseQuota    = "raise-quota"
 	ActReaddress     = "change-addresses" // or "change-addresses-unreached"
 	// ActWait waits for an API server to reconnect to an etcd that has just started.
 	ActWait = "wait-for-reconnect"
@@ -140,14 +139,11 @@ func disksMatter(d Diagnosis) bool {
 	return d.Level.Data != D2 && (d.Level.Data != D3 || pagesRemain)
 }
 
-// quotaAlarmAdvice says how to resolve a NOSPACE alarm.
+// quotaAlarmAdvice says how to resolve a NOSPACE alarm. The bytes in use include old revisions, so only a
+// compaction shows whether live data fills the quota.
 func quotaAlarmAdvice(v view.Cluster, d Diagnosis) Advice {
-	switch {
-	case rules.Has(d.Findings, rules.DiskFull): // a defragmentation writes a second db
+	if rules.Has(d.Findings, rules.DiskFull) { // a defragmentation writes a second db
 		return freeSpaceAdvice(v, d)
-	case rules.Has(d.Findings, rules.QuotaFullOfData):
-		return Advice{ActRaiseQuota, i18n.New("allow.raise-quota",
-			"Raise --quota-backend-bytes and restart the members one at a time, or delete the objects that fill the db. Compaction and defragmentation cannot free space that live data uses.")}
 	}
 	return Advice{ActCompact, i18n.New("allow.compact-defragment-disarm",
 		"Save a snapshot, compact, defragment the members one at a time (the leader last), and disarm the alarm, in that order. Then raise the quota or delete the objects that fill the db.")}

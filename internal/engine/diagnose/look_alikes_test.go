@@ -218,8 +218,8 @@ func TestRightAdvice(t *testing.T) {
 	w := stories.HealthyControlPlane()
 	nospace(w)
 	w.Member("m1").Live.Value.DBInUse = 2<<30 - 1
-	if d := diagnose.Diagnose(w.Facts); allowed(d, diagnose.ActCompact) || !allowed(d, diagnose.ActRaiseQuota) {
-		t.Errorf("a quota full of live data: got %v, want to raise the quota and not to compact", d.Allowed)
+	if d := diagnose.Diagnose(w.Facts); !allowed(d, diagnose.ActCompact) {
+		t.Errorf("a quota whose bytes in use may be old revisions: got %v, want to compact first", d.Allowed)
 	}
 	w = stories.HealthyControlPlane()
 	w.Facts.Hosts[1].Reached.Value.Clock = w.Facts.At.AddDate(-6, 0, 0)

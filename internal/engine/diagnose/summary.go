@@ -76,7 +76,7 @@ func summaryOfScenario(v view.Cluster, d Diagnosis) i18n.Text {
 			"No member has usable data left (%d configured). The cluster can only be restored from a snapshot, and everything written after it is lost.", len(v.Members))
 	case Rewound:
 		return i18n.New("scenario.rewound",
-			"Newer data exists than this cluster has: it was bootstrapped again or restored from old data. Salvor does not choose between two histories, so select one with `salvor restore SOURCE`. To keep the data being served, move the other files elsewhere, supersede a backup with `salvor backup --new-cluster`, or replace members with `--source quorum`.")
+			"Newer data exists than this cluster has. Salvor does not choose between two histories, so select one with `salvor restore SOURCE`. To keep the data being served, move the other files elsewhere, supersede a backup with `salvor backup --new-cluster`, or replace members with `--source quorum`.")
 	case NoSpace:
 		return summaryOfNoSpace(v)
 	case CertsExpired:
@@ -268,7 +268,7 @@ func summaryOfStopped(v view.Cluster) i18n.Text {
 			"%s fails etcd's corruption check and cannot start, because %s runs with different data. Neither has a majority.", tied[1], tied[0])
 	}
 	text := i18n.New("scenario.stopped",
-		"{2:|Only }%d of %d etcd {member|members} {1:2:responds|respond}, but enough disks are intact for a quorum. Start the members with intact disks; no restore is needed.",
+		"%d of %d etcd {member|members} {1:2:responds|respond}, but enough disks are intact for a quorum. Start the members with intact disks; no restore is needed.",
 		len(v.InState(cluster.StateServing, cluster.StateNoQuorum)), v.Voters)
 	if onlyStuck(v) {
 		text = i18n.New("scenario.unresponsive",

@@ -180,6 +180,15 @@ func (d Diagnosis) Alarms() []rules.Finding {
 	})
 }
 
+// WithPlan returns the diagnosis as it is shown beside a plan. A healthy cluster can be restored or downgraded,
+// so its summary must not say that there is nothing to do.
+func (d Diagnosis) WithPlan() Diagnosis {
+	if d.Summary.Key == "scenario.healthy" {
+		d.Summary = i18n.Textf("{1:|All }%d {member is|members are} serving.", len(d.Members))
+	}
+	return d
+}
+
 // Unread returns the number of facts that were requested but could not be read.
 func (d Diagnosis) Unread() int {
 	n := 0

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
@@ -336,7 +337,7 @@ func (in *inputs) clientURLs() []string {
 
 // WithSummary adds the summary of a diagnosis to an error as its reason, unless err has it already.
 func WithSummary(err error, d diagnose.Diagnosis) error {
-	if d.Summary.IsZero() || errors.As(err, new(summarizedError)) {
+	if d.Summary.IsZero() || errors.As(err, new(summarizedError)) || strings.Contains(err.Error(), d.Summary.String()) {
 		return err
 	}
 	return summarizedError{err, d.Summary}

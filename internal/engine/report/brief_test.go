@@ -130,7 +130,7 @@ func TestCrowdedPlanKeepsLossAndWarnings(t *testing.T) {
 	}
 	for _, lang := range languages() {
 		o := Options{Lang: lang}
-		wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30-questionRows, o.lossText(p.Loss),
+		wantScreen(t, render(t, func(w io.Writer) error { return Plan(w, p, o) }), 30, o.lossText(p.Loss), // the phases stay a list, so the questions scroll
 			o.sayf("%d running {pod|pods} that {is|are} not in this data will be TERMINATED:", 500),
 			"shop/web-0", o.text(i18n.Stored("warning.quarantine")), o.text(i18n.Stored("warning.rewind", "today")), o.text(i18n.Stored("quarantine.new-node", "node-0")), "493")
 	}

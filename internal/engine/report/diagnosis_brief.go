@@ -132,9 +132,7 @@ func (b *briefDiagnosis) drawHead(s *screen) {
 		b.drawOutage(s)
 		return
 	}
-	if summary := b.summary(s.o); !strings.Contains(b.refusal, summary) {
-		s.paragraph("  ", "", summary)
-	}
+	b.drawSummary(s)
 	s.gap()
 	if len(b.d.Members) == 0 {
 		return
@@ -152,6 +150,15 @@ func (b *briefDiagnosis) drawHead(s *screen) {
 	s.gap()
 }
 
+// drawSummary writes the summary. If the refusal has it, it writes only how certain that is.
+func (b *briefDiagnosis) drawSummary(s *screen) {
+	if !strings.Contains(b.refusal, s.o.abridged(b.d.Summary)) {
+		s.paragraph("  ", "", b.summary(s.o))
+	} else if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 && s.o.confidence(b.d.Findings[i]) != "" {
+		s.paragraph("  ", "", s.o.text(b.d.Findings[i].Code.Title())+s.o.confidence(b.d.Findings[i]))
+	}
+}
+
 func (b *briefDiagnosis) summary(o Options) string {
 	summary := o.abridged(b.d.Summary)
 	if i := slices.IndexFunc(b.d.Findings, b.isSummary); i >= 0 {
@@ -167,7 +174,9 @@ func (b *briefDiagnosis) isSummary(f rules.Finding) bool {
 // drawFindings writes one finding of each code: the root cause, then the most severe. Of those
 // beyond the limit it writes only the titles.
 func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
-	all = slices.DeleteFunc(SortedBySeverity(all), b.isSummary)
+	all = slices.DeleteFunc(SortedBySeverity(all), func(f rules.Finding) bool {
+		return b.isSummary(f) || strings.Contains(b.refusal, s.o.text(f.Text))
+	})
 	if i := slices.IndexFunc(all, func(f rules.Finding) bool { return b.d.Cause != nil && f.Code == b.d.Cause.Code }); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
@@ -190,31 +199,21 @@ func (b *briefDiagnosis) drawFindings(s *screen, all []rules.Finding) {
 	}
 }
 
-// unread counts the facts that could not be read. A healthy cluster needs none of them.
-func (b *briefDiagnosis) unread() int {
-	if b.d.Scenario == diagnose.Healthy {
-		return 0
-	}
-	return b.d.Unread()
-}
-
+// drawUnknown names the unread facts that could change the diagnosis. The others are only in the full one.
 func (b *briefDiagnosis) drawUnknown(s *screen) {
 	if len(b.d.Outages) > 0 && !slices.ContainsFunc(b.d.Unknown, func(t i18n.Text) bool { return t.Key != "unknown.hidden" }) {
 		return // a broken link makes those behind it unreadable
-	}
-	if n := len(b.d.Unknown) + b.unread(); b.unknowns == 0 && n > 0 {
-		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
-		return
 	}
 	render := s.o.abridged
 	if b.hints {
 		render = s.o.unknown
 	}
-	for _, text := range s.o.condensed(b.d.Unknown, b.unknowns, render) {
-		s.item(MarkOpen, s.o.sayf("Unknown: %s", text))
+	texts := s.o.condensed(b.d.Unknown, max(1, b.unknowns), render)
+	if b.unknowns == 0 {
+		texts = texts[:min(len(texts), 1)]
 	}
-	if n := b.unread(); n > 0 {
-		s.item(MarkOpen, s.o.sayf("%d {fact|facts} could not be read, so some failures could not be checked.", n))
+	for _, text := range texts {
+		s.item(MarkOpen, s.o.sayf("Unknown: %s", text))
 	}
 }
 

@@ -23,6 +23,9 @@ type DiagnosisOutline struct {
 	// Sources are the best copies of the data, if it has to be recovered. MoreSources counts the rest.
 	Sources     []SourceOutline
 	MoreSources int
+	// Loss is what a recovery from the recommended source loses, if data has to be recovered.
+	Loss     string
+	LossMark Mark
 	// Changes lists what has changed on the nodes since they last worked.
 	Changes []ChangeOutline
 
@@ -78,13 +81,15 @@ func OutlineDiagnosis(d diagnose.Diagnosis, f cluster.Facts, o Options) Diagnosi
 			out.Others = append(out.Others, g)
 		}
 	}
+	if c, ok := d.Chosen(); ok && b.sourcesMatter() {
+		out.LossMark, out.Loss = lossMark(c.Loss), o.lossText(c.Loss)
+	}
 	if b.sourcesMatter() {
 		for _, c := range b.bestSources() {
 			out.Sources = append(out.Sources, SourceOutline{c, o.candidateSummary(c, d.At)})
 		}
 		out.MoreSources = len(d.Candidates) - len(out.Sources)
 	}
-	out.Unknown = append(out.Unknown, o.count("%d {fact|facts} could not be read, so some failures could not be checked.", b.unread())...)
 	for _, a := range d.Allowed {
 		out.Allowed = append(out.Allowed, o.abridged(a.Text))
 	}

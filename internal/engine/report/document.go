@@ -98,6 +98,9 @@ const (
 // Options.Lang is used. The Markdown and HTML methods format the document, and its JSON encoding is
 // the JSON report. With the case's FollowUps, it also says whether the case was rolled back.
 func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
+	if c.Diagnosis != nil && c.Plan != nil {
+		c.Diagnosis = new(c.Diagnosis.WithPlan())
+	}
 	t := builder{c: c, o: o, outcome: OutcomeOf(c), runs: groupRuns(c.Journal)}
 	d := Document{Lang: cmp.Or(o.Lang, i18n.English), Case: c.Name, Outcome: t.outcome, Runs: t.runs, Accepted: acceptances(c.Journal), Times: timesOf(c)}
 	if c.Facts != nil {
@@ -113,7 +116,8 @@ func Report(c casefile.Case, o Options, followUps ...casefile.Case) Document {
 	if c.Verdict != nil {
 		d.Passed, d.Checks = &c.Verdict.Passed, c.Verdict.Checks
 	}
-	d.RolledBackBy, t.rolledBackAt = finishedRollback(c, followUps)
+	d.RolledBackBy, t.rolledBackAt = finishedFollowUp(c, followUps, false)
+	t.cleanedUpBy, _ = finishedFollowUp(c, followUps, true)
 	t.doc = &d
 	d.Title, d.Headline, d.Conclusion = t.title(), t.headline(t.withLossBelow), t.headline(t.withLoss)
 	main := []Section{t.summarySection(), t.impactSection(), t.timelineSection(), t.causeSection(), t.lossSection(), t.phasesSection(), t.nextSection()}

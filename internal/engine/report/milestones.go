@@ -58,10 +58,12 @@ func (t builder) runMilestones() []milestone {
 // serviceCheck returns the kind of step that shows that service is restored, and what it shows.
 func (t builder) serviceCheck() (action.Kind, string) {
 	switch p := t.c.Plan; {
-	case p.HasStep(action.KindAwaitAPI) && p.HasStep(action.KindStartMember):
+	case t.etcdWorked() && !p.HasStep(action.KindStopMember), p.HasStep(action.KindAwaitAPI) && (p.HasStep(action.KindStartMember) || p.Task.EditsSetup()):
 		return action.KindAwaitAPI, t.o.sayf("The first API server was ready")
 	case p.HasStep(action.KindCanary):
 		return action.KindCanary, t.o.sayf("etcd accepted a test write")
+	case !t.hadNoQuorum():
+		return action.KindAwaitQuorum, t.o.sayf("etcd served a quorum read")
 	}
 	return action.KindAwaitQuorum, t.o.sayf("etcd had quorum again")
 }

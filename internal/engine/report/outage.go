@@ -99,7 +99,7 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int, refus
 			others = append(others, x.Host)
 		}
 		first := same[0]
-		if why := s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why); len(others) > 0 || !strings.Contains(refusal, why) {
+		if why := s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why); !strings.Contains(refusal, why) { // the table has the other hosts
 			s.paragraph("  ", "", s.o.withSimilar(why, others))
 		}
 		h, _ := f.Host(first.Host)
@@ -117,8 +117,8 @@ func (b *briefDiagnosis) drawOutage(s *screen) {
 	s.paragraph("  ", "", s.o.sayf("etcd's data is intact, so do not restore a backup."))
 	s.outages(b.d, b.f, max(1, b.findings), b.refusal)
 	repeatsLink := b.d.Outages[0].Link.Obstacle.Firewall
-	if slices.ContainsFunc(b.d.Findings, b.isSummary) && !repeatsLink && !strings.Contains(b.refusal, b.summary(s.o)) {
-		s.paragraph("  ", "", b.summary(s.o))
+	if slices.ContainsFunc(b.d.Findings, b.isSummary) && !repeatsLink {
+		b.drawSummary(s)
 	}
 	s.gap()
 	s.grid(s.o.chainTable(b.d, b.f))

@@ -29,7 +29,7 @@ func PathsOf(p plan.Plan) Paths {
 	absolute := regexp.MustCompile(`(?:^|[\s(])(/[^\s,;:)]+)`)
 	first := true
 	for _, s := range p.Steps {
-		for _, m := range absolute.FindAllStringSubmatch(strings.Join(s.Action.Text().Args, " "), -1) {
+		for _, m := range absolute.FindAllStringSubmatch(strings.Join(StepText(s.Action).Args, " "), -1) {
 			dir := path.Dir(m[1])
 			if first {
 				out.Below, first = dir, false

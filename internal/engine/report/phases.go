@@ -83,12 +83,12 @@ func (o Options) phaseTitles(p plan.Plan) []i18n.Text {
 			titles[i] = name
 			continue
 		}
-		titles[i], unnamed = o.abridge(p.Steps[i].Action.Text()), append(unnamed, i)
+		titles[i], unnamed = o.abridge(phaseText(p.Steps[i].Action)), append(unnamed, i)
 		for n, arg := range titles[i].Args {
 			titles[i].Args[n] = paths.Short(arg)
 		}
 	}
-	for _, group := range groupBy(unnamed, func(i int) string { return p.Steps[i].Action.Text().Key }) {
+	for _, group := range groupBy(unnamed, func(i int) string { return phaseText(p.Steps[i].Action).Key }) {
 		if n := len(groupBy(group, func(i int) string { return titles[i].String() })); n > maxSimilarPhases {
 			title := i18n.Textf("%s (and %d similar)", titles[group[0]], n-1)
 			for _, i := range group {

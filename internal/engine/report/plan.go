@@ -32,14 +32,14 @@ func (s *screen) fullPlan(p plan.Plan) {
 	o := s.o
 	s.line(s.paint(bold, o.sayf("PLAN")+" "+p.ID) + "  " + o.text(p.Name()))
 	s.item(MarkNone, o.sayf("case %s", p.Case))
-	if !p.MayLoseIndirectly() || p.OverwritesFiles() {
+	if !p.MayLoseIndirectly() && p.Task != plan.TaskCanary || p.OverwritesFiles() {
 		s.item(o.planLoss(p))
 	}
 	s.otherHistories(p.Loss, cluster.MaxHazardNames)
 	s.lostItems(o.lossSample(p.Loss))
 	s.lostItems(o.lossRunning(p.Loss, podsOnScreen))
 	if p.Source.ID != "" {
-		s.item(MarkNone, o.sayf("from %s", p.Source.ID))
+		s.item(MarkNone, o.sayf("from %s", p.Source.Name()))
 	}
 	s.undoes(p)
 	s.textList(i18n.Textf("BEFORE YOU CONTINUE"), MarkWarn, o.renderAll(warnings(p)))
@@ -160,7 +160,7 @@ func (s *screen) steps(p plan.Plan, paths Paths) {
 		if n := s.o.startNote(p, i, number); n != "" {
 			notes = append(notes, n)
 		}
-		s.step(lead, paths.Short(s.o.text(st.Action.Text())), s.o.bracketSuffix(s.o.joinWithSemicolons(notes)), riskMark(st.Action.Risk()))
+		s.step(lead, paths.Short(s.o.text(StepText(st.Action))), s.o.bracketSuffix(s.o.joinWithSemicolons(notes)), riskMark(st.Action.Risk()))
 	}
 }
 

@@ -23,8 +23,6 @@ type briefPlan struct {
 	phases []Phase
 	// How many lost objects or pods, edits with one reason, and warnings of one kind are listed.
 	examples, edits, warnings int
-	// runIn writes the phases as one paragraph.
-	runIn bool
 }
 
 func (s *screen) briefPlan(p plan.Plan) {
@@ -36,8 +34,7 @@ func (s *screen) briefPlan(p plan.Plan) {
 		func() { b.edits = min(b.edits, 2) },
 		func() { b.examples, b.warnings = 0, 3 },
 		func() { s.dense = true },
-		func() { b.edits, b.warnings = 0, 1 },
-		func() { b.runIn = true })
+		func() { b.edits, b.warnings = 0, 1 })
 }
 
 func (b *briefPlan) draw(s *screen) {
@@ -75,12 +72,10 @@ func (o Options) goal(p plan.Plan) string {
 		return o.sayf("rollback")
 	case p.Downgrade != nil:
 		return o.sayf("go back to Kubernetes %s, as in backup %s", p.Downgrade.Version, p.Downgrade.Backup)
-	case p.HasStep(action.KindBuildMember) && !p.TakesOver() && isFetched(p.Source, p.Config):
-		return o.sayf("rebuild etcd from %s", path.Base(p.Source.Path))
 	case p.HasStep(action.KindBuildMember) && !p.TakesOver():
-		return o.sayf("rebuild etcd from %s", p.Source.ID)
+		return o.sayf("rebuild etcd from %s", p.Source.Name())
 	case p.Source.ID != "":
-		return name + " · " + o.sayf("from %s", p.Source.ID)
+		return name + " · " + o.sayf("from %s", p.Source.Name())
 	}
 	return name
 }
@@ -114,7 +109,7 @@ func canRollBack(p plan.Plan) bool {
 // drawLoss writes the lost data and the pods that will be terminated.
 func (b *briefPlan) drawLoss(s *screen) {
 	o, loss := s.o, b.p.Loss
-	misleading := b.p.MayLoseIndirectly() || isCleanup(b.p) || b.p.Task.Traits().OnlyAgents
+	misleading := b.p.MayLoseIndirectly() || isCleanup(b.p) || b.p.Task.Traits().OnlyAgents || b.p.Task == plan.TaskCanary
 	if !misleading || !loss.None() || b.p.OverwritesFiles() {
 		s.item(o.planLoss(b.p))
 	}
@@ -190,15 +185,7 @@ func (b *briefPlan) drawPhaseTable(s *screen) {
 }
 
 func (b *briefPlan) drawPhases(s *screen) {
-	if b.runIn {
-		var all []string
-		for i, x := range b.phases {
-			all = append(all, fmt.Sprintf("%d. %s%s", i+1, x.Title, s.o.bracketSuffix(x.Where(s.o))))
-		}
-		s.paragraph("  ", "", strings.Join(all, " "))
-	} else {
-		b.drawPhaseTable(s)
-	}
+	b.drawPhaseTable(s)
 	if b.alternates() {
 		s.paragraph("  ", dim, s.o.sayf("Some phases alternate; --verbose shows the exact order."))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 	"github.com/salvor-project/salvor/internal/repair/recreate"
@@ -44,6 +45,44 @@ func taskCase(task plan.Task, a action.Action) casefile.Case {
 	return completed(casefile.Case{}, plan.Plan{Task: task, Case: "a-case", Config: prodConfig(), Loss: noLoss(), Steps: plan.OneAfterAnother("cp-1", a)}, caseTime(0))
 }
 
+// apiRepair returns a case in which only the API servers were down.
+func apiRepair() casefile.Case {
+	c := casefile.Case{Facts: &stories.Serving().Facts}
+	c.Diagnosis = new(diagnose.Diagnose(*c.Facts))
+	c.Diagnosis.Level.Availability, c.Diagnosis.Scenario = diagnose.T3, diagnose.Degraded
+	steps := plan.OneAfterAnother("m1", action.AwaitQuorum{}, action.AwaitAPI{})
+	return completed(c, plan.Plan{Task: plan.TaskRepair, Case: "a-case", Config: c.Facts.Config, Loss: noLoss(), Steps: steps}, c.Facts.At.Add(time.Second))
+}
+
+func TestReportAfterCleanup(t *testing.T) {
+	c, cleanup := majorityPassed(), taskCase("", action.Discard{})
+	cleanup.Plan.Undoes = c.Name
+	text := string(render(t, Report(c, Options{}, cleanup).Markdown))
+	if !strings.Contains(text, "has deleted the old data dirs") || strings.Contains(text, "were renamed") || strings.Contains(text, "salvor case cleanup") {
+		t.Errorf("want only the deletion of the old data dirs in\n%s", text)
+	}
+}
+
+func TestOutageLastsUntilAResumedRunStartsTheMembers(t *testing.T) {
+	c := majorityPassed()
+	start := slices.IndexFunc(c.Plan.Steps, func(s plan.Step) bool { return s.Action.Kind() == action.KindStartMember })
+	j := journal{plan: *c.Plan, at: caseTime(40 * time.Second)}
+	j.begin("maria@bastion")
+	j.steps(0, start+1)
+	j.at = caseTime(time.Hour)
+	j.begin("li@bastion")
+	j.steps(start+1, len(c.Plan.Steps))
+	c.Journal = j.entries
+	if text := string(render(t, Report(c, Options{}).Markdown)); !strings.Contains(text, "The outage lasted at least 1 h") {
+		t.Errorf("want an outage of an hour in\n%s", text)
+	}
+	for _, phase := range TimelineOf(*c.Plan, c.Journal, time.Time{}).Phases {
+		if phase.Duration() > time.Minute {
+			t.Errorf("%s took %s, which includes the pause", phase.Title, phase.Duration())
+		}
+	}
+}
+
 type wordingCase struct {
 	c casefile.Case
 	// phrases must be in the report, or must not if they start with "!".
@@ -71,21 +110,29 @@ func wordingCases() map[string]wordingCase {
 	velero, veleroRollback := taskCase(plan.TaskVelero, action.EditObjects{}), taskCase(plan.TaskVelero, action.EditObjects{})
 	velero.Journal[3].Event, velero.Verdict = casefile.EventFailed, nil
 	veleroRollback.Plan.Undoes = "earlier"
+	nothingMoved := allLost()
+	for i, e := range nothingMoved.Journal {
+		if e.Event == casefile.EventDone && e.Step.Kind() == action.KindSetAside {
+			nothingMoved.Journal[i].Result = []byte(`{"note": "nothing there"}`)
+		}
+	}
 	return map[string]wordingCase{
-		"replaced":     {replaced, []string{"taken the place of", "!could not create", "!()"}},
-		"unreachable":  {unreachable, []string{"Too little could be observed", "!could not create"}},
-		"velero":       {velero, []string{"velero restore describe", "!salvor case rollback", "!can be resumed"}},
-		"undo velero":  {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
-		"long":         {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
-		"skewed":       {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
-		"healthy":      {healthy, []string{"found no failure", "at least 7.6 s", "The plan stopped etcd", "!unknown time"}},
-		"unwatched":    {unwatched, []string{"at least 46 s", "The result is not verified"}},
-		"failed":       {failedCase(), []string{"does not record a verified recovery", "If it completes", "!were renamed"}},
-		"diagnosis":    {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor cluster certs`", "!lasted"}},
-		"rollback":     {rollback, []string{"case `earlier`", "!utage", "!Root cause", "!Prevention"}},
-		"shutdown":     {shutdown, []string{"salvor cluster power on", "!resume", "!rollback"}},
-		"undelete":     {taskCase(plan.TaskUndelete, undelete), []string{"settings`", "audit log", "!utage", "does not measure other losses", "!not reached"}},
-		"certificates": {taskCase(plan.TaskCertificates, action.RenewCertificates{}), []string{"replaced files", "!utage", "!data dirs", "!Incident"}},
+		"nothing moved": {nothingMoved, []string{"left on the hosts", "!were renamed", "!need the old data dirs"}},
+		"API repair":    {apiRepair(), []string{"etcd had quorum, but", "The first API server was ready", "!had quorum again"}},
+		"replaced":      {replaced, []string{"taken the place of", "!could not create", "!()"}},
+		"unreachable":   {unreachable, []string{"Too little could be observed", "!could not create"}},
+		"velero":        {velero, []string{"velero restore describe", "!salvor case rollback", "!can be resumed"}},
+		"undo velero":   {veleroRollback, []string{"does not remove", "!Restore with Velero"}},
+		"long":          {longOutage(), []string{"at least 48 s", "3 h before the diagnosis", "Last exit of member cp-2", "MISSED if counted from the first evidence"}},
+		"skewed":        {skewed, []string{"began at an unknown time", "!Last exit", "met if counted from the diagnosis."}},
+		"healthy":       {healthy, []string{"found no failure", "at least 7.6 s", "The plan stopped etcd", "!unknown time"}},
+		"unwatched":     {unwatched, []string{"at least 46 s", "The result is not verified"}},
+		"failed":        {failedCase(), []string{"does not record a verified recovery", "If it completes", "!were renamed"}},
+		"diagnosis":     {certsExpired(), []string{"15 min 2 s before the diagnosis", "`salvor cluster certs`", "!lasted"}},
+		"rollback":      {rollback, []string{"case `earlier`", "!utage", "!Root cause", "!Prevention"}},
+		"shutdown":      {shutdown, []string{"salvor cluster power on", "!resume", "!rollback"}},
+		"undelete":      {taskCase(plan.TaskUndelete, undelete), []string{"settings`", "audit log", "!utage", "does not measure other losses", "!not reached"}},
+		"certificates":  {taskCase(plan.TaskCertificates, action.RenewCertificates{}), []string{"replaced files", "!utage", "!data dirs", "!Incident"}},
 	}
 }
 

@@ -19,6 +19,8 @@ type builder struct {
 	doc     *Document
 	// rolledBackAt is zero unless another case has rolled back this one.
 	rolledBackAt time.Time
+	// cleanedUpBy names the case that has deleted what this one kept, if any.
+	cleanedUpBy string
 }
 
 func (s *Section) addText(m Mark, text string) {
@@ -207,7 +209,7 @@ func (t builder) attemptTable(r Run) Table {
 		text := string(a.Step)
 		if t.c.Plan != nil {
 			if st, ok := t.c.Plan.Step(a.Step); ok {
-				text = o.text(st.Action.Text())
+				text = o.text(StepText(st.Action))
 			}
 		}
 		result := o.text(a.Result.Text())

@@ -5,7 +5,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
-	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // decisionSection describes which source was chosen and why, what was ruled out, what loss was
@@ -40,7 +39,7 @@ func (t builder) addSource(s *Section) {
 	o := t.o
 	if t.c.Plan != nil {
 		if id := t.c.Plan.Source.ID; id != "" {
-			s.addText(MarkNone, o.sayf("The data comes from %s.", codeSpan(id)))
+			s.addText(MarkNone, o.sayf("The data comes from %s.", codeSpan(t.c.Plan.Source.Name())))
 			t.addOverride(s, id)
 		}
 		s.addText(MarkNone, o.sayf("Plan %s: %d {step|steps} on %s.", codeSpan(t.c.Plan.ID), len(t.c.Plan.Steps), o.joinWithCommas(t.c.Plan.Hosts())))
@@ -67,7 +66,7 @@ func (t builder) addOverride(s *Section, id string) {
 		return
 	}
 	if best, ok := selection.Chosen(t.c.Diagnosis.Candidates); ok && best.ID != id {
-		s.addText(MarkWarn, t.o.sayf("The operator chose %s instead of the recommended %s.", codeSpan(id), codeSpan(best.ID)))
+		s.addText(MarkWarn, t.o.sayf("The operator chose %s instead of the recommended %s.", codeSpan(t.c.Plan.Source.Name()), codeSpan(best.Name())))
 	}
 }
 
@@ -77,7 +76,7 @@ func (t builder) addApprovals(s *Section) {
 	for _, a := range t.doc.Accepted {
 		by, note := o.operator(a.By), ""
 		if a.Note != "" {
-			note = o.say("decided.note", " (%s)", a.Note)
+			note = o.say("decided.note", " (%s)", o.text(ApprovalText(a.Note)))
 		}
 		s.addText(MarkNone, o.sayf("At %s, %s approved the plan%s.", timestamp(a.At), by, note))
 	}
@@ -154,10 +153,10 @@ func (t builder) lossSection() Section {
 		}
 		t.addLossEvidence(&s)
 	}
-	if t.c.Plan != nil && !firstDone(*t.c.Plan, t.c.Journal, action.KindSetAside).IsZero() && t.c.Plan.Undoes == "" && !t.wasRolledBack() {
-		s.addText(MarkNone, t.o.sayf("The old data dirs were renamed, not deleted. They are kept until you run `salvor case cleanup`."))
+	if note := t.oldDataNote(); note != "" {
+		s.addText(MarkNone, note)
 	}
-	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() {
+	if host, command := lossDiffCommand(t.c); command != "" && t.outcome.completed() && !t.wasRolledBack() && t.cleanedUpBy == "" {
 		s.addText(MarkNone, t.o.sayf("To list every object that was created, changed or deleted since, run this on %s: `%s`", host, command))
 	}
 	if host, command := lossDiffCommandBeforeRun(t.c); command != "" && !t.outcome.begun() {

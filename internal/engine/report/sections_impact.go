@@ -7,6 +7,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
+	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
@@ -17,15 +18,23 @@ func (t builder) isIncident() bool {
 	return t.c.Diagnosis != nil && (p == nil || p.Task.IsIncident() && p.Undoes == "" && !p.TakesOver())
 }
 
-func (t builder) hadNoQuorum() bool {
+// wasUnavailable reports whether the diagnosis found that etcd or the Kubernetes API could not be used.
+func (t builder) wasUnavailable() bool {
 	// Members that do not respond to Salvor may still serve the API servers.
 	allDown := t.doc.Level.Availability == diagnose.T3 && t.doc.Scenario != diagnose.Unreachable
 	return t.isIncident() && (t.doc.Level.Availability == diagnose.T2 || allDown)
 }
 
-// wasDown reports whether the diagnosis found that etcd accepted no writes.
+func (t builder) hadNoQuorum() bool { return t.wasUnavailable() && !t.etcdWorked() }
+
+// etcdWorked reports whether only the components above etcd had failed.
+func (t builder) etcdWorked() bool {
+	return t.isIncident() && t.doc.Level.Availability == diagnose.T3 && t.c.Diagnosis.HasQuorum() && !t.c.Diagnosis.Replaced()
+}
+
+// wasDown reports whether the diagnosis found that the cluster accepted no writes.
 func (t builder) wasDown() bool {
-	return t.hadNoQuorum() || t.isIncident() && t.doc.Scenario == diagnose.NoSpace
+	return t.wasUnavailable() || t.isIncident() && t.doc.Scenario == diagnose.NoSpace
 }
 
 // stopsServingCluster reports whether the downtime is due to the plan, as in a restore of a healthy cluster.
@@ -49,16 +58,16 @@ func (t builder) knownOutage() (Period, bool) {
 	return p, !p.Start.IsZero() && p.Duration() > 0
 }
 
-// outageEnd returns when a run saw service return. If the run that may have restored it stopped before
+// outageEnd returns when a run saw service return. If a run that may have restored it stopped before
 // checking, the outage is known to have lasted only until that run's first attempt to do so.
 func (t builder) outageEnd() (end time.Time) {
 	kind, _ := t.serviceCheck()
 	restored := firstDone(*t.c.Plan, t.c.Journal, kind)
-	for _, r := range t.runs {
+	for n, r := range t.runs {
 		if !restored.IsZero() && !restored.After(r.Last) {
 			return restored
 		}
-		if i := slices.IndexFunc(r.Attempts, mayRestoreService); i >= 0 {
+		if i := slices.IndexFunc(r.Attempts, t.mayRestoreService); i >= 0 && !t.stayedDownAfter(n) {
 			return cmp.Or(r.Attempts[i].Started, r.Attempts[i].Ended)
 		}
 		end = r.Last
@@ -66,8 +75,22 @@ func (t builder) outageEnd() (end time.Time) {
 	return end
 }
 
-func mayRestoreService(a Attempt) bool {
-	return a.Step.Kind() == action.KindStartMember || a.Step.Kind() == action.KindDisarmAlarm
+func (t builder) mayRestoreService(a Attempt) bool {
+	return t.etcdWorked() || a.Step.Kind() == action.KindStartMember || a.Step.Kind() == action.KindDisarmAlarm
+}
+
+// stayedDownAfter reports whether the later runs had to start so many members that a run cannot have left a quorum.
+func (t builder) stayedDownAfter(run int) bool {
+	started := map[plan.StepID]bool{}
+	for _, r := range t.runs[run+1:] {
+		for _, a := range r.Attempts {
+			if a.Step.Kind() == action.KindStartMember && a.Result == ResultDone {
+				started[a.Step] = true
+			}
+		}
+	}
+	members := len(t.c.Plan.Expect.Members)
+	return !t.c.Plan.ServesFirst() && len(started) > 0 && members-len(started) <= members/2
 }
 
 // impactSection says what did not work, and for how long.
@@ -103,7 +126,7 @@ func (t builder) impact() string {
 	switch {
 	case t.c.Diagnosis.Replaced(): // the replacement may have had quorum
 		return o.sayf("An empty or different cluster had taken the place of this one.")
-	case t.doc.Level.Availability == diagnose.T3 && t.c.Diagnosis.HasQuorum():
+	case t.etcdWorked():
 		return o.sayf("etcd had quorum, but clients could not use the Kubernetes API.")
 	case t.hadNoQuorum():
 		return o.sayf("etcd had no quorum, so the Kubernetes API could not create, change or schedule anything.")

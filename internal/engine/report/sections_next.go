@@ -106,7 +106,7 @@ func (t builder) stepsAfterFailure() []string {
 		out = []string{t.o.sayf("The failed check may mean that there are two histories. Keep clients disconnected until you know the cause."),
 			t.o.sayf("Run `%s`.", "salvor diagnose --hash")}
 	}
-	if t.c.Plan.HasStep(action.KindSetAside) {
+	if t.movedData() {
 		out = append(out, t.o.sayf("Investigate the failing checks before you let clients reconnect. Roll back only if they show that the new data is wrong: `salvor case rollback %s` restores the old data dirs.", t.c.Name))
 	}
 	return out
@@ -135,9 +135,13 @@ func (t builder) stepsAfterRecovery() []string {
 			out = append(out, o.sayf("Keep %s stopped until it has rejoined.", m.Member))
 		}
 	}
-	if p.HasStep(action.KindSetAside) {
+	switch {
+	case t.cleanedUpBy != "":
+	case t.movedData():
 		out = append(out, o.sayf("When you no longer need the old data dirs, run `salvor case cleanup %s`.", t.c.Name))
-	} else if keepsOldFiles(p) {
+	case p.HasStep(action.KindSetAside):
+		out = append(out, o.sayf("To delete the files that this case has left on the hosts, run `salvor case cleanup %s`.", t.c.Name))
+	case keepsOldFiles(p):
 		out = append(out, o.sayf("When you no longer need the replaced files, run `salvor case cleanup %s`.", t.c.Name))
 	}
 	return out

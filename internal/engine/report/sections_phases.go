@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/run/action"
@@ -30,7 +29,7 @@ func (t builder) phasesSection() Section {
 		mark, result := o.phaseResult(x)
 		took := ""
 		if x.State != StatePending {
-			took = o.formatDuration(t.line.phaseTime(i))
+			took = o.formatDuration(x.Duration())
 		}
 		tab.Rows = append(tab.Rows, Row{mark, []string{fmt.Sprintf("%d. %s", i+1, o.text(x.Title)), o.shortList(x.Hosts), took, result}})
 	}
@@ -38,19 +37,6 @@ func (t builder) phasesSection() Section {
 	s.addList(o.sayf("Objects in the plan"), o.firstLines(t.recreatedObjects(), maxObjects))
 	s.addList(o.sayf("Problems"), o.firstLines(distinct(t.problems()), maxEvidence))
 	return s
-}
-
-// phaseTime adds up, for each run, the time from the first to the last work on a phase.
-func (t Timeline) phaseTime(phase int) time.Duration {
-	runs := make([]Period, len(t.Runs))
-	for _, h := range t.Hosts {
-		for _, s := range h.Spans {
-			if s.Phase == phase {
-				runs[s.Run].include(s.Period)
-			}
-		}
-	}
-	return totalDuration(runs)
 }
 
 func (o Options) phaseResult(x PhaseProgress) (Mark, string) {

@@ -70,7 +70,12 @@ type PhaseProgress struct {
 	Steps        []StepProgress
 	// Done is the number of steps that are done.
 	Done int
+	// runs has the period of its work in each run.
+	runs []Period
 }
+
+// Duration returns the time that the runs have spent on the phase, without the pauses between them.
+func (x PhaseProgress) Duration() time.Duration { return totalDuration(x.runs) }
 
 // StepProgress describes the newest attempt at a step.
 type StepProgress struct {
@@ -146,7 +151,7 @@ func pendingTimeline(p plan.Plan) (Timeline, map[plan.StepID]stepPlace) {
 		phase := PhaseProgress{Title: x.message, Hosts: x.Hosts, Irreversible: x.Irreversible}
 		for n, s := range x.Steps {
 			places[s.ID] = stepPlace{i, n, hosts[s.Host]}
-			phase.Steps = append(phase.Steps, StepProgress{ID: s.ID, Host: s.Host, Title: s.Action.Text(), State: StatePending})
+			phase.Steps = append(phase.Steps, StepProgress{ID: s.ID, Host: s.Host, Title: StepText(s.Action), State: StatePending})
 		}
 		t.Phases = append(t.Phases, phase)
 	}
@@ -187,6 +192,8 @@ func (t *Timeline) record(at stepPlace, span Span, failure i18n.Text) {
 	step := &phase.Steps[at.step]
 	step.Period, step.State, step.Error = span.Period, span.State, failure
 	phase.include(span.Period)
+	phase.runs = append(phase.runs, make([]Period, len(t.Runs)-len(phase.runs))...)
+	phase.runs[span.Run].include(span.Period)
 	t.Runs[span.Run].include(span.Period)
 	t.include(span.Period)
 	if n := len(host.Spans); n > 0 {

@@ -72,11 +72,11 @@ func unbreakableParts(text string) []string {
 	text = oneLine(text)
 	var closer rune // ends the command or quoted word that has begun
 	for i, r := range text {
-		if len(piece) > 0 && closer == 0 && mayBreak(piece[len(piece)-1], r) {
+		if len(piece) > 0 && closer == 0 && mayBreak(piece[len(piece)-1], r) && !isFlagValue(string(piece), text[i:]) {
 			out = append(out, string(piece))
 			piece = piece[:0]
 		}
-		opens := r == '`' || r == '\'' && len(piece) == 0
+		opens := r == '`' || r == '\'' && (len(piece) == 0 || piece[len(piece)-1] == ' ')
 		piece = append(piece, r)
 		if r == closer {
 			closer = 0
@@ -88,6 +88,12 @@ func unbreakableParts(text string) []string {
 		out = append(out, string(piece))
 	}
 	return out
+}
+
+// isFlagValue reports whether rest begins with a source or a path that belongs to the flag before it.
+func isFlagValue(before, rest string) bool {
+	word, _, _ := strings.Cut(rest, " ")
+	return strings.HasPrefix(before, "--") && strings.Count(before, " ") == 1 && strings.HasSuffix(before, " ") && strings.ContainsAny(strings.TrimRight(word, ":"), ":/'")
 }
 
 // mayBreak reports whether a line may break between the characters a and b.

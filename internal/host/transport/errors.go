@@ -88,10 +88,14 @@ type RemoteError struct {
 
 // Text returns the host, the method and the message, followed by the hint if there is one.
 func (e *RemoteError) Text() i18n.Text {
-	if e.Hint.IsZero() {
-		return i18n.Textf("%s: %s: %s", e.Host, e.Method, e.Message)
+	where := e.Host + ": " + e.Method
+	if e.Method == "do" { // it runs any action, whose message says what failed
+		where = e.Host
 	}
-	return i18n.Textf("%s: %s: %s (%s)", e.Host, e.Method, e.Message, e.Hint)
+	if e.Hint.IsZero() {
+		return i18n.Textf("%s: %s", where, e.Message)
+	}
+	return i18n.Textf("%s: %s (%s)", where, e.Message, e.Hint)
 }
 
 // Error returns Text in English.

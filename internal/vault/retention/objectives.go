@@ -113,7 +113,9 @@ func evaluateCluster(entries []catalog.Entry, targets []TargetInfo, o Objectives
 	}
 	newest, ok := firstMatch(entries, catalog.Entry.Recoverable)
 	if !ok {
-		s.Lacks = append(s.Lacks, note(LackBackup))
+		if len(s.Lacks) == 0 { // a target that is down may have some
+			s.Lacks = append(s.Lacks, note(LackBackup))
+		}
 		return s
 	}
 	s.Cluster = newest.Manifest.Cluster

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -32,7 +33,10 @@ type Guard struct {
 	hosts           []string
 	language        func(*http.Request) i18n.Language
 	links, sessions grants
-	notices         *template.Template
+	// repeats has the links that were just used, each joined with the secret of the page that used it.
+	repeats   grants
+	redeeming sync.Mutex // makes a link a repeat in one step
+	notices   *template.Template
 	// refusals limits the requests that are refused. They never count against a link or a session.
 	refusals *rate.Limiter
 }
@@ -105,8 +109,13 @@ func fromOtherOrigin(r *http.Request) bool {
 
 // login exchanges a link for a session. That takes a POST, so a chat's link preview does not use it up.
 func (g *Guard) login(w http.ResponseWriter, r *http.Request) {
-	confirmed := r.Method == http.MethodPost
-	switch link, valid := g.links.find(strings.TrimPrefix(r.URL.Path, loginPrefix), confirmed); {
+	secret, confirmed := strings.TrimPrefix(r.URL.Path, loginPrefix), r.Method == http.MethodPost
+	link, valid := g.links.find(secret, false)
+	if confirmed {
+		r.Body = http.MaxBytesReader(w, r.Body, maxBodySize)
+		link, valid = g.redeem(secret, r.PostFormValue("page"))
+	}
+	switch {
 	case !valid:
 		g.refuse(w, r, invalidLink())
 	case !confirmed:
@@ -120,6 +129,21 @@ func (g *Guard) login(w http.ResponseWriter, r *http.Request) {
 		})
 		http.Redirect(w, r, g.base+"/", http.StatusSeeOther)
 	}
+}
+
+// redeem uses up a link. A double click sends the form twice, and the browser drops the first response, so the
+// same page can briefly repeat its request. page is that page's secret.
+func (g *Guard) redeem(secret, page string) (_ grant, valid bool) {
+	g.redeeming.Lock()
+	defer g.redeeming.Unlock()
+	link, valid := g.links.find(secret, true)
+	if !valid {
+		return g.repeats.find(secret+"/"+page, false)
+	}
+	if len(page) >= len(secret) {
+		g.repeats.put(secret+"/"+page, newGrant(link.mayAct, repeatLifetime))
+	}
+	return link, true
 }
 
 func (g *Guard) serveSession(w http.ResponseWriter, r *http.Request, pages http.Handler) {

@@ -168,3 +168,23 @@ func TestRateLimitsAreSeparate(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyTheSamePageCanRepeatItsSignIn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGuarded(t)
+		link, _ := g.NewLink(true)
+		form := func() string {
+			_, rest, _ := strings.Cut(g.want(200, request("GET", link, "")).Body.String(), `name="page" value="`)
+			page, _, _ := strings.Cut(rest, `"`)
+			return "page=" + page
+		}
+		own, other := form(), form()
+		g.want(303, request("POST", link, own, sameOrigin))
+		g.want(303, request("POST", link, own, sameOrigin))
+		g.want(403, request("POST", link, other, sameOrigin))
+		g.want(403, request("POST", link, "", sameOrigin))
+		g.want(403, request("GET", link, ""))
+		time.Sleep(repeatLifetime)
+		g.want(403, request("POST", link, own, sameOrigin))
+	})
+}

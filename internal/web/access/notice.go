@@ -17,14 +17,16 @@ var noticeHTML string
 type notice struct {
 	status                int
 	Title, Advice, Button i18n.Text
+	// Resume labels a link to the browser's session. It is shown only if there is one.
+	Resume i18n.Text
 }
 
 func (g *Guard) show(w http.ResponseWriter, r *http.Request, n notice) {
 	nonce := rand.Text()
-	w.Header().Set("Content-Security-Policy", basePolicy+"; img-src data:; style-src 'nonce-"+nonce+"'")
+	w.Header().Set("Content-Security-Policy", basePolicy+"; img-src data:; connect-src 'self'; style-src 'nonce-"+nonce+"'; script-src 'nonce-"+nonce+"'")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(n.status)
-	_ = g.notices.Execute(w, map[string]any{"Notice": n, "Lang": g.language(r), "Nonce": nonce}) // the client may have gone
+	_ = g.notices.Execute(w, map[string]any{"Notice": n, "Lang": g.language(r), "Nonce": nonce, "Page": rand.Text()}) // the client may have gone
 }
 
 func noticeTemplate() *template.Template { return template.Must(template.New("").Parse(noticeHTML)) }
@@ -34,19 +36,21 @@ func welcome(mayAct bool) notice {
 	if mayAct {
 		advice = i18n.Textf("This link works once. It starts a session in this browser that can make and approve plans.")
 	}
-	return notice{http.StatusOK, i18n.Textf("Sign in"), advice, i18n.Textf("Open the console")}
+	return notice{status: http.StatusOK, Title: i18n.Textf("Sign in"), Advice: advice, Button: i18n.Textf("Open the console")}
 }
 
 func askForLink() i18n.Text {
 	return i18n.Textf("For a new link, press Enter in the terminal where the console runs, or ask the person who started it.")
 }
 
+func resume() i18n.Text { return i18n.Textf("This browser is already signed in. Open the console.") }
+
 func invalidLink() notice {
-	return notice{status: http.StatusForbidden, Title: i18n.Textf("This link has expired or was already used"), Advice: askForLink()}
+	return notice{status: http.StatusForbidden, Title: i18n.Textf("This link has expired or was already used"), Advice: askForLink(), Resume: resume()}
 }
 
 func noSession() notice {
-	return notice{status: http.StatusForbidden, Title: i18n.Textf("You need a link to sign in"), Advice: askForLink()}
+	return notice{status: http.StatusForbidden, Title: i18n.Textf("You need a link to sign in"), Advice: askForLink(), Resume: resume()}
 }
 
 func foreignHost() notice {

@@ -14,6 +14,8 @@ import (
 const (
 	LinkLifetime    = 15 * time.Minute
 	SessionLifetime = 12 * time.Hour
+	// repeatLifetime is how long the page that has used a link can use it again.
+	repeatLifetime = 30 * time.Second
 )
 
 // A busy tab sends a request every 750 ms, so these limits allow for many tabs.
@@ -43,15 +45,19 @@ type grants struct {
 }
 
 func (s *grants) add(g grant) (secret string) {
+	secret = rand.Text()
+	s.put(secret, g)
+	return secret
+}
+
+func (s *grants) put(secret string, g grant) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byHash == nil {
 		s.byHash = map[[sha256.Size]byte]grant{}
 	}
 	maps.DeleteFunc(s.byHash, func(_ [sha256.Size]byte, old grant) bool { return !old.valid() })
-	secret = rand.Text()
 	s.byHash[sha256.Sum256([]byte(secret))] = g
-	return secret
 }
 
 // find returns the grant of a secret, and removes it if consume is set.

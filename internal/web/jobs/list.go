@@ -38,6 +38,11 @@ func (l *List) Start(cluster string, args, flags []string) (*Job, error) {
 
 func isAlive(j *Job) bool { return j.State().Alive() }
 
+// Unapproved returns the cluster's job that is making a plan or waiting for its approval, or nil.
+func (l *List) Unapproved(cluster string) *Job {
+	return l.Find(cluster, func(j *Job) bool { return isAlive(j) && !j.State().Approved })
+}
+
 // Find returns the cluster's newest job that matches, or nil.
 func (l *List) Find(cluster string, match func(*Job) bool) *Job {
 	l.mu.Lock()

@@ -106,6 +106,7 @@ func (rt route) call(r *Request) (_ Response, err error) {
 		if r.Cluster, err = rt.site.Cluster(id); err != nil {
 			return Response{}, err
 		}
+		r.Cluster.era = r.Cluster.readEra()
 	}
 	if !onlyReads(r.Request) && !r.MayAct {
 		return Response{}, i18n.WithHint(errReadOnly, "run the command in a terminal, or start the console with `--allow-actions`")

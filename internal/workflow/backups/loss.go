@@ -31,6 +31,8 @@ type Loss struct {
 	Source cluster.Source
 	// Point describes that data, and Current the data that it was compared with.
 	Point, Current objects.Info
+	// Terminating lists the namespaces that are being deleted at the point.
+	Terminating []string
 	// NotLive is why Current is not the running cluster, or nil if it is.
 	NotLive error
 	// Created, Changed and Deleted are the differences since the point, without the routine ones.
@@ -72,6 +74,7 @@ func (p Points) compare(ctx context.Context, w *workflow.Workflow, fleet *rpc.Fl
 	}
 	defer then.Close()
 	loss.Source, loss.Point, loss.Routine = then.Pinned(), then.Info(), map[string]int{}
+	loss.Terminating = then.Terminating()
 
 	var written time.Time
 	current, err := openLive(ctx, fleet, o)

@@ -26,7 +26,7 @@ type Case struct {
 	Name string
 	// Active is the time of its last journal entry.
 	Active time.Time
-	// Stopped is true if it is neither running nor finished.
+	// Stopped is true if it is not running, and has not finished or has failed its verification.
 	Running, Stopped bool
 }
 
@@ -92,7 +92,12 @@ func localCase(parent string, cfg cluster.Config) Case {
 		}
 		running := inuse.Marked(dir.Dir) // read first, or a run that ends in between would seem interrupted
 		journal, _ := casefile.ReadJournal(dir.Path(casefile.JournalFile))
-		return caseOf(name, journal, running)
+		c := caseOf(name, journal, running)
+		var verdict casefile.Verdict
+		if c.Name != "" && !running && dir.Read(casefile.VerdictFile, &verdict) == nil && !verdict.Passed {
+			c.Stopped = true // a run goes on after a step that may fail, so only the verdict shows that
+		}
+		return c
 	})
 }
 

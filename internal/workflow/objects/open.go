@@ -97,7 +97,7 @@ func (s *Source) openBackup(ctx context.Context, id string, o Options) (err erro
 		o.remark("backup %s: cannot read its encryption keys and API discovery data: %v", img.Base.ID, err)
 	}
 	s.keys.useBundle(b)
-	s.description, s.pinned = b.API, img.Source()
+	s.description, s.pinned, s.terminating = b.API, img.Source(), img.Terminating
 	s.info.describe(backupName(img.Base))
 	s.info.At, s.info.UntrustedSigner = img.At.UTC(), img.Base.UntrustedSigner()
 	if img.Applied > 0 {

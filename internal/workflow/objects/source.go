@@ -73,6 +73,7 @@ type Source struct {
 	served      bool
 	excluded    []string
 	pinned      cluster.Source
+	terminating []string
 }
 
 // Parse is cluster.ParseSource, except that an existing path takes precedence over a name
@@ -170,6 +171,9 @@ func (s *Source) Info() Info { return s.info }
 // Pinned returns a name that always selects the data of this source, even if it was opened by a name
 // such as vault:newest@10m. It is zero unless the source is in the vault.
 func (s *Source) Pinned() cluster.Source { return s.pinned }
+
+// Terminating returns the namespaces that are being deleted at a recovery point.
+func (s *Source) Terminating() []string { return s.terminating }
 
 // Served reports whether the source has objects as an API server returns them, not as etcd stores them.
 func (s *Source) Served() bool { return s.served }

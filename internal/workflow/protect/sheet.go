@@ -48,7 +48,8 @@ salvor.yaml and the storage credentials with it.
 
   Key file:         %[2]s
   A copy is kept:   %[3]s
-  To test a copy:   salvor vault key check --identity KEY
+  To test a copy:   salvor vault key check --identity KEY \
+    --target %[7]s
 
 THE BACKUPS
   %[4]s
@@ -92,7 +93,8 @@ credentials and the salvor binary with it.
 
   Key file:         %[2]s
   A copy is kept:   %[3]s
-  To test a copy:   salvor vault key check --identity KEY
+  To test a copy:   salvor vault key check --identity KEY \
+    --target %[6]s
 
 THE BACKUPS
 They hold the Kubernetes objects, but not the data in volumes.

@@ -56,7 +56,7 @@ func auditDrill(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	defer v.Close()
 	last, err := drills.History(ctx, w.Progress, v, cfg.Cluster, 1)
 	for _, r := range last {
-		d.At = r.At
+		d.At, d.Failed = r.At, !r.Succeeded()
 		for _, f := range r.Findings {
 			d.Findings = append(d.Findings, f.Text)
 		}
@@ -103,6 +103,8 @@ func auditVault(ctx context.Context, w *workflow.Workflow, cfg cluster.Config) (
 	defer v.Close()
 	s, err := v.Status(ctx, time.Now())
 	cat, failed := v.List(ctx)
+	down, silent := backup.DownTargets(cat)
+	b.Partial = len(down) > 0 || silent != nil
 	identity, _ := backups.Identity(ctx, w, cfg) // a partial identity is good enough
 	for _, c := range s.Clusters {
 		e, found := cat.Find(c.Newest.Backup)

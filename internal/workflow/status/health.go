@@ -39,7 +39,8 @@ func checkHealth(d diagnose.Diagnosis) Health {
 	case len(d.Members) == 0: // a managed cluster
 		h.Check = Check{OK, d.Summary, ""}
 	case d.Unread() > 0:
-		h.Check = Check{Remark, i18n.Plural(d.Unread(), "etcd is serving; %d detail is unknown", "etcd is serving; %d details are unknown"), nextDiagnose + " --verbose"}
+		u := d.Unjudged[slices.IndexFunc(d.Unjudged, func(u rules.Unjudged) bool { return !u.Skipped })]
+		h.Check = Check{Remark, i18n.Textf("etcd is serving; unknown on %s: %s", u.Subject, u.Explain()), nextDiagnose + " --verbose"}
 	default:
 		h.Check = Check{OK, i18n.Plural(len(d.Members), "%d etcd member is serving", "all %d etcd members are serving"), ""}
 	}

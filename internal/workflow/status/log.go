@@ -47,6 +47,14 @@ func readLog(ctx context.Context, v *backup.Vault, name string, live cluster.Kno
 	return byClock
 }
 
+// isBeingShipped reports whether agents have shipped the log recently. Their configuration may differ from this
+// one, for example if a recovery has discovered it.
+func isBeingShipped(ctx context.Context, v *backup.Vault, name string) bool {
+	const recently = 10 * time.Minute
+	targets := within(ctx, func() ([]raftlog.Status, error) { return v.LogStatus(ctx, name, cluster.Known[cluster.LiveMember]{}) })
+	return slices.ContainsFunc(targets.Value, func(s raftlog.Status) bool { return s.Last > 0 && s.BehindSeconds < recently.Seconds() })
+}
+
 // checkLog reports the worst target. live is false if no member responded.
 func checkLog(targets cluster.Known[[]raftlog.Status], live bool, down []string) Log {
 	if !targets.OK {

@@ -96,7 +96,7 @@ func TestUnavailableDetailIsNoRemark(t *testing.T) {
 	facts := stories.HealthyControlPlane().Facts
 	kernel := &facts.Hosts[0].Node.Kernel
 	*kernel = cluster.Known[[]cluster.LogMatch]{Why: "no log"}
-	want(t, checkHealth(diagnose.Diagnose(facts)).Check, Remark, "1 detail is unknown")
+	want(t, checkHealth(diagnose.Diagnose(facts)).Check, Remark, "unknown on hm1: no log")
 	kernel.Reason = cluster.ReasonUnavailable
 	want(t, checkHealth(diagnose.Diagnose(facts)).Check, OK, "all 3")
 }

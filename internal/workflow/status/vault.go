@@ -45,7 +45,7 @@ func checkVault(ctx context.Context, cfg cluster.Config, budget time.Duration, o
 		}
 	})
 	wg.Go(func() {
-		if cfg.Vault.Log.Every == 0 {
+		if cfg.Vault.Log.Every == 0 && !isBeingShipped(ctx, v, cfg.Cluster) {
 			l.Check = Check{Remark, i18n.Textf("off: a restore loses the writes since the last backup"), nextProtect}
 			return
 		}

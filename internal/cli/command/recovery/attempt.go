@@ -51,6 +51,9 @@ func (a *attempt) run(ctx context.Context, fleet *rpc.Fleet) {
 }
 
 func (a *attempt) approve(ctx context.Context, p plan.Plan) (string, error) {
+	if seen := a.unshown; seen != nil {
+		seen.Diagnosis = seen.Diagnosis.WithPlan()
+	}
 	write := report.Situation
 	if p.Source.ID != "" && !p.Source.Chosen && p.Downgrade == nil { // the operator must see what Salvor recommends instead
 		write = report.Diagnosis
@@ -103,7 +106,8 @@ func (a *attempt) finish(ctx context.Context, fleet *rpc.Fleet, earlier *attempt
 	case earlier != nil:
 		return a.finishEarlier(ctx, fleet, earlier)
 	}
-	if renewsInstead(a.err, refused.Diagnosis, a.recovery.Source, a.approval, ui.Interactive() && ui.Format == "text") {
+	canAsk := ui.Interactive() && ui.Format == "text" || jobs.PromptOf(ctx) != nil
+	if renewsInstead(a.err, refused.Diagnosis, a.recovery.Source, a.approval, canAsk) {
 		renewal, err := certscmd.Renew(ctx, a.sess, fleet, refused.CaseDir.Name(), certificates.RenewWithin, a.approve)
 		if renewal.CaseDir.Dir != "" { // the renewal has started to run
 			return err

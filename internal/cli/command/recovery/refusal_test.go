@@ -100,6 +100,18 @@ func refusalScreen(t *testing.T, ui *console.UI, refusal error, d diagnose.Diagn
 	return out.String(), rows
 }
 
+// reasonsOf returns the sentences with which a refusal can explain itself.
+func reasonsOf(d diagnose.Diagnosis) []string {
+	all := []string{d.Summary.String()}
+	for _, f := range d.Findings {
+		all = append(all, f.Text.String())
+	}
+	for _, a := range d.Allowed {
+		all = append(all, a.Text.String())
+	}
+	return all
+}
+
 func TestEveryRefusalFitsOneScreen(t *testing.T) {
 	squeeze := func(s string) string { return strings.Join(strings.Fields(s), "") }
 	for name, f := range everyIncident(t) {
@@ -113,6 +125,11 @@ func TestEveryRefusalFitsOneScreen(t *testing.T) {
 			text, rows := refusalScreen(t, ui, err, d, f)
 			if rows > 30 {
 				t.Errorf("%s: got %d rows, want at most 30:\n%s", name, rows, text)
+			}
+			for _, reason := range reasonsOf(d) {
+				if n := strings.Count(squeeze(text), squeeze(reason)); n > 1 {
+					t.Errorf("%s: got %q %d times, want it once:\n%s", name, reason, n, text)
+				}
 			}
 			needed := []string{"--verbose", d.Next, report.Abridge(d.Summary, d, ui.Style())}
 			if d.Step.Salvor.IsPlain() {

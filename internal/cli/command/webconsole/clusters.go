@@ -1,7 +1,6 @@
 package webconsole
 
 import (
-	"cmp"
 	"context"
 	"io/fs"
 
@@ -55,6 +54,9 @@ func (c *clusters) find(id string) (page.Cluster, error) {
 		for _, e := range entries {
 			if e.ID == id {
 				cfg, err := c.background(e.Path).LoadConfig()
+				if err != nil {
+					err = i18n.WithHint(workflow.Usage(err), "correct %s, then reload this page", e.Path)
+				}
 				return c.describe(id, cfg, e.Path), err
 			}
 		}
@@ -67,7 +69,10 @@ func (c *clusters) describe(id string, cfg cluster.Config, path string) page.Clu
 	if c.RepeatCases {
 		selectors = append(selectors, "--cases", flags.AbsolutePath(c.background(path).Cases))
 	}
-	described := page.Cluster{ID: id, Name: cmp.Or(cfg.Cluster, id), ConfigPath: path, Flags: selectors}
+	described := page.Cluster{ID: id, Name: id, ConfigPath: path, Flags: selectors}
+	if cfg.Cluster != "" && cfg.Cluster != id { // a fleet's row has both, because many clusters have the same name
+		described.Name += " (" + cfg.Cluster + ")"
+	}
 	if cfg.Vault != nil { // otherwise the commands refuse --identity
 		described.Identity = c.identity
 	}

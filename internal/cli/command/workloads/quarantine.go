@@ -22,6 +22,7 @@ import (
 // QuarantineCommand returns `salvor workloads quarantine`.
 func QuarantineCommand(sess *session.Session) *cobra.Command {
 	show := func(c *cobra.Command, _ []string) error {
+		sess.FallBackOnLastRecovery()
 		return sess.WithFleet(func(fleet *rpc.Fleet) error { return showQuarantine(c.Context(), sess, fleet) })
 	}
 	c := &cobra.Command{

@@ -107,7 +107,7 @@ func (h host) kubelet() Link {
 		return Link{State: Unknown}
 	}
 	if name := h.Node.AddressUse.Value.NodeName; name != "" {
-		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is now named %s, but the kubelet's certificate is for the node %s", h.Reached.Value.Hostname, name)}
+		return Link{State: Broken, Program: p.Name, Why: i18n.Textf("the host is named %s, but the kubelet's certificate is for the node %s", h.Reached.Value.Hostname, name)}
 	}
 	if name := DeletedNode(h.HostFacts); name != "" && h.endpoint().State == Working {
 		return Link{State: Broken, Program: p.Name, InAPI: true, Why: i18n.Textf("the Node %s does not exist, and a running kubelet does not register it again", name)}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/history"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 )
 
@@ -79,10 +78,15 @@ func findClusterIDMismatch(v view.Cluster) []occurrence {
 
 func otherClusterOccurrence(v view.Cluster, m view.Member, listed int) occurrence {
 	id, _ := m.ClusterID()
-	rev := m.Revision()
-	return occurrenceOf(m.Config.Name, []any{id, listed, rev.Value, v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value},
+	rev, ofOthers := m.Revision(), int64(0)
+	for _, other := range v.Members { // a snapshot or a witness may have its revision from either cluster
+		if v.SameLineage(other) {
+			ofOthers = max(ofOthers, other.Revision().Value)
+		}
+	}
+	return occurrenceOf(m.Config.Name, []any{id, listed, rev.Value, v.Lineage.Value, v.Voters, ofOthers},
 		i18n.Textf("%s: cluster %s, members %d, revision %d", m.Config.Name, id, listed, rev.Value),
-		i18n.Textf("the others: cluster %s, members %d, revision %d", v.Lineage.Value, v.Voters, history.ConfirmedRevision(v).Value))
+		i18n.Textf("the others: cluster %s, members %d, revision %d", v.Lineage.Value, v.Voters, ofOthers))
 }
 
 // findRestoredAlone finds members that form single-member clusters because a snapshot was restored on

@@ -36,9 +36,9 @@ func quotaRules() []rule {
 		{
 			code: QuotaFullOfData, severity: Critical, needs: []Need{NeedAlarms, NeedLive},
 			find: findFullOfData, params: []string{"used", "quota"},
-			title:   "Quota is full of live data",
-			finding: "{subject}: {used} {byte|bytes} of a quota of {quota} are in use. Defragmentation frees no space, and compaction frees only what old revisions use.",
-			repair:  "Raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
+			title:   "Defragmentation alone cannot free the quota",
+			finding: "{subject}: {used} {byte|bytes} of a quota of {quota} are in use, by current objects and by their old revisions. Only a compaction frees the old revisions.",
+			repair:  "`salvor recover` compacts first. If the db is still full, raise --quota-backend-bytes (etcd recommends 8 GiB at most) and restart the members one at a time. Then find and delete the objects that keep growing, such as events, Jobs or custom resources. Deleting still works during the alarm.",
 			wrong:   "Defragmenting repeatedly.",
 		},
 		{
@@ -64,7 +64,7 @@ func quotaRules() []rule {
 	}
 }
 
-// fullOfDataRatio is the fraction of the quota above which live data, and not fragmentation, fills the db.
+// fullOfDataRatio is the fraction of the quota above which revisions, and not free pages, fill the db.
 const fullOfDataRatio = 0.8
 
 // quotaOf returns a member's quota from its status (etcd 3.6 and later), its metrics or its command
@@ -89,7 +89,7 @@ func quotaOf(m view.Member) int64 {
 	return defaultQuota
 }
 
-// findFullOfData finds members with a NOSPACE alarm whose quota is filled by live data, so compaction cannot help.
+// findFullOfData finds members with a NOSPACE alarm whose quota is filled by current and old revisions.
 func findFullOfData(v view.Cluster) []occurrence {
 	var out []occurrence
 	for _, m := range v.Members {

@@ -66,7 +66,7 @@ func serverRepairs() []variant {
 		{partRepair, []Code{RBACMissing, RVRegressed, ControllersFight},
 			"Restart k3s on one server at a time, then on the agents."},
 		{partRepair, []Code{QuotaFullOfData},
-			"Add `quota-backend-bytes=SIZE` to `etcd-arg` in k3s's configuration, and restart one server at a time. Then delete the objects that keep growing."},
+			"`salvor recover` compacts first. If the db is still full, add `quota-backend-bytes=SIZE` to `etcd-arg` in k3s's configuration, and restart one server at a time. Then delete the objects that keep growing."},
 		{partRepair, []Code{VersionHazard, VersionRace, VersionZombies},
 			"etcd is part of k3s, so upgrade k3s to its latest patch release."},
 		{partRepair, []Code{BackupNone, BackupStale},

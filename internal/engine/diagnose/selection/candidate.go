@@ -1,6 +1,7 @@
 package selection
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -49,7 +50,7 @@ func (i Integrity) Text() i18n.Text {
 	case Intact:
 		return i18n.Textf("intact")
 	case Partial:
-		return i18n.Textf("partial")
+		return i18n.Textf("not proven intact")
 	case Unusable:
 		return i18n.Textf("unusable")
 	}
@@ -66,6 +67,8 @@ type Candidate struct {
 	Member string        `json:"member,omitempty"`
 	Path   string        `json:"path,omitempty"`
 	SHA256 string        `json:"sha256,omitempty"`
+	// Origin is the source that Salvor has made this file from, such as a backup in the vault.
+	Origin string `json:"origin,omitempty"`
 	// Revision is exact, or unknown. In that case, MinRevision is the revision of the db that it starts from.
 	Revision    cluster.Known[int64] `json:"revision"`
 	MinRevision int64                `json:"minRevision,omitempty"`
@@ -190,6 +193,9 @@ func Chosen(candidates []Candidate) (Candidate, bool) { return First(candidates,
 
 // RestoreCommand returns the command that restores the whole cluster from a source.
 func RestoreCommand(source string) string { return "salvor restore " + cmdline.QuoteShell(source) }
+
+// Name returns what the operator knows the candidate as. A copy that Salvor has made is named after its origin.
+func (c Candidate) Name() string { return cmp.Or(c.Origin, c.ID) }
 
 // ContentsOf returns the facts about the db that a candidate is restored from, and about its objects.
 func ContentsOf(v view.Cluster, c Candidate) (cluster.Known[cluster.DB], cluster.Known[cluster.Hazards]) {

@@ -120,7 +120,9 @@ func (s *sources) missingQuorum(x *source) i18n.Text {
 		return i18n.New("candidate.reverted",
 			"The disks of %s were reverted to an earlier state. An unknown number of later writes that only they had acknowledged are lost.",
 			view.Names(reverted))
-	case v.Voters == 1:
+	case x.wal.WALIntact() && !v.IsVoter(x.wal):
+		return i18n.New("candidate.not-voter", "%s is a learner or was removed from the cluster, so the voters may have acknowledged later writes.", x.wal.Config.Name)
+	case v.Voters == 1 && !x.wal.WALIntact():
 		return i18n.New("candidate.unproven-single",
 			"The only WAL could not be read completely, so writes acknowledged after the damaged part may be missing.")
 	case complete == 0:

@@ -182,7 +182,8 @@ func describeOrigins(v view.Cluster, candidates []Candidate) {
 				c.Integrity = Partial
 			}
 		}
-		if origin := v.SnapshotFiles[c.ID].Origin; origin.Replayed {
+		origin := v.SnapshotFiles[c.ID].Origin
+		if c.Origin = origin.Source; origin.Replayed {
 			c.setTime(origin.At)
 		}
 	}

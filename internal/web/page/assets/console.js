@@ -104,4 +104,11 @@ document.addEventListener("click", (event) => {
   navigator.clipboard?.writeText(code.textContent ?? "").catch(() => {});
 });
 
+// The sign-in page gets no cookie, so only this tells it of a session. Other ports cannot read it.
+try {
+  localStorage.setItem("home", document.body.dataset.home ?? "");
+} catch {
+  // Storage is disabled.
+}
+
 keepUpdated();

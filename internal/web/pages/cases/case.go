@@ -45,7 +45,7 @@ func (s *section) showCase(r *page.Request) (page.Response, error) {
 	}
 	status.Running = status.Running || job.Approved && job.Alive()
 	p.details = detailsOf(r, status)
-	if job.Failed && p.State() != page.OK && job.Ended.After(status.LastEntry().At) {
+	if job.Failed && p.State() != page.OK && p.Report.Outcome != report.OutcomeRecovered && job.Ended.After(status.LastEntry().At) {
 		p.JobErr = job.Err
 	}
 	return page.Response{Title: p.Title(), Template: "case.html", Data: p, Busy: status.Running}, nil
@@ -85,28 +85,8 @@ func (p casePage) Headline() i18n.Text {
 	return i18n.Verbatim(p.Report.Headline)
 }
 
-// Approval translates the note of an approval, which the journal has only in English. A note in an
-// unknown form is returned as it is.
-func (casePage) Approval(note string) i18n.Text {
-	way, accepted, _ := strings.Cut(note, ": loss ")
-	amount, pods, endsPods := strings.Cut(strings.TrimSuffix(accepted, " pods"), ", the end of ")
-	loss := i18n.Verbatim(amount)
-	if amount == "unknown" {
-		loss = i18n.Textf("unknown")
-	}
-	text, ok := map[string]i18n.Text{
-		"accepted by flag":            i18n.Textf("accepted by flag: loss %s", loss),
-		"accepted at the terminal":    i18n.Textf("accepted at the terminal: loss %s", loss),
-		"accepted in the web console": i18n.Textf("accepted in the web console: loss %s", loss),
-	}[way]
-	switch {
-	case !ok:
-		return i18n.Verbatim(note)
-	case endsPods:
-		return i18n.Textf("%s, pods to terminate: %s", text, pods)
-	}
-	return text
-}
+// Approval translates the note of an approval.
+func (casePage) Approval(note string) i18n.Text { return report.ApprovalText(note) }
 
 // advice is a next step, with the commands that it names.
 type advice struct {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/report"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/cases"
@@ -23,7 +24,11 @@ type details struct {
 }
 
 func detailsOf(r *page.Request, s cases.Status) details {
-	d := details{summary: summary{s}, Report: report.Report(s.Case, report.Options{Lang: r.Lang})}
+	var followUps []casefile.Case
+	if s.Dir != "" {
+		followUps = report.FollowUps(s.Dir)
+	}
+	d := details{summary: summary{s}, Report: report.Report(s.Case, report.Options{Lang: r.Lang}, followUps...)}
 	var now time.Time
 	if s.Running {
 		now = r.Now

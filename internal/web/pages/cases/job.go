@@ -39,6 +39,14 @@ func (s *section) startJob(r *page.Request) (page.Response, error) {
 	if err != nil {
 		return page.Response{}, err
 	}
+	waiting := s.jobs.Unapproved(r.Cluster.ID)
+	if waiting != nil && waiting.State().Waiting() && waiting.State().Proposal.Plan.Case == r.PostForm.Get("case") {
+		return redirectTo(r, waiting), nil
+	}
+	return s.start(r, args)
+}
+
+func (s *section) start(r *page.Request, args []string) (page.Response, error) {
 	j, err := s.jobs.Start(r.Cluster.ID, args, slices.Concat(r.Cluster.Flags, []string{"--lang=" + string(r.Lang)}))
 	if err != nil {
 		return page.Response{}, err
@@ -47,6 +55,15 @@ func (s *section) startJob(r *page.Request) (page.Response, error) {
 		return page.Response{Title: i18n.Textf("Cases"), Template: "busy.html", Data: j, Status: http.StatusConflict}, nil
 	}
 	return redirectTo(r, j), nil
+}
+
+// repeatJob runs the command of a job again, for a plan that was canceled or has expired.
+func (s *section) repeatJob(r *page.Request, j *jobs.Job) page.Response {
+	response, err := s.start(r, j.Args)
+	if err != nil {
+		return page.Response{Title: i18n.Textf("Error"), Template: "error.html", Data: err, Status: http.StatusInternalServerError}
+	}
+	return response
 }
 
 func requestedCommand(r *page.Request) ([]string, error) {

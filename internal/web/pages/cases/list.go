@@ -30,8 +30,8 @@ func (s *section) showList(r *page.Request) (page.Response, error) {
 	c := r.Cluster
 	p := listPage{
 		Mirrors: s.mirrors(c, ""),
-		Local:   s.local.Get(c.ID, func(context.Context) ([]cases.Status, error) { return cases.Local(c.Workflow(), "") }),
-		Job:     s.jobs.Find(c.ID, func(j *jobs.Job) bool { return j.State().Alive() && !j.State().Approved }),
+		Local:   s.local.Get(c.Key(), func(context.Context) ([]cases.Status, error) { return cases.Local(c.Workflow(), "") }),
+		Job:     s.jobs.Unapproved(c.ID),
 	}
 	for _, status := range cases.Merge(p.Local.Value, p.Mirrors.Value.Cases) {
 		p.Rows = append(p.Rows, summary{status})
@@ -105,7 +105,12 @@ func (s summary) State() page.State {
 		return page.Warning
 	}
 	switch report.OutcomeOf(s.Case) {
-	case report.OutcomeRecovered, report.OutcomeRolledBack, report.OutcomeCleanedUp:
+	case report.OutcomeRecovered:
+		if s.Plan.Task == "" && !s.Plan.Loss.NoneKnown() {
+			return page.Warning
+		}
+		return page.OK
+	case report.OutcomeRolledBack, report.OutcomeCleanedUp:
 		return page.OK
 	case report.OutcomeUnfinished, report.OutcomeStopped, report.OutcomeNotProven, report.OutcomeIncomplete:
 		return page.Problem

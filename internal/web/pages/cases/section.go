@@ -19,16 +19,17 @@ import (
 var files embed.FS
 
 type section struct {
-	jobs  jobs.List
+	jobs  *jobs.List
 	local *page.Cache[[]cases.Status]
 	// Reading the mirrors connects to the hosts, so it is frequent only while one of them is changing.
 	idleMirrors, liveMirrors *page.Cache[cases.Mirrors]
 }
 
 // Section returns the section.
-func Section(loader *page.Loader) page.Section {
+func Section(loader *page.Loader, open *jobs.List) page.Section {
 	every := func(d time.Duration) page.CacheLimits { return page.CacheLimits{Interval: d, Entries: 16, Loads: 4} }
 	s := &section{
+		jobs:        open,
 		local:       page.NewCache[[]cases.Status](loader, every(time.Second)),
 		idleMirrors: page.NewCache[cases.Mirrors](loader, every(20*time.Second)),
 		liveMirrors: page.NewCache[cases.Mirrors](loader, every(2*time.Second)),
@@ -40,13 +41,14 @@ func Section(loader *page.Loader) page.Section {
 		"POST /cases/plan":          s.startJob,
 		"GET /plans/{job}":          s.withJob(showJob),
 		"POST /plans/{job}/approve": s.withJob(approveJob),
+		"POST /plans/{job}/again":   s.withJob(s.repeatJob),
 		"POST /plans/{job}/cancel":  s.withJob(cancelJob),
 	}}
 }
 
 // mirrors returns what the hosts have of the named case, or of all cases if name is empty.
 func (s *section) mirrors(c page.Cluster, name string) page.Reading[cases.Mirrors] {
-	key := c.ID + "/" + name
+	key := c.Key(name)
 	load := func(ctx context.Context) (cases.Mirrors, error) { return cases.Mirrored(ctx, c.Workflow(), name) }
 	reading := s.idleMirrors.Get(key, load)
 	if slices.ContainsFunc(reading.Value.Cases, func(c cases.Status) bool { return c.Running }) {

@@ -3,7 +3,9 @@ package deleted
 import (
 	"context"
 	"maps"
+	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -51,13 +53,18 @@ func (f filter) matches(o undelete.Listed) bool {
 	if isItself := o.IsNamespace() && o.Name == f.Namespace; f.Namespace != "" && f.Namespace != o.Namespace && !isItself {
 		return false
 	}
-	text := strings.ToLower(o.String() + " " + o.Resource)
+	text := strings.ToLower(strings.Join([]string{o.String(), path.Join(o.Resource, o.Name), path.Join(o.Resource, o.Namespace, o.Name),
+		path.Join(o.Kind, o.Name), path.Join(o.Resource+"."+o.Group, o.Namespace, o.Name), path.Join(o.Resource+"."+o.Group, o.Name)}, " "))
 	return !slices.ContainsFunc(strings.Fields(strings.ToLower(f.Query)), func(word string) bool { return !strings.Contains(text, word) })
 }
 
 func (s section) list(r *page.Request) (page.Response, error) {
 	q := r.URL.Query()
 	p := listPage{filter: filter{strings.TrimSpace(q.Get("q")), q.Get("kind"), strings.TrimSpace(q.Get("namespace"))}, Backup: q.Get("backup")}
+	limit, _ := strconv.Atoi(q.Get("limit")) // anything else selects the default
+	for _, l := range []*limited[row]{&p.Rows, &p.Routine, &p.Recreated, &p.Present} {
+		l.limit = min(limit, maxExpanded)
+	}
 	source, err := s.source(r.Cluster, p.Backup)
 	if err != nil {
 		return page.Response{}, err

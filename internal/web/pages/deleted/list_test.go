@@ -15,14 +15,16 @@ func TestSearch(t *testing.T) {
 		{Ref: recreate.Ref{Kind: "Pod", Namespace: "shop", Name: "web-1"}, Routine: true},
 	}
 	for i := range 5000 {
-		all = append(all, undelete.Listed{Ref: recreate.Ref{Kind: "Secret", Namespace: "shop", Name: fmt.Sprint("key-", i)}, Grouped: true})
+		all = append(all, undelete.Listed{Ref: recreate.Ref{Kind: "Secret", Resource: "secrets", Namespace: "shop", Name: fmt.Sprint("key-", i)}, Grouped: true})
 	}
 	for f, want := range map[filter][3]int{
-		{}:                         {2, 0, 1},
-		{Query: "WEB"}:             {1, 0, 1},
-		{Query: "key-4999 secret"}: {1, 0, 0},
-		{Kind: "Service"}:          {1, 0, 0},
-		{Namespace: "shop"}:        {100, 4901, 1},
+		{}:                               {2, 0, 1},
+		{Query: "WEB"}:                   {1, 0, 1},
+		{Query: "key-4999 secret"}:       {1, 0, 0},
+		{Query: "secrets/key-4999"}:      {1, 0, 0},
+		{Query: "secrets/shop/key-4999"}: {1, 0, 0},
+		{Kind: "Service"}:                {1, 0, 0},
+		{Namespace: "shop"}:              {100, 4901, 1},
 	} {
 		p := listPage{filter: f}
 		p.addRows(all)

@@ -64,7 +64,7 @@ func (s section) inspect(c page.Cluster, l undelete.Listing, o undelete.Listed) 
 			return e.Inspect(ctx, w)
 		}, o.ID())
 	}
-	e := read(s.excerpts, c, func(ctx context.Context, w *workflow.Workflow) (undelete.Excerpt, error) {
+	e := readBackup(s.excerpts, c, func(ctx context.Context, w *workflow.Workflow) (undelete.Excerpt, error) {
 		return l.Excerpt(ctx, w, o)
 	}, o.ID(), l.Backup)
 	if !e.Ready() {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,8 +48,13 @@ func Section(loader *page.Loader) page.Section {
 	}}
 }
 
-// read returns a cluster's value from a cache.
+// read returns a value from a cache, and reads it again after a case.
 func read[T any](cache *page.Cache[T], c page.Cluster, load func(context.Context, *workflow.Workflow) (T, error), key ...any) page.Reading[T] {
+	return cache.Get(c.Key(key...), func(ctx context.Context) (T, error) { return load(ctx, c.Workflow()) })
+}
+
+// readBackup is like read for the contents of a backup, which no case changes.
+func readBackup[T any](cache *page.Cache[T], c page.Cluster, load func(context.Context, *workflow.Workflow) (T, error), key ...any) page.Reading[T] {
 	return cache.Get(fmt.Sprintf("%q %q", c.ID, key), func(ctx context.Context) (T, error) { return load(ctx, c.Workflow()) })
 }
 
@@ -72,22 +78,24 @@ func (s section) source(c page.Cluster, id string) (l page.Reading[undelete.List
 	if canMove || !slices.ContainsFunc(backups.Value, func(b backup.Candidate) bool { return b.ID == base }) {
 		return l, i18n.WithHint(i18n.Errorf("open backup %q: %w", id, fs.ErrNotExist), "`salvor vault ls` lists the backups")
 	}
-	return read(s.contents, c, func(ctx context.Context, w *workflow.Workflow) (undelete.Listing, error) {
+	return readBackup(s.contents, c, func(ctx context.Context, w *workflow.Workflow) (undelete.Listing, error) {
 		return undelete.ListBackup(ctx, w, id)
 	}, id), nil
 }
 
-// maxShown is the length of the longest list on a page.
-const maxShown = 100
+// maxShown is the length of the longest list on a page, until the reader asks for more, up to maxExpanded.
+const maxShown, maxExpanded = 100, 6400
 
 // limited holds the start of a list, and counts the rest.
 type limited[T any] struct {
 	Shown []T
 	More  int
+	// limit is the length of Shown, if that is above maxShown.
+	limit int
 }
 
 func (l *limited[T]) add(item T) {
-	if len(l.Shown) < maxShown {
+	if len(l.Shown) < max(l.limit, maxShown) {
 		l.Shown = append(l.Shown, item)
 	} else {
 		l.More++
@@ -96,3 +104,11 @@ func (l *limited[T]) add(item T) {
 
 // Len returns the length of the whole list.
 func (l limited[T]) Len() int { return len(l.Shown) + l.More }
+
+// NextLimit returns the limit that shows more of the list, or "" if there is no higher one.
+func (l limited[T]) NextLimit() string {
+	if len(l.Shown) >= maxExpanded {
+		return ""
+	}
+	return strconv.Itoa(4 * len(l.Shown))
+}

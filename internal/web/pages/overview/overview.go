@@ -10,6 +10,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
@@ -19,22 +20,23 @@ import (
 var files embed.FS
 
 // Section returns the cluster page.
-func Section(loader *page.Loader) page.Section {
+func Section(loader *page.Loader, open *jobs.List) page.Section {
 	cache := page.NewCache[monitor.Status](loader, page.CacheLimits{Interval: time.Second, Entries: 16, Loads: 4})
 	listings := page.NewCache[backups.Points](loader, page.CacheLimits{Interval: time.Minute, Entries: 16, Loads: 4})
 	all := &statuses{last: map[string]monitor.Status{}}
-	return sectionOf(func(c page.Cluster) page.Reading[monitor.Status] {
-		return cache.Get(c.ID, func(ctx context.Context) (monitor.Status, error) { return all.update(ctx, c) })
+	return sectionOf(open, func(c page.Cluster) page.Reading[monitor.Status] {
+		return cache.Get(c.Key(), func(ctx context.Context) (monitor.Status, error) { return all.update(ctx, c) })
 	}, func(c page.Cluster) page.Reading[backups.Points] {
-		return listings.Get(c.ID, func(ctx context.Context) (backups.Points, error) { return backups.ListPoints(ctx, c.Workflow()) })
+		return listings.Get(c.Key(), func(ctx context.Context) (backups.Points, error) { return backups.ListPoints(ctx, c.Workflow()) })
 	})
 }
 
-func sectionOf(read func(page.Cluster) page.Reading[monitor.Status], list func(page.Cluster) page.Reading[backups.Points]) page.Section {
+func sectionOf(open *jobs.List, read func(page.Cluster) page.Reading[monitor.Status], list func(page.Cluster) page.Reading[backups.Points]) page.Section {
 	title := i18n.Textf("Cluster")
 	return page.Section{Name: "cluster", Title: title, Files: files, Routes: map[string]page.Handler{
 		"GET /cluster": func(r *page.Request) (page.Response, error) {
 			v := newView(r, read(r.Cluster))
+			v.Job = open.Unapproved(r.Cluster.ID)
 			if v.Diagnosis.Scenario == diagnose.Healthy && !v.Case.Running {
 				v.Vault = &vaultView{list(r.Cluster)}
 			}

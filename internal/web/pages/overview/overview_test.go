@@ -15,6 +15,7 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/backups"
@@ -28,7 +29,7 @@ func statusOf(f cluster.Facts) monitor.Status {
 
 func render(t *testing.T, s monitor.Status, lang i18n.Language, mayAct bool) string {
 	t.Helper()
-	section := sectionOf(func(page.Cluster) page.Reading[monitor.Status] {
+	section := sectionOf(new(jobs.List), func(page.Cluster) page.Reading[monitor.Status] {
 		return page.Reading[monitor.Status]{Value: s, At: time.Now()}
 	}, func(page.Cluster) page.Reading[backups.Points] {
 		now := time.Now()
@@ -113,7 +114,8 @@ func testAgreesWithDiagnose(t *testing.T, all map[string]cluster.Facts) {
 				if d.Scenario != diagnose.Healthy || len(d.Unknown)+len(d.Alarms()) > 0 {
 					want(t, body, "!overview-headline ok")
 				}
-				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor case plan" && offered != (d.Next == "salvor recover") {
+				renews := d.Scenario == diagnose.CertsExpired && d.Next == "salvor cluster certs renew"
+				if offered := strings.Contains(body, `id="plan-recovery"`); d.Next != "salvor case plan" && offered != (d.Next == "salvor recover" || renews) {
 					t.Errorf("recovery offered: %t, but the next command is %q", offered, d.Next)
 				}
 				want(t, body, "!ZgotmplZ", "!%!", "! style=")

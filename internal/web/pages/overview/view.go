@@ -5,6 +5,7 @@ import (
 
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/report"
+	"github.com/salvor-project/salvor/internal/web/jobs"
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow/monitor"
 )
@@ -27,6 +28,8 @@ type view struct {
 	Manual diagnose.Step
 	// Vault is set only for a healthy cluster. In an outage, the diagnosis lists the sources.
 	Vault *vaultView
+	// Job has a plan that is not approved yet. It may be nil.
+	Job *jobs.Job
 }
 
 type finding struct {
@@ -65,6 +68,7 @@ func newView(r *page.Request, reading page.Reading[monitor.Status]) view {
 	case d.Step.Salvor.Sudo:
 		v.Next = "sudo " + v.Next
 	}
+	v.Plannable = v.Plannable || d.Scenario == diagnose.CertsExpired && next.Is(diagnose.VerbRenew) // recover continues with the renewal
 	v.Manual = d.Step
 	return v
 }
@@ -80,3 +84,6 @@ func findings(parentID string, groups ...report.FindingGroup) (out []finding) {
 func stateOf(m report.Mark) page.State {
 	return map[report.Mark]page.State{report.MarkGood: page.OK, report.MarkWarn: page.Warning, report.MarkBad: page.Problem, report.MarkOpen: page.Unknown}[m]
 }
+
+// LossState returns the color of the loss.
+func (v view) LossState() page.State { return stateOf(v.Outline.LossMark) }

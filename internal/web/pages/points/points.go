@@ -50,7 +50,7 @@ func title() i18n.Text { return i18n.Textf("Recovery points") }
 func (s section) show(r *page.Request) (page.Response, error) {
 	c, v := r.Cluster, &view{request: r}
 	response := page.Response{Title: title(), Template: "points.html", Data: v}
-	v.Listing = s.listings.Get(c.ID, func(ctx context.Context) (backups.Points, error) { return backups.ListPoints(ctx, c.Workflow()) })
+	v.Listing = s.listings.Get(c.Key(), func(ctx context.Context) (backups.Points, error) { return backups.ListPoints(ctx, c.Workflow()) })
 	v.Points, v.NoVault = v.Listing.Value, errors.Is(v.Listing.Err, backup.ErrNoVault)
 	if len(v.Backups) == 0 {
 		response.Busy = v.Listing.Loading
@@ -88,14 +88,14 @@ func (s section) searchDeletions(c page.Cluster, p backups.Points, w window, who
 	if !search.Ready() {
 		return page.Reading[backups.Deletions]{Loading: true}
 	}
-	return s.deletions.Get(key, func(ctx context.Context) (backups.Deletions, error) {
+	return s.deletions.Get(c.Key(key), func(ctx context.Context) (backups.Deletions, error) {
 		return search.Value.Update(ctx, c.Workflow(), p, in)
 	})
 }
 
-// compare runs once each time that a point is picked, however long the page stays open.
+// compare runs once each time that a point is picked or a case ends, however long the page stays open.
 func (s section) compare(c page.Cluster, p backups.Points, point backups.Point, pickedAt string) page.Reading[preview] {
-	key := fmt.Sprintln(c.ID, pointQuery(point).Encode(), pickedAt)
+	key := c.Key(pointQuery(point).Encode(), pickedAt)
 	return s.previews.Get(key, func(ctx context.Context) (preview, error) {
 		loss, err := backups.PreviewLoss(ctx, c.Workflow(), p, point)
 		if errors.Is(err, monitor.ErrCaseRunning) {

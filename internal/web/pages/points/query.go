@@ -76,6 +76,11 @@ func (v *view) PointLink(p backups.Point) string {
 	return v.request.Link("points") + "?" + query.Encode()
 }
 
+// BeforeDeletionLink returns the link to the point just before the deletion of a namespace that is under way.
+func (v *view) BeforeDeletionLink(namespace string) string {
+	return v.PointLink(backups.Point{At: v.Picked.At, Deleted: "namespaces/" + namespace})
+}
+
 // RangeLink returns the link to another range. A search of that whole range must be requested again.
 func (v *view) RangeLink(name string) string {
 	query := v.request.URL.Query()

@@ -49,6 +49,11 @@ func (v *view) CanSearchMore() bool {
 	return since.After(v.Window.From) && since.After(v.Covered[0].From)
 }
 
+// CoveredFrom returns the first whole second of LastCovered, so that the printed time can be restored.
+func (v *view) CoveredFrom() time.Time {
+	return v.LastCovered().From.Add(time.Second - 1).Truncate(time.Second)
+}
+
 // LastCovered returns the newest period that the log covers. There must be one.
 func (v *view) LastCovered() backups.Period { return v.Covered[len(v.Covered)-1] }
 

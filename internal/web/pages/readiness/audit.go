@@ -50,7 +50,7 @@ func commandsOf(item audit.Item) (out []string) {
 	if item.Check == "health" {
 		return []string{"salvor diagnose"}
 	}
-	for _, command := range []string{"salvor vault init --help", "salvor backup --prove", "salvor backup drill", "salvor cluster certs renew", "salvor cluster certs", "salvor workloads volumes"} {
+	for _, command := range []string{"salvor vault init --help", "salvor vault status", "salvor protect", "salvor backup --prove", "salvor backup drill", "salvor cluster certs renew", "salvor cluster certs", "salvor workloads volumes"} {
 		if slices.ContainsFunc(item.Notes, func(t i18n.Text) bool { return strings.Contains(t.String(), "`"+command+"`") }) {
 			out = append(out, command)
 		}

@@ -5,7 +5,6 @@ package readiness
 import (
 	"context"
 	"embed"
-	"fmt"
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/i18n"
@@ -13,7 +12,6 @@ import (
 	"github.com/salvor-project/salvor/internal/web/page"
 	"github.com/salvor-project/salvor/internal/workflow"
 	"github.com/salvor-project/salvor/internal/workflow/drills"
-	"github.com/salvor-project/salvor/internal/workflow/monitor"
 	"github.com/salvor-project/salvor/internal/workflow/readiness"
 )
 
@@ -35,30 +33,17 @@ type view struct {
 
 // Section returns the readiness page.
 func Section(loader *page.Loader) page.Section {
-	latest := cached(loader, time.Second, byCluster, func(_ context.Context, w *workflow.Workflow) (monitor.Case, error) {
-		return monitor.LatestLocalCase(w)
-	})
-	// A case changes the cluster, so its start and its end each outdate what was read before.
-	byCase := func(c page.Cluster) string {
-		last := latest(c).Value
-		if last.Running {
-			return fmt.Sprintln(c.ID, last.Name)
-		}
-		return fmt.Sprintln(c.ID, last.Name, last.Active)
-	}
 	return sectionOf(
-		cached(loader, auditInterval, byCase, readiness.AuditInBackground),
-		cached(loader, 5*time.Minute, byCase, readiness.ReadExpiries),
-		cached(loader, time.Minute, byCluster, drills.ReadTrend))
+		cached(loader, auditInterval, readiness.AuditInBackground),
+		cached(loader, 5*time.Minute, readiness.ReadExpiries),
+		cached(loader, time.Minute, drills.ReadTrend))
 }
 
-func byCluster(c page.Cluster) string { return c.ID }
-
-// cached returns a source that reads again after interval, or as soon as the cluster's key changes.
-func cached[T any](loader *page.Loader, interval time.Duration, key func(page.Cluster) string, read func(context.Context, *workflow.Workflow) (T, error)) source[T] {
+// cached returns a source that reads again after interval, or as soon as a case starts or ends.
+func cached[T any](loader *page.Loader, interval time.Duration, read func(context.Context, *workflow.Workflow) (T, error)) source[T] {
 	cache := page.NewCache[T](loader, page.CacheLimits{Interval: interval, Entries: 32, Loads: 2})
 	return func(c page.Cluster) page.Reading[T] {
-		return cache.Get(key(c), func(ctx context.Context) (T, error) { return read(ctx, c.Workflow()) })
+		return cache.Get(c.Key(), func(ctx context.Context) (T, error) { return read(ctx, c.Workflow()) })
 	}
 }
 
