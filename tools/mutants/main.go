@@ -46,7 +46,7 @@ func guarded() []subject {
 	return []subject{
 		{dir: diagnose}, {dir: diagnose + "/rules", alsoTestedBy: diagnose}, {dir: diagnose + "/selection", alsoTestedBy: diagnose},
 		{dir: diagnose + "/internal/history", alsoTestedBy: diagnose}, {dir: diagnose + "/internal/view", alsoTestedBy: diagnose},
-		{dir: "internal/base/choice", alsoTestedBy: diagnose}, {dir: "internal/engine/plan"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
+		{dir: "internal/base/choice"}, {dir: "internal/engine/plan"}, {dir: "internal/engine/verify"}, {dir: "internal/engine/run"},
 		{dir: "internal/engine/run/action", long: true}, {dir: "internal/engine/run/internal/operate"},
 		{dir: "internal/repair/remedy", files: []string{"safety.go"}},
 		{dir: "internal/vault/retention"}, {dir: "internal/vault"},

@@ -129,3 +129,24 @@ func TestMayFollow(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterOf(t *testing.T) {
+	if unwritten, empty, named := ClusterOf("", 1), ClusterOf("", 2), ClusterOf("uid", 2); unwritten != "" || empty != NoNamespace || named != "uid" {
+		t.Errorf("got %q, %q and %q; want none, NoNamespace and the UID", unwritten, empty, named)
+	}
+}
+
+func TestSupersedes(t *testing.T) {
+	noon := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	earlier, bumped := Copy{Cluster: "a", Revision: 50, Written: noon}, int64(1_000_000_040)
+	for c, want := range map[Copy]bool{
+		{Cluster: "a", Revision: bumped, Written: noon}:                 true,
+		{Cluster: "a", Revision: 90, Written: noon}:                     false,
+		{Cluster: "b", Revision: bumped, Written: noon}:                 false,
+		{Cluster: "a", Revision: bumped, Written: noon.Add(-time.Hour)}: false,
+	} {
+		if c.Supersedes(earlier) != want {
+			t.Errorf("%+v: want %t", c, want)
+		}
+	}
+}
