@@ -56,7 +56,7 @@ func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
 	for _, m := range p.Config.Members {
 		seen := in.memberFacts(m.Name)
 		i := p.firstStart(m, seen.Process.Value.Running)
-		if i < 0 || !seen.Disk.Value.DB.OK || !seen.Disk.Value.Log.OK || in.sharesLogWithQuorum(m) {
+		if i < 0 || !mayHaveFiles(seen.Disk) || in.sharesLogWithQuorum(m) {
 			continue
 		}
 		save, warning := in.saveData(m)
@@ -67,6 +67,12 @@ func (p Plan) KeepingData(f cluster.Facts, d diagnose.Diagnosis) (Plan, error) {
 		p.Warnings = append(slices.Clip(p.Warnings), warning)
 	}
 	return p.sealed()
+}
+
+// mayHaveFiles reports whether a member has a db and a WAL, or whether reading them has only taken too long.
+func mayHaveFiles(disk cluster.Known[cluster.DataDir]) bool {
+	timedOut := slices.Contains([]cluster.Reason{disk.Reason, disk.Value.DB.Reason, disk.Value.Log.Reason}, cluster.ReasonSilent)
+	return timedOut || disk.Value.DB.OK && disk.Value.Log.OK
 }
 
 // firstStart returns the index of the first step that can start a member while it is stopped, or -1.

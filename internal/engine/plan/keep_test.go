@@ -67,6 +67,8 @@ func TestDataIsSavedBeforeAStartThatCouldOverwriteIt(t *testing.T) {
 
 func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 	restart := plan.OneAfterAnother("hm3", action.StopMember{Member: "m3"}, action.StartMember{Member: "m3"})
+	unread := stories.Serving().Dead("m3")
+	unread.Member("m3").Disk = cluster.Unknown[cluster.DataDir]("timed out").WithReason(cluster.ReasonSilent)
 	for name, c := range map[string]struct {
 		world  *stories.World
 		steps  []plan.Step
@@ -74,12 +76,13 @@ func TestTaskSavesDataBeforeItStartsAMember(t *testing.T) {
 		// saveAfter is nil if nothing is saved.
 		saveAfter []plan.StepID
 	}{
-		"the same log":       {stories.Serving().Dead("m3"), restart, false, nil},
-		"another log":        {stories.Serving().Dead("m3"), restart, true, []plan.StepID{"stop-member@hm3"}},
-		"a start alone":      {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm3", action.StartMember{Member: "m3"}), true, []plan.StepID{}},
-		"no start":           {stories.Serving().Dead("m3"), restart[:1], true, nil},
-		"another's start":    {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
-		"a member that runs": {stories.Serving(), restart, true, nil},
+		"the same log":          {stories.Serving().Dead("m3"), restart, false, nil},
+		"another log":           {stories.Serving().Dead("m3"), restart, true, []plan.StepID{"stop-member@hm3"}},
+		"a start alone":         {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm3", action.StartMember{Member: "m3"}), true, []plan.StepID{}},
+		"no start":              {stories.Serving().Dead("m3"), restart[:1], true, nil},
+		"another's start":       {stories.Serving().Dead("m3"), plan.OneAfterAnother("hm2", action.StartMember{Member: "m2"}), true, nil},
+		"files that are unread": {unread, restart, false, []plan.StepID{"stop-member@hm3"}},
+		"a member that runs":    {stories.Serving(), restart, true, nil},
 	} {
 		d := diagnose.Diagnose(c.world.Facts)
 		if c.forked {
