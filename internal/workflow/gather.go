@@ -110,6 +110,10 @@ func (g *gathering) fetch(ctx context.Context, need needs.Need) error {
 		g.addAPIServers(ctx)
 	case needs.Workers:
 		g.addWorkers(ctx)
+	case needs.OutageWorkers:
+		g.addWorkersForOutage(ctx)
+	case needs.Evidence:
+		return g.awaitEvidence(ctx)
 	case needs.RecordedRevision:
 		g.Facts.RecordedRevision = max(g.recordedRevision(g.choices.Case), g.shippedRevision(ctx))
 	case needs.DeletedObjects:

@@ -28,7 +28,7 @@ type Recovery struct {
 	Downgrade bool
 	// Tried lists the problems whose plans have just failed. Recover makes no plan for one of them again.
 	Tried []string
-	// Diagnosed is given the diagnosis before the plan is shown. It may be nil.
+	// Diagnosed is given the diagnosis before the plan is shown. It may be nil. Its error ends the recovery.
 	Diagnosed func(Observation) error
 }
 

@@ -56,14 +56,14 @@ func VerifyUntilPassed(ctx context.Context, fleet *rpc.Fleet, caseDir casefile.D
 		v.At = time.Now() // the checks count towards the recovery time
 		watched := s.AwaitPods > 0
 		s.LastAttempt, s.AwaitPods = v, 0
-		if timeout == SettleTimeout && FailsOnly(v, "pods") && time.Since(begin) < podsSettle {
+		if timeout == SettleTimeout && FailsOnly(v, "pods", "pod-links") && time.Since(begin) < podsSettle {
 			s.AwaitPods, s.EarlierVerdict = podsWatch, v // the content may be compacted during the wait
 		}
 		busy := timeout == SettleTimeout && time.Since(begin) < silentSettle && anySilent(s.Facts, p.Expect.Members)
 		if watched || s.AwaitPods > 0 || busy {
 			timeoutStart, isLast = time.Now(), false
 		}
-		if v.Passed || isLast || ctx.Err() != nil {
+		if v.Passed || isLast || slices.ContainsFunc(v.Checks, func(c casefile.Check) bool { return c.Final }) || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
 		_ = wait.Sleep(ctx, verifyRetryPause) // the next attempt reports that ctx has ended
@@ -117,7 +117,7 @@ func Outcome(caseDir casefile.Directory, p plan.Plan, v casefile.Verdict) error 
 	case v.DataDiffers():
 		return i18n.WithHint(ErrVerdict, "see %s; a member has unexpected data, which waiting does not fix: compare the members with `salvor diagnose --hash`\nif the restored data is wrong, `salvor case rollback %s` puts the old data back",
 			report, cmdline.QuoteShell(caseDir.Dir))
-	case FailsOnly(v, "api-ready", "nodes", "pods", "endpoints", "load-balancer", "applications"):
+	case FailsOnly(v, "api-ready", "nodes", "pods", "pod-links", "endpoints", "load-balancer", "applications"):
 		return i18n.WithHint(ErrVerdict, "see %s; etcd itself passed verification. Fix the cause, then run `salvor cluster verify %s`", report, cmdline.QuoteShell(caseDir.Dir))
 	}
 	return i18n.WithHint(ErrVerdict, "see %s; some checks only need more time: run `salvor cluster verify %s` again\nif they keep failing, `salvor case rollback %s` restores the old data, which was moved aside",

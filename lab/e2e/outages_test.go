@@ -46,6 +46,7 @@ func outages() []outage {
 		{"runc-mode", `chmod 644 /usr/sbin/runc; reboot`, `exec: "runc"`},
 		{"nodes-deleted", `kubectl delete nodes --all --wait=false`, "the Node cp-1 does not exist"},
 		{"dns-binding", `kubectl delete clusterrolebinding system:coredns kubeadm:node-proxier`, "system:coredns"},
+		{"systemd-proxy", `systemctl set-environment HTTPS_PROXY=http://127.0.0.1:3128; systemctl restart kubelet`, "proxyconnect"},
 		// The machines share one kernel, so swap is imitated.
 		{"swap", `printf 'Filename Type Size Used Priority\n/swap.img file 1 0 -2\n' >/run/swaps; mount --bind /run/swaps /proc/swaps
 			printf '#!/bin/sh\numount /proc/swaps\n' >/usr/local/sbin/swapoff; chmod +x /usr/local/sbin/swapoff; sed -i /^failSwapOn/d $K/config.yaml; reboot`, "swap on"},

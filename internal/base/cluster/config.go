@@ -54,6 +54,8 @@ type Config struct {
 	Applications []Application `json:"applications,omitempty" yaml:"applications,omitempty"`
 	// Moves are the address changes given with --readdress. The other fields have the new addresses.
 	Moves Moves `json:"moves,omitempty" yaml:"-"`
+	// Inquiry is set by a running command.
+	Inquiry Inquiry `json:"inquiry,omitzero" yaml:"-"`
 }
 
 // Host is a machine that Salvor connects to.

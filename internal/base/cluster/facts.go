@@ -21,6 +21,8 @@ type Facts struct {
 	// AskedLast is true if the serving members were queried again after all files had been read. A file
 	// that is ahead of them then has data that they really lack.
 	AskedLast bool `json:"askedLast,omitempty"`
+	// WorkersSought is true if the command has tried to add the workers that salvor.yaml does not list.
+	WorkersSought bool `json:"workersSought,omitempty"`
 	// Compared has the users' changes in each copy of the data. It is absent unless the copies conflict.
 	Compared Comparisons `json:"compared,omitzero"`
 	// Backups lists the vault's backups, newest first. It is absent if the vault was not queried,

@@ -58,6 +58,8 @@ type APIObjects struct {
 	Namespaces  Known[[]string] `json:"namespaces,omitzero"`
 	Definitions Known[[]string] `json:"definitions,omitzero"`
 	System      Known[string]   `json:"system,omitzero"`
+	// Workloads is observed only on a host that has a kubelet.
+	Workloads Known[Workloads] `json:"workloads,omitzero"`
 	// Leases lists the existing leader election leases of the control plane components, as returned by
 	// this API server. LeasesAt is when they were read, by the querying host's clock.
 	Leases   Known[[]LeaseState] `json:"leases,omitzero"`
@@ -79,6 +81,8 @@ type NodeState struct {
 	Ready bool   `json:"ready"`
 	// Why is the reason when it is not ready.
 	Why string `json:"why,omitempty"`
+	// NoNetwork is the reason of its condition NetworkUnavailable, if that has lasted.
+	NoNetwork string `json:"noNetwork,omitempty"`
 	// Renewed is when its kubelet last renewed its lease, if it ever did.
 	Renewed time.Time `json:"renewed,omitzero"`
 	// Deleting is true if the Node was deleted, and waits for its finalizers.

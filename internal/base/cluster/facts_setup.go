@@ -20,12 +20,20 @@ const (
 	LinkAPIServer   LinkName = "apiserver"
 	LinkEndpoint    LinkName = "endpoint"
 	LinkControllers LinkName = "controllers"
+	LinkPodNetwork  LinkName = "pod-network"
+	LinkServices    LinkName = "services"
+	LinkDNS         LinkName = "dns"
+	LinkDiscovery   LinkName = "discovery"
 )
 
 // Links returns all links in order.
 func Links() []LinkName {
-	return []LinkName{LinkHost, LinkRuntime, LinkKubelet, LinkEtcd, LinkAPIServer, LinkEndpoint, LinkControllers}
+	return []LinkName{LinkHost, LinkRuntime, LinkKubelet, LinkEtcd, LinkAPIServer, LinkEndpoint, LinkControllers,
+		LinkPodNetwork, LinkServices, LinkDNS, LinkDiscovery}
 }
+
+// IsForPods reports whether a link is beyond the control plane.
+func (l LinkName) IsForPods() bool { return LinkControllers.Before(l) }
 
 // Before reports whether other depends on l.
 func (l LinkName) Before(other LinkName) bool {
@@ -82,6 +90,9 @@ type Program struct {
 	Manifest string `json:"manifest,omitempty"`
 	// Since is when its process started. It is absent if there is no process.
 	Since time.Time `json:"since,omitzero"`
+	PID   int       `json:"pid,omitempty"`
+	// Changed is when its manifest last changed.
+	Changed time.Time `json:"changed,omitzero"`
 	// State and Boot are the unit's ActiveState and UnitFileState.
 	State string `json:"state,omitempty"`
 	Boot  string `json:"boot,omitempty"`
@@ -93,6 +104,8 @@ type Program struct {
 	Errors []string `json:"errors,omitempty"`
 	// Fatal is true if it exited with the first of Errors.
 	Fatal bool `json:"fatal,omitempty"`
+	// Crashes is how often it was restarted, if it runs and has not yet lasted longer than before its last crash.
+	Crashes int `json:"crashes,omitempty"`
 	// Refused is true if the kubelet keeps failing to start its pod, with the first of Errors.
 	Refused bool `json:"refused,omitempty"`
 }
@@ -145,6 +158,10 @@ type Trouble struct {
 	OtherData bool `json:"otherData,omitempty"`
 	// ReplacedCAs lists the files whose CA was replaced while the cluster still depends on it.
 	ReplacedCAs []string `json:"replacedCAs,omitempty"`
+	// DNS is the address of the DNS Service, if that works and the one that the kubelet hands out does not.
+	DNS string `json:"dns,omitempty"`
+	// Tried has the summaries of the remedies that did not help.
+	Tried []string `json:"tried,omitempty"`
 }
 
 // Remedy is a proposed repair of one host's setup. The host derives the files' contents from Trouble.
@@ -167,6 +184,9 @@ type Remedy struct {
 
 // OnlyRestarts reports whether the remedy changes no file and no setting.
 func (r Remedy) OnlyRestarts() bool { return len(r.Edits)+len(r.Commands) == 0 }
+
+// Summary tells remedies apart.
+func (r Remedy) Summary() string { return i18n.Join(r.Steps, "; ").String() }
 
 // FileEdit is a planned change of one file.
 type FileEdit struct {

@@ -11,10 +11,16 @@ import (
 	"github.com/salvor-project/salvor/internal/workflow"
 )
 
-// recordLastGood updates this node's last known good state, if all of its links work.
+// recordLastGood updates this node's last known good state, if its links up to the controllers work. While pods
+// cannot use the network, a recent change may be why, so that is not recorded.
 func (a *agentWork) recordLastGood(ctx context.Context, seen workflow.Observation) {
 	h, _ := seen.Facts.Host(a.cfg.LocalHost().Name)
-	if !h.Node.Setup.OK || !slices.ContainsFunc(seen.Diagnosis.Chain, func(n chain.Node) bool { return n.Host == h.Name && n.Works() }) {
+	own := slices.IndexFunc(seen.Diagnosis.Chain, func(n chain.Node) bool { return n.Host == h.Name })
+	if !h.Node.Setup.OK || own < 0 || !seen.Diagnosis.Chain[own].ControlPlane().Works() {
+		return
+	}
+	isRecent := func(c cluster.SetupChange) bool { return time.Since(c.At) < 24*time.Hour }
+	if l, broken := seen.Diagnosis.Chain[own].Broken(); broken && l.Name != cluster.LinkDiscovery && slices.ContainsFunc(h.Node.Setup.Value.Changes, isRecent) {
 		return
 	}
 	programs := slices.Clone(h.Node.Setup.Value.Programs)

@@ -20,13 +20,15 @@ type Check struct {
 	// Name is the check's stable, kebab-case name: "one-leader", "members", "cluster-id", "alarms",
 	// "revision", "hash-equal", "content", "canary", "old-watch", "next-start", "lasting". With
 	// Kubernetes there are also "api-ready", "api-identity", "api-objects", "api-token", "api-watch",
-	// "nodes", "pods", "endpoints" and "load-balancer". "steps" appears only if some steps did not
+	// "nodes", "pods", "pod-links", "endpoints" and "load-balancer". "steps" appears only if some steps did not
 	// complete, "source" only if the data was recovered from a damaged db, and "quota" only after
 	// a NOSPACE alarm.
 	Name   string  `json:"name"`
 	Result Outcome `json:"result"`
 	// Text describes what was found, or why the check could not be made.
 	Text i18n.Text `json:"text"`
+	// Final is true for a failure that waiting cannot cure. It is not stored.
+	Final bool `json:"-"`
 	// Subject tells apart the checks of different applications, which share a name. It is not stored.
 	Subject string `json:"-"`
 }

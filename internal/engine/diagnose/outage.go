@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
@@ -19,6 +20,8 @@ type Outage struct {
 	Link chain.Link `json:"link"`
 	// Changes are the differences from a working setup that probably caused it.
 	Changes []cluster.SetupChange `json:"changes,omitempty"`
+	// Errors are the other errors that the link's program repeats. They are listed only if the cause is unknown.
+	Errors []string `json:"errors,omitempty"`
 	// Repair describes what `salvor recover` does about it. It is absent if there is no repair.
 	Repair []i18n.Text `json:"repair,omitempty"`
 	// Manual says what a person has to do or decide on the host.
@@ -42,12 +45,16 @@ func (d Diagnosis) HasQuorum() bool {
 // Name names the incident in a few words. It is the zero Text if the scenario's name does that.
 func (d Diagnosis) Name() i18n.Text {
 	switch {
+	case d.Scenario == Healthy && d.HasWarnings():
+		return i18n.Textf("serving, with warnings")
 	case len(d.Outages) == 0:
 		return i18n.Text{}
 	case chain.NoneWorks(d.Chain, cluster.LinkAPIServer):
 		return i18n.Textf("the API server is down")
 	case chain.NoneWorks(d.Chain, cluster.LinkEndpoint):
 		return i18n.Textf("clients cannot use the API")
+	case d.Outages[0].Link.Name.IsForPods():
+		return i18n.Textf("pods cannot use the network")
 	case d.Outages[0].Link.InAPI:
 		return i18n.Textf("objects that the cluster needs are missing")
 	}
@@ -77,6 +84,10 @@ func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 		return nil
 	}
 	all := brokenLinks(v)
+	hasRepair := func(o Outage) bool { return len(o.Repair) > 0 }
+	if ofPods := outagesOfPods(v); d.Scenario == Degraded && (len(all) == 0 || !slices.ContainsFunc(all, hasRepair) && slices.ContainsFunc(ofPods, hasRepair)) {
+		all = ofPods
+	}
 	changesSetup := slices.ContainsFunc(all, func(o Outage) bool {
 		h, _ := v.Facts.Host(o.Host)
 		return len(o.Repair) > 0 && (!h.Node.Setup.Value.Remedy.OnlyRestarts() || len(o.Images) > 0 || o.Link.InAPI)
@@ -93,7 +104,7 @@ func outages(v view.Cluster, d Diagnosis, step Step) []Outage {
 // brokenLinks returns the first broken link of each node at which a program is at fault, in the order of their repair.
 func brokenLinks(v view.Cluster) (all []Outage) {
 	for _, n := range v.Chain {
-		l, broken := n.Broken()
+		l, broken := n.ControlPlane().Broken()
 		if waitsForEtcd := cluster.LinkEtcd.Before(l.Name) && !v.QuorumServing; broken && l.Program != "" && !waitsForEtcd {
 			all = append(all, outageOf(v.Facts, n.Host, l))
 		}
@@ -108,6 +119,26 @@ func brokenLinks(v view.Cluster) (all []Outage) {
 		return len(slices.DeleteFunc(v.InState(cluster.StateServing), func(m view.Member) bool { return m.Config.Host != o.Host }))
 	}
 	slices.SortStableFunc(all, func(a, b Outage) int { return rank(a) - rank(b) })
+	return all
+}
+
+// outagesOfPods returns the nodes on which the earliest link for pods is broken.
+func outagesOfPods(v view.Cluster) (all []Outage) {
+	first, nodes := chain.BrokenForPods(v.Chain)
+	for _, n := range nodes {
+		l, _ := n.Broken()
+		o := outageOf(v.Facts, n.Host, l)
+		switch {
+		case first.Name == cluster.LinkDiscovery: // its finding says more
+			return nil
+		case !n.Unlisted || l.Pod != "" || l.InAPI:
+		case v.Facts.WorkersSought:
+			o.Manual = []i18n.Text{i18n.Textf("Salvor could not examine this worker. Make it reachable over SSH, or add it to salvor.yaml.")}
+		default:
+			o.Manual = []i18n.Text{i18n.Textf("`salvor recover` examines this worker, and shows a plan if it finds a repair.")}
+		}
+		all = append(all, o)
+	}
 	return all
 }
 
@@ -130,15 +161,22 @@ func (o Outage) summary() i18n.Text {
 	return i18n.New("scenario.outage", "%s: %s.", o.Host, o.Link.Why)
 }
 
-// outageStep returns the outage's own command, or else the one that shows its program's log.
+// outageStep returns the outage's own command. Without one, a person has to remove the cause of its errors, and to read
+// the log if Salvor has found none.
 func (d Diagnosis) outageStep(v view.Cluster, first Outage) Step {
+	if len(d.WantedWorkers(v.Facts)) > 0 && first.Link.Pod == "" && first.Link.Name.IsForPods() && first.Command == "" {
+		return planStep(VerbRecover) // it also examines the workers
+	}
+	if hasErrors := first.Link.Error != "" || len(first.Errors) > 0 || first.Link.Name.IsForPods(); first.Command == "" && hasErrors {
+		return Step{Kind: StepSupply, Supply: d.adviceFor(rules.LinkBroken.Repair(), ActRepair), Salvor: Command{Verb: VerbChanges}}
+	}
 	command := func(o Outage) string {
 		h, _ := v.Facts.Host(o.Host)
 		return cmp.Or(o.Command, chain.LogCommandOf(v.Facts.Config, h, o.Link.Name, o.Link.Program))
 	}
 	var hosts []string
 	for _, o := range d.Outages {
-		if command(o) == command(first) {
+		if command(o) == command(first) && (!first.Link.InAPI || first.Command == "") { // kubectl runs where Salvor does
 			hosts = append(hosts, o.Host)
 		}
 	}
@@ -182,7 +220,7 @@ func onlySetupIsBroken(v view.Cluster, d Diagnosis) bool {
 // outageOf returns a host's outage. It has no repair if that could start a member whose settings would harm the data.
 func outageOf(f cluster.Facts, host string, l chain.Link) Outage {
 	h, _ := f.Host(host)
-	o, r := proposedOutage(f, h, l), h.Node.Setup.Value.Remedy
+	o, r := proposedOutage(f, host, l), h.Node.Setup.Value.Remedy
 	if correctsStart := len(r.Edits) > 0 && !r.Trouble.UnsafeStart.IsZero(); correctsStart || len(o.Repair) == 0 {
 		return o
 	}
@@ -195,17 +233,24 @@ func outageOf(f cluster.Facts, host string, l chain.Link) Outage {
 }
 
 // proposedOutage returns a host's outage with the repair that fits its broken link.
-func proposedOutage(f cluster.Facts, h cluster.HostFacts, l chain.Link) Outage {
-	o := Outage{Host: h.Name, Link: l}
+func proposedOutage(f cluster.Facts, host string, l chain.Link) Outage {
+	h, _ := f.Host(host)
+	o := Outage{Host: host, Link: l}
+	if l.InAPI && l.Name == cluster.LinkPodNetwork {
+		return withoutCondition(f, o)
+	}
 	if l.InAPI {
 		o.Repair = objectRepairs(h, l)
 		return o
 	}
-	if r := h.Node.Setup.Value.Remedy; r.Trouble.Link == l.Name {
+	if r := h.Node.Setup.Value.Remedy; r.Trouble.Link == l.Name && (l.Pod == "" || l.NeedsAPI) {
 		o.Changes, o.Repair, o.Manual, o.Command = r.Blamed, r.Steps, r.Manual, r.ManualCommand
+		if len(r.Steps)+len(r.Manual) == 0 && len(r.Trouble.Suspects) > 0 {
+			o.Errors = otherErrors(r.Trouble.Suspects[0], l)
+		}
 	}
 	switch {
-	case len(o.Repair) > 0:
+	case len(o.Repair) > 0, l.Name.IsForPods():
 	case l.Name != cluster.LinkEndpoint:
 		return withImages(f, h, o)
 	case l.Obstacle.Advice.IsZero():
@@ -214,6 +259,31 @@ func proposedOutage(f cluster.Facts, h cluster.HostFacts, l chain.Link) Outage {
 		o.Manual, o.Command = []i18n.Text{l.Obstacle.Advice}, l.Obstacle.Command
 	}
 	return o
+}
+
+// withoutCondition adds the command that clears the condition NetworkUnavailable. Only a person knows whether the plugin that has set it is still in use.
+func withoutCondition(f cluster.Facts, o Outage) Outage {
+	var commands []string
+	for _, h := range f.Hosts {
+		for _, n := range h.Node.Objects.Value.Nodes.Value {
+			command := "kubectl patch node " + cmdline.QuoteShell(n.Name) + ` --subresource=status -p '{"status":{"conditions":[{"type":"NetworkUnavailable","status":"False"}]}}'`
+			if n.NoNetwork != "" && !slices.Contains(commands, command) {
+				commands = append(commands, command)
+			}
+		}
+	}
+	o.Command = strings.Join(commands, " && ")
+	o.Manual = []i18n.Text{i18n.Textf("Repair the network plugin that has set this condition. If it has been uninstalled, clear the condition with the next command.")}
+	return o
+}
+
+// otherErrors returns a few of a program's errors that the link does not quote.
+func otherErrors(p cluster.Program, l chain.Link) []string {
+	const shown = 3
+	others := slices.DeleteFunc(slices.Clone(p.Errors), func(e string) bool {
+		return e == l.Error || strings.Contains(l.Why.String(), strings.TrimSuffix(e, "."))
+	})
+	return others[:min(len(others), shown)]
 }
 
 // objectRepairs describes the repair of a link that objects in the API have broken.

@@ -35,7 +35,7 @@ func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 		if required && !cannotStart {
 			cannotStart, o.Command = true, "crictl pull "+cmdline.QuoteShell(image.Name)
 		}
-		unavailable = append(unavailable, i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", image.Name))
+		unavailable = append(unavailable, noImageAdvice(f, image.Name))
 	}
 	switch {
 	case cannotStart: // copying the other images would not help yet
@@ -47,6 +47,26 @@ func withImages(f cluster.Facts, h cluster.HostFacts, o Outage) Outage {
 		}
 	}
 	return o
+}
+
+func noImageAdvice(f cluster.Facts, name string) i18n.Text {
+	if !f.WorkersSought {
+		return i18n.Textf("No listed node can supply the image, but `salvor recover` also asks the workers. Or run `crictl pull %s` once its registry can be reached.", name)
+	}
+	return i18n.Textf("No node can supply the image. Run `crictl pull %s` once its registry can be reached, or import it from an archive.", name)
+}
+
+// WantedImages returns the images that broken nodes lack, and that no host can supply.
+func (d Diagnosis) WantedImages(f cluster.Facts) (names []string) {
+	for _, o := range d.Outages {
+		h, _ := f.Host(o.Host)
+		for _, image := range h.Node.Kubernetes.Value.Images.Value {
+			if !image.Present && hostWithImage(f, h, image.Name) == "" && !slices.Contains(names, image.Name) {
+				names = append(names, image.Name)
+			}
+		}
+	}
+	return names
 }
 
 // hostWithImage returns a host whose containerd can export an image for another's, or "".

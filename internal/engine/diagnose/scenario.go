@@ -89,13 +89,18 @@ func scenarioWithQuorum(v view.Cluster, findings []rules.Finding) Scenario {
 			}
 		}
 		return Degraded // starting them would not help
-	case len(v.InState(cluster.StateServing)) == len(v.Members) && !hasCritical(findings):
+	case len(v.InState(cluster.StateServing)) == len(v.Members) && !hasCritical(findings) && !failsPods(v):
 		if len(rules.PartlyObserved(v)) > 0 {
 			return Unreachable // an essential fact could not be read
 		}
 		return Healthy
 	}
 	return Degraded
+}
+
+func failsPods(v view.Cluster) bool {
+	_, nodes := chain.BrokenForPods(v.Chain)
+	return len(nodes) > 0
 }
 
 // hasUnreadMemberData reports whether a member that runs or belongs to the lineage has files that

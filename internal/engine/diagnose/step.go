@@ -53,6 +53,7 @@ type Verb string
 // The subcommands that a diagnosis can recommend.
 const (
 	VerbDiagnose   Verb = "diagnose"
+	VerbChanges    Verb = "cluster changes"
 	VerbExplain    Verb = "explain"
 	VerbPlan       Verb = "case plan"
 	VerbRecover    Verb = "recover"
@@ -84,7 +85,7 @@ func (c Command) String() string {
 
 // Observes reports whether the command observes the cluster, and so accepts the flags for that.
 func (c Command) Observes() bool {
-	return slices.Contains([]Verb{VerbDiagnose, VerbPlan, VerbRecover, VerbRestore}, c.Verb)
+	return slices.Contains([]Verb{VerbDiagnose, VerbChanges, VerbPlan, VerbRecover, VerbRestore}, c.Verb)
 }
 
 // Is reports whether the command is one of the verbs, with nothing that Salvor has added.

@@ -68,7 +68,7 @@ func TestStepFollowsTheObservedCause(t *testing.T) {
 		"virtual IP lost": {eachNode(kubeadm().EndpointFails(cluster.DialTimedOut), func(n *cluster.NodeFacts) {
 			n.Setup.Value.Programs = append(n.Setup.Value.Programs, cluster.Program{Name: "keepalived", Link: cluster.LinkEndpoint, Unit: "keepalived"})
 		}), "no node holds the address 10.0.0.100, and keepalived is not running", "hm1 hm2 hm3: journalctl -u keepalived"},
-		"runtime starts no container": {kubeadm().PodsRefused("OCI runtime create failed"), "the kubelet does not start etcd: OCI runtime", "hm1 hm2 hm3: journalctl -u kubelet"},
+		"runtime starts no container": {kubeadm().PodsRefused("OCI runtime create failed"), "the kubelet does not start etcd: OCI runtime", "salvor cluster changes"},
 		"Nodes deleted":               {kubeadm().NodesDeleted("hm1", "hm2", "hm3", "worker-1"), "the Node hm1 does not exist", "salvor recover"},
 		"a worker's Node deleted":     {kubeadm().NodesDeleted("worker-1"), "nothing to recover", ""},
 		"binding deleted": {kubeadm().EachObjects(func(o *cluster.APIObjects) { o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:coredns"}}) }),

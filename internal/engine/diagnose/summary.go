@@ -7,6 +7,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/rules"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/selection"
@@ -155,6 +156,9 @@ func summaryOfOtherFault(v view.Cluster, d Diagnosis) i18n.Text {
 	if unseen := slices.Concat(unreachableMembers(v), unreadableMembers(v)); scenario == Degraded && v.QuorumServing && len(unseen) > 0 {
 		return i18n.New("scenario.unseen",
 			"etcd has quorum, but %s could not be checked completely and may have a problem.", strings.Join(unseen, ", "))
+	}
+	if l, nodes := chain.BrokenForPods(v.Chain); scenario == Degraded && len(nodes) > 0 {
+		return Outage{Host: nodes[0].Host, Link: l}.summary()
 	}
 	if scenario == Blocked {
 		return i18n.New("scenario.blocked",

@@ -189,6 +189,12 @@ func (d Diagnosis) WithPlan() Diagnosis {
 	return d
 }
 
+// HasWarnings reports whether any finding is more than informational. Even a cluster that serves can
+// have one, such as a certificate that expires soon.
+func (d Diagnosis) HasWarnings() bool {
+	return slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Severity != rules.Info })
+}
+
 // Unread returns the number of facts that were requested but could not be read.
 func (d Diagnosis) Unread() int {
 	n := 0

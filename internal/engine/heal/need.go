@@ -212,5 +212,5 @@ func vetoes(x rules.Finding, n Need, onHost bool) bool {
 		cluster.ClearSpace:   {rules.NoSpaceAlarm, rules.QuotaFullOfData}, // uncompacted history counts as data in that finding
 		cluster.OrderMachine: {rules.HostUnreachable, rules.NodesNotReady},
 	}[n.Repair]
-	return x.Severity == rules.Critical && len(x.CausedBy) == 0 && !x.Code.AboutBackups() && !is(rules.NoSpareMember) && !is(symptoms...)
+	return x.Severity == rules.Critical && len(x.CausedBy) == 0 && !x.Code.AboutBackups() && !is(rules.NoSpareMember, rules.PodsCutOff) && !is(symptoms...)
 }

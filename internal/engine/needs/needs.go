@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/engine/run/action"
 )
 
 // Goal is what the facts are gathered for.
@@ -53,6 +54,10 @@ const (
 	APIServers Kind = "api-servers"
 	// Workers adds the workers that the source's data names and salvor.yaml lacks.
 	Workers Kind = "workers"
+	// OutageWorkers adds the workers that a repair needs: those that fail, have an image, or run the canary.
+	OutageWorkers Kind = "outage-workers"
+	// Evidence observes again, because programs are still starting.
+	Evidence Kind = "evidence"
 	// RecordedRevision looks up the highest revision in the vault and in the earlier cases.
 	RecordedRevision Kind = "recorded-revision"
 	// DeletedObjects looks for the earlier versions of the objects that a repair recreates.
@@ -87,6 +92,8 @@ type State struct {
 	Diagnosis diagnose.Diagnosis
 	// Plan is the plan for these facts. It is zero if there is none.
 	Plan plan.Plan
+	// Waited is how often Evidence was fetched.
+	Waited int
 	// Tried lists the needs that were fetched, successfully or not.
 	Tried []Need
 }
@@ -98,7 +105,7 @@ func Next(s State) (Need, bool) {
 	case ForDiagnosis:
 		checks = []func() Need{s.backups, s.bucket, s.comparison}
 	case ForRecovery:
-		checks = []func() Need{s.earlierSetup, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
+		checks = []func() Need{s.earlierSetup, s.outageWorkers, s.evidence, s.backups, s.bucket, s.comparison, s.sourceOnHost, s.plainSource, s.apiServers, s.workers, s.workerSetup,
 			s.recordedRevision, s.quarantine, s.deletedObjects}
 	case ForPlan:
 		checks = []func() Need{s.recordedRevision, s.quarantine}
@@ -114,9 +121,10 @@ func Next(s State) (Need, bool) {
 // Observed replaces the facts with a new observation of the hosts, so that whatever was added to
 // the old ones may be needed again.
 func (s *State) Observed(f cluster.Facts) {
+	f.WorkersSought = s.Facts.WorkersSought
 	s.Facts = f
 	s.Tried = slices.DeleteFunc(slices.Clone(s.Tried), func(n Need) bool {
-		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision}, n.Kind)
+		return slices.Contains([]Kind{LiveRevision, NewestBackup, AllBackups, Bucket, Comparison, RecordedRevision, Evidence}, n.Kind)
 	})
 }
 
@@ -152,6 +160,24 @@ func (s State) apiServers() Need {
 // workers are needed only by a rebuild, which restarts their kubelets.
 func (s State) workers() Need {
 	return needIf(s.rebuilds() && len(s.Facts.Config.APIServers()) > 0, Workers)
+}
+
+// onlyRepairs reports whether the operator has left the choice to Salvor, and etcd needs no plan of its own.
+func (s State) onlyRepairs() bool {
+	return s.Source == cluster.Source{} && !s.Rewind && !s.Downgrade && (s.Plan.ID == "" || s.Plan.Task == plan.TaskRepair)
+}
+
+func (s State) outageWorkers() Need {
+	d := s.Diagnosis
+	wanted := len(d.WantedWorkers(s.Facts))+len(d.WantedImages(s.Facts)) > 0 || s.Plan.HasStep(action.KindWalkCanary)
+	return needIf(s.onlyRepairs() && d.Level.Data == diagnose.D0 && wanted, OutageWorkers)
+}
+
+// maxWaits limits the observations that wait for evidence. They take longer than a static pod needs to be replaced.
+const maxWaits = 25
+
+func (s State) evidence() Need {
+	return needIf(s.onlyRepairs() && s.Diagnosis.AwaitsEvidence() && s.Waited < maxWaits, Evidence)
 }
 
 func (s State) recordedRevision() Need { return needIf(s.rebuilds(), RecordedRevision) }

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/observe/local"
 	"github.com/salvor-project/salvor/internal/engine/observe/probe"
 )
@@ -79,6 +80,9 @@ func (w *outageWatch) observe(ctx context.Context, cfg cluster.Config, asker Ask
 	case <-down:
 	case err = <-answered:
 		full.StoreIn(&f.Node)
+	}
+	if l, _ := chain.OfHost(cfg, f).Broken(); err == nil && l.Name.IsForPods() { // the host did not know that when it looked for a remedy
+		return asker.Observe(ctx, cfg)
 	}
 	return f, err
 }

@@ -18,7 +18,7 @@ import (
 func (in *inputs) setups() []downgrade.Proposal {
 	all := slices.DeleteFunc(slices.Clone(in.choices.Setups), func(p downgrade.Proposal) bool { return len(p.Edits) == 0 || !in.reached(p.Host) })
 	rank := func(p downgrade.Proposal) int {
-		if slices.ContainsFunc(in.diag.Chain, func(n chain.Node) bool { return n.Host == p.Host && !n.Works() }) {
+		if slices.ContainsFunc(in.diag.Chain, func(n chain.Node) bool { return n.Host == p.Host && !n.ControlPlane().Works() }) {
 			return 0
 		}
 		return 1

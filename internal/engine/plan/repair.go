@@ -53,6 +53,7 @@ func repair(in inputs) (Plan, error) {
 	for _, host := range r.bypassed {
 		r.then(host, host, action.RestartKubelet{EndsBypass: true})
 	}
+	r.testPods()
 	return r.compose(TaskRepair)
 }
 
@@ -63,6 +64,9 @@ func (r *repairer) compose(t Task, warnings ...i18n.Text) (Plan, error) {
 		return Plan{}, err
 	}
 	p.Scenario, p.Expect.Checks = r.diag.Scenario, []Check{CheckLinks, CheckLasting, CheckSteps}
+	if p.HasStep(action.KindWalkCanary) {
+		p.Expect.Checks = slices.Insert(p.Expect.Checks, 1, CheckDataPlane)
+	}
 	for _, m := range r.membersIn(cluster.StateServing) {
 		p.Expect.Serving = append(p.Expect.Serving, m.Name)
 	}
@@ -218,6 +222,23 @@ func (r *repairer) startControllers(repaired []string) {
 			}
 		}
 	}
+}
+
+// IsWorthUndoing reports whether a repair that has not helped should be rolled back. A lost file is needed whatever else
+// is wrong, and settings that would harm the data must not come back.
+func (p Plan) IsWorthUndoing() bool {
+	changes, mustStay := false, p.RestoresCA()
+	for _, s := range p.Steps {
+		switch a := s.Action.(type) {
+		case action.EditFiles:
+			restoresLost := slices.ContainsFunc(a.Edits, func(e cluster.FileEdit) bool { return e.Change.Kind == cluster.SetupCreated })
+			changes, mustStay = true, mustStay || restoresLost || !a.Trouble.UnsafeStart.IsZero()
+		case action.RunCommand:
+			changes = changes || len(a.Undo) > 0
+		default:
+		}
+	}
+	return p.Task == TaskRepair && changes && !mustStay
 }
 
 // FileChanges returns what a plan writes to the files of each host, in the order of its steps.

@@ -113,3 +113,25 @@ func TestRepairWarnsIfItRestartsAMemberThatTheQuorumNeeds(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairThatTouchesPodsEndsWithTheCanary(t *testing.T) {
+	apiServer, kubelet := stories.HealthyControlPlane().WithPrograms().BadManifest("m1"), stories.HealthyControlPlane().WithPrograms().BadManifest("m1")
+	kubelet.Node("m1").Setup.Value.Remedy.Restart = []string{"kubelet"}
+	for want, w := range map[bool]*stories.World{false: apiServer, true: kubelet} {
+		p, err := repairOf(w, true)
+		const end = "start-canary@hm1 walk-canary@hm1 walk-canary@hm2 walk-canary@hm3 end-canary@hm1"
+		if err != nil || strings.HasSuffix(stepsInOrder(p), end) != want || slices.Contains(p.Checks(), plan.CheckDataPlane) != want {
+			t.Errorf("got %s with the checks %v, %v; want a canary on all nodes: %v", stepsInOrder(p), p.Checks(), err, want)
+		}
+	}
+}
+
+func TestLostFileStaysAfterAFailedRepair(t *testing.T) {
+	for kind, want := range map[string]bool{cluster.SetupChanged: true, cluster.SetupCreated: false} {
+		w := stories.HealthyControlPlane().WithPrograms().BadManifest("m1")
+		w.Node("m1").Setup.Value.Remedy.Edits[0].Change.Kind = kind
+		if p, err := repairOf(w, true); err != nil || p.IsWorthUndoing() != want {
+			t.Errorf("a %s file: got %v, %v; want %v", kind, p.IsWorthUndoing(), err, want)
+		}
+	}
+}

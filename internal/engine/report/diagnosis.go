@@ -60,6 +60,9 @@ func (s *screen) fullDiagnosis(d diagnose.Diagnosis, f cluster.Facts) {
 func levelMark(d diagnose.Diagnosis) Mark {
 	switch d.Level.Availability {
 	case diagnose.T0:
+		if d.HasWarnings() {
+			return MarkWarn
+		}
 		return MarkGood
 	case diagnose.T1:
 		return MarkWarn

@@ -26,16 +26,17 @@ func (o Options) incidentName(d diagnose.Diagnosis) string {
 
 // chainTable has a row for each control plane node and each failing worker, and a column for each link.
 func (o Options) chainTable(d diagnose.Diagnosis, f cluster.Facts) (t Table) {
-	t.Head = []string{o.sayf("NODE"), o.sayf("HOST"), o.sayf("RUNTIME"), "KUBELET", "ETCD", "API", o.sayf("ENDPOINT"), o.sayf("CONTROLLERS")}
+	t.Head = []string{o.sayf("NODE"), o.sayf("HOST"), o.sayf("RUNTIME"), "KUBELET", "ETCD", "API", o.sayf("ENDPOINT"), o.sayf("CONTROLLERS"), o.sayf("PODS")}
 	signs := map[chain.LinkState]string{chain.Working: MarkGood.sign(), chain.Broken: MarkBad.sign(), chain.Blocked: "-", chain.Unknown: "?"}
 	for _, n := range d.Chain {
 		if n.Works() && !f.Config.IsControlPlane(n.Host) {
 			continue
 		}
-		cells := append([]string{n.Host}, make([]string, len(cluster.Links()))...)
+		cells := append([]string{n.Host}, make([]string, len(t.Head)-1)...)
 		for _, l := range n.Links {
-			if i := slices.Index(cluster.Links(), l.Name); i >= 0 {
-				cells[1+i] = signs[l.State]
+			// The links for pods share the last column, which shows the first that does not work.
+			if i := min(1+slices.Index(cluster.Links(), l.Name), len(cells)-1); i > 0 && (cells[i] == "" || cells[i] == signs[chain.Working]) {
+				cells[i] = signs[l.State]
 			}
 		}
 		t.Rows = append(t.Rows, Row{Cells: cells})
@@ -92,7 +93,12 @@ func (s *screen) change(c ChangeOutline) {
 // outages writes each distinct failure, with the changes behind it and what a person must do.
 // It leaves out what the error message in refusal says.
 func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int, refusal string) {
-	groups := groupBy(d.Outages, func(x diagnose.Outage) string { return x.Link.Program })
+	groups := groupBy(d.Outages, func(x diagnose.Outage) string {
+		if x.Link.Name.IsForPods() {
+			return string(x.Link.Name)
+		}
+		return x.Link.Program
+	})
 	for _, same := range groups {
 		var others []string
 		for _, x := range same[1:] {
@@ -101,6 +107,9 @@ func (s *screen) outages(d diagnose.Diagnosis, f cluster.Facts, limit int, refus
 		first := same[0]
 		if why := s.o.say("scenario.outage", "%s: %s.", first.Host, first.Link.Why); !strings.Contains(refusal, why) { // the table has the other hosts
 			s.paragraph("  ", "", s.o.withSimilar(why, others))
+		}
+		for _, e := range first.Errors[:min(len(first.Errors), limit)] {
+			s.paragraph("  ", dim, s.o.sayf("It also logs: %s", e))
 		}
 		h, _ := f.Host(first.Host)
 		for _, c := range first.Changes[:min(len(first.Changes), limit)] {
@@ -197,9 +206,14 @@ func (s *screen) fileChanges(p plan.Plan, limit int) {
 		s.gap()
 		s.change(outline)
 	}
-	if slices.Sort(others); len(others) > 0 {
+	const named = 30 // more than a PKI has
+	slices.Sort(others)
+	if others = slices.Compact(others); len(others) > named {
+		others = s.o.count("%d {file|files}", len(others))
+	}
+	if len(others) > 0 {
 		s.gap()
-		s.paragraph("  ", "", s.o.sayf("Also changed (--verbose shows how): %s", s.o.joinWithCommas(slices.Compact(others))))
+		s.paragraph("  ", "", s.o.sayf("Also changed (--verbose shows how): %s", s.o.joinWithCommas(others)))
 	}
 }
 

@@ -11,23 +11,15 @@ import (
 	"github.com/salvor-project/salvor/internal/engine/casefile"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/engine/plan"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
-// links checks that each host of the plan works from its runtime to its controllers, and that clients
-// can read and write.
+// links checks every link of every node, whether or not the plan has touched it.
 func (v verifier) links(context.Context) casefile.Check {
 	const name = string(plan.CheckLinks)
 	nodes := chain.Of(v.Facts)
-	for _, n := range nodes {
-		if !slices.Contains(v.Plan.Hosts(), n.Host) {
-			continue
-		}
-		if l, broken := n.Broken(); broken {
-			return casefile.Check{Name: name, Result: casefile.Failed, Text: about(n.Host, l.Why)}
-		}
-		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 {
-			return unknown(name, about(n.Host, i18n.Textf("%s was not seen to work", n.Links[i].Name)))
-		}
+	if c, found := v.firstFailure(name, nodes); found {
+		return c
 	}
 	if !chain.AnyWorks(nodes, cluster.LinkEndpoint) {
 		return unknown(name, noAPIServerQueried)
@@ -36,8 +28,63 @@ func (v verifier) links(context.Context) casefile.Check {
 		return casefile.Check{Name: name, Result: casefile.Failed, Text: i18n.Textf("%s does not renew its lease", stale)}
 	}
 	return passed(name, "verify.links",
-		"All components work on %s, clients can read and write, and the controllers renew their leases.",
-		strings.Join(v.Plan.Hosts(), ", "))
+		"All components work on %s, clients can read and write, and the controllers renew their leases.", hostsOf(nodes))
+}
+
+// podLinksCheck is the name of the check that podLinks makes.
+const podLinksCheck = "pod-links"
+
+// podLinks checks the pod network, Services and DNS after a recovery, on the nodes that can run pods. Other checks cover
+// the control plane and the remaining nodes. It returns nothing if no host could observe those links.
+func (v verifier) podLinks() []casefile.Check {
+	var nodes []chain.Node
+	for _, n := range chain.Of(v.Facts) {
+		kubeletFails := slices.ContainsFunc(n.Links, func(l chain.Link) bool { return l.Name.Before(cluster.LinkEtcd) && l.State == chain.Broken })
+		n.Links = slices.DeleteFunc(n.Links, func(l chain.Link) bool { return !l.Name.IsForPods() || l.Name == cluster.LinkDiscovery })
+		if len(n.Links) > 0 && !kubeletFails {
+			nodes = append(nodes, n)
+		}
+	}
+	if c, found := v.firstFailure(podLinksCheck, nodes); found {
+		return []casefile.Check{c}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []casefile.Check{passed(podLinksCheck, "verify.pod-links", "On %s, no sandbox fails, and Services and DNS respond wherever pods use them.", hostsOf(nodes))}
+}
+
+func hostsOf(nodes []chain.Node) string {
+	var hosts []string
+	for _, n := range nodes {
+		hosts = append(hosts, n.Host)
+	}
+	return strings.Join(hosts, ", ")
+}
+
+// firstFailure returns the check for a link that is broken, or else for one that was not seen to work.
+func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Check, found bool) {
+	for _, n := range nodes {
+		if l, broken := n.Broken(); broken && !c.Final && (!found || v.isFinal(n.Host, l)) {
+			c, found = casefile.Check{Name: name, Result: casefile.Failed, Text: about(n.Host, l.Why), Final: v.isFinal(n.Host, l)}, true
+		}
+	}
+	for _, n := range nodes {
+		if i := slices.IndexFunc(n.Links, func(l chain.Link) bool { return l.State != chain.Working }); i >= 0 && !found {
+			return unknown(name, about(n.Host, i18n.Textf("%s was not seen to work", n.Links[i].Name))), true
+		}
+	}
+	return c, found
+}
+
+// isFinal reports whether waiting cannot mend a broken link: an object is missing, the host has found what to change, or a
+// program keeps exiting for a reason of its own.
+func (v verifier) isFinal(host string, l chain.Link) bool {
+	h, _ := v.Facts.Host(host)
+	remedy := h.Node.Setup.Value.Remedy
+	needsChange := remedy.Trouble.Link == l.Name && !remedy.OnlyRestarts() && l.Error != ""
+	keepsExiting := l.Error != "" && !l.Name.IsForPods() && !logscan.IsTemporary(l.Program, l.Error) && !slices.Contains(v.Plan.Hosts(), host)
+	return l.InAPI && l.Name != cluster.LinkEndpoint && !l.Name.IsForPods() || needsChange || keepsExiting
 }
 
 // leaseFromBefore returns a controller whose lease is not abandoned yet, but was not renewed lately either.

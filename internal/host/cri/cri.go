@@ -134,6 +134,20 @@ func (c *Client) Sandboxes(ctx context.Context, p Pod) ([]Sandbox, error) {
 	return out, nil
 }
 
+// SandboxIDs lists the sandboxes of all pods, including stopped ones.
+func (c *Client) SandboxIDs(ctx context.Context) (ids []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	r, err := c.runtime.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{})
+	if err != nil {
+		return nil, i18n.Errorf("list pods: %w", err)
+	}
+	for _, s := range r.Items {
+		ids = append(ids, s.Id)
+	}
+	return ids, nil
+}
+
 // Containers lists all containers of a pod, including exited ones.
 func (c *Client) Containers(ctx context.Context, p Pod) ([]Container, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

@@ -33,6 +33,8 @@ var (
 	// exitMessage matches the klog errors after which a Kubernetes program exits.
 	exitMessage = regexp.MustCompile(`^"(?:command failed|Failed to (?:run kubelet|load kubelet config file|parse kubelet flag|start ContainerManager|start cAdvisor))"`)
 	errorField  = regexp.MustCompile(`^("(?:[^"\\]|\\.)*")(?:.*? err(?:or)?=("(?:[^"\\]|\\.)*"))?`)
+	// aboutLease matches the errors of a controller that has really lost its lease.
+	aboutLease = regexp.MustCompile(`(?i)\bleases?\b|\block\b|leaderelection|cancel|deadline|timeout|timed out|refused`)
 	// noise matches harmless errors, most of which the kubelet logs all the time while the API server is down.
 	noise = regexp.MustCompile(`https://\S+/apis?/.*(?:connection refused|EOF|reset by peer|imeout|deadline exceeded)|node \\?"\S+ not found|CrashLoopBackOff|[Ee]viction manager|mirror pod|Nameserver limits|ttrpc: closed|removing old endpoints|[Cc]ontainer stats|ContainerStatus (?:from runtime|for )|is empty, ignoring`)
 )
@@ -41,11 +43,13 @@ const (
 	maxErrors = 6
 	// exitTime is how long a program may go on logging after its fatal error.
 	exitTime = 2 * time.Second
+	// shutdownTime is how soon after a fatal error a controller gives up its lease, which is the last thing that it logs.
+	shutdownTime = 100 * time.Millisecond
 )
 
 // LastErrors reads the end of a journal or a container's log. The messages have no prefixes and no secrets.
 func LastErrors(log []byte, now time.Time) (e Errors) {
-	var newest time.Time
+	var newest, leaseEnded time.Time
 	for _, line := range slices.Backward(strings.Split(strings.ToValidUTF8(string(log), "?"), "\n")) {
 		at := timeOf(line)
 		text, level := parseLine(line)
@@ -56,7 +60,11 @@ func LastErrors(log []byte, now time.Time) (e Errors) {
 		if newest.Sub(at) > time.Minute {
 			break
 		}
-		if level == "fatal" && e.Fatal == "" {
+		if level == "error" && at.Equal(newest) && strings.Contains(strings.ToLower(text), "leaderelection lost") {
+			leaseEnded = at
+		}
+		endsLease := level == "error" && !leaseEnded.IsZero() && leaseEnded.Sub(at) < shutdownTime && !aboutLease.MatchString(text) && !isNoise(text)
+		if (level == "fatal" || endsLease) && e.Fatal == "" {
 			e.Fatal, e.FatalAt, e.Ended = shorten(text), at, newest.Sub(at) <= exitTime
 		}
 		current := e.Ended || e.Fatal == "" && now.Sub(at) < time.Minute
@@ -133,5 +141,7 @@ func shorten(text string) string {
 	return strings.ToValidUTF8(text[:head]+" … "+text[len(text)-tail:], "")
 }
 
-// isNoise reports whether an error is harmless. A failed lookup is not, even if it quotes a refused connection to DNS.
-func isNoise(text string) bool { return noise.MatchString(text) && UnresolvedName(text) == "" }
+// isNoise reports whether an error is harmless. A failed lookup or proxy is not, even if it quotes a refused connection.
+func isNoise(text string) bool {
+	return strings.HasPrefix(text, "Authorization error") || noise.MatchString(text) && UnresolvedName(text) == "" && !FailsAtProxy(text)
+}

@@ -19,7 +19,7 @@ type Repeat struct {
 // add counts an error. Another one than the last starts a new count.
 func (r *Repeat) add(message string, at time.Time) {
 	message = shorten(message)
-	if varying.ReplaceAllString(message, "") != varying.ReplaceAllString(r.Message, "") {
+	if !SameError(message, r.Message) {
 		*r = Repeat{First: at}
 	}
 	r.Message, r.Last, r.Count = message, at, r.Count+1

@@ -25,6 +25,8 @@ type KubeletSettings struct {
 	// Certificate and Key are its serving certificate and key, unless it generates its own. Port is
 	// the port that it serves on.
 	Certificate, Key, Port string
+	// DNS is the first name server that it gives to pods, and Domain is the cluster's domain.
+	DNS, Domain string
 	// EvictionHard and EvictionSoft are the thresholds in its configuration files, by signal.
 	EvictionHard, EvictionSoft map[string]string
 	// Flags are its command line flags, without the leading dashes.
@@ -45,6 +47,8 @@ type kubeletConfiguration struct {
 	Certificate    string            `yaml:"tlsCertFile"`
 	Key            string            `yaml:"tlsPrivateKeyFile"`
 	Port           string            `yaml:"port"`
+	DNS            []string          `yaml:"clusterDNS"`
+	Domain         string            `yaml:"clusterDomain"`
 	EvictionHard   map[string]string `yaml:"evictionHard"`
 	EvictionSoft   map[string]string `yaml:"evictionSoft"`
 	Authentication struct {
@@ -91,6 +95,8 @@ func ReadKubelet(root, hostname, unit string) KubeletSettings {
 	k.Certificate = cmp.Or(flags["tls-cert-file"], conf.Certificate)
 	k.Key = cmp.Or(flags["tls-private-key-file"], conf.Key)
 	k.Port = cmp.Or(flags["port"], conf.Port)
+	k.DNS, _, _ = strings.Cut(cmp.Or(flags["cluster-dns"], strings.Join(conf.DNS, ",")), ",")
+	k.Domain = cmp.Or(flags["cluster-domain"], conf.Domain)
 	k.EvictionHard, k.EvictionSoft = conf.EvictionHard, conf.EvictionSoft
 	if k.StaticPodPath != "" {
 		k.StaticPodPath = filepath.Clean(k.StaticPodPath)

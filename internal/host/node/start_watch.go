@@ -51,7 +51,7 @@ func (w StartWatch) watch(ctx context.Context, cancel context.CancelCauseFunc) {
 	for wait.Sleep(ctx, 3*time.Second) == nil {
 		var exits logscan.Repeat
 		if w.Unit != "" {
-			exits = logscan.Exits(journalSince(ctx, w.Unit, begin), begin)
+			exits = UnitExits(ctx, w.Unit, begin)
 		} else {
 			exits = runs.exits(w.Program, begin)
 			if r := PodErrors(ctx, w.Kubelet, w.Program, begin); w.isFinal(r) {
@@ -71,6 +71,20 @@ func (w StartWatch) isFinal(r logscan.Repeat) bool {
 // PodErrors returns the last error since a time with which a kubelet has failed to start a program's static pod.
 func PodErrors(ctx context.Context, kubelet, program string, since time.Time) logscan.Repeat {
 	return logscan.PodErrors(journalSince(ctx, kubelet, since), program, since)
+}
+
+// CurrentLog returns what the running process of a unit has logged within a time.
+func CurrentLog(ctx context.Context, unit string, window time.Duration) []byte {
+	since := time.Now().Add(-window)
+	if u, _ := ShowUnit(ctx, unit); u.MainPID > 0 && StartOf(u.MainPID).After(since) { // without its start, the window applies
+		since = StartOf(u.MainPID)
+	}
+	return journalSince(ctx, unit, since)
+}
+
+// UnitExits returns the last fatal error of a unit since a time.
+func UnitExits(ctx context.Context, unit string, since time.Time) logscan.Repeat {
+	return logscan.Exits(journalSince(ctx, unit, since), since)
 }
 
 func journalSince(ctx context.Context, unit string, since time.Time) []byte {

@@ -31,6 +31,8 @@ type Node struct {
 	Ready bool
 	// Why is the reason and message of the Ready condition.
 	Why string
+	// NoNetwork is the reason and message of the condition NetworkUnavailable, if that has been true for longer than a network plugin needs to restart.
+	NoNetwork string
 	// Changed is the last transition time of the Ready condition, or zero if there is none.
 	Changed time.Time
 	// Renewed is when the kubelet last renewed the node's Lease, or zero if there is none.
@@ -42,6 +44,9 @@ type Node struct {
 	// PodNetworks are the address ranges of its pods, if Kubernetes allocates them.
 	PodNetworks []string
 }
+
+// pluginRestart is how long a network plugin may mark its node while it is being updated.
+const pluginRestart = 45 * time.Second
 
 // Nodes lists the nodes with their Leases. now is the API server's time, for comparison with
 // Node.Renewed.
@@ -65,6 +70,9 @@ func (c *Client) Nodes(ctx context.Context) (list []Node, now time.Time, err err
 			Kubelet: n.Status.NodeInfo.KubeletVersion, PodNetworks: n.Spec.PodCIDRs}
 		if cond := meta.FindStatusCondition(n.Status.Conditions, "Ready"); cond != nil {
 			out.Ready, out.Why, out.Changed = cond.Status == "True", cond.Reason+": "+cond.Message, cond.LastTransitionTime.UTC()
+		}
+		if cond := meta.FindStatusCondition(n.Status.Conditions, "NetworkUnavailable"); cond != nil && cond.Status == "True" && now.Sub(cond.LastTransitionTime.Time) > pluginRestart {
+			out.NoNetwork = cond.Reason + ": " + cond.Message
 		}
 		list = append(list, out)
 	}

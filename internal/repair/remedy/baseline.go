@@ -20,7 +20,9 @@ type baseline struct {
 	reloaded []setup.Versions
 	// settings has the changed host settings, and the program's version if that has changed.
 	settings []setup.Versions
-	inexact  []inexactSource
+	// process has the differences of the running process, if no changed file explains them.
+	process []setup.Versions
+	inexact []inexactSource
 }
 
 // inexactSource is a version of a file that may differ from the current one for good reasons, as another
@@ -40,6 +42,8 @@ func (d *draft) baselineOf(ctx context.Context, p cluster.Program) baseline {
 	b := baseline{program: p}
 	for _, v := range d.host.Changed(ctx, d.record, p) {
 		switch v.Good = v.Renewed(); {
+		case v.Now.IsOfProcess():
+			b.process = append(b.process, v)
 		case !v.Now.IsFile():
 			b.settings = append(b.settings, v)
 		case v.Differ() && !v.Good.IsPEM():
@@ -47,7 +51,7 @@ func (d *draft) baselineOf(ctx context.Context, p cluster.Program) baseline {
 		}
 	}
 	if d.isOtherVersion(b) {
-		b.inexact, b.exact = d.fromOtherVersion(b), nil
+		b.inexact, b.exact, b.process = d.fromOtherVersion(b), nil, nil
 	}
 	for _, good := range d.record.Programs[p.Name] {
 		if now := d.host.File(good.Name); good.AtStart != nil && now.Digest() == good.Digest() {

@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"net/url"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,14 +15,11 @@ import (
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
 	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
-
-var wrongIssuer = regexp.MustCompile(`unknown (certificate )?authority|bad certificate|certificate required`)
-
-var wrongName = regexp.MustCompile(`certificate is valid for .*, not ([\w.:-]*\w)`)
 
 // reissue replaces a program's certificates that are lost, or do not fit their key, their CA or the cluster's endpoint.
 func (d *draft) reissue(p cluster.Program) {
@@ -64,7 +60,7 @@ func (d *draft) reissueOne(p cluster.Program, dir string, c distro.CertificateFi
 	issued, _ := pki.Issued(certificate.Data, ca.Data)
 	fits, _ := pki.KeyMatches(certificate.Data, key.Data)
 	subject, names := d.identityOf(c.Role, p)
-	missingName := wrongName.FindStringSubmatch(d.evidence(p))
+	missingName := logscan.MissingName(d.evidence(p))
 	pair := pki.Pair{Cert: certificate.Data, Key: key.Data}
 	switch {
 	case certificate.Lost() && subject.CommonName != "":
@@ -73,10 +69,10 @@ func (d *draft) reissueOne(p cluster.Program, dir string, c distro.CertificateFi
 			d.Warnings = append(d.Warnings, i18n.Textf("The new %s is valid only for %s.", c.File, strings.Join(names, ", ")))
 		}
 	case len(old) == 0 || key.Unknown:
-	case issued && !fits, !issued && wrongIssuer.MatchString(d.evidence(p)):
+	case issued && !fits, !issued && logscan.RejectsIssuer(d.evidence(p)):
 		pair, err = signer.Successor(old[0], d.Trouble.At, d.lifetime(signer, old[0], old[0]))
-	case issued && missingName != nil && c.Role == "apiserver" && d.Trouble.Link == cluster.LinkEndpoint && old[0].VerifyHostname(missingName[1]) != nil:
-		pair.Cert, err = signer.AddNames(pair.Cert, missingName[1:])
+	case issued && missingName != "" && c.Role == "apiserver" && d.Trouble.Link == cluster.LinkEndpoint && old[0].VerifyHostname(missingName) != nil:
+		pair.Cert, err = signer.AddNames(pair.Cert, []string{missingName})
 	}
 	if err != nil || bytes.Equal(pair.Cert, certificate.Data) {
 		return

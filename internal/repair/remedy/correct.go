@@ -13,6 +13,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/distro"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -25,6 +26,10 @@ func (d *draft) correct(ctx context.Context, p cluster.Program) {
 	d.makeExecutable(p)
 	d.dropRejected(ctx, p)
 	d.reissue(p)
+	d.bypassProxy(p)
+	if p.Link == cluster.LinkKubelet || p.Name == "k3s" {
+		d.correctPodNetwork(p)
+	}
 	switch p.Name {
 	case "containerd":
 		d.enableCRI(p)
@@ -36,7 +41,7 @@ func (d *draft) correct(ctx context.Context, p cluster.Program) {
 		d.issueKubeletCertificate(p)
 		d.moveCheckpoint(p)
 	case string(cluster.RoleAPIServer):
-		if strings.Contains(p.Problem.String(), "--anonymous-auth=false") {
+		if setup.RejectedProbe(d.file(p.Manifest).Data) != "" {
 			d.dropFlag(p, "anonymous-auth")
 		}
 		d.findEncryptionConfig(p)
@@ -83,12 +88,10 @@ func (d *draft) moveBack(p cluster.Program) {
 	}
 }
 
-var rejectedCheckpoint = regexp.MustCompile(`delete the \w+ manager checkpoint file \\?"(/[\w./-]+_manager_state)`)
-
 // moveCheckpoint moves a checkpoint aside that the kubelet itself asks to have deleted.
 func (d *draft) moveCheckpoint(p cluster.Program) {
-	if m := rejectedCheckpoint.FindStringSubmatch(d.evidence(p)); m != nil && p.Fatal && !d.file(m[1]).Absent {
-		d.write(p, i18n.Textf("move the rejected checkpoint %s aside", filepath.Base(m[1])), setup.Item{Name: m[1], Absent: true})
+	if name := logscan.RejectedCheckpoint(d.evidence(p)); name != "" && p.Fatal && !d.file(name).Absent {
+		d.write(p, i18n.Textf("move the rejected checkpoint %s aside", filepath.Base(name)), setup.Item{Name: name, Absent: true})
 		d.Warnings = append(d.Warnings, i18n.Textf("Running pods lose any exclusive CPUs or memory until they are restarted."))
 	}
 }

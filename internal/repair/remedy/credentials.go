@@ -3,7 +3,6 @@ package remedy
 import (
 	"crypto/x509"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -11,11 +10,10 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/base/pki"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/repair/certs"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
-
-var tlsError = regexp.MustCompile(`(?i)x509|tls:|certificate|private key|\bPEM\b|Unauthorized`)
 
 // restoreCredentials repairs the certificates and keys among a program's recorded files. Each is judged by
 // its own content, and one that has changed but is fit for its purpose stays.
@@ -32,7 +30,7 @@ func (d *draft) restoreCredentials(p cluster.Program, recorded []setup.Item) {
 			isMissed := func(ca setup.Item) bool {
 				return d.file(ca.Name).Fits(good) && !d.file(ca.Name).Fits(d.file(good.Name))
 			}
-			d.restoreSingle(p, good, slices.ContainsFunc(recorded, isMissed))
+			d.restoreSingle(p, good, slices.ContainsFunc(recorded, isMissed) || d.leadsToOtherUser(good, recorded))
 		}
 	}
 	for _, pair := range pairs { // the CAs are in place now
@@ -40,8 +38,18 @@ func (d *draft) restoreCredentials(p cluster.Program, recorded []setup.Item) {
 	}
 }
 
+// leadsToOtherUser reports whether a recorded link now leads to a certificate with another name than it did.
+func (d *draft) leadsToOtherUser(link setup.Item, recorded []setup.Item) bool {
+	i := slices.IndexFunc(recorded, func(target setup.Item) bool { return link.Link != "" && target.Name == link.Target() })
+	if i < 0 {
+		return false
+	}
+	good, now := recorded[i].Certificate(), d.file(link.Name).Certificate()
+	return good != nil && now != nil && good.Subject.CommonName != now.Subject.CommonName
+}
+
 // restoreSingle repairs a CA, a CA's key, a signing key or a link to a certificate. needed is true for a
-// key without which a CA has none.
+// key without which a CA has none, and for a link that leads to another user's certificate.
 func (d *draft) restoreSingle(p cluster.Program, good setup.Item, needed bool) {
 	v, resolved := setup.Versions{Good: good, Now: d.host.File(good.Name)}, d.file(good.Name)
 	if !v.Differ() || d.edits(good.Name) {
@@ -50,7 +58,7 @@ func (d *draft) restoreSingle(p cluster.Program, good setup.Item, needed bool) {
 	evidence := d.evidence(p)
 	switch {
 	case needed, !resolved.IsIntact(), d.restoresPKI && !good.IsCA():
-	case v.ReplacesCA() && !d.restoresPKI && tlsError.MatchString(evidence): // write says why it refuses
+	case v.ReplacesCA() && !d.restoresPKI && logscan.IsAboutTLS(evidence): // write says why it refuses
 	case strings.Contains(evidence, good.Name) && !v.Now.IsCA() && v.Now.Link == "":
 	default:
 		return
@@ -100,18 +108,18 @@ func (d *draft) restorePair(p cluster.Program, certificate, key setup.Item) {
 // isAccepted reports whether nothing speaks against a certificate that has replaced a good one.
 func (d *draft) isAccepted(p cluster.Program, good, now *x509.Certificate) bool {
 	evidence := d.evidence(p)
-	missingName := wrongName.FindStringSubmatch(evidence)
+	missingName := logscan.MissingName(evidence)
 	otherUser := good.Subject.CommonName != now.Subject.CommonName && strings.Contains(evidence, `"`+now.Subject.CommonName)
 	switch {
 	case d.Trouble.At.After(now.NotAfter) && good.NotAfter.After(now.NotAfter), otherUser:
 		return false
-	case missingName != nil && good.VerifyHostname(missingName[1]) == nil && now.VerifyHostname(missingName[1]) != nil:
+	case missingName != "" && good.VerifyHostname(missingName) == nil && now.VerifyHostname(missingName) != nil:
 		return false
 	}
 	ca, known := d.recordedIssuer(good)
 	trusted, _ := pki.ParsePEM(d.file(ca.Name).Data)
 	otherIssuer := known && !pki.SignedBy([]*x509.Certificate{now}, trusted)
-	return !otherIssuer || !d.restoresPKI && !wrongIssuer.MatchString(evidence)
+	return !otherIssuer || !d.restoresPKI && !logscan.RejectsIssuer(evidence)
 }
 
 // restoreAccess gives sound files their recorded owner and mode, if an error says that they cannot be read.

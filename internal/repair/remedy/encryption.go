@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"path/filepath"
 	"regexp"
-	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
 )
 
@@ -39,7 +39,7 @@ func (d *draft) findEncryptionConfig(p cluster.Program) {
 	if err != nil || bytes.Contains(comment.ReplaceAll(manifest.Data, nil), []byte(encryptionFlag+"=")) {
 		return
 	}
-	if !strings.Contains(d.evidence(p), "transform") { // "identity transformer tried to read encrypted data"
+	if !logscan.FailsToDecrypt(d.evidence(p)) {
 		return
 	}
 	data, _ := d.stored(allSecrets)

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
@@ -76,8 +75,7 @@ func (s inexactSource) malformedSetting(evidence string) (difference, bool) {
 			return x, true
 		}
 	}
-	for _, m := range lineNumber.FindAllStringSubmatch(evidence, -1) {
-		line, _ := strconv.Atoi(m[1])
+	for _, line := range logscan.LineNumbers(evidence) {
 		if i := slices.IndexFunc(all, func(x difference) bool { return x.now.Line == line }); i >= 0 {
 			return all[i], true
 		}

@@ -26,10 +26,7 @@ func (d *draft) blameSettings(b baseline) {
 		named := strings.Contains(evidence, sysctl) || strings.Contains(sysctl, "inotify") && strings.Contains(evidence, "inotify")
 		switch {
 		case isSysctl && named && !v.Good.Lost() && !v.Now.Lost():
-			key := strings.ReplaceAll(sysctl, "/", ".") + "="
-			good, now := key+string(v.Good.Data), key+string(v.Now.Data)
-			d.run(b.program, i18n.Textf("set %s", good), cluster.HostCommand{Run: []string{"sysctl", "-w", good}, Undo: []string{"sysctl", "-w", now}})
-			d.keepAfterReboot(b.program, sysctlsAtBoot, key, good)
+			d.setSysctl(b.program, sysctl, string(v.Good.Data), string(v.Now.Data))
 		case isModule && strings.Contains(evidence, module) && string(v.Good.Data) == "loaded":
 			d.run(b.program, i18n.Textf("load %s", module), cluster.HostCommand{Run: []string{"modprobe", module}})
 			d.keepAfterReboot(b.program, modulesAtBoot, module+"\n", module)
@@ -37,6 +34,15 @@ func (d *draft) blameSettings(b baseline) {
 			continue
 		}
 		d.Blamed = append(d.Blamed, v.Change())
+	}
+}
+
+// setSysctl changes a kernel parameter from now to good, unless an earlier step does.
+func (d *draft) setSysctl(p cluster.Program, name, good, now string) {
+	key := strings.ReplaceAll(name, "/", ".") + "="
+	if !slices.ContainsFunc(d.Commands, func(c cluster.HostCommand) bool { return slices.Contains(c.Run, key+good) }) {
+		d.run(p, i18n.Textf("set %s", key+good), cluster.HostCommand{Run: []string{"sysctl", "-w", key + good}, Undo: []string{"sysctl", "-w", key + now}})
+		d.keepAfterReboot(p, sysctlsAtBoot, key, key+good)
 	}
 }
 

@@ -16,8 +16,6 @@ import (
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
-var lineNumber = regexp.MustCompile(`\b(?:line|row) (\d+)`)
-
 // advice is a step for a person. command is the shell command in its text, if there is one.
 type advice struct {
 	text    i18n.Text
@@ -43,7 +41,7 @@ func (d *draft) adviseOperator() {
 		if message == "" && len(p.Errors) > 0 {
 			message = p.Errors[0]
 		}
-		if d.advise(portAdvice(p, message), d.locate(p, message)) {
+		if d.advise(portAdvice(p, message), d.snapshotAdvice(message), bridgeAdvice(message), d.leftoverAdvice(message), d.locate(p, message)) {
 			return
 		}
 	}
@@ -84,8 +82,8 @@ func (d *draft) locate(p cluster.Program, message string) (found advice) {
 		if isNamed && f.Lost() {
 			return advice{text: recreate(f.Name)}
 		}
-		if m := lineNumber.FindStringSubmatch(message); m != nil && isNamed {
-			return editLine(p, f.Name, m[1])
+		if lines := logscan.LineNumbers(message); len(lines) > 0 && isNamed {
+			return editLine(p, f.Name, strconv.Itoa(lines[0]))
 		}
 		text := strings.ToLower(strings.ReplaceAll(string(comment.ReplaceAll(f.Data, nil)), "://", " "))
 		for i, line := range strings.Split(text, "\n") {

@@ -24,6 +24,9 @@ type draft struct {
 	// issued lists the files that are different each time they are drafted.
 	issued []string
 	stored func(prefix string) (stored, error)
+	// manager returns systemd's own environment, and sandboxes the IDs of the runtime's sandboxes.
+	manager   func() []string
+	sandboxes func() ([]string, error)
 }
 
 // Propose returns the remedy for a trouble, and the new files, which may contain secrets. The result is
@@ -38,18 +41,46 @@ func Propose(ctx context.Context, h setup.Host, t cluster.Trouble) (cluster.Reme
 	})
 }
 
+// hypothesis is one explanation of a trouble. A remedy acts on only one, so that it cannot break what another has mended.
+type hypothesis int
+
+// The hypotheses, from the most certain to the least.
+const (
+	// implicatedChange means that an error points at a change since the last known good state.
+	implicatedChange hypothesis = iota
+	// knownCause means that the cause can be corrected without that state.
+	knownCause
+	// anyChange means that some change since that state is at fault.
+	anyChange
+)
+
+// propose returns the remedy for the first hypothesis that has steps, and that has not been tried.
 func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(prefix string) (stored, error)) (cluster.Remedy, []setup.Item) {
-	d := &draft{Remedy: cluster.Remedy{Trouble: t}, host: h, stored: data}
-	d.record, _ = h.Load() // the facts say why there is none
+	empty := draft{Remedy: cluster.Remedy{Trouble: t}, host: h, stored: data,
+		manager:   sync.OnceValue(func() []string { return managerEnvironment(ctx) }),
+		sandboxes: sync.OnceValues(func() ([]string, error) { return sandboxIDs(ctx, h) })}
+	empty.record, _ = h.Load() // the facts say why there is none
 	var all []baseline
 	for _, p := range t.Suspects {
-		all = append(all, d.baselineOf(ctx, p))
+		all = append(all, empty.baselineOf(ctx, p))
 	}
+	for from := implicatedChange; from <= anyChange; from++ {
+		if d := empty.drafted(ctx, all, from); len(d.Steps) == 0 || !slices.Contains(t.Tried, d.Summary()) {
+			return d.Remedy, d.files
+		}
+	}
+	empty.adviseOperator()
+	return empty.Remedy, nil
+}
+
+// drafted returns the remedy for the first hypothesis that has steps, starting at from.
+func (d draft) drafted(ctx context.Context, all []baseline, from hypothesis) *draft {
+	t := d.Trouble
 	mayStart := t.UnsafeStart.IsZero() || d.correctStart(all)
 	if mayStart && len(t.ReplacedCAs) > 0 && d.restorePKI() {
 		d.startStopped() // the errors are those of the other PKI, so they explain nothing else
 	} else if mayStart {
-		d.repair(ctx, all)
+		d.repair(ctx, all, from)
 	}
 	if err := d.checkPodStart(); err != nil && len(d.Steps) > 0 { // a duplicate of the manifest may have had to stay
 		d.startNothing(i18n.ErrorText(err))
@@ -57,27 +88,27 @@ func propose(ctx context.Context, h setup.Host, t cluster.Trouble, data func(pre
 	for _, after := range d.files {
 		d.addEdit(after)
 	}
-	return d.Remedy, d.files
+	return &d
 }
 
-// repair drafts the steps, from the most certain to the least.
-func (d *draft) repair(ctx context.Context, all []baseline) {
-	for _, b := range all {
-		d.restoreCredentials(b.program, d.record.Programs[b.program.Name])
-		d.revert(b.program, d.implicated(b))
-		for _, s := range b.inexact {
-			d.useInexact(b.program, s)
-		}
+func (d *draft) repair(ctx context.Context, all []baseline, from hypothesis) {
+	before := len(d.Steps)
+	if from == implicatedChange {
+		d.undoImplicated(all)
+	}
+	if from <= knownCause && len(d.Steps) == before {
+		d.correctKnown(ctx, all)
 	}
 	for _, b := range all {
-		d.correct(ctx, b.program)
+		d.moveStrays(b.program) // the kubelet could run one instead of the repaired manifest
 	}
 	d.startStopped()
 	for _, b := range all {
 		// Neither controller needs the other, so repairing one does not explain the other's failure.
 		failsByItself := d.Trouble.Link == cluster.LinkControllers && b.program.Link == d.Trouble.Link && !slices.Contains(d.Restart, b.program.Name)
-		if len(d.Manual) == 0 && (len(d.Steps) == 0 || failsByItself) {
+		if len(d.Manual) == 0 && (len(d.Steps) == 0 || failsByItself) && d.mayBeCause(b.program) {
 			d.revert(b.program, d.unexplained(b))
+			d.restoreProcess(b)
 		}
 		d.blameCorrected(b)
 		d.blameSettings(b)
@@ -86,6 +117,27 @@ func (d *draft) repair(ctx context.Context, all []baseline) {
 	if len(d.Steps) == 0 {
 		d.adviseOperator()
 		d.adviseDifferences(all[0])
+	}
+}
+
+func (d *draft) undoImplicated(all []baseline) {
+	for _, b := range all {
+		d.restoreCredentials(b.program, d.record.Programs[b.program.Name])
+		d.revert(b.program, d.implicated(b))
+		if d.namesProcess(b) {
+			d.restoreProcess(b)
+		}
+	}
+}
+
+func (d *draft) correctKnown(ctx context.Context, all []baseline) {
+	for _, b := range all {
+		for _, s := range b.inexact {
+			d.useInexact(b.program, s)
+		}
+	}
+	for _, b := range all {
+		d.correct(ctx, b.program)
 	}
 }
 

@@ -22,7 +22,7 @@ func (d *draft) implicated(b baseline) (files []setup.Versions) {
 	}
 	for _, v := range b.exact {
 		switch {
-		case setup.IsNetworkConfig(v.Now) && !strings.Contains(evidence, "cni"):
+		case setup.IsNetworkConfig(v.Now) && !strings.Contains(evidence, "cni") && d.Trouble.Link != cluster.LinkPodNetwork:
 		case v.Now.Lost() && !v.Good.Lost():
 			files = append(files, v)
 		case setup.IsResolvConf(v.Now): // the name servers of the past are no better
@@ -45,15 +45,19 @@ func (d *draft) implicated(b baseline) (files []setup.Versions) {
 // startupTime is how long a program may run before it works.
 const startupTime = 20 * time.Second
 
+// mayBeCause reports whether a change to a program is worth undoing if no error points at it.
+func (d *draft) mayBeCause(p cluster.Program) bool {
+	broken := d.Trouble.Suspects[0]
+	stillStarting := broken.Running() && broken.Name != cluster.Kubectl && !broken.Fatal && d.Trouble.At.Sub(broken.Since) < startupTime
+	_, exitsWithoutPeers := d.host.Config.EmbeddedMember(d.host.Name)
+	servedByPods := cluster.LinkPodNetwork.Before(d.Trouble.Link) && p.Link != cluster.LinkAPIServer
+	return !d.Trouble.Link.Before(p.Link) && !stillStarting && !exitsWithoutPeers && !servedByPods
+}
+
 // unexplained returns the changed files to put back if no error points at any. These are the
 // configuration files that the failing program has read.
 func (d *draft) unexplained(b baseline) []setup.Versions {
-	p, broken := b.program, d.Trouble.Suspects[0]
-	stillStarting := broken.Running() && broken.Name != cluster.Kubectl && !broken.Fatal && d.Trouble.At.Sub(broken.Since) < startupTime
-	_, exitsWithoutPeers := d.host.Config.EmbeddedMember(d.host.Name)
-	if cannotBeCause := d.Trouble.Link.Before(p.Link); cannotBeCause || stillStarting || exitsWithoutPeers {
-		return nil
-	}
+	p := b.program
 	return slices.DeleteFunc(slices.Clone(b.exact), func(v setup.Versions) bool {
 		unread := v.Now.Name != p.Manifest && p.Running() && v.Now.Changed.After(p.Since.Add(time.Second))
 		unrelatedHosts := v.Now.Name == setup.HostsFile && logscan.UnresolvedName(d.evidence(p)) == ""

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/host/staticpod"
@@ -103,7 +104,7 @@ func (h Host) Inspect(ctx context.Context, p cluster.Program) (cluster.Program, 
 	switch {
 	case p.Unit != "":
 		u, err := node.ShowUnit(ctx, p.Unit)
-		p.State, p.Boot, p.NeedsReload, p.Since = u.Active, u.Boot, u.NeedsReload, time.Time{}
+		p.State, p.Boot, p.NeedsReload, p.Since, p.PID = u.Active, u.Boot, u.NeedsReload, time.Time{}, u.MainPID
 		if u.MainPID > 0 {
 			p.Since = node.StartOf(u.MainPID)
 		} else if u.Load != "loaded" {
@@ -112,7 +113,7 @@ func (h Host) Inspect(ctx context.Context, p cluster.Program) (cluster.Program, 
 		return p, err
 	case p.Manifest != "":
 		process, err := node.Component{Program: p.Name, Run: cluster.Component{StaticPod: p.Manifest}}.Process()
-		p.Since, p.Problem = process.Since, h.manifestProblem(p)
+		p.Since, p.Problem, p.Changed = process.Since, h.manifestProblem(p), h.File(p.Manifest).Changed
 		return p, err
 	}
 	return p, nil
@@ -142,4 +143,12 @@ func (h Host) Strays(p cluster.Program) []string {
 		pod, err := staticpod.Load(h.Path(name))
 		return name == p.Manifest || err != nil || !pod.Is(own)
 	})
+}
+
+// RejectedProbe returns the path of a probe that an API server with this manifest rejects, because the kubelet sends no credential.
+func RejectedProbe(manifest []byte) string {
+	if pod, err := staticpod.Read(manifest); err != nil || cmdline.Flags(pod.Main().Words())["anonymous-auth"] != "false" {
+		return ""
+	}
+	return staticpod.AnonymousProbe(manifest)
 }

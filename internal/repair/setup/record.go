@@ -84,14 +84,17 @@ func (v Versions) Differ() bool {
 	return !v.Good.Unknown && !v.Now.Unknown && v.Good.Digest() != v.Now.Digest()
 }
 
-// Changed returns a program's files and settings that differ from the record.
+// Changed returns a program's files and settings that differ from the record. Its process is listed only if no
+// changed file can explain it.
 func (h Host) Changed(ctx context.Context, r Record, p cluster.Program) []Versions {
 	good, recorded := r.Programs[p.Name]
 	if !recorded {
 		return nil
 	}
 	all, _ := h.pair(ctx, good, p)
-	return slices.DeleteFunc(all, func(v Versions) bool { return !v.Differ() })
+	all = slices.DeleteFunc(all, func(v Versions) bool { return !v.Differ() })
+	hasChangedFile := slices.ContainsFunc(all, func(v Versions) bool { return v.Now.IsFile() && !v.Now.IsPEM() && !IsNetworkConfig(v.Now) })
+	return slices.DeleteFunc(all, func(v Versions) bool { return hasChangedFile && v.Now.IsOfProcess() })
 }
 
 // pair returns both versions of everything that a program uses or used. The first inUse are still used.

@@ -29,6 +29,7 @@ func (h Host) settings(ctx context.Context, p cluster.Program, known []Item) (it
 	if version, ok := h.version(ctx, p, known); ok {
 		items = append(items, version)
 	}
+	items = append(items, h.process(p)...)
 	if p.Name != "kubelet" && p.Name != "k3s" {
 		return items
 	}

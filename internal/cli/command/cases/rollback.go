@@ -48,8 +48,23 @@ are deleted, unless they have been modified since. The volumes of PVCs are kept.
 // followUpPlanner plans the rollback or the cleanup of a case.
 type followUpPlanner func(context.Context, *rpc.Fleet, casefile.Directory, plan.Plan) (plan.Plan, error)
 
+// RollBackQuietly undoes a case for another command, which prints its own result.
+func RollBackQuietly(ctx context.Context, sess *session.Session, caseName string, approval caserun.Approval) error {
+	return withCase(sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
+		_, err := applyFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return cases.PlanRollback(ctx, fleet, directory, p) })
+		return err
+	})
+}
+
 // followUpCase opens a case, and plans and runs its rollback or cleanup.
 func followUpCase(ctx context.Context, sess *session.Session, caseName string, approval caserun.Approval, planner followUpPlanner) error {
+	return withCase(sess, caseName, func(fleet *rpc.Fleet, directory casefile.Directory, p plan.Plan) error {
+		return runFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
+	})
+}
+
+// withCase opens a case that can be followed up, and connects to its hosts.
+func withCase(sess *session.Session, caseName string, use func(*rpc.Fleet, casefile.Directory, plan.Plan) error) error {
 	w := sess.Workflow()
 	directory, p, err := cases.OpenPlan(w, caseName)
 	if err != nil {
@@ -63,18 +78,23 @@ func followUpCase(ctx context.Context, sess *session.Session, caseName string, a
 		return err
 	}
 	defer fleet.Close()
-	return runFollowUp(ctx, sess, fleet, directory, approval, func() (plan.Plan, error) { return planner(ctx, fleet, directory, p) })
+	return use(fleet, directory, p)
 }
 
-// runFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
+// applyFollowUp runs the rollback or the cleanup of a case. The hosts are locked under that case's
 // name, so that no other process can resume it in the meantime.
-func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) error {
-	r, err := caserun.Run(ctx, sess, fleet, workflow.Case{
+func applyFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) (workflow.Result, error) {
+	return caserun.Run(ctx, sess, fleet, workflow.Case{
 		Name:    directory.Name(),
 		Plan:    func(context.Context, string) (plan.Plan, error) { return planner() },
 		Approve: caserun.Approver(sess.UI, sess.UI.Err, approval),
 		Save:    func(p plan.Plan) (casefile.Directory, error) { return cases.SaveFollowUp(directory, p) },
 	})
+}
+
+// runFollowUp is applyFollowUp for a command that ends with it.
+func runFollowUp(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, directory casefile.Directory, approval caserun.Approval, planner func() (plan.Plan, error)) error {
+	r, err := applyFollowUp(ctx, sess, fleet, directory, approval, planner)
 	if err != nil {
 		return err
 	}

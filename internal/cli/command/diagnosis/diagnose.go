@@ -200,16 +200,10 @@ func diagnosisError(d diagnose.Diagnosis) error {
 	switch {
 	case d.Scenario == diagnose.Unreachable, d.Scenario == diagnose.AllLost && d.Level.Data == diagnose.DUnknown:
 		return workflow.ErrUnobserved
-	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !hasWarnings(d):
+	case d.Scenario == diagnose.Healthy && len(d.Unknown) == 0 && !d.HasWarnings():
 		return nil
-	case d.Scenario == diagnose.Healthy && !hasWarnings(d):
+	case d.Scenario == diagnose.Healthy && !d.HasWarnings():
 		return workflow.ErrUnobserved
 	}
 	return exit.ErrFindings
-}
-
-// hasWarnings reports whether any finding is more than informational. Even a healthy cluster can
-// have one, such as a certificate that expires soon.
-func hasWarnings(d diagnose.Diagnosis) bool {
-	return slices.ContainsFunc(d.Findings, func(f rules.Finding) bool { return f.Severity != rules.Info })
 }

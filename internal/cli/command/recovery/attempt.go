@@ -8,6 +8,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/cli/caserun"
+	casescmd "github.com/salvor-project/salvor/internal/cli/command/cases"
 	certscmd "github.com/salvor-project/salvor/internal/cli/command/certs"
 	"github.com/salvor-project/salvor/internal/cli/session"
 	"github.com/salvor-project/salvor/internal/engine/diagnose"
@@ -29,17 +30,24 @@ type attempt struct {
 	approval caserun.Approval
 	recovery workflow.Recovery
 	// unshown is the diagnosis until it is printed. Its form depends on whether a plan follows it.
-	unshown *workflow.Observation
-	problem string
-	result  workflow.Result
-	err     error
+	unshown   *workflow.Observation
+	diagnosis diagnose.Diagnosis
+	result    workflow.Result
+	err       error
 }
 
-func newAttempt(sess *session.Session, approval caserun.Approval, r workflow.Recovery) *attempt {
+// errNoBetter ends an attempt, so that the repair before it can be undone first.
+var errNoBetter = errors.New("the repair has not helped")
+
+// newAttempt returns an attempt. earlier is the one that has failed before it, or nil.
+func newAttempt(sess *session.Session, approval caserun.Approval, r workflow.Recovery, earlier *attempt) *attempt {
 	a := &attempt{sess: sess, approval: approval}
 	r.Approve, r.Progress = a.approve, sess.UI.ShowProgress
 	r.Diagnosed = func(seen workflow.Observation) error {
-		a.unshown, a.problem = &seen, seen.Diagnosis.Problem()
+		if earlier != nil && earlier.result.Plan.IsWorthUndoing() && seen.Diagnosis.IsNoBetterThan(earlier.diagnosis) {
+			return errNoBetter
+		}
+		a.unshown, a.diagnosis = &seen, seen.Diagnosis
 		return nil
 	}
 	a.recovery = r
@@ -90,6 +98,15 @@ func (a *attempt) showSetback() {
 		_ = report.Verdict(ui.Out, *a.result.Verdict, ui.Style()) // the next write fails too
 	}
 	a.sess.UI.Noticef("That plan was not enough, so Salvor diagnoses the cluster again. To undo it: salvor case rollback %s", a.result.CaseDir.Name())
+}
+
+// undo rolls back a repair that has not helped. It returns the summaries of its remedies.
+func (a *attempt) undo(ctx context.Context) (remedies []string, err error) {
+	a.sess.UI.Noticef("The error is the same as before, so that repair is undone before another is tried.")
+	for _, o := range a.diagnosis.Repairs() {
+		remedies = append(remedies, cluster.Remedy{Steps: o.Repair}.Summary())
+	}
+	return remedies, casescmd.RollBackQuietly(ctx, a.sess, a.result.CaseDir.Dir, a.approval)
 }
 
 // finish prints the result, and returns the command's error. earlier is the attempt that failed before this one, or nil.

@@ -82,8 +82,16 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 			kept = observe.KeepWithCase(sess, r.Name, fleet.Config)
 			return sess.SaveMoves(cfg.Moves)
 		}
-		a := newAttempt(sess, approval, r)
-		a.run(ctx, fleet)
+		a := newAttempt(sess, approval, r, last)
+		if a.run(ctx, fleet); errors.Is(a.err, errNoBetter) {
+			_ = fleet.Close() // the rollback locks the hosts itself
+			undone, err := last.undo(ctx)
+			if err != nil {
+				return err
+			}
+			last, cfg.Inquiry.Tried = nil, append(cfg.Inquiry.Tried, undone...)
+			continue
+		}
 		goesOn := a.mayHaveUncoveredCause(ctx)
 		if goesOn {
 			a.showSetback()
@@ -94,7 +102,7 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 		if !goesOn {
 			break
 		}
-		last, r.Tried = a, append(r.Tried, a.problem)
+		last, r.Tried = a, append(r.Tried, a.diagnosis.Problem())
 	}
 	observe.OfferSave(ctx, sess, exit.Code(err) == exit.OK && !approval.Preapproved(), kept)
 	if errors.Is(err, plan.ErrHealthy) { // only salvor.yaml may be out of date
@@ -105,7 +113,7 @@ func recoverCluster(ctx context.Context, sess *session.Session, observe flags.Ob
 
 // RecoverWith runs one recovery on a fleet and prints it, for the demo.
 func RecoverWith(ctx context.Context, sess *session.Session, fleet *rpc.Fleet, approval caserun.Approval, r workflow.Recovery) error {
-	a := newAttempt(sess, approval, r)
+	a := newAttempt(sess, approval, r, nil)
 	a.run(ctx, fleet)
 	return a.finish(ctx, fleet, nil)
 }

@@ -1,5 +1,5 @@
 // Package chain judges the links that a node needs to serve Kubernetes, from its host to the
-// controllers. The first broken link is the root cause on that node. The package does no I/O.
+// DNS that its pods use. The first broken link is the root cause on that node. The package does no I/O.
 package chain
 
 import (
@@ -36,6 +36,17 @@ type Link struct {
 	Refused bool `json:"refused,omitempty"`
 	// InAPI is true if objects in the API are at fault, and nothing on the host is.
 	InAPI bool `json:"inAPI,omitempty"`
+	// Pod is the NAMESPACE/NAME of the add-on's pod that fails, if one does.
+	Pod string `json:"pod,omitempty"`
+	// NeedsAPI is true if the API server's setup can be why a link for pods fails.
+	NeedsAPI bool `json:"-"`
+	// Unforwarded is true if the node loses the packets of its own pods. Peer is another node whose pods it cannot reach.
+	Unforwarded bool   `json:"-"`
+	Peer        string `json:"-"`
+	// Error is the error in Why that has been repeated, if there is one.
+	Error string `json:"error,omitempty"`
+	// Pending is true if the next seconds may show that the link works, or why it does not.
+	Pending bool `json:"pending,omitempty"`
 	// Obstacle is what stands between the host and the endpoint, if that was observed.
 	Obstacle Obstacle `json:"obstacle,omitzero"`
 }
@@ -44,6 +55,8 @@ type Link struct {
 type Node struct {
 	Host  string `json:"host"`
 	Links []Link `json:"links"`
+	// Unlisted is true for a node that is known only from the API. Host is its name, and it has only the link that fails.
+	Unlisted bool `json:"unlisted,omitempty"`
 }
 
 // Broken returns the node's broken link.
@@ -57,6 +70,12 @@ func (n Node) Broken() (Link, bool) {
 // Works reports whether all links were seen to work.
 func (n Node) Works() bool {
 	return !slices.ContainsFunc(n.Links, func(l Link) bool { return l.State != Working })
+}
+
+// ControlPlane returns the node without the links for pods.
+func (n Node) ControlPlane() Node {
+	n.Links = slices.DeleteFunc(slices.Clone(n.Links), func(l Link) bool { return l.Name.IsForPods() })
+	return n
 }
 
 // AnyWorks reports whether a link works on any of the nodes.
@@ -81,7 +100,7 @@ func Of(f cluster.Facts) (nodes []Node) {
 	}
 	for _, name := range f.Config.ClusterHosts() {
 		h, _ := f.Host(name)
-		nodes = append(nodes, Node{name, judge(f.Config, h, f.Hosts)})
+		nodes = append(nodes, Node{Host: name, Links: judge(f.Config, h, f.Hosts)})
 	}
 	for _, n := range nodes {
 		for i, l := range n.Links {
@@ -96,14 +115,14 @@ func Of(f cluster.Facts) (nodes []Node) {
 		}
 		blockAfterFirst(n.Links)
 	}
-	return nodes
+	return append(nodes, unlistedNodes(f)...)
 }
 
 // OfHost returns the chain of one host, as far as that host can tell.
 func OfHost(cfg cluster.Config, h cluster.HostFacts) Node {
 	links := judge(cfg, h, nil)
 	blockAfterFirst(links)
-	return Node{h.Name, links}
+	return Node{Host: h.Name, Links: links}
 }
 
 func blockAfterFirst(links []Link) {

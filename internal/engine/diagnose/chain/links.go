@@ -14,6 +14,8 @@ const (
 	CrashTime = 5 * time.Second
 	// registrationTime is how long a kubelet may run before its node is Ready.
 	registrationTime = 30 * time.Second
+	// replacementTime is how long a kubelet needs to notice a changed manifest, and to stop and start its pod.
+	replacementTime = 75 * time.Second
 	// AbandonedLeaseAge is the age at which another instance should have taken a leader's lease over.
 	AbandonedLeaseAge = time.Minute
 	// TakeoverTime is enough for that if the instance and its API server were running. It is two lease durations.
@@ -38,7 +40,7 @@ func judge(cfg cluster.Config, facts cluster.HostFacts, all []cluster.HostFacts)
 	add := func(name cluster.LinkName, present bool, check func() Link) {
 		l := Link{State: Unknown}
 		if present && facts.Node.Setup.OK {
-			l = check()
+			l = h.withCrashes(name, check())
 		}
 		if l.Name = name; present {
 			links = append(links, l)
@@ -50,7 +52,32 @@ func judge(cfg cluster.Config, facts cluster.HostFacts, all []cluster.HostFacts)
 	add(cluster.LinkAPIServer, n.API != "", h.apiServer)
 	add(cluster.LinkEndpoint, n.API != "", h.endpoint)
 	add(cluster.LinkControllers, n.API != "", h.controllers)
+	add(cluster.LinkPodNetwork, h.observesWorkloads(), h.podNetwork)
+	add(cluster.LinkServices, h.needsServices(), h.services)
+	add(cluster.LinkDNS, h.needsDNS(), h.dns)
+	add(cluster.LinkDiscovery, h.observesWorkloads() && n.API != "", h.discovery)
 	return links
+}
+
+// withCrashes judges a link by its programs' last runs too, because one that keeps restarting works in between.
+func (h host) withCrashes(name cluster.LinkName, l Link) Link {
+	for _, p := range h.Node.Setup.Value.Programs {
+		switch {
+		case p.Link != name || l.State == Broken && l.Program != "":
+		case p.Crashes > 1:
+			return h.broken(p, i18n.Text{})
+		case p.Crashes == 1 && l.State == Working:
+			l = Link{State: Unknown, Pending: true, Why: i18n.Textf("%s exits: %s", p.Name, lastError(p))}
+		case l.State == Working && h.isReplacing(p) && p.Changed.After(p.Since.Add(time.Second)):
+			l.Pending = true
+		}
+	}
+	return l
+}
+
+// isReplacing reports whether the kubelet may still be replacing a static pod whose manifest has changed.
+func (h host) isReplacing(p cluster.Program) bool {
+	return p.Manifest != "" && h.Reached.Value.Clock.Sub(p.Changed) < replacementTime
 }
 
 func (h host) program(link cluster.LinkName) cluster.Program {
@@ -66,6 +93,10 @@ func (h host) uptime(p cluster.Program) time.Duration { return h.Reached.Value.C
 // broken describes a failing program. Its own words come before the symptom.
 func (h host) broken(p cluster.Program, symptom i18n.Text) Link {
 	l, kubelet := Link{State: Broken, Program: p.Name, Why: symptom}, h.program(cluster.LinkKubelet)
+	if p.Refused || p.Fatal {
+		l.Error = lastError(p)
+	}
+	l.Pending = l.Error == "" && p.Problem.IsZero() && h.isReplacing(p)
 	switch {
 	case p.Name == "":
 	case !p.Problem.IsZero():
@@ -78,7 +109,7 @@ func (h host) broken(p cluster.Program, symptom i18n.Text) Link {
 		l.Why = i18n.Textf("%s is not running; the kubelet's last error: %s", p.Name, lastError(kubelet))
 	case !p.Running():
 		l.Why = i18n.Textf("%s is not running", p.Name)
-	case len(p.Errors) > 0:
+	case len(p.Errors) > 0 && !strings.Contains(symptom.String(), p.Errors[0][len(p.Errors[0])/2:]): // it may quote that error
 		l.Why = i18n.Textf("%s; its last error: %s", symptom, lastError(p))
 	}
 	return l

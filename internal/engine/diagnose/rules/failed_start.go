@@ -4,6 +4,7 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/internal/view"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 )
 
 // Finding codes for a start that hangs, or fails for a reason that no other rule knows.
@@ -56,7 +57,7 @@ func findFailedStarts(v view.Cluster) (out []occurrence) {
 		e, source := lastError(v, m)
 		justFailed := e.Fatal && !e.AfterServing && m.Now.Sub(e.At) < repeatInterval
 		if justFailed && !setupChangedSince(m, e.At) && !m.Config.Embedded() {
-			out = append(out, occurrenceOf(m.Config.Name, []any{messageOf(e.Line)}, view.Prefixed(source, i18n.Verbatim(e.Line))).rated(Likely))
+			out = append(out, occurrenceOf(m.Config.Name, []any{logscan.Message(e.Line)}, view.Prefixed(source, i18n.Verbatim(e.Line))).rated(Likely))
 		}
 	}
 	return out
@@ -82,7 +83,7 @@ func QuoteLastError(v view.Cluster, m view.Member) []i18n.Text {
 	if e.Line == "" || !relevant {
 		return nil
 	}
-	return []i18n.Text{i18n.Textf("The last error of %s was: %s.", m.Config.Name, messageOf(e.Line))}
+	return []i18n.Text{i18n.Textf("The last error of %s was: %s.", m.Config.Name, logscan.Message(e.Line))}
 }
 
 // RejectsData reports whether a finding means that etcd exits on the content of a data dir in which Salvor

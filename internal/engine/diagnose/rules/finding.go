@@ -126,7 +126,7 @@ func RootCause(findings []Finding) (Finding, bool) {
 
 // IsSymptom reports whether a finding says that a program does not work, but not why.
 func IsSymptom(c Code) bool {
-	return slices.Contains([]Code{RuntimeDown, KubeletDown, MemberStopped, QuorumLost, APIDown, APIHangs, APINotReady, BalancerDown, ControllersDown, LeaseUnrenewed, LinkBroken}, c)
+	return slices.Contains([]Code{RuntimeDown, KubeletDown, MemberStopped, QuorumLost, APIDown, APIHangs, APINotReady, BalancerDown, ControllersDown, LeaseUnrenewed, LinkBroken, PodsCutOff}, c)
 }
 
 // ExplainsCritical reports whether f is the cause of a critical finding.

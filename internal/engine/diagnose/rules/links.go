@@ -13,6 +13,7 @@ import (
 const (
 	LinkBroken  Code = "control-plane-component-failed"
 	WorkersDown Code = "workers-not-ready"
+	PodsCutOff  Code = "pod-networking-failed"
 )
 
 // linkRules detects what keeps users from working if no other rule has explained it.
@@ -24,7 +25,7 @@ func linkRules() []rule {
 			transient: true,
 			title:     "Part of the control plane does not work",
 			finding:   "{subject}: {why}.",
-			repair:    "`salvor cluster changes` lists what has changed since the node last worked. `salvor recover` repairs it if the cause is clear.",
+			repair:    "Correct the cause of that error. `salvor cluster changes` lists what has changed since the node last worked.",
 			wrong:     "Restoring etcd, or reinstalling the node.",
 			messages:  []string{"User \"kubernetes-admin\" cannot list resource", "Startup probe failed: HTTP probe failed with statuscode: 401"},
 		},
@@ -37,6 +38,17 @@ func linkRules() []rule {
 			repair:    "Add them to salvor.yaml or pass them with --host, so that `salvor diagnose` can name the cause.",
 			wrong:     "Deleting the Node objects.",
 		},
+		{
+			code: PodsCutOff, severity: Critical, needs: []Need{NeedSetup, NeedObjects},
+			find: findPodsCutOff, params: []string{"names", "why"},
+			transient: true,
+			title:     "The pod network, Services or DNS do not work",
+			finding:   "{names}: {why}.",
+			repair:    "Correct the cause of that error. `salvor cluster changes` lists what has changed.",
+			wrong:     "Restoring etcd: its data is intact.",
+			messages: []string{"Failed to create pod sandbox", "failed to find plugin \"…\" in path", "no IP addresses available in range set",
+				"dial tcp 10.96.0.1:443: i/o timeout", "Temporary failure in name resolution"},
+		},
 	}
 }
 
@@ -44,12 +56,27 @@ func linkRules() []rule {
 func findBrokenLinks(v view.Cluster) (out []occurrence) {
 	for _, n := range v.Chain {
 		l, broken := n.Broken()
-		hasOwnRules := l.Name == cluster.LinkHost || l.Name == cluster.LinkEtcd && !l.Refused
+		hasOwnRules := l.Name == cluster.LinkHost || l.Name == cluster.LinkEtcd && !l.Refused || l.Name.IsForPods()
 		if broken && !hasOwnRules && (v.Facts.Config.IsControlPlane(n.Host) || l.Refused) {
 			out = append(out, occurrence{subject: n.Host, link: l.Name, args: []any{l.Why}, evidence: []i18n.Text{l.Why}})
 		}
 	}
 	return out
+}
+
+// findPodsCutOff reports only the earliest link, which explains the later ones on all nodes. Discovery has its own rule.
+func findPodsCutOff(v view.Cluster) []occurrence {
+	first, nodes := chain.BrokenForPods(v.Chain)
+	if len(nodes) == 0 || first.Name == cluster.LinkDiscovery {
+		return nil
+	}
+	s, names := occurrence{subject: "kubernetes", link: first.Name}, []string(nil)
+	for _, n := range nodes {
+		l, _ := n.Broken()
+		names, s.evidence = append(names, n.Host), append(s.evidence, i18n.Textf("%s: %s", n.Host, l.Why))
+	}
+	s.args = []any{view.FirstFew(names), first.Why}
+	return []occurrence{s}
 }
 
 func findWorkersDown(v view.Cluster) []occurrence {
@@ -115,7 +142,7 @@ func withBrokenLinksAsCauses(v view.Cluster, all []Finding) []Finding {
 	return all
 }
 
-// Unchecked explains why it is unknown whether clients and controllers can work. It returns nothing if
+// Unchecked explains why it is unknown whether clients, controllers and pods can work. It returns nothing if
 // that is known.
 func Unchecked(v view.Cluster) (hosts []string, why []i18n.Text) {
 	nodes := v.Chain
@@ -123,7 +150,11 @@ func Unchecked(v view.Cluster) (hosts []string, why []i18n.Text) {
 		i := slices.IndexFunc(n.Links, func(l chain.Link) bool {
 			return l.State == chain.Unknown && !l.Why.IsZero() && !chain.AnyWorks(nodes, l.Name)
 		})
-		if _, broken := n.Broken(); i >= 0 && !broken {
+		switch _, broken := n.Broken(); {
+		case i < 0 || broken:
+		case n.Links[i].Name.IsForPods():
+			hosts, why = append(hosts, n.Host), append(why, i18n.Textf("whether pods can work on %s: %s", n.Host, n.Links[i].Why))
+		default:
 			hosts, why = append(hosts, n.Host), append(why, i18n.Textf("whether clients and controllers can use the API from %s: %s", n.Host, n.Links[i].Why))
 		}
 	}

@@ -68,7 +68,7 @@ func HostsOfStep(v view.Cluster, all []Finding, f Finding) (hosts []string) {
 // NeedsInput reports whether a failure is a fact that only the operator can supply, as its advice describes.
 func NeedsInput(c Code) bool {
 	return slices.Contains([]Code{HostUnreachable, HostGivenUp, VoterNotConfigured, PeerURLDrift, MembersDisagree, AuthLockout, NodeReset,
-		TokenMissing, ManagedByRancher, ManagedUnreachable, ManagedCredentials, ManagedReplaced, Defragmenting}, c)
+		TokenMissing, ManagedByRancher, ManagedUnreachable, ManagedCredentials, ManagedReplaced, Defragmenting, PodsCutOff}, c)
 }
 
 // hostToVisit returns the host of a finding. For one about the whole cluster, it prefers a host with a broken link.

@@ -14,6 +14,7 @@ func linkFixtures() []Fixture {
 		{Code: rules.LinkBroken, Uncaptured: needsRuntime, Break: func(w *World) {
 			w.WithPrograms().ClientsFail(cluster.ClientCheck{Error: "configmaps is forbidden"})
 		}},
+		{Code: rules.PodsCutOff, Uncaptured: needsRuntime, Break: func(w *World) { w.WithPrograms().WithWorkloads().DNSCrashes() }},
 		{Code: rules.PortUnreachable, Uncaptured: needsLab, Break: func(w *World) { w.PeerPortsClosed() }},
 		{Code: rules.WorkersDown, Uncaptured: needsRuntime, Break: func(w *World) {
 			w.EachObjects(func(o *cluster.APIObjects) {

@@ -10,9 +10,9 @@ import (
 )
 
 // images checks whether the runtime has the image of each static pod on this host, and the sandbox
-// image. It makes the same request as the kubelet does before a pull. Without manifests, it checks nothing.
+// image. It makes the same request as the kubelet does before a pull. It adds the images that another host needs, if it has them.
 func (h localHost) images(ctx context.Context, manifests cluster.Known[[]cluster.Manifest]) cluster.Known[[]cluster.Image] {
-	if !h.isLive() || len(manifests.Value) == 0 {
+	if !h.isLive() || len(manifests.Value)+len(h.cfg.Inquiry.Images) == 0 {
 		return cluster.Known[[]cluster.Image]{}
 	}
 	socket, _ := h.runtimeSocket()
@@ -49,6 +49,11 @@ func (h localHost) imagesAt(ctx context.Context, socket string, manifests []clus
 			return nil, err
 		}
 		names = append(names, out[i].Name)
+	}
+	for _, name := range h.cfg.Inquiry.Images {
+		if present, _ := c.HasImage(ctx, name); present && !slices.Contains(names, name) { // another host may have it
+			out, names = append(out, cluster.Image{Name: name, Present: true}), append(names, name)
+		}
 	}
 	exportable := c.Exportable(ctx, names)
 	for i := range out {

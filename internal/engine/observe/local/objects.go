@@ -164,6 +164,11 @@ func (h localHost) askObjects(ctx context.Context, c *client.Client, server stri
 	o := cluster.APIObjects{URL: server}
 	var wg sync.WaitGroup
 	wg.Go(func() { o.Pods = probe.Value(ctx, func() ([]string, error) { return c.PodsOn(ctx, h.nodeName()) }) })
+	if h.observesWorkloads() {
+		wg.Go(func() {
+			o.Workloads = probe.Value(ctx, func() (cluster.Workloads, error) { return h.observeWorkloads(ctx, c, isAdmin) })
+		})
+	}
 	if isAdmin {
 		askWorkloadHealth(ctx, c, &wg, &o)
 		wg.Go(func() { o.Endpoints = probe.Value(ctx, func() ([]string, error) { return endpoints(ctx, c) }) })
@@ -288,7 +293,7 @@ func nodeStates(ctx context.Context, c *client.Client) ([]cluster.NodeState, err
 	list, _, err := c.Nodes(ctx)
 	out := []cluster.NodeState{}
 	for _, n := range list {
-		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting, Kubelet: cluster.Release(n.Kubelet), PodNetworks: n.PodNetworks}
+		s := cluster.NodeState{Name: n.Name, Ready: n.Ready, Renewed: n.Renewed.UTC(), Deleting: n.Deleting, Kubelet: cluster.Release(n.Kubelet), PodNetworks: n.PodNetworks, NoNetwork: n.NoNetwork}
 		if !n.Ready {
 			s.Why = n.Why
 		}

@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -21,6 +22,8 @@ const maxBackoff = 6 * time.Minute
 func (h localHost) withErrors(ctx context.Context, p cluster.Program) cluster.Program {
 	var e logscan.Errors
 	switch {
+	case p.Crashes > 0:
+		return p
 	case p.Unit != "":
 		log, _ := node.Journal(ctx, "--unit="+p.Unit, "--lines=1000") // the log facts report a failure
 		e = logscan.LastErrors(log, time.Now())
@@ -46,36 +49,87 @@ func (h localHost) withErrors(ctx context.Context, p cluster.Program) cluster.Pr
 // last change to its files count, and only if the kubelet still repeats them.
 func (h localHost) withRefusal(ctx context.Context, p cluster.Program, lastExit time.Time) cluster.Program {
 	const longestRetry = 150 * time.Second // for a volume, the kubelet waits up to two minutes
-	times := []time.Time{time.Now().Add(-maxBackoff), lastExit}
-	for _, f := range h.setup().Files(p) {
-		if !f.Absent {
-			times = append(times, f.Changed)
-		}
-	}
 	n, _ := h.cfg.Node(h.host)
-	r := node.PodErrors(ctx, n.Unit(), p.Name, slices.MaxFunc(times, time.Time.Compare))
+	r := node.PodErrors(ctx, n.Unit(), p.Name, h.evidenceStart(p, lastExit))
 	if r.Count > 1 && time.Since(r.Last) < longestRetry {
 		p.Refused, p.Fatal, p.Errors = true, false, []string{r.Message}
 	}
 	return p
 }
 
-// podErrors reads the newest log of a static pod. While the container is starting again, it reads the one before.
-func (h localHost) podErrors(p cluster.Program) logscan.Errors {
+// evidenceStart returns the time before which a program's errors may have had a cause that is gone.
+func (h localHost) evidenceStart(p cluster.Program, notBefore time.Time) time.Time {
+	times := []time.Time{time.Now().Add(-maxBackoff), notBefore}
+	for _, f := range h.setup().Files(p) {
+		if !f.Absent {
+			times = append(times, f.Changed)
+		}
+	}
+	return slices.MaxFunc(times, time.Time.Compare)
+}
+
+// trialTime is how long after its start a program may turn out to be in a crash loop.
+const trialTime = 3 * time.Minute
+
+// withCrashes notices a program that is running only until its next crash.
+func (h localHost) withCrashes(ctx context.Context, p cluster.Program, f cluster.HostFacts) cluster.Program {
+	runs := slices.Concat(f.Node.Units.Value, f.Node.Containers.Value)
+	i := slices.IndexFunc(runs, func(r cluster.Run) bool { return r.Component == p.Name && r.Restarts > 0 })
+	if i < 0 || !p.Running() || time.Since(p.Since) > trialTime {
+		return p
+	}
+	message, lasted := h.lastCrash(ctx, p, runs[i])
+	if outlived := time.Since(p.Since) > lasted*3/2+2*time.Second; message != "" && !outlived {
+		p.Crashes, p.Fatal, p.Errors = runs[i].Restarts, true, []string{message}
+	}
+	return p
+}
+
+// lastCrash returns the error with which a running program has last exited, and how long that run lasted. It returns
+// nothing if the program was stopped, or was only waiting for another.
+func (h localHost) lastCrash(ctx context.Context, p cluster.Program, run cluster.Run) (message string, lasted time.Duration) {
+	since, end := h.evidenceStart(p, time.Time{}), run.Last.Value
+	if p.Unit != "" {
+		exits := node.UnitExits(ctx, p.Unit, since)
+		if exits.Count < 2 || logscan.IsTemporary(p.Name, exits.Message) {
+			return "", 0
+		}
+		return exits.Message, exits.Last.Sub(exits.First) / time.Duration(exits.Count-1)
+	}
+	bySignal := end.Exit > 128 && end.Exit != 255
+	switch lasted = time.Duration(end.Seconds * float64(time.Second)); {
+	case end.Started.Before(since) || end.Exit == 0 || lasted > trialTime:
+		return "", 0
+	case end.OutOfMemory():
+		return end.Reason, lasted
+	case bySignal:
+		return "", 0
+	}
+	e := h.podLogErrors(p, 1, end.Ended)
+	if message = cmp.Or(append([]string{e.Fatal}, e.Recent...)...); logscan.IsTemporary(p.Name, message) {
+		return "", 0
+	}
+	return message, lasted
+}
+
+// podLogErrors reads the log of one run of a static pod. The newest is run 0.
+func (h localHost) podLogErrors(p cluster.Program, run int, now time.Time) logscan.Errors {
 	logs := h.glob(node.PodLogPattern(p.Name))
+	if run >= len(logs) {
+		return logscan.Errors{}
+	}
 	written := func(path string) time.Time { return h.setup().File(node.Resolve(path)).Changed }
 	slices.SortFunc(logs, func(a, b string) int { return written(b).Compare(written(a)) })
-	read := func(i int) logscan.Errors {
-		if i >= len(logs) {
-			return logscan.Errors{}
-		}
-		b, _ := node.Tail(logs[i], 0, scanTail) // the log facts report a failure
-		return logscan.LastErrors(cri.NormalizeLog(b), time.Now())
-	}
+	b, _ := node.Tail(logs[run], 0, scanTail) // the log facts report a failure
+	return logscan.LastErrors(cri.NormalizeLog(b), now)
+}
+
+// podErrors reads the newest log of a static pod. While the container is starting again, it reads the one before.
+func (h localHost) podErrors(p cluster.Program) logscan.Errors {
 	const etcdTimeout = 25 * time.Second // an API server exits by then if it cannot reach etcd
-	newest := read(0)
+	newest := h.podLogErrors(p, 0, time.Now())
 	if !newest.Ended && p.Running() && time.Since(p.Since) < etcdTimeout {
-		if previous := read(1); previous.Ended {
+		if previous := h.podLogErrors(p, 1, time.Now()); previous.Ended {
 			return previous
 		}
 	}

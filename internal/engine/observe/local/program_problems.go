@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
-	"github.com/salvor-project/salvor/internal/base/cmdline"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
 	"github.com/salvor-project/salvor/internal/host/node"
-	"github.com/salvor-project/salvor/internal/host/staticpod"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
 
@@ -41,8 +39,7 @@ func (h localHost) hiddenProblem(p cluster.Program, all []cluster.Program, t clu
 // rejectedProbe explains why the kubelet will keep restarting an API server that otherwise works.
 func (h localHost) rejectedProbe(p cluster.Program) i18n.Text {
 	manifest, _ := h.read(p.Manifest)
-	pod, err := staticpod.Read(manifest)
-	if path := staticpod.AnonymousProbe(manifest); err == nil && path != "" && cmdline.Flags(pod.Main().Words())["anonymous-auth"] == "false" {
+	if path := setup.RejectedProbe(manifest); path != "" {
 		return i18n.Textf("with --anonymous-auth=false it rejects the kubelet's probe of %s, so the kubelet keeps restarting it", path)
 	}
 	return i18n.Text{}

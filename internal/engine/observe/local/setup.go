@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
 	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
+	"github.com/salvor-project/salvor/internal/host/firewall"
+	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/repair/remedy"
 	"github.com/salvor-project/salvor/internal/repair/setup"
@@ -57,7 +60,7 @@ func (h localHost) beforeInvestigation(ctx context.Context) (context.Context, co
 func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster.SetupFacts {
 	s := &f.Node.Setup.Value
 	s.Programs, s.NodeName = slices.Clone(s.Programs), h.registeredName(f)
-	t := cluster.Trouble{At: f.Reached.Value.Clock, NodeName: f.Node.AddressUse.Value.NodeName}
+	t := cluster.Trouble{At: f.Reached.Value.Clock, NodeName: lostNodeName(f), Tried: h.cfg.Inquiry.Tried}
 	for _, m := range f.Members {
 		if start := m.Start.Value; !start.Harm(m.Name).IsZero() {
 			t.UnsafeStart, t.OtherData = start.Harm(m.Name), start.Elsewhere() && !start.Astray || start.Server.Datastore == cluster.DatastoreExternal
@@ -68,21 +71,28 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 		if p.Problem.IsZero() {
 			s.Programs[i].Problem = h.hiddenProblem(p, s.Programs, t)
 		}
+		s.Programs[i] = h.withCrashes(ctx, s.Programs[i], f)
 	}
 	link, _ := chain.OfHost(h.cfg, f).Broken()
 	first := slices.IndexFunc(s.Programs, func(p cluster.Program) bool { return p.Name == link.Program })
-	if first < 0 || link.InAPI {
+	if first < 0 || link.InAPI || link.Pod != "" && !link.NeedsAPI {
 		return *s
 	}
 	s.Programs[first] = h.withErrors(ctx, s.Programs[first])
 	broken := s.Programs[first]
-	if broken.Name == cluster.Kubectl {
+	switch {
+	case broken.Name == cluster.Kubectl:
 		broken.Errors = []string{f.Node.Client.Value.Error}
+	case link.Name.IsForPods(): // the kubelet's other errors are about single pods
+		broken.Errors = []string{cmp.Or(link.Error, link.Why.String())}
 	}
 	t.Link, t.Suspects = link.Name, []cluster.Program{broken}
+	if r := f.Node.Objects.Value.Workloads.Value.AtDNSService; r.Succeeded() {
+		t.DNS = r.Address
+	}
 	for i, p := range slices.Backward(s.Programs) {
 		alsoIdle := link.Name == cluster.LinkControllers && leaseIsStale(f.Node.Objects.Value, p.Name)
-		if i != first && (alsoIdle || isSuspect(p, broken)) {
+		if i != first && (alsoIdle || isSuspect(p, broken) || link.NeedsAPI && p.Link == cluster.LinkAPIServer) {
 			s.Programs[i] = h.withErrors(ctx, p)
 			t.Suspects = append(t.Suspects, s.Programs[i])
 		}
@@ -95,9 +105,33 @@ func (h localHost) investigate(ctx context.Context, f cluster.HostFacts) cluster
 	}
 	if !link.Obstacle.Firewall { // no file of the node's programs is at fault
 		s.Remedy, _ = remedy.Propose(ctx, h.setup(), t)
-		s.Remedy = h.withStuckControllers(ctx, s.Remedy, s.Programs)
+		s.Remedy = withForwardPolicy(ctx, h.withStuckControllers(ctx, s.Remedy, s.Programs), link)
 	}
 	return *s
+}
+
+// withForwardPolicy adds advice to a remedy without steps, if the firewall may be what drops the packets of pods.
+func withForwardPolicy(ctx context.Context, r cluster.Remedy, l chain.Link) cluster.Remedy {
+	if !l.Unforwarded || len(r.Steps) > 0 {
+		return r
+	}
+	if tool := firewall.DropsForwarded(ctx); tool != "" {
+		r.ManualCommand, r.Manual = tool+" -P FORWARD ACCEPT", []i18n.Text{i18n.Textf(
+			"The policy of the FORWARD chain is DROP, as Docker and some firewalls set it. Accept the pods' packets on every node, also in the rules that are loaded at boot.")}
+	}
+	return r
+}
+
+// lostNodeName returns the name in the kubelet's certificate if the kubelet uses another, unless the API has only a Node
+// with that other name. Then the certificate is what is wrong.
+func lostNodeName(f cluster.HostFacts) string {
+	has := func(name string) bool {
+		return slices.ContainsFunc(f.Node.Objects.Value.Nodes.Value, func(n cluster.NodeState) bool { return n.Name == name })
+	}
+	if name := f.Node.AddressUse.Value.NodeName; has(name) || !has(f.Reached.Value.Hostname) {
+		return name
+	}
+	return ""
 }
 
 // withStuckControllers makes a remedy restart the controllers that fail because of an earlier link. A
@@ -120,7 +154,7 @@ const adoptionTime = 7 * 24 * time.Hour
 // neededCAs returns the files whose CA was replaced, unless the cluster has shown that it works without the earlier one.
 func (h localHost) neededCAs(f cluster.HostFacts) (names []string) {
 	record, _ := h.setup().Load() // the facts say why there is none
-	_, broken := chain.OfHost(h.cfg, f).Broken()
+	_, broken := chain.OfHost(h.cfg, f).ControlPlane().Broken()
 	works := !broken && !slices.ContainsFunc(f.Node.Objects.Value.Nodes.Value, func(n cluster.NodeState) bool { return !n.Ready })
 	for _, v := range h.setup().ReplacedCAs(record) {
 		if age := f.Reached.Value.Clock.Sub(v.Now.Changed); age < setup.TrialPeriod || !works && age < adoptionTime {
@@ -148,6 +182,8 @@ func isSuspect(p, broken cluster.Program) bool {
 		return neverStarted || broken.Link == cluster.LinkKubelet && broken.Running() && !broken.Fatal
 	case p.Link == cluster.LinkKubelet:
 		return neverStarted
+	case broken.Link == cluster.LinkControllers && p.Link == cluster.LinkAPIServer:
+		return broken.Fatal && logscan.FailsAtAPI(broken.Errors[0])
 	case broken.Link == cluster.LinkEndpoint:
 		return p.Link == cluster.LinkAPIServer
 	}

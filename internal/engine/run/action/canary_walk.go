@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -23,6 +24,8 @@ import (
 	"github.com/salvor-project/salvor/internal/base/wait"
 	"github.com/salvor-project/salvor/internal/engine/run/internal/operate"
 	"github.com/salvor-project/salvor/internal/host/cri"
+	"github.com/salvor-project/salvor/internal/host/logscan"
+	"github.com/salvor-project/salvor/internal/host/node"
 	"github.com/salvor-project/salvor/internal/kube"
 	"github.com/salvor-project/salvor/internal/kube/client"
 	"github.com/salvor-project/salvor/internal/kube/edit"
@@ -41,6 +44,8 @@ type WalkCanary struct {
 	Program string `json:"program"`
 	// Turn staggers the restarts of DNS and ingress pods, which serve all nodes.
 	Turn int `json:"turn,omitempty"`
+	// AwaitsNode is true if the node has just been repaired, and may need a moment to become Ready.
+	AwaitsNode bool `json:"awaitsNode,omitempty"`
 }
 
 // CanaryWalked is the result of WalkCanary.
@@ -78,6 +83,8 @@ const (
 	layerTimeout   = 35 * time.Second
 	restartStagger = 5 * time.Second
 	walkTimeout    = 4 * time.Minute
+	// readyTimeout is how long a kubelet that works needs to report its node as Ready.
+	readyTimeout = 30 * time.Second
 )
 
 func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
@@ -90,6 +97,13 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 		return nil, err
 	}
 	defer c.Close()
+	if a.AwaitsNode {
+		for range wait.UpTo(ctx, readyTimeout, retryInterval) {
+			if ready, _ := nodeIsReady(ctx, c, n); ready { // skipReason reports an error
+				break
+			}
+		}
+	}
 	var out CanaryWalked
 	err = retry(ctx, 10*time.Second, func(ctx context.Context) (err error) {
 		out.UntriedText, err = a.skipReason(ctx, c, n)
@@ -105,8 +119,17 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 	defer os.Remove(a.Program)
 	var reconnect sync.Once
 	brokenSince, restarted := map[kube.Layer]time.Time{}, map[kube.Layer]bool{}
+	var noSandbox error
+	var restartedAt time.Time
 	err = retry(ctx, walkTimeout, func(attemptCtx context.Context) error {
 		result, err := a.walk(attemptCtx, c, n)
+		// Waiting does not help if a restart of the network's pods has not, or if there are none.
+		if noSandbox = nil; result.Broken == kube.LayerNetwork && restarted[kube.LayerNetwork] {
+			noSandbox = a.sandboxFailure(attemptCtx, n, restartedAt)
+		}
+		if noSandbox != nil {
+			return nil
+		}
 		if result.Name != "" { // this host can reach a healthy pod
 			reconnect.Do(func() { out.Restarted = append(out.Restarted, env.reconnect(ctx, c, n)...) })
 		}
@@ -123,10 +146,27 @@ func (a WalkCanary) do(ctx context.Context, env Env, _ Progress) (any, error) {
 			var pods []string
 			pods, err = env.restartLayer(ctx, layer, result.IngressNamespace)
 			restarted[layer], out.Restarted = true, append(out.Restarted, pods...)
+			if len(pods) > 0 {
+				restartedAt = time.Now()
+			}
 		}
 		return errors.Join(i18n.Errorf("the canary is stuck at %s: %s (restarted: %v)", result.Broken, result.Explain(), out.Restarted), err)
 	})
-	return out, err
+	return out, cmp.Or(noSandbox, err)
+}
+
+// sandboxFailure returns the error with which the kubelet has kept failing to give the canary a sandbox since a time.
+func (a WalkCanary) sandboxFailure(ctx context.Context, n cluster.Node, since time.Time) error {
+	var total cluster.SandboxFailure
+	for _, f := range logscan.SandboxFailures(node.CurrentLog(ctx, n.Unit(), walkTimeout), n.NodeName()) {
+		if cause := logscan.SandboxCause(f.Error); cause != "" && f.Last.After(since) && strings.HasPrefix(f.Pod, canary.Namespace+"/"+a.Name) {
+			total.Attempts, total.Error = total.Attempts+1, cause
+		}
+	}
+	if !total.Persists() {
+		return nil
+	}
+	return i18n.Errorf("pods get no sandbox: %s", total.Error)
 }
 
 // skipReason returns why the canary cannot run on this node, or the zero Text if it can.
@@ -135,11 +175,17 @@ func (a WalkCanary) skipReason(ctx context.Context, c *client.Client, n cluster.
 	if _, err := c.Do(ctx, http.MethodGet, canary.Way{Name: a.Name}.AddService().Object.Path(), nil, &service); err != nil {
 		return i18n.Text{}, i18n.Errorf("the canary was not started: %w", err)
 	}
-	nodeObject, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
-	if edit.Text(nodeObject, "status", "conditions", "type=Ready", "status") != "True" {
+	if ready, err := nodeIsReady(ctx, c, n); !ready {
 		return i18n.Textf("the node is not Ready"), err // the node check reports this
 	}
 	return i18n.Verbatim(edit.Text(service, "metadata", "annotations", rejectedAnnotation)), nil
+}
+
+func nodeIsReady(ctx context.Context, c *client.Client, n cluster.Node) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	object, _, err := c.Object(ctx, edit.Ref{Resource: "nodes", Name: n.NodeName()}.Path())
+	return edit.Text(object, "status", "conditions", "type=Ready", "status") == "True", err
 }
 
 // layerToRestart returns the layer to restart once broken has failed for the given time, or "".

@@ -1,0 +1,6 @@
+package platform
+
+import "errors"
+
+// InNetworkNamespace always fails, because macOS has no network namespaces.
+func InNetworkNamespace(string, func() error) error { return errors.ErrUnsupported }

@@ -1,0 +1,244 @@
+package chain
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/i18n"
+	"github.com/salvor-project/salvor/internal/host/logscan"
+)
+
+// The functions in this file judge the links that pods need beyond the control plane.
+
+func (h host) workloads() cluster.Known[cluster.Workloads] { return h.Node.Objects.Value.Workloads }
+
+// observesWorkloads is false for a host without a kubelet, and for one that could not ask any API server.
+func (h host) observesWorkloads() bool { return h.workloads().OK || h.workloads().Why != "" }
+
+// hasServices reports whether the cluster relies on Services. One without a Service proxy does not.
+func (h host) hasServices() bool {
+	works := func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.Service.Succeeded() }
+	return h.workloads().Value.DNSService != "" || works(h.HostFacts) || slices.ContainsFunc(h.all, works)
+}
+
+func (h host) needsServices() bool { return h.workloads().Value.HasPods && h.hasServices() }
+
+func (h host) needsDNS() bool {
+	w := h.workloads().Value
+	handsOutAddress := w.DNS.Address != "" && (w.UsesPodNetwork || w.HasPods && w.DNSService != "")
+	return h.hasServices() && (handsOutAddress || w.DNS.Address != "" && lacksDNSPods(w))
+}
+
+func lacksDNSPods(w cluster.Workloads) bool { return w.DNSPods.OK && len(w.DNSPods.Value) == 0 }
+
+// brokenForPods describes a failure on this node. Its kubelet stands for the node's setup.
+func (h host) brokenForPods(why i18n.Text) Link {
+	return Link{State: Broken, Program: h.program(cluster.LinkKubelet).Name, Why: why}
+}
+
+func (h host) podNetwork() Link {
+	if !h.workloads().OK {
+		return Link{State: Unknown, Why: h.workloads().Explain()}
+	}
+	w, name := h.workloads().Value, h.node.NodeName()
+	if w.DropsForwarded {
+		return h.brokenForPods(i18n.Textf("pods cannot send packets to other nodes, because net/ipv4/ip_forward is 0"))
+	}
+	l := nodeNetwork(name, append([]cluster.HostFacts{h.HostFacts}, h.all...), w.Sandboxes)
+	if l.State == Broken {
+		l.Program = h.program(cluster.LinkKubelet).Name
+	}
+	if l.State != Working || h.hasPolicies() {
+		return l
+	}
+	if w.FromPods.Error != "" {
+		l = h.brokenForPods(i18n.Textf("DNS responds to the node, but the queries of its pods are lost (%s)", w.FromPods.Error))
+		l.Unforwarded = true
+		return l
+	}
+	for _, r := range w.DNSPods.Value {
+		if w.HasPods && r.Error != "" && r.Node != "" && isReady(h.HostFacts, r.Node) {
+			l = h.brokenForPods(i18n.Textf("the ready pod %s on %s cannot be reached (%s)", r.Address, r.Node, r.Error))
+			l.Peer = r.Node
+			return l
+		}
+	}
+	return l
+}
+
+// hasPolicies reports whether DNS has ready pods, and a network policy may keep nodes or other pods from reaching them.
+func (h host) hasPolicies() bool {
+	return slices.ContainsFunc(append([]cluster.HostFacts{h.HostFacts}, h.all...), func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.HasPolicies })
+}
+
+func isReady(h cluster.HostFacts, node string) bool {
+	return slices.ContainsFunc(h.Node.Objects.Value.Nodes.Value, func(n cluster.NodeState) bool { return n.Name == node && n.Ready })
+}
+
+// nodeNetwork judges a node's pod network by its add-on, as any of the hosts has seen that, and by its sandboxes.
+func nodeNetwork(node string, hosts []cluster.HostFacts, sandboxes []cluster.SandboxFailure) Link {
+	if pod, found := failingAddOn(hosts, cluster.LinkPodNetwork, node); found {
+		return Link{State: Broken, Why: describe(pod), Pod: pod.Pod}
+	}
+	for _, h := range hosts {
+		for _, n := range h.Node.Objects.Value.Nodes.Value {
+			if n.Name == node && n.NoNetwork != "" {
+				return Link{State: Broken, InAPI: true, Why: i18n.Textf("its Node has the condition NetworkUnavailable, so no pod is scheduled there (%s)", n.NoNetwork)}
+			}
+		}
+	}
+	i := slices.IndexFunc(sandboxes, func(f cluster.SandboxFailure) bool { return f.Node == node })
+	if i < 0 {
+		return Link{State: Working}
+	}
+	l := Link{State: Broken, Why: i18n.Textf("pods get no sandbox: %s", sandboxes[i].Error), Error: sandboxes[i].Error}
+	if !sandboxes[i].Persists() {
+		l.State, l.Pending = Unknown, true
+	}
+	return l
+}
+
+func failingAddOn(hosts []cluster.HostFacts, link cluster.LinkName, node string) (cluster.AddOnPod, bool) {
+	for _, h := range hosts {
+		for _, p := range h.Node.Objects.Value.Workloads.Value.AddOns {
+			if p.Link == link && p.Node == node && p.Failure != "" && isReady(h, node) {
+				return p, true
+			}
+		}
+	}
+	return cluster.AddOnPod{}, false
+}
+
+func describe(p cluster.AddOnPod) i18n.Text {
+	switch {
+	case p.Failure == "":
+		return i18n.Textf("the pod %s logs: %s", p.Pod, p.Error)
+	case p.Error == "":
+		return i18n.Textf("the pod %s is in %s", p.Pod, p.Failure)
+	}
+	return i18n.Textf("the pod %s is in %s: %s", p.Pod, p.Failure, p.Error)
+}
+
+// withAddOn adds what the pods of a link's add-on say about its failure.
+func (h host) withAddOn(l Link, names ...cluster.LinkName) Link {
+	for _, name := range names {
+		for _, p := range h.workloads().Value.AddOns {
+			if p.Link == name && p.Failure+p.Error != "" && (name == cluster.LinkDNS || p.Node == h.node.NodeName()) {
+				l.Why, l.Pod = i18n.Textf("%s; %s", l.Why, describe(p)), p.Pod
+				l.NeedsAPI = logscan.FailsAtAPI(p.Error) || l.NeedsAPI && p.Failure == ""
+				return l
+			}
+		}
+	}
+	return l
+}
+
+func (h host) services() Link {
+	if r := h.workloads().Value.Service; r.Error != "" {
+		l := h.brokenForPods(i18n.Textf("Services cannot be reached (%s: %s)", r.Address, r.Error))
+		l.Error, l.NeedsAPI = r.Address+": "+r.Error, true
+		return h.withAddOn(l, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
+	}
+	return h.serviceProxy()
+}
+
+// serviceProxy judges the proxy's pod. The rules that it has left behind keep working, but no longer follow the Services.
+func (h host) serviceProxy() Link {
+	pod, found := failingAddOn(append([]cluster.HostFacts{h.HostFacts}, h.all...), cluster.LinkServices, h.node.NodeName())
+	if !found {
+		return Link{State: Working}
+	}
+	l := h.brokenForPods(describe(pod))
+	l.Pod = pod.Pod
+	return l
+}
+
+func (h host) dns() Link {
+	w := h.workloads().Value
+	var why i18n.Text
+	switch {
+	case w.DNS.Succeeded(), h.hasPolicies() && !w.AtDNSService.Succeeded(): // then the readiness of its pods has to do
+		return Link{State: Working}
+	case w.AtDNSService.Succeeded():
+		l := h.brokenForPods(wrongDNS(w.DNS, w.DNSService, w.AtDNSService.Address))
+		l.Error = w.DNS.Address + ": " + w.DNS.Error
+		return l
+	case lacksDNSPods(w):
+		why = i18n.Textf("DNS does not work, because the Service %s has no ready pod", w.DNSService)
+	case w.DNSService == "":
+		why = i18n.Textf("DNS does not work: pods are given the server %s, which no Service has (%s)", w.DNS.Address, w.DNS.Error)
+	default:
+		why = i18n.Textf("DNS does not work at %s (%s)", w.DNS.Address, w.DNS.Error)
+	}
+	l := h.withAddOn(h.brokenForPods(why), cluster.LinkDNS)
+	l.Error = w.DNS.Address + ": " + w.DNS.Error
+	// Without a word from its pods, they may only be starting, or short of CPU.
+	l.Pending = l.Pod == "" && w.DNSService != ""
+	return l
+}
+
+func wrongDNS(given cluster.Request, service, working string) i18n.Text {
+	return i18n.Textf("pods are given the DNS server %s, which does not work (%s), while %s does at %s", given.Address, given.Error, cmp.Or(service, "DNS"), working)
+}
+
+func (h host) discovery() Link {
+	switch unavailable := h.Node.Objects.Value.Unavailable; {
+	case !unavailable.OK:
+		return Link{State: Unknown, Why: unavailable.Explain()}
+	case unavailable.Value.Count > 0:
+		return Link{State: Broken, Why: i18n.Textf("API discovery fails, because an aggregated API is unavailable: %s", unavailable.Value.First[0])}
+	}
+	return Link{State: Working}
+}
+
+// unlistedNodes returns the chains of the nodes that are not among the hosts, if the API shows them to fail.
+func unlistedNodes(f cluster.Facts) (nodes []Node) {
+	seen := map[string]bool{}
+	for _, n := range f.Config.Kubernetes.Nodes {
+		seen[n.NodeName()], seen[n.Host] = true, true
+	}
+	for _, h := range f.Hosts {
+		for _, n := range h.Node.Objects.Value.Nodes.Value {
+			if seen[n.Name] || !n.Ready {
+				continue
+			}
+			if l := unlistedLink(h, n.Name); l.State != Working {
+				nodes, seen[n.Name] = append(nodes, Node{Host: n.Name, Links: []Link{l}, Unlisted: true}), true
+			}
+		}
+	}
+	return nodes
+}
+
+// unlistedLink returns the first link of another node that a host has seen to fail.
+func unlistedLink(h cluster.HostFacts, node string) Link {
+	w, hosts := h.Node.Objects.Value.Workloads.Value, []cluster.HostFacts{h}
+	if l := nodeNetwork(node, hosts, w.Sandboxes); l.State != Working {
+		l.Name = cluster.LinkPodNetwork
+		return l
+	}
+	if pod, found := failingAddOn(hosts, cluster.LinkServices, node); found {
+		return Link{Name: cluster.LinkServices, State: Broken, Why: describe(pod), Pod: pod.Pod}
+	}
+	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.Request) bool { return r.Node == node }); i >= 0 {
+		return Link{Name: cluster.LinkDNS, State: Broken, Why: wrongDNS(w.OtherDNS[i], w.DNSService, w.DNS.Address)}
+	}
+	return Link{State: Working}
+}
+
+// BrokenForPods returns the earliest of the links for pods that is broken on any node, and the nodes on which it is.
+func BrokenForPods(nodes []Node) (first Link, on []Node) {
+	for _, n := range nodes {
+		switch l, broken := n.Broken(); {
+		case !broken || !l.Name.IsForPods():
+		case len(on) == 0 || l.Name.Before(first.Name):
+			first, on = l, []Node{n}
+		case l.Name == first.Name:
+			if on = append(on, n); first.Pod == "" && l.Pod != "" { // that says more
+				first, on[0], on[len(on)-1] = l, n, on[0]
+			}
+		}
+	}
+	return first, on
+}

@@ -1,0 +1,58 @@
+package diagnose
+
+import (
+	"slices"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/chain"
+	"github.com/salvor-project/salvor/internal/host/logscan"
+)
+
+// The functions in this file guide a command that repairs an outage in several rounds.
+
+// AwaitsEvidence reports whether a diagnosis in a few seconds may know more about a cluster whose data is intact.
+func (d Diagnosis) AwaitsEvidence() bool {
+	onlyLinksFail := len(d.Outages) > 0 || d.Level.Data == D0 && slices.Contains([]Scenario{Healthy, Degraded, Unreachable}, d.Scenario)
+	return onlyLinksFail && slices.ContainsFunc(d.Chain, func(n chain.Node) bool {
+		hasRepair := slices.ContainsFunc(d.Repairs(), func(o Outage) bool { return o.Host == n.Host })
+		explainedElsewhere := func(l chain.Link) bool { return l.Name == cluster.LinkDNS && len(d.Repairs()) > 0 }
+		return !hasRepair && slices.ContainsFunc(n.Links, func(l chain.Link) bool {
+			return l.Pending && !explainedElsewhere(l) && (l.State != chain.Working || d.Scenario != Healthy)
+		})
+	})
+}
+
+// WantedWorkers returns the nodes that the API shows to fail, unless salvor.yaml lists them or they have been sought.
+func (d Diagnosis) WantedWorkers(f cluster.Facts) (names []string) {
+	if f.WorkersSought || d.Scenario == Healthy {
+		return nil
+	}
+	isListed := func(name string) bool {
+		return slices.ContainsFunc(f.Config.Kubernetes.Nodes, func(n cluster.Node) bool { return n.NodeName() == name })
+	}
+	for _, n := range d.Chain {
+		switch l, _ := n.Broken(); {
+		case n.Unlisted:
+			names = append(names, n.Host)
+		case l.Peer != "" && !isListed(l.Peer):
+			names = append(names, l.Peer)
+		}
+	}
+	for _, h := range f.Hosts {
+		for _, n := range h.Node.Objects.Value.Nodes.Value {
+			if !n.Ready && !isListed(n.Name) && !slices.Contains(names, n.Name) {
+				names = append(names, n.Name)
+			}
+		}
+	}
+	return names
+}
+
+// IsNoBetterThan reports whether each link that an earlier diagnosis meant to repair still fails with the same error.
+func (d Diagnosis) IsNoBetterThan(before Diagnosis) bool {
+	return len(before.Repairs()) > 0 && !slices.ContainsFunc(before.Repairs(), func(was Outage) bool {
+		return !slices.ContainsFunc(d.Outages, func(o Outage) bool {
+			return o.Host == was.Host && o.Link.Name == was.Link.Name && o.Link.Error != "" && logscan.SameError(o.Link.Error, was.Link.Error)
+		})
+	})
+}

@@ -1,0 +1,139 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/host/logscan"
+)
+
+const (
+	// startTime is how long an add-on's container may run before it is ready, or before its last crash is forgotten.
+	startTime = 2 * time.Minute
+	// logTimeout limits the requests for logs, which only explain a failure.
+	logTimeout = time.Second
+	// maxAddOns limits the pods that are reported.
+	maxAddOns = 8
+)
+
+// addOn is a pod that provides a link.
+type addOn struct {
+	link cluster.LinkName
+	pod  corev1.Pod
+}
+
+// linkOf tells from what a DaemonSet's pod does to its node which link it provides, if any. A network plugin writes to the
+// CNI directories, and a Service proxy only to the packet filter.
+func linkOf(spec corev1.PodSpec) cluster.LinkName {
+	mounts := func(part string) bool {
+		return slices.ContainsFunc(spec.Volumes, func(v corev1.Volume) bool { return v.HostPath != nil && strings.Contains(v.HostPath.Path, part) })
+	}
+	switch {
+	case !spec.HostNetwork || spec.PriorityClassName != "system-node-critical" && spec.PriorityClassName != "system-cluster-critical":
+		return ""
+	case mounts("/cni"):
+		return cluster.LinkPodNetwork
+	case mounts("xtables.lock"):
+		return cluster.LinkServices
+	}
+	return ""
+}
+
+// failingDaemons returns the failing pods on other nodes of the DaemonSets that provide a link.
+func (n Node) failingDaemons(ctx context.Context) (all []addOn) {
+	sets, _ := n.API.DaemonSets(ctx) // the node's own requests show whether the API works
+	for _, s := range sets {
+		if linkOf(s.Spec.Template.Spec) != "" && s.Status.NumberUnavailable > 0 {
+			pods, _ := n.API.SelectedPods(ctx, s.Namespace, metav1.FormatLabelSelector(s.Spec.Selector))
+			all = append(all, failingAmong(slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.Spec.NodeName == n.Name }))...)
+		}
+	}
+	return all[:min(len(all), maxAddOns)]
+}
+
+// failingAmong returns the pods that provide a link, and fail.
+func failingAmong(pods []corev1.Pod) (all []addOn) {
+	for _, p := range pods {
+		if failure, _ := failureOf(&p, time.Now()); failure != "" && linkOf(p.Spec) != "" {
+			all = append(all, addOn{linkOf(p.Spec), p})
+		}
+	}
+	return all
+}
+
+// suspects returns the pods whose logs may explain a failed request.
+func (n Node) suspects(ctx context.Context, w cluster.Workloads, own []corev1.Pod, dns corev1.Service) (all []addOn) {
+	for _, p := range own {
+		if w.Service.Error != "" && linkOf(p.Spec) != "" {
+			all = append(all, addOn{linkOf(p.Spec), p})
+		}
+	}
+	if dnsFails := w.DNS.Error != "" || w.DNSPods.OK && len(w.DNSPods.Value) == 0; dnsFails && len(dns.Spec.Selector) > 0 {
+		pods, _ := n.API.SelectedPods(ctx, dns.Namespace, labels.FormatLabels(dns.Spec.Selector)) // the request has failed without them too
+		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.DeletionTimestamp != nil })
+		for _, p := range pods[:min(len(pods), 2)] {
+			all = append(all, addOn{cluster.LinkDNS, p})
+		}
+	}
+	return all
+}
+
+// explain describes the pods, with the last error that each has logged.
+func (n Node) explain(ctx context.Context, all []addOn) []cluster.AddOnPod {
+	limit := logTimeout
+	if end, limited := ctx.Deadline(); limited {
+		limit = min(limit, time.Until(end)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return wait.Parallel(all, func(a addOn) cluster.AddOnPod {
+		failure, container := failureOf(&a.pod, time.Now())
+		for _, c := range a.pod.Status.Conditions {
+			if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+				why, _, _ := strings.Cut(c.Message, ". ") // the rest is about preemption
+				return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Failure: string(corev1.PodPending), Error: why}
+			}
+		}
+		exited := container.State.Terminated != nil || failure != "" && container.LastTerminationState.Terminated != nil
+		previous := exited && container.State.Running != nil // a waiting container's log is that of its last run
+		log, _ := n.API.LogTail(ctx, &a.pod, cmp.Or(container.Name, a.pod.Spec.Containers[0].Name), previous)
+		return cluster.AddOnPod{Link: a.link, Pod: nameOf(&a.pod), Node: a.pod.Spec.NodeName, Failure: failure, Error: logscan.LastPodError(log, exited, time.Now())}
+	})
+}
+
+// failureOf says why a pod does not work, and which of its containers is at fault. It returns nothing for a pod that
+// is ready, starting or being deleted.
+func failureOf(p *corev1.Pod, now time.Time) (string, corev1.ContainerStatus) {
+	const crashes = 2
+	if p.DeletionTimestamp != nil {
+		return "", corev1.ContainerStatus{}
+	}
+	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		last, state := c.LastTerminationState.Terminated, c.State
+		hasCrashed := c.RestartCount >= crashes && last != nil && last.ExitCode != 0 && last.FinishedAt.Sub(last.StartedAt.Time) < startTime
+		switch {
+		case state.Waiting != nil && state.Waiting.Reason != "ContainerCreating" && state.Waiting.Reason != "PodInitializing":
+			if state.Waiting.Reason != "CrashLoopBackOff" || hasCrashed {
+				return state.Waiting.Reason, c
+			}
+		case state.Waiting != nil && p.Status.StartTime != nil && now.Sub(p.Status.StartTime.Time) > startTime && last == nil:
+			return state.Waiting.Reason, c
+		case state.Terminated != nil && state.Terminated.ExitCode != 0 && hasCrashed:
+			return "CrashLoopBackOff", c
+		case state.Running != nil && hasCrashed && now.Sub(state.Running.StartedAt.Time) < last.FinishedAt.Sub(last.StartedAt.Time)*3/2+2*time.Second:
+			return "CrashLoopBackOff", c
+		case state.Running != nil && !c.Ready && now.Sub(state.Running.StartedAt.Time) > startTime:
+			return "NotReady", c
+		}
+	}
+	return "", corev1.ContainerStatus{}
+}

@@ -1,0 +1,71 @@
+package workloads
+
+import (
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+)
+
+func TestAddOnsAreKnownByWhatTheyDo(t *testing.T) {
+	for name, c := range map[string]struct {
+		priority string
+		onHost   bool
+		mounts   []string
+		want     cluster.LinkName
+	}{
+		"a network plugin":       {"system-node-critical", true, []string{"/run/xtables.lock", "/etc/cni/net.d"}, cluster.LinkPodNetwork},
+		"a Service proxy":        {"system-node-critical", true, []string{"/run/xtables.lock", "/lib/modules"}, cluster.LinkServices},
+		"a storage driver":       {"system-node-critical", true, []string{"/var/lib/kubelet/plugins"}, ""},
+		"a VPN":                  {"", true, []string{"/run/xtables.lock"}, ""},
+		"a service mesh's agent": {"system-node-critical", false, []string{"/etc/cni/net.d"}, ""},
+	} {
+		spec := corev1.PodSpec{PriorityClassName: c.priority, HostNetwork: c.onHost}
+		for _, path := range c.mounts {
+			spec.Volumes = append(spec.Volumes, corev1.Volume{VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: path}}})
+		}
+		if got := linkOf(spec); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestStartingIsNoFailure(t *testing.T) {
+	now := time.Now()
+	ago := func(d time.Duration) metav1.Time { return metav1.Time{Time: now.Add(-d)} }
+	waiting := func(reason string) corev1.ContainerState {
+		return corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}
+	}
+	running := func(d time.Duration) corev1.ContainerState {
+		return corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: ago(d)}}
+	}
+	exited := func(lasted time.Duration) corev1.ContainerState {
+		return corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, StartedAt: ago(lasted), FinishedAt: ago(0)}}
+	}
+	for name, c := range map[string]struct {
+		age       time.Duration
+		container corev1.ContainerStatus
+		want      string
+	}{
+		"ready":                  {time.Hour, corev1.ContainerStatus{State: running(time.Hour), Ready: true}, ""},
+		"being created":          {time.Second, corev1.ContainerStatus{State: waiting("ContainerCreating")}, ""},
+		"never created":          {time.Hour, corev1.ContainerStatus{State: waiting("ContainerCreating")}, "ContainerCreating"},
+		"not ready yet":          {time.Hour, corev1.ContainerStatus{State: running(time.Second)}, ""},
+		"never ready":            {time.Hour, corev1.ContainerStatus{State: running(time.Hour)}, "NotReady"},
+		"without its image":      {time.Second, corev1.ContainerStatus{State: waiting("ImagePullBackOff")}, "ImagePullBackOff"},
+		"in a crash loop":        {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
+		"just crashed again":     {time.Hour, corev1.ContainerStatus{State: exited(time.Second), RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
+		"between two crashes":    {time.Hour, corev1.ContainerStatus{State: running(time.Second), Ready: true, RestartCount: 2, LastTerminationState: exited(time.Second)}, "CrashLoopBackOff"},
+		"longer than before":     {time.Hour, corev1.ContainerStatus{State: running(time.Minute), Ready: true, RestartCount: 2, LastTerminationState: exited(time.Second)}, ""},
+		"after its first crash":  {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 1, LastTerminationState: exited(time.Second)}, ""},
+		"after another long run": {time.Hour, corev1.ContainerStatus{State: waiting("CrashLoopBackOff"), RestartCount: 9, LastTerminationState: exited(time.Hour)}, ""},
+	} {
+		p := corev1.Pod{Status: corev1.PodStatus{StartTime: new(ago(c.age)), ContainerStatuses: []corev1.ContainerStatus{c.container}}}
+		if got, _ := failureOf(&p, now); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package workloads
+
+import (
+	"context"
+	"net"
+	"path/filepath"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/platform"
+	"github.com/salvor-project/salvor/internal/base/wait"
+)
+
+// maxClients limits the pods from whose network a query is sent.
+const maxClients = 3
+
+// askFromPods repeats the DNS query from the network of some pods, whose packets the node must forward. It succeeds if
+// any pod gets its answers. It asks nothing if Salvor may not enter their networks, as an agent may not.
+func (n Node) askFromPods(ctx context.Context, server string, own []corev1.Pod) (result cluster.Request) {
+	namespaces := networkNamespaces(n.unrestrictedPods(ctx, own))
+	for _, r := range wait.Parallel(namespaces, func(namespace string) cluster.Request {
+		return n.query(ctx, server, nearlyAllTries, func(ctx context.Context, network, address string) (conn net.Conn, err error) {
+			err = platform.InNetworkNamespace(namespace, func() (err error) {
+				conn, err = dial(ctx, network, address)
+				return err
+			})
+			return conn, err
+		})
+	}) {
+		if !result.Succeeded() {
+			result = r
+		}
+	}
+	return result
+}
+
+// unrestrictedPods returns the addresses of ordinary pods to which no NetworkPolicy applies.
+func (n Node) unrestrictedPods(ctx context.Context, own []corev1.Pod) (addresses []string) {
+	isOpen := map[string]bool{}
+	for _, p := range own {
+		if p.Spec.HostNetwork || p.Spec.RuntimeClassName != nil || p.Status.PodIP == "" || p.DeletionTimestamp != nil {
+			continue
+		}
+		if _, asked := isOpen[p.Namespace]; !asked && len(isOpen) < maxClients {
+			restricted, err := n.API.HasNetworkPolicy(ctx, p.Namespace)
+			isOpen[p.Namespace] = err == nil && !restricted
+		}
+		if isOpen[p.Namespace] {
+			addresses = append(addresses, p.Status.PodIP)
+		}
+	}
+	return addresses
+}
+
+// networkNamespaces returns the network namespaces that have some of the addresses.
+func networkNamespaces(addresses []string) (found []string) {
+	if len(addresses) == 0 {
+		return nil
+	}
+	all, _ := filepath.Glob("/run/netns/*") // the pattern is well formed
+	for _, path := range all {
+		var own []net.Addr
+		err := platform.InNetworkNamespace(path, func() (err error) {
+			own, err = net.InterfaceAddrs()
+			return err
+		})
+		if err == nil && slices.ContainsFunc(own, func(a net.Addr) bool {
+			ip, ok := a.(*net.IPNet)
+			return ok && slices.Contains(addresses, ip.IP.String())
+		}) {
+			if found = append(found, path); len(found) == min(maxClients, len(addresses)) {
+				break
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,107 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/wait"
+	"github.com/salvor-project/salvor/internal/kube"
+)
+
+const (
+	dnsPort = 53
+	// requestTimeout lets TCP send a lost SYN again.
+	requestTimeout = 1500 * time.Millisecond
+	// tries is the number of requests to an address, because a Service has several endpoints.
+	tries = 8
+	// anyTry is enough to show that a Service works, although it may still have an endpoint that is gone.
+	// nearlyAllTries shows that none of its endpoints is cut off.
+	anyTry, nearlyAllTries = 1, tries - 1
+	// maxEndpoints limits the DNS pods to which a node connects.
+	maxEndpoints = 5
+)
+
+// tryOften makes a request several times at once, and returns as soon as enough have succeeded.
+func tryOften(ctx context.Context, address string, enough int, request func(context.Context) error) cluster.Request {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	results := make(chan error, tries)
+	for range tries {
+		go func() { results <- request(ctx) }()
+	}
+	var first error
+	for range tries {
+		if err := <-results; err != nil {
+			first = cmp.Or(first, err)
+		} else if enough--; enough == 0 {
+			return cluster.Request{Address: address}
+		}
+	}
+	// The cause comes last. What precedes it has the local port, and names the host's own DNS server.
+	cause := first.Error()[strings.LastIndex(first.Error(), ": ")+1:]
+	return cluster.Request{Address: address, Error: strings.TrimSpace(cause)}
+}
+
+type dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
+func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func connect(ctx context.Context, address string) error {
+	conn, err := dial(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
+
+// query looks up the Service "kubernetes" at a DNS server. If the cluster's domain is unknown, any response will do.
+func (n Node) query(ctx context.Context, server string, enough int, open dialer) cluster.Request {
+	name := "kubernetes.default.svc." + strings.TrimSuffix(cmp.Or(n.Domain, "cluster.local"), ".") + "."
+	family := "ip4"
+	if strings.Contains(server, ":") {
+		family = "ip6"
+	}
+	return tryOften(ctx, server, enough, func(ctx context.Context) error {
+		r := net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return open(ctx, network, net.JoinHostPort(server, strconv.Itoa(dnsPort)))
+		}}
+		_, err := r.LookupIP(ctx, family, name)
+		if dnsErr, ok := errors.AsType[*net.DNSError](err); ok && dnsErr.IsNotFound && n.Domain == "" {
+			return nil
+		}
+		return err
+	})
+}
+
+// connectToEndpoints tests the pod network with the ready endpoints of the DNS Service, which every node must be able to reach.
+func (n Node) connectToEndpoints(ctx context.Context, s corev1.Service) ([]cluster.Request, error) {
+	all, err := n.API.ServiceEndpoints(ctx, s.Namespace, s.Name)
+	ready := []cluster.Request{}
+	for _, e := range all {
+		if kube.EndpointReady(e) && len(e.Addresses) > 0 && len(ready) < maxEndpoints {
+			ready = append(ready, cluster.Request{Address: e.Addresses[0], Node: *cmp.Or(e.NodeName, new(string))})
+		}
+	}
+	return wait.Parallel(ready, func(pod cluster.Request) cluster.Request {
+		r := tryOften(ctx, pod.Address, anyTry, func(ctx context.Context) error {
+			err := connect(ctx, net.JoinHostPort(pod.Address, strconv.Itoa(dnsPort)))
+			if errors.Is(err, syscall.ECONNREFUSED) { // the pod was reached
+				return nil
+			}
+			return err
+		})
+		r.Node = pod.Node
+		return r
+	}), err
+}

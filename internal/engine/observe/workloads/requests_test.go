@@ -1,0 +1,26 @@
+package workloads
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+)
+
+func TestEnoughTriesMustSucceed(t *testing.T) {
+	for _, c := range []struct {
+		failures, enough int
+		want             string
+	}{{tries - 1, anyTry, ""}, {tries, anyTry, "no route to host"}, {1, nearlyAllTries, ""}, {2, nearlyAllTries, "no route to host"}} {
+		var made atomic.Int64
+		got := tryOften(t.Context(), "10.96.0.10", c.enough, func(context.Context) error {
+			if made.Add(1) <= int64(c.failures) {
+				return errors.New("dial udp 10.0.0.1:40000: no route to host")
+			}
+			return nil
+		})
+		if got.Error != c.want || got.Address != "10.96.0.10" {
+			t.Errorf("%d failures, %d successes needed: got %+v, want the error %q", c.failures, c.enough, got, c.want)
+		}
+	}
+}

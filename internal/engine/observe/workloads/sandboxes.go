@@ -1,0 +1,111 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/host/logscan"
+)
+
+const (
+	// LogWindow is how much of the kubelet's log is needed. It tries to create a sandbox about four times a minute.
+	LogWindow = 2 * time.Minute
+	// goneWindow is how long the failures of a pod count after it was deleted, as a canary is.
+	goneWindow = time.Minute
+	// maxExamined limits the namespaces and the other nodes that one observation examines.
+	maxExamined = 4
+)
+
+func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) []cluster.SandboxFailure {
+	return NodeFailure(logscan.SandboxFailures(n.KubeletLog(ctx), n.Name), pods, time.Now())
+}
+
+// otherSandboxFailures reads the failures of other nodes from the Events. Their own hosts know better, if they are observed.
+func (n Node) otherSandboxFailures(ctx context.Context) (found []cluster.SandboxFailure) {
+	waiting, _ := n.API.PodsWithoutAddress(ctx) // the node's own requests show whether the API works
+	namespaces, isWaiting := []string{"kube-system"}, map[string]bool{}
+	for _, p := range waiting {
+		if isWaiting[nameOf(&p)] = true; !slices.Contains(namespaces, p.Namespace) && len(namespaces) < maxExamined {
+			namespaces = append(namespaces, p.Namespace)
+		}
+	}
+	byNode := map[string][]cluster.SandboxFailure{}
+	for _, namespace := range namespaces {
+		events, _ := n.API.SandboxEvents(ctx, namespace)
+		for _, e := range events {
+			f := cluster.SandboxFailure{Node: e.Source.Host, Pod: e.InvolvedObject.Namespace + "/" + e.InvolvedObject.Name, Error: e.Message,
+				Attempts: int(max(e.Count, 1)), First: e.FirstTimestamp.UTC(), Last: e.LastTimestamp.UTC()}
+			if f.Node != n.Name && f.Node != "" && (isWaiting[f.Pod] || time.Since(f.Last) < goneWindow) {
+				byNode[f.Node] = append(byNode[f.Node], f)
+			}
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(byNode))[:min(len(byNode), maxExamined)] {
+		if pods, err := n.API.ActivePodsOn(ctx, node); err == nil {
+			found = append(found, NodeFailure(byNode[node], pods, time.Now())...)
+		}
+	}
+	return found
+}
+
+// NodeFailure returns the one failure that shows a node to be at fault, or nothing. One application's failure is its
+// own, and so is any failure after which another pod has got its address. pods are the node's active pods.
+func NodeFailure(attempts []cluster.SandboxFailure, pods []corev1.Pod, now time.Time) []cluster.SandboxFailure {
+	failures := slices.DeleteFunc(byPod(attempts), func(f cluster.SandboxFailure) bool { return isOver(f, pods, now) || isSpecial(f, pods) })
+	owners := map[string]bool{}
+	for _, p := range pods {
+		if slices.ContainsFunc(failures, func(f cluster.SandboxFailure) bool { return f.Pod == nameOf(&p) }) {
+			owners[p.Namespace+"/"+cmp.Or(p.GenerateName, p.Name)] = true
+		}
+	}
+	failures = slices.DeleteFunc(failures, func(f cluster.SandboxFailure) bool {
+		return len(owners) < 2 && !logscan.IsPodNetworkFailure(f.Error) && !strings.HasPrefix(f.Pod, "kube-system/")
+	})
+	slices.SortStableFunc(failures, func(a, b cluster.SandboxFailure) int { return b.Attempts - a.Attempts })
+	return failures[:min(len(failures), 1)]
+}
+
+// byPod adds up the attempts for each pod, and keeps the cause of the last.
+func byPod(attempts []cluster.SandboxFailure) (all []cluster.SandboxFailure) {
+	attempts = slices.Clone(attempts)
+	slices.SortStableFunc(attempts, func(a, b cluster.SandboxFailure) int { return a.Last.Compare(b.Last) })
+	for _, a := range attempts {
+		a.Error = logscan.SandboxCause(a.Error)
+		switch i := slices.IndexFunc(all, func(f cluster.SandboxFailure) bool { return f.Pod == a.Pod }); {
+		case a.Error == "":
+		case i < 0:
+			all = append(all, a)
+		default:
+			all[i].Error, all[i].Last, all[i].Attempts = a.Error, a.Last, all[i].Attempts+a.Attempts
+		}
+	}
+	return all
+}
+
+func isOver(f cluster.SandboxFailure, pods []corev1.Pod, now time.Time) bool {
+	exists := false
+	for _, p := range pods {
+		isSame, startedSince := nameOf(&p) == f.Pod, p.Status.StartTime != nil && p.Status.StartTime.After(f.First)
+		if p.Status.PodIP != "" && (isSame || startedSince && !p.Spec.HostNetwork) {
+			return true
+		}
+		exists = exists || isSame
+	}
+	return !exists && (!f.Persists() || now.Sub(f.Last) >= goneWindow)
+}
+
+// isSpecial reports whether the failing pod has asked for another runtime or more networks than other pods have.
+func isSpecial(f cluster.SandboxFailure, pods []corev1.Pod) bool {
+	return slices.ContainsFunc(pods, func(p corev1.Pod) bool {
+		return nameOf(&p) == f.Pod && (p.Spec.RuntimeClassName != nil || p.Annotations["k8s.v1.cni.cncf.io/networks"] != "")
+	})
+}
+
+func nameOf(p *corev1.Pod) string { return p.Namespace + "/" + p.Name }

@@ -1,0 +1,38 @@
+package verify
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/engine/casefile"
+	"github.com/salvor-project/salvor/internal/engine/diagnose/stories"
+	"github.com/salvor-project/salvor/internal/engine/plan"
+)
+
+func TestLinksOfEveryNodeAreVerified(t *testing.T) {
+	working := func() *stories.World { return stories.HealthyControlPlane().WithPrograms().WithWorkloads() }
+	unbound := working().EachObjects(func(o *cluster.APIObjects) { o.LostBindings = cluster.Is([]cluster.Binding{{Name: "system:coredns"}}) })
+	unread := working().EachObjects(func(o *cluster.APIObjects) { o.Workloads = cluster.Unknown[cluster.Workloads]("forbidden") })
+	for name, c := range map[string]struct {
+		world *stories.World
+		// links is the result after a repair, and pods that of the pod links after a recovery.
+		links, pods casefile.Outcome
+		says        string
+		final       bool
+	}{
+		"all work":             {working(), casefile.Passed, casefile.Passed, "hm1, hm2, hm3", false},
+		"an untouched node":    {working().BadManifest("m3"), casefile.Failed, casefile.Passed, "hm3: kube-apiserver exits", true},
+		"DNS":                  {working().DNSCrashes(), casefile.Failed, casefile.Failed, "Unknown directive", false},
+		"a deleted binding":    {unbound, casefile.Failed, casefile.Passed, "system:coredns", true},
+		"pods that are unread": {unread, casefile.NotKnown, casefile.NotKnown, "pod-network was not seen to work", false},
+	} {
+		v := verifier{Subject: Subject{Facts: c.world.Facts, Plan: plan.Plan{Config: c.world.Facts.Config}}}
+		if got := v.links(t.Context()); got.Result != c.links || got.Final != c.final || !strings.Contains(got.Text.String(), c.says) {
+			t.Errorf("%s: got %+v, want %s with %q, final: %v", name, got, c.links, c.says, c.final)
+		}
+		if got := v.podLinks(); len(got) != 1 || got[0].Result != c.pods {
+			t.Errorf("%s: got the pod links %+v, want %s", name, got, c.pods)
+		}
+	}
+}
