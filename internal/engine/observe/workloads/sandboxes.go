@@ -19,6 +19,8 @@ const (
 	LogWindow = 2 * time.Minute
 	// goneWindow is how long the failures of a pod count after it was deleted, as a canary is.
 	goneWindow = time.Minute
+	// eventWindow exceeds the five minutes for which a kubelet holds back an Event that it keeps repeating.
+	eventWindow = 6 * time.Minute
 	// maxExamined limits the namespaces and the other nodes that one observation examines.
 	maxExamined = 4
 )
@@ -30,24 +32,25 @@ func (n Node) ownSandboxFailures(ctx context.Context, pods []corev1.Pod) []clust
 // otherSandboxFailures reads the failures of other nodes from the Events. Their own hosts know better, if they are observed.
 func (n Node) otherSandboxFailures(ctx context.Context) (found []cluster.SandboxFailure) {
 	waiting, _ := n.API.PodsWithoutAddress(ctx) // the node's own requests show whether the API works
-	namespaces, isWaiting := []string{"kube-system"}, map[string]bool{}
+	namespaces := []string{"kube-system"}
 	for _, p := range waiting {
-		if isWaiting[nameOf(&p)] = true; !slices.Contains(namespaces, p.Namespace) && len(namespaces) < maxExamined {
+		if !slices.Contains(namespaces, p.Namespace) && len(namespaces) < maxExamined {
 			namespaces = append(namespaces, p.Namespace)
 		}
 	}
-	byNode := map[string][]cluster.SandboxFailure{}
+	byNode, last := map[string][]cluster.SandboxFailure{}, map[string]int64{}
 	for _, namespace := range namespaces {
 		events, _ := n.API.SandboxEvents(ctx, namespace)
 		for _, e := range events {
 			f := cluster.SandboxFailure{Node: e.Source.Host, Pod: e.InvolvedObject.Namespace + "/" + e.InvolvedObject.Name, Error: e.Message,
 				Attempts: int(max(e.Count, 1)), First: e.FirstTimestamp.UTC(), Last: e.LastTimestamp.UTC()}
-			if f.Node != n.Name && f.Node != "" && (isWaiting[f.Pod] || time.Since(f.Last) < goneWindow) {
-				byNode[f.Node] = append(byNode[f.Node], f)
+			if f.Node != n.Name && f.Node != "" && time.Since(f.Last) < eventWindow {
+				byNode[f.Node], last[f.Node] = append(byNode[f.Node], f), max(last[f.Node], f.Last.Unix())
 			}
 		}
 	}
-	for _, node := range slices.Sorted(maps.Keys(byNode))[:min(len(byNode), maxExamined)] {
+	newestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(last[b], last[a]), cmp.Compare(a, b)) }
+	for _, node := range slices.SortedFunc(maps.Keys(byNode), newestFirst)[:min(len(byNode), maxExamined)] {
 		if pods, err := n.API.ActivePodsOn(ctx, node); err == nil {
 			found = append(found, NodeFailure(byNode[node], pods, time.Now())...)
 		}
@@ -93,7 +96,9 @@ func isOver(f cluster.SandboxFailure, pods []corev1.Pod, now time.Time) bool {
 	exists := false
 	for _, p := range pods {
 		isSame, startedSince := nameOf(&p) == f.Pod, p.Status.StartTime != nil && p.Status.StartTime.After(f.First)
-		if p.Status.PodIP != "" && (isSame || startedSince && !p.Spec.HostNetwork) {
+		runs := slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.State.Running != nil })
+		gotAddress := p.Status.PodIP != "" && !p.Spec.HostNetwork // the others have the node's without any sandbox
+		if isSame && runs || gotAddress && (isSame || startedSince) {
 			return true
 		}
 		exists = exists || isSame

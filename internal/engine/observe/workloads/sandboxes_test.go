@@ -36,6 +36,10 @@ func TestOnlyANodesOwnSandboxFailureCounts(t *testing.T) {
 	web1, web2, db, dns := pod("shop/web-1", "", time.Hour), pod("shop/web-2", "", time.Hour), pod("shop/db-1", "", time.Hour), pod("kube-system/dns-1", "", time.Hour)
 	onHost := pod("shop/agent-1", "10.0.0.1", time.Second)
 	onHost.Spec.HostNetwork = true
+	proxy := pod("kube-system/proxy-1", "10.0.0.1", time.Hour)
+	proxy.Spec.HostNetwork = true
+	running := proxy
+	running.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}}
 	twoNetworks := web1
 	twoNetworks.Annotations = map[string]string{"k8s.v1.cni.cncf.io/networks": "storage"}
 	for name, c := range map[string]struct {
@@ -53,6 +57,8 @@ func TestOnlyANodesOwnSandboxFailureCounts(t *testing.T) {
 		"a pod with a second network":       {failing(network, 3, 0, "shop/web-1"), []corev1.Pod{twoNetworks}, 0},
 		"an application's own limit":        {failing(memory, 3, 0, "shop/web-1", "shop/web-2"), []corev1.Pod{web1, web2}, 0},
 		"two applications":                  {failing(memory, 3, 0, "shop/web-1", "shop/db-1"), []corev1.Pod{web1, db}, 3},
+		"a system pod on the host":          {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{proxy}, 3},
+		"it runs now":                       {failing(memory, 3, 0, "kube-system/proxy-1"), []corev1.Pod{running}, 0},
 		"a system pod":                      {failing(memory, 3, 0, "kube-system/dns-1"), []corev1.Pod{dns}, 3},
 		"a pod that has just been deleted":  {failing(network, 3, 10*time.Second, "shop/web-1"), nil, 3},
 		"a pod that was deleted long ago":   {failing(network, 3, 70*time.Second, "shop/web-1"), nil, 0},
