@@ -13,25 +13,25 @@ type Workloads struct {
 	Sandboxes []SandboxFailure `json:"sandboxes,omitempty"`
 	// AddOns lists the pods of the network, Service and DNS add-ons that fail, or that may explain a failed request.
 	AddOns []AddOnPod `json:"addOns,omitempty"`
-	// Service is a connection to the Service "kubernetes", and DNS a query to the address that the kubelet gives to pods.
-	Service Request `json:"service,omitzero"`
-	DNS     Request `json:"dns,omitzero"`
+	// ServiceIP is a connection to the Service "kubernetes", and DNS a query to the address that the kubelet gives to pods.
+	ServiceIP NodeRequest `json:"serviceIP,omitzero"`
+	DNS       NodeRequest `json:"dns,omitzero"`
 	// FromPods repeats a successful query from the network of some pods.
-	FromPods Request `json:"fromPods,omitzero"`
+	FromPods NodeRequest `json:"fromPods,omitzero"`
 	// DNSService is the NAMESPACE/NAME of the Service that answers those queries, if there is one.
 	DNSService string `json:"dnsService,omitempty"`
 	// AtDNSService repeats a failed query at that Service, if it has another address.
-	AtDNSService Request `json:"atDNSService,omitzero"`
+	AtDNSService NodeRequest `json:"atDNSService,omitzero"`
 	// HasPolicies is true if a network policy may be why a request to DNS or its pods has failed. It is read only after a failure.
 	HasPolicies bool `json:"hasPolicies,omitempty"`
 	// OtherDNS lists the failed queries to the addresses that other nodes give to their pods.
-	OtherDNS []Request `json:"otherDNS,omitempty"`
+	OtherDNS []NodeRequest `json:"otherDNS,omitempty"`
 	// DNSPods has a connection to some of that Service's ready endpoints. Only an administrator can list them.
-	DNSPods Known[[]Request] `json:"dnsPods,omitzero"`
+	DNSPods Known[[]NodeRequest] `json:"dnsPods,omitzero"`
 }
 
-// Request is the result of a request from a node.
-type Request struct {
+// NodeRequest is the result of a request from a node.
+type NodeRequest struct {
 	// Address is absent if there was nothing to ask.
 	Address string `json:"address,omitempty"`
 	// Node is the node of the pod that has the address, or of the kubelet that hands it out.
@@ -41,7 +41,7 @@ type Request struct {
 }
 
 // Succeeded reports whether the request was made, and did not fail.
-func (r Request) Succeeded() bool { return r.Address != "" && r.Error == "" }
+func (r NodeRequest) Succeeded() bool { return r.Address != "" && r.Error == "" }
 
 // SandboxFailure is a kubelet's failure to create the sandbox of a pod.
 type SandboxFailure struct {

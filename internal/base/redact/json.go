@@ -146,7 +146,7 @@ func (n jsonNode) redact(isSecret bool, replace func(jsonNode, string)) {
 			for _, v := range child.children {
 				v.redact(true, replace)
 			}
-		case name == "env" && child.names == nil:
+		case name == "env" && child.names == nil && !isText:
 			child.redactEnvironment(replace)
 		case isText && pairedName != "" && !n.classifier.namesSecret(name):
 			if clean := redactValue(pairedName, text); namesSecret(pairedName, true) && !isHarmless(pairedName, text) {

@@ -57,6 +57,7 @@ func TestNeighborsOfSecretsStayReadable(t *testing.T) {
 	for text, want := range map[string]string{
 		"replay vault:newest@end failed":                    "replay vault:newest@end failed",
 		"open vault:20261231T065509Z-a85dced3@end":          "open vault:20261231T065509Z-a85dced3@end",
+		`{"env": "PASSWORD=aHVu\ndGVyMg=="}`:                `{"env": "PASSWORD=«cut out»"}`,
 		"dial vault:hunter2@db":                             "dial vault:«cut out»@db",
 		`{"app.properties": "password=hunter2\nworkers=8"}`: `{"app.properties": "password=«cut out»\nworkers=8"}`,
 	} {

@@ -20,7 +20,7 @@ func noSandbox(node string, attempts int) func(*cluster.Workloads) {
 }
 
 func TestHealthyMeansThatPodsWork(t *testing.T) {
-	noServices := func(x *cluster.Workloads) { x.Service.Error, x.DNS.Error = "i/o timeout", "i/o timeout" }
+	noServices := func(x *cluster.Workloads) { x.ServiceIP.Error, x.DNS.Error = "i/o timeout", "i/o timeout" }
 	crashes := func(link cluster.LinkName, node string) func(*cluster.Workloads) {
 		return func(x *cluster.Workloads) {
 			x.AddOns = []cluster.AddOnPod{{Link: link, Pod: "net/agent-1", Node: node, Failure: "CrashLoopBackOff", Error: "bad subnet"}}
@@ -36,7 +36,7 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 		"DNS crashes":    {withPods().DNSCrashes(), diagnose.Degraded, "Unknown directive 'proxy'", "salvor cluster changes"},
 		"no Services":    {withPods().EachWorkloads(noServices), diagnose.Degraded, "Services cannot be reached (10.96.0.1:443", "salvor cluster changes"},
 		"a cluster without a proxy and DNS": {withPods().EachWorkloads(noServices).EachWorkloads(func(x *cluster.Workloads) {
-			x.DNSService, x.DNSPods = "", cluster.Known[[]cluster.Request]{}
+			x.DNSService, x.DNSPods = "", cluster.Known[[]cluster.NodeRequest]{}
 		}), diagnose.Healthy, "nothing to recover", ""},
 		"a control plane that runs no pods": {withPods().EachWorkloads(noServices).EachWorkloads(func(x *cluster.Workloads) {
 			x.HasPods, x.UsesPodNetwork, x.DNSPods.Value[0].Error = false, false, "no route to host"
@@ -45,16 +45,18 @@ func TestHealthyMeansThatPodsWork(t *testing.T) {
 			x.HasPolicies, x.DNS.Error, x.DNSPods.Value[0].Error = true, "i/o timeout", "i/o timeout"
 		}), diagnose.Healthy, "nothing to recover", ""},
 		"the DNS Service is deleted": {withPods().EachWorkloads(func(x *cluster.Workloads) {
-			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.Request]{}
+			x.DNSService, x.DNS.Error, x.DNSPods = "", "i/o timeout", cluster.Known[[]cluster.NodeRequest]{}
 		}), diagnose.Degraded, "which no Service has", "salvor cluster changes"},
 		"no sandbox explains DNS": {withPods().DNSCrashes().EachWorkloads(noSandbox("hm2", 3)), diagnose.Degraded, "hm2: pods get no sandbox", "salvor cluster changes"},
 		"an unlisted worker":      {withPods().EachWorkloads(noSandbox("worker-1", 3)), diagnose.Degraded, "worker-1: pods get no sandbox", "salvor recover"},
 		"pods on another node cannot be reached": {withPods().EachWorkloads(func(x *cluster.Workloads) { x.DNSPods.Value[0].Error = "no route to host" }),
 			diagnose.Degraded, "10.244.1.2 on hm1 cannot be reached", "salvor cluster changes"},
-		"only the pods' packets are lost": {withPods().EachWorkloads(func(x *cluster.Workloads) { x.FromPods = cluster.Request{Address: "10.96.0.10", Error: "i/o timeout"} }),
+		"only the pods' packets are lost": {withPods().EachWorkloads(func(x *cluster.Workloads) {
+			x.FromPods = cluster.NodeRequest{Address: "10.96.0.10", Error: "i/o timeout"}
+		}),
 			diagnose.Degraded, "the queries of its pods are lost", "salvor cluster changes"},
 		"a worker hands out another DNS address": {withPods().EachWorkloads(func(x *cluster.Workloads) {
-			x.OtherDNS = []cluster.Request{{Address: "10.96.0.1", Node: "worker-1", Error: "i/o timeout"}}
+			x.OtherDNS = []cluster.NodeRequest{{Address: "10.96.0.1", Node: "worker-1", Error: "i/o timeout"}}
 		}), diagnose.Degraded, "worker-1: pods are given the DNS server 10.96.0.1", "salvor recover"},
 		"a Node is marked as without network": {withPods().EachObjects(func(o *cluster.APIObjects) { o.Nodes.Value[3].NoNetwork = "CalicoIsDown" }),
 			diagnose.Degraded, "worker-1: its Node has the condition NetworkUnavailable", "salvor explain pod-networking-failed"},

@@ -240,7 +240,7 @@ type Diagnosis struct {
 	HighestRevision cluster.Known[int64] `json:"highestRevision"`
 	// Members is the state of each configured member.
 	Members []MemberState `json:"members"`
-	// Chain is the state of each node's links, from its host to its controllers.
+	// Chain is the state of each node's links, from its host to the DNS that its pods use.
 	Chain []chain.Node `json:"chain,omitempty"`
 	// Outages lists the broken links, if the nodes' setup is the problem and etcd's data is not.
 	Outages []Outage `json:"outages,omitempty"`

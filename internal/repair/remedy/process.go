@@ -8,7 +8,6 @@ import (
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/base/i18n"
-	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/host/logscan"
 	"github.com/salvor-project/salvor/internal/repair/setup"
 )
@@ -65,10 +64,10 @@ func (d *draft) unset(p cluster.Program, matches func(variable string) bool) boo
 		d.restart(p.Name)
 		return false
 	}
-	if all := strings.Join(values, "\n"); string(redact.Secrets([]byte(all))) == all { // a plan holds no secret
+	if !slices.ContainsFunc(values, func(v string) bool { return setup.PublicVariable(v) != v }) { // a plan holds no secret
 		c.Undo = append([]string{"systemctl", "set-environment"}, values...)
 	} else {
-		d.Warnings = append(d.Warnings, i18n.Textf("A rollback cannot set %s again, because of a password. `systemctl show-environment` shows the values until the repair.", strings.Join(names, ", ")))
+		d.Warnings = append(d.Warnings, i18n.Textf("A rollback cannot set %s again, because a value may be secret. `systemctl show-environment` shows the values until the repair.", strings.Join(names, ", ")))
 	}
 	d.run(p, i18n.Textf("remove %s from systemd's environment", strings.Join(names, ", ")), c)
 	return true

@@ -118,6 +118,12 @@ func publicEntries(i Item, secret bool, split func(string) []Entry) []Entry {
 		return []Entry{{Text: "→ " + i.Link, Line: 1}}
 	case secret:
 		return wholeLines(describe(i.Data))
+	case i.IsEnvironment():
+		variables := wholeLines(string(i.Data))
+		for n, v := range variables {
+			variables[n].Text = PublicVariable(v.Text)
+		}
+		return variables
 	}
 	var text strings.Builder
 	for line := range strings.Lines(string(redact.Secrets(i.Data))) {

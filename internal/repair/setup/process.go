@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/salvor-project/salvor/internal/base/cluster"
+	"github.com/salvor-project/salvor/internal/base/redact"
 	"github.com/salvor-project/salvor/internal/host/proc"
 )
 
@@ -28,6 +29,17 @@ func (i Item) IsOfProcess() bool {
 // perRun matches the variables that systemd sets anew for each run.
 var perRun = regexp.MustCompile(`^(INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_EXEC_PID|MAINPID\w*|NOTIFY_SOCKET|(LISTEN|WATCHDOG|MEMORY_PRESSURE)_\w+)=`)
 
+// publicVariable matches the variables whose values may be shown. Any other could contain anything.
+var publicVariable = regexp.MustCompile(`(?i)^(\w*proxy|path|lang|tz|godebug|gomaxprocs|kube\w*_args)=`)
+
+// PublicVariable returns what may be shown of a NAME=VALUE.
+func PublicVariable(variable string) string {
+	if name, _, found := strings.Cut(variable, "="); found && !publicVariable.MatchString(variable) {
+		return name + "=…"
+	}
+	return string(redact.Secrets([]byte(variable)))
+}
+
 // process returns the flags and the environment of a unit's process. They are unknown while it has none.
 func (h Host) process(p cluster.Program) []Item {
 	if p.Unit == "" || p.Link == cluster.LinkEndpoint {
@@ -39,6 +51,9 @@ func (h Host) process(p cluster.Program) []Item {
 	}
 	command, commandErr := process.ReadCommand()
 	variables, variablesErr := process.Environ()
+	for i, v := range variables {
+		variables[i] = strings.ReplaceAll(v, "\n", " ")
+	}
 	return []Item{item(flagsSuffix, command, commandErr),
 		item(environmentSuffix, slices.Sorted(slices.Values(slices.DeleteFunc(variables, perRun.MatchString))), variablesErr)}
 }

@@ -35,8 +35,8 @@ func TestProcessIsComparedWithTheLastGoodOne(t *testing.T) {
 	if got := h.Changes(t.Context(), record, []cluster.Program{start("INVOCATION_ID=2", "LANG=C"), stopped}); len(got) > 0 {
 		t.Errorf("another run, and none: got %+v, want no change", got)
 	}
-	got := h.Changes(t.Context(), record, []cluster.Program{start("LANG=C", "HTTPS_PROXY=http://me:hunter2@proxy:3128")})
-	if len(got) != 1 || len(got[0].Lines) != 1 || !strings.Contains(got[0].Lines[0].Text, "HTTPS_PROXY=") || strings.Contains(got[0].Lines[0].Text, "hunter2") {
-		t.Errorf("got %+v, want the new variable without its password", got)
+	got := h.Changes(t.Context(), record, []cluster.Program{start("LANG=C", "HTTPS_PROXY=http://me:hunter2@proxy:3128", "LICENSE=hunter2")})
+	if len(got) != 1 || len(got[0].Lines) != 2 || got[0].Lines[1].Text != "LICENSE=…" || !strings.Contains(got[0].Lines[0].Text, "HTTPS_PROXY=") || strings.Contains(got[0].Lines[0].Text, "hunter2") {
+		t.Errorf("got %+v, want the new variables without their secrets", got)
 	}
 }

@@ -37,7 +37,7 @@ type attempt struct {
 }
 
 // errNoBetter ends an attempt, so that the repair before it can be undone first.
-var errNoBetter = errors.New("the repair has not helped")
+var errNoBetter = i18n.Errorf("the repair has not helped")
 
 // newAttempt returns an attempt. earlier is the one that has failed before it, or nil.
 func newAttempt(sess *session.Session, approval caserun.Approval, r workflow.Recovery, earlier *attempt) *attempt {

@@ -18,7 +18,7 @@ func (h host) observesWorkloads() bool { return h.workloads().OK || h.workloads(
 
 // hasServices reports whether the cluster relies on Services. One without a Service proxy does not.
 func (h host) hasServices() bool {
-	works := func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.Service.Succeeded() }
+	works := func(f cluster.HostFacts) bool { return f.Node.Objects.Value.Workloads.Value.ServiceIP.Succeeded() }
 	return h.workloads().Value.DNSService != "" || works(h.HostFacts) || slices.ContainsFunc(h.all, works)
 }
 
@@ -135,7 +135,7 @@ func (h host) withAddOn(l Link, names ...cluster.LinkName) Link {
 }
 
 func (h host) services() Link {
-	if r := h.workloads().Value.Service; r.Error != "" {
+	if r := h.workloads().Value.ServiceIP; r.Error != "" {
 		l := h.brokenForPods(i18n.Textf("Services cannot be reached (%s: %s)", r.Address, r.Error))
 		l.Error, l.NeedsAPI = r.Address+": "+r.Error, true
 		return h.withAddOn(l, cluster.LinkServices, cluster.LinkPodNetwork) // some network plugins replace the proxy
@@ -178,7 +178,7 @@ func (h host) dns() Link {
 	return l
 }
 
-func wrongDNS(given cluster.Request, service, working string) i18n.Text {
+func wrongDNS(given cluster.NodeRequest, service, working string) i18n.Text {
 	return i18n.Textf("pods are given the DNS server %s, which does not work (%s), while %s does at %s", given.Address, given.Error, cmp.Or(service, "DNS"), working)
 }
 
@@ -221,7 +221,7 @@ func unlistedLink(h cluster.HostFacts, node string) Link {
 	if pod, found := failingAddOn(hosts, cluster.LinkServices, node); found {
 		return Link{Name: cluster.LinkServices, State: Broken, Why: describe(pod), Pod: pod.Pod}
 	}
-	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.Request) bool { return r.Node == node }); i >= 0 {
+	if i := slices.IndexFunc(w.OtherDNS, func(r cluster.NodeRequest) bool { return r.Node == node }); i >= 0 {
 		return Link{Name: cluster.LinkDNS, State: Broken, Why: wrongDNS(w.OtherDNS[i], w.DNSService, w.DNS.Address)}
 	}
 	return Link{State: Working}

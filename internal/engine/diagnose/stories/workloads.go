@@ -6,8 +6,8 @@ import "github.com/salvor-project/salvor/internal/base/cluster"
 func (w *World) WithWorkloads() *World {
 	w.EachObjects(func(o *cluster.APIObjects) {
 		o.Workloads = cluster.Is(cluster.Workloads{HasPods: true, UsesPodNetwork: true,
-			Service: cluster.Request{Address: "10.96.0.1:443"}, DNS: cluster.Request{Address: "10.96.0.10"},
-			DNSService: "kube-system/kube-dns", DNSPods: cluster.Is([]cluster.Request{{Address: "10.244.1.2", Node: o.Nodes.Value[0].Name}})})
+			ServiceIP: cluster.NodeRequest{Address: "10.96.0.1:443"}, DNS: cluster.NodeRequest{Address: "10.96.0.10"},
+			DNSService: "kube-system/kube-dns", DNSPods: cluster.Is([]cluster.NodeRequest{{Address: "10.244.1.2", Node: o.Nodes.Value[0].Name}})})
 	})
 	return w
 }
@@ -21,7 +21,7 @@ func (w *World) EachWorkloads(change func(*cluster.Workloads)) *World {
 // DNSCrashes makes the DNS pods exit because of their configuration.
 func (w *World) DNSCrashes() *World {
 	return w.EachWorkloads(func(x *cluster.Workloads) {
-		x.DNS.Error, x.DNSPods.Value = "connection refused", []cluster.Request{}
+		x.DNS.Error, x.DNSPods.Value = "connection refused", []cluster.NodeRequest{}
 		x.AddOns = []cluster.AddOnPod{{Link: cluster.LinkDNS, Pod: "kube-system/coredns-6f6b679f8f-x2v9k", Failure: "CrashLoopBackOff",
 			Error: "/etc/coredns/Corefile:13 - Error during parsing: Unknown directive 'proxy'"}}
 	})

@@ -73,7 +73,7 @@ func failingAmong(pods []corev1.Pod) (all []addOn) {
 // suspects returns the pods whose logs may explain a failed request.
 func (n Node) suspects(ctx context.Context, w cluster.Workloads, own []corev1.Pod, dns corev1.Service) (all []addOn) {
 	for _, p := range own {
-		if w.Service.Error != "" && linkOf(p.Spec) != "" {
+		if w.ServiceIP.Error != "" && linkOf(p.Spec) != "" {
 			all = append(all, addOn{linkOf(p.Spec), p})
 		}
 	}

@@ -18,9 +18,9 @@ const maxClients = 3
 
 // askFromPods repeats the DNS query from the network of some pods, whose packets the node must forward. It succeeds if
 // any pod gets its answers. It asks nothing if Salvor may not enter their networks, as an agent may not.
-func (n Node) askFromPods(ctx context.Context, server string, own []corev1.Pod) (result cluster.Request) {
+func (n Node) askFromPods(ctx context.Context, server string, own []corev1.Pod) (result cluster.NodeRequest) {
 	namespaces := networkNamespaces(n.unrestrictedPods(ctx, own))
-	for _, r := range wait.Parallel(namespaces, func(namespace string) cluster.Request {
+	for _, r := range wait.Parallel(namespaces, func(namespace string) cluster.NodeRequest {
 		return n.query(ctx, server, nearlyAllTries, func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 			err = platform.InNetworkNamespace(namespace, func() (err error) {
 				conn, err = dial(ctx, network, address)

@@ -18,18 +18,18 @@ const (
 )
 
 // otherDNS queries the servers that other kubelets give to their pods, if those differ from this node's.
-func (n Node) otherDNS(ctx context.Context) []cluster.Request {
+func (n Node) otherDNS(ctx context.Context) []cluster.NodeRequest {
 	names, _ := n.API.FirstNodes(ctx, maxKubelets) // the node's own requests show whether the API works
-	return slices.DeleteFunc(wait.Parallel(slices.DeleteFunc(names, func(name string) bool { return name == n.Name }), func(name string) cluster.Request {
+	return slices.DeleteFunc(wait.Parallel(slices.DeleteFunc(names, func(name string) bool { return name == n.Name }), func(name string) cluster.NodeRequest {
 		limited, cancel := context.WithTimeout(ctx, kubeletTimeout)
 		defer cancel()
 		server, _ := n.API.ClusterDNS(limited, name) // the other links show a kubelet that does not respond
 		address, err := netip.ParseAddr(server)
 		if err != nil || server == n.DNS || address.IsLinkLocalUnicast() { // a node-local cache cannot be asked from here
-			return cluster.Request{}
+			return cluster.NodeRequest{}
 		}
 		r := n.query(ctx, server, anyTry, dial)
 		r.Node = name
 		return r
-	}), func(r cluster.Request) bool { return r.Error == "" })
+	}), func(r cluster.NodeRequest) bool { return r.Error == "" })
 }

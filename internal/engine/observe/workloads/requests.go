@@ -31,7 +31,7 @@ const (
 )
 
 // tryOften makes a request several times at once, and returns as soon as enough have succeeded.
-func tryOften(ctx context.Context, address string, enough int, request func(context.Context) error) cluster.Request {
+func tryOften(ctx context.Context, address string, enough int, request func(context.Context) error) cluster.NodeRequest {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	results := make(chan error, tries)
@@ -43,12 +43,12 @@ func tryOften(ctx context.Context, address string, enough int, request func(cont
 		if err := <-results; err != nil {
 			first = cmp.Or(first, err)
 		} else if enough--; enough == 0 {
-			return cluster.Request{Address: address}
+			return cluster.NodeRequest{Address: address}
 		}
 	}
 	// The cause comes last. What precedes it has the local port, and names the host's own DNS server.
 	cause := first.Error()[strings.LastIndex(first.Error(), ": ")+1:]
-	return cluster.Request{Address: address, Error: strings.TrimSpace(cause)}
+	return cluster.NodeRequest{Address: address, Error: strings.TrimSpace(cause)}
 }
 
 type dialer func(ctx context.Context, network, address string) (net.Conn, error)
@@ -66,7 +66,7 @@ func connect(ctx context.Context, address string) error {
 }
 
 // query looks up the Service "kubernetes" at a DNS server. If the cluster's domain is unknown, any response will do.
-func (n Node) query(ctx context.Context, server string, enough int, open dialer) cluster.Request {
+func (n Node) query(ctx context.Context, server string, enough int, open dialer) cluster.NodeRequest {
 	name := "kubernetes.default.svc." + strings.TrimSuffix(cmp.Or(n.Domain, "cluster.local"), ".") + "."
 	family := "ip4"
 	if strings.Contains(server, ":") {
@@ -85,15 +85,15 @@ func (n Node) query(ctx context.Context, server string, enough int, open dialer)
 }
 
 // connectToEndpoints tests the pod network with the ready endpoints of the DNS Service, which every node must be able to reach.
-func (n Node) connectToEndpoints(ctx context.Context, s corev1.Service) ([]cluster.Request, error) {
+func (n Node) connectToEndpoints(ctx context.Context, s corev1.Service) ([]cluster.NodeRequest, error) {
 	all, err := n.API.ServiceEndpoints(ctx, s.Namespace, s.Name)
-	ready := []cluster.Request{}
+	ready := []cluster.NodeRequest{}
 	for _, e := range all {
 		if kube.EndpointReady(e) && len(e.Addresses) > 0 && len(ready) < maxEndpoints {
-			ready = append(ready, cluster.Request{Address: e.Addresses[0], Node: *cmp.Or(e.NodeName, new(string))})
+			ready = append(ready, cluster.NodeRequest{Address: e.Addresses[0], Node: *cmp.Or(e.NodeName, new(string))})
 		}
 	}
-	return wait.Parallel(ready, func(pod cluster.Request) cluster.Request {
+	return wait.Parallel(ready, func(pod cluster.NodeRequest) cluster.NodeRequest {
 		r := tryOften(ctx, pod.Address, anyTry, func(ctx context.Context) error {
 			err := connect(ctx, net.JoinHostPort(pod.Address, strconv.Itoa(dnsPort)))
 			if errors.Is(err, syscall.ECONNREFUSED) { // the pod was reached

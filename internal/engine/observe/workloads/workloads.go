@@ -44,14 +44,14 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 			w.Sandboxes = n.ownSandboxFailures(ctx, own)
 		}
 	})
-	wg.Go(func() { w.Service, serviceErr = n.connectToService(ctx) })
+	wg.Go(func() { w.ServiceIP, serviceErr = n.connectToService(ctx) })
 	wg.Go(func() {
 		if dns, dnsErr = n.dnsService(ctx); dnsErr == nil {
 			n.askDNS(ctx, dns, &w)
 		}
 	})
 	var daemons []addOn
-	var otherDNS []cluster.Request
+	var otherDNS []cluster.NodeRequest
 	if n.IsAdmin {
 		wg.Go(func() { others = n.otherSandboxFailures(ctx) })
 		wg.Go(func() { otherDNS = n.otherDNS(ctx) })
@@ -75,7 +75,7 @@ func (n Node) Observe(ctx context.Context) (w cluster.Workloads, err error) {
 
 // mayBeFiltered reports whether a request to DNS has failed, and a network policy could have stopped it.
 func (n Node) mayBeFiltered(ctx context.Context, w cluster.Workloads, dns corev1.Service) bool {
-	failed := slices.ContainsFunc(append([]cluster.Request{w.DNS, w.FromPods}, w.DNSPods.Value...), func(r cluster.Request) bool { return r.Error != "" })
+	failed := slices.ContainsFunc(append([]cluster.NodeRequest{w.DNS, w.FromPods}, w.DNSPods.Value...), func(r cluster.NodeRequest) bool { return r.Error != "" })
 	if !failed || len(w.DNSPods.Value) == 0 {
 		return false
 	}
@@ -96,10 +96,10 @@ func describePods(own []corev1.Pod, w *cluster.Workloads) {
 	w.DropsForwarded = hasIPv4 && strings.TrimSpace(string(forwards)) == "0"
 }
 
-func (n Node) connectToService(ctx context.Context) (cluster.Request, error) {
+func (n Node) connectToService(ctx context.Context) (cluster.NodeRequest, error) {
 	s, err := n.API.KubernetesService(ctx)
 	if err != nil || len(s.Spec.Ports) == 0 {
-		return cluster.Request{}, err
+		return cluster.NodeRequest{}, err
 	}
 	address := net.JoinHostPort(s.Spec.ClusterIP, strconv.Itoa(int(s.Spec.Ports[0].Port)))
 	return tryOften(ctx, address, anyTry, func(ctx context.Context) error { return connect(ctx, address) }), nil
@@ -137,7 +137,7 @@ func (n Node) askDNS(ctx context.Context, s corev1.Service, w *cluster.Workloads
 	if s.Name != "" && n.IsAdmin {
 		wg.Go(func() { w.DNSPods = cluster.From(n.connectToEndpoints(ctx, s)) })
 	}
-	var atService cluster.Request
+	var atService cluster.NodeRequest
 	if s.Name != "" && server != "" && server != s.Spec.ClusterIP {
 		wg.Go(func() { atService = n.query(ctx, s.Spec.ClusterIP, anyTry, dial) })
 	}
