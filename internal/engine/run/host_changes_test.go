@@ -85,7 +85,7 @@ func hostChanges(path string) ([]string, error) {
 	return out, nil
 }
 
-// isSystemctlWrite reports whether a call runs a systemctl command other than show.
+// isSystemctlWrite reports whether a call runs a systemctl command other than show and show-environment, which only read.
 func isSystemctlWrite(call *ast.CallExpr) bool {
 	var words []string
 	ast.Inspect(call, func(n ast.Node) bool {
@@ -95,5 +95,5 @@ func isSystemctlWrite(call *ast.CallExpr) bool {
 		}
 		return true
 	})
-	return slices.Contains(words, "systemctl") && !slices.Contains(words, "show")
+	return slices.Contains(words, "systemctl") && !slices.Contains(words, "show") && !slices.Contains(words, "show-environment")
 }
