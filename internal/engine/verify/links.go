@@ -77,7 +77,7 @@ func (v verifier) firstFailure(name string, nodes []chain.Node) (c casefile.Chec
 	return c, found
 }
 
-// isFinal reports whether waiting cannot mend a broken link: an object is missing, the host has found what to change, or a
+// isFinal reports whether waiting cannot fix a broken link: an object is missing, the host has found what to change, or a
 // program keeps exiting for a reason of its own.
 func (v verifier) isFinal(host string, l chain.Link) bool {
 	h, _ := v.Facts.Host(host)

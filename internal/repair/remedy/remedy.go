@@ -41,7 +41,7 @@ func Propose(ctx context.Context, h setup.Host, t cluster.Trouble) (cluster.Reme
 	})
 }
 
-// hypothesis is one explanation of a trouble. A remedy acts on only one, so that it cannot break what another has mended.
+// hypothesis is one explanation of a trouble. A remedy acts on only one, so that it cannot break what another has fixed.
 type hypothesis int
 
 // The hypotheses, from the most certain to the least.

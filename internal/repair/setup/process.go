@@ -26,7 +26,7 @@ func (i Item) IsOfProcess() bool {
 	return i.IsEnvironment() || !i.IsFile() && strings.HasSuffix(i.Name, flagsSuffix)
 }
 
-// perRun matches the variables that systemd sets anew for each run.
+// perRun matches the variables whose values systemd changes with each run.
 var perRun = regexp.MustCompile(`^(INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_EXEC_PID|MAINPID\w*|NOTIFY_SOCKET|(LISTEN|WATCHDOG|MEMORY_PRESSURE)_\w+)=`)
 
 // publicVariable matches the variables whose values may be shown. Any other could contain anything.

@@ -2,7 +2,7 @@ package stories
 
 import "github.com/salvor-project/salvor/internal/base/cluster"
 
-// WithWorkloads gives each host pods that reach Services and DNS.
+// WithWorkloads adds pods that reach Services and DNS to each host.
 func (w *World) WithWorkloads() *World {
 	w.EachObjects(func(o *cluster.APIObjects) {
 		o.Workloads = cluster.Is(cluster.Workloads{HasPods: true, UsesPodNetwork: true,
