@@ -35,12 +35,18 @@ func TestIntegrationRecoveryKeyVerifiesTheSigner(t *testing.T) {
 	// A key that names no signer cannot choose between two, and no flag for the loss approves a single one.
 	s.must(exit.Unseen, append([]string{"recover", "--accept-loss", "unknown"}, unnamed...)...).wantStdout(t, "several signers", "--trust")
 	s.must(exit.Error, append([]string{"restore", "vault:" + forged, "--accept-loss", "unknown"}, unnamed...)...).wantStderr(t, "several signers")
+	extract := [][]string{{"vault", "get", "--bundle", s.path("untrusted")}, {"export", "vault:newest", "--to", s.path("exported")}}
+	for _, command := range extract {
+		s.runWithoutConfig(exit.Error, append(command, unnamed...)...).wantStderr(t, "several signers")
+	}
 	s.runWithoutConfig(exit.OK, append([]string{"vault", "ls"}, unnamed...)...).wantStdout(t, forged)
 	single := []string{"--target", s.path("disk2"), "--identity", s.path("key.txt")}
 	s.must(exit.Stopped, append([]string{"recover", "--accept-loss", "unknown"}, single...)...).wantStderr(t, "UNTRUSTED", own.Verify, "--trust")
 	s.must(exit.Stopped, "apply", s.newestCase().Dir, "--accept-loss", "unknown").wantStderr(t, "UNTRUSTED")
 	s.runWithoutConfig(exit.Stopped, append([]string{"snapshot", "restore", "vault:newest", "--data-dir", s.cluster.DataDir("m1")}, single...)...).wantStderr(t, "UNTRUSTED", "--trust")
-	s.runWithoutConfig(exit.OK, append([]string{"vault", "get", "--bundle", s.path("untrusted")}, single...)...).wantStderr(t, "UNTRUSTED", own.Verify)
+	for _, command := range extract {
+		s.runWithoutConfig(exit.OK, append(command, single...)...).wantStderr(t, "UNTRUSTED", own.Verify)
+	}
 	if exists(s.cluster.DataDir("m1")) {
 		t.Fatal("an untrusted backup was restored")
 	}
@@ -64,6 +70,7 @@ func TestIntegrationPlainBackupIsRefusedWithAKey(t *testing.T) {
 	k.backUp(exit.OK)
 	get := []string{"vault", "get", "--snapshot", k.path("got.db"), "--target", k.path("disk1"), "--identity", k.path("key.txt")}
 	k.runWithoutConfig(exit.Error, get...).wantStderr(t, "not encrypted")
+	k.runWithoutConfig(exit.Error, append([]string{"export", "vault:newest", "--to", k.path("exported")}, get[4:]...)...).wantStderr(t, "not encrypted")
 	if _, err := os.Stat(k.path("got.db")); err == nil {
 		t.Error("the plain backup was fetched")
 	}

@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 )
 
-const helmVersion = "4.2.0"
+// HelmVersion is the version of conda-forge's kubernetes-helm that the tests use.
+const HelmVersion = "4.2.0"
 
 // Helm returns the path of helm. On first use it installs the pinned version with micromamba. If that is
 // not possible, it uses the one on PATH.
 func (b *Builder) Helm(ctx context.Context) (string, error) {
-	dir, err := b.Conda(ctx, "kubernetes-helm", helmVersion)
+	dir, err := b.Conda(ctx, "kubernetes-helm", HelmVersion)
 	if err == nil {
 		return filepath.Join(dir, "helm"), nil
 	}

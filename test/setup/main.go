@@ -72,7 +72,8 @@ func setUp(ctx context.Context, integration bool) error {
 	if err := etcds.Prepare(ctx, b, etcds.All()...); err != nil {
 		return err
 	}
-	for name, version := range map[string]string{"kubernetes-server": apiserver.V1_23.Release(), "moto": moto.Version, "awscli": moto.CLIVersion} {
+	for name, version := range map[string]string{"kubernetes-server": apiserver.V1_23.Release(), "moto": moto.Version, "awscli": moto.CLIVersion,
+		"kubernetes-helm": build.HelmVersion} {
 		if _, err := b.Conda(ctx, name, version); err != nil && !errors.Is(err, build.ErrNoMicromamba) {
 			return err
 		}

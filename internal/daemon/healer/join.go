@@ -65,6 +65,9 @@ func (h *healer) newestOwnBundle(ctx context.Context, seen workflow.Observation)
 	slices.SortFunc(all, func(a, b backup.Candidate) int { return b.Created.Compare(a.Created) })
 	var newest bundle.Command
 	for i, c := range all {
+		if signer := c.UntrustedSigner(); signer != "" { // its files would run as root
+			return bundle.Bundle{}, i18n.WithHint(plan.UntrustedWarning(signer).Err(), "if that key is yours, add it to vault.trusted in %s", "salvor.yaml")
+		}
 		b, err := v.Bundle(ctx, c)
 		if err != nil {
 			return b, fetch.Advise(err)

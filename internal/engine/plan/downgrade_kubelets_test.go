@@ -69,3 +69,12 @@ func TestIntegrationAptCommandKeepsTheHold(t *testing.T) {
 		t.Errorf("got %v and %s, want %q", err, out, want)
 	}
 }
+
+// DNF5 has no --disableexcludes, and kubeadm's repository excludes the kubelet.
+func TestDnfCommandLiftsTheExclusion(t *testing.T) {
+	w, c := upgraded("1.32.3")
+	const want = "dnf downgrade --setopt=disable_excludes=kubernetes kubelet-1.31.4"
+	if got := c.Downgrade.KubeletAdvice(w.Upgraded("m1", "1.32.3", "kubelet").Facts).String(); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %q", got, want)
+	}
+}
