@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/salvor-project/salvor/internal/base/cluster"
 	"github.com/salvor-project/salvor/internal/cli/exit"
 	"github.com/salvor-project/salvor/internal/engine/plan"
 	"github.com/salvor-project/salvor/internal/etcd/datadir"
@@ -37,11 +38,12 @@ func TestIntegrationSnapshotRestoreBumpsKubernetesData(t *testing.T) {
 }
 
 func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
-	snapshot := objectstest.New(t).Snapshot()
+	world := objectstest.New(t)
+	snapshot, cases := world.Snapshot(), filepath.Join(t.TempDir(), "cases")
 	restore := func(flags string) (r datadir.Restored) {
 		t.Helper()
 		flags = strings.Replace(flags, "DIR", filepath.Join(t.TempDir(), "out"), 1)
-		result := runInProcess(t, append([]string{"snapshot", "restore", snapshot, "-o", "json"}, strings.Fields(flags)...)...)
+		result := runInProcess(t, append([]string{"snapshot", "restore", snapshot, "--cases", cases, "-o", "json"}, strings.Fields(flags)...)...)
 		if err := json.Unmarshal([]byte(result.out), &r); err != nil || result.code != exit.OK {
 			t.Fatalf("%s: got %+v, %v", flags, result, err)
 		}
@@ -57,6 +59,11 @@ func TestSnapshotRestoredTwiceStartsAboveTheFirstRestore(t *testing.T) {
 		first, second := restore(flags), restore(flags)
 		if want.higher != (second.Revision > first.Revision) || want.otherCluster != (second.ClusterID != first.ClusterID) {
 			t.Errorf("%s: got %+v and then %+v, want %+v", flags, first, second, want)
+		}
+		// A diagnosis must still see that a backup with one more write has data that the cluster lacks.
+		bumped := second.Revision > plan.DefaultBump
+		if cluster.HiddenByBump(second.Revision, world.Newest+1) != bumped || cluster.HiddenByBump(second.Revision, world.Newest) {
+			t.Errorf("%s: got revision %d, want %d plus whole billions", flags, second.Revision, world.Newest)
 		}
 	}
 }

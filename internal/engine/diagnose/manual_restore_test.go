@@ -23,6 +23,8 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 	}{
 		"from an older snapshot":      {revision: bump + 90, index: 101, restored: 3, lost: true},
 		"after an earlier bump":       {revision: 2*bump + 90, copies: bump, index: 101, restored: 3, lost: true},
+		"by salvor snapshot restore":  {revision: 32000*bump + 90, index: 101, restored: 3, lost: true},
+		"the same data, bumped often": {revision: 32000*bump + 130, index: 101, restored: 3},
 		"from the same data":          {revision: bump + 130, index: 101, restored: 3},
 		"in use since":                {revision: bump + 90, index: cluster.YoungClusterLimit, restored: 3},
 		"by Salvor":                   {revision: bump + 90, index: 101, restored: 3, bySalvor: true},
@@ -41,7 +43,7 @@ func TestOldDataDirAfterARestoreWithABump(t *testing.T) {
 			h.BuiltClusters = []cluster.ID{w.Member("m1").Live.Value.ClusterID}
 		}
 		d := diagnose.Diagnose(w.Facts)
-		if evidence := fmt.Sprint("the cluster is at revision ", c.revision-bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
+		if evidence := fmt.Sprint("the cluster is at revision ", c.copies+c.revision%bump); c.lost && !strings.Contains(fmt.Sprint(d.Findings), evidence) {
 			t.Errorf("%s: no finding says %q: %v", name, evidence, d.Findings)
 		}
 		if has(d.Findings, rules.DataLeftBehind) != c.lost || (d.Next == "salvor restore copy:hm1:/d/m1.old") != c.lost {

@@ -33,8 +33,8 @@ type RestoreOptions struct {
 	// KubernetesBump takes the place of BumpRevision, and implies MarkCompacted, if the source has
 	// Kubernetes objects.
 	KubernetesBump int64 `json:"kubernetesBump,omitempty"`
-	// KubernetesFloor is the lowest revision that KubernetesBump may result in. An interrupted restore is
-	// finished with its own.
+	// KubernetesFloor repeats KubernetesBump until the revision has as many whole bumps as this one. The
+	// remainder still shows how many writes the source had. An interrupted restore is finished with its own.
 	KubernetesFloor int64 `json:"-"`
 	// Compact writes only the live keys, as a finished compaction at the latest revision (after the
 	// bump) would leave them, so etcd has nothing to compact at startup. Otherwise all revisions are

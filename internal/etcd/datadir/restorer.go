@@ -377,7 +377,8 @@ func (w *restorer) writeDB(ctx context.Context, db *os.File, index *liveIndex, m
 	}
 	by := w.opts.BumpRevision
 	if w.opts.KubernetesBump > 0 && hasKubernetesObjects(ctx, index) {
-		by = max(w.opts.KubernetesBump, w.opts.KubernetesFloor-facts.Revision)
+		step := w.opts.KubernetesBump
+		by = step * max(1, w.opts.KubernetesFloor/step-facts.Revision/step)
 	}
 	if facts.Revision > math.MaxInt64/2-by {
 		return i18n.Errorf("revision %d cannot be bumped by %d", facts.Revision, by)

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -53,9 +52,9 @@ data dir. It is written under a temporary name, synced, and then renamed. etcdut
 flags have the same meaning here. Leases are restored. Alarms, the old membership and
 a pending downgrade are not.
 
-For Kubernetes data, the revision is raised by at least 1000000000 and marked as
+For Kubernetes data, the revision is raised by a multiple of 1000000000 and marked as
 compacted, so that clients list again instead of missing writes. For a single member or
-a random token, it follows the clock, so that each restore starts above the last one.
+a random token, that multiple grows, so that each restore starts above the last one.
 Members that are restored one by one get the same result. --bump-revision 0 keeps the
 revision and the default token, as etcdutl does.
 
@@ -144,16 +143,6 @@ func (o *restoreOptions) chooseToken(likeEtcdutl bool) {
 	}
 }
 
-// revisionFloor returns a revision that grows faster than any cluster's, so that a restore starts above what
-// an earlier one has served. It is 0 if another run may restore a member of the same cluster, which must get
-// the same revision.
-func (o *restoreOptions) revisionFloor(now time.Time) int64 {
-	if all, _ := datadir.AllMembers("", o.initialCluster); len(all) != 1 && (!o.newToken || o.othersFollow()) {
-		return 0
-	}
-	return now.Sub(time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)).Microseconds()
-}
-
 // othersFollow reports whether the cluster has members that are restored by other runs.
 func (o *restoreOptions) othersFollow() bool {
 	all, _ := datadir.AllMembers("", o.initialCluster) // the restore reports an invalid list
@@ -214,7 +203,7 @@ func restore(ctx context.Context, sess *session.Session, name string, o restoreO
 		return err
 	}
 	warnIfWALAhead(ctx, ui, input)
-	options := o.datadirOptions(members)
+	options := o.datadirOptions(sess, members)
 	// The db file of a data dir never has a checksum trailer.
 	ownDB := source == input.DB && input.IsDataDir()
 	options.Source, options.SkipHashCheck = source, o.skipHashCheck || ownDB
@@ -223,7 +212,7 @@ func restore(ctx context.Context, sess *session.Session, name string, o restoreO
 		printEtcdutlError(ui, err)
 		return input.Explain(err)
 	}
-	return showRestored(ui, RestoreDocument{Restored: r, Token: o.token, Unproven: unproven.String(), unproven: unproven})
+	return o.finish(sess, RestoreDocument{Restored: r, Token: o.token, Unproven: unproven.String(), unproven: unproven})
 }
 
 // printEtcdutlError prints etcdutl's message for a checksum error, because scripts written for
@@ -240,11 +229,11 @@ func printEtcdutlError(ui *console.UI, err error) {
 }
 
 // datadirOptions converts the flags into options for datadir.Restore.
-func (o *restoreOptions) datadirOptions(list []datadir.RestoreMember) datadir.RestoreOptions {
+func (o *restoreOptions) datadirOptions(sess *session.Session, list []datadir.RestoreMember) datadir.RestoreOptions {
 	return datadir.RestoreOptions{
 		SkipHashCheck: o.skipHashCheck, Members: list, InitialCluster: o.initialCluster, Token: o.token,
 		BumpRevision: int64(o.bumpRevision), MarkCompacted: o.markCompacted, KubernetesBump: o.kubernetesBump,
-		KubernetesFloor: o.revisionFloor(time.Now()),
+		KubernetesFloor: o.revisionFloor(sess),
 		Compact:         o.compact, Target: datadir.Target(o.targetVersion),
 	}
 }

@@ -28,7 +28,7 @@ func restoreFromVault(ctx context.Context, sess *session.Session, name string, o
 	if err != nil {
 		return err
 	}
-	options := o.datadirOptions(members)
+	options := o.datadirOptions(sess, members)
 	return o.vault.WithVault(ctx, sess, backup.Options{}, func(ctx context.Context, v *backup.Vault, cfg cluster.Config) error {
 		signer, err := v.UntrustedSigner(ctx)
 		if err := cmp.Or(err, caserun.ApproveSigner(ctx, sess.UI, signer)); err != nil {
@@ -40,7 +40,7 @@ func restoreFromVault(ctx context.Context, sess *session.Session, name string, o
 				if log != nil {
 					return o.restoreReplayed(ctx, sess, log, pitr.RecoveryPoint{}, options)
 				}
-				err := restoreBackup(ctx, sess, v, c, options)
+				err := o.restoreBackup(ctx, sess, v, c, options)
 				if err == nil && q.IsNewest() {
 					o.pin(sess, cluster.VaultSource(c.ID))
 				}
@@ -60,7 +60,7 @@ func restoreFromVault(ctx context.Context, sess *session.Session, name string, o
 }
 
 // restoreBackup restores a backup while fetching it.
-func restoreBackup(ctx context.Context, sess *session.Session, v *backup.Vault, c backup.Candidate, options datadir.RestoreOptions) error {
+func (o *restoreOptions) restoreBackup(ctx context.Context, sess *session.Session, v *backup.Vault, c backup.Candidate, options datadir.RestoreOptions) error {
 	r, err := v.Restore(ctx, c, options, sess.UI.BytesProgress(i18n.Textf("restoring")))
 	if errors.Is(err, vault.ErrChunk) || errors.Is(err, crypt.ErrKey) {
 		return fetch.Advise(err)
@@ -69,7 +69,7 @@ func restoreBackup(ctx context.Context, sess *session.Session, v *backup.Vault, 
 		return err
 	}
 	sess.UI.Printf("backup      %s, %s from %s in %s\n", r.Backup, i18n.Size(c.Fetch), backup.DescribeSources(r.Targets), i18n.Took(r.Took))
-	return showRestored(sess.UI, RestoreDocument{Restored: r.Restored, Token: options.Token, Backup: r.Backup})
+	return o.finish(sess, RestoreDocument{Restored: r.Restored, Token: options.Token, Backup: r.Backup})
 }
 
 // restoreReplayed restores a point in the shipped log.
@@ -89,7 +89,7 @@ func (o *restoreOptions) restoreReplayed(ctx context.Context, sess *session.Sess
 		return err
 	}
 	o.pin(sess, cluster.VaultSource(img.Base.ID).At(strconv.FormatInt(img.Revision, 10)))
-	return showRestored(sess.UI, RestoreDocument{Restored: r, Token: options.Token, Backup: img.Base.ID})
+	return o.finish(sess, RestoreDocument{Restored: r, Token: options.Token, Backup: img.Base.ID})
 }
 
 // pin names the restored data for the other members, because "newest" may soon be something else.

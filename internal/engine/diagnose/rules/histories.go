@@ -194,7 +194,7 @@ func findDataLeftBehind(v view.Cluster) []occurrence {
 	}
 	out = append(out, filesWithMoreChanges(v)...)
 	if c, ok := history.LostByBump(v); ok {
-		why := i18n.Textf("%s has revision %d; without the one billion that a restore added, the cluster is at revision %d", c.ID, c.Revision, history.OwnRevision(v)-cluster.RevisionBump)
+		why := i18n.Textf("%s has revision %d; without the revision bump of a restore, the cluster is at revision %d", c.ID, c.Revision, cluster.WithoutBump(history.OwnRevision(v), c.Revision))
 		out = append(out, occurrenceOf(c.ID, []any{c.Revision}, why))
 	}
 	if !history.JustBootstrapped(v) {
