@@ -99,13 +99,14 @@ func (ms Moves) Reverse() (out Moves) {
 func (ms Moves) Mentioned(text string) bool { return ms.Replace(text) != text }
 
 // Replace returns a text with the new addresses. A DNS name is replaced only where it is
-// the host of a URL or of an SSH address, or has a port: elsewhere it may name a member.
+// the host of a URL or of an SSH address, or has a port: elsewhere it may name a member. An
+// address in a file's path stays, because the file is not renamed.
 func (ms Moves) Replace(text string) string {
 	for _, m := range ms {
 		var out strings.Builder
 		kind, copied := addressKind(m.From), 0
 		for _, at := range regexp.MustCompile(regexp.QuoteMeta(m.From)).FindAllStringIndex(text, -1) {
-			if isWholeAddress(kind, text[max(0, at[0]-2):at[0]], text[at[1]:min(len(text), at[1]+2)]) {
+			if isWholeAddress(kind, text[max(0, at[0]-2):at[0]], text[at[1]:min(len(text), at[1]+2)]) && !endsInPath(text[:at[0]]) {
 				out.WriteString(text[copied:at[0]] + m.To)
 				copied = at[1]
 			}
@@ -142,16 +143,14 @@ func isWholeAddress(kind, before, after string) bool {
 	return true
 }
 
-// Moved returns the configuration with the new addresses, and with the moves recorded. It
-// fails if the path of a member's data would change too, since that data would then seem lost.
+// endsInPath reports whether the last word of a text is the beginning of an absolute path, and not of a URL.
+func endsInPath(text string) bool {
+	word := text[strings.LastIndexAny(text, " \t\r\n\"'=,:[")+1:]
+	return strings.HasPrefix(word, "/") && !strings.HasPrefix(word, "//")
+}
+
+// Moved returns the configuration with the new addresses, and with the moves recorded.
 func (c Config) Moved(ms Moves) (Config, error) {
-	for _, m := range c.Members {
-		for _, path := range []string{m.DataDir, m.WALDir} {
-			if ms.Mentioned(path) {
-				return c, i18n.Errorf("the path %s contains an old address: rename the directory, and update etcd's flags and salvor.yaml first", path)
-			}
-		}
-	}
 	b, err := json.Marshal(c)
 	var out Config
 	if err == nil {

@@ -38,14 +38,19 @@ func TestParseMovesRefuses(t *testing.T) {
 	}
 }
 
-func TestMovedRefusesToRenameData(t *testing.T) {
+func TestMovesKeepPaths(t *testing.T) {
 	moves := cluster.Moves{{From: "10.0.0.1", To: "10.1.0.1"}}
-	for path, refused := range map[string]bool{"/data/10.0.0.1/etcd": true, "/var/lib/etcd-10.0.0.1": true, "/data/10.0.0.11": false} {
-		for _, m := range []cluster.Member{{Name: "a", DataDir: path}, {Name: "a", DataDir: "/d", WALDir: path}} {
-			_, err := cluster.Config{Members: []cluster.Member{m}}.Moved(moves)
-			if (err != nil) != refused {
-				t.Errorf("data dir %s, WAL %s: got %v, want refused %v", m.DataDir, m.WAL(), err, refused)
-			}
+	for _, path := range []string{"/data/10.0.0.1/etcd", "/var/lib/etcd-10.0.0.1", "/etc/ssl/10.0.0.1-key.pem"} {
+		flags := "--key-file=" + path + " --listen-peer-urls=https://"
+		if got := moves.Replace(flags + "10.0.0.1:2380"); got != flags+"10.1.0.1:2380" {
+			t.Errorf("got %s, want the old path and the new URL", got)
+		}
+		cfg, err := cluster.Config{Members: []cluster.Member{{DataDir: path, WALDir: path, PeerURLs: []string{"https://10.0.0.1:2380"}}}}.Moved(moves)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m := cfg.Members[0]; m.DataDir != path || m.WALDir != path || m.PeerURLs[0] != "https://10.1.0.1:2380" {
+			t.Errorf("got %+v, want the path %s and the new URL", m, path)
 		}
 	}
 }
